@@ -42,7 +42,11 @@ export class Bitswap {
   async start(): Promise<void> {
     const { signal } = this.#stop
     for (const peer of this.#libp2p.getPeers()) this.#connected(peer)
-    this.#libp2p.addEventListener('connection:open', ({ detail }) => this.#connected(detail.remotePeer), { signal })
+    this.#libp2p.addEventListener(
+      'connection:open',
+      ({ detail }) => detail.limits || this.#connected(detail.remotePeer),
+      { signal },
+    )
     this.#libp2p.addEventListener('connection:close', ({ detail }) => this.#disconnected(detail.remotePeer), { signal })
     await this.#libp2p.handle(PROTOCOL, (stream, connection) => this.#read(stream, connection), {
       maxInboundStreams: INBOUND_STREAMS,
@@ -103,7 +107,8 @@ export class Bitswap {
   }
 
   #newestConnection(peer: PeerId): Connection | undefined {
-    return this.#libp2p.getConnections(peer).findLast(({ status }) => status === 'open')
+    const usable = this.#libp2p.getConnections(peer).filter(({ status, limits }) => status === 'open' && !limits)
+    return usable.findLast(({ direct }) => direct) ?? usable.at(-1)
   }
 
   async #read(stream: Stream, connection: Connection): Promise<void> {

@@ -94,6 +94,7 @@ export type { ConsensusContext, ConsensusFactory, PeerOptions } from './node/pee
 export { requestLogStatus, rpcHandlers } from './node/raft-rpc.ts'
 export type { Peer, PeerContext } from './node/start-peer.ts'
 export { adminStateFile } from './peers/admin-state-file.ts'
+export { decodePing } from './peers/identity.ts'
 export type { PeerNameRecord, PeerNameStore } from './peers/peer-names.ts'
 export { storedPeerNames } from './peers/peer-names-file.ts'
 export { quorumObstacle } from './peers/quorum.ts'

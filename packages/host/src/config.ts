@@ -12,7 +12,7 @@ export interface PubSubConfig {
 }
 
 export interface HostConfig {
-  /** Only TCP addresses are used. Entries with `/quic`, as in a Go configuration, are ignored. */
+  /** Only TCP and `/ws` addresses are used. Entries with `/quic`, as in a Go configuration, are ignored. */
   listen: readonly MultiaddrText[]
   /** If not empty, only these addresses are announced. */
   announce: readonly MultiaddrText[]

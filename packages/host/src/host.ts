@@ -1,11 +1,4 @@
-import {
-  announceListenAddresses,
-  ClusterError,
-  errorText,
-  type Logger,
-  type MultiaddrText,
-  selfDialGater,
-} from '@cluster/interface'
+import { announceListenAddresses, ClusterError, errorText, type Logger, selfDialGater } from '@cluster/interface'
 import { AddressBook, observedAddresses, usableFrom, withPeerId, withPortMapping } from '@cluster/peerstore'
 import { silentLogger, systemClock } from '@cluster/runtime'
 import { gossipsub } from '@libp2p/gossipsub'
@@ -19,6 +12,7 @@ import type { DNS } from '@multiformats/dns'
 import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
 import { watchAddressChanges } from './address-changes.ts'
+import { listenersAmong } from './addresses.ts'
 import { announceFilter } from './announced.ts'
 import type { BandwidthCounter } from './bandwidth.ts'
 import { defaultHostConfig, type HostConfig } from './config.ts'
@@ -29,9 +23,11 @@ import { type JoinListener, joinNoise, joinServer } from './join-exchange.ts'
 import { libp2pLogger } from './libp2p-logger.ts'
 import { fastNoise } from './noise-crypto.ts'
 import { privateNetwork } from './private-network.ts'
+import type { Relays } from './relay/relays.ts'
 import { renewGossip } from './renew-gossip.ts'
 import { secretMismatchReporter } from './secret-mismatch.ts'
 import type { Host } from './services.ts'
+import { lazyWebSockets } from './web-sockets.ts'
 import { pacedYamux } from './yamux/index.ts'
 import { KeepAlive } from './yamux/keep-alive.ts'
 
@@ -48,6 +44,8 @@ export interface HostDeps {
   dns?: DNS
   /** Answers machines that have a join token instead of the secret. Default: they are disconnected. */
   joins?: JoinListener | undefined
+  /** Connects members that cannot dial each other. Default: the host neither relays nor uses relays. */
+  relays?: Relays
 }
 
 /**
@@ -66,16 +64,17 @@ export async function createHost(deps: HostDeps, settings: Partial<HostConfig> =
   const config = { ...defaultHostConfig, ...settings }
   const { privateKey, logger = silentLogger, agentVersion = 'ipfs-cluster-typescript' } = deps
   const book = deps.book ?? new AddressBook({ self: peerIdFromPrivateKey(privateKey).toString(), logger })
+  const webSockets = await lazyWebSockets(config.listen, logger.child('cluster'))
   const host: Host = await createLibp2p({
     start: false,
     privateKey,
     nodeInfo: { userAgent: agentVersion },
     addresses: {
-      listen: config.listen.filter(isTcp),
+      listen: listenersAmong(config.listen).required,
       ...(config.announce.length > 0 ? { announce: [...config.announce] } : {}),
       announceFilter: announceFilter(config.noAnnounce),
     },
-    transports: [tcp()],
+    transports: [tcp(), webSockets.transport, ...(deps.relays ? [deps.relays.transport] : [])],
     ...withMetrics(deps.bandwidth),
     ...(config.secret ? { connectionProtector: protectorOf(config.secret, logger, deps.joins) } : {}),
     connectionEncrypters: [fastNoise()],
@@ -97,6 +96,7 @@ export async function createHost(deps: HostDeps, settings: Partial<HostConfig> =
     logger: libp2pLogger(logger.child('libp2p')),
     services: {
       announceListenAddresses,
+      optionalListeners: webSockets.listeners,
       identify: identify({ maxInboundStreams: 8, maxOutboundStreams: 8 }),
       identifyPush: identifyPush({ maxInboundStreams: 8, maxOutboundStreams: 8 }),
       ping: ping({ maxInboundStreams: 8, maxOutboundStreams: 8 }),
@@ -129,8 +129,9 @@ export async function createHost(deps: HostDeps, settings: Partial<HostConfig> =
 export async function startHost(host: Host, config: HostConfig): Promise<void> {
   try {
     await host.start()
+    await host.services.optionalListeners?.listen()
   } catch (err) {
-    const address = config.listen.filter(isTcp).join(', ')
+    const address = listenersAmong(config.listen).required.join(', ')
     const causes = [err, ...(err instanceof AggregateError ? err.errors : [])].map(errorText).join('; ')
     if (/EADDRINUSE/.test(causes))
       throw new ClusterError('PORT_IN_USE', { address, what: 'cluster.listen_multiaddress' }, { cause: err })
@@ -153,8 +154,6 @@ const protectorOf =
 const withMetrics = (bandwidth: BandwidthCounter | undefined) =>
   bandwidth === undefined ? {} : { metrics: () => bandwidth.metrics() }
 
-const isTcp = (address: MultiaddrText): boolean => /\/tcp\/\d+$/.test(address)
-
 function learnFrom(
   result: IdentifyResult,
   { peerStore }: Host,
@@ -168,6 +167,11 @@ function learnFrom(
   const connectedAt = result.connection.remoteAddr.toString()
   const usable = usableFrom(all, connectedAt)
   if (usable.length === 0) return
+  if (!result.connection.direct) {
+    // A relayed connection does not show the peer's IP address, so the addresses that were guessed from it stay.
+    book.learn(usable).catch((err: unknown) => logger.error(errorText(err)))
+    return
+  }
   const seen = observedAddresses(book.addressesOf(peer), usable, connectedAt)
   const guessed = result.connection.direction === 'inbound' ? withPortMapping(usable, [connectedAt]) : []
   book.replace(peer, [...seen, ...guessed, ...usable]).catch((err: unknown) => logger.error(errorText(err)))

@@ -1,9 +1,11 @@
 import { formatGoDuration, goDuration, positiveDuration } from '@cluster/interface'
 import { about, multiaddresses, positiveInt, refuseKey, wholeNumber, withoutEffect } from '@cluster/interface/settings'
 import * as z from 'zod'
+import { listenersAmong } from './addresses.ts'
 import { defaultHostConfig, defaultPubSubConfig, type HostConfig } from './config.ts'
 import { clusterSecret } from './secret.ts'
 
+export { isDialable, type ListenObstacle, listenObstacle } from './addresses.ts'
 export { secretFingerprint } from './fingerprint-nonce.ts'
 export { parseSecret } from './secret.ts'
 
@@ -83,7 +85,7 @@ export const hostKeys = z.object({
   ),
   listen_multiaddress: about(
     multiaddresses,
-    'One or more addresses on which this peer listens for other peers. Only TCP is supported; other transports are ignored.',
+    'One or more addresses on which this peer listens for other peers. TCP and WebSocket (`/ws`) are supported; other transports are ignored.',
   ),
   announce_multiaddress: about(
     multiaddresses.prefault([]),
@@ -94,7 +96,11 @@ export const hostKeys = z.object({
     multiaddresses.prefault([]),
     'Addresses or whole networks that are never announced, such as `/ip4/10.0.0.0/ipcidr/8`.',
   ),
-  enable_relay_hop: withoutEffect(z.boolean().prefault(false), 'peers do not act as circuit relays'),
+  enable_relay_hop: about(
+    z.boolean().prefault(false),
+    'Whether this peer and its embedded node relay between members that cannot connect to each other, for example because both are behind NAT.',
+    'Relayed traffic uses the bandwidth of this peer. Only members can use the relay.',
+  ),
   connection_manager: connectionManager.prefault(connectionManagerInit),
   resource_manager: resourceManager.prefault(resourceManagerInit),
   pubsub: pubsub.prefault(pubsubInit),
@@ -122,7 +128,7 @@ export const hostInit = {
 export function checkHostKeys(ctx: z.core.ParsePayload<HostKeys>): void {
   const { listen_multiaddress, connection_manager } = ctx.value
   if (listen_multiaddress.length === 0) refuseKey(ctx, 'listen_multiaddress', 'is undefined: set at least one address')
-  else if (!listen_multiaddress.some((address) => /\/tcp\/\d+$/.test(address)))
+  else if (listenersAmong(listen_multiaddress).required.length === 0)
     refuseKey(
       ctx,
       'listen_multiaddress',

@@ -3,6 +3,7 @@ import type { Identify } from '@libp2p/identify'
 import type { Libp2p } from '@libp2p/interface'
 import type { KadDHT } from '@libp2p/kad-dht'
 import type { Ping } from '@libp2p/ping'
+import type { OptionalListeners } from './web-sockets.ts'
 
 export type HostServices = {
   identify: Identify
@@ -10,5 +11,6 @@ export type HostServices = {
   lanDht: KadDHT
   wanDht: KadDHT
   ping: Ping
+  optionalListeners?: OptionalListeners
 }
 export type Host = Libp2p<HostServices>

@@ -1,4 +1,7 @@
-/** The layers between TCP and yamux, for a libp2p node that needs neither gossipsub nor the DHT. */
+/** The layers below yamux, for a libp2p node that needs neither gossipsub nor the DHT. */
 
+export { listenersAmong } from './addresses.ts'
 export { batchedWrites } from './batched-connection.ts'
 export { fastNoise } from './noise-crypto.ts'
+export { type RelayOptions, Relays } from './relay/relays.ts'
+export { lazyWebSockets } from './web-sockets.ts'

@@ -13,6 +13,8 @@ export interface PeerNetwork {
   readonly connections: {
     /** Sets the peers to stay connected to. */
     keep(peers: readonly PeerId[]): void
+    /** Whether the peer is among those given to `keep`. */
+    isKept?(peer: PeerId): boolean
     isConnected(peer: PeerId): boolean
     /** Calls `listener` for each new connection, with the peer if known. Returns a function that removes it. */
     onConnect(listener: (peer?: PeerId) => void): () => void

@@ -45,6 +45,8 @@ export interface ConnectionsDeps {
   clock: Clock
   random: Random
   logger: Logger
+  /** Reaches a member that cannot be dialed. Default: such a member is unreachable until it dials. */
+  relays?: { dial(peer: PeerId): Promise<Connection | undefined>; wasRelayed(peer: PeerId): boolean } | undefined
 }
 
 interface ReconnectState {
@@ -75,6 +77,9 @@ const WARN_AFTER_SHORT_LIVED = 3
 /** How long a peer must be unreachable before a warning is logged. Until then it may just be restarting. */
 const WARN_AFTER_MS = 10_000
 
+/** How long direct dials must have been failing before relays are tried. Until then the peer may just be starting. */
+const RELAY_AFTER_MS = 2_000
+
 /**
  * Of the members that are added together, this many are dialed at once, and the others one per `DIAL_SPACING_MS`. A
  * handshake takes CPU time at both ends, and a starting peer needs only the voters.
@@ -84,8 +89,8 @@ const DIAL_SPACING_MS = 200
 
 /**
  * Keeps a connection to every member, and opens streams to any peer. A new stream uses an existing connection if there
- * is one. Otherwise this class dials the peer's known addresses, and then any addresses found in the DHT. The errors of
- * the last failed dial are recorded.
+ * is one. Otherwise this class dials the peer's known addresses, and then any addresses found in the DHT, and then tries
+ * the relays. The errors of the last failed dial are recorded.
  */
 export class PeerConnections implements Startable {
   readonly #deps: ConnectionsDeps
@@ -95,6 +100,8 @@ export class PeerConnections implements Startable {
   /** For each peer that is being dialed, a callback that completes the dial early if that peer connects to us first. */
   readonly #awaited = new Map<PeerId, (connection: Connection) => void>()
   readonly #failures = new Map<PeerId, readonly DialAttempt[]>()
+  /** When the direct dials of each peer began to fail, on the monotonic clock. */
+  readonly #failingSince = new Map<PeerId, number>()
   #started = false
   readonly #stopping = new AbortController()
   readonly #foreign: ForeignProtocols
@@ -133,6 +140,7 @@ export class PeerConnections implements Startable {
       timer?.cancel()
       this.#state.delete(peer)
       this.#failures.delete(peer)
+      this.#failingSince.delete(peer)
     }
     const added = [...wanted].filter((peer) => !this.#state.has(peer))
     for (const peer of added)
@@ -145,6 +153,11 @@ export class PeerConnections implements Startable {
         hasWarned: false,
       })
     if (this.#started) this.#dialInTurn(added)
+  }
+
+  /** Whether the peer is among those given to `keep`. */
+  isKept(peer: PeerId): boolean {
+    return this.#state.has(peer)
   }
 
   isConnected(peer: PeerId): boolean {
@@ -205,10 +218,14 @@ export class PeerConnections implements Startable {
   }
 
   /**
-   * Returns the newest connection. After a peer changes its address, the old connection is dead but still looks open.
+   * Returns the newest connection, a direct one if possible. After a peer changes its address, the old connection is
+   * dead but still looks open.
    */
   #connection(peer: PeerId): Connection | undefined {
-    return this.#deps.libp2p.getConnections(peerIdFromString(peer)).findLast(({ status }) => status === 'open')
+    const usable = this.#deps.libp2p
+      .getConnections(peerIdFromString(peer))
+      .filter(({ status, limits }) => status === 'open' && limits === undefined)
+    return usable.findLast(({ direct }) => direct) ?? usable.at(-1)
   }
 
   async #dial(peer: PeerId): Promise<Connection> {
@@ -223,9 +240,15 @@ export class PeerConnections implements Startable {
 
   async #dialAll(peer: PeerId): Promise<Connection> {
     const attempts: DialAttempt[] = []
-    const known = await this.#dialEach(peer, () => this.#deps.book.addressesOf(peer), attempts)
+    const { book, relays, clock } = this.#deps
+    const since = this.#failingSince.get(peer) ?? clock.monotonic()
+    const relayed = relays?.wasRelayed(peer) ? await relays.dial(peer) : undefined
+    const known = relayed ?? (await this.#dialEach(peer, () => book.addressesOf(peer), attempts))
     const found = known !== undefined ? [] : this.#config.dialsByPeerId ? [`/p2p/${peer}`] : await this.#findInDht(peer)
-    const connection = known ?? (await this.#dialEach(peer, () => found, attempts))
+    const connection =
+      known ??
+      (await this.#dialEach(peer, () => found, attempts)) ??
+      (clock.monotonic() - since >= RELAY_AFTER_MS ? await relays?.dial(peer) : undefined)
     if (connection !== undefined) {
       this.#failures.delete(peer)
       return connection
@@ -233,6 +256,7 @@ export class PeerConnections implements Startable {
     const own = [...this.#deps.book.addressesOf(peer), ...found].filter((address) => this.#isOwn(address))
     if (attempts.length === 0) attempts.push(...own.map((address) => ({ address, error: OWN_ADDRESS_ERROR })))
     this.#failures.set(peer, attempts)
+    if (!this.isConnected(peer)) this.#failingSince.set(peer, since)
     throw new ClusterError('PEER_UNREACHABLE', { peer, attempts: [...attempts] })
   }
 
@@ -297,7 +321,8 @@ export class PeerConnections implements Startable {
   readonly #onConnect = (event: CustomEvent<Libp2pPeerId>): void => {
     const peer = event.detail.toString()
     const connection = this.#connection(peer)
-    if (connection?.direction === 'inbound') this.#awaited.get(peer)?.(connection)
+    this.#failingSince.delete(peer)
+    if (connection?.direction === 'inbound' || connection?.direct === false) this.#awaited.get(peer)?.(connection)
     const state = this.#state.get(peer)
     if (state === undefined) return
     state.sinceMs = this.#deps.clock.monotonic()

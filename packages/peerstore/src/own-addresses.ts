@@ -22,7 +22,9 @@ export function withoutLoopback(addresses: readonly MultiaddrText[]): readonly M
   return others.length > 0 ? others : addresses
 }
 
-const ipOf = (address: MultiaddrText): string | undefined => /^\/ip[46]\/[^/]+/.exec(address)?.[0]
+/** Undefined for a relayed address, whose IP is that of the relay. */
+const ipOf = (address: MultiaddrText): string | undefined =>
+  address.includes('/p2p-circuit') ? undefined : /^\/ip[46]\/[^/]+/.exec(address)?.[0]
 
 /**
  * Guesses the public addresses of a peer behind NAT or a port mapping. The peer announces only private addresses, while

@@ -35,11 +35,23 @@ export class LabPeer extends Peer {
     const { secret = '', name } = this.setup
     return { CLUSTER_SECRET: secret, CLUSTER_PEERNAME: name }
   }
+
+  /** Replaces this peer's configuration with one from a join token, and starts it. */
+  async joinByToken(inviter: Peer): Promise<void> {
+    const token = (await inviter.ctlOk('peers', 'invite')).trim().split(' ').at(-1) ?? ''
+    await rm(this.setup.folder, { recursive: true })
+    const { code, stderr } = await this.service(['init', '--join', token], { CLUSTER_PEERNAME: this.name })
+    if (code !== 0) throw new Error(`${this.name} cannot join: ${stderr}`)
+    this.start()
+    await this.ready()
+  }
 }
 
 export interface LabOptions {
   /** The IPFS node of each peer. Default: embedded. */
   readonly ipfs?: 'embedded' | 'kubo'
+  /** Default: raft. */
+  readonly consensus?: 'crdt'
   /** Environment variables of every peer. */
   readonly env?: Readonly<Record<string, string>>
 }
@@ -101,6 +113,11 @@ export class LabCluster implements AsyncDisposable {
     return peer
   }
 
+  /** Like `addPeer`, but the peer is behind a NAT at `address` and cannot accept connections. */
+  async addBehindNat(address: string, ports: 'kept' | 'random'): Promise<LabPeer> {
+    return this.#peerOn(this.lab.addBehindNat(address, ports))
+  }
+
   get #hasKubo(): boolean {
     return this.#options.ipfs === 'kubo'
   }
@@ -115,7 +132,9 @@ export class LabCluster implements AsyncDisposable {
     if (this.#hasKubo) this.#kubos.push(await Kubo.start({ enter, announce: advertised.swarm }))
     const env = { ...BASE_ENV, ...this.#options.env }
     const ipfs = this.#hasKubo ? KUBO : 'embedded'
-    const peer = new LabPeer(host, { name, folder, ports, secret: this.secret, ipfs, env, enter })
+    const { consensus } = this.#options
+    const setup = { name, folder, ports, secret: this.secret, env, enter, ...(consensus && { consensus }) }
+    const peer = new LabPeer(host, { ...setup, ipfs })
     this.peers.push(peer)
     await peer.init()
     return peer

@@ -131,6 +131,19 @@ export class Lab implements AsyncDisposable {
   }
 
   /**
+   * Creates a host behind a router of its own, which drops all connections from outside. Holes can be punched only if
+   * the router keeps source ports.
+   */
+  async addBehindNat(address: string, ports: 'kept' | 'random'): Promise<Host> {
+    const host = await this.addContainer(address, [])
+    const router = this.#hosts.find((each) => each !== host && each.addresses.includes(address))
+    const rules = ['-A INPUT -i eth0 -j DROP', '-A FORWARD -i eth0 -m conntrack --ctstate NEW -j DROP']
+    if (ports === 'random') rules.push('-t nat -I POSTROUTING -o eth0 -j MASQUERADE --random')
+    for (const rule of rules) await router?.namespace.run('iptables', ...rule.split(' '))
+    return host
+  }
+
+  /**
    * Adds one-way latency and a packet loss rate between any two hosts. Uses a Go program, since not every kernel has
    * `netem`.
    */

@@ -17,6 +17,7 @@ import { type ServiceConfig, serviceSchema } from './schema.ts'
 import { ipfshttpInit } from './sections/ipfs.ts'
 import { fetchSource } from './source.ts'
 import { controlCharacterProblems, shellWarnings } from './string-checks.ts'
+import { unusableAddressWarnings } from './unusable-addresses.ts'
 import { ignoredWarnings, variableWarnings } from './variable-names.ts'
 import { isObject, isUnsetByEmpty, type JsonObject, leaves, shapeOf, valueAt } from './walk.ts'
 import type { ConfigWarning } from './warning.ts'
@@ -141,6 +142,7 @@ export function readConfig(content: JsonObject, file: string, folder: string, en
     ...ignoredWarnings(ignored),
     ...shellWarnings(json),
     ...allocationWarnings(config),
+    ...unusableAddressWarnings(config),
   ]
   const origins = new Map([...inFile.map(({ path }) => [path.join('.'), file] as const), ...setBy])
   return { config, warnings, legacyIdentity, origins, goDatastores }

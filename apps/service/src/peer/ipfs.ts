@@ -1,5 +1,6 @@
 import { resolve } from 'node:path'
 import { Ballast, diskSpaceOf, releaseBallastToOpen } from '@cluster/core'
+import type { RelayOptions } from '@cluster/host'
 import {
   type AbortOptions,
   type Clock,
@@ -41,7 +42,7 @@ export interface Ipfs {
 export async function createIpfs(
   config: ServiceConfig,
   configFolder: string,
-  { clock, logger }: { clock: Clock; logger: Logger },
+  { clock, logger, relay }: { clock: Clock; logger: Logger; relay?: RelayOptions },
 ): Promise<Ipfs> {
   const { embedded, ipfshttp } = config.ipfs_connector
   const manyChanges = new Listeners()
@@ -70,6 +71,7 @@ export async function createIpfs(
       storage_max: `${storage_max}B`,
     },
     ...adapters,
+    ...(relay && { relay }),
   })
   const [own, state] = await Promise.all([diskSpaceOf(folder), diskSpaceOf(modeOf(config).folder.path)])
   return {

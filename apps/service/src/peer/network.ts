@@ -7,8 +7,11 @@ import {
   instanceAgent,
   type JoinListener,
   MdnsDiscovery,
+  type RelayOptions,
+  Relays,
   startHost,
 } from '@cluster/host'
+import { isDialable } from '@cluster/host/section'
 import { type Clock, errorText, type Logger, type MultiaddrText, type PeerId, type Random } from '@cluster/interface'
 import { AddressBook, parsePeerAddress } from '@cluster/peerstore'
 import { CLUSTER_RPC_PROTOCOL } from '@cluster/rpc'
@@ -26,6 +29,8 @@ export interface NetworkOptions {
   permanent: readonly MultiaddrText[]
   agentVersion: string
   joins?: JoinListener
+  /** Who may use relays, besides the peers that this one stays connected to. */
+  relay?: RelayOptions
   /** Whether to connect to the peers that mDNS finds. Without a membership, nothing else would dial them. */
   dialsDiscovered?: boolean
   /** Called once the host listens. */
@@ -42,13 +47,24 @@ export interface Network extends ClusterNetwork {
 
 /** Creates the daemon's libp2p host. It listens from `start` on, which throws PORT_IN_USE, CONFIG_INVALID. */
 export async function createNetwork(options: NetworkOptions): Promise<Network> {
-  const { identity, config, peerstore, joins, clock, logger } = options
+  const { identity, config, peerstore, joins, relay, clock, logger } = options
   const book = new AddressBook({ file: peerstore, self: identity.id, logger: logger.child('pstoremgr') })
   await book.load(options.permanent)
+  for (const address of book.peers().flatMap((peer) => book.addressesOf(peer)))
+    if (!isDialable(address) && !options.permanent.includes(address))
+      logger.child('pstoremgr').warn(`${peerstore}: cannot use ${address}: only TCP and WebSocket are supported`)
+  const relays = new Relays({
+    hop: relay?.hop ?? false,
+    isMember: (peer) => network.connections.isKept?.(peer) === true || relay?.isMember(peer) === true,
+    isTrusted: (peer) => relay?.isTrusted(peer) ?? true,
+    addressesOf: (peer) => book.addressesOf(peer),
+    clock,
+    logger: logger.child('pstoremgr'),
+  })
   const bandwidth = new BandwidthCounter(() => clock.monotonic())
   const agentVersion = instanceAgent(options.agentVersion, clock.now())
   const host = await createHost(
-    { privateKey: identity.privateKey, book, logger, agentVersion, bandwidth, joins },
+    { privateKey: identity.privateKey, book, logger, agentVersion, bandwidth, joins, relays },
     config,
   )
   const dialing = new Set<PeerId>()
@@ -77,6 +93,7 @@ export async function createNetwork(options: NetworkOptions): Promise<Network> {
   const network: ClusterNetwork = await libp2pNetwork({
     ...options,
     libp2p: host,
+    relays,
     managed: {
       book,
       dialTimeoutMs: config.dialTimeoutMs,

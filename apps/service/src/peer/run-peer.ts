@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import type { Peer } from '@cluster/core'
-import { HostPubSub, onDuplicateIdentity } from '@cluster/host'
+import { HostPubSub, onDuplicateIdentity, type RelayOptions } from '@cluster/host'
 import { hostConfigOf } from '@cluster/host/section'
 import { type Clock, ClusterError, errorText, isClusterError, type Logger } from '@cluster/interface'
 import { Stops, systemRandom } from '@cluster/runtime'
@@ -25,6 +25,7 @@ import { lateAccounts } from './late-accounts.ts'
 import { lateApi } from './late-api.ts'
 import { createNetwork, type Network } from './network.ts'
 import { metricsOf, tracingOf } from './observability.ts'
+import { relayOptionsOf } from './relay.ts'
 import { peerSettings, peerstorePath } from './settings.ts'
 
 export interface RunPeerOptions {
@@ -101,10 +102,12 @@ async function startDaemonPeer(
     clock,
     logger: logger.child('cluster'),
   })
-  const network = await networkOf(options, inviter)
+  let peer: Peer | undefined
+  const relay = relayOptionsOf(config, () => peer)
+  const network = await networkOf(options, inviter, relay.peers)
   const metrics = await metricsOf(options, observers)
   const tracing = await tracingOf(options, observers)
-  const ipfs = await createIpfs(config, configFolder, { clock, logger: logger.child('ipfshttp') })
+  const ipfs = await createIpfs(config, configFolder, { clock, logger: logger.child('ipfshttp'), relay: relay.nodes })
   const apis = new Apis({ config, configFolder, clock, logger, metrics, tracing })
   const facts = new DaemonFacts({ ipfs, apis, config: () => live?.config ?? config, configFolder, clock })
   const early = lateAccounts(config, logger.child('cluster'))
@@ -124,7 +127,6 @@ async function startDaemonPeer(
     metrics,
     logger: logger.child('cluster'),
   })
-  let peer: Peer | undefined
   if (consensus.sharesHost) await apis.offerOn(network.host)
   await onDuplicateIdentity(network.host, (place, from) => {
     if (!consensus.believes(peer, from)) return
@@ -187,9 +189,11 @@ async function webhooksOf(options: RunPeerOptions, peer: Peer, facts: DaemonFact
 function networkOf(
   { config, configFolder, identity, clock, logger }: RunPeerOptions,
   joins: Inviter,
+  relay: RelayOptions,
 ): Promise<Network> {
   return createNetwork({
     joins,
+    relay,
     dialsDiscovered: config.consensus.crdt !== undefined,
     identity,
     config: hostConfigOf(config.cluster),

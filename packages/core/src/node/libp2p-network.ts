@@ -11,6 +11,7 @@ import {
 } from '@cluster/interface'
 import {
   AddressBook,
+  type ConnectionsDeps,
   defaultConnectionsConfig,
   PeerConnections,
   parsePeerstore,
@@ -38,6 +39,8 @@ export interface Libp2pNetworkOptions {
    * `book`, which must have been loaded. Any other node must be running, and also finds peers by its own means.
    */
   readonly managed?: Startable & { readonly book: AddressBook; readonly dialTimeoutMs: number }
+  /** Reaches members that cannot be dialed. */
+  readonly relays?: ConnectionsDeps['relays']
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
@@ -56,7 +59,7 @@ export async function libp2pNetwork(options: Libp2pNetworkOptions): Promise<Clus
   // next start would mistake them for members.
   await book.setMembers(knownPeers).catch(logError)
   const connections = new PeerConnections(
-    { libp2p, book, clock, random, logger },
+    { libp2p, book, clock, random, logger, relays: options.relays },
     { ...defaultConnectionsConfig, ...(managed ? { dialTimeoutMs: managed.dialTimeoutMs } : { dialsByPeerId: true }) },
   )
   const openStream = managed

@@ -1,4 +1,5 @@
 import { cidOfKey, configValue, isDataOf, keyOf, plainPath, readBack, type Walk, walkDag } from '@cluster/connector-kit'
+import type { RelayOptions } from '@cluster/host/transport'
 import {
   type AbortOptions,
   type Block,
@@ -60,6 +61,8 @@ export interface EmbeddedConnectorOptions {
   onManyChanges?: () => void
   /** Called when corruption is found at run time. After that, `pinLs` omits each CID until that CID is pinned again. */
   onDoubt?: () => void
+  /** Which IPFS nodes belong to members, and may use relays. Default: the node neither relays nor uses relays. */
+  relay?: RelayOptions
 }
 
 interface Running {
@@ -81,6 +84,7 @@ export class EmbeddedConnector implements IpfsConnector {
   readonly #logger: Logger
   readonly #onManyChanges: () => void
   readonly #onDoubt: () => void
+  readonly #relay: RelayOptions | undefined
   readonly #refetching = new Set<CidText>()
   readonly #stopping = new AbortController()
   #node: Running | undefined
@@ -90,7 +94,9 @@ export class EmbeddedConnector implements IpfsConnector {
   #lastServedAt = 0
   #nextVerifyAt = Number.NEGATIVE_INFINITY
 
-  constructor({ config, clock = systemClock, log = silentLogger, onManyChanges, onDoubt }: EmbeddedConnectorOptions) {
+  constructor(options: EmbeddedConnectorOptions) {
+    const { config, clock = systemClock, log = silentLogger, onManyChanges, onDoubt } = options
+    this.#relay = options.relay
     this.#config = config
     this.keepsPins = config.unpin_disable
     this.pinTimeoutMs = config.pin_timeout
@@ -112,7 +118,7 @@ export class EmbeddedConnector implements IpfsConnector {
       const onServe = () => {
         this.#lastServedAt = this.#clock.monotonic()
       }
-      const deps = { onServe, clock: this.#clock, logger: this.#logger }
+      const deps = { onServe, relay: this.#relay, clock: this.#clock, logger: this.#logger }
       const exchange = await Exchange.start({ privateKey, listen, announce, repo, ...deps })
       this.#node = { repo, gc: new GarbageCollector(repo), exchange }
       this.#logger.info('embedded IPFS started', { id: exchange.id, addresses: exchange.addresses })
@@ -220,7 +226,7 @@ export class EmbeddedConnector implements IpfsConnector {
       }
     }
     // Start all dials at once; libp2p itself limits how many run concurrently.
-    await Promise.all(addresses.map(dial))
+    await exchange.relayUnlessDialed(addresses, Promise.all(addresses.map(dial)))
   }
 
   async releaseSwarms(nodes: readonly PeerId[]): Promise<void> {

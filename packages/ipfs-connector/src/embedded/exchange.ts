@@ -1,6 +1,13 @@
 import { Bitswap, type BitswapOptions } from '@cluster/bitswap'
 import { type BlockKey, keyOf, linksOf } from '@cluster/connector-kit'
-import { batchedWrites, fastNoise } from '@cluster/host/transport'
+import {
+  batchedWrites,
+  fastNoise,
+  lazyWebSockets,
+  listenersAmong,
+  type RelayOptions,
+  Relays,
+} from '@cluster/host/transport'
 import { pacedYamux } from '@cluster/host/yamux'
 import {
   announceListenAddresses,
@@ -10,7 +17,7 @@ import {
   type PeerId,
   selfDialGater,
 } from '@cluster/interface'
-import { unlessAborted } from '@cluster/runtime'
+import { pause, unlessAborted } from '@cluster/runtime'
 import { identify } from '@libp2p/identify'
 import { KEEP_ALIVE, type Libp2p, type PrivateKey } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
@@ -26,12 +33,16 @@ export interface ExchangeOptions extends BitswapOptions {
   privateKey: PrivateKey
   listen: readonly MultiaddrText[]
   announce: readonly MultiaddrText[]
+  relay?: RelayOptions | undefined
 }
 
 export interface WalkedBlock {
   readonly size: number
   readonly data?: Uint8Array
 }
+
+/** How long direct dials may take before relays are tried too. Behind NAT, they end only at their timeout. */
+const RELAY_AFTER_MS = 2_000
 
 const NO_DATA = new Uint8Array()
 
@@ -48,9 +59,11 @@ export class Exchange {
   readonly #libp2p: Libp2p
   readonly #bitswap: Bitswap
   readonly #options: ExchangeOptions
+  readonly #relays: Relays | undefined
   readonly #wants = new Map<BlockKey, Want>()
 
-  private constructor(libp2p: Libp2p, bitswap: Bitswap, options: ExchangeOptions) {
+  private constructor(libp2p: Libp2p, bitswap: Bitswap, relays: Relays | undefined, options: ExchangeOptions) {
+    this.#relays = relays
     this.#libp2p = libp2p
     this.#bitswap = bitswap
     this.#options = options
@@ -58,21 +71,30 @@ export class Exchange {
 
   /** Throws PORT_IN_USE, or BAD_REQUEST if it cannot listen on an address. */
   static async start(options: ExchangeOptions): Promise<Exchange> {
-    const libp2p: Libp2p = await createLibp2p({
+    const { relay, clock, logger } = options
+    const relays = relay && new Relays({ ...relay, clock, logger })
+    const webSockets = await lazyWebSockets(options.listen, logger)
+    const { required } = listenersAmong(options.listen)
+    const libp2p = await createLibp2p({
       start: false,
       privateKey: options.privateKey,
-      addresses: { listen: [...options.listen], announce: [...options.announce] },
-      transports: [tcp()],
+      addresses: {
+        // Without any usable address, libp2p refuses to start and names them.
+        listen: required.length > 0 ? required : [...options.listen],
+        announce: [...options.announce],
+      },
+      transports: [tcp(), webSockets.transport, ...(relays ? [relays.transport] : [])],
       connectionProtector: batchedWrites(),
       connectionEncrypters: [fastNoise()],
       streamMuxers: [pacedYamux()],
-      connectionGater: selfDialGater(() => libp2p.getMultiaddrs()),
-      services: { identify: identify(), announceListenAddresses },
+      connectionGater: selfDialGater((): readonly object[] => libp2p.getMultiaddrs()),
+      services: { identify: identify(), announceListenAddresses, optionalListeners: webSockets.listeners },
     })
     const bitswap = new Bitswap(libp2p, options)
     await bitswap.start()
     try {
       await libp2p.start()
+      await libp2p.services.optionalListeners.listen()
     } catch (cause) {
       await libp2p.stop()
       const [address = ''] = options.listen
@@ -81,7 +103,7 @@ export class Exchange {
       }
       throw new ClusterError('BAD_REQUEST', { why: `cannot listen on ${address}: ${errorText(cause)}` }, { cause })
     }
-    return new Exchange(libp2p, bitswap, options)
+    return new Exchange(libp2p, bitswap, relays, options)
   }
 
   async stop(): Promise<void> {
@@ -99,7 +121,8 @@ export class Exchange {
   }
 
   get peers(): readonly PeerId[] {
-    return this.#libp2p.getPeers().map(String)
+    const usable = this.#libp2p.getConnections().filter(({ limits }) => limits === undefined)
+    return [...new Set(usable.map(({ remotePeer }) => `${remotePeer}`))]
   }
 
   /** Connects to a node. libp2p reconnects if the connection is lost. */
@@ -111,6 +134,23 @@ export class Exchange {
       await this.#libp2p.peerStore.merge(peerIdFromString(id), { multiaddrs: [target], tags: { [KEEP_ALIVE]: {} } })
     }
     await this.#libp2p.dial(target, { signal })
+  }
+
+  /**
+   * Gives the direct dials of `addresses` a moment, and then dials the members' nodes among them that are still not
+   * connected through a relay. Resolves when all are connected, or all attempts have ended.
+   */
+  async relayUnlessDialed(addresses: readonly MultiaddrText[], dials: Promise<unknown>): Promise<void> {
+    const relays = this.#relays
+    const nodes = new Set(addresses.flatMap((address) => /\/p2p\/([^/]+)$/.exec(address)?.[1] ?? []))
+    const missing = () => [...nodes].filter((node) => !this.peers.includes(node))
+    if (relays !== undefined) {
+      const waiting = new AbortController()
+      await Promise.race([dials, pause(this.#options.clock, RELAY_AFTER_MS, waiting.signal)]).finally(() => waiting.abort())
+      const relayed = await Promise.all(missing().map((node) => relays.dial(node)))
+      if (relayed.length > 0 && missing().length === 0) return
+    }
+    await dials
   }
 
   /** Stops reconnecting to a node. */

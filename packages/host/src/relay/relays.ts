@@ -1,0 +1,257 @@
+import { type Clock, errorText, isLoopback, type Logger, type MultiaddrText, type PeerId } from '@cluster/interface'
+import { pause } from '@cluster/runtime'
+import {
+  type Connection,
+  type IdentifyResult,
+  type Stream,
+  type StreamHandler,
+  type Transport,
+  transportSymbol,
+} from '@libp2p/interface'
+import { peerIdFromString } from '@libp2p/peer-id'
+import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
+import type { RelayClient } from './client.ts'
+import { type Components, DCUTR, HOP, isDirect, STOP } from './components.ts'
+import type { RelayMembers, RelayServer } from './server.ts'
+
+export interface RelayOptions extends RelayMembers {
+  /** Whether this host relays for other members. It uses their relays in any case. */
+  readonly hop: boolean
+}
+
+export interface RelaysDeps extends RelayOptions {
+  /** The direct addresses of a member, besides those that it announces. */
+  readonly addressesOf?: (peer: PeerId) => readonly MultiaddrText[]
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
+/** How many relays of each direction one dial tries. The next dial tries others. */
+const RELAYS_PER_DIAL = 2
+const DIAL_TIMEOUT_MS = 5_000
+const DIRECT_ADDRESSES_MAX = 16
+/** How often a relayed connection is checked. */
+const CHECK_MS = 1_000
+/** The backoff between attempts to replace a relayed connection with a direct one, in checks. */
+const UPGRADE_CHECKS = { min: 10, max: 120 }
+/** A replaced connection is closed after this many checks in a row, each with less traffic than `QUIET_BYTES`. */
+const QUIET_CHECKS = 5
+const QUIET_BYTES = 8 * 1024
+/** How long a connection through a relay with limits is kept for punching a hole. */
+const LIMITED_MS = 7_000
+
+/**
+ * Connects members that cannot dial each other (docs/operations/starting.md#nat-and-reverse-proxies): through another
+ * member's relay, and then directly if a dial or hole punching succeeds. Each of libp2p's modules is loaded at its first
+ * use. Give `transport` to libp2p, which starts and stops it.
+ */
+export class Relays {
+  readonly #deps: RelaysDeps
+  readonly #stopping = new AbortController()
+  readonly #identified = new WeakMap<Connection, { readonly isRelay: boolean; readonly ip: string | undefined }>()
+  /** The members whose latest connection was relayed. */
+  readonly #relayed = new Set<PeerId>()
+  #components: Components | undefined
+  #client: Promise<RelayClient> | undefined
+  #server: Promise<RelayServer> | undefined
+  #round = 0
+
+  constructor(deps: RelaysDeps) {
+    this.#deps = deps
+  }
+
+  readonly transport = (components: Components): Transport & { start(): Promise<void>; stop(): Promise<void> } => {
+    this.#components = components
+    const isToMember = (address: Multiaddr) =>
+      this.#deps.isMember(/\/p2p\/[^/]+\/p2p-circuit\/p2p\/([^/]+)$/.exec(address.toString())?.[1] ?? '')
+    return {
+      [transportSymbol]: true,
+      [Symbol.toStringTag]: '@libp2p/circuit-relay-v2-transport',
+      dialFilter: (addresses) => addresses.filter((address) => `${address}`.includes('circuit') && isToMember(address)),
+      listenFilter: () => [],
+      dial: (address, { signal }) => this.#dialCircuit(address, signal),
+      createListener() {
+        throw new Error('a relay address cannot be listened on')
+      },
+      start: () => this.#start(),
+      stop: () => this.#stop(),
+    }
+  }
+
+  /** Whether the latest connection to a member was relayed, so that a direct dial will probably time out. */
+  wasRelayed(peer: PeerId): boolean {
+    return this.#relayed.has(peer)
+  }
+
+  /** Dials a member through connected members. Returns undefined if none of them can relay to it. */
+  async dial(peer: PeerId): Promise<Connection | undefined> {
+    if (!this.#deps.isMember(peer)) return undefined
+    for (const relay of this.#candidates(peer)) {
+      const signal = AbortSignal.any([this.#stopping.signal, AbortSignal.timeout(DIAL_TIMEOUT_MS)])
+      try {
+        return await this.#dialCircuit(relay.remoteAddr.encapsulate(`/p2p-circuit/p2p/${peer}`), signal)
+      } catch (err) {
+        if (this.#stopping.signal.aborted) break
+        this.#deps.logger.debug(`cannot reach ${peer} through ${relay.remotePeer}`, { err: errorText(err) })
+        // The other member is probably failing in the same way, and can reach this one once it has a reservation.
+        this.#background(this.#loadClient().then((client) => client.reserve(relay)))
+      }
+    }
+    return undefined
+  }
+
+  get #host(): Components {
+    if (this.#components === undefined) throw new Error('the relay transport belongs to no host')
+    return this.#components
+  }
+
+  async #start(): Promise<void> {
+    const { events, registrar } = this.#host
+    const { signal } = this.#stopping
+    events.addEventListener('peer:identify', ({ detail }) => this.#onIdentify(detail), { signal })
+    events.addEventListener('connection:open', ({ detail }) => this.#onOpen(detail), { signal })
+    const handle = (protocol: string, handler: StreamHandler, maxInboundStreams: number) => {
+      const forMembers = async (stream: Stream, connection: Connection) => {
+        if (this.#deps.isMember(`${connection.remotePeer}`)) await handler(stream, connection)
+        else stream.abort(new Error('only members may use a relay'))
+      }
+      return registrar.handle(protocol, forMembers, { maxInboundStreams, runOnLimitedConnection: protocol === DCUTR })
+    }
+    await handle(STOP, async (...args) => (await this.#loadClient()).handle(...args), 512)
+    await handle(DCUTR, (stream, connection) => this.#punch(connection, stream), 2)
+    if (this.#deps.hop) await handle(HOP, async (...args) => (await this.#loadServer()).handle(...args), 512)
+  }
+
+  async #stop(): Promise<void> {
+    this.#stopping.abort()
+    await Promise.allSettled([this.#client, this.#server].map(async (part) => (await part)?.stop()))
+  }
+
+  #loadClient(): Promise<RelayClient> {
+    this.#client ??= import('./client.ts').then(({ startRelayClient }) => startRelayClient(this.#host))
+    return this.#client
+  }
+
+  #loadServer(): Promise<RelayServer> {
+    this.#server ??= import('./server.ts').then(({ startRelayServer }) => startRelayServer(this.#host, this.#deps))
+    return this.#server
+  }
+
+  #background(work: Promise<unknown>): void {
+    work.catch((err: unknown) => this.#deps.logger.debug('a relay task failed', { err: errorText(err) }))
+  }
+
+  #direct(peer?: PeerId): Connection[] {
+    const id = peer === undefined ? undefined : peerIdFromString(peer)
+    return this.#host.connectionManager.getConnections(id).filter(isDirect)
+  }
+
+  /** Members that this host has dialed come first: they accept connections, so the other member can reach them too. */
+  #candidates(peer: PeerId): readonly Connection[] {
+    const relays = this.#direct().filter((connection) => {
+      const relay = `${connection.remotePeer}`
+      return this.#identified.get(connection)?.isRelay && relay !== peer && this.#deps.isMember(relay)
+    })
+    const round = this.#round++
+    const some = (direction: Connection['direction']) => {
+      const all = relays.filter((relay) => relay.direction === direction)
+      const first = (round * RELAYS_PER_DIAL) % (all.length || 1)
+      return [...all.slice(first), ...all.slice(0, first)].slice(0, RELAYS_PER_DIAL)
+    }
+    return [...some('outbound'), ...some('inbound')]
+  }
+
+  async #dialCircuit(address: Multiaddr, signal: AbortSignal): Promise<Connection> {
+    const connection = await (await this.#loadClient()).dial(address, signal)
+    if (connection.limits === undefined) return connection
+    const peer = `${connection.remotePeer}`
+    while (connection.status === 'open' && this.#direct(peer).length === 0)
+      await pause(this.#deps.clock, CHECK_MS / 10, this.#stopping.signal)
+    const [direct] = this.#direct(peer)
+    if (direct === undefined) throw new Error('the relay limits time and data, as Go does, and hole punching failed')
+    return direct
+  }
+
+  #onIdentify({ connection, protocols, observedAddr }: IdentifyResult): void {
+    // An identify push has no observed address, and may have no protocols.
+    const known = this.#identified.get(connection)
+    const ip = /^\/ip[46]\/[^/]+/.exec(`${observedAddr}`)?.[0] ?? known?.ip
+    const isRelay = protocols.length === 0 ? known?.isRelay === true : protocols.includes(HOP)
+    this.#identified.set(connection, { isRelay, ip })
+    if (!isRelay || known !== undefined || !connection.direct) return
+    // A relay that has restarted can restore the connections that it carried.
+    for (const peer of this.#relayed) {
+      if (!this.#deps.isMember(peer)) this.#relayed.delete(peer)
+      else if (this.#host.connectionManager.getConnections(peerIdFromString(peer)).length === 0)
+        this.#background(this.dial(peer))
+    }
+  }
+
+  #onOpen(connection: Connection): void {
+    const peer = `${connection.remotePeer}`
+    if (connection.direct) {
+      if (this.#relayed.delete(peer)) this.#deps.logger.info(`connected to ${peer} directly`)
+      return
+    }
+    if (connection.limits !== undefined) {
+      this.#background(this.#punchOnly(connection))
+      return
+    }
+    if (!this.#relayed.has(peer) && this.#direct(peer).length === 0 && this.#deps.isMember(peer)) {
+      this.#relayed.add(peer)
+      this.#deps.logger.info(`connected to ${peer} through a relay`, { address: `${connection.remoteAddr}` })
+    }
+    this.#background(this.#replace(connection))
+  }
+
+  /** Go's relay ends a circuit after two minutes or 128 KiB, so nothing but hole punching runs on one. */
+  async #punchOnly(limited: Connection): Promise<void> {
+    if (limited.direction === 'inbound') this.#background(this.#punch(limited))
+    await pause(this.#deps.clock, LIMITED_MS, this.#stopping.signal)
+    await limited.close()
+  }
+
+  /** Keeps trying to connect directly, and then closes the relayed connection once no transfer is using it. */
+  async #replace(relayed: Connection): Promise<void> {
+    const peer = `${relayed.remotePeer}`
+    const client = await this.#loadClient()
+    let [wait, backoff, quiet] = [0, UPGRADE_CHECKS.min, 0]
+    while (relayed.status === 'open') {
+      const isReplaced = this.#direct(peer).length > 0
+      quiet = client.takeTraffic(peer) < QUIET_BYTES && isReplaced ? quiet + 1 : 0
+      if (quiet > QUIET_CHECKS) return relayed.close()
+      if (!isReplaced && wait-- <= 0) {
+        this.#background(this.#dialDirectly(relayed))
+        if (relayed.direction === 'inbound') this.#background(this.#punch(relayed))
+        wait = backoff
+        backoff = Math.min(2 * backoff, UPGRADE_CHECKS.max)
+      }
+      await pause(this.#deps.clock, CHECK_MS, this.#stopping.signal)
+    }
+  }
+
+  async #dialDirectly({ remotePeer }: Connection): Promise<void> {
+    const { peerStore, connectionManager } = this.#host
+    const announced = (await peerStore.get(remotePeer)).addresses.map(({ multiaddr }) => `${multiaddr}`)
+    const known = [...(this.#deps.addressesOf?.(`${remotePeer}`) ?? []), ...announced.filter((one) => !isLoopback(one))]
+    const direct = known.filter((address) => !address.includes('/p2p-circuit'))
+    const addresses = new Set(direct.map((address) => address.replace(/(\/p2p\/[^/]+)?$/, `/p2p/${remotePeer}`)))
+    for (const address of [...addresses].slice(0, DIRECT_ADDRESSES_MAX)) {
+      if (this.#direct(`${remotePeer}`).length > 0) return
+      const signal = AbortSignal.any([this.#stopping.signal, AbortSignal.timeout(DIAL_TIMEOUT_MS)])
+      // Failure is the normal outcome, and the relayed connection stays.
+      await connectionManager.openConnection(multiaddr(address), { signal }).catch(() => undefined)
+    }
+  }
+
+  async #punch(relayed: Connection, stream?: Stream): Promise<void> {
+    const members = this.#direct().filter(({ remotePeer }) => this.#deps.isMember(`${remotePeer}`))
+    const ips = new Set(members.flatMap((connection) => this.#identified.get(connection)?.ip ?? []))
+    if (relayed.direct || !this.#deps.isMember(`${relayed.remotePeer}`)) {
+      stream?.abort(new Error('hole punching needs a relayed connection to a member'))
+      return
+    }
+    const { punchHole } = await import('./hole-punch.ts')
+    await punchHole(this.#host, [...ips], relayed, stream)
+  }
+}
