@@ -50,11 +50,13 @@ export const LONG_FILES: readonly string[] = [
   'tests/e2e/test/hosts.timed.test.ts',
   'tests/e2e/test/incremental-add.test.ts',
   'tests/e2e/test/large-join.test.ts',
+  'tests/e2e/test/nat.test.ts',
   'tests/e2e/test/networks.kubo.test.ts',
   'tests/e2e/test/networks.test.ts',
   'tests/e2e/test/own-work.timed.test.ts',
   'tests/e2e/test/rounds.test.ts',
   'tests/e2e/test/soak.test.ts',
+  'tests/interop/test/nat.test.ts',
   'tests/interop/test/networks.test.ts',
   'tests/interop/test/soak.test.ts',
 ]

@@ -85,11 +85,13 @@ it("a peer's identify response matches Go's, except as listed in docs/compatibil
   const { protocols, protocolVersion, agentVersion, signedPeerRecord } = await identified(address)
   const missing = GO.protocols.filter((protocol) => !protocols.includes(protocol))
   const more = protocols.filter((protocol) => !GO.protocols.includes(protocol))
-  expect(missing).toEqual(['/libp2p/autonat/1.0.0', '/libp2p/circuit/relay/0.2.0/stop', '/meshsub/1.3.0'])
+  expect(missing).toEqual(['/libp2p/autonat/1.0.0', '/meshsub/1.3.0'])
   expect(more.toSorted()).toEqual([
     '/ipfs-cluster-typescript/twin/1.0.0',
     '/ipfscluster/1.0/rpc/kept',
     '/ipfscluster/1.0/rpc/kept-streaming',
+    '/libp2p/circuit/relay/0.2.0/hop',
+    '/libp2p/dcutr',
   ])
   expect([GO.protocolVersion, protocolVersion]).toEqual(['', 'ipfs/0.1.0'])
   expect(GO.agentVersion).toBe('github.com/ipfs-cluster/ipfs-cluster@')

@@ -10,6 +10,8 @@ import {
   type Host,
   type HostConfig,
   type HostDeps,
+  type RelayOptions,
+  Relays,
   startHost,
 } from '../src/index.ts'
 
@@ -21,6 +23,7 @@ export interface TestPeer extends AsyncDisposable {
   addresses(): readonly MultiaddrText[]
   bandwidth: BandwidthCounter
   logger: MemoryLogger
+  relays: Relays | undefined
 }
 
 export const SECRET = new Uint8Array(32).fill(7)
@@ -28,6 +31,7 @@ export const SECRET = new Uint8Array(32).fill(7)
 export interface TestPeerExtras {
   privateKey?: PrivateKey
   agentVersion?: string
+  relay?: RelayOptions
   dns?: HostDeps['dns']
   /** The clock for `PeerConnections`. */
   clock?: Clock
@@ -54,10 +58,15 @@ export async function startPeer(config: Partial<HostConfig> = {}, extras: TestPe
   const bandwidth = new BandwidthCounter(systemClock.monotonic)
   const agentVersion = extras.agentVersion ?? 'test/1'
   const dns = extras.dns ? { dns: extras.dns } : {}
-  const host = await createHost({ privateKey, book, logger, agentVersion, bandwidth, ...dns }, full)
+  const addressesOf = (peer: PeerId) => book.addressesOf(peer)
+  const relays = extras.relay && new Relays({ ...extras.relay, addressesOf, clock: systemClock, logger })
+  const host = await createHost(
+    { privateKey, book, logger, agentVersion, bandwidth, ...dns, ...(relays && { relays }) },
+    full,
+  )
   await startHost(host, full)
   const connections = new PeerConnections(
-    { libp2p: host, book, clock: extras.clock ?? systemClock, random: new SeededRandom(1), logger },
+    { libp2p: host, book, clock: extras.clock ?? systemClock, random: new SeededRandom(1), logger, relays },
     { ...defaultConnectionsConfig, dialTimeoutMs: full.dialTimeoutMs },
   )
   await connections.start()
@@ -68,6 +77,7 @@ export async function startPeer(config: Partial<HostConfig> = {}, extras: TestPe
     connections,
     bandwidth,
     logger,
+    relays,
     addresses: () => host.getMultiaddrs().map(String),
     async [Symbol.asyncDispose]() {
       await connections.stop()

@@ -248,6 +248,7 @@ export class PeerConnections implements Startable {
     const connection =
       known ??
       (await this.#dialEach(peer, () => found, attempts)) ??
+      this.#connection(peer) ??
       (clock.monotonic() - since >= RELAY_AFTER_MS ? await relays?.dial(peer) : undefined)
     if (connection !== undefined) {
       this.#failures.delete(peer)

@@ -3,6 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Kubo } from '@cluster/testkit'
+import { CTL } from '../src/command.ts'
 import { Peer, type PeerSetup } from '../src/peer.ts'
 import { type Host, Lab } from './hosts.ts'
 
@@ -116,6 +117,24 @@ export class LabCluster implements AsyncDisposable {
   /** Like `addPeer`, but the peer is behind a NAT at `address` and cannot accept connections. */
   async addBehindNat(address: string, ports: 'kept' | 'random'): Promise<LabPeer> {
     return this.#peerOn(this.lab.addBehindNat(address, ports))
+  }
+
+  /** Runs `init` of Go's service on a host, and starts a Kubo there. */
+  async addGo(service: string, adding: Promise<Host>): Promise<LabPeer> {
+    const name = `go${++this.#count}`
+    const host = await adding
+    const { enter } = host.namespace
+    this.#kubos.push(await Kubo.start({ enter }))
+    const ports = { cluster: CLUSTER, rest: await host.namespace.expose(REST), proxy: 0, pinsvc: 0, swarm: 0 }
+    const setup = { name, folder: join(this.#folder, name), ports, secret: this.secret, ipfs: KUBO, enter }
+    const peer = new LabPeer(host, { ...setup, env: { CLUSTER_MDNSINTERVAL: '0s' }, programs: { service, ctl: CTL } })
+    this.peers.push(peer)
+    const { code, stderr } = await peer.service(
+      ['init', '--consensus', this.#options.consensus ?? 'raft'],
+      peer.initEnv,
+    )
+    if (code !== 0) throw new Error(`init of ${name} exited with code ${code}: ${stderr}`)
+    return peer
   }
 
   get #hasKubo(): boolean {

@@ -48,7 +48,9 @@ async function run(kubo: boolean, chosen: readonly string[]): Promise<ReadonlyMa
     row.add(test)
     rows.set(test.fullName, row)
   }
-  const files = kubo ? ['networks.kubo'] : ['tests/e2e/test/networks.test', 'tests/e2e/test/hosts']
+  const files = kubo
+    ? ['networks.kubo']
+    : ['tests/e2e/test/networks.test', 'tests/e2e/test/hosts', 'tests/e2e/test/nat']
   const vitest = await startVitest('test', files, {
     root: join(import.meta.dirname, '../../..'),
     project: kubo ? ['interop'] : ['e2e', 'timed'],

@@ -34,7 +34,7 @@ it('does not warn if another key requires that value', () => {
 })
 
 it('does not warn if the value matches the actual behavior', () => {
-  expect(warningsOf(changed({ 'cluster.enable_relay_hop': false, 'cluster.resource_manager': {} }))).toEqual([])
+  expect(warningsOf(changed({ 'cluster.resource_manager': {} }))).toEqual([])
 })
 
 it('if Go has changed an initial value, only warns about values that no release wrote', () => {

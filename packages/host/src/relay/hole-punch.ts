@@ -30,7 +30,7 @@ export async function punchHole(
     }),
     // Without known addresses the module skips its ordinary dial, which the caller has tried.
     peerStore: withMethods(host.peerStore, {
-      get: async (peer) => ({ ...(await host.peerStore.get(peer)), addresses: [] }),
+      get: async (id) => ({ id, addresses: [], protocols: [], metadata: new Map(), tags: new Map() }),
     }),
     connectionManager: withMethods(host.connectionManager, {
       openConnection: (target, { initiator = true } = {}) => {

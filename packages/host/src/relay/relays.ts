@@ -37,6 +37,8 @@ const UPGRADE_CHECKS = { min: 10, max: 120 }
 /** A replaced connection is closed after this many checks in a row, each with less traffic than `QUIET_BYTES`. */
 const QUIET_CHECKS = 5
 const QUIET_BYTES = 8 * 1024
+/** Long-lived streams, such as raft's, may never be quiet. They move when their connection closes. */
+const REPLACED_CHECKS_MAX = 600
 /** How long a connection through a relay with limits is kept for punching a hole. */
 const LIMITED_MS = 7_000
 
@@ -215,11 +217,13 @@ export class Relays {
   async #replace(relayed: Connection): Promise<void> {
     const peer = `${relayed.remotePeer}`
     const client = await this.#loadClient()
-    let [wait, backoff, quiet] = [0, UPGRADE_CHECKS.min, 0]
+    // The first attempt waits for one check, in which identify brings the other side's addresses.
+    let [wait, backoff, quiet, replaced] = [1, UPGRADE_CHECKS.min, 0, 0]
     while (relayed.status === 'open') {
       const isReplaced = this.#direct(peer).length > 0
       quiet = client.takeTraffic(peer) < QUIET_BYTES && isReplaced ? quiet + 1 : 0
-      if (quiet > QUIET_CHECKS) return relayed.close()
+      replaced = isReplaced ? replaced + 1 : 0
+      if (quiet > QUIET_CHECKS || replaced > REPLACED_CHECKS_MAX) return relayed.close()
       if (!isReplaced && wait-- <= 0) {
         this.#background(this.#dialDirectly(relayed))
         if (relayed.direction === 'inbound') this.#background(this.#punch(relayed))

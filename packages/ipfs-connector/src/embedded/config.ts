@@ -35,7 +35,7 @@ export const embeddedSection = z.strictObject({
     .describe('Directory for the blocks, pins and key of the node, relative to the configuration directory.'),
   listen_multiaddress: addresses
     .default(['/ip4/0.0.0.0/tcp/4001', '/ip6/::/tcp/4001'])
-    .describe('TCP multiaddresses on which the node listens for other IPFS nodes.'),
+    .describe('TCP or `/ws` multiaddresses on which the node listens for other IPFS nodes.'),
   announce_multiaddress: addresses
     .default([])
     .describe(
@@ -48,7 +48,7 @@ export const embeddedSection = z.strictObject({
     })
     .optional()
     .describe(
-      'TCP multiaddresses of IPFS nodes to stay connected to, each ending in `/p2p/ID`. The node has no content ' +
+      'TCP or WebSocket multiaddresses of IPFS nodes to stay connected to, each ending in `/p2p/ID`. The node has no content ' +
         'routing, so it only fetches from these nodes, the nodes of other peers, and the origins of a pin.',
     ),
   storage_max: z
