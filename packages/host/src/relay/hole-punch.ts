@@ -57,10 +57,13 @@ async function dialFrom(
   const target = socket === undefined ? undefined : multiaddr(`${socket}/p2p/${remotePeer}`)
   const transport = target && transportManager.dialTransportForMultiaddr(target)
   if (target === undefined || transport === undefined) throw new Error(`cannot punch a hole to ${address}`)
+  // The socket keeps its signal and is destroyed when that fires, so the timer must end with the dial.
+  const dialing = new AbortController()
+  const timer = setTimeout(() => dialing.abort(), TIMEOUT_MS).unref()
   const options = {
     localPort,
     initiator,
-    signal: AbortSignal.timeout(TIMEOUT_MS),
+    signal: dialing.signal,
     upgrader: withMethods(upgrader, {
       upgradeOutbound(connection, given) {
         // Both sides have dialed, but yamux needs one of them to be the server.
@@ -69,7 +72,7 @@ async function dialFrom(
       },
     }),
   }
-  return transport.dial(target, options)
+  return transport.dial(target, options).finally(() => clearTimeout(timer))
 }
 
 async function freePort(): Promise<number> {
