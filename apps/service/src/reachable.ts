@@ -30,5 +30,5 @@ export function reachableAddresses(
       .filter((ip) => ip.includes(':') === (version === 'ip6'))
       .map((ip) => address.replace(WILDCARD, `/${version}/${ip}`))
   })
-  return expanded.filter((address) => /\/tcp\/\d+$/.test(address) && !isLoopback(address))
+  return expanded.filter((address) => /\/tcp\/\d+(\/ws)?$/.test(address) && !isLoopback(address))
 }

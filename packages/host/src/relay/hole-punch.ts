@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import { createServer } from 'node:net'
+import type { Clock } from '@cluster/interface'
 import { withMethods } from '@cluster/runtime'
 import { dcutr } from '@libp2p/dcutr'
 import type { Connection, Stream } from '@libp2p/interface'
@@ -19,7 +20,7 @@ const TIMEOUT_MS = 5_000
  */
 export async function punchHole(
   host: Components,
-  ips: readonly string[],
+  { ips, clock }: { readonly ips: readonly string[]; readonly clock: Clock },
   relayed: Connection,
   stream?: Stream,
 ): Promise<void> {
@@ -35,7 +36,9 @@ export async function punchHole(
     connectionManager: withMethods(host.connectionManager, {
       openConnection: (target, { initiator = true } = {}) => {
         const addresses = [target].flat().filter(isMultiaddr).slice(0, ADDRESSES_MAX)
-        return Promise.any(addresses.map((address) => dialFrom(host, localPort, address, relayed, initiator)))
+        return Promise.any(
+          addresses.map((address) => dialFrom(host, { localPort, clock }, address, relayed, initiator)),
+        )
       },
     }),
   })
@@ -48,7 +51,7 @@ export async function punchHole(
 /** Bypasses libp2p's dial queue, which drops the options that a simultaneous open needs. */
 async function dialFrom(
   { transportManager, upgrader }: Components,
-  localPort: number,
+  { localPort, clock }: { readonly localPort: number; readonly clock: Clock },
   address: Multiaddr,
   { remotePeer }: Connection,
   initiator: boolean,
@@ -59,7 +62,7 @@ async function dialFrom(
   if (target === undefined || transport === undefined) throw new Error(`cannot punch a hole to ${address}`)
   // The socket keeps its signal and is destroyed when that fires, so the timer must end with the dial.
   const dialing = new AbortController()
-  const timer = setTimeout(() => dialing.abort(), TIMEOUT_MS).unref()
+  const timer = clock.schedule(TIMEOUT_MS, () => dialing.abort())
   const options = {
     localPort,
     initiator,
@@ -72,7 +75,7 @@ async function dialFrom(
       },
     }),
   }
-  return transport.dial(target, options).finally(() => clearTimeout(timer))
+  return transport.dial(target, options).finally(() => timer.cancel())
 }
 
 async function freePort(): Promise<number> {

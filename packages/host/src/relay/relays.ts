@@ -256,6 +256,6 @@ export class Relays {
       return
     }
     const { punchHole } = await import('./hole-punch.ts')
-    await punchHole(this.#host, [...ips], relayed, stream)
+    await punchHole(this.#host, { ips: [...ips], clock: this.#deps.clock }, relayed, stream)
   }
 }
