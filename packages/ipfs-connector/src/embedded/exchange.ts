@@ -146,7 +146,9 @@ export class Exchange {
     const missing = () => [...nodes].filter((node) => !this.peers.includes(node))
     if (relays !== undefined) {
       const waiting = new AbortController()
-      await Promise.race([dials, pause(this.#options.clock, RELAY_AFTER_MS, waiting.signal)]).finally(() => waiting.abort())
+      await Promise.race([dials, pause(this.#options.clock, RELAY_AFTER_MS, waiting.signal)]).finally(() =>
+        waiting.abort(),
+      )
       const relayed = await Promise.all(missing().map((node) => relays.dial(node)))
       if (relayed.length > 0 && missing().length === 0) return
     }
