@@ -3,6 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Kubo } from '@cluster/testkit'
+import { CTL } from '../src/command.ts'
 import { Peer, type PeerSetup } from '../src/peer.ts'
 import { type Host, Lab } from './hosts.ts'
 
@@ -35,11 +36,23 @@ export class LabPeer extends Peer {
     const { secret = '', name } = this.setup
     return { CLUSTER_SECRET: secret, CLUSTER_PEERNAME: name }
   }
+
+  /** Replaces this peer's configuration with one from a join token, and starts it. */
+  async joinByToken(inviter: Peer): Promise<void> {
+    const token = (await inviter.ctlOk('peers', 'invite')).trim().split(' ').at(-1) ?? ''
+    await rm(this.setup.folder, { recursive: true })
+    const { code, stderr } = await this.service(['init', '--join', token], { CLUSTER_PEERNAME: this.name })
+    if (code !== 0) throw new Error(`${this.name} cannot join: ${stderr}`)
+    this.start()
+    await this.ready()
+  }
 }
 
 export interface LabOptions {
   /** The IPFS node of each peer. Default: embedded. */
   readonly ipfs?: 'embedded' | 'kubo'
+  /** Default: raft. */
+  readonly consensus?: 'crdt'
   /** Environment variables of every peer. */
   readonly env?: Readonly<Record<string, string>>
 }
@@ -101,6 +114,29 @@ export class LabCluster implements AsyncDisposable {
     return peer
   }
 
+  /** Like `addPeer`, but the peer is behind a NAT at `address` and cannot accept connections. */
+  async addBehindNat(address: string, ports: 'kept' | 'random'): Promise<LabPeer> {
+    return this.#peerOn(this.lab.addBehindNat(address, ports))
+  }
+
+  /** Runs `init` of Go's service on a host, and starts a Kubo there. */
+  async addGo(service: string, adding: Promise<Host>): Promise<LabPeer> {
+    const name = `go${++this.#count}`
+    const host = await adding
+    const { enter } = host.namespace
+    this.#kubos.push(await Kubo.start({ enter }))
+    const ports = { cluster: CLUSTER, rest: await host.namespace.expose(REST), proxy: 0, pinsvc: 0, swarm: 0 }
+    const setup = { name, folder: join(this.#folder, name), ports, secret: this.secret, ipfs: KUBO, enter }
+    const peer = new LabPeer(host, { ...setup, env: { CLUSTER_MDNSINTERVAL: '0s' }, programs: { service, ctl: CTL } })
+    this.peers.push(peer)
+    const { code, stderr } = await peer.service(
+      ['init', '--consensus', this.#options.consensus ?? 'raft'],
+      peer.initEnv,
+    )
+    if (code !== 0) throw new Error(`init of ${name} exited with code ${code}: ${stderr}`)
+    return peer
+  }
+
   get #hasKubo(): boolean {
     return this.#options.ipfs === 'kubo'
   }
@@ -115,7 +151,9 @@ export class LabCluster implements AsyncDisposable {
     if (this.#hasKubo) this.#kubos.push(await Kubo.start({ enter, announce: advertised.swarm }))
     const env = { ...BASE_ENV, ...this.#options.env }
     const ipfs = this.#hasKubo ? KUBO : 'embedded'
-    const peer = new LabPeer(host, { name, folder, ports, secret: this.secret, ipfs, env, enter })
+    const { consensus } = this.#options
+    const setup = { name, folder, ports, secret: this.secret, env, enter, ...(consensus && { consensus }) }
+    const peer = new LabPeer(host, { ...setup, ipfs })
     this.peers.push(peer)
     await peer.init()
     return peer
