@@ -1,5 +1,6 @@
 import { errorText, type Logger, type MultiaddrText } from '@cluster/interface'
 import { withMethods } from '@cluster/runtime'
+import { trustSystemAuthorities } from '@cluster/runtime/http'
 import { type MultiaddrConnection, type Transport, transportSymbol, type Upgrader } from '@libp2p/interface'
 import { AbstractMultiaddrConnection } from '@libp2p/utils'
 import type { WebSocketsComponents } from '@libp2p/websockets'
@@ -19,7 +20,10 @@ export interface OptionalListeners {
  */
 export async function lazyWebSockets(listen: readonly MultiaddrText[], logger: Logger) {
   const { required, optional } = listenersAmong(listen)
-  const load = () => import('@libp2p/websockets')
+  const load = () => {
+    trustSystemAuthorities()
+    return import('@libp2p/websockets')
+  }
   const loaded = [...required, ...optional].some(isWebSocket) ? await load() : undefined
   const filter = (addresses: Multiaddr[]) => addresses.filter((address) => isWebSocket(address.toString()))
   const transport = (components: Components): Transport => {
