@@ -130,9 +130,8 @@ export const nameOf = (path: string): string => {
 async function* download(url: string): AsyncIterable<Uint8Array> {
   try {
     using response = await get(url)
-    // 204 and 205 have no content, not even an empty one.
-    if (response.status >= 300 || response.status === 204 || response.status === 205)
-      throw new Error(`HTTP status ${response.status}${response.via}`)
+    // 204 and 205 have no content, not even an empty one, and 206 has only a part.
+    if (response.status >= 204) throw new Error(`HTTP status ${response.status}${response.via}`)
     yield* response.body
   } catch (err) {
     throw new RestError(

@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import { type AddressInfo, createServer as createTcpServer } from 'node:net'
 import { freePort, TestProxy } from '@cluster/testkit'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { resolveHosts } from '../src/hosts.ts'
@@ -48,4 +48,24 @@ it("names the proxy instead of printing the proxy's error page", async () => {
 it('does not blame the peer when the proxy is down', async () => {
   const run = await runProgram(['--host', 'cluster.test', 'id'], { HTTP_PROXY: `127.0.0.1:${await freePort()}` })
   expect(run).toEqual({ code: 1, stdout: expect.stringContaining('HTTP_PROXY: no proxy is listening'), stderr: '' })
+})
+
+it.each([
+  ['Content-Type: application/x-ndjson\r\nConnection: close', 'neither a length nor chunks'],
+  ['Content-Length: 0', 'not from the API'],
+])('fails if the proxy answers with "%s", which could hide a loss', async (headers, why) => {
+  const proxy = createTcpServer((socket) =>
+    socket.once('data', () => socket.end(`HTTP/1.1 200 OK\r\n${headers}\r\n\r\n`)),
+  )
+  await once(proxy.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => void proxy.close())
+  const env = { HTTP_PROXY: `127.0.0.1:${(proxy.address() as AddressInfo).port}` }
+  for (const words of [
+    ['pin', 'ls'],
+    ['add', import.meta.filename],
+    ['get', '--format=car', '-o', '-', 'bafkqaaa'],
+  ]) {
+    const { code, stdout, stderr } = await runProgram(['--host', 'cluster.test', ...words], env)
+    expect([code === 0, stdout + stderr]).toEqual([false, expect.stringContaining(why)])
+  }
 })

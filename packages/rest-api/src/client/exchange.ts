@@ -81,6 +81,18 @@ async function failureOf(endpoint: Endpoint, response: TransportResponse): Promi
   return new RestError(status, `${endpointText(endpoint)}: HTTP status ${status}${via}`)
 }
 
+/**
+ * Returns why a response from an HTTP proxy cannot be relied on. Lists and archives have no end marker, so only HTTP's
+ * framing shows that they are whole.
+ */
+function proxyFault({ via, status, header }: TransportResponse, { answer }: Route): string | undefined {
+  if (!via || status === 204 || answer.kind === 'one') return undefined
+  if (header('content-type') === undefined && status === 200) return 'the response is not from the API'
+  if (header('content-length') === undefined && header('transfer-encoding') === undefined)
+    return 'the response has neither a length nor chunks, so a part of it would pass for the whole'
+  return undefined
+}
+
 const transportError = (endpoint: Endpoint, err: unknown): RestError =>
   err instanceof RestError
     ? err
@@ -285,9 +297,13 @@ export class Exchange {
       if (age !== undefined) call.onAge?.(age)
       const expected =
         route.answer.kind === 'one' && route.answer.status !== undefined ? [200, 503] : [200, 202, 204, 206]
-      if (expected.includes(response.status))
-        return timeout ? { ...response, body: timed(response.body, timeout) } : response
-      throw await failureOf(endpoint, response)
+      if (!expected.includes(response.status)) throw await failureOf(endpoint, response)
+      const fault = proxyFault(response, route)
+      if (fault === undefined) return timeout ? { ...response, body: timed(response.body, timeout) } : response
+      // Leaving the loop cancels the request.
+      for await (const _ of response.body) break
+      const fix = 'Fix: use HTTPS, or add the host to NO_PROXY'
+      throw new RestError(502, `${endpointText(endpoint)}: ${fault}${response.via}. ${fix}`)
     } catch (err) {
       throw transportError(endpoint, err)
     }
