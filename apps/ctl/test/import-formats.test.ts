@@ -58,6 +58,17 @@ it('reads or refuses each key of the lines of a bulk request', async () => {
   })
 })
 
+it('fails for a bulk request that lacks lines, or that unpins a path', async () => {
+  const failures = async (...lines: object[]) =>
+    (await read(lines.map((line) => JSON.stringify(line)).join('\n'))).failures
+  expect(await failures({ type: 'pin', cid: A }, { type: 'end', changes: 6 })).toMatchObject([
+    { why: 'the end line counts 6 changes, but 1 precede it' },
+  ])
+  expect(await failures({ type: 'unpin', path: `/ipfs/${A}` })).toMatchObject([
+    { why: expect.stringContaining('an unpin cannot be imported') },
+  ])
+})
+
 describe('however it is saved', () => {
   it('a table keeps its CIDs, names and metadata', async () => {
     const style = fc.record({ mark: fc.constantFrom(',', ';', '\t'), quotesAll: fc.boolean(), flips: fc.boolean() })

@@ -109,7 +109,7 @@ const isExported = (object: Fields): boolean =>
 
 /** Whether an object is a line of a `POST /bulk` body. A pin of a cluster has the same type, but more keys. */
 const isBulkLine = (object: Fields): boolean =>
-  'cid' in object && (object.type === 'unpin' || (object.type === 'pin' && !EXPORT_KEYS.some((key) => key in object)))
+  object.type === 'unpin' || ('cid' in object && object.type === 'pin' && !EXPORT_KEYS.some((key) => key in object))
 
 const isBulkEnd = ({ type, changes, ...others }: Fields): boolean =>
   type === 'end' && typeof changes === 'number' && Object.keys(others).length === 0
@@ -142,6 +142,8 @@ function fieldsIn(object: Fields): readonly Field[] {
 class JsonWalk {
   readonly #layout: Layout
   readonly pagination = new Pagination()
+  /** Since the start, or the last end line of a bulk body. */
+  #objects = 0
 
   constructor(layout: Layout) {
     this.#layout = layout
@@ -160,7 +162,8 @@ class JsonWalk {
 
   *#object(at: string, object: Fields): Generator<Read<Pin>> {
     if (isAccountRecord(object)) return this.#layout.warn(ACCOUNTS_SKIPPED)
-    if (isBulkEnd(object)) return
+    if (isBulkEnd(object)) return yield* this.#bulkEnd(at, object)
+    this.#objects++
     if (isBulkLine(object)) return yield this.#bulkLine(at, object)
     if ('cid' in object && isExported(object)) return yield* this.#exported(at, object)
     const fields = fieldsIn(object)
@@ -198,9 +201,16 @@ class JsonWalk {
     }
   }
 
+  *#bulkEnd(at: string, { changes }: Fields): Generator<Read<Pin>> {
+    const read = this.#objects
+    this.#objects = 0
+    if (read !== changes)
+      yield { at, cid: undefined, why: `the end line counts ${changes} changes, but ${read} precede it` }
+  }
+
   /** Unlike an export, such a line was written for this cluster, so a key that would be ignored is refused. */
   #bulkLine(at: string, { meta, ...line }: Fields): Read<Pin> {
-    const cid = String(unlinked(line.cid))
+    const cid = String(unlinked(line.cid ?? line.path))
     if (line.type === 'unpin') return { at, cid, why: 'an unpin cannot be imported: use `pin rm`, or POST /bulk' }
     if (meta && line.metadata) return { at, cid, why: 'it has both meta and metadata: keep one' }
     const object = meta ? { ...line, metadata: textValues(meta) } : line
