@@ -1,4 +1,4 @@
-import { lstatSync, mkdtempSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs'
+import { accessSync, constants, lstatSync, mkdtempSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs'
 import { basename, dirname, sep } from 'node:path'
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
@@ -35,6 +35,9 @@ function checkTarget(target: string, isForced: boolean, subject = 'it'): void {
 
 /** Yields the renames that merge the directory `from` into `to`. It follows no symlink. Names need not be UTF-8. */
 function* mergeOf(from: Buffer, to: Buffer, isForced: boolean): Generator<readonly [from: Buffer, to: Buffer]> {
+  if (statSync(to).dev !== statSync(from).dev)
+    throw new Error(`${to} is on another file system: download its part of the content separately`)
+  accessSync(to, constants.W_OK)
   for (const name of readdirSync(from, 'buffer')) {
     const below = (parent: Buffer) => Buffer.concat([parent, Buffer.from(sep), name])
     const [source, target] = [below(from), below(to)]
