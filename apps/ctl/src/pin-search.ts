@@ -13,8 +13,8 @@ interface SearchFlags {
 const FILTER_FLAGS = ['name', 'search', 'metadata', 'after', 'before'] as const
 
 /** Throws ClientError if a filter would have no effect. */
-export function refuseFilters(flags: SelectionFlagValues, args: readonly unknown[]): void {
-  const flag = FILTER_FLAGS.find((name) => flags[name]?.length)
+export function refuseFilters(flags: SelectionFlagValues, args: readonly unknown[], { hasFilter = false } = {}): void {
+  const flag = hasFilter ? 'filter' : FILTER_FLAGS.find((name) => flags[name]?.length)
   if (flag !== undefined && args.length > 0)
     throw new ClientError('', `--${flag} filters the whole pinset and cannot be combined with CIDs or names`)
 }

@@ -138,3 +138,12 @@ it.each([[['rm']], [['rm', '-', A]], [['rm', '--wait', '-']], [['rm', '--dry-run
     expect(pinned()).toEqual([A])
   },
 )
+
+it.each([
+  [['status', '--filter='], 'invalid filter name'],
+  [['status', '--filter=pin_error', 'bafkqaaa'], 'cannot be combined'],
+  [['pin', 'ls', '--filter=meta-pin', 'bafkqaaa'], 'cannot be combined'],
+])('%j is refused, since the filter would have no effect', async (words, why) => {
+  const { host } = await startCluster()
+  expect(await runProgram(['--host', host, ...words])).toMatchObject({ code: 1, stderr: expect.stringContaining(why) })
+})

@@ -37,6 +37,7 @@ describe.each(['/allocations', '/pins'])('GET %s', (path) => {
 
   test.each([
     ['nmae=a', 'did you mean name?'],
+    ['backup-2024', 'unknown parameter'],
     ['status=pinned', 'unknown parameter status: this list takes'],
     ['app=shop', 'meta-KEY'],
     ['q=a', 'unknown parameter q'],

@@ -56,7 +56,6 @@ fails, it prints the cause, and the exit code is 1.`
     local: Flags.boolean({ description: 'run operation only on the contacted peer' }),
     filter: Flags.string({
       helpValue: FILTERS,
-      default: '',
       description: `Comma-separated list of filters: ${FILTERS.join(', ')}`,
     }),
     'under-replicated': Flags.boolean({ description: 'only items with fewer confirmed replicas than required' }),
@@ -72,7 +71,7 @@ fails, it prints the cause, and the exit code is 1.`
 
   async run(): Promise<void> {
     const { argv, flags } = await this.parse(Status)
-    refuseFilters(flags, argv)
+    refuseFilters(flags, argv, { hasFilter: flags.filter !== undefined })
     const filter = filterOf(flags.filter)
     const conditions = CONDITIONS.filter((name) => flags[name])
     const [condition] = conditions
@@ -163,8 +162,8 @@ async function* checked(infos: AsyncIterable<GlobalPinInfo>): AsyncIterable<Glob
  * Parses a status filter. Status names are case-insensitive, since listings show them in uppercase. As in Go, unknown
  * names are ignored if at least one name is known.
  */
-function filterOf(text: string): number {
-  if (text === '') return 0
+function filterOf(text: string | undefined): number {
+  if (text === undefined) return 0
   const names = text.replaceAll(' ', '').toLowerCase().split(',')
   const bits = names.reduce((sum, name) => sum | (filterBitsOf(name) ?? 0), 0)
   if (bits === 0) throw new ClientError('parsing filter flag', 'invalid filter name')

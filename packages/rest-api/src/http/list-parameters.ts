@@ -101,7 +101,7 @@ export class ListParameters {
     const metadata = this.#hasMetadata ? metadataNameOf(written) : undefined
     if (metadata !== undefined) return metadata
     // A timestamp or a hash without a name is a cache buster too.
-    if (this.#isNoFilter(written) || (isBare && /^[\w.-]*$/.test(written) && /\d/.test(written))) return undefined
+    if (this.#isNoFilter(written) || (isBare && /^(?=.*\d)[\da-f.-]{1,40}$/.test(written))) return undefined
     const name = nameOf(written.replace(ARRAY_INDEX, ''), 'false', this.#names)
     if (name !== undefined) return name
     const known = [...this.#types.keys(), ...(this.#hasMetadata ? ['meta-KEY', 'meta[KEY]'] : [])]

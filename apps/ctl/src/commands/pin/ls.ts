@@ -36,7 +36,7 @@ information about the pins, use "status".`
     const { argv, flags } = await this.parse(PinLs)
     const { codec } = ROUTES.allocations.answer
     const read = { consistent: flags.consistent }
-    refuseFilters(flags, argv)
+    refuseFilters(flags, argv, { hasFilter: filterOf(flags.filter) !== PinType.all })
     const session = await this.session(flags)
     const { client, out } = session
     const columns = flags.table ? pinColumns(await peerNames(client)) : undefined
