@@ -29,7 +29,9 @@ export async function explainDialError(err: unknown, address: MultiaddrText, tim
     return 'peer ID mismatch: the peer at that address has a different ID than expected; its identity has changed, or the address is stale'
   if (name === 'NoValidAddressesError' && address.startsWith('/dnsaddr/'))
     return 'the hostname has no dnsaddr record with a TCP address for this peer'
-  if (name === 'NoValidAddressesError') return 'no dialable address (only TCP is supported)'
+  if (name === 'NoValidAddressesError') return 'no dialable address (only TCP and WebSocket are supported)'
+  // The port of a reverse proxy is open whatever has failed behind it.
+  if (name === 'WebSocketError') return text
   const isTimeout = name === 'TimeoutError' || name === 'AbortError'
   if (await acceptsConnections(address))
     return isTimeout

@@ -13,10 +13,13 @@ Each line starts with PASS, WARN or FAIL. The exit code is 0 unless a check fail
     const { flags } = await this.parse(ConfigCheck)
     const { systemClock } = await import('@cluster/runtime')
     const { checkConfig, checkTls } = await import('../../doctor/files.ts')
-    const { findingLine } = await import('../../doctor/finding.ts')
+    const { clashOf } = await import('../../config/listeners.ts')
+    const { fail, findingLine } = await import('../../doctor/finding.ts')
     const { EXIT } = await import('../../exit-codes.ts')
     const { value, findings } = await checkConfig(this.session(flags))
     const all = [...findings, ...(value === undefined ? [] : await checkTls(value, systemClock.now()))]
+    const clash = value && clashOf(value.config)
+    if (clash) all.push(fail('port', `${clash.what}: ${clash.address} is used twice`, 'change one of the two ports'))
     for (const finding of all) process.stdout.write(`${findingLine(finding)}\n`)
     return all.some(({ level }) => level === 'FAIL') ? EXIT.config : EXIT.ok
   }
