@@ -27,6 +27,13 @@ it('a voter that answers, but is down for raft, does not count', () => {
   expect(restartFinding('a', listed, { ...fakeReadyStatus, quorum }, noGraph).level).toBe('FAIL')
 })
 
+it('warns that writes stop while the only relay restarts', () => {
+  const listed = [...'abc'].map((id) => ({ id, version: '1.0.0', error: '' }))
+  const quorum = { voters: [...'abc'], down: [], failureTolerance: 0, neededRelays: ['a'] }
+  const levelOf = (self: string) => restartFinding(self, listed, { ...fakeReadyStatus, quorum }, noGraph).level
+  expect([levelOf('a'), levelOf('b')]).toEqual(['WARN', 'PASS'])
+})
+
 const allUp = (peers: string) => [...peers].map((id) => ({ id, version: '1.0.0', error: '' }))
 
 it.each([

@@ -87,11 +87,16 @@ export const ERRORS: ErrorTable = {
     fix: 'start the peer again, so that other peers can copy these pins',
   },
   QUORUM_NEEDED: {
-    text: ({ peer, voters, unreachable }) =>
-      voters === 0
-        ? `removing ${peer} would leave no voter. First start another peer that does not have never_vote`
-        : `removing ${peer} would leave no quorum: only ${voters - unreachable.length} of the ${voters} remaining voters can be reached. ` +
-          `First start the unreachable peers, or remove them (\`ipfs-cluster-ctl peers rm ${unreachable.join(' ')}\`); then remove ${peer}`,
+    text: ({ peer, voters, unreachable, isRelay }) => {
+      if (voters === 0)
+        return `removing ${peer} would leave no voter. First start another peer that does not have never_vote`
+      if (isRelay)
+        return `removing ${peer} would leave no quorum: the remaining voters reach each other only through its relay. First add another peer that they all can reach`
+      return (
+        `removing ${peer} would leave no quorum: only ${voters - unreachable.length} of the ${voters} remaining voters can be reached. ` +
+        `First start the unreachable peers, or remove them (\`ipfs-cluster-ctl peers rm ${unreachable.join(' ')}\`); then remove ${peer}`
+      )
+    },
     fix: 'start or remove the unreachable peers first; `--force` does not override this',
   },
   CANCELLED: {

@@ -27,6 +27,8 @@ export interface QuorumStatus {
   readonly failureTolerance: number
   /** The cluster's `max_voters`. Missing if there is no limit. */
   readonly maxVoters?: number
+  /** The members without whose relay the other voters could not elect a leader. Missing if there are none. */
+  readonly neededRelays?: readonly PeerId[]
 }
 
 export const SYNC_STATES = ['synced', 'syncing', 'waiting'] as const

@@ -47,6 +47,14 @@ describe('three peers, two of them behind separate NATs', () => {
     await step(context, 'fetch', () => replicate(peers, true))
     await step(context, 'healthy', () => healthy(peers))
 
+    await step(context, 'relay is needed', async () => {
+      await within(30_000, peers, async () =>
+        expect((await hidden[0].ctl('peers', 'check', relay.id)).code).not.toBe(0),
+      )
+      expect((await hidden[0].ctl('peers', 'rm', relay.id)).stdout).toContain('only through its relay')
+      expect((await relay.service(['upgrade-check'])).stdout).toContain('only through this peer')
+    })
+
     await relay.kill()
     relay.start()
     await step(context, 'restart', () => relay.ready().then(() => seeEachOther(peers)))

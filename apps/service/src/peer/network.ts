@@ -43,6 +43,7 @@ export interface NetworkOptions {
 export interface Network extends ClusterNetwork {
   readonly host: Host
   readonly bandwidth: BandwidthCounter
+  readonly relays: Relays
 }
 
 /** Creates the daemon's libp2p host. It listens from `start` on, which throws PORT_IN_USE, CONFIG_INVALID. */
@@ -108,5 +109,5 @@ export async function createNetwork(options: NetworkOptions): Promise<Network> {
       },
     },
   })
-  return { ...network, host, bandwidth }
+  return { ...network, host, bandwidth, relays }
 }

@@ -213,6 +213,7 @@ const hostInfoOf = ({ config, live, logTail }: RunPeerOptions, network: Network,
   bandwidth: () => network.bandwidth.byProtocol(),
   dashboards: () => apis.dashboards,
   gateway: apis.gateway,
+  relaying: () => network.relays.status,
   config: () => (live === undefined ? [] : [...shownValues(live.settings)]),
   log: () => (config.api.restapi?.show_log ? (logTail?.() ?? []) : []),
 })

@@ -110,6 +110,13 @@ export function restartFinding(
     { voters, isUp, reaches: (from, to) => links.get(from)?.includes(to) !== false },
     self,
   )
+  // There is no better moment to wait for.
+  if (obstacle === undefined && quorum?.neededRelays?.includes(self))
+    return warn(
+      'peers',
+      `${text}: nothing can be pinned during a restart, since the other voters reach each other only through this peer`,
+      'add another peer that they all can reach',
+    )
   if (obstacle === undefined) return pass('peers', `${text}: they can be restarted one at a time`)
   const areOthersUp = voters.length > 0 && voters.every((voter) => voter === self || isUp(voter))
   // With one or two voters there is no better moment to wait for.

@@ -317,7 +317,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     clock,
     logger: ports.logger,
   })
-  const connectivity = new Connectivity({ self, settings, peerSet, consensus, monitor, replicas, clock })
+  const connectivity = new Connectivity({ self, settings, peerSet, consensus, monitor, replicas, host, clock })
   history.onEntersOrLeaves((cid, pin) => replicas.lastSeen.changed(cid, pin))
 
   for (const part of [adminStates, peerNames, steadyClock, scrubber]) await part.load()

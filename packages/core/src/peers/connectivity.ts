@@ -1,7 +1,9 @@
 import type { Clock, ConsensusSession, Metric, PeerId, PeerSet } from '@cluster/interface'
 import type { ClusterSettings } from '../settings/cluster.ts'
+import type { HostInfo } from './deps.ts'
 import { type LinksReport, linksReportOf, UNREACHABLE_MAX } from './links-report.ts'
 import { lastPingAt, pingLifetimeMs } from './liveness.ts'
+import { quorumObstacle } from './quorum.ts'
 
 export interface ConnectivityDeps {
   readonly self: PeerId
@@ -16,6 +18,7 @@ export interface ConnectivityDeps {
     readonly unreachable: readonly PeerId[] | undefined
     unreachableSince(peer: PeerId): number | undefined
   }
+  readonly host: Pick<HostInfo, 'relaying'>
   readonly clock: Clock
 }
 
@@ -46,7 +49,29 @@ export class Connectivity {
     const { leaderContactMs = 0 } = consensus.status()
     const isCutOff = leaderContactMs >= settings.monitorPingIntervalMs
     this.#cutOffAt = isCutOff ? (this.#cutOffAt ?? Math.round(clock.now() - leaderContactMs)) : undefined
-    return { unreachable: replicas.unreachable?.slice(0, UNREACHABLE_MAX), cutOffAt: this.#cutOffAt }
+    return {
+      unreachable: replicas.unreachable?.slice(0, UNREACHABLE_MAX),
+      cutOffAt: this.#cutOffAt,
+      ...this.#relaying(),
+    }
+  }
+
+  /** Whether the link between two peers is relayed, and no other relay could take over if `stopped` went down. */
+  losesLink(stopped: PeerId, [one, other]: Link): boolean {
+    if (!this.#isRelayed(one, other)) return false
+    const isDirect = (from: PeerId, to: PeerId) =>
+      !this.#isRelayed(from, to) && !this.reportOf(from)?.unreachable?.includes(to)
+    const canRelay = (relay: PeerId) =>
+      this.#relayingOf(relay)?.isRelay && isDirect(one, relay) && isDirect(other, relay)
+    return !this.#live().some((relay) => ![stopped, one, other].includes(relay) && canRelay(relay))
+  }
+
+  /** Whether the other `voters` could elect a leader only as long as `peer` relays for them. */
+  isNeededRelay(peer: PeerId, voters: readonly PeerId[]): boolean {
+    if (!this.#relayingOf(peer)?.isRelay || !voters.some((voter) => this.#relayingOf(voter)?.relayed)) return false
+    const hasQuorum = (reaches: (from: PeerId, to: PeerId) => boolean) =>
+      quorumObstacle({ voters, isUp: () => true, reaches }, peer) === undefined
+    return hasQuorum(() => true) && !hasQuorum((from, to) => !this.losesLink(peer, [from, to]))
   }
 
   /** The view of a live, trusted peer. */
@@ -118,6 +143,20 @@ export class Connectivity {
     this.#brokenSince = new Map([...links.keys()].map((key) => [key, this.#brokenSince.get(key) ?? now]))
     const limitMs = pingLifetimeMs(settings.monitorPingIntervalMs)
     return [...links].flatMap(([key, link]) => (now - (this.#brokenSince.get(key) ?? now) > limitMs ? [link] : []))
+  }
+
+  #relaying(): Pick<LinksReport, 'relayed' | 'isRelay'> {
+    const { relayed = [], isRelay = false } = this.#deps.host.relaying?.() ?? {}
+    return { ...(relayed.length > 0 && { relayed: relayed.slice(0, UNREACHABLE_MAX) }), ...(isRelay && { isRelay }) }
+  }
+
+  #relayingOf(peer: PeerId): Pick<LinksReport, 'relayed' | 'isRelay'> | undefined {
+    return peer === this.#deps.self ? this.#relaying() : this.reportOf(peer)
+  }
+
+  /** The ping of either end may be the newer one. */
+  #isRelayed(one: PeerId, other: PeerId): boolean {
+    return Boolean(this.#relayingOf(one)?.relayed?.includes(other) || this.#relayingOf(other)?.relayed?.includes(one))
   }
 
   #live(): readonly PeerId[] {

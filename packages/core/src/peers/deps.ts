@@ -26,6 +26,8 @@ export interface HostInfo {
   /** This peer's addresses, each ending in `/p2p/ID`. */
   addresses(): readonly MultiaddrText[]
   bandwidth(): ReadonlyMap<string, Bandwidth>
+  /** The members that this peer reaches only through a relay, and whether it is one. Absent without relays. */
+  relaying?(): { readonly relayed: readonly PeerId[]; readonly isRelay: boolean }
   /** The URLs of this peer's dashboard. Absent if the program has no dashboard. */
   dashboards?(): readonly string[]
   /** How browsers reach this peer's gateway. Absent if the program has no gateway. */

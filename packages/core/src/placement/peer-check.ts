@@ -113,7 +113,8 @@ function lossOfQuorum(
     {
       voters,
       isUp: (voter) => !down.includes(voter) && reports.get(voter)?.isReachable === true,
-      reaches: (from, to) => !connectivity.reportOf(from)?.unreachable?.includes(to),
+      reaches: (from, to) =>
+        !connectivity.reportOf(from)?.unreachable?.includes(to) && !connectivity.losesLink(peer, [from, to]),
     },
     peer,
     reports.size > voters.length ? 'voters' : 'peers',

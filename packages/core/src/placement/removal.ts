@@ -214,7 +214,7 @@ async function assess(deps: PlacementDeps, peer: PeerId, options: DepartureOptio
   const departure = await assessDeparture(deps, survey, peer, options)
   const report = survey.reports.get(peer)
   const notConfirming = report?.confirms === false ? `${peer} confirms no replicas: ${report.error}` : undefined
-  const refusal = removalRefusal(deps.peerSet, survey, peer)
+  const refusal = removalRefusal(deps, survey, peer)
   const unreached = deps.connectivity
     .reportOf(peer)
     ?.unreachable?.find((other) => survey.reports.get(other)?.isReachable)

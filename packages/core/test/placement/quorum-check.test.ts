@@ -25,6 +25,26 @@ it('a peer is not safe to stop while the other voters cannot reach each other', 
   expect(await check()).toMatchObject({ isSafe: true })
 })
 
+it('the only relay of the other voters is neither safe to stop nor removed, until another can take over', async () => {
+  const world = await World.start(4)
+  onTestFinished(() => world.stop())
+  const [relay, second, third, fourth] = PEERS
+  const behindNat: readonly string[] = [second, third, fourth]
+  const relays = new Set<string>([relay])
+  world.relayingOf = (id) => ({
+    isRelay: relays.has(id),
+    relayed: relays.has(id) ? [] : behindNat.filter((other) => other !== id && !relays.has(other)),
+  })
+  const { cluster } = world.first
+  const isSafe = async (peer: string) => (await world.run(cluster.peerCheck(peer))).stop.isSafe
+  await world.clock.advance(45_000)
+  expect([await isSafe(relay), await isSafe(second)]).toEqual([false, true])
+  await expect(world.run(cluster.peerRemove(relay))).rejects.toThrow('only through its relay')
+  relays.add(fourth)
+  await world.clock.advance(45_000)
+  expect(await isSafe(relay)).toBe(true)
+})
+
 it('a peer that is down is safe to wipe, unless its pinset is known to differ', async () => {
   const world = await World.start(3)
   onTestFinished(() => world.stop())

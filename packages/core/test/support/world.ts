@@ -82,6 +82,8 @@ export interface Peer {
 
 /** Cluster peers in one process, started with `createPeer`. Only consensus, the network and IPFS are fakes. */
 export class World extends MemoryConsensus {
+  /** What a peer's host says about relays. */
+  relayingOf = (_peer: PeerId): { relayed: readonly PeerId[]; isRelay: boolean } => ({ relayed: [], isRelay: false })
   readonly peers = new Map<PeerId, Peer>()
   readonly #handlers = new Map<PeerId, (data: Uint8Array, from: PeerId) => void>()
   /** How far all wall clocks have been set ahead. */
@@ -193,7 +195,11 @@ export class World extends MemoryConsensus {
           if (this.hasFullDisk) throw new ClusterError('DISK_FAILED', { file: 'peerstore', why: 'ENOSPC' })
         },
       },
-      host: { addresses: () => [`/ip4/10.0.0.1/tcp/9096/p2p/${id}`], bandwidth: () => new Map() },
+      host: {
+        addresses: () => [`/ip4/10.0.0.1/tcp/9096/p2p/${id}`],
+        bandwidth: () => new Map(),
+        relaying: () => this.relayingOf(id),
+      },
       isConnected: (peer) => this.isLinked(id, peer),
     }
     const region = options.regions?.[this.peers.size]

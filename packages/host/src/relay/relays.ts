@@ -85,6 +85,11 @@ export class Relays {
     return this.#relayed.has(peer)
   }
 
+  /** The members that this host reaches only through a relay, and whether it is one itself. */
+  get status(): { readonly relayed: readonly PeerId[]; readonly isRelay: boolean } {
+    return { relayed: [...this.#relayed].filter((peer) => this.#direct(peer).length === 0), isRelay: this.#deps.hop }
+  }
+
   /** Dials a member through connected members. Returns undefined if none of them can relay to it. */
   async dial(peer: PeerId): Promise<Connection | undefined> {
     if (!this.#deps.isMember(peer)) return undefined

@@ -22,7 +22,7 @@ export async function tryLeave(deps: PlacementDeps, peer: PeerId, options: Abort
   const { self, replicas, tracker, adminStates } = deps
   const isReady = async (surveying: Promise<Survey>, readsAll: boolean) => {
     using survey = await surveying
-    if (!survey.reports.has(peer) || removalRefusal(deps.peerSet, survey, peer) !== undefined) return false
+    if (!survey.reports.has(peer) || removalRefusal(deps, survey, peer) !== undefined) return false
     const how = { ...options, readsAll, isLenient: adminStates.get('leave', peer)?.isLenient === true }
     const departure = await assessDeparture(deps, survey, peer, how)
     // A reachable peer stays in the cluster until its pins have been reallocated, so that their new peers can fetch the

@@ -1,4 +1,5 @@
-import type { ClusterError, PeerId, PeerSet } from '@cluster/interface'
+import { ClusterError, type PeerId, type PeerSet } from '@cluster/interface'
+import type { Connectivity } from '../../peers/index.ts'
 import { confirmedOf, type ObservedPin, type ReplicaState } from '../../replicas/observed.ts'
 import type { Survey } from '../../replicas/survey.ts'
 
@@ -41,10 +42,14 @@ export function obstacleOf(
  * clusters whose leader does not check, such as a Go leader.
  */
 export function removalRefusal(
-  peerSet: Pick<PeerSet, 'removalRefusal'>,
+  { peerSet, connectivity }: { peerSet: Pick<PeerSet, 'removalRefusal' | 'voters'>; connectivity: Connectivity },
   { reports }: Survey,
   peer: PeerId,
 ): ClusterError | undefined {
+  const voters = peerSet.voters().filter((voter) => voter !== peer)
+  // Without a quorum, the peer could not even join again.
+  if (connectivity.isNeededRelay(peer, voters))
+    return new ClusterError('QUORUM_NEEDED', { peer, voters: voters.length, unreachable: [], isRelay: true })
   // A voter has no entry in `reports` only if it has just joined, so count it as reachable.
   return peerSet.removalRefusal(peer, (id) => reports.get(id)?.isReachable !== false)
 }

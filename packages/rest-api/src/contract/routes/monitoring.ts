@@ -33,6 +33,7 @@ const quorum = s.object<QuorumStatus>({
   down: s.list(s.peerId),
   failureTolerance: s.count,
   maxVoters: s.optional(s.count),
+  neededRelays: s.optional(s.list(s.peerId)),
 })
 
 const sync = s.object<SyncStatus>({
