@@ -48,9 +48,10 @@ describe('an endless request body does not block the response', () => {
       socket.write(`${method} ${path} HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n`)
       const sending = sendWithoutEnd(socket)
       await eventually(() => response.includes('\r\n\r\n'), { intervalMs: 5 })
-      // Routes that change the cluster read the body, to detect options that belong in the query. They therefore reject
-      // a body that is too long. `bulk` limits each line instead, and reports the line without waiting for its end.
-      const rejectsBody = name !== 'bulk' && (route.method !== 'GET' || name.startsWith('plan'))
+      // Lists, and routes that change the cluster, read the body to detect options that belong in the query. They therefore
+      // reject a body that is too long. `bulk` limits each line instead, and reports the line without waiting for its end.
+      const isList = route.isList || ['stream', 'events', 'text'].includes(route.answer.kind)
+      const rejectsBody = name !== 'bulk' && (route.method !== 'GET' || name.startsWith('plan') || isList)
       expect(response).toMatch(rejectsBody ? /^HTTP\/1.1 40[01] / : /^HTTP\/1.1 20[04] /)
       if (name === 'bulk')
         await expect.poll(() => response).toContain('line 1 of the body: the line exceeds 65536 bytes')

@@ -23,6 +23,8 @@ export class ObjectSplitter {
   readonly #pending: Uint8Array
   /** The length of the current piece so far. 0 between pieces. */
   #size = 0
+  /** The bytes since the last piece or line break. */
+  #filler = 0
   #line = 1
   #start = { line: 0, position: 0 }
   /** The numbers of open objects and arrays in the current piece. */
@@ -71,9 +73,14 @@ export class ObjectSplitter {
     for (let at = from; at < chunk.length; at++) {
       const byte = chunk[at] ?? 0
       if (byte === NEWLINE) this.#line++
-      if (byte <= SPACE && byte !== 0) continue
-      this.#previous = byte
-      if (BETWEEN.has(byte)) continue
+      const isBlank = byte <= SPACE && byte !== 0
+      if (!isBlank) this.#previous = byte
+      const isFiller = isBlank || BETWEEN.has(byte)
+      this.#filler = isFiller && byte !== NEWLINE ? this.#filler + 1 : 0
+      if (isFiller && this.#filler <= this.#pending.length) continue
+      // A line of nothing but filler may never end either, so it becomes a piece that is too long.
+      if (isFiller) this.#size = this.#pending.length
+      this.#filler = 0
       this.#start = { line: this.#line, position: this.#start.line === this.#line ? this.#start.position + 1 : 1 }
       this.#objects = byte === OPEN ? 1 : 0
       this.#hasLineBreak = false
