@@ -180,7 +180,7 @@ export class SiteService {
   }
 }
 
-/** Throws HOST_REFUSED. An account gets the same error for a host whether or not somebody else has it. */
+/** Throws HOST_REFUSED. An account gets the same error for a host whether or not another account has it. */
 function assertMayPublish(address: SiteAddress, { account, name }: Claim, before: Claim | undefined): void {
   const isGrantNeeded = address.host !== undefined || before !== undefined
   if (account !== ADMIN_ACCOUNT && isGrantNeeded && before?.account !== account)
