@@ -189,7 +189,7 @@ describe('clock skew', () => {
     return logger.lines.filter(({ text }) => text.includes('clock')).map(({ fields }) => fields?.skewMs)
   }
   const times = (count: number, gap: number) => Array<number>(count).fill(gap)
-  const stating = (ttlMs: number) => encodePing(NAMELESS, { leavesToOthers: [], upkeep: [], ttlMs })
+  const pingWithTtl = (ttlMs: number) => encodePing(NAMELESS, { leavesToOthers: [], upkeep: [], ttlMs })
 
   it.each([40_000, 3_600_000])('of %i ms ahead is logged after four pings', async (skewMs) => {
     expect(await sendAfter(times(4, 15_000), { ttlMs: 30_000 + skewMs })).toEqual([skewMs])
@@ -211,7 +211,7 @@ describe('clock skew', () => {
     [40_000, [40_000]],
     [-25_000, [-25_000]],
   ])('of %i ms is measured against the TTL that a ping states, however often it comes', async (skewMs, logged) => {
-    expect(await sendAfter(times(100, 2_000), { value: stating(60_000), ttlMs: 60_000 + skewMs })).toEqual(logged)
+    expect(await sendAfter(times(100, 2_000), { value: pingWithTtl(60_000), ttlMs: 60_000 + skewMs })).toEqual(logged)
   })
 
   it('is not inferred from a single delayed metric', async () => {
