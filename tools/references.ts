@@ -3,7 +3,7 @@ import { posix } from 'node:path'
 /** Finds broken references in comments and Markdown files. */
 
 const LINK = /\]\((?!https?:|mailto:)([^)#\s]*)(?:#([^)\s]+))?[^)]*\)/g
-/** A file mentioned in prose, with an optional anchor: `docs/go/rpc.md#headers`, `core/types.ts`. */
+/** A file mentioned in prose, with an optional anchor: `docs/internals/go/rpc.md#headers`, `core/types.ts`. */
 const NAMED_FILE = /(?<![\w/.:*@-])((?:[\w.-]+\/)*[\w.-]+\.(?:md|tsx?))\b(?:#([\w-]+))?(?:,? §?(\d))?/g
 /**
  * Matches an item number that refers to a list outside the repository, which readers cannot look up: `(S7)`, `(C5,

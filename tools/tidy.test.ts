@@ -90,9 +90,9 @@ const REQUESTING = [
   /^packages\/rest-api\/src\/client\/libp2p-request\.ts$/,
 ]
 
-/** Returns the workspace packages that each package may import, parsed from the table in docs/architecture.md. */
+/** Returns the workspace packages that each package may import, parsed from the table in docs/internals/architecture.md. */
 function allowedImports(): ReadonlyMap<string, readonly string[]> {
-  const [, section = ''] = read('docs/architecture.md').split('## Which package may import which')
+  const [, section = ''] = read('docs/internals/architecture.md').split('## Which package may import which')
   const namesIn = (text: string) => [...text.matchAll(/`([\w/-]+)`/g)].map(([, name = '']) => name)
   const rows = [...section.matchAll(/^\| (`.*?) \| (.*?) \|$/gm)]
   return new Map(
@@ -182,7 +182,7 @@ describe('imports', () => {
     ])
   })
 
-  it('follow the dependency table in docs/architecture.md', () => {
+  it('follow the dependency table in docs/internals/architecture.md', () => {
     const mayImport = allowedImports()
     const wrong = sources.flatMap((file) =>
       importsOf(file)

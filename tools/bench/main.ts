@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 
 /**
- * `pnpm bench [NAME] [ARGUMENTS]`. Without a name, prints the tables in docs/performance.md. The other benchmarks report
+ * `pnpm bench [NAME] [ARGUMENTS]`. Without a name, prints the tables in docs/reference/performance.md. The other benchmarks report
  * their results relative to baselines measured in the same run.
  */
 const BENCHES: Readonly<Record<string, readonly string[]>> = {

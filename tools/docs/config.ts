@@ -20,7 +20,7 @@ Every key can be overridden by an environment variable. Its name is the section'
 without underscores: \`CLUSTER_RAFT_INITPEERSET\` sets \`consensus.raft.init_peerset\`. Write lists as comma-separated values and
 maps as \`NAME:VALUE,NAME:VALUE\`, or use JSON for either.
 
-The file must have exactly one of \`consensus.raft\` and \`consensus.crdt\`: see [choosing a consensus mode](../consensus.md). With
+The file must have exactly one of \`consensus.raft\` and \`consensus.crdt\`: see [choosing a consensus mode](../operations/consensus.md). With
 crdt, \`init\` also writes a \`datastore\` section. It has no effect, but lets Go start in the same directory.
 
 If the file contains only \`{"source": "https://…"}\`, the configuration is fetched from that URL on every start.

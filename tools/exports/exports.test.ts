@@ -21,8 +21,8 @@ describe.each([
   })
 })
 
-it('docs/deprecations.md lists every deprecated export', () => {
-  const page = readFileSync(join(ROOT, 'docs/deprecations.md'), 'utf8')
+it('docs/reference/deprecations.md lists every deprecated export', () => {
+  const page = readFileSync(join(ROOT, 'docs/reference/deprecations.md'), 'utf8')
   const names = globSync('packages/*/src/**/*.ts', { cwd: ROOT }).flatMap((file) =>
     [...readFileSync(join(ROOT, file), 'utf8').matchAll(/@deprecated .* \*\/\n\s+(?:type )?(?:\w+ as )?(\w+),$/gm)].map(
       ([, name]) => name,

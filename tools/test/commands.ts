@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { promisify } from 'node:util'
 
-/** Divides the test files between the test commands: docs/testing.md#the-three-commands. */
+/** Divides the test files between the test commands: docs/internals/testing.md#the-three-commands. */
 
 export const ROOT = join(import.meta.dirname, '../..')
 

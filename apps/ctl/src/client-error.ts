@@ -33,7 +33,7 @@ export class SilentExit extends Error {
 }
 
 /**
- * The exit codes of Go's ipfs-cluster-ctl (docs/go/cli.md#exit-codes-of-ipfs-cluster-ctl), plus the verdicts of
+ * The exit codes of Go's ipfs-cluster-ctl (docs/internals/go/cli.md#exit-codes-of-ipfs-cluster-ctl), plus the verdicts of
  * `peers check` (`unsafe`) and of `health` (`warning`, `critical`).
  */
 export const EXIT = {

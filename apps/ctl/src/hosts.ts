@@ -4,7 +4,7 @@ import { ClientError } from './client-error.ts'
 
 const DNS = /^\/dns([46]?)\/([^/]+)(\/.*)?$/
 
-/** Whether to use HTTP over libp2p for a host (docs/go/cli.md#hosts). */
+/** Whether to use HTTP over libp2p for a host (docs/internals/go/cli.md#hosts). */
 export const isLibp2p = (host: string): boolean => /^\/(dnsaddr|p2p)\/|^\/.*\/p2p\//.test(host)
 
 /**

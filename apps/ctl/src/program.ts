@@ -123,7 +123,7 @@ async function execute(asked: Invocation, program: Program): Promise<void> {
   }
 }
 
-/** Prints an error as in Go (docs/go/cli.md#flags) and returns the exit code. */
+/** Prints an error as in Go (docs/internals/go/cli.md#flags) and returns the exit code. */
 async function report(err: unknown, program: Program, topic: string | undefined): Promise<number> {
   if (err instanceof SilentExit) return err.exitCode
   if (err instanceof PluginExit) {

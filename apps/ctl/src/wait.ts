@@ -57,7 +57,7 @@ const FAILED: ReadonlySet<TrackerStatus> = new Set([
 ])
 
 /**
- * Waits until enough peers have the status (docs/go/cli.md#waiting-for-a-status). Throws ClientError if a peer reports
+ * Waits until enough peers have the status (docs/internals/go/cli.md#waiting-for-a-status). Throws ClientError if a peer reports
  * an error, or on timeout.
  */
 export const waitForStatus = (client: Status, options: WaitOptions, watch = realStopwatch): Promise<GlobalPinInfo> =>

@@ -1,5 +1,5 @@
 export interface Difference {
-  /** Identifies the row of docs/compatibility.md that explains the difference, by the text in its first column. */
+  /** Identifies the row of docs/reference/compatibility.md that explains the difference, by the text in its first column. */
   row: string
   /** The exit code and output that this implementation produces instead of Go's. */
   exit?: number

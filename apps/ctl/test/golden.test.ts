@@ -90,16 +90,16 @@ const EMPTY_FORMS = /: (?:null|\[\]|\{\})(?=,?$)/gm
  */
 const NO_RESPONSE = /(Code: 0\n {2}Message: |"code": 0,\n {4}"message": ).*(?:\n {2}\* .*)?/
 
-/** The row "A refused connection or a TLS error" of docs/compatibility.md. */
+/** The row "A refused connection or a TLS error" of docs/reference/compatibility.md. */
 const HINT = /^(?:No peer is listening at |The peer at \S+ uses TLS\.|The peer's certificate is not trusted\.).*\n/m
 
-/** The row "`--wait` for a pin that fails" of docs/compatibility.md. */
+/** The row "`--wait` for a pin that fails" of docs/reference/compatibility.md. */
 const CAUSE = /^Cause: .*\n/m
 
-/** The row "`add -r` with hidden entries" of docs/compatibility.md. */
+/** The row "`add -r` with hidden entries" of docs/reference/compatibility.md. */
 const SKIPPED = /^skipped 1 hidden entry; use --hidden\n/m
 
-/** The row "The name of a pin in place of a CID" of docs/compatibility.md. */
+/** The row "The name of a pin in place of a CID" of docs/reference/compatibility.md. */
 const NO_NAME = /^(?:No pin has that name either\.|It could not be looked up as the name of a pin:).*\n/m
 
 const NO_ADDRESS = /(lookup [a-z.]+).*/
@@ -151,7 +151,7 @@ const outlineOf = (help: string) => ({
 describe('help lists at least the commands and flags that Go lists', () => {
   for (const recording of recordings.filter(isHelp)) {
     test(recording.name, async () => {
-      // The row "`health` without a subcommand" of docs/compatibility.md.
+      // The row "`health` without a subcommand" of docs/reference/compatibility.md.
       const flags = recording.name === 'ctl-group-health-bare' ? ['--help'] : []
       const { code, stdout, stderr } = await runProgram([...recording.argv, ...flags])
       expect({ code, stderr }).toEqual({ code: recording.exit, stderr: recording.stderr })
@@ -166,9 +166,9 @@ describe('help lists at least the commands and flags that Go lists', () => {
   }
 })
 
-test('every difference belongs to a recording and to a row of docs/compatibility.md', () => {
+test('every difference belongs to a recording and to a row of docs/reference/compatibility.md', () => {
   const names = new Set(recordings.map(({ name }) => name))
-  const rows = readFileSync(new URL('../../../docs/compatibility.md', import.meta.url), 'utf8')
+  const rows = readFileSync(new URL('../../../docs/reference/compatibility.md', import.meta.url), 'utf8')
   for (const [name, { row }] of DIFFERENCES) {
     expect(names).toContain(name)
     expect(rows).toContain(`| ${row} |`)

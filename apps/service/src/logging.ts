@@ -6,7 +6,7 @@ export type Level = (typeof LEVELS)[number]
 
 /**
  * The accepted names of log levels. They are the names that the Go program accepts, plus `critical` and `notice`. The
- * Go program lists those two in its help but rejects them (docs/go/cli.md#logs).
+ * Go program lists those two in its help but rejects them (docs/internals/go/cli.md#logs).
  */
 const LEVEL_NAMES: Readonly<Record<string, Level>> = {
   debug: 'debug',

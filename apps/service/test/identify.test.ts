@@ -80,7 +80,7 @@ async function identified(address: string): Promise<IdentifyResult> {
   return result
 }
 
-it("a peer's identify response matches Go's, except as listed in docs/compatibility.md", async () => {
+it("a peer's identify response matches Go's, except as listed in docs/reference/compatibility.md", async () => {
   const address = await startedPeer()
   const { protocols, protocolVersion, agentVersion, signedPeerRecord } = await identified(address)
   const missing = GO.protocols.filter((protocol) => !protocols.includes(protocol))
@@ -98,7 +98,7 @@ it("a peer's identify response matches Go's, except as listed in docs/compatibil
   expect(agentVersion).toMatch(/^ipfs-cluster-typescript\/\d+\.\d+\.\d+\/[0-9a-f]{16}$/)
   // Also check the signed peer record, because Go peers prefer its addresses to the plain listen addresses.
   expect(signedPeerRecord?.addresses.map(String)).toEqual([address.replace(/\/p2p\/.*/, '')])
-  const listed = readFileSync(join(import.meta.dirname, '../../../docs/compatibility.md'), 'utf8')
+  const listed = readFileSync(join(import.meta.dirname, '../../../docs/reference/compatibility.md'), 'utf8')
   for (const text of [...missing, ...more, protocolVersion]) expect(listed).toContain(`\`${text}\``)
 })
 

@@ -40,7 +40,7 @@ const withoutSecrets = (text: string): string =>
 
 /**
  * Takes a service.json written by Go, and replaces Go's defaults with those of our `init` command where the two differ
- * (docs/compatibility.md).
+ * (docs/reference/compatibility.md).
  */
 const withOurDefaults = (text: string): string =>
   text

@@ -6,7 +6,7 @@ import { asFlagError, readGoSyntax, translate } from './translate.ts'
 
 type FlagDefinitions = Readonly<Record<string, Interfaces.Flag<unknown>>>
 
-/** An oclif command that accepts the flag syntax of Go's flag package, with the same errors (docs/go/cli.md#flags). */
+/** An oclif command that accepts the flag syntax of Go's flag package, with the same errors (docs/internals/go/cli.md#flags). */
 export abstract class GoCommand extends Command {
   /** How the help text shows the command's arguments, such as `<CID|Path>`. By default it shows the argument names. */
   static argsUsage?: string

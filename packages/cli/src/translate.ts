@@ -38,7 +38,7 @@ export const readGoSyntax = (words: readonly string[], command: Declarations): R
   readWords(words, flagNames(command.flags ?? {}, commonFlags(command)))
 
 /**
- * Translates a command line from Go's syntax (docs/go/cli.md#flags) to oclif's. Values, defaults and constraints are
+ * Translates a command line from Go's syntax (docs/internals/go/cli.md#flags) to oclif's. Values, defaults and constraints are
  * left to oclif's parser. Throws FlagError, HelpRequested.
  */
 export function translate(words: readonly string[], command: Declarations): Translation {

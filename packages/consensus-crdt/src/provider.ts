@@ -55,7 +55,7 @@ export interface CrdtAdapters {
   readonly memory?: CrdtStateOptions['memory'] & { readonly hasBeenSynced: boolean }
 }
 
-/** Returns the `consensus` option of `createPeer` for a cluster without a leader (docs/crdt.md). */
+/** Returns the `consensus` option of `createPeer` for a cluster without a leader (docs/internals/crdt.md). */
 export const crdtConsensus =
   (options: CrdtOptions) =>
   (context: CrdtContext): ConsensusProvider<CrdtSession> =>

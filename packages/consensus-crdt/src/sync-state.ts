@@ -33,7 +33,7 @@ export interface SyncStateDeps {
   readonly logger: Logger
 }
 
-/** Decides whether a peer is synced, and whether it may serve (docs/crdt.md#when-a-peer-is-synced). */
+/** Decides whether a peer is synced, and whether it may serve (docs/internals/crdt.md#when-a-peer-is-synced). */
 export class SyncState implements PinsetSync, Readiness {
   readonly #deps: SyncStateDeps
   readonly #caughtUp = Promise.withResolvers<void>()

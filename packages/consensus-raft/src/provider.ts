@@ -51,7 +51,7 @@ export interface RaftProviderOptions
   readonly settings: RaftSessionSettings
 }
 
-/** Replicates the pinset with raft. It bootstraps, joins, and recovers from a lost disk: docs/architecture.md#startup. */
+/** Replicates the pinset with raft. It bootstraps, joins, and recovers from a lost disk: docs/internals/architecture.md#startup. */
 export class RaftProvider implements ConsensusProvider<RaftSession> {
   readonly folder: RaftFolder | undefined
   readonly supportsAccounts = true

@@ -1,6 +1,6 @@
 import type { AbortOptions, LogOptions, PeerId, PeerInfo, Pin, PinsetPoint } from '@cluster/interface'
 
-/** The RPCs that the provider makes to other peers (docs/go/rpc.md#methods). Each may throw PEER_UNREACHABLE. */
+/** The RPCs that the provider makes to other peers (docs/internals/go/rpc.md#methods). Each may throw PEER_UNREACHABLE. */
 export interface RaftRemote {
   id(peer: PeerId, options?: AbortOptions): Promise<PeerInfo>
   clusterId(peer: PeerId, options?: AbortOptions): Promise<string | undefined>

@@ -1,4 +1,4 @@
-/** The conflict rule of go-ds-crdt's observed-remove set (docs/crdt.md#the-conflict-rule). Pure functions. */
+/** The conflict rule of go-ds-crdt's observed-remove set (docs/internals/crdt.md#the-conflict-rule). Pure functions. */
 
 /** The SHA-256 digest of a DAG node, in hex. */
 export type NodeId = string
@@ -76,7 +76,7 @@ export function mergeKey(
 }
 
 /**
- * Picks the winner so that moves have no say in a conflict (docs/crdt.md#moves): a move has the rank of its origin, and
+ * Picks the winner so that moves have no say in a conflict (docs/internals/crdt.md#moves): a move has the rank of its origin, and
  * is void once that has a tombstone. A move whose origin has not arrived keeps its own rank, since the node may be lost.
  * `living` is a result of `mergeKey`.
  */

@@ -5,7 +5,7 @@ const LINKS_PER_LEVEL_MAX = 256
 
 /**
  * The priorities of the older nodes that a new node links besides the heads, so that a first sync can fetch many parts
- * of the history at once (docs/crdt.md#skip-links). `previous` is the priority of this replica's previous node: what
+ * of the history at once (docs/internals/crdt.md#skip-links). `previous` is the priority of this replica's previous node: what
  * others have written since may have no such links.
  */
 export function skipTargets(previous: number, priority: number): readonly number[] {

@@ -29,7 +29,7 @@ export interface Write {
   /** Up to 255 bytes that travel with the write, and appear in its `Change` on every replica. */
   readonly note?: string | undefined
   /**
-   * Makes the write a move (docs/crdt.md#moves), which needs a `value`. It is skipped unless the key has this value, and
+   * Makes the write a move (docs/internals/crdt.md#moves), which needs a `value`. It is skipped unless the key has this value, and
    * loses against any other write that it has not seen.
    */
   readonly replaces?: Uint8Array | undefined
@@ -46,7 +46,7 @@ export interface Committed {
 }
 
 /**
- * The durable state of one replica (docs/crdt.md#on-disk). Each method that changes it does so atomically, with a synced
+ * The durable state of one replica (docs/internals/crdt.md#on-disk). Each method that changes it does so atomically, with a synced
  * write. Call those one at a time. After DISK_FAILED the store must be reopened.
  */
 export class CrdtStore {

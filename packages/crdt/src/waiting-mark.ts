@@ -1,4 +1,4 @@
-/** The mark on the broadcast of a replica that is itself waiting to be synced (docs/crdt.md#the-wire). */
+/** The mark on the broadcast of a replica that is itself waiting to be synced (docs/internals/crdt.md#the-wire). */
 
 import { reader, writer } from 'protons-runtime'
 

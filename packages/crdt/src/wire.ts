@@ -1,4 +1,4 @@
-/** The nodes and broadcasts of go-ds-crdt 0.6 (docs/crdt.md#the-wire). Decoders throw on malformed or oversized input. */
+/** The nodes and broadcasts of go-ds-crdt 0.6 (docs/internals/crdt.md#the-wire). Decoders throw on malformed or oversized input. */
 
 import { hash } from 'node:crypto'
 import * as dagPb from '@ipld/dag-pb'

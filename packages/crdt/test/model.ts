@@ -19,7 +19,7 @@ function livingOf(nodes: readonly DagNode[]) {
 export const contentInGo = (nodes: readonly DagNode[]): Content =>
   Object.fromEntries(livingOf(nodes).living.map(({ key, value }) => [key, text(value)]))
 
-/** The conflict rule as docs/crdt.md states it, applied to all nodes at once. */
+/** The conflict rule as docs/internals/crdt.md states it, applied to all nodes at once. */
 export function expectedContent(nodes: readonly DagNode[]): Content {
   const { dead, living } = livingOf(nodes)
   const ranks = new Map(living.map(({ id, key }, rank) => [`${id}${key}`, rank]))

@@ -3,7 +3,7 @@ import type { MultiaddrText } from '@cluster/interface'
 export interface PubSubConfig {
   /** Interval between gossipsub heartbeats, in milliseconds. */
   heartbeatIntervalMs: number
-  /** Multiplier for the gossipsub mesh sizes (docs/go/network.md#gossip). */
+  /** Multiplier for the gossipsub mesh sizes (docs/internals/go/network.md#gossip). */
   dFactor: number
   historyGossip: number
   historyLength: number

@@ -1,6 +1,6 @@
 import { createHash, randomBytes } from 'node:crypto'
 
-/** Size of a private network nonce (docs/go/network.md#private-network). */
+/** Size of a private network nonce (docs/internals/go/network.md#private-network). */
 export const NONCE_BYTES = 24
 const FINGERPRINT_BYTES = 4
 const MARK_BYTES = 8

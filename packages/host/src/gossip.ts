@@ -8,7 +8,7 @@ import type { PubSubConfig } from './config.ts'
 const UNREAD_BYTES_MAX = 4 * 1024 * 1024
 
 /**
- * Returns gossipsub options with the same parameters and message ids as Go peers use (docs/go/network.md#gossip). Go
+ * Returns gossipsub options with the same parameters and message ids as Go peers use (docs/internals/go/network.md#gossip). Go
  * peers do not score each other, but js-libp2p cannot turn scoring off. The score thresholds are therefore set so low
  * that no peer reaches them. Peers are not penalized for sharing an IP address, because many cluster peers may do so.
  */

@@ -57,7 +57,7 @@ const EARLY_STREAMS_MAX = 1_000
 
 /**
  * Creates the libp2p host of a cluster peer without starting it. Register all protocol handlers before calling `start`,
- * because Go peers cache the list of protocols from the first identify exchange (docs/go/network.md#identify). `start`
+ * because Go peers cache the list of protocols from the first identify exchange (docs/internals/go/network.md#identify). `start`
  * throws PORT_IN_USE.
  */
 export async function createHost(deps: HostDeps, settings: Partial<HostConfig> = {}): Promise<Host> {

@@ -5,7 +5,7 @@ import { errorText, type Logger, type MultiaddrText, type PeerId, type Startable
 import { withoutLoopback } from '@cluster/peerstore'
 import multicastDns from 'multicast-dns'
 
-/** The service name that Go peers query (docs/go/network.md#mdns). */
+/** The service name that Go peers query (docs/internals/go/network.md#mdns). */
 const SERVICE = '_ipfs-cluster-discovery._udp.local'
 const TTL_S = 120
 const MDNS_GROUP = '224.0.0.251'
@@ -31,7 +31,7 @@ export interface MdnsDeps {
 
 /**
  * Discovers peers on the local network and advertises this one. js-libp2p's mDNS is not used because its responses have
- * no address record, and Go peers ignore such responses (docs/go/network.md#mdns). Discovered peers still need the
+ * no address record, and Go peers ignore such responses (docs/internals/go/network.md#mdns). Discovered peers still need the
  * secret to connect.
  */
 export class MdnsDiscovery implements Startable {

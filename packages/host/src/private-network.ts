@@ -18,7 +18,7 @@ export interface PrivateNetworkOptions {
 }
 
 /**
- * A libp2p private network (docs/go/network.md#private-network): only peers with the 32-byte cluster secret can
+ * A libp2p private network (docs/internals/go/network.md#private-network): only peers with the 32-byte cluster secret can
  * connect. It replaces @libp2p/pnet, which used a quarter of the CPU time of a busy cluster. This version uses a native
  * cipher and decrypts incoming bytes in place.
  *

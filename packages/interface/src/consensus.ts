@@ -176,7 +176,7 @@ export interface LogOptions extends WriteOptions {
   readonly trace?: string | undefined
 }
 
-/** Handles the `Consensus.*` calls of other peers (docs/go/rpc.md#methods). These calls are never forwarded. */
+/** Handles the `Consensus.*` calls of other peers (docs/internals/go/rpc.md#methods). These calls are never forwarded. */
 export interface ConsensusService {
   logPin(pin: Pin, options?: LogOptions & { readonly from?: PeerId }): Promise<void>
   logUnpin(pin: Pin, options?: LogOptions & { readonly from?: PeerId }): Promise<void>

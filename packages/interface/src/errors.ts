@@ -19,7 +19,7 @@ function missingContentText(asked: number | undefined): string {
 
 /**
  * Every expected failure, with a stable code, typed data, a human-readable message and a suggested fix. Go peers and
- * clients match on the messages marked "wire", so those must not change (docs/go/rpc.md#headers).
+ * clients match on the messages marked "wire", so those must not change (docs/internals/go/rpc.md#headers).
  */
 export const ERRORS: ErrorTable = {
   // Consensus

@@ -1,5 +1,5 @@
 /**
- * Writes JSON exactly as Go does (docs/go/rest.md#json), since some clients compare bytes. These functions must be
+ * Writes JSON exactly as Go does (docs/internals/go/rest.md#json), since some clients compare bytes. These functions must be
  * fast: they also write lists of a million pins.
  */
 

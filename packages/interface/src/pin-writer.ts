@@ -2,7 +2,7 @@ import { jsonIdList, jsonMap, jsonString, jsonStrings } from './go-json.ts'
 import { PIN_TYPE_NAMES, type Pin } from './pin.ts'
 import { formatTime } from './time.ts'
 
-/** How Go encodes empty values, which differs between newly submitted and stored pins (docs/go/rest.md#json). */
+/** How Go encodes empty values, which differs between newly submitted and stored pins (docs/internals/go/rest.md#json). */
 interface EmptyForms {
   readonly metadata: string
   readonly origins: string

@@ -14,7 +14,7 @@ export type UnixNanos = bigint
 export const PIN_MODES = ['recursive', 'direct'] as const
 export type PinMode = (typeof PIN_MODES)[number]
 
-/** The wire values (docs/go/rpc.md#types). Each is a bit flag, so a filter is a bitmask. */
+/** The wire values (docs/internals/go/rpc.md#types). Each is a bit flag, so a filter is a bitmask. */
 export const PinType = { bad: 1, data: 2, meta: 4, clusterDag: 8, shard: 16, all: 30 } as const
 export type PinType = (typeof PinType)[keyof typeof PinType]
 

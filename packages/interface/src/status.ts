@@ -1,7 +1,7 @@
 import type { CidText, MultiaddrText, PeerId, UnixNanos } from './pin.ts'
 import type { ReplicaCount } from './replicas.ts'
 
-/** The wire values (docs/go/rpc.md#types). They are bit flags: a filter is a bitmask, and 0 matches all. */
+/** The wire values (docs/internals/go/rpc.md#types). They are bit flags: a filter is a bitmask, and 0 matches all. */
 export const TrackerStatus = {
   undefined: 0,
   clusterError: 2,

@@ -382,7 +382,7 @@ export class KuboConnector implements IpfsConnector {
     return { repoSize: RepoSize, storageMax: StorageMax }
   }
 
-  /** Returns the free space on the disk that holds the blocks, if it is known (docs/capacity.md#kubos-disk). */
+  /** Returns the free space on the disk that holds the blocks, if it is known (docs/internals/capacity.md#kubos-disk). */
   async freeBytes(options: AbortOptions = {}): Promise<bigint | undefined> {
     const { blocks_disk } = this.#config
     if (blocks_disk !== undefined) return blocks_disk === 'none' ? undefined : freeBytesIn(blocks_disk)

@@ -5,7 +5,7 @@ const utf8 = new TextDecoder('utf-8', { ignoreBOM: true })
 const SHORT_TEXT = 24
 
 /**
- * Decodes msgpack values as leniently as Go (docs/go/rpc.md#msgpack): integers of any width, strings as bytes and vice
+ * Decodes msgpack values as leniently as Go (docs/internals/go/rpc.md#msgpack): integers of any width, strings as bytes and vice
  * versa, integral floats as integers, 0 and 1 as booleans. `skip` is iterative, so deep nesting cannot overflow the
  * stack.
  */

@@ -36,8 +36,8 @@ export type FieldsOf<F> = { [K in keyof F]: F[K] extends Field<infer T> ? T : ne
 /**
  * Go peers use two msgpack libraries, which encode structs differently:
  *
- * - `ugorji` keeps the field order and omits zero values with `omitEmpty` (docs/go/rpc.md#msgpack).
- * - `hashicorp` sorts the keys and writes all of them (docs/go/raft.md#msgpack), except extension fields that are zero.
+ * - `ugorji` keeps the field order and omits zero values with `omitEmpty` (docs/internals/go/rpc.md#msgpack).
+ * - `hashicorp` sorts the keys and writes all of them (docs/internals/go/raft.md#msgpack), except extension fields that are zero.
  */
 export type Dialect = 'ugorji' | 'hashicorp'
 
@@ -48,7 +48,7 @@ export interface StructOptions {
    * If true, the encoder writes every key, with nil for zero values. A field that holds a non-empty map is written
    * twice: first as nil, to clear the map, and then with its entries. This is needed because a Go peer decodes all Raft
    * log entries into the same object. That object would otherwise keep values from the previous log entry
-   * (docs/go/raft.md#omitted-fields).
+   * (docs/internals/go/raft.md#omitted-fields).
    */
   explicit?: boolean
 }

@@ -31,7 +31,7 @@ const setUint32 = (bytes: Uint8Array, at: number, value: number): void => {
   bytes[at + 3] = value
 }
 
-/** Encodes a UTC time in 4, 8 or 12 bytes (docs/go/rpc.md#times). */
+/** Encodes a UTC time in 4, 8 or 12 bytes (docs/internals/go/rpc.md#times). */
 const compactBytes = (unixNanos: bigint): Uint8Array => {
   const { seconds, nanos } = split(unixNanos)
   if (seconds >= 0n && seconds < 1n << 34n) {
@@ -124,7 +124,7 @@ const isZeroBytes = (bytes: Uint8Array): boolean => {
   return true
 }
 
-/** Go's `time.Time` in Raft messages (docs/go/raft.md#msgpack); `undefined` is the zero time in UTC. */
+/** Go's `time.Time` in Raft messages (docs/internals/go/raft.md#msgpack); `undefined` is the zero time in UTC. */
 export const binaryTime = (): Codec<ZonedTime | undefined> =>
   codec<ZonedTime | undefined>({
     write: (w, value) => w.bytes(value === undefined ? ZERO_BYTES : binaryBytes(value)),

@@ -5,7 +5,7 @@ const SHORT_TEXT = 64
 const encoder = new TextEncoder()
 
 /**
- * Encodes values into a growing buffer. Like Go, it uses the old msgpack spec (docs/go/rpc.md#msgpack): strings and
+ * Encodes values into a growing buffer. Like Go, it uses the old msgpack spec (docs/internals/go/rpc.md#msgpack): strings and
  * bytes share format codes, while signed and unsigned integers have separate ones.
  */
 export class Writer {

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 const SECOND = 1_000_000_000n
 
 /**
- * A naive reference encoder for the time format in docs/go/rpc.md#times. It writes either the seconds alone, or the
+ * A naive reference encoder for the time format in docs/internals/go/rpc.md#times. It writes either the seconds alone, or the
  * nanoseconds in 30 bits and the seconds in 34 bits.
  */
 const reference = (seconds: bigint, nanos: bigint): string => {

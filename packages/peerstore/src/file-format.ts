@@ -70,7 +70,7 @@ const itemsOf = (line: string): readonly string[] =>
     .filter((item) => item !== '')
 
 /**
- * Parses the peerstore file (docs/go/files.md#peerstore), in any encoding that editors commonly write. Invalid lines
+ * Parses the peerstore file (docs/internals/go/files.md#peerstore), in any encoding that editors commonly write. Invalid lines
  * are returned in `problems`.
  */
 export function parsePeerstore(content: string | Uint8Array): { addresses: PeerAddress[]; problems: BadLine[] } {

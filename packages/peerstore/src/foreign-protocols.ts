@@ -10,7 +10,7 @@ const PEERS_MAX = 1_000
 export const isCrdtPeer = (protocols: readonly string[]): boolean => protocols.includes('/ipfs/bitswap/1.2.0')
 
 export const CRDT_PEER_TEXT =
-  'the peer uses crdt consensus, but this one uses raft, so they cannot share a pinset. Use the same mode on all peers, or give each cluster its own secret (docs/consensus.md)'
+  'the peer uses crdt consensus, but this one uses raft, so they cannot share a pinset. Use the same mode on all peers, or give each cluster its own secret (docs/operations/consensus.md)'
 
 export interface ForeignProtocolsDeps {
   libp2p: Pick<Libp2p, 'peerStore'>

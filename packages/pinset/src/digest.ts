@@ -12,7 +12,7 @@ const ENTRY_BYTES = 2 * WORD_BYTES
  *
  * It covers only each pin's CID and the time of its last write, in seconds. The other fields can differ between peers
  * with the same log: if a log entry omits a field, a Go peer reuses the value from the previous entry
- * (docs/go/raft.md#omitted-fields).
+ * (docs/internals/go/raft.md#omitted-fields).
  */
 export class PinSum {
   a = 0

@@ -9,7 +9,7 @@ import {
 } from '@cluster/interface/forms'
 import { type Reader, reader, type Writer, writer } from 'protons-runtime'
 
-/** Go's storage format for pins (docs/go/raft.md#pin-records). The bytes must match Go's exactly. */
+/** Go's storage format for pins (docs/internals/go/raft.md#pin-records). The bytes must match Go's exactly. */
 
 const NANOS = 1_000_000_000n
 const VARINT = 0

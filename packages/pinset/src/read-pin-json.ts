@@ -1,7 +1,7 @@
 import { type CidText, cidIn, cidTypoHint, pinReader } from '@cluster/interface'
 import { canonicalCid, multiaddrToBytes, parsePeerId } from '@cluster/interface/forms'
 
-/** Reads pins as `state export` and `storedPinJson` write them (docs/go/cluster.md#pins-as-json). */
+/** Reads pins as `state export` and `storedPinJson` write them (docs/internals/go/cluster.md#pins-as-json). */
 
 const NUMBER = '(-?(?:0|[1-9]\\d{0,8}))'
 const TEXT = '"([^"\\\\\\x00-\\x1f]*)"'

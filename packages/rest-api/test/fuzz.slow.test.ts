@@ -144,7 +144,7 @@ describe('no request makes the server fail or hang', () => {
 
 /**
  * Whether a 500 is expected: if the response is not streamed, every failed add gets that status
- * (docs/go/rest.md#responses-to-an-add).
+ * (docs/internals/go/rest.md#responses-to-an-add).
  */
 const lateAddError = (name: string, body: string): boolean =>
   name === 'add' && /multipart|no files|symlink|CAR|CID Version|MIME/.test(body)

@@ -2,13 +2,13 @@ import type { Recording } from './recorded-api.ts'
 
 export interface Difference {
   /**
-   * Identifies the table row in docs/compatibility.md that explains the difference, by the text in its first column.
+   * Identifies the table row in docs/reference/compatibility.md that explains the difference, by the text in its first column.
    */
   row: string
   response: Partial<Recording['response']>
 }
 
-/** The encodings of an empty list or map in a status. Clients accept all of them (docs/go/rest.md#json). */
+/** The encodings of an empty list or map in a status. Clients accept all of them (docs/internals/go/rest.md#json). */
 export const EMPTY_FORMS = /:(?:null|\[\]|\{\})(?=[,}])/g
 
 const rejectedOption = (message: string): Difference => ({

@@ -177,8 +177,8 @@ describe('recorded responses of the Go cluster', () => {
   }
 })
 
-test('every difference belongs to a recording and to a row of docs/compatibility.md', () => {
-  const rows = readFileSync(new URL('../../../docs/compatibility.md', import.meta.url), 'utf8')
+test('every difference belongs to a recording and to a row of docs/reference/compatibility.md', () => {
+  const rows = readFileSync(new URL('../../../docs/reference/compatibility.md', import.meta.url), 'utf8')
   for (const [name, { row }] of DIFFERENCES) {
     expect(recordings.map((recording) => recording.name)).toContain(name)
     expect(rows).toContain(`| ${row} |`)

@@ -83,9 +83,9 @@ describe('recorded responses of the Go cluster', () => {
   }
 })
 
-test('every difference belongs to a recording and to a row of docs/compatibility.md', () => {
+test('every difference belongs to a recording and to a row of docs/reference/compatibility.md', () => {
   const names = new Set(recordings.map(({ name }) => name))
-  const rows = readFileSync(new URL('../../../docs/compatibility.md', import.meta.url), 'utf8')
+  const rows = readFileSync(new URL('../../../docs/reference/compatibility.md', import.meta.url), 'utf8')
   for (const [name, { row }] of DIFFERENCES) {
     expect(names).toContain(name)
     expect(rows).toContain(`| ${row} |`)

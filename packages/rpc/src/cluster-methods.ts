@@ -32,7 +32,7 @@ const small = { argBytesMax: 1_024 }
 const nothing = { arg: empty(), reply: empty(), ...small }
 
 /**
- * All RPC methods between cluster peers, under Go's names (docs/go/rpc.md#methods). The `as` option is the name of the
+ * All RPC methods between cluster peers, under Go's names (docs/internals/go/rpc.md#methods). The `as` option is the name of the
  * method's client stub and handler function. Methods marked `closed` are only called in-process in Go, so remote calls
  * to them are rejected.
  */

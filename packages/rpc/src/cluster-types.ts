@@ -36,7 +36,7 @@ import {
 } from '@cluster/msgpack'
 import { cid, maybeCid, maybePeerId, multiaddr, peerId, requiredCid, time } from './scalars.ts'
 
-/** Codecs for the types that peers exchange. Keys are in the order of docs/go/rpc.md#types. */
+/** Codecs for the types that peers exchange. Keys are in the order of docs/internals/go/rpc.md#types. */
 
 /** One codec field for each property of `T`. */
 export type FieldsFor<T> = { readonly [K in keyof T]-?: Field<T[K]> }
@@ -86,7 +86,7 @@ export const pinOptionsFields: FieldsFor<PinOptions> = {
 
 /**
  * The codec fields for all 16 keys of a pin. `allocations` is written even if empty, because a Go peer would otherwise
- * keep the allocations of the previously decoded pin (docs/go/raft.md#omitted-fields). For the same reason, a raft log
+ * keep the allocations of the previously decoded pin (docs/internals/go/raft.md#omitted-fields). For the same reason, a raft log
  * entry must contain all keys: `struct('ugorji', pinFields, { explicit: true })`.
  */
 export const pinFields: FieldsFor<Pin> = {
@@ -159,7 +159,7 @@ export const metricFields: FieldsFor<Metric> = {
   partitionable: optional('o', bool()),
   receivedAt: optional('t', int64()),
 }
-/** A published metric (docs/go/network.md#metrics). */
+/** A published metric (docs/internals/go/network.md#metrics). */
 export const metricCodec: Codec<Metric> = struct('ugorji', metricFields)
 
 export const versionCodec = struct('ugorji', { version: field('v', text()) })

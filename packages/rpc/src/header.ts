@@ -1,6 +1,6 @@
 import { type Codec, field, int, optional, struct, text } from '@cluster/msgpack'
 
-/** The request header (docs/go/rpc.md#headers). */
+/** The request header (docs/internals/go/rpc.md#headers). */
 export const serviceIdCodec = struct('ugorji', { service: field('Name', text()), method: field('Method', text()) })
 
 /**

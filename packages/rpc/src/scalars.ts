@@ -10,7 +10,7 @@ import {
 import { bytesView, type Codec, compactTime, mapped, nullable } from '@cluster/msgpack'
 
 /**
- * Codecs for peer ids, CIDs, multiaddresses and times. They are binary on the wire (docs/go/rpc.md#types) and strings
+ * Codecs for peer ids, CIDs, multiaddresses and times. They are binary on the wire (docs/internals/go/rpc.md#types) and strings
  * in the program. Nil means undefined. Empty bytes are an error, as in Go.
  */
 

@@ -47,7 +47,7 @@ type UnaryHandler = (arg: unknown, context: CallContext) => Promise<unknown>
 type StreamingHandler = (args: AsyncIterable<unknown>, context: CallContext) => AsyncIterable<unknown>
 
 /**
- * An RPC server. Like Go, it serves one call per stream (docs/go/rpc.md#streams). If a stream uses the protocol variant
+ * An RPC server. Like Go, it serves one call per stream (docs/internals/go/rpc.md#streams). If a stream uses the protocol variant
  * from `keptProtocol` or `keptStreamingProtocol`, it can carry several calls in a row.
  */
 export class RpcServer<M extends Methods> {

@@ -9,7 +9,7 @@ import { syncPath } from './files.ts'
  */
 const ASIDE = /^(lost\+found|(raft|crdt)\.(old\.\d+|import|next|leaving|arriving))$/
 
-/** A file that only reserves space, and so is left out of backups (docs/capacity.md#the-state-disk). */
+/** A file that only reserves space, and so is left out of backups (docs/internals/capacity.md#the-state-disk). */
 export const BALLAST_FILE = 'ballast'
 
 const codeOf = (err: unknown): unknown => (err instanceof Error && 'code' in err ? err.code : undefined)

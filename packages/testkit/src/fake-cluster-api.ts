@@ -170,7 +170,7 @@ export class FakeClusterApi implements ClusterApi {
     const old = this.pinset.get(pin.cid)
     if (options.keepsTimestamp && old?.maxDepth === pin.maxDepth && successorOf(old) === undefined)
       result.timestamp = old.timestamp ?? result.timestamp
-    // The pinset drops `user_allocations` and truncates times to whole seconds (docs/go/rest.md#json).
+    // The pinset drops `user_allocations` and truncates times to whole seconds (docs/internals/go/rest.md#json).
     const stored = {
       ...result,
       userAllocations: [],

@@ -12,7 +12,7 @@ import { type Load, load } from './http-load.ts'
 import { cpuMs, memoryMb, timed } from './process-stats.ts'
 
 /**
- * Prints the table of docs/performance.md#compared-with-go. Includes Go if GO_CLUSTER_SERVICE points to its
+ * Prints the table of docs/reference/performance.md#compared-with-go. Includes Go if GO_CLUSTER_SERVICE points to its
  * `ipfs-cluster-service`, with `ipfs-cluster-ctl` in the same directory. The implementations take turns. Needs a build.
  * `--beside FOLDER` adds the programs of another built checkout, to compare two releases.
  * `pnpm bench [--rounds N] [--seconds N] [--clients 1,64] [--only idle,ctl,pins,bulk,reads,failover]`.

@@ -14,7 +14,7 @@ import { cpuMs, cpuMsOfEndedChildren, type Measured, memoryMb, timed } from './p
 
 /**
  * Adds content to three peers with real IPFS nodes, and measures the time until every node has the pin. Prints the
- * table of docs/performance.md#real-content. Needs a build, and the Go compiler for Kubo. Includes Go's cluster if
+ * table of docs/reference/performance.md#real-content. Needs a build, and the Go compiler for Kubo. Includes Go's cluster if
  * GO_CLUSTER_SERVICE points to its `ipfs-cluster-service`, with `ipfs-cluster-ctl` in the same directory.
  *
  * `pnpm bench content [--rounds N] [--mebibytes N] [--files N] [--uploads N]`

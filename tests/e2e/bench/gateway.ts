@@ -13,7 +13,7 @@ import { load } from './http-load.ts'
 import { timed } from './process-stats.ts'
 
 /**
- * Reads the same content from Kubo's gateway and from ours. Prints the table of docs/performance.md#gateway. Needs a
+ * Reads the same content from Kubo's gateway and from ours. Prints the table of docs/reference/performance.md#gateway. Needs a
  * build, and the Go compiler for Kubo.
  *
  * `pnpm bench gateway [--rounds N] [--seconds N] [--mebibytes N]`

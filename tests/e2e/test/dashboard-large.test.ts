@@ -9,7 +9,7 @@ import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf, pinnedEverywhere } from '../src/pins.ts'
 
-/** Every view has its layout for large clusters from 11 peers on. For 100 peers, see docs/testing.md#long-runs. */
+/** Every view has its layout for large clusters from 11 peers on. For 100 peers, see docs/internals/testing.md#long-runs. */
 const PEERS = Number(process.env.DASHBOARD_PEERS ?? 11)
 const FILLS_MACHINE = PEERS > 30
 const WAIT_MS = 4_000 * PEERS

@@ -81,7 +81,7 @@ describeEachGo('%s', (kind) => {
     const ours = await cluster.joinOurs(go)
     const all = [go, ours]
     // Don't expect exact fields on the real Go service: it leaks fields of the previous pin into the next pin that it
-    // stores (docs/compatibility.md).
+    // stores (docs/reference/compatibility.md).
     const exact = kind === 'gopeer' ? all : [ours]
     for (const from of all) await expectAllFields(cluster, { from, go, all, exact })
   })

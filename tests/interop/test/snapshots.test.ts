@@ -14,7 +14,7 @@ const snapshotsOf = (peer: Peer): Promise<string[]> => readdir(join(peer.setup.f
 
 /**
  * All pins use the same options, because the real Go service leaks the options of one pin into the next
- * (docs/compatibility.md).
+ * (docs/reference/compatibility.md).
  */
 const OPTIONS = { 'meta-a': 'b', 'expire-at': '2041-02-03T04:05:06Z' }
 const COUNT = 60

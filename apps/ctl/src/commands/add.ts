@@ -105,7 +105,9 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
       description: 'CID version. 1 implies raw-leaves. Default: 0, or that of --profile',
     }),
     hash: Flags.string({ default: DEFAULT_HASH, description: 'Hash function to use. Implies cid-version=1' }),
-    nocopy: Flags.boolean({ description: 'Not supported, and fails with an error: see docs/compatibility.md' }),
+    nocopy: Flags.boolean({
+      description: 'Not supported, and fails with an error: see docs/reference/compatibility.md',
+    }),
   }
 
   async run(): Promise<void> {

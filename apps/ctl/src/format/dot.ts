@@ -87,7 +87,7 @@ function edges(
   )
 }
 
-/** Writes the connections of a cluster in the DOT language (docs/go/cli.md#the-graph-of-connections). */
+/** Writes the connections of a cluster in the DOT language (docs/internals/go/cli.md#the-graph-of-connections). */
 export function graphDot(graph: ConnectGraph, { allIpfsPeers = false } = {}): string {
   const swarm = ipfsLinks(graph, allIpfsPeers)
   const peers = clusterNodes(graph)

@@ -1,4 +1,4 @@
-/** Formats human-readable sizes and times, as in Go (docs/go/cli.md#text-output). */
+/** Formats human-readable sizes and times, as in Go (docs/internals/go/cli.md#text-output). */
 
 const UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB', 'EB']
 

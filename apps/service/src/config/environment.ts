@@ -6,7 +6,7 @@ export type Environment = Readonly<Record<string, string | undefined>>
 
 /**
  * Returns the name of the environment variable that overrides a key of service.json
- * (docs/go/files.md#environment-variables).
+ * (docs/internals/go/files.md#environment-variables).
  */
 export const variableOf = ([_group, ...names]: readonly string[]): string =>
   ['CLUSTER', ...names.map((name) => name.replaceAll('_', '').toUpperCase())].join('_')

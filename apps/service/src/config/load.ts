@@ -174,7 +174,7 @@ function dropUnset(json: JsonObject, schema: z.core.$ZodType): void {
 
 /**
  * Adds the missing sections of mandatory components to `json`. These components run even if the file omits their
- * section (docs/go/files.md#servicejson).
+ * section (docs/internals/go/files.md#servicejson).
  */
 function addAbsentSections(json: JsonObject): void {
   const always: Readonly<Record<string, JsonObject>> = {

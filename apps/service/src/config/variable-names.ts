@@ -85,6 +85,6 @@ export const ignoredWarnings = (ignored: ReadonlyMap<string, string>): readonly 
   [...ignored].map(([name, section]) => ({
     text: `the environment variable ${name} has no effect: the configuration has no section ${section}`,
     fix: section.startsWith('consensus.')
-      ? `unset ${name}, or choose that mode with \`init --consensus ${section.slice('consensus.'.length)}\` (docs/consensus.md)`
+      ? `unset ${name}, or choose that mode with \`init --consensus ${section.slice('consensus.'.length)}\` (docs/operations/consensus.md)`
       : `add the section, or unset ${name}`,
   }))

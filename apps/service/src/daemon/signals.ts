@@ -24,7 +24,7 @@ export interface SignalActions {
 
 /**
  * Installs the signal handlers, and returns a function that removes them. The first stop signal shuts the peer down
- * gracefully, and the third exits the process immediately (docs/go/cli.md#signals). SIGHUP reloads the configuration.
+ * gracefully, and the third exits the process immediately (docs/internals/go/cli.md#signals). SIGHUP reloads the configuration.
  */
 export function onSignals({ stop, kill, write, reload }: SignalActions): () => void {
   let count = 0

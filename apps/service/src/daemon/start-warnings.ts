@@ -54,7 +54,7 @@ export function modeWarnings(
   const asked = env.IPFS_CLUSTER_CONSENSUS
   if (!asked || asked === name) return []
   const text = `IPFS_CLUSTER_CONSENSUS is ${asked}, but this peer was initialized with ${name}, and keeps using it`
-  return [{ text, fix: 'unset the variable, or change the mode as described in docs/consensus.md' }]
+  return [{ text, fix: 'unset the variable, or change the mode as described in docs/operations/consensus.md' }]
 }
 
 /** Warns about APIs that other machines can reach without authentication. */

@@ -5,7 +5,7 @@ import { pinFields } from '@cluster/rpc'
 import { operationTag } from './operation-tag.ts'
 import { traceField } from './trace-context.ts'
 
-/** The command of a raft log entry (docs/go/raft.md#commands). An unpin uses only the pin's CID. */
+/** The command of a raft log entry (docs/internals/go/raft.md#commands). An unpin uses only the pin's CID. */
 export interface LogOp {
   readonly type: 'pin' | 'unpin'
   readonly pin: Pin
@@ -20,7 +20,7 @@ const OP_NUMBERS = { pin: 1, unpin: 2 } as const
 
 /**
  * All keys are always written, because a Go peer fills in a missing value from the previous entry
- * (docs/go/raft.md#omitted-fields). Do not add keys: Go peers drop entries with unknown keys.
+ * (docs/internals/go/raft.md#omitted-fields). Do not add keys: Go peers drop entries with unknown keys.
  */
 const pin = struct(
   'ugorji',

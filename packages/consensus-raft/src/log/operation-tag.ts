@@ -16,7 +16,7 @@ let read: { readonly text: string; readonly tags: Buffer } | undefined
 
 /**
  * The codec for a command's operation ID, which identifies the request in the history of pinset changes. The ID is
- * stored in Go's field for tracing tags, because Go peers drop commands with unknown keys (docs/go/raft.md#commands).
+ * stored in Go's field for tracing tags, because Go peers drop commands with unknown keys (docs/internals/go/raft.md#commands).
  * The decoder skips any other content of that field, so that the field never prevents a command from being applied.
  */
 export const operationTag: Codec<string | undefined> = codec<string | undefined>({

@@ -21,7 +21,7 @@ export async function* snapshotRecords(view: PinsetView): AsyncGenerator<readonl
   for await (const rows of view.accounts?.rows.scan(ALL_ROWS) ?? []) yield rows.map(rowRecord)
 }
 
-/** Encodes a pinset snapshot in Go's format (docs/go/raft.md#snapshots): a plain sequence of msgpack maps. */
+/** Encodes a pinset snapshot in Go's format (docs/internals/go/raft.md#snapshots): a plain sequence of msgpack maps. */
 export async function* encodeSnapshot(records: AsyncIterable<readonly Uint8Array[]>): AsyncGenerator<Uint8Array> {
   const out = new Writer(CHUNK * 2)
   for await (const chunk of records) {

@@ -1,6 +1,6 @@
 import { bytes, type Codec, codec, field, ignored, int, nullable, optional, struct } from '@cluster/msgpack'
 
-/** The trace span that wrote a command, in the format of Go peers (docs/go/raft.md#commands). */
+/** The trace span that wrote a command, in the format of Go peers (docs/internals/go/raft.md#commands). */
 const spanContext = struct('ugorji', {
   traceId: field('TraceID', bytes()),
   spanId: field('SpanID', bytes()),

@@ -11,7 +11,7 @@ export interface PeerLogStatus extends LogStatus {
 
 /**
  * Whether a peer that knows of an older cluster must stay out of the cluster with this status. It may enter only the
- * older cluster, or one that an operator has chosen (docs/raft.md#a-second-cluster).
+ * older cluster, or one that an operator has chosen (docs/internals/raft.md#a-second-cluster).
  */
 export const isSecondTo = (older: OlderCluster | undefined, { startedEmpty, group }: LogStatus): boolean =>
   older !== undefined && startedEmpty === true && group !== older.group

@@ -37,7 +37,7 @@ export interface LocalPeer {
 
 /**
  * Gathers the answers from which `verdictOf` decides. It chooses when to ask and whom, and has no rule of its own for
- * what the answers mean. A ready peer that has a leader asks nothing (docs/raft.md#the-membership-check).
+ * what the answers mean. A ready peer that has a leader asks nothing (docs/internals/raft.md#the-membership-check).
  */
 export class MembershipPoller {
   readonly #deps: PollerDeps
@@ -131,7 +131,7 @@ export class MembershipPoller {
 
   /**
    * Finds out whether the removal in this peer's log is committed. A TypeScript leader reports that, but a Go leader
-   * only sends the entry, and then stops contacting the peer (docs/go/raft.md#rules).
+   * only sends the entry, and then stops contacting the peer (docs/internals/go/raft.md#rules).
    */
   watchSuccessors(local: { successors(): readonly PeerId[]; confirmRemoved(): void }, intervalMs: number): Loop {
     const { self, clock, logger } = this.#deps

@@ -72,7 +72,7 @@ export type Query =
   | { readonly type: 'ask-peers'; readonly peers: readonly PeerId[] }
 
 /**
- * Decides whether this peer is still a member of a working cluster (docs/raft.md#the-membership-check). A pure function.
+ * Decides whether this peer is still a member of a working cluster (docs/internals/raft.md#the-membership-check). A pure function.
  *
  * Only `removed` makes a peer give up its log. It takes a majority of the voters of a peerset without this peer: either
  * of the one in this peer's own log, or of one whose log continues this peer's. Silence never counts towards a majority.

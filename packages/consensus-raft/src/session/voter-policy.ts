@@ -56,7 +56,7 @@ interface Contact {
 
 /**
  * Keeps the cluster's `max_voters` the same on all peers, and tells the leader which members can and want to vote
- * (docs/raft.md#the-limit). The leader asks every member, and both sides keep the later of their limits.
+ * (docs/internals/raft.md#the-limit). The leader asks every member, and both sides keep the later of their limits.
  */
 export class VoterPolicy {
   readonly #deps: VoterPolicyDeps

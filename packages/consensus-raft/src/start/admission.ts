@@ -10,7 +10,7 @@ const RPC_TIMEOUT_MS = 30_000
  * Gets this peer admitted to a cluster when it has no raft log.
  *
  * If the cluster already lists this peer, the peer has lost its log and the record of its votes. It must not vote again
- * until it has caught up (docs/raft.md). A leader running this release enforces that by demoting the peer to a
+ * until it has caught up (docs/internals/raft.md). A leader running this release enforces that by demoting the peer to a
  * non-voter.
  *
  * A legacy leader (a Go peer or an older release) would count the vote immediately. Legacy leaders are recognized by

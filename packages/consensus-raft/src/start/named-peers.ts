@@ -13,7 +13,7 @@ export interface NamedPeersInput {
 }
 
 /**
- * Decides whether this peer may bootstrap a cluster beside its named peers (docs/raft.md#bootstrapping). Unlike a peer
+ * Decides whether this peer may bootstrap a cluster beside its named peers (docs/internals/raft.md#bootstrapping). Unlike a peer
  * in the peerstore, one that is down does not prevent that: peers often share a configuration that names them all.
  */
 export function stepBesideNamed({ self, list, heard, expected }: NamedPeersInput): StartStep {

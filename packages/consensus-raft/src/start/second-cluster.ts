@@ -22,7 +22,7 @@ export const originOf = ({ folder, logger }: Deps): Promise<Origin | undefined> 
 /**
  * A peer that has lost its whole volume cannot know that it was a member, and bootstraps a second cluster. Only the
  * other members can tell it. So each voter sends its log status to each member that connects, and a peer that learns of
- * an older cluster in this way stops (docs/raft.md#a-second-cluster).
+ * an older cluster in this way stops (docs/internals/raft.md#a-second-cluster).
  */
 export class SecondClusterWatch {
   readonly #deps: Deps

@@ -1,4 +1,4 @@
-/** The advice logged when no leader is elected in time (docs/go/cli.md#a-start-that-fails). Names the missing peers. */
+/** The advice logged when no leader is elected in time (docs/internals/go/cli.md#a-start-that-fails). Names the missing peers. */
 export const startTips = (
   waitedMs: number,
   missing: string,

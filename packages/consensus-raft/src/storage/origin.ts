@@ -8,7 +8,7 @@ export const olderCluster = z.object({ peer: peerId, members: z.array(peerId), g
 
 export type OlderCluster = z.infer<typeof olderCluster>
 
-/** The content of `origin.json`: how a peer's cluster began (docs/raft.md#a-second-cluster). */
+/** The content of `origin.json`: how a peer's cluster began (docs/internals/raft.md#a-second-cluster). */
 export const origin = z.object({
   /**
    * `start`: a peer that found no log bootstrapped it unasked, so an older cluster of the same peers may exist.

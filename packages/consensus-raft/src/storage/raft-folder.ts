@@ -368,7 +368,7 @@ export class RaftFolder {
 
 /**
  * Derives a cluster ID from the initial voters, adding random bytes if there is only one.
- * @deprecated For programs written for the first release. The first leader now generates the ID: see docs/raft.md.
+ * @deprecated For programs written for the first release. The first leader now generates the ID: see docs/internals/raft.md.
  */
 export const newClusterId = (voters: readonly PeerId[]): string => {
   const hash = createHash('sha256').update(voters.toSorted().join('\n'))

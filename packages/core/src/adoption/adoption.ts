@@ -30,7 +30,7 @@ export interface AdoptionDeps extends AdoptDeps, HistoryDeps {
 
 /**
  * A peer keeps a ledger of the IPFS pins that it creates. A peer that rejoins the cluster starts a new ledger, which
- * lacks the pins that it created earlier (docs/content.md#when-a-peer-rejoins). This task finds those pins and adds
+ * lacks the pins that it created earlier (docs/internals/content.md#when-a-peer-rejoins). This task finds those pins and adds
  * them to the ledger, so that the tracker can unpin them. Start this task before the tracker, which also writes to the
  * ledger.
  */
@@ -192,7 +192,7 @@ export class Adoption implements Startable {
     this.#deps.logger.warn(
       `IPFS holds cluster pins that are not in the pinset: ${this.#orphans.size}. They are kept, since they may have ` +
         `been lost rather than unpinned: ${why}. To pin them again: \`ipfs-cluster-ctl pin import ${list}\`. ` +
-        'To remove them: docs/content.md#when-a-peer-rejoins',
+        'To remove them: docs/internals/content.md#when-a-peer-rejoins',
     )
   }
 }

@@ -23,7 +23,7 @@ const BYTES_PER_MS = MB
 const MIN_INTERVAL_MS = 200
 const MAX_INTERVAL_MS = 10_000
 
-/** The disk of a directory, in bytes (docs/capacity.md#the-state-disk). */
+/** The disk of a directory, in bytes (docs/internals/capacity.md#the-state-disk). */
 export interface DiskSpace {
   /** The free space, without what belongs to the ballast, even if that is released. */
   readonly free: number

@@ -33,7 +33,7 @@ export interface CapacityDeps extends Omit<SizeServiceDeps, 'store' | 'livePeers
   stateDisk?: StateDisk | undefined
 }
 
-/** Tracks the sizes of pins and the free space of each member (docs/capacity.md). */
+/** Tracks the sizes of pins and the free space of each member (docs/internals/capacity.md). */
 export class Capacity implements Startable {
   /** The IPFS connector, wrapped so that a pin that does not fit on the disk fails with IPFS_NO_SPACE. */
   readonly ipfs: IpfsConnector

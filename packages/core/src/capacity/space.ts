@@ -26,7 +26,7 @@ export interface Space {
 
 /**
  * Measures the used and free space of the IPFS repository. `reserveBytes` is the space that pins may not use. It
- * defaults to 5% of the capacity, but at most 1 GB (docs/capacity.md#the-reserve).
+ * defaults to 5% of the capacity, but at most 1 GB (docs/internals/capacity.md#the-reserve).
  */
 export async function measureSpace(
   { ipfs, freeBytes }: SpaceDeps,

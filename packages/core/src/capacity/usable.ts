@@ -31,7 +31,7 @@ function fitting(free: readonly bigint[], replicas: number): bigint {
 }
 
 /**
- * How many bytes of new content fit with the given replication factors (docs/capacity.md#usable-space). Undefined if
+ * How many bytes of new content fit with the given replication factors (docs/internals/capacity.md#usable-space). Undefined if
  * that depends on a peer whose free space is unknown.
  */
 export function usableBytesOf(peers: readonly PeerSpace[], factors: Factors): bigint | undefined {

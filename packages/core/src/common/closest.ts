@@ -7,7 +7,7 @@ const hash = (bytes: Uint8Array): Uint8Array => blake2b(bytes, { dkLen: 32 })
 const peerHash = (peer: PeerId): Uint8Array => hash(base58btc.baseDecode(peer))
 
 /**
- * Picks the single peer that performs a cluster-wide task for a CID (docs/go/cluster.md#the-closest-peer). All peers
+ * Picks the single peer that performs a cluster-wide task for a CID (docs/internals/go/cluster.md#the-closest-peer). All peers
  * reach the same result without coordination. `peers` must contain only live peers: a task assigned to a dead peer
  * would never run.
  */

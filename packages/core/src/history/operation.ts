@@ -18,7 +18,7 @@ export interface Operation {
   readonly hasGrace: boolean
 }
 
-/** Maximum length of a log entry tag: 255 printable ASCII characters (docs/go/raft.md#commands). */
+/** Maximum length of a log entry tag: 255 printable ASCII characters (docs/internals/go/raft.md#commands). */
 const TEXT_MAX = 255
 const COMMAND = /^[a-z][a-z0-9-]{0,31}$/
 const TEXT = /^([0-9a-f]{12}) ([a-z][a-z0-9-]{0,31}) (\d{1,15}) ([01]) (\S*)$/

@@ -18,7 +18,7 @@ export interface HubDeps {
   readonly clock: Clock
 }
 
-/** Collects the metrics of all members, and answers their long polls (docs/architecture.md#metrics). */
+/** Collects the metrics of all members, and answers their long polls (docs/internals/architecture.md#metrics). */
 export class MetricHub {
   readonly #deps: HubDeps
   readonly #waiting = new Set<() => void>()

@@ -29,7 +29,7 @@ const OPEN_BYTES_MAX = 16 << 20
 const OPEN_NAME_MAX = 256
 /** Without a membership, how long a trusted peer is remembered after its metrics have expired. */
 const ABSENT_FOR_MS = 3_600_000
-/** Go peers before 0.13.3 prefix their messages with these bytes (docs/go/network.md#metrics). */
+/** Go peers before 0.13.3 prefix their messages with these bytes (docs/internals/go/network.md#metrics). */
 const OLD_PREFIX = Uint8Array.from([9, ...new TextEncoder().encode('/msgpack\n')])
 /** Minimum interval between two warnings about the same peer. */
 const WARN_INTERVAL_MS = 3_600_000

@@ -32,7 +32,7 @@ export interface RelayDeps {
 
 /**
  * Exchanges metrics with the other members through one hub, with a constant number of messages per peer
- * (docs/architecture.md#metrics). Falls back on gossip, whose messages grow with the square of the members, while this
+ * (docs/internals/architecture.md#metrics). Falls back on gossip, whose messages grow with the square of the members, while this
  * peer or any other cannot use the hub.
  */
 export class MetricRelay implements Startable {

@@ -47,7 +47,7 @@ export interface Peer<Session extends ConsensusSession = ConsensusSession> exten
 
 type Platform = Pick<ConsensusContext, 'clock' | 'random' | 'logger'>
 
-/** Runs the steps of docs/architecture.md#startup. If one fails, everything that has started is stopped again. */
+/** Runs the steps of docs/internals/architecture.md#startup. If one fails, everything that has started is stopped again. */
 export async function startPeer<Session extends ConsensusSession>(
   options: PeerOptions,
   consensus: ConsensusFactory<Session>,

@@ -29,7 +29,7 @@ export const RELAY_MS = 2_000
 export type Link = readonly [PeerId, PeerId]
 
 /**
- * Who can reach whom (docs/replication.md#failure-detection). It is read from the pings, which other peers relay, so it
+ * Who can reach whom (docs/internals/replication.md#failure-detection). It is read from the pings, which other peers relay, so it
  * includes the view of a peer that this one cannot reach.
  */
 export class Connectivity {

@@ -12,7 +12,7 @@ const TIMEOUT_MS = 2 * PEER_TIMEOUT_MS
 /** How long a peer waits for another peer, or for IPFS, while it lists its links. */
 const CHECK_TIMEOUT_MS = 5_000
 
-/** The connections between the peers, as each member sees them (docs/go/cluster.md#connections). */
+/** The connections between the peers, as each member sees them (docs/internals/go/cluster.md#connections). */
 export async function connectGraph(deps: PeersDeps, options: AbortOptions = {}): Promise<ConnectGraph> {
   const { self, peerSet, remote, clock } = deps
   const members = peerSet.storagePeers()

@@ -46,7 +46,7 @@ interface Dial {
 
 /**
  * Connects this peer's IPFS node to the IPFS nodes of other members, using the addresses in the members' pings
- * (docs/content.md#connections-between-ipfs-nodes). IPFS can then fetch content from those nodes without a provider
+ * (docs/internals/content.md#connections-between-ipfs-nodes). IPFS can then fetch content from those nodes without a provider
  * lookup. If the node of a permanent link is new or has changed its address, it is dialed immediately.
  */
 export class SwarmLinks implements Startable {

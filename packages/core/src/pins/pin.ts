@@ -25,7 +25,7 @@ import type { WriteDeps } from './deps.ts'
 
 export const refuse = (why: string): ClusterError<'PIN_INVALID'> => new ClusterError('PIN_INVALID', { why })
 
-/** Pins a CID, or updates its options (docs/go/cluster.md#pinning). Returns the pin as submitted. */
+/** Pins a CID, or updates its options (docs/internals/go/cluster.md#pinning). Returns the pin as submitted. */
 export async function pinCid(deps: WriteDeps, request: Pin, options: ChangeOptions = {}): Promise<Pin> {
   const { consensus, placement, capacity } = deps
   const { pin, gained, size } = await planPin(deps, request, options)
@@ -162,7 +162,7 @@ function checkPin({ clock, history }: WriteDeps, pin: Pin, existing: Pin | undef
   return pin
 }
 
-/** Returns why a pin is invalid for its type (docs/go/cluster.md#types-of-pins), or undefined. */
+/** Returns why a pin is invalid for its type (docs/internals/go/cluster.md#types-of-pins), or undefined. */
 function typeFault({ type, reference, maxDepth, allocations }: Pin): string | undefined {
   switch (type) {
     case PinType.data:
@@ -192,7 +192,7 @@ export async function pinToUpdate({ state }: WriteDeps, cid: CidText): Promise<P
 
 /**
  * Builds the new pin for a pin update by copying the options of the old pin `from`, which stays pinned
- * (docs/go/cluster.md#updating). The new CID may already be pinned (`existing`). If that pin has a later expiry, a
+ * (docs/internals/go/cluster.md#updating). The new CID may already be pinned (`existing`). If that pin has a later expiry, a
  * greater depth or more replicas, those values are kept.
  */
 async function updatedPin(deps: WriteDeps, from: CidText, request: Pin, existing: Pin | undefined): Promise<Pin> {

@@ -10,7 +10,7 @@ export const isPlacedByUser = ({ metadata }: Pin): boolean => metadata[PLACEMENT
 const LEVEL_WEIGHT = 1_024
 
 /**
- * The failure domains of the peers at one moment (docs/allocation.md#failure-domains). Each leading tag of
+ * The failure domains of the peers at one moment (docs/internals/allocation.md#failure-domains). Each leading tag of
  * `allocate_by` is a level, such as the region and then the rack.
  */
 export class FailureDomains {

@@ -75,7 +75,7 @@ const probeOfAll = (
   },
 })
 
-/** The observed state: the single source of truth for which peers hold a pin in IPFS (docs/replication.md). */
+/** The observed state: the single source of truth for which peers hold a pin in IPFS (docs/internals/replication.md). */
 export class ReplicaObserver {
   readonly reporter: Reporter
   readonly reader: ReplicaReader

@@ -15,7 +15,7 @@ export interface ReaderDeps {
   readonly logger: Logger
 }
 
-/** Reads this peer's replica from disk, and has it repaired if blocks are lost (docs/replication.md#the-safety-invariant). */
+/** Reads this peer's replica from disk, and has it repaired if blocks are lost (docs/internals/replication.md#the-safety-invariant). */
 export class ReplicaReader implements Startable {
   readonly #deps: ReaderDeps
   /** Separate, so that a path never waits for whole pins to be read. */

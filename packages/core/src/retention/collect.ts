@@ -36,7 +36,7 @@ export interface CollectOptions extends AbortOptions {
 }
 
 /**
- * Deletes the blocks that no pin or upload needs (docs/content.md#garbage-collection). If any step before that fails,
+ * Deletes the blocks that no pin or upload needs (docs/internals/content.md#garbage-collection). If any step before that fails,
  * nothing is deleted. `pauseUploads` resolves once the accepted uploads are in the pinset, to a function that lets new
  * ones in again.
  */

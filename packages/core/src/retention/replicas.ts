@@ -39,7 +39,7 @@ export type Reason =
   /** The CID is allocated to other peers, and too few of them have confirmed their replicas. */
   | { readonly handover: Cover }
 
-/** Removes this peer's replicas from IPFS once nothing retains them (docs/content.md#which-pins-the-cluster-removes). */
+/** Removes this peer's replicas from IPFS once nothing retains them (docs/internals/content.md#which-pins-the-cluster-removes). */
 export class ReplicaRetention implements Retention {
   readonly #deps: ReplicaRetentionDeps
 

@@ -39,7 +39,7 @@ export interface TemporaryPinsDeps {
 /**
  * An add (upload) pins its root only at the end, so IPFS could garbage-collect the uploaded blocks before then. To
  * prevent this, the IPFS connector pins temporary DAG nodes that link to the blocks. This class unpins
- * each of them once the content itself is pinned or the add has failed (docs/content.md).
+ * each of them once the content itself is pinned or the add has failed (docs/internals/content.md).
  */
 export class TemporaryPins implements Startable {
   readonly #deps: TemporaryPinsDeps

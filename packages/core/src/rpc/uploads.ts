@@ -1,4 +1,4 @@
-/** The messages with which a peer stores a large upload on another (docs/content.md#how-an-upload-travels). */
+/** The messages with which a peer stores a large upload on another (docs/internals/content.md#how-an-upload-travels). */
 
 import type { Block, BlockRef, CidText, PeerId } from '@cluster/interface'
 import { array, bool, bytesView, type Codec, field, mapped, nullable, struct, text, uint } from '@cluster/msgpack'

@@ -71,7 +71,7 @@ const allocatedTo: SelectPeers = (pin, members) => {
   return isEverywhere(pin) ? members : pin.allocations
 }
 
-/** Returns the status of a CID on all peers (docs/go/cluster.md#status). Only its allocated peers are queried. */
+/** Returns the status of a CID on all peers (docs/internals/go/cluster.md#status). Only its allocated peers are queried. */
 export async function statusOfCid(
   deps: StatusQueryDeps,
   cid: CidText,

@@ -32,7 +32,7 @@ export function conditionAskedBy(options: PinListOptions): Condition | undefined
   return options.isUnderReplicated || options.isScarce ? 'underReplicated' : undefined
 }
 
-/** What is wrong with a pin's replicas (docs/replication.md#health). */
+/** What is wrong with a pin's replicas (docs/internals/replication.md#health). */
 export function conditionsOf(
   observed: ObservedPin,
   domains: FailureDomains,

@@ -32,7 +32,7 @@ const newShare = (): Share => ({ lanes: [newLane(), newLane(), newLane(), newLan
 
 /**
  * The operations that wait for one kind of worker. The accounts take turns. Each has five levels of priority, and
- * within a level its operations are in arrival order (docs/content.md#fairness-between-accounts).
+ * within a level its operations are in arrival order (docs/internals/content.md#fairness-between-accounts).
  */
 export class FairQueue {
   /** The accounts that have operations. The first has the next turn. */

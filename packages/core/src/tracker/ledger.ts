@@ -20,7 +20,7 @@ export const mayBeRecursive = (entry: Entry, pin: Pick<Pin, 'maxDepth'> | undefi
 
 /**
  * Records which IPFS pins the cluster has created, since it may remove only those
- * (docs/content.md#which-pins-the-cluster-removes). An entry is written before the pin request and removed after the
+ * (docs/internals/content.md#which-pins-the-cluster-removes). An entry is written before the pin request and removed after the
  * unpin, so a crash leaves at most a stale entry. A pin or unpin request never clears damage: `repaired` does.
  */
 export class Ledger {

@@ -36,7 +36,7 @@ export interface ListingDeps
 }
 
 /**
- * The status of one CID on this peer (docs/go/cluster.md#status). A read failure is returned as a status, not thrown.
+ * The status of one CID on this peer (docs/internals/go/cluster.md#status). A read failure is returned as a status, not thrown.
  */
 export async function statusOfCid(deps: ListingDeps, cid: CidText, options: AbortOptions): Promise<PinInfo> {
   let pin: Pin | undefined
@@ -64,7 +64,7 @@ export function statusOfPin(
 }
 
 /**
- * The statuses of all pins on this peer (docs/go/cluster.md#status). If only pins with a pending operation can match
+ * The statuses of all pins on this peer (docs/internals/go/cluster.md#status). If only pins with a pending operation can match
  * the filter, the result comes from memory. Otherwise the whole pinset is scanned and compared with the pin list of
  * IPFS. That list is slow for a large repository, so pins are queried one by one until it has arrived, and a small
  * pinset needs no list at all.

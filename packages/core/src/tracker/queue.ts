@@ -22,7 +22,7 @@ const FIRST_ATTEMPTS = [PRIORITY, BULK_FETCH, NORMAL, OLD_BULK_FETCH] as const
 const WITHOUT_BULK = [BATCHED, SINGLE, LATER] as const
 
 /**
- * The scheduling order (docs/content.md#pin-scheduling). Recent pins go first, single requests before bulk work, and
+ * The scheduling order (docs/internals/content.md#pin-scheduling). Recent pins go first, single requests before bulk work, and
  * first attempts before retries. Among pins with local content, those that can be batched go before those that need
  * their own request.
  */

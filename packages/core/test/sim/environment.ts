@@ -2,7 +2,7 @@ import type { PeerId } from '@cluster/interface'
 import type { Counter } from './counters.ts'
 import type { IpfsNode } from './ipfs-node.ts'
 
-/** The invariants listed in docs/testing.md#the-simulation-of-a-cluster. */
+/** The invariants listed in docs/internals/testing.md#the-simulation-of-a-cluster. */
 export type Invariant =
   | 'durability'
   | 'drain'

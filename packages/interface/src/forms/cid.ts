@@ -99,7 +99,7 @@ const v1Bytes = (text: string): Uint8Array | undefined => {
 }
 
 /**
- * Returns the key of a CID in Raft snapshots: uppercase base32 without prefix or padding (docs/go/raft.md#snapshots).
+ * Returns the key of a CID in Raft snapshots: uppercase base32 without prefix or padding (docs/internals/go/raft.md#snapshots).
  * The result is a view of a shared buffer, so copy it before converting another CID.
  */
 export const snapshotKey = (bytes: Uint8Array): Uint8Array => {

@@ -3,7 +3,7 @@ import type { AppendRequest, Heartbeat } from './types.ts'
 
 /**
  * If this server has no log, replies to the leader with a request for admission and returns true. A server without a
- * log may follow a leader only after that leader has admitted it (docs/raft.md#readmission). This rule protects against
+ * log may follow a leader only after that leader has admitted it (docs/internals/raft.md#readmission). This rule protects against
  * a stale leader. Before losing its log, this server may have voted for a newer leader and acknowledged entries that
  * the stale leader lacks. The reply echoes the request's term, since this server has no term of its own.
  */

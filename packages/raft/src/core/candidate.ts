@@ -81,7 +81,7 @@ export function campaign(state: RaftState, isTransfer: boolean): void {
  * Returns how many terms a new election skips: a random number, or 0 if this process has seen a leader in the current
  * term. This server's disk may have been restored from an old backup, so the next terms may already have been used.
  * Reusing a term would let different entries share an index and term, and Raft would treat them as identical
- * (docs/raft.md#split-brain).
+ * (docs/internals/raft.md#split-brain).
  */
 function termsToSkip({ config, term, lastLedTerm }: RaftState): number {
   const { termSpread = TERM_SPREAD } = config
@@ -161,7 +161,7 @@ type Verdict = { readonly granted: boolean; readonly reason?: string }
 
 /**
  * Handles a vote or pre-vote request, following section 5.4.1 of the Raft paper and the rules that hashicorp/raft adds
- * (docs/go/raft.md#rules).
+ * (docs/internals/go/raft.md#rules).
  */
 export function onVoteRequest(state: RaftState, message: VoteRequest): void {
   const isPreVote = message.type === 'pre-vote'
@@ -188,7 +188,7 @@ export function onVoteRequest(state: RaftState, message: VoteRequest): void {
 
 /**
  * Whether to vote for a candidate that is missing from the local configuration. The candidate may have joined while
- * this server was offline, and rejecting it could block elections permanently (docs/raft.md#membership-changes). The
+ * this server was offline, and rejecting it could block elections permanently (docs/internals/raft.md#membership-changes). The
  * candidate qualifies if its log is ahead and there has been no leader for a long time. If the group has an ID, the
  * candidate must also present that ID. Otherwise the candidate could belong to another group that still lists this
  * server as a member.

@@ -56,7 +56,7 @@ export function onHeartbeat(state: RaftState, message: Heartbeat): void {
 
 /**
  * Handles an append request (Raft paper 5.3). As in Go, the response carries the follower's last index from before this
- * request (docs/go/raft.md#rules).
+ * request (docs/internals/go/raft.md#rules).
  */
 export function onAppend(state: RaftState, message: AppendRequest): void {
   if (requestsAdmission(state, message)) return

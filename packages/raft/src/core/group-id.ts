@@ -23,7 +23,7 @@ const newGroupId = (random: () => number): string =>
   Array.from({ length: 32 }, () => Math.floor(random() * 16).toString(16)).join('')
 
 /**
- * Tracks the group ID (docs/raft.md#group-id). The first leader generates it and writes it to the log, so that all
+ * Tracks the group ID (docs/internals/raft.md#group-id). The first leader generates it and writes it to the log, so that all
  * members agree on it. The first committed ID is permanent; an ID whose entry is truncated never takes effect.
  */
 export class GroupId {

@@ -13,7 +13,7 @@ export class RaftInvariantError extends Error {
 }
 
 /**
- * Split brain: the leader's log conflicts with a locally committed entry (docs/raft.md#split-brain). Both logs contain
+ * Split brain: the leader's log conflicts with a locally committed entry (docs/internals/raft.md#split-brain). Both logs contain
  * acknowledged writes, so neither may be discarded.
  */
 export class DivergedLogError extends RaftInvariantError {

@@ -103,7 +103,7 @@ export function tickLeader(state: RaftState, leadership: Leadership): void {
 
 /**
  * A non-voter neither starts elections nor counts towards the lease, so it gets a heartbeat only after some time
- * without a response (docs/raft.md#heartbeats). A new one gets all heartbeats, since its promotion may be
+ * without a response (docs/internals/raft.md#heartbeats). A new one gets all heartbeats, since its promotion may be
  * waiting for a response.
  */
 function needsHeartbeat({ membership, config }: RaftState, { id, ticks, silentTicks }: Progress): boolean {

@@ -164,7 +164,7 @@ export function isConfiguration(configuration: Configuration | undefined): confi
 
 /**
  * The first entry of a new cluster. Each initial peer writes it independently, in term 1. The server order may differ
- * between peers, since entries are compared only by index and term (docs/go/raft.md#configurations).
+ * between peers, since entries are compared only by index and term (docs/internals/go/raft.md#configurations).
  */
 export function bootstrapEntry(configuration: Configuration): Entry {
   return { index: 1, term: 1, type: EntryType.configuration, data: new Uint8Array(0), configuration }

@@ -29,7 +29,7 @@ interface Readmission {
   readonly life: number | undefined
   /**
    * The index of the entry that the leader appended to readmit the peer. The peer may vote again once its log reaches
-   * this index (docs/raft.md#readmission).
+   * this index (docs/internals/raft.md#readmission).
    */
   since: Index | undefined
 }

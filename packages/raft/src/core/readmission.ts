@@ -6,7 +6,7 @@ import type { Configuration } from './types.ts'
 import { EntryType } from './types.ts'
 
 /**
- * Readmits servers that may have lost their stored votes or acknowledged entries (docs/raft.md#readmission). The leader
+ * Readmits servers that may have lost their stored votes or acknowledged entries (docs/internals/raft.md#readmission). The leader
  * first demotes such a server to non-voter. The other voters commit that change on their own, so no quorum depends on
  * the lost state. The server then catches up like any new server.
  */

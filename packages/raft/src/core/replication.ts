@@ -42,7 +42,7 @@ const isSnapshotCheaper = ({ snapshotIndex }: RaftState, { next, match }: Progre
   next === 1 && match === 0 && snapshotIndex > 0
 
 function needsAppend({ log }: RaftState, { announced }: Leadership, peer: Progress): boolean {
-  // A removed peer gets nothing after the entry that removes it (docs/go/raft.md#rules).
+  // A removed peer gets nothing after the entry that removes it (docs/internals/go/raft.md#rules).
   const last = peer.removedAt ?? log.lastIndex
   if (peer.state === 'probe') return peer.match < last || peer.commitAcked < Math.min(log.commit, last)
   if (peer.next <= last) return true

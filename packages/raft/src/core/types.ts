@@ -7,7 +7,7 @@ export type NodeId = string
 export type Index = number
 export type Term = number
 
-/** Same numeric values as hashicorp/raft, since Go peers share the log (docs/go/raft.md#messages). */
+/** Same numeric values as hashicorp/raft, since Go peers share the log (docs/internals/go/raft.md#messages). */
 export const EntryType = { command: 0, noop: 1, barrier: 4, configuration: 5 } as const
 export type EntryType = (typeof EntryType)[keyof typeof EntryType]
 
@@ -49,7 +49,7 @@ export interface HardState {
   readonly group?: string
   /**
    * Set after this server lost its stored state. The server neither votes nor campaigns until its log reaches this
-   * index (docs/raft.md#readmission).
+   * index (docs/internals/raft.md#readmission).
    */
   readonly since?: Index
 }
@@ -65,7 +65,7 @@ export interface SnapshotMeta {
 interface Header {
   /**
    * The request ID, chosen by the sender to match a response with its request. The ID is not sent on the wire, so the
-   * transport tracks it (docs/go/raft.md#messages).
+   * transport tracks it (docs/internals/go/raft.md#messages).
    */
   readonly id: number
   readonly from: NodeId
@@ -111,7 +111,7 @@ export interface AppendResponse extends Header {
    */
   readonly isReturning?: boolean | undefined
 }
-/** An empty append that only asserts leadership (docs/go/raft.md#heartbeats). Its response needs no disk write. */
+/** An empty append that only asserts leadership (docs/internals/go/raft.md#heartbeats). Its response needs no disk write. */
 export interface Heartbeat extends Header {
   readonly type: 'heartbeat'
 }
@@ -283,7 +283,7 @@ export interface PeerProgress {
 }
 
 /**
- * Whether a server still has its votes and acknowledged entries (docs/raft.md#readmission).
+ * Whether a server still has its votes and acknowledged entries (docs/internals/raft.md#readmission).
  *
  * - `blank`: it has no log and is waiting for a leader to admit it.
  * - `returning`: it was admitted and is still catching up.

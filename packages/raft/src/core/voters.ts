@@ -27,7 +27,7 @@ export interface VoterChange {
 }
 
 /**
- * Decides the next change of the voters, if any (docs/raft.md#choosing-the-voters). A pure function. A vote moves in
+ * Decides the next change of the voters, if any (docs/internals/raft.md#choosing-the-voters). A pure function. A vote moves in
  * two steps: a promotion takes the voters above the limit, and the next call demotes the least useful one.
  */
 export function nextVoterChange(input: VotersInput): VoterChange | undefined {

@@ -49,7 +49,7 @@ export type StartStep =
 type Reply = LogStatus & { readonly id: NodeId }
 
 /**
- * Decides how a server starts (docs/raft.md#bootstrapping). A server bootstraps a group only if no other server has a
+ * Decides how a server starts (docs/internals/raft.md#bootstrapping). A server bootstraps a group only if no other server has a
  * log. A server that lost its disk looks like a new one, and bootstrapping the group again could lose acknowledged
  * entries.
  */

@@ -23,7 +23,7 @@ const server: Codec<Server> = mapped(
 
 /**
  * Encodes and decodes the data of a configuration entry, in the format that Go peers use
- * (docs/go/raft.md#configurations).
+ * (docs/internals/go/raft.md#configurations).
  */
 export const configurationCodec: Codec<Configuration> = struct('hashicorp', {
   servers: field('Servers', array(server, { maxLength: 10_000 })),

@@ -8,7 +8,7 @@ import { Lane, type LaneLimits } from './lane.ts'
 import { serveStream } from './server.ts'
 import { sendSnapshot } from './snapshot-sender.ts'
 
-/** The protocol of go-libp2p-raft (docs/go/raft.md#streams). */
+/** The protocol of go-libp2p-raft (docs/internals/go/raft.md#streams). */
 export const RAFT_PROTOCOL = '/raft/1.0.0/rpc'
 
 export interface Libp2pTransportDeps {
@@ -51,7 +51,7 @@ interface Lanes {
   readonly control: Lane
 }
 
-/** Carries Raft messages over libp2p streams, wire-compatible with Go peers (docs/go/raft.md). */
+/** Carries Raft messages over libp2p streams, wire-compatible with Go peers (docs/internals/go/raft.md). */
 export class Libp2pTransport implements RaftTransport {
   readonly #deps: Libp2pTransportDeps
   readonly #limits: Libp2pTransportLimits
@@ -99,7 +99,7 @@ export class Libp2pTransport implements RaftTransport {
   /**
    * Registers the Raft protocol without waiting for `start`. Call this if the libp2p host connects to peers before the
    * Raft node is created. Go peers cache the list of protocols from their first identify exchange with the host
-   * (docs/go/network.md#identify). Incoming requests wait until `start` is called.
+   * (docs/internals/go/network.md#identify). Incoming requests wait until `start` is called.
    */
   async offer(): Promise<void> {
     if (this.#isOffered) return

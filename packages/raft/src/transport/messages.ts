@@ -92,7 +92,7 @@ export const writeRequest = (writer: Writer, request: Request, size = 0): void =
  */
 const RETAINED_FACTOR_MAX = 4
 
-/** The field values that Go peers recognize as a heartbeat (docs/go/raft.md#heartbeats). */
+/** The field values that Go peers recognize as a heartbeat (docs/internals/go/raft.md#heartbeats). */
 const HEARTBEAT = {
   entries: undefined,
   prevLogEntry: 0,
@@ -293,7 +293,7 @@ export const writeResponse = (writer: Writer, response: Response): void => {
   }
 }
 
-/** Go leaves the header of InstallSnapshot and TimeoutNow responses empty (docs/go/raft.md#messages). */
+/** Go leaves the header of InstallSnapshot and TimeoutNow responses empty (docs/internals/go/raft.md#messages). */
 const EMPTY_HEADER = { addr: undefined, id: undefined, protocolVersion: 0 } as const
 
 /** The codec for the response to `request`. It decodes to undefined if the peer sent only an error. */

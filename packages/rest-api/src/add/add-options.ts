@@ -56,7 +56,7 @@ const lateErrorOf = (version: number, options: AddOptions): ClusterError | undef
 }
 
 /**
- * Parses the parameters of `POST /add` (docs/go/rest.md#parameters-of-an-add). Throws BAD_REQUEST with Go's message,
+ * Parses the parameters of `POST /add` (docs/internals/go/rest.md#parameters-of-an-add). Throws BAD_REQUEST with Go's message,
  * followed by the allowed values.
  */
 export const parseAddOptions = (query: Query, clock: Clock, peers?: KnownPeers): ParsedAdd => {

@@ -96,7 +96,7 @@ export interface AddResponseFormat {
 
 /**
  * Handles `POST /add` and `POST /add/blocks`. The response is streamed during the upload, or sent after it
- * (docs/go/rest.md#adding).
+ * (docs/internals/go/rest.md#adding).
  */
 export const uploadHandlers = ({ api, clock }: AddDeps) => {
   const responder: AddResponseFormat = {
@@ -193,7 +193,7 @@ const collect = async (
     for await (const output of added) if (!isKeepAlive(output)) lines.push(responder.encode(output))
   } catch (err) {
     await abandon(request, res, clock)
-    // If the response is not streamed, Go's errors all get status 500 (docs/go/rest.md#responses-to-an-add).
+    // If the response is not streamed, Go's errors all get status 500 (docs/internals/go/rest.md#responses-to-an-add).
     if (isOneOf(err, ['QUOTA_EXCEEDED', 'PEER_FULL'])) return responder.reject(res, err, RESPONSE_HEADERS)
     return responder.json(res, 500, responder.failure(errorText(err)), RESPONSE_HEADERS)
   }

@@ -22,7 +22,7 @@ async function* contentOf(source: AddSource): AsyncIterable<Uint8Array> {
 
 /**
  * Encodes files, directories and symlinks as a multipart body, keeping their order. The format is the one that the
- * clients of Kubo and of the Go implementation send (docs/go/rest.md#parts-of-an-upload).
+ * clients of Kubo and of the Go implementation send (docs/internals/go/rest.md#parts-of-an-upload).
  */
 export const multipartBody = (
   sources: AsyncIterable<AddSource> | Iterable<AddSource>,

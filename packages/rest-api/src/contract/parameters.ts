@@ -107,7 +107,7 @@ export const NEWEST = boolean(
 )
 export const EXPIRES_BEFORE = time('expires-before', 'only pins that expire at or before this time')
 
-/** The options of a pin (docs/go/rest.md#pin-options). Metadata has the form `meta-KEY=value`. */
+/** The options of a pin (docs/internals/go/rest.md#pin-options). Metadata has the form `meta-KEY=value`. */
 export const PIN_OPTIONS: readonly Parameter[] = [
   string('name', 'name of the pin'),
   string('mode', 'recursive (default) or direct'),
@@ -122,7 +122,7 @@ export const PIN_OPTIONS: readonly Parameter[] = [
   list('origins', 'multiaddresses of IPFS peers that have the content; each must contain /p2p/ID'),
 ]
 
-/** The parameters of `POST /add`, other than the pin options (docs/go/rest.md#parameters-of-an-add). */
+/** The parameters of `POST /add`, other than the pin options (docs/internals/go/rest.md#parameters-of-an-add). */
 export const ADD_OPTIONS: readonly Parameter[] = [
   string('format', 'unixfs (default) or car'),
   string('layout', 'balanced (default) or trickle'),

@@ -7,7 +7,7 @@ import type { Named } from './schema.ts'
 
 export type Method = 'GET' | 'POST' | 'DELETE'
 
-/** The shape of a route's successful response (docs/go/rest.md#responses, docs/go/rest.md#lists). */
+/** The shape of a route's successful response (docs/internals/go/rest.md#responses, docs/internals/go/rest.md#lists). */
 export type Answer<T> =
   /** A response with one JSON value. The HTTP status is 200, unless the `status` function derives it from the value. */
   | { readonly kind: 'one'; readonly codec: Codec<T>; status?(value: T): number }
@@ -26,7 +26,7 @@ export type Answer<T> =
   | { readonly kind: 'nothing' }
   /** A file download. */
   | { readonly kind: 'file' }
-  /** The special response format of `POST /add` (docs/go/rest.md#responses-to-an-add). */
+  /** The special response format of `POST /add` (docs/internals/go/rest.md#responses-to-an-add). */
   | { readonly kind: 'add'; readonly codec: Codec<AddedOutput> }
 
 export interface Parameter {

@@ -22,7 +22,7 @@ const DEFINED = {
 export type RouteName = keyof typeof DEFINED
 
 /**
- * As in Go's router (docs/go/rest.md#routing), the order of the routes decides whether a request with the wrong method
+ * As in Go's router (docs/internals/go/rest.md#routing), the order of the routes decides whether a request with the wrong method
  * gets 404 or 405. This list keeps those statuses as they were released. A new route needs no entry: it comes last.
  */
 // biome-ignore format: one name per line would take 86 lines

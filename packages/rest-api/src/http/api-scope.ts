@@ -144,7 +144,7 @@ function redirect(reply: FastifyReply, target: Target & { kind: 'redirect' }): F
 
 /**
  * Installs the hooks that the REST API and the pinning service share. The hooks run in the same order as in Go:
- * authentication, CORS, trailing slash removal, path normalization (docs/go/rest.md#routing). They also reject
+ * authentication, CORS, trailing slash removal, path normalization (docs/internals/go/rest.md#routing). They also reject
  * cross-site write requests (CSRF).
  */
 export const prepareScope = (app: FastifyInstance, deps: ScopeDeps): Credentials => {

@@ -118,7 +118,7 @@ export interface Credentials {
 }
 
 export interface Authentication extends Credentials {
-  /** Authenticates a request (docs/go/rest.md#authentication). With users or accounts, credentials are required. */
+  /** Authenticates a request (docs/internals/go/rest.md#authentication). With users or accounts, credentials are required. */
   identify(request: IncomingMessage): Identity
   /** Call this after the users have changed. */
   pruneSessions(): void

@@ -77,7 +77,7 @@ const selectedAccount = ({ headers }: IncomingMessage): string | undefined => he
 const denied = (why: string): ClusterError => new ClusterError('ACCESS_DENIED', { why })
 
 /**
- * Decides who may make a request, for all three APIs (docs/security.md#access-tokens). It also closes a request whose
+ * Decides who may make a request, for all three APIs (docs/operations/security.md#access-tokens). It also closes a request whose
  * credentials become invalid.
  */
 export class Authorization {

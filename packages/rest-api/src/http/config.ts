@@ -32,7 +32,7 @@ const methods = z.array(
 const trimmedStrings = z.array(z.string().trim())
 
 /**
- * The `api.restapi` and `api.pinsvcapi` sections of service.json (docs/go/files.md#servicejson). Durations are Go
+ * The `api.restapi` and `api.pinsvcapi` sections of service.json (docs/internals/go/files.md#servicejson). Durations are Go
  * duration strings in the file, and milliseconds once parsed. Missing keys have the same defaults as in Go.
  */
 export const httpApiSection = z.strictObject({

@@ -4,7 +4,7 @@ import type { RestApiConfig } from './config.ts'
 
 /**
  * The methods and headers that are allowed if the configured list is empty, as in Go's CORS library
- * (docs/go/rest.md#cors).
+ * (docs/internals/go/rest.md#cors).
  */
 const DEFAULT_METHODS = ['GET', 'POST', 'HEAD']
 const DEFAULT_HEADERS = ['accept', 'content-type', 'x-requested-with']

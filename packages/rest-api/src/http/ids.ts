@@ -4,7 +4,7 @@ import { canonicalCid, parseMultiaddr } from '@cluster/interface/forms'
 const badRequest = (why: string, cause?: unknown): ClusterError => new ClusterError('BAD_REQUEST', { why }, { cause })
 
 /**
- * Returns the canonical form of a CID, given in any base or inside a pasted URL or path (docs/go/rest.md#json). Throws
+ * Returns the canonical form of a CID, given in any base or inside a pasted URL or path (docs/internals/go/rest.md#json). Throws
  * BAD_REQUEST with Go's message.
  */
 export const parseCidText = (written: string): CidText =>

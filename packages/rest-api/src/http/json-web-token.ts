@@ -1,6 +1,6 @@
 import { createHmac, timingSafeEqual } from 'node:crypto'
 
-/** The accepted algorithms. New tokens use HS256 (docs/go/rest.md#authentication). */
+/** The accepted algorithms. New tokens use HS256 (docs/internals/go/rest.md#authentication). */
 const HASH_BY_ALGORITHM: ReadonlyMap<unknown, string> = new Map([
   ['HS256', 'sha256'],
   ['HS384', 'sha384'],

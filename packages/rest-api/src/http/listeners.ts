@@ -27,7 +27,7 @@ const HEADER_SLACK = 4096
 /** Minimum interval of Node's periodic check for request timeouts. Each check wakes the process. */
 const TIMEOUT_CHECK_MS = 1000
 
-/** The same TLS options as Go peers use (docs/go/rest.md#tls). */
+/** The same TLS options as Go peers use (docs/internals/go/rest.md#tls). */
 const TLS_OPTIONS: SecureContextOptions = {
   minVersion: 'TLSv1.2',
   ecdhCurve: 'P-521:P-384:P-256',

@@ -23,7 +23,7 @@ export function parsePeer(what: string, text: string, known: KnownPeers, options
 
 /**
  * Parses `user-allocations`. In a list with a valid ID, items that match no peer are ignored, because old clients rely
- * on that (docs/go/rest.md#pin-options).
+ * on that (docs/internals/go/rest.md#pin-options).
  */
 export function parseAllocations(texts: readonly string[], known: KnownPeers): readonly PeerId[] {
   const what = 'parameter user-allocations'

@@ -39,7 +39,7 @@ const expireAtOf = (query: Query, clock: Clock): bigint | undefined => {
     const time =
       parseTypedTime(at, 'utc') ??
       fail(`expire-at cannot be parsed: ${goTimeError(at)}: expected a time such as 2030-12-31T23:59:59Z`)
-    // Both Go's zero time and the Unix epoch mean that the pin never expires (docs/go/rest.md#json).
+    // Both Go's zero time and the Unix epoch mean that the pin never expires (docs/internals/go/rest.md#json).
     return time === 'zero' || time === 0n ? undefined : time
   }
   const duration = query.get('expire-in')
@@ -89,7 +89,7 @@ const modeOf = (query: Query): PinMode => {
 }
 
 /**
- * Parses pin options from a query (docs/go/rest.md#pin-options). Throws BAD_REQUEST with Go's message, followed by the
+ * Parses pin options from a query (docs/internals/go/rest.md#pin-options). Throws BAD_REQUEST with Go's message, followed by the
  * expected format.
  */
 export const parsePinOptions = (query: Query, clock: Clock, peers = NO_KNOWN_PEERS): PinOptions => {

@@ -82,7 +82,7 @@ export class LineWriter {
 }
 
 /**
- * Streams a list as one JSON object per line (docs/go/rest.md#lists), or responds with 204 if it is empty. An error
+ * Streams a list as one JSON object per line (docs/internals/go/rest.md#lists), or responds with 204 if it is empty. An error
  * before the first line becomes a normal error response; a later one is sent as a trailer or as the last line. Stops
  * reading `items` if the client disconnects.
  */

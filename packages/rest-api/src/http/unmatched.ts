@@ -23,7 +23,7 @@ const tableFor = (path: string): RouteTable => (GO_TABLE.some(({ pattern }) => p
 
 /**
  * Returns the status for a request that matches no route: 405 if the path exists with another method, otherwise 404.
- * This function also reproduces a quirk of Go's router (docs/go/rest.md#routing). If a later route in the table has the
+ * This function also reproduces a quirk of Go's router (docs/internals/go/rest.md#routing). If a later route in the table has the
  * request's method but a different path, the status is 404 instead of 405.
  */
 export const unmatchedStatus = (method: string, path: string, table = tableFor(path)): 404 | 405 => {

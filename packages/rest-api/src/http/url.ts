@@ -8,7 +8,7 @@ export type Target =
   | { readonly kind: 'path'; readonly target: string }
   /**
    * A redirect. The status is 307 if a trailing slash was removed, and 301 if the path was normalized
-   * (docs/go/rest.md#routing).
+   * (docs/internals/go/rest.md#routing).
    */
   | { readonly kind: 'redirect'; readonly status: 307 | 301; readonly location: string }
   | { readonly kind: 'malformed' }

@@ -3,7 +3,7 @@ import type { Clock } from '@cluster/interface'
 import type { Libp2p } from '@libp2p/interface'
 import { StreamSocket } from './stream-socket.ts'
 
-/** The protocol for HTTP/1.1 over libp2p. Each stream is a connection (docs/go/rest.md#http-over-libp2p). */
+/** The protocol for HTTP/1.1 over libp2p. Each stream is a connection (docs/internals/go/rest.md#http-over-libp2p). */
 export const LIBP2P_HTTP = '/libp2p-http'
 
 /** Maximum concurrent streams per client. Go clients open one stream per request. */

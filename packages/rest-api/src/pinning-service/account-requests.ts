@@ -14,7 +14,7 @@ import { BODY_LIMIT, parsePinRequest } from './pin-body.ts'
 import { encodeRequestStatus } from './pin-status.ts'
 import type { ServiceResponse } from './requests.ts'
 
-/** Serves a route for one account, whose requests have their own ids (docs/go/pinning-service.md#accounts). */
+/** Serves a route for one account, whose requests have their own ids (docs/internals/go/pinning-service.md#accounts). */
 export type AccountHandler = (request: RestRequest, requests: RequestApi) => Promise<ServiceResponse>
 
 function encode(delegates: readonly MultiaddrText[], request: PinRequest): string {

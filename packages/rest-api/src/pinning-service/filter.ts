@@ -128,7 +128,7 @@ const nameFilterOf = (query: Query): ((name: string) => boolean) => {
   }
 }
 
-/** Parses a query that `FILTER_PARAMETERS` has read (docs/go/pinning-service.md#filters). Throws BAD_REQUEST. */
+/** Parses a query that `FILTER_PARAMETERS` has read (docs/internals/go/pinning-service.md#filters). Throws BAD_REQUEST. */
 export const parseFilter = (query: Query): Filter => {
   const wanted = statusesOf(query)
   const matchesName = nameFilterOf(query)

@@ -17,7 +17,7 @@ import { delegatesAmong } from './delegates.ts'
 
 /**
  * The pin statuses of the Pinning Services API, by precedence: if peers disagree about a pin, the status that comes
- * first here is reported (docs/go/pinning-service.md#status).
+ * first here is reported (docs/internals/go/pinning-service.md#status).
  */
 export const SERVICE_STATUSES = ['failed', 'queued', 'pinning', 'pinned'] as const
 export type ServiceStatus = (typeof SERVICE_STATUSES)[number]
@@ -74,7 +74,7 @@ export const createdOf = (cid: CidText, time: UnixNanos | undefined): UnixNanos 
 
 /**
  * Converts a pin's cluster-wide status to the format of the Pinning Services API. Returns undefined for pins that this
- * API does not show: those whose status has no equivalent (docs/go/pinning-service.md#status), and those that are being
+ * API does not show: those whose status has no equivalent (docs/internals/go/pinning-service.md#status), and those that are being
  * replaced.
  */
 export const pinStatusOf = (info: GlobalPinInfo): PinStatus | undefined => {
@@ -91,7 +91,7 @@ const INFO =
 
 /**
  * Encodes the status of an administrator's pin. The request id is the CID, since there is only one such pin per CID
- * (docs/go/pinning-service.md#requests).
+ * (docs/internals/go/pinning-service.md#requests).
  */
 export const encodePinStatus = (pin: PinStatus): string => encodeRequestStatus(pin.cid, pin, INFO)
 

@@ -28,7 +28,7 @@ const NO_PARAMETERS = new WriteParameters([])
 
 const health: Handler = async () => ({ status: 204, text: '' })
 
-/** All routes, in the order of Go's router (docs/go/pinning-service.md#requests). */
+/** All routes, in the order of Go's router (docs/internals/go/pinning-service.md#requests). */
 export const routesOf = (token: Handler): readonly Route[] => [
   {
     method: 'GET',

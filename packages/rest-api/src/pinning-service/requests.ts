@@ -44,7 +44,7 @@ export const list: Handler = async ({ query, signal }, api, clock) => {
 export const get: Handler = async (request, api) => {
   const pin = pinStatusOf(await api.status(cidOf(request), { signal: request.signal }))
   // If the pin does not exist, respond with the error body that the Pinning Services API defines
-  // (docs/go/pinning-service.md#requests).
+  // (docs/internals/go/pinning-service.md#requests).
   if (pin === undefined) return { status: 404, text: notFound }
   return { status: 200, text: encodePinStatus(pin) }
 }
@@ -72,7 +72,7 @@ const addressesIn = (ping: string): readonly string[] => {
 
 /**
  * Builds the response to an accepted pin request. A new pin is always reported as `queued`
- * (docs/go/pinning-service.md#requests).
+ * (docs/internals/go/pinning-service.md#requests).
  */
 const accepted = (api: ClusterApi, pin: Pin): ServiceResponse => ({
   status: 202,

@@ -20,7 +20,7 @@ export interface PinningServiceDeps {
 export type PinningService = ApiServer
 
 /**
- * Creates the server of the IPFS Pinning Services API (docs/go/pinning-service.md#requests), for clients such as `ipfs
+ * Creates the server of the IPFS Pinning Services API (docs/internals/go/pinning-service.md#requests), for clients such as `ipfs
  * pin remote`. Its configuration has the same keys as `api.restapi`.
  */
 export const createPinningService = (

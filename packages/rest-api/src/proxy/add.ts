@@ -112,7 +112,7 @@ const addsOf = (parameters: Parameters, { api, limit }: CommandDeps): Adds => {
 
 /**
  * Handles `add`. The content is added to the cluster, not just to the daemon behind the proxy
- * (docs/go/ipfs-proxy.md#adding).
+ * (docs/internals/go/ipfs-proxy.md#adding).
  */
 export const add = async (exchange: Exchange, deps: ImportSettingsDeps): Promise<void> => {
   const { parameters, res } = exchange

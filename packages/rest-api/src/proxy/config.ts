@@ -3,7 +3,7 @@ import * as z from 'zod'
 import { httpTimes } from '../http/http-times.ts'
 
 /**
- * The `api.ipfsproxy` section of service.json (docs/go/files.md#servicejson). Durations are Go duration strings in the
+ * The `api.ipfsproxy` section of service.json (docs/internals/go/files.md#servicejson). Durations are Go duration strings in the
  * file, and milliseconds once parsed.
  */
 export const ipfsProxySection = z.strictObject({

@@ -4,7 +4,7 @@ import { errorStatus } from '../http/error-status.ts'
 import { userOf } from '../http/request-info.ts'
 import type { Parameters } from './parameters.ts'
 
-/** An error body in Kubo's format (docs/go/ipfs-proxy.md#errors). */
+/** An error body in Kubo's format (docs/internals/go/ipfs-proxy.md#errors). */
 export const ipfsError = (message: string): string => `{"Message":${jsonString(message)},"Code":0,"Type":"error"}`
 
 export interface CommandRequest {

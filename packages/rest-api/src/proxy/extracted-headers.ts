@@ -30,7 +30,7 @@ const discard = (response: IncomingMessage): void => {
 
 /**
  * Copies headers, such as the CORS headers, from the IPFS daemon's responses to the responses that the proxy generates
- * itself. Browsers then treat both kinds of response alike (docs/go/ipfs-proxy.md#headers).
+ * itself. Browsers then treat both kinds of response alike (docs/internals/go/ipfs-proxy.md#headers).
  */
 export class ExtractedHeaders {
   readonly #node: IpfsNode

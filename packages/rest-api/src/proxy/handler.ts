@@ -57,7 +57,7 @@ const short = (names: Readonly<Record<string, string>> = {}): ReadonlyMap<string
 /** All other requests go to the daemon, which knows no accounts. */
 const PASS_THROUGH: Access = 'admin'
 
-/** The commands that the cluster intercepts (docs/go/ipfs-proxy.md#commands). */
+/** The commands that the cluster intercepts (docs/internals/go/ipfs-proxy.md#commands). */
 export const INTERCEPTED: ReadonlyMap<string, Intercepted> = new Map<string, Intercepted>([
   [
     'pin/add',

@@ -17,7 +17,7 @@ export interface IpfsProxyOptions {
 export type IpfsProxy = HttpService
 
 /**
- * A proxy for the RPC API of an IPFS daemon (docs/go/ipfs-proxy.md). The cluster handles the commands that change pins,
+ * A proxy for the RPC API of an IPFS daemon (docs/internals/go/ipfs-proxy.md). The cluster handles the commands that change pins,
  * list pins or add content. All other commands are forwarded to the daemon.
  */
 export const createIpfsProxy = (

@@ -81,7 +81,7 @@ const put = async (exchange: Exchange, read: typeof dagLine, deps: PutDeps): Pro
   exchange.json(await textOf(response), response.statusCode)
 }
 
-/** Handles `block/put`: the daemon stores the block, and the cluster pins it (docs/go/ipfs-proxy.md#commands). */
+/** Handles `block/put`: the daemon stores the block, and the cluster pins it (docs/internals/go/ipfs-proxy.md#commands). */
 export const blockPut = (exchange: Exchange, deps: PutDeps): Promise<void> => put(exchange, blockLine, deps)
 
 /** Handles `dag/put`: the daemon stores the DAG node, and the cluster pins it. */

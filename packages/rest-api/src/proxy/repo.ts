@@ -64,7 +64,7 @@ const keysOf = ({ peer, peername, keys, error }: RepoGc): readonly GcKey[] =>
 
 /**
  * Handles `repo/gc`. With `stream-errors=true`, each error is a line of the response. Otherwise all errors are sent in
- * the HTTP trailer (docs/go/ipfs-proxy.md#collecting-garbage).
+ * the HTTP trailer (docs/internals/go/ipfs-proxy.md#collecting-garbage).
  */
 export const repoGc: Command = async (exchange, { api, clock, limit }) => {
   const { res, parameters } = exchange

@@ -38,7 +38,7 @@ const nameOf = ({ params }: RestRequest): string => params.account ?? ''
 const writeOf = (request: RestRequest, endsOwnToken: boolean): ChangeOptions =>
   endsOwnToken ? { by: request } : request.write
 
-/** Keeps an access token from extending its own life through a new one (docs/security.md#when-access-ends). */
+/** Keeps an access token from extending its own life through a new one (docs/operations/security.md#when-access-ends). */
 function requireWeaker({ scopes, expiresAt = Number.POSITIVE_INFINITY }: TokenOptions, creator: AccessToken): void {
   const denied = (why: string) => new ClusterError('ACCESS_DENIED', { why })
   if (scopes.includes('admin')) throw denied('an access token cannot create one with the scope "admin": use a password')

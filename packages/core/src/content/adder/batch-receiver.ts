@@ -53,7 +53,7 @@ export interface BatchReceiverDeps {
   readonly clock: Clock
 }
 
-/** The destination's side of a large upload (docs/content.md#how-an-upload-travels). */
+/** The destination's side of a large upload (docs/internals/content.md#how-an-upload-travels). */
 export class BatchReceiver {
   readonly #deps: BatchReceiverDeps
   /** Blocks that are stored, but corrupt. IPFS would not overwrite them unasked. */

@@ -39,7 +39,7 @@ export const streamSender =
   (peer, blocks, { signal }) =>
     peer === self ? intake.put(blocks, { signal }) : remote.blockStream(peer, blocks, { signal })
 
-/** Takes the blocks of one upload to its destinations in the cheapest way (docs/content.md#how-an-upload-travels). */
+/** Takes the blocks of one upload to its destinations in the cheapest way (docs/internals/content.md#how-an-upload-travels). */
 export class BatchSender {
   readonly #deps: AddDeps
   readonly #upload = randomUUID()

@@ -33,7 +33,7 @@ export interface IntakeOptions {
 
 /**
  * Receives the blocks of uploads (adds) and stores them in IPFS. Until these blocks are pinned, garbage collection
- * could delete them. Adds and garbage collection therefore never run at the same time (docs/content.md).
+ * could delete them. Adds and garbage collection therefore never run at the same time (docs/internals/content.md).
  */
 export class BlockIntake {
   readonly #ipfs: IpfsConnector

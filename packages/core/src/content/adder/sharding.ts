@@ -44,7 +44,7 @@ interface ShardDeps {
 }
 
 /**
- * Splits the blocks of one DAG across several pins (docs/go/cluster.md#sharded-content). Each shard is a pinned node
+ * Splits the blocks of one DAG across several pins (docs/internals/go/cluster.md#sharded-content). Each shard is a pinned node
  * that links to all its blocks. The cluster DAG links to all shards, and the root gets a meta pin.
  */
 export class Sharder {

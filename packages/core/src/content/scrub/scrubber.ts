@@ -47,7 +47,7 @@ const SAVE_INTERVAL_MS = 10_000
 
 /**
  * Finds lost blocks while other peers still have them. A sample reads one path in a few pins, a quick check one path in
- * all pins, and a scrub every block. See docs/content.md#scrubbing.
+ * all pins, and a scrub every block. See docs/internals/content.md#scrubbing.
  */
 export class Scrubber implements Startable {
   readonly #deps: ScrubberDeps

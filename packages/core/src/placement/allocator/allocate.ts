@@ -24,7 +24,7 @@ export interface AllocationInput {
 }
 
 /**
- * Chooses the peers for a pin (docs/go/cluster.md#allocation). An empty list means all peers. Current allocations are
+ * Chooses the peers for a pin (docs/internals/go/cluster.md#allocation). An empty list means all peers. Current allocations are
  * kept if they are still eligible. Throws NOT_ENOUGH_PEERS, which lists each rejected peer.
  */
 export function allocate(input: AllocationInput, allocator: Allocator): readonly PeerId[] {

@@ -12,7 +12,7 @@ interface Partition {
 type ByPeer = ReadonlyMap<PeerId, Metric>
 
 /**
- * Spreads the replicas of a pin over groups of peers (docs/go/cluster.md#balanced-allocator). The first metric
+ * Spreads the replicas of a pin over groups of peers (docs/internals/go/cluster.md#balanced-allocator). The first metric
  * partitions the peers, and each further metric subdivides the partitions. Peers are then picked from the partitions
  * round-robin, heaviest partition first.
  */

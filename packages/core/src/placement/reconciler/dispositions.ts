@@ -12,7 +12,7 @@ const TIMESTAMP_SLACK_MS = 2_000
 export const hasHeardAll = ({ replicas, settings }: MoveDeps): boolean =>
   replicas.observedMs >= pingLifetimeMs(settings.monitorPingIntervalMs)
 
-/** Decides, for one survey, which peers have failed (docs/replication.md#failure-detection). */
+/** Decides, for one survey, which peers have failed (docs/internals/replication.md#failure-detection). */
 export class Dispositions {
   readonly isMassFailure: boolean
   readonly #deps: MoveDeps

@@ -51,7 +51,7 @@ const NOTHING: Plan = { move: undefined, shortage: undefined }
 
 /**
  * Computes the next change to one pin's allocations, purely from the desired and the observed state
- * (docs/replication.md#moves).
+ * (docs/internals/replication.md#moves).
  *
  * A move first adds the new peer, and removes the old peer in a later step, once the pin has enough replicas without
  * it. In between, the pin may have more allocations than its maximum. The allocations are the only record of a move, so

@@ -34,7 +34,7 @@ function mostUrgent(moves: readonly Move[]): Move[] {
 }
 
 /**
- * Drives the allocations and the peerset towards the desired state (docs/replication.md#the-reconciler). It is
+ * Drives the allocations and the peerset towards the desired state (docs/internals/replication.md#the-reconciler). It is
  * level-triggered: each pass starts from fresh replica reports, so a pass may stop at any point, and any peer can take
  * over.
  */

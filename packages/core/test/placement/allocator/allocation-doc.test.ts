@@ -6,7 +6,10 @@ import { allocate } from '../../../src/placement/allocator/allocate.ts'
 import { BalancedAllocator } from '../../../src/placement/allocator/balanced.ts'
 import { FailureDomains } from '../../../src/replicas/domains.ts'
 
-const PAGE = readFileSync(new URL('../../../../../docs/allocation.md', import.meta.url), 'utf8').replaceAll('`', '')
+const PAGE = readFileSync(new URL('../../../../../docs/internals/allocation.md', import.meta.url), 'utf8').replaceAll(
+  '`',
+  '',
+)
 const peers = [...PAGE.matchAll(/^\| (\w) \| (\w+) \| (\d+) GB \|$/gm)]
 const requests = [...PAGE.matchAll(/^\| (--\w.*?) \| (.*?) \|/gm)].map(([, flags = '', result]) => ({ flags, result }))
 
@@ -16,7 +19,7 @@ const all = peers.flatMap(([, peer = '', region = '', free = '']): Metric[] => [
   { ...VALID, peer, name: 'freespace', value: free, weight: BigInt(free), partitionable: false },
 ])
 
-/** Returns the allocations for the given `pin add` flags, or the error code, formatted as in docs/allocation.md. */
+/** Returns the allocations for the given `pin add` flags, or the error code, formatted as in docs/internals/allocation.md. */
 function outcomeOf(flags: string): string {
   const flag = (name: string) => new RegExp(`--${name} (\\S+)`).exec(flags)?.[1]
   const allocator = new BalancedAllocator(['tag:region', 'freespace'], new SeededRandom(1))
@@ -38,7 +41,7 @@ function outcomeOf(flags: string): string {
   }
 }
 
-it('allocates the examples in docs/allocation.md as documented', () => {
+it('allocates the examples in docs/internals/allocation.md as documented', () => {
   expect(requests).toHaveLength(6)
   expect(requests.map(({ flags }) => ({ flags, result: outcomeOf(flags) }))).toEqual(requests)
 })

@@ -44,7 +44,7 @@ interface Put {
 type Found = Location | Uint8Array | undefined
 
 /**
- * Stores blocks in packs, and their locations in an index (docs/decisions/0002-embedded-ipfs.md#the-block-store). Two
+ * Stores blocks in packs, and their locations in an index (docs/internals/decisions/0002-embedded-ipfs.md#the-block-store). Two
  * rules make that safe at any crash: the index only gets records that are durable, and a pack only shrinks once the
  * stored index no longer needs that part.
  *
