@@ -149,10 +149,12 @@ export interface AccountsApi {
    * missed a revocation. `unknown` as the reason may also mean that the token was created a moment ago on another peer.
    */
   authenticate(token: string): AccessToken
-  /** Resolves when this peer knows every token that was created before the call. */
+  /** Resolves when this peer has every write that was acknowledged before the call. */
   catchUp(options?: AbortOptions): Promise<void>
   /** Counts one API request towards the account's rate. Throws RATE_LIMITED. */
   throttle(account: string): void
+  /** Like `throttle`, but a request that is slightly over the rate waits for its turn. The APIs prefer this method. */
+  admit?(account: string, options?: AbortOptions): Promise<void>
 
   /** All accounts, by name. */
   list(options?: AbortOptions): Promise<readonly Account[]>

@@ -5,6 +5,7 @@ import { unlessAborted } from '@cluster/runtime'
 import { eventually, MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { type FastifyInstance, fastify } from 'fastify'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { ACCOUNT_HEADER } from '../src/contract/access.ts'
 import { prepareScope } from '../src/http/api-scope.ts'
 import { createRestServer, restApiConfig } from '../src/index.ts'
 import { createPinningService } from '../src/pinning-service/index.ts'
@@ -200,6 +201,52 @@ describe('a token', () => {
     end(token, new ClusterError('TOKENS_SUSPENDED', { limitMs: 30_000 }))
     expect(await ask(token)).toEqual(Array(3).fill('503,'))
     expect(await ask(ALICE)).toEqual(Array(3).fill('ok'))
+  })
+
+  test('waits for its turn, and gives it up when the client disconnects or the token ends', async () => {
+    const { accounts, rest, ports, issue, end } = await setUp()
+    const waiting: { resolve: () => void; signal: AbortSignal | undefined }[] = []
+    accounts.admit = (_, { signal } = {}) => new Promise((resolve) => waiting.push({ resolve, signal }))
+    const token = issue(['read'])
+    const { sent } = begin(ports.rest, 'GET /id', token)
+    await until(() => waiting.length === 1)
+    sent.destroy()
+    await until(() => waiting[0]?.signal?.aborted === true)
+    const answers = [rest('GET /id', token), rest('GET /id', issue(['read']))]
+    await until(() => waiting.length === 3)
+    end(token)
+    for (const { resolve } of waiting) resolve()
+    expect((await Promise.all(answers)).map(({ status }) => status)).toEqual([401, 200])
+  })
+
+  test('is served only after the peer has caught up, on every API', async () => {
+    const { accounts, viewOf, rest, service, proxy, issue } = await setUp()
+    for (const headers of [issue(['read']), { ...ALICE, [ACCOUNT_HEADER]: 'acme' }]) {
+      const calls: (() => void)[] = []
+      accounts.catchUp = () => new Promise((resolve) => calls.push(resolve))
+      viewOf.mockClear()
+      const answers = [rest('GET /pins', headers), service('GET /pins', headers), proxy('POST /api/v0/pin/ls', headers)]
+      await until(() => calls.length === 3)
+      expect(viewOf).not.toHaveBeenCalled()
+      for (const resolve of calls) resolve()
+      for (const { status } of await Promise.all(answers)) expect(status).toBeLessThan(300)
+    }
+  })
+
+  test('is served from the local state during an election, which delays only the first requests', async () => {
+    const { accounts, rest, issue, clock } = await setUp()
+    const calls: (() => void)[] = []
+    accounts.catchUp = () => new Promise((resolve) => calls.push(resolve))
+    const token = issue(['read'])
+    const first = rest('GET /id', token)
+    await until(() => calls.length === 1)
+    await clock.advance(2_000)
+    expect([(await first).status, (await rest('GET /id', token)).status, calls.length]).toEqual([200, 200, 1])
+    calls[0]?.()
+    const afterElection = rest('GET /id', token)
+    await until(() => calls.length === 2)
+    calls[1]?.()
+    expect((await afterElection).status).toBe(200)
   })
 
   test('with the scope admin cannot extend its own life', async () => {

@@ -51,6 +51,7 @@ export function lateAccounts(config: ServiceConfig, logger: Logger): LateAccount
       },
       authenticate: (token) => real().authenticate(token),
       throttle: (account) => real().throttle(account),
+      admit: async (...args) => real().admit?.(...args),
       catchUp: async (...args) => real().catchUp(...args),
       list: async (...args) => real().list(...args),
       get: async (...args) => real().get(...args),

@@ -107,6 +107,10 @@ export class Accounts implements AccountsApi {
     this.#rates.take(account, this.#deps.store.find(account)?.quota.rate)
   }
 
+  async admit(account: string, options: AbortOptions = {}): Promise<void> {
+    await this.#rates.wait(account, this.#deps.store.find(account)?.quota.rate, options)
+  }
+
   async list(options: AbortOptions = {}): Promise<readonly Account[]> {
     const deps = this.#deps
     await deps.whenReadable(options)

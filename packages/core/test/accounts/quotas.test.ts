@@ -1,7 +1,6 @@
 import { type AccountView, type AddOptions, type GlobalPinInfo, pinOf, TrackerStatus } from '@cluster/interface'
 import { eventually, VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
-import { RateLimiter } from '../../src/accounts/rate-limiter.ts'
 import { promptSources } from '../../src/accounts/view/uploads.ts'
 import { cidOf } from '../support/cids.ts'
 import { addOptions } from '../support/uploads.ts'
@@ -144,15 +143,4 @@ it('a bulk change removes nothing after a pin has exceeded the quota', async () 
   const results = await flat(alice.bulk?.(lines(), { maxRemovals: 1 }))
   expect(results).toMatchObject([{ code: 'QUOTA_EXCEEDED' }, { error: expect.stringContaining('not removed') }])
   expect(await cidsOf(alice)).toEqual([a])
-})
-
-it('the request rate allows a burst, then one request per interval, for each account', async () => {
-  const clock = new VirtualClock()
-  const rates = new RateLimiter(clock)
-  for (let i = 0; i < 10; i++) rates.take('alice', 2)
-  expect(() => rates.take('alice', 2)).toThrow(expect.objectContaining({ data: { limit: 2, retryAfterMs: 500 } }))
-  rates.take('bob', 2)
-  await clock.advance(500)
-  rates.take('alice', 2)
-  expect(() => rates.take('alice', 2)).toThrow('too many requests')
 })

@@ -88,6 +88,7 @@ export class Authorization {
   readonly #streams: OpenStreams
   readonly #catchUp: () => Promise<void>
   readonly #anonymous = new AbortController()
+  readonly #closed = new AbortController()
   #stopWatching: (() => void) | undefined
 
   constructor({ api, users, clock, logger }: AuthorizationDeps) {
@@ -98,7 +99,7 @@ export class Authorization {
     this.#authentication = authentication
     this.#logins = new LoginGuard(clock, logger)
     this.#streams = streams
-    this.#catchUp = sharedCatchUp(clock, async (signal) => accountsOf(api)?.catchUp({ signal }))
+    this.#catchUp = sharedCatchUp(clock, async () => accountsOf(api)?.catchUp({ signal: this.#closed.signal }))
     this.credentials = {
       ...authentication,
       logout: (request) => {
@@ -110,6 +111,7 @@ export class Authorization {
   }
 
   close(): void {
+    this.#closed.abort()
     this.#stopWatching?.()
   }
 
@@ -118,14 +120,16 @@ export class Authorization {
     this.#streams.check()
   }
 
-  /** Returns a promise, which never rejects, only if the verdict needs a lookup. Most requests do not. */
+  /** Returns a promise, which never rejects, only if the request has an access token or selects an account. */
   check(res: ServerResponse, route: RouteAccess): Verdict | Promise<Verdict> {
     if (route.access === 'open') return { ok: true, user: undefined }
     // Not in the constructor: a program may start its servers before the cluster behind `api` exists.
     this.#stopWatching ??= accountsOf(this.#api)?.onChange(() => this.#accountsChanged())
     const identity = this.#identify(res.req)
-    const needsLookup = identity.ok ? selectedAccount(res.req) !== undefined : isUnknownToken(identity)
-    return needsLookup ? this.#checkAfterLookup(res, route, identity) : this.#decide(res, route, identity)
+    const hasAccount = identity.ok
+      ? (identity.token ?? selectedAccount(res.req)) !== undefined
+      : isUnknownToken(identity)
+    return hasAccount ? this.#checkInAccount(res, route) : this.#decide(res, route, identity)
   }
 
   #accountsChanged(): void {
@@ -141,19 +145,34 @@ export class Authorization {
     return this.#logins.check(raw, () => this.#authentication.identify(raw))
   }
 
-  async #checkAfterLookup(res: ServerResponse, route: RouteAccess, first: Identity): Promise<Verdict> {
-    // An unknown token may have been created on another peer a moment ago.
-    if (!first.ok) await this.#catchUp()
+  async #checkInAccount(res: ServerResponse, route: RouteAccess): Promise<Verdict> {
+    // Behind a load balancer, the account's last write, or its token, may have gone through another peer a moment ago.
+    await this.#catchUp()
     const identity = this.#identify(res.req)
     const account = selectedAccount(res.req) ?? ADMIN_ACCOUNT
     try {
       if (identity.ok && isAdministrator(identity) && account !== ADMIN_ACCOUNT)
         await accountsOf(this.#api)?.get(account)
+      if (identity.ok && identity.token && !isAdministrator(identity)) await this.#admit(res, identity.token.account)
     } catch (err) {
-      return refusalOf(err)
+      return { ...refusalOf(err), user: identity.user }
     }
     // The credentials may have ended in the meantime.
     return this.#decide(res, route, this.#identify(res.req))
+  }
+
+  /** Waits until the account's rate allows the request. Throws RATE_LIMITED. */
+  async #admit(res: ServerResponse, account: string): Promise<void> {
+    const accounts = accountsOf(this.#api)
+    if (accounts?.admit === undefined || res.destroyed) return accounts?.throttle(account)
+    const disconnected = new AbortController()
+    const abort = () => disconnected.abort()
+    res.once('close', abort)
+    try {
+      await accounts.admit(account, { signal: disconnected.signal })
+    } finally {
+      res.off('close', abort)
+    }
   }
 
   #decide(res: ServerResponse, route: RouteAccess, identity: Identity): Verdict {
@@ -179,7 +198,6 @@ export class Authorization {
         `this request concerns the whole cluster, not the account ${JSON.stringify(selected)}: select no account`,
       )
     }
-    accountsOf(this.#api)?.throttle(token.account)
     if (selected !== undefined && selected !== token.account)
       throw denied('only administrators can act in another account')
     const scope = missingScope(route.access, token.scopes)

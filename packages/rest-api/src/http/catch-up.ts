@@ -1,26 +1,29 @@
 import type { Clock } from '@cluster/interface'
 
-/** Anybody can present an unknown token, so the wait is short. */
+/** Reads must go on without a leader, and anybody can present an unknown token, so the wait is short. */
 const TIMEOUT_MS = 2_000
 
 /**
  * Lets concurrent requests share calls of `catchUp`, so that at most one runs at a time. Each request waits for a call
- * that starts after the request has arrived. The result never rejects: after a failure, the local state decides.
+ * that starts after the request has arrived. While a call is overdue, as during an election, no request waits. The
+ * result never rejects: after a failure, the local state decides.
  */
-export function sharedCatchUp(clock: Clock, catchUp: (signal: AbortSignal) => Promise<void>): () => Promise<void> {
+export function sharedCatchUp(clock: Clock, catchUp: () => Promise<void>): () => Promise<void> {
   let latest = Promise.resolve()
   let isWaiting = false
+  let isRunning = false
   const run = () =>
     new Promise<void>((resolve) => {
       isWaiting = false
-      const limit = new AbortController()
+      if (isRunning) return resolve()
+      isRunning = true
+      const timer = clock.schedule(TIMEOUT_MS, resolve)
       const end = () => {
+        isRunning = false
         timer.cancel()
-        limit.abort()
         resolve()
       }
-      const timer = clock.schedule(TIMEOUT_MS, end)
-      catchUp(limit.signal).then(end, end)
+      catchUp().then(end, end)
     })
   return () => {
     if (!isWaiting) latest = latest.then(run)
