@@ -75,7 +75,8 @@ export async function expectOversizedPinsToMove(cluster: TestCluster, usedBytes:
   const unsized = CID.createV1(DAG_CBOR, identity.digest(link)).toString()
   await pin(source, unsized, onSmall)
   await alerted(unsized)
-  await within(20_000, peers, async () => {
+  // A collection during the pin's reallocation may find no replica confirmed. The next one follows a minute later.
+  await within(90_000, peers, async () => {
     expect(await usedBytes(), 'the partial blocks are released').toBeLessThan(2 * MB)
   })
 

@@ -1,4 +1,4 @@
-import type { AbortOptions, Clock, Logger, Startable, Timer } from '@cluster/interface'
+import type { AbortOptions, CidText, Clock, Logger, Startable, Timer } from '@cluster/interface'
 import type { Capacity } from './capacity.ts'
 
 /** Debounce interval, so that pins that fail together share one garbage collection. */
@@ -12,19 +12,25 @@ const PAUSE_FACTOR = 10
 
 export interface ReclaimerDeps {
   capacity: Pick<Capacity, 'onGarbage' | 'own'>
-  /** Collects garbage. Throws if that is not safe now. */
-  collect: (options: AbortOptions) => Promise<void>
+  content: {
+    /** Collects garbage, and returns the pins whose blocks had to stay. Throws if collecting is not safe now. */
+    collectUnattended(options: AbortOptions): Promise<readonly CidText[]>
+    isAnyCollectable(kept: readonly CidText[], options: AbortOptions): Promise<boolean>
+  }
   clock: Clock
   logger: Logger
 }
 
 /**
  * Runs garbage collection after the disk has filled up, to free the blocks of failed pins. Retries until it succeeds.
+ * A collection keeps the blocks of a pin without a confirmed replica, such as one that is just being reallocated. A full
+ * peer starts no download that would ask for another collection, so this class also repeats it once those blocks can go.
  */
 export class Reclaimer implements Startable {
   readonly #deps: ReclaimerDeps
   readonly #control = new AbortController()
   #isWanted = false
+  #kept: readonly CidText[] = []
   #notBefore = Number.NEGATIVE_INFINITY
   #timer: Timer | undefined
   #running: Promise<void> | undefined
@@ -32,14 +38,16 @@ export class Reclaimer implements Startable {
 
   constructor(deps: ReclaimerDeps) {
     this.#deps = deps
-    deps.capacity.onGarbage(() => this.#request())
+    deps.capacity.onGarbage(() => {
+      this.#isWanted = true
+      this.#schedule()
+    })
   }
 
   async start(): Promise<void> {}
 
-  #request(): void {
+  #schedule(): void {
     const { clock } = this.#deps
-    this.#isWanted = true
     if (this.#timer !== undefined || this.#control.signal.aborted) return
     this.#timer = clock.schedule(Math.max(this.#notBefore - clock.monotonic(), DEBOUNCE_MS), () => {
       this.#running = this.#run()
@@ -53,17 +61,11 @@ export class Reclaimer implements Startable {
   }
 
   async #run(): Promise<void> {
-    const { capacity, collect, clock, logger } = this.#deps
+    const { content, clock, logger } = this.#deps
     const { signal } = this.#control
     const startedAt = clock.monotonic()
-    this.#isWanted = false
     try {
-      await collect({ signal })
-      capacity.own.changed()
-      this.#isFailing = false
-      logger.info(
-        'ran garbage collection to delete the blocks left by a pin, upload or download that ran out of disk space',
-      )
+      if (this.#isWanted || (await content.isAnyCollectable(this.#kept, { signal }))) await this.#collect(signal)
     } catch (err) {
       if (!signal.aborted && !this.#isFailing)
         logger.warn(
@@ -76,6 +78,17 @@ export class Reclaimer implements Startable {
     const now = clock.monotonic()
     this.#notBefore = now + Math.max(PAUSE_MS, PAUSE_FACTOR * (now - startedAt))
     this.#timer = undefined
-    if (this.#isWanted) this.#request()
+    if (this.#isWanted || this.#kept.length > 0) this.#schedule()
+  }
+
+  async #collect(signal: AbortSignal): Promise<void> {
+    const { capacity, content, logger } = this.#deps
+    this.#isWanted = false
+    this.#kept = await content.collectUnattended({ signal })
+    capacity.own.changed()
+    this.#isFailing = false
+    logger.info(
+      'ran garbage collection to delete the blocks left by a pin, upload or download that ran out of disk space',
+    )
   }
 }

@@ -18,6 +18,7 @@ import type {
 import { parseCid } from '@cluster/interface/forms'
 import type { Capacity } from '../capacity/capacity.ts'
 import { assertWritable } from '../common/consensus.ts'
+import { isAnyCollectable } from '../retention/index.ts'
 import type { LocalOption } from '../rpc/remote-peers.ts'
 import { add, addCar, type UploadOptions } from './adder/add.ts'
 import type { AddDeps } from './adder/deps.ts'
@@ -100,10 +101,23 @@ export class ContentService {
     return collectLocalGarbage(this.#deps, options)
   }
 
-  /** Collects garbage on this peer after its disk has filled up. Throws if the collection fails. */
-  async collectUnattended(options: AbortOptions): Promise<void> {
-    const { error } = await collectLocalGarbage(this.#deps, { ...options, isFull: true })
+  /**
+   * Collects garbage on this peer after its disk has filled up. Returns the pins whose blocks a later collection may
+   * free. Throws if the collection fails.
+   */
+  async collectUnattended(options: AbortOptions): Promise<readonly CidText[]> {
+    const kept: CidText[] = []
+    const { error } = await collectLocalGarbage(this.#deps, {
+      ...options,
+      isFull: true,
+      onKept: (cid) => kept.push(cid),
+    })
     if (error !== '') throw new Error(error)
+    return kept
+  }
+
+  isAnyCollectable(kept: readonly CidText[], options: AbortOptions): Promise<boolean> {
+    return isAnyCollectable(this.#deps, kept, options)
   }
 
   repoStat(options?: AbortOptions): Promise<RepoStat> {

@@ -578,8 +578,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
   }
 
   // What drives them: background tasks, users and other peers.
-  const collect = (options: AbortOptions) => content.collectUnattended(options)
-  const reclaimer = new Reclaimer({ capacity, collect, clock, logger: diskLogger })
+  const reclaimer = new Reclaimer({ capacity, content, clock, logger: diskLogger })
   const tasks = new Tasks(
     {
       self,

@@ -13,7 +13,7 @@ import {
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
 import type { TemporaryPins } from './temporary-pins.ts'
-import { type UnconfirmedDeps, unconfirmedBlocks } from './unconfirmed-blocks.ts'
+import { type UnconfirmedDeps, type UnconfirmedOptions, unconfirmedBlocks } from './unconfirmed-blocks.ts'
 import type { UploadLeases } from './upload-leases.ts'
 
 export interface CollectDeps extends UnconfirmedDeps {
@@ -28,7 +28,7 @@ export interface CollectDeps extends UnconfirmedDeps {
   readonly logger: Logger
 }
 
-export interface CollectOptions extends AbortOptions {
+export interface CollectOptions extends AbortOptions, Pick<UnconfirmedOptions, 'onKept'> {
   /** Set if the disk is full, probably with the blocks of a pin that was too large for it. Those are then deleted, as are interrupted uploads. */
   readonly isFull?: boolean
   /** Also deletes the blocks of pins that have no confirmed replica, and of interrupted uploads. */
@@ -74,7 +74,7 @@ export async function* collectBlocks(
 }
 
 /** Throws GC_MUST_WAIT if there are any, and IPFS cannot keep them. */
-async function blocksToKeep(deps: CollectDeps, isFull: boolean, options: AbortOptions): Promise<readonly CidText[]> {
+async function blocksToKeep(deps: CollectDeps, isFull: boolean, options: CollectOptions): Promise<readonly CidText[]> {
   const byPin = await unconfirmedBlocks(deps, { ...options, isFull })
   const [cid] = byPin.keys()
   if (cid === undefined) return []

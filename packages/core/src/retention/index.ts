@@ -29,4 +29,5 @@
 export { type CollectDeps, type CollectOptions, collectBlocks } from './collect.ts'
 export { hasContentToHandOver, ReplicaRetention, type ReplicaRetentionDeps } from './replicas.ts'
 export { TemporaryPins } from './temporary-pins.ts'
+export { isAnyCollectable } from './unconfirmed-blocks.ts'
 export { UploadLeases } from './upload-leases.ts'

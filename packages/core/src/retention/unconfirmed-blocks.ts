@@ -7,6 +7,7 @@ import {
   isClusterError,
   type PeerId,
   type Pin,
+  type StateReader,
 } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import type { CID } from 'multiformats/cid'
@@ -22,9 +23,16 @@ const CONCURRENCY = 4
 
 export interface UnconfirmedDeps {
   readonly self: PeerId
+  readonly state: StateReader
   readonly replicas: Pick<ReplicaObserver, 'survey' | 'lastSeen'>
   readonly needs: Pick<PinNeeds, 'needsRoot'>
   readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'readBack'>
+}
+
+export interface UnconfirmedOptions extends AbortOptions {
+  readonly isFull: boolean
+  /** Called for each pin whose blocks are kept because it may have been complete on some member. */
+  readonly onKept?: (cid: CidText) => void
 }
 
 /**
@@ -33,17 +41,20 @@ export interface UnconfirmedDeps {
  */
 export async function unconfirmedBlocks(
   deps: UnconfirmedDeps,
-  { isFull, ...options }: { isFull: boolean } & AbortOptions,
+  { isFull, onKept, ...options }: UnconfirmedOptions,
 ): Promise<ReadonlyMap<CidText, readonly CidText[]>> {
   const { replicas, needs, ipfs } = deps
   const kept = new Map<CidText, readonly CidText[]>()
   using survey = await replicas.survey(options)
   const keep = async (observed: ObservedPin) => {
     const { pin } = observed
-    const isGivenUp = isFull && wasNeverComplete(deps, survey, observed) && !(await hasAllBlocks(ipfs, pin, options))
+    const isNew = wasNeverComplete(deps, survey, observed)
+    const isGivenUp = isFull && isNew && !(await hasAllBlocks(ipfs, pin, options))
     if (isGivenUp && !needs.needsRoot(pin)) return
     const blocks = await storedBlocks(ipfs, isGivenUp ? { ...pin, maxDepth: 0 } : pin, options)
-    if (blocks.length > 0) kept.set(pin.cid, blocks)
+    if (blocks.length === 0) return
+    kept.set(pin.cid, blocks)
+    if (!isNew) onKept?.(pin.cid)
   }
   for await (const chunk of survey.exceptions()) {
     const queue = chunk.filter((observed) => confirmedOf(observed) === 0).values()
@@ -53,6 +64,21 @@ export async function unconfirmedBlocks(
     await Promise.all(Array.from({ length: CONCURRENCY }, worker))
   }
   return kept
+}
+
+/** Whether the reason to keep the blocks has ended for any of the pins that `onKept` has reported. Reads no blocks. */
+export async function isAnyCollectable(
+  deps: UnconfirmedDeps,
+  kept: readonly CidText[],
+  options: AbortOptions,
+): Promise<boolean> {
+  using survey = await deps.replicas.survey(options)
+  for (const cid of kept) {
+    const pin = await deps.state.get(cid)
+    const [observed] = pin === undefined ? [] : await survey.observe([pin])
+    if (observed === undefined || confirmedOf(observed) > 0 || wasNeverComplete(deps, survey, observed)) return true
+  }
+  return false
 }
 
 /** Whether no member may hold the pin, and this peer has neither had it, nor stopped its download for lack of a source. */

@@ -12,7 +12,7 @@ import { pause, withMethods } from '@cluster/runtime'
 import { MemoryLogger, SeededRandom, settle, VirtualClock } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
 import { Capacity, type CapacityDeps } from '../../src/capacity/capacity.ts'
-import { Reclaimer, type ReclaimerDeps } from '../../src/capacity/reclaimer.ts'
+import { Reclaimer } from '../../src/capacity/reclaimer.ts'
 import { cidOf } from '../support/cids.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
 import { file, pieces } from '../support/uploads.ts'
@@ -85,7 +85,7 @@ class SmallIpfs extends FakeIpfs {
   }
 }
 
-function setup(change: (ipfs: SmallIpfs) => Partial<CapacityDeps & Pick<ReclaimerDeps, 'collect'>> = () => ({})) {
+function setup(change: (ipfs: SmallIpfs) => Partial<CapacityDeps & { collect(): Promise<void> }> = () => ({})) {
   const ipfs = new SmallIpfs()
   const { clock } = ipfs
   const collections: number[] = []
@@ -108,7 +108,8 @@ function setup(change: (ipfs: SmallIpfs) => Partial<CapacityDeps & Pick<Reclaime
     ...change(ipfs),
   }
   const capacity = new Capacity(deps)
-  new Reclaimer({ ...deps, capacity })
+  const content = { collectUnattended: () => deps.collect().then(() => []), isAnyCollectable: async () => false }
+  new Reclaimer({ ...deps, capacity, content })
   /** Resolves to the error, or to undefined if the pin succeeds. */
   const attempt = (pin: Pin, options?: PinCallOptions) =>
     capacity.ipfs.pin(pin, options).then(

@@ -97,6 +97,31 @@ describe('a full peer', () => {
     expect(await keptWhenFull()).toEqual([])
   })
 
+  it.each([
+    ['another peer confirms its replica', async () => world.revive(1)],
+    ['the pin is removed', () => world.first.cluster.unpin(dag.cid)],
+  ])('collects again, to free the blocks that it had to keep, once %s', async (_, release) => {
+    const { ipfs, deps } = world.first
+    world.peer(2).ipfs.stuck.add(dag.cid)
+    await pinOn(A, B)
+    world.crash(1)
+    const collections = () => ipfs.journal.filter((call) => call === 'gc').length
+    vi.spyOn(ipfs, 'blockPut').mockImplementationOnce(async (blocks) => {
+      await Array.fromAsync(blocks)
+      throw new ClusterError('IPFS_NO_SPACE', { cid: '', why: 'no space left on device' })
+    })
+    async function* upload() {
+      for (const [cid, data] of dag.blocks) yield { cid, data }
+    }
+    await expect(deps.capacity.ipfs.blockPut(upload())).rejects.toMatchObject({ code: 'PEER_FULL' })
+    await world.clock.advance(180_000)
+    expect([collections(), ipfs.kept.toSorted()]).toEqual([1, part])
+
+    await release()
+    await world.clock.advance(180_000)
+    expect([collections(), ipfs.kept]).toEqual([2, []])
+  })
+
   it('keeps a complete copy that other peers have yet to fetch', async () => {
     const { ipfs } = world.first
     for (const [cid, data] of dag.blocks) ipfs.blocks.set(cid, data)
