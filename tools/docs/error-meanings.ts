@@ -34,6 +34,8 @@ export const MEANINGS: Readonly<Record<ErrorCode, string>> = {
   ACCOUNT_NOT_FOUND: 'no account has this name',
   ACCOUNT_EXISTS: 'the account name is taken',
   ACCOUNT_NOT_EMPTY: 'the account to remove still has pin requests',
+  ACCOUNT_SUSPENDED: 'an administrator has suspended the account of the token',
+  UPLOAD_TOO_LARGE: 'an upload exceeds the limit of its upload token',
   TOKEN_NOT_FOUND: 'no access token has this ID',
   TOKEN_INVALID: 'the access token is unknown, expired or revoked',
   TOKENS_SUSPENDED: 'the peer could have missed a revocation, and accepts no access tokens',

@@ -89,6 +89,8 @@ export const EXIT_CODES: Readonly<Record<ErrorCode, ExitCode>> = {
   ACCOUNT_NOT_FOUND: EXIT.refused,
   ACCOUNT_EXISTS: EXIT.refused,
   ACCOUNT_NOT_EMPTY: EXIT.refused,
+  ACCOUNT_SUSPENDED: EXIT.refused,
+  UPLOAD_TOO_LARGE: EXIT.refused,
   TOKEN_NOT_FOUND: EXIT.refused,
   TOKEN_INVALID: EXIT.refused,
   TOKENS_SUSPENDED: EXIT.refused,

@@ -32,6 +32,8 @@ export interface Account {
   readonly createdAt: number
   readonly quota: Quota
   readonly usage: Usage
+  /** Set while the account is suspended. */
+  readonly suspendedAt?: number | undefined
 }
 
 export interface AccessToken {
@@ -42,6 +44,12 @@ export interface AccessToken {
   readonly createdAt: number
   readonly expiresAt?: number | undefined
   readonly revokedAt?: number | undefined
+  /** The ID of the account's token that created this one. Revoking that token revokes this one too. */
+  readonly parent?: string | undefined
+  /** Set for an upload token, which has no scopes, and allows one upload of files with this total size. */
+  readonly maxBytes?: number | undefined
+  /** Set in lists. A use through another peer can take about a minute to appear. */
+  readonly lastUsedAt?: number | undefined
 }
 
 export interface NewAccessToken extends AccessToken {
@@ -51,6 +59,16 @@ export interface NewAccessToken extends AccessToken {
 
 export type TokenOptions = Pick<AccessToken, 'account' | 'scopes' | 'expiresAt'> & {
   readonly label?: string | undefined
+}
+
+export type UploadTokenOptions = Omit<TokenOptions, 'scopes'> & { readonly maxBytes: number }
+
+/** The tokens that an administrator, or the holder of one token, may manage. Any other is TOKEN_NOT_FOUND. */
+export interface TokenApi {
+  /** Includes expired and revoked tokens. */
+  list(account?: string, options?: AbortOptions): Promise<readonly AccessToken[]>
+  create(token: TokenOptions | UploadTokenOptions, options?: ChangeOptions): Promise<NewAccessToken>
+  revoke(id: string, options?: ChangeOptions): Promise<AccessToken>
 }
 
 /** Tells access tokens from the JSON Web Tokens of `basic_auth_credentials` users, and lets secret scanners find them. */
@@ -73,6 +91,8 @@ export interface PinRequest {
   readonly status: RequestStatus
   /** Why the request has failed. */
   readonly error?: string | undefined
+  /** True if the request has failed for good. After any other failure, the cluster keeps retrying. */
+  readonly isFinal?: boolean | undefined
   /** The bytes that count towards the quota, once they are known. */
   readonly size?: number | undefined
   /** Set for a version of a named pin: the number of replicated versions to keep. */
@@ -145,8 +165,9 @@ export interface AccountsApi {
   /** Calls `listener` when `requiresCredentials`, an account or a token may have changed. Returns a function that removes it. */
   onChange(listener: () => void): () => void
   /**
-   * Verifies a bearer token against this peer's state. Throws TOKEN_INVALID, or TOKENS_SUSPENDED if this peer could have
-   * missed a revocation. `unknown` as the reason may also mean that the token was created a moment ago on another peer.
+   * Verifies a bearer token against this peer's state. Throws TOKEN_INVALID, ACCOUNT_SUSPENDED, or TOKENS_SUSPENDED if
+   * this peer could have missed a revocation.
+   * `unknown` as the reason may also mean that the token was created a moment ago on another peer.
    */
   authenticate(token: string): AccessToken
   /** Resolves when this peer has every write that was acknowledged before the call. */
@@ -167,12 +188,18 @@ export interface AccountsApi {
    * them too. `undo` of the returned operation restores the account and its requests, but not its tokens.
    */
   remove(name: string, options?: { readonly isForced?: boolean } & ChangeOptions): Promise<AccountRemoval>
+  /** A suspended account keeps its pins, but its tokens are refused and its sites are not served. Idempotent. */
+  setSuspended?(name: string, isSuspended: boolean, options?: ChangeOptions): Promise<Account>
 
   /** The tokens of one account or of all, including expired and revoked ones. */
   tokens(account?: string, options?: AbortOptions): Promise<readonly AccessToken[]>
   createToken(token: TokenOptions, options?: ChangeOptions): Promise<NewAccessToken>
   /** Idempotent. Throws TOKEN_NOT_FOUND. */
   revokeToken(id: string, options?: ChangeOptions): Promise<AccessToken>
+  /** Token management with the rights of `holder`, which comes from `authenticate`, or else of an administrator. */
+  tokensFor?(holder: AccessToken | undefined): TokenApi
+  /** Notes that a request was made with a token, for its `lastUsedAt`. */
+  recordUse?(id: string): void
 
   /** Searches the requests of all accounts. */
   requests(query: RequestQuery, options?: AbortOptions): Promise<RequestPage>

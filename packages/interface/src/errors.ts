@@ -160,13 +160,21 @@ export const ERRORS: ErrorTable = {
       `account ${JSON.stringify(account)} still has ${pins} pin ${pins === 1 ? 'request' : 'requests'}`,
     fix: 'remove its pins first, or add --force to remove them with the account',
   },
+  ACCOUNT_SUSPENDED: {
+    text: ({ account }) => `forbidden: account ${JSON.stringify(account)} is suspended; its pins are kept`,
+    fix: 'ask an administrator to resume it (`ipfs-cluster-ctl accounts resume`)',
+  },
+  UPLOAD_TOO_LARGE: {
+    text: ({ limit, unit }) => `the upload is too large: its token allows ${limit} ${unit}`,
+    fix: 'get a new upload token, and either upload less or ask for a higher limit',
+  },
   TOKEN_NOT_FOUND: {
     text: ({ id }) => `no token has the ID ${JSON.stringify(id)}`,
     fix: 'list the tokens with `ipfs-cluster-ctl tokens ls`',
   },
   TOKEN_INVALID: {
     text: ({ why }) =>
-      `unauthorized: the token ${why === 'unknown' ? 'is not valid' : why === 'expired' ? 'has expired' : 'was revoked'}`,
+      `unauthorized: the token ${{ unknown: 'is not valid', expired: 'has expired', revoked: 'was revoked', used: 'has already been used' }[why]}`,
     fix: 'ask an administrator for a new token (`ipfs-cluster-ctl tokens create`)',
   },
   TOKENS_SUSPENDED: {

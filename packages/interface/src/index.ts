@@ -34,7 +34,9 @@ export {
   SCOPES,
   type Scope,
   TOKEN_PREFIX,
+  type TokenApi,
   type TokenOptions,
+  type UploadTokenOptions,
   type Usage,
   type WantedPin,
 } from './accounts.ts'

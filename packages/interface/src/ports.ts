@@ -1,4 +1,4 @@
-import type { AccountsApi, RequestApi, Scope } from './accounts.ts'
+import type { AccessToken, AccountsApi, RequestApi, Scope } from './accounts.ts'
 import type { AdminApi } from './admin.ts'
 import type { ContentDag, ContentEntry, ContentFile } from './content.ts'
 import type { PinExplanation } from './explain.ts'
@@ -437,6 +437,8 @@ export interface ClusterApi extends AdminApi, OperatorApi, ReplicaApi, HistoryAp
   gateway?(): GatewayInfo
   /** The cluster as an account sees it with a token of these scopes. The same arguments return the same object. */
   viewOf?(account: string, scopes: readonly Scope[]): AccountView
+  /** The view for an upload token. It has no scopes, but its `add` works once, within the token's size limit. */
+  uploadViewOf?(token: AccessToken): AccountView
 
   id(options?: AbortOptions): Promise<PeerInfo>
   version(): string

@@ -17,7 +17,7 @@ import {
 
 export function publicRequest(request: StoredRequest): PinRequest {
   const { state, replaces, replacedBy, retiredIn, isSizeFinal, isWrapped, isRestored, ...rest } = request
-  return rest
+  return state === 'released' ? { ...rest, isFinal: true } : rest
 }
 
 export const publicPage = (page: StoredPage): RequestPage => ({ ...page, requests: page.requests.map(publicRequest) })

@@ -11,6 +11,7 @@ import type {
   RequestQuery,
   Scope,
   TokenOptions,
+  UploadTokenOptions,
 } from '@cluster/interface'
 import { TOKEN_PREFIX } from '@cluster/interface'
 import type { WhoAmI } from '../contract/routes/accounts.ts'
@@ -34,10 +35,18 @@ export interface AccountCalls {
   setQuota(name: string, change: QuotaChange, options?: CallOptions): Promise<Account>
   /** Revokes the account's tokens and removes it. Fails if it has pin requests, unless `isForced` removes them too. */
   removeAccount(name: string, options?: { readonly isForced?: boolean } & CallOptions): Promise<AccountRemoval>
+  /** Refuses the account's tokens and stops serving its sites. Its pins are kept. */
+  suspendAccount(name: string, options?: CallOptions): Promise<Account>
+  resumeAccount(name: string, options?: CallOptions): Promise<Account>
 
-  /** The tokens of one account or of all, including expired and revoked ones. */
+  /** The tokens that the client may revoke, of one account or of all, including expired and revoked ones. */
   tokens(options?: { readonly account?: string | undefined } & CallOptions): Promise<readonly AccessToken[]>
   createToken(token: TokenOptions, options?: CallOptions): Promise<NewAccessToken>
+  /** Creates a token for one `POST /upload`. `account` defaults to that of the client's token. */
+  createUploadToken(
+    token: Omit<UploadTokenOptions, 'account'> & { readonly account?: string | undefined },
+    options?: CallOptions,
+  ): Promise<NewAccessToken>
   revokeToken(id: string, options?: CallOptions): Promise<AccessToken>
 
   /** One page of the account's pin requests. An administrator without the `account` option searches all accounts. */
@@ -63,18 +72,23 @@ export function segment(name: string): string {
   return name
 }
 
+const timeText = (ms: number | undefined) => (ms === undefined ? undefined : new Date(ms).toISOString())
+
 export const accountCalls = (exchange: Exchange, calls: RouteCalls) =>
   ({
     account: async (name, o) => calls.account(segment(name), o),
     createAccount: async (name, quota, o) => calls.createAccount({ name, quota }, o),
     setQuota: async (name, quota, o) => calls.setQuota(segment(name), { quota }, o),
     removeAccount: async (name, o) => calls.removeAccount(segment(name), o),
+    suspendAccount: async (name, o) => calls.suspendAccount(segment(name), o),
+    resumeAccount: async (name, o) => calls.resumeAccount(segment(name), o),
     // Unknown options are passed on, so that the server rejects a misspelled expiry.
     createToken: async ({ expiresAt, ...others }, o) => {
-      const expiry = expiresAt === undefined ? undefined : new Date(expiresAt).toISOString()
       // The cast only drops `readonly`, which zod's type of the body lacks.
-      return calls.createToken({ ...others, scopes: others.scopes as Scope[], expires_at: expiry }, o)
+      return calls.createToken({ ...others, scopes: others.scopes as Scope[], expires_at: timeText(expiresAt) }, o)
     },
+    createUploadToken: async ({ expiresAt, maxBytes, ...others }, o) =>
+      calls.createUploadToken({ ...others, max_bytes: maxBytes, expires_at: timeText(expiresAt) }, o),
     revokeToken: async (id, o) => {
       // A whole token must not end up in a URL, which servers and proxies log.
       if (id.startsWith(TOKEN_PREFIX)) throw new TypeError('a token is revoked by its ID, not by the token itself')

@@ -18,8 +18,8 @@ import type { ServiceResponse } from './requests.ts'
 export type AccountHandler = (request: RestRequest, requests: RequestApi) => Promise<ServiceResponse>
 
 function encode(delegates: readonly MultiaddrText[], request: PinRequest): string {
-  const { id, status, createdAt, cid, name, origins, metadata: meta, error } = request
-  const info = error === undefined ? '{}' : `{"status_details":${jsonString(error)}}`
+  const { id, status, createdAt, cid, name, origins, metadata: meta, error, isFinal = false } = request
+  const info = error === undefined ? '{}' : `{"status_details":${jsonString(error)},"final":"${isFinal}"}`
   return encodeRequestStatus(id, { status, created: nanosOf(createdAt), cid, name, origins, meta, delegates }, info)
 }
 

@@ -1,5 +1,4 @@
 import {
-  type AccessToken,
   type AccountsApi,
   type AccountView,
   ADMIN_ACCOUNT,
@@ -12,8 +11,6 @@ import {
   isPathNamespace,
   type RequestApi,
   SCOPES,
-  TOKEN_PREFIX,
-  type TokenOptions,
 } from '@cluster/interface'
 import { ROUTES } from '../contract/routes.ts'
 import type { Credentials } from '../http/authentication.ts'
@@ -28,29 +25,25 @@ import { requestedPinOptions } from './requested-pin-options.ts'
 
 const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
-const unsupported = (): never => {
+export const unsupported = (): never => {
   throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why: 'this peer does not support accounts' })
 }
 
 const nameOf = ({ params }: RestRequest): string => params.account ?? ''
 
 /** A request that ends its own token must not be cancelled by that. */
-const writeOf = (request: RestRequest, endsOwnToken: boolean): ChangeOptions =>
+export const writeOf = (request: RestRequest, endsOwnToken: boolean): ChangeOptions =>
   endsOwnToken ? { by: request } : request.write
 
-/** Keeps an access token from extending its own life through a new one (docs/operations/security.md#when-access-ends). */
-function requireWeaker({ scopes, expiresAt = Number.POSITIVE_INFINITY }: TokenOptions, creator: AccessToken): void {
-  const denied = (why: string) => new ClusterError('ACCESS_DENIED', { why })
-  if (scopes.includes('admin')) throw denied('an access token cannot create one with the scope "admin": use a password')
-  if (creator.expiresAt !== undefined && expiresAt > creator.expiresAt)
-    throw denied(
-      `the new token would outlive the one that creates it: let it expire by ${new Date(creator.expiresAt).toISOString()}`,
-    )
-}
-
-/** Handlers with which administrators manage accounts and tokens. */
+/** Handlers with which administrators manage accounts. */
 export function accountHandlers(api: ClusterApi) {
   const accounts = (): AccountsApi => accountsOf(api) ?? unsupported()
+  const setSuspended = (request: RestRequest, isSuspended: boolean) => {
+    const name = nameOf(request)
+    return (
+      accounts().setSuspended?.(name, isSuspended, writeOf(request, request.token?.account === name)) ?? unsupported()
+    )
+  }
   return {
     accounts: ({ signal }) => accounts().list({ signal }),
     account: (request) => accounts().get(nameOf(request), { signal: request.signal }),
@@ -66,19 +59,8 @@ export function accountHandlers(api: ClusterApi) {
         ...optionsOf(ROUTES.removeAccount, request.query),
         ...writeOf(request, request.token?.account === nameOf(request)),
       }),
-    tokens: ({ query, signal }) => accounts().tokens(optionsOf(ROUTES.tokens, query).account, { signal }),
-    createToken: async (request) => {
-      const { expires_at: expiry, ...others } = await bodyOf(ROUTES.createToken, request)
-      const token = { ...others, expiresAt: expiry ? Date.parse(expiry) : undefined }
-      if (request.token !== undefined) requireWeaker(token, request.token)
-      request.setHeader('cache-control', 'no-store')
-      return accounts().createToken(token, request.write)
-    },
-    revokeToken: (request) => {
-      const { id = '' } = request.params
-      if (id.startsWith(TOKEN_PREFIX)) throw badRequest('a token is revoked by its ID, not by the token itself')
-      return accounts().revokeToken(id, writeOf(request, request.token?.id === id))
-    },
+    suspendAccount: (request) => setSuspended(request, true),
+    resumeAccount: (request) => setSuspended(request, false),
   } satisfies Partial<Handlers>
 }
 

@@ -18,6 +18,7 @@ type HandlerOf<A> = A extends { kind: 'one'; codec: Codec<infer T> }
             : never
 
 export type UploadRoute = 'add' | 'addBlocks'
+export type TokenRoute = 'tokens' | 'createToken' | 'createUploadToken' | 'revokeToken'
 
 /** A handler for each route in `ROUTES`, except the uploads. */
 export type Handlers = { readonly [N in Exclude<RouteName, UploadRoute>]: HandlerOf<AnswerOf<N>> }

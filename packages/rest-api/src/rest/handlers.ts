@@ -31,7 +31,7 @@ import { accountHandlers, requestHandlers } from './accounts.ts'
 import { adminHandlers } from './admin.ts'
 import { downloadOf } from './content-request.ts'
 import { gatewayHandlers } from './gateway.ts'
-import type { Handlers } from './handler-types.ts'
+import type { Handlers, TokenRoute } from './handler-types.ts'
 import { historyHandlers } from './history.ts'
 import { invitationHandlers } from './invitations.ts'
 import { bodyOf } from './json-body.ts'
@@ -173,7 +173,7 @@ export const createHandlers = (
   clock: Clock,
   credentials: Credentials,
   view?: AccountView,
-): Omit<Handlers, 'logLevels' | 'setLogLevels' | 'gateway'> => {
+): Omit<Handlers, 'logLevels' | 'setLogLevels' | 'gateway' | TokenRoute> => {
   const { tokenFor, login, logout } = credentials
   const pinOptionsOf = ({ query, knownPeers }: RestRequest) => parsePinOptions(query, clock, knownPeers)
   const pathOf = ({ params }: RestRequest) => parseIpfsPath(params.namespace ?? '', params['*'] ?? '')

@@ -8,6 +8,7 @@ import { unmatchedStatus } from '../http/unmatched.ts'
 import { createHandlers } from './handlers.ts'
 import { logLevelHandlers } from './log-levels.ts'
 import { type AllHandlers, addRoutes } from './router.ts'
+import { tokenHandlers } from './tokens.ts'
 
 /**
  * The REST API of a cluster as a fastify plugin: `app.register(restApi, { cluster, prefix: '/cluster' })`. The
@@ -23,6 +24,7 @@ export const restApi: FastifyPluginAsync<ApiOptions> = async (app, options) => {
   const create = (view?: AccountView): AllHandlers => ({
     ...createHandlers(view ?? api, clock, credentials, view),
     ...logLevelHandlers(view === undefined ? logger.levels : undefined),
+    ...tokenHandlers(api),
     // Accounts get the same URL as administrators.
     gateway: () => api.gateway?.() ?? { url: undefined, hasSubdomains: false },
     ...uploadHandlers({ api: view ?? api, clock }),

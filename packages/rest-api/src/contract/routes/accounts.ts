@@ -74,6 +74,7 @@ const account = s.named('Account', () =>
     createdAt: s.withDefault(time, 0),
     quota,
     usage: s.doc(usage, 'what counts towards the quota, and the number of pin requests in each status'),
+    suspendedAt: s.nullable(time, 'set while the account is suspended'),
   }),
 )
 const accountList = s.named('AccountList', () => s.list(account))
@@ -94,6 +95,9 @@ const tokenFields: s.Fields<AccessToken> = {
   createdAt: s.withDefault(time, 0),
   expiresAt: s.nullable(time),
   revokedAt: s.nullable(time),
+  parent: s.nullable(s.nonEmpty(string), "the ID of the account's token that created this one"),
+  maxBytes: s.nullable(s.int64, 'for an upload token, the total size of the files that it may upload'),
+  lastUsedAt: s.nullable(time, 'set in lists; a use through another peer can take about a minute to appear'),
 }
 const accessToken = s.named('AccessToken', () => s.object<AccessToken>(tokenFields))
 const accessTokenList = s.named('AccessTokenList', () => s.list(accessToken))
@@ -108,6 +112,12 @@ const requestError = s.convert(
   string,
   (error: string | undefined) => error ?? '',
   (text) => text || undefined,
+)
+
+const isFinal = s.convert(
+  s.boolean,
+  (value: boolean | undefined) => value === true,
+  (value) => value || undefined,
 )
 
 const pinRequest = s.named('PinRequest', () =>
@@ -125,6 +135,7 @@ const pinRequest = s.named('PinRequest', () =>
     expiresAt: s.nullable(time),
     status: s.withDefault(s.oneOf(REQUEST_STATUSES), 'queued'),
     error: s.doc(requestError, 'why the request has failed; otherwise empty'),
+    isFinal: s.doc(isFinal, 'the request has failed for good; after any other failure, the cluster keeps retrying'),
     size: s.nullable(s.int64, 'the bytes that count towards the quota, once they are known'),
     keep: s.nullable(s.count, 'for a version of a named pin, the number of versions to keep'),
   }),
@@ -154,12 +165,20 @@ const someLimits = (z: Zod) => z.strictObject(limits((text) => z.int().min(0).nu
 const newAccount = (z: Zod) => z.strictObject({ name: z.string(), quota: someLimits(z).optional() })
 const quotaChange = (z: Zod) =>
   z.strictObject({ quota: someLimits(z).describe('limits that are not listed stay as they are') })
+const commonTokenOptions = (z: Zod, expiry: string) => ({
+  account: z.string().optional().describe("by default, the account of the caller's token"),
+  label: z.string().optional(),
+  expires_at: z.datetime({ offset: true }).nullable().optional().describe(expiry),
+})
 const tokenOptions = (z: Zod) =>
   z.strictObject({
-    account: z.string(),
+    ...commonTokenOptions(z, "by default never; for an account's token, in 30 days, and at most in 366 days"),
     scopes: z.array(z.enum(SCOPES)).min(1),
-    label: z.string().optional(),
-    expires_at: z.datetime({ offset: true }).nullable().optional().describe('by default, the token does not expire'),
+  })
+const uploadTokenOptions = (z: Zod) =>
+  z.strictObject({
+    ...commonTokenOptions(z, 'by default in 15 minutes, and at most in 24 hours'),
+    max_bytes: z.int().min(1).describe('the total size of the files'),
   })
 
 const REMOVE_REQUESTS = option.boolean('force', 'isForced', "also remove the account's pin requests")
@@ -257,24 +276,41 @@ export const ACCOUNT_ROUTES = {
     one(accountRemoval),
     { query: [REMOVE_REQUESTS], ...MANAGEMENT },
   ),
+  suspendAccount: route(
+    'POST /accounts/:account/suspend',
+    'admin',
+    'Refuse the tokens of an account, close its streams and stop serving its sites. Its pins are kept.',
+    one(account),
+    { ...MANAGEMENT },
+  ),
+  resumeAccount: route('POST /accounts/:account/resume', 'admin', 'End the suspension of an account.', one(account), {
+    ...MANAGEMENT,
+  }),
   tokens: route(
     'GET /tokens',
-    'admin',
-    'List access tokens, including expired and revoked ones.',
+    'any',
+    'List the access tokens that the caller may revoke, including expired and revoked ones.',
     one(accessTokenList),
     { query: [TOKENS_ACCOUNT], isList: true, ...MANAGEMENT },
   ),
   createToken: route(
     'POST /tokens',
-    'admin',
-    'Create an access token. Only this response shows it.',
+    'any',
+    "Create an access token. Only this response shows it. An account's token cannot grant more scopes or time than it has.",
     one(newAccessToken),
     { body: 'TokenOptions', bodySchema: tokenOptions, ...MANAGEMENT },
   ),
+  createUploadToken: route(
+    'POST /tokens/upload',
+    'add',
+    'Create a token that allows one `POST /upload` of a limited size, and nothing else.',
+    one(newAccessToken),
+    { body: 'json', bodySchema: uploadTokenOptions, ...MANAGEMENT },
+  ),
   revokeToken: route(
     'DELETE /tokens/:id',
-    'admin',
-    'Revoke an access token, and close its sessions and streams.',
+    'any',
+    'Revoke an access token and those made from it, and close their sessions and streams. Every token can revoke itself.',
     one(accessToken),
     { ...MANAGEMENT },
   ),
