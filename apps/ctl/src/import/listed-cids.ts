@@ -169,7 +169,8 @@ async function* csvPins(input: Readable, delimiter: Delimiter, hasStatus: boolea
     const [at, text] = [`line ${info.lines}`, row.join(' ')]
     if (row.join() === titles.join() || RULE.test(text)) continue
     if (!hasStarted && !mentionsCid(text) && !row.some((cell) => isCidCell(cell) || LONG_WORD.test(cell))) {
-      // Notes may stand around the titles. Take the row with a `cid` column, or else the last one before the first pin.
+      // A spreadsheet may have rows of free text above or below its header row. The header is the row that has a
+      // `cid` column. If no row has one, it is the last row before the first pin.
       const cid = row[titles.findIndex((title) => keyOf(title) === 'cid')]
       if (cid && !text.startsWith('#')) yield* tablePins(at, row, titles, layout)
       else if (!hasCidTitle(titles) && isTitleRow(row, titles)) titles = row

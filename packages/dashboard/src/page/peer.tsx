@@ -187,7 +187,7 @@ const Maintenance = (props: { peer: string; name: string; hasQuorum: boolean; on
   </FormDialog>
 )
 
-/** Stops at the peer, so that it does not wait for unreachable ones. */
+/** Stops reading the list as soon as it has this peer's entry, because the rest may wait for unreachable peers. */
 async function infoOf(peer: string, signal: AbortSignal): Promise<PeerInfo | undefined> {
   for await (const info of server.peers({ signal })) if (info.id === peer) return info
   return undefined
