@@ -94,7 +94,8 @@ const rules: { alert?: string; labels: { severity: string }; annotations: { runb
 ).groups[0].rules
 const ruleOf = (name: string) => rules.find(({ alert }) => alert === name)
 
-test('the severities are those of the Prometheus rules, and the manual says which rules are sent', () => {
+test('the severities are those of the Prometheus rules, and the reference says which rules are sent', () => {
   for (const [name, { severity }] of Object.entries(RULES)) expect(ruleOf(name)?.labels.severity, name).toBe(severity)
-  for (const { alert } of rules) if (alert !== undefined) expect(read('webhooks.md')).toContain(`\`${alert}\``)
+  for (const { alert } of rules)
+    if (alert !== undefined) expect(read('../reference/webhooks.md')).toContain(`\`${alert}\``)
 })

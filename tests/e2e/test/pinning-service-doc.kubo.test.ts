@@ -1,4 +1,4 @@
-import { writeFile } from 'node:fs/promises'
+import { copyFile, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Kubo, kuboProgram } from '@cluster/testkit'
 import { expect, it, onTestFinished, vi } from 'vitest'
@@ -40,10 +40,19 @@ it('the guide leads from nothing to `ipfs pin remote add` with a token, behind T
   expect((await peer.service(['status', '--wait', '30s'])).stdout, peer.tail()).toMatch(/^READY/)
 
   await writeFile(join(cluster.folder, 'notes.txt'), 'notes')
+  await writeFile(join(cluster.folder, 'photo.jpg'), 'photo')
+  await copyFile(join(folder, 'pins.pem'), join(cluster.folder, 'pins.pem'))
+  const fromAlice = rest.findIndex((line) => line.startsWith('ipfs pin remote service add'))
+  const fromOperator = rest.indexOf('ipfs-cluster-ctl ipfs gc')
   const script = [
     `ipfs() { "${await kuboProgram()}" "$@"; }`,
     `ipfs-cluster-ctl() { "${CTL}" --host "$IPFS_CLUSTER_HOST" "$@"; }`,
-    ...rest,
+    ...rest.slice(0, fromAlice),
+    // Alice has the token and the certificate, but none of the operator's settings.
+    '(unset CLUSTER_CREDENTIALS NODE_EXTRA_CA_CERTS IPFS_CLUSTER_HOST',
+    ...rest.slice(fromAlice, fromOperator),
+    'echo "removed $CID")',
+    ...rest.slice(fromOperator),
   ]
   const options = { cwd: cluster.folder, env: { IPFS_PATH: alice.folder } }
   const { code, stdout, stderr } = await runCommand('bash', ['-euc', script.join('\n')], options)
@@ -51,6 +60,9 @@ it('the guide leads from nothing to `ipfs pin remote add` with a token, behind T
   expect(stderr).toContain('anonymous access has ended')
   const [, cid = 'none'] = /^(\w+)\tpinned\tnotes$/m.exec(stdout) ?? []
   expect(await behind.ipfs('pin', 'ls', '--type=recursive', '--quiet')).toContain(cid)
+  expect(await readFile(join(cluster.folder, 'copy.jpg'), 'utf8')).toBe('photo')
+  const [, removed = ''] = /^removed (\w+)$/m.exec(stdout) ?? []
+  await expect(behind.ipfs('--offline', 'block', 'stat', removed)).rejects.toThrow('not found')
   expect(stdout).toContain('alice | Pins: 1 of 1000 | Size: 13 B of 10 GB')
   expect(stdout).toContain(`| alice | ${cid} | notes | PINNED`)
   expect(stdout).toContain('| alice | laptop | REVOKED')
