@@ -7,6 +7,7 @@ export const ROOT = join(import.meta.dirname, '../../../..')
 export const CHART = join(ROOT, 'charts/ipfs-cluster')
 export const REQUIRED = ['--set', 'image=example/cluster:1,existingSecret=keys']
 export const SECRET = { seed: 'ab'.repeat(32), credentials: 'operator:example' }
+export const SWARM = { 'swarm.key': `/key/swarm/psk/1.0.0/\n/base16/\n${'5a'.repeat(32)}` }
 export const works = (file: string, ...args: string[]) => spawnSync(file, args).status === 0
 export const hasHelm = works('helm', 'version')
 export const hasNamespaces =

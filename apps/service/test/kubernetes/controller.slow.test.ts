@@ -1,55 +1,15 @@
 import { eventually, needs } from '@cluster/testkit'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { temporaryFolder } from '../folder.ts'
-import { documented, hasHelm, ROOT, works } from './chart.ts'
-import { ControlPlane } from './control-plane.ts'
-import { Release } from './release.ts'
+import { documented, ROOT, works } from './chart.ts'
+import { controlPlane, NEEDS_KUBERNETES } from './release.ts'
 
-const NEEDS_KUBERNETES = needs(
-  'helm, kubectl, etcd, kube-apiserver and kube-controller-manager (conda-forge: kubernetes-helm, kubernetes-client, etcd, kubernetes-server)',
-  hasHelm &&
-    works('kubectl', 'version', '--client') &&
-    ['etcd', 'kube-apiserver', 'kube-controller-manager'].every((program) => works(program, '--version')),
-)
 /** A commit whose chart has neither a schema nor the values of the gateway. */
 const FORMER = '8824fb13'
 const NEEDS_HISTORY = needs('the git history', works('git', '-C', ROOT, 'cat-file', '-e', FORMER))
 
-function controlPlane(options?: Parameters<ControlPlane['start']>[0]): () => Promise<Release> {
-  let plane: ControlPlane
-  beforeAll(() => {
-    plane = new ControlPlane()
-    return plane.start(options)
-  })
-  afterAll(() => plane.stop())
-  return () => Release.create(plane)
-}
-
-/** Runs the commands of a section. Those of `kubectl exec` need a kubelet, and run in the tests of the containers. */
-async function follow(release: Release, heading: string): Promise<void> {
-  for (const command of documented(heading)) if (!command.startsWith('kubectl exec')) await release.sh(command)
-}
-
 describe('the chart on Kubernetes', NEEDS_KUBERNETES, () => {
   const create = controlPlane()
-
-  it('is installed, upgraded, configured, scaled up and restarted as documented', async () => {
-    const release = await create()
-    await follow(release, 'Installing the chart')
-    await release.expectPods('YOUR_IMAGE', 'YOUR_IMAGE', 'YOUR_IMAGE')
-    await follow(release, 'Upgrading')
-    await release.expectPods('NEW_IMAGE', 'NEW_IMAGE', 'NEW_IMAGE')
-    await follow(release, 'Recovering from lost volumes')
-    await release.expectPods('NEW_IMAGE', 'NEW_IMAGE', 'NEW_IMAGE')
-    await follow(release, 'Configuring Kubo')
-    await release.sh('kubectl rollout status statefulset cluster')
-    expect(atob((await release.get('secrets/swarm')).data['swarm.key'])).toMatch(/^\S+\n\/base16\/\n[0-9a-f]{64}$/)
-    await release.expectPods('NEW_IMAGE', 'NEW_IMAGE', 'NEW_IMAGE')
-    const before = await release.uids()
-    await follow(release, 'Adding peers')
-    await release.expectPods(...Array(5).fill('NEW_IMAGE'))
-    expect((await release.uids()).slice(0, 3)).toEqual(before)
-  })
 
   it('stops no second pod while one is down, unless that one upgrade is forced', async () => {
     const release = await create()
@@ -91,7 +51,7 @@ describe('the chart on Kubernetes', NEEDS_KUBERNETES, () => {
     expect(await reachable('cluster-all')).toHaveLength(2)
     release.removed.add('cluster-1')
     await release.expectPods('v1', 'v1 down')
-    await follow(release, 'Removing peers')
+    await release.upgrade('replicas=1')
     await release.expectPods('v1')
     await release.upgrade('replicas=0')
     await release.expectPods()

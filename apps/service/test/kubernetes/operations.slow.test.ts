@@ -1,13 +1,12 @@
-import { readFileSync, statSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { eventually, kuboMissing, needs, skipFor } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
 import { randomCid } from '../running.ts'
-import { documentedExec, hasHelm, hasNamespaces } from './chart.ts'
+import { documentedExec, hasHelm, hasNamespaces, SWARM } from './chart.ts'
 import { statefulSet } from './pods.ts'
 
 const CTL = 'ipfs-cluster-ctl --force-http'
-const SWARM = { 'swarm.key': `/key/swarm/psk/1.0.0/\n/base16/\n${'5a'.repeat(32)}` }
 const NEEDS_KUBO = skipFor(await kuboMissing())
 
 describe('the containers of the chart', needs('helm, curl and network namespaces', hasHelm && hasNamespaces), () => {
@@ -34,34 +33,6 @@ describe('the containers of the chart', needs('helm, curl and network namespaces
     ])
     expect(await first.rest('/allocations')).toContain(cid)
     expect(await first.rest('/ui/')).toContain('<html')
-  })
-
-  it('share content in a private swarm, and scale from two peers to one and back', NEEDS_KUBO, async () => {
-    const [first, second] = await statefulSet('initialPeers=1', 'kubo.swarmKeySecret=swarm')
-    if (!first || !second) throw new Error('no pod')
-    for (const pod of [first, second]) {
-      await pod.startKubo(SWARM)
-      expect(pod.kuboLog).toContain('Swarm is limited to private network')
-      expect(pod.kuboLog).not.toContain('ERROR')
-      expect(statSync(join(pod.kuboVolume, 'swarm.key')).mode & 0o777).toBe(0o600)
-      pod.start({ replicas: 2 })
-    }
-    for (const pod of [first, second]) await pod.passes('readinessProbe')
-    const add = `echo only copy | ${CTL} add -Q --wait --rmin 1 --rmax 1 --allocations ${second.id} -`
-    const cid = await eventually(() => second.exec(add), { intervalMs: 500 })
-
-    await first.exec(documentedExec('Removing peers'))
-    expect(await first.exec(`ipfs cat --offline ${cid}`)).toBe('only copy')
-    // The kubelet restarts the container until `replicas` is lowered.
-    await eventually(() => second.exitCode !== null)
-    second.start({ replicas: 2 })
-    await eventually(() => second.exitCode !== null && second.log.includes('lower replicas to 1'))
-    await second.stop()
-    await first.rest(`/pins/${cid}?name=alone`, 'POST')
-
-    second.start({ replicas: 2 })
-    await second.passes('readinessProbe')
-    expect(await second.rest('/allocations')).toContain('alone')
   })
 
   it("apply Kubo's profiles and settings, and migrate its repository", NEEDS_KUBO, async () => {

@@ -101,6 +101,13 @@ export class Pod {
     return (await promisify(execFile)('nsenter', [...enter.pod, 'sh', '-ec', script], { env })).stdout.trim()
   }
 
+  /** A prefix that makes a shell run a command in the peer's container. */
+  get execPrefix(): string {
+    const variables = Object.entries(this.#env).map(([name, value]) => `${name}=${value}`)
+    const words = ['nsenter', ...this.#setup.enter.pod, 'env', '-i', ...variables]
+    return words.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ')
+  }
+
   /** The exit code of the peer's container, or null while it runs. */
   get exitCode(): number | null {
     return this.#process?.exitCode ?? null
@@ -155,6 +162,16 @@ export class Pod {
       throw new Error(`${name} of ${this.#setup.name} fails:\n${this.log}`, { cause })
     })
   }
+}
+
+/** Runs a script in which `kubectl exec` enters these pods, and returns its output. */
+export async function withKubectl(pods: readonly Pod[], script: string): Promise<string> {
+  const local = script.replaceAll(/kubectl exec (-i )?cluster-(\d+) --/g, (_, hasStdin, index) => {
+    const pod = pods[Number(index)]
+    if (pod === undefined) throw new Error(`there is no pod cluster-${index}`)
+    return hasStdin ? pod.execPrefix : `</dev/null ${pod.execPrefix}`
+  })
+  return (await promisify(execFile)('sh', ['-ec', local])).stdout
 }
 
 /** Four pods on a private bridge, with the DNS names of the headless service. */

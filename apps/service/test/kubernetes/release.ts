@@ -1,8 +1,27 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout } from 'node:timers/promises'
-import { eventually } from '@cluster/testkit'
-import { expect, onTestFinished } from 'vitest'
-import type { ControlPlane } from './control-plane.ts'
+import { eventually, needs } from '@cluster/testkit'
+import { afterAll, beforeAll, expect, onTestFinished } from 'vitest'
+import { hasHelm, works } from './chart.ts'
+import { ControlPlane } from './control-plane.ts'
+
+export const NEEDS_KUBERNETES = needs(
+  'helm, kubectl, etcd, kube-apiserver and kube-controller-manager (conda-forge: kubernetes-helm, kubernetes-client, etcd, kubernetes-server)',
+  hasHelm &&
+    works('kubectl', 'version', '--client') &&
+    ['etcd', 'kube-apiserver', 'kube-controller-manager'].every((program) => works(program, '--version')),
+)
+
+/** Runs a control plane for the current suite. Returns a function that creates a release in it. */
+export function controlPlane(options?: Parameters<ControlPlane['start']>[0]): () => Promise<Release> {
+  let plane: ControlPlane
+  beforeAll(() => {
+    plane = new ControlPlane()
+    return plane.start(options)
+  })
+  afterAll(() => plane.stop())
+  return () => Release.create(plane)
+}
 
 interface PodObject {
   metadata: { name: string; uid: string; resourceVersion: string; deletionTimestamp?: string }
