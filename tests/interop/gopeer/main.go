@@ -18,6 +18,7 @@ import (
 
 func main() {
 	secret := flag.String("secret", "", "64 hex digits")
+	identity := flag.String("identity", "", "identity.json to use instead of a new key")
 	listen := flag.String("listen", "/ip4/127.0.0.1/tcp/0", "multiaddress to listen on")
 	name := flag.String("name", "gopeer", "name of this peer")
 	every := flag.Duration("metrics", 15*time.Second, "how often metrics are published")
@@ -25,18 +26,18 @@ func main() {
 	heartbeat := flag.Duration("heartbeat", 10*time.Second, "interval of gossipsub heartbeats")
 	flag.Parse()
 	log.SetFlags(log.Lmicroseconds)
-	if err := run(*secret, *listen, *name, *discovery, *every, *heartbeat); err != nil {
+	if err := run(*secret, *identity, *listen, *name, *discovery, *every, *heartbeat); err != nil {
 		log.Fatal(err)
 	}
 }
 
-func run(secret, listen, name, discovery string, every, heartbeat time.Duration) error {
+func run(secret, identity, listen, name, discovery string, every, heartbeat time.Duration) error {
 	ctx := context.Background()
 	gater, err := conngater.NewBasicConnectionGater(nil)
 	if err != nil {
 		return err
 	}
-	host, gossip, err := newHost(ctx, secret, listen, heartbeat, gater)
+	host, gossip, err := newHost(ctx, secret, identity, listen, heartbeat, gater)
 	if err != nil {
 		return err
 	}

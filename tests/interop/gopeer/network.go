@@ -3,8 +3,10 @@ package main
 import (
 	"context"
 	"encoding/hex"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"time"
 
 	"github.com/libp2p/go-libp2p"
@@ -24,13 +26,32 @@ import (
 
 const metricsTopic = "monitor.metrics"
 
+// loadKey reads the private key from an identity.json. Without a file, it generates one.
+func loadKey(file string) (crypto.PrivKey, error) {
+	if file == "" {
+		key, _, err := crypto.GenerateEd25519Key(nil)
+		return key, err
+	}
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	var identity struct {
+		PrivateKey []byte `json:"private_key"`
+	}
+	if err := json.Unmarshal(text, &identity); err != nil {
+		return nil, err
+	}
+	return crypto.UnmarshalPrivateKey(identity.PrivateKey)
+}
+
 // newHost creates a host like a Go cluster peer's: TCP on a private network, noise, yamux, both DHTs, gossipsub.
-func newHost(ctx context.Context, secret, listen string, heartbeat time.Duration, gater connmgr.ConnectionGater) (host.Host, *pubsub.PubSub, error) {
+func newHost(ctx context.Context, secret, identity, listen string, heartbeat time.Duration, gater connmgr.ConnectionGater) (host.Host, *pubsub.PubSub, error) {
 	psk, err := hex.DecodeString(secret)
 	if err != nil || len(psk) != 32 {
 		return nil, nil, fmt.Errorf("the secret must be 64 hex digits")
 	}
-	key, _, err := crypto.GenerateEd25519Key(nil)
+	key, err := loadKey(identity)
 	if err != nil {
 		return nil, nil, err
 	}

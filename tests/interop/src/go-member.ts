@@ -1,4 +1,5 @@
 import type { Host } from '@cluster/e2e/lab/hosts.ts'
+import type { Peer } from '@cluster/e2e/peer.ts'
 import type { RestPeer } from './rest.ts'
 
 export interface GoOptions {
@@ -15,6 +16,8 @@ export interface GoOptions {
   readonly mdns?: 'look' | 'dial'
   /** The lab host to run on, using the default cluster port. Default: this machine, on loopback. */
   readonly host?: Host
+  /** Only for gopeer: the peer that will replace it, whose identity and cluster port it uses. */
+  readonly successor?: Peer
 }
 
 /** Any peer with an id and an address, Go or TypeScript. */

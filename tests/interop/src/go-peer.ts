@@ -57,10 +57,12 @@ export class GoPeer implements GoMember {
   }
 
   static async start(options: GoOptions): Promise<GoPeer> {
-    const { name, secret, mdns = 'off', host, consensus } = options
+    const { name, secret, mdns = 'off', host, consensus, successor } = options
     const args = ['-secret', secret, '-name', name, '-metrics', '1s', '-mdns', mdns]
     if (consensus === 'crdt') args.push('-heartbeat', CRDT_HEARTBEAT)
     if (host !== undefined) args.push('-listen', '/ip4/0.0.0.0/tcp/9096')
+    if (successor !== undefined)
+      args.push('-identity', `${successor.setup.folder}/identity.json`, '-listen', successor.tcpAddress)
     const [first = '', ...rest] = [...(host?.namespace.enter ?? []), await goPeerProgram(), ...args]
     const program = new RunningProgram(name, first, rest)
     const { id, addresses, control }: Ready = JSON.parse(await program.firstLine())

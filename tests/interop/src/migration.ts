@@ -10,21 +10,15 @@ import { freePorts } from '@cluster/e2e/ports.ts'
 import { eventually, Kubo } from '@cluster/testkit'
 import { expect, onTestFailed, onTestFinished } from 'vitest'
 import { GO_SERVICE } from './go-service.ts'
+import { fromGuide } from './guide.ts'
 import { call, linesOf, pin, pinset, unpin } from './rest.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
-const GUIDE = readFileSync(join(ROOT, 'docs/operations/replacing-go.md'), 'utf8')
 const GO_READY = 'IPFS Cluster is READY'
 const run = promisify(execFile)
 
 /** Waits long enough for a temporary pin to expire, which takes a minute. */
 export const until = <T>(check: () => T | Promise<T>) => eventually(check, { timeoutMs: 120_000, intervalMs: 250 })
-
-/** Returns a command, after checking that the guide still has it. */
-export function fromGuide(command: string): string {
-  expect(GUIDE).toContain(command)
-  return command
-}
 
 /** Uploads to an `add` endpoint, and returns the last line of the response. */
 async function upload(url: string, content: string) {

@@ -61,7 +61,7 @@ export class MixedCluster implements AsyncDisposable {
   }
 
   /** Adds a Go peer that is not in any cluster yet. */
-  async addGo(kind: GoKind, options: Pick<GoOptions, 'snapshots' | 'mdns'> = {}): Promise<GoMember> {
+  async addGo(kind: GoKind, options: Omit<GoOptions, 'name' | 'secret'> = {}): Promise<GoMember> {
     const all: GoOptions = { name: `go${this.#go.length}`, secret: this.#ours.secret, ...options }
     const peer = kind === 'gopeer' ? await GoPeer.start(all) : await GoService.create(GO_SERVICE ?? '', all)
     this.#go.push(peer)
@@ -69,8 +69,13 @@ export class MixedCluster implements AsyncDisposable {
   }
 
   /** Adds a gopeer for crdt mode. Call its `startCrdt` next. */
-  async addCrdtGo(): Promise<GoPeer> {
-    const peer = await GoPeer.start({ name: `go${this.#go.length}`, secret: this.#ours.secret, consensus: 'crdt' })
+  async addCrdtGo(options: Pick<GoOptions, 'successor'> = {}): Promise<GoPeer> {
+    const peer = await GoPeer.start({
+      name: `go${this.#go.length}`,
+      secret: this.#ours.secret,
+      consensus: 'crdt',
+      ...options,
+    })
     this.#go.push(peer)
     return peer
   }

@@ -2,8 +2,9 @@ import { randomBytes } from 'node:crypto'
 import type { Peer } from '@cluster/e2e/peer.ts'
 import { describe, expect, it } from 'vitest'
 import { NEEDS_GO_SERVICE } from '../src/go-service.ts'
-import { add, addSharded, fromGuide, type Machine, Migration, until } from '../src/migration.ts'
-import { pinset, unpin } from '../src/rest.ts'
+import { blocksUnder, fromGuide, runBlock } from '../src/guide.ts'
+import { add, addSharded, type Machine, Migration, until } from '../src/migration.ts'
+import { pin, pinset, unpin } from '../src/rest.ts'
 
 const ONCE = 'replication-min=1&replication-max=1'
 
@@ -44,10 +45,25 @@ describe("after each path in replacing-go.md, unpins leave only the user's pins 
     await add(a.ours)
     await site.settled([a.ours, b.go], 9)
 
+    // Go removes the user's pin of this CID when it fetches the unpin.
+    const [own = ''] = a.usersPins
+    await pin(a.ours, own)
+    await site.settled([a.ours, b.go], 10)
+    await unpin(a.ours, own)
+    await site.settled([a.ours, b.go], 9)
+    await until(async () => expect(await b.ipfsPins()).not.toContain(own))
+    await b.kubo.ipfs('pin', 'add', own)
+
+    const [save = '', recover = '', listRemoved = ''] = blocksUnder('Rolling a peer back', 3)
+    const run = (block: string) => runBlock(a.ours, block, { kubo: a.kubo })
+    await run(save)
     await a.ours.stop()
     await a.startGo()
     await add(a.go)
     await site.settled([a.go, b.go], 10)
+    await run(recover)
+    await until(async () => expect(await run(listRemoved)).toContain(own))
+    await a.kubo.ipfs('pin', 'add', own)
     // Go unpins a CID that the first attempt has claimed, and the user pins it in Kubo.
     await unpin(a.go, reused)
     for (const machine of [a, b]) {
