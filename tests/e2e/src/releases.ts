@@ -12,7 +12,7 @@ const BUILD = `
 git -C "$1" archive "$2" | tar -x
 pnpm install --frozen-lockfile --ignore-scripts
 PATH=$PWD/node_modules/.bin:$PATH
-for app in packages/dashboard apps/ctl apps/service; do (cd $app && node build.ts); done`
+for app in packages/dashboard apps/ctl apps/service; do [ ! -d $app ] || (cd $app && node build.ts); done`
 
 /** False in a shallow clone, and without git. */
 export const hasCommit = (commit: string): boolean =>
@@ -29,8 +29,10 @@ export async function releaseAt(commit: string): Promise<Programs> {
     await promisify(execFile)('sh', ['-ec', BUILD, 'build', ROOT, commit], { cwd: folder, env })
     await writeFile(marker, '')
   }
-  return {
-    service: join(folder, 'apps/service/bin/ipfs-cluster-service'),
-    ctl: join(folder, 'apps/ctl/bin/ipfs-cluster-ctl'),
+  const programOf = (app: string) => {
+    const launcher = join(folder, `apps/${app}/bin/ipfs-cluster-${app}`)
+    // The first release has no shell launchers.
+    return existsSync(launcher) ? launcher : `${launcher}.cjs`
   }
+  return { service: programOf('service'), ctl: programOf('ctl') }
 }

@@ -11,15 +11,20 @@ import { hasCommit, releaseAt } from '../src/releases.ts'
 
 const SAME_FORMAT = '8824fb13'
 const EARLIER_FORMAT = 'c12a80c4'
+const FIRST_FORMAT = 'db11bd9'
 const inHistory = (commit: string) => ({
   ...needs(`commit ${commit}, which a shallow clone lacks`, hasCommit(commit)),
   timeout: 900_000,
 })
 const WRITE_INTERVAL_MS = 25
 
-/** The command blocks under a heading of upgrading.md, up to the next heading. */
+/** The command blocks under a heading of upgrading.md or data-formats.md, up to the next heading. */
 async function blocksUnder(heading: string): Promise<string[][]> {
-  const section = (await pageText('upgrading')).split(/^#+ /m).find((text) => text.startsWith(`${heading}\n`))
+  const pages = await Promise.all(['upgrading', '../reference/data-formats'].map(pageText))
+  const section = pages
+    .join('\n')
+    .split(/^#+ /m)
+    .find((text) => text.startsWith(`${heading}\n`))
   const blocks = [...(section ?? '').matchAll(/```sh\n(.*?)```/gs)]
   expect(blocks, `commands under "${heading}"`).not.toEqual([])
   return blocks.map(([, block = '']) => block.trim().split(/\n */))
@@ -109,6 +114,27 @@ async function convert(cluster: TestCluster, peer: Peer): Promise<void> {
 async function expectAll(peers: readonly Peer[], pins: readonly string[]): Promise<void> {
   for (const peer of peers) await eventually(() => expectPins(peer, pins), { timeoutMs: 20_000 })
 }
+
+it('a rolling upgrade from the first release keeps every pin and its content', inHistory(FIRST_FORMAT), async () => {
+  const programs = await releaseAt(FIRST_FORMAT)
+  await using cluster = await TestCluster.create()
+  const peers = await cluster.addPeers(3, { programs })
+  const [first] = peers
+  if (!first) throw new Error('three peers')
+  await cluster.startFixed()
+  const content = await addText(first, 'file', 'stored by the first release')
+  await pinnedEverywhere(first, content, peers)
+  const pins = [content]
+  for (const peer of peers)
+    await underWrites(peers, pins, async () => {
+      peer.setup.programs = undefined
+      await follow(cluster, peer, ['ipfs-cluster-service upgrade-check'])
+      expect(await peer.stop()).toBe(0)
+      await follow(cluster, peer, ['ipfs-cluster-service daemon', 'ipfs-cluster-service status --wait 5m'])
+    })
+  await expectAll(peers, pins)
+  for (const peer of peers) expect(await peer.ctlOk('cat', content)).toBe('stored by the first release')
+})
 
 it('a rolling downgrade within a data format keeps every acknowledged pin', inHistory(SAME_FORMAT), async () => {
   const old = await releaseAt(SAME_FORMAT)
