@@ -72,7 +72,10 @@ describe('collaborative.md', needs('jq', spawnSync('jq', ['--version']).status =
     for (const { line, output } of [...all.slice(publishAt), ...all.slice(0, publishAt)]) {
       if (/ (daemon|run)\b/.test(line)) peers.push(await start(line))
       else if (line.endsWith(' list')) await expect.poll(async () => (await run(line)).stdout, POLL).toBe(output)
-      else expect(await run(line), line).toMatchObject({ code: 0, ...(output !== '' && { stdout: local(output) }) })
+      else {
+        const { stderr, ...result } = await run(line)
+        expect(result, `${line}\n${stderr}`).toMatchObject({ code: 0, ...(output !== '' && { stdout: local(output) }) })
+      }
     }
     const [trusted, follower] = peers
     if (!trusted || !follower) expect.unreachable()

@@ -60,8 +60,8 @@ describe("a follower's configuration", () => {
     expect((await load(template)).config).toEqual((await load()).config)
   })
 
-  it('takes exactly the keys that the guide lists, and none names a path, a listener or an API', () => {
-    const page = readFileSync(new URL('../../../../docs/operations/collaborative.md', import.meta.url), 'utf8')
+  it('takes exactly the keys that the reference lists, and none names a path, a listener or an API', () => {
+    const page = readFileSync(new URL('../../../../docs/reference/follower.md', import.meta.url), 'utf8')
     const listed = [...page.matchAll(/^\| `([\w.]+)` \| (`.*`) \|$/gm)].flatMap(([, section, keys = '']) =>
       keys.split(', ').map((key) => `${section}.${key.slice(1, -1)}`),
     )
@@ -138,8 +138,8 @@ describe("a template's settings for the load", () => {
     expect(ignored()[0]).toEqual([key])
   })
 
-  it('are those that the guide lists', () => {
-    const page = readFileSync(new URL('../../../../docs/operations/collaborative.md', import.meta.url), 'utf8')
+  it('are those that the reference lists', () => {
+    const page = readFileSync(new URL('../../../../docs/reference/follower.md', import.meta.url), 'utf8')
     const listed = [...page.matchAll(/^\| a (lower|higher) value \| (.*) \|$/gm)].flatMap(([, direction, keys = '']) =>
       keys.split(', ').map((key) => [key.slice(1, -1), direction]),
     )
