@@ -1,4 +1,4 @@
-import { type StoredRequest, subjectOfKey } from '@cluster/accounts'
+import { isHolding, type StoredRequest, subjectOfKey } from '@cluster/accounts'
 import type { RemotePeers } from '@cluster/core'
 import {
   type AbortOptions,
@@ -118,17 +118,30 @@ const ofShards = ({ cluster, clock, logger }: PinsDeps, cid: string, options: Ab
     (err: unknown) => void logger.debug('cannot count the replicas of a sharded pin', { cid, err }),
   )
 
-/** Returns the event for a row of the accounts, if it is a request that has become `pinned` or `failed`. */
+/** Returns the event for a row of the accounts, if it is a request that has become `pinned` or `failed`, or is given up. */
 export function requestEventOf(
   { key, before, value }: RowWrite,
   now: number,
 ): { event: WebhookEvent; createdAt: number } | undefined {
   if (value === undefined || subjectOfKey(key) !== 'request') return undefined
-  const { account, id, cid, name, metadata, status, size, error, ...request }: StoredRequest = JSON.parse(value)
+  const request: StoredRequest = JSON.parse(value)
+  const { account, id, cid, name, metadata, status, size, error, createdAt, replicationFactorMin } = request
   if (status !== 'pinned' && status !== 'failed') return undefined
-  if (before !== undefined && JSON.parse(before).status === status) return undefined
-  const { createdAt, replicationFactorMin } = request
-  const subject = [account, id, createdAt, replicationFactorMin].join('/')
-  const data = { account, request_id: id, cid, name, metadata, size, error }
+  const former: StoredRequest | undefined = before === undefined ? undefined : JSON.parse(before)
+  const isFinal = !isHolding(request)
+  // A request that is given up from the start was restored from a backup, and has had its event.
+  const isNews = isFinal ? former !== undefined && isHolding(former) : former?.status !== status
+  if (!isNews) return undefined
+  const subject = [account, id, createdAt, replicationFactorMin, ...(isFinal ? ['final'] : [])].join('/')
+  const data = {
+    account,
+    request_id: id,
+    cid,
+    name,
+    metadata,
+    size,
+    error,
+    ...(status === 'failed' && { is_final: isFinal }),
+  }
   return { event: eventOf(`request.${status}`, subject, now, data), createdAt }
 }

@@ -1,7 +1,7 @@
 import { ClusterError, type Pin, pinOf, TrackerStatus } from '@cluster/interface'
 import { MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { expect, test } from 'vitest'
-import { observePins, type PinsDeps, watchIdOf } from '../src/pins.ts'
+import { observePins, type PinsDeps, requestEventOf, watchIdOf } from '../src/pins.ts'
 
 /** Each peer is named after its answer. */
 async function outcomeOf(min: number, peers: string, stored: Partial<Pin> = {}): Promise<string | undefined> {
@@ -46,4 +46,26 @@ test.each([
 
 test('an overwritten pin is gone', async () => {
   expect(await outcomeOf(1, 'pinned', { replicationFactorMin: 2 })).toBe('gone')
+})
+
+test('a request that is given up sends one final event, with an ID of its own', () => {
+  const eventOf = (before: object | undefined, after: object) =>
+    requestEventOf(
+      { index: 1, key: 'r bob 1', before: before && JSON.stringify(before), value: JSON.stringify(after) },
+      0,
+    )?.event
+  const [queued, failed, released] = [
+    { status: 'queued' },
+    { status: 'failed' },
+    { status: 'failed', state: 'released' },
+  ]
+  const [retried, final] = [eventOf(queued, failed), eventOf(failed, released)]
+  expect([retried, final].map((event) => event && JSON.parse(event.body))).toMatchObject([
+    { type: 'request.failed', data: { is_final: false } },
+    { type: 'request.failed', data: { is_final: true } },
+  ])
+  expect(final?.id).not.toBe(retried?.id)
+  expect(eventOf(queued, released)).toEqual(final)
+  expect(eventOf(released, released)).toBeUndefined()
+  expect(eventOf(undefined, released), 'restored from a backup').toBeUndefined()
 })
