@@ -6,6 +6,7 @@ import { Outbox, type OutboxOptions } from './outbox.ts'
 import { type Answer, Peers, type PeersDeps, question } from './peers.ts'
 import { requestEventOf, watchIdOf } from './pins.ts'
 import type { Row } from './queue.ts'
+import { Receiver } from './receiver.ts'
 import type { Endpoint, WebhookSettings } from './section.ts'
 import type { Store, Table } from './store.ts'
 
@@ -35,11 +36,14 @@ export interface WebhookCounts {
   readonly delivered: number
   readonly failed: number
   readonly dropped: number
+  /** Whether it has responded with status 410. Its events are then only queued, until `configure` is called. */
+  readonly isDisabled?: boolean
 }
 
 interface Target extends Record<Kind, Outbox> {
   readonly current: { endpoint: Endpoint }
   readonly label: string
+  readonly receiver: Receiver
   /** When this peer got the endpoint. A peer that joins replays earlier pins, which are no news. */
   readonly since: number
 }
@@ -79,7 +83,9 @@ export class Dispatcher {
     })
     const run = async (signal: AbortSignal) => {
       if (deps.isReady()) this.#startingUntil = 0
-      return void (await this.#alerts.update(await deps.conditions(), { signal }))
+      const disabled = [...this.#targets.values()].flatMap(({ receiver }) => receiver.report())
+      const { present, isUnknown } = await deps.conditions()
+      return void (await this.#alerts.update({ present: [...present, ...disabled], isUnknown }, { signal }))
     }
     const intervalMs = () => Math.min(ALERT_INTERVAL_MS.max, Math.max(ALERT_INTERVAL_MS.min, this.#delayMs / 6))
     this.#loop = new Loop({ ...deps, name: 'checking for alerts', intervalMs, run })
@@ -103,7 +109,10 @@ export class Dispatcher {
     for (const [key, endpoint] of wanted) {
       const known = this.#targets.get(key)
       if (known === undefined) this.#targets.set(key, await this.#open(key, endpoint))
-      else known.current.endpoint = endpoint
+      else {
+        known.current.endpoint = endpoint
+        known.receiver.enable()
+      }
     }
     this.#alerts.repeat()
     this.#loop.trigger()
@@ -119,12 +128,14 @@ export class Dispatcher {
     // Everything after the host may be a secret.
     const label = `${new URL(endpoint.url).host}#${key.slice(0, 6)}`
     const tables = { alerts: await store.table<Row>(`${key} alerts`), pins: await store.table<Row>(`${key} pins`) }
+    const receiver = new Receiver(label, deps)
     const outboxOf = (kind: Kind) =>
       new Outbox({
         ...deps,
         table: tables[kind],
         capacity: CAPACITIES[kind],
         endpoint: label,
+        receiver,
         wants: (type) => current.endpoint.events?.includes(type) ?? true,
         post: (event, options) => deps.post(current.endpoint, event, options),
         claims: async (ids, options) =>
@@ -133,7 +144,7 @@ export class Dispatcher {
             : this.#peers.claims(`${key} ${kind}`, ids, options),
         observe: async (watches, options) => (deps.isReady() ? deps.observe(watches, options) : []),
       })
-    return { current, label, since, alerts: outboxOf('alerts'), pins: outboxOf('pins') }
+    return { current, label, receiver, since, alerts: outboxOf('alerts'), pins: outboxOf('pins') }
   }
 
   /** Stops sending. Changes are still noted, until the store is closed. */
@@ -178,12 +189,13 @@ export class Dispatcher {
   }
 
   counts(): readonly WebhookCounts[] {
-    return [...this.#targets.values()].map(({ label, alerts, pins }) => ({
+    return [...this.#targets.values()].map(({ label, receiver, alerts, pins }) => ({
       endpoint: label,
       queued: alerts.queue.size + pins.queue.size,
       delivered: alerts.attempts.delivered + pins.attempts.delivered,
       failed: alerts.attempts.failed + pins.attempts.failed,
       dropped: alerts.queue.dropped + pins.queue.dropped,
+      isDisabled: receiver.isDisabled,
     }))
   }
 }

@@ -1,16 +1,16 @@
-import type { AbortOptions, Random } from '@cluster/interface'
+import { setMaxListeners } from 'node:events'
+import { type AbortOptions, errorText, type Random } from '@cluster/interface'
 import { Loop } from '@cluster/runtime'
 import type { EventType, WebhookEvent } from './events.ts'
-import { EventRejectedError } from './post.ts'
+import { DeliveryError, RETRY_MAX_MS } from './failure.ts'
+import { backoffMs, Lane, type Result } from './lane.ts'
 import { type Claim, type Entry, Queue, type QueueOptions, WARN_EVERY_MS, type Waiting, type Watch } from './queue.ts'
+import type { Receiver } from './receiver.ts'
 
 /** The entries of one round. It is also the limit of the RPCs that a round makes. */
 export const BATCH_MAX = 200
-const CONCURRENCY = 8
+const CONCURRENCY = { first: 8, retries: 4 }
 const IDLE_MS = 250
-const RETRY_MAX_MS = 3_600_000
-/** An endpoint that fails every request gets one attempt in this time, however many events wait. */
-const PAUSE_MAX_MS = 30_000
 const CHECK_MAX_MS = 30_000
 /** The time that a preceding peer gets to notice an event too. */
 const GRACE_MS = 5_000
@@ -20,6 +20,7 @@ export type Outcome = WebhookEvent | 'gone' | undefined
 
 export interface OutboxOptions extends QueueOptions {
   readonly random: Random
+  readonly receiver: Receiver
   wants(type: EventType): boolean
   post(event: WebhookEvent, options: AbortOptions): Promise<void>
   /** What the preceding peers with the endpoint know. Lacks an ID if this peer is the first that could send it. */
@@ -33,21 +34,36 @@ export class Outbox {
   readonly attempts = { delivered: 0, failed: 0 }
   readonly #options: OutboxOptions
   readonly #loop: Loop
-  /** Consecutive rounds in which every request has failed. */
-  #failures = 0
-  #pausedUntil = 0
+  readonly #stopping = new AbortController()
+  /** First attempts and retries have separate lanes, so that events which keep failing cannot delay new ones. */
+  readonly #first: Lane<Waiting>
+  readonly #retries: Lane<Waiting>
+  #isUnavailable = false
   #quietUntil = 0
 
   constructor(options: OutboxOptions) {
     this.#options = options
     this.queue = new Queue(options)
+    const attempt = (waiting: Waiting) => this.#attempt(waiting)
+    const isPaused = () => this.#stopping.signal.aborted || options.receiver.isPaused
+    this.#first = new Lane({ ...options, attempt, concurrency: CONCURRENCY.first, isPaused })
+    this.#retries = new Lane({
+      ...options,
+      attempt,
+      concurrency: CONCURRENCY.retries,
+      // One lane is enough to probe a receiver that is down.
+      isPaused: () => isPaused() || this.#first.isBackingOff,
+    })
+    // Every running request listens to this signal.
+    setMaxListeners(0, this.#stopping.signal)
     this.#loop = new Loop({ ...options, name: 'webhooks', intervalMs: IDLE_MS, run: (signal) => this.#round(signal) })
     this.#loop.trigger()
   }
 
   /** The queue still accepts entries afterwards. */
-  stop(): Promise<void> {
-    return this.#loop.stop()
+  async stop(): Promise<void> {
+    this.#stopping.abort()
+    await Promise.all([this.#loop.stop(), this.#first.settled(), this.#retries.settled()])
   }
 
   send(event: WebhookEvent, more: Pick<Entry, 'isShared' | 'after'>): void {
@@ -64,14 +80,28 @@ export class Outbox {
 
   async #round(signal: AbortSignal): Promise<number> {
     const due = this.queue.due(BATCH_MAX)
-    if (due.length === 0) return IDLE_MS
+    try {
+      if (due.length > 0) await this.#prepare(due, signal)
+    } finally {
+      for (const lane of [this.#first, this.#retries]) {
+        // A lane keeps the entries that the queue has dropped, which add up during an outage.
+        if (lane.size > 2 * this.queue.size) lane.retain((waiting) => this.queue.has(waiting))
+        lane.advance()
+      }
+    }
+    return due.length === BATCH_MAX ? 0 : IDLE_MS
+  }
+
+  /** Passes the events that this peer must send to a lane. They are not due again until their attempt has ended. */
+  async #prepare(due: readonly Waiting[], signal: AbortSignal): Promise<void> {
     const own = await this.#own(due, signal)
     await this.#observe(own, signal)
-    const ready = own.filter(({ entry }) => entry.event !== undefined)
-    const { clock } = this.#options
-    while (ready.length > 0 && clock.monotonic() >= this.#pausedUntil)
-      await this.#deliver(ready.splice(0, this.#failures > 0 ? 1 : CONCURRENCY), signal)
-    return Math.max(this.#pausedUntil - clock.monotonic(), due.length === BATCH_MAX ? 0 : IDLE_MS)
+    for (const waiting of own) {
+      if (waiting.entry.event === undefined) continue
+      this.queue.postpone(waiting, Number.POSITIVE_INFINITY)
+      const lane = waiting.attempts === 0 ? this.#first : this.#retries
+      lane.add(waiting)
+    }
   }
 
   /** Returns the entries that no preceding peer takes care of. */
@@ -113,40 +143,43 @@ export class Outbox {
     }
   }
 
-  async #deliver(batch: readonly Waiting[], signal: AbortSignal): Promise<void> {
-    const { post, clock, logger, endpoint } = this.#options
-    const errors: unknown[] = []
-    const attempt = async (waiting: Waiting) => {
-      const { id, event } = waiting.entry
-      try {
-        if (event !== undefined) await post(event, { signal })
-        this.attempts.delivered++
-        this.queue.finish(id)
-      } catch (err) {
-        if (signal.aborted) return
-        if (!(err instanceof EventRejectedError)) errors.push(err)
-        else if (clock.monotonic() >= this.#quietUntil) {
-          this.#quietUntil = clock.monotonic() + WARN_EVERY_MS
-          logger.warn('a webhook endpoint rejected an event, will retry', { endpoint, id, err })
-        }
-        this.attempts.failed++
-        this.queue.postpone(waiting, this.#backoff(++waiting.attempts, RETRY_MAX_MS))
-        logger.debug('a webhook delivery failed', { endpoint, id, attempts: waiting.attempts, err })
-      }
+  async #attempt(waiting: Waiting): Promise<Result> {
+    const { post, logger, endpoint } = this.#options
+    const { signal } = this.#stopping
+    const { id, event } = waiting.entry
+    if (event === undefined || !this.queue.has(waiting)) return 'skipped'
+    try {
+      // Another peer may have become the sender while the event waited in its lane.
+      if ((await this.#own([waiting], signal)).length === 0) return 'skipped'
+      await post(event, { signal })
+    } catch (err) {
+      if (signal.aborted) return 'skipped'
+      const failure = err instanceof DeliveryError ? err : new DeliveryError(errorText(err), 'unavailable')
+      this.#onFailure(waiting, failure)
+      return failure.kind
     }
-    await Promise.all(batch.map(attempt))
-    signal.throwIfAborted()
-    if (errors.length < batch.length) {
-      if (this.#failures > 0) logger.info('webhooks are delivered again', { endpoint })
-      this.#failures = 0
-      return
-    }
-    if (this.#failures === 0) logger.warn('cannot deliver webhooks, will retry', { endpoint, err: errors[0] })
-    this.#pausedUntil = clock.monotonic() + this.#backoff(++this.#failures, PAUSE_MAX_MS)
+    this.attempts.delivered++
+    this.queue.finish(id)
+    for (const lane of [this.#first, this.#retries]) lane.reset()
+    if (this.#isUnavailable) logger.info('webhooks are delivered again', { endpoint })
+    this.#isUnavailable = false
+    return 'delivered'
   }
 
-  #backoff(failures: number, maxMs: number): number {
-    return Math.min(maxMs, 1_000 * 2 ** (failures - 1)) * (0.5 + this.#options.random.next() / 2)
+  #onFailure(waiting: Waiting, err: DeliveryError): void {
+    const { receiver, random, clock, logger, endpoint } = this.#options
+    const { id } = waiting.entry
+    this.attempts.failed++
+    receiver.onFailure(err)
+    this.queue.postpone(waiting, Math.max(err.retryAfterMs, backoffMs(++waiting.attempts, RETRY_MAX_MS, random)))
+    logger.debug('a webhook delivery failed', { endpoint, id, attempts: waiting.attempts, err })
+    if (err.kind === 'gone' || clock.monotonic() < this.#quietUntil) return
+    if (err.kind === 'unavailable') {
+      if (this.#isUnavailable) return
+      this.#isUnavailable = true
+      logger.warn('cannot deliver webhooks, will retry', { endpoint, err })
+    } else logger.warn('a webhook endpoint rejected an event, will retry', { endpoint, id, err })
+    this.#quietUntil = clock.monotonic() + WARN_EVERY_MS
   }
 
   /** The longer an entry has waited, the less often it is checked. */

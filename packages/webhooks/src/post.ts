@@ -1,9 +1,11 @@
 import { createHmac } from 'node:crypto'
+import type { IncomingMessage } from 'node:http'
 import { urlToHttpOptions } from 'node:url'
-import type { AbortOptions, Clock } from '@cluster/interface'
+import { type AbortOptions, type Clock, errorText } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import { HttpClient } from '@cluster/runtime/http'
 import type { WebhookEvent } from './events.ts'
+import { DeliveryError, kindOfStatus, retryAfterOf } from './failure.ts'
 import type { Endpoint } from './section.ts'
 
 const TIMEOUT_MS = 15_000
@@ -14,11 +16,10 @@ const RESPONSE_BYTES_MAX = 64 << 10
 const POOL = { keepAlive: true, timeout: 5_000 }
 const clients = new WeakMap<Endpoint, HttpClient>()
 
-/** The endpoint works, but does not accept this event. */
-export class EventRejectedError extends Error {}
-const REJECTIONS = new Set([400, 409, 413, 422])
-
-/** Makes one attempt to deliver an event, signed as Standard Webhooks specifies. Throws unless the status is 2xx. */
+/**
+ * Makes one attempt to deliver an event, signed as Standard Webhooks specifies. Throws DeliveryError unless the status
+ * is 2xx. Any other error means that the endpoint could not be reached.
+ */
 export async function post(
   endpoint: Endpoint,
   { id, body }: Pick<WebhookEvent, 'id' | 'body'>,
@@ -38,8 +39,9 @@ export async function post(
   }
   const client = clients.get(endpoint) ?? new HttpClient(target.origin, { pool: POOL })
   clients.set(endpoint, client)
+  let isSent = false
   const send = ({ signal }: { signal: AbortSignal }) =>
-    new Promise<number>((resolve, reject) => {
+    new Promise<IncomingMessage>((resolve, reject) => {
       const sent = client.request({ method: 'POST', path: target.pathname + target.search, headers, signal })
       sent.on('response', (response) => {
         let bytes = 0
@@ -47,13 +49,19 @@ export async function post(
           bytes += chunk.length
           if (bytes > RESPONSE_BYTES_MAX) response.destroy()
         })
-        response.on('close', () => resolve(response.statusCode ?? 0))
+        response.on('close', () => resolve(response))
       })
-      sent.on('error', reject).end(body)
+      sent.on('error', reject).end(body, () => {
+        isSent = true
+      })
     })
-  const status = await within(clock, TIMEOUT_MS, options, send)
+  const response = await within(clock, TIMEOUT_MS, options, send).catch((err: unknown) => {
+    // Once the receiver has the event, the event itself may be why it hangs or drops the connection.
+    throw isSent ? new DeliveryError(errorText(err), 'failed') : err
+  })
+  const status = response.statusCode ?? 0
   if (status >= 200 && status < 300) return
   const hint = status >= 300 && status < 400 ? ': redirects are not followed, so configure the final URL' : ''
   const message = `the endpoint responded with status ${status}${client.via}${hint}`
-  throw REJECTIONS.has(status) ? new EventRejectedError(message) : new Error(message)
+  throw new DeliveryError(message, kindOfStatus(status), retryAfterOf(response.headers, clock.now()))
 }

@@ -69,6 +69,10 @@ export class Queue {
     return this.#waiting.has(id) ? 'waiting' : this.#finished.has(id) ? 'finished' : 'unknown'
   }
 
+  has(waiting: Waiting): boolean {
+    return this.#waiting.get(waiting.entry.id) === waiting
+  }
+
   /** Ignores an ID that it knows. */
   add(entry: Entry): void {
     if (this.stateOf(entry.id) !== 'unknown') return

@@ -17,7 +17,10 @@ export interface WebhooksOptions {
 }
 
 export interface Webhooks {
-  /** Replaces the settings. An endpoint that is no longer listed loses its queues. Throws DISK_FAILED. */
+  /**
+   * Replaces the settings, and enables the endpoints that status 410 has disabled. An endpoint that is no longer listed
+   * loses its queues. Throws DISK_FAILED.
+   */
   configure(settings: WebhookSettings): Promise<void>
   counts(): readonly WebhookCounts[]
 }

@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import type { Condition } from '../src/alerts.ts'
 import { CAPACITIES, Dispatcher } from '../src/dispatcher.ts'
 import { type EventType, eventOf } from '../src/events.ts'
-import { EventRejectedError } from '../src/post.ts'
+import { DeliveryError, kindOfStatus } from '../src/failure.ts'
 import { RETENTION_MS } from '../src/queue.ts'
 import type { Endpoint } from '../src/section.ts'
 import { openStore, type Store } from '../src/store.ts'
@@ -41,7 +41,9 @@ class World {
   readonly peers = new Map<string, Dispatcher>()
   readonly attempts: { from: string; url: string; id: string; type: string; ms: number; isOk: boolean }[] = []
   readonly dead = new Set<string>()
-  readonly rejected = new Set<EventType>()
+  /** How the receiver of `ONE` answers events of a type, if it does not accept them. */
+  readonly failures = new Map<EventType, number | 'timeout'>()
+  retryAfterMs = 0
   readonly outcomes = new Map<string, EventType | 'gone'>()
   readonly conditions = new Map<string, Condition[]>()
   readonly #stores = new Map<string, Store>()
@@ -67,11 +69,16 @@ class World {
           if (type === undefined || type === 'gone') return type
           return { ...eventOf(type, cid, 0, {}), ...(type === 'pin.replicated' && { id }) }
         }),
-      post: async ({ url }, { id, body }) => {
-        if (this.rejected.has(JSON.parse(body).type)) throw new EventRejectedError('status 422')
-        const isOk = !this.dead.has(url)
-        this.attempts.push({ from: self, url, id, type: JSON.parse(body).type, ms: clock.now(), isOk })
-        if (!isOk) throw new Error('refused')
+      post: async ({ url }, { id, type }) => {
+        const failure = url === ONE.url ? this.failures.get(type) : undefined
+        const isOk = !this.dead.has(url) && failure === undefined
+        this.attempts.push({ from: self, url, id, type, ms: clock.now(), isOk })
+        if (isOk) return
+        if (failure === undefined) throw new Error('refused')
+        if (failure !== 'timeout')
+          throw new DeliveryError(`status ${failure}`, kindOfStatus(failure), this.retryAfterMs)
+        await new Promise<void>((resolve) => clock.schedule(15_000, resolve))
+        throw new DeliveryError('timed out', 'failed')
       },
     })
     peers.set(self, dispatcher)
@@ -237,14 +244,90 @@ test('a peer that filters a type out does not hide it from a peer that wants it'
   expect(world.delivered).toEqual(['b pin.replicated'])
 })
 
-test('rejected events do not hold up the others', async () => {
+test.each([
+  [422, 500, 60_000],
+  [404, 20, 20_000],
+  [500, 50, 1_000],
+  [500, 50, 600_000],
+  ['timeout', 1, 1_000],
+  ['timeout', 50, 1_000],
+  ['timeout', 50, 120_000],
+] as const)('after %s for %i events, others that come %i ms later are not held up', async (failure, count, ms) => {
   const world = await World.of('a')
-  world.rejected.add('pin.failed')
-  for (let i = 0; i < 50; i++) world.pin(`bad${i}`, 'pin.failed')
-  await world.clock.advance(60_000)
-  world.pin('good', 'pin.replicated')
+  world.failures.set('pin.failed', failure)
+  for (let i = 0; i < count; i++) world.pin(`bad${i}`, 'pin.failed')
+  await world.clock.advance(ms)
+  for (let i = 0; i < 30; i++) world.pin(`good${i}`, 'pin.replicated')
   await world.clock.advance(1_000)
-  expect(world.delivered).toEqual(['a pin.replicated'])
+  expect(world.delivered).toHaveLength(30)
+})
+
+test.each([
+  [404, 60],
+  ['timeout', 60],
+  [429, 4],
+  [502, 4],
+] as const)('a receiver with %s for all events gets at most %i a minute, and later all', async (failure, limit) => {
+  const world = await World.of('a')
+  world.failures.set('pin.replicated', failure)
+  for (let i = 0; i < 1_000; i++) world.pin(`pin${i}`, 'pin.replicated')
+  await world.clock.advance(300_000)
+  const { length } = world.attempts
+  await world.clock.advance(60_000)
+  expect(world.attempts.length - length).toBeLessThanOrEqual(limit)
+  world.failures.clear()
+  await world.clock.advance(90_000)
+  expect(world.delivered).toHaveLength(1_000)
+})
+
+test.each([
+  [429, []],
+  [500, ['a pin.replicated', 'a alert.firing']],
+])('during the Retry-After of status %i, the endpoint gets %j', async (status, others) => {
+  const world = await World.of('a')
+  world.retryAfterMs = 120_000
+  world.failures.set('pin.failed', status)
+  world.pin('x', 'pin.failed')
+  await world.clock.advance(1_000)
+  world.failures.clear()
+  world.pin('y', 'pin.replicated')
+  await world.see('a', [DOWN], 119_000)
+  expect(world.delivered).toEqual(others)
+  await world.clock.advance(2_000)
+  expect(world.delivered).toHaveLength(3)
+})
+
+test('status 410 disables an endpoint and raises an alert, and a reload delivers what was queued', async () => {
+  const webhooks: Endpoint[] = [
+    { ...ONE, events: ['pin.replicated'] },
+    { ...TWO, events: ['alert.firing', 'alert.resolved'] },
+  ]
+  const world = await World.of('ab', webhooks)
+  world.failures.set('pin.replicated', 410)
+  world.pin('x', 'pin.replicated')
+  await world.clock.advance(1_000)
+  world.failures.clear()
+  world.pin('y', 'pin.replicated')
+  await world.clock.advance(120_000)
+  expect(world.delivered).toEqual(['a alert.firing'])
+  expect(world.peers.get('a')?.counts()).toMatchObject([{ isDisabled: true, queued: 2 }, { isDisabled: false }])
+  expect(world.logger.lines.filter(({ text }) => text === 'a webhook endpoint is disabled')).toHaveLength(1)
+  await world.peers.get('a')?.configure({ webhooks, webhook_alert_delay: 6_000 })
+  await world.clock.advance(10_000)
+  expect(world.delivered.slice(1)).toEqual(['a pin.replicated', 'a pin.replicated', 'a alert.resolved'])
+})
+
+test('a backlog is sent once, although the sender changes during the outage', async () => {
+  const world = await World.of('ab')
+  world.dead.add(ONE.url)
+  for (let i = 0; i < 50; i++) world.pin(`pin${i}`, 'pin.replicated')
+  await world.kill('a')
+  await world.clock.advance(60_000)
+  await world.start('a')
+  world.dead.clear()
+  await world.clock.advance(90_000)
+  expect(world.delivered).toEqual(Array(50).fill('a pin.replicated'))
+  expect(world.queued).toEqual([0, 0])
 })
 
 test('a new endpoint gets the alerts that are firing, and the others no duplicate', async () => {

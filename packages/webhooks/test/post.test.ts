@@ -21,7 +21,7 @@ async function receiver(respond: (response: ServerResponse) => void, host = '127
   onTestFinished(() => void server.close().closeAllConnections())
   const url = `http://user:password@${host}:${(server.address() as AddressInfo).port}/hook`
   const clock = new VirtualClock(Date.now())
-  return { requests, clock, send: () => post({ url, secret }, event, { clock, version: '1.2.3' }) }
+  return { server, requests, clock, send: () => post({ url, secret }, event, { clock, version: '1.2.3' }) }
 }
 
 test('the reference library verifies the signature, and credentials in the URL are sent', async () => {
@@ -57,8 +57,24 @@ test('an endless response is cut off', async () => {
 
 test('a silent endpoint times out', async () => {
   const { requests, clock, send } = await receiver(() => {})
-  const failed = expect(send()).rejects.toThrow('timed out after 15s')
+  const failed = expect(send()).rejects.toMatchObject({ message: 'timed out after 15s', kind: 'failed' })
   await expect.poll(() => requests).toHaveLength(1)
   await clock.advance(15_000)
   await failed
+})
+
+test('a failure has the meaning of its status, and the wait that the receiver asks for', async () => {
+  const { send } = await receiver((response) => response.writeHead(429, { 'Retry-After': 7 }).end())
+  await expect(send()).rejects.toMatchObject({ kind: 'unavailable', retryAfterMs: 7_000 })
+})
+
+test('a receiver that drops the connection does not count as down', async () => {
+  const { send } = await receiver((response) => response.destroy())
+  await expect(send()).rejects.toMatchObject({ kind: 'failed' })
+})
+
+test('a refused connection is not blamed on the event', async () => {
+  const { server, send } = await receiver(() => {})
+  await once(server.close(), 'close')
+  await expect(send()).rejects.not.toHaveProperty('kind')
 })

@@ -10,6 +10,12 @@ export function registerWebhookMetrics(registry: Registry, counts: () => readonl
     () => counts().map(({ endpoint, queued }) => [queued, { endpoint }]),
     ['endpoint'],
   )
+  gaugesIn(registry)(
+    'webhook_disabled',
+    'Whether a webhook endpoint is disabled because it responded with status 410',
+    () => counts().map(({ endpoint, isDisabled }) => [isDisabled ? 1 : 0, { endpoint }]),
+    ['endpoint'],
+  )
   const counter = (name: string, help: string, key: 'delivered' | 'failed' | 'dropped') =>
     new Counter({
       name: `ipfscluster_webhook_${name}_total`,

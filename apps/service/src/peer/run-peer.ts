@@ -181,7 +181,12 @@ async function webhooksOf(options: RunPeerOptions, peer: Peer, facts: DaemonFact
     webhooks.configure(next.cluster).catch((err: unknown) => {
       logger.child('cluster').error('cannot start webhooks: fix the cause, then reload', { err })
     })
-  live?.onChange((next) => configure(next).then(() => []))
+  live?.onChange(async (next) => {
+    const disabled = webhooks.counts().flatMap(({ endpoint, isDisabled }) => (isDisabled ? endpoint : []))
+    await configure(next)
+    const enabled = webhooks.counts().filter(({ endpoint, isDisabled }) => !isDisabled && disabled.includes(endpoint))
+    return enabled.map(({ endpoint }) => ({ key: 'cluster.webhooks', what: `${endpoint} is enabled again` }))
+  })
   await configure(live?.config ?? config)
   return webhooks
 }
