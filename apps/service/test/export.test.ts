@@ -1,4 +1,4 @@
-import { lstatSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { chmodSync, lstatSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { encodeLogOp, levelStores, PinState } from '@cluster/core'
 import { pinOf } from '@cluster/interface'
@@ -104,6 +104,19 @@ it('an export to a symlink replaces its target', async () => {
   expect(readFileSync(join(folder, 'file'), 'utf8')).toBe('one\ntwo\n')
   expect(readdirSync(folder)).toEqual(['file', 'link'])
 })
+
+it.each([[[]], [['pins', 'pins.tmp']]])(
+  'an export is private, with the readable files %j in its way',
+  async (names) => {
+    const folder = temporaryFolder()
+    for (const name of names) {
+      writeFileSync(join(folder, name), 'old')
+      chmodSync(join(folder, name), 0o644)
+    }
+    await writeStream(twoLines(), join(folder, 'pins'))
+    expect(lstatSync(join(folder, 'pins')).mode & 0o777).toBe(0o600)
+  },
+)
 
 it('an export to a device does not replace it, and reports that it is full', NEEDS_LINUX, async () => {
   const link = join(temporaryFolder(), 'link')

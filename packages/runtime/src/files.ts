@@ -105,8 +105,8 @@ async function writeThrough(
 const SYNC_EVERY = 32 * 1024 * 1024
 
 /**
- * Writes a stream to a file, which appears only once it is complete. Pipes and devices are written to directly. Throws
- * DISK_FAILED; errors from `content` are rethrown unchanged.
+ * Writes a stream to a file, which appears only once it is complete and which only its owner can read. Pipes and
+ * devices are written to directly. Throws DISK_FAILED; errors from `content` are rethrown unchanged.
  */
 export async function writeStream(content: AsyncIterable<string | Uint8Array>, file: string): Promise<void> {
   // Only a regular file may be replaced: as root, an export to /dev/null would otherwise replace the device. If `stat`
@@ -124,7 +124,7 @@ export async function writeStream(content: AsyncIterable<string | Uint8Array>, f
     }
   }
   try {
-    const target = await open(temp, 'w')
+    const target = await (isFile ? createPrivate(temp) : open(temp, 'w'))
     await pipeline(
       Readable.from(isFile ? synced(source(), target) : source()),
       target.createWriteStream({ flush: isFile }),
@@ -138,6 +138,12 @@ export async function writeStream(content: AsyncIterable<string | Uint8Array>, f
     if (isFile) await rm(temp, { force: true }).catch(() => undefined)
     throw failure === undefined ? diskFailed(file, err) : failure.err
   }
+}
+
+/** Replaces any file that a crash has left, because reusing it would keep its owner and mode. */
+async function createPrivate(path: string): Promise<FileHandle> {
+  await rm(path, { force: true })
+  return open(path, 'wx', 0o600)
 }
 
 /** Passes the content through and fsyncs the file periodically. */

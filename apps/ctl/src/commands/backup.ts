@@ -10,7 +10,8 @@ export class Backup extends BaseCommand {
   static override description = `
 This command writes a consistent snapshot of all pins, with their names and
 options: one JSON object per line, and a checksum in the last line. The file is
-created only once it is complete. Use "-" to write to standard output.
+created only once it is complete, and only you can read it. Use "-" to write to
+standard output.
 
 A backup does not include the content, which stays in IPFS.
 
