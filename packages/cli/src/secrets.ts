@@ -1,5 +1,5 @@
-import { readFileSync } from 'node:fs'
-import { errorText } from '@cluster/interface'
+import { closeSync, openSync, readSync } from 'node:fs'
+import { decodeText, errorText } from '@cluster/interface'
 import { UsageError } from './usage-error.ts'
 
 /**
@@ -29,22 +29,36 @@ export function readSecret(env: Readonly<Environment>, variable: string): string
   const path = env[name]
   if (!path) return env[variable]
   if (env[variable]) throw new UsageError(`${variable} and ${name} are both set. Fix: remove one of them`)
-  return contentOf(name, path)
+  try {
+    return readSecretFile(path)
+  } catch (err) {
+    throw new UsageError(`${name}: ${errorText(err)}. Fix: point it to a file that contains only the secret`)
+  }
 }
 
-function contentOf(name: string, path: string): string {
-  const refuse = (why: string) =>
-    new UsageError(`${name}: ${why}. Fix: point it to a file that contains only the secret`)
-  let text: string
-  try {
-    text = readFileSync(path, 'utf8')
-  } catch (err) {
-    throw refuse(errorText(err))
-  }
-  if (text.length > BYTES_MAX) throw refuse(`${path} has more than ${BYTES_MAX} characters`)
-  const value = text.replace(/^\ufeff/, '').trim()
-  if (value === '') throw refuse(`${path} is empty`)
+/** Reads a secret in UTF-8 or UTF-16, without surrounding whitespace. An error's message never contains the secret. */
+export function readSecretFile(path: string): string {
+  const bytes = readAtMost(path, BYTES_MAX + 1)
+  if (bytes.length > BYTES_MAX) throw new Error(`${path} has more than ${BYTES_MAX} bytes`)
+  const value = decodeText(bytes).trim()
+  // Settings lose their quotes later, and an empty secret would turn the protection off.
+  if (/^(["']?)\s*\1$/.test(value)) throw new Error(`${path} is empty`)
   return value
+}
+
+/** The file may be a pipe or a device, whose size is not known in advance. */
+function readAtMost(path: string, limit: number): Buffer {
+  const buffer = Buffer.alloc(limit)
+  const fd = openSync(path, 'r')
+  try {
+    for (let length = 0; ; ) {
+      const count = readSync(fd, buffer, length, limit - length, null)
+      if (count === 0) return buffer.subarray(0, length)
+      length += count
+    }
+  } finally {
+    closeSync(fd)
+  }
 }
 
 /**

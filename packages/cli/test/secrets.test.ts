@@ -9,7 +9,7 @@ beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'secrets-'))
 })
 afterAll(() => rm(folder, { recursive: true }))
-const fileWith = async (text: string): Promise<string> => {
+const fileWith = async (text: string | Buffer): Promise<string> => {
   const path = join(folder, String(text.length))
   await writeFile(path, text)
   return path
@@ -21,6 +21,11 @@ describe('secrets in files', () => {
     readSecretFiles(env)
     expect(env).toMatchObject({ CLUSTER_SECRET: 'abc' })
     expect(env).not.toHaveProperty('CLUSTER_RESTAPI_BASICAUTHCREDENTIALS')
+  })
+
+  it('may be in UTF-16, as PowerShell writes them', async () => {
+    const CLUSTER_SECRET_FILE = await fileWith(Buffer.from('\ufeffada:größe\r\n', 'utf16le'))
+    expect(readSecret({ CLUSTER_SECRET_FILE }, 'CLUSTER_SECRET')).toBe('ada:größe')
   })
 
   it('are only read for variables that hold secrets', () => {
@@ -47,7 +52,9 @@ describe('secrets in files', () => {
     ['missing', () => join(folder, 'missing'), 'no such file'],
     ['empty', () => fileWith('\n'), 'is empty'],
     ['a folder', () => folder, 'directory'],
-    ['large', () => fileWith('x'.repeat(70_000)), 'has more than 65536 characters'],
+    ['large', () => fileWith('x'.repeat(70_000)), 'has more than 65536 bytes'],
+    ['in Latin-1', () => fileWith(Buffer.from('ada:größe', 'latin1')), 'UTF-8'],
+    ['only quotes', () => fileWith('""\n'), 'is empty'],
   ])('name the variable when the file is %s', async (_, path, why) => {
     const env = { CLUSTER_PRIVATEKEY_FILE: await path() }
     expect(() => readSecretFiles(env)).toThrow(new RegExp(`^CLUSTER_PRIVATEKEY_FILE: .*${why}`))
