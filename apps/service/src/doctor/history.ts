@@ -1,7 +1,8 @@
 import { divergedError } from '@cluster/core'
 import { ClusterError, errorText, type PeerStatus } from '@cluster/interface'
+import type { Environment } from '../config/environment.ts'
 import type { ServiceConfig } from '../config/schema.ts'
-import { clientOf } from '../status/own-client.ts'
+import { clientOf, credentialsProblem } from '../status/own-client.ts'
 import { syncText } from '../status/sync-text.ts'
 import { hasAccounts } from '../upgrade/accounts-marker.ts'
 import { checkPeerUsers } from './api-users.ts'
@@ -21,9 +22,10 @@ export async function askRunningPeer(
   config: ServiceConfig,
   self: string | undefined,
   subject: string,
+  env: Environment = {},
 ): Promise<Answer | Finding> {
   try {
-    const { client, host } = clientOf(config)
+    const { client, host } = clientOf(config, { env })
     const status = await client.ready()
     // A starting peer may not answer this yet.
     const info = await (status.ready ? client.id() : client.id().catch(() => undefined))
@@ -39,26 +41,37 @@ export async function askRunningPeer(
 export async function runningStatusOf(
   config: ServiceConfig,
   self: string | undefined,
+  env: Environment,
 ): Promise<PeerStatus | undefined> {
-  const answer = await askRunningPeer(config, self, 'history')
+  const answer = await askRunningPeer(config, self, 'history', env)
   return 'status' in answer ? answer.status : undefined
 }
 
 /** Asks the running peer whether it is synced, any pinsets have diverged, any pins lack replicas, or any peers lack users. */
-export async function checkRunningPeer(config: ServiceConfig, self: string | undefined): Promise<readonly Finding[]> {
+export async function checkRunningPeer(
+  config: ServiceConfig,
+  self: string | undefined,
+  env: Environment,
+): Promise<readonly Finding[]> {
   if (config.api.restapi === undefined) return []
-  const answer = await askRunningPeer(config, self, 'history')
-  if (!('status' in answer)) return [answer]
+  const denied = await credentialsProblem(config, env)
+  const access = denied && warn('credentials', `cannot query the running peer: ${denied.text}`, denied.fix)
+  const answer = await askRunningPeer(config, self, 'history', env)
+  if (!('status' in answer)) return [access ?? answer]
   const { status, members } = answer
-  const { client } = clientOf(config)
+  const { client } = clientOf(config, { env })
   if (status.diverged !== undefined) return [failed('history', divergedError(status.diverged))]
   const { raft } = config.consensus
-  return [
+  const fromStatus = [
     ...(raft === undefined
       ? syncFindings(status, SYNC_FIXES)
       : [...historyFindings(status, self ?? 'this peer'), ...voterFindings(status, raft, members)]),
     ...trustFindings(status),
     ...replicaFindings(status),
+  ]
+  if (access !== undefined) return [...fromStatus, access]
+  return [
+    ...fromStatus,
     ...(status.ready ? await checkScrubs(client) : []),
     ...(hasAccounts(config) ? [] : await checkPeerUsers(client)),
   ]

@@ -77,7 +77,7 @@ async function* checklist(session: Session): AsyncGenerator<Finding> {
   yield await checkStateDisk(config)
   const self = identity.value?.id
   if (state.value !== undefined && isFollower) yield* await checkFollower(config, self, pid !== undefined)
-  else if (state.value !== undefined && pid !== undefined) yield* await checkRunningPeer(config, self)
+  else if (state.value !== undefined && pid !== undefined) yield* await checkRunningPeer(config, self, env)
   const newPeer = state.value === false ? identity.value : undefined
   yield* checkPeerset(loaded.value, newPeer)
   const known = await checkPeerstore(folder, loaded.value, self)
@@ -89,7 +89,7 @@ async function* checklist(session: Session): AsyncGenerator<Finding> {
   // A leader that has just lost its quorum only notices when its lease ends.
   if (pid !== undefined && dials.some(({ error }) => error !== undefined))
     await sleep(config.consensus.raft?.leader_lease_timeout ?? 0)
-  const status = pid === undefined ? undefined : await runningStatusOf(config, self)
+  const status = pid === undefined ? undefined : await runningStatusOf(config, self, env)
   yield* addressFindings(dials, status)
   yield* clusterNameFindings(config, dials)
   // Skip the quorum check if the state check failed, for example because the peer was removed.

@@ -1,6 +1,8 @@
 import { ClusterError } from '@cluster/interface'
-import { createClient, type FullRestClient } from '@cluster/rest-api/client'
+import { type Credentials, createClient, type FullRestClient, RestError } from '@cluster/rest-api/client'
+import { type Environment, plainValue } from '../config/environment.ts'
 import type { ServiceConfig } from '../config/schema.ts'
+import type { ConfigWarning } from '../config/warning.ts'
 
 const TIMEOUT_MS = 5_000
 
@@ -11,10 +13,20 @@ export const ownHostOf = ({ api: { restapi } }: ServiceConfig): string | undefin
     ?.replace(/^\/ip4\/0\.0\.0\.0\//, '/ip4/127.0.0.1/')
     .replace(/^\/ip6\/::\//, '/ip6/::1/')
 
+/** The peer's own users come first, because the variables of ipfs-cluster-ctl may be meant for another cluster. */
+function credentialsOf({ api }: ServiceConfig, env: Environment): { auth: Credentials; origin: string } | undefined {
+  for (const [user, password] of Object.entries(api.restapi?.basic_auth_credentials ?? {}))
+    if (password !== '') return { auth: { user, password }, origin: 'api.restapi.basic_auth_credentials' }
+  const token = plainValue(env.IPFS_CLUSTER_TOKEN ?? '')
+  if (token !== '') return { auth: { token }, origin: 'IPFS_CLUSTER_TOKEN' }
+  const [user, ...password] = plainValue(env.CLUSTER_CREDENTIALS ?? '').split(':')
+  return user ? { auth: { user, password: password.join(':') }, origin: 'CLUSTER_CREDENTIALS' } : undefined
+}
+
 /** Creates a client for the REST API of the peer with this configuration. Throws BAD_REQUEST if the API is disabled. */
 export function clientOf(
   config: ServiceConfig,
-  { timeoutMs = TIMEOUT_MS } = {},
+  { timeoutMs = TIMEOUT_MS, env = {} }: { timeoutMs?: number; env?: Environment } = {},
 ): { client: FullRestClient; host: string } {
   const { restapi } = config.api
   const host = ownHostOf(config)
@@ -23,8 +35,7 @@ export function clientOf(
       why: 'service.json has no api.restapi section, so the peer cannot be queried',
     })
   }
-  const [user, password] =
-    Object.entries(restapi.basic_auth_credentials ?? {}).find(([, secret]) => secret !== '') ?? []
+  const auth = credentialsOf(config, env)?.auth
   const client = createClient({
     host,
     tls: restapi.ssl_cert_file !== '',
@@ -32,7 +43,30 @@ export function clientOf(
     // loopback address.
     verifyTls: false,
     timeoutMs,
-    ...(user !== undefined && password !== undefined && { auth: { user, password } }),
+    ...(auth && { auth }),
   })
   return { client, host }
+}
+
+const GIVE_CREDENTIALS =
+  'set IPFS_CLUSTER_TOKEN to a token with the admin scope, or CLUSTER_CREDENTIALS to USER:PASSWORD of a user of this peer'
+const RELOAD_USERS =
+  'run this command with the CLUSTER_* variables of the peer, or restart the peer if its users have changed'
+
+/** Says why the running peer does not accept this command as an administrator, if it does not. */
+export async function credentialsProblem(config: ServiceConfig, env: Environment): Promise<ConfigWarning | undefined> {
+  try {
+    // An account may call `id` and `peers` too, but would get only a part of the answer.
+    await clientOf(config, { env }).client.alerts()
+    return undefined
+  } catch (err) {
+    // The caller's own requests meet any other error again, and report it.
+    if (!(err instanceof RestError) || !([401, 403, 429].includes(err.status) || err.code === 'TOKENS_SUSPENDED'))
+      return undefined
+    const origin = credentialsOf(config, env)?.origin
+    if (origin === undefined)
+      return { text: 'the peer requires credentials, but this command has none', fix: GIVE_CREDENTIALS }
+    const fix = origin.startsWith('api.') ? RELOAD_USERS : GIVE_CREDENTIALS
+    return { text: `the peer refuses the credentials from ${origin} (${err.message})`, fix }
+  }
 }

@@ -13,11 +13,12 @@ import type { FullRestClient } from '@cluster/rest-api/client'
 import { asError, systemClock } from '@cluster/runtime'
 import { holderOfFolder } from '@cluster/runtime/lock'
 import type { Session } from '../commands/base-command.ts'
+import type { ConfigWarning } from '../config/warning.ts'
 import { EXIT, type ExitCode } from '../exit-codes.ts'
 import { during } from '../failure.ts'
 import { configFor } from '../follow/session.ts'
 import { readIdentityFile, withEnvironment } from '../identity.ts'
-import { clientOf } from './own-client.ts'
+import { clientOf, credentialsProblem } from './own-client.ts'
 import { replicaProblems } from './replica-problems.ts'
 import { DISTRUSTED_TEXT, MINORITY_TEXT, peersText, syncText } from './sync-text.ts'
 
@@ -33,7 +34,7 @@ export async function runStatus(
   if (waitMs === undefined || waitMs < 0)
     throw new UsageError(`Incorrect Usage: --wait "${wait}": expected a duration such as 30s or 5m`)
   const { config } = await during('loading configurations', () => configFor(session))
-  const { client, host } = clientOf(config)
+  const { client, host } = clientOf(config, { env: session.env })
   const end = systemClock.monotonic() + waitMs
   for (;;) {
     const status = await client.ready().catch(asError)
@@ -41,7 +42,8 @@ export async function runStatus(
     if (status instanceof Error) {
       if (isLast) throw unreachableError(host, status)
     } else if (status.ready || isLast) {
-      const facts = await factsOf(client, status)
+      const denied = await credentialsProblem(config, session.env)
+      const facts = denied ? { status, self: undefined, peers: [], denied } : await factsOf(client, status)
       await rejectOtherPeer(session, host, facts.self)
       print(facts)
       return status.ready ? EXIT.ok : EXIT.refused
@@ -82,14 +84,19 @@ export interface StatusFacts {
   status: PeerStatus
   self: PeerInfo | undefined
   peers: readonly PeerInfo[]
+  /** Set if `self` and `peers` are unknown for lack of credentials. */
+  denied?: ConfigWarning
 }
 
-export function statusLine({ status, self, peers }: StatusFacts): string {
+const deniedText = ({ text, fix }: ConfigWarning): string => `cannot show peers and IPFS: ${text}. Fix: ${fix}`
+
+export function statusLine({ status, self, peers, denied }: StatusFacts): string {
   const { ready, role, leader, appliedIndex, commitIndex, cluster, sync } = status
   const up = peers.filter(({ error }) => error === '').length
   const absent = sync?.absentPeers?.filter((peer) => !peers.some(({ id }) => id === peer)) ?? []
   const unreachable = peers.filter(({ error }) => error !== '').map(({ id }) => id)
   const missing = absent.length === 0 ? unreachable : [...unreachable, peersText(absent)]
+  const peersUp = `${up} of ${peers.length + absent.length} peers up${missing.length === 0 ? '' : ` (not ${missing.join(', ')})`}`
   const behind = commitIndex - appliedIndex
   // As in `peers ls`. A follower is what ipfs-cluster-follow runs.
   const name = role === 'follower' || role === 'candidate' ? 'voter' : role
@@ -101,13 +108,13 @@ export function statusLine({ status, self, peers }: StatusFacts): string {
     // A cluster bootstrapped by Go peers has no id.
     ...(cluster === undefined ? [] : [`cluster ${cluster}`]),
     sync === undefined ? raftRole : 'crdt',
-    `${up} of ${peers.length + absent.length} peers up${missing.length === 0 ? '' : ` (not ${missing.join(', ')})`}`,
+    ...(denied ? [] : [peersUp]),
     sync === undefined ? raftProgress : syncText(sync),
-    ipfsText(self),
+    denied ? deniedText(denied) : ipfsText(self),
   ].join('; ')
 }
 
-export const statusJson = ({ status, self, peers }: StatusFacts): string =>
+export const statusJson = ({ status, self, peers, denied }: StatusFacts): string =>
   JSON.stringify({
     ready: status.ready,
     role: status.role,
@@ -122,7 +129,7 @@ export const statusJson = ({ status, self, peers }: StatusFacts): string =>
       missing_nodes: status.sync.missingNodes,
       absent_peers: status.sync.absentPeers,
     },
-    problems: problemsOf(status),
+    problems: [...problemsOf(status), ...(denied ? [deniedText(denied)] : [])],
     peers: peers.map(({ id, peername, error }) => ({ id, peername, up: error === '' })),
     ipfs: self === undefined ? null : { id: self.ipfs.id, error: self.ipfs.error },
   })

@@ -1,23 +1,17 @@
 import { quorumObstacle } from '@cluster/core'
-import {
-  type ConnectGraph,
-  errorText,
-  isClusterError,
-  type PeerId,
-  type PeerInfo,
-  type PeerStatus,
-} from '@cluster/interface'
+import { type ConnectGraph, errorText, type PeerId, type PeerInfo, type PeerStatus } from '@cluster/interface'
 import { systemClock } from '@cluster/runtime'
 import { holderOfFolder } from '@cluster/runtime/lock'
 import pjson from '../../package.json' with { type: 'json' }
 import type { Session } from '../commands/base-command.ts'
 import { modeOf } from '../config/consensus.ts'
+import type { Environment } from '../config/environment.ts'
 import type { LoadedConfig } from '../config/load.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import { checkConfig, checkState, checkTls } from '../doctor/files.ts'
 import { type Finding, fail, failed, pass, warn } from '../doctor/finding.ts'
 import { readIdentityFile } from '../identity.ts'
-import { clientOf } from '../status/own-client.ts'
+import { clientOf, credentialsProblem } from '../status/own-client.ts'
 import { currentFormat, rejectNewerData } from './format-marker.ts'
 
 /**
@@ -30,7 +24,7 @@ export async function* upgradeFindings(session: Session): AsyncGenerator<Finding
   if (value === undefined) return
   yield* await checkTls(value, systemClock.now())
   yield await dataFinding(session, value)
-  if (holderOfFolder(session.folder) !== undefined) yield await peersFinding(value.config)
+  if (holderOfFolder(session.folder) !== undefined) yield await peersFinding(value.config, session.env)
 }
 
 async function dataFinding(session: Session, loaded: LoadedConfig): Promise<Finding> {
@@ -63,18 +57,21 @@ const LINKS_FIX =
 const GRAPH_TIMEOUT_MS = 45_000
 
 /** Checks that the other peers still form a quorum while this one restarts for the upgrade. */
-async function peersFinding(config: ServiceConfig): Promise<Finding> {
+async function peersFinding(config: ServiceConfig, env: Environment): Promise<Finding> {
   const isRaft = modeOf(config).name === 'raft'
+  const denied = await credentialsProblem(config, env)
+  if (denied !== undefined)
+    return (isRaft ? fail : warn)('peers', `cannot check whether a restart is safe: ${denied.text}`, denied.fix)
   try {
-    const { client } = clientOf(config)
+    const { client } = clientOf(config, { env })
     const peers = await Array.fromAsync(client.peers())
     if (!isRaft) return pass('peers', `${peersText(peers)}: the others accept pins while one restarts`)
     // Unlike the links in the pings, the graph is also available from earlier releases.
-    const { clusterLinks } = await clientOf(config, { timeoutMs: GRAPH_TIMEOUT_MS }).client.graph()
+    const { clusterLinks } = await clientOf(config, { env, timeoutMs: GRAPH_TIMEOUT_MS }).client.graph()
     return restartFinding((await client.id()).id, peers, await client.ready(), clusterLinks)
   } catch (err) {
     // A failure that waiting cannot cure would block every scripted upgrade.
-    const cannotAsk = config.api.restapi === undefined || isClusterError(err, 'UNAUTHORIZED')
+    const cannotAsk = config.api.restapi === undefined
     const text = `cannot get the peer list from the running peer: ${errorText(err)}`
     return (isRaft && !cannotAsk ? fail : warn)('peers', text, WAIT_FIX)
   }
