@@ -9,6 +9,7 @@ import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import * as z from 'zod'
 import { type Environment, plainValue } from './config/environment.ts'
 import { formatJson, JsonError, parseJsonObject } from './config/json.ts'
+import { isReference, readReference, referenceOf } from './config/secret-references.ts'
 
 export const IDENTITY_FILE = 'identity.json'
 
@@ -16,6 +17,8 @@ export const IDENTITY_FILE = 'identity.json'
 export interface Identity {
   id: PeerId
   privateKey: PrivateKey
+  /** A reference to the file that holds the key. It is saved instead of the key. */
+  keyReference?: string | undefined
 }
 
 const identityFile = z.object({ id: z.string(), private_key: z.string() }).partial()
@@ -53,8 +56,8 @@ export function parseIdentity({ id, private_key }: IdentityKeys, file: string): 
 }
 
 /** Formats identity.json as Go does. */
-export const formatIdentity = ({ id, privateKey }: Identity): string =>
-  formatJson({ id, private_key: Buffer.from(privateKeyToProtobuf(privateKey)).toString('base64') }, 4)
+export const formatIdentity = ({ id, privateKey, keyReference }: Identity): string =>
+  formatJson({ id, private_key: keyReference ?? Buffer.from(privateKeyToProtobuf(privateKey)).toString('base64') }, 4)
 
 /** Overrides the values from the file with CLUSTER_ID and CLUSTER_PRIVATEKEY, if set. */
 export function withEnvironment(keys: IdentityKeys, env: Environment): IdentityKeys {
@@ -67,6 +70,13 @@ export function withEnvironment(keys: IdentityKeys, env: Environment): IdentityK
 }
 
 const hasVariables = (env: Environment): boolean => env.CLUSTER_ID !== undefined || env.CLUSTER_PRIVATEKEY !== undefined
+
+/** Returns the identity of a new peer: the one in the environment, or else a random one. */
+export async function initialIdentity(env: Environment): Promise<Identity> {
+  if (!hasVariables(env)) return generateIdentity()
+  const identity = parseIdentity(withEnvironment({}, env), 'the environment')
+  return { ...identity, keyReference: referenceOf(env, 'CLUSTER_PRIVATEKEY') }
+}
 
 /** Reads identity.json. Returns undefined if the file does not exist. */
 export async function readIdentityFile(folder: string): Promise<IdentityKeys | undefined> {
@@ -108,7 +118,14 @@ export async function findIdentity({
   }
   if (keys === undefined && !hasVariables(env)) throw new ClusterError('CONFIG_MISSING', { file: path })
   const from = hasVariables(env) ? `${path} with CLUSTER_ID and CLUSTER_PRIVATEKEY from the environment` : path
-  return { identity: parseIdentity(withEnvironment(keys ?? {}, env), from), toMove: undefined }
+  const given = withEnvironment(keys ?? {}, env)
+  if (isReference(keys?.private_key) && plainValue(env.CLUSTER_PRIVATEKEY ?? '') === '')
+    given.private_key = readReference(keys.private_key, {
+      file: path,
+      key: 'private_key',
+      variable: 'CLUSTER_PRIVATEKEY',
+    })
+  return { identity: parseIdentity(given, from), toMove: undefined }
 }
 
 /** Loads the peer's identity. Throws CONFIG_MISSING if there is none, and CONFIG_INVALID if it is not valid. */

@@ -1,18 +1,25 @@
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
+import { readSecretFiles } from '@cluster/cli'
 import { MemoryLogger } from '@cluster/testkit'
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
+import * as z from 'zod'
+import type { Environment } from '../src/config/environment.ts'
+import { readConfig } from '../src/config/load.ts'
+import { fileOf } from '../src/config/write.ts'
+import { loadPeer } from '../src/daemon/load-peer.ts'
+import { initFollower } from '../src/follow/init.ts'
 import { initialise } from '../src/init/initialise.ts'
 import { goldenText } from './config/golden-file.ts'
 import { temporaryFolder } from './folder.ts'
 
-function init(folder: string, force = false, customSecret = false): Promise<string> {
+function init(folder: string, force = false, customSecret = false, env: Environment = {}): Promise<string> {
   const logged: string[] = []
   const input = new PassThrough()
   input.end()
   return initialise({
-    session: { folder, force, logger: new MemoryLogger(), env: {} },
+    session: { folder, force, logger: new MemoryLogger(), env },
     source: undefined,
     consensus: 'raft',
     datastore: 'pebble',
@@ -51,4 +58,66 @@ it('of several concurrent inits, one writes the files and the others report why 
   for (const result of results) {
     if (result.status === 'rejected') expect(result.reason).toMatchObject({ cause: { code: 'LOCKED' } })
   }
+})
+
+describe('secrets from _FILE variables', () => {
+  const { id, private_key } = JSON.parse(goldenText('identity.json'))
+  const secret = 'ab'.repeat(32)
+  const SECRETS = {
+    CLUSTER_SECRET: secret,
+    CLUSTER_PRIVATEKEY: private_key,
+    CLUSTER_RESTAPI_BASICAUTHCREDENTIALS: 'ada:HUSH',
+    CLUSTER_PINSVCAPI_HEADERS: 'X-Key:HUSH',
+    CLUSTER_IPFSHTTP_AUTHORIZATION: 'Bearer HUSH',
+    CLUSTER_WEBHOOKS: JSON.stringify([{ url: 'http://hooks.test/', secret: `whsec_${'HUSH'.repeat(8)}` }]),
+  }
+  const logger = new MemoryLogger()
+
+  async function setUp() {
+    const [folder, secrets] = [temporaryFolder(), temporaryFolder()]
+    const env: Record<string, string> = { CLUSTER_ID: id }
+    for (const [name, value] of Object.entries(SECRETS)) {
+      env[`${name}_FILE`] = join(secrets, name)
+      writeFileSync(join(secrets, name), `${value}\n`)
+    }
+    readSecretFiles(env)
+    await init(folder, false, false, env)
+    const load = (env: Environment) => loadPeer({ folder, force: false, logger, env }, () => undefined)
+    const json = (name: string) => JSON.parse(readFileSync(join(folder, name), 'utf8'))
+    return { folder, secrets, env, load, json }
+  }
+
+  it('are in no file of a peer or a follower', async () => {
+    const { folder, env } = await setUp()
+    const follower = { name: 'f', folder: temporaryFolder(), env, logger, force: false }
+    await initFollower(follower, 'http://template.test/', {})
+    for (const each of [folder, follower.folder])
+      for (const name of readdirSync(each))
+        for (const value of [secret, private_key, 'HUSH'])
+          expect(readFileSync(join(each, name), 'utf8').includes(value), name).toBe(false)
+  })
+
+  it('still apply when the variables are unset or empty', async () => {
+    const { env, load } = await setUp()
+    const { config } = await load(env)
+    expect(fileOf(config)).toMatchObject({
+      cluster: { secret },
+      api: { restapi: { basic_auth_credentials: { ada: 'HUSH' } } },
+    })
+    for (const later of [{}, Object.fromEntries(Object.keys(SECRETS).map((name) => [name, '']))])
+      expect(await load(later)).toMatchObject({ config, identity: { id } })
+  })
+
+  it.each(Object.entries(SECRETS))('stop the peer if the file of %s is gone, unless it is set', async (name, value) => {
+    const { secrets, load } = await setUp()
+    rmSync(join(secrets, name))
+    await expect(load({})).rejects.toHaveProperty('cause.message', expect.stringContaining(`set ${name}_FILE`))
+    expect((await load({ [name]: value })).identity.id).toBe(id)
+  })
+
+  it('are valid for editors, but a remote configuration cannot refer to them', async () => {
+    const { folder, json } = await setUp()
+    expect(z.fromJSONSchema(json('service.schema.json')).safeParse(json('service.json')).error).toBeUndefined()
+    expect(() => readConfig(json('service.json'), 'http://source.test/', folder, {})).toThrow('cluster.secret')
+  })
 })

@@ -1,6 +1,8 @@
 import type { FieldMeta } from '@cluster/interface/settings'
 import * as z from 'zod'
 import { serviceSchema } from './schema.ts'
+import { REFERENCE_PREFIX } from './secret-references.ts'
+import { leaves } from './walk.ts'
 
 /**
  * The JSON Schema keywords that describe a setting. They are also used to generate the reference documentation of the
@@ -12,6 +14,7 @@ export interface EditorSchema {
   default?: unknown
   properties?: Record<string, EditorSchema>
   required?: readonly string[]
+  anyOf?: readonly object[]
 }
 
 /**
@@ -35,6 +38,19 @@ const CUSTOM_META = [
   'unsetByEmpty',
 ] satisfies (keyof FieldMeta)[]
 
+/** Lets the setting at `path` be a reference to a file too. */
+function allowReference(properties: Record<string, EditorSchema>, [key = '', ...rest]: readonly string[]): void {
+  const { description = '', default: absent, ...value } = properties[key] ?? {}
+  const reference = { type: 'string', pattern: `^${REFERENCE_PREFIX}.` }
+  if (rest.length > 0) allowReference(value.properties ?? {}, rest)
+  else
+    properties[key] = {
+      description: `${description} \`${REFERENCE_PREFIX}PATH\` reads it from a file.`,
+      default: absent,
+      anyOf: [value, reference],
+    }
+}
+
 /** Returns the JSON Schema of service.json. Editors use it for autocompletion, inline documentation and validation. */
 export function editorSchema(): EditorSchema {
   const { properties = {}, ...schema }: EditorSchema = z.toJSONSchema(serviceSchema, {
@@ -47,6 +63,7 @@ export function editorSchema(): EditorSchema {
     },
   }) as EditorSchema
   for (const [name, group] of Object.entries(properties)) if (!REQUIRED.includes(name)) delete group.required
+  for (const { path, meta } of leaves(serviceSchema)) if (meta.secret) allowReference(properties, path)
   return {
     ...schema,
     required: REQUIRED,

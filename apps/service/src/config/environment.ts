@@ -79,6 +79,10 @@ export function fromText(text: string, kind: Kind): Json {
   }
 }
 
+/** Says what is wrong with a secret that `fromText` refuses, without quoting it. */
+export const secretSyntaxOf = (kind: Kind): string =>
+  kind === 'list' ? 'not a valid JSON list' : 'neither NAME:VALUE,NAME:VALUE nor {"NAME": "VALUE"}'
+
 /**
  * Strips surrounding whitespace and quotes. Kubernetes secrets often end with a newline, and Docker's `--env-file`
  * keeps quotes that a shell would remove.
@@ -123,7 +127,7 @@ export function applyEnvironment(
       setBy.set(path.join('.'), name)
     } catch (err) {
       problems.push(
-        `${name}${secret ? '' : `=${JSON.stringify(text)}`}: ${secret ? 'neither NAME:VALUE,NAME:VALUE nor {"NAME": "VALUE"}' : errorText(err)}`,
+        `${name}${secret ? '' : `=${JSON.stringify(text)}`}: ${secret ? secretSyntaxOf(kind) : errorText(err)}`,
       )
     }
   }

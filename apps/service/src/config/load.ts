@@ -14,6 +14,7 @@ import { JsonError, parseJsonObject, repeatedKeys } from './json.ts'
 import { dropOldKeys } from './old-keys.ts'
 import { problemTexts } from './problems.ts'
 import { type ServiceConfig, serviceSchema } from './schema.ts'
+import { resolveReferences } from './secret-references.ts'
 import { ipfshttpInit } from './sections/ipfs.ts'
 import { fetchSource } from './source.ts'
 import { controlCharacterProblems, shellWarnings } from './string-checks.ts'
@@ -59,7 +60,8 @@ export async function loadConfig({ folder, env, logger }: LoadOptions): Promise<
   const local = parse(text, path)
   const source = local.source
   if (typeof source !== 'string' || source === '') {
-    const loaded = await resolveDataSymlink(readConfig(local, path, folder, env))
+    const variables = resolveReferences(local, path, env)
+    const loaded = await resolveDataSymlink(readConfig(local, path, folder, variables))
     return { ...loaded, warnings: [...duplicateKeyWarnings(text), ...loaded.warnings] }
   }
   const url = publicUrl(source)

@@ -1,9 +1,11 @@
 import { isDeepStrictEqual } from 'node:util'
 import { HIDDEN_VALUE } from '@cluster/interface'
 import * as z from 'zod'
+import type { Environment } from './environment.ts'
 import { formatJson } from './json.ts'
 import { publicJson } from './redact.ts'
 import { type ServiceConfig, serviceSchema } from './schema.ts'
+import { insertReferences } from './secret-references.ts'
 import { isObject, type Json, type JsonObject, leaves, valueAt } from './walk.ts'
 
 /** Sorts the keys of maps, as Go does when it writes JSON. */
@@ -30,9 +32,18 @@ export function fileOf(config: ServiceConfig): JsonObject {
   return z.encode(serviceSchema, config) as unknown as JsonObject
 }
 
-/** Formats service.json exactly as Go does. The entries of `first` and `last` go at the top and the end. */
-export function formatConfig(config: ServiceConfig, first: JsonObject = {}, last: JsonObject = {}): string {
+/**
+ * Formats service.json exactly as Go does. The entries of `first` and `last` go at the top and the end. Secrets that
+ * came from the `_FILE` variables of `env` are written as references.
+ */
+export function formatConfig(
+  config: ServiceConfig,
+  first: JsonObject = {},
+  last: JsonObject = {},
+  env: Environment = {},
+): string {
   const file = fileOf(config)
+  insertReferences(file, env)
   for (const { path, schema, meta } of FIELDS) {
     const parent = valueAt(file, path.slice(0, -1))
     const key = path.at(-1)

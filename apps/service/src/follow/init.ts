@@ -7,7 +7,7 @@ import { lockFolder } from '@cluster/runtime/lock'
 import { CONFIG_FILE } from '../config/load.ts'
 import { type JsonObject, valueAt } from '../config/walk.ts'
 import { during } from '../failure.ts'
-import { generateIdentity, IDENTITY_FILE, parseIdentity, saveIdentity, withEnvironment } from '../identity.ts'
+import { IDENTITY_FILE, initialIdentity, saveIdentity } from '../identity.ts'
 import { hasScheme, isEmbedded, merged, readOwn, writeOwn } from './config.ts'
 import { type Follower, print } from './follower.ts'
 
@@ -23,8 +23,7 @@ const KUBO_GATEWAY = '127.0.0.1:8080'
 export async function initFollower(follower: Follower, url: string, flags: SetupFlags): Promise<void> {
   const { name, folder, env } = follower
   const own = withNode({ source: sourceFor(url, flags) }, flags)
-  const keys = withEnvironment({}, env)
-  const identity = Object.keys(keys).length > 0 ? parseIdentity(keys, 'the environment') : await generateIdentity()
+  const identity = await initialIdentity(env)
   await whileLocked(follower, async () => {
     await saveIdentity(folder, identity)
     print(`Identity written to ${join(folder, IDENTITY_FILE)}.`)

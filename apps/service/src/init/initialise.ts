@@ -26,9 +26,9 @@ import { warningLine } from '../daemon/start-warnings.ts'
 import { during, Failure } from '../failure.ts'
 import {
   findIdentity,
-  generateIdentity,
   IDENTITY_FILE,
   type Identity,
+  initialIdentity,
   loadIdentity,
   parseIdentity,
   readIdentityFile,
@@ -354,7 +354,10 @@ async function write(
 
 const save = (file: string, content: string, mode?: number) => onDisk(file, () => writeDurably(file, content, mode))
 
-async function saveConfig({ session, say, source, datastore }: InitOptions, config: ServiceConfig): Promise<void> {
+async function saveConfig(
+  { session, say, source, datastore, customSecret }: InitOptions,
+  config: ServiceConfig,
+): Promise<void> {
   const { folder, env, logger } = session
   for (const warning of variableWarnings(env)) logger.child('config').warn(warningLine(warning))
   if (config.cluster.secret === undefined && source === undefined) {
@@ -367,7 +370,9 @@ async function saveConfig({ session, say, source, datastore }: InitOptions, conf
     await save(join(folder, SCHEMA_FILE), JSON.stringify(editorSchema()), 0o666)
     const forGo =
       config.consensus.crdt && isGoDatastore(datastore) ? { datastore: { [datastore]: GO_DATASTORES[datastore] } } : {}
-    await save(file, formatConfig(config, { $schema: `./${SCHEMA_FILE}` }, forGo))
+    // A secret that the user has typed replaces the one from the environment.
+    const variables = customSecret ? { ...env, CLUSTER_SECRET_FILE: undefined } : env
+    await save(file, formatConfig(config, { $schema: `./${SCHEMA_FILE}` }, forGo, variables))
   })
   say(`configuration written to ${file}.`)
 }
@@ -391,8 +396,5 @@ async function savePeerstore(
 async function newIdentity({ folder, env }: Session, known: Identity | undefined): Promise<Identity | undefined> {
   if (existsSync(join(folder, IDENTITY_FILE))) return undefined
   if (known !== undefined) return known
-  const generated = await generateIdentity()
-  const given = withEnvironment({}, env)
-  if (given.id === undefined && given.private_key === undefined) return generated
-  return during('applying environment variables to the identity', () => parseIdentity(given, 'the environment'))
+  return during('applying environment variables to the identity', () => initialIdentity(env))
 }
