@@ -20,6 +20,7 @@ import { ownPin } from '../../common/own-pins.ts'
 import { streamSender } from './batch-sender.ts'
 import { DagCheck } from './dag-check.ts'
 import type { AddDeps } from './deps.ts'
+import { HeldOutputs, isRoot } from './held-outputs.ts'
 import { placementOf } from './placement.ts'
 import { Sharder } from './sharding.ts'
 import { NO_LIMIT, type SizeLimit, Transfer } from './transfer.ts'
@@ -43,6 +44,8 @@ export type Import = (
 /** The account that an upload belongs to. */
 export interface UploadOwner extends SizeLimit {
   readonly name: string
+  /** Set if a refusal is likely. All results then wait for the commit, so that the refusal can have an HTTP status. */
+  readonly isAtLimit?: boolean
   /** Called before each block is stored. Throws to stop the upload. */
   onBlock(block: Uint8Array, cid: CID): void
   /** The recursive pin that `pin` would overwrite. */
@@ -117,7 +120,8 @@ export async function* run(
   const joined = signal === undefined ? control.signal : AbortSignal.any([control.signal, signal])
   const outputs = new Channel<AddedOutput>(OUTPUTS_MAX)
   joined.addEventListener('abort', () => outputs.close(joined.reason), { once: true })
-  const job = {
+  const held = new HeldOutputs((output) => outputs.push(output))
+  const job: Job = {
     deps,
     addOptions,
     signal: joined,
@@ -125,12 +129,19 @@ export async function* run(
     owner,
     key,
     importAll,
-    emit: (output: AddedOutput) => outputs.push(output),
+    emit: (output) => held.push(output),
+    report: (output, allocations) =>
+      held.push(
+        { ...output, allocations: allocationsFor(output, allocations) },
+        owner?.isAtLimit || isRoot(output, addOptions),
+      ),
   }
-  const done = storeWithHold(job).then(
-    () => outputs.close(),
-    (err: unknown) => outputs.close(err ?? new Error('failed')),
-  )
+  const done = storeWithHold(job)
+    .then(() => held.release())
+    .then(
+      () => outputs.close(),
+      (err: unknown) => outputs.close(err ?? new Error('failed')),
+    )
   try {
     yield* outputs
   } finally {
@@ -148,6 +159,8 @@ interface Job {
   key: string
   importAll: Import
   emit: (output: AddedOutput) => Promise<void>
+  /** Like `emit`, for an output of `importAll`. */
+  report: (output: Parameters<Emit>[0], allocations: readonly string[]) => Promise<void>
 }
 
 /** Runs the add. IPFS garbage collection is blocked until the add's pin is committed or the add has failed. */
@@ -160,7 +173,7 @@ async function storeWithHold(job: Job): Promise<void> {
   }
 }
 
-async function storeWhole({ deps, addOptions, signal, by, owner, key, importAll, emit }: Job): Promise<void> {
+async function storeWhole({ deps, addOptions, signal, by, owner, key, importAll, emit, report }: Job): Promise<void> {
   const { destinations, allocations, pinFor } = await placementOf(deps, addOptions, { signal })
   const transfer = new Transfer(deps, destinations, { key, bytesMax: (owner ?? NO_LIMIT).bytesMax }, signal)
   try {
@@ -169,8 +182,7 @@ async function storeWhole({ deps, addOptions, signal, by, owner, key, importAll,
       owner?.onBlock(data, cid)
       await transfer.put({ cid: cidFromBytes(cid.bytes), data })
     }
-    const report: Emit = (output) => emit({ ...output, allocations: allocationsFor(output, allocations) })
-    const roots = await importAll(put, report, {
+    const roots = await importAll(put, (output) => report(output, allocations), {
       flush: () => transfer.flush(),
       complete: (cids, limit) => transfer.complete(cids, limit),
       signal,
@@ -209,7 +221,7 @@ async function storeWhole({ deps, addOptions, signal, by, owner, key, importAll,
   }
 }
 
-async function storeShards({ deps, addOptions, signal, by, importAll, emit }: Job): Promise<void> {
+async function storeShards({ deps, addOptions, signal, by, importAll, emit, report }: Job): Promise<void> {
   assertWritable(deps)
   const sharder = new Sharder({ deps, addOptions, send: streamSender(deps), emit, signal })
   try {
@@ -217,8 +229,7 @@ async function storeShards({ deps, addOptions, signal, by, importAll, emit }: Jo
       signal.throwIfAborted()
       await sharder.put(cid, data)
     }
-    const report: Emit = (output) => emit({ ...output, allocations: allocationsFor(output, sharder.allocations) })
-    const roots = await importAll(put, report, {
+    const roots = await importAll(put, (output) => report(output, sharder.allocations), {
       flush: () => sharder.flush(),
       complete: async () => refuse('a sharded upload must contain all of its blocks'),
       signal,

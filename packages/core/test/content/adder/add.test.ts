@@ -248,14 +248,14 @@ describe('failures of an add', () => {
     await expect(add({ ...factors(1), userAllocations: [PEERS[2]] }, hello())).rejects.toThrow('has left the cluster')
   })
 
-  it('reports a failed pin as an error after the output lines', async () => {
+  it('reports a failed pin as an error, and not its root', async () => {
     world.hasLeader = false
     const lines: string[] = []
     const adding = async () => {
       for await (const { name } of world.first.cluster.add(upload(hello()), addOptions())) lines.push(name)
     }
     await expect(adding()).rejects.toMatchObject({ code: 'NO_LEADER' })
-    expect(lines).toEqual(['hello.txt'])
+    expect(lines).toEqual([])
   })
 
   it.each<[string, Partial<AddOptions>, string]>([
@@ -336,7 +336,7 @@ describe('failures of an add', () => {
         closed = true
       }
     })()
-    const sources = upload(file('first', 'x'), { type: 'file', path: 'endless', content: endless })
+    const sources = upload(file('d/first', 'x'), { type: 'file', path: 'd/endless', content: endless })
     for await (const _ of world.first.cluster.add(sources, addOptions())) break
     expect(closed).toBe(true)
     expect(world.first.state.count).toBe(0)
