@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { parseAddOptions } from '../src/add/add-options.ts'
 import { createClient } from '../src/client/index.ts'
 import { parseQuery } from '../src/http/query.ts'
-import { rawRequest } from './raw-request.ts'
+import { rawRequest, readingTrailers } from './raw-request.ts'
 import { fakeApi, startServer } from './server-for-test.ts'
 
 const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
@@ -133,7 +133,7 @@ describe('an upload', () => {
     expect(JSON.parse(early.body).message).toContain('not enough peers to allocate CID')
     api.added = () => [line('f')]
     api.failNext('add', new ClusterError('NO_LEADER', { waitedMs: 1, missing: [] }), 1)
-    const late = await rawRequest(port, request)
+    const late = await rawRequest(port, readingTrailers(request))
     expect(late).toMatchObject({ status: 200, trailers: [['X-Stream-Error', expect.any(String)]] })
     expect(JSON.parse(late.body).name).toBe('f')
   })

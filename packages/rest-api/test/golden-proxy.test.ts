@@ -7,7 +7,7 @@ import { MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createIpfsProxy, defaultIpfsProxyConfig, type IpfsProxy } from '../src/proxy/index.ts'
 import type { Difference } from './golden-differences.ts'
-import { rawRequest } from './raw-request.ts'
+import { rawRequest, readingTrailers } from './raw-request.ts'
 import type { Recording } from './recorded-api.ts'
 import { clusterBehind, daemonBehind } from './recorded-ipfs.ts'
 import { portOf } from './server-for-test.ts'
@@ -165,7 +165,7 @@ describe('recorded responses of the Go cluster', () => {
       cluster = clusterBehind(recording)
       const { request } = recording
       const target = (recording.name.startsWith('px-down') ? withoutDaemon : proxy).addresses[0] ?? ''
-      const res = await rawRequest(portOf(target), { ...request, body: bodyOf(request) })
+      const res = await rawRequest(portOf(target), readingTrailers({ ...request, body: bodyOf(request) }))
       const difference = DIFFERENCES.get(recording.name)
       const { status, headers, body, trailers } = { ...recording.response, ...difference?.response }
       const ignored = difference === undefined ? [] : ['content-length']

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createRestServer, type RestServer, restApiConfig } from '../src/index.ts'
 import { RECORDED_AUTH } from './golden-auth.ts'
 import { DIFFERENCES, EMPTY_FORMS } from './golden-differences.ts'
-import { type RawResponse, rawRequest } from './raw-request.ts'
+import { type RawResponse, rawRequest, readingTrailers } from './raw-request.ts'
 import { type Recording, recordedApi } from './recorded-api.ts'
 import { fakeApi, portOf } from './server-for-test.ts'
 
@@ -52,7 +52,7 @@ const play = async (recording: Recording): Promise<RawResponse> => {
   if (cluster === 'auth') await clock.advance(60_000)
   const server = cluster === 'auth' ? withCredentials : plain
   const target = request.over === 'unix socket' ? socket : portOf(server.addresses[0] ?? '')
-  return rawRequest(target, { ...request, body: bodyOf(request) })
+  return rawRequest(target, readingTrailers({ ...request, body: bodyOf(request) }))
 }
 
 /** Header lines, without those that are expected to differ. */

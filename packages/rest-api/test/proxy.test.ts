@@ -335,8 +335,8 @@ describe('blocks and nodes that are put with pin=true', () => {
   test('report pin failures in the trailer', async () => {
     const { post, api } = await startProxy((_req, res) => void res.end(lines))
     api.failNext('pin', new ClusterError('PIN_INVALID', { why: 'no' }))
-    const reply = await post('block/put?pin=true', 'x')
-    expect(reply.body).toBe(lines)
+    const reply = await post('block/put?pin=true', 'x', [['TE', 'trailers']])
+    expect(JSON.parse(reply.body).Key).toBe(OTHER)
     expect(reply.trailers).toEqual([['X-Stream-Error', 'no']])
     expect([...api.pinset.keys()]).toEqual([OTHER])
   })

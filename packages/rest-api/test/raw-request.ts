@@ -102,3 +102,9 @@ export const rawRequest = (target: number | string, request: RawRequest): Promis
     socket.on('error', reject)
     socket.write(requestBytes(request))
   })
+
+/** Go reports a failed upload in a trailer to every client. We do so only to a client that reads trailers. */
+export const readingTrailers = (request: RawRequest): RawRequest => ({
+  ...request,
+  headers: [...(request.headers ?? []), ['TE', 'trailers']],
+})

@@ -11,7 +11,7 @@ import {
 import type { FastifyReply } from 'fastify'
 import { UPLOAD_TYPE } from '../contract/content-types.ts'
 import { addedOutput } from '../contract/routes/content.ts'
-import { type ListFormat, listFormatOf } from '../http/list-format.ts'
+import { IN_BAND, inBandLine, type ListFormat, wantsNdjson } from '../http/list-format.ts'
 import { errorBody, hijackReply, JSON_TYPE, writeError, writeJson } from '../http/raw-response.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import { LineWriter } from '../http/stream.ts'
@@ -19,6 +19,7 @@ import { type ParsedAdd, parseAddOptions, sizeHintOf } from './add-options.ts'
 import { addSources, boundaryOf, carOf } from './add-sources.ts'
 import { headerToken } from './content-disposition.ts'
 import { withoutKuboNames } from './kubo-names.ts'
+import { closeConnection, uploadFormat } from './upload-format.ts'
 import { parseUploadParts } from './upload-parts.ts'
 
 export interface AddDeps {
@@ -26,7 +27,8 @@ export interface AddDeps {
   readonly clock: Clock
 }
 
-const RESPONSE_HEADERS = ['Cache-Control', 'no-cache', 'Connection', 'close']
+const NO_CACHE = ['Cache-Control', 'no-cache']
+const RESPONSE_HEADERS = [...NO_CACHE, 'Connection', 'close']
 /**
  * The response headers are held back for up to this long. If adding fails in that time, before any output, the response
  * can still have an error status. The delay is longer than the allocator's wait for enough peers, but shorter than
@@ -100,7 +102,7 @@ export interface AddResponseFormat {
  */
 export const uploadHandlers = ({ api, clock }: AddDeps) => {
   const responder: AddResponseFormat = {
-    form: (res) => listFormatOf(res, false),
+    form: (res) => (wantsNdjson(res.req) ? IN_BAND : uploadFormat(JSON_TYPE, inBandLine)),
     encode: addedOutput.encode,
     reject: writeError,
     failure: (message) => errorBody(500, message).trimEnd(),
@@ -160,7 +162,10 @@ const stream = async (
   const form = responder.form(res)
   const start = () => {
     if (res.headersSent || res.destroyed) return
-    form.start(res, [...RESPONSE_HEADERS, 'X-Chunked-Output', '1'])
+    // After `Connection: close`, the `fetch` of Node 20 takes a broken connection for the end of the response.
+    const keepsAlive = res.req.headers.connection?.toLowerCase() === 'keep-alive'
+    if (keepsAlive) res.once('finish', () => res.req.complete || closeConnection(res.req))
+    form.start(res, [...(keepsAlive ? NO_CACHE : RESPONSE_HEADERS), 'X-Chunked-Output', '1'])
     res.flushHeaders()
   }
   const headerTimer = clock.schedule(HEADER_DELAY_MS, start)

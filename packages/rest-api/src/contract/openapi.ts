@@ -55,6 +55,12 @@ const LINES =
   'One JSON object per line. An error after the first line is reported in a non-empty `X-Stream-Error` trailer; with' +
   ' `Accept: application/x-ndjson` it is also sent as the last line.'
 
+const ADDED =
+  'One JSON object per line. The root comes once its pin is committed. An error after the response has started is its' +
+  ' last line, a StreamError, and the connection is then broken unless the request has `Accept: application/x-ndjson`.' +
+  " Go's client, and a request with `TE: trailers`, get an `X-Stream-Error` trailer instead. With" +
+  ' `stream-channels=false`, a single JSON array.'
+
 const EVENTS =
   'An endless stream of server-sent events. In each, `event` is the type of the change, `id` is its log index, and `data` is a Change object. An error ends the stream' +
   ' with a `stream_error` event. With `Accept: application/x-ndjson`, the response has one Change object per line instead.'
@@ -132,7 +138,7 @@ const successOf = ({ answer, query }: Route, components: Components): Json => {
     case 'add': {
       const list = { type: 'array', items: value }
       return {
-        200: { description: `${LINES} With \`stream-channels=false\`, a single JSON array.`, ...lines(value, [list]) },
+        200: { description: ADDED, ...lines(value, [list]) },
       }
     }
   }

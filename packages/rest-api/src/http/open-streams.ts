@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Clock } from '@cluster/interface'
+import { resetConnection } from './list-format.ts'
 
 /** How often credentials are checked again, to notice that a session or a token has expired. */
 const CHECK_INTERVAL_MS = 1_000
@@ -44,6 +45,8 @@ export class OpenStreams {
       const isStreaming = !res.writableEnded && (res.headersSent || res.req.complete === false)
       if (this.#isAllowed(res.req) || !isStreaming) continue
       this.#open.delete(res)
+      // Without chunks, as in HTTP/1.0, a normal close would mark the response as complete.
+      if (res.headersSent && !res.chunkedEncoding) resetConnection(res)
       res.destroy()
     }
   }

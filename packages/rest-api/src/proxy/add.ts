@@ -10,12 +10,12 @@ import {
 import { type AddResponseFormat, type Adds, multipartAdder, respondToAdd } from '../add/add.ts'
 import { parseAddOptions } from '../add/add-options.ts'
 import { boundaryOf } from '../add/add-sources.ts'
-import { trailerFormat } from '../http/list-format.ts'
+import { uploadFormat } from '../add/upload-format.ts'
 import { RestRequest } from '../http/rest-request.ts'
 import { toClusterQuery } from './add-parameters.ts'
 import { cidWriter } from './cid-base.ts'
 import type { CommandDeps } from './commands.ts'
-import { type Exchange, ipfsError } from './exchange.ts'
+import { type Exchange, ipfsError, ipfsErrorLine } from './exchange.ts'
 import { type ImportSettingsDeps, importDefaultsOf } from './import-settings.ts'
 import type { Parameters } from './parameters.ts'
 
@@ -43,10 +43,10 @@ const encoderOf = (parameters: Parameters): ((output: AddedOutput) => string) =>
 }
 
 const formatOf = (exchange: Exchange): AddResponseFormat => ({
-  form: () => trailerFormat(exchange.headers(), false),
+  form: () => uploadFormat(exchange.headers(), ipfsErrorLine),
   encode: encoderOf(exchange.parameters),
   reject: (_res, err, headers) =>
-    exchange.json(`${ipfsError(errorText(err))}\n`, isClusterError(err, 'PEER_FULL') ? 507 : 500, headers),
+    exchange.json(ipfsErrorLine(err), isClusterError(err, 'PEER_FULL') ? 507 : 500, headers),
   failure: ipfsError,
   json: (_res, status, text, headers) => exchange.json(`${text}\n`, status, headers),
 })

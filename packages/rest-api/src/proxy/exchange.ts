@@ -7,6 +7,8 @@ import type { Parameters } from './parameters.ts'
 /** An error body in Kubo's format (docs/internals/go/ipfs-proxy.md#errors). */
 export const ipfsError = (message: string): string => `{"Message":${jsonString(message)},"Code":0,"Type":"error"}`
 
+export const ipfsErrorLine = (err: unknown): string => `${ipfsError(errorText(err))}\n`
+
 export interface CommandRequest {
   /** The argument that is part of the URL path, as in `/pin/add/{arg}`, if there is one. */
   readonly arg: string | undefined
@@ -44,13 +46,13 @@ export class Exchange {
     return { user: userOf(this.req), address: this.req.socket.remoteAddress }
   }
 
-  headers(): string[] {
-    return [...this.#headers]
+  headers(contentType = 'application/json'): string[] {
+    return [...this.#headers, 'Content-Type', contentType]
   }
 
   json(text: string, status = 200, more: readonly string[] = []): void {
     const { res } = this
-    res.writeHead(status, [...this.#headers, ...more, 'Content-Length', String(Buffer.byteLength(text))])
+    res.writeHead(status, [...this.headers(), ...more, 'Content-Length', String(Buffer.byteLength(text))])
     res.end(text)
   }
 

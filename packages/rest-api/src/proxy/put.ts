@@ -1,13 +1,13 @@
 import type { IncomingMessage } from 'node:http'
 import { ClusterError, jsonString, pinOf } from '@cluster/interface'
+import { uploadFormat } from '../add/upload-format.ts'
 import { jsonLines } from '../client/lines.ts'
 import { asObject, asString } from '../contract/json-values.ts'
 import { parseCidText } from '../http/ids.ts'
-import { endWithTrailers, startStream } from '../http/list-format.ts'
 import { parseQuery } from '../http/query.ts'
 import { LineWriter } from '../http/stream.ts'
 import type { CommandDeps } from './commands.ts'
-import type { Exchange } from './exchange.ts'
+import { type Exchange, ipfsErrorLine } from './exchange.ts'
 import type { IpfsNode } from './ipfs-node.ts'
 import { clientGone, forward, textOf } from './pass-through.ts'
 
@@ -33,18 +33,19 @@ const dagLine = (json: unknown): PutLine => {
   return { cid, line: `{"Cid":{"/":"${cid}"}}\n` }
 }
 
-/** Pins each CID that the daemon has stored, with the cluster's default options. Errors are sent as trailers. */
+/** Pins each CID that the daemon has stored, with the cluster's default options. Reports only those that it pinned. */
 const pinAll = async (exchange: Exchange, response: IncomingMessage, read: typeof dagLine, deps: PutDeps) => {
   const { res } = exchange
-  startStream(res, exchange.headers())
+  const form = uploadFormat(exchange.headers(), ipfsErrorLine)
+  form.start(res)
   res.flushHeaders()
   const writer = new LineWriter(res, deps.clock)
   const errors: unknown[] = []
   try {
     for await (const values of jsonLines(response)) {
       for (const { cid, line } of values.map(read)) {
-        await tryPin(cid, deps, errors)
-        if (writer.push(line)) await writer.flush()
+        const isPinned = await tryPin(cid, deps, errors)
+        if (isPinned && writer.push(line)) await writer.flush()
       }
     }
     const failure = response.trailers['x-stream-error']
@@ -53,14 +54,16 @@ const pinAll = async (exchange: Exchange, response: IncomingMessage, read: typeo
     errors.push(err)
   }
   writer.end()
-  endWithTrailers(res, errors, false)
+  form.end(res, errors)
 }
 
-const tryPin = async (cid: string, { api, limit }: PutDeps, errors: unknown[]): Promise<void> => {
+const tryPin = async (cid: string, { api, limit }: PutDeps, errors: unknown[]): Promise<boolean> => {
   try {
     await api.pin(pinOf(cid), limit)
+    return true
   } catch (err) {
     errors.push(err)
+    return false
   }
 }
 
