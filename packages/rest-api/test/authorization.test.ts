@@ -286,7 +286,7 @@ describe('the session of a token', () => {
       account: { name: 'acme' },
       token: { id: TOKEN.id },
     })
-    expect([(await rest('GET /peers', session)).status, (await rest('POST /login', session)).status]).toEqual([
+    expect([(await rest('GET /peers/names', session)).status, (await rest('POST /login', session)).status]).toEqual([
       403, 401,
     ])
     end(token)

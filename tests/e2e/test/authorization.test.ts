@@ -128,6 +128,7 @@ function proxyAttempt(command: string, { cid }: Target): Attempt {
       'block/put': 'pin=true',
       'dag/put': 'pin=true',
       version: '',
+      cat: `arg=${cid}`,
       'block/get': `arg=${cid}`,
     },
   }

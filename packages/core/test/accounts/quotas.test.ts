@@ -32,7 +32,7 @@ it('an upload stops at the limit, and what it had sent is not charged', async ()
   expect(await cidsOf(cluster)).toEqual([added?.cid])
 })
 
-it.each(['noPin', 'shard', 'local'])('an upload with %s, which would bypass the quota, is refused', async (option) => {
+it.each(['noPin', 'shard'])('an upload with %s, which would bypass the quota, is refused', async (option) => {
   const { cluster, ipfs } = await onePeer()
   const alice = await account(cluster, 'alice')
   await expect(upload(alice, 1, 'x', { [option]: true })).rejects.toMatchObject({ code: 'BAD_REQUEST' })

@@ -15,6 +15,7 @@ import { setRequestInfo } from '../http/request-info.ts'
 import { cleanedTarget } from '../http/url.ts'
 import { add } from './add.ts'
 import { ADD_PARAMETERS, ADD_SHORT_NAMES } from './add-parameters.ts'
+import { cat } from './cat.ts'
 import { pinAdd, pinRemove, pinUpdate, version } from './commands.ts'
 import type { IpfsProxyConfig } from './config.ts'
 import { type CommandRequest, Exchange, ipfsError } from './exchange.ts'
@@ -98,6 +99,10 @@ export const INTERCEPTED: ReadonlyMap<string, Intercepted> = new Map<string, Int
     { access: 'admin', run: blockPut, pinning: true, short: short({ f: 'format' }), writes: namesOf(['pin']) },
   ],
   ['dag/put', { access: 'admin', run: dagPut, pinning: true, short: short(), writes: namesOf(['pin']) }],
+  [
+    'cat',
+    { access: 'read', run: cat, accountsOnly: true, short: short({ o: 'offset', l: 'length' }), writes: 'reads' },
+  ],
   ['version', { access: 'any', run: version, accountsOnly: true, short: short(), writes: 'reads' }],
 ])
 
@@ -130,7 +135,7 @@ const matchOf = ({ method = '' }: IncomingMessage, target: string): Match | unde
 }
 
 /** The read-only commands. */
-const READS: ReadonlySet<Intercepted['run']> = new Set([pinList, repoStat, version])
+const READS: ReadonlySet<Intercepted['run']> = new Set([cat, pinList, repoStat, version])
 
 const failWithoutDaemon: Intercepted['run'] = async () => {
   throw new ClusterError('NO_IPFS_DAEMON', {})
@@ -170,7 +175,7 @@ export const createProxyHandler = (
 
   const respond = async (req: IncomingMessage, res: ServerResponse, match: Match, caller: Caller): Promise<void> => {
     const api = caller.view ?? deps.api
-    const own = ['Content-Type', 'application/json', 'Server', `ipfs-cluster/ipfsproxy/${api.version()}`]
+    const own = ['Server', `ipfs-cluster/ipfsproxy/${api.version()}`]
     const daemonHeaders = await extracted.for(req, match.path)
     const exchange = new Exchange(res, match, [...daemonHeaders, ...own])
     try {
@@ -184,7 +189,8 @@ export const createProxyHandler = (
       if (mayBeDnsRebinding(req) && !READS.has(match.run))
         throw new ClusterError('FOREIGN_PAGE', { origin: `http://${req.headers.host}`, allow: 'the request is a POST' })
       exchange.parameters.check()
-      checkEncoding(exchange.parameters)
+      // The output of `cat` is raw bytes in any encoding.
+      if (match.run !== cat) checkEncoding(exchange.parameters)
       await match.run(exchange, {
         api,
         clock,

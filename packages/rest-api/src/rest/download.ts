@@ -26,7 +26,7 @@ const MALFORMED = 1
 /**
  * Headers that force browsers to download a file. IPFS content may be HTML, which must never run in the API's origin.
  */
-const DOWNLOAD_HEADERS = {
+export const DOWNLOAD_HEADERS = {
   'Content-Security-Policy': "sandbox; default-src 'none'",
   'X-Content-Type-Options': 'nosniff',
 }

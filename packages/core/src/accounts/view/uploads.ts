@@ -17,13 +17,13 @@ import type { UploadOwner } from '../../content/index.ts'
 import { checkedPin, withoutPeers } from '../plan.ts'
 import { pinOfRequest } from '../shapes.ts'
 import type { AccountRequests } from './requests.ts'
+import { uploadLimit } from './upload-limit.ts'
 
 /** For each account, the bytes of its running uploads through this peer. They share what is left of its quota. */
 export type RunningBytes = Map<string, number>
 
 const REFUSED: readonly (readonly [keyof AddOptions, string])[] = [
   ['shard', 'shard'],
-  ['local', 'local'],
   ['noPin', 'no-pin'],
 ]
 
@@ -70,7 +70,7 @@ export const decodableOnly = (owner: UploadOwner, what: string): UploadOwner => 
   },
 })
 
-/** Runs an upload for an account. It stops as soon as its blocks exceed the quota. */
+/** Runs an upload for an account. It stops as soon as its blocks exceed `uploadLimit`. */
 export async function* upload(
   requests: AccountRequests,
   running: RunningBytes,
@@ -84,30 +84,23 @@ export async function* upload(
     if (addOptions[option])
       throw new ClusterError('BAD_REQUEST', { why: `an account cannot add with the option ${text}` })
   const { replicationFactorMin, replicationFactorMax } = checkedPin(deps, name, { ...addOptions, cid: '' })
-  const assertRoom = (more: number) => {
-    const limit = store.account(name).quota.bytes
-    const needed = store.tables.usage(name).bytes + more
-    if (limit !== undefined && needed > limit)
-      throw new ClusterError('QUOTA_EXCEEDED', { quota: 'bytes', limit, needed })
-  }
   let own = 0
-  /** In the end, the root block. */
+  /** The latest block, which is the root once the upload is complete. */
   let last: Uint8Array = new Uint8Array()
-  const count = (bytes: number): number => {
+  const count = (bytes: number): void => {
     const total = (running.get(name) ?? 0) + bytes
     own += bytes
     if (total === 0) running.delete(name)
     else running.set(name, total)
-    return total
   }
-  const quota = store.account(name).quota.bytes
+  const limit = await uploadLimit(store, name, () => (running.get(name) ?? 0) - own, options)
   const owner: UploadOwner = {
+    ...limit,
     name,
-    bytesMax: quota === undefined ? Number.MAX_SAFE_INTEGER : Math.max(0, quota - store.tables.usage(name).bytes),
-    assertFits: (bytes) => assertRoom((running.get(name) ?? 0) - own + bytes),
     onBlock(block) {
       last = block
-      assertRoom(count(block.length))
+      count(block.length)
+      limit.assertFits(own)
     },
     existing(cid) {
       const request = requests.inMode(cid, 'recursive')
@@ -126,7 +119,8 @@ export async function* upload(
     },
   }
   try {
-    for await (const output of run({ ...addOptions, replicationFactorMin, replicationFactorMax }, owner))
+    // An account sees the cluster as one peer, so `local` means nothing to it, and must not let it choose a peer.
+    for await (const output of run({ ...addOptions, local: false, replicationFactorMin, replicationFactorMax }, owner))
       yield { ...output, allocations: output.allocations && [] }
   } catch (err) {
     withoutPeers(err)

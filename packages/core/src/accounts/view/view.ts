@@ -32,7 +32,6 @@ const adminOnly = (): never => {
 /** The mandatory methods of `ClusterApi` that are not for accounts. Its optional ones are simply absent. */
 const ADMIN_ONLY = {
   peerStatus: adminOnly,
-  peers: adminOnly,
   peerAdd: adminOnly,
   peerRemove: adminOnly,
   explain: adminOnly,
@@ -53,6 +52,18 @@ export function accountView(
 ): AccountView {
   const { deps, name } = requests
   const { self, peers, pins, content, consensus } = deps
+  const id: ClusterApi['id'] = async () => ({
+    id: self,
+    addresses: [],
+    clusterPeers: [self],
+    clusterPeersAddresses: [],
+    version: peers.version,
+    commit: '',
+    rpcProtocolVersion: RPC_PROTOCOL,
+    error: '',
+    ipfs: { id: undefined, addresses: [], error: '' },
+    peername: PEER_NAME,
+  })
   return {
     ...ADMIN_ONLY,
     ...reads(requests),
@@ -60,18 +71,10 @@ export function accountView(
     ...downloads(requests),
     requests,
     sites: accountSites(requests),
-    id: async () => ({
-      id: self,
-      addresses: [],
-      clusterPeers: [self],
-      clusterPeersAddresses: [],
-      version: peers.version,
-      commit: '',
-      rpcProtocolVersion: RPC_PROTOCOL,
-      error: '',
-      ipfs: { id: undefined, addresses: [], error: '' },
-      peername: PEER_NAME,
-    }),
+    id,
+    async *peers() {
+      yield await id()
+    },
     version: () => peers.version,
     stateAge: () => consensus.stateAge(),
     readBarrier: (options) => pins.readBarrier(options),

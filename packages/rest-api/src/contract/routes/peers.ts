@@ -119,7 +119,12 @@ const INVITE_ADDRESSES = option.list(
 export const PEER_ROUTES = {
   id: route('GET /id', 'any', 'Get the identity and addresses of this peer.', one(peerInfo)),
   version: route('GET /version', 'any', 'Get the version of this peer.', one(version)),
-  peers: route('GET /peers', 'admin', 'List all peers. Unreachable peers are listed with an error.', stream(peerInfo)),
+  peers: route(
+    'GET /peers',
+    'any',
+    'List all peers. Unreachable peers are listed with an error. An account sees only the peer of `GET /id`.',
+    stream(peerInfo),
+  ),
   peerAdd: route('POST /peers', 'admin', 'Add a peer to the cluster.', one(peerInfo), { body: 'json' }),
   peerNames: route(
     'GET /peers/names',

@@ -1,0 +1,50 @@
+import { scanRequests } from '@cluster/accounts'
+import { type AbortOptions, ClusterError } from '@cluster/interface'
+import type { UploadOwner } from '../../content/index.ts'
+import type { AccountStore } from '../store.ts'
+
+/** For an account with more requests, its total usage stands in for the size of the largest. */
+const SCANNED_MAX = 1_000
+
+/**
+ * Limits how much an upload may send. `othersBytes` is what the account's other running uploads have sent.
+ *
+ * Repeating an upload costs no quota, but a repeat can only be recognized by its root, which comes last. So an upload
+ * may exceed a quota while it is no larger than content that the account has, and the commit decides. Throws
+ * QUOTA_EXCEEDED if no upload can succeed.
+ */
+export async function uploadLimit(
+  store: AccountStore,
+  name: string,
+  othersBytes: () => number,
+  options: AbortOptions,
+): Promise<Pick<UploadOwner, 'bytesMax' | 'assertFits' | 'isAtLimit'>> {
+  const { quota } = store.account(name)
+  const usage = store.tables.usage(name)
+  const room = quota.bytes === undefined ? Number.MAX_SAFE_INTEGER : Math.max(0, quota.bytes - usage.bytes)
+  const repeatMax = room < usage.bytes ? await largestSize(store, name, options) : 0
+  const assertFits = (bytes: number) => {
+    const { quota } = store.account(name)
+    const { pins, pinned, bytes: used } = store.tables.usage(name)
+    // The size of a request is certain only once it is pinned.
+    const isNew = pins === 0 || (pinned === pins && bytes > used)
+    if (quota.pins !== undefined && pins >= quota.pins && isNew)
+      throw new ClusterError('QUOTA_EXCEEDED', { quota: 'pins', limit: quota.pins, needed: pins + 1 })
+    const running = othersBytes() + bytes
+    if (quota.bytes !== undefined && used + running > quota.bytes && running > repeatMax)
+      throw new ClusterError('QUOTA_EXCEEDED', { quota: 'bytes', limit: quota.bytes, needed: used + running })
+  }
+  // Content of unknown size takes at least one byte, unless it is a repeat.
+  if (usage.pins === 0) assertFits(1)
+  const isAtLimit = room === 0 || usage.pins >= (quota.pins ?? Number.POSITIVE_INFINITY)
+  return { bytesMax: Math.max(room, repeatMax), assertFits, isAtLimit }
+}
+
+async function largestSize({ rows, tables }: AccountStore, name: string, options: AbortOptions): Promise<number> {
+  const { pins, bytes } = tables.usage(name)
+  if (pins > SCANNED_MAX) return bytes
+  let largest = 0
+  for await (const chunk of scanRequests(rows, name, options))
+    for (const { size = 0 } of chunk) largest = Math.max(largest, size)
+  return largest
+}
