@@ -60,7 +60,7 @@ The API listens on \`/ip4/127.0.0.1/tcp/9094\` by default; configure it in the \
 this reference as an OpenAPI document. Errors have the body \`{"code": <status>, "message": "..."}\`, with the error code in the
 \`X-Cluster-Error\` header (see [errors](errors.md)).
 
-An access token needs the listed scope, and then sees only its own account. \`any\` means any valid credentials, and \`open\` none.
+An access token needs the listed scope, and then sees only its own account. \`any\` means any valid credentials, \`upload\` an upload token, and \`open\` none.
 Administrators can call every route. With the header \`X-Cluster-Account: NAME\`, they act in that account on every route
 whose scope is not \`admin\`.
 

@@ -2,8 +2,9 @@ import { ADMIN_ACCOUNT, QUOTA_NAMES } from '@cluster/interface'
 import type { Command, CommandOf, Outcome } from './commands.ts'
 import { KEYS } from './keys.ts'
 import type { Former, StoredAccount } from './records.ts'
-import { putRequest, removeRequest, reportRequest } from './request-commands.ts'
+import { putRequest, recountRequests, removeRequest, reportRequest, restoreFailure } from './request-commands.ts'
 import { writeFormer } from './request-store.ts'
+import { purgeTokens, putToken, redeemToken, revokeToken, touchTokens } from './token-commands.ts'
 import type { Transaction } from './transaction.ts'
 
 /**
@@ -39,6 +40,26 @@ export function applyCommand(tx: Transaction, index: number, command: Command): 
     case 'forget':
       writeFormer(tx, command.account, command.index)
       return {}
+    case 'version':
+      tx.set(KEYS.version, command.version)
+      return {}
+    case 'recount':
+      return recountRequests(tx, command)
+    case 'recounted':
+      tx.set(KEYS.recounted, true)
+      return {}
+    case 'suspend':
+      return withAccount(tx, command.name, (account) => setSuspended(tx, account, account.suspendedAt ?? command.at))
+    case 'resume':
+      return withAccount(tx, command.name, (account) => setSuspended(tx, account, undefined))
+    case 'redeem':
+      return redeemToken(tx, command)
+    case 'touch':
+      return touchTokens(tx, command)
+    case 'purge':
+      return purgeTokens(tx, command)
+    case 'failed':
+      return restoreFailure(tx, command)
   }
 }
 
@@ -61,20 +82,27 @@ function putAccount(tx: Transaction, { account, isRestore, operation }: CommandO
     createdAt: stored?.createdAt ?? createdAt,
     quota,
     since: stored?.since ?? tx.index,
+    // Like a revocation, a suspension is not lifted by restoring an older backup.
+    suspendedAt: stored?.suspendedAt ?? account.suspendedAt,
   }
   tx.set(KEYS.account(name), written)
   if (stored === undefined || operation === undefined || QUOTA_NAMES.every((key) => stored.quota[key] === quota[key]))
     return {}
-  return recordAccount(tx, 'overwrite', stored, operation)
+  return recordAccount(tx, 'overwrite', { ...stored, suspendedAt: undefined }, operation)
 }
 
 function recordAccount(
   tx: Transaction,
   change: Former['change'],
-  { name, createdAt, quota }: StoredAccount,
+  { name, createdAt, quota, suspendedAt }: StoredAccount,
   operation: string,
 ): Outcome {
-  writeFormer(tx, name, tx.index, { operation, change, generation: createdAt, account: { name, createdAt, quota } })
+  writeFormer(tx, name, tx.index, {
+    operation,
+    change,
+    generation: createdAt,
+    account: { name, createdAt, quota, suspendedAt },
+  })
   return { isRecorded: true }
 }
 
@@ -82,6 +110,11 @@ function setQuota(tx: Transaction, account: StoredAccount, { change }: CommandOf
   const quota = { ...account.quota }
   for (const name of QUOTA_NAMES) if (change[name] !== undefined) quota[name] = change[name] ?? undefined
   tx.set(KEYS.account(account.name), { ...account, quota })
+  return {}
+}
+
+function setSuspended(tx: Transaction, account: StoredAccount, suspendedAt: number | undefined): Outcome {
+  tx.set(KEYS.account(account.name), { ...account, suspendedAt })
   return {}
 }
 
@@ -103,21 +136,4 @@ function dropAccount(tx: Transaction, { name, operation }: CommandOf<'drop'>): O
   if (refused !== undefined) return refused
   tx.set(KEYS.account(name), undefined)
   return recordAccount(tx, 'unpin', stored, operation)
-}
-
-function putToken(tx: Transaction, { token, isRestore }: CommandOf<'token'>): Outcome {
-  const account = tx.tables.account(token.account)
-  const isOrphan = account === undefined || account.isClosed
-  if (isOrphan && !(isRestore && token.revokedAt !== undefined)) return notFound(token.account)
-  const stored = tx.tables.token(token.id)
-  tx.set(KEYS.token(token.id), { ...(stored ?? token), revokedAt: stored?.revokedAt ?? token.revokedAt })
-  return {}
-}
-
-function revokeToken(tx: Transaction, { id, at }: CommandOf<'revoke'>): Outcome {
-  const token = tx.tables.token(id)
-  if (token === undefined) return { refusal: { code: 'TOKEN_NOT_FOUND', data: { id } } }
-  // The record stays, so that restoring a backup cannot revive the token.
-  tx.set(KEYS.token(id), { ...token, revokedAt: token.revokedAt ?? at })
-  return {}
 }

@@ -4,6 +4,7 @@ import * as z from 'zod'
 import {
   accountName,
   accountRecord,
+  isTemporary,
   quota,
   recordId,
   requestRecord,
@@ -17,6 +18,32 @@ const operation = z.string().regex(/^[0-9a-f]{12} [ -~]*$/)
 const peers = z.array(z.string()).readonly()
 const limits = quota.shape
 const target = { account: accountName, id: recordId }
+
+/** The latest version of the state machine's rules (README.md#versions). */
+export const ACCOUNTS_VERSION = 2
+
+/**
+ * Asks the leader to check the members, and to propose the command `version`. It is no valid command itself, so every
+ * peer ignores it if a leader of an earlier release appends it to the log unchecked.
+ */
+export const UPGRADE_REQUEST = '{"type":"upgrade"}'
+
+const SINCE_VERSION_2 = [
+  /** Charges requests that were written by version 1 anew. `recounted` follows the last of them. */
+  z.object({ type: z.literal('recount'), account: accountName, ids: z.array(recordId).readonly() }),
+  z.object({ type: z.literal('recounted') }),
+  z.object({ type: z.literal('suspend'), name: accountName, at: time }),
+  z.object({ type: z.literal('resume'), name: accountName }),
+  /** Uses up an upload token. */
+  z.object({ type: z.literal('redeem'), id: recordId, upload: recordId, at: time }),
+  /** Records when tokens were last used. */
+  z.object({ type: z.literal('touch'), uses: z.array(z.tuple([recordId, time])).readonly() }),
+  /** Deletes temporary tokens that have expired. */
+  z.object({ type: z.literal('purge'), ids: z.array(recordId).readonly() }),
+  /** Restores a request that has failed for good, unless its ID exists. */
+  z.object({ type: z.literal('failed'), request: requestRecord, error: z.string() }),
+] as const
+const TYPES_SINCE_VERSION_2: ReadonlySet<string> = new Set(SINCE_VERSION_2.map(({ shape }) => shape.type.value))
 
 /** Every command changes at most one pin, because the pinset's history has one entry per log entry. */
 const command = z.discriminatedUnion('type', [
@@ -54,6 +81,8 @@ const command = z.discriminatedUnion('type', [
      */
     how: z.enum(['create', 'update', 'extend', 'restore']),
     replaces: recordId.optional(),
+    /** The temporary upload that this version of a named pin takes over from. Version 1 ignores it. */
+    upload: recordId.optional(),
     ignoresQuota: z.boolean().optional(),
     /** Peers to allocate, in addition to those of an existing pin. */
     allocations: peers,
@@ -79,19 +108,29 @@ const command = z.discriminatedUnion('type', [
   }),
   /** Drops a history entry. */
   z.object({ type: z.literal('forget'), account: accountName, index: z.int().nonnegative() }),
+  /** Switches to the rules of a later version. Only a leader that has checked all members may propose it. */
+  z.object({ type: z.literal('version'), version: z.literal(ACCOUNTS_VERSION) }),
+  ...SINCE_VERSION_2,
 ])
 
 export type Command = z.infer<typeof command>
 export type CommandOf<T extends Command['type']> = Extract<Command, { type: T }>
 
+/** The first version that understands all of a command. It must not be proposed before the cluster has that version. */
+export function versionOf(command: Command): number {
+  if (command.type === 'account') return command.account.suspendedAt === undefined ? 1 : 2
+  if (command.type === 'token') return isTemporary(command.token) ? 2 : 1
+  return TYPES_SINCE_VERSION_2.has(command.type) ? 2 : 1
+}
+
 /** Throws if the command is invalid, or would produce a pin that cannot be stored. */
 export function parseCommand(value: unknown): Command {
   const parsed = command.parse(value)
   if (parsed.type === 'members') parsed.members.forEach(peerToBytes)
-  if (parsed.type !== 'put') return parsed
+  if (parsed.type !== 'put' && parsed.type !== 'failed') return parsed
   cidToBytes(parsed.request.cid)
   parsed.request.origins.forEach(multiaddrToBytes)
-  parsed.allocations.forEach(peerToBytes)
+  if (parsed.type === 'put') parsed.allocations.forEach(peerToBytes)
   return parsed
 }
 

@@ -14,9 +14,20 @@
 export { applyCommand } from './apply.ts'
 export { accountLines, type BackupLine, linesOfWrites, parseBackupLine, restoreCommandOf } from './backup.ts'
 export { higher, writeOwnPin } from './combine.ts'
-export { type Command, type CommandOf, type Outcome, parseCommand, type Refusal } from './commands.ts'
+export {
+  ACCOUNTS_VERSION,
+  type Command,
+  type CommandOf,
+  type Outcome,
+  parseCommand,
+  type Refusal,
+  UPGRADE_REQUEST,
+  versionOf,
+} from './commands.ts'
+export { outdatedByUpload } from './displaced.ts'
 export { subjectOfKey } from './keys.ts'
 export { matchesQuery, queryRequests, type StoredPage } from './query.ts'
+export { bytesFreedBy } from './quota.ts'
 export {
   ACCOUNT_NAME,
   type AccountRecord,
@@ -29,6 +40,7 @@ export {
   type StoredAccount,
   type StoredRequest,
   TIME_MAX,
+  TOKEN_DEPTH_MAX,
   type TokenRecord,
 } from './records.ts'
 export { differingOptions } from './request-commands.ts'
@@ -43,6 +55,7 @@ export {
   scanAccounts,
   scanHistory,
   scanRequests,
+  scanTemporaryTokens,
   scanTokens,
 } from './scans.ts'
 export { type Need, type StoredUsage, Tables } from './tables.ts'

@@ -16,8 +16,15 @@ export const KEYS = {
   inUse: 'on',
   enabled: 'enabled',
   members: 'members',
+  version: 'version',
+  recounted: 'recounted',
   account: (name = ''): string => `a ${name}`,
   token: (id = ''): string => `t ${id}`,
+  temporaryToken: (id = ''): string => `x ${id}`,
+  temporaryTokensOf: (account: string): string => `d ${account} `,
+  temporaryTokenCount: (account: string, root = ''): string => `f ${account} ${root}`,
+  lastUse: (id: string): string => `l ${id}`,
+  sizes: (account: string, cid: CidText): string => `b ${account} ${cid}`,
   usage: (account: string): string => `u ${account}`,
   requests: (account: string): string => `r ${account} `,
   id: (account: string, id: string): string => `i ${account} ${id}`,
@@ -78,8 +85,10 @@ export function timeRange(
   }
 }
 
+const ACCESS_PREFIXES = [KEYS.enabled, KEYS.version, KEYS.account(), KEYS.token(), KEYS.temporaryToken()]
+
 /** Classifies a written row for listeners. `access` is anything that decides whether a client is let in. */
 export function subjectOfKey(key: string): 'request' | 'access' | undefined {
   if (key.startsWith('r ')) return 'request'
-  return key === KEYS.enabled || key.startsWith(KEYS.account()) || key.startsWith(KEYS.token()) ? 'access' : undefined
+  return ACCESS_PREFIXES.some((prefix) => key.startsWith(prefix)) ? 'access' : undefined
 }

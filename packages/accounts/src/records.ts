@@ -6,6 +6,7 @@ export const ACCOUNT_NAME = /^[A-Za-z0-9][A-Za-z0-9._@+-]{0,127}$/
 /** Times are stored in keys with 12 hexadecimal digits. */
 export const TIME_MAX = 2 ** 48 - 1
 export const KEEP_MAX = 100
+export const TOKEN_DEPTH_MAX = 3
 
 export const accountName = z.string().regex(ACCOUNT_NAME)
 export const recordId = z.string().regex(/^[0-9a-f]{12,32}$/)
@@ -20,7 +21,7 @@ export const quota = z.object({
   rate: z.number().positive().optional(),
 })
 
-export const accountRecord = z.object({ name: accountName, createdAt: time, quota })
+export const accountRecord = z.object({ name: accountName, createdAt: time, quota, suspendedAt: time.optional() })
 export type AccountRecord = z.infer<typeof accountRecord>
 
 export interface StoredAccount extends AccountRecord {
@@ -40,8 +41,16 @@ export const tokenRecord = z.object({
   revokedAt: time.optional(),
   /** SHA-256 of the token. A slow hash would add nothing, since a token has 256 random bits. */
   hash: z.string().regex(/^[0-9a-f]{64}$/),
+  /** The IDs of the tokens that this one was made from: first the one that an administrator issued, last its parent. */
+  ancestors: z.array(recordId).min(1).max(TOKEN_DEPTH_MAX).readonly().optional(),
+  maxBytes: count.optional(),
+  /** The ID of the upload that has used up an upload token. */
+  usedBy: recordId.optional(),
 })
 export type TokenRecord = z.infer<typeof tokenRecord>
+
+/** Upload tokens and the tokens that accounts create always expire, and are deleted afterwards. */
+export const isTemporary = ({ ancestors, maxBytes }: TokenRecord): boolean => (ancestors ?? maxBytes) !== undefined
 
 /** What an account has asked for. */
 export const requestRecord = z.object({
@@ -89,6 +98,10 @@ export interface StoredRequest extends RequestRecord {
   readonly retiredIn?: string | undefined
   /** Last written by an administrator's restore or undo, not by the account. */
   readonly isRestored?: true | undefined
+  /** Shares one charge with the account's other requests for the CID. Version 1 charged each request by itself. */
+  readonly sharesCharge?: true | undefined
+  /** While it is pending: the part of its size that is made up for by the requests that it will displace. */
+  readonly credit?: number | undefined
 }
 
 export const isListed = ({ state }: StoredRequest): boolean => state === undefined || state === 'released'
@@ -99,7 +112,7 @@ export const isPending = ({ state, status }: StoredRequest): boolean =>
 
 /** Leaves out what the cluster has found out or decided about a request. */
 export function recordOf(request: StoredRequest): RequestRecord {
-  const { status, error, state, replaces, replacedBy, retiredIn, isRestored, ...record } = request
+  const { status, error, state, replaces, replacedBy, retiredIn, isRestored, sharesCharge, credit, ...record } = request
   return record
 }
 

@@ -1,25 +1,28 @@
 import { isDeepStrictEqual } from 'node:util'
-import { ADMIN_ACCOUNT, ERRORS, type Quota } from '@cluster/interface'
+import { ADMIN_ACCOUNT, ERRORS } from '@cluster/interface'
 import { higher } from './combine.ts'
-import type { CommandOf, Outcome, Refusal } from './commands.ts'
+import type { CommandOf, Outcome } from './commands.ts'
+import { outdated, outdatedBy, outdatedByUpload, replacedBy, uploadTargetOf, versionsOf } from './displaced.ts'
 import { KEYS } from './keys.ts'
-import { isHolding, isListed, KEEP_MAX, type RequestRecord, type StoredRequest, TIME_MAX } from './records.ts'
+import { checkQuota } from './quota.ts'
+import { isHolding, isListed, type RequestRecord, type StoredRequest, TIME_MAX } from './records.ts'
 import { recordRequest, writeRequest } from './request-store.ts'
 import type { Tables } from './tables.ts'
 import { needsWrapper } from './target.ts'
 import type { Transaction } from './transaction.ts'
 
-/** Beyond this many versions of a name, the oldest that never got pinned are retired. */
-const VERSIONS_MAX = 2 * KEEP_MAX
 const RELISTED = { state: undefined }
+
+function isOpen(tables: Tables, name: string): boolean {
+  const account = tables.account(name)
+  return name === ADMIN_ACCOUNT || (account !== undefined && !account.isClosed)
+}
 
 export function putRequest(tx: Transaction, command: CommandOf<'put'>): Outcome {
   const { tables } = tx
   const { request: wanted, how, replaces, allocations } = command
   const { account: name } = wanted
-  const account = tables.account(name)
-  if (name !== ADMIN_ACCOUNT && (account === undefined || account.isClosed))
-    return { refusal: { code: 'ACCOUNT_NOT_FOUND', data: { account: name } } }
+  if (!isOpen(tables, name)) return { refusal: { code: 'ACCOUNT_NOT_FOUND', data: { account: name } } }
   const before = tables.request(name, wanted.id)
   if (before !== undefined && how === 'create') return { request: before }
   if (
@@ -37,7 +40,8 @@ export function putRequest(tx: Transaction, command: CommandOf<'put'>): Outcome 
   asked.createdAt = createdAtOf(tables, command, before)
   const updated = withProgress(tx, asked, before, replaces ?? before?.replaces)
   const after: StoredRequest = command.ignoresQuota ? { ...updated, isRestored: true } : updated
-  const refusal = command.ignoresQuota ? undefined : quotaRefusal(tables, account?.quota ?? {}, before, after)
+  const displaced = () => displacedBy(tables, after, command)
+  const { refusal, credit } = command.ignoresQuota ? {} : checkQuota(tables, { before, after, displaced })
   if (refusal !== undefined) return { refusal }
 
   const isRecorded = before !== undefined && differs(before, after) && recordRequest(tx, 'overwrite', before)
@@ -47,7 +51,7 @@ export function putRequest(tx: Transaction, command: CommandOf<'put'>): Outcome 
       replaced,
       isHolding(replaced) ? { ...replaced, state: 'replaced', replacedBy: after.id } : retired(replaced),
     )
-  writeRequest(tx, before, after, { allocations, time: wanted.createdAt })
+  writeRequest(tx, before, { ...after, credit }, { allocations, time: wanted.createdAt })
   if (after.keep !== undefined) configureName(tx, after, { isFrozen: how === 'restore' })
   settleOlder(tx, after)
   return { request: after, isRecorded }
@@ -73,12 +77,33 @@ export function reportRequest(tx: Transaction, command: CommandOf<'report'>): Ou
   if (before.status === 'pinned' || !isHolding(before) || before.state === 'retired') return {}
   const size = before.isSizeFinal || command.size === undefined ? before.size : Math.max(before.size ?? 0, command.size)
   const reported: StoredRequest = { ...before, status, error, size, ...(status === 'pinned' && { isSizeFinal: true }) }
-  const refusal = bytesRefusal(tx.tables, tx.tables.account(account)?.quota ?? {}, before, reported)
+  const displaced = () => displacedBy(tx.tables, reported)
+  const { refusal, credit } = checkQuota(tx.tables, { before, after: reported, displaced })
   const why = refusal ? ERRORS.QUOTA_EXCEEDED.text(refusal.data) : command.releases ? error : undefined
-  const after = why === undefined ? reported : released(before, why)
+  const after = why === undefined ? { ...reported, credit } : released(before, why)
   writeRequest(tx, before, after)
   settleOlder(tx, after)
   return { request: after }
+}
+
+export function restoreFailure(tx: Transaction, { request, error }: CommandOf<'failed'>): Outcome {
+  const { account, id } = request
+  if (!isOpen(tx.tables, account)) return { refusal: { code: 'ACCOUNT_NOT_FOUND', data: { account } } }
+  if (tx.tables.request(account, id) !== undefined) return {}
+  const createdAt = createdAtOf(tx.tables, { request, how: 'restore' }, undefined)
+  const restored = released({ ...request, createdAt, status: 'failed', isRestored: true }, error)
+  writeRequest(tx, undefined, restored)
+  if (restored.keep !== undefined) configureName(tx, restored, { isFrozen: true })
+  return { request: restored }
+}
+
+/** Any write charges a request by the current rules. */
+export function recountRequests(tx: Transaction, { account, ids }: CommandOf<'recount'>): Outcome {
+  for (const id of ids) {
+    const request = tx.tables.request(account, id)
+    if (!request?.sharesCharge) writeRequest(tx, request, request)
+  }
+  return {}
 }
 
 /** Whether the options that a user controls differ. */
@@ -107,7 +132,11 @@ const extended = (before: RequestRecord, wanted: RequestRecord): RequestRecord =
 })
 
 /** Clients paginate by creation time, so it must be unique, and later than all that they may have seen. */
-function createdAtOf(tables: Tables, { request, how }: CommandOf<'put'>, before: StoredRequest | undefined): number {
+function createdAtOf(
+  tables: Tables,
+  { request, how }: Pick<CommandOf<'put'>, 'request' | 'how'>,
+  before: StoredRequest | undefined,
+): number {
   const { account, name, createdAt, keep } = request
   if (how === 'restore' && tables.requestAt(account, createdAt) === undefined) return createdAt
   // Setting a name to an older version makes that version the newest.
@@ -151,41 +180,19 @@ const released = (request: StoredRequest, error: string): StoredRequest => ({
 const retired = (request: StoredRequest): StoredRequest | undefined =>
   isHolding(request) ? { ...request, state: 'retired' } : undefined
 
-/** Only growth is refused, so that an account over a lowered quota can still change and remove its requests. */
-function quotaRefusal(
-  tables: Tables,
-  quota: Quota,
-  before: StoredRequest | undefined,
-  after: StoredRequest,
-): Refusal | undefined {
-  const exceeded = (name: 'pins' | 'bytes' | 'replication', limit: number, needed: number): Refusal => ({
-    code: 'QUOTA_EXCEEDED',
-    data: { quota: name, limit, needed },
-  })
-  const { pins, bytes } = tables.usage(after.account)
-  const max = after.replicationFactorMax
-  const { replication } = quota
-  if (replication !== undefined && higher(replication, max) !== replication && max !== before?.replicationFactorMax)
-    return exceeded('replication', replication, max)
-  if (before === undefined && quota.pins !== undefined && pins >= quota.pins)
-    return exceeded('pins', quota.pins, pins + 1)
-  // Content of unknown size takes at least one byte.
-  const isUnsized = after.size === undefined && (before === undefined || !isHolding(before))
-  if (isUnsized && quota.bytes !== undefined && bytes >= quota.bytes) return exceeded('bytes', quota.bytes, bytes + 1)
-  return bytesRefusal(tables, quota, before, after)
-}
-
-function bytesRefusal(
-  tables: Tables,
-  { bytes: limit }: Quota,
-  before: StoredRequest | undefined,
-  after: StoredRequest,
-): Extract<Refusal, { code: 'QUOTA_EXCEEDED' }> | undefined {
-  const growth = (after.size ?? 0) - (before?.size ?? 0)
-  const needed = tables.usage(after.account).bytes + growth
-  return limit !== undefined && growth > 0 && needed > limit
-    ? { code: 'QUOTA_EXCEEDED', data: { quota: 'bytes', limit, needed } }
-    : undefined
+/** The requests that go away once `request` is pinned. `put` is the command that is about to write it, if any. */
+function displacedBy(tables: Tables, request: StoredRequest, put?: CommandOf<'put'>): readonly StoredRequest[] {
+  const { account, name, keep } = request
+  const find = (id: string | undefined) => (id === undefined ? undefined : tables.request(account, id))
+  if (keep === undefined)
+    return request.replaces === undefined
+      ? outdatedByUpload(tables, request)
+      : replacedBy(tables, request, find(put?.replaces))
+  const named = tables.named(account, name)
+  if (!isListed(request) || (put === undefined ? named.isFrozen : put.how === 'restore')) return []
+  const upload = find(put?.upload)
+  const versions = outdatedBy(tables, request, put === undefined ? named.keep : keep)
+  return upload !== undefined && uploadTargetOf(upload) === name ? [upload, ...versions] : versions
 }
 
 /** Decides about the requests that `request` replaces, after its status may have changed. */
@@ -213,17 +220,9 @@ function configureName(tx: Transaction, { account, name }: StoredRequest, { isFr
   if (keep !== undefined) tx.set(KEYS.versions(account, name), { versions, keep, isFrozen })
 }
 
-/** Only pinned versions count or lower `keep`, so that failed deployments never displace a good one. */
 function retireVersions(tx: Transaction, { account, name }: StoredRequest): void {
-  const named = tx.tables.named(account, name)
-  const versions = named.isFrozen ? [] : named.versions.flatMap((at) => tx.tables.requestAt(account, at) ?? [])
-  const keep = Math.max(named.keep, versions.find(({ status }) => status === 'pinned')?.keep ?? 0)
-  let newerPinned = 0
-  let newerOthers = 0
-  for (const version of versions) {
-    const isPinned = version.status === 'pinned'
-    if (newerPinned >= keep || (!isPinned && ++newerOthers > VERSIONS_MAX - keep))
-      writeRequest(tx, version, retired(version))
-    else if (isPinned) newerPinned++
-  }
+  const { keep, isFrozen } = tx.tables.named(account, name)
+  if (isFrozen) return
+  for (const version of outdated(versionsOf(tx.tables, account, name), keep))
+    writeRequest(tx, version, retired(version))
 }

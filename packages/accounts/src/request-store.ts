@@ -1,3 +1,4 @@
+import { chargeChange } from './charges.ts'
 import { type Placing, updateHold } from './combine.ts'
 import { indexKeysOf, KEYS, requestKey } from './keys.ts'
 import { type Former, isHolding, isListed, recordOf, type StoredRequest } from './records.ts'
@@ -10,7 +11,8 @@ type Maybe = StoredRequest | undefined
  * The only place that writes a request. It keeps the indexes, the usage and the pin in step. `placing` is set if the
  * account has just asked for the request, and rewrites the pin even if nothing changes, so that peers retry it.
  */
-export function writeRequest(tx: Transaction, before: Maybe, after: Maybe, placing?: Placing): void {
+export function writeRequest(tx: Transaction, before: Maybe, written: Maybe, placing?: Placing): void {
+  const after = written && tx.tables.version > 1 ? withCharge(written) : written
   const subject = after ?? before
   if (subject === undefined) return
   const hasMoved = before?.createdAt !== after?.createdAt
@@ -29,16 +31,25 @@ export function writeRequest(tx: Transaction, before: Maybe, after: Maybe, placi
     updateHold(tx, targetOf(subject).cid, { before: held, after: holds }, placing)
 }
 
+/** A request has no credit once it has succeeded or failed. */
+function withCharge(request: StoredRequest): StoredRequest {
+  const isSettled = request.status === 'pinned' || request.state === 'retired' || !isHolding(request)
+  return { ...request, sharesCharge: true, credit: isSettled ? undefined : request.credit }
+}
+
 function updateUsage(tx: Transaction, account: string, before: Maybe, after: Maybe): void {
   const usage = { ...tx.tables.usage(account) }
   const count = (request: Maybe, sign: 1 | -1) => {
     if (request === undefined) return
     usage.pins += sign
-    usage.bytes += sign * (request.size ?? 0)
+    usage.credit = (usage.credit ?? 0) + sign * (request.credit ?? 0) || undefined
     if (isListed(request)) usage[request.status] += sign
   }
   count(before, -1)
   count(after, 1)
+  const { bytes, sizes } = chargeChange(tx.tables, [before], after)
+  usage.bytes += bytes
+  for (const [cid, counts] of sizes) tx.set(KEYS.sizes(account, cid), counts.size === 0 ? undefined : [...counts])
   usage.latest = Math.max(usage.latest, after?.createdAt ?? 0)
   tx.set(KEYS.usage(account), usage)
 }

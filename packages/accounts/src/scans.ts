@@ -17,8 +17,22 @@ async function* values<T>(rows: Rows, prefix: string, options: AbortOptions): As
 export const scanAccounts = (rows: Rows, options: AbortOptions): AsyncGenerator<readonly StoredAccount[]> =>
   values(rows, KEYS.account(), options)
 
+/** The tokens that administrators have issued, apart from upload tokens. */
 export const scanTokens = (rows: Rows, options: AbortOptions): AsyncGenerator<readonly TokenRecord[]> =>
   values(rows, KEYS.token(), options)
+
+/** The temporary tokens of one account or of all. */
+export async function* scanTemporaryTokens(
+  rows: Rows,
+  account: string | undefined,
+  options: AbortOptions,
+): AsyncGenerator<readonly TokenRecord[]> {
+  if (account === undefined) return yield* values<TokenRecord>(rows, KEYS.temporaryToken(), options)
+  const tables = new Tables(rows)
+  const prefix = KEYS.temporaryTokensOf(account)
+  for await (const chunk of rows.scan({ ...rangeOf(prefix), ...options }))
+    yield chunk.flatMap(([key]) => tables.token(key.slice(prefix.length)) ?? [])
+}
 
 /** All requests of an account, listed or not, newest first. */
 export const scanRequests = (

@@ -7,6 +7,8 @@ export interface StoredUsage extends Usage {
   readonly latest: number
   /** The size of the history, in KiB. */
   readonly history: number
+  /** The sum of the requests' credits. These bytes are freed whether the replacements succeed or fail. */
+  readonly credit?: number | undefined
 }
 
 /** For one CID: how many requests of an account ask for the same replication and depth. The latest come first. */
@@ -40,6 +42,16 @@ export class Tables {
     return this.#rows.get(KEYS.enabled) !== undefined
   }
 
+  /** The version of the rules that commands are applied by (README.md#versions). */
+  get version(): number {
+    return this.#read(KEYS.version) ?? 1
+  }
+
+  /** Whether no request is charged by the rules of version 1 any more. */
+  get isRecounted(): boolean {
+    return this.#rows.get(KEYS.recounted) !== undefined
+  }
+
   /** The members when a command last listed them. */
   get members(): readonly PeerId[] {
     return this.#read(KEYS.members) ?? []
@@ -50,7 +62,27 @@ export class Tables {
   }
 
   token(id: string): TokenRecord | undefined {
-    return this.#read(KEYS.token(id))
+    return this.#read(KEYS.token(id)) ?? this.#read(KEYS.temporaryToken(id))
+  }
+
+  /** When a token, or one that it was made from, was revoked. An ancestor is only deleted once all of them have expired. */
+  revokedAt(token: TokenRecord): number | undefined {
+    const ancestors = token.ancestors?.map((id) => this.token(id) ?? { revokedAt: token.createdAt }) ?? []
+    return [token, ...ancestors].find(({ revokedAt }) => revokedAt !== undefined)?.revokedAt
+  }
+
+  /** How many stored tokens descend from `root`. Without it, counts the upload tokens that administrators created. */
+  temporaryTokenCount(account: string, root: string | undefined): number {
+    return this.#read(KEYS.temporaryTokenCount(account, root)) ?? 0
+  }
+
+  lastUse(id: string): number | undefined {
+    return this.#read(KEYS.lastUse(id))
+  }
+
+  /** How many of an account's requests for a CID have each size. */
+  sizes(account: string, cid: CidText): readonly (readonly [size: number, requests: number])[] {
+    return this.#read(KEYS.sizes(account, cid)) ?? []
   }
 
   usage(account: string): StoredUsage {

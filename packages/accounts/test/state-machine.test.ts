@@ -111,7 +111,20 @@ const action = fc.oneof(
   }),
   fc.record({ type: fc.constant('reallocate'), cid }),
 )
-const actions = fc.array<Action>(action, { maxLength: 60, size: 'max' })
+const UPGRADE: Command = { type: 'version', version: 2 }
+const recount = fc.record({ type: fc.constant('recount'), account, ids: fc.array(id) })
+const ofVersion1 = fc.array<Action>(action, { maxLength: 60, size: 'max' })
+const ofVersion2 = fc.array<Action>(fc.oneof({ arbitrary: action, weight: 20 }, recount), {
+  maxLength: 60,
+  size: 'max',
+})
+const actions = fc.tuple(ofVersion1, ofVersion2).map(([before, after]) => [...before, UPGRADE, ...after])
+
+/** Each CID once, with its largest size. */
+const bytesOf = (requests: readonly StoredRequest[]): number =>
+  CIDS.map((cid) => requests.filter((request) => request.cid === cid && request.state !== 'retired'))
+    .map((same) => Math.max(0, ...same.map(({ size = 0 }) => size)))
+    .reduce((a, b) => a + b)
 
 const requestsIn = ({ stored }: State): StoredRequest[] =>
   [...stored].flatMap(([key, value]) => (key.startsWith('r ') ? JSON.parse(value) : []))
@@ -159,7 +172,7 @@ it('a CID is pinned exactly while something needs it, with the highest replicati
   fc.assert(fc.property(actions, (all) => void run(all, check)))
 })
 
-it('usage and indexes match the requests, and quotas are never exceeded', () => {
+it('usage and indexes match the requests, and only replacements exceed a quota, within bounds', () => {
   const check = (state: State) => {
     const requests = requestsIn(state)
     const indexed = [...state.stored.keys()].filter((key) => /^[snmcwe] /.test(key))
@@ -167,13 +180,33 @@ it('usage and indexes match the requests, and quotas are never exceeded', () => 
     for (const name of ACCOUNTS) {
       const own = requests.filter((request) => request.account === name)
       const usage = state.tables.usage(name)
-      expect([usage.pins, usage.bytes]).toEqual([own.length, own.reduce((sum, { size = 0 }) => sum + size, 0)])
+      const { shared = [], single = [] } = Object.groupBy(own, ({ sharesCharge }) =>
+        sharesCharge ? 'shared' : 'single',
+      )
+      expect([usage.pins, usage.bytes]).toEqual([
+        own.length,
+        single.reduce((sum, { size = 0 }) => sum + size, bytesOf(shared)),
+      ])
+      expect(usage.credit ?? 0).toBe(own.reduce((sum, { credit = 0 }) => sum + credit, 0))
       for (const status of REQUEST_STATUSES)
         expect(usage[status]).toBe(own.filter((request) => isListed(request) && request.status === status).length)
-      expect(usage.pins <= QUOTA.pins && usage.bytes <= QUOTA.bytes).toBe(true)
+      const factor = state.tables.version > 1 ? 2 : 1
+      expect(usage.pins <= factor * QUOTA.pins && usage.bytes <= factor * QUOTA.bytes).toBe(true)
     }
   }
   fc.assert(fc.property(actions, (all) => void run(all, check)))
+})
+
+it('after a recount, each CID is charged once, whichever version wrote its requests', () => {
+  const ids = Array.from({ length: 9 }, (_, i) => idOf(i))
+  fc.assert(
+    fc.property(actions, (all) => {
+      const state = run([...all, { type: 'recount', account: 'alice', ids }])
+      expect(state.tables.usage('alice').bytes).toBe(
+        bytesOf(requestsIn(state).filter(({ account }) => account === 'alice')),
+      )
+    }),
+  )
 })
 
 it('applying a command twice, as a retry does, changes no request or pin', () => {
@@ -253,6 +286,7 @@ it('a backup restores every request that is still needed', async () => {
           .flatMap((line) => (line === '' ? [] : parseBackupLine(JSON.parse(line))))
       const lines = await linesOf(run(all))
       const restored = new State()
+      restored.apply(UPGRADE)
       for (const line of lines) expect(restored.apply(restoreCommandOf(line)).refusal).toBeUndefined()
       const withoutPeers = (line: object) => ({ ...line, allocations: undefined })
       expect((await linesOf(restored)).map(withoutPeers)).toEqual(lines.map(withoutPeers))

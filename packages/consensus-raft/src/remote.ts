@@ -18,6 +18,8 @@ export interface RaftRemote {
     options?: AbortOptions,
   ): Promise<{ readonly index: number; readonly outcomes: readonly string[] }>
   accountSupport?(peer: PeerId, options?: AbortOptions): Promise<'supported' | 'earlier' | 'go'>
+  /** The latest version of the accounts that a peer supports. Without this method, the cluster stays at version 1. */
+  accountsVersion?(peer: PeerId, options?: AbortOptions): Promise<number>
   addPeer(leader: PeerId, added: PeerId, options?: AbortOptions): Promise<void>
   rmPeer(leader: PeerId, removed: PeerId, options?: AbortOptions): Promise<void>
   readIndex(leader: PeerId, options?: AbortOptions): Promise<number>

@@ -36,6 +36,7 @@ export {
   TOKEN_PREFIX,
   type TokenApi,
   type TokenOptions,
+  UPLOAD_FOR,
   type UploadTokenOptions,
   type Usage,
   type WantedPin,

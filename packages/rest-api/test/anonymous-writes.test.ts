@@ -29,6 +29,7 @@ const INPUTS = new Map<Route, { query?: string; body?: string }>([
   [ROUTES.peerAdd, { body: JSON.stringify({ peer_id: PEER }) }],
   [ROUTES.createAccount, { body: '{"name":"acme"}' }],
   [ROUTES.setQuota, { body: '{"quota":{}}' }],
+  [ROUTES.createUploadToken, { body: '{"account":"acme","max_bytes":1}' }],
   [ROUTES.createToken, { body: '{"account":"acme","scopes":["read"]}' }],
 ])
 
@@ -44,7 +45,13 @@ async function expectCancelled(start: (api: FakeClusterApi) => Promise<number>, 
     new Proxy(target, { get: (_, name) => (name in fixed ? fixed[name] : hang) })
   const listeners: (() => void)[] = []
   const onChange = (listener: () => void) => void listeners.push(listener)
-  const state = { isEnabled: false, requiresCredentials: false, isCaughtUp: false, onChange }
+  const state = {
+    isEnabled: false,
+    requiresCredentials: false,
+    isCaughtUp: false,
+    onChange,
+    tokensFor: () => hanging({}, {}),
+  }
   const reads = { version: () => '1', resolve: async () => CID, pinGet: async () => undefined }
   const viewOf = () => ({ requests: hanging({}, {}) })
   const ports = { sites: hanging({}, {}), takedowns: hanging({}, {}) }
@@ -65,7 +72,9 @@ async function expectCancelled(start: (api: FakeClusterApi) => Promise<number>, 
 }
 
 describe('a pending anonymous write is cancelled when a starting peer learns of accounts', () => {
-  const writes = Object.values<Route>(ROUTES).filter((route) => route.method !== 'GET' && !LOCAL.includes(route))
+  const writes = Object.values<Route>(ROUTES).filter(
+    (route) => route.method !== 'GET' && route.access !== 'upload' && !LOCAL.includes(route),
+  )
 
   test.each(writes)('$method $path', (route) => {
     const { query = '', body } = INPUTS.get(route) ?? {}

@@ -12,6 +12,8 @@ export const TOKEN: AccessToken = {
   ...{ createdAt: 1_767_225_600_002, expiresAt: Date.UTC(2130, 0) },
 }
 
+export const UPLOAD_TOKEN = 'ipfsc_upload'
+
 export const REQUEST: PinRequest = {
   ...{ id: 'r1', account: ACCOUNT.name, cid: 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6', name: 'ü "<a>"' },
   ...{ metadata: { k: 'v' }, origins: [], mode: 'direct', replicationFactorMin: 1, replicationFactorMax: 2 },
@@ -29,7 +31,7 @@ export function withAccounts<Api extends ClusterApi>(api: Api) {
     },
     isCaughtUp: true,
     onChange: () => () => {},
-    authenticate: () => TOKEN,
+    authenticate: (text) => (text === UPLOAD_TOKEN ? { ...TOKEN, scopes: [], maxBytes: 100 } : TOKEN),
     catchUp: async () => {},
     throttle: () => {},
     list: async () => [ACCOUNT],
@@ -40,6 +42,12 @@ export function withAccounts<Api extends ClusterApi>(api: Api) {
     tokens: async () => [TOKEN],
     createToken: async () => ({ ...TOKEN, token: 'secret' }),
     revokeToken: async () => ({ ...TOKEN, revokedAt: 1_767_225_600_004 }),
+    setSuspended: async () => ({ ...ACCOUNT, suspendedAt: 1_767_225_600_005 }),
+    tokensFor: () => ({
+      list: (...args) => accounts.tokens(...args),
+      create: (wanted, options) => accounts.createToken({ scopes: [], ...wanted }, options),
+      revoke: (...args) => accounts.revokeToken(...args),
+    }),
     requests: async () => PAGE,
   }
   const one = async () => REQUEST
@@ -48,5 +56,5 @@ export function withAccounts<Api extends ClusterApi>(api: Api) {
     ...{ get: one, create: one, replace: one, set: one, remove: one },
   }
   const view: AccountView = Object.assign(Object.create(api), { requests })
-  return Object.assign(api, { accounts, viewOf: () => view })
+  return Object.assign(api, { accounts, viewOf: () => view, uploadViewOf: () => view })
 }

@@ -5,6 +5,7 @@ import { describe, expect, test } from 'vitest'
 import { openApiDocument } from '../src/contract/openapi.ts'
 import type { Route } from '../src/contract/route.ts'
 import { ROUTES, type RouteName } from '../src/contract/routes.ts'
+import { UPLOAD_TOKEN } from './busy-accounts.ts'
 import { busyCluster, headersOf, requestOf } from './busy-cluster.ts'
 import { checkDocumented } from './documented.ts'
 import { type RawResponse, rawRequest } from './raw-request.ts'
@@ -45,7 +46,11 @@ describe('the responses of this server match the document', () => {
 
     test.each(['application/json', 'application/x-ndjson'])(`${name}, as %s`, async (accept) => {
       const { port } = await startServer(await busyCluster(), name === 'token' || name === 'login' ? WITH_USERS : {})
-      const answer = await rawRequest(port, { ...requestOf(route), headers: [...headersOf(route, accept), ...USER] })
+      const credentials = route.access === 'upload' ? UPLOADER : USER
+      const answer = await rawRequest(port, {
+        ...requestOf(route),
+        headers: [...headersOf(route, accept), ...credentials],
+      })
       expect(answer.status).toBeLessThan(300)
       expect(answer.body === '').toBe(route.answer.kind === 'nothing')
       check(answer)
@@ -67,4 +72,5 @@ const busy = () => {
 }
 
 const USER: [string, string][] = [['Authorization', `Basic ${btoa('alice:secret')}`]]
+const UPLOADER: [string, string][] = [['Authorization', `Bearer ${UPLOAD_TOKEN}`]]
 const WITH_USERS = { basic_auth_credentials: { alice: 'secret' } }

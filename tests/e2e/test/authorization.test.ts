@@ -31,6 +31,8 @@ interface Target {
   readonly name: string
   /** It has a site, and its subdomain `www` has been granted. */
   readonly host: string
+  /** The ID of a token. */
+  readonly token: string
 }
 
 interface Attempt {
@@ -51,7 +53,6 @@ let kubo: FakeKubo
 let cluster: TestCluster
 let peer: Peer
 let victim: Target
-let victimTokenId: string
 let firstIndex: number
 const tokens = new Map<string, string>()
 
@@ -79,9 +80,12 @@ function frames(): Blob {
   return new Blob([Buffer.concat([...parts])], { type: UPLOAD_TYPE })
 }
 
-function restAttempt({ method, path, body, query }: Route, { cid, request, operation, name, host }: Target): Attempt {
+function restAttempt(
+  { method, path, body, query }: Route,
+  { cid, request, operation, name, host, token }: Target,
+): Attempt {
   const [, resource = ''] = path.split('/')
-  const ids = { requests: request, tokens: victimTokenId, invitations: '0123456789abcdef' }
+  const ids = { requests: request, tokens: token, invitations: '0123456789abcdef' }
   const values = {
     ':hash': cid,
     '*': cid,
@@ -91,8 +95,12 @@ function restAttempt({ method, path, body, query }: Route, { cid, request, opera
     ':name': name,
     ':account': 'victim',
   }
+  const json: Readonly<Record<string, object>> = {
+    blocks: { blocks: [{ cid, size: 1 }] },
+    tokens: { account: 'victim', max_bytes: 100 },
+  }
   const bodies = {
-    json: JSON.stringify(resource === 'blocks' ? { blocks: [{ cid, size: 1 }] } : { peer_id: peer.id }),
+    json: JSON.stringify(json[resource] ?? { peer_id: peer.id }),
     frames: frames(),
     multipart: upload(),
     lines: '',
@@ -100,7 +108,7 @@ function restAttempt({ method, path, body, query }: Route, { cid, request, opera
     changes: `{"type":"unpin","cid":"${cid}"}\n{"type":"end","changes":1}\n`,
     NewAccount: '{"name":"new"}',
     QuotaChange: '{"quota":{"pins":0}}',
-    TokenOptions: '{"account":"victim","scopes":["read"]}',
+    TokenOptions: '{"account":"victim","scopes":["read","pin"]}',
   }
   const parameters: Readonly<Record<string, unknown>> = {
     path: `/ipfs/${cid}`,
@@ -224,7 +232,8 @@ async function newTarget(): Promise<Target> {
   const host = `site-${made}.example`
   for (const granted of [host, `www.${host}`]) await adminOf(peer).grantHost(granted, 'victim')
   await client.setSite({ name: SECRET, host })
-  return { cid, operation, request: requests[0]?.id ?? '', name: `site-${made}`, host }
+  const { id: token } = await adminOf(peer).createToken({ account: 'victim', scopes: ['read'], label: SECRET })
+  return { token, cid, operation, request: requests[0]?.id ?? '', name: `site-${made}`, host }
 }
 
 const without = (...scopes: readonly string[]): readonly Scope[] =>
@@ -232,7 +241,7 @@ const without = (...scopes: readonly string[]): readonly Scope[] =>
 
 /** For each kind of route, the scopes that a token may not lack. Each entry is tried with all other scopes. */
 const NEEDED: Readonly<Record<Access, readonly string[]>> = {
-  ...{ open: [], any: [], read: ['read'], pin: ['pin'], unpin: ['unpin'], add: ['add'], admin: ['admin'] },
+  ...{ open: [], any: [], upload: [], read: ['read'], pin: ['pin'], unpin: ['unpin'], add: ['add'], admin: ['admin'] },
   ...{ 'pin and unpin': ['pin', 'unpin'], 'pin or unpin': ['pin,unpin'] },
 }
 
@@ -249,9 +258,12 @@ beforeAll(async () => {
     tokens.set(who, token)
     return id
   }
+  tokens.set('uploader', (await admin.createUploadToken({ account: 'victim', maxBytes: 100 })).token)
+  tokens.set('suspended', await newAccount(peer, 'suspended'))
+  await admin.suspendAccount('suspended')
   await issue('expired', ['admin'], Date.now() + 2_000)
   await admin.revokeToken(await issue('revoked', ['admin']))
-  victimTokenId = await issue('reader', ['read'])
+  await issue('reader', ['read'])
   for (const missing of new Set(Object.values(NEEDED).flat()))
     await issue(`without ${missing}`, without(...missing.split(',')))
   await Array.fromAsync(admin.allocations(2, { onAge: ({ appliedIndex }) => (firstIndex = appliedIndex) }))
@@ -280,6 +292,8 @@ describe('without the right credentials, nothing is revealed or changed', () => 
     const before = await backup()
     const refusals = [
       ...['nobody', 'expired', 'revoked'].map((who) => [who, 401] as const),
+      access === 'upload' ? (['administrator', 401] as const) : (['uploader', 403] as const),
+      ['suspended', route.title.endsWith('/logout') ? 204 : 403] as const,
       ...NEEDED[access].map((missing) => [`without ${missing}`, 403] as const),
     ]
     for (const [who, expected] of refusals) {
@@ -289,7 +303,9 @@ describe('without the right credentials, nothing is revealed or changed', () => 
       expectNothingIn(all, who)
     }
     if (access !== 'open')
-      expect((await send(route, victim, 'intruder', { 'x-cluster-account': 'victim' })).status).toBe(403)
+      expect((await send(route, victim, 'intruder', { 'x-cluster-account': 'victim' })).status).toBe(
+        access === 'upload' ? 401 : 403,
+      )
     // These two hold whatever the route declares.
     await send(route, victim, 'reader')
     if (isRead) expect((await send(route, victim, 'without read')).all).not.toContain(SECRET)
@@ -309,6 +325,7 @@ describe("another account cannot tell the victim's data from data that does not 
       cid: cidOf('absent'),
       request: unused(victim.request),
       operation: unused(victim.operation),
+      token: unused(victim.token),
       name: 'absent',
       host: 'absent.example',
     }
@@ -333,7 +350,7 @@ describe('the same request works', () => {
       (await owner.sites()).map(({ host, name }) => [host, name]),
     ]
     const before = await owned()
-    const { status, body } = await send(route, target, 'victim')
+    const { status, body } = await send(route, target, route.access === 'upload' ? 'uploader' : 'victim')
     expect(status, body).toBeLessThan(300)
     expect(body).not.toMatch(/"stream_error":{"code"|"error":"[^"]/)
     if (route.access === 'read') expect(body).toMatch(new RegExp(`${SECRET}|${victim.cid}|${victim.operation}`))
@@ -348,6 +365,60 @@ describe('the same request works', () => {
       expect(status, body).toBeLessThan(300)
     },
   )
+})
+
+it.each(['REST GET /pins', 'pinning service GET /pins', 'proxy pin/ls'])(
+  '%s takes a token as a password, unless another site may have made the browser send it',
+  async (title) => {
+    const route = known(Object.fromEntries(CASES.map((each) => [each.title, each])), title)
+    const basic = (who: string) => ({ authorization: `Basic ${btoa(`${ADMIN.user}:${tokens.get(who)}`)}` })
+    expect(await send(route, victim, 'nobody', basic('victim'))).toMatchObject({ status: 200 })
+    expect((await send(route, victim, 'nobody', basic('intruder'))).all).not.toContain(SECRET)
+    expect(await send(route, victim, 'nobody', basic('revoked'))).toMatchObject({ status: 401, code: 'TOKEN_INVALID' })
+    const forged = { ...basic('victim'), origin: 'https://other.example' }
+    expect(await send(route, victim, 'nobody', forged)).toMatchObject({ status: 403, code: 'ACCESS_DENIED' })
+  },
+)
+
+it('every origin can call the route of upload tokens and read its errors, but no other route', async () => {
+  const call = async (path: string, init: RequestInit, headers: Record<string, string>) => {
+    const response = await fetch(new URL(path, peer.restUrl), {
+      ...init,
+      headers: { ...headers, origin: 'https://app.example' },
+    })
+    await response.arrayBuffer()
+    return [response.status, response.headers.get('access-control-allow-origin')]
+  }
+  const asked = { 'access-control-request-method': 'POST', 'access-control-request-headers': 'authorization' }
+  expect(await call('/upload?name=a', { method: 'OPTIONS' }, asked)).toEqual([204, '*'])
+  expect(await call('/add', { method: 'OPTIONS' }, asked)).toEqual([204, null])
+  for (const [maxBytes, status] of [
+    [9, 200],
+    [8, 413],
+  ] as const) {
+    const { token } = await adminOf(peer).createUploadToken({ account: 'victim', maxBytes })
+    const post = () => call('/upload', { method: 'POST', body: upload() }, { authorization: `Bearer ${token}` })
+    expect([await post(), await post()]).toEqual([
+      [status, '*'],
+      [401, '*'],
+    ])
+  }
+})
+
+it('a suspension ends the streams of an account and takes its sites offline, until it is resumed', async () => {
+  const [admin, client] = [
+    adminOf(peer),
+    createClient({ host: peer.restUrl, auth: { token: tokens.get('victim') ?? '' } }),
+  ]
+  const { cid } = await client.setNamedPin(SECRET, victim.cid)
+  await settled()
+  const served = async () => (await admin.sites()).find(({ host }) => host === victim.host)?.cid
+  const headers = { authorization: `Bearer ${tokens.get('victim')}` }
+  const stream = await fetch(new URL(ROUTES.changes.path, peer.restUrl), { headers })
+  await Promise.all([expect(stream.text()).rejects.toThrow('terminated'), admin.suspendAccount('victim')])
+  expect(await served()).toBeUndefined()
+  await admin.resumeAccount('victim')
+  expect([await served(), (await client.allocation(cid)).cid]).toEqual([cid, cid])
 })
 
 it('an admin token cannot plant another token by restoring a backup', async () => {

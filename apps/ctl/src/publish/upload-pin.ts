@@ -3,12 +3,11 @@
  * pin expires in case the command is interrupted. Its metadata tells it from the user's pins, which are never changed.
  */
 
-import { type CidText, isUnsetTime, nanosOf, type PinOptions, pinViews } from '@cluster/interface'
+import { type CidText, isUnsetTime, nanosOf, type PinOptions, pinViews, UPLOAD_FOR } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import type { Session } from '../commands/base-command.ts'
 import { allRequests } from '../request-pages.ts'
 
-const MARK = 'publish-upload'
 const LIFETIME_MS = 3_600_000
 /** The expiry is set before the upload starts, so it has to outlast an upload at this rate (100 kB/s). */
 const SLOW_BYTES_PER_MS = 100
@@ -16,7 +15,7 @@ const SLOW_BYTES_PER_MS = 100
 export const temporaryPin = (name: string, bytes: number, nowMs: number) =>
   ({
     name: `upload for ${name}`,
-    metadata: { [MARK]: 'true' },
+    metadata: { [UPLOAD_FOR]: name },
     expireAt: nanosOf(nowMs + LIFETIME_MS + Math.ceil(bytes / SLOW_BYTES_PER_MS)),
   }) satisfies Partial<PinOptions>
 
@@ -43,12 +42,12 @@ export async function uploadPinOf(
     const pin = await client.allocation(cid).catch(unlessGone)
     const own = pin && pinViews(pin).own
     const remove = () => client.unpin(cid).catch(unlessGone)
-    return own && { isTemporary: MARK in own.metadata, expires: !isUnsetTime(own.expireAt), remove }
+    return own && { isTemporary: UPLOAD_FOR in own.metadata, expires: !isUnsetTime(own.expireAt), remove }
   }
   const requests = (await Array.fromAsync(allRequests(client, { cids: [cid] }))).filter(
     (request) => request.account === account && request.keep === undefined && request.mode === 'recursive',
   )
-  const temporary = requests.find(({ metadata }) => MARK in metadata)
+  const temporary = requests.find(({ metadata }) => UPLOAD_FOR in metadata)
   const request = temporary ?? requests.find(({ expiresAt }) => expiresAt === undefined) ?? requests[0]
   return (
     request && {

@@ -8,7 +8,7 @@ export interface LateAccounts {
   /** Refuses anonymous requests from now on. Resolves when the marker is on disk, or rejects with DISK_FAILED. */
   requireCredentials(): Promise<void>
   /** Forwards all further calls. Once `caughtUp` resolves, the peer knows whether it has accounts. */
-  open(accounts: AccountsApi, caughtUp: Promise<void>): void
+  open(accounts: Required<AccountsApi>, caughtUp: Promise<void>): void
   /** Resolves when no write of the marker is pending. */
   flush(): Promise<void>
 }
@@ -20,7 +20,7 @@ export interface LateAccounts {
 export function lateAccounts(config: ServiceConfig, logger: Logger): LateAccounts {
   const { folder } = modeOf(config)
   let isMarked = hasAccounts(config)
-  let opened: AccountsApi | undefined
+  let opened: Required<AccountsApi> | undefined
   let saving = Promise.resolve()
   const listeners = new Set<() => void>()
   const requireCredentials = () => {
@@ -30,7 +30,7 @@ export function lateAccounts(config: ServiceConfig, logger: Logger): LateAccount
     saving = saved.catch((err: unknown) => logger.error('cannot record that this peer requires credentials', { err }))
     return saved
   }
-  const real = (): AccountsApi => {
+  const real = (): Required<AccountsApi> => {
     if (opened === undefined) throw new ClusterError('STARTING', {})
     return opened
   }
@@ -61,6 +61,9 @@ export function lateAccounts(config: ServiceConfig, logger: Logger): LateAccount
       tokens: async (...args) => real().tokens(...args),
       createToken: async (...args) => real().createToken(...args),
       revokeToken: async (...args) => real().revokeToken(...args),
+      setSuspended: async (...args) => real().setSuspended(...args),
+      tokensFor: (holder) => real().tokensFor(holder),
+      recordUse: (id) => real().recordUse(id),
       requests: async (...args) => real().requests(...args),
     },
     requireCredentials,

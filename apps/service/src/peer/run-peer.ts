@@ -8,6 +8,7 @@ import { startWebhooks, type Webhooks } from '@cluster/webhooks'
 import pjson from '../../package.json' with { type: 'json' }
 import { ScheduledBackups } from '../backup/scheduled.ts'
 import { backupSettingsOf } from '../backup/section.ts'
+import { modeOf } from '../config/consensus.ts'
 import { clashOf } from '../config/listeners.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import { shownValues } from '../config/show.ts'
@@ -16,6 +17,7 @@ import type { Identity } from '../identity.ts'
 import { Inviter, type InvitingPeer } from '../invitations/inviter.ts'
 import { DaemonFacts } from '../metrics/facts.ts'
 import type { LiveConfig } from '../reload/live-config.ts'
+import { ACCOUNTS_V2_FORMAT, markData } from '../upgrade/format-marker.ts'
 import { emptyPinsetWarning, type FormerData } from '../upgrade/former-data.ts'
 import { goStoppedAt } from '../upgrade/go-stop.ts'
 import { Apis } from './apis.ts'
@@ -146,6 +148,7 @@ async function startDaemonPeer(
     freeBytes: ipfs.freeBytes,
     requiresCredentials: early.accounts.requiresCredentials,
     onCredentialsRequired: early.requireCredentials,
+    onAccountsUpgrade: () => markData(modeOf(config).folder, ACCOUNTS_V2_FORMAT),
     onRemoved: ipfs.whenUnneeded,
     tracing,
     signal: starting.signal,

@@ -17,6 +17,12 @@ type Folder = ConsensusMode['folder']
  */
 export const currentFormat = (folder: Folder): number => (folder instanceof RaftFolder ? 3 : 1)
 
+/**
+ * Format 3 with version 2 of the accounts. Data gets this format only when its cluster switches to that version, so that
+ * a cluster without accounts, or in the middle of a rolling upgrade, can still be downgraded.
+ */
+export const ACCOUNTS_V2_FORMAT = 4
+
 /** The content of the marker file next to the data directory. */
 const FormatMarker = z.object({ format: z.int().positive(), version: z.string() })
 type FormatMarker = z.infer<typeof FormatMarker>
@@ -45,14 +51,15 @@ export async function dataFormatOf(folder: Folder): Promise<FormatMarker | undef
 /** Throws NEWER_DATA if only a newer version can read the data. */
 export async function rejectNewerData(folder: Folder): Promise<FormatMarker | undefined> {
   const marker = await dataFormatOf(folder)
-  if (marker === undefined || marker.format <= currentFormat(folder)) return marker
-  throw new ClusterError('NEWER_DATA', { folder: folder.path, ...marker, known: currentFormat(folder) })
+  const known = folder instanceof RaftFolder ? ACCOUNTS_V2_FORMAT : currentFormat(folder)
+  if (marker === undefined || marker.format <= known) return marker
+  throw new ClusterError('NEWER_DATA', { folder: folder.path, ...marker, known })
 }
 
 /** Records in the marker file that this version wrote the data. */
-export async function markData(folder: Folder): Promise<void> {
+export async function markData(folder: Folder, format: number = currentFormat(folder)): Promise<void> {
   const file = markerFile(folder)
-  const text = JSON.stringify({ format: currentFormat(folder), version: pjson.version } satisfies FormatMarker)
+  const text = JSON.stringify({ format, version: pjson.version } satisfies FormatMarker)
   await onDisk(file, async () => {
     await makeFolder(dirname(file))
     await writeDurably(file, `${text}\n`)

@@ -18,13 +18,14 @@ export async function prepareData(peer: LoadedPeer, logger: Logger): Promise<str
   const mode = modeOf(peer.config)
   const { folder } = mode
   const marker = await rejectNewerData(folder)
-  if (marker?.format === currentFormat(folder) && marker.version === pjson.version) return undefined
+  const format = Math.max(marker?.format ?? 0, currentFormat(folder))
+  if (marker?.format === format && marker.version === pjson.version) return undefined
   const isOlder = marker !== undefined && marker.format < currentFormat(folder)
   const backup =
     isOlder && mode.name === 'raft' && !mode.folder.hasGoData()
       ? await backUpBeforeUpgrade(peer, mode, logger)
       : undefined
-  await markData(folder)
+  await markData(folder, format)
   return backup
 }
 

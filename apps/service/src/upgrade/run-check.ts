@@ -41,7 +41,7 @@ async function dataFinding(session: Session, loaded: LoadedConfig): Promise<Find
     const what = `${folder.path} has format ${marker.format}, written by version ${marker.version}`
     return pass(
       'data',
-      marker.format === currentFormat(folder)
+      marker.format >= currentFormat(folder)
         ? `${what}: version ${pjson.version} can use it as is`
         : `${what}: the first start of version ${pjson.version} will back up the pinset and migrate the data to format ${currentFormat(folder)}`,
     )

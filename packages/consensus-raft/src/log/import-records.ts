@@ -1,4 +1,4 @@
-import { parseBackupLine, restoreCommandOf } from '@cluster/accounts'
+import { ACCOUNTS_VERSION, parseBackupLine, restoreCommandOf, versionOf } from '@cluster/accounts'
 import { ClusterError, errorText, ownPinOf, type Pin, REQUESTED_BY, withoutRequesters } from '@cluster/interface'
 import { accountLineOf, decodePinRecord, encodePinRecord, pinWrite } from '@cluster/pinset'
 import type { Index } from '@cluster/raft'
@@ -54,7 +54,11 @@ export async function* withoutAccounts(records: AsyncIterable<Records>, why: str
 
 async function load(state: PinState, records: Records): Promise<void> {
   const lines = records.flatMap((record) => accountLineOf(record) ?? [])
-  const outcomes = await state.load(lines.map(commandOf))
+  const commands = lines.map(commandOf)
+  // Every voter imports the same lines, so the version changes at a line, however the input is split into chunks.
+  const first = commands.findIndex((command) => versionOf(command) > 1)
+  if (first >= 0) commands.splice(first, 0, { type: 'version', version: ACCOUNTS_VERSION })
+  const outcomes = await state.load(commands)
   const refusal = outcomes.find((outcome) => outcome.refusal)?.refusal
   if (refusal !== undefined) throw badInput(`cannot import: ${new ClusterError(refusal.code, refusal.data).message}`)
   const pins = records.flatMap((record) => (accountLineOf(record) === undefined ? decodePinRecord(record) : []))

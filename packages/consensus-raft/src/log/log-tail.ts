@@ -32,7 +32,18 @@ export async function* linesWithLogTail(
   }
 }
 
-const ADDITIONS: ReadonlySet<string> = new Set(['account', 'quota', 'token', 'revoke', 'members', 'put'])
+const ADDITIONS: ReadonlySet<string> = new Set([
+  'account',
+  'quota',
+  'token',
+  'revoke',
+  'members',
+  'put',
+  'version',
+  'recount',
+  'suspend',
+  'failed',
+])
 
 function add(tx: Transaction, { index, data }: Entry, logger: Logger): void {
   let decoded: ReturnType<typeof decodeAccountCommand | typeof decodeLogOp>

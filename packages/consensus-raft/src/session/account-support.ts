@@ -1,4 +1,4 @@
-import { Tables } from '@cluster/accounts'
+import { ACCOUNTS_VERSION, type Command, Tables, UPGRADE_REQUEST } from '@cluster/accounts'
 import {
   type AbortOptions,
   type Clock,
@@ -11,18 +11,24 @@ import {
 } from '@cluster/interface'
 import type { RaftNode } from '@cluster/raft'
 import { within } from '@cluster/runtime'
-import { isAccountCommand } from '../log/account-command.ts'
+import { encodeAccountCommand, isAccountCommand } from '../log/account-command.ts'
 import type { RaftRemote } from '../remote.ts'
 
 const PROBE_TIMEOUT_MS = 5_000
+
+const UPGRADE = JSON.stringify({ type: 'version', version: ACCOUNTS_VERSION } satisfies Command)
+const UPGRADE_ENTRY = Buffer.from(encodeAccountCommand(UPGRADE))
+
+type Propose<T> = (commands: readonly string[]) => Promise<T>
 
 const createsAccount = (command: string): boolean => JSON.parse(command)?.type === 'account'
 
 export interface AccountSupportDeps {
   readonly raft: Pick<RaftNode, 'id' | 'status' | 'appliedIndex' | 'entriesAfter'>
   readonly state: { readonly rows: Rows }
-  readonly remote: Pick<RaftRemote, 'accountSupport'>
+  readonly remote: Pick<RaftRemote, 'accountSupport' | 'accountsVersion'>
   readonly requireCredentials?: SessionHooks['requireCredentials']
+  readonly prepareAccountsUpgrade?: SessionHooks['prepareAccountsUpgrade']
   readonly clock: Clock
 }
 
@@ -36,6 +42,7 @@ export class AccountSupport {
   /** The peers that are being added without a check, and the number of first commands that are being proposed. */
   readonly #entering: PeerId[] = []
   #starting = 0
+  #upgrading = 0
 
   constructor(deps: AccountSupportDeps) {
     this.#deps = deps
@@ -46,13 +53,12 @@ export class AccountSupport {
    * Runs `propose`. The first command needs all members to support accounts. Before the first account, they must also
    * require credentials, since any of them could miss the commit. Throws ACCOUNTS_UNSUPPORTED.
    */
-  async proposing<T>(commands: readonly string[], propose: () => Promise<T>, options: AbortOptions): Promise<T> {
-    if (this.#tables.isEnabled || (this.#tables.isInUse && !commands.some(createsAccount))) return propose()
+  async proposing<T>(commands: readonly string[], propose: Propose<T>, options: AbortOptions): Promise<T> {
+    if (commands.length === 1 && commands[0] === UPGRADE_REQUEST) return this.#upgrade(propose, options)
+    if (this.#tables.isEnabled || (this.#tables.isInUse && !commands.some(createsAccount))) return propose(commands)
     this.#starting++
     try {
-      const { configuration, committedConfiguration } = this.#deps.raft.status()
-      const members = [...configuration.servers, ...committedConfiguration.servers].map(({ id }) => id)
-      const peers = [...new Set([...members, ...this.#entering])]
+      const peers = this.#peers()
       const why = await faultsOf(peers, (peer) => this.#faultOf(peer, options), options)
       if (why) throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why: `cannot use accounts or named pins: ${why}` })
       // A second round, so that the usual refusals change nothing.
@@ -62,7 +68,7 @@ export class AccountSupport {
         throw new ClusterError('ACCOUNTS_UNSUPPORTED', {
           why: `cannot create the first account: ${open}. The other members already require credentials, so repeat the command`,
         })
-      return await propose()
+      return await propose(commands)
     } finally {
       this.#starting--
     }
@@ -82,10 +88,61 @@ export class AccountSupport {
         throw new ClusterError('ACCOUNTS_UNSUPPORTED', {
           why: `this cluster uses accounts or named pins, but ${fault}`,
         })
+      const isUpgraded =
+        this.#tables.version > 1 ||
+        this.#upgrading > 0 ||
+        raft.entriesAfter(raft.appliedIndex).some(({ data }) => UPGRADE_ENTRY.equals(data))
+      if (isUpgraded)
+        await this.#prepareUpgrade([peer], `this cluster uses version ${ACCOUNTS_VERSION} of accounts`, options)
       await admit()
     } finally {
       this.#entering.splice(this.#entering.indexOf(peer), 1)
     }
+  }
+
+  #peers(): readonly PeerId[] {
+    const { configuration, committedConfiguration } = this.#deps.raft.status()
+    const members = [...configuration.servers, ...committedConfiguration.servers].map(({ id }) => id)
+    return [...new Set([...members, ...this.#entering])]
+  }
+
+  /** Switches the cluster to the latest version of the accounts. Throws ACCOUNTS_UNSUPPORTED. */
+  async #upgrade<T>(propose: Propose<T>, options: AbortOptions): Promise<T> {
+    if (this.#tables.version >= ACCOUNTS_VERSION) return propose([UPGRADE])
+    const what = `this needs version ${ACCOUNTS_VERSION} of accounts on all members`
+    // While a member is known to stand in the way, these attempts must not keep other peers of its release from joining.
+    await this.#assertSupport(this.#peers(), what, options)
+    this.#upgrading++
+    try {
+      const prepared = new Set<PeerId>()
+      // Another leader may have added a member in the meantime.
+      for (let peers = this.#peers(); peers.length > 0; peers = this.#peers().filter((peer) => !prepared.has(peer))) {
+        await this.#prepareUpgrade(peers, what, options)
+        for (const peer of peers) prepared.add(peer)
+      }
+      return await propose([UPGRADE])
+    } finally {
+      this.#upgrading--
+    }
+  }
+
+  /** A prepared peer can no longer be downgraded, so none is prepared unless all support the version. */
+  async #prepareUpgrade(peers: readonly PeerId[], what: string, options: AbortOptions): Promise<void> {
+    await this.#assertSupport(peers, what, options)
+    const prepare = async (peer: PeerId) => void (await this.#deps.prepareAccountsUpgrade?.(peer, options))
+    const why = await faultsOf(peers, prepare, options)
+    if (why) throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why: `${what}, but ${why}` })
+  }
+
+  async #assertSupport(peers: readonly PeerId[], what: string, options: AbortOptions): Promise<void> {
+    const { raft, remote, clock } = this.#deps
+    const ask = async (peer: PeerId) => {
+      if (peer === raft.id) return undefined
+      const version = await within(clock, PROBE_TIMEOUT_MS, options, async (to) => remote.accountsVersion?.(peer, to))
+      return (version ?? 1) < ACCOUNTS_VERSION ? `${peer} runs an earlier release` : undefined
+    }
+    const why = await faultsOf(peers, ask, options)
+    if (why) throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why: `${what}, but ${why}` })
   }
 
   async #close(peer: PeerId, options: AbortOptions): Promise<undefined> {

@@ -44,6 +44,7 @@ export interface RaftConsensusDeps extends AutopilotDeps {
   readonly logger: Logger
   readonly tracing?: Tracing | undefined
   readonly requireCredentials?: AccountSupportDeps['requireCredentials']
+  readonly prepareAccountsUpgrade?: AccountSupportDeps['prepareAccountsUpgrade']
   /** Called on the leader with the commit latency of each write, in milliseconds. */
   readonly onCommit?: ((ms: number) => void) | undefined
   /** How long a write is retried; 0 retries until its signal aborts. */
@@ -417,7 +418,7 @@ export class RaftConsensus implements Consensus {
   async #proposeCommands(commands: readonly string[], options: AbortOptions): Promise<Committed> {
     const { raft, clock, onCommit } = this.#deps
     const from = clock.monotonic()
-    const propose = () => raft.propose(commands.map(encodeAccountCommand), options)
+    const propose = (checked: readonly string[]) => raft.propose(checked.map(encodeAccountCommand), options)
     // The cast is safe: see `#propose`.
     const results = (await this.#accountSupport.proposing(commands, propose, options)) as readonly ApplyOutcome[]
     onCommit?.(clock.monotonic() - from)

@@ -70,7 +70,7 @@ export interface RaftSession extends ConsensusSession {
 export async function openRaftSession(
   deps: RaftSessionDeps,
   settings: RaftSessionSettings,
-  { journal, stopWork, onTrace, requireCredentials, tags = () => ({}) }: SessionHooks,
+  { journal, stopWork, onTrace, requireCredentials, prepareAccountsUpgrade, tags = () => ({}) }: SessionHooks,
   bootstrap?: Configuration,
 ): Promise<RaftSession> {
   const { self, clock, random, logger } = deps
@@ -106,7 +106,7 @@ export async function openRaftSession(
     logger: logger.child('cluster'),
   })
   const quarantine = new Quarantine({ ...deps, state, raft, raftGate, membership, comparison, stopWork })
-  return sessionOf({ ...deps, requireCredentials }, settings, {
+  return sessionOf({ ...deps, requireCredentials, prepareAccountsUpgrade }, settings, {
     raft,
     state,
     watch,
@@ -138,7 +138,7 @@ interface Components {
 }
 
 function sessionOf(
-  deps: RaftSessionDeps & Pick<RaftConsensusDeps, 'requireCredentials'>,
+  deps: RaftSessionDeps & Pick<RaftConsensusDeps, 'requireCredentials' | 'prepareAccountsUpgrade'>,
   settings: RaftSessionSettings,
   components: Components,
 ): RaftSession {

@@ -23,21 +23,24 @@ import {
   type QuotaChange,
   type RequestPage,
   type RequestQuery,
+  type TokenApi,
   type TokenOptions,
 } from '@cluster/interface'
 import { logAccountChange } from '../common/log-lines.ts'
 import { formatOperation, newOperation } from '../history/operation.ts'
 import type { AccountDeps } from './deps.ts'
+import { upgradeIfSupported } from './leader/upgrade.ts'
 import { RateLimiter } from './rate-limiter.ts'
 import { publicPage } from './shapes.ts'
 import { assertMayEnable } from './steps.ts'
-import { authenticate, createToken, listTokens, revokeToken } from './tokens.ts'
+import type { TokenUses } from './token-uses.ts'
+import { authenticate, Tokens } from './tokens.ts'
 
 const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
-export function accountOf({ store }: AccountDeps, { name, createdAt, quota }: StoredAccount): Account {
-  const { latest: _, history: __, ...usage } = store.tables.usage(name)
-  return { name, createdAt, quota, usage }
+export function accountOf({ store }: AccountDeps, { name, createdAt, quota, suspendedAt }: StoredAccount): Account {
+  const { latest, history, credit, ...usage } = store.tables.usage(name)
+  return { name, createdAt, quota, usage, ...(suspendedAt !== undefined && { suspendedAt }) }
 }
 
 function checkLimits(limits: QuotaChange): void {
@@ -56,16 +59,19 @@ function checkLimits(limits: QuotaChange): void {
 /** What administrators do with accounts, and the checks that the APIs need to let a client in. */
 export class Accounts implements AccountsApi {
   readonly #deps: AccountDeps
+  readonly #uses: TokenUses
   readonly #rates: RateLimiter
   readonly #listeners = new Set<() => void>()
   /** Cached, so that a request without credentials never depends on a readable store. */
   #isEnabled: boolean
 
-  constructor(deps: AccountDeps) {
+  constructor(deps: AccountDeps, uses: TokenUses) {
     const { store, consensus, clock } = deps
     this.#deps = deps
+    this.#uses = uses
     this.#rates = new RateLimiter(clock)
     this.#isEnabled = store.tables.isEnabled
+    if (store.tables.version > 1) deps.credentials.upgraded()
     const notify = () => {
       for (const listener of this.#listeners) listener()
     }
@@ -73,6 +79,7 @@ export class Accounts implements AccountsApi {
     consensus.accountLog?.onRows((writes) => {
       if (writes !== undefined && !writes.some(({ key }) => subjectOfKey(key) === 'access')) return
       this.#isEnabled = store.tables.isEnabled
+      if (store.tables.version > 1) deps.credentials.upgraded()
       notify()
     })
   }
@@ -137,8 +144,11 @@ export class Accounts implements AccountsApi {
     await deps.policy.catchUp(options)
     if (store.find(name) !== undefined) throw new ClusterError('ACCOUNT_EXISTS', { account: name })
     assertMayEnable(store.tables, options)
+    const isFirst = !store.tables.isEnabled
     await store.commit({ type: 'account', account: { name, createdAt: Math.round(clock.now()), quota } }, options)
     logAccountChange(deps, 'account created', { account: name, ...quota }, options)
+    // The leader would get to this within seconds, but the account's first requests may come sooner.
+    if (isFirst) await upgradeIfSupported(deps, options)
     return this.get(name, options)
   }
 
@@ -159,7 +169,7 @@ export class Accounts implements AccountsApi {
     const started = newOperation(deps, 'remove-account', { ...options, hasGrace: true })
     const operation = formatOperation(started)
     const to = options.signal ? { signal: options.signal } : {}
-    const tokens = (await listTokens(deps, name, to)).filter(({ revokedAt }) => revokedAt === undefined)
+    const tokens = (await this.tokens(name, to)).filter(({ revokedAt }) => revokedAt === undefined)
     await store.commitAll(
       tokens.map(({ id }) => ({ type: 'revoke', id, at: Math.round(clock.now()) })),
       to,
@@ -178,17 +188,33 @@ export class Accounts implements AccountsApi {
     return removal
   }
 
-  async tokens(account?: string, options: AbortOptions = {}): Promise<readonly AccessToken[]> {
-    await (account === undefined ? this.#deps.whenReadable(options) : this.get(account, options))
-    return listTokens(this.#deps, account, options)
+  async setSuspended(name: string, isSuspended: boolean, options: ChangeOptions = {}): Promise<Account> {
+    const deps = this.#deps
+    await this.#assertChangeable(name, options)
+    const at = Math.round(deps.clock.now())
+    await deps.store.commit(isSuspended ? { type: 'suspend', name, at } : { type: 'resume', name }, options)
+    logAccountChange(deps, isSuspended ? 'account suspended' : 'account resumed', { account: name }, options)
+    return this.get(name, options)
   }
 
-  createToken(token: TokenOptions, options: ChangeOptions = {}): Promise<NewAccessToken> {
-    return createToken(this.#deps, token, options)
+  tokensFor(holder?: AccessToken): TokenApi {
+    return new Tokens(this.#deps, this.#uses, holder)
   }
 
-  revokeToken(id: string, options: ChangeOptions = {}): Promise<AccessToken> {
-    return revokeToken(this.#deps, id, options)
+  recordUse(id: string): void {
+    this.#uses.record(id)
+  }
+
+  tokens(account?: string, options?: AbortOptions): Promise<readonly AccessToken[]> {
+    return this.tokensFor().list(account, options)
+  }
+
+  createToken(token: TokenOptions, options?: ChangeOptions): Promise<NewAccessToken> {
+    return this.tokensFor().create(token, options)
+  }
+
+  revokeToken(id: string, options?: ChangeOptions): Promise<AccessToken> {
+    return this.tokensFor().revoke(id, options)
   }
 
   async requests(query: RequestQuery, options: AbortOptions = {}): Promise<RequestPage> {

@@ -16,9 +16,10 @@ const TIMEOUT_MS = 5_000
 
 export interface CredentialPolicyDeps {
   readonly self: PeerId
-  readonly remote: Pick<RemotePeers, 'requireCredentials'>
+  readonly remote: Pick<RemotePeers, 'requireCredentials' | 'prepareAccountsUpgrade'>
   readonly requiresCredentials?: boolean | undefined
   readonly onCredentialsRequired?: (() => Promise<void>) | undefined
+  readonly onAccountsUpgrade?: (() => Promise<void>) | undefined
   readonly clock: Clock
 }
 
@@ -33,6 +34,8 @@ export class CredentialPolicy {
   /** By connection, since a peer that reconnects may have lost its disk. */
   readonly #confirmations = new WeakMap<object, Promise<void>>()
   #isRequired: boolean
+  #isUpgraded = false
+  #preparation: Promise<void> | undefined
 
   constructor(deps: CredentialPolicyDeps) {
     this.#deps = deps
@@ -56,23 +59,45 @@ export class CredentialPolicy {
     await onCredentialsRequired?.()
   }
 
-  /** Delays the call of a member until that member requires credentials, since it may act for an anonymous client. */
+  /** Resolves once earlier releases refuse the data of `peer`, which may be this one. They would let in the wrong clients. */
+  async prepareUpgradeOf(peer: PeerId, options: AbortOptions = {}): Promise<void> {
+    const { self, remote, clock, onAccountsUpgrade } = this.#deps
+    if (peer !== self) return within(clock, TIMEOUT_MS, options, (to) => remote.prepareAccountsUpgrade(peer, to))
+    this.#preparation ??= onAccountsUpgrade?.().catch((err: unknown) => {
+      this.#preparation = undefined
+      throw err
+    })
+    await this.#preparation
+  }
+
+  /** Call this once the cluster has the latest version of the accounts. */
+  upgraded(): void {
+    this.#isUpgraded = true
+  }
+
+  /**
+   * Delays the call of a member until that member requires credentials, since it may act for an anonymous client. A
+   * member that has lost its disk may also have come back with an earlier release, whose calls are refused.
+   */
   confirm({ from, name, connection }: IncomingCall): Promise<void> | undefined {
-    if (name === 'Cluster.RequireCredentials') return undefined
+    if (name === 'Cluster.RequireCredentials' || name === 'Cluster.PrepareAccountsV2') return undefined
     const known = this.#confirmations.get(connection)
     if (known !== undefined) return known
-    const confirmation = this.requireOf(from).catch((err: unknown) => {
-      this.#confirmations.delete(connection)
-      if (lacksMethod(err))
-        throw new ClusterError('ACCOUNTS_UNSUPPORTED', {
-          why: `this cluster uses accounts, but ${from} does not support them`,
+    const prepare = () => (this.#isUpgraded ? this.prepareUpgradeOf(from) : undefined)
+    const confirmation = this.requireOf(from)
+      .then(prepare)
+      .catch((err: unknown) => {
+        this.#confirmations.delete(connection)
+        if (lacksMethod(err))
+          throw new ClusterError('ACCOUNTS_UNSUPPORTED', {
+            why: `this cluster uses accounts, but ${from} does not support ${this.#isUpgraded ? 'their current version' : 'them'}`,
+          })
+        // The caller retries after this error, and knows that nothing was written.
+        throw new ClusterError('PEER_UNREACHABLE', {
+          peer: from,
+          attempts: [{ address: `/p2p/${from}`, error: errorText(err) }],
         })
-      // The caller retries after this error, and knows that nothing was written.
-      throw new ClusterError('PEER_UNREACHABLE', {
-        peer: from,
-        attempts: [{ address: `/p2p/${from}`, error: errorText(err) }],
       })
-    })
     this.#confirmations.set(connection, confirmation)
     return confirmation
   }

@@ -1,15 +1,26 @@
-import type { AbortOptions, AccountsApi, AccountView, OperationSummary, Scope, Startable } from '@cluster/interface'
+import type {
+  AbortOptions,
+  AccessToken,
+  AccountsApi,
+  AccountView,
+  OperationSummary,
+  Scope,
+  Startable,
+} from '@cluster/interface'
 import type { AccountRestore, AccountUndo } from '../pins/index.ts'
 import { Accounts } from './admin.ts'
 import type { AccountDeps, AccountServiceDeps } from './deps.ts'
 import { requestCleanup } from './leader/cleanup.ts'
+import { accountsUpgrade } from './leader/upgrade.ts'
 import { RequestWatcher } from './leader/watcher.ts'
 import { withAccountOperations } from './operations.ts'
 import { ProgressReporter } from './progress.ts'
 import { accountRestore, accountUndo } from './restore.ts'
 import { AccountStore } from './store.ts'
+import { TokenUses } from './token-uses.ts'
 import { RequestFeed } from './view/events.ts'
 import { AccountRequests } from './view/requests.ts'
+import { addWithToken } from './view/token-upload.ts'
 import type { RunningBytes } from './view/uploads.ts'
 import { accountView } from './view/view.ts'
 
@@ -17,7 +28,7 @@ const VIEWS_MAX = 10_000
 
 /** Accounts, their tokens and their pin requests (docs/operations/accounts.md). */
 export class AccountService {
-  readonly api: AccountsApi
+  readonly api: Required<AccountsApi>
   readonly progress: ProgressReporter
   readonly restore: AccountRestore
   readonly undo: AccountUndo
@@ -31,12 +42,15 @@ export class AccountService {
   constructor(given: AccountServiceDeps) {
     const deps = { ...given, store: new AccountStore(given) }
     this.#deps = deps
-    this.api = new Accounts(deps)
+    const uses = new TokenUses(deps)
+    this.api = new Accounts(deps, uses)
     this.progress = new ProgressReporter(deps)
     this.restore = accountRestore(deps)
     this.undo = accountUndo(deps)
     this.#feed = new RequestFeed(deps)
-    this.tasks = deps.consensus.accountLog ? [new RequestWatcher(deps, this.progress), requestCleanup(deps)] : []
+    this.tasks = deps.consensus.accountLog
+      ? [new RequestWatcher(deps, this.progress), requestCleanup(deps), accountsUpgrade(deps), uses.task]
+      : []
   }
 
   viewOf(account: string, scopes: readonly Scope[]): AccountView {
@@ -48,6 +62,10 @@ export class AccountService {
     const view = accountView(requests, { feed: this.#feed, running: this.#running })
     this.#views.set(key, view)
     return view
+  }
+
+  uploadViewOf(token: AccessToken): AccountView {
+    return { ...this.viewOf(token.account, []), add: addWithToken(this.#deps, this.#running, token) }
   }
 
   withOperations(

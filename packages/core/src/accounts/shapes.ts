@@ -16,7 +16,8 @@ import {
 } from '@cluster/interface'
 
 export function publicRequest(request: StoredRequest): PinRequest {
-  const { state, replaces, replacedBy, retiredIn, isSizeFinal, isWrapped, isRestored, ...rest } = request
+  const { state, replaces, replacedBy, retiredIn, isSizeFinal, isWrapped, isRestored, sharesCharge, credit, ...rest } =
+    request
   return state === 'released' ? { ...rest, isFinal: true } : rest
 }
 

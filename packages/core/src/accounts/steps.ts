@@ -33,19 +33,25 @@ export function stepsOfLine({ store: { tables }, clock }: AccountDeps, line: Bac
     account: { phase, key: name, line },
   })
   if ('account' in line) {
-    const { name, quota } = line.account
+    const { name, quota, suspendedAt } = line.account
     const stored = tables.account(name)
     const isSame =
-      stored !== undefined && !stored.isClosed && QUOTA_NAMES.every((key) => stored.quota[key] === quota[key])
+      stored !== undefined &&
+      !stored.isClosed &&
+      (suspendedAt === undefined || stored.suspendedAt !== undefined) &&
+      QUOTA_NAMES.every((key) => stored.quota[key] === quota[key])
     return isSame ? [] : [step('accounts', name, stored === undefined)]
   }
   if ('token' in line) {
     const stored = tables.token(line.token.id)
-    const isSame = stored !== undefined && (stored.revokedAt !== undefined || line.token.revokedAt === undefined)
+    const isSame =
+      stored !== undefined && (tables.revokedAt(stored) !== undefined || line.token.revokedAt === undefined)
     return isSame ? [] : [step('tokens', line.token.id, stored === undefined)]
   }
   const { request } = line
   const stored = tables.request(request.account, request.id)
+  // A failure in the backup must not release what has been requested again since.
+  if (line.error !== undefined && stored !== undefined) return []
   const isPresent = stored !== undefined && stored.state === undefined
   if (isPresent && differingOptions(stored, request).length === 0) return []
   if (request.expiresAt !== undefined && request.expiresAt <= clock.now())
@@ -74,7 +80,8 @@ export function restoreSteps(deps: AccountDeps, { isAdmin }: { readonly isAdmin:
       const { operation } = options
       if (request !== undefined) return { commands: [{ type: 'remove', ...request, operation }] }
       if (line === undefined) return { commands: [] }
-      if ('token' in line) return { commands: [restoreCommandOf(line)] }
+      if ('token' in line || ('request' in line && line.error !== undefined))
+        return { commands: [restoreCommandOf(line)] }
       if ('account' in line) {
         assertMayEnable(deps.store.tables, options)
         return { commands: [{ type: 'account', account: line.account, isRestore: true, operation }] }

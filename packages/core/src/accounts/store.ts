@@ -1,4 +1,12 @@
-import { ACCOUNT_NAME, type Command, type Outcome, type StoredAccount, Tables } from '@cluster/accounts'
+import {
+  ACCOUNT_NAME,
+  type Command,
+  type Outcome,
+  type StoredAccount,
+  Tables,
+  UPGRADE_REQUEST,
+  versionOf,
+} from '@cluster/accounts'
 import {
   type AbortOptions,
   ADMIN_ACCOUNT,
@@ -64,6 +72,15 @@ export class AccountStore {
     if (!this.tables.isInUse) await log.commit([], signal && { signal })
   }
 
+  /** Switches the cluster to the latest version of the accounts. Throws ACCOUNTS_UNSUPPORTED unless all members can. */
+  async upgrade({ signal }: AbortOptions): Promise<void> {
+    const [text = '{}'] = await this.writableLog().commit([UPGRADE_REQUEST], signal && { signal })
+    const { refusal }: Outcome = JSON.parse(text)
+    if (refusal === undefined) return
+    const why = 'this needs version 2 of accounts on all members, but the leader runs an earlier release'
+    throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why })
+  }
+
   /** Commits one command, and throws its refusal. */
   async commit(command: Command, options: AbortOptions): Promise<Outcome> {
     const [outcome = {}] = await this.commitAll([command], options)
@@ -74,6 +91,8 @@ export class AccountStore {
   async commitAll(commands: readonly Command[], { signal }: AbortOptions): Promise<readonly Outcome[]> {
     if (commands.length === 0) return []
     const log = this.writableLog()
+    const { version } = this.tables
+    if (commands.some((command) => versionOf(command) > version)) await this.upgrade(signal ? { signal } : {})
     if (commands.some(({ type }) => type === 'put')) this.#deps.capacity.assertStateRoom()
     const members = this.#deps.peerSet.storagePeers()
     const update: readonly Command[] =

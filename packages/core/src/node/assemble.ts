@@ -57,6 +57,7 @@ export async function assemblePeer<Session extends ConsensusSession>(
       journal,
       stopWork: () => work.run(),
       requireCredentials: (peer, options) => credentials.requireOf(peer, options),
+      prepareAccountsUpgrade: (peer, options) => credentials.prepareUpgradeOf(peer, options),
       onTrace: traced?.record,
       tags: () => ownTags,
       presentPeers: (name) => metricStore.present(name),

@@ -1,5 +1,6 @@
 import type {
   AbortOptions,
+  AccessToken,
   AccountsApi,
   AccountView,
   AddedOutput,
@@ -71,7 +72,7 @@ type Api = Required<ClusterApi>
 
 /** The API of a cluster peer: a facade, which passes each call to the service of its capability. */
 export class Cluster implements ClusterApi, Startable {
-  readonly accounts: AccountsApi
+  readonly accounts: Required<AccountsApi>
   readonly gatewaySource: GatewaySource
   readonly sites: SiteApi
   readonly takedowns: TakedownApi
@@ -116,6 +117,10 @@ export class Cluster implements ClusterApi, Startable {
 
   viewOf(account: string, scopes: readonly Scope[]): AccountView {
     return this.#services.accounts.viewOf(account, scopes)
+  }
+
+  uploadViewOf(token: AccessToken): AccountView {
+    return this.#services.accounts.uploadViewOf(token)
   }
 
   id(options?: AbortOptions): Promise<PeerInfo> {

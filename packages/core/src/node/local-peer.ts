@@ -51,6 +51,14 @@ export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer 
     deps.policy.allowsRemoteGc
       ? content.collectHere(options)
       : Promise.reject(new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Cluster.RepoGCLocal' }))
+  /** Without raft, any peer can make the calls for accounts. With raft, so can another cluster that has the same secret. */
+  const policyFor = (from: string) => {
+    const { isCaughtUp, isEnabled } = services.accounts.api
+    const isForeign = isCaughtUp && !isEnabled && !consensus.peers.isTrusted(from)
+    if (consensus.accountLog === undefined || isForeign)
+      throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why: `${self} belongs to another cluster` })
+    return deps.credentials
+  }
   return {
     id(options) {
       // The caller may be about to reject a pin because it lacks this peer's metrics.
@@ -106,14 +114,8 @@ export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer 
     readReplica: (request, options) => deps.replicas.reader.readHere(request, options),
     repoGcLocal: collect,
     repoGcForced: (options) => collect({ ...options, isForced: true }),
-    async requireCredentials({ from }) {
-      // Without raft, any peer can make this call. With raft, so can another cluster that has the same secret.
-      const { isCaughtUp, isEnabled } = services.accounts.api
-      const isForeign = isCaughtUp && !isEnabled && !consensus.peers.isTrusted(from)
-      if (consensus.accountLog === undefined || isForeign)
-        throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why: `${self} belongs to another cluster` })
-      await deps.credentials.requireOf(self)
-    },
+    requireCredentials: async ({ from }) => policyFor(from).requireOf(self),
+    prepareAccountsUpgrade: async ({ from }) => policyFor(from).prepareUpgradeOf(self),
     progress: (questions, options) => services.accounts.progress.report(questions, options),
     webhooks: async (question) => deps.host.webhooks?.(question) ?? '',
     pinSizes: (cids) => deps.capacity.sizes.answer(cids),

@@ -83,6 +83,11 @@ export interface PeerAdapters extends RaftAdapters {
    * called repeatedly, also before the pinset is open. Without it, a restarted peer knows only what its log says.
    */
   onCredentialsRequired?: () => Promise<void>
+  /**
+   * Called before the log gets account commands that earlier releases would skip, and may be called again after a
+   * restart. Once it resolves, those releases must not be run on this peer's data.
+   */
+  onAccountsUpgrade?: () => Promise<void>
   /** Whether the peer refuses anonymous requests from its start, for example after `onCredentialsRequired`. */
   requiresCredentials?: boolean
   /** Free bytes on the disk that holds the blocks, if known. `createPeer` asks the connector by default. */

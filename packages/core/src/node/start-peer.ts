@@ -133,7 +133,7 @@ async function open<Session extends ConsensusSession>(
   { stops, signal }: { stops: Stops; signal: AbortSignal },
 ) {
   const { self, network, remote, settings, clock, logger } = context
-  const { ipfs, listeners, requiresCredentials, onCredentialsRequired } = options
+  const { ipfs, listeners, requiresCredentials, onCredentialsRequired, onAccountsUpgrade } = options
   const webhooks = new WebhooksSlot()
   stops.add(() => webhooks.close())
   const provider = consensus(context)
@@ -147,13 +147,22 @@ async function open<Session extends ConsensusSession>(
   }
   const isConnected = (peer: string) => network.connections.isConnected(peer)
   const subscribers: Subscribers = new Map()
-  const credentials = new CredentialPolicy({ self, remote, clock, requiresCredentials, onCredentialsRequired })
+  const credentials = new CredentialPolicy({
+    self,
+    remote,
+    clock,
+    requiresCredentials,
+    onCredentialsRequired,
+    onAccountsUpgrade,
+  })
   const server = network.serve({
     handlers: peerHandlers(() => served().local, {
       handshake: provider.handshake?.bind(provider),
       deliver: (from, topic, data) => subscribers.get(topic)?.(data, from),
       requireCredentials: () =>
         provider.supportsAccounts && serving === undefined ? credentials.requireOf(self) : undefined,
+      prepareAccountsUpgrade: () =>
+        provider.supportsAccounts && serving === undefined ? credentials.prepareUpgradeOf(self) : undefined,
     }),
     isTrusted: (peer) => served().session.peers.isTrusted(peer),
     beforeCall: (call) =>

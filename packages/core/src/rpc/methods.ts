@@ -408,6 +408,14 @@ export const peerMethods = defineMethods({
     reply: empty(),
     access: 'open',
   }),
+  /** Makes the peer mark its data as needing version 2 of the accounts. It is served like `RequireCredentials`. */
+  'Cluster.PrepareAccountsV2': unary({
+    ...small,
+    as: 'prepareAccountsUpgrade',
+    arg: empty(),
+    reply: empty(),
+    access: 'open',
+  }),
   /** Reports how far the peer has got with pins that accounts wait for. */
   'PinTracker.Progress': unary({
     as: 'progress',

@@ -26,6 +26,8 @@ export interface RemotePeers extends Callers<PeerMethods> {
   logEntries(peer: PeerId, entries: readonly Uint8Array[], options?: AbortOptions): Promise<number | undefined>
   logCommands(peer: PeerId, commands: readonly string[], options?: AbortOptions): Promise<Committed>
   accountSupport(peer: PeerId, options?: AbortOptions): Promise<'supported' | 'earlier' | 'go'>
+  /** The latest version of the accounts that the peer supports, or 0. */
+  accountsVersion(peer: PeerId, options?: AbortOptions): Promise<number>
 }
 
 /** The server side of the peer RPC. Authorization is checked before these methods are called. */

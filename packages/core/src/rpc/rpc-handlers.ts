@@ -11,6 +11,7 @@ export interface EarlyHandlers {
   readonly deliver?: (from: PeerId, topic: string, data: Uint8Array) => void
   /** Returns undefined to leave the call to the local peer. */
   readonly requireCredentials?: () => Promise<void> | undefined
+  readonly prepareAccountsUpgrade?: () => Promise<void> | undefined
 }
 
 const starting = (): never => {
@@ -20,12 +21,14 @@ const starting = (): never => {
 /** Creates the RPC handlers, which delegate to the local peer. `local` may throw while the peer is starting. */
 export function peerHandlers(
   local: () => LocalPeer,
-  { handshake = starting, deliver, requireCredentials }: EarlyHandlers = {},
+  { handshake = starting, deliver, requireCredentials, prepareAccountsUpgrade }: EarlyHandlers = {},
 ): Required<Handlers<PeerMethods>> {
   return {
     ...answers(peerMethods, local),
     'Cluster.RequireCredentials': async (_, context) =>
       noReply(requireCredentials?.() ?? local().requireCredentials(context)),
+    'Cluster.PrepareAccountsV2': async (_, context) =>
+      noReply(prepareAccountsUpgrade?.() ?? local().prepareAccountsUpgrade(context)),
     'Cluster.IDStream': async function* (_, context) {
       yield await local().info(context)
     },
@@ -72,7 +75,7 @@ export function peerHandlers(
       if (peer.logCommands !== undefined) return peer.logCommands(commands, context)
       throw new ClusterError('CONSENSUS_UNSUPPORTED', { what: 'change accounts', capability: 'accounts' })
     },
-    'Consensus.Features': async () => ['accounts'],
+    'Consensus.Features': async () => ['accounts', 'accounts-v2'],
     'Consensus.Standing': async (theirs, { from }) => handshake(from, theirs),
   }
 }

@@ -43,12 +43,17 @@ export function createRemotePeers(client: PeerClient): RemotePeers {
         throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why: `cannot use accounts or named pins: ${why}` })
       }),
     async accountSupport(peer, options) {
-      const features = await client.call(peer, 'Consensus.Features', undefined, options).catch((err: unknown) => {
-        if (!lacksMethod(err)) throw err
-      })
-      return features?.includes('accounts') ? 'supported' : client.isOurs(peer) ? 'earlier' : 'go'
+      return (await accountsVersion(client, peer, options)) > 0 ? 'supported' : client.isOurs(peer) ? 'earlier' : 'go'
     },
+    accountsVersion: (peer, options) => accountsVersion(client, peer, options),
   }
+}
+
+async function accountsVersion(client: PeerClient, peer: PeerId, options?: AbortOptions): Promise<number> {
+  const features = await client.call(peer, 'Consensus.Features', undefined, options).catch((err: unknown) => {
+    if (!lacksMethod(err)) throw err
+  })
+  return features?.includes('accounts-v2') ? 2 : features?.includes('accounts') ? 1 : 0
 }
 
 async function log(

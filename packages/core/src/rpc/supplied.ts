@@ -47,6 +47,7 @@ export const completeRemotePeers = (remote: SuppliedRemotePeers): RemotePeers =>
     logEntries: async () => undefined,
     logCommands: () => Promise.reject(lacking('Consensus.LogCommands')),
     accountSupport: async () => 'earlier',
+    accountsVersion: async () => 0,
   })
 
 export const completeLocalPeer = (local: SuppliedLocalPeer): LocalPeer =>

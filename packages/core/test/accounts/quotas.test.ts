@@ -1,4 +1,12 @@
-import { type AccountView, type AddOptions, type GlobalPinInfo, pinOf, TrackerStatus } from '@cluster/interface'
+import {
+  type AccountView,
+  type AddOptions,
+  type GlobalPinInfo,
+  nanosOf,
+  pinOf,
+  TrackerStatus,
+  UPLOAD_FOR,
+} from '@cluster/interface'
 import { eventually, VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { promptSources } from '../../src/accounts/view/uploads.ts'
@@ -143,4 +151,14 @@ it('a bulk change removes nothing after a pin has exceeded the quota', async () 
   const results = await flat(alice.bulk?.(lines(), { maxRemovals: 1 }))
   expect(results).toMatchObject([{ code: 'QUOTA_EXCEEDED' }, { error: expect.stringContaining('not removed') }])
   expect(await cidsOf(alice)).toEqual([a])
+})
+
+it('an upload for a named pin may use the room of the version that it displaces', async () => {
+  const { cluster } = await onePeer()
+  const alice = await account(cluster, 'alice', { pins: 1, bytes: 20 * KIB })
+  const temporary = { metadata: { [UPLOAD_FOR]: 'site' }, expireAt: nanosOf(Date.now() + 60_000) }
+  await reaches(alice, (await alice.requests.set({ name: 'site', cid: a })).id, 'pinned')
+  await expect(upload(alice, 15, 'next')).rejects.toMatchObject({ code: 'QUOTA_EXCEEDED' })
+  const [{ cid = '' } = {}] = await upload(alice, 15, 'next', temporary)
+  await reaches(alice, (await alice.requests.set({ name: 'site', cid })).id, 'pinned')
 })

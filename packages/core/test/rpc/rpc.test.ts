@@ -167,6 +167,9 @@ class RecordingPeer implements LocalPeer {
   async invitations() {
     return [{ id: 'a1', peer: PEERS[0], state: 'used', expiresAt: 5, uses: 1, usedBy: [PEERS[1]] } as const]
   }
+  async prepareAccountsUpgrade() {
+    return undefined
+  }
   async requireCredentials() {
     return undefined
   }
@@ -440,6 +443,8 @@ describe('peer RPC', () => {
     for (const id of ['a1', 'b2'])
       expect(await remote.revokeInvitation(to, id)).toEqual(await local.revokeInvitation(id))
     await expect(remote.requireCredentials(to)).resolves.toBeUndefined()
+    await expect(remote.prepareAccountsUpgrade(to)).resolves.toBeUndefined()
+    expect(await remote.accountsVersion(to)).toBe(2)
     expect(await remote.webhooks(to, 'events')).toBe('about events')
     expect(await remote.overview(to)).toEqual(OVERVIEW)
     expect(local.calls).toEqual([['explain', cidOf(1)], ['overview']])

@@ -33,7 +33,15 @@ interface Permit {
 
 const keyOf = ({ account, id }: StoredRequest): string => `${account} ${id}`
 const rank = (factor: number): number => (factor < 0 ? Infinity : factor)
-const bytesOf = (requests: readonly StoredRequest[]): number => requests.reduce((sum, { size = 0 }) => sum + size, 0)
+const isReplacement = ({ replaces, keep }: StoredRequest): boolean => (replaces ?? keep) !== undefined
+
+/** A CID is charged once. Only requests from before the cluster had version 2 are charged by themselves. */
+function bytesOf(requests: readonly StoredRequest[]): number {
+  const charged = requests.filter(({ sharesCharge, state }) => !sharesCharge || state !== 'retired')
+  const groups = Map.groupBy(charged, ({ sharesCharge, cid, id }) => (sharesCharge ? cid : id))
+  return [...groups.values()].reduce((sum, same) => sum + Math.max(...same.map(({ size = 0 }) => size)), 0)
+}
+
 const textOf = ({ account, id, cid }: StoredRequest): string => `the request ${id.slice(0, 6)} of ${account} for ${cid}`
 
 /**
@@ -213,8 +221,15 @@ export class RequestOracle {
       violate(`the usage is ${JSON.stringify(usage)}, but ${all.length} requests have ${bytesOf(all)} bytes`)
     if (this.#isPermitted('exceed', after, this.#world.now)) return
     // A quota may have been lowered, so only growth counts.
-    if (before === undefined && all.length > pins) violate(`there are ${all.length} of ${pins} pins`)
-    if (size > (before?.size ?? 0) && bytesOf(all) > bytes) violate(`there are ${bytesOf(all)} of ${bytes} bytes`)
+    const pinsMax = isReplacement(after) ? pins + Math.max(pins, 10) : pins
+    if (before === undefined && all.length > pinsMax) violate(`there are ${all.length} of ${pins} pins`)
+    const others = all.filter(({ id }) => id !== after.id)
+    if (size > (before?.size ?? 0) && bytesOf(all) > bytesOf(others)) {
+      // An ordinary request must fit if all pending replacements fail.
+      const settled = all.filter((request) => !isReplacement(request) || request.status === 'pinned')
+      if (bytesOf(all) > 2 * bytes || (!isReplacement(after) && bytesOf(settled) > bytes))
+        violate(`there are ${bytesOf(all)} of ${bytes} bytes`)
+    }
     if (max !== before?.replicationFactorMax && rank(max) > replication) violate(`${max} exceeds ${replication}`)
   }
 
@@ -242,7 +257,7 @@ export class RequestOracle {
       else if (state !== 'released' || !this.#isOutdated(before)) lose('lost')
     } else if (after.state === 'released' && state !== 'released') {
       world.count('releasedRequests')
-      const needed = bytesOf(this.#of(account)) + (world.oracle.contents.get(cid)?.dag.size ?? 0)
+      const needed = bytesOf([...this.#of(account), { ...after, size: world.oracle.contents.get(cid)?.dag.size }])
       if (needed <= (this.#tables.account(account)?.quota.bytes ?? Infinity)) lose('released although it fits')
     } else if (after.state === 'retired' && state === 'replaced') {
       world.count('retiredReplacements')

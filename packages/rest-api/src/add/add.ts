@@ -116,6 +116,7 @@ export const uploadHandlers = ({ api, clock }: AddDeps) => {
   }
   return {
     add: handlerOf((contentType) => multipartAdder(api, boundaryOf(contentType))),
+    upload: handlerOf((contentType) => multipartAdder(api, boundaryOf(contentType))),
     addBlocks: handlerOf((contentType) => blocksAdder(api, contentType)),
   }
 }
@@ -199,7 +200,8 @@ const collect = async (
   } catch (err) {
     await abandon(request, res, clock)
     // If the response is not streamed, Go's errors all get status 500 (docs/internals/go/rest.md#responses-to-an-add).
-    if (isOneOf(err, ['QUOTA_EXCEEDED', 'PEER_FULL'])) return responder.reject(res, err, RESPONSE_HEADERS)
+    if (isOneOf(err, ['QUOTA_EXCEEDED', 'PEER_FULL', 'UPLOAD_TOO_LARGE', 'TOKEN_INVALID']))
+      return responder.reject(res, err, RESPONSE_HEADERS)
     return responder.json(res, 500, responder.failure(errorText(err)), RESPONSE_HEADERS)
   }
   responder.json(res, 200, lines.length === 0 ? 'null' : `[${lines.join()}]`, RESPONSE_HEADERS)

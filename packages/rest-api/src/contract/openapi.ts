@@ -194,7 +194,8 @@ const operationOf = (name: string, route: Route, components: Components): Json =
     ...requestBodyOf(route, components),
     responses: { ...successOf(route, components), default: ERROR },
     'x-scope': route.access,
-    security: route.access === 'open' ? [] : [{}, { basic: [] }, { token: [] }],
+    security:
+      route.access === 'open' ? [] : route.access === 'upload' ? [{ token: [] }] : [{}, { basic: [] }, { token: [] }],
   }
 }
 

@@ -11,7 +11,7 @@ import {
   type Verdict,
 } from './authorization.ts'
 import type { RestApiConfig } from './config.ts'
-import { type Cors, createCors } from './cors.ts'
+import { type Cors, createCors, UPLOAD_CORS } from './cors.ts'
 import { isCrossSiteWrite, isGatewayPage, rebindableOrigin } from './csrf.ts'
 import { errorStatus, isUnexpected } from './error-status.ts'
 import { disableBodyParsing } from './raw-bodies.ts'
@@ -113,6 +113,7 @@ const setHeaders = (
   { config }: FastifyRequest['routeOptions'],
 ): void => {
   for (const [name, values] of fixed) reply.header(name, values)
+  if (config.access === 'upload') return void reply.headers(UPLOAD_CORS.response)
   const isPrivate = config.isPrivate || reply.request.clusterCaller?.view !== undefined
   if (!isPrivate || reply.getHeader(ALLOW_ORIGIN) !== '*') return
   const { origin } = reply.request.headers
@@ -153,7 +154,11 @@ export const prepareScope = (app: FastifyInstance, deps: ScopeDeps): Credentials
   const { credentials } = authorization
   deps.onConfigChange?.(() => authorization.usersChanged())
   app.addHook('onClose', async () => authorization.close())
-  app.addHook('onRoute', ({ method, url, config }) => requireAccess(`${method} ${url}`, config))
+  const uploadPaths = new Set<string | undefined>()
+  app.addHook('onRoute', ({ method, url, config }) => {
+    requireAccess(`${method} ${url}`, config)
+    if (config?.access === 'upload') uploadPaths.add(url)
+  })
   let latest = rulesOf(config(), deps.api)
   const rules = () => {
     const now = config()
@@ -179,15 +184,21 @@ export const prepareScope = (app: FastifyInstance, deps: ScopeDeps): Credentials
       // Add CORS headers to the rejection, so that a web app can distinguish a wrong password from a CORS
       // misconfiguration.
       if (raw.headers.origin !== undefined) reply.headers(cors.headers(raw))
+      // Otherwise the session would work again once its account is resumed.
+      if (routeOptions.url === `${app.prefix}/logout` && isClusterError(verdict.error, 'ACCOUNT_SUSPENDED'))
+        return sendNothing(reply.header('set-cookie', credentials.logout(raw)))
       const { status, headers } = responseOf(verdict, raw)
       return reject(reply.headers(headers), status, verdict.message)
     }
     request.clusterCaller = verdict
     request.clusterUser = verdict.user
-    if (cors.isPreflight(raw))
-      return reply.headers(cors.preflightHeaders(raw, credentials.areAccountsEnabled())).code(204).send()
+    if (cors.isPreflight(raw)) {
+      const isUpload = uploadPaths.has(request.originalUrl.split('?', 1)[0])
+      const headers = isUpload ? UPLOAD_CORS.preflight : cors.preflightHeaders(raw, credentials.areAccountsEnabled())
+      return reply.headers(headers).code(204).send()
+    }
     reply.headers(cors.headers(raw))
-    if (isCrossSiteWrite(raw) && !cors.allowsWrite(raw)) {
+    if (routeOptions.config.access !== 'upload' && isCrossSiteWrite(raw) && !cors.allowsWrite(raw)) {
       const { origin = 'another site' } = raw.headers
       const allow = 'the origin is listed in cors_allowed_origins of this API'
       return fail(reply, new ClusterError('FOREIGN_PAGE', { origin, allow }))

@@ -84,18 +84,35 @@ function schemeAndValue(authorization = ''): readonly [scheme: string, value: st
   return [scheme.toLowerCase(), value]
 }
 
-function accessTokenIn({ headers }: IncomingMessage): string | undefined {
-  if (!headers.authorization?.includes(TOKEN_PREFIX)) return undefined
-  const [scheme, value] = schemeAndValue(headers.authorization)
-  return scheme === 'bearer' && value.startsWith(TOKEN_PREFIX) ? value : undefined
-}
-
 /** Parses the username and password of a Basic authorization value. Returns undefined if it is malformed. */
 const basicOf = (value: string): readonly [string, string] | undefined => {
   if (!/^[A-Za-z0-9+/]+={0,2}$/.test(value)) return undefined
   const text = Buffer.from(value, 'base64').toString()
   const colon = text.indexOf(':')
   return colon < 0 ? undefined : [text.slice(0, colon), text.slice(colon + 1)]
+}
+
+/**
+ * An access token is sent as a bearer token, or as the password of any user name. The exception is a user whose own
+ * password looks like a token: that must keep working, and guesses at it must be rate-limited.
+ */
+function tokenIn({ headers }: IncomingMessage, passwordOf: (user: string) => string | undefined): string | undefined {
+  const [scheme, value] = schemeAndValue(headers.authorization)
+  if (scheme === 'bearer') return value.startsWith(TOKEN_PREFIX) ? value : undefined
+  const [user = '', password = ''] = (scheme === 'basic' && basicOf(value)) || []
+  return password.startsWith(TOKEN_PREFIX) && !passwordOf(user)?.startsWith(TOKEN_PREFIX) ? password : undefined
+}
+
+/** Unlike a password or a cookie, a browser never sends a bearer token on its own. */
+export function hasBearerAccessToken({ headers }: IncomingMessage): boolean {
+  const [scheme, value] = schemeAndValue(headers.authorization)
+  return scheme === 'bearer' && value.startsWith(TOKEN_PREFIX)
+}
+
+export const UPLOAD_TOKEN_NEEDED: Refusal = {
+  ok: false,
+  message: 'unauthorized: this route needs an upload token (POST /tokens/upload), sent as a bearer token',
+  challenges: [`Bearer ${REALM}`],
 }
 
 /**
@@ -135,6 +152,7 @@ export const createAuthentication = (
     const passwords = users() ?? {}
     return Object.hasOwn(passwords, user) ? passwords[user] : undefined
   }
+  const accessTokenIn = (request: IncomingMessage) => tokenIn(request, passwordOf)
   const sessions = new Sessions(clock, passwordOf)
   const tokens = new TokenSignals(accounts, clock)
 

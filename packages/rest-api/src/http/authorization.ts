@@ -17,12 +17,15 @@ import {
   type Authentication,
   type Credentials,
   createAuthentication,
+  hasBearerAccessToken,
   type Identity,
   type Refusal,
   refusalOf,
+  UPLOAD_TOKEN_NEEDED,
   type Users,
 } from './authentication.ts'
 import { sharedCatchUp } from './catch-up.ts'
+import { isCrossSite } from './csrf.ts'
 import { errorStatus } from './error-status.ts'
 import { LoginGuard } from './login-guard.ts'
 import { OpenStreams } from './open-streams.ts'
@@ -67,14 +70,25 @@ export interface AuthorizationDeps {
 export const accountsOf = ({ accounts }: ClusterApi): AccountsApi | undefined =>
   typeof accounts === 'object' ? accounts : undefined
 
-const isUnknownToken = (identity: Identity): boolean =>
-  !identity.ok && isClusterError(identity.error, 'TOKEN_INVALID') && identity.error.data.why === 'unknown'
+/** The token may have been created, or its account resumed, through another peer a moment ago. */
+const mayBeOutdated = ({ error }: Refusal): boolean =>
+  isClusterError(error, 'ACCOUNT_SUSPENDED') || (isClusterError(error, 'TOKEN_INVALID') && error.data.why === 'unknown')
 
 export const isAdministrator = ({ token }: Pick<Caller, 'token'>): boolean => token?.scopes.includes('admin') ?? true
 
 const selectedAccount = ({ headers }: IncomingMessage): string | undefined => headers[ACCOUNT_HEADER]?.toString()
 
 const denied = (why: string): ClusterError => new ClusterError('ACCESS_DENIED', { why })
+
+/**
+ * Whether another site may have made the browser send a token that it has cached as a password. No CORS setting allows
+ * that. A custom header rules it out, since it needs a preflight that allows credentials for that very origin.
+ */
+const mayBeForged = (req: IncomingMessage): boolean =>
+  req.headers.authorization !== undefined &&
+  req.headers['x-requested-with'] === undefined &&
+  isCrossSite(req) &&
+  !hasBearerAccessToken(req)
 
 /**
  * Decides who may make a request, for all three APIs (docs/operations/security.md#access-tokens). It also closes a request whose
@@ -123,12 +137,14 @@ export class Authorization {
   /** Returns a promise, which never rejects, only if the request has an access token or selects an account. */
   check(res: ServerResponse, route: RouteAccess): Verdict | Promise<Verdict> {
     if (route.access === 'open') return { ok: true, user: undefined }
+    // Every web page can call this route and read the response, so it must not even test a password or a cookie.
+    if (route.access === 'upload' && !hasBearerAccessToken(res.req)) return UPLOAD_TOKEN_NEEDED
     // Not in the constructor: a program may start its servers before the cluster behind `api` exists.
     this.#stopWatching ??= accountsOf(this.#api)?.onChange(() => this.#accountsChanged())
     const identity = this.#identify(res.req)
     const hasAccount = identity.ok
       ? (identity.token ?? selectedAccount(res.req)) !== undefined
-      : isUnknownToken(identity)
+      : mayBeOutdated(identity)
     return hasAccount ? this.#checkInAccount(res, route) : this.#decide(res, route, identity)
   }
 
@@ -178,7 +194,13 @@ export class Authorization {
   #decide(res: ServerResponse, route: RouteAccess, identity: Identity): Verdict {
     if (!identity.ok) return identity
     const { user, token } = identity
+    if (token?.maxBytes === undefined) {
+      if (token !== undefined) accountsOf(this.#api)?.recordUse?.(token.id)
+      if (route.access === 'upload') return { ...UPLOAD_TOKEN_NEEDED, user }
+    }
     try {
+      if (token !== undefined && mayBeForged(res.req))
+        throw denied('a page on another site must send a token as a bearer token, not as a password')
       const view = this.#viewFor(token, selectedAccount(res.req), route)
       // Anonymous requests are tracked too, since a reload may add the first user.
       this.#streams.add(res, user === undefined)
@@ -200,6 +222,11 @@ export class Authorization {
     }
     if (selected !== undefined && selected !== token.account)
       throw denied('only administrators can act in another account')
+    if (token.maxBytes !== undefined) {
+      const view = route.access === 'upload' ? this.#api.uploadViewOf?.(token) : undefined
+      if (view === undefined) throw denied('an upload token only allows POST /upload')
+      return view
+    }
     const scope = missingScope(route.access, token.scopes)
     if (scope !== undefined) throw new ClusterError('SCOPE_MISSING', { scope })
     return this.#viewOf(token)

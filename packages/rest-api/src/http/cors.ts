@@ -1,6 +1,7 @@
 import type { IncomingMessage } from 'node:http'
 import { ACCOUNT_HEADER } from '../contract/access.ts'
 import type { RestApiConfig } from './config.ts'
+import { ERROR_CODE } from './raw-response.ts'
 
 /**
  * The methods and headers that are allowed if the configured list is empty, as in Go's CORS library
@@ -49,6 +50,17 @@ export interface Cors {
   /** The CORS headers of a response to a request that is not a preflight. */
   headers(request: IncomingMessage): Headers
 }
+
+/** The rules for the route of upload tokens. It ignores what a browser sends on its own, so every page may call it. */
+export const UPLOAD_CORS = {
+  response: { 'access-control-allow-origin': '*', 'access-control-expose-headers': `${ERROR_CODE}, retry-after` },
+  preflight: {
+    'access-control-allow-origin': '*',
+    'access-control-allow-methods': 'POST',
+    'access-control-allow-headers': 'authorization, content-type, x-requested-with',
+    'access-control-max-age': '600',
+  },
+} as const
 
 /** No wildcard lists an origin for which `isUntrusted` is true, or lets it write. */
 export const createCors = (config: CorsConfig, isUntrusted: (origin: string) => boolean): Cors => {

@@ -17,7 +17,7 @@ type HandlerOf<A> = A extends { kind: 'one'; codec: Codec<infer T> }
             ? (request: RestRequest) => void | Promise<void>
             : never
 
-export type UploadRoute = 'add' | 'addBlocks'
+export type UploadRoute = 'add' | 'addBlocks' | 'upload'
 export type TokenRoute = 'tokens' | 'createToken' | 'createUploadToken' | 'revokeToken'
 
 /** A handler for each route in `ROUTES`, except the uploads. */

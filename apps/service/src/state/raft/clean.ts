@@ -5,13 +5,15 @@ import { markData } from '../../upgrade/format-marker.ts'
 
 /**
  * Renames a peer's raft directory to a backup, and makes the peer forget its former cluster and any pending join. If
- * `successor` is given, that directory becomes the new raft directory. Otherwise the peer is free to bootstrap a new
+ * `successor` is given, that directory becomes the new raft directory, with the data format `format`.
+ * Otherwise the peer is free to bootstrap a new
  * cluster, unless it has stopped because it was running a second one: then it rejoins the first.
  */
 export async function cleanRaftFolder(
   { section, folder }: RaftMode,
   logger: Logger,
   successor?: RaftFolder,
+  format?: number,
 ): Promise<void> {
   const keep = section.backups_rotate
   // A repeated cleanup finds the record in the backup that the first one made.
@@ -22,7 +24,7 @@ export async function cleanRaftFolder(
   await folder.forgetJoin()
   if (successor === undefined) await folder.writeStartNote({ peerset: [], members, isAnew: members.length === 0 })
   else await folder.forgetStart()
-  await markData(folder)
+  await markData(folder, format)
   const raftLogger = logger.child('raft')
   if (backup === undefined) raftLogger.info(`cleaning empty Raft data folder (${folder.path})`)
   else

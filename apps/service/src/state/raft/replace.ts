@@ -7,6 +7,7 @@ import { FileStorage, type Index, type SnapshotMeta } from '@cluster/raft'
 import { systemClock } from '@cluster/runtime'
 import type { RaftMode } from '../../config/consensus.ts'
 import { markAccounts } from '../../upgrade/accounts-marker.ts'
+import { ACCOUNTS_V2_FORMAT, markData } from '../../upgrade/format-marker.ts'
 import { cleanRaftFolder } from './clean.ts'
 
 /**
@@ -27,10 +28,11 @@ export async function replaceRaftState(
     await draft.create()
     await draft.keepOrigin({ by: 'operator' })
     const meta = snapshotOf(voters, await lastApplied(target.statePath))
-    const { hasAccounts } = await buildState(draft, { self, meta }, pins, logger)
+    const { hasAccounts, format } = await buildState(draft, { self, meta }, pins, logger)
     // Written first, so that no crash leaves accounts without their marker.
     if (hasAccounts) await markAccounts(target)
-    await cleanRaftFolder(mode, logger, draft)
+    if (format !== undefined) await markData(target, format)
+    await cleanRaftFolder(mode, logger, draft, format)
   } catch (err) {
     await rm(draft.path, { recursive: true, force: true })
     throw err
@@ -61,16 +63,19 @@ async function buildState(
   { self, meta }: { readonly self: PeerId; readonly meta: SnapshotMeta },
   pins: AsyncIterable<readonly Uint8Array[]>,
   logger: Logger,
-): Promise<{ readonly hasAccounts: boolean }> {
+): Promise<{ readonly hasAccounts: boolean; readonly format: number | undefined }> {
   const storage = new FileStorage({ folder: folder.path, nodeId: self, logger })
   await storage.open()
   try {
     const state = await PinState.open({ stores: levelStores(folder.statePath), clock: systemClock, logger })
     const sink = await storage.createSnapshot(meta)
     let hasAccounts: boolean
+    let format: number | undefined
     try {
       await importRecords(state, meta.index, pins, (bytes) => sink.write(bytes))
-      hasAccounts = new Tables(state.rows).isEnabled
+      const { isEnabled, version } = new Tables(state.rows)
+      hasAccounts = isEnabled
+      if (version > 1) format = ACCOUNTS_V2_FORMAT
     } catch (err) {
       await sink.abort()
       throw err
@@ -83,7 +88,7 @@ async function buildState(
     // its id from its first leader instead.
     const group = meta.configuration.servers.length === 1 ? randomBytes(16).toString('hex') : ''
     await storage.resetTo(meta, { term: meta.term, vote: undefined, group })
-    return { hasAccounts }
+    return { hasAccounts, format }
   } finally {
     await storage.close()
   }

@@ -1,4 +1,11 @@
-import { type Command, expiredRequests, namesWithHistory, scanHistory, weightOf } from '@cluster/accounts'
+import {
+  type Command,
+  expiredRequests,
+  namesWithHistory,
+  scanHistory,
+  scanTemporaryTokens,
+  weightOf,
+} from '@cluster/accounts'
 import { type AbortOptions, nanosOf, type Startable } from '@cluster/interface'
 import { Loop } from '@cluster/runtime'
 import { logUnpinned } from '../../common/log-lines.ts'
@@ -12,13 +19,16 @@ import { isLeader } from './watcher.ts'
 const INTERVAL_MAX_MS = 60_000
 /** An account with a quota of pins keeps 4 KiB of history for each, but at least this many KiB. */
 const HISTORY_MIN = 10_000
+/** For this long, an expired token is still listed, and its holder is told that it has expired. */
+const TOKEN_RETENTION_MS = 3_600_000
 
-/** On the leader, removes expired requests and old history entries. */
+/** On the leader, removes expired requests, expired temporary tokens and old history entries. */
 export function requestCleanup(deps: AccountDeps): Startable {
   const { settings, store, clock, logger } = deps
   const run = async (signal: AbortSignal): Promise<undefined> => {
     if (!store.tables.isInUse || !isLeader(deps)) return
     await removeExpired(deps, { signal })
+    await purgeTokens(deps, { signal })
     for await (const name of namesWithHistory(store.rows, { signal })) await pruneHistory(deps, name, { signal })
   }
   const intervalMs = () => Math.min(settings.stateSyncIntervalMs, INTERVAL_MAX_MS)
@@ -37,6 +47,15 @@ async function removeExpired(deps: AccountDeps, options: AbortOptions): Promise<
     for (const { request } of await store.commitAll(removals, options))
       if (request !== undefined)
         logUnpinned(deps, pinOfRequest(request), { why: `the request of ${request.account} expired` })
+  }
+}
+
+async function purgeTokens(deps: AccountDeps, options: AbortOptions): Promise<void> {
+  const { store, steadyClock } = deps
+  const isPast = (time: number) => time <= steadyClock.now() && isPastForMajority(deps, nanosOf(time))
+  for await (const tokens of scanTemporaryTokens(store.rows, undefined, options)) {
+    const ids = tokens.flatMap(({ id, expiresAt = 0 }) => (isPast(expiresAt + TOKEN_RETENTION_MS) ? id : []))
+    if (ids.length > 0) await store.commit({ type: 'purge', ids }, options)
   }
 }
 

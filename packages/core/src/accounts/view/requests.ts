@@ -115,7 +115,8 @@ export class AccountRequests implements RequestApi {
     // The version that lowered `keep` may have been removed since, for example by a restore.
     const keep = checkKeep(options.keep ?? Math.max(named.keep, current?.keep ?? 0))
     const put = await this.#plan(versionId(this.name, wanted), wanted, 'update', options, current)
-    return this.#write({ ...put, request: { ...put.request, keep } }, options)
+    const upload = this.inMode(wanted.cid, 'recursive')?.id
+    return this.#write({ ...put, upload, request: { ...put.request, keep } }, options)
   }
 
   async remove(id: string, options: ChangeOptions = {}): Promise<PinRequest> {

@@ -1,4 +1,4 @@
-import { scanRequests } from '@cluster/accounts'
+import { bytesFreedBy, type StoredRequest, scanRequests } from '@cluster/accounts'
 import { type AbortOptions, ClusterError } from '@cluster/interface'
 import type { UploadOwner } from '../../content/index.ts'
 import type { AccountStore } from '../store.ts'
@@ -7,7 +7,8 @@ import type { AccountStore } from '../store.ts'
 const SCANNED_MAX = 1_000
 
 /**
- * Limits how much an upload may send. `othersBytes` is what the account's other running uploads have sent.
+ * Limits how much an upload may send. `othersBytes` is what the account's other running uploads have sent, and
+ * `displaced` are the versions of a named pin that the upload will take the place of.
  *
  * Repeating an upload costs no quota, but a repeat can only be recognized by its root, which comes last. So an upload
  * may exceed a quota while it is no larger than content that the account has, and the commit decides. Throws
@@ -16,23 +17,25 @@ const SCANNED_MAX = 1_000
 export async function uploadLimit(
   store: AccountStore,
   name: string,
-  othersBytes: () => number,
+  { othersBytes, displaced }: { readonly othersBytes: () => number; readonly displaced: readonly StoredRequest[] },
   options: AbortOptions,
 ): Promise<Pick<UploadOwner, 'bytesMax' | 'assertFits' | 'isAtLimit'>> {
   const { quota } = store.account(name)
   const usage = store.tables.usage(name)
-  const room = quota.bytes === undefined ? Number.MAX_SAFE_INTEGER : Math.max(0, quota.bytes - usage.bytes)
+  const freed = bytesFreedBy(store.tables, displaced)
+  const room = quota.bytes === undefined ? Number.MAX_SAFE_INTEGER : Math.max(0, quota.bytes - usage.bytes + freed)
   const repeatMax = room < usage.bytes ? await largestSize(store, name, options) : 0
   const assertFits = (bytes: number) => {
     const { quota } = store.account(name)
     const { pins, pinned, bytes: used } = store.tables.usage(name)
     // The size of a request is certain only once it is pinned.
     const isNew = pins === 0 || (pinned === pins && bytes > used)
-    if (quota.pins !== undefined && pins >= quota.pins && isNew)
+    if (quota.pins !== undefined && pins >= quota.pins && isNew && displaced.length === 0)
       throw new ClusterError('QUOTA_EXCEEDED', { quota: 'pins', limit: quota.pins, needed: pins + 1 })
     const running = othersBytes() + bytes
-    if (quota.bytes !== undefined && used + running > quota.bytes && running > repeatMax)
-      throw new ClusterError('QUOTA_EXCEEDED', { quota: 'bytes', limit: quota.bytes, needed: used + running })
+    const needed = used - freed + running
+    if (quota.bytes !== undefined && needed > quota.bytes && running > repeatMax)
+      throw new ClusterError('QUOTA_EXCEEDED', { quota: 'bytes', limit: quota.bytes, needed })
   }
   // Content of unknown size takes at least one byte, unless it is a repeat.
   if (usage.pins === 0) assertFits(1)

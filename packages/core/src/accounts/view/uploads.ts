@@ -1,4 +1,4 @@
-import { isHolding } from '@cluster/accounts'
+import { isHolding, outdatedByUpload } from '@cluster/accounts'
 import { linksOf } from '@cluster/connector-kit'
 import {
   type AddedOutput,
@@ -14,7 +14,7 @@ import { Deadline, unlessAborted } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { sizeFromRoot } from '../../capacity/root-size.ts'
 import type { UploadOwner } from '../../content/index.ts'
-import { checkedPin, withoutPeers } from '../plan.ts'
+import { checkedPin, recordOfPin, withoutPeers } from '../plan.ts'
 import { pinOfRequest } from '../shapes.ts'
 import type { AccountRequests } from './requests.ts'
 import { uploadLimit } from './upload-limit.ts'
@@ -83,7 +83,8 @@ export async function* upload(
   for (const [option, text] of REFUSED)
     if (addOptions[option])
       throw new ClusterError('BAD_REQUEST', { why: `an account cannot add with the option ${text}` })
-  const { replicationFactorMin, replicationFactorMax } = checkedPin(deps, name, { ...addOptions, cid: '' })
+  const wanted = recordOfPin(deps, name, '', checkedPin(deps, name, { ...addOptions, cid: '' }))
+  const { replicationFactorMin, replicationFactorMax } = wanted
   let own = 0
   /** The latest block, which is the root once the upload is complete. */
   let last: Uint8Array = new Uint8Array()
@@ -93,7 +94,13 @@ export async function* upload(
     if (total === 0) running.delete(name)
     else running.set(name, total)
   }
-  const limit = await uploadLimit(store, name, () => (running.get(name) ?? 0) - own, options)
+  const othersBytes = () => (running.get(name) ?? 0) - own
+  const limit = await uploadLimit(
+    store,
+    name,
+    { othersBytes, displaced: outdatedByUpload(store.tables, wanted) },
+    options,
+  )
   const owner: UploadOwner = {
     ...limit,
     name,

@@ -45,8 +45,10 @@ export function currentClaim(store: AccountStore, record: GatewayRecord | undefi
  * The newest version that has been replicated. Its status is not enough: a restore, an undo or a higher replication
  * factor resets that, which must neither take the site down nor roll it back. But only a version that has been `pinned`
  * has a final size. If the cluster cannot fetch such a version after a restore, an older one is better.
+ * A suspended account serves nothing, but keeps its addresses.
  */
 export function servedVersion(tables: Tables, { account, name }: Claim): CidText | undefined {
+  if (tables.account(account)?.suspendedAt !== undefined) return undefined
   let fallback: StoredRequest | undefined
   for (const createdAt of name === undefined ? [] : tables.named(account, name).versions) {
     const version = tables.requestAt(account, createdAt)

@@ -49,6 +49,13 @@ export const CONTENT_ROUTES = {
     { kind: 'add', codec: addedOutput } as const,
     { query: [...ADD_OPTIONS, ...PIN_OPTIONS], body: 'multipart' },
   ),
+  upload: route(
+    'POST /upload',
+    'upload',
+    'Add files with an upload token, from a web page on any origin. The first attempt uses up the token.',
+    { kind: 'add', codec: addedOutput } as const,
+    { query: [...ADD_OPTIONS, ...PIN_OPTIONS], body: 'multipart' },
+  ),
   missingBlocks: route(
     'POST /blocks/missing',
     'add',
