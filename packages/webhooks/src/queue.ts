@@ -42,6 +42,7 @@ export interface QueueOptions {
 
 export const RETENTION_MS = 7 * 24 * 3_600_000
 export const WARN_EVERY_MS = 60_000
+const EXPIRE_EVERY_MS = 60_000
 
 /** A bounded, durable queue. It also remembers the latest finished IDs, for which other peers ask. */
 export class Queue {
@@ -50,6 +51,8 @@ export class Queue {
   /** In the order of their turns. */
   readonly #waiting = new Map<string, Waiting>()
   readonly #finished = new Set<string>()
+  /** No entry is due before this time, so a backlog need not be scanned in every round. */
+  #scanAt = 0
   #warnedAt = Number.NEGATIVE_INFINITY
 
   constructor(options: QueueOptions) {
@@ -77,6 +80,7 @@ export class Queue {
   add(entry: Entry): void {
     if (this.stateOf(entry.id) !== 'unknown') return
     this.#waiting.set(entry.id, { entry, attempts: 0, dueAt: 0 })
+    this.#scanAt = 0
     this.#options.table.write(entry.id, entry)
     if (this.size <= this.#options.capacity) return
     const [first = entry.id] = this.#waiting.keys()
@@ -87,9 +91,12 @@ export class Queue {
   due(limit: number): Waiting[] {
     const { clock } = this.#options
     const [now, expired] = [clock.monotonic(), clock.now() - RETENTION_MS]
+    if (now < this.#scanAt) return []
+    this.#scanAt = now + EXPIRE_EVERY_MS
     const due: Waiting[] = []
     for (const waiting of this.#waiting.values()) {
       const { id, at, after } = waiting.entry
+      this.#scanAt = Math.min(this.#scanAt, waiting.dueAt)
       if (at < expired) this.#drop(id, 'it was queued 7 days ago')
       else if (waiting.dueAt <= now && !(after !== undefined && this.#waiting.has(after))) due.push(waiting)
       if (due.length === limit) break
@@ -100,6 +107,7 @@ export class Queue {
   /** Moves an entry to the end, so that entries which are due again and again cannot starve the rest. */
   postpone(waiting: Waiting, ms: number): void {
     waiting.dueAt = this.#options.clock.monotonic() + ms
+    this.#scanAt = Math.min(this.#scanAt, waiting.dueAt)
     if (this.#waiting.delete(waiting.entry.id)) this.#waiting.set(waiting.entry.id, waiting)
   }
 
