@@ -155,7 +155,7 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
     const raft = { ...settings.raft, ...(this.#clusterId !== undefined && { group: this.#clusterId }) }
     const session = await openRaftSession(deps, { ...settings, raft }, hooks, entry.bootstrap)
     this.#policy = session.policy
-    this.#requireCredentials = credentialsGuard(session, hooks)
+    this.#requireCredentials = credentialsGuard(session, hooks, options.remote)
     entry.announce?.()
     this.#follow(session, entry)
     return this.#supervised(session, entry, origin)
