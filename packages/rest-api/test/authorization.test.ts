@@ -445,7 +445,11 @@ describe('the pinning service of an account', () => {
       ...{ name: 'a', match: 'ipartial', metadata: { k: 'v' }, statuses: ['pinned'] },
       ...{ before: 2_001, after: 1_000, limit: 10, withCount: true },
     })
-    const result = { requestid: 'r1', created: '2026-01-01T00:00:00.003Z', info: { status_details: REQUEST.error } }
+    const result = {
+      requestid: 'r1',
+      created: '2026-01-01T00:00:00.003Z',
+      info: { status_details: REQUEST.error, final: 'false' },
+    }
     expect(JSON.parse(body)).toMatchObject({ count: 2, results: [result] })
   })
 

@@ -56,5 +56,5 @@ export function withAccounts<Api extends ClusterApi>(api: Api) {
     ...{ get: one, create: one, replace: one, set: one, remove: one },
   }
   const view: AccountView = Object.assign(Object.create(api), { requests })
-  return Object.assign(api, { accounts, viewOf: () => view, uploadViewOf: () => view })
+  return Object.assign(api, { accounts, viewOf: () => view, uploadViewOf: () => Object.assign(api, { requests }) })
 }

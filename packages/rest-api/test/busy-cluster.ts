@@ -69,6 +69,11 @@ const BODIES: Readonly<Record<NonNullable<Route['body']>, string | Uint8Array>> 
   TokenOptions: '{"account":"acme","scopes":["read"]}',
 }
 
+const JSON_BODIES: Readonly<Record<string, string>> = {
+  '/blocks/missing': MISSING,
+  '/tokens/upload': '{"account":"acme","max_bytes":1}',
+}
+
 /** A valid request for a route. */
 export const requestOf = ({ method, path, body }: Route): RawRequest => ({
   method,
@@ -86,7 +91,7 @@ export const requestOf = ({ method, path, body }: Route): RawRequest => ({
     .replace(':account', ACCOUNT.name)
     .replace(':id', INVITATION.id)
     .replace(':hash', CID),
-  ...(body !== undefined && { body: path === '/blocks/missing' ? MISSING : BODIES[body] }),
+  ...(body !== undefined && { body: JSON_BODIES[path] ?? BODIES[body] }),
 })
 export const headersOf = ({ body }: Route, accept: string): [string, string][] => [
   ['Accept', accept],

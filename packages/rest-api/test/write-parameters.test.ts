@@ -17,7 +17,8 @@ const FRAMES: [string, string][] = [['Content-Type', UPLOAD_TYPE]]
 const FORM: [string, string][] = [['Content-Type', 'application/x-www-form-urlencoded']]
 const DRY_RUNS = ['dry-run=true', 'dry_run=1', 'dryRun=True', 'DRY-RUN=yes', 'dryrun', 'isDryRun=true', 'dry-rn=true']
 
-const WRITES = Object.values<Route>(ROUTES).filter(({ method }) => method !== 'GET')
+/** `POST /upload` needs a token, and has the parameters and the handler of `POST /add`. */
+const WRITES = Object.values<Route>(ROUTES).filter(({ method, access }) => method !== 'GET' && access !== 'upload')
 /** These routes accept no parameters at all, and have their own error message. */
 const WITHOUT_PARAMETERS: readonly Route[] = [
   ROUTES.purge,
@@ -25,6 +26,7 @@ const WITHOUT_PARAMETERS: readonly Route[] = [
   ROUTES.createAccount,
   ROUTES.setQuota,
   ROUTES.createToken,
+  ROUTES.createUploadToken,
   ROUTES.missingBlocks,
 ]
 const BOOLEANS = WRITES.flatMap((route) =>

@@ -8,11 +8,11 @@ import {
   UPLOAD_FOR,
 } from '@cluster/interface'
 import { eventually, VirtualClock } from '@cluster/testkit'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { promptSources } from '../../src/accounts/view/uploads.ts'
 import { cidOf } from '../support/cids.ts'
 import { addOptions } from '../support/uploads.ts'
-import { account, cidsOf, flat, onePeer, reaches } from './support.ts'
+import { ALL, account, cidsOf, flat, onePeer, reaches } from './support.ts'
 
 const [a, b] = ['a', 'b'].map(cidOf) as [string, string]
 const KIB = 1_024
@@ -161,4 +161,19 @@ it('an upload for a named pin may use the room of the version that it displaces'
   await expect(upload(alice, 15, 'next')).rejects.toMatchObject({ code: 'QUOTA_EXCEEDED' })
   const [{ cid = '' } = {}] = await upload(alice, 15, 'next', temporary)
   await reaches(alice, (await alice.requests.set({ name: 'site', cid })).id, 'pinned')
+})
+
+it('named pins alone keep version 1; the first account marks the data, and the leader recounts the usage', async () => {
+  const onAccountsUpgrade = vi.fn(async () => {})
+  const { cluster } = await onePeer({ onAccountsUpgrade })
+  const admin = cluster.viewOf('admin', ALL)
+  const bytes = async () => (await admin.requests.account()).usage.bytes
+  const [{ cid = '' } = {}] = await upload(admin, 1, 'site', { cidVersion: 1, rawLeaves: true })
+  const { id } = await admin.requests.set({ name: 'site', cid })
+  await reaches(admin, id, 'pinned')
+  expect(await bytes()).toBeGreaterThan(KIB)
+  expect(onAccountsUpgrade).not.toHaveBeenCalled()
+  await account(cluster, 'alice')
+  expect(onAccountsUpgrade).toHaveBeenCalledOnce()
+  await eventually(async () => expect(await bytes()).toBe(KIB))
 })
