@@ -70,14 +70,15 @@ function checkBytes(tables: Tables, limit: number, write: Write): Verdict {
   // A credit assumes that its content is freed if the replacement fails, which another request for the CID prevents.
   const shared = chargeOf(tables, after) + chargeChange(tables, [before]).bytes
   const needed = bytes - Math.max(0, othersCredit - shared) + chargeChange(tables, gone, sized).bytes
-  const freed = bytesFreedBy(tables, displaced)
+  // Temporary uploads and credited bytes were only accepted for a while, so they make no room for anything else.
+  const lasting = displaced.filter((request) => uploadTargetOf(request) === undefined)
+  const freed = lasting.reduce((sum, request) => sum - (request.credit ?? 0), bytesFreedBy(tables, lasting))
   const isNoLarger = freed >= Math.max(size, chargeOf(tables, after))
   if (needed > limit && !isNoLarger) return exceeded('bytes', limit, needed)
-  // Only the bytes that this request adds are freed if it fails, and no bytes may be credited twice.
+  // Only the bytes that this request adds are freed if it fails.
   const added = growth - chargeChange(tables, [before]).bytes
-  const uncredited = displaced.reduce((sum, request) => sum - (request.credit ?? 0), freed)
   const earnsCredit = after.size !== undefined && uploadTargetOf(after) === undefined
-  return { credit: (earnsCredit && Math.max(0, Math.min(added, uncredited))) || undefined }
+  return { credit: (earnsCredit && Math.max(0, Math.min(added, freed))) || undefined }
 }
 
 /** These writes may add no bytes, but could keep bytes for good that were only accepted for the time of a replacement. */

@@ -121,3 +121,15 @@ it('a temporary upload is judged like the version that it becomes, and cannot be
     expect([report(n + 1, 600), bytes()]).toEqual(['pinned', 600])
   }
 })
+
+it('bytes that were only accepted for a while do not justify a replacement beyond the quota', () => {
+  const chain = accountWith({ bytes: 1_000 })
+  chain.pin(1, 750)
+  chain.pin(2, 250)
+  expect([chain.replace(2, 3), chain.report(3, 250, 'pinning')]).toEqual(['ok', 'pinning'])
+  expect([chain.replace(3, 4), chain.report(4, 500)]).toEqual(['ok', 'failed'])
+  const site = accountWith({ bytes: 1_000 })
+  site.pin(1, 600, SITE)
+  expect(site.put(2, { size: 600, metadata: { [UPLOAD_FOR]: 'site' }, expiresAt: 1_000 })).toBe('ok')
+  expect([site.replace(2, 3), site.report(3, 600)]).toEqual(['ok', 'failed'])
+})
