@@ -55,7 +55,8 @@ async function machine() {
   })
   const run = (line: string) => runCommand('sh', ['-c', local(line)], optionsFor(line))
   const start = async (line: string) => {
-    const peer = startCommand('sh', ['-c', `exec ${local(line)}`], optionsFor(line))
+    // A daemon must outlive the test, which can take longer than the default limit of a command.
+    const peer = startCommand('sh', ['-c', `exec ${local(line)}`], { ...optionsFor(line), timeoutMs: 300_000 })
     onTestFinished(async () => void (await peer.interrupt()))
     await expect.poll(() => peer.stderr, POLL).toContain('READY')
     return peer
