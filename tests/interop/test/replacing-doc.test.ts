@@ -56,7 +56,7 @@ async function crdtMachine(cluster: MixedCluster) {
 
 async function prepare({ go, ours }: Machine, mode: string): Promise<void> {
   const [save = '', check = ''] = blocksUnder('Before you start', 2)
-  expect((await runBlock(ours, save, { local: go })).trim()).toBe(`"${mode}": {`)
+  expect((await runBlock(ours, save, { local: go })).trim()).toBe(`"${mode}":`)
   expect(await readFile(join(ours.setup.folder, 'before.json'), 'utf8')).toContain(CID)
   await runBlock(ours, check)
 }
