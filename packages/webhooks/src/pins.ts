@@ -141,7 +141,7 @@ export function requestEventOf(
     metadata,
     size,
     error,
-    ...(status === 'failed' && { is_final: isFinal }),
+    ...(status === 'failed' && { final: isFinal }),
   }
   return { event: eventOf(`request.${status}`, subject, now, data), createdAt }
 }

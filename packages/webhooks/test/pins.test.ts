@@ -61,8 +61,8 @@ test('a request that is given up sends one final event, with an ID of its own', 
   ]
   const [retried, final] = [eventOf(queued, failed), eventOf(failed, released)]
   expect([retried, final].map((event) => event && JSON.parse(event.body))).toMatchObject([
-    { type: 'request.failed', data: { is_final: false } },
-    { type: 'request.failed', data: { is_final: true } },
+    { type: 'request.failed', data: { final: false } },
+    { type: 'request.failed', data: { final: true } },
   ])
   expect(final?.id).not.toBe(retried?.id)
   expect(eventOf(queued, released)).toEqual(final)
