@@ -28,7 +28,7 @@ export interface OutboxOptions extends QueueOptions {
   observe(watches: readonly (Watch & { id: string })[], options: AbortOptions): Promise<readonly Outcome[]>
 }
 
-/** Delivers one queue to one endpoint (docs/operations/webhooks.md#delivery). */
+/** Delivers one queue to one endpoint (docs/reference/webhooks.md#delivery). */
 export class Outbox {
   readonly queue: Queue
   readonly attempts = { delivered: 0, failed: 0 }

@@ -34,7 +34,10 @@ export class Receiver {
   }
 
   onFailure({ kind, retryAfterMs }: DeliveryError): void {
-    if (kind === 'gone') this.#isDisabled = true
+    if (kind === 'gone') {
+      this.#isDisabled = true
+      this.report()
+    }
     if (kind === 'unavailable')
       this.#pausedUntil = Math.max(this.#pausedUntil, this.#deps.clock.monotonic() + retryAfterMs)
   }
@@ -59,7 +62,7 @@ export class Receiver {
         name: 'ClusterWebhookDisabled',
         severity: 'warning',
         summary: `The webhook endpoint ${this.#endpoint} is disabled, because ${WHY}. Fix: ${FIX}.`,
-        runbook: 'docs/operations/webhooks.md#delivery',
+        runbook: 'docs/reference/webhooks.md#delivery',
         peer: self,
         instance: this.#endpoint,
         isShared: false,
