@@ -22,7 +22,7 @@ async function shell(peer: Peer, line: string): Promise<string> {
     ...peer.env,
     ...peer.initEnv,
     IPFS_CLUSTER_HOST: `/ip4/127.0.0.1/tcp/${peer.setup.ports.rest}`,
-    PATH: `${dirname(CTL)}:${dirname(SERVICE)}:${process.env['PATH']}`,
+    PATH: `${dirname(CTL)}:${dirname(SERVICE)}:${process.env.PATH}`,
   }
   const { code, stdout, stderr } = await runCommand('sh', ['-c', line], { env, timeoutMs: 90_000 })
   expect(code, `${line}\n${stdout}${stderr}${peer.tail()}`).toBe(0)
