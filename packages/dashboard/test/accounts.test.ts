@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { exceededText, limitText, quotaChangeOf } from '../src/page/accounts/quota.ts'
 import { serviceUrlOf } from '../src/page/accounts/service-url.ts'
+import { tokenList } from '../src/page/accounts/token-list.ts'
 
 describe('the quota form', () => {
   const shown = { pins: 10, bytes: 1_073_741_824, rate: 5 }
@@ -29,6 +30,20 @@ describe('the quota form', () => {
     ['pins', '-1'],
     ['pins', '1.5'],
   ])('rejects %s = %s', (name, text) => expect(() => changeAfter({ [name]: text })).toThrow(`"${text}" is not valid`))
+})
+
+it('lists a bounded number of tokens, among which upload tokens hide no others', () => {
+  const old = { id: 'old', account: 'alice', label: '', scopes: [], createdAt: 0, lastUsedAt: 1 }
+  const uploads = Array.from({ length: 300 }, (_, n) => ({
+    ...old,
+    id: `upload ${n}`,
+    createdAt: n,
+    maxBytes: 1,
+    lastUsedAt: n < 100 ? n : undefined,
+  }))
+  const { listed, ...omitted } = tokenList([...uploads, old, { ...old, id: 'expired', expiresAt: 500 }], 500)
+  expect([0, 1, 100, 101].map((row) => listed[row]?.id)).toEqual(['old', 'upload 299', 'expired', 'upload 99'])
+  expect([listed.length, omitted]).toEqual([105, { moreActive: 101, moreInactive: 96 }])
 })
 
 it('names the limit that is in the way', () => {

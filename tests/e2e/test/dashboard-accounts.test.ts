@@ -19,7 +19,11 @@ const GIB = 2 ** 30
 function userOf(page: Page, faults: string[]) {
   page.setDefaultTimeout(15_000)
   page.on('pageerror', (err) => faults.push(err.message))
-  page.on('response', (response) => response.status() === 403 && faults.push(response.url()))
+  page.on('response', (response) => {
+    // A refused request is the only way for the page to learn of a suspension.
+    if (response.status() === 403 && response.headers()['x-cluster-error'] !== 'ACCOUNT_SUSPENDED')
+      faults.push(response.url())
+  })
   const dialog = page.getByRole('dialog')
   return {
     page,
@@ -130,8 +134,71 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
     await alice.see('The token is not valid.')
     await logIn(token)
     await alice.see('Nothing is pinned yet.')
-    expect(await navigation()).toEqual(['Pins', 'Add'])
+    expect(await navigation()).toEqual(['Pins', 'Add', 'Tokens'])
     expect(JSON.stringify(await alice.page.context().storageState())).not.toContain(token)
+  })
+
+  it('lets an account create a narrower token, see its last use, and revoke it', async () => {
+    await alice.follow('Tokens')
+    await alice.row('laptop').getByText('Used for this login').waitFor()
+    await alice.press('Create token')
+    await alice.type('Label', 'reader')
+    expect(await alice.dialog.getByLabel(/^admin/).count()).toBe(0)
+    for (const scope of [/^pin/, /^unpin/, /^add/]) await alice.dialog.getByLabel(scope).uncheck()
+    await alice.checkLayout()
+    await alice.confirm('Create token')
+    const secret = String(await alice.dialog.getByText(/^ipfsc_/).textContent())
+    await alice.confirm('Done')
+    await alice.row('reader').getByText('No recorded use').waitFor()
+    const reader = createClient({ host: peer.restUrl, auth: { token: secret } })
+    expect((await reader.whoAmI()).scopes).toEqual(['read'])
+    await alice.press('Revoke reader')
+    await alice.confirm('Revoke')
+    await alice.row('reader').getByText('Revoked').waitFor()
+    expect(await alice.row('reader').locator('[data-label="Last used"]').textContent()).toBe('just now')
+    await expect(reader.whoAmI()).rejects.toThrow('was revoked')
+  })
+
+  it('creates an upload token, with a command whose URL enforces its size limit', async () => {
+    await alice.press('Create upload token')
+    await alice.type('Size limit', 'small')
+    await alice.confirm('Create upload token')
+    await alice.see('Size limit: "small" is not valid.')
+    await alice.checkLayout()
+    await alice.type('Size limit', '1 kB')
+    await alice.confirm('Create upload token')
+    const command = String(await alice.dialog.getByText(/^curl/).textContent())
+    const [, authorization = '', url = ''] = /(Bearer \S+)" .* (\S+)$/.exec(command) ?? []
+    const body = new FormData()
+    body.append('file', new Blob([Buffer.alloc(1_001)]), 'large')
+    expect((await fetch(url, { method: 'POST', headers: { authorization }, body })).status).toBe(413)
+    await alice.confirm('Done')
+    await alice.page.reload()
+    await alice.row('one upload of up to 1 kB').getByText('Used', { exact: true }).waitFor()
+    await alice.checkLayout()
+  })
+
+  it('suspends an account, which is told so, exports the usage, and resumes the account', async () => {
+    await admin.press('Suspend')
+    await admin.confirm('Suspend')
+    await admin.see('Suspended since')
+    await admin.checkLayout()
+    await admin.follow('Accounts')
+    await admin.row('alice').getByText('Suspended').waitFor()
+    const [download] = await Promise.all([admin.page.waitForEvent('download'), admin.press('Export CSV')])
+    expect(readFileSync(await download.path(), 'utf8')).toMatch(
+      /^account,.*\r\n"alice",".+Z",".+Z",.*,30,100000,1,\r\n$/,
+    )
+    await alice.see('This account is suspended.')
+    await alice.checkLayout()
+    await alice.press('Log in as someone else')
+    await logIn(token)
+    await alice.dialog.getByText('This account is suspended.').waitFor()
+    await admin.follow('alice')
+    await admin.press('Resume')
+    await admin.page.getByText('Suspended since').waitFor({ state: 'detached' })
+    await logIn(token)
+    await alice.see('Used for this login')
   })
 
   it('uploads within the quota, and downloads', async () => {
@@ -219,6 +286,7 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
     await alice.confirm('Pin')
     await alice.page.getByLabel('Status').selectOption('failed')
     await alice.row('large').getByText(/quota/i).waitFor()
+    await alice.row('large').getByText('This failure is final.').waitFor()
     expect(await alice.row('notes').count()).toBe(0)
     await alice.press('Remove large')
     await alice.confirm('Remove')
@@ -244,13 +312,14 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
 
   it('returns to the login after a revocation, and offers only what the next token allows', async () => {
     await admin.press('Revoke laptop')
+    await admin.see('The tokens that were created with it are revoked too.')
     await admin.confirm('Revoke')
-    await admin.row('laptop').getByText('Revoked').waitFor()
+    await admin.row('read, pin, unpin, add').getByText('Revoked').waitFor()
     await logIn(token)
     await alice.see('The token was revoked.')
     await Promise.all([alice.page.waitForEvent('load'), logIn(await tokenWith('read'))])
     await alice.row('photo 24').waitFor()
-    expect(await navigation()).toEqual(['Pins'])
+    expect(await navigation()).toEqual(['Pins', 'Tokens'])
     expect(await alice.page.getByRole('button', { name: /^(Pin|Remove)/ }).count()).toBe(0)
 
     await alice.press('Menu')

@@ -1,9 +1,10 @@
 import { AccountApp } from './accounts/account-app.tsx'
+import { Suspended } from './accounts/suspended.tsx'
 import { AdminApp } from './admin-app.tsx'
 import { Login } from './login.tsx'
 import { Pending } from './pending.tsx'
 import { usePolled } from './poll.ts'
-import { needsLogin, server } from './server.ts'
+import { isSuspension, needsLogin, server } from './server.ts'
 import { Shell } from './shell.tsx'
 import { setViewer, viewer } from './viewer.ts'
 
@@ -12,6 +13,7 @@ const VIEWER_MS = 5_000
 const Frame = () => {
   const { error, refresh } = usePolled((signal) => server.whoAmI({ signal }).then(setViewer), VIEWER_MS)
   const { isAdministrator, account } = viewer.value ?? {}
+  if (isSuspension(error)) return <Suspended />
   if (isAdministrator) return <AdminApp />
   if (account !== undefined) return <AccountApp account={account} onChange={refresh} />
   return (

@@ -3,7 +3,7 @@ import { type Credentials, createClient, isTransportError, RestError } from '@cl
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { Field } from './controls.tsx'
 import { textIn } from './form-dialog.tsx'
-import { API, loggedIn, withoutAuthPrompt } from './server.ts'
+import { API, isSuspension, loggedIn, withoutAuthPrompt } from './server.ts'
 import { loadPreference, savePreference } from './storage.ts'
 import { sentence, texts } from './texts.ts'
 import { setViewer } from './viewer.ts'
@@ -12,6 +12,7 @@ const t = texts.login
 
 const failureOf = (err: unknown, hasToken: boolean): string => {
   if (isTransportError(err)) return texts.connection.unreachable
+  if (isSuspension(err)) return t.suspended
   if (!(err instanceof RestError && err.status === 401)) return errorText(err)
   return hasToken ? sentence(err.message.replace('unauthorized: ', '')) : t.wrong
 }

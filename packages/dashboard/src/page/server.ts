@@ -1,4 +1,4 @@
-import { createClient, createFetchTransport, type Transport } from '@cluster/rest-api/client'
+import { createClient, createFetchTransport, RestError, type Transport } from '@cluster/rest-api/client'
 import { signal } from '@preact/signals'
 
 /** The API is at the page's parent path, even behind a reverse proxy with a path prefix. */
@@ -11,6 +11,8 @@ const TIMEOUT_MS = 60_000
 export const isUnreachable = signal(false)
 /** Whether the API has asked for credentials. */
 export const needsLogin = signal(false)
+
+export const isSuspension = (err: unknown): boolean => err instanceof RestError && err.code === 'ACCOUNT_SUSPENDED'
 
 let loggedInAt = Number.NEGATIVE_INFINITY
 

@@ -8,14 +8,17 @@ import { texts } from '../texts.ts'
 import { upload } from '../upload.ts'
 import { may } from '../viewer.ts'
 import { Requests } from './requests.tsx'
+import { accountTexts } from './texts.ts'
+import { Tokens } from './tokens.tsx'
 import { Usage } from './usage.tsx'
 
 const PINS: NavItem = { name: 'pins', icon: 'pins', path: ['pins'] }
 const ADD: NavItem = { name: 'add', icon: 'upload', path: ['add'] }
+const TOKENS: NavItem = { name: 'tokens', icon: 'key', path: ['tokens'] }
 
 /** The dashboard of an account. Any route that is not its own, such as an administrator's, shows its pins. */
 export const AccountApp = ({ account, onChange }: { account: Account; onChange: () => void }) => {
-  const pages = may('add') ? [PINS, ADD] : [PINS]
+  const pages = may('add') ? [PINS, ADD, TOKENS] : [PINS, TOKENS]
   const current = pages.find(({ path }) => path[0] === route.value.path[0]) ?? PINS
   const isAdded = upload.value?.phase === 'done'
   useEffect(() => {
@@ -23,12 +26,20 @@ export const AccountApp = ({ account, onChange }: { account: Account; onChange: 
   }, [isAdded])
   return (
     <Shell pages={pages} current={current}>
-      {current === ADD ? (
+      {current === ADD && (
         <>
           <AddPage />
           <Usage account={account} />
         </>
-      ) : (
+      )}
+      {current === TOKENS && (
+        <>
+          <h1>{accountTexts.tokens.title}</h1>
+          <p>{accountTexts.tokens.ownText}</p>
+          <Tokens account={account.name} title={accountTexts.tokens.own} />
+        </>
+      )}
+      {current === PINS && (
         <>
           <h1>{texts.pins.title}</h1>
           <Usage account={account} />

@@ -12,7 +12,7 @@ import { viewer } from '../viewer.ts'
 import { limitText, quotaChangeOf } from './quota.ts'
 import { accountTexts } from './texts.ts'
 
-const { accounts: t, quota: q } = accountTexts
+const { accounts: t, quota: q, suspension: s } = accountTexts
 
 const QuotaFields = ({ quota }: { quota: Quota }) => (
   <div class="quota-fields">
@@ -67,6 +67,18 @@ export const EditQuota = ({ account, onClose }: { account: Account; onClose: () 
     </FormDialog>
   )
 }
+
+export const SuspendAccount = ({ name, onClose }: { name: string; onClose: () => void }) => (
+  <FormDialog
+    title={s.suspendTitle(name)}
+    action={s.suspend}
+    kind="danger"
+    run={() => server.suspendAccount(name)}
+    onClose={onClose}
+  >
+    <p>{s.suspendText}</p>
+  </FormDialog>
+)
 
 export const RemoveAccount = ({ account: { name, usage }, onClose }: { account: Account; onClose: () => void }) => {
   const remove = async (entered: FormData) => {

@@ -1,9 +1,12 @@
 import type { Account } from '@cluster/interface'
 import { useState } from 'preact/hooks'
-import { Icon, TableHead } from '../components.tsx'
+import { usageCsv } from '../../usage-csv.ts'
+import { Badge, Icon, TableHead } from '../components.tsx'
+import { attempt } from '../notices.tsx'
 import { Pending } from '../pending.tsx'
 import { usePolled } from '../poll.ts'
 import { go, route, to } from '../route.ts'
+import { saveFile } from '../save-file.ts'
 import { SearchField } from '../search-field.tsx'
 import { server } from '../server.ts'
 import { texts } from '../texts.ts'
@@ -23,7 +26,8 @@ const AccountTable = ({ accounts }: { accounts: readonly Account[] }) => (
       {accounts.map((account) => (
         <tr key={account.name}>
           <th scope="row">
-            <a href={to(['accounts', account.name])}>{account.name}</a>
+            <a href={to(['accounts', account.name])}>{account.name}</a>{' '}
+            {account.suspendedAt !== undefined && <Badge level="bad">{accountTexts.suspension.suspended}</Badge>}
           </th>
           {(['pins', 'bytes'] as const).map((name) => (
             <td key={name} class="half" data-label={q.names[name]}>
@@ -41,6 +45,11 @@ const AccountTable = ({ accounts }: { accounts: readonly Account[] }) => (
   </table>
 )
 
+/** Fetches the accounts again, because the page keeps an outdated list while the peer is unreachable. */
+async function exportUsage(): Promise<void> {
+  saveFile(new Blob([usageCsv(await server.accounts())], { type: 'text/csv;charset=utf-8' }), 'usage.csv')
+}
+
 export const AccountsPage = () => {
   const { value: accounts, error } = usePolled((signal) => server.accounts({ signal }), POLL_MS)
   const [isCreating, setCreating] = useState(false)
@@ -56,6 +65,10 @@ export const AccountsPage = () => {
           hint={t.name}
           onSearch={(text) => go(to(['accounts'], { search: text }), { replace: true })}
         />
+        <button type="button" class="button" onClick={() => attempt(exportUsage)}>
+          <Icon name="download" />
+          {t.export}
+        </button>
         <button type="button" class="button main" onClick={() => setCreating(true)}>
           <Icon name="add" />
           {t.create}

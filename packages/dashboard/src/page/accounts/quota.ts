@@ -6,7 +6,8 @@ const t = accountTexts.quota
 
 const SIZE = /^(\d+(?:\.\d+)?) *(?:([kmgtp])(i?))?b?$/i
 
-function sizeIn(text: string): number {
+/** Parses a size such as `500 MB` or `2 TiB`. Returns NaN if it is invalid. */
+export function sizeIn(text: string): number {
   const [, amount, prefix, binary] = SIZE.exec(text) ?? []
   const power = prefix === undefined ? 0 : 'kmgtp'.indexOf(prefix.toLowerCase()) + 1
   return Math.round(Number(amount) * (binary ? 1024 : 1000) ** power)

@@ -38,6 +38,7 @@ const RequestRow = ({ request, onAction }: { request: PinRequest; onAction: (act
           {short(cid, 14, 8)} <CopyButton text={cid} name={texts.pin.copyCid} />
         </small>
         {error && <small class="failure">{sentence(error)}</small>}
+        {status === 'failed' && <small>{request.isFinal ? t.final : t.retried}</small>}
       </th>
       <td>
         <Badge level={LEVELS[status]}>{t.statuses[status]}</Badge>

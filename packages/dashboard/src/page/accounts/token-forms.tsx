@@ -1,21 +1,45 @@
 import { type AccessToken, type NewAccessToken, SCOPES } from '@cluster/interface'
 import { useState } from 'preact/hooks'
+import { dateTime, span } from '../../format.ts'
 import { Command, Dialog, Field } from '../controls.tsx'
 import { FormDialog, textIn, timeIn } from '../form-dialog.tsx'
 import { useOnce } from '../once.ts'
-import { server } from '../server.ts'
+import { API, server } from '../server.ts'
 import { texts } from '../texts.ts'
 import { FormTimeField } from '../time-field.tsx'
+import { may, viewer } from '../viewer.ts'
+import { sizeIn } from './quota.ts'
 import { serviceUrlOf } from './service-url.ts'
 import { accountTexts } from './texts.ts'
+import { isUploadToken } from './token-list.ts'
 
-const t = accountTexts.tokens
+const { tokens: t, uploadTokens: u } = accountTexts
 
-export const CreateToken = (props: {
-  account: string
-  onCreated: (token: NewAccessToken) => void
-  onClose: () => void
-}) => {
+const MINUTE_MS = 60_000
+const UPLOAD_LIFETIMES_MS = [15, 60, 12 * 60].map((minutes) => minutes * MINUTE_MS)
+
+interface CreateProps {
+  readonly account: string
+  readonly onCreated: (token: NewAccessToken) => void
+  readonly onClose: () => void
+}
+
+/** The token that limits the tokens that the viewer creates. An administrator has no such limit. */
+const parentToken = (): AccessToken | undefined => (may('admin') ? undefined : viewer.value?.token)
+
+const ParentLimit = () => {
+  const parent = parentToken()
+  if (parent === undefined) return null
+  return <p>{t.ownLimit(parent.expiresAt === undefined ? undefined : dateTime(parent.expiresAt))}</p>
+}
+
+const LabelField = () => (
+  <Field name={t.label} hint={t.labelHint}>
+    <input name="label" autocomplete="off" />
+  </Field>
+)
+
+export const CreateToken = (props: CreateProps) => {
   const create = async (entered: FormData) => {
     const scopes = SCOPES.filter((scope) => entered.has(scope))
     if (scopes.length === 0) throw new Error(t.noScope)
@@ -24,55 +48,111 @@ export const CreateToken = (props: {
   }
   return (
     <FormDialog title={t.create} action={t.create} run={create} onClose={props.onClose}>
-      <Field name={t.label} hint={t.labelHint}>
-        <input name="label" autocomplete="off" />
-      </Field>
+      <LabelField />
       <fieldset class="scopes">
         <legend>{t.scopes}</legend>
-        {SCOPES.map((scope) => (
+        {SCOPES.filter(may).map((scope) => (
           <label key={scope}>
             <input type="checkbox" name={scope} defaultChecked={scope !== 'admin'} />
             <b>{scope}</b> <small>{t.scopeHints[scope]}</small>
           </label>
         ))}
       </fieldset>
-      <FormTimeField name="expires" label={t.expires} hint={t.expiresHint} />
+      <FormTimeField name="expires" label={t.expires} hint={may('admin') ? t.expiresHint : t.ownExpiresHint} />
+      <ParentLimit />
+    </FormDialog>
+  )
+}
+
+export const CreateUploadToken = ({ account, onCreated, onClose }: CreateProps) => {
+  const create = async (entered: FormData) => {
+    const size = textIn(entered, 'size')
+    const maxBytes = sizeIn(size)
+    if (!Number.isSafeInteger(maxBytes) || maxBytes === 0) throw new Error(u.invalidSize(size))
+    const latest = parentToken()?.expiresAt ?? Number.POSITIVE_INFINITY
+    const expiresAt = Math.min(Date.now() + Number(textIn(entered, 'lifetime')), latest)
+    onCreated(await server.createUploadToken({ account, maxBytes, expiresAt, label: textIn(entered, 'label') }))
+  }
+  return (
+    <FormDialog title={u.create} action={u.create} run={create} onClose={onClose}>
+      <p>{u.text}</p>
+      <LabelField />
+      <Field name={u.size} hint={u.sizeHint}>
+        <input name="size" required autocomplete="off" />
+      </Field>
+      <Field name={u.lifetime}>
+        <select name="lifetime">
+          {UPLOAD_LIFETIMES_MS.map((ms) => (
+            <option key={ms} value={ms}>
+              {span(ms)}
+            </option>
+          ))}
+        </select>
+      </Field>
+      <ParentLimit />
     </FormDialog>
   )
 }
 
 async function serviceUrl(signal: AbortSignal): Promise<string> {
+  // Only an administrator may read the settings of a peer.
+  if (!may('admin')) return ''
   const { id } = await server.id({ signal })
   return serviceUrlOf(await server.peerConfig(id, { signal }), location.hostname) ?? ''
 }
 
-/** Shows a new token for the only time. */
-export const NewToken = ({ token: { token, account }, onClose }: { token: NewAccessToken; onClose: () => void }) => {
+const KuboCommand = ({ token: { token, account } }: { token: NewAccessToken }) => {
   const { value: configured } = useOnce(serviceUrl, '')
   const [entered, setEntered] = useState<string | undefined>(undefined)
   const url = entered ?? configured ?? ''
+  const noUrlHint = may('admin') ? t.noUrlHint : t.ownUrlHint
   return (
-    <Dialog title={t.newTitle} onClose={onClose}>
-      <p>{t.newText}</p>
-      <Command text={token} copyName={t.copy} />
+    <>
       <p>{t.command}</p>
       <Command
         text={`ipfs pin remote service add ${account} ${url.trim() || 'URL'} ${token}`}
         copyName={texts.peers.copy}
       />
-      <Field name={t.url} hint={configured === '' ? t.noUrlHint : t.urlHint}>
+      <Field name={t.url} hint={configured === '' ? noUrlHint : t.urlHint}>
         <input type="url" value={url} onInput={(event) => setEntered(event.currentTarget.value)} autocomplete="off" />
       </Field>
-      <footer>
-        <button type="button" class="button main" onClick={onClose}>
-          {t.done}
-        </button>
-      </footer>
-    </Dialog>
+    </>
   )
 }
 
-export const RevokeToken = ({ token: { id, label }, onClose }: { token: AccessToken; onClose: () => void }) => (
+const UploadCommand = ({ token: { token } }: { token: NewAccessToken }) => (
+  <>
+    <p>{u.command}</p>
+    <Command
+      text={`curl -H "Authorization: Bearer ${token}" -F file=@FILE ${new URL('upload', API)}`}
+      copyName={texts.peers.copy}
+    />
+  </>
+)
+
+/** Shows a new token, which cannot be shown again. */
+export const NewToken = ({ token, onClose }: { token: NewAccessToken; onClose: () => void }) => (
+  <Dialog title={t.newTitle} onClose={onClose}>
+    <p>{t.newText}</p>
+    <Command text={token.token} copyName={t.copy} />
+    {isUploadToken(token) ? <UploadCommand token={token} /> : <KuboCommand token={token} />}
+    <footer>
+      <button type="button" class="button main" onClick={onClose}>
+        {t.done}
+      </button>
+    </footer>
+  </Dialog>
+)
+
+export const RevokeToken = ({
+  token: { id, label },
+  hasChildren,
+  onClose,
+}: {
+  token: AccessToken
+  hasChildren: boolean
+  onClose: () => void
+}) => (
   <FormDialog
     title={`${t.revokeOne(label || id)}?`}
     action={t.revoke}
@@ -81,5 +161,7 @@ export const RevokeToken = ({ token: { id, label }, onClose }: { token: AccessTo
     onClose={onClose}
   >
     <p>{t.revokeText}</p>
+    {hasChildren && <p>{t.revokeChildren}</p>}
+    {id === viewer.value?.token?.id && <p class="banner">{t.revokeCurrent}</p>}
   </FormDialog>
 )

@@ -1,39 +1,49 @@
 import type { AccessToken, NewAccessToken } from '@cluster/interface'
 import { useState } from 'preact/hooks'
-import { ago } from '../../format.ts'
+import { ago, bytes } from '../../format.ts'
 import { Badge, Empty, Panel, TableHead } from '../components.tsx'
 import { Pending } from '../pending.tsx'
 import { usePolled } from '../poll.ts'
 import { server } from '../server.ts'
 import { texts } from '../texts.ts'
+import { may, viewer } from '../viewer.ts'
 import { accountTexts } from './texts.ts'
-import { CreateToken, NewToken, RevokeToken } from './token-forms.tsx'
+import { CreateToken, CreateUploadToken, NewToken, RevokeToken } from './token-forms.tsx'
+import { statusOf, tokenList } from './token-list.ts'
 
-const t = accountTexts.tokens
+const { tokens: t, uploadTokens: u } = accountTexts
 const POLL_MS = 5_000
-/** Maximum number of expired and revoked tokens that are listed. */
-const MAX_INACTIVE = 5
 
-const statusOf = ({ revokedAt, expiresAt = Number.POSITIVE_INFINITY }: AccessToken) =>
-  revokedAt !== undefined ? 'revoked' : expiresAt <= Date.now() ? 'expired' : 'active'
-
-const TokenRow = ({ token, onRevoke }: { token: AccessToken; onRevoke: () => void }) => {
-  const status = statusOf(token)
+const TokenRow = ({
+  token,
+  parent,
+  onRevoke,
+}: {
+  token: AccessToken
+  parent: string | undefined
+  onRevoke: () => void
+}) => {
+  const status = statusOf(token, Date.now())
   const name = token.label || token.id
   return (
     <tr>
       <th scope="row">
         {name}
         {token.label !== '' && <small class="mono">{token.id}</small>}
+        {parent !== undefined && <small>{t.parent(parent)}</small>}
+        {token.id === viewer.value?.token?.id && <small>{t.current}</small>}
       </th>
       <td>
         <Badge level={status === 'active' ? 'ok' : 'none'}>{t[status]}</Badge>
       </td>
-      <td>{token.scopes.join(', ')}</td>
+      <td class="rest">{token.maxBytes === undefined ? token.scopes.join(', ') : u.allows(bytes(token.maxBytes))}</td>
       <td class="wide">
         <small>{ago(token.createdAt)}</small>
       </td>
-      <td data-label={t.expires}>
+      <td class="half" data-label={t.lastUsed}>
+        <small>{token.lastUsedAt === undefined ? t.noUse : ago(Math.min(token.lastUsedAt, Date.now()))}</small>
+      </td>
+      <td class="half" data-label={t.expires}>
         <small>{token.expiresAt === undefined ? texts.pins.never : ago(token.expiresAt)}</small>
       </td>
       <td class="buttons">
@@ -47,44 +57,59 @@ const TokenRow = ({ token, onRevoke }: { token: AccessToken; onRevoke: () => voi
   )
 }
 
-export const Tokens = ({ account }: { account: string }) => {
+export const Tokens = ({ account, title }: { account: string; title: string }) => {
   const { value, error, refresh } = usePolled((signal) => server.tokens({ account, signal }), POLL_MS)
-  const [isCreating, setCreating] = useState(false)
+  const [creating, setCreating] = useState<'token' | 'upload' | undefined>(undefined)
   const [created, setCreated] = useState<NewAccessToken | undefined>(undefined)
   const [revoking, setRevoking] = useState<AccessToken | undefined>(undefined)
   const close = () => {
-    setCreating(false)
+    setCreating(undefined)
     setRevoking(undefined)
     refresh()
   }
-  const newest = value?.toSorted((a, b) => b.createdAt - a.createdAt) ?? []
-  const inactive = newest.filter((token) => statusOf(token) !== 'active')
-  const listed = [...newest.filter((token) => statusOf(token) === 'active'), ...inactive.slice(0, MAX_INACTIVE)]
+  const { listed, moreActive, moreInactive } = tokenList(value ?? [], Date.now())
+  const parentOf = ({ parent }: AccessToken) => parent && (value?.find(({ id }) => id === parent)?.label || parent)
   return (
     <Panel
-      title={t.title}
+      title={title}
+      class="tokens"
       more={
-        <button type="button" class="button" onClick={() => setCreating(true)}>
-          {t.create}
-        </button>
+        <div class="actions">
+          <button type="button" class="button" onClick={() => setCreating('token')}>
+            {t.create}
+          </button>
+          {may('add') && (
+            <button type="button" class="button" onClick={() => setCreating('upload')}>
+              {u.create}
+            </button>
+          )}
+        </div>
       }
     >
       {value === undefined && <Pending error={error} />}
       {value?.length === 0 && <Empty>{t.none}</Empty>}
       {listed.length > 0 && (
         <table class="records">
-          <TableHead names={[t.label, t.status, t.scopes, t.created, t.expires, t.actions]} />
+          <TableHead names={[t.label, t.status, t.scopes, t.created, t.lastUsed, t.expires, t.actions]} />
           <tbody>
             {listed.map((token) => (
-              <TokenRow key={token.id} token={token} onRevoke={() => setRevoking(token)} />
+              <TokenRow key={token.id} token={token} parent={parentOf(token)} onRevoke={() => setRevoking(token)} />
             ))}
           </tbody>
         </table>
       )}
-      {inactive.length > MAX_INACTIVE && <Empty>{t.moreInactive(inactive.length - MAX_INACTIVE)}</Empty>}
-      {isCreating && <CreateToken account={account} onCreated={setCreated} onClose={close} />}
-      {created && !isCreating && <NewToken token={created} onClose={() => setCreated(undefined)} />}
-      {revoking && <RevokeToken token={revoking} onClose={close} />}
+      {moreActive > 0 && <Empty>{t.moreActive(moreActive)}</Empty>}
+      {moreInactive > 0 && <Empty>{t.moreInactive(moreInactive)}</Empty>}
+      {creating === 'token' && <CreateToken account={account} onCreated={setCreated} onClose={close} />}
+      {creating === 'upload' && <CreateUploadToken account={account} onCreated={setCreated} onClose={close} />}
+      {created && creating === undefined && <NewToken token={created} onClose={() => setCreated(undefined)} />}
+      {revoking && (
+        <RevokeToken
+          token={revoking}
+          hasChildren={value?.some(({ parent }) => parent === revoking.id) ?? false}
+          onClose={close}
+        />
+      )}
     </Panel>
   )
 }
