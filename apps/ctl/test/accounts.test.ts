@@ -68,9 +68,9 @@ describe('credentials', () => {
     ])
   })
 
-  it('--debug shows neither the token in use nor a new one', async () => {
-    const { ctl } = await startApi(() => ({ token: 'ipfsc_new' }))
-    const { stdout, stderr } = await ctl(`--debug --token ${TOKEN} tokens create alice`)
+  it.each(['alice', 'alice --upload --max-bytes 1'])('--debug tokens create %s logs no token', async (words) => {
+    const { ctl } = await startApi(({ pathname }) => (pathname === '/account' ? {} : { token: 'ipfsc_new' }))
+    const { stdout, stderr } = await ctl(`--debug --token ${TOKEN} tokens create ${words}`)
     expect([stdout, stderr]).toEqual(['ipfsc_new\n', expect.stringContaining('Response body: (hidden)')])
     expect(stderr).not.toContain('ipfsc_')
   })
@@ -84,6 +84,12 @@ it.each([
   ['accounts create alice --max-pins=', 'expected a whole number'],
   ['tokens create alice --scopes read,write', 'expected one or more of read, pin'],
   ['tokens create alice --expire-in=', '--expire-in is empty'],
+  ['tokens create', 'the name of an account'],
+  ['tokens create alice --upload', 'needs both --upload and --max-bytes'],
+  ['tokens create alice --max-bytes 1MB', 'needs both --upload and --max-bytes'],
+  ['tokens create alice --upload --max-bytes 0', 'expected a size above zero'],
+  ['tokens create alice --upload --max-bytes 1MB --scopes read', 'an upload token has no scopes'],
+  ['--json accounts ls --csv', 'cannot be combined'],
   [`tokens revoke ${TOKEN}`, 'this is a token, not its ID'],
   ['requests ls --cid=', 'invalid cid'],
   ['status --wait', '--wait needs the CIDs'],
@@ -109,6 +115,18 @@ it('accounts rm --force removes nothing if the user declines', async () => {
   const { code, stderr } = await ctl('accounts remove --force alice')
   expect([code, stderr]).toEqual([1, expect.stringContaining('Remove alice with 3 pin requests')])
   expect(seen).toMatchObject([{ line: 'GET /accounts/alice' }])
+})
+
+it('requests ls marks only a final failure', async () => {
+  const { ctl } = await startApi(() => ({ requests: [{ status: 'failed', final: true }, { status: 'failed' }] }))
+  const lines = (await ctl('requests ls')).stdout.trimEnd().split('\n')
+  expect(lines.map((line) => line.endsWith(' | Final: yes'))).toEqual([true, false])
+})
+
+it('only an upload token is used up by its use', async () => {
+  const used = { last_used_at: '2020-01-02T12:00:00Z' }
+  const { ctl } = await startApi(() => [used, { max_bytes: 5 }, { ...used, max_bytes: 5 }])
+  expect((await ctl('tokens ls')).stdout.match(/ACTIVE|USED/g)).toEqual(['ACTIVE', 'ACTIVE', 'USED'])
 })
 
 it('requests ls follows cursors, and --limit applies to all pages together', async () => {

@@ -661,7 +661,9 @@ it('commands lists all commands', async () => {
       'restore',
       'history',
       'undo',
-      ...['', ' create', ' ls', ' list', ' show', ' update', ' rm', ' remove'].map((word) => `accounts${word}`),
+      ...['', ' create', ' ls', ' list', ' show', ' update', ' suspend', ' resume', ' rm', ' remove'].map(
+        (word) => `accounts${word}`,
+      ),
       ...['', ' create', ' ls', ' list', ' revoke', ' rm', ' remove'].map((word) => `tokens${word}`),
       ...['', ' ls', ' list', ' rm', ' remove'].map((word) => `requests${word}`),
       'config',

@@ -23,7 +23,7 @@ function clientOf({ restUrl }: Peer, env: Record<string, string>) {
 type Client = ReturnType<typeof clientOf>
 let admin: Client
 /** Creates a token, and returns a client that uses it through the other peer. */
-let withToken: (words: string) => Promise<Client>
+let withToken: (words: string, creator?: Client) => Promise<Client>
 
 beforeAll(async () => {
   cluster = await TestCluster.create()
@@ -32,7 +32,8 @@ beforeAll(async () => {
   await first.configure({ 'api.restapi.basic_auth_credentials': { root: 'password' } })
   await cluster.startFixed()
   admin = clientOf(first, { CLUSTER_CREDENTIALS: 'root:password' })
-  withToken = async (words) => clientOf(second, { IPFS_CLUSTER_TOKEN: await admin(`tokens create ${words}`) })
+  withToken = async (words, creator = admin) =>
+    clientOf(second, { IPFS_CLUSTER_TOKEN: await creator(`tokens create ${words}`) })
   expect((await admin.run('accounts create alice')).stderr).toContain('anonymous access has ended')
 })
 afterAll(() => cluster[Symbol.asyncDispose]())
@@ -59,6 +60,40 @@ it('an account adds, reads, unpins and undoes with its token, until that is revo
   await expect.poll(async () => (await alice.run('pin ls')).stdout, { timeout: 10_000 }).toContain('was revoked')
 })
 
+it('an account creates narrower tokens, sees their last use, and revokes them', async () => {
+  const owner = await withToken('alice --scopes read,add --expire-in 2d')
+  const reader = await withToken('--scopes read --expire-in 1h --label reader', owner)
+  await owner('tokens create --label same')
+  await owner('tokens create --upload --max-bytes 10MB --label page')
+  for (const wider of ['--scopes pin', '--expire-in 3d'])
+    expect(await owner.run(`tokens create ${wider}`), wider).toMatchObject({ code: 2, stdout: '' })
+  const [id] = (await reader('tokens ls')).split(' ')
+  const listed = await owner('tokens ls')
+  expect(listed).toMatch(/reader \| ACTIVE \| Scopes: read \| .* Last used: \d{4}-.* Parent: \w+$/m)
+  expect(listed).toMatch(/same \| ACTIVE \| Scopes: read,add \| .* Last used: - /)
+  expect(listed).toContain('page | ACTIVE | Upload: up to 10 MB')
+  expect(await owner(`tokens revoke ${id}`)).toContain('reader | REVOKED')
+  expect((await reader.run('pin ls')).stdout).toContain('was revoked')
+})
+
+it('a suspended account is told so, is marked in lists, and has its pins when it is resumed', async () => {
+  await admin('accounts create late --max-pins 5')
+  const late = await withToken('late')
+  const cid = await upload(late, 'invoice')
+  expect(await admin('accounts suspend late')).toContain('SUSPENDED since')
+  await expect
+    .poll(() => late.run('pin ls'), { timeout: 10_000 })
+    .toMatchObject({
+      code: 2,
+      stdout: expect.stringContaining('account "late" is suspended'),
+      stderr: expect.stringContaining('ask an administrator'),
+    })
+  expect(await admin('accounts ls --csv')).toMatch(/^account,.*\r\n"late","[^"]+Z","[^"]+Z",1,7,0,0,1,0,5,,,/s)
+  expect(await admin('accounts resume late')).not.toContain('SUSPENDED')
+  expect(await late(`cat ${cid}`)).toBe('invoice')
+  expect(await late.run('accounts ls --csv')).toMatchObject({ code: 2, stdout: '' })
+})
+
 it('a token without the scope read writes, but refuses to start what it cannot finish', async () => {
   expect(await admin.run('accounts create ci')).toMatchObject({ code: 0, stderr: '' })
   const cid = await upload(await withToken('ci --scopes add'), 'build', '--name build')
@@ -81,6 +116,7 @@ it('--wait fails with the quota that a pin exceeds, and an import keeps to the r
       code: 1,
       stderr: expect.stringContaining('Cause: quota exceeded'),
     })
+  expect(await small('requests ls')).toMatch(/FAILED: .* Final: yes$/)
   await admin('accounts update small --max-bytes unlimited')
   expect(await small('pin import -', `${cid}\n`)).toContain('1 pinned')
   await small(`status --wait ${cid}`)

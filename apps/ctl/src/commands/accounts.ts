@@ -1,4 +1,5 @@
 import { Args, Flags } from '@cluster/cli'
+import { usageCsv } from '@cluster/dashboard/usage-csv'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { requiredArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
@@ -7,11 +8,12 @@ import { accountDetailsText, accountText, removalText, whoAmIText } from '../for
 import { escapeForTerminal } from '../format/escape.ts'
 import { countOf } from '../format/human.ts'
 import { quotaFlags, quotaOf } from '../quota-flags.ts'
-import { requireAccounts } from '../unknown-route.ts'
+import { requireAccounts, requireRoute } from '../unknown-route.ts'
 import { BaseCommand } from './base-command.ts'
 
 const { codec } = ROUTES.account.answer
 const nameOf = (name: string | undefined): string => requiredArgument(name, 'the name of an account')
+const requireSuspension = <T>(call: Promise<T>): Promise<T> => requireRoute('cannot suspend accounts', call)
 
 abstract class AccountCommand extends BaseCommand {
   static override argsUsage = '<name>'
@@ -47,12 +49,27 @@ $ ipfs-cluster-ctl accounts create alice --max-pins 1000 --max-bytes 10GB`
 
 export class AccountsLs extends BaseCommand {
   static override summary = 'List the accounts with their usage and quotas'
+  static override description = `
+With --csv, sizes are in bytes, times are in UTC, and an empty limit means
+unlimited. Errors then go to standard error.
+
+$ ipfs-cluster-ctl accounts ls --csv > usage.csv`
   static override strict = true
+  static override flags = {
+    csv: Flags.boolean({ description: 'Print CSV with a header, for billing or a spreadsheet' }),
+  }
+
+  protected override printsValue = false
 
   async run(): Promise<void> {
     const { flags } = await this.parse(AccountsLs)
+    this.printsValue = flags.csv
     const { client, out } = await this.session(flags)
-    for (const account of await requireAccounts(client.accounts())) await out.item(account, codec, accountText)
+    if (flags.csv && out.isJson)
+      throw new ClientError('', '--csv and JSON output cannot be combined. Fix: omit one of them')
+    const accounts = await requireAccounts(client.accounts())
+    if (flags.csv) return out.raw(usageCsv(accounts))
+    for (const account of accounts) await out.item(account, codec, accountText)
   }
 }
 
@@ -91,6 +108,37 @@ $ ipfs-cluster-ctl accounts update alice --max-bytes 50GB --max-pins unlimited`
       throw new ClientError('', `need at least one of --${Object.keys(quotaFlags).join(', --')}`)
     const { client, out } = await this.session(flags)
     out.value(await requireAccounts(client.setQuota(name, change)), codec, accountText)
+  }
+}
+
+export class AccountsSuspend extends AccountCommand {
+  static override summary = 'Suspend an account, and keep its pins'
+  static override description = `
+Until "accounts resume", the account's tokens are refused and its sites are not
+served. Administrators can still act in it with --account.
+
+$ ipfs-cluster-ctl accounts suspend alice`
+
+  async run(): Promise<void> {
+    const { args, flags } = await this.parse(AccountsSuspend)
+    const name = nameOf(args.name)
+    const { client, out } = await this.session(flags)
+    out.value(await requireSuspension(client.suspendAccount(name)), codec, accountText)
+  }
+}
+
+export class AccountsResume extends AccountCommand {
+  static override summary = 'Resume a suspended account'
+  static override description = `
+The account's tokens work again, and its sites are served again.
+
+$ ipfs-cluster-ctl accounts resume alice`
+
+  async run(): Promise<void> {
+    const { args, flags } = await this.parse(AccountsResume)
+    const name = nameOf(args.name)
+    const { client, out } = await this.session(flags)
+    out.value(await requireSuspension(client.resumeAccount(name)), codec, accountText)
   }
 }
 

@@ -51,6 +51,7 @@ const NO_CREDENTIALS = { 'basic-auth': undefined, token: undefined }
 /** The API sends only the message of an error. For these errors, which Go lacks, the fix is not obvious from it. */
 const EXPLAINED: ReadonlySet<ErrorCode> = new Set([
   'ACCOUNT_NOT_EMPTY',
+  'ACCOUNT_SUSPENDED',
   'ACCOUNTS_UNSUPPORTED',
   'HOST_REFUSED',
   'PIN_REQUESTED',

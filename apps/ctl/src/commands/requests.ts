@@ -31,6 +31,8 @@ export class RequestsLs extends BaseCommand {
 This command lists your account's requests, newest first. An administrator gets
 those of all accounts, or of one with --account. A request must match all filters.
 
+The cluster keeps retrying a failed request, unless it is marked "Final: yes".
+
 $ ipfs-cluster-ctl requests ls --status queued,failed
 $ ipfs-cluster-ctl --account alice requests ls --search photo`
   static override strict = true

@@ -3,13 +3,23 @@ import { millisOf, SCOPES, TOKEN_PREFIX } from '@cluster/interface'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { choicesArgument, eachArgument, expireArgument, requiredArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
-import { tokenText } from '../format/accounts.ts'
+import { listedTokenText, tokenText } from '../format/accounts.ts'
 import { escapeStrings } from '../format/escape.ts'
-import { requireAccounts } from '../unknown-route.ts'
+import { bytesOf } from '../quota-flags.ts'
+import { requireAccounts, requireRoute } from '../unknown-route.ts'
 import { BaseCommand } from './base-command.ts'
 
 const { codec } = ROUTES.revokeToken.answer
 const accountOf = (name: string | undefined): string => requiredArgument(name, 'the name of an account')
+const DEFAULT_SCOPES = SCOPES.filter((scope) => scope !== 'admin')
+
+const sizeFlag = Flags.custom<number>({
+  parse: async (text) => {
+    const bytes = bytesOf(text)
+    if (Number.isSafeInteger(bytes) && bytes > 0) return bytes
+    throw new Error('expected a size above zero, such as 10MB or 1GiB')
+  },
+})
 
 export class TokensCreate extends BaseCommand {
   static override summary = 'Create an access token for an account'
@@ -19,33 +29,57 @@ on standard output, so a script can capture it. Errors go to standard error.
 
 A token with the scope "admin" is an administrator of the whole cluster.
 
+With an account's token, you can omit the account. The new token cannot have
+more scopes than yours or expire later, and is revoked when yours is.
+
+An upload token allows one "POST /upload" and nothing else, so you can give it
+to a web page. A failed upload also uses it up.
+
 $ TOKEN=$(ipfs-cluster-ctl tokens create alice --expire-in 90d --label laptop)
-$ ipfs-cluster-ctl tokens create website --scopes read,add --label ci`
-  static override argsUsage = '<account>'
+$ ipfs-cluster-ctl tokens create website --scopes read,add --label ci
+$ ipfs-cluster-ctl tokens create --upload --max-bytes 10MB --expire-in 5m`
+  static override argsUsage = '[account]'
   static override args = { account: Args.string() }
   static override strict = true
   static override flags = {
     scopes: Flags.string({
-      default: SCOPES.filter((scope) => scope !== 'admin').join(),
       helpValue: [...SCOPES],
-      description: `Comma-separated list of what the token may do: ${SCOPES.join(', ')}`,
+      description: `Comma-separated list of what the token may do: ${SCOPES.join(', ')}. Default: all of yours except admin`,
     }),
-    'expire-in': Flags.string({ description: 'Time until the token expires, such as 12h or 90d. Default: never' }),
+    'expire-in': Flags.string({
+      description:
+        "Time until the token expires, such as 12h or 90d. Default: never; at most 30d with an account's token, and 15m with --upload",
+    }),
     label: Flags.string({ description: 'A note on what the token is for' }),
+    upload: Flags.boolean({ description: 'Create an upload token. Needs --max-bytes' }),
+    'max-bytes': sizeFlag({
+      helpValue: 'SIZE',
+      description: 'With --upload: the maximum total size of the files, such as 10MB',
+    }),
   }
 
   protected override readonly printsValue = true
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(TokensCreate)
-    const account = accountOf(args.account ?? flags.account)
-    const scopes = choicesArgument('scopes', flags.scopes, SCOPES)
+    const { upload = false, 'max-bytes': maxBytes, label } = flags
+    if (upload !== (maxBytes !== undefined))
+      throw new ClientError('', 'an upload token needs both --upload and --max-bytes')
+    if (upload && flags.scopes !== undefined)
+      throw new ClientError('', 'an upload token has no scopes. Fix: omit --scopes')
+    const scopes = flags.scopes === undefined ? undefined : choicesArgument('scopes', flags.scopes, SCOPES)
     // With an unset shell variable, the token would otherwise never expire.
     if (flags['expire-in'] === '') throw new ClientError('', '--expire-in is empty')
     const expiry = expireArgument(flags['expire-in'] ?? '', this.now())
     const expiresAt = expiry === undefined ? undefined : millisOf(expiry)
-    const { client, out } = await this.session({ ...flags, account: undefined })
-    const created = await requireAccounts(client.createToken({ account, scopes, expiresAt, label: flags.label }))
+    const { client, out, caller } = await this.session({ ...flags, account: undefined })
+    const who = await requireAccounts(caller())
+    const own = who?.isAdministrator ? undefined : who?.token
+    const options = { account: accountOf(args.account ?? flags.account ?? own?.account), expiresAt, label }
+    const created =
+      maxBytes === undefined
+        ? await requireAccounts(client.createToken({ ...options, scopes: scopes ?? own?.scopes ?? DEFAULT_SCOPES }))
+        : await requireRoute('has no upload tokens', client.createUploadToken({ ...options, maxBytes }))
     out.value(created, ROUTES.createToken.answer.codec, ({ token }) => token)
     if (!out.isJson)
       process.stderr.write(
@@ -58,7 +92,11 @@ export class TokensLs extends BaseCommand {
   static override summary = 'List the tokens of one account or of all'
   static override description = `
 Expired and revoked tokens are listed too. The first column is the ID, which is
-not secret.`
+not secret. A use through another peer can take about a minute to appear.
+
+An account's token lists itself and the tokens that were created with it. If an
+administrator issued it with the scopes read, pin, unpin and add, it lists all
+tokens of the account, except those with the scope "admin".`
   static override argsUsage = '[account]'
   static override args = { account: Args.string() }
   static override strict = true
@@ -69,7 +107,7 @@ not secret.`
     const account = name === undefined ? undefined : accountOf(name)
     const { client, out } = await this.session({ ...flags, account: undefined })
     for (const token of await requireAccounts(client.tokens({ account })))
-      await out.item(token, codec, (shown) => tokenText(shown, this.now()))
+      await out.item(token, codec, (shown) => listedTokenText(shown, this.now()))
   }
 }
 
@@ -77,7 +115,10 @@ export class TokensRevoke extends BaseCommand {
   static override summary = 'Revoke tokens'
   static override description = `
 A revocation cannot be undone. The account's pins stay. "tokens ls" lists the
-IDs, and "accounts show" with a token prints the ID of that token.`
+IDs, and "accounts show" with a token prints the ID of that token.
+
+An account's token can revoke every token that it lists, including itself.
+Revoking it also revokes the tokens that were created with it.`
   static override argsUsage = '<ID>...'
 
   async run(): Promise<void> {

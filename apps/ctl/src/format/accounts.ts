@@ -9,13 +9,14 @@ const bytesText = (bytes: number): string => humanBytes(BigInt(bytes))
 const limitText = (limit: number | undefined, text: (limit: number) => string = String): string =>
   limit === undefined ? 'unlimited' : text(limit)
 
-export const accountText = ({ name, quota, usage }: Account): string =>
+export const accountText = ({ name, quota, usage, suspendedAt }: Account): string =>
   [
     name,
     `Pins: ${usage.pins} of ${limitText(quota.pins)}`,
     `Size: ${bytesText(usage.bytes)} of ${limitText(quota.bytes, bytesText)}`,
     `Max. replication: ${limitText(quota.replication)}`,
     `Max. rate: ${limitText(quota.rate, (rate) => `${rate}/s`)}`,
+    ...(suspendedAt === undefined ? [] : [`SUSPENDED since ${timeText(suspendedAt)}`]),
   ].join(' | ')
 
 export function accountDetailsText(account: Account): string {
@@ -38,12 +39,29 @@ export const removalText = (name: string, { operation, requests, tokens }: Accou
   `Removed ${name} with ${countOf(requests, 'pin request')}, and revoked ${countOf(tokens, 'token')}.\n` +
   `To restore the account and its requests, but not its tokens: ipfs-cluster-ctl undo ${operation}`
 
-export function tokenText(token: AccessToken, nowMs: number): string {
-  const { id, account, label, scopes, createdAt, expiresAt, revokedAt } = token
-  const isExpired = expiresAt !== undefined && expiresAt <= nowMs
-  const state = revokedAt !== undefined ? 'REVOKED' : isExpired ? 'EXPIRED' : 'ACTIVE'
-  return `${id} | ${account} | ${label} | ${state} | Scopes: ${scopes.join(',')} | Exp: ${timeText(expiresAt)} | Created: ${timeText(createdAt)}`
+function tokenState({ maxBytes, lastUsedAt, revokedAt, expiresAt }: AccessToken, nowMs: number): string {
+  if (maxBytes !== undefined && lastUsedAt !== undefined) return 'USED'
+  if (revokedAt !== undefined) return 'REVOKED'
+  return expiresAt !== undefined && expiresAt <= nowMs ? 'EXPIRED' : 'ACTIVE'
 }
+
+export function tokenText(token: AccessToken, nowMs: number): string {
+  const { id, account, label, scopes, maxBytes, createdAt, expiresAt } = token
+  return [
+    ...[id, account, label, tokenState(token, nowMs)],
+    maxBytes === undefined ? `Scopes: ${scopes.join(',')}` : `Upload: up to ${bytesText(maxBytes)}`,
+    `Exp: ${timeText(expiresAt)}`,
+    `Created: ${timeText(createdAt)}`,
+  ].join(' | ')
+}
+
+/** A line of `tokens ls`. The API reports the last use of a token only in lists. */
+export const listedTokenText = (token: AccessToken, nowMs: number): string =>
+  [
+    tokenText(token, nowMs),
+    `Last used: ${token.lastUsedAt === undefined ? '-' : timeText(token.lastUsedAt)}`,
+    ...(token.parent === undefined ? [] : [`Parent: ${token.parent}`]),
+  ].join(' | ')
 
 export function requestText(request: PinRequest): string {
   const { replicationFactorMin: min, replicationFactorMax: max, error, size, keep } = request
@@ -55,5 +73,7 @@ export function requestText(request: PinRequest): string {
     `Created: ${timeText(request.createdAt)}`,
     ...(size === undefined ? [] : [sizeText(size)]),
     ...(keep === undefined ? [] : [`Keep: ${keep}`]),
+    // There is no "Final: no", because an older peer does not report that a failure is final.
+    ...(request.isFinal ? ['Final: yes'] : []),
   ].join(' | ')
 }
