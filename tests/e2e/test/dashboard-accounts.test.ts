@@ -191,7 +191,7 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
     )
     await alice.see('This account is suspended.')
     await alice.checkLayout()
-    await alice.press('Log in as someone else')
+    await alice.press('Log out')
     await logIn(token)
     await alice.dialog.getByText('This account is suspended.').waitFor()
     await admin.follow('alice')

@@ -14,7 +14,7 @@ export interface NavItem {
   readonly path: readonly string[]
 }
 
-const logout = () =>
+export const logout = () =>
   attempt(async () => {
     await server.logout()
     // Reloading clears all cluster data from the page.

@@ -36,7 +36,6 @@ export const accountTexts = {
     since: (time: string) =>
       `Suspended since ${time}. The account's tokens are refused and its sites are not served. Its pins are kept.`,
     title: 'Account suspended',
-    otherLogin: 'Log in as someone else',
   },
   quota: {
     names: { pins: 'Pins', bytes: 'Storage', replication: 'Replication factor', rate: 'Request rate' },
