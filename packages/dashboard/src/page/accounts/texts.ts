@@ -128,7 +128,7 @@ export const accountTexts = {
     matches: { whole: 'Whole name', part: 'Part of name' },
     anyStatus: 'Any status',
     statuses: { queued: 'Queued', pinning: 'Pinning', pinned: 'Pinned', failed: 'Failed' },
-    final: 'This failure is final. To try again, pin the CID again.',
+    final: 'This failure is final. Fix the cause, then pin the CID again.',
     retried: 'The cluster keeps retrying.',
     none: 'Nothing is pinned yet.',
     noWholeMatch: 'No pin has exactly this name or CID.',

@@ -89,7 +89,6 @@ export const CreateUploadToken = ({ account, onCreated, onClose }: CreateProps) 
           ))}
         </select>
       </Field>
-      <ParentLimit />
     </FormDialog>
   )
 }
