@@ -1,4 +1,4 @@
-/** Lets commands take the name of a pin in place of its CID (docs/operations/accounts.md#names-in-commands). */
+/** Lets commands take the name of a pin in place of its CID (docs/reference/ctl.md#names-in-commands). */
 
 import {
   ADMIN_ACCOUNT,

@@ -1,4 +1,4 @@
-/** Prints the table of docs/operations/sizing.md#requests-that-ask-other-peers. Arguments: the cluster sizes. */
+/** Prints the table of docs/internals/scaling.md#requests-that-ask-other-peers. Arguments: the cluster sizes. */
 import { measureTraffic } from '../test/support/traffic.ts'
 
 const sizes = process.argv.length > 2 ? process.argv.slice(2).map(Number) : [3, 10, 30, 100]

@@ -1,6 +1,6 @@
 /**
  * One request and one reply on the cluster port, for a machine that does not have the cluster secret yet
- * (docs/operations/security.md#join-tokens). The connection never becomes a libp2p connection, so it reaches no other protocol.
+ * (docs/internals/join-tokens.md). The connection never becomes a libp2p connection, so it reaches no other protocol.
  *
  * 1. In place of the nonce of the private network, the client sends `GREETING` and the ID of an invitation.
  * 2. The server sends its usual nonce, and one byte of `Verdict`.

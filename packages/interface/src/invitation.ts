@@ -1,7 +1,7 @@
 import type { MultiaddrText, PeerId } from './pin.ts'
 import type { AbortOptions, ChangeOptions } from './runtime.ts'
 
-/** Lets new peers fetch the cluster secret with a join token (docs/operations/security.md#join-tokens). */
+/** Lets new peers fetch the cluster secret with a join token (docs/internals/join-tokens.md). */
 export interface Invitation {
   /** Identifies the invitation in lists and logs. It is not secret. */
   readonly id: string

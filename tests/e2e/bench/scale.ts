@@ -11,7 +11,7 @@ import { cpuMs, seconds, timed } from './process-stats.ts'
 /**
  * `pnpm bench scale [--sizes 3,10,30] [--idle SECONDS] [--no-failures]`. Real peers join by tokens, in turn. At each
  * size, measures the last joins and the idle cluster. Then switches off most non-voters and one voter. Needs a build,
- * and Linux. See docs/operations/sizing.md#peers.
+ * and Linux. See docs/internals/scaling.md#an-idle-cluster.
  */
 const { values } = parseArgs({
   options: {

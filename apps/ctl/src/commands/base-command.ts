@@ -157,7 +157,7 @@ export abstract class BaseCommand extends GoCommand {
     }
   }
 
-  /** The context in use, or undefined if a host is selected instead (docs/operations/contexts.md#precedence). */
+  /** The context in use, or undefined if a host is selected instead (docs/reference/ctl.md#precedence). */
   protected contextName({ host, context }: GlobalFlags, contexts: Contexts): string | undefined {
     if (this.#isGlobalGiven('context')) {
       if (this.isGiven('host')) throw new ClientError('', '--host and --context cannot be combined')

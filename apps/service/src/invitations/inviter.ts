@@ -49,7 +49,7 @@ export interface InvitingPeer {
 
 const badRequest = (why: string) => new ClusterError('BAD_REQUEST', { why })
 
-/** Creates join tokens, and exchanges them for the cluster secret (docs/operations/security.md#join-tokens). */
+/** Creates join tokens, and exchanges them for the cluster secret (docs/internals/join-tokens.md). */
 export class Inviter implements LocalInvitations, JoinListener {
   readonly #deps: InviterDeps
   #opened: { readonly store: InvitationStore; readonly peer: InvitingPeer } | undefined

@@ -1,4 +1,4 @@
-/** The file that tells a starting peer to refuse anonymous clients (docs/operations/accounts.md#anonymous-access). */
+/** The file that tells a starting peer to refuse anonymous clients (docs/reference/security.md#anonymous-access). */
 
 import { existsSync } from 'node:fs'
 import { onDisk, writeDurably } from '@cluster/runtime/files'

@@ -26,7 +26,7 @@ export interface CredentialPolicyDeps {
 /**
  * Whether this peer must refuse anonymous clients, who are administrators in a cluster without accounts. A peer cannot
  * tell from a log that it has not received yet, so the peers that have accounts tell it
- * (docs/operations/accounts.md#anonymous-access).
+ * (docs/reference/security.md#anonymous-access).
  */
 export class CredentialPolicy {
   readonly #deps: CredentialPolicyDeps

@@ -1,6 +1,6 @@
 /**
  * The pinset has one pin for a CID, which combines the administrator's own pin with the requests of accounts
- * (docs/operations/accounts.md#pin-requests). So there are two views of it:
+ * (docs/reference/accounts.md#pin-requests). So there are two views of it:
  *
  * - The effective pin is what `state` returns, and what peers pin. Placement, the tracker and status go by it. Writing
  *   it back, as a reallocation does, leaves the requests as they are.

@@ -11,7 +11,7 @@ import { planRebalance } from './reconciler/rebalancing.ts'
 
 const THROTTLES = ['pause', 'limit'] as const
 
-/** Reports, pauses and limits the background copying (docs/operations/moves.md). */
+/** Reports, pauses and limits the background copying (docs/reference/peer-operations.md#moves). */
 export class MoveControl {
   readonly #deps: PlacementDeps
   /** Shared by all callers, so that a client that polls gets a rate over a longer time. */

@@ -43,7 +43,7 @@ const REPLACED_CHECKS_MAX = 600
 const LIMITED_MS = 7_000
 
 /**
- * Connects members that cannot dial each other (docs/operations/starting.md#nat-and-reverse-proxies): through another
+ * Connects members that cannot dial each other (docs/reference/networking.md#nat-and-reverse-proxies): through another
  * member's relay, and then directly if a dial or hole punching succeeds. Each of libp2p's modules is loaded at its first
  * use. Give `transport` to libp2p, which starts and stops it.
  */

@@ -1,5 +1,5 @@
 /**
- * The body of `POST /add/blocks` (docs/operations/apis.md#the-protocol-of-incremental-uploads). Each frame has one byte
+ * The body of `POST /add/blocks` (docs/reference/apis.md#the-protocol-of-incremental-uploads). Each frame has one byte
  * for its type, four bytes for the length of its payload (big-endian), and the payload.
  */
 

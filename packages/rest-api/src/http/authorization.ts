@@ -91,7 +91,7 @@ const mayBeForged = (req: IncomingMessage): boolean =>
   !hasBearerAccessToken(req)
 
 /**
- * Decides who may make a request, for all three APIs (docs/operations/security.md#access-tokens). It also closes a request whose
+ * Decides who may make a request, for all three APIs (docs/reference/security.md#access-tokens). It also closes a request whose
  * credentials become invalid.
  */
 export class Authorization {

@@ -31,7 +31,7 @@ export interface ListOptions {
 
 /**
  * Validates the query of a request that lists items, on any API. A filter is either applied or refused, because a
- * client that lists items in order to delete them would otherwise delete all (docs/operations/apis.md#filters).
+ * client that lists items in order to delete them would otherwise delete all (docs/reference/apis.md#filters).
  */
 export class ListParameters {
   readonly #types: ReadonlyMap<string, Parameter['type']>

@@ -8,7 +8,7 @@ import { optionsOf } from './options.ts'
 
 const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
-/** A token yields the cluster secret, so access to the API is not enough (docs/operations/security.md#who-can-create-a-token). */
+/** A token yields the cluster secret, so access to the API is not enough (docs/reference/security.md#who-can-create-a-join-token). */
 function refusalOf({ raw, user, token }: RestRequest, credentials: Credentials): string | undefined {
   if (isCrossSite(raw)) return 'another website cannot create a join token, whatever the CORS settings allow'
   if (token !== undefined)

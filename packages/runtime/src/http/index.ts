@@ -1,4 +1,4 @@
-/** Outgoing HTTP, with the proxies and certificate authorities that a Go program would use (docs/operations/security.md#outgoing-requests). */
+/** Outgoing HTTP, with the proxies and certificate authorities that a Go program would use (docs/reference/security.md#outgoing-requests). */
 
 export { trustSystemAuthorities } from './authorities.ts'
 export { HttpClient, type HttpClientOptions, type HttpRequest } from './client.ts'

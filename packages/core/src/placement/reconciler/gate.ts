@@ -51,7 +51,7 @@ interface Window {
 }
 
 /**
- * Decides when background copies may start (docs/operations/moves.md#the-limit). IPFS cannot throttle a transfer, so
+ * Decides when background copies may start (docs/reference/peer-operations.md#the-limit). IPFS cannot throttle a transfer, so
  * the pause, the limit and the window all act on the writes that start one. The window keeps the queue of each peer
  * short, which is what lets a pause take effect.
  */
