@@ -14,6 +14,18 @@ async function listen(peer: Peer, token: string): Promise<{ closed: Promise<numb
   return { closed: response.text().then(now, now) }
 }
 
+/** Writes through one peer and at once reads through another, as a client behind a load balancer does. */
+async function expectReadsOwnWrites(writer: Peer, reader: Peer, token: string): Promise<void> {
+  const headers = { authorization: `Bearer ${token}` }
+  const body = new FormData()
+  body.set('file', new Blob([writer.restUrl]), 'file')
+  const { cid } = JSON.parse(await (await fetch(`${writer.restUrl}/add`, { method: 'POST', headers, body })).text())
+  const download = async () => (await fetch(`${reader.restUrl}/content/ipfs/${cid}`, { headers })).text()
+  expect(await download()).toBe(writer.restUrl)
+  await createClient({ host: writer.restUrl, auth: { token } }).unpin(cid)
+  expect(await download()).toContain('not part of the pinset')
+}
+
 it('a token ends on every peer when it is revoked, and on a peer that has lost the quorum', async () => {
   await using kubo = await FakeKubo.start()
   await using cluster = await TestCluster.create()
@@ -26,6 +38,10 @@ it('a token ends on every peer when it is revoked, and on a peer that has lost t
   const lasting = await within(10_000, cluster.peers, () => newAccount(one, 'acme'))
   await expect(anonymous.text()).rejects.toThrow('terminated')
   expect((await fetch(`${two.restUrl}/id`)).status).toBe(401)
+
+  await expectReadsOwnWrites(one, two, lasting)
+  await expectReadsOwnWrites(two, three, lasting)
+  await expectReadsOwnWrites(three, one, lasting)
 
   // The other peers accept a new token without a pause.
   const { id, token } = await adminOf(one).createToken({ account: 'acme', scopes: ['read'] })
@@ -51,10 +67,12 @@ it('a token ends on every peer when it is revoked, and on a peer that has lost t
 
   await Promise.all([one.kill(), two.kill()])
   const cutAt = performance.now()
+  const client = createClient({ host: three.restUrl, auth: { token: lasting } })
+  // Until its tokens are suspended, a peer without a leader serves reads from its own state.
+  expect((await client.requests()).requests).toEqual([])
   const waitedMs = (await spared.closed) - cutAt
   expect(waitedMs).toBeGreaterThan(20_000)
   expect(waitedMs).toBeLessThan(36_000)
-  const client = createClient({ host: three.restUrl, auth: { token: lasting } })
   await expect(client.id()).rejects.toMatchObject({ status: 503, code: 'TOKENS_SUSPENDED' })
   await adminOf(three).version()
 
