@@ -10,6 +10,8 @@ import { isStartedBy } from './grace-periods.ts'
 const PAGE_BYTES = 1 << 20
 const PROBE_TIMEOUT_MS = 2_000
 const LOGGED_MAX = 1_000
+const DIVERGED = 'a raft snapshot removed pins that have no unpin in the history'
+const LOST = 'no peer has the history that says why some pins were removed'
 
 /**
  * Returns the members that run Go or an earlier release, and so keep no history. Members that time out are not
@@ -77,9 +79,10 @@ export async function fillGap(deps: UndoDeps, options: AbortOptions): Promise<bo
       else logger.debug('cannot fetch the history', { peer, err })
     }
   }
-  if (isComplete && gap.after > 0) await keepUnexplained(deps, gap.through, options)
   const { voters } = policy.logPeers()
   const hasMajority = 2 * voters.filter((peer) => replied.has(peer)).length > voters.length
+  if (isComplete && gap.after > 0) await keepUnexplained(deps, gap.through, DIVERGED, options)
+  if (!isComplete && hasMajority && gap.after === 0) await keepUnexplained(deps, gap.through, LOST, options)
   if (isComplete || hasMajority) await history.closeGap(gap.through, { isComplete, truncated })
   return history.gap === undefined
 }
@@ -87,9 +90,10 @@ export async function fillGap(deps: UndoDeps, options: AbortOptions): Promise<bo
 /**
  * Starts a grace period for pins that disappeared when this peer installed a snapshot, although the history has no
  * unpin for them. That happens if the snapshot came from a peer whose pinset has diverged from this peer's. Such a
- * divergence can go unnoticed if disks were rolled back and the two pinsets could not be compared.
+ * divergence can go unnoticed if disks were rolled back and the two pinsets could not be compared. It also
+ * happens if this peer has lost its history, with the grace periods, and no other peer can replace it.
  */
-async function keepUnexplained(deps: UndoDeps, index: number, options: AbortOptions): Promise<void> {
+async function keepUnexplained(deps: UndoDeps, index: number, why: string, options: AbortOptions): Promise<void> {
   const { history, tracker, logger } = deps
   const unpinned = new CidSet()
   for await (const chunk of history.entries(options))
@@ -101,10 +105,8 @@ async function keepUnexplained(deps: UndoDeps, index: number, options: AbortOpti
   }
   unpinned.clear()
   if (found.pins === 0) return
-  const text =
-    'a raft snapshot removed pins that have no unpin in the history: their content is kept for removal_grace_period'
   logger.error(
-    `${text}. Pin them again, unless they were deliberately unpinned longer ago than history_retention`,
+    `${why}: their content is kept for removal_grace_period. Pin them again, unless they were deliberately unpinned longer ago than history_retention`,
     found,
   )
 }
