@@ -135,8 +135,16 @@ describe('a backup from stdin', () => {
     expect(stored).toContain('"replication_factor_min":3,"replication_factor_max":4')
   })
 
+  it('loses its expired pins, whose content may have been pinned for longer since', async () => {
+    const { output, stored } = await restoreText([thrice, expired], same)
+    expect(output).toContain('has 2 pins: 1 added')
+    expect(stored).not.toContain(B)
+  })
+
   it('gets lower replication factors on request, except for pins on every peer', async () => {
-    const { output, stored } = await restoreText([thrice, expired], same, { factors: parseFactors(undefined, 1) })
+    const { output, stored } = await restoreText([thrice, expired.replace('2020', '2220')], same, {
+      factors: parseFactors(undefined, 1),
+    })
     expect(output).not.toContain('more than one peer')
     expect(stored.match(/(?<=factor_m..":)-?\d/g)).toEqual(['1', '1', '-1', '-1'])
     expect(() => parseFactors(3, 2)).toThrow('--replication-min 3 is above --replication-max 2')

@@ -35,6 +35,13 @@ export function withFactors<T extends Pick<Pin, 'replicationFactorMin' | 'replic
 }
 
 /**
+ * An expired pin may have been extended after the backup, so restoring it would have the cluster unpin content that is
+ * still wanted. A sharded one is restored all the same, because only the unpin of its root removes its shards.
+ */
+export const isSkipped = ({ type, expireAt }: Pin, nowMs: number): boolean =>
+  type === PinType.data && expireAt !== undefined && expireAt < nanosOf(nowMs)
+
+/**
  * Counts the pins in a backup that the operator should be warned about: expired pins, and pins that need more than one
  * replica. The latter will be under-replicated at first, because a restored cluster starts with a single peer.
  */
@@ -62,7 +69,7 @@ export class RestoreNotes {
   }
 
   lines(): readonly string[] {
-    const expired = `expired pins: ${this.#expired}. They are restored, then unpinned once the cluster is running`
+    const expired = `expired pins: ${this.#expired}. They are skipped, and content that IPFS still has is kept as orphans. Sharded ones are restored, and then unpinned`
     const needing =
       `pins that need more than one peer: ${this.#needingOthers}. They are under-replicated until enough peers have ` +
       `joined (${this.#peersNeeded} in total). For a smaller cluster, add --replication-max`

@@ -1,6 +1,14 @@
 import type { Readable, Writable } from 'node:stream'
 import { UsageError } from '@cluster/cli'
-import { decodePinRecord, differencesOf, encodePinRecord, importPins, PinTextReader, pinsOfBackup } from '@cluster/core'
+import {
+  accountLineOf,
+  decodePinRecord,
+  differencesOf,
+  encodePinRecord,
+  importPins,
+  PinTextReader,
+  pinsOfBackup,
+} from '@cluster/core'
 import {
   BACKUP_FORMAT_WITH_ACCOUNTS,
   errorText,
@@ -18,7 +26,7 @@ import { during } from '../failure.ts'
 import { Prompt } from '../prompt.ts'
 import { hasAccounts } from '../upgrade/accounts-marker.ts'
 import { withRequestFactors } from './request-factors.ts'
-import { type Factors, RestoreNotes, withFactors } from './restored-pins.ts'
+import { type Factors, isSkipped, RestoreNotes, withFactors } from './restored-pins.ts'
 import { storedStateOf } from './stored-state.ts'
 import { withStoppedPeer } from './with-peer.ts'
 
@@ -73,7 +81,7 @@ async function preview(command: RestoreCommand, peer: LoadedPeer, backup: Reread
     for await (const read of pinsOfBackup(backup.read(), backup.name)) {
       const pins = factors === undefined ? read : read.map((pin) => withFactors(pin, factors))
       notes.count(pins)
-      yield pins
+      yield pins.filter((pin) => !isSkipped(pin, systemClock.now()))
     }
   }
   try {
@@ -99,11 +107,13 @@ async function preview(command: RestoreCommand, peer: LoadedPeer, backup: Reread
  * after the first check.
  */
 async function* recordsOf(backup: Rereadable, factors: Factors | undefined): AsyncGenerator<readonly Uint8Array[]> {
+  const isWanted = (record: Uint8Array) =>
+    accountLineOf(record) !== undefined || !isSkipped(decodePinRecord(record), systemClock.now())
   for await (const records of importPins(checked(backup.read(), backup.name), {
     file: backup.name,
     withAccounts: true,
   }))
-    yield factors === undefined ? records : records.map((record) => changeFactors(record, factors))
+    yield records.filter(isWanted).map((record) => (factors === undefined ? record : changeFactors(record, factors)))
 }
 
 function changeFactors(record: Uint8Array, factors: Factors): Uint8Array {
