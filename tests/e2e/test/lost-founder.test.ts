@@ -62,11 +62,12 @@ it('a founder that has taken writes on its new volume stops, and its pins can be
   // As a script would that is run twice.
   for (const _ of [1, 2]) await state(a, 'cleanup', '--force')
   const file = join(test.folder, 'pins.json')
-  await state(a, 'export', '--old', '0', '--file', file)
+  await state(a, 'export', '--old', '0', '--backup', '--file', file)
   expect(await a.service(['state', 'export', '--file', file])).toMatchObject({ code: 2 })
   expect(await readFile(file, 'utf8')).toContain(MEANWHILE)
   a.start()
   await a.ready()
+  expect(await a.ctlOk('restore', '--dry-run', file)).toContain(MEANWHILE)
   await a.ctlOk('pin', 'import', file)
   await within(10_000, [a, b, c], async () => {
     for (const peer of [a, b, c]) await expectPins(peer, [BEFORE, MEANWHILE])
