@@ -19,6 +19,7 @@ import {
   millisOf,
   type PeerId,
   type Pin,
+  PinType,
   pinOf,
   type Quota,
   type WantedPin,
@@ -85,6 +86,18 @@ export function checkedPin(deps: AccountDeps, account: string, { cid, ...options
   if (limit !== undefined && higher(limit, needed) !== limit)
     throw new ClusterError('QUOTA_EXCEEDED', { quota: 'replication', limit, needed })
   return pin
+}
+
+/** A request that relies on shards has their replicas, and no others. Throws BAD_REQUEST if it asks for more. */
+export async function withShardFactors({ state }: AccountDeps, account: string, wanted: WantedPin): Promise<WantedPin> {
+  const stored = await state.get(wanted.cid)
+  if (stored?.type !== PinType.meta || needsWrapper(account, stored)) return wanted
+  const { replicationFactorMin, replicationFactorMax } = stored
+  if (higher(replicationFactorMin, wanted.replicationFactorMin ?? 0) !== replicationFactorMin)
+    throw badRequest(
+      `${wanted.cid} is stored in shards with replication factor ${replicationFactorMin}, which a named pin cannot raise to ${wanted.replicationFactorMin}: omit the factor, or add the content again with it`,
+    )
+  return { ...wanted, replicationFactorMin, replicationFactorMax }
 }
 
 function canonical(origin: string): string {

@@ -2,6 +2,7 @@ import { ADMIN_ACCOUNT, type ClusterApi, type PinListOptions, PinType, pinHasNam
 import { eventually } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
 import { cidOf } from '../support/cids.ts'
+import { addOptions, file, upload } from '../support/uploads.ts'
 import { ALL, account, backupOf, flat, onePeer } from './support.ts'
 
 const [a, b, c] = ['a', 'b', 'c'].map(cidOf) as [string, string, string]
@@ -67,4 +68,16 @@ it('a search lists versions and other pins once each, in the order of the pinset
     const found = await listed(cluster, { criteria: { name: 'site' }, ...(after && { after }) })
     expect(found.map(({ cid }) => cid)).toEqual(all.slice(i))
   }
+})
+
+it('promises no more replicas for a named pin of sharded content than its shards have', async () => {
+  const { cluster } = await onePeer()
+  const once = { replicationFactorMin: 1, replicationFactorMax: 1 }
+  const options = addOptions({ shard: true, shardSize: 1_500n, ...once })
+  const added = await Array.fromAsync(cluster.add(upload(file('f', Buffer.alloc(400))), options))
+  const wanted = { cid: added.findLast(({ name }) => name === 'f')?.cid ?? '', name: 'big' }
+  const { requests } = cluster.viewOf(ADMIN_ACCOUNT, ALL)
+  const everywhere = { ...wanted, replicationFactorMin: -1, replicationFactorMax: -1 }
+  await expect(requests.set(everywhere, { keep: 1 })).rejects.toThrow('shards with replication factor 1')
+  expect(await requests.set(wanted, { keep: 1 })).toMatchObject(once)
 })

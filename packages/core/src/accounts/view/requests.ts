@@ -30,7 +30,17 @@ import { asOperation } from '../../history/operation.ts'
 import { decodePing } from '../../peers/index.ts'
 import { accountOf } from '../admin.ts'
 import type { AccountDeps } from '../deps.ts'
-import { checkedPin, checkKeep, freshId, type Put, place, plainId, recordOfPin, versionId } from '../plan.ts'
+import {
+  checkedPin,
+  checkKeep,
+  freshId,
+  type Put,
+  place,
+  plainId,
+  recordOfPin,
+  versionId,
+  withShardFactors,
+} from '../plan.ts'
 import { pinOfRequest, publicPage, publicRequest } from '../shapes.ts'
 
 const ID = /^[0-9a-f]{32}$/
@@ -226,7 +236,7 @@ export class AccountRequests implements RequestApi {
     former?: RequestRecord,
   ): Promise<Put> {
     const { deps, name } = this
-    const pin: Pin = checkedPin(deps, name, wanted)
+    const pin: Pin = checkedPin(deps, name, await withShardFactors(deps, name, wanted))
     const preferred = former && (await deps.state.get(targetOf(former).cid))?.allocations
     const isWrapped = deps.store.tables.request(name, id)?.isWrapped
     const allocations = options.allocations ?? (await place(deps, name, pin, { ...options, preferred, isWrapped }))
