@@ -10,6 +10,7 @@ import {
 } from '@cluster/interface'
 import type { TrackerDeps, TrackerEvents } from './deps.ts'
 import { hasRoot, isPinned, isRootPinned } from './ipfs-pins.ts'
+import { confirms } from './ledger.ts'
 import { isUpdate, type Operation } from './operation.ts'
 import { pinnedHere } from './pinned-here.ts'
 import type { IpfsRequest } from './request.ts'
@@ -111,7 +112,15 @@ async function pinWanted(
     return { type: (await hasRoot(ipfs, cid, { signal })) ? 'update' : 'missing' }
   const { holder } = operation.findings
   if (!run.isOffline && holder !== undefined) await sources.connect(holder, { signal })
-  await makePin(deps, pin, run, signal)
+  const wasHeld = confirms(await ledger.get(cid), pin)
+  try {
+    await makePin(deps, pin, run, signal)
+  } catch (err) {
+    if (!wasHeld || !isClusterError(err, 'CONTENT_NOT_HERE') || !(await hasRoot(ipfs, cid, { signal }))) throw err
+    // This is what is left of a replica, perhaps of the only one. As a mere download, a drain would abandon it.
+    await ledger.damaged(cid)
+    return { type: 'damaged' }
+  }
   // More blocks may have been reported as lost since the repair.
   return { type: operation.isDamaged && (await ledger.isDamaged(cid)) ? 'damaged' : 'done' }
 }

@@ -15,6 +15,24 @@ afterEach(() => site.tracker.stop())
 
 const statusOf = async (of: string) => (await site.tracker.status(of)).status
 
+it('counts a replica as damaged, and not as a failed fetch, if IPFS has lost its pin and some of its blocks', async () => {
+  site.ipfs.pinned.delete(cid)
+  // An embedded node pins one CID at a time.
+  Object.assign(site.ipfs, { pinLocal: undefined })
+  await site.restart()
+  vi.spyOn(site.ipfs, 'pin').mockRejectedValue(new ClusterError('CONTENT_NOT_HERE', { cid: 'leaf' }))
+  vi.spyOn(site.ipfs, 'readBack').mockResolvedValue({
+    blocks: 2,
+    bytes: 2,
+    mended: 0,
+    bad: 1,
+    why: 'a leaf is missing',
+  })
+  await site.tracker.verify({})
+  await site.pass(1_000)
+  expect(await site.deviationOf(cid)).toBe('damaged')
+})
+
 describe('known damage', () => {
   beforeEach(async () => {
     site.ipfs.lost.add(cid)
