@@ -225,6 +225,8 @@ export interface BlockPutOptions extends AbortOptions {
 }
 
 export interface GcOptions extends BlockPutOptions {
+  /** The `indexVersion` from before the caller chose what to pin and keep. If it has changed, nothing is deleted. */
+  readonly indexVersion?: number | undefined
   /** Stored blocks to keep although they are not pinned. Their links are not followed. */
   readonly keep?: readonly CidText[]
 }
@@ -263,8 +265,8 @@ export interface IpfsConnector extends Startable {
   ownerOf?(cid: CidText, options?: AbortOptions): Promise<PinOwner | undefined>
   /** Lists the IPFS pins whose name marks them as cluster pins. Empty if IPFS has no pin names. Requires `ownerOf`. */
   namedPins?(options?: AbortOptions): AsyncIterable<{ cid: CidText; status: IpfsPinStatus }>
-  /** Direct and recursive pins (not indirect ones). */
-  pinLs(options?: AbortOptions): AsyncIterable<{ cid: CidText; status: IpfsPinStatus }>
+  /** Direct and recursive pins (not indirect ones). `includesSuspect` adds those that still protect their blocks, but may lack some. */
+  pinLs(options?: { includesSuspect?: boolean } & AbortOptions): AsyncIterable<{ cid: CidText; status: IpfsPinStatus }>
   /** Logs failures instead of throwing. */
   connectSwarms(addresses: readonly MultiaddrText[], options?: ConnectOptions): Promise<void>
   /**
@@ -285,6 +287,11 @@ export interface IpfsConnector extends Startable {
   sourceCount?(): number
   configKey(path: string, options?: AbortOptions): Promise<unknown>
   repoStat(options?: AbortOptions): Promise<RepoStat>
+  /**
+   * Changes whenever the node loses track of blocks or pins. Throws IPFS_FAILED until it has found its blocks again, since
+   * it reports them as missing meanwhile.
+   */
+  indexVersion?(options?: AbortOptions): Promise<number>
   repoGc(options?: GcOptions): AsyncIterable<GcKey>
   /** True if `repoGc` supports `keep`. If not, the peer skips a collection that would have to keep blocks. */
   readonly canKeepBlocks?: boolean

@@ -324,3 +324,18 @@ it('refetches a corrupt block that only another node has requested', async () =>
   await other.stop()
   expect(Uint8Array.from(await node.blockGet(leaf.cid))).toEqual(leaf.data)
 })
+
+it('collects nothing if the index was damaged after the caller chose what to keep', async () => {
+  const folder = await tempFolder()
+  const [pinned, unpinned] = [rawBlock('pinned'), rawBlock('unpinned')]
+  const before = await startNode(folder)
+  await before.blockPut(stream([pinned, unpinned]))
+  await before.pin(pinOf(pinned.cid))
+  await before.stop()
+  await rm(join(folder, 'repo/CURRENT'))
+  const node = await startNode(folder)
+  await expect(Array.fromAsync(node.repoGc({ indexVersion: 0 }))).rejects.toThrow('may lack pins')
+  expect(await Array.fromAsync(node.repoGc({ indexVersion: await node.indexVersion() }))).toHaveLength(1)
+  expect(await Array.fromAsync(node.pinLs())).toEqual([])
+  expect(await Array.fromAsync(node.pinLs({ includesSuspect: true }))).toMatchObject([{ cid: pinned.cid }])
+})

@@ -207,10 +207,14 @@ export class EmbeddedConnector implements IpfsConnector {
     return statusOf(held.depth)
   }
 
-  async *pinLs({ signal }: AbortOptions = {}): AsyncGenerator<{ cid: CidText; status: IpfsPinStatus }> {
+  async *pinLs({
+    signal,
+    includesSuspect,
+  }: { includesSuspect?: boolean } & AbortOptions = {}): AsyncGenerator<{ cid: CidText; status: IpfsPinStatus }> {
     for await (const pins of this.#running.repo.pins()) {
       signal?.throwIfAborted()
-      for (const { cid, depth, isSuspect } of pins) if (!isSuspect) yield { cid, status: statusOf(depth) }
+      for (const { cid, depth, isSuspect } of pins)
+        if (includesSuspect || !isSuspect) yield { cid, status: statusOf(depth) }
     }
   }
 
@@ -265,6 +269,10 @@ export class EmbeddedConnector implements IpfsConnector {
     return BigInt(await freeBytesIn(this.#config.folder))
   }
 
+  async indexVersion({ signal }: AbortOptions = {}): Promise<number> {
+    return await unlessAborted(this.#running.repo.sweeper.indexVersion(), signal)
+  }
+
   async *repoGc(options: GcOptions = {}): AsyncGenerator<GcKey> {
     const { gc, repo } = this.#running
     if (gc.collecting) throw new ClusterError('IPFS_FAILED', { why: 'garbage collection is already running' })
@@ -273,7 +281,8 @@ export class EmbeddedConnector implements IpfsConnector {
     using kept = gc.begin()
     // No collection is running, so there is nothing to wait for, and waiting would let a second one start.
     for (const cid of options.keep ?? []) void kept.hold(keyOf(parseCid(cid)))
-    for await (const key of gc.collect(deadline.signal)) yield { key: cidOfKey(key).toString(), error: '' }
+    for await (const key of gc.collect(deadline.signal, options.indexVersion))
+      yield { key: cidOfKey(key).toString(), error: '' }
     const compacted = repo.sweeper.compact()
     compacted.catch((err: unknown) => this.#logger.warn('cannot free the disk space of removed blocks', { err }))
     using wait = new Deadline(this.#clock, COMPACTION_WAIT_MS, deadline)

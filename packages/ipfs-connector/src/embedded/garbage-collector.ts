@@ -49,11 +49,16 @@ export class GarbageCollector {
    * Removes the blocks that are neither pinned nor in use by a running operation, and yields their keys. Only one
    * collection may run at a time.
    */
-  async *collect(signal: AbortSignal): AsyncGenerator<BlockKey> {
+  async *collect(signal: AbortSignal, indexVersion?: number): AsyncGenerator<BlockKey> {
     this.#collecting = true
     try {
       using sweep = await this.#repo.sweeper.begin(signal)
       const pinned = await this.#pinned(signal)
+      // Rebuilding the index brings back the blocks, but not their pins.
+      if (indexVersion !== undefined && indexVersion !== (await this.#repo.sweeper.indexVersion())) {
+        const why = 'garbage collection aborted: the index of the repository was damaged, and may lack pins. Try again'
+        throw new ClusterError('IPFS_FAILED', { why })
+      }
       for await (const keys of sweep.candidates((key) => !pinned.has(key))) {
         signal.throwIfAborted()
         const removed = keys.filter((key) => !this.#isHeld(key))

@@ -29,6 +29,12 @@ export class Sweeper {
     this.#hasIntactIndex = hasIntactIndex
   }
 
+  /** Changes whenever the index is found damaged. Throws IPFS_FAILED while it is being rebuilt. */
+  async indexVersion(): Promise<number> {
+    await this.#assertIntactIndex()
+    return this.#store.index.damages
+  }
+
   /** Throws IPFS_FAILED while the index is being rebuilt. */
   async begin(signal: AbortSignal): Promise<Sweep> {
     const store = this.#store
@@ -114,8 +120,7 @@ export class Sweeper {
 
   async #assertIntactIndex(): Promise<void> {
     if (await this.#hasIntactIndex()) return
-    const why =
-      'garbage collection aborted: the index of the repository is being rebuilt. Try again when the log says that it is done'
+    const why = 'the index of the repository is being rebuilt. Try again when the log says that it is done'
     throw new ClusterError('IPFS_FAILED', { why })
   }
 }
