@@ -36,7 +36,7 @@ export interface PeerRemoval {
    * unreachable. In those cases, every progress update includes it.
    */
   lastReplicas?: BlockedPins
-  /** Unpinned content that no other peer keeps for undo, and that does not move. Missing if there is none. */
+  /** Orphans and content kept for undo, which no other peer has and which do not move. Missing if there is none. */
   keptForUndo?: BlockedPins
   /** False if the peer was not a member, so there was nothing to remove. Missing otherwise. */
   wasMember?: boolean
@@ -59,7 +59,7 @@ export interface PeerDrain {
   reading?: number
   /** Number of pins with replication factor -1, which stay on this peer too. */
   everywhere: number
-  /** Unpinned content that no other peer keeps for undo, and that does not move. Missing if there is none. */
+  /** Orphans and content kept for undo, which no other peer has and which do not move. Missing if there is none. */
   keptForUndo?: BlockedPins
   /**
    * Reallocated pins whose content the newly allocated peers cannot fetch. Either those peers lack space, or no node

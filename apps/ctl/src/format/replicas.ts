@@ -46,8 +46,9 @@ export function lastReplicasText(pins: BlockedPins | undefined): string {
 
 export function keptForUndoText(pins: BlockedPins | undefined): string {
   if (pins === undefined) return ''
-  const warning = `WARNING: no other peer keeps the content of ${countOf(pins.count, 'removed pin')} for undo, and it does not move`
-  const fix = "Keep this peer's IPFS data until the grace period ends, or run `undo` while the peer is a member"
+  const warning = `WARNING: no other peer keeps the content of ${countOf(pins.count, 'removed pin')}, and it does not move`
+  const fix =
+    "Keep this peer's IPFS data while you may need it, or pin it again while the peer is a member: with `undo`, or with `pin import` of its orphans.txt"
   return [`${warning}. ${fix}`, ...exampleLines(pins)].join('\n')
 }
 

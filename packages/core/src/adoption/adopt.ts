@@ -94,7 +94,8 @@ async function* candidates(deps: AdoptDeps, { former, isFirst, signal }: AdoptOp
   let seen = 0
   try {
     // Make no other IPFS request inside this loop: Kubo locks its pins while it lists them.
-    const list = ipfs.ownerOf === undefined ? ipfs.pinLs({ signal }) : (ipfs.namedPins?.({ signal }) ?? [])
+    const list =
+      ipfs.ownerOf === undefined ? ipfs.pinLs({ signal, includesSuspect: true }) : (ipfs.namedPins?.({ signal }) ?? [])
     for await (const { cid, status } of list) {
       named.add(cid)
       yield { cid, status, isAdopted: false }

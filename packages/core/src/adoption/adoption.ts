@@ -1,14 +1,24 @@
-import type { AbortOptions, CidText, Logger, PeerId, Startable, StateChange, StateReader } from '@cluster/interface'
+import type {
+  AbortOptions,
+  CidText,
+  IpfsConnector,
+  Logger,
+  PeerId,
+  Startable,
+  StateChange,
+  StateReader,
+} from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
-import { callAll, pause } from '@cluster/runtime'
+import { callAll, pause, unlessAborted } from '@cluster/runtime'
 import { isIpfsUnreachable } from '../common/ipfs-unreachable.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
+import { hasRoot, isRootPinned } from '../tracker/ipfs-pins.ts'
 import { isPin, Ledger } from '../tracker/ledger.ts'
 import { claimWanted } from '../tracker/sweep.ts'
 import { type AdoptDeps, type AdoptOptions, adopt } from './adopt.ts'
 import { withdrawClaims } from './claims.ts'
 import { doubtAbout, type HistoryDeps } from './history.ts'
-import type { AdoptionStage, AdoptionStore } from './store.ts'
+import type { AdoptionStage, AdoptionStore, Orphans } from './store.ts'
 
 const POLL_MS = 250
 /** Milliseconds between two scans of IPFS for pins that this peer created before it rejoined the cluster. */
@@ -22,7 +32,10 @@ export interface AdoptionDeps extends AdoptDeps, HistoryDeps {
       readonly count: number
       onChange(listener: (changes: readonly StateChange[]) => void): () => void
     }
-  readonly ipfs: AdoptDeps['ipfs'] & { id(options?: AbortOptions): Promise<{ id: PeerId | undefined }> }
+  readonly ipfs: AdoptDeps['ipfs'] &
+    Pick<IpfsConnector, 'blockGet' | 'isEmbedded' | 'indexVersion'> & {
+      id(options?: AbortOptions): Promise<{ id: PeerId | undefined }>
+    }
   readonly remote: HistoryDeps['remote'] & Pick<RemotePeers, 'id'>
   readonly tracker: { readonly hasCompared: boolean; verify(options: AbortOptions): Promise<void> }
   readonly logger: Logger
@@ -34,7 +47,7 @@ export interface AdoptionDeps extends AdoptDeps, HistoryDeps {
  * them to the ledger, so that the tracker can unpin them. Start this task before the tracker, which also writes to the
  * ledger.
  */
-export class Adoption implements Startable {
+export class Adoption implements Startable, Orphans {
   readonly #deps: AdoptionDeps
   readonly #stopped = new AbortController()
   /**
@@ -42,6 +55,9 @@ export class Adoption implements Startable {
    * again.
    */
   readonly #orphans = new CidSet()
+  /** Orphans that have entered the pinset, and that the saved list may still have. */
+  readonly #repinned = new CidSet()
+  readonly #scanned = Promise.withResolvers<void>()
   #due = Promise.withResolvers<void>()
   #hasWarned = false
   /**
@@ -63,7 +79,8 @@ export class Adoption implements Startable {
         stage = ledger.hasLost || !(await ledger.isUnused()) ? 'named' : 'former'
         await store.setStage(stage)
       }
-      if (stage !== 'done') this.#running = this.#run(stage)
+      if (stage === 'done') this.#scanned.resolve()
+      else this.#running = this.#run(stage)
       if (stage === 'former') await this.#inheritTemporaryPins()
     } catch (err) {
       logger.error('cannot scan IPFS for pins that this peer created earlier; will retry at the next start', { err })
@@ -74,6 +91,18 @@ export class Adoption implements Startable {
     this.#stopped.abort()
     this.#due.resolve()
     await this.#running
+  }
+
+  async whenScanned({ signal = this.#stopped.signal }: AbortOptions): Promise<void> {
+    await unlessAborted(this.#scanned.promise, signal)
+  }
+
+  async *list(options: AbortOptions): AsyncIterable<CidText> {
+    const { store, ipfs } = this.#deps
+    // Nobody else unpins in an embedded node, so a pin that is missing there has been lost.
+    const isStored = ipfs.isEmbedded ? hasRoot : isRootPinned
+    for await (const cid of store.savedOrphans?.() ?? [])
+      if (!this.#repinned.has(cid) && (await isStored(ipfs, cid, options))) yield cid
   }
 
   /** Copies the temporary pins of adds from the former ledger. `TemporaryPins`, which starts later, then removes them. */
@@ -88,10 +117,12 @@ export class Adoption implements Startable {
   async #run(first: AdoptionStage): Promise<void> {
     const { state, tracker, clock, logger } = this.#deps
     const { signal } = this.#stopped
-    const concernsOrphan = (change: StateChange) =>
-      change.type === 'replaced' || (change.type === 'pin' && this.#orphans.has(change.pin.cid))
     const unsubscribe = state.onChange((changes) => {
-      if (changes.some(concernsOrphan)) this.#due.resolve()
+      for (const change of changes) {
+        const isRepinned = change.type === 'pin' && this.#orphans.has(change.pin.cid)
+        if (isRepinned) this.#repinned.add(change.pin.cid)
+        if (isRepinned || change.type === 'replaced') this.#due.resolve()
+      }
     })
     let isFailing = false
     for (let stage = first; stage !== 'done' && !signal.aborted; ) {
@@ -103,6 +134,7 @@ export class Adoption implements Startable {
         await this.#deps.policy.sync.whenSynced({ signal })
         this.#due = Promise.withResolvers()
         stage = await this.#pass(stage, signal)
+        this.#scanned.resolve()
         isFailing = false
         if (stage !== 'done' && !signal.aborted) await this.#due.promise
       } catch (err) {
@@ -167,10 +199,23 @@ export class Adoption implements Startable {
         this.#hasNewEntries = true
       }
     }
+    if (this.#deps.ipfs.isEmbedded) yield* this.#withLostPin({ signal: options.signal })
     if (!this.#hasNewEntries) return
     logger.info('removing IPFS pins that this peer created earlier and no longer needs', counts)
     await tracker.verify({ signal: options.signal })
     this.#hasNewEntries = false
+  }
+
+  /** Yields the orphans of earlier scans that this one has missed, because IPFS has lost their pins. */
+  async *#withLostPin(options: AbortOptions): AsyncIterable<CidText> {
+    const { ipfs, state } = this.#deps
+    // This throws while IPFS cannot find its blocks, which leaves the saved list as it is.
+    await ipfs.indexVersion?.(options)
+    for await (const cid of this.list(options)) {
+      if (this.#orphans.has(cid) || (await state.get(cid)) !== undefined) continue
+      this.#orphans.add(cid)
+      yield cid
+    }
   }
 
   /**

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
-import { readdir, readFile, rm } from 'node:fs/promises'
+import { open, readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Clock, DataFolder, Logger } from '@cluster/interface'
+import { type Clock, type DataFolder, isClusterError, type Logger } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
 import type { Level } from '@cluster/pinset'
 import { computeDigest, damageIn, decodePinRecord, openIfIntact, readMeta } from '@cluster/pinset'
@@ -28,6 +28,7 @@ interface Deps {
  */
 export function adoptionStore(folder: DataFolder, deps: Deps): AdoptionStore {
   const file = join(folder.ledgerPath, ADOPTION_FILE)
+  const list = join(folder.path, 'orphans.txt')
   const withLedger = () => folder.backups().filter(({ ledgerPath }) => existsSync(ledgerPath))
   return {
     async stage() {
@@ -54,7 +55,6 @@ export function adoptionStore(folder: DataFolder, deps: Deps): AdoptionStore {
       return undefined
     },
     async saveOrphans(cids) {
-      const list = join(folder.path, 'orphans.txt')
       let isEmpty = true
       async function* lines(): AsyncIterable<string> {
         for await (const cid of cids) {
@@ -64,6 +64,12 @@ export function adoptionStore(folder: DataFolder, deps: Deps): AdoptionStore {
       }
       await writeStream(lines(), list)
       return isEmpty ? onDisk(list, () => rm(list)).then(() => undefined) : list
+    },
+    async *savedOrphans() {
+      if (!existsSync(list)) return
+      await using saved = await onDisk(list, () => open(list))
+      // The operator may have edited the file.
+      for await (const line of saved.readLines()) if (isCid(line)) yield line
     },
     async retireFormer() {
       for (const { ledgerPath } of withLedger()) {
@@ -105,4 +111,13 @@ async function pointOf(level: Level): Promise<FormerState['point']> {
   const { applied, digest } = await readMeta(level)
   // Compute the pinset digest if it is missing, since the first release did not store one.
   return { index: applied, digest: digest ?? (await computeDigest(level, {})).sum.text }
+}
+
+function isCid(text: string): boolean {
+  try {
+    return cidToBytes(text).length > 0
+  } catch (err) {
+    if (isClusterError(err, 'BAD_REQUEST')) return false
+    throw err
+  }
 }

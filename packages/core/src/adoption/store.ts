@@ -1,4 +1,4 @@
-import type { CidText, Pin, PinsetPoint } from '@cluster/interface'
+import type { AbortOptions, CidText, Pin, PinsetPoint } from '@cluster/interface'
 import type { PinLedger } from '../tracker/ledger-store.ts'
 
 /**
@@ -45,4 +45,14 @@ export interface AdoptionStore {
    * replacing the previous file. Returns its path, or undefined if there are no orphans.
    */
   saveOrphans(cids: AsyncIterable<CidText>): Promise<string | undefined>
+  /** Yields the CIDs that `saveOrphans` has last written. */
+  savedOrphans?(): AsyncIterable<CidText>
+}
+
+/** The content that a peer keeps because its pins may have been lost from the pinset. */
+export interface Orphans {
+  /** Yields the known orphans that IPFS still has. */
+  list(options: AbortOptions): AsyncIterable<CidText>
+  /** Resolves once all orphans are known. */
+  whenScanned(options: AbortOptions): Promise<void>
 }

@@ -10,6 +10,8 @@ import {
   type StateReader,
 } from '@cluster/interface'
 import type { CredentialPolicy } from '../accounts/index.ts'
+import { firstOrphans } from '../adoption/first-orphans.ts'
+import type { Orphans } from '../adoption/store.ts'
 import type { Capacity } from '../capacity/capacity.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { BatchReceiver } from '../content/adder/batch-receiver.ts'
@@ -37,6 +39,7 @@ export interface LocalPeerDeps {
   readonly replicas: Pick<ReplicaObserver, 'reporter' | 'reader'>
   readonly capacity: Pick<Capacity, 'sizes'>
   readonly ipfs: IpfsConnector
+  readonly orphans: Orphans | undefined
   readonly intake: BlockIntake
   readonly receiver: BatchReceiver
   readonly links: Pick<SwarmLinks, 'connectTo'>
@@ -110,6 +113,7 @@ export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer 
       if (holdings.some((holding) => HOLDINGS[holding] !== 'none')) void deps.links.connectTo(options.from)
       return holdings
     },
+    orphans: (options) => firstOrphans(deps.orphans, options),
     verifyLocal: (wanted, options) => content.verifyHere(wanted, options),
     readReplica: (request, options) => deps.replicas.reader.readHere(request, options),
     repoGcLocal: collect,

@@ -12,6 +12,7 @@ import type {
   StateReader,
 } from '@cluster/interface'
 import type { ChangeFeed } from '@cluster/pinset'
+import type { Orphans } from '../adoption/store.ts'
 import type { Capacity } from '../capacity/capacity.ts'
 import type { Reads, Writes } from '../common/consensus.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
@@ -63,9 +64,11 @@ export interface PlacementDeps extends MoveDeps {
   readonly consensus: Reads & Writes & Pick<ConsensusSession, 'divergence'>
   readonly peerSet: Pick<PeerSet, 'storagePeers' | 'voters' | 'isTrusted' | 'remove' | 'removalRefusal'>
   readonly addresses: Pick<PeerAddresses, 'forget'>
-  readonly remote: MoveDeps['remote'] & Pick<RemotePeers, 'replicaReport' | 'holdings' | 'status' | 'sealBatch'>
+  readonly remote: MoveDeps['remote'] &
+    Pick<RemotePeers, 'replicaReport' | 'holdings' | 'orphans' | 'status' | 'sealBatch'>
   readonly tracker: Pick<ControlledTracker, 'pause' | 'holding'>
   readonly history: Pick<History, 'gracePeriods' | 'flush' | 'gap'>
+  readonly orphans: Orphans | undefined
   readonly changes: Pick<ChangeFeed, 'read'>
   readonly failureLog: FailureLog
   /** Waits until the uploads that this peer has accepted are in the pinset. Returns false if some still are not. */

@@ -11,7 +11,7 @@ import { assertMember, quorumObstacle } from '../peers/index.ts'
 import { isCovered } from '../replicas/guard.ts'
 import type { Survey } from '../replicas/survey.ts'
 import type { PlacementDeps } from './deps.ts'
-import { keptOnlyBy } from './kept-for-undo.ts'
+import { keptOnlyBy } from './kept-content.ts'
 import { PinTally } from './reconciler/blocked-pins.ts'
 import { assessDeparture } from './reconciler/departure.ts'
 import { readRemaining } from './reconciler/departure-check.ts'
@@ -43,14 +43,14 @@ export async function checkPeer(deps: PlacementDeps, peer: PeerId, options: Abor
     if (unreadable.length < RECHECKED_MAX) unreadable.push(pin)
   }
   const { left } = await readRemaining(deps, survey, { ...options, without: peer, needsOne, onFailed })
-  const reading = needsOne ? 0 : left
   const last = new PinTally(lastReplicas)
   for (const pin of unreadable) {
     const cover = await deps.replicas.guard.confirm(pin, { ...options, without: peer, needsOne: true })
     if (!isCovered(cover) && !cover.isReading) last.add(pin, UNREADABLE)
   }
   const noHistory = deps.history.gap && NO_HISTORY
-  const kept = await keptOnlyBy(deps, peer, options)
+  const { forUndo, orphans, ...kept } = await keptOnlyBy(deps, peer, { ...options, reads: !needsOne })
+  const reading = needsOne ? 0 : left + kept.reading
   // The peerset may have changed during the check, which affects the quorum. If so, start over.
   assertListed(deps, peer)
   const { needsQuorum } = deps.policy
@@ -70,16 +70,26 @@ export async function checkPeer(deps: PlacementDeps, peer: PeerId, options: Abor
       counted(last.result.count, (pins) => `${pins} would be unavailable: no other peer has a confirmed replica`),
     ),
     wipe: verdict(
-      { count: short.count + kept.count, examples: [...short.examples, ...kept.examples] },
+      {
+        count: short.count + forUndo.count + orphans.count,
+        examples: [...short.examples, ...forUndo.examples, ...orphans.examples],
+      },
       counted(
         short.count,
         (pins) => `${pins} would be left with fewer confirmed replicas than the minimum: drain the peer first`,
       ),
       counted(
-        kept.count,
+        forUndo.count,
         (pins) =>
-          `no other peer has the content of ${pins} that can still be restored: wait until the grace period ends, or \`undo\` the operation and drain the peer. \`history --purge\` gives the content up`,
+          `no other peer can read the content of ${pins} that can still be restored: wait until the grace period ends, or \`undo\` the operation and drain the peer. \`history --purge\` gives the content up`,
       ),
+      counted(
+        orphans.count,
+        (pins) =>
+          `no other peer can read the content of ${pins} that may have been lost from the pinset: \`pin import\` the peer's orphans.txt and drain the peer, or remove the orphans`,
+      ),
+      // The data of a peer that is down cannot be seen, which must not keep the operator from replacing it.
+      survey.reports.get(peer)?.confirms ? kept.doubt : undefined,
       counted(
         reading,
         (pins) => `the other replicas of ${pins} have not been read yet: \`peers check --wipe\` waits for that`,

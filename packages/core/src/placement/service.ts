@@ -16,7 +16,7 @@ import { WHOLE_CLUSTER } from '../peers/index.ts'
 import { allocatePin, bestCandidates, withPlacement } from './allocation.ts'
 import type { PlacementDeps } from './deps.ts'
 import { drainPeer } from './drain.ts'
-import { keptOnlyBy } from './kept-for-undo.ts'
+import { keptOnlyBy } from './kept-content.ts'
 import { MoveControl } from './moves.ts'
 import { checkPeer } from './peer-check.ts'
 import { type RebalanceOptions, rebalance } from './rebalance.ts'
@@ -93,14 +93,16 @@ export class Placement {
     else yield* this.#withKeptForUndo(peer, removalOf(this.#deps, this.reconciler, peer, options), options)
   }
 
-  /** Adds to each update what the peer alone keeps for undo. It is asked first, since a removed peer shuts down. */
+  /** Adds to each update what the peer alone keeps outside the pinset. It is asked first, since a removed peer shuts down. */
   async *#withKeptForUndo<T>(
     peer: PeerId,
     progress: AsyncIterable<readonly T[]>,
     options: AbortOptions,
   ): AsyncIterable<readonly T[]> {
     const isMember = this.#deps.peerSet.storagePeers().includes(peer)
-    const keptForUndo = isMember ? await keptOnlyBy(this.#deps, peer, options) : undefined
+    const kept = isMember ? await keptOnlyBy(this.#deps, peer, options) : undefined
+    const examples = kept ? [...kept.forUndo.examples, ...kept.orphans.examples] : []
+    const keptForUndo = kept && { count: kept.forUndo.count + kept.orphans.count, examples }
     for await (const updates of progress)
       yield keptForUndo?.count ? updates.map((update) => ({ ...update, keptForUndo })) : updates
   }

@@ -1,7 +1,7 @@
 import type { AbortOptions, Clock, PeerId, Pin } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
 import { POLL_MAX_MS } from './background-reads.ts'
-import { type CoverOptions, isCovered, type ReplicaGuard } from './guard.ts'
+import { type CoverOptions, isCovered, type ReplicaGuard, type ReplicaProbe } from './guard.ts'
 import type { ObservedPin } from './observed.ts'
 
 const CONCURRENCY = 16
@@ -9,6 +9,21 @@ const CONCURRENCY = 16
 const ROUND_MS = 5_000
 /** A round starts no more reads once so many are known to take long. */
 const SLOW_MAX = 64
+
+type Guard = Pick<ReplicaGuard, 'guarantors' | 'confirm'>
+
+/** For content outside the pinset, of which one intact copy must remain. The pin's `allocations` name its other holders. */
+export const anyCopyGuard = (probe: Pick<ReplicaProbe, 'read'>): Guard => ({
+  guarantors: ({ allocations }) => allocations,
+  async confirm({ cid, maxDepth, allocations }, { signal } = {}) {
+    for (const reader of allocations) {
+      const result = await probe.read(reader, { cid, maxDepth, isWhole: true }, { ...(signal && { signal }) })
+      if (result === 'intact') return { held: 1, needed: 1, reader }
+      if (result === 'reading') return { held: 0, needed: 1, isReading: true }
+    }
+    return { held: 0, needed: 1 }
+  },
+})
 
 interface Progress {
   /** The pins that are done, by the peer that has read them whole. They are read again if that peer drops out. */
@@ -30,11 +45,11 @@ export interface RoundOptions extends CoverOptions, AbortOptions {
  * continues the one before.
  */
 export class DepartureReads {
-  readonly #guard: ReplicaGuard
+  readonly #guard: Guard
   readonly #clock: Clock
   readonly #departures = new Map<string, Progress>()
 
-  constructor(guard: ReplicaGuard, clock: Clock) {
+  constructor(guard: Guard, clock: Clock) {
     this.#guard = guard
     this.#clock = clock
   }

@@ -17,7 +17,7 @@ import type { ReconcilerRole } from '../rpc/replica-report.ts'
 import type { ClusterSettings } from '../settings/cluster.ts'
 import { isRootPinned } from '../tracker/ipfs-pins.ts'
 import { type CollectDeps, collect } from './collect.ts'
-import { DepartureReads } from './departure-reads.ts'
+import { anyCopyGuard, DepartureReads } from './departure-reads.ts'
 import { type DomainsDeps, domainsOf } from './domains.ts'
 import { ReplicaGuard, type ReplicaProbe } from './guard.ts'
 import { LastSeen } from './last-seen.ts'
@@ -81,6 +81,8 @@ export class ReplicaObserver {
   readonly reader: ReplicaReader
   readonly guard: ReplicaGuard
   readonly departureReads: DepartureReads
+  /** The same for the content that a departing peer keeps outside the pinset. */
+  readonly keptContentReads: DepartureReads
   readonly lastSeen: LastSeen
   readonly #deps: ObserverDeps
   readonly #surveyDeps: SurveyDeps
@@ -117,6 +119,7 @@ export class ReplicaObserver {
     const members = () => this.#members()
     this.guard = new ReplicaGuard({ self, members, probe, reports, identity, adminStates, policy, clock })
     this.departureReads = new DepartureReads(this.guard, clock)
+    this.keptContentReads = new DepartureReads(anyCopyGuard(probe), clock)
     this.lastSeen = new LastSeen(clock, (peer) => lastPingAt(monitor, peer))
     this.#surveyDeps = { state, suspects: new Suspects(state), status: probe.status, policy, clock }
     const replicaReport: RemotePeers['replicaReport'] = (peer, request, to) =>

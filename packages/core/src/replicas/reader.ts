@@ -40,7 +40,7 @@ export class ReplicaReader implements Startable {
   async readHere({ cid, maxDepth, isWhole }: ReadRequest, options: AbortOptions): Promise<ReadResult> {
     const stored = await this.#deps.state.get(cid)
     // The two peers have different versions of the pin, so blocks may be missing for a good reason.
-    if (stored === undefined || (maxDepth !== 0 && maxDepth !== stored.maxDepth)) return 'unknown'
+    if (stored !== undefined && maxDepth !== 0 && maxDepth !== stored.maxDepth) return 'unknown'
     const poll = (reads: BackgroundReads, isWhole: boolean) =>
       reads.poll(`${cid} to depth ${maxDepth}`, (to) => this.#readBack({ cid, maxDepth, isWhole }, to), options)
     // Reading a path first notices a disk that was replaced since a remembered read.
@@ -49,10 +49,12 @@ export class ReplicaReader implements Startable {
   }
 
   async #readBack({ isWhole, ...pin }: ReadRequest, { signal }: AbortOptions): Promise<ReadResult> {
-    const { ipfs, tracker, clock, logger } = this.#deps
+    const { state, ipfs, tracker, clock, logger } = this.#deps
     using idle = new Deadline(clock, IDLE_TIMEOUT_MS, { signal, expired: () => timedOutAfter(IDLE_TIMEOUT_MS) })
     const found = await ipfs.readBack?.(pin, { isWhole, signal: idle.signal, onProgress: () => idle.restart() })
     if (found === undefined || found.bad === 0) return 'intact'
+    // Orphans and content that is kept for undo are read too, but only the pinset is repaired.
+    if ((await state.get(pin.cid)) === undefined) return 'unknown'
     logger.error(
       'IPFS has lost blocks of a pin; fetching them from other peers. Check the disk of the IPFS repository',
       {

@@ -30,7 +30,7 @@ const COMPARE_AGAIN_MS = 60_000
 
 export interface ReporterDeps {
   readonly tracker: Pick<StatePinTracker, 'deviations' | 'hasCompared' | 'verify'>
-  readonly ipfs: Pick<IpfsConnector, 'id'>
+  readonly ipfs: Pick<IpfsConnector, 'id' | 'indexVersion'>
   readonly adminStates: Pick<AdminStates, 'merge' | 'records'>
   readonly appliedIndex: () => number
   readonly policy: ConsensusPolicy
@@ -102,9 +102,11 @@ export class Reporter implements Startable {
 
   /** Waits until this peer can confirm its replicas. If it cannot, throws an error that says why. */
   async #prepare({ index, version = '', isVerified }: ReportRequest, options: AbortOptions): Promise<void> {
-    const { tracker, appliedIndex, policy, clock } = this.#deps
+    const { tracker, ipfs, appliedIndex, policy, clock } = this.#deps
     if (this.#control === undefined) throw new Error('it is starting')
     await this.#checkIpfs(options)
+    // While IPFS rebuilds its index, intact replicas look missing, and this peer would seem to have nothing to lose.
+    if (isVerified) await within(clock, CATCH_UP_TIMEOUT_MS, options, async (to) => ipfs.indexVersion?.(to))
     const now = clock.monotonic()
     if (tracker.hasCompared) this.#comparedAt = now
     if (this.#isInDoubt || now - this.#comparedAt >= COMPARE_AGAIN_MS) this.#verifyOnce(this.#control.signal)

@@ -12,11 +12,12 @@ import {
 } from '@cluster/interface'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
+import { blocksOfLostPins, type LostPinsDeps } from './lost-pins.ts'
 import type { TemporaryPins } from './temporary-pins.ts'
 import { type UnconfirmedDeps, type UnconfirmedOptions, unconfirmedBlocks } from './unconfirmed-blocks.ts'
 import type { UploadLeases } from './upload-leases.ts'
 
-export interface CollectDeps extends UnconfirmedDeps {
+export interface CollectDeps extends UnconfirmedDeps, LostPinsDeps {
   readonly policy: ConsensusPolicy
   readonly pins: { pinClusterDags(options: AbortOptions): Promise<void> }
   readonly tracker: Pick<ControlledTracker, 'pause' | 'pinLocalContent'>
@@ -46,6 +47,8 @@ export async function* collectBlocks(
   { isFull = false, isForced, ...options }: CollectOptions,
 ): AsyncIterable<GcKey> {
   const { tracker, ipfs, policy } = deps
+  // While IPFS rebuilds its index, the steps below would take stored content for missing, and leave it unprotected.
+  const indexVersion = await ipfs.indexVersion?.(options)
   using paused = new DisposableStack()
   // Some IPFS versions start collecting only when no pin is running.
   paused.defer(await tracker.pause({ untilIdle: ipfs.pinsHoldUpGc, ...options }))
@@ -65,7 +68,7 @@ export async function* collectBlocks(
       ended,
     )
   try {
-    yield* ipfs.repoGc({ ...options, keep, onHold })
+    yield* ipfs.repoGc({ ...options, keep, onHold, indexVersion })
   } catch (cause) {
     if (keep.length === 0 || !isClusterError(cause, 'IPFS_NO_SPACE')) throw cause
     const why = `IPFS needs a few kB to protect the blocks of pins without a confirmed replica (\`status --unavailable\`), and its disk has none. Free them, or unpin those; \`ipfs gc --force\` deletes their blocks`
@@ -75,16 +78,16 @@ export async function* collectBlocks(
 
 /** Throws GC_MUST_WAIT if there are any, and IPFS cannot keep them. */
 async function blocksToKeep(deps: CollectDeps, isFull: boolean, options: CollectOptions): Promise<readonly CidText[]> {
-  const byPin = await unconfirmedBlocks(deps, { ...options, isFull })
-  const [cid] = byPin.keys()
+  const byPin = [...(await unconfirmedBlocks(deps, { ...options, isFull })), ...(await blocksOfLostPins(deps, options))]
+  const [cid] = byPin[0] ?? []
   if (cid === undefined) return []
   if (!deps.ipfs.canKeepBlocks) {
     const why = `this peer may have the only copy of ${cid} or of a part of it, since no peer has confirmed a replica. \`ipfs gc --force\` deletes it`
     throw new ClusterError('GC_MUST_WAIT', { why })
   }
-  const blocks = [...byPin.values()].flat()
+  const blocks = byPin.flatMap(([, stored]) => stored)
   deps.logger.info('garbage collection keeps the blocks of pins that have no confirmed replica', {
-    pins: byPin.size,
+    pins: byPin.length,
     blocks: blocks.length,
     example: cid,
   })

@@ -91,7 +91,7 @@ function wasNeverComplete({ self, replicas }: UnconfirmedDeps, { reports }: Surv
 }
 
 /** The blocks below a missing one cannot be found. Throws GC_MUST_WAIT if a corrupt block may hide intact ones. */
-async function storedBlocks(
+export async function storedBlocks(
   ipfs: UnconfirmedDeps['ipfs'],
   { cid: root, maxDepth }: Pin,
   { signal = new AbortController().signal }: AbortOptions,

@@ -29,6 +29,7 @@ import { HOLDINGS_MAX } from '../tracker/holders.ts'
 import { blockOwners } from './block-owners.ts'
 import { historyPage, historyRequest } from './history.ts'
 import { agedMetrics, metricTable, metricWatch } from './metric-table.ts'
+import { ORPHANS_MAX } from './orphans.ts'
 import { decodePeerLinks } from './peer-links.ts'
 import { decodePeerOverview, encodePeerOverview } from './peer-overview.ts'
 import { decodeLocalExplanation, encodeLocalExplanation } from './pin-explanation.ts'
@@ -303,6 +304,15 @@ export const peerMethods = defineMethods({
     reply: bool(),
     access: 'trusted',
     replyBytesMax: 1_024,
+  }),
+  /** Returns the first of the pins that the peer keeps in IPFS although the pinset lacks them. */
+  'PinTracker.Orphans': unary({
+    ...small,
+    as: 'orphans',
+    arg: empty(),
+    reply: array(requiredCid(), { maxLength: ORPHANS_MAX }),
+    access: 'trusted',
+    replyBytesMax: 1 << 20,
   }),
   /** Starts reading the peer's replica of a pin from disk, or tells how that read has ended. */
   'PinTracker.ReadReplica': unary({

@@ -516,3 +516,10 @@ describe("Go's unnamed IPFS pins", () => {
     expect(await leftAfter(peer, [pinOf(a, { metadata }), pinOf(b, { metadata }), pinOf(c)])).toEqual(kept)
   })
 })
+
+it('reads back the saved orphans, without the lines that are no CIDs', async () => {
+  const { folder, store } = await machine(new FakeIpfs())
+  await folder.create()
+  await store.saveOrphans(ReadableStream.from([a, '', '# photos', b]))
+  expect(await Array.fromAsync(store.savedOrphans?.() ?? [])).toEqual([a, b])
+})

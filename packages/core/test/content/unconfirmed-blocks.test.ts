@@ -55,6 +55,20 @@ describe('garbage collection', () => {
     expect(await keptByHand()).toEqual([])
   })
 
+  it('looks for stored content only once IPFS has rebuilt its index', async () => {
+    const { ipfs, cluster } = world.first
+    ipfs.blocks.clear()
+    await pinOn(A)
+    const indexVersion = async () => {
+      for (const [cid, data] of dag.blocks) ipfs.blocks.set(cid, data)
+      return 7
+    }
+    const repoGc = vi.spyOn(Object.assign(ipfs, { indexVersion }), 'repoGc')
+    await world.run(cluster.repoGc({ local: true }))
+    expect(ipfs.kept).toHaveLength(dag.blocks.size)
+    expect(repoGc).toHaveBeenCalledWith(expect.objectContaining({ indexVersion: 7 }))
+  })
+
   it('waits while a corrupt root hides its leaves, even on a full peer', async () => {
     world.first.ipfs.stuck.clear()
     await pinOn(A)

@@ -1,6 +1,7 @@
 import { type BulkChange, type CidText, nanosOf, type Pin, pinOf } from '@cluster/interface'
 import { isPart, withNeeds } from '@cluster/pinset'
 import { describe, expect, it } from 'vitest'
+import { memoryHistoryStores } from '../../src/history/stores.ts'
 import { cidOf } from '../support/cids.ts'
 import { addOptions, file, upload } from '../support/uploads.ts'
 import { each, Peers } from './peers.ts'
@@ -153,6 +154,33 @@ describe('the grace period', () => {
     await peers.resume(2)
     await peers.pass(3_000)
     expect(inIpfs(peers, 2)).toEqual([b])
+  })
+
+  it('starts anew if the only history is lost', async () => {
+    const peers = await Peers.start(1, { gracePeriodMs: MINUTE })
+    await pin(peers, a)
+    await removeInBulk(peers, [a])
+    await peers.stop(0)
+    for (const disk of peers.disks) disk.history = memoryHistoryStores()
+    await peers.resume(0)
+    await peers.pass(3_000)
+    expect(inIpfs(peers)).toEqual([a])
+    await peers.pass(MINUTE)
+    expect(inIpfs(peers)).toEqual([])
+  })
+
+  it('protects content from garbage collection after IPFS has lost its pin', async () => {
+    const peers = await Peers.start(1)
+    const ipfs = peers.ipfs(0)
+    for (const cid of [a, b]) ipfs.blocks.set(cid, new Uint8Array())
+    await pin(peers, a, b)
+    await removeInBulk(peers, [a, b])
+    ipfs.pinned.delete(a)
+    await peers.run(peers.at(0).cluster.repoGc())
+    expect(ipfs.kept).toEqual([a])
+    await peers.run(peers.at(0).cluster.purge())
+    await peers.run(peers.at(0).cluster.repoGc())
+    expect(ipfs.kept).toEqual([])
   })
 
   it('does not outlast an undo that a peer has skipped with a snapshot', async () => {

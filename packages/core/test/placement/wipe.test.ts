@@ -13,6 +13,19 @@ const on = (...peers: PeerId[]) =>
 const check = (peer: PeerId, at = 0) => world.run(world.peer(at).cluster.peerCheck(peer))
 const all = async <T>(chunks: AsyncIterable<readonly T[]>) => (await world.run(Array.fromAsync(chunks))).flat()
 
+it('is unsafe to wipe the only holder of a pin while its IPFS node is rebuilding its index', async () => {
+  world = await World.start(3)
+  await world.run(world.first.cluster.pin(on(C)))
+  await world.clock.advance(2_000)
+  const { ipfs, tracker } = world.peer(2)
+  Object.assign(ipfs, { indexVersion: () => Promise.reject(new Error('the index is being rebuilt')) })
+  ipfs.pinned.clear()
+  ipfs.stuck.add(cid)
+  await world.run(tracker.recover(cid))
+  await world.clock.advance(10_000)
+  expect((await check(C)).wipe).toMatchObject({ isSafe: false, pins: { examples: [{ cid }] } })
+})
+
 describe('content that is kept for undo', () => {
   /** Returns the operation. */
   async function removeInBulk(...holders: PeerId[]): Promise<string> {
@@ -44,6 +57,13 @@ describe('content that is kept for undo', () => {
     expect((await check(C)).wipe.isSafe).toBe(true)
     world.crash(1)
     expect((await check(C)).wipe.pins.count).toBe(1)
+  })
+
+  it('needs another holder that can read it', async () => {
+    await removeInBulk(B, C)
+    world.peer(1).ipfs.corrupt.add(cid)
+    expect((await check(C)).wipe).toMatchObject({ isSafe: false, pins: { count: 1 } })
+    expect((await check(B)).wipe.isSafe).toBe(true)
   })
 
   it('may be on a peer that is down', async () => {

@@ -218,6 +218,9 @@ class RecordingPeer implements LocalPeer {
   async purge(operation: string | undefined) {
     return operation === undefined ? 7 : 1
   }
+  async orphans() {
+    return [cidOf(1)]
+  }
   async holdings(cids: readonly string[]) {
     return Uint8Array.from(cids, (cid) => (cid === cidOf(1) ? 2 : 0))
   }
@@ -465,6 +468,7 @@ describe('peer RPC', () => {
     expect([await remote.storesWhole(to, cidOf(1)), await remote.storesWhole(to, cidOf(2))]).toEqual([true, false])
     expect(await remote.readReplica(to, { cid: cidOf(1), maxDepth: -1, isWhole: true })).toBe('reading')
     expect(await remote.repoGcForced(to)).toEqual(await remote.repoGcLocal(to))
+    expect(await remote.orphans(to)).toEqual([cidOf(1)])
     await expect(remote.holdings(to, Array(33).fill(cidOf(1)))).rejects.toThrow()
   })
 

@@ -1,0 +1,57 @@
+import { type CidText, pinOf } from '@cluster/interface'
+import { expect, it } from 'vitest'
+import type { AdoptionStore } from '../../src/adoption/store.ts'
+import { Peers } from '../history/peers.ts'
+import { cidOf } from '../support/cids.ts'
+
+const cid = cidOf('orphan')
+
+/** Restarts a peer with an embedded node that has pinned `cid`. */
+async function giveOrphan(peers: Peers, index: number): Promise<void> {
+  let saved: CidText[] = []
+  const adoption: AdoptionStore = {
+    stage: async () => 'named',
+    setStage: async () => {},
+    openFormer: async () => undefined,
+    retireFormer: async () => {},
+    savedOrphans: () => ReadableStream.from(saved),
+    async saveOrphans(cids) {
+      saved = await Array.fromAsync(cids)
+      return undefined
+    },
+  }
+  await peers.stop(index)
+  Object.assign(peers.disks[index] ?? {}, { adoption })
+  const ipfs = Object.assign(peers.ipfs(index), { isEmbedded: true })
+  ipfs.blocks.set(cid, new Uint8Array())
+  await ipfs.pin(pinOf(cid))
+  await peers.resume(index)
+  await peers.pass(3_000)
+}
+
+it('makes a wipe unsafe and a drain warn while no other peer has an orphan', async () => {
+  const peers = await Peers.start(3)
+  const holder = peers.ids[2] ?? ''
+  const wipe = async (at: number) => (await peers.run(peers.at(at).cluster.peerCheck(holder))).wipe
+  await giveOrphan(peers, 2)
+  for (const at of [0, 2]) expect(await wipe(at)).toMatchObject({ isSafe: false, pins: { examples: [{ cid }] } })
+  expect((await peers.all(peers.at(0).cluster.peerDrain(holder))).at(-1)?.keptForUndo?.count).toBe(1)
+  await giveOrphan(peers, 1)
+  expect((await wipe(0)).reasons).toEqual([])
+})
+
+it('keeps the blocks of an orphan whose pin an embedded node has lost, until it is pinned and unpinned', async () => {
+  const peers = await Peers.start(1)
+  await giveOrphan(peers, 0)
+  await peers.stop(0)
+  peers.ipfs(0).pinned.clear()
+  await peers.resume(0)
+  await peers.pass(3_000)
+  const { cluster } = peers.at(0)
+  await peers.run(cluster.repoGc())
+  expect(peers.ipfs(0).kept).toEqual([cid])
+  await peers.run(cluster.pin(pinOf(cid)))
+  await peers.run(cluster.unpin(cid))
+  await peers.run(cluster.repoGc())
+  expect(peers.ipfs(0).kept).toEqual([])
+})
