@@ -45,6 +45,7 @@ export const LONG_FILES: readonly string[] = [
   'packages/ipfs-connector/test/migration-crash.slow.test.ts',
   'packages/raft/test/node/chaos.sim.test.ts',
   'packages/raft/test/sim/planted-bugs.sim.test.ts',
+  'tests/e2e/test/accounts-upgrade.test.ts',
   'tests/e2e/test/chaos.timed.test.ts',
   'tests/e2e/test/dashboard-large.test.ts',
   'tests/e2e/test/downgrade-doc.test.ts',

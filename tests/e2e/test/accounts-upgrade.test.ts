@@ -1,0 +1,82 @@
+import { execFileSync } from 'node:child_process'
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { createClient } from '@cluster/rest-api/client'
+import { needs } from '@cluster/testkit'
+import { expect, it } from 'vitest'
+import { adminOf, newAccount, WITH_ADMIN } from '../src/accounts.ts'
+import { within } from '../src/checks.ts'
+import { TestCluster } from '../src/cluster.ts'
+import type { Peer } from '../src/peer.ts'
+import { hasCommit, releaseAt } from '../src/releases.ts'
+
+const VERSION_1 = '8824fb13'
+const options = { ...needs(`commit ${VERSION_1}, which a shallow clone lacks`, hasCommit(VERSION_1)), timeout: 900_000 }
+
+async function* content() {
+  yield Buffer.alloc(100)
+}
+
+it('accounts change their rules once all peers are upgraded, and then shut out the old release', options, async () => {
+  const old = await releaseAt(VERSION_1)
+  await using cluster = await TestCluster.create()
+  const peers = await cluster.addPeers(3)
+  const [first, second, last] = peers
+  if (!first || !second || !last) throw new Error('three peers')
+  for (const peer of peers) {
+    peer.setup.programs = old
+    const { stdout, stderr } = await peer.service(['config', 'check'])
+    const unknown = [...`${stdout}${stderr}`.matchAll(/([\w.]+): unknown key/g)].map(([, key]) => [key, undefined])
+    await peer.configure({ ...Object.fromEntries(unknown), ...WITH_ADMIN })
+  }
+  await cluster.startFixed()
+  const token = await newAccount(first, 'tenant')
+  const tenant = (peer: Peer) => createClient({ host: peer.restUrl, auth: { token } })
+  const expectUsage = (pinned: number, bytes: number) =>
+    within(60_000, peers, async () => {
+      for (const peer of peers) expect((await adminOf(peer).account('tenant')).usage).toMatchObject({ pinned, bytes })
+    })
+  const upgrade = async (peer: Peer) => {
+    expect(await peer.stop()).toBe(0)
+    peer.setup.programs = undefined
+    peer.start()
+    await within(60_000, peers, () => tenant(peer).requests())
+  }
+  const added = tenant(first).add([{ type: 'file', path: 'a', content: content() }], { cidVersion: 1, rawLeaves: true })
+  const cid = (await Array.fromAsync(added)).at(-1)?.cid ?? ''
+
+  for (const [i, peer] of [first, second].entries()) {
+    await upgrade(peer)
+    await expect(adminOf(peer).suspendAccount('tenant')).rejects.toThrow('runs an earlier release')
+    await expect(tenant(peer).createUploadToken({ maxBytes: 1 })).rejects.toThrow('runs an earlier release')
+    await tenant(peer).setNamedPin(peer.name, cid)
+    await expectUsage(i + 2, (i + 2) * 100)
+  }
+  await upgrade(last)
+  await expectUsage(3, 100)
+
+  const [backup, filtered] = [join(cluster.folder, 'backup'), join(cluster.folder, 'pins.json')]
+  await tenant(first).createToken({ account: 'tenant', scopes: ['read'] })
+  await writeFile(backup, adminOf(first).backup())
+  await adminOf(first).suspendAccount('tenant')
+  expect(await last.stop()).toBe(0)
+  expect((await last.service(['state', 'downgrade'])).code).toBe(0)
+  last.setup.programs = old
+  expect((await last.service(['daemon'])).stderr).toContain('in format 4')
+
+  // Without its data, the old release would replay the log and skip the suspension.
+  expect((await last.service(['state', 'cleanup', '--force'])).code).toBe(0)
+  last.start({ args: ['--bootstrap', first.address] })
+  await within(60_000, [last], async () => expect(last.log).toContain('does not support their current version'))
+  await expect(tenant(last).requests()).rejects.toMatchObject({ code: 'STARTING' })
+  await last.stop()
+
+  const refused = await last.service(['state', 'import', '--force', backup])
+  expect([refused.code === 0, refused.stderr]).toEqual([false, expect.stringContaining('token.id: Invalid input')])
+  await writeFile(filtered, execFileSync('grep', ['-Ev', '^\\{"(backup":|(token|request)":\\{"v2":)', backup]))
+  expect(await last.service(['state', 'import', '--force', filtered])).toMatchObject({ code: 0 })
+  last.setup.programs = undefined
+  expect(await last.service(['state', 'import', '--force', backup])).toMatchObject({ code: 0 })
+  last.setup.programs = old
+  expect((await last.service(['daemon'])).stderr).toContain('in format 4')
+})
