@@ -31,6 +31,7 @@ export class Ledger {
    */
   readonly #damaged = new Set<CidText>()
   #hasDamage = false
+  #claimChanges = 0
 
   constructor(store: PinLedger) {
     this.#store = store
@@ -95,11 +96,11 @@ export class Ledger {
 
   /** Await this before sending a pin or unpin request, so that after a crash the peer knows of its uncertain outcome. */
   async requested(cid: CidText): Promise<void> {
-    await this.#advance(cid, await this.get(cid), 'requested')
+    await this.#readAndAdvance(cid, 'requested')
   }
 
   async pinned({ cid, maxDepth }: Pick<Pin, 'cid' | 'maxDepth'>): Promise<void> {
-    await this.#advance(cid, await this.get(cid), 'pinned', maxDepth === 0)
+    await this.#readAndAdvance(cid, 'pinned', maxDepth === 0)
   }
 
   /** Does what `requested` and `pinned` do around `pin`, for a batch of recursive pins. Returns the damaged ones. */
@@ -149,13 +150,16 @@ export class Ledger {
     const isAdopted = !this.hasLost && !keepsUnnamedPins
     if (before !== undefined && (before.isAdopted || !isAdopted || !isPin(before))) return
     onNew?.()
+    this.#claimChanges++
     await this.set(cid, { state: 'requested', ...before, isAdopted })
   }
 
   /** Reverts `claim`, if `isDue` still holds once the entry has been read. */
   async withdrawClaim(cid: CidText, isDue = () => true): Promise<void> {
     const entry = await this.get(cid)
-    if (entry?.isAdopted && isDue()) await this.set(cid, { ...entry, isAdopted: false })
+    if (!entry?.isAdopted || !isDue()) return
+    this.#claimChanges++
+    await this.set(cid, { ...entry, isAdopted: false })
   }
 
   /** Records that the cluster no longer has an IPFS pin of the CID. */
@@ -167,6 +171,15 @@ export class Ledger {
   set(cid: CidText, entry: Pick<LedgerEntry, 'state'> & Partial<LedgerEntry>): Promise<void> {
     const { state, isAdopted = false, isDirect = false } = entry
     return this.#store.set(cid, markOf({ state, isAdopted, isDirect }))
+  }
+
+  /** Reads the entry again if a claim has changed during the read, since the write would revert that change. */
+  async #readAndAdvance(cid: CidText, next: 'requested' | 'pinned', isDirect = false): Promise<void> {
+    for (;;) {
+      const changes = this.#claimChanges
+      const before = await this.get(cid)
+      if (changes === this.#claimChanges) return this.#advance(cid, before, next, isDirect)
+    }
   }
 
   #advance(cid: CidText, before: Entry, next: 'requested' | 'pinned', isDirect = false): Promise<void> {
