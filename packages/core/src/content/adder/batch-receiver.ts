@@ -64,11 +64,11 @@ export class BatchReceiver {
   }
 
   /**
-   * Returns a `BLOCK_STATE` for each block. The size reveals a block that a power cut has
-   * truncated. Hashes are verified only on a peer that has found damage, which adding the content again must repair.
+   * Returns a `BLOCK_STATE` for each block. Stored blocks are read and verified, because the client leaves them out
+   * of its upload, and may delete its own copy once the upload is acknowledged.
    */
   async missingBlocks(blocks: readonly BlockRef[], options: AbortOptions = {}): Promise<Uint8Array> {
-    const { ipfs, ledger } = this.#deps
+    const { ipfs } = this.#deps
     const cids = blocks.map(({ cid }) => cid)
     const sizes = await ipfs.blockSizes?.(cids, options)
     const missing = new Uint8Array(blocks.length)
@@ -76,8 +76,8 @@ export class BatchReceiver {
     const worker = async () => {
       for (const [i, { cid, size }] of queue) {
         const isStored = sizes?.[i] !== undefined
-        const mustRead = sizes === undefined || (isStored && ledger.hasDamage)
-        if ((mustRead ? await this.#intactSize(cid, options) : sizes[i]) === size) continue
+        const mustRead = sizes === undefined || isStored
+        if (mustRead && (await this.#intactSize(cid, options)) === size) continue
         missing[i] = isStored ? BLOCK_STATE.corrupt : BLOCK_STATE.missing
         if (isStored) this.#rememberCorrupt(cid)
       }

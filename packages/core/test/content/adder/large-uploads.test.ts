@@ -337,6 +337,14 @@ describe('an incremental upload', () => {
     expect(blocks.map(({ cid }) => nodes[1].has(cid))).toEqual([true, false, true, true])
   })
 
+  it('replaces a corrupt block of the right size that nobody has noticed', async () => {
+    await add(big, on(0))
+    const { cid, data } = big.blocks[3] as Block
+    nodes[0].stored.set(keyOf(parseCid(cid)), new Uint8Array(data.length))
+    await world.run(incremental(big, { options: on(0) }))
+    expect(nodes[0].has(big.root)).toBe(true)
+  })
+
   it('repairs a pin that is known to be damaged', async () => {
     await add(big, on(0))
     const { cid, data } = big.blocks[3] as Block
