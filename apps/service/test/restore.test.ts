@@ -141,6 +141,22 @@ describe('a backup from stdin', () => {
     expect(stored).not.toContain(B)
   })
 
+  it('keeps expired requests and sharded pins, without their expiry', async () => {
+    const options = {
+      name: '',
+      metadata: {},
+      origins: [],
+      mode: 'recursive',
+      replicationFactorMin: -1,
+      replicationFactorMax: -1,
+    }
+    const request = { id: 'a'.repeat(32), account: 'admin', cid: A, ...options, createdAt: 1, expiresAt: 2 }
+    const root = expired.replace('{', `{"type":"meta-pin","reference":"${A}",`)
+    const { stored } = await restoreText([`${JSON.stringify({ request, allocations: [] })}\n`, root], same)
+    expect(stored).toMatch(/"request".*"meta-pin"/s)
+    expect(stored).not.toMatch(/expiresAt|2020-01-01/)
+  })
+
   it('gets lower replication factors on request, except for pins on every peer', async () => {
     const { output, stored } = await restoreText([thrice, expired.replace('2020', '2220')], same, {
       factors: parseFactors(undefined, 1),

@@ -1,4 +1,6 @@
+import { parseBackupLine } from '@cluster/accounts'
 import { UsageError } from '@cluster/cli'
+import { accountLineOf, decodePinRecord, encodePinRecord } from '@cluster/core'
 import { nanosOf, type Pin, PinType } from '@cluster/interface'
 
 /** Replication factors that override those in a backup. */
@@ -36,10 +38,26 @@ export function withFactors<T extends Pick<Pin, 'replicationFactorMin' | 'replic
 
 /**
  * An expired pin may have been extended after the backup, so restoring it would have the cluster unpin content that is
- * still wanted. A sharded one is restored all the same, because only the unpin of its root removes its shards.
+ * still wanted.
  */
 export const isSkipped = ({ type, expireAt }: Pin, nowMs: number): boolean =>
   type === PinType.data && expireAt !== undefined && expireAt < nanosOf(nowMs)
+
+/**
+ * Returns the record to restore, or none if it `isSkipped`. An expired request or sharded pin loses its expiry instead,
+ * since importing orphans would bring back neither its owner nor its root.
+ */
+export function withoutExpired(record: Uint8Array, nowMs: number): readonly Uint8Array[] {
+  const value = accountLineOf(record)
+  if (value !== undefined) {
+    const line = parseBackupLine(value)
+    if (!('request' in line) || (line.request.expiresAt ?? nowMs) >= nowMs) return [record]
+    return [Buffer.from(JSON.stringify({ ...line, request: { ...line.request, expiresAt: undefined } }))]
+  }
+  const pin = decodePinRecord(record)
+  if (pin.expireAt === undefined || pin.expireAt >= nanosOf(nowMs)) return [record]
+  return isSkipped(pin, nowMs) ? [] : [encodePinRecord({ ...pin, expireAt: undefined })]
+}
 
 /**
  * Counts the pins in a backup that the operator should be warned about: expired pins, and pins that need more than one
@@ -69,7 +87,7 @@ export class RestoreNotes {
   }
 
   lines(): readonly string[] {
-    const expired = `expired pins: ${this.#expired}. They are skipped, and content that IPFS still has is kept as orphans. Sharded ones are restored, and then unpinned`
+    const expired = `expired pins: ${this.#expired}. They are skipped, and content that IPFS still has is kept as orphans. Sharded ones are restored without their expiry`
     const needing =
       `pins that need more than one peer: ${this.#needingOthers}. They are under-replicated until enough peers have ` +
       `joined (${this.#peersNeeded} in total). For a smaller cluster, add --replication-max`

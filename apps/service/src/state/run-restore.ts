@@ -1,14 +1,6 @@
 import type { Readable, Writable } from 'node:stream'
 import { UsageError } from '@cluster/cli'
-import {
-  accountLineOf,
-  decodePinRecord,
-  differencesOf,
-  encodePinRecord,
-  importPins,
-  PinTextReader,
-  pinsOfBackup,
-} from '@cluster/core'
+import { decodePinRecord, differencesOf, encodePinRecord, importPins, PinTextReader, pinsOfBackup } from '@cluster/core'
 import {
   BACKUP_FORMAT_WITH_ACCOUNTS,
   errorText,
@@ -26,12 +18,12 @@ import { during } from '../failure.ts'
 import { Prompt } from '../prompt.ts'
 import { hasAccounts } from '../upgrade/accounts-marker.ts'
 import { withRequestFactors } from './request-factors.ts'
-import { type Factors, isSkipped, RestoreNotes, withFactors } from './restored-pins.ts'
+import { type Factors, isSkipped, RestoreNotes, withFactors, withoutExpired } from './restored-pins.ts'
 import { storedStateOf } from './stored-state.ts'
 import { withStoppedPeer } from './with-peer.ts'
 
 const ACCOUNTS_NOTE =
-  'accounts, tokens and pin requests are replaced too: those that the backup lacks are removed. Tokens that were revoked after the backup become valid again: check `ipfs-cluster-ctl tokens ls`'
+  'accounts, tokens and pin requests are replaced too: those that the backup lacks are removed. Requests that have expired are restored without their expiry. Tokens that were revoked after the backup become valid again: check `ipfs-cluster-ctl tokens ls`'
 
 export interface RestoreCommand {
   session: Session
@@ -107,13 +99,14 @@ async function preview(command: RestoreCommand, peer: LoadedPeer, backup: Reread
  * after the first check.
  */
 async function* recordsOf(backup: Rereadable, factors: Factors | undefined): AsyncGenerator<readonly Uint8Array[]> {
-  const isWanted = (record: Uint8Array) =>
-    accountLineOf(record) !== undefined || !isSkipped(decodePinRecord(record), systemClock.now())
+  const now = systemClock.now()
   for await (const records of importPins(checked(backup.read(), backup.name), {
     file: backup.name,
     withAccounts: true,
   }))
-    yield records.filter(isWanted).map((record) => (factors === undefined ? record : changeFactors(record, factors)))
+    yield records
+      .flatMap((record) => withoutExpired(record, now))
+      .map((record) => (factors === undefined ? record : changeFactors(record, factors)))
 }
 
 function changeFactors(record: Uint8Array, factors: Factors): Uint8Array {
