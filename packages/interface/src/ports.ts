@@ -257,7 +257,10 @@ export interface IpfsConnector extends Startable {
   pinLocal?(cids: readonly CidText[], options?: PinLocalOptions): Promise<void>
   /** Idempotent: succeeds if the CID is not pinned. */
   unpin(cid: CidText, options?: UnpinOptions): Promise<void>
-  pinLsCid(pin: Pick<Pin, 'cid' | 'maxDepth'>, options?: AbortOptions): Promise<IpfsPinStatus>
+  pinLsCid(
+    pin: Pick<Pin, 'cid' | 'maxDepth'>,
+    options?: { includesSuspect?: boolean } & AbortOptions,
+  ): Promise<IpfsPinStatus>
   /**
    * Who created the pin of a CID. If a user pinned the CID after the cluster did, the user is the owner. Undefined if
    * the CID is not pinned. A connector omits this method if only the cluster can create pins in its IPFS node.

@@ -20,7 +20,7 @@ export interface AdoptDeps extends GoConfig {
   readonly self: PeerId
   readonly state: Pick<StateReader, 'get'>
   readonly ledger: Ledger
-  readonly ipfs: Pick<IpfsConnector, 'ownerOf' | 'namedPins' | 'pinLs' | 'pinLsCid'>
+  readonly ipfs: Pick<IpfsConnector, 'ownerOf' | 'namedPins' | 'pinLs' | 'pinLsCid' | 'isEmbedded'>
 }
 
 export interface AdoptOptions {
@@ -60,7 +60,7 @@ export async function* adopt(
   deps: AdoptDeps,
   options: AdoptOptions,
 ): AsyncIterable<{ cid: CidText; disposition: Disposition }> {
-  const { self, state, ledger } = deps
+  const { self, state, ledger, ipfs } = deps
   const { former, isSameHistory } = options
   for await (const { cid, status, isAdopted } of candidates(deps, options)) {
     const pin = await state.get(cid)
@@ -71,6 +71,9 @@ export async function* adopt(
     // Skip CIDs that are already recorded. This is checked last, since the tracker may have recorded the CID meanwhile.
     if ((await ledger.get(cid)) !== undefined) continue
     const isDirect = status === IpfsPinStatus.direct
+    // An embedded node lists a snapshot, so the tracker may have removed both the pin and its entry meanwhile.
+    const listed = { cid, maxDepth: isDirect ? 0 : 1 }
+    if (ipfs.isEmbedded && (await ipfs.pinLsCid(listed, { includesSuspect: true })) === IpfsPinStatus.unpinned) continue
     if (disposition !== 'orphan') await ledger.set(cid, { state: 'pinned', isAdopted, isDirect })
     yield { cid, disposition }
   }

@@ -38,6 +38,7 @@ export interface AdoptionDeps extends AdoptDeps, HistoryDeps {
     }
   readonly remote: HistoryDeps['remote'] & Pick<RemotePeers, 'id'>
   readonly tracker: { readonly hasCompared: boolean; verify(options: AbortOptions): Promise<void> }
+  readonly isOnlyMember?: () => boolean
   readonly logger: Logger
 }
 
@@ -79,6 +80,8 @@ export class Adoption implements Startable, Orphans {
         stage = ledger.hasLost || !(await ledger.isUnused()) ? 'named' : 'former'
         await store.setStage(stage)
       }
+      // The directory may be an old copy, and no other peer would bring back the pins that were added since.
+      if (stage === 'done' && this.#deps.isOnlyMember?.()) stage = 'named'
       if (stage === 'done') this.#scanned.resolve()
       else this.#running = this.#run(stage)
       if (stage === 'former') await this.#inheritTemporaryPins()

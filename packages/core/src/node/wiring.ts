@@ -14,6 +14,7 @@ import { SiteService } from '../gateway/sites/service.ts'
 import { BlockSource } from '../gateway/source.ts'
 import { TakedownService } from '../gateway/takedowns/service.ts'
 import type { History } from '../history/history.ts'
+import { removedCids } from '../history/removed-cids.ts'
 import { HistoryService } from '../history/service.ts'
 import { MonitorService } from '../monitor/index.ts'
 import { informersOf, ttlsOf } from '../monitor/informer/informers.ts'
@@ -237,6 +238,8 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     temporaryPins,
     handover: (pin, options) => guard.confirm(pin, { ...options, dropping: [self] }),
   })
+  // Without a log, the other peers are unknown at the start.
+  const isOnlyMember = () => !policy.startsUnsynced && others().length === 0
   const holders = sourcesOf({ self, members, remote, clock })
   const ungatedTracker = new StatePinTracker(operations, {
     self,
@@ -246,6 +249,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     ledger,
     retention,
     grace: history,
+    removedCids: async (options) => (isOnlyMember() ? removedCids({ history, view }, options) : undefined),
     needs,
     policy,
     sources: {
@@ -264,6 +268,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     new Adoption({
       self,
       store: ports.adoption,
+      isOnlyMember,
       state: pinset,
       ipfs: ports.ipfs,
       ledger,

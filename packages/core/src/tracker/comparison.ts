@@ -1,5 +1,6 @@
 import type { AbortOptions, CidText, Clock, Timer } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
+import type { TrackerDeps } from './deps.ts'
 import { OVERFLOW_TEXT } from './overflow.ts'
 import { pinnedHere } from './pinned-here.ts'
 import { type CompareDeps, claimWanted, compare, type Difference } from './sweep.ts'
@@ -10,7 +11,7 @@ type Against = 'ledger' | 'ipfs'
 /** How often to check whether the queue has room for the overflow. */
 const ROOM_CHECK_MS = 1_000
 
-type Deps = CompareDeps & { readonly clock: Clock }
+type Deps = CompareDeps & Pick<TrackerDeps, 'removedCids'> & { readonly clock: Clock }
 
 /**
  * Finds the work that has no operation: after a start, a snapshot, an outage of IPFS or an overflow of the queue, and on
@@ -105,10 +106,12 @@ export class Comparison {
     const pinnedSince = new CidSet()
     const onPinned = (cid: CidText) => pinnedSince.add(cid)
     const coverOverflow = verify ? operations.overflow.beginComparison() : undefined
+    const disownIfLost = this.#lossCheck(options)
     operations.on('pinned', onPinned)
     try {
       for await (const difference of compare(this.#deps, { ...options, verify, hasNewClaims: this.#hasNewClaims })) {
         const { cid, pin, isDamaged } = difference
+        if (pin === undefined && !this.#hasEverFinished && (await disownIfLost(cid))) continue
         if ((verify || isDamaged) && operations.has(cid)) continue
         if (isDamaged && pin !== undefined) operations.repair(pin, { isKnown: true })
         else if (pin !== undefined && pinnedHere(pin, self) && pinnedSince.has(cid)) continue
@@ -126,6 +129,24 @@ export class Comparison {
     this.#hasNewClaims = false
     // A snapshot or an outage may have started a newer comparison meanwhile.
     if (running === this.#running) this.#due = undefined
+  }
+
+  /**
+   * A ledger that is newer than the log lists pins that have left the pinset although nobody has removed them. The
+   * returned function makes such a pin an orphan, which stays in IPFS, and returns whether it has done so.
+   */
+  #lossCheck(options: AbortOptions): (cid: CidText) => Promise<boolean> {
+    const { ledger, operations, removedCids } = this.#deps
+    let removed: ReturnType<NonNullable<typeof removedCids>> | undefined
+    return async (cid) => {
+      removed ??= removedCids?.(options)
+      if ((await removed)?.has(cid) !== false) return false
+      const entry = await ledger.get(cid)
+      // Either of these means that an unpin may already be under way.
+      if (entry?.state === 'requested' || operations.has(cid)) return false
+      await ledger.forget(cid)
+      return true
+    }
   }
 
   /** A comparison reads the whole pinset, so it is worthwhile only once half of a queue is free. */

@@ -26,6 +26,8 @@ export interface TrackerDeps {
   readonly ledger: Ledger
   readonly retention: Retention
   readonly grace: GracePeriods
+  /** The CIDs that were removed on purpose. Resolves to undefined if other peers vouch for the pinset. */
+  readonly removedCids?: (options: AbortOptions) => Promise<{ has(cid: CidText): boolean } | undefined>
   readonly needs: PinNeeds
   readonly sources: Sources
   readonly policy: Pick<ConsensusPolicy, 'sync' | 'startsUnsynced'>

@@ -1,16 +1,16 @@
 import { type CidText, pinOf } from '@cluster/interface'
 import { expect, it } from 'vitest'
-import type { AdoptionStore } from '../../src/adoption/store.ts'
+import type { AdoptionStage, AdoptionStore } from '../../src/adoption/store.ts'
 import { Peers } from '../history/peers.ts'
 import { cidOf } from '../support/cids.ts'
 
 const cid = cidOf('orphan')
 
-/** Restarts a peer with an embedded node that has pinned `cid`. */
-async function giveOrphan(peers: Peers, index: number): Promise<void> {
+/** Restarts a peer with an embedded node that has pinned `cid`, and returns the orphans that it lists. */
+async function giveOrphan(peers: Peers, index: number, stage: AdoptionStage = 'named'): Promise<CidText[]> {
   let saved: CidText[] = []
   const adoption: AdoptionStore = {
-    stage: async () => 'named',
+    stage: async () => stage,
     setStage: async () => {},
     openFormer: async () => undefined,
     retireFormer: async () => {},
@@ -27,6 +27,7 @@ async function giveOrphan(peers: Peers, index: number): Promise<void> {
   await ipfs.pin(pinOf(cid))
   await peers.resume(index)
   await peers.pass(3_000)
+  return saved
 }
 
 it('makes a wipe unsafe and a drain warn while no other peer has an orphan', async () => {
@@ -54,4 +55,25 @@ it('keeps the blocks of an orphan whose pin an embedded node has lost, until it 
   await peers.run(cluster.unpin(cid))
   await peers.run(cluster.repoGc())
   expect(peers.ipfs(0).kept).toEqual([])
+})
+
+it.each([false, true])(
+  'reports newer content after a rollback of the only log (the ledger is newer: %s)',
+  async (isNewer) => {
+    const peers = await Peers.start(1)
+    await peers.run(peers.at(0).cluster.pin(pinOf(cidOf('older'))))
+    if (isNewer) await peers.disks[0]?.ledger.set(cid, 'held')
+    expect(await giveOrphan(peers, 0, 'done')).toEqual([cid])
+    expect(peers.ipfs(0).pinned.has(cid)).toBe(true)
+  },
+)
+
+it('takes no pin for an orphan whose unpin was still pending at the restart', async () => {
+  const peers = await Peers.start(1)
+  await peers.run(peers.at(0).cluster.pin(pinOf(cid)))
+  await peers.run(peers.at(0).cluster.unpin(cid))
+  await peers.pass(1_000)
+  await peers.disks[0]?.ledger.set(cid, 'held')
+  expect(await giveOrphan(peers, 0, 'done')).toEqual([])
+  expect(peers.ipfs(0).pinned.has(cid)).toBe(false)
 })

@@ -201,9 +201,13 @@ export class EmbeddedConnector implements IpfsConnector {
     await this.#running.repo.removePin(canonicalCid(cid))
   }
 
-  async pinLsCid(pin: Pick<Pin, 'cid' | 'maxDepth'>): Promise<IpfsPinStatus> {
+  async pinLsCid(
+    pin: Pick<Pin, 'cid' | 'maxDepth'>,
+    { includesSuspect }: { includesSuspect?: boolean } & AbortOptions = {},
+  ): Promise<IpfsPinStatus> {
     const held = await this.#running.repo.pin(canonicalCid(pin.cid))
-    if (held === undefined || held.isSuspect || !covers(held.depth, pin.maxDepth)) return IpfsPinStatus.unpinned
+    if (held === undefined || (held.isSuspect && !includesSuspect) || !covers(held.depth, pin.maxDepth))
+      return IpfsPinStatus.unpinned
     return statusOf(held.depth)
   }
 
