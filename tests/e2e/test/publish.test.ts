@@ -6,7 +6,9 @@ import { NEEDS_CHROMIUM, openBrowser } from '../src/browser.ts'
 import { TestCluster } from '../src/cluster.ts'
 import { CTL, runCommand } from '../src/command.ts'
 import { enableGateway } from '../src/gateway.ts'
+import { commandsOf, pageText } from '../src/pages.ts'
 import type { Peer } from '../src/peer.ts'
+import { blocksIn } from '../src/terminal.ts'
 
 const ROOT = { CLUSTER_CREDENTIALS: 'root:password' }
 
@@ -93,5 +95,30 @@ describe('the dashboard', NEEDS_CHROMIUM, () => {
     const [tab] = await Promise.all([page.context().waitForEvent('page'), open.click()])
     await tab.getByText(`http://${cid}.ipfs.localhost:${port}`).waitFor()
     expect(await tab.evaluate('[opener, document.referrer]')).toEqual([null, ''])
+  })
+})
+
+describe("the manual's upload page, published as a site", NEEDS_CHROMIUM, () => {
+  it('shows the CID of an upload, and the reason for a refusal', async () => {
+    const ctl = clientOf(peer, ROOT)
+    const [html = ''] = blocksIn(await pageText('accounts'), 'html')
+    const [command = ''] = await commandsOf('accounts')
+    const folder = site('form', html.replace('https://pins.example.org:9094', peer.restUrl))
+    const url = await ctl(`publish ${folder} --name form`)
+    await ctl('accounts create uploader')
+    const token = await ctl(command.replace('ipfs-cluster-ctl ', '').replace('alice', 'uploader'))
+    const browser = await openBrowser()
+    onTestFinished(() => browser.close())
+    const page = await browser.newPage()
+    await page.route('**/upload-token', (route) => route.fulfill({ body: token }))
+    await page.goto(url)
+    const choose = (name: string) =>
+      page.setInputFiles('input', { name, mimeType: 'text/plain', buffer: Buffer.from(name) })
+
+    await choose('first')
+    const cid = await page.locator('output:not(:empty)').textContent()
+    expect(await ctl(`--account uploader cat ${cid}`)).toBe('first')
+    await choose('second')
+    await page.getByText(/Upload failed: .*already been used/).waitFor()
   })
 })
