@@ -95,8 +95,7 @@ async function warnIfOtherCluster(client: FullRestClient, trailer: BackupTrailer
   // ready.
   if (status === undefined || (status.cluster === undefined && !status.ready)) return
   if ((status.cluster ?? null) === trailer.cluster) return
-  const nameOf = (cluster: string | null | undefined) =>
-    escapeForTerminal(cluster ?? 'a cluster bootstrapped by Go peers')
+  const nameOf = (cluster: string | null | undefined) => escapeForTerminal(cluster ?? 'unknown ID')
   process.stderr.write(
     `warning: the backup is from another cluster (${nameOf(trailer.cluster)}); this is ${nameOf(status.cluster)}\n`,
   )
