@@ -6,7 +6,7 @@ import { ClusterError, type PeerId, type PeerInfo } from '@cluster/interface'
 import { RAFT_PROTOCOL } from '@cluster/raft'
 import { CLUSTER_RPC_PROTOCOL, clusterMethods, RpcServer } from '@cluster/rpc'
 import { systemClock as clock } from '@cluster/runtime'
-import { MemoryLogger, SeededRandom, VirtualClock } from '@cluster/testkit'
+import { eventually, MemoryLogger, SeededRandom, VirtualClock } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
 import { contactTarget, expectMembership } from '../../../packages/consensus-raft/src/start/join.ts'
 import { infoOf } from '../../../packages/consensus-raft/test/start/peer-info.ts'
@@ -103,6 +103,35 @@ it('a raft peer is a valid target, even if it cannot report a cluster id', async
   await target.network.host.handle(RAFT_PROTOCOL, (stream) => void stream.close())
   await serveId(target)
   expect(await contact(target, 5_000)).toMatchObject({ peer: target.id, info: { clusterPeers: [target.id] } })
+})
+
+it('a starting Go peer gets no log entries until it serves RPC, since it would panic', async () => {
+  const target = await startNetwork()
+  const { network, id } = await startNetwork()
+  await network.book.learn(target.network.addresses())
+  let outcome = Promise.withResolvers<string>()
+  await target.network.host.handle(RAFT_PROTOCOL, () => outcome.resolve('sent'))
+  const transport = network.raftTransport
+  onTestFinished(() => transport.stop())
+  transport.onUnreachable(() => outcome.resolve('withheld'))
+  const send = () => {
+    outcome = Promise.withResolvers()
+    transport.send({
+      type: 'append',
+      id: 1,
+      from: id,
+      to: target.id,
+      term: 1,
+      prevIndex: 0,
+      prevTerm: 0,
+      entries: [],
+      commit: 1,
+    })
+    return outcome.promise
+  }
+  expect(await send()).toBe('withheld')
+  await target.network.host.handle(CLUSTER_RPC_PROTOCOL, (stream) => void stream.close())
+  await eventually(async () => (await send()) === 'sent')
 })
 
 it('an unwritable peerstore file does not prevent a join', async () => {

@@ -70,13 +70,24 @@ export async function libp2pNetwork(options: Libp2pNetworkOptions): Promise<Clus
   const client = new RpcClient({ ...rpc, openStream, speaks: protocolsOf(libp2p, stopping.signal) })
   const idOf = (peer: PeerId) =>
     within(clock, ID_TIMEOUT_MS, { signal: stopping.signal }, (call) => createRemotePeers(client).id(peer, call))
+  const isOurs = whileConnected(libp2p, client.isOurs, stopping.signal)
+  // A starting Go peer serves Raft before RPC, and panics if it applies a log entry in between.
+  const beforeReplication = async (peer: PeerId, signal: AbortSignal) => {
+    if (!isOurs(peer)) await (await openStream(peer, CLUSTER_RPC_PROTOCOL, { signal })).close()
+  }
   return {
     self,
     knownPeers,
     book: managed ? book : learningBook(book, libp2p, idOf),
     connections,
     client,
-    raftTransport: new Libp2pTransport({ libp2p, openStream, clock, logger: logger.child('raftlib') }),
+    raftTransport: new Libp2pTransport({
+      libp2p,
+      openStream,
+      beforeReplication,
+      clock,
+      logger: logger.child('raftlib'),
+    }),
     addresses: () => libp2p.getMultiaddrs().map((address) => withPeerId(address.toString(), self)),
     serve: (service) => new RpcServer({ ...rpc, ...service, libp2p, logger: logger.child('p2p-gorpc') }),
     async start() {
@@ -133,6 +144,15 @@ function protocolsOf(libp2p: Libp2p, signal: AbortSignal): (peer: PeerId, protoc
   })
   libp2p.addEventListener('peer:disconnect', ({ detail }) => void protocols.delete(`${detail}`), { signal })
   return (peer, protocol) => protocols.get(peer)?.includes(protocol) ?? false
+}
+
+/** Remembers that `test` was true of a peer until it disconnects, since a stopping peer withdraws its protocols. */
+function whileConnected(libp2p: Libp2p, test: (peer: PeerId) => boolean, signal: AbortSignal): typeof test {
+  const peers = new Set<PeerId>()
+  const record = (peer: PeerId) => test(peer) && peers.add(peer)
+  libp2p.addEventListener('peer:identify', ({ detail }) => void record(`${detail.peerId}`), { signal })
+  libp2p.addEventListener('peer:disconnect', ({ detail }) => void peers.delete(`${detail}`), { signal })
+  return (peer) => peers.has(peer)
 }
 
 async function peersIn(peerstore: string | undefined, self: PeerId): Promise<readonly PeerId[]> {

@@ -14,6 +14,8 @@ export const RAFT_PROTOCOL = '/raft/1.0.0/rpc'
 export interface Libp2pTransportDeps {
   readonly libp2p: Pick<Libp2p, 'peerId' | 'handle' | 'unhandle' | 'addEventListener' | 'removeEventListener'>
   readonly openStream: OpenStream
+  /** Runs before a stream for log entries is opened. If it rejects, the peer counts as unreachable. */
+  readonly beforeReplication?: (peer: NodeId, signal: AbortSignal) => Promise<void>
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -161,17 +163,20 @@ export class Libp2pTransport implements RaftTransport {
   #lanesTo(peer: NodeId): Lanes {
     const known = this.#lanes.get(peer)
     if (known !== undefined) return known
-    const lanes = { replication: this.#lane(peer), control: this.#lane(peer) }
+    const lanes = { replication: this.#lane(peer, this.#deps.beforeReplication), control: this.#lane(peer) }
     if (!this.#stopping.signal.aborted) this.#lanes.set(peer, lanes)
     else for (const lane of Object.values(lanes)) lane.close()
     return lanes
   }
 
-  #lane(peer: NodeId): Lane {
+  #lane(peer: NodeId, beforeOpen?: Libp2pTransportDeps['beforeReplication']): Lane {
     return new Lane({
       clock: this.#deps.clock,
       limits: this.#limits,
-      open: (signal) => this.#deps.openStream(peer, RAFT_PROTOCOL, { signal }),
+      open: async (signal) => {
+        if (beforeOpen) await beforeOpen(peer, signal)
+        return this.#deps.openStream(peer, RAFT_PROTOCOL, { signal })
+      },
       onResponse: (response) => this.#report(() => this.#responded(response)),
       onUnreachable: (request, why) => {
         this.#deps.logger.debug('raft request failed', { peer, type: request.type, why: why.message })
