@@ -188,6 +188,7 @@ async function storeWhole({ deps, addOptions, signal, by, owner, key, importAll,
       signal,
     })
     await transfer.flush()
+    const pins: Pin[] = []
     for (const { cid, ...sized } of addOptions.noPin ? [] : roots) {
       const existing = addOptions.keepExisting
         ? await (owner ? owner.existing?.(cid) : ownPin(deps.state, cid))
@@ -210,11 +211,13 @@ async function storeWhole({ deps, addOptions, signal, by, owner, key, importAll,
       const wanted = pinFor(cid)
       const pin = await (owner?.pin(wanted, sized).then(() => wanted) ??
         deps.pins.pin(wanted, { signal, ...(by && { by }) }))
+      pins.push(pin)
       // The other peers have the only copy, and protect it from garbage collection only briefly unless they see the pin.
       if (!isAllocatedTo(pin, deps.self)) deps.policy.sync.publish()
       if (sized.size !== undefined) deps.capacity.sizes.known.record(pin, sized.size)
     }
     await transfer.confirm(roots.map(({ cid }) => cid))
+    await transfer.confirmPins(pins)
   } catch (err) {
     transfer.abandon(err)
     throw err

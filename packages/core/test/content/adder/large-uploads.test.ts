@@ -1,7 +1,14 @@
 import { createCipheriv, createHash } from 'node:crypto'
 import { keyOf } from '@cluster/connector-kit'
 import { createImporter } from '@cluster/importer'
-import { type AddOptions, type Block, type ClusterApi, ClusterError, type UploadPart } from '@cluster/interface'
+import {
+  type AddOptions,
+  type Block,
+  type ClusterApi,
+  ClusterError,
+  TrackerStatus,
+  type UploadPart,
+} from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { settle } from '@cluster/testkit'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
@@ -146,6 +153,24 @@ describe('a large upload', () => {
     vi.spyOn(world.peer(1).local, 'beginUpload').mockRejectedValue(refusal)
     await add(big)
     expect(nodes.map(({ putBytes }) => inMib(putBytes))).toEqual([20, 20, 0])
+  })
+
+  it.each([
+    ['succeeds once that peer has pinned it', TrackerStatus.pinned, /^added$/],
+    ['fails if that peer has lost its blocks', TrackerStatus.pinError, /has not pinned .*pin_error/],
+    ['fails if that peer never starts to pin it', TrackerStatus.pinQueued, /has not pinned .*pin_queued/],
+  ])('that only a Go peer has %s', async (_, last, outcome) => {
+    const { local } = world.peer(1)
+    vi.spyOn(local, 'beginUpload').mockRejectedValue(new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Upload.Begin' }))
+    const steps: TrackerStatus[] = [TrackerStatus.unpinned, TrackerStatus.pinning]
+    const status = local.status.bind(local)
+    vi.spyOn(local, 'status').mockImplementation(async (...args) => ({
+      ...(await status(...args)),
+      status: steps.shift() ?? last,
+    }))
+    const adding = collect(world.first.cluster.add(upload(file('file', big.data)), addOptions(on(1))))
+    expect(await world.run(adding, 600_000).then(() => 'added', String)).toMatch(outcome)
+    expect(steps).toEqual([])
   })
 
   it('sends a block again that IPFS has collected since it was asked', async () => {
