@@ -19,7 +19,7 @@ import { type ParsedAdd, parseAddOptions, sizeHintOf } from './add-options.ts'
 import { addSources, boundaryOf, carOf } from './add-sources.ts'
 import { headerToken } from './content-disposition.ts'
 import { withoutKuboNames } from './kubo-names.ts'
-import { closeConnection, uploadFormat } from './upload-format.ts'
+import { closeConnection, mayBeProxied, uploadFormat } from './upload-format.ts'
 import { parseUploadParts } from './upload-parts.ts'
 
 export interface AddDeps {
@@ -35,6 +35,8 @@ const RESPONSE_HEADERS = [...NO_CACHE, 'Connection', 'close']
  * typical client timeouts.
  */
 const HEADER_DELAY_MS = 10_000
+/** The length of the results that can wait for the response to start. It is enough for over 100,000 files. */
+const HELD_MAX = 64 * 1024 * 1024
 
 /**
  * Limits for draining the rest of the upload after an error. Many clients only read the response once they have sent
@@ -81,6 +83,8 @@ export interface Upload {
   readonly res: ServerResponse
   readonly add: Adder
   readonly parsed: ParsedAdd
+  /** Set if the status must tell the outcome, however long the upload takes. */
+  readonly answersAtEnd?: boolean
 }
 
 /** The format of the response to an upload. The REST API and the IPFS proxy each have their own. */
@@ -108,15 +112,17 @@ export const uploadHandlers = ({ api, clock }: AddDeps) => {
     failure: (message) => errorBody(500, message).trimEnd(),
     json: (res, status, text, headers) => writeJson(res, status, `${text}\n`, [...JSON_TYPE, ...headers]),
   }
-  const handlerOf = (adderFor: (contentType: string) => Adder) => async (request: RestRequest, reply: FastifyReply) => {
-    const add = adderFor(request.header('content-type'))
-    const names = withoutKuboNames(request.query)
-    const parsed = parseAddOptions(names, clock, request.knownPeers)
-    await respondToAdd({ clock, responder }, { request, res: hijackReply(reply), add, parsed })
-  }
+  const handlerOf =
+    (adderFor: (contentType: string) => Adder, { answersAtEnd = false } = {}) =>
+    async (request: RestRequest, reply: FastifyReply) => {
+      const add = adderFor(request.header('content-type'))
+      const names = withoutKuboNames(request.query)
+      const parsed = parseAddOptions(names, clock, request.knownPeers)
+      await respondToAdd({ clock, responder }, { request, res: hijackReply(reply), add, parsed, answersAtEnd })
+    }
   return {
     add: handlerOf((contentType) => multipartAdder(api, boundaryOf(contentType))),
-    upload: handlerOf((contentType) => multipartAdder(api, boundaryOf(contentType))),
+    upload: handlerOf((contentType) => multipartAdder(api, boundaryOf(contentType)), { answersAtEnd: true }),
     addBlocks: handlerOf((contentType) => blocksAdder(api, contentType)),
   }
 }
@@ -157,10 +163,13 @@ const abandon = async (request: RestRequest, res: ServerResponse, clock: Clock):
 
 const stream = async (
   added: AsyncIterable<AddedOutput>,
-  { request, res }: Upload,
+  { request, res, answersAtEnd }: Upload,
   { responder, clock }: RespondDeps,
 ): Promise<void> => {
   const form = responder.form(res)
+  // Once the response has started, nginx stops forwarding the body of the request, and the upload would hang.
+  const holdsResults = answersAtEnd || mayBeProxied(res.req)
+  let held = ''
   const start = () => {
     if (res.headersSent || res.destroyed) return
     // After `Connection: close`, the `fetch` of Node 20 takes a broken connection for the end of the response.
@@ -168,11 +177,22 @@ const stream = async (
     if (keepsAlive) res.once('finish', () => res.req.complete || closeConnection(res.req))
     form.start(res, [...(keepsAlive ? NO_CACHE : RESPONSE_HEADERS), 'X-Chunked-Output', '1'])
     res.flushHeaders()
+    if (held !== '') res.write(held)
+    held = ''
   }
-  const headerTimer = clock.schedule(HEADER_DELAY_MS, start)
+  const onDelay = () => {
+    if (holdsResults && !res.req.complete) headerTimer = clock.schedule(HEADER_DELAY_MS, onDelay)
+    else if (!answersAtEnd) start()
+  }
+  let headerTimer = clock.schedule(HEADER_DELAY_MS, onDelay)
   const writer = new LineWriter(res, clock)
   try {
     for await (const output of added) {
+      if (holdsResults && !res.headersSent && held.length < HELD_MAX) {
+        // Progress is of no use afterwards.
+        if (output.cid !== undefined) held += `${responder.encode(output)}\n`
+        continue
+      }
       start()
       if (writer.push(isKeepAlive(output) ? '\n' : `${responder.encode(output)}\n`)) await writer.flush()
     }

@@ -5,12 +5,17 @@ import { endWithTrailers, type ListFormat, resetConnection, trailerFormat } from
 const isGoClient = ({ headers }: IncomingMessage): boolean =>
   headers['user-agent']?.startsWith('Go-http-client/') === true
 
-/** Many reverse proxies drop trailers. Browsers send `TE: trailers` although they show a page none. */
-const HIDES_TRAILERS = ['via', 'forwarded', 'x-forwarded-for', 'x-forwarded-proto', 'sec-fetch-mode']
+const PROXY_HEADERS = ['via', 'forwarded', 'x-forwarded-for', 'x-forwarded-proto', 'x-real-ip']
 
+/** By default, nginx sets none of these headers, but it uses HTTP/1.0. */
+export const mayBeProxied = ({ headers, httpVersion }: IncomingMessage): boolean =>
+  httpVersion === '1.0' || PROXY_HEADERS.some((name) => name in headers)
+
+/** Many reverse proxies drop trailers. Browsers send `TE: trailers` although they show a page none. */
 const readsTrailers = (req: IncomingMessage): boolean =>
   (isGoClient(req) || /\btrailers\b/i.test(String(req.headers.te))) &&
-  !HIDES_TRAILERS.some((name) => name in req.headers)
+  !mayBeProxied(req) &&
+  !('sec-fetch-mode' in req.headers)
 
 /**
  * The framing of the streamed response to an upload, whose status is sent before the outcome is known. A failure is a
