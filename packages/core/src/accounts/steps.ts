@@ -26,21 +26,19 @@ export function assertMayEnable(tables: Tables, { by }: ChangeOptions): void {
 
 /** The step that makes the state match a line of a backup or the history. There is none if it already does. */
 export function stepsOfLine({ store: { tables }, clock }: AccountDeps, line: BackupLine): readonly Step[] {
-  const step = (phase: 'accounts' | 'tokens', name: string, isNew: boolean): Step => ({
+  const step = (phase: 'accounts' | 'tokens', name: string, isNew: boolean, wanted = line): Step => ({
     change: isNew ? 'add' : 'change',
     pin: pinOf('', { name }),
     what: phase.slice(0, -1),
-    account: { phase, key: name, line },
+    account: { phase, key: name, line: wanted },
   })
   if ('account' in line) {
-    const { name, quota, suspendedAt } = line.account
+    const { name, quota, createdAt } = line.account
     const stored = tables.account(name)
-    const isSame =
-      stored !== undefined &&
-      !stored.isClosed &&
-      (suspendedAt === undefined || stored.suspendedAt !== undefined) &&
-      QUOTA_NAMES.every((key) => stored.quota[key] === quota[key])
-    return isSame ? [] : [step('accounts', name, stored === undefined)]
+    if (stored === undefined || stored.isClosed) return [step('accounts', name, stored === undefined)]
+    // The backup's suspension is left out: it may have been lifted since, and `undo` could not take it back.
+    const isSame = QUOTA_NAMES.every((key) => stored.quota[key] === quota[key])
+    return isSame ? [] : [step('accounts', name, false, { account: { name, quota, createdAt } })]
   }
   if ('token' in line) {
     const stored = tables.token(line.token.id)

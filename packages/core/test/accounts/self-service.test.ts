@@ -128,6 +128,17 @@ it('a suspended account keeps its pins, also through an older backup and an undo
   expect(await accounts.get('alice')).toMatchObject({ suspendedAt, usage: { pins: 1 } })
 })
 
+it('a restore does not suspend an account that has been resumed since the backup', async () => {
+  const { cluster, accounts, root } = await withAlice()
+  await accounts.setSuspended('alice', true)
+  const older = await backupOf(cluster)
+  await accounts.setSuspended('alice', false)
+  await accounts.setQuota('alice', { pins: 7 })
+  await flat(cluster.restore(once(older), ROOT))
+  expect(accounts.authenticate(root.token).id).toBe(root.id)
+  expect((await accounts.get('alice')).quota.pins).toBeUndefined()
+})
+
 it('a backup keeps suspensions, created tokens and final failures, but no upload token', async () => {
   const { cluster, alice, accounts, root, uploadToken } = await withAlice()
   await accounts.setQuota('alice', { bytes: 1 })
