@@ -1,6 +1,7 @@
-import { fstatSync, lstatSync, readFileSync, type Stats } from 'node:fs'
-import { open, readdir, readlink } from 'node:fs/promises'
+import { existsSync, fstatSync, lstatSync, readFileSync, realpathSync, type Stats } from 'node:fs'
+import { type FileHandle, open, readdir, readlink } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
+import { crc32 } from 'node:zlib'
 import { type AddSource, decodeFileName, encodeFileName, errorText, publicUrl } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import { get } from '@cluster/runtime/http'
@@ -53,6 +54,15 @@ export async function checkSources(paths: readonly string[], { recursive }: Pick
   }
 }
 
+/** A user who names a symbolic link probably means its target, but as in Go, only the link is added. */
+export const linkWarnings = (paths: readonly string[]): readonly string[] =>
+  paths
+    .filter((path) => !isUrl(path) && !isStream(path) && statOf(withoutSlash(path)).isSymbolicLink())
+    .map((path) => {
+      const fix = existsSync(path) ? `. To store the content, add ${realpathSync(path)}` : ''
+      return escapeForTerminal(`warning: ${path} is a symbolic link, and only the link is stored${fix}`)
+    })
+
 /** Yields the files at the given paths and URLs. Directory entries are sorted by name, as in `ipfs add`. */
 export async function* sourcesOf(paths: readonly string[], options: SourceOptions): AsyncIterable<AddSource> {
   for (const path of paths) {
@@ -103,16 +113,37 @@ export function contentOf(path: string): AsyncIterable<Uint8Array> {
 
 /**
  * Reads a file chunk by chunk, reusing one buffer. A stream would allocate a new buffer for each chunk, and those
- * allocations would take half the time of a large upload.
+ * allocations would take half the time of a large upload. Throws ClientError if the bytes that were read have changed
+ * by the end, because they may be a mixture of two versions. Appending to the file is harmless.
  */
 async function* readLarge(path: string): AsyncIterable<Uint8Array> {
   await using file = await open(nativePath(path))
   const buffer = Buffer.allocUnsafeSlow(READ_BYTES)
+  const before = await file.stat()
+  let length = 0
+  let checksum = 0
   for (;;) {
     const { bytesRead } = await file.read(buffer)
-    if (bytesRead === 0) return
-    yield buffer.subarray(0, bytesRead)
+    if (bytesRead === 0) break
+    const chunk = buffer.subarray(0, bytesRead)
+    length += bytesRead
+    checksum = crc32(chunk, checksum)
+    yield chunk
   }
+  if (!before.isFile() || length === 0) return
+  const after = await file.stat()
+  if (after.mtimeMs === before.mtimeMs && after.size === before.size) return
+  if (length < before.size || (await checksumOf(file, length)) !== checksum)
+    throw new ClientError(
+      '',
+      `${escapeForTerminal(path)} changed while it was being read. Fix: run the command again when nothing is writing to it`,
+    )
+}
+
+async function checksumOf(file: FileHandle, length: number): Promise<number> {
+  let checksum = 0
+  for await (const chunk of file.createReadStream({ start: 0, end: length - 1 })) checksum = crc32(chunk, checksum)
+  return checksum
 }
 
 async function* readWhole(path: string): AsyncIterable<Uint8Array> {

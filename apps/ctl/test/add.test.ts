@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
@@ -27,6 +27,13 @@ describe('add -r', () => {
       expect(await add(...flags)).toEqual({ code: 0, stdout, stderr: 'skipped 2 hidden entries; use --hidden\n' })
     },
   )
+
+  it('warns that an argument is a symbolic link, whose target is not stored', async () => {
+    const { add, root } = await setUp('disk/a')
+    symlinkSync('disk', join(root, 'link'))
+    const { code, stderr } = await add('-Q', `${root}/link/`)
+    expect([code, stderr]).toEqual([0, expect.stringMatching(/^warning: .*link\/ is a symbolic link.*\/disk\n$/)])
+  })
 
   it('does not count entries that are ignored or added', async () => {
     const { add } = await setUp('.git/a', '.b', 'build/.c')

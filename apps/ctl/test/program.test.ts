@@ -418,7 +418,7 @@ describe('add', () => {
     symlinkSync('d', join(root, 'to-folder'))
     symlinkSync('gone', join(root, 'to-nothing'))
     const paths = [join(root, 'to-folder'), `${join(root, 'to-folder')}/`, join(root, 'to-nothing')]
-    expect(await runProgram(['-l', host, 'add', ...paths])).toMatchObject({ code: 0, stderr: '' })
+    expect(await runProgram(['-l', host, 'add', ...paths])).toMatchObject({ code: 0 })
     expect(api.adds[0]?.entries.map(({ type, path, content }) => `${type} ${path} ${content}`)).toEqual([
       'symlink to-folder d',
       'symlink to-folder d',

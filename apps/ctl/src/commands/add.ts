@@ -9,7 +9,7 @@ import { addedText } from '../format/text.ts'
 import { ignoresOf } from '../ignore-rules.ts'
 import type { Output } from '../output.ts'
 import { allocationsArgument } from '../peer-arguments.ts'
-import { checkSources, contentOf, isUrl, nameOf, sourcesOf } from '../sources.ts'
+import { checkSources, contentOf, isUrl, linkWarnings, nameOf, sourcesOf } from '../sources.ts'
 import { StatusLine } from '../status-line.ts'
 import { UploadProgress } from '../upload-progress.ts'
 import { sizeHintOf, totalSizeOf } from '../upload-size.ts'
@@ -123,6 +123,7 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
     if (flags.nocopy) throw noCopyError(paths)
     const ignores = ignoresOf(flags['ignore-rules-path'], flags.ignore)
     await checkSources(paths, flags)
+    if (options.format !== 'car') for (const warning of linkWarnings(paths)) process.stderr.write(`${warning}\n`)
     if (flags.wait) await requireReadScope(session, '--wait')
     const userAllocations = await allocationsArgument(client, flags.allocations)
     const hinted = { ...options, userAllocations, sizeHint: await sizeHintOf(paths, { ...flags, ignores }) }
