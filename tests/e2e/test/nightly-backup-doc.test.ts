@@ -97,7 +97,8 @@ it('the latest and an older version are restored with their hidden files, but on
   expect(guess.stderr).toContain('decryption failed')
 })
 
-it('the variant without encryption includes hidden files, and accepts an unchanged folder', async () => {
+it('the variant without encryption includes hidden files, and accepts a linked, unchanged folder', async () => {
+  await run('mv Documents disk', 'ln -s disk Documents')
   const [script = '', variant = ''] = blocksIn(page, 'bash')
   const changed = script.replace(/^upload\(\).*?^\}\n/ms, () => variant)
   await writeFile(join(home, 'nightly-backup'), changed)
