@@ -133,6 +133,15 @@ describe('publish', () => {
     expect(state.uploads).toMatchObject([{ userAllocations: [OTHER] }])
   })
 
+  it('does not turn the named pin of a backup into a site, unless an address is given', async () => {
+    const { state, publish } = await start()
+    state.versions = [versionOf('QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6')]
+    expect(await publish()).toMatchObject({ code: 1, stderr: expect.stringContaining('choose another --name') })
+    expect([state.uploads, state.sites]).toEqual([[], []])
+    expect(await publish('--name blog --subdomain blog')).toMatchObject({ code: 0 })
+    expect(await publish()).toMatchObject({ code: 0 })
+  })
+
   it('names the flags for a name that cannot be a subdomain', async () => {
     const { state, publish } = await start()
     state.siteError = new ClusterError('BAD_REQUEST', { why: 'the name cannot be a subdomain' })
@@ -211,6 +220,19 @@ describe('publish', () => {
     const { api, state, publish } = await start()
     state[step] = new ClusterError('ACCOUNTS_UNSUPPORTED', { why: 'a member is a Go peer' })
     expect(await publish('--name blog --domain example.org')).toMatchObject({ code: 2, stdout: '' })
+    expect(api.pinset.size).toBe(0)
+  })
+
+  it.each(['siteError', 'setError'] as const)('fails after a %s while a member is down', async (step) => {
+    const { api, state, publish } = await start()
+    const down = { ...(await api.id()), error: 'connection refused' }
+    Object.assign(api, {
+      async *peers() {
+        yield down
+      },
+    })
+    state[step] = new ClusterError('ACCOUNTS_UNSUPPORTED', { why: 'a member cannot be asked' })
+    expect(await publish()).toMatchObject({ code: 2, stdout: '', stderr: expect.stringContaining('cannot be asked') })
     expect(api.pinset.size).toBe(0)
   })
 

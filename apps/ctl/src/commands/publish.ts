@@ -86,6 +86,12 @@ const isUnsupported = (err: unknown): err is RestError =>
 /** An ordinary pin is no substitute for an address that the user has asked for. */
 const hasAddress = (site: WantedSite | undefined): boolean => (site?.host ?? site?.label) !== undefined
 
+/** A raft cluster also refuses its first named pin while a member is down, which is no reason to do without the site. */
+async function isMemberDown({ client }: Session): Promise<boolean> {
+  const peers = await Array.fromAsync(client.peers())
+  return peers.some(({ error }) => error !== '') && (await client.ready()).sync === undefined
+}
+
 export class Publish extends UploadCommand {
   static override summary = 'Upload a website or a file, and print its URL on the gateway'
   static override description = `
@@ -152,7 +158,7 @@ $ ipfs-cluster-ctl sites rollback blog`
     try {
       plan = await planOf(job, wanted, flags.keep)
     } catch (err) {
-      if (!isUnsupported(err) || hasAddress(wanted)) throw err
+      if (!isUnsupported(err) || hasAddress(wanted) || (await isMemberDown(job))) throw err
       return this.#asOrdinaryPin(job, wanted.name, err.message)
     }
     const ctl = commandPrefix(flags, (flag) => this.isGiven(flag))
@@ -173,7 +179,7 @@ $ ipfs-cluster-ctl sites rollback blog`
       version = await job.client.setNamedPin(name, upload.cid, job.replication, { keep })
     } catch (err) {
       // Only the first use of named pins finds out whether every member has them.
-      if (isUnsupported(err) && !hasAddress(site))
+      if (isUnsupported(err) && !hasAddress(site) && !(await isMemberDown(job)))
         return finishOrdinaryPin(job, { ...upload, existed: true }, name, err.message)
       // After a refusal, the pin would only take up the quota. After another failure, it saves the next upload.
       if (!upload.existed && err instanceof RestError && err.status >= 400 && err.status < 500)
@@ -269,6 +275,12 @@ async function planOf(job: Job, wanted: WantedSite, keep: number | undefined): P
   const isPublished = (await sitesOf(job, { account, name })).length > 0
   if (label !== undefined && !hasSubdomains) throw new ClientError('', `${NO_SUBDOMAINS}. Fix: ${SUBDOMAINS_FIX}`)
   const site = label !== undefined || host !== undefined || (hasSubdomains && !isPublished) ? wanted : undefined
+  // This command never makes a CIDv0, so such a version comes from another job, such as a backup.
+  if (!isPublished && !hasAddress(wanted) && versions.some(({ cid }) => cid.startsWith('Qm')))
+    throw new ClientError(
+      '',
+      `the named pin ${quoted(name)} holds other content and is not a site. Publishing would displace its versions, and make future ones public. Fix: choose another --name, or confirm with --subdomain or --domain`,
+    )
   if (site !== undefined) await setSite(job, site, { isDryRun: true })
   const [previous] = versions
   return { name, keep: keep ?? (previous ? undefined : DEFAULT_KEEP), site, hasSite: isPublished || !!site, previous }
