@@ -75,6 +75,18 @@ describe.each([
   })
 })
 
+it('peers rm does not advise --force for a removal that does not wait for the pins', async () => {
+  const { api, host } = await startCluster()
+  Object.assign(api, {
+    async *peerRemoval() {
+      yield [{ ...WAITING, stuck: blocked('no room'), lastReplicas: { count: 0, examples: [] } }]
+      yield [DONE]
+    },
+  })
+  const { code, stderr } = await runProgram(['-l', host, 'peers', 'rm', OTHER])
+  expect([code, stderr]).toEqual([0, expect.not.stringMatching(/stuck|--force/)])
+})
+
 it('peers rm warns about last replicas before the removal, and reports what it is waiting for', async () => {
   const { api, host } = await startCluster()
   const lastReplicas = blocked('only this peer holds it')

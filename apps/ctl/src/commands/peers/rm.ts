@@ -49,16 +49,16 @@ ${WATCH_HELP}`
   }
 }
 
+const FORCE_ADVICE =
+  'to remove the peer anyway, run the command again with --force. The pins that cannot move will then lose their replica on that peer'
+
 const VIEW: ProgressView<PeerRemoval> = {
   line: departureLine,
   notices: ({ lastReplicas, keptForUndo, stuck, waitingFor, progress }) => [
     lastReplicasText(lastReplicas),
     keptForUndoText(keptForUndo),
-    stuckText(stuck),
-    stuck?.count
-      ? 'to remove the peer anyway, run the command again with --force. The pins that cannot move will then lose their replica on that peer'
-      : '',
-    lastReplicas === undefined ? pausedText(progress) : '',
+    // Only a removal that does not wait for new replicas reports `lastReplicas`, and nothing holds that one up.
+    ...(lastReplicas === undefined ? [stuckText(stuck), stuck?.count ? FORCE_ADVICE : '', pausedText(progress)] : []),
     waitingFor ? `waiting for: ${waitingFor}` : '',
   ],
   isFinal: ({ isRemoved }) => isRemoved,
