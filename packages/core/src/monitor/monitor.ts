@@ -63,6 +63,8 @@ export interface MonitorDeps {
   isConnected?: (peer: PeerId) => boolean
   /** Whether a peer is expected to be offline. Its alerts are suppressed for that time. */
   isExcused?: (peer: PeerId) => boolean
+  /** Whether an operator has declared that a peer is gone for good. */
+  isRetired?: (peer: PeerId) => boolean
   policy: Pick<ConsensusPolicy, 'membershipOf' | 'distrusts'>
 }
 
@@ -206,8 +208,8 @@ export class PubSubMonitor implements Monitor {
   }
 
   #mayReturn(peer: PeerId): boolean {
-    const { policy } = this.#deps
-    return policy.membershipOf(peer) === 'unknown' && !policy.distrusts(peer)
+    const { policy, isRetired } = this.#deps
+    return policy.membershipOf(peer) === 'unknown' && !policy.distrusts(peer) && !isRetired?.(peer)
   }
 
   isValid(name: string, peer: PeerId): boolean {

@@ -184,6 +184,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     checkIntervalMs: config.monitorCheckIntervalMs,
     ttlMs: ttlsOf(informers, pingLifetimeMs(settings.monitorPingIntervalMs)),
     isConnected,
+    isRetired: (peer) => opened.adminRecords.isRetired(peer),
     isExcused: (peer) => adminStates.isExcused(peer),
     clock,
     logger: ports.logger.child('monitor'),

@@ -37,6 +37,15 @@ it('`peers rm` retires an absent peer on all peers, and its pins move', async ()
   expect([isRetiredOnSecond(), world.first.state.pins.get(a)?.allocations.toSorted()]).toEqual([true, [first, second]])
 })
 
+it('a retired peer is no longer reported as unreachable', async () => {
+  await afterCrash(first, third)
+  const listed = async () => (await world.run(world.peer(1).cluster.overview())).peers.map(({ peer }) => peer)
+  expect(await listed()).toContain(third)
+  await remove(third)
+  await world.clock.advance(30_000)
+  expect(await listed()).not.toContain(third)
+})
+
 it('`recover` retires nobody, so that a partition still heals', async () => {
   await afterCrash(first, third)
   await world.run(Array.fromAsync(world.first.cluster.recoverAll()))
