@@ -29,8 +29,20 @@ WARNING: the pause and the limit are ignored by ${OTHER}, because of an earlier 
 
 it('moves --watch says what it waits for, and ends when nothing is left', async () => {
   const states = [{ ...BUSY, isPaused: true }, IDLE]
-  const run = await serve({ moves: async () => states.shift() })
+  const run = await serve({
+    moves: async () => states.shift(),
+    replicaHealth: async () => ({ underReplicated: 0, unavailable: 0 }),
+  })
   expect(await run('moves', '--watch')).toMatchObject({ code: 0, stderr: PAUSED, stdout: /^Copying: 0 pins/ })
+})
+
+it('moves --watch does not report success while a pin still needs a copy', async () => {
+  const run = await serve({
+    moves: async () => IDLE,
+    replicaHealth: async () => ({ underReplicated: 3, unavailable: 1 }),
+  })
+  expect(await run('moves', '--watch')).toMatchObject({ code: 4, stderr: expect.stringContaining('2 pins') })
+  expect(await run('moves')).toMatchObject({ code: 0 })
 })
 
 it('moves pause, resume and limit reach the peer, but an invalid limit does not', async () => {

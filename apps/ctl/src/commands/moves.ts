@@ -2,7 +2,7 @@ import { setTimeout } from 'node:timers/promises'
 import { Args, Flags } from '@cluster/cli'
 import type { Moves as Status } from '@cluster/interface'
 import { ROUTES } from '@cluster/rest-api/contract'
-import { ClientError } from '../client-error.ts'
+import { ClientError, EXIT } from '../client-error.ts'
 import { countOf } from '../format/human.ts'
 import { ignoredText, movesText, pausedText, progressText } from '../format/moves.ts'
 import { bytesOf } from '../quota-flags.ts'
@@ -35,7 +35,9 @@ export class Moves extends BaseCommand {
   static override summary = 'show, pause or limit the copying of pins between peers'
   static override description = `
 This command prints what the cluster is copying in the background for repairs, drains,
-removals and rebalancing, what waits, and how long that will take.`
+removals and rebalancing, what waits, and how long that will take.
+
+With --watch, the exit code is 4 if the copying has ended, but pins still need a copy.`
   static override flags = {
     watch: Flags.boolean({ description: 'show the progress until nothing is being copied or waits' }),
   }
@@ -46,6 +48,15 @@ removals and rebalancing, what waits, and how long that will take.`
     const { client, out } = await this.session(flags)
     const status = () => requireMoves(client.moves())
     out.value(await (flags.watch ? watch(untilDone(status), VIEW) : status()), ROUTES.moves.answer.codec, movesText)
+    if (!flags.watch) return
+    // An unavailable pin has no replica to copy from, which is also true of every pin that has just been made.
+    const { underReplicated, unavailable } = await client.replicaHealth()
+    if (underReplicated > unavailable)
+      throw new ClientError(
+        'watching the moves',
+        `nothing is being copied, but replicas are missing for ${countOf(underReplicated - unavailable, 'pin')}. If a peer has just joined, run the command again. Otherwise, see "status --under-replicated"`,
+        EXIT.warning,
+      )
   }
 }
 

@@ -317,3 +317,13 @@ describe('a pause', () => {
     expect(await world.run(cluster.moves())).toMatchObject({ isPaused: true, ignoredBy: [first] })
   })
 })
+
+it('counts a pin for all peers as being copied while one of them fetches it', async () => {
+  await start(3)
+  const cid = cidOf('everywhere')
+  sizes.set(cid, MB)
+  slowDown(2)
+  await world.first.cluster.pin(pinOf(cid, { replicationFactorMin: -1, replicationFactorMax: -1 }))
+  await world.clock.advance(5_000)
+  expect((await world.run(world.first.cluster.moves())).copying).toEqual({ pins: 1, bytes: MB })
+})

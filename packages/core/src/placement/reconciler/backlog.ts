@@ -1,4 +1,4 @@
-import type { AbortOptions, MoveCount, PeerId, Pin } from '@cluster/interface'
+import { type AbortOptions, isEverywhere, type MoveCount, type PeerId, type Pin } from '@cluster/interface'
 import { WHOLE_CLUSTER } from '../../peers/index.ts'
 import { confirmedOf, isConfirmed, type ObservedPin, type ReplicaState } from '../../replicas/observed.ts'
 import type { MoveDeps } from '../deps.ts'
@@ -11,10 +11,12 @@ const QUERIES_MAX = 1_000
 const FETCHING: ReadonlySet<ReplicaState | undefined> = new Set(['unchecked', 'fetching', 'stalled'])
 
 /** The allocated peers that are copying a pin from a confirmed replica, or have queued it. */
-export const fetchersOf = (observed: ObservedPin): readonly PeerId[] =>
-  confirmedOf(observed) === 0
-    ? []
-    : observed.pin.allocations.filter((peer) => FETCHING.has(observed.replicas.get(peer)))
+export function fetchersOf(observed: ObservedPin): readonly PeerId[] {
+  if (confirmedOf(observed) === 0) return []
+  const { pin, replicas } = observed
+  const allocated = isEverywhere(pin) ? [...replicas.keys()] : pin.allocations
+  return allocated.filter((peer) => FETCHING.has(replicas.get(peer)))
+}
 
 /** The peers that a move would make copy a pin from a confirmed replica. */
 export const targetsOf = ({ observed, added }: Move): readonly PeerId[] =>
