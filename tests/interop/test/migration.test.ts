@@ -171,7 +171,8 @@ describe("after each path in replacing-go.md, unpins leave only the user's pins 
     await site.settled([a.go, b.go], 8)
     expect(await sh(mirror)).toMatch(/ 1 unpinned, .* 0 failed$/m)
     expect((await pinset(first)).has(late)).toBe(true)
-    await until(async () => expect(await sh(`${fresh} status --filter error,queued,pinning`)).toBe(''))
+    const pending = fromGuide('status --filter error,unexpectedly_unpinned,queued,pinning')
+    await until(async () => expect(await sh(`${fresh} ${pending}`)).toBe(''))
     await Promise.all([a.go.stop(), b.go.stop()])
 
     fromGuide('xargs -n 1 ipfs pin rm < shards.txt')
