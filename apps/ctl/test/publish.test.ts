@@ -14,6 +14,7 @@ import {
   type RequestQuery,
   type Site,
   type SiteApi,
+  UPLOAD_KEEP,
 } from '@cluster/interface'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { runProgram } from './run-program.ts'
@@ -102,6 +103,15 @@ describe('publish', () => {
     expect(api.pinset.size).toBe(0)
     const [{ cidVersion, expireAt = 0n } = {}] = state.uploads
     expect([cidVersion, Math.round((millisOf(expireAt) - Date.now()) / 3_600_000)]).toEqual([1, 1])
+  })
+
+  it('suggests a lower --keep at a quota, and has the upload judged by it', async () => {
+    const { state, publish } = await start()
+    await publish()
+    state.setError = new ClusterError('QUOTA_EXCEEDED', { quota: 'bytes', limit: 1, needed: 2 })
+    expect((await publish()).stderr).toContain('--keep 1')
+    expect((await publish('--name blog --keep 1')).stderr).not.toContain('--keep')
+    expect(state.uploads.map(({ metadata }) => metadata[UPLOAD_KEEP])).toEqual(['3', undefined, '1'])
   })
 
   it('keeps the number of versions and the address of a name, unless it is told otherwise', async () => {

@@ -1,6 +1,6 @@
 /** Which requests go away once another is pinned. */
 
-import { UPLOAD_FOR } from '@cluster/interface'
+import { UPLOAD_FOR, UPLOAD_KEEP } from '@cluster/interface'
 import { KEEP_MAX, type RequestRecord, type StoredRequest } from './records.ts'
 import type { Tables } from './tables.ts'
 
@@ -58,7 +58,9 @@ export const uploadTargetOf = ({ metadata, createdAt, expiresAt }: Upload): stri
 export function outdatedByUpload(tables: Tables, upload: Upload): readonly StoredRequest[] {
   const name = uploadTargetOf(upload)
   if (name === undefined) return []
-  const { keep } = tables.named(upload.account, name)
+  const asked = Number(upload.metadata[UPLOAD_KEEP])
+  const isValid = Number.isInteger(asked) && asked >= 1 && asked <= KEEP_MAX
+  const keep = isValid ? asked : tables.named(upload.account, name).keep
   const versions = versionsOf(tables, upload.account, name)
   const found = new Set(outdated<Version>([{ status: 'pinned', keep }, ...versions], keep))
   return versions.filter((version) => found.has(version))

@@ -1,4 +1,4 @@
-import { type Quota, type RequestStatus, UPLOAD_FOR } from '@cluster/interface'
+import { type Quota, type RequestStatus, UPLOAD_FOR, UPLOAD_KEEP } from '@cluster/interface'
 import { expect, it } from 'vitest'
 import type { CommandOf, RequestRecord } from '../src/index.ts'
 import { State } from './state.ts'
@@ -120,6 +120,18 @@ it('a temporary upload is judged like the version that it becomes, and cannot be
     remove(n)
     expect([report(n + 1, 600), bytes()]).toEqual(['pinned', 600])
   }
+})
+
+it.each([
+  ['1', 'ok'],
+  ['2', 'bytes'],
+  ['0', 'bytes'],
+  ['many', 'bytes'],
+])('an upload that lowers keep from 3 to %s is judged by that if it is valid: %s', (keep, verdict) => {
+  const { pin, put } = accountWith({ bytes: 1_000 })
+  pin(1, 600, { ...SITE, keep: 3 })
+  const metadata = { [UPLOAD_FOR]: 'site', [UPLOAD_KEEP]: keep }
+  expect(put(2, { size: 600, metadata, expiresAt: 1_000 })).toBe(verdict)
 })
 
 it('bytes that were only accepted for a while do not justify a replacement beyond the quota', () => {

@@ -79,6 +79,8 @@ export const TOKEN_PREFIX = 'ipfsc_'
  * quota judges such an upload like that version, provided that it expires within a week.
  */
 export const UPLOAD_FOR = 'publish-upload'
+/** The metadata key for the `keep` that the version of such an upload will have. The default is that of the name. */
+export const UPLOAD_KEEP = 'publish-keep'
 
 /** An account's request to keep a CID pinned. */
 export interface PinRequest {

@@ -37,6 +37,7 @@ export {
   type TokenApi,
   type TokenOptions,
   UPLOAD_FOR,
+  UPLOAD_KEEP,
   type UploadTokenOptions,
   type Usage,
   type WantedPin,

@@ -162,7 +162,16 @@ $ ipfs-cluster-ctl sites rollback blog`
       return this.#asOrdinaryPin(job, wanted.name, err.message)
     }
     const ctl = commandPrefix(flags, (flag) => this.isGiven(flag))
-    await this.#asVersion(job, plan, ctl)
+    try {
+      await this.#asVersion(job, plan, ctl)
+    } catch (err) {
+      const keep = plan.previous === undefined ? 1 : (plan.keep ?? plan.previous.keep ?? 1)
+      if (keep > 1 && err instanceof RestError && err.code === 'QUOTA_EXCEEDED')
+        note(
+          `${quoted(plan.name)} keeps ${keep} versions, which all count towards the quota. --keep 1 needs room for only the new one, but allows no rollback.`,
+        )
+      throw err
+    }
   }
 
   async #asOrdinaryPin(job: Job, name: string, why: string): Promise<void> {
@@ -173,7 +182,9 @@ $ ipfs-cluster-ctl sites rollback blog`
   async #asVersion(job: Job, plan: Plan, ctl: string): Promise<void> {
     const { name, keep, site, previous } = plan
     const userAllocations = await preferredPeers(job, previous)
-    const upload = await this.#upload({ ...job, userAllocations }, (bytes) => temporaryPin(name, bytes, this.now()))
+    const upload = await this.#upload({ ...job, userAllocations }, (bytes) =>
+      temporaryPin(name, keep, bytes, this.now()),
+    )
     let version: PinRequest
     try {
       version = await job.client.setNamedPin(name, upload.cid, job.replication, { keep })

@@ -3,7 +3,15 @@
  * pin expires in case the command is interrupted. Its metadata tells it from the user's pins, which are never changed.
  */
 
-import { type CidText, isUnsetTime, nanosOf, type PinOptions, pinViews, UPLOAD_FOR } from '@cluster/interface'
+import {
+  type CidText,
+  isUnsetTime,
+  nanosOf,
+  type PinOptions,
+  pinViews,
+  UPLOAD_FOR,
+  UPLOAD_KEEP,
+} from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import type { Session } from '../commands/base-command.ts'
 import { allRequests } from '../request-pages.ts'
@@ -12,10 +20,10 @@ const LIFETIME_MS = 3_600_000
 /** The expiry is set before the upload starts, so it has to outlast an upload at this rate (100 kB/s). */
 const SLOW_BYTES_PER_MS = 100
 
-export const temporaryPin = (name: string, bytes: number, nowMs: number) =>
+export const temporaryPin = (name: string, keep: number | undefined, bytes: number, nowMs: number) =>
   ({
     name: `upload for ${name}`,
-    metadata: { [UPLOAD_FOR]: name },
+    metadata: { [UPLOAD_FOR]: name, ...(keep !== undefined && { [UPLOAD_KEEP]: `${keep}` }) },
     expireAt: nanosOf(nowMs + LIFETIME_MS + Math.ceil(bytes / SLOW_BYTES_PER_MS)),
   }) satisfies Partial<PinOptions>
 
