@@ -21,6 +21,9 @@ if (args.length === 1 && /^--?v(ersion)?$/.test(args[0])) {
   const { main } = require('../dist/index.cjs')
   main(args).then((code) => {
     // Exit as soon as stdout is flushed. A normal exit would first tear down the whole heap.
-    process.stdout.write('', () => process.exit(code))
+    process.stdout.write('', (err) => {
+      // If output was lost, the stream's error listener runs next, reports that and exits.
+      if (!err || err.code === 'EPIPE') process.exit(code)
+    })
   })
 }

@@ -50,6 +50,13 @@ describe('the bundled program', () => {
     expect(readFileSync(join(root, 'g.dot'), 'utf8')).toContain('C0 -> I0')
   })
 
+  it('fails if its last output does not fit on the disk', async () => {
+    const { host } = await startCluster()
+    const command = [process.execPath, bin, '-l', host, 'version']
+    const child = spawn('sh', ['-c', 'ulimit -f 0; "$@" > out', 'sh', ...command], { cwd: root, env })
+    expect(await written(child)).toMatchObject({ code: 1, stderr: expect.stringContaining('error writing output') })
+  })
+
   it('starts regardless of the state of its code cache', async () => {
     const { host } = await startCluster()
     const cache = join(root, `dist/program.${process.arch}.cache`)
