@@ -405,7 +405,7 @@ export interface AddOptions extends PinOptions {
   sizeHint?: number | undefined
   /**
    * If the root is already pinned, that pin keeps its options, except that a direct pin becomes recursive. Not for
-   * sharded adds. It has no effect for an account, whose requests never overwrite a pin.
+   * sharded adds.
    */
   keepExisting?: boolean | undefined
 }

@@ -1,3 +1,5 @@
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { FakeKubo } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { within } from '../src/checks.ts'
@@ -20,6 +22,17 @@ it('an update from a direct pin leaves the new version completely pinned', async
   await peer.ctlOk('ipfs', 'gc')
   expect(kubo.repo.pins.get(next)).toBe('recursive')
   expect(kubo.repo.lacks(next)).toBeUndefined()
+})
+
+it('`add --keep-existing` does not make a pin of the same content expire', async () => {
+  await using cluster = await TestCluster.create()
+  const peer = await cluster.addPeer({ ipfs: 'embedded' })
+  await cluster.startFixed()
+  const file = join(cluster.folder, 'report')
+  await writeFile(file, 'the annual report')
+  const added = await peer.ctlOk('add', '--wait', '--name', 'archive', file)
+  expect(await peer.ctlOk('add', '--keep-existing', '--expire-in', '1h', file)).toBe(added)
+  expect(await peer.ctlOk('pin', 'ls')).toMatch(/archive.*Exp: ∞/)
 })
 
 it("the proxy's `pin/update` keeps the old version while the new one is unavailable, and reports that", async () => {

@@ -74,6 +74,10 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
     ...replicationFlag,
     ...pinOptionFlags,
     'no-pin': Flags.boolean({ description: 'Do not pin after adding' }),
+    'keep-existing': Flags.boolean({
+      description:
+        'If the content is already pinned, keep the name, expiry and other options of that pin. Go peers ignore this',
+    }),
     'no-incremental': Flags.boolean({ description: 'Send all of the content, even what the cluster already has' }),
     ...addWaitFlags,
     'wrap-with-directory': Flags.boolean({ char: 'w', description: 'Wrap with a directory object' }),
@@ -172,6 +176,7 @@ interface AddFlags {
   hidden: boolean
   'wrap-with-directory': boolean
   'no-pin': boolean
+  'keep-existing': boolean
   format: string
   layout: string
   profile: string
@@ -200,6 +205,7 @@ function addOptions(flags: AddFlags, nowMs: number, hasSeveral: boolean) {
     hidden: flags.hidden,
     wrap: flags['wrap-with-directory'] || hasSeveral,
     noPin: flags['no-pin'],
+    ...(flags['keep-existing'] && { keepExisting: true }),
     streamChannels: true,
     format: oneOf(FORMATS, flags.format, 'format'),
     layout: oneOf(LAYOUTS, flags.layout || 'balanced', 'layout'),
@@ -233,6 +239,8 @@ async function printAdded(
   const buffered: AddedOutput[] = []
   let last: AddedOutput | undefined
   for await (const item of added) {
+    // This extra item only repeats the root.
+    if (item.existed) continue
     last = item
     if (noStream && !quieter) buffered.push(item)
     else if (!quieter) {

@@ -30,7 +30,7 @@ prints the URL.
 An upload has a pin of its own, which --keep does not release. Let that pin
 expire, so that only the name holds the content:
 
-$ CID=$(ipfs-cluster-ctl add -r -Q --expire-in 1h data)
+$ CID=$(ipfs-cluster-ctl add -r -Q --keep-existing --expire-in 1h data)
 $ ipfs-cluster-ctl pin set dataset $CID --keep 3 --wait
 $ ipfs-cluster-ctl cat dataset/README.md
 $ ipfs-cluster-ctl pin versions dataset`
