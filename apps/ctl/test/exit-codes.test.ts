@@ -110,7 +110,10 @@ it.each(['drain', 'rm'])('peers %s warns about content that only that peer keeps
   const last = { moved: 0, pending: 0, short: 0, why: '', everywhere: 0, isRemoved: true, keptForUndo }
   Object.assign(api, { peerDrain: streamOf(last), peerRemoval: streamOf(last) })
   const { code, stderr } = await run('peers', command, OTHER)
-  expect([code, stderr]).toEqual([0, expect.stringMatching(new RegExp(`WARNING: .*for undo.*\n.*${A}`))])
+  expect([code, stderr]).toEqual([
+    0,
+    expect.stringMatching(new RegExp(`WARNING: no other peer keeps.*\n.*${A}: kept for undo`)),
+  ])
 })
 
 it.each([true, false])('a write succeeds, and warns only if the peer is untrusted: %s', async (isDistrusted) => {
