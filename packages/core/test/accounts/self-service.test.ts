@@ -67,12 +67,12 @@ it('only an issued token with all scopes reaches beyond its descendants, and nev
 
 it('the leader deletes a created token an hour after its expiry', async () => {
   const { accounts, root, session } = await withAlice({ settings: { cluster: { stateSyncIntervalMs: 50 } } })
-  const expired = (id: string, ago: number) => {
-    const fields = { label: '', createdAt: 1, expiresAt: Date.now() - ago, hash: '0'.repeat(64), ancestors: [root.id] }
+  const expired = (id: string, expiresAt: number) => {
+    const fields = { label: '', createdAt: 1, expiresAt, hash: '0'.repeat(64), ancestors: [root.id] }
     return JSON.stringify({ type: 'token', token: { ...READ, ...fields, id } })
   }
   const recent = 'a'.repeat(16)
-  await session.accountLog?.commit([expired(recent, 60_000), expired('b'.repeat(16), DAY_MS)])
+  await session.accountLog?.commit([expired(recent, Date.now() - 60_000), expired('b'.repeat(16), Date.now() - DAY_MS)])
   await eventually(async () => expect(await accounts.tokens()).toMatchObject([{ id: recent }, { id: root.id }]))
 })
 
