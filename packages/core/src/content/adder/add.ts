@@ -34,12 +34,10 @@ type Emit = (output: Omit<AddedOutput, 'allocations'>) => Promise<void>
 type Put = (cid: CID, block: Uint8Array) => Promise<void>
 /** With `isDeclared`, the size is what a client's root block says, which may be false. */
 type Root = { cid: string; size?: number; isDeclared?: boolean }
-/** Reads the upload and returns the roots to pin. `flush` waits until the blocks are stored, after the last `put`. */
-export type Import = (
-  put: Put,
-  emit: Emit,
-  job: Pick<Transfer, 'flush' | 'complete'> & { readonly signal: AbortSignal },
-) => Promise<readonly Root[]>
+/** `flush` waits until the blocks are stored, after the last `put`. */
+type Storing = Pick<Transfer, 'flush' | 'complete'> & { readonly signal: AbortSignal }
+/** Reads the upload and returns the roots to pin. `release` sends the results that are waiting for the commit. */
+export type Import = (put: Put, emit: Emit, job: Storing & Pick<HeldOutputs, 'release'>) => Promise<readonly Root[]>
 
 /** The account that an upload belongs to. */
 export interface UploadOwner extends SizeLimit {
@@ -69,7 +67,14 @@ export async function* add(
 ): AsyncIterable<AddedOutput> {
   refuseUnsupported(addOptions)
   const importFiles = createImporter(addOptions)
-  yield* run(deps, addOptions, options, (put, emit) => importFiles(sources, { put, emit }))
+  // A client may wait for one file's result before it finishes the next, so only the last root awaits the commit.
+  async function* releasing(release: () => Promise<void>): AsyncIterable<AddSource> {
+    for await (const source of sources) {
+      if (!options.owner?.isAtLimit) await release()
+      yield source
+    }
+  }
+  yield* run(deps, addOptions, options, (put, emit, { release }) => importFiles(releasing(release), { put, emit }))
 }
 
 /**
@@ -128,7 +133,7 @@ export async function* run(
     by,
     owner,
     key,
-    importAll,
+    importAll: (put, emit, context) => importAll(put, emit, { ...context, release: () => held.release() }),
     emit: (output) => held.push(output),
     report: (output, allocations) =>
       held.push(
@@ -157,7 +162,7 @@ interface Job {
   by: Requester | undefined
   owner: UploadOwner | undefined
   key: string
-  importAll: Import
+  importAll: (put: Put, emit: Emit, job: Storing) => ReturnType<Import>
   emit: (output: AddedOutput) => Promise<void>
   /** Like `emit`, for an output of `importAll`. */
   report: (output: Parameters<Emit>[0], allocations: readonly string[]) => Promise<void>
