@@ -42,6 +42,8 @@ export class Capacity implements Startable {
   readonly own: OwnSpace
   /** Throws PEER_FULL while the state disk is below its reserve. */
   readonly assertStateRoom: () => void
+  /** Call this when a pin, upload or download has run out of space and left blocks behind. */
+  readonly filled: () => void
   readonly #gauge: RoomGauge
   readonly #guard: SpaceGuard
   readonly #writes: WriteWatch
@@ -53,6 +55,10 @@ export class Capacity implements Startable {
     this.sizes = new SizeService({ ...deps, store: deps.sizes ?? new MemorySizeStore(), livePeers })
     this.members = new MemberSpace(metrics, deps.isLive, clock)
     this.own = new OwnSpace(deps)
+    this.filled = () => {
+      this.own.changed()
+      if (config?.gc_when_full !== false && !ipfs.keepsPins) this.#onGarbage()
+    }
     this.assertStateRoom = () => assertStateRoom(deps)
     this.own.stateDiskHas(stateDisk?.shortage)
     stateDisk?.onChange(() => this.own.stateDiskHas(stateDisk.shortage))
@@ -69,10 +75,7 @@ export class Capacity implements Startable {
         if (stateDisk?.shortage !== undefined) return `${this.own.heldNote}; ${stateDisk.shortage}`
         return this.own.heldNote + (ipfs.freeBytes === undefined || ipfs.isEmbedded ? '' : OTHER_DISK_NOTE)
       },
-      onFilled: () => {
-        this.own.changed()
-        if (config?.gc_when_full !== false && !ipfs.keepsPins) this.#onGarbage()
-      },
+      onFilled: this.filled,
     })
     this.ipfs = this.#guard.connector()
   }

@@ -43,6 +43,8 @@ type Terms = Pick<BeginUpload, 'upload' | 'key' | 'bytesMax'>
 
 interface Lease extends Terms {
   bytes: number
+  /** Set once a batch is stored. `bytes` also counts those that have failed. */
+  hasBlocks?: true
   readonly nodes: Set<CidText>
   /** The calls that may still be pinning a node. An unpin must not overtake them. */
   readonly calls: Set<Promise<unknown>>
@@ -130,11 +132,18 @@ export class UploadLeases implements Startable {
     const call = this.#deps.ledger.set(cid, { state: 'temporary' }).then(() => pin({ cid, data }))
     lease.calls.add(call)
     try {
-      return await call
+      const result = await call
+      lease.hasBlocks = true
+      return result
     } finally {
       lease.calls.delete(call)
       this.#touch(lease)
     }
+  }
+
+  /** Whether a running upload has stored a batch. */
+  hasBlocks(upload: string): boolean {
+    return this.#leases.get(upload)?.hasBlocks === true
   }
 
   /** Records that an upload relies on the pin that IPFS already has for a root. */

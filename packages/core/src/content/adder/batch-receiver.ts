@@ -45,7 +45,7 @@ type FetchLimits = { readonly stallMs: number; readonly bytesMax: number }
 export interface BatchReceiverDeps {
   /** Without the guard for disk space, which would report the nodes of a lease as pins that do not fit. */
   readonly ipfs: IpfsConnector
-  readonly capacity: Pick<Capacity, 'room'>
+  readonly capacity: Pick<Capacity, 'room' | 'filled'>
   readonly intake: BlockIntake
   readonly leases: UploadLeases
   readonly ledger: Pick<Ledger, 'get' | 'isDamaged' | 'hasDamage'>
@@ -133,8 +133,11 @@ export class BatchReceiver {
     await intake
       .during(() => leases.extend(header.upload, { links, bytes }, store), options)
       .catch((err: unknown) => {
+        if (!isClusterError(err, 'PEER_FULL')) throw err
+        // The space guard sees one batch at a time. If it refuses the first block, it knows of nothing to collect.
+        if (leases.hasBlocks(header.upload)) this.#deps.capacity.filled()
         // This peer is dropped from the upload, and is about to collect garbage, perhaps before the upload has ended.
-        if (isClusterError(err, 'PEER_FULL')) leases.end(header.upload, [])
+        leases.end(header.upload, [])
         throw err
       })
   }

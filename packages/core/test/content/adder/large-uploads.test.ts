@@ -390,3 +390,18 @@ describe('an incremental upload', () => {
     expect(inMib((await bob.requests.account()).usage.bytes)).toBe(20)
   })
 })
+
+it('a peer that is full right after a batch collects the earlier batches', async () => {
+  const { ipfs } = world.first
+  const blockPut = ipfs.blockPut.bind(ipfs)
+  vi.spyOn(ipfs, 'blockPut')
+    .mockImplementationOnce(blockPut)
+    .mockImplementation(async () => {
+      await settle()
+      throw new ClusterError('IPFS_NO_SPACE', { cid: '', why: 'no space left on device' })
+    })
+  const repoGc = vi.spyOn(ipfs, 'repoGc')
+  await expect(add(big, on(0))).rejects.toMatchObject({ code: 'PEER_FULL' })
+  await world.clock.advance(10_000)
+  expect(repoGc).toHaveBeenCalledOnce()
+})
