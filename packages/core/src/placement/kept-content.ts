@@ -29,13 +29,20 @@ export interface KeptContent {
   readonly doubt: string | undefined
 }
 
-/** Finds the content that `peer` may keep, and that no other peer that stays has. With `reads`, only intact copies count. */
+interface KeptOptions extends AbortOptions {
+  /** Counts only the copies that are intact. */
+  readonly reads?: boolean
+  /** How long to wait for the peer's scan for orphans, which cannot finish while its IPFS is down. */
+  readonly scanTimeoutMs?: number
+}
+
+/** Finds the content that `peer` may keep, and that no other peer that stays has. */
 export async function keptOnlyBy(
   deps: PlacementDeps,
   peer: PeerId,
-  { reads = false, ...options }: { reads?: boolean } & AbortOptions,
+  { reads = false, scanTimeoutMs = PEER_TIMEOUT_MS, ...options }: KeptOptions,
 ): Promise<KeptContent> {
-  const { cids, doubt } = await orphansOf(deps, peer, options)
+  const { cids, doubt } = await orphansOf(deps, peer, scanTimeoutMs, options)
   const [forUndo, orphans] = [new PinTally(), new PinTally()]
   const onFailed = (pin: Pin) => {
     const period = deps.history.gracePeriods.get(pin.cid)
@@ -63,11 +70,12 @@ export async function keptOnlyBy(
 async function orphansOf(
   { self, orphans, remote, isConnected, clock }: PlacementDeps,
   peer: PeerId,
+  timeoutMs: number,
   options: AbortOptions,
 ): Promise<{ cids: readonly CidText[]; doubt?: string }> {
   if (peer !== self && !isConnected(peer)) return { cids: [] }
   try {
-    const cids = await within(clock, PEER_TIMEOUT_MS, options, (to) =>
+    const cids = await within(clock, timeoutMs, options, (to) =>
       peer === self ? firstOrphans(orphans, to) : remote.orphans(peer, to),
     )
     const doubt = `it has ${ORPHANS_MAX} orphans or more, which is too many to check: \`pin import\` its orphans.txt, or remove them`

@@ -25,6 +25,9 @@ import { evictLostPeers } from './recover.ts'
 import { leaveOrStay, removalOf, removePeer } from './removal.ts'
 import { retire } from './retirement.ts'
 
+/** A drain or removal only warns about orphans, which must not hold it up. `peers check --wipe` waits longer. */
+const WARNING_TIMEOUT_MS = 2_000
+
 /** Decides which peers store which pin: allocates new pins, and moves pins when peers fail, fill up or leave. */
 export class Placement {
   /** The background task that makes all moves. */
@@ -100,7 +103,9 @@ export class Placement {
     options: AbortOptions,
   ): AsyncIterable<readonly T[]> {
     const isMember = this.#deps.peerSet.storagePeers().includes(peer)
-    const kept = isMember ? await keptOnlyBy(this.#deps, peer, options) : undefined
+    const kept = isMember
+      ? await keptOnlyBy(this.#deps, peer, { ...options, scanTimeoutMs: WARNING_TIMEOUT_MS })
+      : undefined
     const examples = kept ? [...kept.forUndo.examples, ...kept.orphans.examples] : []
     const keptForUndo = kept && { count: kept.forUndo.count + kept.orphans.count, examples }
     for await (const updates of progress)

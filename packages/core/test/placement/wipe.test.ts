@@ -13,6 +13,17 @@ const on = (...peers: PeerId[]) =>
 const check = (peer: PeerId, at = 0) => world.run(world.peer(at).cluster.peerCheck(peer))
 const all = async <T>(chunks: AsyncIterable<readonly T[]>) => (await world.run(Array.fromAsync(chunks))).flat()
 
+it('drains a peer without waiting long for a scan for orphans that cannot finish', async () => {
+  world = await World.start(3)
+  await world.run(world.first.cluster.pin(on(C)))
+  await world.clock.advance(2_000)
+  vi.spyOn(world.peer(2).local, 'orphans').mockImplementation(
+    (options) => new Promise((_, reject) => options?.signal?.addEventListener('abort', reject)),
+  )
+  const updates = await world.run(Array.fromAsync(world.first.cluster.peerDrain(C)), 12_000)
+  expect(updates.flat().at(-1)).toMatchObject({ moved: 1, pending: 0 })
+})
+
 it('is unsafe to wipe the only holder of a pin while its IPFS node is rebuilding its index', async () => {
   world = await World.start(3)
   await world.run(world.first.cluster.pin(on(C)))
