@@ -169,6 +169,10 @@ describe('pinning under faults', () => {
     await writeFile(join(far.setup.folder, 'peerstore'), `/ip4/127.0.0.1/tcp/${toNear.port}/p2p/${near.id}\n`)
     for (const peer of peers) peer.start()
     await Promise.all(peers.map((peer) => peer.ready()))
+    // An upload goes only to the peers whose pings have arrived.
+    await within(20_000, peers, async () =>
+      expect(await (await fetch(`${near.restUrl}/monitor/metrics/ping`)).text()).toContain(`"peer":"${far.id}"`),
+    )
     const leaderNow = async () => String(JSON.parse(await (await fetch(`${near.restUrl}/health/ready`)).text()).leader)
     const leader = await leaderNow()
     const auditor = world.auditor()
