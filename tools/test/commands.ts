@@ -35,7 +35,7 @@ export const QUICK_FILES: readonly string[] = [
   'tests/e2e/test/starting-doc.test.ts',
 ]
 
-/** The files of `pnpm test:long`. They check at scale: over many rounds, injected bugs, pins, peers or networks. */
+/** The files of `pnpm test:long`. They check at scale (many rounds, injected bugs, pins, peers or networks), or install a release. */
 export const LONG_FILES: readonly string[] = [
   'apps/service/test/kubernetes/controller.slow.test.ts',
   'apps/service/test/kubernetes/operations.slow.test.ts',
@@ -52,6 +52,7 @@ export const LONG_FILES: readonly string[] = [
   'tests/e2e/test/hosts.test.ts',
   'tests/e2e/test/hosts.timed.test.ts',
   'tests/e2e/test/incremental-add.test.ts',
+  'tests/e2e/test/joining.test.ts',
   'tests/e2e/test/large-join.test.ts',
   'tests/e2e/test/nat.test.ts',
   'tests/e2e/test/networks.kubo.test.ts',
@@ -62,6 +63,8 @@ export const LONG_FILES: readonly string[] = [
   'tests/interop/test/nat.test.ts',
   'tests/interop/test/networks.test.ts',
   'tests/interop/test/soak.test.ts',
+  'tools/release/git-url.slow.test.ts',
+  'tools/release/install.slow.test.ts',
 ]
 
 /** The titles of Vitest's projects, in the order in which they run. */
