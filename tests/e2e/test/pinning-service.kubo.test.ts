@@ -85,12 +85,13 @@ describe('with an access token', () => {
     await expect(remoteOf('other', 'add', cid)).rejects.toThrow(/INSUFFICIENT_FUNDS.*the limit for pins is 1/)
   })
 
-  it('the proxy adds, lists and unpins, and forwards only for an administrator', async () => {
+  it('the proxy adds, lists, reads and unpins, and forwards only for an administrator', async () => {
     const proxy = (...args: string[]) => user.ipfs('--api', `/ip4/127.0.0.1/tcp/${peer.setup.ports.proxy}`, ...args)
     const acme = (...args: string[]) => proxy(`--api-auth=bearer:${tokens.get('acme')}`, ...args)
     const cid = await acme('add', '--quieter', await one.file('through the proxy'))
     expect(await acme('pin', 'ls', '--quiet')).toBe(cid)
-    await expect(acme('cat', cid)).rejects.toThrow('lacks the scope "admin"')
+    expect(await acme('cat', cid)).toBe('through the proxy')
+    await expect(acme('block', 'stat', cid)).rejects.toThrow('lacks the scope "admin"')
     await expect(proxy('pin', 'ls')).rejects.toThrow('unauthorized')
     expect(await proxy('--api-auth=basic:alice:secret', 'cat', cid)).toBe('through the proxy')
     await acme('pin', 'rm', cid)

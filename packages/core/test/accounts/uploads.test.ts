@@ -31,7 +31,7 @@ const exceeds = (quota: string) => ({ code: 'QUOTA_EXCEEDED', data: { quota } })
 it.each<[string, Record<string, number>, Partial<AddOptions>, string[]]>([
   ['a file', { a: 1 }, {}, []],
   ['a file with progress', { a: 1 }, { progress: true }, []],
-  ['several files', { a: 1, b: 1 }, {}, []],
+  ['the last of several files', { a: 1, b: 1 }, {}, ['a']],
   ['a directory', { 'd/a': 1 }, {}, ['d/a']],
   ['a wrapped file', { a: 1 }, { wrap: true }, ['a']],
 ])('the root of %s is not reported if its pin fails', async (_, files, options, names) => {
