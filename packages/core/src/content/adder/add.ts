@@ -135,11 +135,14 @@ export async function* run(
     key,
     importAll: (put, emit, context) => importAll(put, emit, { ...context, release: () => held.release() }),
     emit: (output) => held.push(output),
-    report: (output, allocations) =>
-      held.push(
+    report: async (output, allocations) => {
+      // Another result shows that the one before was not the last root.
+      if (output.cid !== undefined && !owner?.isAtLimit) await held.release()
+      await held.push(
         { ...output, allocations: allocationsFor(output, allocations) },
         owner?.isAtLimit || isRoot(output, addOptions),
-      ),
+      )
+    },
   }
   const done = storeWithHold(job)
     .then(() => held.release())
