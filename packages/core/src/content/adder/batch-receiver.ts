@@ -76,7 +76,7 @@ export class BatchReceiver {
     const worker = async () => {
       for (const [i, { cid, size }] of queue) {
         const isStored = sizes?.[i] !== undefined
-        const mustRead = sizes === undefined || isStored
+        const mustRead = sizes === undefined || sizes[i] === size
         if (mustRead && (await this.#intactSize(cid, options)) === size) continue
         missing[i] = isStored ? BLOCK_STATE.corrupt : BLOCK_STATE.missing
         if (isStored) this.#rememberCorrupt(cid)
