@@ -9,7 +9,7 @@ import { timed } from './process-stats.ts'
 
 /**
  * Measures how much slower adding, pinning and repairing become while pins with unretrievable content are queued
- * (docs/reference/performance.md#unretrievable-pins). Uses three peers with real Kubo daemons. Needs a build and Go.
+ * (docs/internals/benchmarks.md). Uses three peers with real Kubo daemons. Needs a build and Go.
  * `node --conditions=@cluster/source tests/e2e/bench/starvation.ts [--queued N] [--rounds N]`.
  */
 const { values } = parseArgs({
