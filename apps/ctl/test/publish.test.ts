@@ -137,7 +137,7 @@ describe('publish', () => {
 
   it('sends a new version to the peers of the previous one, which have most of its blocks', async () => {
     const { api, state, publish } = await start()
-    state.versions = [versionOf(B)]
+    state.versions = [versionOf(B, { metadata: { published: 'true' } })]
     api.pinset.set(B, { ...pinOf(B, { replicationFactorMin: 1, replicationFactorMax: 1 }), allocations: [OTHER] })
     await publish('--name blog --replication 1')
     expect(state.uploads).toMatchObject([{ userAllocations: [OTHER] }])
@@ -145,11 +145,18 @@ describe('publish', () => {
 
   it('does not turn the named pin of a backup into a site, unless an address is given', async () => {
     const { state, publish } = await start()
-    state.versions = [versionOf('QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6')]
+    state.versions = [versionOf(B)]
     expect(await publish()).toMatchObject({ code: 1, stderr: expect.stringContaining('choose another --name') })
     expect([state.uploads, state.sites]).toEqual([[], []])
     expect(await publish('--name blog --subdomain blog')).toMatchObject({ code: 0 })
     expect(await publish()).toMatchObject({ code: 0 })
+  })
+
+  it('is repeated after an interruption between the version and the site', async () => {
+    const { state, publish } = await start()
+    await publish()
+    state.sites = []
+    expect(await publish()).toMatchObject({ code: 0, stdout: URL_OF_BLOG })
   })
 
   it('names the flags for a name that cannot be a subdomain', async () => {

@@ -49,6 +49,8 @@ import { ignoreFlags, replicationFlag, skippedText, UploadCommand } from './uplo
 
 /** Enough for a rollback, even after a second bad version. */
 const DEFAULT_KEEP = 3
+/** The metadata key that marks the versions of this command, unlike those of another job, such as a backup. */
+const PUBLISHED = 'published'
 
 type Replication = Pick<PinOptions, 'replicationFactorMin' | 'replicationFactorMax'>
 
@@ -187,7 +189,8 @@ $ ipfs-cluster-ctl sites rollback blog`
     )
     let version: PinRequest
     try {
-      version = await job.client.setNamedPin(name, upload.cid, job.replication, { keep })
+      const options = { ...job.replication, metadata: { [PUBLISHED]: 'true' } }
+      version = await job.client.setNamedPin(name, upload.cid, options, { keep })
     } catch (err) {
       // Only the first use of named pins finds out whether every member has them.
       if (isUnsupported(err) && !hasAddress(site) && !(await isMemberDown(job)))
@@ -286,8 +289,7 @@ async function planOf(job: Job, wanted: WantedSite, keep: number | undefined): P
   const isPublished = (await sitesOf(job, { account, name })).length > 0
   if (label !== undefined && !hasSubdomains) throw new ClientError('', `${NO_SUBDOMAINS}. Fix: ${SUBDOMAINS_FIX}`)
   const site = label !== undefined || host !== undefined || (hasSubdomains && !isPublished) ? wanted : undefined
-  // This command never makes a CIDv0, so such a version comes from another job, such as a backup.
-  if (!isPublished && !hasAddress(wanted) && versions.some(({ cid }) => cid.startsWith('Qm')))
+  if (!isPublished && !hasAddress(wanted) && versions.some(({ metadata }) => !(PUBLISHED in metadata)))
     throw new ClientError(
       '',
       `the named pin ${quoted(name)} holds other content and is not a site. Publishing would displace its versions, and make future ones public. Fix: choose another --name, or confirm with --subdomain or --domain`,
