@@ -10,6 +10,8 @@ import type { BatchMessage } from './uploads.ts'
  * itself through this interface.
  */
 export interface RemotePeers extends Callers<PeerMethods> {
+  /** Whether the peer may run the Go implementation. It makes no call, and is true until the peer is identified. */
+  isGo(peer: PeerId): boolean
   /** Like `id`, but does not make the peer publish its metrics. */
   info(peer: PeerId, options?: AbortOptions): Promise<PeerInfo>
   /** The members, as the remote peer sees them. */

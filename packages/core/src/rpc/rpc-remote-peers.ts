@@ -12,6 +12,7 @@ export type PeerClient = Pick<RpcClient<PeerMethods>, 'call' | 'stream' | 'isOur
 export function createRemotePeers(client: PeerClient): RemotePeers {
   return {
     ...callers(client, peerMethods),
+    isGo: (peer) => !client.isOurs(peer),
     async info(peer, options) {
       if (!client.isOurs(peer)) return client.call(peer, 'Cluster.ID', undefined, options)
       const [info] = await Array.fromAsync(client.stream(peer, 'Cluster.IDStream', [], options))

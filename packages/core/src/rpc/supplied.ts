@@ -43,6 +43,7 @@ function completed<T extends object>(supplied: Partial<T>, fallbacks: Partial<T>
 
 export const completeRemotePeers = (remote: SuppliedRemotePeers): RemotePeers =>
   completed<RemotePeers>(remote, {
+    isGo: () => false,
     info: (peer, options) => remote.id(peer, options),
     logEntries: async () => undefined,
     logCommands: () => Promise.reject(lacking('Consensus.LogCommands')),

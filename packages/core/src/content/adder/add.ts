@@ -206,6 +206,7 @@ async function storeWhole({ deps, addOptions, signal, by, owner, key, importAll,
         // A direct pin would leave the uploaded blocks to the garbage collector.
         if (existing.type === PinType.data && existing.maxDepth === 0)
           await deps.pins.pin({ ...existing, ...RECURSIVE }, { signal, ...(by && { by }) })
+        pins.push(existing)
         await emit({
           name: '',
           cid,
@@ -224,8 +225,10 @@ async function storeWhole({ deps, addOptions, signal, by, owner, key, importAll,
       if (!isAllocatedTo(pin, deps.self)) deps.policy.sync.publish()
       if (sized.size !== undefined) deps.capacity.sizes.known.record(pin, sized.size)
     }
-    await transfer.confirm(roots.map(({ cid }) => cid))
-    await transfer.confirmPins(pins)
+    await transfer.confirm(
+      roots.map(({ cid }) => cid),
+      pins,
+    )
   } catch (err) {
     transfer.abandon(err)
     throw err

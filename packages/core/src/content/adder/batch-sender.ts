@@ -47,8 +47,6 @@ export class BatchSender {
   readonly #support = new Map<PeerId, Promise<BatchSupport>>()
   /** The peers that have a lease. */
   readonly #leased = new Set<PeerId>()
-  /** The peers that were asked for a lease, but do not know leases: Go peers and earlier releases. */
-  readonly unprotected = new Set<PeerId>()
 
   constructor(deps: AddDeps, lease: LeaseTerms) {
     this.#deps = deps
@@ -98,7 +96,6 @@ export class BatchSender {
         .beginUpload(request, options)
         .catch((err: unknown) => {
           if (!lacksMethod(err)) throw err
-          this.unprotected.add(peer)
           return 'none' as const
         })
       if (support !== 'none') this.#leased.add(peer)

@@ -36,6 +36,7 @@ export interface AddDeps {
   readonly remote: Pick<
     RemotePeers,
     | 'version'
+    | 'isGo'
     | 'status'
     | 'blockStream'
     | 'blockGet'

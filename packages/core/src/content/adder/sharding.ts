@@ -16,6 +16,7 @@ import { within } from '@cluster/runtime'
 import { encode } from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import type { PartPins } from '../../pins/index.ts'
+import { awaitProtected } from './await-protected.ts'
 import { BlockSpread, type SendBlocks } from './block-spread.ts'
 import type { AddDeps } from './deps.ts'
 import { type Destinations, pinOptionsOf, placementOf } from './placement.ts'
@@ -51,7 +52,7 @@ export class Sharder {
   readonly #deps: ShardDeps
   readonly #limit: bigint
   readonly #seen = new CidSet()
-  readonly #done: CID[] = []
+  readonly #done: { readonly pin: Pin; readonly receivers: readonly PeerId[] }[] = []
   readonly #pins: PartPins
   #root: Pin | undefined
   #total = 0n
@@ -96,7 +97,9 @@ export class Sharder {
   async finish(root: CidText): Promise<Pin> {
     const { deps, addOptions, emit, signal } = this.#deps
     await this.flush()
-    const { root: dag, blocks } = linkNodes(this.#done)
+    // This waits until now, because Kubo pins a shard recursively, and so may need the blocks of later shards.
+    for (const { pin, receivers } of this.#done) await awaitProtected(deps, pin, receivers, signal)
+    const { root: dag, blocks } = linkNodes(this.#done.map(({ pin }) => CID.parse(pin.cid)))
     await deps.intake.put(each(blocks), { signal })
     const name = `${addOptions.name}-clusterDAG`
     const everywhere = { replicationFactorMin: -1, replicationFactorMax: -1 }
@@ -147,19 +150,19 @@ export class Sharder {
     await spread.finish()
     const index = this.#done.length
     const { allocations } = placement
-    await this.#pins.pin(
+    const pin = await this.#pins.pin(
       {
         ...placement.pinFor(root.toString()),
         type: PinType.shard,
         name: `${addOptions.name}-shard-${index}`,
         maxDepth: blocks.length > 1 ? 2 : 1,
-        reference: this.#done.at(-1)?.toString(),
+        reference: this.#done.at(-1)?.pin.cid,
         shardSize: size,
       },
       { signal },
     )
     spread.checkMembers()
-    this.#done.push(root)
+    this.#done.push({ pin, receivers: spread.peers })
     this.#total += size
     this.#current = undefined
     await emit({ name: `shard-${index}`, cid: root.toString(), bytes: undefined, size, allocations })

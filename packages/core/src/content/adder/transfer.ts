@@ -1,9 +1,9 @@
 import { walkDag } from '@cluster/connector-kit'
-import { type Block, type CidText, isAllocatedTo, isClusterError, type PeerId, type Pin } from '@cluster/interface'
+import { type Block, type CidText, isClusterError, type PeerId, type Pin } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { decodableLinks } from '../../common/links.ts'
 import { callWhileResponsive } from '../../rpc/responsive.ts'
-import { awaitPinned } from './await-pinned.ts'
+import { awaitProtected } from './await-protected.ts'
 import { BatchSender, type LeaseTerms } from './batch-sender.ts'
 import { BlockSpread, type SendBlocks } from './block-spread.ts'
 import { blockReader } from './dag-check.ts'
@@ -73,23 +73,11 @@ export class Transfer {
   }
 
   /** Call this after the roots are committed, since a peer can be removed or lose its lease until then. */
-  async confirm(roots: readonly CidText[]): Promise<void> {
+  async confirm(roots: readonly CidText[], pins: readonly Pin[]): Promise<void> {
     for (const peer of await this.#sender.end(roots, this.#spread.peers))
       this.#spread.drop(peer, new Error(`${peer} has not confirmed that it has kept the blocks. Run the command again`))
     this.#spread.checkMembers()
-  }
-
-  /**
-   * Call this after `confirm`. A Go peer may have collected the blocks at any time, so if no other peer has them, only
-   * its IPFS pin proves that the content is stored.
-   */
-  async confirmPins(pins: readonly Pin[]): Promise<void> {
-    const { peers } = this.#spread
-    if (!peers.every((peer) => this.#sender.unprotected.has(peer))) return
-    for (const pin of pins) {
-      const holders = peers.filter((peer) => isAllocatedTo(pin, peer))
-      if (holders.length > 0) await awaitPinned(this.#deps, pin.cid, holders, this.#signal)
-    }
+    for (const pin of pins) await awaitProtected(this.#deps, pin, this.#spread.peers, this.#signal)
   }
 
   /** Aborts all transfers. The leases of an incremental upload stay, if another attempt can use them. */

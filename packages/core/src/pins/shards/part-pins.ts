@@ -26,7 +26,8 @@ export class PartPins {
     return [...this.#pins.keys()]
   }
 
-  async pin(request: Pin, options: AbortOptions): Promise<void> {
+  /** Returns the pin with its allocations. */
+  async pin(request: Pin, options: AbortOptions): Promise<Pin> {
     const { name } = this.#add
     const join = async (stored: Pin | undefined, to: AbortOptions): Promise<PartChange> => {
       const { pin } = await planPin(this.#deps, request, to)
@@ -36,6 +37,7 @@ export class PartPins {
       return { type: 'pin', pin: withNeeds(this.#withReplicationOf(stored, pin), stored, needs) }
     }
     await changePart(this.#deps, request.cid, join, options)
+    return this.#pins.get(request.cid) ?? request
   }
 
   /** Pins the root and ends the add. If the same content was added before, its old shards are unpinned. */

@@ -40,9 +40,11 @@ const big = await dagOf(contentOf('big', SIZE))
 const longer = await dagOf(Buffer.concat([big.data, contentOf('more', MIB / 2)]))
 
 let world: World
+let goPeer: string | undefined
 let nodes: readonly [DagIpfs, DagIpfs, DagIpfs]
 beforeEach(async () => {
-  world = await World.start(3, {}, [], { tap: (client) => client })
+  goPeer = undefined
+  world = await World.start(3, {}, [], { tap: (client) => ({ ...client, isOurs: (peer) => peer !== goPeer }) })
   nodes = [new DagIpfs(world.peer(0).ipfs), new DagIpfs(world.peer(1).ipfs), new DagIpfs(world.peer(2).ipfs)]
   for (const node of nodes) node.connectTo(nodes)
   // Until the peers have measured the space of their new nodes.
@@ -153,24 +155,6 @@ describe('a large upload', () => {
     vi.spyOn(world.peer(1).local, 'beginUpload').mockRejectedValue(refusal)
     await add(big)
     expect(nodes.map(({ putBytes }) => inMib(putBytes))).toEqual([20, 20, 0])
-  })
-
-  it.each([
-    ['succeeds once that peer has pinned it', TrackerStatus.pinned, /^added$/],
-    ['fails if that peer has lost its blocks', TrackerStatus.pinError, /has not pinned .*pin_error/],
-    ['fails if that peer never starts to pin it', TrackerStatus.pinQueued, /has not pinned .*pin_queued/],
-  ])('that only a Go peer has %s', async (_, last, outcome) => {
-    const { local } = world.peer(1)
-    vi.spyOn(local, 'beginUpload').mockRejectedValue(new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Upload.Begin' }))
-    const steps: TrackerStatus[] = [TrackerStatus.unpinned, TrackerStatus.pinning]
-    const status = local.status.bind(local)
-    vi.spyOn(local, 'status').mockImplementation(async (...args) => ({
-      ...(await status(...args)),
-      status: steps.shift() ?? last,
-    }))
-    const adding = collect(world.first.cluster.add(upload(file('file', big.data)), addOptions(on(1))))
-    expect(await world.run(adding, 600_000).then(() => 'added', String)).toMatch(outcome)
-    expect(steps).toEqual([])
   })
 
   it('sends a block again that IPFS has collected since it was asked', async () => {
@@ -404,4 +388,39 @@ it('a peer that is full right after a batch collects the earlier batches', async
   await expect(add(big, on(0))).rejects.toMatchObject({ code: 'PEER_FULL' })
   await world.clock.advance(10_000)
   expect(repoGc).toHaveBeenCalledOnce()
+})
+
+describe.each([
+  ['small', 1_000, false],
+  ['large', 2 * MIB, false],
+  ['sharded', 1_000, true],
+])('a %s upload to a Go peer', (_, size, shard) => {
+  /** Peer 1 is the Go peer, and reports `steps` and then `last`. */
+  function outcomeOf(peers: readonly number[], steps: TrackerStatus[], last: TrackerStatus): Promise<string> {
+    const { id, local } = world.peer(1)
+    goPeer = id
+    vi.spyOn(local, 'beginUpload').mockRejectedValue(new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Upload.Begin' }))
+    const status = local.status.bind(local)
+    vi.spyOn(local, 'status').mockImplementation(async (...args) => ({
+      ...(await status(...args)),
+      status: steps.shift() ?? last,
+    }))
+    const sources = upload(file('file', big.data.subarray(0, size)))
+    const adding = collect(world.first.cluster.add(sources, addOptions({ ...on(...peers), shard })))
+    return world.run(adding, 600_000).then(() => 'added', String)
+  }
+
+  it.each([
+    ['succeeds once that peer has pinned it', TrackerStatus.pinned, /^added$/],
+    ['fails if that peer has lost its blocks', TrackerStatus.pinError, /has not pinned .*pin_error/],
+    ['fails if that peer never starts to pin it', TrackerStatus.pinQueued, /has not pinned .*pin_queued/],
+  ])('%s', async (_, last, outcome) => {
+    const steps = [TrackerStatus.unpinned, TrackerStatus.pinning]
+    expect(await outcomeOf([1], steps, last)).toMatch(outcome)
+    expect(steps).toEqual([])
+  })
+
+  it('does not wait for that peer if another one protects the blocks', async () => {
+    expect(await outcomeOf([1, 2], [], TrackerStatus.pinQueued)).toBe('added')
+  })
 })

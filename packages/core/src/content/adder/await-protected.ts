@@ -1,4 +1,14 @@
-import { type CidText, ClusterError, errorText, type PeerId, STATUS_NAMES, TrackerStatus } from '@cluster/interface'
+import {
+  type CidText,
+  ClusterError,
+  errorText,
+  isAllocatedTo,
+  type PeerId,
+  type Pin,
+  PinType,
+  STATUS_NAMES,
+  TrackerStatus,
+} from '@cluster/interface'
 import { callAll, pause } from '@cluster/runtime'
 import type { AddDeps } from './deps.ts'
 
@@ -9,8 +19,25 @@ const ERROR_TIMEOUT_MS = 10_000
 const POLL_MIN_MS = 25
 const POLL_MAX_MS = 1_000
 
+/**
+ * Resolves when the blocks of a committed pin, which `receivers` have stored, are safe from garbage collection. A Go peer
+ * may have collected them at any time, so if no other peer has them, only its IPFS pin proves that they are stored.
+ */
+export async function awaitProtected(
+  deps: Pick<AddDeps, 'self' | 'remote' | 'clock'>,
+  pin: Pin,
+  receivers: readonly PeerId[],
+  signal: AbortSignal,
+): Promise<void> {
+  // IPFS pins the shards of such content, and never its root.
+  if (pin.type === PinType.meta) return
+  if (receivers.some((peer) => peer === deps.self || !deps.remote.isGo(peer))) return
+  const holders = receivers.filter((peer) => isAllocatedTo(pin, peer))
+  if (holders.length > 0) await awaitPinned(deps, pin.cid, holders, signal)
+}
+
 /** Resolves when one of `peers` has pinned `cid`. Throws IPFS_FAILED if none of them is going to. */
-export async function awaitPinned(
+async function awaitPinned(
   { remote, clock }: Pick<AddDeps, 'remote' | 'clock'>,
   cid: CidText,
   peers: readonly PeerId[],
