@@ -70,6 +70,14 @@ async function underWrites(peers: readonly Peer[], pins: string[], run: () => Pr
   }
 }
 
+async function upgrade(cluster: TestCluster, peer: Peer, settings: Record<string, unknown> = {}): Promise<void> {
+  peer.setup.programs = undefined
+  await follow(cluster, peer, ['ipfs-cluster-service upgrade-check'])
+  expect(await peer.stop()).toBe(0)
+  await peer.configure(settings)
+  await follow(cluster, peer, ['ipfs-cluster-service daemon', 'ipfs-cluster-service status --wait 5m'])
+}
+
 /** Starts three peers of the old release, upgrades them under writes, and adds keys that only later releases know. */
 async function upgraded(cluster: TestCluster, old: Programs) {
   const peers = await cluster.addPeers(3)
@@ -79,13 +87,8 @@ async function upgraded(cluster: TestCluster, old: Programs) {
   await cluster.startFixed()
   const pins: string[] = []
   await underWrites(peers, pins, async () => {
-    for (const peer of peers) {
-      peer.setup.programs = undefined
-      await follow(cluster, peer, ['ipfs-cluster-service upgrade-check'])
-      expect(await peer.stop()).toBe(0)
-      await peer.configure({ 'cluster.scrub_interval': '24h', 'consensus.raft.max_voters': 5 })
-      await follow(cluster, peer, ['ipfs-cluster-service daemon', 'ipfs-cluster-service status --wait 5m'])
-    }
+    for (const peer of peers)
+      await upgrade(cluster, peer, { 'cluster.scrub_interval': '24h', 'consensus.raft.max_voters': 5 })
   })
   return { peers, first, last, pins }
 }
@@ -125,15 +128,31 @@ it('a rolling upgrade from the first release keeps every pin and its content', i
   const content = await addText(first, 'file', 'stored by the first release')
   await pinnedEverywhere(first, content, peers)
   const pins = [content]
-  for (const peer of peers)
-    await underWrites(peers, pins, async () => {
-      peer.setup.programs = undefined
-      await follow(cluster, peer, ['ipfs-cluster-service upgrade-check'])
-      expect(await peer.stop()).toBe(0)
-      await follow(cluster, peer, ['ipfs-cluster-service daemon', 'ipfs-cluster-service status --wait 5m'])
-    })
+  for (const peer of peers) await underWrites(peers, pins, () => upgrade(cluster, peer))
   await expectAll(peers, pins)
   for (const peer of peers) expect(await peer.ctlOk('cat', content)).toBe('stored by the first release')
+})
+
+it('a crdt cluster replicates between both releases during a rolling upgrade', inHistory(SAME_FORMAT), async () => {
+  const programs = await releaseAt(SAME_FORMAT)
+  await using cluster = await TestCluster.create()
+  const peers = await cluster.addPeers(3, { programs, consensus: 'crdt' })
+  for (const peer of peers) {
+    await peer.writePeerstore(peers)
+    await peer.configure({ 'consensus.crdt.trusted_peers': peers.map(({ id }) => id) })
+    peer.start()
+  }
+  await Promise.all(peers.map((peer) => peer.ready()))
+  const pins: string[] = []
+  for (const peer of peers) {
+    await underWrites(peers, pins, () => upgrade(cluster, peer))
+    for (const writer of peers) {
+      const content = await addText(writer, 'file', `added through ${writer.name} after the upgrade of ${peer.name}`)
+      await pinnedEverywhere(writer, content, peers, 60_000)
+      pins.push(content)
+    }
+    await expectAll(peers, pins)
+  }
 })
 
 it('a rolling downgrade within a data format keeps every acknowledged pin', inHistory(SAME_FORMAT), async () => {
