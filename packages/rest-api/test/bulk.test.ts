@@ -1,6 +1,7 @@
 import { once } from 'node:events'
-import { createServer } from 'node:http'
+import { createServer, request as httpRequest } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { text } from 'node:stream/consumers'
 import { type BulkChange, type BulkLine, ClusterError, PinType, pinOf, type RestoredPin } from '@cluster/interface'
 import { VirtualClock } from '@cluster/testkit'
 import fc from 'fast-check'
@@ -283,3 +284,43 @@ test.each(['max-removals=', 'max-removals=-1', 'max-removals=1.5', 'max-removals
     expect(completed).toEqual([])
   },
 )
+
+describe('behind a reverse proxy', () => {
+  const RESULT = resultOf(UNPIN)
+
+  /** Sends the headers of a request, but no body yet. */
+  async function proxied(bulk: (lines: AsyncIterable<BulkLine>) => AsyncIterable<RestoredPin[]>) {
+    const { url, port } = await startServer(Object.assign(fakeApi(), { bulk }))
+    const request = httpRequest(`${url}/bulk`, { method: 'POST', headers: { 'x-forwarded-proto': 'https' } })
+    request.flushHeaders()
+    const response = once(request, 'response').then(([body]) => text(body))
+    return { request, response, roundTrip: () => rawRequest(port, { method: 'GET', path: '/version' }) }
+  }
+
+  test.each([
+    ['a few results', '', 3],
+    ['more results than fit in memory', 'n'.repeat(600_000), 2],
+  ])('%s wait for the end of the request', async (_, name, taken) => {
+    let yielded = 0
+    const { request, response, roundTrip } = await proxied(async function* (lines) {
+      const readAhead = Array.fromAsync(lines)
+      for (yielded of [1, 2, 3]) yield [{ ...RESULT, name, what: `${yielded}` }]
+      await readAhead
+    })
+    await vi.waitUntil(() => yielded > 0)
+    await roundTrip()
+    const before = { yielded, received: request.socket?.bytesRead }
+    request.end(end(0))
+    expect(linesIn(await response)).toMatchObject([{ what: '1' }, { what: '2' }, { what: '3' }, { type: 'end' }])
+    expect(before).toEqual({ yielded: taken, received: 0 })
+  })
+
+  test('the results before a failure are still sent', async () => {
+    const { request, response } = await proxied(async function* (lines) {
+      yield [RESULT]
+      await Array.fromAsync(lines)
+    })
+    request.end(UNPIN_LINE)
+    expect(linesIn(await response)).toMatchObject([RESULT, { stream_error: expect.anything() }])
+  })
+})

@@ -1,9 +1,11 @@
-import { type Clock, type ClusterApi, ClusterError, type OperationInfo } from '@cluster/interface'
+import { type BulkLine, type Clock, type ClusterApi, ClusterError, type OperationInfo } from '@cluster/interface'
+import { mayBeProxied } from '../add/upload-format.ts'
 import { ROUTES } from '../contract/routes.ts'
 import { parseCidText } from '../http/ids.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import { bulkLinesOf } from './bulk-body.ts'
 import type { Handlers } from './handler-types.ts'
+import { withHeldResults } from './held-results.ts'
 import { optionsOf } from './options.ts'
 import { abandonUpload } from './upload-errors.ts'
 
@@ -53,13 +55,15 @@ export function historyHandlers(api: ClusterApi, clock: Clock) {
     bulk: (request) =>
       upload(request, async function* () {
         const { query, signal, stream, knownPeers } = request
+        const bulk = api.bulk?.bind(api)
         // Status 501 makes the typed client fall back to single requests.
-        if (api.bulk === undefined)
+        if (bulk === undefined)
           throw new ClusterError('CONSENSUS_UNSUPPORTED', { what: 'apply a bulk change', capability: 'bulk writes' })
         const options = { ...optionsOf(ROUTES.bulk, query), signal, by: request }
         const lines = bulkLinesOf(stream, { clock, knownPeers, resolve: (path) => api.resolve(path, { signal }) })
         const end = { type: 'end' as const, changes: 0, failed: 0 }
-        for await (const results of api.bulk(lines, options)) {
+        const apply = (input: AsyncIterable<BulkLine>) => bulk(input, options)
+        for await (const results of mayBeProxied(request.raw) ? withHeldResults(lines, apply) : apply(lines)) {
           end.changes += results.length
           end.failed += results.filter(({ error }) => error !== '').length
           yield results
