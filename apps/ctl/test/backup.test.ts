@@ -1,4 +1,7 @@
+import { once } from 'node:events'
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { RestoredPin } from '@cluster/interface'
@@ -88,4 +91,15 @@ it('restore never sends an incomplete backup to the cluster', async () => {
   )
   expect(got.text).toBe('')
   expect((await run('pin', 'import', file)).stdout).toMatch(/^1 read: 1 pinned/m)
+})
+
+it('backup through a Go peer says to use another peer, and writes nothing', async () => {
+  const { folder, file } = await clusterWithBackups()
+  await using go = createServer((_, res) => res.writeHead(404).end('{"code":404,"message":"not found"}'))
+  await once(go.listen(0, '127.0.0.1'), 'listening')
+  const host = `http://127.0.0.1:${(go.address() as AddressInfo).port}`
+  const advice = expect.stringMatching(/cannot create backups: it is a Go peer .* --host/)
+  expect(await runProgram(['-l', host, 'backup', file])).toMatchObject({ code: 2, stdout: advice })
+  expect(readdirSync(folder)).toEqual([])
+  expect(await runProgram(['-l', host, 'backup', '-'])).toMatchObject({ code: 2, stdout: '', stderr: advice })
 })

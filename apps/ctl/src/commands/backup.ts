@@ -3,7 +3,10 @@ import { pipeline } from 'node:stream/promises'
 import { Args } from '@cluster/cli'
 import { type BackupTrailer, errorText, isClusterError } from '@cluster/interface'
 import { ClientError } from '../client-error.ts'
+import { requireRoute } from '../unknown-route.ts'
 import { BaseCommand } from './base-command.ts'
+
+const NO_BACKUPS = 'cannot create backups'
 
 export class Backup extends BaseCommand {
   static override summary = 'Save the pinset of the running cluster to a file'
@@ -19,6 +22,7 @@ A backup does not include the content, which stays in IPFS.
   static override argsUsage = '<file|->'
   static override args = { file: Args.string() }
   static override strict = true
+  protected override printsValue = false
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Backup)
@@ -26,14 +30,16 @@ A backup does not include the content, which stays in IPFS.
     const { writeStream } = await import('@cluster/runtime/files')
     const { file } = args
     if (file === undefined) throw new ClientError('', 'need a file, or - for the standard output')
+    this.printsValue = file === '-'
     const { client, out } = await this.session(flags)
     let trailer: BackupTrailer | undefined
     const content = async function* () {
       trailer = yield* checked(client.backup(), 'the response from the peer')
     }
-    if (file === '-') return pipeline(Readable.from(content()), process.stdout, { end: false })
+    if (file === '-')
+      return requireRoute(NO_BACKUPS, pipeline(Readable.from(content()), process.stdout, { end: false }))
     try {
-      await writeStream(content(), file)
+      await requireRoute(NO_BACKUPS, writeStream(content(), file))
     } catch (err) {
       throw isClusterError(err) ? new ClientError(`writing ${file}`, errorText(err)) : err
     }
