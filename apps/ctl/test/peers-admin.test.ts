@@ -1,3 +1,4 @@
+import { ClusterError } from '@cluster/interface'
 import { expect, it } from 'vitest'
 import { runProgram } from './run-program.ts'
 import { OTHER, startCluster } from './server.ts'
@@ -93,4 +94,18 @@ it('log level prints the levels of the peer', async () => {
   const { host } = await startCluster()
   expect(await runProgram(['-l', host, 'log', 'level'])).toMatchObject({ code: 0, stdout: 'debug\n' })
   expect(await runProgram(['-l', host, 'log', 'level', 'info'])).toMatchObject({ code: 0, stdout: 'debug\n' })
+})
+
+it.each([
+  ['rm', new ClusterError('PEER_NEEDED', { peer: OTHER, pins: 1, cid: 'bafkqaaa', why: '' }), 'add a peer'],
+  ['drain', new ClusterError('PEER_NEEDED', { peer: OTHER, pins: 1, cid: 'bafkqaaa', why: '' }), 'add a peer'],
+  ['rm', new ClusterError('LAST_REPLICA', { peer: OTHER, pins: 1, cids: ['bafkqaaa'] }), 'start the peer again'],
+])('a refused peers %s says how to keep the content (%#)', async (command, refusal, fix) => {
+  const { api, host } = await startCluster()
+  async function* refuse() {
+    yield await Promise.reject(refusal)
+  }
+  Object.assign(api, { peerRemoval: refuse, peerDrain: refuse })
+  const result = await runProgram(['-l', host, 'peers', command, OTHER])
+  expect(result).toMatchObject({ code: 2, stderr: expect.stringContaining(`Fix: ${fix}`) })
 })

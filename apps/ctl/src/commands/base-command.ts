@@ -48,12 +48,15 @@ type Parsed = Record<string, unknown>
 export const DEFAULT_HOST = '/ip4/127.0.0.1/tcp/9094'
 const MAX_TIMEOUT_S = 86_400
 const NO_CREDENTIALS = { 'basic-auth': undefined, token: undefined }
-/** The API sends only the message of an error. For these errors, which Go lacks, the fix is not obvious from it. */
+/** The API sends only the message of an error. For these errors, the fix is not obvious from it. */
 const EXPLAINED: ReadonlySet<ErrorCode> = new Set([
   'ACCOUNT_NOT_EMPTY',
   'ACCOUNT_SUSPENDED',
   'ACCOUNTS_UNSUPPORTED',
   'HOST_REFUSED',
+  'LAST_REPLICA',
+  'NO_MEMBERSHIP',
+  'PEER_NEEDED',
   'PIN_REQUESTED',
   'QUOTA_EXCEEDED',
   'TAKEDOWN_NOT_FOUND',

@@ -1,5 +1,5 @@
 import { Args, Flags } from '@cluster/cli'
-import { ERRORS, type PeerId, type PeerRemoval } from '@cluster/interface'
+import type { PeerId, PeerRemoval } from '@cluster/interface'
 import { type FullRestClient, RestError } from '@cluster/rest-api/client'
 import { escapeStrings } from '../../format/escape.ts'
 import { countOf } from '../../format/human.ts'
@@ -73,8 +73,6 @@ async function remove(client: FullRestClient, peer: PeerId, isForced: boolean): 
     // Earlier releases respond with an error if the peer to remove is not a member. Print only a warning, as for a
     // current release.
     if (err instanceof RestError && err.code === 'NOT_A_MEMBER') return warnNotMember(peer)
-    if (err instanceof RestError && err.code === 'NO_MEMBERSHIP')
-      process.stderr.write(`Fix: ${ERRORS.NO_MEMBERSHIP.fix}\n`)
     if (!isUnknownRoute(err)) throw err
     // A Go peer cannot stream the progress of a removal, so fall back to the plain removal request.
     await client.peerRemove(peer)
