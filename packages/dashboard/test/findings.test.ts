@@ -139,3 +139,13 @@ test.each([
   for (const a of [peer('a'), peer('a', { alerts })])
     expect(findingsOf(cluster(a, peer('b', { alerts })), NOW)).toMatchObject([{ level, title, fix: 'Do this.' }])
 })
+
+test.each([
+  ['raft', undefined],
+  ['crdt', { state: 'synced', heads: 1, height: 9, missingNodes: 0 } as const],
+])('with %s, the fix for a lost peer is to remove it', (_, sync) => {
+  const { status } = peer('a')
+  const survivor = peer('a', { status: status && { ...status, ...(sync && { sync }) } })
+  const findings = findingsOf(cluster(survivor, peer('b'), peer('c', unreachable)), NOW)
+  expect(findings).toMatchObject([{ fix: expect.stringContaining('`ipfs-cluster-ctl peers rm`') }])
+})

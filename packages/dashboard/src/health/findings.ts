@@ -65,9 +65,6 @@ export function quorumText(overview: Pick<ClusterOverview, 'peers'>): string | u
 /** Whether the cluster uses crdt consensus, which has no leader. */
 export const isCrdt = ({ peers }: Pick<ClusterOverview, 'peers'>): boolean => peers.some(({ status }) => status?.sync)
 
-export const unreachableFix = (overview: Pick<ClusterOverview, 'peers'>): string =>
-  isCrdt(overview) ? t.crdtPeerUnreachableFix : t.peerUnreachableFix
-
 /** The cluster's problems, most severe first. */
 export function findingsOf(overview: ClusterOverview, now: number): readonly Finding[] {
   const { peers, replicas } = overview
@@ -149,7 +146,7 @@ function ofUnreachable(overview: ClusterOverview): readonly Finding[] {
     ]
   return down.map(({ peer, peername }) => ({
     level: 'warn',
-    fix: unreachableFix(overview),
+    fix: t.peerUnreachableFix,
     title: t.peerUnreachable(peerName(peer, peername)),
     path: ['peers', peer],
   }))

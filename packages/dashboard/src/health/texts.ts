@@ -42,9 +42,7 @@ export const findingTexts = {
   peersUnreachable: (n: number) => `${n} peers are unreachable`,
   peersUnreachableFix: 'Check that these peers are running, and the network between them and this peer.',
   peerUnreachableFix:
-    'Check that the peer is running and reachable. If it is permanently lost, remove it so that other peers take over its pins.',
-  crdtPeerUnreachableFix:
-    'Check that the peer is running and reachable. If it is permanently lost, `ipfs-cluster-ctl recover` moves its pins to other peers.',
+    'Check that the peer is running and reachable. If it is permanently lost, remove it with `ipfs-cluster-ctl peers rm`, so that other peers take over its pins.',
   notSynced: (name: string) => `${name} is not synced`,
   waitingFix: 'The peer has heard from no trusted peer yet. Start one, and check `trusted_peers` and `cluster_name`.',
   syncingFix: 'The peer is fetching the pinset. Until it has finished, it unpins nothing.',

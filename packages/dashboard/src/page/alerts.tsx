@@ -1,6 +1,6 @@
 import { type Alert, type ClusterOverview, millisOf } from '@cluster/interface'
 import { ago, peerName } from '../format.ts'
-import { findingOfAlert, unreachableFix } from '../health/findings.ts'
+import { findingOfAlert } from '../health/findings.ts'
 import { Empty, Panel } from './components.tsx'
 import { usePolled } from './poll.ts'
 import { server } from './server.ts'
@@ -23,7 +23,7 @@ export function alertText({ name, peer, value }: Alert, { peers }: ClusterOvervi
   if (name === 'shared_ipfs') return { what: t.sharedIpfs(displayName), fix: value }
   if (now?.state === 'maintenance')
     return { what: name === 'ping' ? t.unreachable(displayName) : t.metric(displayName, name), fix: t.inMaintenance }
-  const fix = now === undefined ? t.removed : now.error === '' ? t.isBack : unreachableFix({ peers })
+  const fix = now === undefined ? t.removed : now.error === '' ? t.isBack : texts.finding.peerUnreachableFix
   if (name === 'ping') return { what: t.unreachable(displayName), fix }
   return { what: t.metric(displayName, name), fix: now?.ipfsError ? texts.finding.ipfsFix : fix }
 }

@@ -1,7 +1,7 @@
 import { type ClusterOverview, millisOf, type PeerInfo, type PeerOverview, PinType } from '@cluster/interface'
 import { useState } from 'preact/hooks'
 import { ago, dateTime, number, peerName } from '../format.ts'
-import { isCrdt, unreachableFix } from '../health/findings.ts'
+import { isCrdt } from '../health/findings.ts'
 import { ActivityCharts, StorageChart } from './charts/charts.tsx'
 import { Badge, Empty, Icon, Panel } from './components.tsx'
 import { ActionButton, CopyButton, Field } from './controls.tsx'
@@ -264,7 +264,11 @@ export const PeerPage = ({ peer, overview }: { peer: string; overview: ClusterOv
           {maintenanceUntil !== undefined && <p class="banner calm">{t.inMaintenance(dateTime(maintenanceUntil))}</p>}
           {found.state === 'full' && <p class="banner">{t.isFull}</p>}
           {isUnreachable && !isInMaintenance && (
-            <ErrorMessage class="banner" summary={t.unreachable(unreachableFix(overview))} error={found.error} />
+            <ErrorMessage
+              class="banner"
+              summary={t.unreachable(texts.finding.peerUnreachableFix)}
+              error={found.error}
+            />
           )}
           {found.ipfsError !== '' && !isInMaintenance && (
             <ErrorMessage class="banner" summary={t.ipfs} error={found.ipfsError} />
