@@ -33,15 +33,15 @@ export const render = (...values: string[]) =>
   ).map((document) => document.toJS())
 export const statefulSetOf = (...values: string[]) => render(...values).find(({ kind }) => kind === 'StatefulSet').spec
 
-/** The commands in a section of the chart's page. */
-export function documented(heading: string): string[] {
+/** The code blocks in a section of the chart's page. */
+export function documentedScript(heading: string): string {
   const page = readFileSync(join(ROOT, 'docs/operations/kubernetes.md'), 'utf8')
   const section = page.split('\n## ').find((text) => text.startsWith(`${heading}\n`))
   if (section === undefined) throw new Error(`kubernetes.md has no section "${heading}"`)
-  return [...section.replaceAll('\\\n', '').matchAll(/```sh\n(.*?)\n```/gs)].flatMap(([, block = '']) =>
-    block.split('\n'),
-  )
+  return [...section.replaceAll('\\\n', '').matchAll(/```sh\n(.*?)\n```/gs)].map(([, block]) => block).join('\n')
 }
+
+export const documented = (heading: string): string[] => documentedScript(heading).split(/(?: &&)?\n */)
 
 /** The command that a section runs in a pod with `kubectl exec`. */
 export function documentedExec(heading: string): string {
