@@ -69,6 +69,9 @@ it('good nights send no mail, and the oldest version is deleted from the disk', 
     await run(`echo ${day} > Documents/diary`)
     expect(await cron('nightly-backup')).toBe('')
   }
+  // Only the upload's pin is left. Removing it stands in for the two days until it expires.
+  await expect.poll(() => peer.ctlOk('pin', 'ls', oldest), { timeout: 20_000 }).toMatch(/Exp: \d/)
+  await peer.ctlOk('pin', 'rm', '--no-status', oldest)
   await expect.poll(() => peer.ctlOk('status'), { timeout: 20_000 }).not.toContain(oldest)
   expect(await cron('ipfs gc')).toBe('')
   // A collection lists the blocks that it has deleted by their raw CIDs.
@@ -97,12 +100,14 @@ it('the latest and an older version are restored with their hidden files, but on
   expect(guess.stderr).toContain('decryption failed')
 })
 
-it('the variant without encryption includes hidden files, and accepts a linked, unchanged folder', async () => {
+it('the variant without encryption includes hidden files, accepts a linked folder, and keeps a pin of it', async () => {
   await run('mv Documents disk', 'ln -s disk Documents')
   const [script = '', variant = ''] = blocksIn(page, 'bash')
   const changed = script.replace(/^upload\(\).*?^\}\n/ms, () => variant)
   await writeFile(join(home, 'nightly-backup'), changed)
+  const cid = (await peer.ctlOk('add', '-r', '-Q', '--hidden', '--name', 'mine', join(home, 'disk'))).trim()
   expect([await cron('nightly-backup'), await cron('nightly-backup')]).toEqual(['', ''])
+  expect(await peer.ctlOk('pin', 'ls', cid)).toMatch(/\| mine \|.*Exp: ∞/)
   const [, get = ''] = /Restore with `(.*?)`/.exec(page) ?? []
   await run(`diff -r Documents ${await restore([...commandsUnder('4. Restore').slice(0, 2), get])}`)
 })
