@@ -92,11 +92,13 @@ it.each([
 
 it('the latest and an older version are restored with their hidden files, but only with the key', async () => {
   const commands = commandsUnder('4. Restore')
-  await run(`diff -r Documents ${await restore(commands)}`)
+  const folder = await restore(commands)
+  await run(`diff -r Documents ${folder}`)
   const [, older] = await versions()
-  const folder = await restore(commands.map((command) => command.replace(/^CID=.*/, `CID=${older}`)))
+  // The downloads of the first restore are still there.
+  await run(`cd ${dirname(folder)}`, 'mv restored latest', ...commands.map((command) => command.replace(/^CID=.*/, `CID=${older}`)))
   expect(await run(`cat ${folder}/diary ${folder}/.hidden`)).toBe('Tuesday\nhidden\n')
-  const guess = await inTerminal(home, [`gpg --batch --passphrase wrong --decrypt ${folder}/../backup.gpg`])
+  const guess = await inTerminal(home, [`gpg --batch --passphrase wrong --decrypt ${folder}/../${older}.gpg`])
   expect(guess.stderr).toContain('decryption failed')
 })
 
