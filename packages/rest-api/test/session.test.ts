@@ -33,6 +33,20 @@ test('the cookie is Secure behind TLS', async () => {
   expect(cookieIn((await rawRequest(port, { method: 'POST', path: '/login', headers })).headers)).toMatch(/; Secure$/)
 })
 
+test.each([
+  ['the dashboard', 'https://pins.example.org', 'same-origin', 204],
+  ['the dashboard on a port that Host omits', 'https://pins.example.org:8443', 'same-origin', 204],
+  ['a page on another port', 'https://pins.example.org:8443', 'same-site', 403],
+  ['another site', 'https://example.net', 'cross-site', 403],
+  ['a sandboxed page', 'null', 'same-origin', 403],
+  ['a page without TLS', 'http://pins.example.org', 'same-origin', 403],
+])('behind a TLS proxy, a login from %s (%s, %s) gets %i', async (_, origin, site, status) => {
+  const { port } = await startServer(fakeApi(), USERS)
+  const browser = { Host: 'pins.example.org', Origin: origin, 'Sec-Fetch-Site': site, 'X-Forwarded-Proto': 'https' }
+  const headers = [basic('bob', 'other'), ...Object.entries(browser)]
+  expect((await rawRequest(port, { method: 'POST', path: '/login', headers })).status).toBe(status)
+})
+
 test('peers on different ports of one host keep separate cookies', async () => {
   const { port } = await startServer(fakeApi(), USERS)
   const host: [string, string] = ['Host', 'localhost:9194']

@@ -23,6 +23,8 @@ export function isCrossSite({ headers, socket }: IncomingMessage): boolean {
   const { origin, host = '' } = headers
   if (origin === undefined) return ['cross-site', 'same-site'].includes(String(headers['sec-fetch-site']))
   const page = urlOf(origin)
+  // A reverse proxy hides TLS and may rewrite `Host`, but the browser knows both. A page cannot set these two headers.
+  if (page?.protocol === 'https:' && headers['sec-fetch-site'] === 'same-origin') return false
   if (page === undefined || page.host !== urlOf(`${page.protocol}//${host}`)?.host) return true
   return !('encrypted' in socket) && isIP(withoutBrackets(page.hostname)) === 0 && !isLocalName(page.hostname)
 }
