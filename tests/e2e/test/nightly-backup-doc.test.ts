@@ -96,7 +96,11 @@ it('the latest and an older version are restored with their hidden files, but on
   await run(`diff -r Documents ${folder}`)
   const [, older] = await versions()
   // The downloads of the first restore are still there.
-  await run(`cd ${dirname(folder)}`, 'mv restored latest', ...commands.map((command) => command.replace(/^CID=.*/, `CID=${older}`)))
+  await run(
+    `cd ${dirname(folder)}`,
+    'mv restored latest',
+    ...commands.map((command) => command.replace(/^CID=.*/, `CID=${older}`)),
+  )
   expect(await run(`cat ${folder}/diary ${folder}/.hidden`)).toBe('Tuesday\nhidden\n')
   const guess = await inTerminal(home, [`gpg --batch --passphrase wrong --decrypt ${folder}/../${older}.gpg`])
   expect(guess.stderr).toContain('decryption failed')
