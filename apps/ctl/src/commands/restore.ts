@@ -44,11 +44,11 @@ override the replication factors.`
     yes: Flags.boolean({ char: 'y', description: 'Remove pins without asking' }),
     'replication-min': Flags.integer({
       aliases: ['rmin'],
-      description: 'Override the minimum replication factor of every restored pin',
+      description: 'Override the minimum replication factor of every restored pin, unless it is -1',
     }),
     'replication-max': Flags.integer({
       aliases: ['rmax'],
-      description: 'Override the maximum replication factor of every restored pin',
+      description: 'Override the maximum replication factor of every restored pin, unless it is -1',
     }),
   }
   static override strict = true
