@@ -102,7 +102,7 @@ export class ReplicaRetention implements Retention {
     if (typeof reason === 'object')
       throw new ClusterError('COPIES_PENDING', { cid, held: reason.handover.held, needed: reason.handover.needed })
     if (reason === undefined) {
-      await ledger.requested(cid)
+      await ledger.unpinning(cid)
       // The reasons that can have arisen during that write. A change of the pinset aborts the signal.
       signal.throwIfAborted()
       if (grace.isInGracePeriod(cid)) return { type: 'done' }

@@ -18,6 +18,7 @@ import type { ReplicaObserver } from '../replicas/observer.ts'
 import type { Survey } from '../replicas/survey.ts'
 import type { PinNeeds } from '../tracker/deps.ts'
 import { hasAllBlocks } from '../tracker/ipfs-pins.ts'
+import { hadReplica, type Ledger } from '../tracker/ledger.ts'
 
 const CONCURRENCY = 4
 
@@ -25,6 +26,7 @@ export interface UnconfirmedDeps {
   readonly self: PeerId
   readonly state: StateReader
   readonly replicas: Pick<ReplicaObserver, 'survey' | 'lastSeen'>
+  readonly ledger: Pick<Ledger, 'get'>
   readonly needs: Pick<PinNeeds, 'needsRoot'>
   readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'readBack'>
 }
@@ -43,15 +45,16 @@ export async function unconfirmedBlocks(
   deps: UnconfirmedDeps,
   { isFull, onKept, ...options }: UnconfirmedOptions,
 ): Promise<ReadonlyMap<CidText, readonly CidText[]>> {
-  const { replicas, needs, ipfs } = deps
+  const { replicas, ledger, needs, ipfs } = deps
   const kept = new Map<CidText, readonly CidText[]>()
   using survey = await replicas.survey(options)
   const keep = async (observed: ObservedPin) => {
     const { pin } = observed
-    const isNew = wasNeverComplete(deps, survey, observed)
+    const wasWhole = hadReplica(await ledger.get(pin.cid))
+    const isNew = !wasWhole && wasNeverComplete(deps, survey, observed)
     const isGivenUp = isFull && isNew && !(await hasAllBlocks(ipfs, pin, options))
     if (isGivenUp && !needs.needsRoot(pin)) return
-    const blocks = await storedBlocks(ipfs, isGivenUp ? { ...pin, maxDepth: 0 } : pin, options)
+    const blocks = await storedBlocks(ipfs, isGivenUp ? { ...pin, maxDepth: 0 } : pin, { ...options, wasWhole })
     if (blocks.length === 0) return
     kept.set(pin.cid, blocks)
     if (!isNew) onKept?.(pin.cid)
@@ -76,7 +79,8 @@ export async function isAnyCollectable(
   for (const cid of kept) {
     const pin = await deps.state.get(cid)
     const [observed] = pin === undefined ? [] : await survey.observe([pin])
-    if (observed === undefined || confirmedOf(observed) > 0 || wasNeverComplete(deps, survey, observed)) return true
+    if (observed === undefined || confirmedOf(observed) > 0) return true
+    if (!hadReplica(await deps.ledger.get(cid)) && wasNeverComplete(deps, survey, observed)) return true
   }
   return false
 }
@@ -90,11 +94,14 @@ function wasNeverComplete({ self, replicas }: UnconfirmedDeps, { reports }: Surv
   })
 }
 
-/** The blocks below a missing one cannot be found. Throws GC_MUST_WAIT if a corrupt block may hide intact ones. */
+/**
+ * Returns the blocks that can be reached from the root. Throws GC_MUST_WAIT if others may be hidden below a corrupt
+ * block, or below a missing block of a replica that `wasWhole`. A download has nothing below its missing blocks.
+ */
 export async function storedBlocks(
   ipfs: UnconfirmedDeps['ipfs'],
   { cid: root, maxDepth }: Pin,
-  { signal = new AbortController().signal }: AbortOptions,
+  { signal = new AbortController().signal, wasWhole = false }: { readonly wasWhole?: boolean } & AbortOptions,
 ): Promise<readonly CidText[]> {
   const stored: CidText[] = []
   const visit = async (cid: CID, _key: unknown, isLeaf: boolean) => {
@@ -108,8 +115,9 @@ export async function storedBlocks(
     }
     if (isLeaf || cid.code === raw.code) return undefined
     // `blockGet` does not tell a corrupt block from a missing one.
-    if (!(await ipfs.readBack?.({ cid: cid.toString(), maxDepth: 0 }, { signal }))?.hasCorruptBlock) return undefined
-    const why = `block ${cid} of ${root} is corrupt and no peer has confirmed a replica, so the blocks below it would be deleted. Wait for the repair or unpin it; \`ipfs gc --force\` deletes them`
+    const isCorrupt = (await ipfs.readBack?.({ cid: cid.toString(), maxDepth: 0 }, { signal }))?.hasCorruptBlock
+    if (!isCorrupt && !wasWhole) return undefined
+    const why = `block ${cid} of ${root} is ${isCorrupt ? 'corrupt' : 'missing'} and no peer has confirmed a replica, so the blocks below it would be deleted. Wait for the repair, add the content again or unpin it; \`ipfs gc --force\` deletes them`
     throw new ClusterError('GC_MUST_WAIT', { why })
   }
   await walkDag({ root: parseCid(root), depth: maxDepth, signal, visit, links: decodableLinks })

@@ -117,7 +117,7 @@ async function pinWanted(
     await makePin(deps, pin, run, signal)
   } catch (err) {
     if (!wasHeld || !isClusterError(err, 'CONTENT_NOT_HERE') || !(await hasRoot(ipfs, cid, { signal }))) throw err
-    // This is what is left of a replica, perhaps of the only one. As a mere download, a drain would abandon it.
+    // The replica has lost blocks. Unlike a download, a repair also replaces corrupt ones, and its error names them.
     await ledger.damaged(cid)
     return { type: 'damaged' }
   }

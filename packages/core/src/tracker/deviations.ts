@@ -2,7 +2,7 @@ import type { CidText } from '@cluster/interface'
 import { yieldToEventLoop } from '@cluster/runtime'
 import { cannotStore } from './cannot-store.ts'
 import type { TrackerDeps } from './deps.ts'
-import { confirms, isDamaged } from './ledger.ts'
+import { confirms, hadReplica, isDamaged } from './ledger.ts'
 import { type Operation, runOf } from './operation.ts'
 import type { Operations } from './operations.ts'
 import { pinnedHere } from './pinned-here.ts'
@@ -12,8 +12,8 @@ import { pinnedHere } from './pinned-here.ts'
  * - `unchecked`: not pinned yet, but the content may be stored locally, possibly as the only replica.
  * - `fetching`: the content is not local, and is queued or being fetched.
  * - `stalled`: like `fetching`, but no block has arrived for a while.
- * - `failed`: the content is not local and an attempt has failed, or IPFS has lost the pin.
- * - `failing`: like `unchecked`, but several attempts have failed.
+ * - `failed`: the content is not local and an attempt has failed.
+ * - `failing`: like `unchecked`, but several attempts have failed, or IPFS has lost the pin.
  * - `no-space`: an attempt has failed because the content does not fit.
  * - `read-only`: an attempt has failed because the disk of IPFS cannot be written.
  * - `rejected`: this IPFS node refuses the content, for example because it cannot decode a block.
@@ -21,6 +21,7 @@ import { pinnedHere } from './pinned-here.ts'
  * - `damaged`: like `repairing`, but a repair has failed.
  * - `retained`: allocated to other peers, but still pinned until they confirm their replicas.
  *
+ * A replica that IPFS has lost is `unchecked` or `failing` while it is fetched again, since part of it may be left.
  * `failed`, `damaged` and the reasons of `cannotStore` persist during retries.
  */
 export const DEVIATIONS = [
@@ -64,7 +65,9 @@ export async function* listDeviations(
   for (const operation of operations.values()) {
     const isLost = lost.delete(operation.cid)
     const isAllocatedElsewhere = operation.target.kind === 'remote' || operation.target.kind === 'protect'
-    const deviation = isAllocatedElsewhere ? await ofRemote(operation, { ledger, state }, isLost) : ofOther(operation)
+    const deviation = isAllocatedElsewhere
+      ? await ofRemote(operation, { ledger, state }, isLost)
+      : await ofOther(operation, ledger)
     if (deviation !== undefined) chunk.push([operation.cid, deviation])
     if (++seen % CHUNK !== 0) continue
     if (chunk.length > 0) yield chunk
@@ -76,7 +79,7 @@ export async function* listDeviations(
     // may have marked a pin as lost after the pin was removed or reallocated.
     const pin = await state.get(cid)
     if (pin === undefined || !pinnedHere(pin, self)) operations.lost.delete(cid)
-    else if (operations.lost.has(cid)) chunk.push([cid, 'failed'])
+    else if (operations.lost.has(cid)) chunk.push([cid, 'failing'])
     if (chunk.length < CHUNK) continue
     yield chunk
     chunk = []
@@ -98,14 +101,15 @@ async function ofRemote(
   return !isLost && confirms(entry, await state.get(cid)) ? 'retained' : 'unchecked'
 }
 
-function ofOther(operation: Operation): Deviation | undefined {
-  const { target, state, fault, findings, attempts } = operation
+async function ofOther(operation: Operation, ledger: TrackerDeps['ledger']): Promise<Deviation | undefined> {
+  const { cid, target, state, fault, findings, attempts } = operation
   if (target.kind !== 'pin') return undefined
   // A repair times out only if IPFS has lost the whole pin, and is fetching the content from scratch.
-  if (operation.isDamaged && state.error?.code === 'IPFS_NO_PROGRESS') return 'failed'
+  if (operation.isDamaged && state.error?.code === 'IPFS_NO_PROGRESS') return 'failing'
   if (operation.isDamaged) return fault === undefined ? 'repairing' : 'damaged'
   if (cannotStore(fault)) return fault
   if (!findings.isMissing) return fault !== undefined && attempts >= FAILING_ATTEMPTS ? 'failing' : 'unchecked'
+  if (hadReplica(await ledger.get(cid))) return fault === undefined ? 'unchecked' : 'failing'
   const run = runOf(operation)
   return fault ?? (run?.stalled || (findings.hasStalledAtMember && !run?.blocks) ? 'stalled' : 'fetching')
 }

@@ -17,12 +17,15 @@ export interface LedgerEntry {
   readonly isAdopted: boolean
   /** Only the root block is known to be pinned. Set only in the state `pinned`. */
   readonly isDirect: boolean
+  /** IPFS had confirmed the whole pin before it was asked to pin it again. Set only in the state `requested`. */
+  readonly wasPinned: boolean
 }
 
 const entry = (state: LedgerEntry['state'], flags?: Partial<LedgerEntry>): LedgerEntry => ({
   state,
   isAdopted: false,
   isDirect: false,
+  wasPinned: false,
   ...flags,
 })
 
@@ -30,6 +33,8 @@ const entry = (state: LedgerEntry['state'], flags?: Partial<LedgerEntry>): Ledge
 export const ENTRIES = {
   started: entry('requested'),
   claimed: entry('requested', { isAdopted: true }),
+  restarted: entry('requested', { wasPinned: true }),
+  'adopted-restarted': entry('requested', { isAdopted: true, wasPinned: true }),
   held: entry('pinned'),
   adopted: entry('pinned', { isAdopted: true }),
   'held-direct': entry('pinned', { isDirect: true }),
@@ -44,9 +49,10 @@ export const ENTRIES = {
 export type LedgerMark = keyof typeof ENTRIES
 
 /** Ignores the flags that the state does not allow. */
-export function markOf({ state, isAdopted, isDirect }: LedgerEntry): LedgerMark {
+export function markOf({ state, isAdopted, isDirect, wasPinned }: LedgerEntry): LedgerMark {
   if (state === 'temporary') return 'adding'
   if (state === 'unpinned') return 'unpinned-damaged'
+  if (state === 'requested' && wasPinned) return isAdopted ? 'adopted-restarted' : 'restarted'
   if (state === 'requested') return isAdopted ? 'claimed' : 'started'
   if (state === 'damaged') return isAdopted ? 'adopted-damaged' : 'damaged'
   const mark = isAdopted ? 'adopted' : 'held'

@@ -4,6 +4,8 @@ import { ENTRIES, type LedgerEntry, type LedgerMark, markOf, type PinLedger } fr
 
 export type Entry = LedgerEntry | undefined
 
+type Transition = 'requested' | 'unpinning' | 'pinned'
+
 /** Whether an entry stands for an IPFS pin that was made for the pinset. */
 export const isPin = (entry: Entry): boolean =>
   entry !== undefined && entry.state !== 'temporary' && entry.state !== 'unpinned'
@@ -13,6 +15,13 @@ export const isDamaged = (entry: Entry): boolean => entry?.state === 'damaged' |
 /** Whether an entry stands for a complete replica of `pin`, which may have become recursive since. */
 export const confirms = (entry: Entry, pin: Pick<Pin, 'maxDepth'> | undefined): boolean =>
   entry?.state === 'pinned' && (!entry.isDirect || pin?.maxDepth === 0)
+
+/**
+ * Whether this peer has had a whole replica, which it has not given up. Even if IPFS has lost the pin and its root
+ * block, the other blocks may be intact, and may exist nowhere else.
+ */
+export const hadReplica = (entry: Entry): boolean =>
+  confirms(entry, undefined) || entry?.state === 'damaged' || entry?.wasPinned === true
 
 /** Whether `pin` is direct, but its IPFS pin may still be recursive. */
 export const mayBeRecursive = (entry: Entry, pin: Pick<Pin, 'maxDepth'> | undefined): boolean =>
@@ -76,7 +85,7 @@ export class Ledger {
 
   /** Whether the peer has yet to pin anything. Claims do not count, since they can precede the tracker's start. */
   async isUnused(): Promise<boolean> {
-    return !(await this.some((entry) => isPin(entry) && !(entry.state === 'requested' && entry.isAdopted)))
+    return !(await this.some((entry) => isPin(entry) && markOf(entry) !== 'claimed'))
   }
 
   /**
@@ -94,9 +103,14 @@ export class Ledger {
     return this.#damaged.has(cid) || isDamaged(await this.get(cid))
   }
 
-  /** Await this before sending a pin or unpin request, so that after a crash the peer knows of its uncertain outcome. */
+  /** Await this before sending a pin request, so that after a crash the peer knows of its uncertain outcome. */
   async requested(cid: CidText): Promise<void> {
     await this.#readAndAdvance(cid, 'requested')
+  }
+
+  /** Like `requested`, for an unpin. From now on, missing blocks are no loss. */
+  async unpinning(cid: CidText): Promise<void> {
+    await this.#readAndAdvance(cid, 'unpinning')
   }
 
   async pinned({ cid, maxDepth }: Pick<Pin, 'cid' | 'maxDepth'>): Promise<void> {
@@ -169,12 +183,12 @@ export class Ledger {
   }
 
   set(cid: CidText, entry: Pick<LedgerEntry, 'state'> & Partial<LedgerEntry>): Promise<void> {
-    const { state, isAdopted = false, isDirect = false } = entry
-    return this.#store.set(cid, markOf({ state, isAdopted, isDirect }))
+    const { state, isAdopted = false, isDirect = false, wasPinned = false } = entry
+    return this.#store.set(cid, markOf({ state, isAdopted, isDirect, wasPinned }))
   }
 
   /** Reads the entry again if a claim has changed during the read, since the write would revert that change. */
-  async #readAndAdvance(cid: CidText, next: 'requested' | 'pinned', isDirect = false): Promise<void> {
+  async #readAndAdvance(cid: CidText, next: Transition, isDirect = false): Promise<void> {
     for (;;) {
       const changes = this.#claimChanges
       const before = await this.get(cid)
@@ -182,9 +196,11 @@ export class Ledger {
     }
   }
 
-  #advance(cid: CidText, before: Entry, next: 'requested' | 'pinned', isDirect = false): Promise<void> {
-    const state = isDamaged(before) || this.#damaged.has(cid) ? 'damaged' : next
-    return this.set(cid, { state, isAdopted: before?.isAdopted === true, isDirect })
+  #advance(cid: CidText, before: Entry, next: Transition, isDirect = false): Promise<void> {
+    const intact = next === 'pinned' ? 'pinned' : 'requested'
+    const state = isDamaged(before) || this.#damaged.has(cid) ? 'damaged' : intact
+    const wasPinned = next === 'requested' && hadReplica(before)
+    return this.set(cid, { state, isAdopted: before?.isAdopted === true, isDirect, wasPinned })
   }
 }
 

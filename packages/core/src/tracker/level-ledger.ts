@@ -34,6 +34,8 @@ const MARKS: readonly LedgerMark[] = [
   'unpinned-damaged',
   'held-direct',
   'adopted-direct',
+  'restarted',
+  'adopted-restarted',
 ]
 /** A key that sorts before all CIDs. */
 const NO_CID = Uint8Array.of(0)

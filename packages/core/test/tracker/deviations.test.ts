@@ -95,12 +95,12 @@ describe('known damage', () => {
     expect(await site.deviations()).toEqual(new Map())
   })
 
-  it('becomes a failed fetch once IPFS has lost the whole pin, as on a new disk', async () => {
+  it('counts as failing once IPFS has lost the pin and its root, since other blocks may be left', async () => {
     site.ipfs.pinned.delete(cid)
     site.ipfs.blocks.delete(cid)
     vi.spyOn(site.ipfs, 'pin').mockRejectedValue(new ClusterError('IPFS_NO_PROGRESS', { cid, afterMs: PIN_TIMEOUT_MS }))
     await site.pass(11_000)
-    expect(await site.deviationOf(cid)).toBe('failed')
+    expect(await site.deviationOf(cid)).toBe('failing')
   })
 
   it('never counts as retained', async () => {
@@ -213,10 +213,10 @@ describe('a pin that IPFS has lost', () => {
     status: () => site.tracker.status(cid),
     statusAll: () => Array.fromAsync(site.tracker.statusAll(0)),
   }
-  it.each(Object.entries(looks))('counts as failed from its detection by %s until it is recovered', async (_, look) => {
+  it.each(Object.entries(looks))('counts as failing from its detection by %s until it is recovered', async (_, look) => {
     site.ipfs.pinned.delete(cid)
     await look()
-    expect(await site.deviationOf(cid)).toBe('failed')
+    expect(await site.deviationOf(cid)).toBe('failing')
     expect(await site.tracker.holding(cid, {})).toBe('root')
     await site.tracker.verify({})
     await site.pass(1_000)

@@ -1,6 +1,6 @@
 import type { PinOwner } from '@cluster/interface'
 import { describe, expect, it } from 'vitest'
-import { Ledger } from '../../src/tracker/ledger.ts'
+import { hadReplica, Ledger } from '../../src/tracker/ledger.ts'
 import { ENTRIES, type LedgerMark, markOf } from '../../src/tracker/ledger-store.ts'
 import { MemoryLedger } from '../../src/tracker/memory-ledger.ts'
 import { cidOf } from '../support/cids.ts'
@@ -43,7 +43,7 @@ describe('ownership of an IPFS pin', () => {
 
 it('remembers that a pin is unnamed across another pin and an unpin', async () => {
   const { ledger, own } = withPin('adopted')
-  await own.requested(a)
+  await own.unpinning(a)
   expect(ledger.marks.get(a)).toBe('claimed')
   await own.pinned({ cid: a, maxDepth: -1 })
   expect(ledger.marks.get(a)).toBe('adopted')
@@ -66,4 +66,18 @@ it('keeps a claim that is made while the pin request is running', async () => {
   const own = new Ledger(ledger)
   await own.whilePinning([a], () => own.claim(a))
   expect(await ledger.get(a)).toBe('adopted')
+})
+
+it.each<[LedgerMark, boolean]>([
+  ['held', true],
+  ['adopted', true],
+  ['held-direct', false],
+  ['claimed', false],
+])('remembers across failed pin requests and a restart whether %s was a whole replica', async (mark, wasWhole) => {
+  const { ledger, own } = withPin(mark)
+  await expect(own.whilePinning([a], () => Promise.reject(new Error('not found')))).rejects.toThrow('not found')
+  await own.requested(a)
+  expect(hadReplica(await new Ledger(ledger).get(a))).toBe(wasWhole)
+  await own.unpinning(a)
+  expect(hadReplica(await own.get(a))).toBe(false)
 })

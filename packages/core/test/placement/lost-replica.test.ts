@@ -1,0 +1,91 @@
+import { ClusterError, type PeerId, pinOf } from '@cluster/interface'
+import { afterEach, describe, expect, it, vi } from 'vitest'
+import { dagOf, noise } from '../capacity/dags.ts'
+import { file } from '../support/uploads.ts'
+import { PEERS, World } from '../support/world.ts'
+
+const [, B, C] = PEERS
+const { cid } = await dagOf(file('file', noise('content', 3_000)))
+let world: World
+afterEach(() => world.stop())
+
+const on = (...peers: PeerId[]) =>
+  pinOf(cid, { replicationFactorMin: peers.length, replicationFactorMax: peers.length, userAllocations: peers })
+const isSafeToWipe = async () => (await world.run(world.first.cluster.peerCheck(C))).wipe.isSafe
+const gcError = async (isForced = false) =>
+  (await world.run(world.peer(2).cluster.repoGc({ local: true, isForced })))[0]?.error
+
+/** C loses the pin and its root block, which no peer can fetch. */
+async function loseRoot(...holders: PeerId[]): Promise<void> {
+  world = await World.start(3)
+  await world.run(world.first.cluster.pin(on(...holders)))
+  await world.clock.advance(2_000)
+  for (const { ipfs } of world.peers.values()) ipfs.stuck.add(cid)
+  world.peer(2).ipfs.pinned.clear()
+}
+
+function timeOutSearches(): void {
+  vi.spyOn(world.peer(2).ipfs, 'pin').mockImplementation(async (_, options) => {
+    if (options?.isOffline) throw new ClusterError('CONTENT_NOT_HERE', { cid })
+    throw new ClusterError('IPFS_NO_PROGRESS', { cid, afterMs: 1 })
+  })
+}
+
+describe.each<[string, () => Promise<unknown>]>([
+  ['only a status request has noticed it', () => world.peer(2).tracker.status(cid)],
+  ['IPFS is searching for it', () => world.peer(2).tracker.recover(cid)],
+  [
+    'the search has failed',
+    () => {
+      timeOutSearches()
+      return world.peer(2).tracker.recover(cid)
+    },
+  ],
+  [
+    'its repair has failed',
+    () => {
+      timeOutSearches()
+      world.peer(2).ipfs.lost.add(cid)
+      return world.peer(2).tracker.repair(cid)
+    },
+  ],
+])('a replica has lost its pin and its root, and %s', (_, notice) => {
+  async function start(...holders: PeerId[]): Promise<void> {
+    await loseRoot(...holders)
+    await world.run(notice())
+    await world.clock.advance(7_000)
+  }
+
+  it('holds up a drain and a wipe until the pin is removed', async () => {
+    await start(C)
+    const onDrained = vi.fn()
+    const draining = Array.fromAsync(world.first.cluster.peerDrain(C)).then(onDrained)
+    await world.clock.advance(20_000)
+    expect(onDrained).not.toHaveBeenCalled()
+    expect(await isSafeToWipe()).toBe(false)
+    await world.run(world.first.cluster.unpin(cid))
+    await world.run(draining)
+    expect(await isSafeToWipe()).toBe(true)
+  })
+
+  it('holds up garbage collection, unless that is forced', async () => {
+    await start(C)
+    expect(await gcError()).toContain(`block ${cid} of ${cid} is missing`)
+    await expect(world.run(world.peer(2).services.content.collectUnattended({}))).rejects.toThrow('is missing')
+    expect(world.peer(2).ipfs.journal).not.toContain('gc')
+    expect(await gcError(true)).toBe('')
+  })
+
+  it('allows garbage collection if another peer has a replica', async () => {
+    await start(B, C)
+    expect(await gcError()).toBe('')
+  })
+})
+
+it('a pin that was never complete holds up neither a wipe nor garbage collection', async () => {
+  world = await World.start(3)
+  timeOutSearches()
+  await world.run(world.first.cluster.pin(on(C)))
+  await world.clock.advance(7_000)
+  expect([await isSafeToWipe(), await gcError()]).toEqual([true, ''])
+})
