@@ -92,8 +92,10 @@ export class Placement {
   ): AsyncIterable<readonly PeerRemoval[]> {
     assertWritable(this.#deps)
     logPeerRequest(this.#deps, 'remove', peer, options)
-    if (!this.#deps.policy.changesMembers) yield [await retire(this.#deps, peer, options)]
-    else yield* this.#withKeptForUndo(peer, removalOf(this.#deps, this.reconciler, peer, options), options)
+    const progress = this.#deps.policy.changesMembers
+      ? removalOf(this.#deps, this.reconciler, peer, options)
+      : retire(this.#deps, peer, options)
+    yield* this.#withKeptForUndo(peer, progress, options)
   }
 
   /** Adds to each update what the peer alone keeps outside the pinset. It is asked first, since a removed peer shuts down. */
@@ -102,7 +104,8 @@ export class Placement {
     progress: AsyncIterable<readonly T[]>,
     options: AbortOptions,
   ): AsyncIterable<readonly T[]> {
-    const isMember = this.#deps.peerSet.storagePeers().includes(peer)
+    const { peerSet, policy } = this.#deps
+    const isMember = peerSet.storagePeers().includes(peer) || policy.sync.offlinePeers?.().includes(peer)
     const kept = isMember
       ? await keptOnlyBy(this.#deps, peer, { ...options, scanTimeoutMs: WARNING_TIMEOUT_MS })
       : undefined

@@ -24,7 +24,7 @@ import { LastSeen } from './last-seen.ts'
 import { type ReaderDeps, ReplicaReader } from './reader.ts'
 import { discountSharedNodes, type LatestReports, Report } from './report.ts'
 import { Reporter, type ReporterDeps } from './reporter.ts'
-import { Survey, type SurveyDeps } from './survey.ts'
+import { type ObserveOptions, Survey, type SurveyDeps } from './survey.ts'
 import { listedMaxOf, Suspects } from './suspects.ts'
 
 export interface ObserverDeps extends ReaderDeps, DomainsDeps {
@@ -47,7 +47,7 @@ export interface ObserverDeps extends ReaderDeps, DomainsDeps {
   readonly clock: Clock
 }
 
-export interface SurveyOptions extends AbortOptions {
+export interface SurveyOptions extends ObserveOptions {
   /** Whether each member compares the whole pinset with the pins in its IPFS node before it reports its replicas. */
   readonly isVerified?: boolean
   /**

@@ -45,6 +45,11 @@ export interface SurveyResult {
   readonly release: () => void
 }
 
+export interface ObserveOptions extends AbortOptions {
+  /** A peer without a report, whose replica of every pin counts as `unknown` even if it is not allocated by name. */
+  readonly offlinePeer?: PeerId
+}
+
 /** The replicas of all pins at one moment: the pinset, combined with the report of each member. */
 export class Survey implements Disposable {
   readonly reports: ReadonlyMap<PeerId, Report>
@@ -52,12 +57,14 @@ export class Survey implements Disposable {
   readonly #deps: SurveyDeps
   readonly #result: SurveyResult
   readonly #options: AbortOptions
+  readonly #offlinePeer: PeerId | undefined
 
-  constructor(deps: SurveyDeps, result: SurveyResult, { signal }: AbortOptions) {
+  constructor(deps: SurveyDeps, result: SurveyResult, { signal, offlinePeer }: ObserveOptions) {
     this.reports = result.reports
     this.domains = result.healthy.domains
     this.#deps = deps
     this.#result = result
+    this.#offlinePeer = offlinePeer
     this.#options = signal === undefined ? {} : { signal }
   }
 
@@ -111,7 +118,10 @@ export class Survey implements Disposable {
     const observed = pins.map((pin) => ({ pin, replicas: this.#reported(pin) }))
     const outdated = observed.filter(({ pin }) => written.has(pin.cid))
     await Promise.all(outdated.map(({ pin, replicas }) => this.#requery(pin, replicas)))
-    for (const { pin, replicas } of observed) adjustForUnknownMembers(this.#deps.policy, pin, replicas, this.reports)
+    for (const { pin, replicas } of observed) {
+      adjustForUnknownMembers(this.#deps.policy, pin, replicas, this.reports)
+      if (this.#offlinePeer !== undefined) replicas.set(this.#offlinePeer, 'unknown')
+    }
     return observed
   }
 

@@ -10,13 +10,19 @@ const [first, second, third] = PEERS
 const a = cidOf('a')
 
 /** Three peers without a leader, of which the third has crashed with a pin. */
-async function afterCrash(...userAllocations: PeerId[]) {
-  world = await World.start(3, { disableRepinning: true }, [], { isLeaderless: true })
-  await world.clock.advance(2_000)
-  const factor = userAllocations.length
-  await world.first.cluster.pin(
+const afterCrash = (...holders: PeerId[]) => crashAfter(() => pinOn(...holders))
+
+function pinOn(...userAllocations: PeerId[]) {
+  const factor = userAllocations.length || -1
+  return world.first.cluster.pin(
     pinOf(a, { replicationFactorMin: factor, replicationFactorMax: factor, userAllocations }),
   )
+}
+
+async function crashAfter(prepare: () => Promise<unknown>) {
+  world = await World.start(3, { disableRepinning: true }, [], { isLeaderless: true })
+  await world.clock.advance(2_000)
+  await prepare()
   await world.clock.advance(2_000)
   world.crash(2)
   await world.clock.advance(60_000)
@@ -57,6 +63,35 @@ it('a peer with the last replica of a pin is retired only by force', async () =>
   await afterCrash(third)
   await expect(remove(third)).rejects.toMatchObject({ code: 'LAST_REPLICA' })
   expect(await remove(third, true)).toMatchObject({ isRemoved: true, lastReplicas: { count: 1 } })
+})
+
+it('a peer is not retired if the only other replica of a pin cannot be read', async () => {
+  await afterCrash(second, third)
+  world.peer(1).ipfs.corrupt.add(a)
+  world.first.ipfs.stuck.add(a)
+  await expect(remove(third)).rejects.toMatchObject({ code: 'LAST_REPLICA' })
+})
+
+it('a peer is not retired until another one has the content that is pinned everywhere', async () => {
+  await crashAfter(() => {
+    for (const index of [0, 1]) world.peer(index).ipfs.stuck.add(a)
+    return pinOn()
+  })
+  await expect(remove(third)).rejects.toMatchObject({ code: 'LAST_REPLICA' })
+  world.peer(1).ipfs.release(a)
+  await world.clock.advance(2_000)
+  expect(await remove(third)).toMatchObject({ isRemoved: true })
+})
+
+it('a retirement reports the content that only that peer keeps for undo', async () => {
+  await crashAfter(async () => {
+    await pinOn(third)
+    await world.clock.advance(2_000)
+    await world.run(
+      Array.fromAsync(world.first.cluster.bulk(ReadableStream.from([{ type: 'unpin', cid: a } as const]))),
+    )
+  })
+  expect(await remove(third)).toMatchObject({ isRemoved: true, keptForUndo: { count: 1 } })
 })
 
 it('a peer that no other one trusts says so in its status, and once in its log', async () => {
