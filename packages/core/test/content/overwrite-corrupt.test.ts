@@ -1,0 +1,45 @@
+import { keyOf } from '@cluster/connector-kit'
+import { parseCid } from '@cluster/interface/forms'
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { noise } from '../capacity/dags.ts'
+import { DagIpfs } from '../support/dag-ipfs.ts'
+import { addOptions, collect, file, upload } from '../support/uploads.ts'
+import { World } from '../support/world.ts'
+
+let world: World
+let nodes: readonly DagIpfs[]
+let cid: string
+
+async function add({ wrap = false } = {}): Promise<string> {
+  const adding = world.first.cluster.add(upload(file('file', noise('content', 500))), addOptions({ wrap }))
+  return (await world.run(collect(adding))).at(-1)?.cid ?? ''
+}
+
+beforeEach(async () => {
+  world = await World.start(2)
+  nodes = [0, 1].map((index) => new DagIpfs(world.peer(index).ipfs))
+  await world.clock.advance(1_000)
+  cid = await add()
+  await world.clock.advance(1_000)
+  for (const node of nodes) node.stored.set(keyOf(parseCid(cid)), new Uint8Array(500))
+})
+afterEach(() => world.stop())
+
+it('a repeated small upload replaces corrupt blocks that nobody has noticed', async () => {
+  await add()
+  expect(nodes.map((node) => node.has(cid))).toEqual([true, true])
+})
+
+it('a new small upload replaces a block that it shares with other content, on a peer that has found damage', async () => {
+  await world.first.tracker.repair(cid)
+  await world.run(world.first.cluster.unpin(cid))
+  await world.clock.advance(1_000)
+  const directory = await add({ wrap: true })
+  expect(nodes[0]?.has(directory)).toBe(true)
+})
+
+it('a small upload fails if no destination can replace its corrupt block', async () => {
+  for (const { fake } of nodes)
+    vi.spyOn(fake, 'readBack').mockResolvedValue({ blocks: 0, bytes: 0, mended: 0, bad: 1, why: 'not overwritten' })
+  await expect(add()).rejects.toThrow('not overwritten')
+})
