@@ -3,7 +3,7 @@ import { NEVER_EXPIRES } from '../peers/index.ts'
 import type { PlacementDeps } from './deps.ts'
 import { assertNotNeeded, DepartureProgress } from './drain.ts'
 import { assessDeparture, type Departure, type DepartureOptions } from './reconciler/departure.ts'
-import { assertNoLastReplica, readRemaining } from './reconciler/departure-check.ts'
+import { assertNoLastReplica, readAnyRemaining } from './reconciler/departure-check.ts'
 import { expel } from './reconciler/leave.ts'
 import { removalRefusal } from './reconciler/obstacles.ts'
 import type { Reconciler } from './reconciler/reconciler.ts'
@@ -115,7 +115,7 @@ async function* untilOthersAreRead(
   let seen = first
   for await (const _ of polls(deps, options)) {
     using survey = await deps.replicas.survey(options)
-    const { left, failed } = await readRemaining(deps, survey, { ...options, without: peer, needsOne: true })
+    const { left, failed } = await readAnyRemaining(deps, survey, peer, options)
     const reading = left + failed
     // A failed read may have shown that the peer has a last replica after all.
     if (failed > 0 || left === 0) seen = await assess(deps, peer, { ...options, readsAll: true })

@@ -2,7 +2,7 @@ import { type AbortOptions, ClusterError, type PeerId, type PeerRemoval } from '
 import { NEVER_EXPIRES } from '../peers/index.ts'
 import type { PlacementDeps } from './deps.ts'
 import { assessDeparture, type Departure } from './reconciler/departure.ts'
-import { assertNoLastReplica, readRemaining } from './reconciler/departure-check.ts'
+import { assertNoLastReplica, readAnyRemaining } from './reconciler/departure-check.ts'
 import { polls } from './watch.ts'
 
 const DONE = { isRemoved: true, moved: 0, pending: 0, short: 0, why: '' }
@@ -54,7 +54,7 @@ async function* readOtherReplicas(
   for await (const _ of polls(deps, options)) {
     if (mayBeLast) await assertNoLastReplica(deps, peer, await assess(deps, peer, options), options)
     using survey = await deps.replicas.survey({ ...options, offlinePeer: peer })
-    const { left, failed } = await readRemaining(deps, survey, { ...options, without: peer, needsOne: true })
+    const { left, failed } = await readAnyRemaining(deps, survey, peer, options)
     assertOffline(deps, peer)
     const reading = left + failed
     if (reading === 0) return

@@ -12,7 +12,7 @@ const SLOW_MAX = 64
 
 type Guard = Pick<ReplicaGuard, 'guarantors' | 'confirm'>
 
-/** For content outside the pinset, of which one intact copy must remain. The pin's `allocations` name its other holders. */
+/** For content of which any one intact copy suffices. The pin's `allocations` name its other holders. */
 export const anyCopyGuard = (probe: Pick<ReplicaProbe, 'read'>): Guard => ({
   guarantors: ({ allocations }) => allocations,
   async confirm({ cid, maxDepth, allocations }, { signal } = {}) {

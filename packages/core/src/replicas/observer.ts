@@ -81,7 +81,7 @@ export class ReplicaObserver {
   readonly reader: ReplicaReader
   readonly guard: ReplicaGuard
   readonly departureReads: DepartureReads
-  /** The same for the content that a departing peer keeps outside the pinset. */
+  /** The same for copies that the guard does not count, such as those of content outside the pinset. */
   readonly keptContentReads: DepartureReads
   readonly lastSeen: LastSeen
   readonly #deps: ObserverDeps

@@ -1,5 +1,6 @@
 import { ClusterError, type PeerId, pinOf } from '@cluster/interface'
 import { afterEach, describe, expect, it, vi } from 'vitest'
+import { NEVER_EXPIRES } from '../../src/peers/index.ts'
 import { dagOf, noise } from '../capacity/dags.ts'
 import { file } from '../support/uploads.ts'
 import { PEERS, World } from '../support/world.ts'
@@ -88,4 +89,16 @@ it('a pin that was never complete holds up neither a wipe nor garbage collection
   await world.run(world.first.cluster.pin(on(C)))
   await world.clock.advance(7_000)
   expect([await isSafeToWipe(), await gcError()]).toEqual([true, ''])
+})
+
+it('a dead peer is not removed if the only other replica is on a draining peer that cannot read it', async () => {
+  world = await World.start(3)
+  await world.run(world.first.cluster.pin(on(B, C)))
+  await world.clock.advance(2_000)
+  world.first.ipfs.stuck.add(cid)
+  await world.run(world.first.deps.adminStates.set('drain', B, NEVER_EXPIRES))
+  world.crash(2)
+  await world.clock.advance(35_000)
+  world.peer(1).ipfs.corrupt.add(cid)
+  await expect(world.run(world.first.cluster.peerRemove(C))).rejects.toMatchObject({ code: 'LAST_REPLICA' })
 })

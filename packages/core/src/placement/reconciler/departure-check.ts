@@ -2,9 +2,11 @@ import { type AbortOptions, type CidText, ClusterError, type PeerId, type Pin } 
 import { pause } from '@cluster/runtime'
 import type { RoundOptions } from '../../replicas/departure-reads.ts'
 import { type ConfirmOptions, isCovered } from '../../replicas/guard.ts'
+import type { ObservedPin } from '../../replicas/observed.ts'
 import type { Survey } from '../../replicas/survey.ts'
 import type { MoveDeps } from '../deps.ts'
-import { type Departure, type DepartureOptions, isOnDisk } from './departure.ts'
+import { PinTally } from './blocked-pins.ts'
+import { type Departure, type DepartureOptions, isOnDisk, remainingHolders } from './departure.ts'
 
 /**
  * While new pins keep arriving, some are always still replicating. `SETTLE_ROUNDS` and `SETTLE_MS` limit how long a
@@ -34,6 +36,36 @@ export async function readRemaining({ replicas }: MoveDeps, survey: Survey, opti
       )
   }
   return replicas.departureReads.round(covered(), options)
+}
+
+/**
+ * Continues to read one other replica of each pin of a peer that is down. Unlike `readRemaining`, it falls back to the
+ * replicas on draining peers and from former allocations, and throws LAST_REPLICA if those cannot be read.
+ */
+export async function readAnyRemaining(deps: MoveDeps, survey: Survey, peer: PeerId, options: AbortOptions) {
+  const { guard, keptContentReads } = deps.replicas
+  const how = { ...options, without: peer, needsOne: true }
+  const fallbackOf = (observed: ObservedPin): readonly ObservedPin[] => {
+    if (!isOnDisk(guard, observed, peer) || isCovered(guard.observed(observed, how))) return []
+    const allocations = remainingHolders(deps, observed, peer)
+    // A Go peer cannot be made to read, so its list is believed.
+    if (allocations.length === 0 || allocations.some((holder) => survey.reports.get(holder)?.kind === 'go')) return []
+    return [
+      { pin: { ...observed.pin, allocations }, replicas: new Map(allocations.map((holder) => [holder, 'pinned'])) },
+    ]
+  }
+  async function* fallbacks() {
+    for await (const chunk of survey.exceptions()) yield chunk.flatMap(fallbackOf)
+  }
+  const unreadable = new PinTally()
+  const rest = await keptContentReads.round(fallbacks(), {
+    ...how,
+    onFailed: (pin) => unreadable.add(pin, 'unreadable'),
+  })
+  const { count, examples } = unreadable.result
+  if (count > 0) throw new ClusterError('LAST_REPLICA', { peer, pins: count, cids: examples.map(({ cid }) => cid) })
+  const { left, failed } = await readRemaining(deps, survey, how)
+  return { left: left + rest.left, failed }
 }
 
 /**

@@ -129,16 +129,16 @@ export async function assessDeparture(
 
 /** If the departing peer's replica may be the last one, returns the reason. */
 function whyLastReplica(deps: MoveDeps, observed: ObservedPin, peer: PeerId): string | undefined {
-  const { guard } = deps.replicas
-  const holders = otherHolders(observed, peer).filter(
-    (other) => !guard.sharesNode(other, peer) && guard.standsIn(other, peer),
-  )
-  // Also count non-members as leaving: a peer may have left since it reported its replicas.
-  const isLeaving = (other: PeerId) =>
-    deps.adminStates.has('leave', other) || !deps.peerSet.storagePeers().includes(other)
-  if (!holders.every(isLeaving)) return undefined
-  return `no other peer ${holders.length > 0 ? 'that stays ' : ''}has a confirmed replica`
+  if (remainingHolders(deps, observed, peer).length > 0) return undefined
+  return `no other peer ${otherHolders(deps, observed, peer).length > 0 ? 'that stays ' : ''}has a confirmed replica`
 }
+
+/** The other holders that stay members, even if they are draining or no longer allocated. */
+export const remainingHolders = (deps: MoveDeps, observed: ObservedPin, peer: PeerId): readonly PeerId[] =>
+  // A peer may have left since it reported its replicas.
+  otherHolders(deps, observed, peer).filter(
+    (other) => !deps.adminStates.has('leave', other) && deps.peerSet.storagePeers().includes(other),
+  )
 
 /** Returns why a pin cannot get `needed` replicas on other peers without an operator's intervention. */
 function obstaclesOf(
@@ -165,5 +165,9 @@ export function isOnDisk(guard: ReplicaGuard, observed: ObservedPin, peer: PeerI
   return state === 'unknown' && !isAllocatedTo(observed.pin, peer) ? mayRetain(guard, observed, peer) : mayHold(state)
 }
 
-const otherHolders = ({ replicas }: ObservedPin, peer: PeerId): readonly PeerId[] =>
-  [...replicas].flatMap(([other, state]) => (other !== peer && isConfirmed(state) ? [other] : []))
+const otherHolders = ({ replicas: { guard } }: MoveDeps, { replicas }: ObservedPin, peer: PeerId): readonly PeerId[] =>
+  [...replicas].flatMap(([other, state]) =>
+    other !== peer && isConfirmed(state) && !guard.sharesNode(other, peer) && guard.standsIn(other, peer)
+      ? [other]
+      : [],
+  )
