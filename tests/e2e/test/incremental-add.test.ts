@@ -37,16 +37,20 @@ async function add(peer: Peer, args: readonly string[]) {
   return { ...(await startAdd(proxy, args).ended), bytes: proxy.bytes }
 }
 
-/** Waits until the peer has all chunks of `data`. */
-function untilStored(peer: Peer, data: Buffer): Promise<void> {
+/** Waits until the peer has all chunks of `data`. It verifies what it is asked for, so each poll names one chunk. */
+async function untilStored(peer: Peer, data: Buffer): Promise<void> {
   const blocks = Array.from({ length: data.length / CHUNK }, (_, i) => {
     const digest = hash('sha256', data.subarray(i * CHUNK, (i + 1) * CHUNK), 'hex')
     return { cid: `f01551220${digest}`, size: CHUNK }
   })
-  return eventually(async () => {
-    const response = await fetch(`${peer.restUrl}/blocks/missing`, { method: 'POST', body: JSON.stringify({ blocks }) })
-    expect(await response.json()).toEqual({ missing: [] })
-  })
+  for (const block of blocks)
+    await eventually(async () => {
+      const response = await fetch(`${peer.restUrl}/blocks/missing`, {
+        method: 'POST',
+        body: JSON.stringify({ blocks: [block] }),
+      })
+      expect(await response.json()).toEqual({ missing: [] })
+    })
 }
 
 const download = async (peer: Peer, path: string) =>
