@@ -23,7 +23,8 @@ export async function blockSizes(
   const sizes = new Map<string, number | undefined>()
   for (let at = 0; at < cids.length; at += BURST_BLOCKS) {
     const some = cids.slice(at, at + BURST_BLOCKS)
-    const text = await unlessAborted(rpc.burst(some.map(pathOf)), signal)
+    // A single request is cheaper on a pooled connection.
+    const text = some.length > 1 ? await unlessAborted(rpc.burst(some.map(pathOf)), signal) : ''
     for (const [, cid = '', size] of text.matchAll(/"Key":"(\w+)","Size":(\d+)\}/g)) sizes.set(cid, Number(size))
     for (const [, cid = ''] of text.matchAll(/could not find (\w+)"/g)) sizes.set(cid, undefined)
     for (const cid of some) if (!sizes.has(cid)) sizes.set(cid, await blockSize(rpc, cid, timeoutMs, signal))

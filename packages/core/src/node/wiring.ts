@@ -8,7 +8,6 @@ import { policyOf } from '../common/consensus-policy.ts'
 import { BatchReceiver } from '../content/adder/batch-receiver.ts'
 import { BlockIntake } from '../content/adder/block-intake.ts'
 import { ContentService } from '../content/index.ts'
-import { overwritingCorrupt } from '../content/overwrite-corrupt.ts'
 import { Scrubber } from '../content/scrub/scrubber.ts'
 import { uploadsFinished } from '../content/uploads.ts'
 import { SiteService } from '../gateway/sites/service.ts'
@@ -161,11 +160,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
   })
   const leases = new UploadLeases({ ipfs, ledger, temporaryPins, clock, logger: trackerLogger })
   const isLeaving = () => adminStates.has('leave', self) || !members().includes(self)
-  const intake = new BlockIntake(overwritingCorrupt(ipfs, ledger), clock, {
-    isRestart,
-    onHold: temporaryPins.begin,
-    isLeaving,
-  })
+  const intake = new BlockIntake(ipfs, clock, { isRestart, onHold: temporaryPins.begin, isLeaving })
   operations.on('done', (cid) => capacity.sizes.completed(cid))
 
   // What this peer knows of the others.

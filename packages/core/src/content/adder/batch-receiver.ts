@@ -28,6 +28,7 @@ import {
 } from '../../rpc/uploads.ts'
 import { confirms, type Ledger } from '../../tracker/ledger.ts'
 import type { BlockIntake } from './block-intake.ts'
+import { blockStates, replaceBlock } from './corrupt-blocks.ts'
 
 /**
  * IPFS gives up a fetch after this long without a block, and the caller then sends the blocks itself. Kubo loses a
@@ -36,7 +37,6 @@ import type { BlockIntake } from './block-intake.ts'
 const STALL_MS = { batch: 2_000, dags: 10_000 }
 /** Fetched bytes show only in measurements of the disk. With less room, the caller sends the blocks, which are counted. */
 const FETCH_ROOM = 1_000_000_000
-const READ_CONCURRENCY = 8
 const CORRUPT_MAX = 100_000
 const RECURSIVE = { maxDepth: -1 }
 
@@ -63,27 +63,11 @@ export class BatchReceiver {
     this.#deps = deps
   }
 
-  /**
-   * Returns a `BLOCK_STATE` for each block. Stored blocks are read and verified, because the client leaves them out
-   * of its upload, and may delete its own copy once the upload is acknowledged.
-   */
+  /** Returns a `BLOCK_STATE` for each block. */
   async missingBlocks(blocks: readonly BlockRef[], options: AbortOptions = {}): Promise<Uint8Array> {
-    const { ipfs } = this.#deps
-    const cids = blocks.map(({ cid }) => cid)
-    const sizes = await ipfs.blockSizes?.(cids, options)
-    const missing = new Uint8Array(blocks.length)
-    const queue = blocks.entries()
-    const worker = async () => {
-      for (const [i, { cid, size }] of queue) {
-        const isStored = sizes?.[i] !== undefined
-        const mustRead = sizes === undefined || sizes[i] === size
-        if (mustRead && (await this.#intactSize(cid, options)) === size) continue
-        missing[i] = isStored ? BLOCK_STATE.corrupt : BLOCK_STATE.missing
-        if (isStored) this.#rememberCorrupt(cid)
-      }
-    }
-    await Promise.all(Array.from({ length: READ_CONCURRENCY }, worker))
-    return missing
+    const states = await blockStates(this.#deps.ipfs, blocks, options)
+    for (const [i, { cid }] of blocks.entries()) if (states[i] === BLOCK_STATE.corrupt) this.#rememberCorrupt(cid)
+    return states
   }
 
   async beginUpload({ source, ...upload }: BeginUpload, options: AbortOptions = {}): Promise<BatchSupport> {
@@ -121,7 +105,10 @@ export class BatchReceiver {
     }
     const store = async (node: Block) => {
       await intake.putLeased(blocksWith(node), { ...options, pinsLast: !header.fetches })
-      for (const block of replacements) await this.#replace(block, options)
+      for (const block of replacements) {
+        await replaceBlock(ipfs, block, options)
+        this.#corrupt.delete(block.cid)
+      }
       if (!header.fetches) await ipfs.pin(pinOf(node.cid), { ...options, isOffline: true })
       else if (!(await this.#fetch(node, { stallMs: STALL_MS.batch, bytesMax: Number.POSITIVE_INFINITY }, options)))
         throw new ClusterError('CONTENT_NOT_HERE', { cid: node.cid })
@@ -193,26 +180,10 @@ export class BatchReceiver {
     }
   }
 
-  async #replace({ cid, data }: Block, options: AbortOptions): Promise<void> {
-    const copiesOf = () => ReadableStream.from([data])
-    const read = await this.#deps.ipfs.readBack?.({ cid, maxDepth: 0 }, { ...options, copiesOf })
-    if (read !== undefined && read.bad > 0) throw new ClusterError('IPFS_FAILED', { why: read.why })
-    this.#corrupt.delete(cid)
-  }
-
   #rememberCorrupt(cid: CidText): void {
     const [oldest] = this.#corrupt.size < CORRUPT_MAX ? [] : this.#corrupt
     if (oldest !== undefined) this.#corrupt.delete(oldest)
     this.#corrupt.add(cid)
-  }
-
-  async #intactSize(cid: CidText, options: AbortOptions): Promise<number | undefined> {
-    try {
-      return (await this.#deps.ipfs.blockGet(cid, { ...options, isOffline: true })).length
-    } catch (err) {
-      if (!isClusterError(err, 'CONTENT_NOT_HERE')) throw err
-      return undefined
-    }
   }
 
   async #isPinned(cid: CidText, options: AbortOptions): Promise<boolean> {

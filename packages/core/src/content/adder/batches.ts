@@ -17,7 +17,7 @@ export interface Batch {
   readonly isLast: boolean
 }
 
-export const refsOf = ({ blocks }: Batch): readonly BlockRef[] =>
+export const refsOf = ({ blocks }: Pick<Batch, 'blocks'>): readonly BlockRef[] =>
   blocks.map(({ cid, data }) => ({ cid, size: data.length }))
 
 /** Cuts a stream of blocks into batches. */

@@ -8,6 +8,7 @@ import {
   type IpfsConnector,
 } from '@cluster/interface'
 import { Deadline, pause, within } from '@cluster/runtime'
+import { putVerified } from './corrupt-blocks.ts'
 
 /** How long garbage collection waits for running adds. New adds are blocked meanwhile. */
 const WAIT_MS = 60_000
@@ -89,7 +90,7 @@ export class BlockIntake {
   /** Stores the blocks of an add in IPFS. The add must first have blocked garbage collection by calling `hold`. */
   async put(blocks: AsyncIterable<Block>, options: AbortOptions = {}): Promise<void> {
     this.assertStaying()
-    return this.#ipfs.blockPut(blocks, { ...options, ...(this.#onHold && { onHold: this.#onHold }) })
+    return putVerified(this.#ipfs, blocks, { ...options, ...(this.#onHold && { onHold: this.#onHold }) })
   }
 
   /** Stores blocks that a lease protects, so that they need no other temporary pin. Call this within `during`. */

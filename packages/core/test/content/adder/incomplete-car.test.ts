@@ -75,9 +75,6 @@ it('accepts exactly the complete files, in any order of blocks, and reads nothin
       if (ALL.every((block) => blocks.includes(block))) {
         await adding
         expect(reads.flatMap(({ mock }) => mock.calls).filter(([cid]) => cid === `${folder.cid}`)).toEqual([])
-        // Content that is still pinned would be read back in the next run.
-        await world.first.cluster.unpin(`${root.cid}`)
-        await world.clock.advance(100)
       } else await expect(adding).rejects.toThrow('is incomplete')
     }),
   )

@@ -131,10 +131,8 @@ describe('shards shared by an old and a new version', () => {
     ipfs.blockGet = async (cid, options) => {
       // Two reads of cluster DAGs follow. The first read is for the content's earlier upload. Let the new add finish
       // during the second read.
-      if (++reads === 2) {
-        lines = next.finish()
-        await lines
-      }
+      if (++reads === 2) lines = next.finish()
+      await lines
       return read(cid, options)
     }
     await world.first.cluster.unpin(old)

@@ -1,17 +1,18 @@
 import { keyOf } from '@cluster/connector-kit'
+import type { AddOptions } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { noise } from '../capacity/dags.ts'
-import { DagIpfs } from '../support/dag-ipfs.ts'
-import { addOptions, collect, file, upload } from '../support/uploads.ts'
-import { World } from '../support/world.ts'
+import { noise } from '../../capacity/dags.ts'
+import { DagIpfs } from '../../support/dag-ipfs.ts'
+import { addOptions, collect, file, upload } from '../../support/uploads.ts'
+import { World } from '../../support/world.ts'
 
 let world: World
 let nodes: readonly DagIpfs[]
 let cid: string
 
-async function add({ wrap = false } = {}): Promise<string> {
-  const adding = world.first.cluster.add(upload(file('file', noise('content', 500))), addOptions({ wrap }))
+async function add(options: Partial<AddOptions> = {}): Promise<string> {
+  const adding = world.first.cluster.add(upload(file('file', noise('content', 500))), addOptions(options))
   return (await world.run(collect(adding))).at(-1)?.cid ?? ''
 }
 
@@ -25,17 +26,13 @@ beforeEach(async () => {
 })
 afterEach(() => world.stop())
 
-it('a repeated small upload replaces corrupt blocks that nobody has noticed', async () => {
-  await add()
+it.each([
+  ['a repeated small upload', {}],
+  ['a small upload with a new root', { wrap: true }],
+  ['a sharded upload', { wrap: true, shard: true }],
+])('%s replaces corrupt blocks that nobody has noticed', async (_, options) => {
+  await add(options)
   expect(nodes.map((node) => node.has(cid))).toEqual([true, true])
-})
-
-it('a new small upload replaces a block that it shares with other content, on a peer that has found damage', async () => {
-  await world.first.tracker.repair(cid)
-  await world.run(world.first.cluster.unpin(cid))
-  await world.clock.advance(1_000)
-  const directory = await add({ wrap: true })
-  expect(nodes[0]?.has(directory)).toBe(true)
 })
 
 it('a small upload fails if no destination can replace its corrupt block', async () => {
