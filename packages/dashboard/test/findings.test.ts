@@ -133,6 +133,7 @@ test.each([
   ['ipfs_read_only', 'warn', 'IPFS on b cannot write'],
   ['state_disk_low', 'warn', 'The state disk of b is nearly full'],
   ['corrupt_blocks', 'warn', 'b has lost blocks'],
+  ['pinset_lost', 'warn', 'Most pins of b are not in the pinset'],
   ['scrub_behind', 'warn', 'The scrub of b is behind'],
 ])('the alert %s is one finding, however many peers raise it', (name, level, title) => {
   const alerts = [name, 'too_few_copies'].map((each) => ({ name: each, peer: 'id of b', value: 'Do this.' }))

@@ -1,5 +1,6 @@
 import type {
   AbortOptions,
+  Alert,
   CidText,
   IpfsConnector,
   Logger,
@@ -9,7 +10,7 @@ import type {
   StateReader,
 } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
-import { callAll, pause, unlessAborted } from '@cluster/runtime'
+import { alertOf, callAll, pause, unlessAborted } from '@cluster/runtime'
 import { isIpfsUnreachable } from '../common/ipfs-unreachable.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import { hasRoot, isRootPinned } from '../tracker/ipfs-pins.ts'
@@ -23,6 +24,7 @@ import type { AdoptionStage, AdoptionStore, Orphans } from './store.ts'
 const POLL_MS = 250
 /** Milliseconds between two scans of IPFS for pins that this peer created before it rejoined the cluster. */
 const PASS_INTERVAL_MS = 10_000
+const REMOVING_ORPHANS = 'docs/reference/peer-operations.md#removing-orphans'
 
 export interface AdoptionDeps extends AdoptDeps, HistoryDeps {
   readonly store: AdoptionStore
@@ -60,7 +62,8 @@ export class Adoption implements Startable, Orphans {
   readonly #repinned = new CidSet()
   readonly #scanned = Promise.withResolvers<void>()
   #due = Promise.withResolvers<void>()
-  #hasWarned = false
+  /** Set once orphans have been found. */
+  #alert: Alert | undefined
   /**
    * True if a scan of IPFS has added ledger entries, and the tracker has not processed those entries yet. It stays true
    * even if the scan fails later.
@@ -94,6 +97,11 @@ export class Adoption implements Startable, Orphans {
     this.#stopped.abort()
     this.#due.resolve()
     await this.#running
+  }
+
+  /** A few orphans are normal after a rejoin. If they outnumber the pinset, the cluster has probably lost its state. */
+  get alerts(): readonly Alert[] {
+    return this.#alert !== undefined && this.#orphans.size > this.#deps.state.count ? [this.#alert] : []
   }
 
   async whenScanned({ signal = this.#stopped.signal }: AbortOptions): Promise<void> {
@@ -235,12 +243,14 @@ export class Adoption implements Startable, Orphans {
   }
 
   #warn(list: string, why: string): void {
-    if (this.#hasWarned) return
-    this.#hasWarned = true
-    this.#deps.logger.warn(
+    if (this.#alert !== undefined) return
+    const { self, clock, logger } = this.#deps
+    const value = `The pinset lacks most of what the cluster has pinned on this peer. Restore a backup, or run \`ipfs-cluster-ctl pin import ${list}\` there. If that content is unwanted, remove it (${REMOVING_ORPHANS}) and restart the peer.`
+    this.#alert = alertOf({ name: 'pinset_lost', peer: self, value }, clock)
+    logger.warn(
       `IPFS holds cluster pins that are not in the pinset: ${this.#orphans.size}. They are kept, since they may have ` +
         `been lost rather than unpinned: ${why}. To pin them again: \`ipfs-cluster-ctl pin import ${list}\`. ` +
-        'To remove them: docs/internals/content.md#when-a-peer-rejoins',
+        `To remove them: ${REMOVING_ORPHANS}`,
     )
   }
 }

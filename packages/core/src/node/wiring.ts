@@ -437,6 +437,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     replicas,
     placement,
     scrubber,
+    adoption,
     tracker,
     ipfs,
     remote,

@@ -39,6 +39,7 @@ export type StatusDeps = ExplainDeps &
     readonly consensus: Reads & Pick<ConsensusSession, 'stateAge' | 'alerts' | 'accountLog'>
     readonly peerSet: Pick<PeerSet, 'isTrusted'>
     readonly capacity: Pick<Capacity, 'sizes' | 'members'>
+    readonly adoption: { readonly alerts: readonly Alert[] } | undefined
     readonly monitoring: Pick<MonitorService, 'alerts'>
     readonly placement: Pick<Placement, 'repair' | 'repairAll' | 'reconciler'>
   }
@@ -152,7 +153,13 @@ export class StatusService {
 
   /** The alerts that last as long as their cause, unlike those about expired metrics. */
   #conditions(): readonly Alert[] {
-    const { consensus, capacity, scrubber } = this.#deps
-    return [...consensus.alerts(), ...this.health.alerts, ...scrubber.alerts, ...capacity.members.alerts]
+    const { consensus, capacity, scrubber, adoption } = this.#deps
+    return [
+      ...consensus.alerts(),
+      ...(adoption?.alerts ?? []),
+      ...this.health.alerts,
+      ...scrubber.alerts,
+      ...capacity.members.alerts,
+    ]
   }
 }

@@ -88,6 +88,7 @@ async function machine<Ipfs extends FakeIpfs>(ipfs: Ipfs) {
   const others = { confirmed: 1, ipfsId: 'another' }
   let stop = async () => {}
   let commit = async (_: Log) => {}
+  let alerts = (): readonly string[] => []
   let isIdle = () => true
   onTestFinished(async () => {
     await stop()
@@ -130,6 +131,7 @@ async function machine<Ipfs extends FakeIpfs>(ipfs: Ipfs) {
     await adoption.start()
     await tracker.start()
     commit = async (more) => void (await state.apply(entriesOf(more, state.appliedIndex() + 1)))
+    alerts = () => adoption.alerts.map(({ name }) => name)
     isIdle = () => tracker.hasCompared && [a, b, c].every((cid) => !tracker.operations.has(cid))
     stop = async () => {
       stop = async () => {}
@@ -147,6 +149,7 @@ async function machine<Ipfs extends FakeIpfs>(ipfs: Ipfs) {
   }
   return {
     ...{ ipfs, folder, store, others, start, held, passed, settled, until },
+    alerts: () => alerts(),
     commit: (log: Log) => commit(log),
     stop: () => stop(),
     said: () => adapters.logger.lines.map(({ text }) => text).join('\n'),
@@ -205,6 +208,16 @@ describe.each([
     expect(await peer.settled()).toEqual([a, b, c])
     expect(await peer.orphans()).toEqual([a, b, c].sort())
     expect(peer.said()).toMatch(/not in the pinset: 3\. They are kept.*pin import .*orphans\.txt/)
+  })
+
+  it('raises an alert while the pinset lacks most of its pins', async () => {
+    const peer = await machine(newIpfs())
+    await peer.leaveAfter(BEFORE)
+    await peer.start([], { clusterId: 'new' })
+    await peer.settled()
+    expect(peer.alerts()).toEqual(['pinset_lost'])
+    await peer.commit([pinOf(a), pinOf(b)])
+    await peer.until(() => expect(peer.alerts()).toEqual([]))
   })
 })
 

@@ -33,6 +33,7 @@ export const ALERT_FINDINGS = new Map<string, AlertFinding>([
   ],
   ['ipfs_read_only', { level: 'warn', title: (peer) => `IPFS on ${peer} cannot write`, isAboutPeer: true }],
   ['state_disk_low', { level: 'warn', title: (peer) => `The state disk of ${peer} is nearly full`, isAboutPeer: true }],
+  ['pinset_lost', { level: 'warn', title: (peer) => `Most pins of ${peer} are not in the pinset`, isAboutPeer: true }],
   ['corrupt_blocks', { level: 'warn', title: (peer) => `${peer} has lost blocks`, isAboutPeer: true }],
   ['scrub_behind', { level: 'warn', title: (peer) => `The scrub of ${peer} is behind`, isAboutPeer: true }],
 ])
