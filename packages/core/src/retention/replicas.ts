@@ -11,7 +11,7 @@ import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { Cover } from '../replicas/guard.ts'
 import type { PinNeeds, Retention, TrackerDeps, UnpinOptions } from '../tracker/deps.ts'
 import { hasAllBlocks, isPinned, isPinnedDirectly, isPinnedRecursively, isRootPinned } from '../tracker/ipfs-pins.ts'
-import { confirms, isDamaged } from '../tracker/ledger.ts'
+import { confirms, hadReplica, isDamaged } from '../tracker/ledger.ts'
 import { pinnedHere } from '../tracker/pinned-here.ts'
 import type { Outcome } from '../tracker/run.ts'
 import type { TemporaryPins } from './temporary-pins.ts'
@@ -52,8 +52,13 @@ export class ReplicaRetention implements Retention {
     const { ledger, ipfs, grace } = this.#deps
     const needed = this.#whyNeeded(cid, pin)
     if (needed !== undefined) return needed
-    if ((await ledger.get(cid)) === undefined) return 'unrecorded'
-    if (!(await ledger.ownsPin(ipfs, cid, { signal }))) return 'not-owned'
+    const entry = await ledger.get(cid)
+    if (entry === undefined) return 'unrecorded'
+    const isOwned = await ledger.ownsPin(ipfs, cid, { signal })
+    const mayBeLost = pin !== undefined && (isOwned ? entry.wasPinned : hadReplica(entry))
+    const lost = mayBeLost ? await this.#whyLostIsKept(pin, signal) : undefined
+    if (lost !== undefined) return lost
+    if (!isOwned) return 'not-owned'
     // The shards hold the content of a meta pin.
     const handover = pin === undefined || pin.type === PinType.meta ? undefined : await this.#handover(pin, signal)
     if (handover !== undefined && handover.held < handover.needed) return { handover }
@@ -67,6 +72,17 @@ export class ReplicaRetention implements Retention {
     if (pin !== undefined && pinnedHere(pin, self)) return 'allocated'
     if (ipfs.keepsPins) return 'unpin-disabled'
     return pin === undefined && grace.isInGracePeriod(cid) ? 'grace-period' : undefined
+  }
+
+  /** If IPFS has lost the pin of a replica, only the ledger entry protects what is left, until another peer has a replica. */
+  async #whyLostIsKept(pin: Pin, signal: AbortSignal): Promise<Reason | undefined> {
+    const { ledger, ipfs, policy, handover } = this.#deps
+    if (!policy.confirmsBeforeDeleting || pin.type === PinType.meta) return undefined
+    if (await isRootPinned(ipfs, pin.cid, { signal })) return undefined
+    // From now on, the entry must not count as a confirmed replica.
+    await ledger.requested(pin.cid)
+    const cover = await handover(pin, { signal, isRootOnly: false })
+    return cover.held === 0 ? { handover: cover } : undefined
   }
 
   /** Asks the other peers for what this one has: the pin, or only its root. Undefined if it has nothing to hand over. */

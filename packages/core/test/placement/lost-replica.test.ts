@@ -1,5 +1,5 @@
 import { ClusterError, type PeerId, pinOf } from '@cluster/interface'
-import { afterEach, describe, expect, it, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { NEVER_EXPIRES } from '../../src/peers/index.ts'
 import { dagOf, noise } from '../capacity/dags.ts'
 import { file } from '../support/uploads.ts'
@@ -80,6 +80,37 @@ describe.each<[string, () => Promise<unknown>]>([
   it('allows garbage collection if another peer has a replica', async () => {
     await start(B, C)
     expect(await gcError()).toBe('')
+  })
+})
+
+describe.each([
+  ['after', false],
+  ['before', true],
+])('the only replica is lost %s it is allocated elsewhere', (_, isLostFirst) => {
+  beforeEach(async () => {
+    world = await World.start(3)
+    const { ipfs } = world.peer(2)
+    // Kubo reports that nobody owns a lost pin. The other case covers a connector that knows no owners.
+    if (!isLostFirst) Object.assign(ipfs, { ownerOf: async () => (ipfs.pinned.has(cid) ? 'cluster' : undefined) })
+    await world.run(world.first.cluster.pin(on(C)))
+    await world.clock.advance(2_000)
+    for (const peer of world.peers.values()) peer.ipfs.stuck.add(cid)
+    if (isLostFirst) {
+      ipfs.pinned.clear()
+      await world.run(world.peer(2).tracker.recover(cid))
+      await world.clock.advance(2_000)
+    }
+    await world.run(world.first.deps.consensus.logPin({ ...on(B), allocations: [B] }))
+    await world.clock.advance(2_000)
+    ipfs.pinned.clear()
+    await world.clock.advance(60_000)
+  })
+
+  it('holds up a wipe and garbage collection until the pin is removed', async () => {
+    expect([await isSafeToWipe(), await gcError()]).toEqual([false, expect.stringContaining('is missing')])
+    await world.run(world.first.cluster.unpin(cid))
+    await world.clock.advance(2_000)
+    expect([await isSafeToWipe(), await gcError()]).toEqual([true, ''])
   })
 })
 
