@@ -1,5 +1,4 @@
 import {
-  type AbortOptions,
   type Clock,
   type IpfsConnector,
   isEverywhere,

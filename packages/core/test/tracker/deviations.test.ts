@@ -213,15 +213,18 @@ describe('a pin that IPFS has lost', () => {
     status: () => site.tracker.status(cid),
     statusAll: () => Array.fromAsync(site.tracker.statusAll(0)),
   }
-  it.each(Object.entries(looks))('counts as failing from its detection by %s until it is recovered', async (_, look) => {
-    site.ipfs.pinned.delete(cid)
-    await look()
-    expect(await site.deviationOf(cid)).toBe('failing')
-    expect(await site.tracker.holding(cid, {})).toBe('root')
-    await site.tracker.verify({})
-    await site.pass(1_000)
-    expect([await statusOf(cid), await site.deviationOf(cid)]).toEqual([TrackerStatus.pinned, undefined])
-  })
+  it.each(Object.entries(looks))(
+    'counts as failing from its detection by %s until it is recovered',
+    async (_, look) => {
+      site.ipfs.pinned.delete(cid)
+      await look()
+      expect(await site.deviationOf(cid)).toBe('failing')
+      expect(await site.tracker.holding(cid, {})).toBe('root')
+      await site.tracker.verify({})
+      await site.pass(1_000)
+      expect([await statusOf(cid), await site.deviationOf(cid)]).toEqual([TrackerStatus.pinned, undefined])
+    },
+  )
 })
 
 it('a renamed pin is confirmed immediately, however many searches are queued', async () => {
