@@ -292,7 +292,7 @@ async function planOf(job: Job, wanted: WantedSite, keep: number | undefined): P
   if (!isPublished && !hasAddress(wanted) && versions.some(({ metadata }) => !(PUBLISHED in metadata)))
     throw new ClientError(
       '',
-      `the named pin ${quoted(name)} holds other content and is not a site. Publishing would displace its versions, and make future ones public. Fix: choose another --name, or confirm with --subdomain or --domain`,
+      `the named pin ${quoted(name)} holds other content and is not a site. Publishing would displace its versions, and make future ones public. Fix: choose another --name, or confirm with ${hasSubdomains ? '--subdomain or ' : ''}--domain`,
     )
   if (site !== undefined) await setSite(job, site, { isDryRun: true })
   const [previous] = versions
