@@ -5,6 +5,7 @@ import {
   cpSync,
   mkdirSync,
   mkdtempSync,
+  readdirSync,
   readFileSync,
   rmSync,
   statSync,
@@ -21,16 +22,18 @@ const canMount = process.getuid?.() === 0 && spawnSync('unshare', ['--mount', 's
 function container(program = 'echo "$*"') {
   const root = mkdtempSync(join(tmpdir(), 'container-'))
   onTestFinished(() => rmSync(root, { recursive: true }))
-  chmodSync(root, 0o755)
   const volume = join(root, 'volume')
-  mkdirSync(volume, { mode: 0o755 })
+  mkdirSync(volume)
   cpSync(join(import.meta.dirname, 'entrypoint.sh'), join(root, 'entrypoint.sh'))
   for (const name of ['ipfs-cluster-service', 'ipfs-cluster-ctl'])
-    writeFileSync(join(root, name), `#!/bin/sh\n${program}\n`, { mode: 0o755 })
+    writeFileSync(join(root, name), `#!/bin/sh\n${program}\n`)
   writeFileSync(join(root, 'passwd'), 'ipfs:x:1000:1000::/data/ipfs-cluster:/bin/sh\n')
+  // The script switches to another user, who needs access whatever the umask is.
+  for (const name of ['.', ...readdirSync(root)]) chmodSync(join(root, name), 0o755)
   const run = (line: string, env: Record<string, string> = {}, wrapper: readonly string[] = []) => {
     const [file = '', ...args] = [...wrapper, 'sh', 'entrypoint.sh', ...line.split(' ').filter(Boolean)]
-    const all = { PATH: `${root}:${process.env.PATH}`, IPFS_CLUSTER_PATH: 'volume', ...env }
+    // The paths are relative, because that user may be unable to enter the parent directories.
+    const all = { PATH: `.:${process.env.PATH}`, IPFS_CLUSTER_PATH: 'volume', ...env }
     const { status, stdout, stderr } = spawnSync(file, args, { cwd: root, env: all, encoding: 'utf8' })
     return { status, stderr, calls: stdout.split('\n').slice(0, -1) }
   }
@@ -127,6 +130,7 @@ describe('a volume that belongs to root', needs('root, unshare and setpriv', can
   it('may contain a read-only service.json', () => {
     const { volume, runInImage } = container(PROGRAM)
     writeFileSync(join(volume, 'service.json'), '{}')
+    chmodSync(join(volume, 'service.json'), 0o644)
     const result = runInImage('mount --bind -o ro volume/service.json volume/service.json')
     expect(result).toMatchObject({ status: 0, calls: [AS_IPFS] })
   })

@@ -13,6 +13,7 @@ import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { lockFolder } from '@cluster/runtime/lock'
+import { needsUnprivileged, UNPRIVILEGED } from '@cluster/testkit'
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
 import type { Json } from '../src/config/walk.ts'
 import { changed, goldenRun, goldenText } from './config/golden-file.ts'
@@ -129,16 +130,13 @@ describe('a daemon that cannot start', () => {
     expect(identity.stderr).toContain('identity ID does not match the private_key')
   })
 
-  it('reports a read-only directory', async () => {
-    // Root can write anywhere, so in that case run the command as another user.
-    const isRoot = process.getuid?.() === 0
-    for (const folder of [root, place]) chmodSync(folder, 0o755)
+  it('reports a read-only directory', needsUnprivileged(), async () => {
     chmodSync(conf(), 0o555)
     const { code, stderr } = await runProgram({
       bin,
       home: place,
       args: ['-c', conf(), 'daemon'],
-      ...(isRoot && { uid: 65_534 }),
+      enter: UNPRIVILEGED,
     })
     chmodSync(conf(), 0o755)
     expect(code).toBe(6)

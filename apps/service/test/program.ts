@@ -41,8 +41,8 @@ export interface RunOptions {
   env?: Readonly<Record<string, string>>
   /** `null` means no input at all. */
   stdin?: string | null
-  /** The user to run as, if this process is allowed to switch users. */
-  uid?: number
+  /** A command prefix that runs the program, such as with fewer privileges. */
+  enter?: readonly string[]
 }
 
 export interface RunResult {
@@ -51,11 +51,11 @@ export interface RunResult {
   stderr: string
 }
 
-export function startProgram({ bin, home, args, env = {}, uid }: Omit<RunOptions, 'stdin'>) {
+export function startProgram({ bin, home, args, env = {}, enter = [] }: Omit<RunOptions, 'stdin'>) {
   mkdirSync(home, { recursive: true })
-  return spawn(process.execPath, [bin, ...args], {
+  const [program = '', ...rest] = [...enter, process.execPath, bin, ...args]
+  return spawn(program, rest, {
     cwd: home,
-    ...(uid !== undefined && { uid }),
     // Do not inherit environment variables that would affect the program.
     env: { PATH: process.env.PATH, HOME: home, XDG_CACHE_HOME: join(bin, '..', '..', 'cache'), TZ: 'UTC', ...env },
   })

@@ -1,10 +1,11 @@
 import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { connect } from 'node:tls'
 import { expect, test } from 'vitest'
 import { restApiConfig } from '../src/index.ts'
 import { fakeApi, startServer } from './server-for-test.ts'
 
-const file = (name: string): string => new URL(`tls/${name}.pem`, import.meta.url).pathname
+const file = (name: string): string => join(import.meta.dirname, `tls/${name}.pem`)
 const OLD = { ssl_cert_file: file('cert'), ssl_key_file: file('key') }
 const RENEWED = { ssl_cert_file: file('renewed-cert'), ssl_key_file: file('renewed-key') }
 

@@ -12,8 +12,8 @@ import { fakeApi, portOf, startServer } from './server-for-test.ts'
 
 const LOOPBACK = '/ip4/127.0.0.1/tcp/0'
 const TLS = {
-  ssl_cert_file: new URL('tls/cert.pem', import.meta.url).pathname,
-  ssl_key_file: new URL('tls/key.pem', import.meta.url).pathname,
+  ssl_cert_file: join(import.meta.dirname, 'tls/cert.pem'),
+  ssl_key_file: join(import.meta.dirname, 'tls/key.pem'),
 }
 
 const temporaryFolder = (): string => {

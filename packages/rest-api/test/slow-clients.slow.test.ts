@@ -1,13 +1,14 @@
 import { once } from 'node:events'
 import { connect, createServer } from 'node:net'
+import { join } from 'node:path'
 import type { Duplex } from 'node:stream'
 import { connect as connectTls } from 'node:tls'
 import { expect, onTestFinished, test } from 'vitest'
 import { fakeApi, startServer } from './server-for-test.ts'
 
 const CERTIFICATE = {
-  ssl_cert_file: new URL('tls/cert.pem', import.meta.url).pathname,
-  ssl_key_file: new URL('tls/key.pem', import.meta.url).pathname,
+  ssl_cert_file: join(import.meta.dirname, 'tls/cert.pem'),
+  ssl_key_file: join(import.meta.dirname, 'tls/key.pem'),
 }
 const SECTION = { read_header_timeout: '0.2s' }
 

@@ -1,11 +1,11 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { chownSync, existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { chmodSync, existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { NEEDS_ROOT } from '../../testkit/src/index.ts'
+import { needsUnprivileged, UNPRIVILEGED } from '../../testkit/src/index.ts'
 import { holderOfFolder, lockFolder } from '../src/lock.ts'
 
 function temporaryFolder(): string {
@@ -14,7 +14,6 @@ function temporaryFolder(): string {
   return folder
 }
 
-const NOBODY = 65_534
 const SOURCE = JSON.stringify(join(import.meta.dirname, '..', 'src', 'lock.ts'))
 
 /** A script that takes the directory lock and holds it until its process is killed. */
@@ -24,15 +23,15 @@ await lockFolder(process.argv[1])
 process.stdout.write('locked')
 setInterval(() => {}, 1_000_000)`
 
-/** A script that takes the lock as a non-root user and prints the result. */
-const AS_NOBODY = `
+/** A script that tries to take the lock, and prints the result. */
+const TRY_LOCK = `
 const { lockFolder } = await import(${SOURCE})
-if (process.getuid() === 0) process.setuid(${NOBODY})
 process.stdout.write(await lockFolder(process.argv[1]).then(() => 'locked', String))`
 
-function run(program: string, folder: string) {
+function run(program: string, folder: string, enter: readonly string[] = []) {
   const args = ['--conditions=@cluster/source', '--input-type=module', '-e', program, folder]
-  const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] })
+  const [file = '', ...rest] = [...enter, process.execPath, ...args]
+  const child = spawn(file, rest, { stdio: ['ignore', 'pipe', 'inherit'] })
   onTestFinished(() => void child.kill('SIGKILL'))
   return child
 }
@@ -85,23 +84,25 @@ describe('the directory lock', () => {
     await expect(lockFolder(folder)).rejects.toThrow('it is not empty, so it is not a lock file')
   })
 
-  it('rejects a read-only file such as root leaves behind, which would not exclude other processes', async () => {
-    const folder = temporaryFolder()
-    writeFileSync(join(folder, 'cluster.lock'), '', { mode: 0o444 })
-    // Root can write to any file. So if the test runs as root, it gives the directory to the user `nobody` and takes
-    // the lock as that user.
-    if (process.getuid?.() === 0) chownSync(folder, NOBODY, NOBODY)
-    expect(await text(run(AS_NOBODY, folder).stdout)).toMatch(
-      /cluster\.lock: it is not writable by this user: remove the lock file/,
-    )
-  })
+  it(
+    'rejects a read-only file such as root leaves behind, which would not exclude other processes',
+    needsUnprivileged(),
+    async () => {
+      const folder = temporaryFolder()
+      writeFileSync(join(folder, 'cluster.lock'), '', { mode: 0o444 })
+      expect(await text(run(TRY_LOCK, folder, UNPRIVILEGED).stdout)).toMatch(
+        /cluster\.lock: it is not writable by this user: remove the lock file/,
+      )
+    },
+  )
 
-  it('names the holder of a lock file that this user cannot write', NEEDS_ROOT, async () => {
+  it('names the holder of a lock file that this user cannot write', needsUnprivileged(), async () => {
     const folder = temporaryFolder()
-    writeFileSync(join(folder, 'cluster.lock'), '', { mode: 0o444 })
-    chownSync(folder, NOBODY, NOBODY)
     const lock = await lockFolder(folder)
-    expect(await text(run(AS_NOBODY, folder).stdout)).toContain(`another process (${process.pid}) is already using`)
+    chmodSync(join(folder, 'cluster.lock'), 0o444)
+    expect(await text(run(TRY_LOCK, folder, UNPRIVILEGED).stdout)).toContain(
+      `another process (${process.pid}) is already using`,
+    )
     lock.release()
   })
 

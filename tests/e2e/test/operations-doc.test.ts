@@ -162,7 +162,7 @@ it('the commands in backup.md, troubleshooting.md and upgrading.md work and lose
 it('a peer backs up and migrates data in format 1', async () => {
   await using cluster = await TestCluster.create()
   const peer = await cluster.addPeer(NO_IPFS)
-  const archive = new URL('first-release.tar.gz', import.meta.url).pathname
+  const archive = join(import.meta.dirname, 'first-release.tar.gz')
   execFileSync('tar', ['-xzf', archive, '-C', peer.setup.folder])
   // Override the ports in the archived service.json, which may be in use on this machine.
   peer.start({ env: peer.initEnv })
