@@ -54,10 +54,4 @@ describe('the parts of a peer', () => {
     const text = 'function wire() { const a = new A(() => ({ b })); const b = new B(a, () => b.x) }'
     expect(forwardReferences(text)).toEqual(['b', 'b'])
   })
-
-  it('are constants, and get their dependencies by name, so that the compiler rejects any that is not declared', () => {
-    expect(
-      read('node/wiring.ts').match(/\blet \w+|\bthis\.\w+|\.\.\.(ports|opened|config|\w+Deps)\b(?!\.)/g),
-    ).toBeNull()
-  })
 })

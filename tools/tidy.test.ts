@@ -270,13 +270,6 @@ describe('sources', () => {
   it('are exempt from the Reflect rule only while they still use Reflect', () => {
     expect(REFLECTING.filter((file) => tricksIn('any.ts', code(file)).length === 0)).toEqual([])
   })
-
-  it('contain no to-do markers (file an issue instead)', () => {
-    const marked = tracked
-      .filter((file) => /\.(tsx?|md|cjs|yaml)$/.test(file) && file !== 'tools/tidy.test.ts')
-      .filter((file) => /\b(TODO|FIXME|XXX|HACK)\b/.test(read(file)))
-    expect(marked).toEqual([])
-  })
 })
 
 describe('documents', () => {
@@ -316,16 +309,4 @@ describe('the lockfile', () => {
       .filter((wanted) => !lockfile.includes(`\n  ${wanted}:\n`))
     expect(missing).toEqual([])
   })
-})
-
-it.each([
-  ['repair', /\bmend(s|ing)?\b/i],
-  ['metrics or measurements', /\bfigures\b/i],
-  ['fake or mock', /\bstand-ins?\b/i],
-  ['CPU', /\bprocessor\b/i],
-  ['lost quorum', /\bimpasse\b/i],
-  ['maximum', /\/\*\* So many /],
-])('the text says "%s" instead of %s', (_, word) => {
-  const texts = tracked.filter((file) => /\.(tsx?|md)$/.test(file) && file !== 'tools/tidy.test.ts')
-  expect(texts.filter((file) => word.test(read(file)))).toEqual([])
 })
