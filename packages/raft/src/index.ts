@@ -6,13 +6,16 @@
  * ```ts
  * import { MemoryState, RaftNode } from '@cluster/raft'
  *
- * const sum = new MemoryState(0, (total, [number]) => total + number)
- * const raft = new RaftNode({ stateMachine: sum }, { id: 'anna' })
+ * const counts = new MemoryState(new Map(), (map, command) => {
+ *   const word = new TextDecoder().decode(command)
+ *   return map.set(word, (map.get(word) ?? 0) + 1)
+ * })
+ * const raft = new RaftNode({ stateMachine: counts }, { id: 'anna' })
  * await raft.bootstrap({ servers: [{ id: 'anna', suffrage: 'voter' }] })
  * await raft.start()
  * await raft.whenLeading()
- * await raft.propose([Uint8Array.of(2), Uint8Array.of(3)])
- * console.log(sum.value) // 5
+ * await raft.propose([Buffer.from('red'), Buffer.from('red')])
+ * console.log(counts.value.get('red')) // 2
  * await raft.stop()
  * ```
  */

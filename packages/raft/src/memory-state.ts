@@ -1,9 +1,11 @@
 import type { Index } from './core/types.ts'
 import type { ApplyResult, Entry, SnapshotMeta, StateMachine } from './ports.ts'
+import { decodeState, encodeState } from './state-encoding.ts'
 
 /**
- * An in-memory state machine for a small, JSON-serializable state. `step` returns the state after a command, which is
- * also the result for the proposer. After a restart the state is rebuilt from the log.
+ * An in-memory state machine for a small state. `step` returns the state after a command, which is also the result for
+ * the proposer. After a restart the state is rebuilt from the last snapshot and the log. A snapshot keeps JSON values,
+ * Maps, Sets, Dates, bigints and bytes, but neither functions nor the class of any other object.
  */
 export class MemoryState<S> implements StateMachine {
   #value: S
@@ -36,7 +38,7 @@ export class MemoryState<S> implements StateMachine {
   }
 
   async snapshot() {
-    const bytes = new TextEncoder().encode(JSON.stringify(this.#value))
+    const bytes = encodeState(this.#value)
     return {
       read: async function* () {
         yield bytes
@@ -46,7 +48,7 @@ export class MemoryState<S> implements StateMachine {
   }
 
   async restore(meta: SnapshotMeta, data: AsyncIterable<Uint8Array>): Promise<void> {
-    this.#value = JSON.parse(Buffer.concat(await Array.fromAsync(data)).toString())
+    this.#value = decodeState(Buffer.concat(await Array.fromAsync(data)))
     this.#applied = meta.index
   }
 }
