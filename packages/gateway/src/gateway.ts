@@ -13,6 +13,7 @@ import { createRouter } from './routing.ts'
 import { type GatewayConfig, gatewaySection } from './section.ts'
 import { CORS_HEADERS, METHODS, type SendDeps, send } from './send.ts'
 import { Slots } from './slots.ts'
+import { completeSource, type Source } from './source.ts'
 
 /** A response that has ended, completely or not. */
 export interface ResponseRecord {
@@ -25,8 +26,9 @@ export interface ResponseRecord {
   readonly seconds: number
 }
 
-export interface GatewayDeps {
-  readonly source: GatewaySource
+export interface GatewayDeps<S extends Source = GatewaySource> {
+  /** Needs `get` or `open`, and uses `open` if it has both. Sites and the denylist are optional. */
+  readonly source: S
   /** Default: nothing is logged. */
   readonly logger?: Logger
   readonly clock?: Clock
@@ -106,7 +108,7 @@ function createHandler(deps: GatewayDeps & SendDeps, config: GatewayConfig) {
 
 /** Creates a gateway. It listens after `start`. If that throws (PORT_IN_USE, CONFIG_INVALID), no listener stays open. */
 export function createGateway(
-  deps: GatewayDeps,
+  deps: GatewayDeps<Source>,
   config: GatewayConfig = gatewaySection.parse({}),
   { folder = '.', section = 'gateway' }: GatewayOptions = {},
 ): HttpService {
@@ -114,7 +116,10 @@ export function createGateway(
   const plugin: FastifyPluginAsync = async (app) => {
     const ending = new AbortController()
     setMaxListeners(0, ending.signal)
-    const handle = createHandler({ ...deps, logger, clock, ended: ending.signal }, config)
+    const handle = createHandler(
+      { ...deps, source: completeSource(deps.source), logger, clock, ended: ending.signal },
+      config,
+    )
     app.addHook('preClose', async () => ending.abort())
     // A hook and not a route, because it answers every method, and before fastify would read a body.
     app.addHook('onRequest', ({ method, originalUrl }, reply) => {

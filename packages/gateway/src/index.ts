@@ -7,19 +7,18 @@
  * import { createGateway } from '@cluster/gateway'
  * import { gatewaySection } from '@cluster/gateway/section'
  *
- * const source = {
- *   // A real source looks up each CID. This one has only one block.
- *   open: async () => async () => Buffer.from('hello\n'),
- *   resolveSite: async () => undefined,
- *   denylist: async () => ({ isEmpty: true, blocks: () => false, blocksBelow: () => false }),
- * }
- * const gateway = createGateway({ source }, gatewaySection.parse({ http_listen_multiaddress: '/ip4/127.0.0.1/tcp/0' }))
+ * const hello = 'bafkreicysg23kiwv34eg2d7qweipxwosdo2py4ldv42nbauguluen5v6am'
+ * const missing = 'bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy'
+ * const blocks = new Map([[hello, Buffer.from('hello\n')]])
+ *
+ * const config = gatewaySection.parse({ http_listen_multiaddress: '/ip4/127.0.0.1/tcp/0' })
+ * const gateway = createGateway({ source: { get: async (cid) => blocks.get(cid) } }, config)
  * await gateway.start()
  *
- * const port = gateway.addresses[0]?.split('/').at(-1)
- * const cid = 'bafkreicysg23kiwv34eg2d7qweipxwosdo2py4ldv42nbauguluen5v6am'
- * const response = await fetch(`http://127.0.0.1:${port}/ipfs/${cid}`)
+ * const url = `http://127.0.0.1:${gateway.addresses[0]?.split('/').at(-1)}/ipfs`
+ * const response = await fetch(`${url}/${hello}`)
  * console.log((await response.text()).trim()) // hello
+ * console.log((await fetch(`${url}/${missing}`)).status) // 404
  * await gateway.stop()
  * ```
  */

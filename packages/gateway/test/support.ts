@@ -10,6 +10,7 @@ import { onTestFinished } from 'vitest'
 import type * as z from 'zod'
 import { createGateway, type GatewayDeps } from '../src/index.ts'
 import { gatewaySection } from '../src/section.ts'
+import type { Source } from '../src/source.ts'
 
 /** A source in memory, with methods that build DAGs in it. */
 export class MemorySource implements GatewaySource {
@@ -78,7 +79,7 @@ export class MemorySource implements GatewaySource {
 
 export async function startGateway(
   config: z.input<typeof gatewaySection> = {},
-  deps: Omit<GatewayDeps, 'source'> = {},
+  deps: Partial<GatewayDeps<Source>> = {},
 ) {
   const source = new MemorySource()
   const listen = { http_listen_multiaddress: '/ip4/127.0.0.1/tcp/0', domains: ['example.net', 'localhost'] }

@@ -1,0 +1,47 @@
+import {
+  type AbortOptions,
+  type BlockReader,
+  type CidText,
+  ClusterError,
+  type Denylist,
+  type GatewaySource,
+} from '@cluster/interface'
+import { isIdentity, parseCid } from '@cluster/interface/forms'
+
+/** Blocks that a gateway may serve to anyone, such as a `Map` from CIDs to bytes. */
+interface BlockLookup {
+  /** Returns undefined for a missing block. The gateway does not check the bytes against the CID. */
+  get(cid: CidText, options?: AbortOptions): Uint8Array | undefined | Promise<Uint8Array | undefined>
+}
+
+export type Source = (BlockLookup | Pick<GatewaySource, 'open'>) & Partial<Omit<GatewaySource, 'open'>>
+
+const NO_TAKEDOWNS: Denylist = { isEmpty: true, blocks: () => false, blocksBelow: () => false }
+/** The start of every CIDv1 that has a CIDv0: dag-pb with 32 bytes of SHA-256. */
+const HAS_V0 = /^bafybei[a-h]/
+
+/** A subdomain names the CIDv1 of a block that may be stored under its CIDv0. */
+function versionsOf(text: CidText): ReadonlySet<CidText> {
+  const cid = parseCid(text).toV1()
+  return new Set([text, `${cid}`, ...(HAS_V0.test(`${cid}`) ? [`${cid.toV0()}`] : [])])
+}
+
+async function openBlocks(blocks: BlockLookup, root: CidText, options?: AbortOptions): Promise<BlockReader> {
+  const read: BlockReader = async (cid, call) => {
+    for (const version of versionsOf(cid)) {
+      const bytes = await blocks.get(version, call)
+      if (bytes !== undefined) return bytes
+    }
+    throw new ClusterError('CONTENT_NOT_FOUND', { cid })
+  }
+  // An inline block is served without a read, so a link could otherwise put any page on this domain.
+  if (isIdentity(parseCid(root))) await read(root, options)
+  return read
+}
+
+/** Fills in what a source lacks. */
+export const completeSource = (source: Source): GatewaySource => ({
+  open: (root, options) => ('open' in source ? source.open(root, options) : openBlocks(source, root, options)),
+  resolveSite: async (address, options) => source.resolveSite?.(address, options),
+  denylist: async (options) => (source.denylist === undefined ? NO_TAKEDOWNS : source.denylist(options)),
+})
