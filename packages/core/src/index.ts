@@ -4,15 +4,17 @@
  *
  * @example
  * ```ts
+ * import { text } from 'node:stream/consumers'
  * import { createPeer } from '@cluster/core'
- * import { pinOf } from '@cluster/interface'
  * import { EmbeddedConnector, embeddedConfig } from '@cluster/ipfs-connector/embedded'
  *
- * const config = embeddedConfig.parse({ folder: process.env.FOLDER, listen_multiaddresses: ['/ip4/127.0.0.1/tcp/0'] })
- * const ipfs = new EmbeddedConnector({ config })
- * const { cluster, stop } = await createPeer({ ipfs })
- * await cluster.pin(pinOf('bafkqabtimvwgy3yk', { name: 'greeting' }))
- * console.log((await cluster.pinGet('bafkqabtimvwgy3yk')).name) // greeting
+ * const config = embeddedConfig.parse({ folder: 'ipfs', listen_multiaddress: ['/ip4/127.0.0.1/tcp/0'] })
+ * const { cluster, stop } = await createPeer({ ipfs: new EmbeddedConnector({ config }) })
+ *
+ * for await (const { cid } of cluster.add({ path: 'hello.txt', content: 'hello' }, { name: 'greeting' })) {
+ *   const file = await cluster.fileAt(`/ipfs/${cid}`)
+ *   console.log(await text(file.read())) // hello
+ * }
  * await stop()
  * ```
  */

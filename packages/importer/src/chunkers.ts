@@ -27,7 +27,6 @@ const refuse = (why: string): never => {
  * messages.
  */
 export function parseChunker(text: string): Chunker {
-  if (text === '' || text === 'default') return fixedSize(DEFAULT_SIZE)
   const [name, ...parameters] = text.split('-')
   if (name === 'size') return rejectingTinyChunks(text, fixedSize(sizeOf(parameters)))
   if (name === 'buzhash') return buzhash

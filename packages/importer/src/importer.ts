@@ -1,4 +1,4 @@
-import { type AddOptions, type AddSource, type CidText, ClusterError } from '@cluster/interface'
+import { type AddOptions, type AddSource, addOptionsOf, type CidText, ClusterError } from '@cluster/interface'
 import { cidFromBytes } from '@cluster/interface/forms'
 import { parseChunker } from './chunkers.ts'
 import { hasherNamed } from './hashers.ts'
@@ -38,7 +38,8 @@ const refuse = (why: string): never => {
 }
 
 /** Returns a function that builds the same UnixFS DAGs as `ipfs add`. Throws BAD_REQUEST for invalid options. */
-export function createImporter(options: ImportOptions): Importer {
+export function createImporter(given: Partial<ImportOptions> = {}): Importer {
+  const options = addOptionsOf(given)
   const { cidVersion, maxFileLinks: links } = options
   if (links !== undefined && !(Number.isInteger(links) && links >= 2 && links <= FILE_LINKS_MAX))
     refuse(`max-file-links is ${links}: it must be between 2 and ${FILE_LINKS_MAX}`)

@@ -6,15 +6,7 @@
  * import { Readable } from 'node:stream'
  * import { createImporter } from '@cluster/importer'
  *
- * const importFiles = createImporter({
- *   chunker: 'size-262144',
- *   layout: 'balanced',
- *   cidVersion: 0,
- *   hashFunction: 'sha2-256',
- *   rawLeaves: false,
- *   wrap: false,
- *   progress: false,
- * })
+ * const importFiles = createImporter()
  * const content = Readable.from([Buffer.from('hello\n')])
  * const sources = Readable.from([{ type: 'file', path: 'hello.txt', content }])
  *

@@ -35,8 +35,8 @@ const VARIANTS: [string, Partial<ImportOptions>, string[]][] = [
   ['trickle', { layout: 'trickle' }, ['--trickle']],
   ['raw leaves', { rawLeaves: true }, ['--raw-leaves']],
   ['trickle, raw leaves', { layout: 'trickle', rawLeaves: true }, ['--trickle', '--raw-leaves']],
-  ['cid version 1', { cidVersion: 1, rawLeaves: true }, ['--cid-version=1']],
-  ['cid version 1 without raw leaves', { cidVersion: 1 }, ['--cid-version=1', '--raw-leaves=false']],
+  ['cid version 1', { cidVersion: 1 }, ['--cid-version=1']],
+  ['cid version 1 without raw leaves', { cidVersion: 1, rawLeaves: false }, ['--cid-version=1', '--raw-leaves=false']],
   ['small chunks', { chunker: 'size-1000' }, ['--chunker=size-1000']],
   ['small chunks, trickle', { chunker: 'size-1000', layout: 'trickle' }, ['--chunker=size-1000', '--trickle']],
   ['tiny chunks, three levels', { chunker: 'size-50' }, ['--chunker=size-50']],
@@ -62,18 +62,8 @@ const LEAVES: [string, Partial<ImportOptions>, string[]][] = [
   ['another hash function', { cidVersion: 1, rawLeaves: true, hashFunction: 'sha2-512' }, ['--hash=sha2-512']],
 ]
 
-const DEFAULTS: ImportOptions = {
-  wrap: false,
-  progress: false,
-  layout: 'balanced',
-  chunker: 'size-262144',
-  rawLeaves: false,
-  hashFunction: 'sha2-256',
-  cidVersion: 0,
-}
-
 const rootOf = async (options: Partial<ImportOptions>, sources: readonly AddSource[]): Promise<string> => {
-  const importFiles = createImporter({ ...DEFAULTS, ...options })
+  const importFiles = createImporter(options)
   const roots = await importFiles(upload(...sources), { put: async () => {}, emit: async () => {} })
   return String(roots.at(-1)?.cid)
 }

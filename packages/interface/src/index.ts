@@ -42,6 +42,8 @@ export {
   type Usage,
   type WantedPin,
 } from './accounts.ts'
+export { type AddContent, type AddEntry, type AddInput, addSourcesOf } from './add-input.ts'
+export { addOptionsOf, type PartialAddOptions } from './add-options.ts'
 export { addressTypoHint, isLoopback } from './address-text.ts'
 export type { AdminApi, DrainOptions } from './admin.ts'
 export { asAdopted, isAdopted } from './adopted-pin.ts'

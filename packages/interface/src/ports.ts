@@ -510,6 +510,7 @@ export interface ClusterApi extends AdminApi, OperatorApi, ReplicaApi, HistoryAp
   recover(cid: CidText, options?: { local?: boolean } & AbortOptions): Promise<GlobalPinInfo>
   recoverAll(options?: { local?: boolean } & AbortOptions): AsyncIterable<readonly GlobalPinInfo[]>
 
+  /** An implementation receives complete arguments. `addSourcesOf` and `addOptionsOf` make them from ordinary ones. */
   add(sources: AsyncIterable<AddSource>, addOptions: AddOptions, options?: ChangeOptions): AsyncIterable<AddedOutput>
   addCar(car: AsyncIterable<Uint8Array>, addOptions: AddOptions, options?: ChangeOptions): AsyncIterable<AddedOutput>
   /** The CIDs of those blocks, out of at most 1,024, that an incremental upload has to send. */

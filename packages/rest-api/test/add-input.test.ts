@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream'
+import type { AddContent, AddInput } from '@cluster/interface'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import type { AddContent, AddInput } from '../src/client/add-input.ts'
 import { createFetchTransport } from '../src/client/fetch-transport.ts'
 import { createClient } from '../src/client/index.ts'
 import { fakeApi, startServer } from './server-for-test.ts'

@@ -3,12 +3,12 @@ import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import {
-  type AddOptions,
+  addOptionsOf,
+  addSourcesOf,
   type CidText,
   type Clock,
   type ClusterApi,
   ClusterError,
-  defaultPinOptions,
   errorText,
   type Logger,
   nanosOf,
@@ -154,20 +154,11 @@ async function saveNow(deps: BackupDeps, signal: AbortSignal): Promise<void> {
 /** Pins a backup file in the cluster. The pin expires at the time when backup rotation is due to delete the file. */
 async function pinFile({ cluster, settings, clock }: BackupDeps, file: string, signal: AbortSignal): Promise<CidText> {
   const { intervalMs, keep } = settings
-  const options: AddOptions = {
-    ...defaultPinOptions(),
-    name: basename(file),
-    expireAt: nanosOf(Math.ceil(clock.now() + keep * intervalMs)),
-    ...{ local: false, recursive: false, hidden: false, wrap: false, shard: false, noPin: false, noCopy: false },
-    ...{ streamChannels: true, progress: false, format: 'unixfs', layout: 'balanced', chunker: 'size-262144' },
-    ...{ rawLeaves: true, hashFunction: 'sha2-256', cidVersion: 1 },
-  }
-  const source = { type: 'file', path: basename(file), content: createReadStream(file) } as const
+  const name = basename(file)
+  const options = addOptionsOf({ name, expireAt: nanosOf(Math.ceil(clock.now() + keep * intervalMs)), cidVersion: 1 })
+  const sources = addSourcesOf({ path: name, content: createReadStream(file) })
   let root: CidText | undefined
-  const sources = async function* () {
-    yield source
-  }
-  for await (const { cid } of cluster.add(sources(), options, { signal })) root = cid ?? root
+  for await (const { cid } of cluster.add(sources, options, { signal })) root = cid ?? root
   if (root === undefined) throw new ClusterError('INTERNAL', { why: `adding ${file} to IPFS returned no CID` })
   return root
 }

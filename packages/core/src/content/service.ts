@@ -1,6 +1,7 @@
 import type {
   AbortOptions,
   AddedOutput,
+  AddInput,
   AddOptions,
   AddSource,
   BlockRef,
@@ -9,6 +10,7 @@ import type {
   ContentEntry,
   ContentFile,
   GcProgress,
+  PartialAddOptions,
   PinsetCheck,
   RepoGc,
   RepoStat,
@@ -21,15 +23,15 @@ import { assertWritable } from '../common/consensus.ts'
 import { isAnyCollectable } from '../retention/index.ts'
 import type { LocalOption } from '../rpc/remote-peers.ts'
 import { add, addCar, type UploadOptions } from './adder/add.ts'
-import type { AddDeps } from './adder/deps.ts'
 import { addBlocks } from './adder/incremental.ts'
+import { addInput, type InputDeps } from './adder/input.ts'
 import { missingBlocks } from './adder/missing-blocks.ts'
 import { collectGarbage, collectLocalGarbage, collectWithProgress, type GcDeps } from './gc.ts'
 import { type RepoStatDeps, totalRepoStat } from './repo-stat.ts'
 import type { Scrubber } from './scrub/scrubber.ts'
 import { type VerifyDeps, verifyAll, verifyHere } from './verify.ts'
 
-export type ContentDeps = AddDeps &
+export type ContentDeps = InputDeps &
   GcDeps &
   VerifyDeps &
   RepoStatDeps & { readonly capacity: Pick<Capacity, 'forDownload'>; readonly scrubber: Pick<Scrubber, 'lost'> }
@@ -40,6 +42,10 @@ export class ContentService {
 
   constructor(deps: ContentDeps) {
     this.#deps = deps
+  }
+
+  addInput(input: AddInput, addOptions?: PartialAddOptions, options?: UploadOptions): AsyncIterable<AddedOutput> {
+    return addInput(this.#deps, input, addOptions, options)
   }
 
   add(sources: AsyncIterable<AddSource>, addOptions: AddOptions, options?: UploadOptions): AsyncIterable<AddedOutput> {

@@ -4,8 +4,8 @@ import type {
   AccountsApi,
   AccountView,
   AddedOutput,
+  AddInput,
   AddOptions,
-  AddSource,
   Alert,
   Bandwidth,
   BlockRef,
@@ -31,6 +31,7 @@ import type {
   Moves,
   NamedPeer,
   NewInvitation,
+  PartialAddOptions,
   PeerAdminState,
   PeerCheck,
   PeerDrain,
@@ -328,12 +329,18 @@ export class Cluster implements ClusterApi, Startable {
     return this.#services.content.verify(options)
   }
 
-  add(sources: AsyncIterable<AddSource>, addOptions: AddOptions, options?: ChangeOptions): AsyncIterable<AddedOutput> {
-    return this.#services.content.add(sources, addOptions, options)
+  /** Takes the input and options of the REST client's `add`. Nothing happens until the result is iterated. */
+  add(input: AddInput, addOptions?: PartialAddOptions, options?: ChangeOptions): AsyncIterable<AddedOutput> {
+    return this.#services.content.addInput(input, addOptions, options)
   }
 
-  addCar(car: AsyncIterable<Uint8Array>, addOptions: AddOptions, options?: ChangeOptions): AsyncIterable<AddedOutput> {
-    return this.#services.content.addCar(car, addOptions, options)
+  /** The blocks are views of the chunks of `car`, which must therefore not reuse a buffer. */
+  addCar(
+    car: AsyncIterable<Uint8Array>,
+    addOptions?: PartialAddOptions,
+    options?: ChangeOptions,
+  ): AsyncIterable<AddedOutput> {
+    return this.#services.content.addInput({ content: car }, { ...addOptions, format: 'car' }, options)
   }
 
   missingBlocks(blocks: readonly BlockRef[], options?: AbortOptions): Promise<readonly CidText[]> {

@@ -1,24 +1,6 @@
-import { type AddedOutput, type AddOptions, type AddSource, defaultPinOptions } from '@cluster/interface'
+import type { AddedOutput, AddSource } from '@cluster/interface'
 
-export const addOptions = (options: Partial<AddOptions> = {}): AddOptions => ({
-  ...defaultPinOptions(),
-  local: false,
-  recursive: false,
-  hidden: false,
-  wrap: false,
-  shard: false,
-  noPin: false,
-  streamChannels: true,
-  progress: false,
-  format: 'unixfs',
-  layout: 'balanced',
-  chunker: 'size-262144',
-  rawLeaves: false,
-  hashFunction: 'sha2-256',
-  cidVersion: 0,
-  noCopy: false,
-  ...options,
-})
+export { addOptionsOf as addOptions } from '@cluster/interface'
 
 /** Streams bytes in pieces that are not aligned with chunk boundaries. */
 export async function* pieces(data: Uint8Array, size = 65_537): AsyncIterable<Uint8Array> {

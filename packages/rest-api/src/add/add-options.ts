@@ -1,35 +1,34 @@
-import { type AddOptions, type Clock, ClusterError, DEFAULT_SHARD_SIZE } from '@cluster/interface'
+import { type AddOptions, addOptionsOf, type Clock, ClusterError } from '@cluster/interface'
 import { booleanIn } from '../http/booleans.ts'
 import type { KnownPeers } from '../http/peer-parameters.ts'
 import { parsePinOptions } from '../http/pin-options.ts'
 import type { Query } from '../http/query.ts'
 
-const DEFAULT_CHUNKER = 'size-262144'
-
 const invalid = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
-const choiceOf = <T extends string>(query: Query, name: string, choices: readonly [T, T]): T => {
+const choiceOf = <T extends string>(query: Query, name: string, choices: readonly [T, T]): T | undefined => {
   const text = query.get(name)
-  if (!text) return choices[0]
+  if (!text) return undefined
   const choice = choices.find((known) => known === text)
   if (choice === undefined)
     throw invalid(`${name} parameter is invalid: ${JSON.stringify(text)} is neither ${choices.join(' nor ')}`)
   return choice
 }
 
-const versionOf = (query: Query): number => {
-  const text = query.get('cid-version') || '0'
+const versionOf = (query: Query): number | undefined => {
+  const text = query.get('cid-version')
+  if (!text) return undefined
   if (!/^[+-]?\d{1,10}$/.test(text))
     throw invalid(`parameter cid-version invalid: ${JSON.stringify(text)} is neither 0 nor 1`)
   return Number(text)
 }
 
 /** As in Kubo, 0 selects the default. */
-const maxFileLinksOf = (query: Query): number | undefined => {
+const maxFileLinksOf = (query: Query): number => {
   const text = query.get('max-file-links') || '0'
   if (!/^\d{1,10}$/.test(text))
     throw invalid(`parameter max-file-links invalid: ${JSON.stringify(text)} is not a whole number`)
-  return Number(text) || undefined
+  return Number(text)
 }
 
 /**
@@ -48,9 +47,10 @@ export interface ParsedAdd {
   readonly lateError: ClusterError | undefined
 }
 
-const lateErrorOf = (version: number, options: AddOptions): ClusterError | undefined => {
+const lateErrorOf = (version: number | undefined, options: AddOptions): ClusterError | undefined => {
   const late = (why: string) => new ClusterError('BAD_REQUEST', { why })
-  if (version !== options.cidVersion) return late(`bad CID Version: unknown CID version: ${version}: must be 0 or 1`)
+  if (version !== undefined && version !== options.cidVersion)
+    return late(`bad CID Version: unknown CID version: ${version}: must be 0 or 1`)
   if (options.format === 'car' && options.wrap) return late('cannot wrap a CAR file upload')
   return undefined
 }
@@ -62,38 +62,29 @@ const lateErrorOf = (version: number, options: AddOptions): ClusterError | undef
 export const parseAddOptions = (query: Query, clock: Clock, peers?: KnownPeers): ParsedAdd => {
   const format = choiceOf(query, 'format', ['unixfs', 'car'])
   const layout = choiceOf(query, 'layout', ['balanced', 'trickle'])
-  const is = (name: string, fallback = false) => booleanIn(query, name) ?? fallback
+  const is = (name: string) => booleanIn(query, name)
   const version = versionOf(query)
-  const pinOptions = parsePinOptions(query, clock, peers)
-  const shard = is('shard')
-  const chunker = query.get('chunker') || 'default'
-  const options: AddOptions = {
-    ...pinOptions,
-    // An add always makes a new, recursive pin.
-    mode: 'recursive',
-    pinUpdate: undefined,
-    shardSize: shard && pinOptions.shardSize === 0n ? DEFAULT_SHARD_SIZE : pinOptions.shardSize,
+  const options = addOptionsOf({
+    ...parsePinOptions(query, clock, peers),
+    shard: is('shard'),
     local: is('local'),
     recursive: is('recursive'),
     hidden: is('hidden'),
     wrap: is('wrap-with-directory'),
-    shard,
     noPin: is('no-pin'),
-    streamChannels: is('stream-channels', true),
+    streamChannels: is('stream-channels'),
     progress: is('progress'),
     format,
     layout,
-    chunker: chunker === 'default' ? DEFAULT_CHUNKER : chunker,
-    rawLeaves: is('raw-leaves', version > 0),
-    hashFunction: (query.get('hash') || 'sha2-256').toLowerCase(),
-    cidVersion: version === 1 ? 1 : 0,
+    chunker: query.get('chunker'),
+    rawLeaves: is('raw-leaves'),
+    hashFunction: query.get('hash'),
+    cidVersion: version === 0 || version === 1 ? version : undefined,
     noCopy: is('nocopy'),
     maxFileLinks: maxFileLinksOf(query),
-    hamtSizeEstimation: query.get('hamt-size-estimation')
-      ? choiceOf(query, 'hamt-size-estimation', ['links', 'block'] as const)
-      : undefined,
+    hamtSizeEstimation: choiceOf(query, 'hamt-size-estimation', ['links', 'block'] as const),
     sizeHint: sizeHintOf(query.get('size-hint')),
     keepExisting: is('keep-existing') || undefined,
-  }
+  })
   return { options, lateError: lateErrorOf(version, options) }
 }

@@ -1,8 +1,7 @@
 /* Exports shared by the Node and browser entry points. */
-export { PinType } from '@cluster/interface'
+export { type AddContent, type AddEntry, type AddInput, PinType } from '@cluster/interface'
 export type { BulkPathChange } from '../contract/bulk-json.ts'
 export type { WhoAmI } from '../contract/routes/accounts.ts'
-export type { AddContent, AddEntry, AddInput } from './add-input.ts'
 export type { BulkResult } from './bulk-calls.ts'
 export type { CatOptions, DownloadOptions } from './content-calls.ts'
 export type { CallOptions, ReadOptions } from './exchange.ts'

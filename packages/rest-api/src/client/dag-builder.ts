@@ -1,4 +1,4 @@
-import { createImporter, type ImportOptions, type ImportSink, importCar } from '@cluster/importer'
+import { createImporter, type ImportSink, importCar } from '@cluster/importer'
 import {
   type AddOptions,
   type AddSource,
@@ -14,19 +14,6 @@ import { SYMLINK_BYTES_MAX } from '../contract/routes/content.ts'
 export type DagBuilder = (sources: AsyncIterable<AddSource>, sink: ImportSink) => Promise<readonly CidText[]>
 
 const badRequest = (why: string) => new ClusterError('BAD_REQUEST', { why })
-
-/** Applies the defaults of `POST /add`. */
-const importOptionsOf = (options: Partial<AddOptions>): ImportOptions => ({
-  wrap: options.wrap ?? false,
-  progress: options.progress ?? false,
-  layout: options.layout ?? 'balanced',
-  chunker: options.chunker ?? 'default',
-  cidVersion: options.cidVersion ?? 0,
-  rawLeaves: options.rawLeaves ?? options.cidVersion === 1,
-  hashFunction: options.hashFunction || 'sha2-256',
-  maxFileLinks: options.maxFileLinks || undefined,
-  hamtSizeEstimation: options.hamtSizeEstimation,
-})
 
 /** Yields the sources as a peer would read them from a multipart body. */
 async function* asReceived(sources: AsyncIterable<AddSource>): AsyncIterable<AddSource> {
@@ -56,7 +43,7 @@ const buildFromCar: DagBuilder = async (sources, { put, emit }) => {
 export function dagBuilderFor(options: Partial<AddOptions>): DagBuilder | undefined {
   if (options.format === 'car') return buildFromCar
   try {
-    const importFiles = createImporter(importOptionsOf(options))
+    const importFiles = createImporter(options)
     return async (sources, sink) => (await importFiles(asReceived(sources), sink)).map(({ cid }) => cid)
   } catch {
     // The peer's response to a plain upload says what is wrong. A later release may even accept the options.

@@ -1,5 +1,6 @@
 import type {
   AddedOutput,
+  AddInput,
   AddOptions,
   CidText,
   ClusterOverview,
@@ -23,12 +24,11 @@ import type {
   UnixNanos,
   VerifyOptions,
 } from '@cluster/interface'
-import { formatTime } from '@cluster/interface'
+import { addSourcesOf, formatTime } from '@cluster/interface'
 import { ACCOUNT_HEADER } from '../contract/access.ts'
 import { formatTypeFilter } from '../contract/pin-json.ts'
 import { formatStatusFilter } from '../contract/status-json.ts'
 import { type AccountCalls, accountCalls } from './account-calls.ts'
-import { type AddInput, sourcesOf } from './add-input.ts'
 import { type AdminCalls, adminCalls } from './admin-calls.ts'
 import { AllocationNames } from './allocation-names.ts'
 import { type BulkCalls, bulkCalls } from './bulk-calls.ts'
@@ -306,7 +306,7 @@ export function clientWith(uploader: Uploader, options: ClientOptions): FullRest
     ...historyCalls(calls),
     ...contentCalls(exchange),
     peerAdd: (peer, o) => exchange.one('peerAdd', { ...o, body: JSON.stringify({ peer_id: peer }) }),
-    add: (input, add = {}, o) => upload(sourcesOf(input, add), add, o),
+    add: (input, add = {}, o) => upload(addSourcesOf(input, add), add, o),
     addCar: (content, add = {}, { fileName = add.name || 'archive.car', ...o } = {}) =>
       upload([{ type: 'file', path: fileName, content }], { ...add, format: 'car' }, o),
     allocations: (filter, o = {}) =>

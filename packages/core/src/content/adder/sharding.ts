@@ -5,7 +5,6 @@ import {
   type Block,
   type CidText,
   ClusterError,
-  DEFAULT_SHARD_SIZE,
   type PeerId,
   type Pin,
   PinType,
@@ -61,7 +60,7 @@ export class Sharder {
   constructor(deps: ShardDeps) {
     this.#deps = deps
     this.#pins = deps.deps.pins.beginSharded()
-    this.#limit = deps.addOptions.shardSize > 0n ? deps.addOptions.shardSize : DEFAULT_SHARD_SIZE
+    this.#limit = deps.addOptions.shardSize
   }
 
   /** The peers that get the current shard. */

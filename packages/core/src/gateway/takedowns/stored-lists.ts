@@ -4,17 +4,20 @@
  */
 
 import { linksOf } from '@cluster/connector-kit'
-import { type AbortOptions, type AddOptions, type BlockReader, defaultPinOptions } from '@cluster/interface'
+import { type AbortOptions, type AddOptions, addOptionsOf, type BlockReader } from '@cluster/interface'
 import type { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import type { GatewayRecord } from '../records.ts'
 
-export const listAddOptions = (sizeHint: number): AddOptions => ({
-  ...{ ...defaultPinOptions(), replicationFactorMin: -1, replicationFactorMax: -1, sizeHint },
-  ...{ local: false, recursive: false, hidden: false, wrap: true, shard: false, noPin: false, noCopy: false },
-  ...{ streamChannels: true, progress: false, format: 'unixfs', layout: 'balanced', chunker: 'size-1048576' },
-  ...{ rawLeaves: true, hashFunction: 'sha2-256', cidVersion: 1 },
-})
+export const listAddOptions = (sizeHint: number): AddOptions =>
+  addOptionsOf({
+    replicationFactorMin: -1,
+    replicationFactorMax: -1,
+    sizeHint,
+    wrap: true,
+    chunker: 'size-1048576',
+    cidVersion: 1,
+  })
 
 /** Yields the bytes of the list, which are the raw leaves of its DAG. */
 export async function* readList(read: BlockReader, cid: CID, options: AbortOptions): AsyncGenerator<Uint8Array> {

@@ -35,6 +35,42 @@ const DIR_LINES = [
   ['d', 'QmXRx288cTEthwZry394mGLueX8tz4ZceJUr1Gv8z44JiJ', 189n],
 ]
 
+describe("an add with the REST client's arguments", () => {
+  it('takes text, bytes and Blobs, and needs no options', async () => {
+    const files = [
+      { path: 'd/a.txt', content: 'golden dir a\n' },
+      { path: 'd/sub/b.txt', content: new Blob(['golden dir b\n']) },
+    ]
+    expect(said(await collect(world.first.cluster.add(files)))).toEqual(DIR_LINES)
+    expect(await collect(world.first.cluster.add(Buffer.from('golden dir a\n')))).toMatchObject([{ size: 21n }])
+  })
+
+  it('has raw leaves with CIDv1, and the default for an undefined option', async () => {
+    const cid = 'bafkreicysg23kiwv34eg2d7qweipxwosdo2py4ldv42nbauguluen5v6am'
+    await collect(world.first.cluster.add('hello\n', { cidVersion: 1, name: 'greeting', metadata: undefined }))
+    expect(await world.first.cluster.pinGet(cid)).toMatchObject({ name: 'greeting', metadata: {} })
+  })
+
+  it('allocates to a peer by its name', async () => {
+    const { cluster } = world.first
+    const { id, peername = '' } = cluster.peerNames().at(-1) ?? {}
+    const to = (name: string) => collect(cluster.add('text', { ...factors(1), userAllocations: [name] }))
+    expect(await to(peername)).toMatchObject([{ allocations: [id] }])
+    await expect(to('nobody')).rejects.toThrow('no peer has the name')
+  })
+
+  it('imports a CAR file', async () => {
+    const { cluster } = world.first
+    const cid = (await add({}, hello()))[0]?.cid
+    const dag = await cluster.dagAt(`/ipfs/${cid}`)
+    const outputs = await collect(cluster.add({ path: 'a.car', content: dag.car() }, { format: 'car' }))
+    expect(outputs).toMatchObject([{ name: 'a.car', cid }])
+    expect(await collect(cluster.addCar(dag.car()))).toMatchObject([{ cid }])
+    await expect(collect(cluster.add({ path: 'd' }, { format: 'car' }))).rejects.toThrow('not of type file')
+    await expect(collect(cluster.add([], { format: 'car' }))).rejects.toThrow('no files')
+  })
+})
+
 describe('the output of an add', () => {
   it("has Kubo's CID for a name that is not UTF-8", async () => {
     const outputs = await add({}, file('old/caf\udce9.txt', 'a\n'), file('old/ok', 'b\n'))

@@ -1,4 +1,5 @@
-import type { AddOptions, AddSource } from '@cluster/interface'
+import type { PartialAddOptions } from './add-options.ts'
+import type { AddSource } from './ports.ts'
 
 /** Text is encoded as UTF-8. */
 type Chunk = string | ArrayBuffer | ArrayBufferView
@@ -127,7 +128,7 @@ function splitDirectoryGuard(): (source: AddSource) => void {
 }
 
 /** Normalizes the input of `add` while it is uploaded. Throws TypeError at the first invalid entry or chunk. */
-export async function* sourcesOf(input: AddInput, { wrap }: Partial<AddOptions> = {}): AsyncIterable<AddSource> {
+export async function* addSourcesOf(input: AddInput, { wrap }: PartialAddOptions = {}): AsyncIterable<AddSource> {
   const byteStream = () => invalid('a bare stream of bytes', 'pass { path, content: stream }')
   if (isObject(input) && 'readableObjectMode' in input && !input.readableObjectMode) throw byteStream()
   const items = itemsOf(input)
