@@ -39,8 +39,8 @@ const turbo = (...tasks: readonly string[]) => run('turbo', 'run', ...tasks, '--
 
 if (command === 'test') {
   await stage('lint', () => run('biome', 'check', '.'))
-  await stage('build and types', () => turbo('build', 'typecheck'))
-  await stage('types of the tools', () => run('tsc', '-p', 'tsconfig.json'))
+  await stage('build', () => turbo('build'))
+  await stage('types', () => run('pnpm', 'typecheck'))
 } else {
   // After `pnpm test`, Turborepo has the build in its cache.
   await stage('build', () => turbo('build'))
