@@ -4,7 +4,7 @@ case $npm_execpath in
   *)
     # npx would run a `programs` directory that npm has left here, instead of this build.
     rm -rf programs
-    exec turbo run build --output-logs=errors-only
+    exec sh tools/build/build.sh
     ;;
 esac
 

@@ -41,7 +41,7 @@ if (platforms.length < values.platform.length) {
 installNodes(platforms)
 const folder = resolve(values.folder)
 await mkdir(folder, { recursive: true })
-execFileSync('turbo', ['run', 'build', '--output-logs=errors-only'], { cwd: ROOT, stdio: 'inherit' })
+execFileSync('sh', ['tools/build/build.sh'], { cwd: ROOT, stdio: 'inherit' })
 // Build the type declarations for plugin authors. The regular build omits them, because they take longer than the rest
 // of the build.
 for (const name of ['ctl', 'service'])
