@@ -1,7 +1,5 @@
-import type { Session } from '../../apps/ctl/src/plugin.ts'
 import type { LeaderService, PeerMethods } from '../../packages/core/src/index.ts'
 import type { PeerProgress, RaftStatus } from '../../packages/raft/src/index.ts'
-import type { RestClient } from '../../packages/rest-api/src/client/index.ts'
 import type { Route } from '../../packages/rest-api/src/contract/index.ts'
 import type { Handlers } from '../../packages/rpc/src/index.ts'
 
@@ -11,7 +9,6 @@ type RequiredKeys<T> = { [K in keyof T]-?: Partial<Pick<T, K>> extends Pick<T, K
 type RequiresOnly<_Required extends Released, Released> = true
 
 export type Implementations = [
-  RequiresOnly<RequiredKeys<Session>, 'client' | 'out'>,
   RequiresOnly<RequiredKeys<LeaderService>, 'addPeer' | 'logPin' | 'logUnpin' | 'readIndex' | 'rmPeer'>,
   RequiresOnly<RequiredKeys<PeerProgress>, 'id' | 'match' | 'next' | 'silentTicks' | 'state' | 'suffrage'>,
   RequiresOnly<
@@ -36,5 +33,4 @@ export type Implementations = [
   >,
   RequiresOnly<RequiredKeys<Route>, 'answer' | 'body' | 'method' | 'open' | 'path' | 'query' | 'text'>,
   RequiresOnly<RequiredKeys<Handlers<PeerMethods>>, never>,
-  RequiresOnly<RequiredKeys<Pick<RestClient, 'bulk' | 'undo' | 'cat' | 'accounts' | 'moves'>>, never>,
 ]

@@ -1,9 +1,9 @@
 import { errorText, findPeer, hasPeerIdForm, type NamedPeer, namedPeerText, type PeerId } from '@cluster/interface'
-import { type FullRestClient, RestError } from '@cluster/rest-api/client'
+import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { cidError, listArgument } from './arguments.ts'
 import { ClientError } from './client-error.ts'
 
-type Client = Pick<FullRestClient, 'peerNames'>
+type Client = Pick<RestClient, 'peerNames'>
 
 export const PEER_HELP = 'A peer is given by its name, its ID, or a unique prefix of its ID (10 characters or more).'
 

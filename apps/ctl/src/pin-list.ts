@@ -1,5 +1,5 @@
 import { type BulkOptions, errorText, type PinOptions, type RestoredPin, Utf8Stream } from '@cluster/interface'
-import { type BulkPathChange, type FullRestClient, RestError } from '@cluster/rest-api/client'
+import { type BulkPathChange, type RestClient, RestError } from '@cluster/rest-api/client'
 import { openRereadable } from '@cluster/runtime/rereadable'
 import { pathArgument } from './arguments.ts'
 import { isCompleteCid } from './cid-syntax.ts'
@@ -147,7 +147,7 @@ const ONLY_NAMED = {
  */
 async function* failingIfNeverPinned(
   steps: AsyncIterable<RestoredPin>,
-  client: Pick<FullRestClient, 'history'>,
+  client: Pick<RestClient, 'history'>,
 ): AsyncGenerator<RestoredPin> {
   const missing = new Map<string, Pick<RestoredPin, 'error' | 'code'>>()
   const unrecorded = new Set<string>()
@@ -166,10 +166,7 @@ async function* failingIfNeverPinned(
 }
 
 /** Deletes and yields those of the CIDs whose unpin is in the history. */
-async function* takeUnpinned(
-  cids: Map<string, unknown>,
-  client: Pick<FullRestClient, 'history'>,
-): AsyncGenerator<string> {
+async function* takeUnpinned(cids: Map<string, unknown>, client: Pick<RestClient, 'history'>): AsyncGenerator<string> {
   if (cids.size === 0) return
   try {
     for await (const { change, pin } of client.history()) {

@@ -1,5 +1,5 @@
 import type { PinRequest, RequestQuery } from '@cluster/interface'
-import type { FullRestClient } from '@cluster/rest-api/client'
+import type { RestClient } from '@cluster/rest-api/client'
 import { requireAccounts } from './unknown-route.ts'
 
 const PAGE_MAX = 1_000
@@ -9,7 +9,7 @@ const PAGE_MAX = 1_000
  * the listing early, `onMore` gets the cursor of the rest.
  */
 export async function* allRequests(
-  client: Pick<FullRestClient, 'requests'>,
+  client: Pick<RestClient, 'requests'>,
   query: RequestQuery,
   onMore?: (cursor: string) => void,
 ): AsyncGenerator<PinRequest> {

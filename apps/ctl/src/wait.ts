@@ -7,7 +7,7 @@ import {
   type PinRequest,
   TrackerStatus,
 } from '@cluster/interface'
-import type { FullRestClient } from '@cluster/rest-api/client'
+import type { RestClient } from '@cluster/rest-api/client'
 import { Deadline, systemClock } from '@cluster/runtime'
 import { ClientError, EXIT } from './client-error.ts'
 import { escapeForTerminal } from './format/escape.ts'
@@ -47,7 +47,7 @@ export interface WaitOptions {
   onProgress?: (reached: number, wanted: number) => void
 }
 
-type Status = Pick<FullRestClient, 'status'>
+type Status = Pick<RestClient, 'status'>
 
 const FAILED: ReadonlySet<TrackerStatus> = new Set([
   TrackerStatus.undefined,
@@ -71,7 +71,7 @@ export const waitForStatus = (client: Status, options: WaitOptions, watch = real
 
 /** Waits until a pin request is pinned. Throws ClientError if it fails, or on timeout. */
 export const waitForRequest = (
-  client: Pick<FullRestClient, 'request'>,
+  client: Pick<RestClient, 'request'>,
   { id }: PinRequest,
   timeoutMs: number,
 ): Promise<PinRequest> =>

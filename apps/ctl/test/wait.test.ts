@@ -1,5 +1,5 @@
 import { type GlobalPinInfo, TrackerStatus } from '@cluster/interface'
-import { type FullRestClient, RestError } from '@cluster/rest-api/client'
+import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { describe, expect, it } from 'vitest'
 import { ClientError } from '../src/client-error.ts'
 import { type Stopwatch, settledStatus, type WaitOptions, waitForStatus } from '../src/wait.ts'
@@ -95,7 +95,7 @@ describe('waiting for a status', () => {
   })
 
   it('times out even if the contacted peer hangs', async () => {
-    const status: FullRestClient['status'] = (_cid, { signal } = {}) =>
+    const status: RestClient['status'] = (_cid, { signal } = {}) =>
       new Promise((_, reject) => signal?.addEventListener('abort', () => reject(new RestError(0, 'aborted'))))
     const wait = waitForStatus({ status }, { cid: CID, target: 'pinned', limit: 0, timeoutMs: 1 })
     await expect(wait).rejects.toMatchObject({ message: 'context deadline exceeded', exitCode: 62 })

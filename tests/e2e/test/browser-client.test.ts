@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import type { StateAge } from '@cluster/interface'
-import { createClient, type FullRestClient } from '@cluster/rest-api/client'
+import { createClient, type RestClient } from '@cluster/rest-api/client'
 import { build } from 'esbuild'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -127,7 +127,7 @@ describe('the client in a cross-origin page', NEEDS_CHROMIUM, () => {
     const MAX_BYTES = 1_000
     const CID = cidOf(Buffer.alloc(MAX_BYTES))
     /** The server of the site, which holds the account's real token. */
-    let backend: FullRestClient
+    let backend: RestClient
 
     const newToken = async (expiresAt?: number) =>
       (await backend.createUploadToken({ maxBytes: MAX_BYTES, expiresAt })).token

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import type { Scope } from '@cluster/interface'
-import { createClient, type FullRestClient } from '@cluster/rest-api/client'
+import { createClient, type RestClient } from '@cluster/rest-api/client'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { violationsOn } from '../src/accessibility.ts'
@@ -52,7 +52,7 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
   let cluster: TestCluster
   let peer: Peer
   let browser: Browser
-  let api: FullRestClient
+  let api: RestClient
   let admin: ReturnType<typeof userOf>
   /** Uses a phone in dark mode. */
   let alice: typeof admin

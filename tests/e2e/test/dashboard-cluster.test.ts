@@ -1,5 +1,5 @@
 import { TrackerStatus } from '@cluster/interface'
-import { createClient, type FullRestClient } from '@cluster/rest-api/client'
+import { createClient, type RestClient } from '@cluster/rest-api/client'
 import { eventually } from '@cluster/testkit'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -18,7 +18,7 @@ describe("the dashboard's cluster views", NEEDS_CHROMIUM, () => {
   let browser: Browser
   let page: Page
   let own: Peer
-  let api: FullRestClient
+  let api: RestClient
   const errors: string[] = []
 
   const open = (path: string, peer = own) => page.goto(`${peer.restUrl}/ui/#/${path}`)

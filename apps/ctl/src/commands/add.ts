@@ -1,6 +1,6 @@
 import { Flags } from '@cluster/cli'
 import type { AddedOutput, AddOptions, CidText } from '@cluster/interface'
-import { type FullRestClient, RestError } from '@cluster/rest-api/client'
+import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { expireArgument, metadataArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
@@ -158,7 +158,7 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
     }
   }
 
-  async #wait(client: FullRestClient, cid: CidText, minimum: number, timeoutMs: number) {
+  async #wait(client: RestClient, cid: CidText, minimum: number, timeoutMs: number) {
     const limit = await client.allocation(cid).then(pinnedLimit, () => minimum)
     await waitWithProgress(client, { cid, mode: 'recursive', target: 'pinned', limit, timeoutMs })
   }

@@ -3,8 +3,8 @@ import { ERRORS, type ErrorCode, errorText, publicUrl, TOKEN_PREFIX } from '@clu
 import {
   createClient,
   createNodeTransport,
-  type FullRestClient,
   type NodeClientOptions,
+  type RestClient,
   RestError,
   type WhoAmI,
 } from '@cluster/rest-api/client'
@@ -22,7 +22,7 @@ import { warningIfUntrusted } from '../untrusted-peer.ts'
 
 /** What a command needs to call the API and to print results. */
 export interface Session {
-  client: FullRestClient
+  client: RestClient
   out: Output
   /** Who the credentials act as. Undefined, without a request, unless an access token or --account is in use. */
   caller(): Promise<WhoAmI | undefined>

@@ -1,6 +1,6 @@
 import { Args, Flags } from '@cluster/cli'
 import { type BackupTrailer, errorText, type RestoreOptions } from '@cluster/interface'
-import { type FullRestClient, RestError } from '@cluster/rest-api/client'
+import { type RestClient, RestError } from '@cluster/rest-api/client'
 import type { Rereadable } from '@cluster/runtime/rereadable'
 import { ClientError } from '../client-error.ts'
 import { type Confirm, terminalConfirm } from '../confirm.ts'
@@ -86,7 +86,7 @@ function unreadable(err: unknown): never {
   throw new ClientError('reading the backup', errorText(err))
 }
 
-async function warnIfOtherCluster(client: FullRestClient, trailer: BackupTrailer): Promise<void> {
+async function warnIfOtherCluster(client: RestClient, trailer: BackupTrailer): Promise<void> {
   const status = await client.ready().catch((err: unknown) => {
     if (isUnknownRoute(err)) return undefined
     throw err
@@ -101,7 +101,7 @@ async function warnIfOtherCluster(client: FullRestClient, trailer: BackupTrailer
   )
 }
 
-async function keepsHistory(client: FullRestClient): Promise<boolean> {
+async function keepsHistory(client: RestClient): Promise<boolean> {
   try {
     await Array.fromAsync(client.operations({ limit: 1 }))
     return true
@@ -114,7 +114,7 @@ async function keepsHistory(client: FullRestClient): Promise<boolean> {
 }
 
 interface Request {
-  readonly client: FullRestClient
+  readonly client: RestClient
   readonly input: Rereadable
   readonly trailer: BackupTrailer
   readonly options: RestoreOptions

@@ -1,6 +1,6 @@
 import { Flags } from '@cluster/cli'
 import type { GlobalPinInfo, PeerStatus } from '@cluster/interface'
-import type { FullRestClient, StatusSelection } from '@cluster/rest-api/client'
+import type { RestClient, StatusSelection } from '@cluster/rest-api/client'
 import { filterBitsOf, ROUTES } from '@cluster/rest-api/contract'
 import { selectionArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
@@ -110,7 +110,7 @@ fails, it prints the cause, and the exit code is 1.`
 }
 
 /** Throws PIN_NOT_FOUND instead of waiting for a CID that nobody has pinned. */
-async function waitUntilPinned(client: FullRestClient, cid: string, timeoutMs: number): Promise<void> {
+async function waitUntilPinned(client: RestClient, cid: string, timeoutMs: number): Promise<void> {
   const limit = pinnedLimit(await client.allocation(cid))
   await waitWithProgress(client, { cid, target: 'pinned', limit, timeoutMs })
 }
@@ -119,7 +119,7 @@ async function waitUntilPinned(client: FullRestClient, cid: string, timeoutMs: n
  * Warns about under-replicated and unavailable pins, on stderr so that stdout contains only the list. Prints nothing
  * for a Go peer, which does not report these counts.
  */
-async function warnAboutReplicas(client: FullRestClient): Promise<void> {
+async function warnAboutReplicas(client: RestClient): Promise<void> {
   const { replicas, scarcePins = 0 } = await client.ready().catch((): Partial<PeerStatus> => ({}))
   const warn = (count: number, state: string, flag: string) => {
     const pins = count === 1 ? '1 pin is' : `${count} pins are`
@@ -135,7 +135,7 @@ async function warnAboutReplicas(client: FullRestClient): Promise<void> {
 }
 
 async function* statuses(
-  client: FullRestClient,
+  client: RestClient,
   cids: readonly string[],
   filter: number,
   options: StatusSelection,

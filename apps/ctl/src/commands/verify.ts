@@ -1,6 +1,6 @@
 import { Args, Flags } from '@cluster/cli'
 import type { CidText } from '@cluster/interface'
-import { type FullRestClient, RestError } from '@cluster/rest-api/client'
+import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { EXIT, SilentExit } from '../client-error.ts'
 import { checkText, isClean, replicaShortage, replicaShortages } from '../format/check.ts'
@@ -53,7 +53,7 @@ function is not supported.`
 const NOT_SUPPORTED = [400, 404, 405]
 
 /** Describes any under-replication. Undefined if there is none, or if the contacted peer does not count replicas. */
-async function shortageOf(client: FullRestClient, cid: CidText | undefined): Promise<string | undefined> {
+async function shortageOf(client: RestClient, cid: CidText | undefined): Promise<string | undefined> {
   if (cid !== undefined) {
     const { replicas } = await client.status(cid)
     return replicas && replicaShortage(cid, replicas)

@@ -14,7 +14,7 @@ import {
   STATUS_NAMES,
   TrackerStatus,
 } from '@cluster/interface'
-import { type FullRestClient, RestError } from '@cluster/rest-api/client'
+import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { humanBytes } from './human.ts'
 import type { Column } from './table.ts'
 import { roleOf } from './text.ts'
@@ -23,7 +23,7 @@ import { localDate } from './time.ts'
 type PeerNames = ReadonlyMap<PeerId, string>
 
 /** The names in the peers' last pings. Unlike a list of the peers, these do not wait for a peer that is down. */
-export async function peerNames(client: Pick<FullRestClient, 'metrics'>): Promise<PeerNames> {
+export async function peerNames(client: Pick<RestClient, 'metrics'>): Promise<PeerNames> {
   const pings = await client.metrics('ping').catch((err: unknown) => {
     // Accounts may not read metrics. Any other failure also fails the listing itself.
     if (!(err instanceof RestError)) throw err

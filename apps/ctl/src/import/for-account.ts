@@ -1,5 +1,5 @@
 import { type CidText, type Pin, TrackerStatus } from '@cluster/interface'
-import { type FullRestClient, RestError } from '@cluster/rest-api/client'
+import { type RestClient, RestError } from '@cluster/rest-api/client'
 import type { Read } from './exported-pins.ts'
 import type { PinSource } from './source.ts'
 
@@ -13,7 +13,7 @@ export async function* withoutAllocations(source: PinSource): AsyncGenerator<Rea
  * Makes an import request again, once, what has failed for the account. A request that exceeded the quota is still
  * listed, but never retried, so it must not count as unchanged.
  */
-export async function hidingFailed(client: FullRestClient): Promise<FullRestClient> {
+export async function hidingFailed(client: RestClient): Promise<RestClient> {
   const failed = new Set<CidText>()
   for await (const { cid } of client.statusAll(TrackerStatus.pinError)) failed.add(cid)
   return {

@@ -1,5 +1,5 @@
 import type { CidText, Pin } from '@cluster/interface'
-import { type FullRestClient, RestError } from '@cluster/rest-api/client'
+import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { ClientError } from '../client-error.ts'
 import type { Confirm } from '../confirm.ts'
 import { NOT_RECORDED, REQUESTED, stillRequestedWarning, undoHint, unheldWarning } from '../format/restored.ts'
@@ -19,7 +19,7 @@ const EXAMPLES = 10
 const NO_ROUTE: ReadonlySet<number> = new Set([400, 404, 405, 501])
 
 export interface MirrorDeps {
-  readonly client: TargetClient & Pick<FullRestClient, 'operations'>
+  readonly client: TargetClient & Pick<RestClient, 'operations'>
   readonly source: MirrorSource
   readonly dryRun: boolean
   readonly purges: boolean

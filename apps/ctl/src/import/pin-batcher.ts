@@ -1,5 +1,5 @@
 import type { Pin } from '@cluster/interface'
-import { type FullRestClient, RestError } from '@cluster/rest-api/client'
+import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { uploadWithinRate } from '../rate-limit.ts'
 
 interface Waiting extends PromiseWithResolvers<Pin> {
@@ -11,11 +11,11 @@ interface Waiting extends PromiseWithResolvers<Pin> {
  * long request would not do: an import waits for results before it reads on, and proxies may buffer a whole request.
  */
 export class PinBatcher {
-  readonly #client: Pick<FullRestClient, 'bulk'>
+  readonly #client: Pick<RestClient, 'bulk'>
   readonly #waiting: Waiting[] = []
   #isSending = false
 
-  constructor(client: Pick<FullRestClient, 'bulk'>) {
+  constructor(client: Pick<RestClient, 'bulk'>) {
     this.#client = client
   }
 

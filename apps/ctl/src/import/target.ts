@@ -1,5 +1,5 @@
 import { type CidText, type Pin, type PinOptions, PinType, pinOf, pinViews, VERSION_OF } from '@cluster/interface'
-import { type FullRestClient, RestError } from '@cluster/rest-api/client'
+import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { PinBatcher } from './pin-batcher.ts'
 
 /**
@@ -9,7 +9,7 @@ import { PinBatcher } from './pin-batcher.ts'
 const RECENT_MAX = 10_000
 const URL_TOO_LONG = 431
 
-export type TargetClient = Pick<FullRestClient, 'allocation' | 'allocations' | 'bulk' | 'pinDryRun' | 'unpin'>
+export type TargetClient = Pick<RestClient, 'allocation' | 'allocations' | 'bulk' | 'pinDryRun' | 'unpin'>
 
 const isMissing = (err: unknown): boolean => err instanceof RestError && err.code === 'PIN_NOT_FOUND'
 

@@ -1,5 +1,5 @@
 import { errorText, type PeerInfo } from '@cluster/interface'
-import { type FullRestClient, RestError } from '@cluster/rest-api/client'
+import { type RestClient, RestError } from '@cluster/rest-api/client'
 import type { ServiceConfig } from '../config/schema.ts'
 import { markerWarnings, openApiWarnings } from '../daemon/start-warnings.ts'
 import { requiresCredentials } from '../upgrade/accounts-marker.ts'
@@ -40,7 +40,7 @@ export function checkApiUsers({ api: { restapi, pinsvcapi, ipfsproxy } }: Servic
 
 const USERS_KEY = 'api.restapi.basic_auth_credentials'
 
-interface Client extends Pick<FullRestClient, 'peerConfig'> {
+interface Client extends Pick<RestClient, 'peerConfig'> {
   peers(): AsyncIterable<Pick<PeerInfo, 'id' | 'error'>>
 }
 

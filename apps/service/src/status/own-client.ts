@@ -1,5 +1,5 @@
 import { ClusterError } from '@cluster/interface'
-import { type Credentials, createClient, type FullRestClient, RestError } from '@cluster/rest-api/client'
+import { type Credentials, createClient, type RestClient, RestError } from '@cluster/rest-api/client'
 import { type Environment, plainValue } from '../config/environment.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import type { ConfigWarning } from '../config/warning.ts'
@@ -27,7 +27,7 @@ function credentialsOf({ api }: ServiceConfig, env: Environment): { auth: Creden
 export function clientOf(
   config: ServiceConfig,
   { timeoutMs = TIMEOUT_MS, env = {} }: { timeoutMs?: number; env?: Environment } = {},
-): { client: FullRestClient; host: string } {
+): { client: RestClient; host: string } {
   const { restapi } = config.api
   const host = ownHostOf(config)
   if (restapi === undefined || host === undefined) {

@@ -9,7 +9,7 @@ import {
   type PinsetDifference,
   parseGoDuration,
 } from '@cluster/interface'
-import type { FullRestClient } from '@cluster/rest-api/client'
+import type { RestClient } from '@cluster/rest-api/client'
 import { asError, systemClock } from '@cluster/runtime'
 import { holderOfFolder } from '@cluster/runtime/lock'
 import type { Session } from '../commands/base-command.ts'
@@ -69,7 +69,7 @@ const unreachableError = (host: string, err: Error): ClusterError =>
 /**
  * Completes the status. If the `id` or `peers` request fails, its information is omitted.
  */
-async function factsOf(client: FullRestClient, status: PeerStatus): Promise<StatusFacts> {
+async function factsOf(client: RestClient, status: PeerStatus): Promise<StatusFacts> {
   const self = await client.id().catch(() => undefined)
   const peers: PeerInfo[] = []
   try {

@@ -1,5 +1,5 @@
 import { type GlobalPinInfo, nanosOf, PinType, type SizedPin, TrackerStatus } from '@cluster/interface'
-import type { FullRestClient } from '@cluster/rest-api/client'
+import type { RestClient } from '@cluster/rest-api/client'
 import { signal } from '@preact/signals'
 import { FAILED, replicaStatusOf } from './replica-status.ts'
 
@@ -31,7 +31,7 @@ export interface PinRow {
   readonly size: number | undefined
 }
 
-type PinLists = Pick<FullRestClient, 'allocations' | 'statusAll' | 'statusCids'>
+type PinLists = Pick<RestClient, 'allocations' | 'statusAll' | 'statusCids'>
 
 const PAGE = 100
 /**

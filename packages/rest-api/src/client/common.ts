@@ -7,15 +7,16 @@ export type { CatOptions, DownloadOptions } from './content-calls.ts'
 export type { CallOptions, ReadOptions } from './exchange.ts'
 export { cidUrl, siteUrl } from './gateway-urls.ts'
 export { type Endpoint, parseHost } from './host.ts'
-export type { RestClient } from './mockable.ts'
 export type { UploadOptions, UploadProgress } from './plain-upload.ts'
 export {
   type Credentials,
   createRestClient,
   DEFAULT_HOST,
-  type FullRestClient,
   type LocalOptions,
   type PinSelection,
+  type RestClient,
+  /** @deprecated Use `RestClient`. */
+  type RestClient as FullRestClient,
   type SelectionOptions,
   type StatusOptions,
   type StatusSelection,

@@ -1,7 +1,7 @@
 import { incrementalUpload } from './incremental-upload.ts'
 import { rejectUnknown } from './known-options.ts'
 import { createNodeTransport, type NodeTransportOptions } from './node-transport.ts'
-import { CLIENT_OPTIONS, type ClientOptions, clientWith, type FullRestClient } from './rest-client.ts'
+import { CLIENT_OPTIONS, type ClientOptions, clientWith, type RestClient } from './rest-client.ts'
 
 export * from './common.ts'
 export { createNodeTransport, type NodeTransportOptions } from './node-transport.ts'
@@ -17,7 +17,7 @@ const OPTIONS = {
 } as const satisfies Record<keyof NodeClientOptions, true>
 
 /** Creates a REST API client for Node. Throws TypeError for an invalid host or an unknown option. */
-export const createClient = (options: NodeClientOptions = {}): FullRestClient => {
+export const createClient = (options: NodeClientOptions = {}): RestClient => {
   rejectUnknown(options, OPTIONS)
   return clientWith(incrementalUpload, { ...options, transport: options.transport ?? createNodeTransport(options) })
 }

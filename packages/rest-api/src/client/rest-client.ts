@@ -217,7 +217,7 @@ const WITHOUT_METHOD = [
  * A client with a method for each route of the REST API. Methods throw RestError. A method that returns an async
  * iterable sends its request when the iteration starts.
  */
-export interface FullRestClient
+export interface RestClient
   extends DeclaredCalls,
     Omit<RouteCalls, keyof DeclaredCalls | (typeof WITHOUT_METHOD)[number]> {}
 
@@ -278,9 +278,9 @@ const selectionCall = (o: SelectionOptions, entries: readonly Entry[], filters: 
 /**
  * Creates a client with the given transport, whose uploads are never incremental. Throws TypeError for an invalid host.
  */
-export const createRestClient = (options: ClientOptions): FullRestClient => clientWith(plainUpload, options)
+export const createRestClient = (options: ClientOptions): RestClient => clientWith(plainUpload, options)
 
-export function clientWith(uploader: Uploader, options: ClientOptions): FullRestClient {
+export function clientWith(uploader: Uploader, options: ClientOptions): RestClient {
   const exchange = new Exchange({
     endpoints: endpointsOf(options),
     transport: options.transport,
@@ -296,7 +296,7 @@ export function clientWith(uploader: Uploader, options: ClientOptions): FullRest
     names(o).stream(add, (resolved) =>
       uploader(exchange, { ...o, sources, options: resolved, query: queryText(addOptionEntries(resolved)) }),
     )
-  const client: FullRestClient & Partial<Pick<RouteCalls, (typeof WITHOUT_METHOD)[number]>> = {
+  const client: RestClient & Partial<Pick<RouteCalls, (typeof WITHOUT_METHOD)[number]>> = {
     ...calls,
     ...operatorCalls(exchange, calls),
     ...adminCalls(exchange, calls),

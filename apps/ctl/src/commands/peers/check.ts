@@ -1,6 +1,6 @@
 import { Args, Flags } from '@cluster/cli'
 import type { PeerCheck, PeerId } from '@cluster/interface'
-import type { FullRestClient } from '@cluster/rest-api/client'
+import type { RestClient } from '@cluster/rest-api/client'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { ClientError, EXIT, SilentExit } from '../../client-error.ts'
 import { peerCheckText, readingText } from '../../format/replicas.ts'
@@ -52,7 +52,7 @@ ${PEER_HELP}`
 }
 
 /** Repeats the check, each of which continues the reading, until its verdict on a wipe is final. */
-async function finishedCheck(client: FullRestClient, peer: PeerId): Promise<PeerCheck> {
+async function finishedCheck(client: RestClient, peer: PeerId): Promise<PeerCheck> {
   const line = new StatusLine()
   try {
     for (;;) {

@@ -1,6 +1,6 @@
 import { Args, Flags } from '@cluster/cli'
 import type { PeerId, PeerRemoval } from '@cluster/interface'
-import { type FullRestClient, RestError } from '@cluster/rest-api/client'
+import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { escapeStrings } from '../../format/escape.ts'
 import { countOf } from '../../format/human.ts'
 import { departureLine, pausedText } from '../../format/moves.ts'
@@ -64,7 +64,7 @@ const VIEW: ProgressView<PeerRemoval> = {
   isFinal: ({ isRemoved }) => isRemoved,
 }
 
-async function remove(client: FullRestClient, peer: PeerId, isForced: boolean): Promise<void> {
+async function remove(client: RestClient, peer: PeerId, isForced: boolean): Promise<void> {
   try {
     const last = await watch(client.peerRemoval(peer, { isForced }), VIEW)
     if (last.wasMember === false) warnNotMember(peer)

@@ -1,5 +1,5 @@
 import { type Account, errorText, nanosOf, type PinRequest } from '@cluster/interface'
-import { type FullRestClient, RestError } from '@cluster/rest-api/client'
+import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { short } from '../../format.ts'
 import { Content } from '../content.tsx'
 import { Dialog, Field } from '../controls.tsx'
@@ -21,7 +21,7 @@ export const CreateRequest = ({
   account,
   onClose,
 }: {
-  client: FullRestClient
+  client: RestClient
   account: Account
   onClose: () => void
 }) => {
@@ -53,7 +53,7 @@ export const RemoveRequest = ({
   request,
   onClose,
 }: {
-  client: FullRestClient
+  client: RestClient
   request: PinRequest
   onClose: () => void
 }) => {

@@ -1,5 +1,5 @@
 import { type Account, cidIn, isCommonCid, REQUEST_STATUSES, type RequestQuery } from '@cluster/interface'
-import type { FullRestClient } from '@cluster/rest-api/client'
+import type { RestClient } from '@cluster/rest-api/client'
 import { useEffect, useState } from 'preact/hooks'
 import { number } from '../../format.ts'
 import { Empty, Icon } from '../components.tsx'
@@ -75,7 +75,7 @@ const emptyText = (query: RequestQuery): string => {
 
 /** Pages through the matches of one query, and reloads the page when `version` changes. */
 const Pages = (props: {
-  client: FullRestClient
+  client: RestClient
   query: RequestQuery
   version: number
   onAction: (action: RequestAction) => void
@@ -132,7 +132,7 @@ export const Requests = ({
   account,
   onChange,
 }: {
-  client: FullRestClient
+  client: RestClient
   account: Account
   onChange: () => void
 }) => {
