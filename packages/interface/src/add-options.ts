@@ -11,6 +11,7 @@ export function addOptionsOf(options: PartialAddOptions = {}): AddOptions {
     ...defaultPinOptions(),
     ...{ local: false, recursive: false, hidden: false, wrap: false, shard: false, noPin: false, noCopy: false },
     ...{ streamChannels: true, progress: false, format: 'unixfs', layout: 'balanced', cidVersion: 0 },
+    ...{ hamtSizeEstimation: undefined, sizeHint: undefined, keepExisting: undefined },
     rawLeaves: cidVersion === 1,
     ...Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined)),
     // For these, an empty text or 0 selects the default too.
