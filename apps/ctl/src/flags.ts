@@ -17,6 +17,12 @@ export const filterFlag = Flags.custom<string>({
   },
 })
 
+/** A `--wait-timeout` that implies `--wait`. It has no default, so that 0 can ask for a wait without a limit. */
+export const impliedWaitFlag = duration({
+  aliases: ['wt'],
+  description: 'like --wait, but give up after this time, such as 10s or 5m',
+})
+
 export const waitTimeoutFlag = (what: string) =>
   duration({ aliases: ['wt'], default: 0, description: `${what}, such as 10s or 5m. Default: forever` })
 

@@ -82,15 +82,28 @@ describe('recover CID', () => {
   it.each([
     [TrackerStatus.pinned, 'PINNED', 0],
     [TrackerStatus.pinError, 'PIN_ERROR', 1],
-  ])('waits for the outcome of the retry, %i: %s', async (outcome, word, code) => {
+  ])('with --wait, prints the outcome of the retry, %i: %s', async (outcome, word, code) => {
     const run = await retried(outcome)
-    expect(await run('recover', A)).toMatchObject({ code, stdout: expect.stringContaining(word) })
+    expect(await run('recover', '--wait', A)).toMatchObject({ code, stdout: expect.stringContaining(word) })
   })
 
-  it('can give up waiting, or not wait at all', async () => {
-    const run = await retried(TrackerStatus.pinning)
-    expect((await run('recover', '--wait-timeout', '1ms', A)).code).toBe(62)
-    expect(await run('recover', '--no-wait', A)).toMatchObject({ code: 0, stdout: expect.stringContaining('QUEUED') })
+  it('waits with --wait-timeout alone, where 0 is no limit', async () => {
+    const [endless, failing] = [await retried(TrackerStatus.pinning), await retried(TrackerStatus.pinError)]
+    expect((await endless('recover', '--wait-timeout', '1ms', A)).code).toBe(62)
+    expect((await failing('recover', '--wait-timeout', '0', A)).code).toBe(1)
+  })
+
+  it.each([[[]], [['--no-wait']], [['--no-wait', '--wait-timeout', '1m']]])(
+    'returns once the retry is queued, with the flags %j',
+    async (flags) => {
+      const run = await retried(TrackerStatus.pinError)
+      expect(await run('recover', ...flags, A)).toMatchObject({ code: 0, stdout: expect.stringContaining('QUEUED') })
+    },
+  )
+
+  it('refuses --wait without a CID', async () => {
+    const { run } = await start()
+    expect(await run('recover', '--wait')).toMatchObject({ code: 1, stderr: expect.stringContaining('needs a CID') })
   })
 })
 

@@ -75,17 +75,6 @@ export const DIFFERENCES: ReadonlyMap<string, Difference> = new Map<string, Diff
   ['ctl1-ipfsdown-gc', gcFailed('1 of 1 peer: down')],
   ['ctl3-down-gc', gcFailed('1 of 3 peers: peer2')],
   ['ctl3-down-gc-json', gcFailed('1 of 3 peers: peer2')],
-  [
-    'ctl1-recover-pin-error',
-    {
-      row: '`recover CID`',
-      exit: 1,
-      stdout:
-        'bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy:\n' +
-        '    > one                  : PIN_ERROR: x | 2026-11-24T06:30:12Z | Attempts: 2 | Priority: true\n',
-      stderr: 'error recovering: 1 CID still in error state: see "pin explain"\n',
-    },
-  ],
   ['ctl1-wrong-api-pinsvc', notClusterApi],
   ['ctl1-wrong-api-pinsvc-json', notClusterApi],
 ])

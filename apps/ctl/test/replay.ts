@@ -143,8 +143,6 @@ export function scriptOf(recording: Recording, args: readonly string[], nowMs: n
       break
     case 'recover':
       on(verb === '' ? 'POST /pins/recover' : `POST /pins/${verb}/recover`, reply(statuses))
-      if (verb !== '')
-        on(`GET /pins/${verb}`, lines(CODEC.status, readStatuses(FAILED_STATUS.replace('CID', verb), {})))
       break
     case 'add':
       on(

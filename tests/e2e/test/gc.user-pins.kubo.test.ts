@@ -58,7 +58,10 @@ describe('a pin that a user created with `ipfs pin add`', () => {
     await peer.ctlOk('pin', 'add', '--no-status', '--mode', 'direct', cid)
     for (let i = 0; i < 2; i++) {
       await within(20_000, [peer], async () => expect(await peer.ctlOk('status', cid)).toContain('PIN_ERROR'))
-      expect(await peer.ctl('recover', cid)).toMatchObject({ code: 1, stdout: expect.stringContaining('PIN_ERROR') })
+      expect(await peer.ctl('recover', '--wait', cid)).toMatchObject({
+        code: 1,
+        stdout: expect.stringContaining('PIN_ERROR'),
+      })
     }
     await unpinsAreDone()
     await expectWhole(cid)

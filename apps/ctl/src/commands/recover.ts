@@ -3,7 +3,7 @@ import type { GlobalPinInfo } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { ClientError } from '../client-error.ts'
-import { statusFlags } from '../flags.ts'
+import { impliedWaitFlag } from '../flags.ts'
 import { countOf } from '../format/human.ts'
 import { statusText } from '../format/text.ts'
 import { resolveCids } from '../pin-names.ts'
@@ -17,23 +17,27 @@ export class Recover extends BaseCommand {
 This command asks Cluster peers to retry pinning or unpinning CIDs in error state,
 usually because the IPFS pin or unpin operation has failed.
 
-With CIDs, it waits until the retries have ended and prints their outcome, and
-the exit code is 0 only if no peer reports an error. Without an argument, it
-only starts the retries for all CIDs, which may take a long time: "status" shows
-their outcome.
+It returns once the retries are queued: "status" shows their outcome. Without an
+argument, it recovers all CIDs, which may take a long time.
+
+With CIDs and --wait, it waits until the retries have ended and prints their
+outcome, and the exit code is 0 only if no peer reports an error.
 
 With --local, only the contacted peer recovers its items.`
   static override argsUsage = '[CID|Name]...'
   static override args = { cid: Args.string() }
   static override flags = {
     local: Flags.boolean({ description: 'recover only on the contacted peer' }),
-    'no-wait': Flags.boolean({ description: 'only start the retries of the given CIDs' }),
-    'wait-timeout': statusFlags['wait-timeout'],
+    wait: Flags.boolean({ char: 'w', description: 'wait for the outcome of the retries of the given CIDs' }),
+    'wait-timeout': impliedWaitFlag,
+    'no-wait': Flags.boolean({ description: 'do not wait (the default); overrides --wait and --wait-timeout' }),
   }
 
   async run(): Promise<void> {
     const { argv, flags } = await this.parse(Recover)
-    const { local, 'no-wait': onlyStarts, 'wait-timeout': timeoutMs } = flags
+    const { local, 'wait-timeout': timeoutMs = 0 } = flags
+    const waits = !flags['no-wait'] && (flags.wait || flags['wait-timeout'] !== undefined)
+    if (flags.wait && argv.length === 0) throw new ClientError('recovering', '--wait needs a CID or a name')
     const session = await this.session(flags)
     const { client, out } = session
     const { codec } = ROUTES.recoverAll.answer
@@ -42,7 +46,7 @@ With --local, only the contacted peer recovers its items.`
     // All retries start before the first wait. A request that fails is reported when its turn comes.
     const started = new Map<string, Promise<GlobalPinInfo>>()
     const start = (cid: string) => started.get(cid) ?? client.recover(cid, { local })
-    for (const cid of onlyStarts ? [] : cids) {
+    for (const cid of waits ? cids : []) {
       const request = start(cid)
       started.set(cid, request)
       // Without a response, the peer would fail all other requests too.
@@ -57,7 +61,7 @@ With --local, only the contacted peer recovers its items.`
     let failed = 0
     await this.forEach(cids, async (cid) => {
       let info = await start(cid)
-      if (!onlyStarts && busyPeers(info) > 0) {
+      if (waits && busyPeers(info) > 0) {
         const line = new StatusLine()
         const show = (busy: number) => line.show(`waiting for ${countOf(busy, 'peer')}`)
         info = await waitForOutcome(client, { cid, local, timeoutMs }, show).finally(() => line.clear())
@@ -65,7 +69,7 @@ With --local, only the contacted peer recovers its items.`
       out.value(info, codec, statusText)
       if (hasFailed(info)) failed++
     })
-    if (failed > 0 && !onlyStarts)
+    if (failed > 0 && waits)
       throw new ClientError('recovering', `${countOf(failed, 'CID')} still in error state: see "pin explain"`)
   }
 }
