@@ -7,18 +7,16 @@ const NODE = { id: ID, addresses: [`/ip4/127.0.0.1/tcp/9096/p2p/${ID}`] }
 /** The answer to the warm-up's request. */
 const PEER = { ...NODE, cluster_peers: [ID], ipfs: NODE }
 
-/** Usage: `node build.ts [folder]`, where `folder` is the output directory. */
-const [folder] = process.argv.slice(2)
 await bundleProgram({
   entry: 'src/main.ts',
-  folder: folder ?? 'dist',
+  folder: 'dist',
   separate: [
     'src/libp2p/dialer.ts',
     '../../packages/cli/src/oclif-plugins.ts',
     '../../packages/rest-api/src/client/upload-body.ts',
   ],
 })
-if (folder === undefined) await warmUp('bin/ipfs-cluster-ctl', oneCommand)
+await warmUp('bin/ipfs-cluster-ctl', oneCommand)
 
 /**
  * Warms up V8's code cache by running one successful command. One is enough to exercise the code that all commands

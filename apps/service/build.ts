@@ -3,21 +3,19 @@ import { join } from 'node:path'
 import { bundleProgram } from '../../tools/build/bundle.ts'
 import { type WarmUp, waitForExit, waitForOutput, warmUp } from '../../tools/build/warm-up.ts'
 
-/** Builds the program. Usage: `node build.ts [folder]`, where `folder` is the output directory (default: `dist`). */
-const [folder] = process.argv.slice(2)
 await bundleProgram({
   entry: 'src/main.ts',
-  folder: folder ?? 'dist',
+  folder: 'dist',
   // Native modules stay out of the bundle. The embedded IPFS node is bundled, but its code only runs in peers that are
   // configured to use it.
   external: ['classic-level', 'koffi', 'sodium-native'],
   separate: ['../../packages/pinset/src/import-thread.ts', '../../packages/cli/src/oclif-plugins.ts'],
 })
 // Place the dashboard's files next to the bundle, where the program looks for them.
-const page = join(folder ?? 'dist', 'page')
+const page = 'dist/page'
 await rm(page, { recursive: true, force: true })
 await cp('../../packages/dashboard/dist/page', page, { recursive: true })
-if (folder === undefined) await warmUp('bin/ipfs-cluster-service', joinAndPin)
+await warmUp('bin/ipfs-cluster-service', joinAndPin)
 
 /**
  * The warm-up run that fills V8's code cache: one peer joins another and forwards pin requests to it. Caching this code

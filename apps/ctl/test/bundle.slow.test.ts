@@ -1,4 +1,4 @@
-import { execFileSync, spawn } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -15,8 +15,7 @@ const bin = join(root, 'bin/ipfs-cluster-ctl.cjs')
 const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 
 beforeAll(() => {
-  execFileSync(process.execPath, ['build.ts', join(root, 'dist')], { cwd: APP })
-  for (const name of ['bin', 'package.json']) cpSync(join(APP, name), join(root, name), { recursive: true })
+  for (const name of ['bin', 'dist', 'package.json']) cpSync(join(APP, name), join(root, name), { recursive: true })
 })
 afterAll(() => rmSync(root, { recursive: true }))
 

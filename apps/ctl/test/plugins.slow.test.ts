@@ -17,8 +17,7 @@ const root = mkdtempSync(join(tmpdir(), 'ctl-plugins-'))
 const bin = join(root, 'bin/ipfs-cluster-ctl.cjs')
 
 beforeAll(() => {
-  execFileSync(process.execPath, ['build.ts', join(root, 'dist')], { cwd: APP })
-  for (const name of ['bin', 'package.json']) cpSync(join(APP, name), join(root, name), { recursive: true })
+  for (const name of ['bin', 'dist', 'package.json']) cpSync(join(APP, name), join(root, name), { recursive: true })
 }, 120_000)
 afterAll(() => rmSync(root, { recursive: true }))
 

@@ -17,21 +17,19 @@ import { needsUnprivileged, UNPRIVILEGED } from '@cluster/testkit'
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
 import type { Json } from '../src/config/walk.ts'
 import { changed, goldenRun, goldenText } from './config/golden-file.ts'
-import { buildProgram, runProgram, startProgram } from './program.ts'
+import { runProgram, startProgram } from './program.ts'
 
 let root: string
-let bin: string
 let place: string
 let count = 0
 const conf = (): string => join(place, 'conf')
 const at = (name: string): string => join(conf(), name)
 const run = (args: readonly string[], env: Record<string, string> = {}) =>
-  runProgram({ bin, home: place, args: ['-c', conf(), ...args], env })
+  runProgram({ home: place, args: ['-c', conf(), ...args], env })
 
 beforeAll(() => {
   root = mkdtempSync(join(tmpdir(), 'service-commands-'))
-  bin = buildProgram(root)
-}, 120_000)
+})
 beforeEach(() => {
   place = join(root, String(count++))
   mkdirSync(conf(), { recursive: true })
@@ -133,7 +131,6 @@ describe('a daemon that cannot start', () => {
   it('reports a read-only directory', needsUnprivileged(), async () => {
     chmodSync(conf(), 0o555)
     const { code, stderr } = await runProgram({
-      bin,
       home: place,
       args: ['-c', conf(), 'daemon'],
       enter: UNPRIVILEGED,
@@ -194,7 +191,7 @@ describe('a standalone peer', () => {
       ipfs_connector: { embedded: { listen_multiaddress: '/ip4/127.0.0.1/tcp/0' } },
     })
     for (const word of ['initializing raft cluster with the following voters:', 'existing Raft state found!']) {
-      const child = startProgram({ bin, home: place, args: ['-c', conf(), 'daemon'] })
+      const child = startProgram({ home: place, args: ['-c', conf(), 'daemon'] })
       let log = ''
       child.stdout.resume()
       for await (const chunk of child.stderr) {
@@ -225,14 +222,14 @@ it('the commands of the README run as printed', async () => {
     const [program, ...args] = line.replace(/\s*#.*$/, '').split(' ')
     expect(program).toBe('ipfs-cluster-service')
     if (args.at(-1) === '&') {
-      const daemon = startProgram({ bin, home: place, args: args.slice(0, -1), env })
+      const daemon = startProgram({ home: place, args: args.slice(0, -1), env })
       daemon.stdout.resume()
       daemon.stderr.resume()
       onTestFinished(async () => {
         daemon.kill('SIGTERM')
         if (daemon.exitCode === null) await once(daemon, 'exit')
       })
-    } else expect(await runProgram({ bin, home: place, args, env })).toMatchObject({ code: 0 })
+    } else expect(await runProgram({ home: place, args, env })).toMatchObject({ code: 0 })
   }
 })
 
@@ -260,7 +257,7 @@ describe('the command line', () => {
   it('prints version and help', async () => {
     const { version } = JSON.parse(readFileSync(join(import.meta.dirname, '..', 'package.json'), 'utf8'))
     expect((await run(['version'])).stdout).toBe(`${version}\n`)
-    expect((await runProgram({ bin, home: place, args: ['--version'] })).stdout).toBe(
+    expect((await runProgram({ home: place, args: ['--version'] })).stdout).toBe(
       `ipfs-cluster-service version ${version}\n`,
     )
     for (const args of [['--help'], ['help'], ['h'], ['state'], ['init', '-h']]) {

@@ -3,10 +3,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { type GoldenRun, goldenRun, goldenText } from './config/golden-file.ts'
-import { buildProgram, runProgram } from './program.ts'
+import { runProgram } from './program.ts'
 
 let root: string
-let bin: string
 let place: string
 let count = 0
 const conf = (): string => join(place, 'conf')
@@ -15,15 +14,14 @@ const at = (name: string): string => join(conf(), name)
 
 beforeAll(() => {
   root = mkdtempSync(join(tmpdir(), 'service-init-'))
-  bin = buildProgram(root)
-}, 120_000)
+})
 beforeEach(() => {
   place = join(root, String(count++))
 })
 afterAll(() => rmSync(root, { recursive: true, force: true }))
 
 const run = (args: readonly string[], more: { env?: Record<string, string>; stdin?: string } = {}) =>
-  runProgram({ bin, home: home(), args: ['-c', conf(), ...args], ...more })
+  runProgram({ home: home(), args: ['-c', conf(), ...args], ...more })
 
 /**
  * Normalizes output for comparison with the recorded output of the Go program. It uses the recording's directory names,
@@ -53,7 +51,7 @@ const withOurDefaults = (text: string): string =>
 async function replay({ argv, env, stdin }: GoldenRun) {
   const args = argv.slice(1).map((word) => word.replace('/mnt/conf', conf()))
   const variables = Object.entries(env).map(([name, value]) => [name, value.replace('/mnt/conf', conf())])
-  return runProgram({ bin, home: home(), args, env: Object.fromEntries(variables), stdin })
+  return runProgram({ home: home(), args, env: Object.fromEntries(variables), stdin })
 }
 
 describe('init matches the recordings of Go', () => {
@@ -109,7 +107,7 @@ describe('init matches the recordings of Go', () => {
 describe('init differs from Go, on purpose:', () => {
   it('--force works before and after the command', async () => {
     await run(['init'])
-    expect(await runProgram({ bin, home: home(), args: ['-c', conf(), '--force', 'init'] })).toMatchObject({
+    expect(await runProgram({ home: home(), args: ['-c', conf(), '--force', 'init'] })).toMatchObject({
       code: 0,
       stdout: '',
     })

@@ -16,7 +16,7 @@ import { systemClock } from '@cluster/runtime'
 import { MemoryLogger } from '@cluster/testkit'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { goldenText } from './config/golden-file.ts'
-import { buildProgram, runProgram } from './program.ts'
+import { runProgram } from './program.ts'
 
 const SELF = '12D3KooWNJUBeZDs1D3bymopUWr5P837kPRLUSpJkoJ2qJ8exYNe'
 const OTHER = '12D3KooWPwrYNj7VficHw5qYidepMGA85756kYgMdNmRM9A1ZHjN'
@@ -25,18 +25,16 @@ const B = 'QmaRBkAqVsxHs1MnLUBeD7onrWyNnKYctSpBh4mkau5PFg'
 const logger = new MemoryLogger()
 
 let root: string
-let bin: string
 let place: string
 let count = 0
 const conf = (): string => join(place, 'conf')
 const at = (name: string): string => join(conf(), name)
 const run = (args: readonly string[], stdin: string | null = null) =>
-  runProgram({ bin, home: place, args: ['-c', conf(), 'state', ...args], stdin })
+  runProgram({ home: place, args: ['-c', conf(), 'state', ...args], stdin })
 
 beforeAll(() => {
   root = mkdtempSync(join(tmpdir(), 'service-state-'))
-  bin = buildProgram(root)
-}, 120_000)
+})
 beforeEach(() => {
   place = join(root, String(count++))
   mkdirSync(conf(), { recursive: true })

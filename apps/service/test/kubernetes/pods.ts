@@ -6,7 +6,7 @@ import { promisify } from 'node:util'
 import { eventually, kuboProgram } from '@cluster/testkit'
 import { onTestFinished } from 'vitest'
 import { temporaryFolder } from '../folder.ts'
-import { buildProgram } from '../program.ts'
+import { SERVICE } from '../program.ts'
 import { type Container, ROOT, SECRET, statefulSetOf } from './chart.ts'
 
 /** Creates a network, mount and host name namespace, which lasts until the end of the test. */
@@ -179,11 +179,11 @@ export async function statefulSet(...values: string[]): Promise<Pod[]> {
   const root = temporaryFolder()
   mkdirSync(join(root, 'path'))
   const programs = {
-    'ipfs-cluster-service': buildProgram(root),
-    'ipfs-cluster-ctl': join(ROOT, 'apps/ctl/bin/ipfs-cluster-ctl.cjs'),
+    'ipfs-cluster-service': SERVICE,
+    'ipfs-cluster-ctl': join(ROOT, 'apps/ctl/bin/ipfs-cluster-ctl'),
   }
   for (const [name, file] of Object.entries(programs))
-    writeFileSync(join(root, 'path', name), `#!/bin/sh\nexec "${process.execPath}" "${file}" "$@"\n`, { mode: 0o755 })
+    writeFileSync(join(root, 'path', name), `#!/bin/sh\nexec "${file}" "$@"\n`, { mode: 0o755 })
   const { replicas, serviceName, template } = statefulSetOf('replicas=4', 'metrics.enabled=true', ...values)
   const [container, kubo] = template.spec.containers
   const isIpv6 = values.includes('ipv6=true')
