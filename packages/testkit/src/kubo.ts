@@ -1,29 +1,14 @@
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
-import { createHash } from 'node:crypto'
-import { existsSync } from 'node:fs'
-import { chmod, mkdir, mkdtemp, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { chmod, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { base32upper } from 'multiformats/bases/base32'
 import { CID } from 'multiformats/cid'
 import { eventually } from './eventually.ts'
+import { kuboProgram } from './go-programs.ts'
 
 const run = promisify(execFile)
-/** The Go module that pins Kubo's version. */
-const MODULE = join(import.meta.dirname, '../../../tests/kubo')
-const BUILD_TIMEOUT_MS = 900_000
-
-let built: Promise<string> | undefined
-
-/**
- * Returns the path of the `ipfs` binary. Each version is built once, which takes a minute. Throws if Go is not
- * installed.
- */
-export const kuboProgram = (): Promise<string> => {
-  built ??= build()
-  return built
-}
 
 /** Returns the reason why this machine cannot run a real Kubo, or undefined if it can. */
 export const kuboMissing = async (): Promise<string | undefined> => {
@@ -33,22 +18,6 @@ export const kuboMissing = async (): Promise<string | undefined> => {
   } catch (err) {
     return `no Kubo: ${err instanceof Error ? err.message.split('\n').slice(0, 3).join(' ') : err}`
   }
-}
-
-const build = async (): Promise<string> => {
-  const files = await Promise.all(['go.mod', 'go.sum'].map((name) => readFile(join(MODULE, name))))
-  const version = createHash('sha256').update(Buffer.concat(files)).digest('hex').slice(0, 16)
-  const folder = join(MODULE, '.cache')
-  const program = join(folder, `ipfs-${version}`)
-  if (existsSync(program)) return program
-  await run('go', ['version'])
-  await mkdir(folder, { recursive: true })
-  // Build under a temporary name, because several tests may build concurrently.
-  const unfinished = `${program}.${process.pid}`
-  const args = ['build', '-trimpath', '-o', unfinished, 'github.com/ipfs/kubo/cmd/ipfs']
-  await run('go', args, { cwd: MODULE, timeout: BUILD_TIMEOUT_MS })
-  await rename(unfinished, program)
-  return program
 }
 
 const flipMiddleBit = (bytes: Buffer): Uint8Array =>

@@ -1,5 +1,5 @@
+import { goPeerProgram } from '@cluster/testkit'
 import type { GoMember, GoOptions, InitialPeer } from './go-member.ts'
-import { goPeerProgram } from './go-program.ts'
 import { RunningProgram } from './process.ts'
 import { call } from './rest.ts'
 
