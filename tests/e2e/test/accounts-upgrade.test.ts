@@ -2,16 +2,16 @@ import { execFileSync } from 'node:child_process'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createClient } from '@cluster/rest-api/client'
-import { needs } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { adminOf, newAccount, WITH_ADMIN } from '../src/accounts.ts'
 import { within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
-import { hasCommit, releaseAt } from '../src/releases.ts'
+import { releaseAt } from '../src/releases.ts'
+import { inHistory } from '../src/upgrades.ts'
 
 const VERSION_1 = '8824fb13'
-const options = { ...needs(`commit ${VERSION_1}, which a shallow clone lacks`, hasCommit(VERSION_1)), timeout: 900_000 }
+const options = inHistory(VERSION_1)
 
 async function* content() {
   yield Buffer.alloc(100)

@@ -1,22 +1,15 @@
-import { execFileSync } from 'node:child_process'
-import { setTimeout as sleep } from 'node:timers/promises'
-import { eventually, needs } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { TestCluster } from '../src/cluster.ts'
-import { type Programs, runCommand } from '../src/command.ts'
+import type { Programs } from '../src/command.ts'
 import { pageText } from '../src/pages.ts'
 import type { Peer } from '../src/peer.ts'
-import { addText, cidOf, expectPins, pin, pinnedEverywhere } from '../src/pins.ts'
-import { hasCommit, releaseAt } from '../src/releases.ts'
+import { addText, pinnedEverywhere } from '../src/pins.ts'
+import { releaseAt } from '../src/releases.ts'
+import { expectAll, expectRollingUpgrade, follow, inHistory, underWrites, upgrade } from '../src/upgrades.ts'
 
 const SAME_FORMAT = '8824fb13'
 const EARLIER_FORMAT = 'c12a80c4'
 const FIRST_FORMAT = 'db11bd9'
-const inHistory = (commit: string) => ({
-  ...needs(`commit ${commit}, which a shallow clone lacks`, hasCommit(commit)),
-  timeout: 900_000,
-})
-const WRITE_INTERVAL_MS = 25
 
 /** The command blocks under a heading of upgrading.md or data-formats.md, up to the next heading. */
 async function blocksUnder(heading: string): Promise<string[][]> {
@@ -28,54 +21,6 @@ async function blocksUnder(heading: string): Promise<string[][]> {
   const blocks = [...(section ?? '').matchAll(/```sh\n(.*?)```/gs)]
   expect(blocks, `commands under "${heading}"`).not.toEqual([])
   return blocks.map(([, block = '']) => block.trim().split(/\n */))
-}
-
-/** Runs lines of the page on a peer, with the programs that the peer has. */
-async function follow(cluster: TestCluster, peer: Peer, lines: readonly string[] = [], member = peer): Promise<void> {
-  for (const line of lines) {
-    const [program, ...args] = line.replace('ADDRESS', member.address).split(' ')
-    const options = { env: peer.env, cwd: cluster.folder, stdin: 'y\n' }
-    if (args[0] === 'daemon') peer.start({ args: args.slice(1) })
-    else if (program === 'grep') execFileSync('sh', ['-c', line], { cwd: cluster.folder })
-    else {
-      const { code, stdout, stderr } = await (program === 'ipfs-cluster-ctl'
-        ? runCommand(peer.programs.ctl, ['--host', `/ip4/127.0.0.1/tcp/${peer.setup.ports.rest}`, ...args], options)
-        : runCommand(peer.programs.service, args, options))
-      expect(code, `${line} on ${peer.name}: ${stdout}${stderr}\n${peer.tail()}`).toBe(0)
-    }
-  }
-}
-
-/** Pins through all running peers during `run`, and adds the acknowledged CIDs to `pins`. */
-async function underWrites(peers: readonly Peer[], pins: string[], run: () => Promise<void>): Promise<void> {
-  let isDone = false
-  const writers = peers.map(async (peer) => {
-    while (!isDone) {
-      const cid = cidOf(`${peer.name} ${pins.length}`)
-      // A peer that is down or stopping rejects the write, which is then not acknowledged.
-      await pin(peer, cid).then(
-        () => pins.push(cid),
-        () => undefined,
-      )
-      await sleep(WRITE_INTERVAL_MS)
-    }
-  })
-  try {
-    await run()
-    const before = pins.length
-    await eventually(() => pins.length > before + peers.length)
-  } finally {
-    isDone = true
-    await Promise.all(writers)
-  }
-}
-
-async function upgrade(cluster: TestCluster, peer: Peer, settings: Record<string, unknown> = {}): Promise<void> {
-  peer.setup.programs = undefined
-  await follow(cluster, peer, ['ipfs-cluster-service upgrade-check'])
-  expect(await peer.stop()).toBe(0)
-  await peer.configure(settings)
-  await follow(cluster, peer, ['ipfs-cluster-service daemon', 'ipfs-cluster-service status --wait 5m'])
 }
 
 /** Starts three peers of the old release, upgrades them under writes, and adds keys that only later releases know. */
@@ -114,23 +59,9 @@ async function convert(cluster: TestCluster, peer: Peer): Promise<void> {
   peer.setup.programs = old
 }
 
-async function expectAll(peers: readonly Peer[], pins: readonly string[]): Promise<void> {
-  for (const peer of peers) await eventually(() => expectPins(peer, pins), { timeoutMs: 20_000 })
-}
-
 it('a rolling upgrade from the first release keeps every pin and its content', inHistory(FIRST_FORMAT), async () => {
-  const programs = await releaseAt(FIRST_FORMAT)
   await using cluster = await TestCluster.create()
-  const peers = await cluster.addPeers(3, { programs })
-  const [first] = peers
-  if (!first) throw new Error('three peers')
-  await cluster.startFixed()
-  const content = await addText(first, 'file', 'stored by the first release')
-  await pinnedEverywhere(first, content, peers)
-  const pins = [content]
-  for (const peer of peers) await underWrites(peers, pins, () => upgrade(cluster, peer))
-  await expectAll(peers, pins)
-  for (const peer of peers) expect(await peer.ctlOk('cat', content)).toBe('stored by the first release')
+  await expectRollingUpgrade(cluster, FIRST_FORMAT)
 })
 
 it('a crdt cluster replicates between both releases during a rolling upgrade', inHistory(SAME_FORMAT), async () => {

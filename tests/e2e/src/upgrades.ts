@@ -1,0 +1,87 @@
+import { execFileSync } from 'node:child_process'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { eventually, needs } from '@cluster/testkit'
+import { expect } from 'vitest'
+import type { TestCluster } from './cluster.ts'
+import { runCommand } from './command.ts'
+import type { Peer } from './peer.ts'
+import { addText, cidOf, expectPins, pin, pinnedEverywhere } from './pins.ts'
+import { hasCommit, releaseAt } from './releases.ts'
+
+/** The options of a test that builds an earlier release. */
+export const inHistory = (commit: string) => ({
+  ...needs(`commit ${commit}, which a shallow clone lacks`, hasCommit(commit)),
+  timeout: 900_000,
+})
+const WRITE_INTERVAL_MS = 25
+
+/** Runs lines of the page on a peer, with the programs that the peer has. */
+export async function follow(
+  cluster: TestCluster,
+  peer: Peer,
+  lines: readonly string[] = [],
+  member = peer,
+): Promise<void> {
+  for (const line of lines) {
+    const [program, ...args] = line.replace('ADDRESS', member.address).split(' ')
+    const options = { env: peer.env, cwd: cluster.folder, stdin: 'y\n' }
+    if (args[0] === 'daemon') peer.start({ args: args.slice(1) })
+    else if (program === 'grep') execFileSync('sh', ['-c', line], { cwd: cluster.folder })
+    else {
+      const { code, stdout, stderr } = await (program === 'ipfs-cluster-ctl'
+        ? runCommand(peer.programs.ctl, ['--host', `/ip4/127.0.0.1/tcp/${peer.setup.ports.rest}`, ...args], options)
+        : runCommand(peer.programs.service, args, options))
+      expect(code, `${line} on ${peer.name}: ${stdout}${stderr}\n${peer.tail()}`).toBe(0)
+    }
+  }
+}
+
+/** Pins through all running peers during `run`, and adds the acknowledged CIDs to `pins`. */
+export async function underWrites(peers: readonly Peer[], pins: string[], run: () => Promise<void>): Promise<void> {
+  let isDone = false
+  const writers = peers.map(async (peer) => {
+    while (!isDone) {
+      const cid = cidOf(`${peer.name} ${pins.length}`)
+      // A peer that is down or stopping rejects the write, which is then not acknowledged.
+      await pin(peer, cid).then(
+        () => pins.push(cid),
+        () => undefined,
+      )
+      await sleep(WRITE_INTERVAL_MS)
+    }
+  })
+  try {
+    await run()
+    const before = pins.length
+    await eventually(() => pins.length > before + peers.length)
+  } finally {
+    isDone = true
+    await Promise.all(writers)
+  }
+}
+
+export async function upgrade(cluster: TestCluster, peer: Peer, settings: Record<string, unknown> = {}): Promise<void> {
+  peer.setup.programs = undefined
+  await follow(cluster, peer, ['ipfs-cluster-service upgrade-check'])
+  expect(await peer.stop()).toBe(0)
+  await peer.configure(settings)
+  await follow(cluster, peer, ['ipfs-cluster-service daemon', 'ipfs-cluster-service status --wait 5m'])
+}
+
+export async function expectAll(peers: readonly Peer[], pins: readonly string[]): Promise<void> {
+  for (const peer of peers) await eventually(() => expectPins(peer, pins), { timeoutMs: 20_000 })
+}
+
+/** Upgrades three peers of an earlier release one by one, under writes, and checks their pins and content. */
+export async function expectRollingUpgrade(cluster: TestCluster, commit: string): Promise<void> {
+  const peers = await cluster.addPeers(3, { programs: await releaseAt(commit) })
+  const [first] = peers
+  if (!first) throw new Error('three peers')
+  await cluster.startFixed()
+  const content = await addText(first, 'file', `stored by ${commit}`)
+  await pinnedEverywhere(first, content, peers)
+  const pins = [content]
+  for (const peer of peers) await underWrites(peers, pins, () => upgrade(cluster, peer))
+  await expectAll(peers, pins)
+  for (const peer of peers) expect(await peer.ctlOk('cat', content)).toBe(`stored by ${commit}`)
+}
