@@ -1,5 +1,5 @@
 import type { Scope } from '@cluster/interface'
-import { createClient, type FullRestClient } from '@cluster/rest-api/client'
+import { createClient, type RestClient } from '@cluster/rest-api/client'
 import type { Peer } from './peer.ts'
 
 export const ADMIN = { user: 'alice', password: 'secret' }
@@ -10,7 +10,7 @@ export const WITH_ADMIN = {
 }
 export const ACCOUNT_SCOPES: readonly Scope[] = ['read', 'pin', 'unpin', 'add']
 
-export const adminOf = (peer: Peer, account?: string): FullRestClient =>
+export const adminOf = (peer: Peer, account?: string): RestClient =>
   createClient({ host: peer.restUrl, auth: ADMIN, account })
 
 /** Creates an account, and returns a token with every scope but `admin`. */

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'vitest'
 import type { Peer } from './peer.ts'
 
@@ -36,7 +37,8 @@ export async function within<T>(
   peers: readonly Pick<Peer, 'tail'>[],
   check: () => Promise<T>,
 ): Promise<T> {
-  const end = performance.now() + timeoutMs
+  const start = performance.now()
+  const end = start + timeoutMs
   for (;;) {
     try {
       return await check()
@@ -46,6 +48,7 @@ export async function within<T>(
         throw new Error([`timed out after ${timeoutMs} ms: ${summaryOf(err)}`, ...tails].join('\n'), { cause: err })
       }
     }
-    await new Promise((resolve) => setTimeout(resolve, 50))
+    // Back off, because many checks start a process, which takes the CPU from the peers that they wait for.
+    await sleep(Math.min(1_000, 50 + (performance.now() - start) / 4))
   }
 }

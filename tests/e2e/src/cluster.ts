@@ -5,9 +5,18 @@ import { join } from 'node:path'
 import { SlowLink } from '@cluster/testkit'
 import { Peer, type PeerSetup } from './peer.ts'
 import { freePorts } from './ports.ts'
+import { quickInit } from './quick-init.ts'
 
 /** No IPFS daemon listens at this address, so pins enter the pinset but no content is pinned. */
 export const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
+
+type Changes = Partial<PeerSetup> & { initArgs?: readonly string[] }
+
+/** Runs `init` itself for a peer with unusual settings, since they may affect its files in any way. */
+const initialize = (peer: Peer, changes: Changes): Promise<void> =>
+  Object.keys(changes).every((key) => key === 'ipfs' || key === 'consensus')
+    ? quickInit(peer)
+    : peer.init(changes.initArgs)
 
 /**
  * Peers that share a secret and a temporary directory, cleaned up at the end of the scope: `await using cluster = await
@@ -32,15 +41,15 @@ export class TestCluster implements AsyncDisposable {
   }
 
   /** Adds an initialized peer without starting it. */
-  async addPeer(changes: Partial<PeerSetup> & { initArgs?: readonly string[] } = {}): Promise<Peer> {
+  async addPeer(changes: Changes = {}): Promise<Peer> {
     const peer = await this.#newPeer(changes)
-    await peer.init(changes.initArgs)
+    await initialize(peer, changes)
     return peer
   }
 
   async addPeers(count: number, changes: Partial<PeerSetup> = {}): Promise<Peer[]> {
     const added = await this.newPeers(count, changes)
-    await Promise.all(added.map((peer) => peer.init()))
+    await Promise.all(added.map((peer) => initialize(peer, changes)))
     return added
   }
 

@@ -249,14 +249,14 @@ export class World extends MemoryConsensus {
         throw new ClusterError('PEER_UNREACHABLE', { peer, attempts: [] })
       return local
     }
+    const handlers = new Map<PeerId, object>()
     const handlerOf = (peer: PeerId, name: keyof PeerMethods) => {
       const callee = this.peers.get(peer)?.deps
       const isRefused = callee?.consensus.sync && peerMethods[name].access !== 'open' && !callee.peerSet.isTrusted(self)
       if (isRefused && this.isLinked(self, peer)) throw new ClusterError('RPC_NOT_AUTHORIZED', { method: name })
-      return Reflect.get(
-        rpcHandlers(() => reach(peer)),
-        name as string,
-      )
+      const ofPeer = handlers.get(peer) ?? rpcHandlers(() => reach(peer))
+      handlers.set(peer, ofPeer)
+      return Reflect.get(ofPeer, name)
     }
     const contextOf = ({ signal = new AbortController().signal }: AbortOptions = {}) => ({ from: self, signal })
     const isFrozen = (peer: PeerId) => this.frozen.has(peer) || this.frozen.has(self)
