@@ -6,15 +6,16 @@ import {
   CI_COMMANDS,
   COMMANDS,
   type Command,
+  isSeeded,
   LONG_FILES,
-  listStages,
+  listFiles,
   QUICK_FILES,
   ROOT,
-  seededStages,
+  shardOf,
 } from './commands.ts'
 
-const stages = await listStages()
-const filesOf = (command: Command): string[] => stages[command].flatMap(({ files }) => files)
+const all = await listFiles()
+const filesOf = (command: Command): string[] => all.filter((file) => file.command === command).map(({ path }) => path)
 const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8')
 const sources = execFileSync('git', ['ls-files', '-co', '--exclude-standard', '*.ts'], { cwd: ROOT, encoding: 'utf8' })
   .split('\n')
@@ -23,6 +24,11 @@ const sources = execFileSync('git', ['ls-files', '-co', '--exclude-standard', '*
 it('every test file belongs to exactly one command', () => {
   const tests = sources.filter((file) => /\.(test|spec)\.ts$/.test(file))
   expect(COMMANDS.flatMap(filesOf).sort()).toEqual(tests.sort())
+})
+
+it('every test file belongs to exactly one shard', () => {
+  const paths = [1, 2, 3].flatMap((shard) => shardOf(all, shard, 3)).map(({ path }) => path)
+  expect(paths.sort()).toEqual(all.map(({ path }) => path))
 })
 
 it('QUICK_FILES and LONG_FILES list only files that exist', () => {
@@ -34,11 +40,7 @@ it('`pnpm test:long` gives a fresh seed to every file that uses fast-check', () 
   const users = sources.filter(
     (file) => /from ['"]fast-check['"]$/m.test(read(file)) && file !== 'tools/test/seeded.ts',
   )
-  expect(
-    seededStages(stages)
-      .flatMap(({ files }) => files)
-      .sort(),
-  ).toEqual(users.sort())
+  expect(all.filter(isSeeded).map(({ path }) => path)).toEqual(users.sort())
 })
 
 it('CI runs each of its commands once', () => {
@@ -49,7 +51,7 @@ it('`pnpm test` measures no wall-clock time (wait for a condition, or move the t
   const elapsed = /\b(performance\.now|Date\.now|systemClock\.\w+|hrtime\.bigint)\(\) - [a-z]/
   const shared = sources.filter((file) => /\/src\/testing\/|\.suite\.ts$/.test(file))
   expect([...filesOf('test'), ...shared].filter((file) => elapsed.test(read(file)))).toEqual([])
-  expect(stages.test.map(({ project }) => project)).not.toContain('timed')
+  expect(all.filter(({ command, project }) => command === 'test' && project === 'timed')).toEqual([])
 })
 
 it('no test is skipped without a reason (use `needs` of @cluster/testkit)', () => {

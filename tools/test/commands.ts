@@ -21,7 +21,6 @@ export const QUICK_FILES: readonly string[] = [
   'apps/ctl/test/bundle.slow.test.ts',
   'tools/docs/reference.slow.test.ts',
   'tools/exports/awaited-work.slow.test.ts',
-  'tools/exports/examples.slow.test.ts',
   // Clusters of real processes: start, join, restart, removal, a lost disk, and recovery.
   'tests/e2e/test/bootstrap.test.ts',
   'tests/e2e/test/inputs.test.ts',
@@ -64,52 +63,36 @@ export const LONG_FILES: readonly string[] = [
   'tests/interop/test/networks.test.ts',
   'tests/interop/test/soak.test.ts',
   'tools/release/git-url.slow.test.ts',
-  'tools/release/install.slow.test.ts',
 ]
 
-/** The titles of Vitest's projects, in the order in which they run. */
-const TITLES = {
-  unit: 'unit tests',
-  sim: 'simulations and slow tests',
-  e2e: 'real processes',
-  timed: 'timed tests',
-  interop: 'real Kubo and Go peers',
-}
-
-/** The files of one Vitest project that a command runs. */
-export interface Stage {
+export interface TestFile {
+  /** The path from the repository's root. */
+  readonly path: string
+  /** The name of its Vitest project. */
   readonly project: string
-  readonly title: string
-  readonly files: readonly string[]
+  readonly command: Command
 }
 
-/** Returns the stages of each command. */
-export async function listStages(): Promise<Record<Command, readonly Stage[]>> {
+/** Returns all test files, sorted by path. */
+export async function listFiles(): Promise<TestFile[]> {
   const vitest = join(ROOT, 'node_modules/.bin/vitest')
   const { stdout } = await promisify(execFile)(vitest, ['list', '--filesOnly', '--json'], { cwd: ROOT })
   const listed: readonly { file: string; projectName: string }[] = JSON.parse(stdout)
-  const stagesOf = (command: Command): Stage[] =>
-    Object.entries(TITLES)
-      .map(([project, title]) => ({
-        project,
-        title,
-        files: listed
-          .filter(({ projectName }) => projectName === project)
-          .map(({ file }) => relative(ROOT, file))
-          .filter((file) => commandOf(project, file) === command),
-      }))
-      .filter(({ files }) => files.length > 0)
-  return { test: stagesOf('test'), 'test:full': stagesOf('test:full'), 'test:long': stagesOf('test:long') }
+  return listed
+    .toSorted((a, b) => (a.file < b.file ? -1 : 1))
+    .map(({ file, projectName: project }) => {
+      const path = relative(ROOT, file)
+      return { path, project, command: commandOf(project, path) }
+    })
 }
 
-/** Returns the files of all commands that take their inputs from `TEST_SEED`, which they get through fast-check. */
-export function seededStages(stages: Record<Command, readonly Stage[]>): Stage[] {
-  const isSeeded = (file: string) => /^import .* from 'fast-check'$/m.test(readFileSync(join(ROOT, file), 'utf8'))
-  return Object.values(stages)
-    .flat()
-    .map((stage) => ({ ...stage, files: stage.files.filter(isSeeded) }))
-    .filter(({ files }) => files.length > 0)
-}
+/** Returns the files for one of `count` machines. Shards are numbered from 1. */
+export const shardOf = (files: readonly TestFile[], shard: number, count: number): TestFile[] =>
+  files.filter((_, i) => i % count === shard - 1)
+
+/** Whether a file takes its inputs from `TEST_SEED`, which it gets through fast-check. */
+export const isSeeded = ({ path }: TestFile): boolean =>
+  /^import .* from 'fast-check'$/m.test(readFileSync(join(ROOT, path), 'utf8'))
 
 function commandOf(project: string, file: string): Command {
   if (project === 'unit' || QUICK_FILES.includes(file)) return 'test'

@@ -50,8 +50,8 @@ const rank = ({ moduleId }: TestSpecification): number => {
 export class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files)
-    const projects = [...new Set(sorted.map(({ project }) => project.name))]
-    const projectIndex = ({ project }: TestSpecification) => projects.indexOf(project.name)
-    return sorted.toSorted((a, b) => projectIndex(a) - projectIndex(b) || rank(a) - rank(b))
+    // Unit tests come last: they are short, and a worker keeps its modules only from one of them to the next.
+    const isShared = ({ project }: TestSpecification) => Number(!project.config.isolate)
+    return sorted.toSorted((a, b) => isShared(a) - isShared(b) || rank(a) - rank(b))
   }
 }

@@ -1,7 +1,8 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
-import { COMMANDS, listStages, ROOT, seededStages } from './commands.ts'
+import { goPeerProgram, kuboProgram } from '../../packages/testkit/src/go-programs.ts'
+import { COMMANDS, isSeeded, listFiles, ROOT, shardOf, type TestFile } from './commands.ts'
 import { runTests } from './run-tests.ts'
 import { seedOf } from './seed.ts'
 import { Summary } from './summary.ts'
@@ -11,10 +12,11 @@ import { Summary } from './summary.ts'
 /** How many new seeds `pnpm test:long` gives each simulation. Twenty cover each kind of cluster run twice. */
 const FRESH_SEEDS = { sim: 1_500, 'sim:cluster': 20 }
 
-const [, , name, ...extra] = process.argv
+const [, , name, option = '--shard=1/1', ...extra] = process.argv
 const command = COMMANDS.find((known) => known === name)
-if (command === undefined || extra.length > 0) {
-  console.error('The test commands take no arguments. To run some tests: pnpm exec vitest run FILE')
+const [, shard = 0, shards = 0] = /^--shard=(\d+)\/(\d+)$/.exec(option)?.map(Number) ?? []
+if (command === undefined || shard < 1 || shard > shards || extra.length > 0) {
+  console.error('The only option is --shard=N/COUNT, as in --shard=1/2. To run some tests: pnpm exec vitest run FILE')
   process.exit(2)
 }
 
@@ -23,53 +25,64 @@ const summary = new Summary({ isCi: Boolean(process.env.CI) })
 async function stage(title: string, work: () => Promise<boolean>): Promise<void> {
   console.log(`\n=== ${title}`)
   const started = performance.now()
-  const isOk = await work()
+  const isOk = await work().catch((err) => {
+    summary.addError(title, Object(err))
+    return false
+  })
   summary.addStage(title, performance.now() - started, isOk)
   console.log(`=== ${title}: ${isOk ? 'ok' : 'failed'}`)
 }
 
-async function run(tool: string, ...args: readonly string[]): Promise<boolean> {
-  const env = { ...process.env, TURBO_TELEMETRY_DISABLED: '1' }
-  const child = spawn(join(ROOT, 'node_modules/.bin', tool), args, { cwd: ROOT, stdio: 'inherit', env })
+async function pnpm(...args: readonly string[]): Promise<boolean> {
+  const child = spawn(join(ROOT, 'node_modules/.bin/pnpm'), args, { cwd: ROOT, stdio: 'inherit' })
   const [code] = await once(child, 'close')
   return code === 0
 }
 
-const turbo = (...tasks: readonly string[]) => run('turbo', 'run', ...tasks, '--output-logs=errors-only')
+async function test(title: string, files: readonly TestFile[], skipReason?: string): Promise<void> {
+  const paths = files.map(({ path }) => path)
+  if (paths.length > 0) await stage(title, () => runTests(paths, { root: ROOT }, summary, skipReason))
+}
 
-if (command === 'test') {
-  await stage('lint', () => run('biome', 'check', '.'))
-  await stage('build', () => turbo('build'))
-  await stage('types', () => run('pnpm', 'typecheck'))
-} else {
-  // After `pnpm test`, Turborepo has the build in its cache.
-  await stage('build', () => turbo('build'))
+async function lintAndTypes(): Promise<void> {
+  await stage('lint, beside the tests', () => pnpm('lint'))
+  await stage('types, beside the tests', () => pnpm('typecheck'))
+}
+
+async function buildGoPrograms(): Promise<boolean> {
+  await kuboProgram()
+  await goPeerProgram()
+  return true
 }
 
 const hasGo = spawnSync('go', ['version']).status === 0
-const stages = await listStages()
-for (const { project, title, files } of stages[command]) {
-  const skipReason = project === 'interop' && !hasGo ? 'needs Go' : undefined
-  await stage(title, () => runTests(files, { root: ROOT, project }, summary, skipReason))
-}
+const [all] = await Promise.all([listFiles(), stage('build', () => pnpm('build'))])
+// Test files would otherwise build these programs concurrently, and within their timeouts.
+if (command !== 'test' && hasGo) await stage('Kubo and gopeer', buildGoPrograms)
+
+const own = all.filter((file) => file.command === command)
+const groups = Object.groupBy(shardOf(own, shard, shards), ({ project }) => {
+  if (project === 'interop' && !hasGo) return 'skipped'
+  return project === 'timed' ? 'timed' : 'pooled'
+})
+await Promise.all([test('tests', groups.pooled ?? []), command === 'test' && lintAndTypes()])
+await test('timed tests', groups.timed ?? [])
+await test('real Kubo and Go peers', groups.skipped ?? [], 'needs Go')
 
 if (command === 'test:long') {
   const seed = seedOf({ TEST_SEED: 'random', ...process.env })
   process.env.TEST_SEED = String(seed)
   // Each title is the command that replays the stage, so that the summary repeats it.
-  for (const { project, files } of seededStages(stages)) {
-    const title = `TEST_SEED=${seed} pnpm exec vitest run --project ${project} FILE`
-    await stage(title, () => runTests(files, { root: ROOT, project }, summary))
-  }
+  await test(`TEST_SEED=${seed} pnpm exec vitest run FILE`, all.filter(isSeeded))
   for (const [script, count] of Object.entries(FRESH_SEEDS)) {
     const args = [script, '--from', String(seed), '--seeds', String(count)]
-    await stage(`pnpm ${args.join(' ')}`, () => run('pnpm', ...args))
+    await stage(`pnpm ${args.join(' ')}`, () => pnpm(...args))
   }
 }
 
 console.log()
 for (const other of COMMANDS.filter((each) => each !== command))
-  console.log(`\`pnpm ${other}\` runs ${stages[other].flatMap(({ files }) => files).length} other test files.`)
+  console.log(`\`pnpm ${other}\` runs ${all.filter((file) => file.command === other).length} other test files.`)
 console.log()
 console.log(summary.toString())
 process.exitCode = summary.isOk ? 0 : 1

@@ -21,6 +21,7 @@ const timingLine = ({ name, ms }: Timing): string => `${(ms / 1_000).toFixed(0).
 
 /** Collects the results of all stages, so that the last lines of the output tell the whole outcome. */
 export class Summary {
+  readonly #started = performance.now()
   #passed = 0
   #failed = 0
   /** The number of skipped tests for each reason. */
@@ -78,7 +79,7 @@ export class Summary {
     const section = (title: string, lines: readonly string[]) => (lines.length === 0 ? [] : [title, ...lines, ''])
     const skipped = [...this.#skipped].sort(([, a], [, b]) => b - a)
     const failedStages = this.#stages.filter(({ isOk }) => !isOk).map(({ name }) => `  ${name}`)
-    const total = { name: 'total', ms: this.#stages.reduce((sum, { ms }) => sum + ms, 0) }
+    const total = { name: 'total', ms: performance.now() - this.#started }
     return [
       ...section(
         'slowest files:',
