@@ -1,0 +1,53 @@
+name: test
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  test:
+    name: ${{ matrix.command }}
+    strategy:
+      fail-fast: false
+      matrix:
+        # Nightly and manual runs have the long tests. Pushes and pull requests have all others.
+        command: >-
+          ${{ fromJSON((github.event_name == 'schedule' || github.event_name == 'workflow_dispatch')
+          && '["test:long"]'
+          || '["test", "test:full --shard=1/2", "test:full --shard=2/2"]') }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    container:
+      image: node:24-bookworm
+      # The tests create network and mount namespaces, and need an init process to reap orphans.
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # The upgrade tests build earlier releases from the history.
+          fetch-depth: 0
+          persist-credentials: false
+      - name: Give the checkout to root, since git refuses the repositories of other users
+        run: chown -R root:root . "$HOME"
+      - uses: actions/setup-go@v6
+        if: matrix.command != 'test'
+        with:
+          go-version-file: tests/kubo/go.mod
+          cache-dependency-path: |
+            tests/kubo/go.sum
+            tests/interop/gopeer/go.sum
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: bash .ci/run ${{ matrix.command }}
