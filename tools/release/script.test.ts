@@ -16,8 +16,8 @@ it('runs the program matching its invoked name with the bundled Node, even throu
   await writeScripts(join(place, 'node'), place, 'lib/ipfs-cluster')
   symlinkSync(join(place, 'bin/ipfs-cluster-ctl'), join(place, 'elsewhere/ipfs-cluster-ctl'))
   for (const [file, program, flags = '', app = program] of [
-    ['bin/ipfs-cluster-service', 'service', `${(await nodeFlags()).join(' ')} `],
-    ['bin/ipfs-cluster-follow', 'follow', `${(await nodeFlags()).join(' ')} `, 'service'],
+    ['bin/ipfs-cluster-service', 'service', `${nodeFlags().join(' ')} `],
+    ['bin/ipfs-cluster-follow', 'follow', `${nodeFlags().join(' ')} `, 'service'],
     ['bin/ipfs-cluster-ctl', 'ctl'],
     ['elsewhere/ipfs-cluster-ctl', 'ctl'],
   ] as const)

@@ -7,8 +7,8 @@ import { nodeFlags } from './node-flags.ts'
  * A launcher script that runs the bundled Node. The name that the script is invoked with selects the program. The
  * script avoids `uname`, which reports the wrong architecture in a shell running under Rosetta.
  */
-const script = async (home: string): Promise<string> => `#!/bin/sh
-app=service program=service flags='${(await nodeFlags()).join(' ')}'
+const script = (home: string): string => `#!/bin/sh
+app=service program=service flags='${nodeFlags().join(' ')}'
 case \${0##*/} in
   ipfs-cluster-ctl) app=ctl program=ctl flags= ;;
   ipfs-cluster-follow) program=follow ;;
@@ -38,6 +38,5 @@ exec "$home/bin/node" $flags "$home/apps/$app/bin/ipfs-cluster-$program.cjs" "$@
 export async function writeScripts(node: string, target: string, home: string): Promise<void> {
   await mkdir(join(target, home, 'bin'), { recursive: true })
   await copyFile(node, join(target, home, 'bin/node'))
-  for (const name of Object.keys(PROGRAMS))
-    await writeFile(join(target, 'bin', name), await script(home), { mode: 0o755 })
+  for (const name of Object.keys(PROGRAMS)) await writeFile(join(target, 'bin', name), script(home), { mode: 0o755 })
 }
