@@ -1,14 +1,12 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
-import { chmod, chown, copyFile, cp, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
+import { chown, copyFile, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { createInterface } from 'node:readline'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { needs } from '../../packages/testkit/src/index.ts'
-import { layOut } from './archive.ts'
-import { installNodes } from './platforms.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 const OTHER_FILES = [
@@ -36,11 +34,16 @@ const { version } = JSON.parse(await readFile(join(ROOT, 'package.json'), 'utf8'
 const folder = await mkdtemp(join(tmpdir(), 'archive-'))
 const unpacked = join(folder, `ipfs-cluster-${version}-linux-x64`)
 
-beforeAll(async () => {
-  installNodes(['linux-x64'])
-  await layOut(ROOT, unpacked, 'linux-x64')
+beforeAll(() => {
+  const layOut = [process.execPath, join(import.meta.dirname, 'lay-out.ts'), unpacked]
+  execFileSync('sh', ['-c', 'umask 077 && exec "$@"', 'sh', ...layOut])
 })
 afterAll(() => rm(folder, { recursive: true, force: true }))
+
+it('every user can read the files and enter the directories, whatever the umask of the build', () => {
+  const others = [unpacked, '!', '-perm', '755', '!', '(', '-type', 'f', '-perm', '644', ')']
+  expect(execFileSync('find', others, { encoding: 'utf8' })).toBe('')
+})
 
 it('the documented commands remove everything that the archive installed, and nothing else', async () => {
   const prefix = join(folder, 'prefix')
@@ -78,8 +81,8 @@ describe('the archive, in a root file system with only libc and a shell', REQUIR
   }
   /** Runs a program in the chroot, with loopback and /proc as in a container. */
   const start = (user: number, ...args: readonly string[]): ChildProcess => {
-    const inside = `ip link set lo up && mount -t proc proc ${root}/proc && exec chroot --userspec=${user}:${user} ${root} "$@"`
-    const alone = ['--mount', '--net', '--pid', '--fork', '--kill-child', 'sh', '-c', inside, 'sh']
+    const inside = `ip link set lo up && mount -t proc proc "$0/proc" && exec chroot --userspec=${user}:${user} "$0" "$@"`
+    const alone = ['--mount', '--net', '--pid', '--fork', '--kill-child', 'sh', '-c', inside, root]
     const env = { PATH: '/usr/local/bin:/usr/sbin:/usr/bin:/bin', IPFS_CLUSTER_PATH: '/data/ipfs-cluster', HOME: '/' }
     return spawn('unshare', [...alone, ...args], { env, stdio: ['ignore', 'pipe', 'pipe'] })
   }
@@ -91,10 +94,12 @@ describe('the archive, in a root file system with only libc and a shell', REQUIR
   }
 
   beforeAll(async () => {
-    await cp(unpacked, join(root, 'usr/local'), { recursive: true, verbatimSymlinks: true })
     for (const file of [...LIBC, '/bin/sh']) await add(file)
-    await mkdir(join(root, 'proc'))
-    await chmod(root, 0o755)
+    await add('/usr/local/bin/entrypoint.sh', join(ROOT, 'tools/container/entrypoint.sh'))
+    for (const path of ['proc', 'data/ipfs-cluster']) await mkdir(join(root, path), { recursive: true })
+    execFileSync('chmod', ['-R', 'a+rX', root])
+    // Hard links keep the modes of the archive, and save copying Node.
+    execFileSync('cp', ['-al', `${unpacked}/.`, join(root, 'usr/local')])
   })
 
   it('contains all programs, which print the release version', async () => {
@@ -126,8 +131,6 @@ describe('the archive, in a root file system with only libc and a shell', REQUIR
   })
 
   it('runs a peer like the image does: unprivileged, configured by environment variables, until SIGTERM', async () => {
-    await add('/usr/local/bin/entrypoint.sh', join(ROOT, 'tools/container/entrypoint.sh'))
-    await mkdir(join(root, 'data/ipfs-cluster'), { recursive: true })
     await chown(join(root, 'data/ipfs-cluster'), USER, USER)
     const container = start(USER, '/bin/sh', '/usr/local/bin/entrypoint.sh')
     if (container.stderr === null) expect.unreachable()

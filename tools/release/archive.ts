@@ -3,7 +3,7 @@ import { copyFile, cp, mkdir, mkdtemp, readdir, readFile, realpath, rm, writeFil
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { formatNotices, NOTICES, noticesOf, parseNotices } from '../build/notices.ts'
-import { PROGRAMS } from '../docs/cli.ts'
+import { flagsOf, PROGRAMS } from '../docs/cli.ts'
 import { compiledNoticesOf } from './compiled.ts'
 import { copyLibraries } from './libraries.ts'
 import { manPage } from './man-page.ts'
@@ -58,6 +58,8 @@ export async function layOut(root: string, target: string, platform: Platform): 
   for (const file of ['LICENSE', 'CHANGELOG.md']) await copyFile(join(root, file), join(target, file))
   await copyFile(join(root, 'docs/operations/installing.md'), join(target, 'README.md'))
   await addDocuments(root, target)
+  // The modes so far depend on the builder's umask, but every user must be able to run the installed programs.
+  execFileSync('chmod', ['-R', 'u=rwX,go=rX', target])
 }
 
 /** Copies all programs and their dependencies for one platform. */
@@ -99,7 +101,7 @@ async function addDocuments(root: string, target: string): Promise<void> {
     for (const [shell, pathOf] of Object.entries(COMPLETIONS))
       await write(
         pathOf(name),
-        execFileSync(process.execPath, [join(root, bin), 'completion', shell], { encoding: 'utf8' }),
+        execFileSync(process.execPath, [...flagsOf(name), join(root, bin), 'completion', shell], { encoding: 'utf8' }),
       )
   }
   await cp(join(import.meta.dirname, 'ipfs-cluster.service'), join(target, 'share/systemd/ipfs-cluster.service'))
