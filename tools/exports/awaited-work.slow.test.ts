@@ -1,9 +1,14 @@
+import { execFile } from 'node:child_process'
+import { mkdtempDisposable } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
 import { expect, it } from 'vitest'
-import { runExample, scratchFolder } from './run-example.ts'
 
 /*
  * None of these programs holds a socket, so only the package's own timers can keep it alive. Those that stop nothing
- * also show that an idle component lets the process exit.
+ * also show that an idle component lets the process exit. They import the built packages, which load faster than
+ * the sources.
  */
 
 const RUNTIME = `import { callAll, pause, systemClock as clock, within, withinOrAbort } from '@cluster/runtime'
@@ -101,6 +106,10 @@ it.each([
     await cluster.pin(pinOf('bafkqabtimvwgy3yk'))`,
   ],
 ])('@cluster/%s keeps the process alive for %s, and no longer', async (name, _, program) => {
-  await using folder = await scratchFolder()
-  expect(await runExample(name, `${program}\nconsole.log('done')`, folder.path)).toEqual(['done'])
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'awaited-work-'))
+  // The imports resolve in the package, and the files go to the temporary directory.
+  const code = `process.chdir(${JSON.stringify(folder.path)})\n${program}\nconsole.log('done')`
+  const options = { cwd: join(import.meta.dirname, '../../packages', name), timeout: 120_000 }
+  const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', code], options)
+  expect(stdout).toBe('done\n')
 })

@@ -1,32 +1,42 @@
 import { execFile } from 'node:child_process'
-import { copyFile, cp, mkdtemp, readdir, readFile, realpath, rm, writeFile } from 'node:fs/promises'
+import { globSync } from 'node:fs'
+import { copyFile, cp, mkdtemp, readFile, realpath, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { PROGRAMS } from '../docs/cli.ts'
 
-const run = promisify(execFile)
+export const PNPM = join(import.meta.dirname, '../../node_modules/.bin/pnpm')
 
 interface Manifest {
   readonly name: string
   readonly private?: boolean
   readonly dependencies?: Readonly<Record<string, string>>
+  readonly devDependencies?: Readonly<Record<string, string>>
+  readonly exports?: Readonly<Record<string, unknown>>
   readonly [key: string]: unknown
 }
 
-const manifestOf = async (folder: string): Promise<Manifest> =>
+export const manifestOf = async (folder: string): Promise<Manifest> =>
   JSON.parse(await readFile(join(folder, 'package.json'), 'utf8'))
 
-/** Returns the directories of all published packages, except the root package that contains all programs. */
-export async function publishedPackages(root: string): Promise<string[]> {
-  const folders = ['packages', 'apps'].map(async (kind) =>
-    (await readdir(join(root, kind))).map((name) => join(root, kind, name)),
-  )
-  const published = (await Promise.all(folders)).flat().map(async (folder) => {
-    const { private: isPrivate } = await manifestOf(folder)
-    return isPrivate === true ? [] : [folder]
-  })
-  return (await Promise.all(published)).flat()
+/** Maps the name of each published library to its directory. */
+export async function librariesOf(root: string): Promise<ReadonlyMap<string, string>> {
+  const libraries = new Map<string, string>()
+  for (const file of globSync('packages/*/package.json', { cwd: root }).sort()) {
+    const folder = join(root, dirname(file))
+    const manifest = await manifestOf(folder)
+    if (manifest.private !== true) libraries.set(manifest.name, folder)
+  }
+  return libraries
+}
+
+/** Runs `pnpm pack` without scripts, and returns the paths of the tarballs. */
+export async function pack(cwd: string, to: string, ...flags: readonly string[]): Promise<string[]> {
+  const args = ['pack', '--json', '--config.ignore-scripts=true', '--pack-destination', to, ...flags]
+  const { stdout } = await promisify(execFile)(PNPM, args, { cwd, maxBuffer: 2 ** 26 })
+  const packed: readonly { filename: string }[] = [JSON.parse(stdout)].flat()
+  return packed.map(({ filename }) => filename)
 }
 
 /** Packs the already built packages into npm tarballs. */
@@ -36,8 +46,8 @@ export async function packPackages(root: string, to: string): Promise<void> {
     await copyPrograms(root, programs)
     for (const file of ['LICENSE', 'README.md']) await copyFile(join(root, file), join(programs, file))
     await writeFile(join(programs, 'package.json'), JSON.stringify(await programsManifest(root), null, 2))
-    const flags = ['pack', '--config.ignore-scripts=true', '--pack-destination', to]
-    await Promise.all([programs, ...(await publishedPackages(root))].map((cwd) => run('pnpm', flags, { cwd })))
+    const filters = ['./apps/*', ...(await librariesOf(root)).keys()].map((name) => `--filter=${name}`)
+    await Promise.all([pack(programs, to), pack(root, to, ...filters)])
   } finally {
     await rm(programs, { recursive: true })
   }

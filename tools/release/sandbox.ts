@@ -4,7 +4,6 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { promisify } from 'node:util'
 import { afterAll, expect, onTestFinished } from 'vitest'
 
 export const ROOT = join(import.meta.dirname, '../..')
@@ -12,8 +11,12 @@ export const LOOPBACK = '/ip4/127.0.0.1/tcp/0'
 
 /** Creates an empty directory, with helpers that run programs there in isolation from the checkout. */
 export async function sandbox(variables: Readonly<Record<string, string>> = {}) {
-  const directory = await mkdtemp(join(tmpdir(), 'install-'))
-  afterAll(() => rm(directory, { recursive: true, force: true }))
+  const directory = await mkdtemp(join(tmpdir(), 'install with spaces-'))
+  const ended = new AbortController()
+  afterAll(() => {
+    ended.abort()
+    return rm(directory, { recursive: true, force: true })
+  })
   const at = (...path: readonly string[]) => join(directory, ...path)
   const env = {
     ...process.env,
@@ -22,6 +25,9 @@ export async function sandbox(variables: Readonly<Record<string, string>> = {}) 
       .filter((folder) => !folder.startsWith(ROOT))
       .join(delimiter),
     npm_config_loglevel: 'error',
+    npm_config_audit: 'false',
+    npm_config_update_notifier: 'false',
+    pnpm_config_update_notifier: 'false',
     npm_config_prefix: at('global'),
     IPFS_CLUSTER_PATH: at('peer'),
     CLUSTER_LISTENMULTIADDRESS: LOOPBACK,
@@ -32,10 +38,13 @@ export async function sandbox(variables: Readonly<Record<string, string>> = {}) 
     CLUSTER_MDNSINTERVAL: '0s',
     ...variables,
   }
-  const runIn = async (cwd: string, program: string, ...args: readonly string[]): Promise<string> => {
-    const { stdout } = await promisify(execFile)(program, [...args], { cwd, env, maxBuffer: 2 ** 26 })
-    return stdout
-  }
+  const runIn = (cwd: string, program: string, ...args: readonly string[]): Promise<string> =>
+    new Promise((resolve, reject) => {
+      execFile(program, args, { cwd, env, maxBuffer: 2 ** 26, signal: ended.signal }, (err, stdout) =>
+        // tsc prints its errors to stdout, which the message of a failed command omits.
+        err ? reject(new Error(err.message + stdout)) : resolve(stdout),
+      )
+    })
   const run = (program: string, ...args: readonly string[]) => runIn(directory, program, ...args)
 
   /** Smoke-tests the programs in `bin`: starts a peer and adds a file. */
