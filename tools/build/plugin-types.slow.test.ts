@@ -41,11 +41,21 @@ it('a TypeScript plugin is type-checked against the types shipped with the progr
   execFileSync(process.execPath, [join(import.meta.dirname, 'plugin-types.ts'), types], { cwd: join(ROOT, 'apps/ctl') })
 
   writeFileSync(join(place, 'package.json'), '{"type":"module"}')
-  const checked = (source: string) => {
-    writeFileSync(join(place, 'plugin.ts'), source)
-    const words = ['--noEmit', '--strict', '--module', 'node16', '--target', 'es2022', '--types', 'node', 'plugin.ts']
-    return spawnSync(join(ROOT, 'node_modules/.bin/tsc'), words, { cwd: place, encoding: 'utf8' }).stdout
-  }
-  expect(checked(plugin('number | undefined'))).toBe('')
-  expect(checked(plugin('string'))).toContain("Type 'number | undefined' is not assignable to type 'string'")
+  writeFileSync(join(place, 'right.ts'), plugin('number | undefined'))
+  writeFileSync(join(place, 'wrong.ts'), plugin('string'))
+  const flags = [
+    '--noEmit',
+    '--singleThreaded',
+    '--strict',
+    '--module',
+    'node16',
+    '--target',
+    'es2022',
+    '--types',
+    'node',
+  ]
+  const tsc = join(ROOT, 'node_modules/.bin/tsc')
+  const { stdout } = spawnSync(tsc, [...flags, 'right.ts', 'wrong.ts'], { cwd: place, encoding: 'utf8' })
+  expect(stdout.match(/^\S.*/gm)).toEqual([expect.stringMatching(/^wrong\.ts/)])
+  expect(stdout).toContain("Type 'number | undefined' is not assignable to type 'string'")
 })

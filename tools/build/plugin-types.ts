@@ -7,10 +7,12 @@ import { dts } from 'rollup-plugin-dts'
  * script in the program's directory, with the output file as argument.
  */
 const [file = 'dist/plugin.d.ts'] = process.argv.slice(2)
+// Without the source condition, the packages' types come from their build, which is three times as fast.
+const compilerOptions = { preserveSymlinks: false, customConditions: [] }
 const bundle = await rollup({
   input: 'src/plugin.ts',
   // Leave oclif's types out, because each plugin installs its own oclif.
   external: [/^node:/, /^@oclif\//],
-  plugins: [dts({ respectExternal: true, tsconfig: 'tsconfig.json', compilerOptions: { preserveSymlinks: false } })],
+  plugins: [dts({ respectExternal: true, tsconfig: 'tsconfig.json', compilerOptions })],
 })
 await bundle.write({ file, format: 'es' })
