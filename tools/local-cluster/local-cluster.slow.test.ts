@@ -16,8 +16,8 @@ const running = new Set<ChildProcess>()
 
 beforeEach(async () => {
   data = await mkdtemp(join(tmpdir(), 'local-cluster-'))
-  // Stay below the ephemeral port range.
-  do portOffset = Math.floor(Math.random() * 20_000) + 2_000
+  // Stay clear of the default ports, and below those that `freePort` gives to other tests.
+  do portOffset = Math.floor(Math.random() * 500) + 300
   while (await takenPort(planPeers(3, data, portOffset)))
 })
 
@@ -99,18 +99,21 @@ it('runs a three-peer cluster, even after an interrupted start, and resumes it',
 })
 
 it('reports a port that is in use, with a fix, before setting anything up', async () => {
-  const [peer] = planPeers(1, data, portOffset)
-  if (!peer) throw new Error('one peer')
-  for (const port of [peer.rest, peer.proxy, peer.cluster, peer.pinsvc, peer.swarm, peer.gateway]) {
-    const holder = createServer()
-    await once(holder.listen(port, '127.0.0.1'), 'listening')
-    const program = start()
-    expect(await program.closed).toBe(1)
-    expect(program.output).toContain(`port ${port} `)
-    expect(program.output).toContain('pnpm start --port-offset 1000')
-    expect(program.output).not.toContain('setting up')
-    await new Promise((resolve) => holder.close(resolve))
-  }
+  await using holder = createServer()
+  await once(holder.listen(9094 + portOffset, '127.0.0.1'), 'listening')
+  const program = start()
+  expect(await program.closed).toBe(1)
+  expect(program.output).toContain(`port ${9094 + portOffset} `)
+  expect(program.output).toContain('pnpm start --port-offset 1000')
+  expect(program.output).not.toContain('setting up')
+})
+
+it.each(['rest', 'proxy', 'cluster', 'pinsvc', 'swarm', 'gateway'] as const)('checks the %s port', async (what) => {
+  const plans = planPeers(1, data, portOffset)
+  const port = plans[0]?.[what]
+  await using holder = createServer()
+  await once(holder.listen(port, '127.0.0.1'), 'listening')
+  expect(await takenPort(plans)).toEqual({ port, what: `peer0, ${what}` })
 })
 
 it('prints the usage for an unknown option', async () => {
