@@ -128,13 +128,22 @@ function splitDirectoryGuard(): (source: AddSource) => void {
 }
 
 /** Normalizes the input of `add` while it is uploaded. Throws TypeError at the first invalid entry or chunk. */
-export async function* addSourcesOf(input: AddInput, { wrap }: PartialAddOptions = {}): AsyncIterable<AddSource> {
+export async function* addSourcesOf(
+  input: AddInput,
+  { wrap, format }: PartialAddOptions = {},
+): AsyncIterable<AddSource> {
   const byteStream = () => invalid('a bare stream of bytes', 'pass { path, content: stream }')
   if (isObject(input) && 'readableObjectMode' in input && !input.readableObjectMode) throw byteStream()
   const items = itemsOf(input)
   const isStream = items !== undefined && !Array.isArray(input)
   const guard = splitDirectoryGuard()
+  // A peer reads only the first CAR file of an upload.
+  const entriesMax = format === 'car' ? 1 : Number.POSITIVE_INFINITY
+  const severalCars = () => invalid('several CAR files at once', 'add each in a call of its own')
+  if (Array.isArray(input) && input.length > entriesMax) throw severalCars()
+  let count = 0
   for await (const entry of items ?? [input]) {
+    if (++count > entriesMax) throw severalCars()
     // Each chunk would become a file of its own.
     if (isStream && isChunk(entry)) throw byteStream()
     const source = sourceOf(entry)

@@ -135,6 +135,7 @@ export {
 } from './invitation.ts'
 export { diagnoseJsonError } from './json-error.ts'
 export { isObject } from './json-object.ts'
+export { rejectUnknownPinOptions } from './known-options.ts'
 export { announceListenAddresses, isAmong, selfDialGater } from './listening.ts'
 export type { MoveCount, MoveProgress, Moves } from './moves.ts'
 export { ObjectReader } from './object-reader.ts'

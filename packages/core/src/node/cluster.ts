@@ -334,7 +334,6 @@ export class Cluster implements ClusterApi, Startable {
     return this.#services.content.addInput(input, addOptions, options)
   }
 
-  /** The blocks are views of the chunks of `car`, which must therefore not reuse a buffer. */
   addCar(
     car: AsyncIterable<Uint8Array>,
     addOptions?: PartialAddOptions,

@@ -1,4 +1,10 @@
-import { type BulkChange, type BulkOptions, ClusterError, type RestoredPin } from '@cluster/interface'
+import {
+  type BulkChange,
+  type BulkOptions,
+  ClusterError,
+  type RestoredPin,
+  rejectUnknownPinOptions,
+} from '@cluster/interface'
 import { assertPlainPin, type BulkPathChange, encodeBulkChange, encodeBulkEnd } from '../contract/bulk-json.ts'
 import { NDJSON } from '../contract/in-band-error.ts'
 import { ROUTES } from '../contract/routes.ts'
@@ -6,7 +12,6 @@ import { AllocationNames, hasOnlyIds } from './allocation-names.ts'
 import { coalesced } from './coalesce.ts'
 import { pathParams } from './content-calls.ts'
 import type { CallOptions, Exchange } from './exchange.ts'
-import { rejectUnknownPinOptions } from './known-options.ts'
 import { affectsAllPins, RestError } from './rest-error.ts'
 import { optionEntries, pinOptionEntries, queryText } from './to-query.ts'
 

@@ -30,13 +30,16 @@ async function* copied(content: AsyncIterable<Uint8Array>): AsyncIterable<Uint8A
 }
 
 const buildFromCar: DagBuilder = async (sources, { put, emit }) => {
+  const roots: CidText[] = []
+  // The sources throw at a second entry.
   for await (const source of asReceived(sources)) {
     if (source.type !== 'file') throw badRequest('expected CAR file is not of type file')
     const output = await importCar(copied(source.content), put, { isRootLast: true })
     await emit({ ...output, name: source.path })
-    return [output.cid]
+    roots.push(output.cid)
   }
-  throw badRequest('the upload contains no files')
+  if (roots.length === 0) throw badRequest('the upload contains no files')
+  return roots
 }
 
 /** Returns undefined if the options are invalid. */

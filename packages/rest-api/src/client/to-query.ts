@@ -1,8 +1,7 @@
 import type { AddOptions, PinOptions } from '@cluster/interface'
-import { formatTime } from '@cluster/interface'
+import { formatTime, rejectUnknownPinOptions } from '@cluster/interface'
 import { isOption, type Option } from '../contract/parameters.ts'
 import type { Route } from '../contract/route.ts'
-import { rejectUnknownPinOptions } from './known-options.ts'
 
 export type Entry = readonly [string, string | number | bigint | boolean | undefined]
 

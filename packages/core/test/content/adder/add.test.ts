@@ -1,3 +1,4 @@
+import { buffer } from 'node:stream/consumers'
 import { type AddedOutput, type AddOptions, type AddSource, ClusterError, PinType } from '@cluster/interface'
 import { settle } from '@cluster/testkit'
 import { CarWriter } from '@ipld/car'
@@ -57,6 +58,40 @@ describe("an add with the REST client's arguments", () => {
     const to = (name: string) => collect(cluster.add('text', { ...factors(1), userAllocations: [name] }))
     expect(await to(peername)).toMatchObject([{ allocations: [id] }])
     await expect(to('nobody')).rejects.toThrow('no peer has the name')
+  })
+
+  it.each<[string, unknown]>([
+    ['expireIn', '1h'],
+    ['replicas', 3],
+    ['format', 'CAR'],
+    ['layout', 'trikle'],
+    ['cidVersion', '1'],
+    ['hamtSizeEstimation', 'size'],
+    ['noPin', 'false'],
+    ['replicationFactorMin', Number.NaN],
+  ])('refuses the option %s: %s', async (name, value) => {
+    await expect(collect(world.first.cluster.add('text', { [name]: value }))).rejects.toThrow(name)
+  })
+
+  async function carOfText() {
+    const { cluster } = world.first
+    const cid = (await collect(cluster.add(cyclic(1_000))))[0]?.cid
+    return { cluster, cid, car: await buffer((await cluster.dagAt(`/ipfs/${cid}`)).car()) }
+  }
+
+  it('refuses a second CAR file instead of dropping it', async () => {
+    const { cluster, car } = await carOfText()
+    for (const input of [[car, car], upload(file('a', car), file('b', car))])
+      await expect(collect(cluster.add(input, { format: 'car' }))).rejects.toThrow('several CAR files')
+  })
+
+  it('reads a CAR file from a reused buffer', async () => {
+    const { cluster, cid, car } = await carOfText()
+    function* chunks() {
+      const chunk = Buffer.alloc(100)
+      for (let at = 0; at < car.length; at += chunk.length) yield chunk.subarray(0, car.copy(chunk, 0, at))
+    }
+    expect(await collect(cluster.add({ content: chunks() }, { format: 'car' }))).toMatchObject([{ cid }])
   })
 
   it('imports a CAR file', async () => {
