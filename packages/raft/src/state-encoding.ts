@@ -1,5 +1,5 @@
 import { types } from 'node:util'
-import { deserialize, serialize } from 'node:v8'
+import { DefaultDeserializer, serialize } from 'node:v8'
 
 /** The first byte of V8's format. It cannot occur in UTF-8, so a node that reads only JSON rejects such a snapshot. */
 const V8_TAG = 0xff
@@ -50,7 +50,27 @@ export function encodeState(state: unknown): Uint8Array {
   }
 
   const data = dataOf(state)
-  return needsV8 ? serialize(data) : new TextEncoder().encode(JSON.stringify(state))
+  if (!needsV8) return new TextEncoder().encode(JSON.stringify(state))
+  const bytes = serialize(data)
+  // V8 writes deeper nesting than it reads. That must fail now, before the snapshot replaces the log.
+  deserialize(bytes)
+  return bytes
+}
+
+/** Node returns bytes as views of the snapshot, so code that uses their `buffer` would diverge after a restore. */
+class CopyingDeserializer extends DefaultDeserializer {
+  _readHostObject(): ArrayBufferView {
+    // Node documents this method, but its types lack it.
+    const view = Object(DefaultDeserializer.prototype)._readHostObject.call(this)
+    const { buffer } = new Uint8Array(view.buffer, view.byteOffset, view.byteLength).slice()
+    return Buffer.isBuffer(view) ? Buffer.from(buffer) : new view.constructor(buffer)
+  }
+}
+
+function deserialize<S>(bytes: Buffer): S {
+  const deserializer = new CopyingDeserializer(bytes)
+  deserializer.readHeader()
+  return deserializer.readValue()
 }
 
 export const decodeState = <S>(bytes: Buffer): S =>

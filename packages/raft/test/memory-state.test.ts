@@ -32,6 +32,20 @@ it('a snapshot keeps a Map whose values refer back to it', async () => {
   expect(await restored(await snapshotOf(children))).toStrictEqual(children)
 })
 
+it('restores bytes with an ArrayBuffer of their own, which a DataView may read', async () => {
+  const bytes = Uint8Array.of(1, 2)
+  expect(new Uint8Array(Object(await restored(await snapshotOf(bytes))).buffer)).toEqual(bytes)
+})
+
+it('writes no snapshot that is nested too deeply to be restored', async () => {
+  let chain: object = new Set()
+  for (let depth = 1; depth <= 4_000; depth++) {
+    chain = { previous: chain }
+    const bytes = depth % 500 === 0 && (await snapshotOf(chain).catch(() => undefined))
+    if (bytes) await restored(bytes)
+  }
+})
+
 const plain = { count: 1, unset: undefined, format: () => '', url: new URL('https://example.org/') }
 
 it('writes and reads any other state as JSON, as earlier releases do', async () => {
