@@ -10,8 +10,8 @@ import { isIdentity, parseCid } from '@cluster/interface/forms'
 
 /** Blocks that a gateway may serve to anyone, such as a `Map` from CIDs to bytes. */
 interface BlockLookup {
-  /** Returns undefined for a missing block. The gateway does not check the bytes against the CID. */
-  get(cid: CidText, options?: AbortOptions): Uint8Array | undefined | Promise<Uint8Array | undefined>
+  /** Returns undefined or null for a missing block. The gateway does not check the bytes against the CID. */
+  get(cid: CidText, options?: AbortOptions): Uint8Array | undefined | null | Promise<Uint8Array | undefined | null>
 }
 
 export type Source = (BlockLookup | Pick<GatewaySource, 'open'>) & Partial<Omit<GatewaySource, 'open'>>
@@ -30,7 +30,7 @@ async function openBlocks(blocks: BlockLookup, root: CidText, options?: AbortOpt
   const read: BlockReader = async (cid, call) => {
     for (const version of versionsOf(cid)) {
       const bytes = await blocks.get(version, call)
-      if (bytes !== undefined) return bytes
+      if (bytes != null) return bytes
     }
     throw new ClusterError('CONTENT_NOT_FOUND', { cid })
   }
@@ -39,9 +39,18 @@ async function openBlocks(blocks: BlockLookup, root: CidText, options?: AbortOpt
   return read
 }
 
+async function open(source: Source, ...args: Parameters<GatewaySource['open']>): Promise<BlockReader> {
+  if (!('open' in source)) return openBlocks(source, ...args)
+  const read = await source.open(...args)
+  // A database has an `open` of its own. Falling back to `get` could serve a root that `open` meant to refuse.
+  if (typeof read !== 'function')
+    throw new TypeError('source.open returned no function. To serve a database, pass { get: (cid) => db.get(cid) }')
+  return read
+}
+
 /** Fills in what a source lacks. */
 export const completeSource = (source: Source): GatewaySource => ({
-  open: (root, options) => ('open' in source ? source.open(root, options) : openBlocks(source, root, options)),
+  open: (root, options) => open(source, root, options),
   resolveSite: async (address, options) => source.resolveSite?.(address, options),
   denylist: async (options) => (source.denylist === undefined ? NO_TAKEDOWNS : source.denylist(options)),
 })

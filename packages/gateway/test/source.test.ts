@@ -41,3 +41,15 @@ it('applies the sites and takedowns that a source of blocks has', async () => {
   expect((await get('/a', { host: 'blog.example.net' })).text).toBe('a')
   expect((await get('/b', { host: 'blog.example.net' })).status).toBe(410)
 })
+
+it("fails for a database whose `open` is not a gateway's, instead of serving the hash as the content", async () => {
+  const dags = new MemorySource()
+  const source = { get: (cid: string) => dags.blocks.get(cid), open: async () => undefined }
+  const { get } = await startGateway({}, { source })
+  expect(await get(`/ipfs/${dags.leaf('a')}`)).toMatchObject({ status: 500 })
+})
+
+it('answers 404 for null, which many databases return for a missing key', async () => {
+  const { get } = await startGateway({}, { source: { get: () => null } })
+  expect((await get(`/ipfs/${new MemorySource().leaf('a')}`)).status).toBe(404)
+})
