@@ -101,6 +101,11 @@ describe('recover CID', () => {
     },
   )
 
+  it('warns that --wait-timeout does not wait without a CID', async () => {
+    const { run } = await start()
+    expect((await run('recover', '--wait-timeout', '1m')).stderr).toContain('--wait-timeout is ignored')
+  })
+
   it('refuses --wait without a CID', async () => {
     const { run } = await start()
     expect(await run('recover', '--wait')).toMatchObject({ code: 1, stderr: expect.stringContaining('needs a CID') })

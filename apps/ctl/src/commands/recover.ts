@@ -37,7 +37,11 @@ With --local, only the contacted peer recovers its items.`
     const { argv, flags } = await this.parse(Recover)
     const { local, 'wait-timeout': timeoutMs = 0 } = flags
     const waits = !flags['no-wait'] && (flags.wait || flags['wait-timeout'] !== undefined)
-    if (flags.wait && argv.length === 0) throw new ClientError('recovering', '--wait needs a CID or a name')
+    if (waits && argv.length === 0) {
+      if (flags.wait) throw new ClientError('recovering', '--wait needs a CID or a name')
+      // Scripts may already pass this flag without a CID.
+      process.stderr.write('warning: --wait-timeout is ignored without a CID or a name: "status" shows the outcome\n')
+    }
     const session = await this.session(flags)
     const { client, out } = session
     const { codec } = ROUTES.recoverAll.answer
