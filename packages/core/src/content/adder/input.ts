@@ -20,9 +20,10 @@ const CHOICES: Readonly<Record<string, readonly unknown[]>> = {
   format: ['unixfs', 'car'],
   layout: ['balanced', 'trickle'],
   cidVersion: [0, 1],
+  keepExisting: [true, false],
   hamtSizeEstimation: ['links', 'block'],
 }
-const DEFAULTS: ReadonlyMap<string, unknown> = new Map(Object.entries(addOptionsOf({ keepExisting: false })))
+const DEFAULTS: ReadonlyMap<string, unknown> = new Map(Object.entries(addOptionsOf()))
 
 /** Refuses the values that would silently mean something else, such as `noPin: 'false'`. */
 function refuseInvalid(given: PartialAddOptions): void {
@@ -37,7 +38,9 @@ function refuseInvalid(given: PartialAddOptions): void {
 }
 
 function optionsOf({ peerNames }: InputDeps, given: PartialAddOptions = {}): AddOptions {
-  rejectUnknownPinOptions(given, 'add')
+  // Up to 1.1.0, callers had to pass every option, and could add keys of their own.
+  const isComplete = DEFAULTS.entries().every(([name, value]) => value === undefined || name in given)
+  if (!isComplete) rejectUnknownPinOptions(given, 'add')
   refuseInvalid(given)
   const idOf = (peer: string) => (hasPeerIdForm(peer) ? peer : findPeer(peer, peerNames.list()).id)
   return addOptionsOf({ ...given, userAllocations: given.userAllocations?.map(idOf) })
