@@ -20,16 +20,21 @@ function fail(cause: string, fix: string): never {
 }
 
 const isOurs = (word: string): boolean => word.startsWith('@cluster/')
+const isInstall = (word: string): boolean => ['install', 'i', 'add'].includes(word)
 
 const [program = '', ...args] = process.argv.slice(2)
-if (!/^[\w./]/.test(program) || !args.some(isOurs))
+if (!/^[\w./]/.test(program) || !args.some(isInstall) || !args.some(isOurs))
   fail(
     'expected a command that installs @cluster packages',
     `run \`${SCRIPT} npm install @cluster/NAME\`, or the same with \`pnpm add\``,
   )
-if (process.cwd() === ROOT) fail(`${ROOT} is the clone itself`, "run the command in your project's directory")
+if (`${process.cwd()}/`.startsWith(`${ROOT}/`))
+  fail(`${process.cwd()} is in the clone itself`, "run the command in your project's directory")
 const dev = args.find((word) => word === '-D' || word === '--save-dev')
 if (dev !== undefined) fail(`${dev} would apply to all @cluster packages of the project`, 'omit it')
+const elsewhere = args.find((word) => /^(-[gwrCF]|--(global|workspaces?|recursive|filter|prefix|dir))(=|$)/.test(word))
+if (elsewhere !== undefined)
+  fail(`${elsewhere} would install into another project`, "omit it, and run the command in that project's directory")
 
 const libraries = await librariesOf(ROOT)
 const project = existsSync('package.json')
@@ -47,7 +52,10 @@ for (const name of names) {
 }
 
 // Without a package.json, the package manager would install into a project in a parent directory.
-if (project === undefined) await writeFile('package.json', '{\n  "type": "module"\n}\n')
+if (project === undefined) {
+  console.error(`starting a new project in ${process.cwd()}, which has no package.json`)
+  await writeFile('package.json', '{\n  "type": "module"\n}\n')
+}
 const hooks = `--config.pnpmfile=${join(import.meta.dirname, 'vendor-hooks.mjs')}`
 const files: string[] = []
 for (const file of await pack(ROOT, resolve(FOLDER), hooks, ...[...names].map((name) => `--filter=${name}`))) {
