@@ -63,8 +63,8 @@ const TRICKS: readonly [pattern: RegExp, instead: string, except?: readonly stri
   // Capitalized property names are allowed, because they are fields of Go's JSON.
   [/\bReflect\.(get|set|defineProperty|deleteProperty)\b(?!\(\w+, '[A-Z]\w*'\))/, OFFERED, REFLECTING],
   // Our own private members start with #, so a member that starts with an underscore is a library's internal. `_udp` is
-  // allowed, because it is part of a DNS name.
-  [/(?<!\.)\._(?!udp\.)\w|[\w)\].]\['_\w+'\]|\b(const|let) \{[^}]*(?<=[{,]\s+)_\w/, OFFERED],
+  // allowed, because it is part of a DNS name, and so is `_readHostObject`, a documented method of `node:v8`.
+  [/(?<!\.)\._(?!udp\.|readHostObject\b)\w|[\w)\].]\['_\w+'\]|\b(const|let) \{[^}]*(?<=[{,]\s+)_\w/, OFFERED],
 ]
 const tricksIn = (file: string, text: string): string[] =>
   TRICKS.filter(([pattern, , except]) => pattern.test(text) && !except?.includes(file)).map(
