@@ -50,7 +50,8 @@ function send(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal)
   } catch (err) {
-    if (Object(err).code !== 'ESRCH') throw err
+    // The process has exited, or has become another user's.
+    if (!['ESRCH', 'EPERM'].includes(Object(err).code)) throw err
   }
 }
 
