@@ -17,7 +17,7 @@ export const QUICK_FILES: readonly string[] = [
   'apps/service/test/commands.slow.test.ts',
   'apps/service/test/init.slow.test.ts',
   'apps/service/test/state.slow.test.ts',
-  // The bundles, the reference pages and the examples.
+  // The bundles, the reference pages and the built libraries.
   'apps/ctl/test/bundle.slow.test.ts',
   'tools/docs/reference.slow.test.ts',
   'tools/exports/awaited-work.slow.test.ts',
@@ -34,7 +34,7 @@ export const QUICK_FILES: readonly string[] = [
   'tests/e2e/test/starting-doc.test.ts',
 ]
 
-/** The files of `pnpm test:long`. They check at scale (many rounds, injected bugs, pins, peers or networks), or install a release. */
+/** The files of `pnpm test:long`. They check at scale (many rounds, injected bugs, pins, peers or networks), or build releases. */
 export const LONG_FILES: readonly string[] = [
   'apps/service/test/kubernetes/controller.slow.test.ts',
   'apps/service/test/kubernetes/operations.slow.test.ts',

@@ -69,7 +69,7 @@ await Promise.all([test('tests', groups.pooled ?? []), command === 'test' && lin
 await test('timed tests', groups.timed ?? [])
 await test('real Kubo and Go peers', groups.skipped ?? [], 'needs Go')
 
-if (command === 'test:long') {
+if (command === 'test:long' && shard === 1) {
   const seed = seedOf({ TEST_SEED: 'random', ...process.env })
   process.env.TEST_SEED = String(seed)
   // Each title is the command that replays the stage, so that the summary repeats it.
