@@ -18,7 +18,7 @@ const bin = join(root, 'bin/ipfs-cluster-ctl.cjs')
 
 beforeAll(() => {
   for (const name of ['bin', 'dist', 'package.json']) cpSync(join(APP, name), join(root, name), { recursive: true })
-}, 120_000)
+})
 afterAll(() => rmSync(root, { recursive: true }))
 
 const env = {

@@ -22,7 +22,7 @@ describe('a cluster with a fixed peerset', () => {
       }
     }
     expect(names.size).toBe(2)
-  }, 60_000)
+  })
 
   it('is not bootstrapped by a lone peer, which times out and only persists its peer list', async () => {
     const [alone, ...others] = await TestPeer.listed(3, { 'consensus.raft.wait_for_leader_timeout': '1s' })
@@ -37,7 +37,7 @@ describe('a cluster with a fixed peerset', () => {
     await startAll([alone, ...others])
     expect(await alone.members()).toHaveLength(3)
     expect(alone.logged).toContain('init_peerset is empty: reusing the peerset of an earlier first start')
-  }, 60_000)
+  })
 
   it('is not bootstrapped by peers with different lists', async () => {
     const [a, b] = await TestPeer.listed(2)
@@ -47,7 +47,7 @@ describe('a cluster with a fixed peerset', () => {
     const starts = await Promise.allSettled([a.start(), b.start()])
     for (const start of starts)
       expect(start).toMatchObject({ status: 'rejected', reason: { code: 'PEERSET_MISMATCH' } })
-  }, 30_000)
+  })
 })
 
 describe('a peer without a log whose peerstore lists others', () => {
@@ -58,7 +58,7 @@ describe('a peer without a log whose peerstore lists others', () => {
     await startAll([a, b])
     expect(await a.members()).toEqual([a.id])
     expect(await b.members()).toEqual([b.id])
-  }, 30_000)
+  })
 
   it('does not bootstrap while they are unreachable, until its state is cleaned up', async () => {
     const [a, gone] = await Promise.all([TestPeer.create(), TestPeer.create()])
@@ -71,12 +71,12 @@ describe('a peer without a log whose peerstore lists others', () => {
     await new RaftFolder(join(a.folder, 'raft')).writeStartNote({ peerset: [], members: [], isAnew: true })
     await startAll([a])
     expect(await a.members()).toEqual([a.id])
-  }, 30_000)
+  })
 
   it('does not bootstrap if they have a cluster that does not list it', async () => {
     const [a, b] = await Promise.all([TestPeer.create(), TestPeer.create()])
     await startAll([a])
     b.writePeerstore(a)
     await expect(b.start()).rejects.toMatchObject({ code: 'LOG_MISSING', data: { address: a.address, doAnswer: true } })
-  }, 30_000)
+  })
 })

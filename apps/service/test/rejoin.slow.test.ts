@@ -20,7 +20,7 @@ it('a peer that was removed while offline rejoins with --bootstrap, as its log a
   }
   expect(c.logged).not.toContain('peer no longer in peerset')
   expect(c.logged.match(/the old state is in/g)).toHaveLength(2)
-}, 30_000)
+})
 
 it('a peer that was removed while offline exits on its next start, and can rejoin', async () => {
   const [a, b, c] = await Promise.all([TestPeer.create(), TestPeer.create(), TestPeer.create()])
@@ -36,7 +36,7 @@ it('a peer that was removed while offline exits on its next start, and can rejoi
     await (await c.start([a.address])).ready
   }
   expect(await c.members()).toHaveLength(3)
-}, 30_000)
+})
 
 it('a peer that moves to another cluster is not captured by its old leader, which still lists it', async () => {
   const [a, b, c, d] = await Promise.all([TestPeer.create(), TestPeer.create(), TestPeer.create(), TestPeer.create()])
@@ -51,7 +51,7 @@ it('a peer that moves to another cluster is not captured by its old leader, whic
   await (await d.start()).ready
   await (await moving).ready
   expect(await c.members()).toEqual([c.id, d.id].sort())
-}, 30_000)
+})
 
 it('a removed peer that could not reach its --bootstrap target does not wait forever as a member', async () => {
   const [a, b, c] = await Promise.all([TestPeer.create(), TestPeer.create(), TestPeer.create()])
@@ -65,4 +65,4 @@ it('a removed peer that could not reach its --bootstrap target does not wait for
   await a.start()
   await expect(member.stopped).rejects.toMatchObject({ code: 'JOIN_REFUSED' })
   await (await c.start([a.address])).ready
-}, 30_000)
+})

@@ -38,7 +38,7 @@ async function countBlocks(root: CID): Promise<number> {
   return count
 }
 
-describe('a chain of 100,000 blocks, of which every other one is inline', { timeout: 60_000 }, () => {
+describe('a chain of 100,000 blocks, of which every other one is inline', () => {
   const root = chainOf(100_000, (index) => (index % 2 === 0 ? inline : stored))
 
   it('is walked', async () => {

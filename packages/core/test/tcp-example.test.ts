@@ -15,4 +15,4 @@ test('the example over TCP keeps two replicas, also after a restart, and lets th
     expect((await promisify(execFile)(process.execPath, args, { signal })).stdout, start).toBe(
       'pinned on 2 of 3 peers\n',
     )
-}, 120_000)
+})

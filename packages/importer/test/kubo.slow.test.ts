@@ -76,7 +76,7 @@ describe("the root CID matches Kubo's", skipFor(missing), () => {
     kubo = await Kubo.start()
     folder = await mkdtemp(join(tmpdir(), 'add-'))
     for (const [name, data] of Object.entries(FILES)) await writeFile(join(folder, name), data)
-  }, 240_000)
+  })
 
   afterAll(async () => {
     await kubo?.[Symbol.asyncDispose]()

@@ -31,4 +31,4 @@ it('a peer starts with a legacy configuration file and environment variables, an
     },
   )
   expect(await answer.json()).toMatchObject({ cid: CID, allocations: [peer.id] })
-}, 60_000)
+})

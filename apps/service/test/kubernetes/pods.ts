@@ -158,7 +158,7 @@ export class Pod {
   }
 
   async passes(name: 'livenessProbe' | 'readinessProbe'): Promise<void> {
-    await eventually(() => this.probe(name).then(() => true), { timeoutMs: 60_000, intervalMs: 250 }).catch((cause) => {
+    await eventually(() => this.probe(name).then(() => true), { timeoutMs: 60_000, intervalMs: 500 }).catch((cause) => {
       throw new Error(`${name} of ${this.#setup.name} fails:\n${this.log}`, { cause })
     })
   }

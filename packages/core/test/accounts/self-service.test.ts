@@ -101,9 +101,7 @@ it('an upload token neither changes nor reveals an existing pin of its content',
   await expect(view.unpin(cid)).rejects.toEqual(code('SCOPE_MISSING'))
 })
 
-it('across three peers, an upload token works once, and the last use of a token is known', {
-  timeout: 30_000,
-}, async () => {
+it('across three peers, an upload token works once, and the last use of a token is known', async () => {
   const peers = await LibraryPeer.three()
   const { accounts } = peers[0].running.cluster
   await accounts.create('alice', {}, ROOT)

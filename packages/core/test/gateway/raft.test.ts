@@ -37,7 +37,7 @@ it('serves the pin of another peer after both have restarted without a quorum', 
   const { cluster } = await gateway.start({ initPeerset, waitUntilReady: false })
   expect(await textOf(cluster.gatewaySource, page)).toBe('page')
   expect([cluster.peerStatus().ready, hasIndex()]).toEqual([false, true])
-}, 60_000)
+})
 
 it("serves an account's pin until it is removed, although undo keeps its blocks", async () => {
   const { cluster, ipfs } = await onePeer()

@@ -10,7 +10,7 @@ const SEEDS = 10
 const recorded = readFileSync(join(import.meta.dirname, 'seeds.txt'), 'utf8').match(/^\d+/gm) ?? []
 
 // The first test takes two minutes of CPU, and shares the machine with the others. The timeout only catches hangs.
-describe.concurrent('a simulated cluster', { timeout: 600_000 }, () => {
+describe.concurrent('a simulated cluster', { timeout: 1_500_000 }, () => {
   it('upholds every invariant under every kind of command and fault', async ({ expect, signal }) => {
     const ofMutants = Object.values(MUTANTS).flatMap(({ seed }) => (seed > SEEDS ? [seed] : []))
     const output = await simulate([...new Set([...recorded.map(Number), ...ofMutants]), '--seeds', SEEDS], signal)
