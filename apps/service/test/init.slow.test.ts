@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { type GoldenRun, goldenRun, goldenText } from './config/golden-file.ts'
-import { runProgram } from './program.ts'
+import { type RunOptions, runProgram } from './program.ts'
 
 let root: string
 let place: string
@@ -20,7 +20,7 @@ beforeEach(() => {
 })
 afterAll(() => rmSync(root, { recursive: true, force: true }))
 
-const run = (args: readonly string[], more: { env?: Record<string, string>; stdin?: string } = {}) =>
+const run = (args: readonly string[], more: Partial<RunOptions> = {}) =>
   runProgram({ home: home(), args: ['-c', conf(), ...args], ...more })
 
 /**
@@ -96,7 +96,8 @@ describe('init matches the recordings of Go', () => {
   })
 
   it('uses the recorded file modes', async () => {
-    await run(['init'])
+    // The recording was made with this umask.
+    await run(['init'], { enter: ['sh', '-c', 'umask 022 && exec "$@"', 'sh'] })
     const { folder, files } = JSON.parse(goldenText('modes.json'))
     const mode = (path: string) => `0o${(statSync(path).mode & 0o777).toString(8)}`
     expect(mode(conf())).toBe(folder)
