@@ -5,9 +5,17 @@ import { unlessAborted } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { FakeIpfs } from './fake-ipfs.ts'
 
+/** The key that each buffer has been found to match. Hashing every block on every walk would dominate the tests. */
+const verified = new WeakMap<Uint8Array, string>()
+
+function isIntact(cid: CID, data: Uint8Array): boolean {
+  if (!verified.has(data) && isDataOf(cid, data)) verified.set(data, keyOf(cid))
+  return verified.get(data) === keyOf(cid)
+}
+
 /** Gives a `FakeIpfs` the behaviour of a node that follows links, fetches from its neighbours and collects garbage. */
 export class DagIpfs {
-  /** By multihash. Like Kubo, `blockPut` overwrites nothing. */
+  /** By multihash. Like Kubo, `blockPut` overwrites nothing. To corrupt a block, replace its buffer. */
   readonly stored = new Map<string, Uint8Array>()
   /** The bytes that have come through `blockPut`, and from neighbours. */
   putBytes = 0
@@ -30,7 +38,7 @@ export class DagIpfs {
       blockSizes: async (cids) => cids.map((cid) => this.#read(cid)?.length),
       async blockGet(cid) {
         const data = store.#read(cid)
-        if (data === undefined || !isDataOf(parseCid(cid), data)) throw new ClusterError('CONTENT_NOT_HERE', { cid })
+        if (data === undefined || !isIntact(parseCid(cid), data)) throw new ClusterError('CONTENT_NOT_HERE', { cid })
         return data
       },
       async readBack({ cid, maxDepth }, { copiesOf, signal = new AbortController().signal } = {}) {
@@ -75,7 +83,7 @@ export class DagIpfs {
 
   /** Whether all blocks of a DAG are stored and intact. */
   has(root: string): boolean {
-    return this.#walk(root).every((cid) => isDataOf(cid, this.stored.get(keyOf(cid)) ?? Uint8Array.of(0)))
+    return this.#walk(root).every((cid) => isIntact(cid, this.stored.get(keyOf(cid)) ?? Uint8Array.of(0)))
   }
 
   /** Collects garbage as Kubo does on its own, without asking the peer. */
@@ -93,7 +101,7 @@ export class DagIpfs {
       const [cid] = pending.splice(-1) as [CID]
       yield cid
       const data = this.stored.get(keyOf(cid))
-      if (data !== undefined && isDataOf(cid, data)) pending.push(...linksOf(cid, data))
+      if (data !== undefined && isIntact(cid, data)) pending.push(...linksOf(cid, data))
     }
   }
 }

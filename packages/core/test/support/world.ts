@@ -57,12 +57,13 @@ export const testSettings: ClusterSettings = {
   followerMode: false,
 }
 
-const bigints = (_: string, value: unknown) => (typeof value === 'bigint' ? `${value}n` : value)
-const revive = (_: string, value: unknown) =>
-  typeof value === 'string' && /^-?\d+n$/.test(value) ? BigInt(value.slice(0, -1)) : value
 export const jsonMetrics: MetricCodec = {
-  encode: (metric) => new TextEncoder().encode(JSON.stringify(metric, bigints)),
-  decode: (data) => JSON.parse(new TextDecoder().decode(data), revive),
+  encode: ({ expire, weight, receivedAt, ...rest }) =>
+    Buffer.from(JSON.stringify([rest, `${expire}`, `${weight}`, `${receivedAt}`])),
+  decode(data) {
+    const [rest, expire, weight, receivedAt] = JSON.parse(Buffer.from(data).toString())
+    return Object.assign(rest, { expire: BigInt(expire), weight: BigInt(weight), receivedAt: BigInt(receivedAt) })
+  },
 }
 
 export interface Peer {
