@@ -1,5 +1,5 @@
-import { mkdtemp, readFile, writeFile } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { mkdtemp, readFile, symlink, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import { afterAll, beforeAll, expect, it } from 'vitest'
@@ -49,11 +49,13 @@ beforeAll(async () => {
   home = cluster.folder
   peer = await cluster.addPeer()
   await cluster.startFixed()
+  // The page does not quote its paths, and that of the checkout may have a space.
+  await symlink(CTL, join(home, 'ipfs-cluster-ctl'))
   // With two versions instead of seven, the third night already releases one.
   page = (await pageText('nightly-backup'))
     .replace('--keep 7', '--keep 2')
     .replaceAll('http://127.0.0.1:9094', peer.restUrl)
-    .replaceAll('/usr/local/bin', dirname(CTL))
+    .replaceAll('/usr/local/bin', home)
   await writeFile(join(home, 'nightly-backup'), blocksIn(page, 'bash')[0] ?? '')
   await run('mkdir Documents', 'echo hidden > Documents/.hidden', 'echo Monday > Documents/diary')
   await run(...commandsUnder('1. Prepare'), ...commandsUnder('2. Write'))
