@@ -51,15 +51,15 @@ export class Arrivals implements Disposable {
     const { state } = this.#deps
     let [moved, reverted] = [0, 0]
     for await (const chunk of state.list(options)) {
-      const arrived = chunk.filter((pin) => this.#hasNewPeer(pin))
+      const arrived = chunk.filter((pin) => this.hasNewPeer(pin))
       moved += arrived.length
       const unsized = arrived.filter(({ cid }) => !this.#sized.has(cid))
       for (const { cid } of unsized) this.#sized.add(cid)
       for (const size of await this.#sizer.sizesOf(unsized, options)) this.#bytes += size ?? this.#sizer.mean
-      for (const { cid } of chunk.filter((pin) => this.#started.has(pin.cid) && !this.#hasNewPeer(pin))) {
+      for (const { cid } of chunk.filter((pin) => this.#started.has(pin.cid) && !this.hasNewPeer(pin))) {
         // The move may have started after the listing.
         const pin = await state.get(cid)
-        if (pin !== undefined && !isEverywhere(pin) && !this.#hasNewPeer(pin)) reverted++
+        if (pin !== undefined && !isEverywhere(pin) && !this.hasNewPeer(pin)) reverted++
       }
     }
     return { moved, ...(reverted > 0 && { reverted }) }
@@ -69,10 +69,10 @@ export class Arrivals implements Disposable {
   async #follow(): Promise<void> {
     for await (const changes of this.#deps.changes.read({ signal: this.#ended.signal }))
       for (const change of changes)
-        if (change.type === 'pin' && this.#hasNewPeer(change.pin)) this.#started.add(change.pin.cid)
+        if (change.type === 'pin' && this.hasNewPeer(change.pin)) this.#started.add(change.pin.cid)
   }
 
-  #hasNewPeer(pin: Pin): boolean {
+  hasNewPeer(pin: Pin): boolean {
     return pin.allocations.some((peer) => !this.#before.get(peer)?.has(pin.cid)) && this.isOld(pin)
   }
 }

@@ -94,9 +94,13 @@ async function transfersOf(
   const planner = new Planner(deps, survey)
   const backlog = new Backlog(deps)
   const isOld = ({ pin }: ObservedPin) => !isEverywhere(pin) && arrivals.isOld(pin)
+  // A move rewrites the pin, so its holders check their replicas again, and confirm none meanwhile.
+  const isBeingChecked = ({ pin, replicas }: ObservedPin) =>
+    (hasSurplus(pin) || arrivals.hasNewPeer(pin)) && [...replicas.values()].includes('unchecked')
+  const mayHaveSource = (observed: ObservedPin) => confirmedOf(observed) > 0 || isSourceDown || isBeingChecked(observed)
   let started = 0
   for await (const chunk of survey.exceptions()) {
-    const old = chunk.filter((observed) => isOld(observed) && (confirmedOf(observed) > 0 || isSourceDown))
+    const old = chunk.filter((observed) => isOld(observed) && mayHaveSource(observed))
     await backlog.addPlanned(old, isMoving ? planner : undefined, options)
     for (const observed of old) {
       if (!isUnderWay(observed, planner, survey.domains)) continue

@@ -174,6 +174,18 @@ describe('rebalancing', () => {
     expect(ipfs.pinned.size).toBe(seen[0]?.left)
   })
 
+  it('does not finish while the old peers are checking the replicas that they hand over', async () => {
+    await withNewPeer()
+    const checked = Promise.withResolvers<void>()
+    for (const { ipfs } of world.peers.values()) {
+      const lookUp = ipfs.pinLsCid.bind(ipfs)
+      vi.spyOn(ipfs, 'pinLsCid').mockImplementation((...args) => checked.promise.then(() => lookUp(...args)))
+      for (const cid of world.first.state.pins.keys()) ipfs.stuck.add(cid)
+    }
+    const { seen } = await run({}, 12).finally(checked.resolve)
+    expect(seen.at(-1)?.left).toBe(seen[0]?.left)
+  })
+
   it('moves nothing to a drained peer', async () => {
     await withNewPeer()
     await world.run(Array.fromAsync(world.first.cluster.peerDrain(PEERS[3])))
