@@ -1,5 +1,5 @@
 import { mkdtemp, readFile, symlink, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import { afterAll, beforeAll, expect, it } from 'vitest'
