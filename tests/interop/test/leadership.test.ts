@@ -1,6 +1,6 @@
 import { cidOf } from '@cluster/e2e/pins.ts'
 import { describe, expect, it } from 'vitest'
-import type { GoPeer } from '../src/go-peer.ts'
+import { GoPeer } from '../src/go-peer.ts'
 import { needsGo } from '../src/go-program.ts'
 import { describeEachGo, equalPinsets, goLeader, leaderOf, MixedCluster, roleOf } from '../src/mixed.ts'
 import { pin, type RestPeer, Writer } from '../src/rest.ts'
@@ -49,18 +49,22 @@ it('our peer follows a Go leader that joined while our peer was down', async () 
   await using cluster = await MixedCluster.create()
   const [first] = await cluster.bootstrapGoPeers(1)
   if (!first) throw new Error('one peer')
-  const [, away] = [await cluster.joinOurs(first), await cluster.joinOurs(first)]
+  // The leader needs a reply from every running peer within its lease of 500 ms. A Go peer replies in time even on a
+  // busy machine, so only the returning peer can cause an election.
+  await (await cluster.addGo('gopeer')).join(first.address)
+  const away = await cluster.joinOurs(first)
   await away.stop()
   const second = await cluster.addGo('gopeer')
   await second.join(first.address)
-  await first.transferTo(second.id)
+  if (!(second instanceof GoPeer)) throw new Error('a gopeer')
+  await moveLeadership(cluster, first, second)
   await cluster.within(5_000, async () => expect(await second.leads()).toBe(true))
   const { term } = await first.raft()
   away.start()
   await away.ready()
   await pin(away, cidOf('by the one that was away'))
   await cluster.within(5_000, async () => expect((await equalPinsets([first, second, away])).size).toBe(1))
-  expect((await first.raft()).term).toBe(term)
+  expect((await first.raft()).term, cluster.raftLogs()).toBe(term)
 })
 
 it('no write through our peer fails during a transfer between Go peers, or when the Go leader is killed', async () => {
