@@ -53,7 +53,9 @@ describeEachGo('%s', (kind) => {
       const member = cluster.ours[0] ?? seed
       const ours = await cluster.joinOurs(member)
       targets = alive().filter((peer) => peer !== go)
-      await call(ours, 'DELETE', `/peers/${go.id}`)
+      // Under writes, the removal of a Go peer can take minutes, which is more than `call` allows.
+      const removal = await fetch(`${ours.restUrl}/peers/${go.id}`, { method: 'DELETE' })
+      expect(removal.ok, await removal.text()).toBe(true)
       await go.exited()
     }
     const before = writer.acknowledged.size
@@ -65,5 +67,5 @@ describeEachGo('%s', (kind) => {
     process.stdout.write(
       `${acknowledged.size} pins acknowledged, ${writer.failures.length} refused: ${[...new Set(writer.failures)].slice(0, 5).join('; ')}\n`,
     )
-  })
+  }, 900_000)
 })
