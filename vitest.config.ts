@@ -7,7 +7,7 @@ import { LongestFirst } from './tools/test/longest-first.ts'
 const conditions = ['@cluster/source']
 
 /** All projects but `timed` share one pool. It has more workers than CPUs, because tests with real processes often wait. */
-const maxWorkers = availableParallelism() + 2
+const maxWorkers = availableParallelism() + 1
 
 /** Node caches compiled modules here, for the workers and for the programs that tests run from their sources. */
 process.env.NODE_COMPILE_CACHE ??= join(import.meta.dirname, 'node_modules/.cache/node')
