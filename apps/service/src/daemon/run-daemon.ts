@@ -8,6 +8,7 @@ import { checkCertificates } from '../config/certificates.ts'
 import { modeOf } from '../config/consensus.ts'
 import { loadConfig } from '../config/load.ts'
 import type { ServiceConfig } from '../config/schema.ts'
+import { withHashedPasswords } from '../config/shared-settings.ts'
 import type { Settings } from '../config/show.ts'
 import { during, Failure, rootCauseOf } from '../failure.ts'
 import { parsePeers } from '../init/peers.ts'
@@ -74,6 +75,9 @@ export async function runDaemon(options: DaemonOptions, runPeer: RunPeer): Promi
       return withFlags(fresh, options)
     })
     followLogLevels(live, session)
+    // Peers compare their users by the hashes, which take a moment to compute.
+    void withHashedPasswords(live.config)
+    live.onChange((next) => withHashedPasswords(next).then(() => []))
     options.hangUp?.addEventListener('reload', () => void reloadAndLog(live, session.logger.child('config')))
     const peer: RunPeerOptions = {
       configFolder: session.folder,
