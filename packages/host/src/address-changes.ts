@@ -10,7 +10,7 @@ const POLL_MS = 1_000
  */
 const PROBE_TIMEOUT_MS = 1_000
 
-const ownAddresses = (): ReadonlySet<string> =>
+export const ownAddresses = (): ReadonlySet<string> =>
   new Set(
     Object.values(networkInterfaces())
       .flat()

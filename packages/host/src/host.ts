@@ -1,5 +1,19 @@
-import { announceListenAddresses, ClusterError, errorText, type Logger, selfDialGater } from '@cluster/interface'
-import { AddressBook, observedAddresses, usableFrom, withPeerId, withPortMapping } from '@cluster/peerstore'
+import {
+  announceListenAddresses,
+  ClusterError,
+  errorText,
+  isLoopback,
+  type Logger,
+  selfDialGater,
+} from '@cluster/interface'
+import {
+  AddressBook,
+  observedAddresses,
+  usableFrom,
+  withoutLoopback,
+  withPeerId,
+  withPortMapping,
+} from '@cluster/peerstore'
 import { silentLogger, systemClock } from '@cluster/runtime'
 import { gossipsub } from '@libp2p/gossipsub'
 import { identify, identifyPush } from '@libp2p/identify'
@@ -11,7 +25,7 @@ import { tcp } from '@libp2p/tcp'
 import type { DNS } from '@multiformats/dns'
 import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
-import { watchAddressChanges } from './address-changes.ts'
+import { ownAddresses, watchAddressChanges } from './address-changes.ts'
 import { listenersAmong } from './addresses.ts'
 import { announceFilter } from './announced.ts'
 import type { BandwidthCounter } from './bandwidth.ts'
@@ -154,6 +168,20 @@ const protectorOf =
 const withMetrics = (bandwidth: BandwidthCounter | undefined) =>
   bandwidth === undefined ? {} : { metrics: () => bandwidth.metrics() }
 
+/**
+ * Whether a connection from loopback was forwarded from another machine, by a reverse proxy, a tunnel or a relay on this
+ * one. Its peer then announces an IP address that this machine does not have.
+ */
+function isForwarded({ connection, listenAddrs }: IdentifyResult): boolean {
+  if (!isLoopback(`${connection.remoteAddr}`) || (connection.direct && connection.direction === 'outbound'))
+    return false
+  const own = ownAddresses()
+  return listenAddrs.map(String).some((address) => {
+    const ip = /^\/ip[46]\/([^/]+)/.exec(address)?.[1]
+    return ip !== undefined && !isLoopback(address) && !own.has(ip)
+  })
+}
+
 function learnFrom(
   result: IdentifyResult,
   { peerStore }: Host,
@@ -165,14 +193,14 @@ function learnFrom(
   const listed = result.listenAddrs.length > 0 ? result.listenAddrs : (result.signedPeerRecord?.addresses ?? [])
   const all = listed.map((address) => withPeerId(address.toString(), peer))
   const connectedAt = result.connection.remoteAddr.toString()
-  const usable = usableFrom(all, connectedAt)
+  const usable = isForwarded(result) ? withoutLoopback(all) : usableFrom(all, connectedAt)
   if (usable.length === 0) return
   if (!result.connection.direct) {
     // A relayed connection does not show the peer's IP address, so the addresses that were guessed from it stay.
     book.learn(usable).catch((err: unknown) => logger.error(errorText(err)))
     return
   }
-  const seen = observedAddresses(book.addressesOf(peer), usable, connectedAt)
+  const seen = observedAddresses(book.addressesOf(peer), all, connectedAt)
   const guessed = result.connection.direction === 'inbound' ? withPortMapping(usable, [connectedAt]) : []
   book.replace(peer, [...seen, ...guessed, ...usable]).catch((err: unknown) => logger.error(errorText(err)))
   if (guessed.length === 0) return

@@ -27,6 +27,16 @@ async function hangingDial({ book, connections }: TestPeer, peer: PeerId) {
   return { connected }
 }
 
+it('drops the loopback addresses of a peer on another machine that connects through a local proxy', async () => {
+  const [loopback, remote] = ['/ip4/127.0.0.1/tcp/9096', '/ip4/192.0.2.7/tcp/9096']
+  await using b = await startPeer({ announce: [loopback, remote] })
+  // This host stops first, so it never dials the announced addresses.
+  await using a = await startPeer()
+  await a.book.learn([`${loopback}/p2p/${b.id}`])
+  await Promise.all([once(a.host, 'peer:identify'), b.host.dial(a.host.getMultiaddrs())])
+  expect(a.book.addressesOf(b.id)).toEqual([`${remote}/p2p/${b.id}`])
+})
+
 describe('connections to members', () => {
   it('are opened to known addresses, and reopened when they break', async () => {
     await using a = await startPeer()
