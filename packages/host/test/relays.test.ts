@@ -64,11 +64,22 @@ describe('a relay', () => {
     expect(await peers.a.relays?.dial(peers.b.id)).toBeUndefined()
   })
 
-  it('gives way to a direct connection as soon as one is possible', async () => {
+  it('is recorded as needed once dials have failed, and not for a member that only dials out', async () => {
+    await using peers = await triangle()
+    const { relay, a, b } = peers
+    const changed = new Promise<void>((resolve) => a.relays?.onChange(resolve))
+    await a.relays?.dial(b.id)
+    await changed
+    expect([a.relays?.status.relayed, a.relays?.undialed]).toEqual([[b.id], [b.id]])
+    expect([relay.relays?.status.relayed, relay.relays?.undialed]).toEqual([[], [a.id, b.id]])
+  })
+
+  it('gives way to a direct connection as soon as one is possible, and is not recorded as needed', async () => {
     await using peers = await triangle({}, ['/ip4/127.0.0.1/tcp/0'])
     const { relay, a, b } = peers
     await a.book.learn(b.addresses())
     await a.host.dial(multiaddr(`${relay.addresses()[0]}/p2p-circuit/p2p/${b.id}`))
+    expect(a.relays?.status.relayed).toEqual([])
     await eventually(() => expect(connectionsOf(a, b).some(({ direct }) => direct)).toBe(true))
     expect((await a.connections.connect(b.id)).direct).toBe(true)
     expect(a.relays?.wasRelayed(b.id)).toBe(false)

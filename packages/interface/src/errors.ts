@@ -91,7 +91,7 @@ export const ERRORS: ErrorTable = {
       if (voters === 0)
         return `removing ${peer} would leave no voter. First start another peer that does not have never_vote`
       if (isRelay)
-        return `removing ${peer} would leave no quorum: the remaining voters reach each other only through its relay. First add another peer that they all can reach`
+        return `removing ${peer} would leave no quorum: the remaining voters reach each other only through its relay, if at all. First add another peer that they all can reach`
       return (
         `removing ${peer} would leave no quorum: only ${voters - unreachable.length} of the ${voters} remaining voters can be reached. ` +
         `First start the unreachable peers, or remove them (\`ipfs-cluster-ctl peers rm ${unreachable.join(' ')}\`); then remove ${peer}`

@@ -69,6 +69,11 @@ export interface PeerStatus {
   cluster: string | undefined
   /** Missing if the peer is of an earlier release, or its consensus provider has no quorum. */
   quorum?: QuorumStatus
+  /**
+   * The connected members that have dialed this peer, or that it reaches with a relay's help. It need not be able to dial
+   * them. At most 256; missing if there are none.
+   */
+  undialed?: readonly PeerId[]
   /** Set in crdt mode only. */
   sync?: SyncStatus
   /** Peers whose pinset has diverged from this peer's. Missing if there are none. */

@@ -222,6 +222,8 @@ const hostInfoOf = ({ config, live, logTail }: RunPeerOptions, network: Network,
   dashboards: () => apis.dashboards,
   gateway: apis.gateway,
   relaying: () => network.relays.status,
+  onRelaying: (listener: () => void) => network.relays.onChange(listener),
+  undialed: () => network.relays.undialed,
   config: () => (live === undefined ? [] : [...shownValues(live.settings)]),
   log: () => (config.api.restapi?.show_log ? (logTail?.() ?? []) : []),
 })

@@ -21,7 +21,7 @@ export interface TasksDeps {
   readonly scrubber: Startable
   readonly remoteReplicas: Startable
   readonly replicas: Pick<ReplicaObserver, 'reporter' | 'reader' | 'reports' | 'onUnreachable'>
-  readonly connectivity: Pick<Connectivity, 'reportOf'>
+  readonly connectivity: Pick<Connectivity, 'reportOf' | 'onRelaying'>
   readonly capacity: Capacity
   readonly reclaimer: Startable
   readonly monitor: Pick<Monitor, 'onMetric'>
@@ -120,6 +120,7 @@ export class Tasks implements Startable {
       if (report === undefined || hasChanged || isDisputed) this.#health.soon()
     })
     replicas.onUnreachable(() => this.#push.ping())
+    connectivity.onRelaying(() => this.#push.ping())
     adminStates.onChange(() => {
       // Publish all metrics now. The ping carries the changed admin record, and if this peer is no longer drained,
       // other peers need its informer metrics again.

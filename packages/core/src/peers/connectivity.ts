@@ -1,4 +1,4 @@
-import type { Clock, ConsensusSession, Metric, PeerId, PeerSet } from '@cluster/interface'
+import type { Clock, ConsensusSession, Metric, PeerId, PeerSet, PeerStatus, QuorumStatus } from '@cluster/interface'
 import type { ClusterSettings } from '../settings/cluster.ts'
 import type { HostInfo } from './deps.ts'
 import { type LinksReport, linksReportOf, UNREACHABLE_MAX } from './links-report.ts'
@@ -18,7 +18,7 @@ export interface ConnectivityDeps {
     readonly unreachable: readonly PeerId[] | undefined
     unreachableSince(peer: PeerId): number | undefined
   }
-  readonly host: Pick<HostInfo, 'relaying'>
+  readonly host: Pick<HostInfo, 'relaying' | 'onRelaying' | 'undialed'>
   readonly clock: Clock
 }
 
@@ -56,22 +56,34 @@ export class Connectivity {
     }
   }
 
-  /** Whether the link between two peers is relayed, and no other relay could take over if `stopped` went down. */
-  losesLink(stopped: PeerId, [one, other]: Link): boolean {
-    if (!this.#isRelayed(one, other)) return false
-    const isDirect = (from: PeerId, to: PeerId) =>
-      !this.#isRelayed(from, to) && !this.reportOf(from)?.unreachable?.includes(to)
-    const canRelay = (relay: PeerId) =>
-      this.#relayingOf(relay)?.isRelay && isDirect(one, relay) && isDirect(other, relay)
-    return !this.#live().some((relay) => ![stopped, one, other].includes(relay) && canRelay(relay))
+  /** Calls `listener` when this peer has begun or ceased to need a relay for some member. */
+  onRelaying(listener: () => void): void {
+    this.#deps.host.onRelaying?.(listener)
   }
 
-  /** Whether the other `voters` could elect a leader only as long as `peer` relays for them. */
+  /** Whether the link between two peers needs a relay, and no other relay could take over if `stopped` went down. */
+  losesLink(stopped: PeerId, link: Link): boolean {
+    const takesOver = (relay: PeerId) =>
+      this.#canRelay(relay, link) && !link.some((end) => this.reportOf(end)?.unreachable?.includes(relay))
+    return this.#isRelayed(...link) && !this.#live().some((relay) => relay !== stopped && takesOver(relay))
+  }
+
+  /**
+   * Whether the other `voters` could elect a leader only as long as `peer` connects them: with its relay or, if it has
+   * none, as the leader that they all reach.
+   */
   isNeededRelay(peer: PeerId, voters: readonly PeerId[]): boolean {
-    if (!this.#relayingOf(peer)?.isRelay || !voters.some((voter) => this.#relayingOf(voter)?.relayed)) return false
-    const hasQuorum = (reaches: (from: PeerId, to: PeerId) => boolean) =>
-      quorumObstacle({ voters, isUp: () => true, reaches }, peer) === undefined
-    return hasQuorum(() => true) && !hasQuorum((from, to) => !this.losesLink(peer, [from, to]))
+    if (!this.#live().includes(peer)) return false
+    const isRelay = this.#relaysOf(voters).includes(peer)
+    const broken = new Set(this.brokenLinks().map((link) => link.join()))
+    const isLost = (link: Link) => broken.has(link.toSorted().join()) || (isRelay && this.losesLink(peer, link))
+    return this.#needsLinks(peer, voters, isLost)
+  }
+
+  /** What the links add to this peer's status. Raft sees only that they work, and not which members they depend on. */
+  statusOf(quorum: QuorumStatus | undefined): Pick<PeerStatus, 'quorum' | 'undialed'> {
+    const undialed = this.#deps.host.undialed?.().slice(0, UNREACHABLE_MAX) ?? []
+    return { ...(quorum && { quorum: this.#withRelays(quorum) }), ...(undialed.length > 0 && { undialed }) }
   }
 
   /** The view of a live, trusted peer. */
@@ -143,6 +155,43 @@ export class Connectivity {
     this.#brokenSince = new Map([...links.keys()].map((key) => [key, this.#brokenSince.get(key) ?? now]))
     const limitMs = pingLifetimeMs(settings.monitorPingIntervalMs)
     return [...links].flatMap(([key, link]) => (now - (this.#brokenSince.get(key) ?? now) > limitMs ? [link] : []))
+  }
+
+  #withRelays(quorum: QuorumStatus): QuorumStatus {
+    const { voters, down, failureTolerance } = quorum
+    const relays = this.#relaysOf(voters)
+    const [first] = relays
+    if (first === undefined) return quorum
+    const neededRelays = relays.filter((relay) =>
+      this.#needsLinks(relay, voters, (link) => this.losesLink(relay, link)),
+    )
+    if (neededRelays.length > 0) return { ...quorum, failureTolerance: 0, neededRelays }
+    const isUp = (voter: PeerId) => !down.includes(voter) && !relays.includes(voter)
+    const needsAny = quorumObstacle({ voters, isUp, reaches: (from, to) => !this.#isRelayed(from, to) }, first)
+    return needsAny ? { ...quorum, failureTolerance: Math.min(failureTolerance, relays.length - 1) } : quorum
+  }
+
+  /** The live members that can relay between two voters that need it. */
+  #relaysOf(voters: readonly PeerId[]): readonly PeerId[] {
+    const links = voters.flatMap((from) =>
+      (this.#relayingOf(from)?.relayed ?? []).filter((to) => voters.includes(to)).map((to): Link => [from, to]),
+    )
+    return links.length === 0 ? [] : this.#live().filter((relay) => links.some((link) => this.#canRelay(relay, link)))
+  }
+
+  #canRelay(relay: PeerId, link: Link): boolean {
+    const isDirect = (end: PeerId) => end !== relay && !this.#isRelayed(end, relay)
+    return this.#relayingOf(relay)?.isRelay === true && link.every(isDirect)
+  }
+
+  /** Whether it is the loss of a relay's links, not of its vote, that would end the quorum: now, or with all voters up. */
+  #needsLinks(relay: PeerId, voters: readonly PeerId[], isLost: (link: Link) => boolean): boolean {
+    const live = this.#live()
+    return [(voter: PeerId) => live.includes(voter), () => true].some((isUp) => {
+      const hasQuorum = (reaches: (from: PeerId, to: PeerId) => boolean) =>
+        quorumObstacle({ voters, isUp, reaches }, relay) === undefined
+      return hasQuorum(() => true) && !hasQuorum((from, to) => !isLost([from, to]))
+    })
   }
 
   #relaying(): Pick<LinksReport, 'relayed' | 'isRelay'> {

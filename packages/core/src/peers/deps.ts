@@ -26,8 +26,12 @@ export interface HostInfo {
   /** This peer's addresses, each ending in `/p2p/ID`. */
   addresses(): readonly MultiaddrText[]
   bandwidth(): ReadonlyMap<string, Bandwidth>
-  /** The members that this peer reaches only through a relay, and whether it is one. Absent without relays. */
+  /** The members that this peer cannot connect to without a relay, and whether it is one. Absent without relays. */
   relaying?(): { readonly relayed: readonly PeerId[]; readonly isRelay: boolean }
+  /** Calls `listener` whenever the result of `relaying` has changed. */
+  onRelaying?(listener: () => void): void
+  /** See `PeerStatus.undialed`. */
+  undialed?(): readonly PeerId[]
   /** The URLs of this peer's dashboard. Absent if the program has no dashboard. */
   dashboards?(): readonly string[]
   /** How browsers reach this peer's gateway. Absent if the program has no gateway. */

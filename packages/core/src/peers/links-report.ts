@@ -7,7 +7,7 @@ const peer = z.string().max(128)
 const report = z.object({
   /** The members that did not reply when this peer last asked for their replicas. Absent until it has asked. */
   unreachable: z.array(peer).max(UNREACHABLE_MAX).readonly().optional(),
-  /** The members that this peer reaches only through a relay. Absent if there are none. */
+  /** The members that this peer cannot connect to without a relay, even if a hole is punched. Absent if there are none. */
   relayed: z.array(peer).max(UNREACHABLE_MAX).readonly().optional(),
   /** Set if this peer relays for others. */
   isRelay: z.boolean().optional(),

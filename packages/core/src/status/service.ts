@@ -62,15 +62,13 @@ export class StatusService {
     const deprecated = replicas?.underReplicated ? { scarcePins: replicas.underReplicated } : {}
     const status = this.#deps.consensus.status()
     const sync = status.sync && this.isDistrusted && { sync: { ...status.sync, isDistrusted: true } }
-    return { ...status, ...sync, ...this.#withRelays(status.quorum), ...(replicas && { replicas }), ...deprecated }
-  }
-
-  /** Raft sees only that its links work, and not that one member carries them. */
-  #withRelays(quorum: PeerStatus['quorum']): Pick<PeerStatus, 'quorum'> | undefined {
-    if (quorum === undefined) return undefined
-    const { peerSet, connectivity } = this.#deps
-    const neededRelays = peerSet.storagePeers().filter((peer) => connectivity.isNeededRelay(peer, quorum.voters))
-    return neededRelays.length === 0 ? undefined : { quorum: { ...quorum, failureTolerance: 0, neededRelays } }
+    return {
+      ...status,
+      ...sync,
+      ...this.#deps.connectivity.statusOf(status.quorum),
+      ...(replicas && { replicas }),
+      ...deprecated,
+    }
   }
 
   get isDistrusted(): boolean {

@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { PEERS, World } from '../support/world.ts'
+import { PEERS, peerIdAt, World } from '../support/world.ts'
 
 it('a peer is not safe to stop while another voter answers, but is down for raft', async () => {
   const world = await World.start(3)
@@ -13,13 +13,15 @@ it('a peer is not safe to stop while another voter answers, but is down for raft
   expect(await check()).toMatchObject({ isSafe: false, reasons: [expect.stringContaining('no quorum')] })
 })
 
-it('a peer is not safe to stop while the other voters cannot reach each other', async () => {
+it('a peer is neither safe to stop nor removed while the other voters cannot reach each other', async () => {
   const world = await World.start(3)
   onTestFinished(() => world.stop())
   const check = async () => (await world.run(world.first.cluster.peerCheck(PEERS[0]))).stop
   world.cut(PEERS[1], PEERS[2])
   await world.clock.advance(45_000)
   expect(await check()).toMatchObject({ isSafe: false, reasons: [expect.stringContaining('cannot reach each other')] })
+  await world.clock.advance(90_000)
+  await expect(world.run(world.first.cluster.peerRemove(PEERS[0]))).rejects.toMatchObject({ code: 'QUORUM_NEEDED' })
   world.heal()
   await world.clock.advance(45_000)
   expect(await check()).toMatchObject({ isSafe: true })
@@ -44,6 +46,33 @@ it('the only relay of the other voters is neither safe to stop nor removed, unti
   await world.clock.advance(45_000)
   expect(await isSafe(relay)).toBe(true)
 })
+
+it.each([
+  { dialable: 5, crashed: [], failureTolerance: 2, neededRelays: undefined },
+  { dialable: 3, crashed: [], failureTolerance: 2, neededRelays: undefined },
+  { dialable: 2, crashed: [], failureTolerance: 1, neededRelays: undefined },
+  { dialable: 2, crashed: [1], failureTolerance: 0, neededRelays: [PEERS[0]] },
+  { dialable: 1, crashed: [], failureTolerance: 0, neededRelays: [PEERS[0]] },
+])(
+  'five voters tolerate $failureTolerance failures if $dialable can be dialed, and $crashed are down',
+  async ({ dialable, crashed, ...expected }) => {
+    const world = await World.start(5)
+    onTestFinished(() => world.stop())
+    const voters = world.members
+    const behindNat = voters.slice(dialable)
+    world.relayingOf = (id) => ({
+      isRelay: true,
+      relayed: behindNat.includes(id) ? behindNat.filter((other) => other !== id) : [],
+    })
+    for (const index of crashed) world.crash(index)
+    await world.clock.advance(45_000)
+    const { consensus } = world.first.deps
+    const quorum = { voters, down: crashed.map(peerIdAt), failureTolerance: 2 - crashed.length }
+    const status = { ...consensus.status(), quorum }
+    vi.spyOn(consensus, 'status').mockReturnValue(status)
+    expect(world.first.cluster.peerStatus().quorum).toEqual({ ...quorum, ...expected })
+  },
+)
 
 it('a peer that is down is safe to wipe, unless its pinset is known to differ', async () => {
   const world = await World.start(3)

@@ -10,9 +10,16 @@ import { type Components, startModule } from './components.ts'
 const ADDRESSES_MAX = 8
 const TIMEOUT_MS = 5_000
 
+export interface PunchOptions {
+  /** This machine's addresses as other members see them, such as `/ip4/11.0.0.2`. */
+  readonly ips: readonly string[]
+  /** Receives each address before it is dialed. That object becomes the `remoteAddr` of the punched connection. */
+  readonly holes: WeakSet<Multiaddr>
+  readonly clock: Clock
+}
+
 /**
- * Runs one DCUtR exchange on a relayed connection: answers `stream`, or else starts the exchange. `ips` are this
- * machine's addresses as other members see them, such as `/ip4/11.0.0.2`.
+ * Runs one DCUtR exchange on a relayed connection: answers `stream`, or else starts the exchange.
  *
  * Go dials from its listening port. Node cannot, since an outgoing socket has no SO_REUSEPORT option, and libp2p's TCP
  * transport dials from a random port, which never meets the other side's dial. So each exchange takes a free port,
@@ -20,7 +27,7 @@ const TIMEOUT_MS = 5_000
  */
 export async function punchHole(
   host: Components,
-  { ips, clock }: { readonly ips: readonly string[]; readonly clock: Clock },
+  { ips, ...options }: PunchOptions,
   relayed: Connection,
   stream?: Stream,
 ): Promise<void> {
@@ -37,7 +44,7 @@ export async function punchHole(
       openConnection: (target, { initiator = true } = {}) => {
         const addresses = [target].flat().filter(isMultiaddr).slice(0, ADDRESSES_MAX)
         return Promise.any(
-          addresses.map((address) => dialFrom(host, { localPort, clock }, address, relayed, initiator)),
+          addresses.map((address) => dialFrom(host, { ...options, localPort }, address, relayed, initiator)),
         )
       },
     }),
@@ -51,7 +58,7 @@ export async function punchHole(
 /** Bypasses libp2p's dial queue, which drops the options that a simultaneous open needs. */
 async function dialFrom(
   { transportManager, upgrader }: Components,
-  { localPort, clock }: { readonly localPort: number; readonly clock: Clock },
+  { localPort, holes, clock }: Omit<PunchOptions, 'ips'> & { readonly localPort: number },
   address: Multiaddr,
   { remotePeer }: Connection,
   initiator: boolean,
@@ -60,6 +67,7 @@ async function dialFrom(
   const target = socket === undefined ? undefined : multiaddr(`${socket}/p2p/${remotePeer}`)
   const transport = target && transportManager.dialTransportForMultiaddr(target)
   if (target === undefined || transport === undefined) throw new Error(`cannot punch a hole to ${address}`)
+  holes.add(target)
   // The socket keeps its signal and is destroyed when that fires, so the timer must end with the dial.
   const dialing = new AbortController()
   const timer = clock.schedule(TIMEOUT_MS, () => dialing.abort())

@@ -32,8 +32,8 @@ const DIAL_TIMEOUT_MS = 5_000
 const DIRECT_ADDRESSES_MAX = 16
 /** How often a relayed connection is checked. */
 const CHECK_MS = 1_000
-/** The backoff between attempts to replace a relayed connection with a direct one, in checks. */
-const UPGRADE_CHECKS = { min: 10, max: 120 }
+/** The backoff between attempts to reach a member without a relay. */
+const RETRY_MS = { min: 10_000, max: 120_000 }
 /** A replaced connection is closed after this many checks in a row, each with less traffic than `QUIET_BYTES`. */
 const QUIET_CHECKS = 5
 const QUIET_BYTES = 8 * 1024
@@ -51,8 +51,13 @@ export class Relays {
   readonly #deps: RelaysDeps
   readonly #stopping = new AbortController()
   readonly #identified = new WeakMap<Connection, { readonly isRelay: boolean; readonly ip: string | undefined }>()
-  /** The members whose latest connection was relayed. */
-  readonly #relayed = new Set<PeerId>()
+  /**
+   * The members whose latest connection was made with a relay's help. A member is `undialable` once dials have failed
+   * while it was up, or a hole was punched. Until then, it may just have started between a dial and the relay's attempt.
+   */
+  readonly #relayed = new Map<PeerId, 'unconfirmed' | 'undialable'>()
+  readonly #holes = new WeakSet<Multiaddr>()
+  readonly #listeners = new Set<() => void>()
   #components: Components | undefined
   #client: Promise<RelayClient> | undefined
   #server: Promise<RelayServer> | undefined
@@ -80,14 +85,30 @@ export class Relays {
     }
   }
 
-  /** Whether the latest connection to a member was relayed, so that a direct dial will probably time out. */
+  /** Whether the latest connection to a member needed a relay, so that a direct dial will probably time out. */
   wasRelayed(peer: PeerId): boolean {
     return this.#relayed.has(peer)
   }
 
-  /** The members that this host reaches only through a relay, and whether it is one itself. */
+  /**
+   * The members that this host cannot connect to without a relay, and whether it is one itself. A punched hole counts,
+   * since it takes a relay to punch it again after a restart.
+   */
   get status(): { readonly relayed: readonly PeerId[]; readonly isRelay: boolean } {
-    return { relayed: [...this.#relayed].filter((peer) => this.#direct(peer).length === 0), isRelay: this.#deps.hop }
+    const relayed = [...this.#relayed].flatMap(([peer, state]) => (state === 'undialable' ? peer : []))
+    return { relayed, isRelay: this.#deps.hop }
+  }
+
+  /** Calls `listener` whenever `status` has changed. */
+  onChange(listener: () => void): void {
+    this.#listeners.add(listener)
+  }
+
+  /** The connected members that this host has not dialed unaided: they have dialed it, or a relay has helped. */
+  get undialed(): readonly PeerId[] {
+    const isDialed = (connection: Connection) => connection.direction === 'outbound' && this.#isUnaided(connection)
+    const byPeer = Map.groupBy(this.#host.connectionManager.getConnections(), ({ remotePeer }) => `${remotePeer}`)
+    return [...byPeer].flatMap(([peer, all]) => (!all.some(isDialed) && this.#deps.isMember(peer) ? peer : []))
   }
 
   /** Dials a member through connected members. Returns undefined if none of them can relay to it. */
@@ -153,6 +174,26 @@ export class Relays {
     return this.#host.connectionManager.getConnections(id).filter(isDirect)
   }
 
+  #isUnaided(connection: Connection): boolean {
+    return isDirect(connection) && !this.#holes.has(connection.remoteAddr)
+  }
+
+  #hasUnaided(peer: PeerId): boolean {
+    return this.#direct(peer).some((connection) => this.#isUnaided(connection))
+  }
+
+  #recordUndialable(peer: PeerId): void {
+    if (this.#relayed.get(peer) === 'undialable' || this.#hasUnaided(peer) || !this.#deps.isMember(peer)) return
+    this.#relayed.set(peer, 'undialable')
+    for (const listener of this.#listeners) listener()
+  }
+
+  #forget(peer: PeerId): void {
+    const state = this.#relayed.get(peer)
+    this.#relayed.delete(peer)
+    if (state === 'undialable') for (const listener of this.#listeners) listener()
+  }
+
   /** Members that this host has dialed come first: they accept connections, so the other member can reach them too. */
   #candidates(peer: PeerId): readonly Connection[] {
     const relays = this.#direct().filter((connection) => {
@@ -187,8 +228,8 @@ export class Relays {
     this.#identified.set(connection, { isRelay, ip })
     if (!isRelay || known !== undefined || !connection.direct) return
     // A relay that has restarted can restore the connections that it carried.
-    for (const peer of this.#relayed) {
-      if (!this.#deps.isMember(peer)) this.#relayed.delete(peer)
+    for (const peer of this.#relayed.keys()) {
+      if (!this.#deps.isMember(peer)) this.#forget(peer)
       else if (this.#host.connectionManager.getConnections(peerIdFromString(peer)).length === 0)
         this.#background(this.dial(peer))
     }
@@ -197,7 +238,13 @@ export class Relays {
   #onOpen(connection: Connection): void {
     const peer = `${connection.remotePeer}`
     if (connection.direct) {
-      if (this.#relayed.delete(peer)) this.#deps.logger.info(`connected to ${peer} directly`)
+      const isFirst = this.#direct(peer).every((other) => other === connection)
+      if (isFirst && this.#relayed.has(peer)) this.#deps.logger.info(`connected to ${peer} directly`)
+      if (this.#isUnaided(connection)) this.#forget(peer)
+      else {
+        this.#recordUndialable(peer)
+        this.#background(this.#retryWithoutRelay(connection))
+      }
       return
     }
     if (connection.limits !== undefined) {
@@ -205,10 +252,11 @@ export class Relays {
       return
     }
     if (!this.#relayed.has(peer) && this.#direct(peer).length === 0 && this.#deps.isMember(peer)) {
-      this.#relayed.add(peer)
+      this.#relayed.set(peer, 'unconfirmed')
       this.#deps.logger.info(`connected to ${peer} through a relay`, { address: `${connection.remoteAddr}` })
     }
-    this.#background(this.#replace(connection))
+    this.#background(this.#retryWithoutRelay(connection))
+    this.#background(this.#closeWhenReplaced(connection))
   }
 
   /** Go's relay ends a circuit after two minutes or 128 KiB, so nothing but hole punching runs on one. */
@@ -218,23 +266,29 @@ export class Relays {
     await limited.close()
   }
 
-  /** Keeps trying to connect directly, and then closes the relayed connection once no transfer is using it. */
-  async #replace(relayed: Connection): Promise<void> {
+  /** Keeps dialing a member for as long as a relayed or punched connection to it lasts, since the obstacle may go away. */
+  async #retryWithoutRelay(aided: Connection): Promise<void> {
+    const peer = `${aided.remotePeer}`
+    const isOpen = () => aided.status === 'open'
+    // The first attempt waits for identify to bring the other side's addresses.
+    await pause(this.#deps.clock, CHECK_MS, this.#stopping.signal)
+    for (let waitMs = RETRY_MS.min; isOpen(); waitMs = Math.min(2 * waitMs, RETRY_MS.max)) {
+      this.#background(this.#dialDirectly(aided).then(() => isOpen() && this.#recordUndialable(peer)))
+      if (aided.direction === 'inbound' && this.#direct(peer).length === 0) this.#background(this.#punch(aided))
+      await pause(this.#deps.clock, waitMs, this.#stopping.signal)
+    }
+  }
+
+  /** Closes a relayed connection once there is a direct one, and no transfer is using it. */
+  async #closeWhenReplaced(relayed: Connection): Promise<void> {
     const peer = `${relayed.remotePeer}`
     const client = await this.#loadClient()
-    // The first attempt waits for one check, in which identify brings the other side's addresses.
-    let [wait, backoff, quiet, replaced] = [1, UPGRADE_CHECKS.min, 0, 0]
+    let [quiet, replaced] = [0, 0]
     while (relayed.status === 'open') {
       const isReplaced = this.#direct(peer).length > 0
       quiet = client.takeTraffic(peer) < QUIET_BYTES && isReplaced ? quiet + 1 : 0
       replaced = isReplaced ? replaced + 1 : 0
       if (quiet > QUIET_CHECKS || replaced > REPLACED_CHECKS_MAX) return relayed.close()
-      if (!isReplaced && wait-- <= 0) {
-        this.#background(this.#dialDirectly(relayed))
-        if (relayed.direction === 'inbound') this.#background(this.#punch(relayed))
-        wait = backoff
-        backoff = Math.min(2 * backoff, UPGRADE_CHECKS.max)
-      }
       await pause(this.#deps.clock, CHECK_MS, this.#stopping.signal)
     }
   }
@@ -246,10 +300,10 @@ export class Relays {
     const direct = known.filter((address) => !address.includes('/p2p-circuit'))
     const addresses = new Set(direct.map((address) => address.replace(/(\/p2p\/[^/]+)?$/, `/p2p/${remotePeer}`)))
     for (const address of [...addresses].slice(0, DIRECT_ADDRESSES_MAX)) {
-      if (this.#direct(`${remotePeer}`).length > 0) return
+      if (this.#hasUnaided(`${remotePeer}`)) return
       const signal = AbortSignal.any([this.#stopping.signal, AbortSignal.timeout(DIAL_TIMEOUT_MS)])
-      // Failure is the normal outcome, and the relayed connection stays.
-      await connectionManager.openConnection(multiaddr(address), { signal }).catch(() => undefined)
+      // Failure is the normal outcome, and the connection stays. Without `force`, libp2p would return a punched one.
+      await connectionManager.openConnection(multiaddr(address), { signal, force: true }).catch(() => undefined)
     }
   }
 
@@ -261,6 +315,6 @@ export class Relays {
       return
     }
     const { punchHole } = await import('./hole-punch.ts')
-    await punchHole(this.#host, { ips: [...ips], clock: this.#deps.clock }, relayed, stream)
+    await punchHole(this.#host, { ips: [...ips], holes: this.#holes, clock: this.#deps.clock }, relayed, stream)
   }
 }

@@ -67,6 +67,10 @@ const peerStatus = s.named('PeerStatus', () =>
       quorum,
       'the voters, those of them that are unreachable, and how many more may fail before writes stop',
     ),
+    undialed: s.optional(
+      s.list(s.peerId),
+      "up to 256 connected members that have dialed this peer, or that it reaches with a relay's help",
+    ),
     sync: s.optional(
       sync,
       'crdt only: whether the peer has merged all writes that it has heard of. `waiting`: it has heard from no trusted peer yet',
