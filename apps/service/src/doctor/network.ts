@@ -41,18 +41,30 @@ async function checkPort({ key, address }: Listener): Promise<Finding> {
   return fail('port', `cannot listen on ${address}: ${errorText(problem)} (${key})`, `change ${key}`)
 }
 
+/**
+ * A member needs one way to connect. So a failed dial is no problem if another of its addresses works, or if the running
+ * peer does without dialing it. A known cause, such as another secret, is always reported.
+ */
 export const addressFindings = (dials: readonly DialResult[], status: PeerStatus | undefined): readonly Finding[] =>
-  dials.map(({ address, peer, error, fix }) => {
-    if (error === undefined) return pass('peer', `${address} is reachable and has the same secret`)
-    if (!votersUp(status).includes(peer))
-      return warn(
-        'peer',
-        `${address}: ${error}`,
-        fix ?? 'start that peer, or correct its address in the peerstore file',
-      )
+  [...Map.groupBy(dials, ({ peer }) => peer)].flatMap(([peer, all]) => {
+    const conclusive = all.filter(({ error, fix }) => error === undefined || fix !== undefined)
+    if (conclusive.length === 0 && status?.undialed?.includes(peer) && !status.quorum?.down.includes(peer))
+      return pass('peer', `${peer} cannot be dialed from here, but it dials this peer or connects through a relay`)
+    return (conclusive.length > 0 ? conclusive : all).map((dial) => addressFinding(dial, status))
+  })
+
+function addressFinding({ address, peer, error, fix }: DialResult, status: PeerStatus | undefined): Finding {
+  if (error === undefined) return pass('peer', `${address} is reachable and has the same secret`)
+  if (votersUp(status).includes(peer))
     return warn(
       'peer',
       `${address}: that peer is up, but a new connection to it failed: ${error}`,
       fix ?? 'check this address, the firewall and the load of that machine: a restart needs new connections',
     )
-  })
+  const unless = status === undefined ? '. If it is behind NAT, run `doctor` while this peer is running' : ''
+  return warn(
+    'peer',
+    `${address}: ${error}`,
+    fix ?? `start that peer, or correct its address in the peerstore file${unless}`,
+  )
+}
