@@ -29,7 +29,7 @@ export interface NetworkOptions {
   permanent: readonly MultiaddrText[]
   agentVersion: string
   joins?: JoinListener
-  /** Who may use relays, besides the peers that this one stays connected to. */
+  /** Who may use relays, besides the peers in `permanent` and those that this one stays connected to. */
   relay?: RelayOptions
   /** Whether to connect to the peers that mDNS finds. Without a membership, nothing else would dial them. */
   dialsDiscovered?: boolean
@@ -46,6 +46,29 @@ export interface Network extends ClusterNetwork {
   readonly relays: Relays
 }
 
+/**
+ * Connects to the `named` peers when no relay leads to a member, so that the next dial can use theirs. The replacement
+ * for a dead relay can neither dial the members, nor join before they have a quorum again.
+ */
+const withNamedRelays = (
+  relays: Relays,
+  named: ReadonlySet<PeerId>,
+  network: () => ClusterNetwork,
+): Pick<Relays, 'dial' | 'wasRelayed'> => ({
+  wasRelayed: (peer) => relays.wasRelayed(peer),
+  async dial(peer) {
+    const connection = await relays.dial(peer)
+    const { connections } = network()
+    if (connection !== undefined || !connections.isKept?.(peer)) return connection
+    for (const other of named) {
+      if (connections.isKept(other) || connections.isConnected(other)) continue
+      // A peer that is down is tried again with the member's next dial.
+      connections.probe(other, CLUSTER_RPC_PROTOCOL, {}).catch(() => undefined)
+    }
+    return undefined
+  },
+})
+
 /** Creates the daemon's libp2p host. It listens from `start` on, which throws PORT_IN_USE, CONFIG_INVALID. */
 export async function createNetwork(options: NetworkOptions): Promise<Network> {
   const { identity, config, peerstore, joins, relay, clock, logger } = options
@@ -54,9 +77,12 @@ export async function createNetwork(options: NetworkOptions): Promise<Network> {
   for (const address of book.peers().flatMap((peer) => book.addressesOf(peer)))
     if (!isDialable(address) && !options.permanent.includes(address))
       logger.child('pstoremgr').warn(`${peerstore}: cannot use ${address}: only TCP and WebSocket are supported`)
+  const named = new Set(options.permanent.map((address) => parsePeerAddress(address).peer))
+  named.delete(identity.id)
   const relays = new Relays({
     hop: relay?.hop ?? false,
-    isMember: (peer) => network.connections.isKept?.(peer) === true || relay?.isMember(peer) === true,
+    isMember: (peer) =>
+      named.has(peer) || network.connections.isKept?.(peer) === true || relay?.isMember(peer) === true,
     isTrusted: (peer) => relay?.isTrusted(peer) ?? true,
     addressesOf: (peer) => book.addressesOf(peer),
     clock,
@@ -94,7 +120,7 @@ export async function createNetwork(options: NetworkOptions): Promise<Network> {
   const network: ClusterNetwork = await libp2pNetwork({
     ...options,
     libp2p: host,
-    relays,
+    relays: withNamedRelays(relays, named, () => network),
     managed: {
       book,
       dialTimeoutMs: config.dialTimeoutMs,

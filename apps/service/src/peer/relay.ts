@@ -16,6 +16,9 @@ export function relayOptionsOf(
   const trusts = (peer: PeerId) => running()?.session.peers.isTrusted(peer) ?? false
   const isMember = (peer: PeerId) => trusts(peer) || (running()?.session.peers.storagePeers().includes(peer) ?? false)
   const isTrusted = (peer: PeerId) => consensus.crdt === undefined || trusts(peer)
+  // A joining peer cannot learn the members until they have a quorum, for which they may need its relay. So it relays for
+  // every peer with the secret, which is also all that raft asks of a new member.
+  const isJoining = () => consensus.crdt === undefined && running()?.session.status().role === 'outsider'
 
   const decoded = new WeakMap<Metric, PeerId | undefined>()
   const nodeIn = (ping: Metric) => {
@@ -25,7 +28,7 @@ export function relayOptionsOf(
   const ofOwner = (test: (peer: PeerId) => boolean) => (node: PeerId) =>
     (running()?.cluster.metrics('ping') ?? []).some((ping) => nodeIn(ping) === node && test(ping.peer))
   return {
-    peers: { hop, isMember, isTrusted },
+    peers: { hop, isMember: (peer) => isMember(peer) || isJoining(), isTrusted },
     nodes: { hop, isMember: ofOwner(isMember), isTrusted: ofOwner(isTrusted) },
   }
 }
