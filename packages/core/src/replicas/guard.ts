@@ -181,7 +181,12 @@ export class ReplicaGuard {
     const nodes = new Map<PeerId, PeerId | undefined>()
     let holders: readonly PeerId[] = []
     let hasFirstReplied = false
-    for await (const reply of callAll(witnesses, call, { clock, ...(signal && { signal }) })) {
+    async function* replies() {
+      // The first peer's reply is awaited anyway. If one replica is enough, it usually spares all other peers the call.
+      const groups = needed === 1 ? [witnesses.slice(0, 1), witnesses.slice(1)] : [witnesses]
+      for (const peers of groups) yield* callAll(peers, call, { clock, ...(signal && { signal }) })
+    }
+    for await (const reply of replies()) {
       hasFirstReplied ||= reply.peer === witnesses[0]
       if ('value' in reply && reply.value.status === TrackerStatus.pinned) nodes.set(reply.peer, reply.value.ipfsPeerId)
       const listing = witnesses.filter((peer) => nodes.has(peer))
