@@ -6,14 +6,26 @@ const INTERVAL_MS = 1_000
 /** Polling starts at this short interval, because moving a few small pins finishes almost immediately. */
 const FIRST_INTERVAL_MS = 125
 
+type Deps = Pick<PlacementDeps, 'clock' | 'replicas'>
+
+/**
+ * Times a check, so that its caller can pause for as long. Reading replicas does not count: that is the work being waited
+ * for, and it has to outpace new pins.
+ */
+export function timeCheck({ clock, replicas }: Deps): () => number {
+  const now = () => clock.monotonic() - replicas.departureReads.spentMs
+  const startedAt = now()
+  return () => now() - startedAt
+}
+
 /**
  * Yields each time that a command should poll the reconciler for progress. The delay between two polls is at least as
  * long as the last poll took.
  */
-export async function* polls({ clock }: Pick<PlacementDeps, 'clock'>, { signal }: AbortOptions): AsyncIterable<void> {
+export async function* polls(deps: Deps, { signal }: AbortOptions): AsyncIterable<void> {
   for (let intervalMs = FIRST_INTERVAL_MS; ; intervalMs = Math.min(INTERVAL_MS, 2 * intervalMs)) {
-    const startedAt = clock.monotonic()
+    const tookMs = timeCheck(deps)
     yield
-    await pause(clock, Math.max(intervalMs, clock.monotonic() - startedAt), signal)
+    await pause(deps.clock, Math.max(intervalMs, tookMs()), signal)
   }
 }

@@ -38,6 +38,8 @@ export interface RoundOptions extends CoverOptions, AbortOptions {
   readonly without: PeerId
   /** Called for each pin of which too few replicas could be read. */
   readonly onFailed?: (pin: Pin) => void
+  /** Called for each pin whose read goes on in the background. */
+  readonly onReading?: (pin: Pin) => void
 }
 
 /**
@@ -48,10 +50,16 @@ export class DepartureReads {
   readonly #guard: Guard
   readonly #clock: Clock
   readonly #departures = new Map<string, Progress>()
+  #spentMs = 0
 
   constructor(guard: Guard, clock: Clock) {
     this.#guard = guard
     this.#clock = clock
+  }
+
+  /** How long all rounds so far have waited for reads. */
+  get spentMs(): number {
+    return this.#spentMs
   }
 
   /** The number of pins that the last round for this peer has left unread. */
@@ -72,8 +80,11 @@ export class DepartureReads {
         .some((peer) => replicas.get(peer) === 'pinned' && done.get(peer)?.has(pin.cid))
     const read = async (pin: Pin) => {
       const { reader, isReading, ...cover } = await this.#guard.confirm(pin, options)
-      if (isReading) [left, slow] = [left + 1, slow + 1]
-      else if (reader !== undefined && isCovered(cover)) {
+      if (isReading) {
+        left++
+        slow++
+        options.onReading?.(pin)
+      } else if (reader !== undefined && isCovered(cover)) {
         const cids = done.get(reader) ?? new CidSet()
         done.set(reader, cids)
         cids.add(pin.cid)
@@ -93,8 +104,11 @@ export class DepartureReads {
       await Promise.all(Array.from({ length: CONCURRENCY }, worker))
       spentMs += clock.monotonic() - startedAt
     }
-    // What a single round has read is cheap to read again. Longer work must outlast the checks that follow it.
-    if (left > 0 || progress.isUnfinished) progress.expiresAt = clock.monotonic() + POLL_MAX_MS
+    this.#spentMs += spentMs
+    // Work of several rounds must outlast the checks that follow it. That of a single round is kept just long enough for
+    // a check that follows at once, so that a later command notices a disk that has failed since.
+    const keepMs = left > 0 || progress.isUnfinished ? POLL_MAX_MS : Math.min(spentMs, ROUND_MS)
+    progress.expiresAt = Math.max(progress.expiresAt, clock.monotonic() + keepMs)
     progress.isUnfinished = left > 0
     progress.left = left
     return { left, failed }

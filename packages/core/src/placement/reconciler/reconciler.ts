@@ -6,6 +6,7 @@ import type { Report } from '../../replicas/report.ts'
 import type { Survey } from '../../replicas/survey.ts'
 import type { PlacementDeps } from '../deps.ts'
 import { freshMetrics } from '../fresh-metrics.ts'
+import { timeCheck } from '../watch.ts'
 import { targetsOf } from './backlog.ts'
 import { PinTally } from './blocked-pins.ts'
 import { coordinatorOf, moversOf } from './coordinator.ts'
@@ -226,10 +227,10 @@ export class Reconciler implements Startable {
   }
 
   async #leave(options: AbortOptions): Promise<number | undefined> {
-    const { self, adminStates, replicas, peerSet, policy, clock } = this.#deps
+    const { self, adminStates, replicas, peerSet, policy } = this.#deps
     if (!policy.changesMembers) return undefined
     adminStates.revokeRecordsOf((peer) => !peerSet.storagePeers().includes(peer))
-    const startedAt = clock.monotonic()
+    const tookMs = timeCheck(this.#deps)
     const leaving = adminStates.peers('leave')
     const leavesByItself = (report?: Report) =>
       report === undefined || (report.isReachable && report.kind === 'current')
@@ -240,6 +241,6 @@ export class Reconciler implements Startable {
       this.#left.resolve()
       this.#left = Promise.withResolvers()
     }
-    return leaving.length === 0 ? undefined : Math.max(BUSY_INTERVAL_MS, clock.monotonic() - startedAt)
+    return leaving.length === 0 ? undefined : Math.max(BUSY_INTERVAL_MS, tookMs())
   }
 }
