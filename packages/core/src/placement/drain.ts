@@ -20,14 +20,17 @@ export async function* drainPeer(
 ): AsyncIterable<readonly PeerDrain[]> {
   const { adminStates, replicas } = deps
   assertMember(deps, peer)
-  const assess = async (surveying: Promise<Survey>, how: DepartureOptions) => {
-    using survey = await surveying
+  const assess = async (survey: Survey, how: DepartureOptions) => {
     // Fail if `peer` has left the cluster. Only members are asked which replicas they have, so the drain of a
     // non-member would wrongly look complete.
     if (!survey.reports.has(peer)) throw new ClusterError('NOT_A_MEMBER', { peer })
     return await assessDeparture(deps, survey, peer, { ...options, ...how, skipsShort: isForced })
   }
-  const first = await assess(replicas.survey(options), { readsAll: true })
+  const assessAll = async () => {
+    using survey = await replicas.survey(options)
+    return await assess(survey, { readsAll: true })
+  }
+  const first = await assessAll()
   const { everywhere } = first
   if (isDryRun) {
     yield [{ moved: 0, pending: Math.max(0, first.allocated - first.short.count), ...shortageOf(first), everywhere }]
@@ -40,19 +43,21 @@ export async function* drainPeer(
   for await (const _ of polls(deps, options)) {
     assertMember(deps, peer)
     if (!adminStates.has('drain', peer)) throw new ClusterError('CANCELLED', { what: `the drain of ${peer}` })
-    const isDone = async (departure: Departure) =>
-      departure.movable === 0 && (await settles(deps, peer, departure, options))
+    const isDone = async (survey: Survey, departure: Departure) =>
+      departure.movable === 0 && (await settles(deps, survey, peer, departure, options))
     await publishMoves(deps, options)
-    let departure = await assess(replicas.survey(options), {})
+    using survey = await replicas.survey(options)
+    let departure = await assess(survey, {})
     // `catchUp` throws if there is no leader. Without a leader no pin can be reallocated, and the drain would hang
     // without an error.
     if (departure.movable > 0) await deps.policy.catchUp(options)
     yield [{ ...progress.of(departure, replicas.departureReads.left(peer)), everywhere }]
-    if (!(await isDone(departure))) continue
+    if (!(await isDone(survey, departure))) continue
     const why = await shareWrites(deps, peer, options)
     if (why !== undefined) throw new ClusterError('BAD_REQUEST', { why })
-    departure = await assess(verifiedSurvey(deps, options), { readsAll: true })
-    if (!(await isDone(departure)) || !adminStates.has('drain', peer)) continue
+    using verified = await verifiedSurvey(deps, options)
+    departure = await assess(verified, { readsAll: true })
+    if (!(await isDone(verified, departure)) || !adminStates.has('drain', peer)) continue
     const { progress: _, ...last } = progress.of(departure)
     yield [{ ...last, pending: 0, everywhere }]
     return

@@ -6,7 +6,7 @@ import type { ObservedPin } from '../../replicas/observed.ts'
 import type { Survey } from '../../replicas/survey.ts'
 import type { MoveDeps } from '../deps.ts'
 import { PinTally } from './blocked-pins.ts'
-import { type Departure, type DepartureOptions, isOnDisk, remainingHolders } from './departure.ts'
+import { type Departure, type DepartureOptions, EXAMINED_MAX, isOnDisk, remainingHolders } from './departure.ts'
 
 /**
  * While new pins keep arriving, some are always still replicating. `SETTLE_ROUNDS` and `SETTLE_MS` limit how long a
@@ -14,6 +14,7 @@ import { type Departure, type DepartureOptions, isOnDisk, remainingHolders } fro
  */
 const SETTLE_ROUNDS = 6
 const SETTLE_MS = 500
+const SETTLE_CONCURRENCY = 16
 
 /**
  * Catches up with the raft log, and then asks every member to report its replicas. Before replying, each member
@@ -69,20 +70,30 @@ export async function readAnyRemaining(deps: MoveDeps, survey: Survey, peer: Pee
 }
 
 /**
- * Whether the cluster can do without the peer's replicas. The pins that had too few on other peers (`uncovered`) must
- * have enough now, or within a few seconds, and the remaining replicas of all its pins must have been read.
+ * Whether the cluster can do without the peer's replicas, given the `Departure` that was assessed from `survey`. Each of
+ * its pins must have enough replicas on other peers, and those must have been read.
+ *
+ * Pins that are still being fetched or read get a few seconds. Starting over instead would never end under steady
+ * writes, because the next check would find newer pins in the same state.
  */
 export async function settles(
   deps: MoveDeps,
+  survey: Survey,
   peer: PeerId,
   { uncovered, waiting, stuck }: Departure,
   options: DepartureOptions,
 ): Promise<boolean> {
   const how = { ...options, without: peer }
-  if (uncovered.count > waiting.length || stuck.count > 0 || !(await becomeCovered(deps, waiting, how))) return false
-  using survey = await deps.replicas.survey(options)
-  const { left, failed } = await readRemaining(deps, survey, how)
-  return left + failed === 0
+  // The two waits share one limit, since a Go peer goes on accepting content that this check does not see.
+  const budget = { rounds: SETTLE_ROUNDS }
+  if (uncovered.count > waiting.length || stuck.count > 0) return false
+  if (!(await becomeCovered(deps, waiting, how, budget))) return false
+  const unconfirmed: CidText[] = []
+  const recheck = ({ cid }: Pin) => {
+    if (unconfirmed.length < EXAMINED_MAX) unconfirmed.push(cid)
+  }
+  const { left, failed } = await readRemaining(deps, survey, { ...how, onFailed: recheck, onReading: recheck })
+  return left + failed === unconfirmed.length && becomeCovered(deps, unconfirmed, how, budget)
 }
 
 /** Throws LAST_REPLICA if the peer may have one. New pins get a few seconds to reach another peer. */
@@ -102,15 +113,20 @@ async function becomeCovered(
   { state, replicas, clock }: MoveDeps,
   cids: readonly CidText[],
   options: ConfirmOptions,
+  budget = { rounds: SETTLE_ROUNDS },
 ): Promise<boolean> {
-  const isOpen = async (pin: Pin | undefined) =>
-    pin !== undefined && !isCovered(await replicas.guard.confirm(pin, options))
-  // Check one pin at a time: the first pin that still lacks replicas after the last round makes the result false.
-  let rounds = SETTLE_ROUNDS
-  for (const cid of cids) {
-    while (await isOpen(await state.get(cid))) {
-      if (rounds-- === 0) return false
+  const ifOpen = async (cid: CidText) => {
+    const pin = await state.get(cid)
+    return pin === undefined || isCovered(await replicas.guard.confirm(pin, options)) ? [] : [cid]
+  }
+  const openOf = async (some: readonly CidText[]) => (await Promise.all(some.map(ifOpen))).flat()
+  // Check a few pins at a time: the first that still lacks replicas after the last round makes the result false.
+  for (let at = 0; at < cids.length; at += SETTLE_CONCURRENCY) {
+    let open = await openOf(cids.slice(at, at + SETTLE_CONCURRENCY))
+    while (open.length > 0) {
+      if (budget.rounds-- === 0) return false
       await pause(clock, SETTLE_MS, options.signal)
+      open = await openOf(open)
     }
   }
   return true

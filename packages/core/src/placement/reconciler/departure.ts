@@ -18,7 +18,7 @@ import { Planner } from './planner.ts'
 import { mayRetain, UnreportedContent } from './unreported.ts'
 
 /** Maximum number of pins examined individually, to get their size or to recheck their replicas. */
-const EXAMINED_MAX = 1_000
+export const EXAMINED_MAX = 1_000
 const SOURCES_SHOWN = 16
 
 export interface DepartureOptions extends AbortOptions {

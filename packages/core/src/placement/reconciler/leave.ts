@@ -28,7 +28,7 @@ export async function tryLeave(deps: PlacementDeps, peer: PeerId, options: Abort
     // A reachable peer stays in the cluster until its pins have been reallocated, so that their new peers can fetch the
     // content from it.
     if (departure.movable > 0 && survey.reports.get(peer)?.isReachable) return false
-    return (await settles(deps, peer, departure, how)) && adminStates.has('leave', peer)
+    return (await settles(deps, survey, peer, departure, how)) && adminStates.has('leave', peer)
   }
   if (!(await isReady(replicas.survey(options), false))) return false
 
