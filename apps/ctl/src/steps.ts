@@ -82,6 +82,8 @@ const isFinal = (err: unknown): boolean => err instanceof RestError && err.code 
 export interface StepsOptions {
   readonly isDryRun: boolean
   readonly isAccount?: boolean
+  /** Whether a real run, too, prints the steps that keep or change something. */
+  readonly listsConflicts?: boolean
   /** Whether a pin that is skipped as expired fails the command too. */
   readonly needsAll?: boolean
   summary(counts: StepCounts): string
@@ -97,7 +99,7 @@ export interface StepsOptions {
 export async function printSteps(
   steps: AsyncIterable<RestoredPin>,
   out: Output,
-  { isDryRun, isAccount, needsAll = false, summary, otherFailures }: StepsOptions,
+  { isDryRun, isAccount, listsConflicts, needsAll = false, summary, otherFailures }: StepsOptions,
 ): Promise<void> {
   const tally = new Tally()
   const reportIncomplete = () => {
@@ -112,7 +114,8 @@ export async function printSteps(
     using _ = beforeSignal(reportIncomplete)
     for await (const step of steps) {
       tally.add(step)
-      if (isDryRun || step.error !== '') await out.item(step, ROUTES.restore.answer.codec, restoredText)
+      if (isDryRun || step.error !== '' || (listsConflicts && step.change !== 'add'))
+        await out.item(step, ROUTES.restore.answer.codec, restoredText)
     }
   } catch (err) {
     // Warn about an incomplete operation only if the peer has reported at least one step. If it has not, it rejected

@@ -103,3 +103,26 @@ it('backup through a Go peer says to use another peer, and writes nothing', asyn
   expect(readdirSync(folder)).toEqual([])
   expect(await runProgram(['-l', host, 'backup', '-'])).toMatchObject({ code: 2, stdout: '', stderr: advice })
 })
+
+it('restore --merge lists conflicts and revocations, and cannot be combined with --remove', async () => {
+  const { api, file, run } = await clusterWithBackups()
+  await run('backup', file)
+  Object.assign(api, {
+    async *restore(backup: AsyncIterable<Uint8Array>, { merges }: Record<string, unknown>) {
+      await Array.fromAsync(backup)
+      expect(merges).toBe(true)
+      yield [
+        { cid: '', name: 'bob', change: 'change', what: 'account, suspended', error: '' },
+        { cid: A, name: 'a', change: 'keep', what: 'expiry', error: '' },
+      ] satisfies RestoredPin[]
+    },
+  })
+  expect((await run('restore', '--merge', file)).stdout.split('\n')).toEqual([
+    'change account bob (suspended)',
+    `keep   ${A} | a (expiry)`,
+    '1 pin in the backup of 2026-12-20T10:00:00.000Z: 0 added, 1 skipped (different or removed in the cluster)',
+    'Accounts: 1 changed',
+    '',
+  ])
+  expect(await run('restore', '--merge', '--remove', file)).toMatchObject({ code: 1, stdout: '' })
+})

@@ -59,6 +59,11 @@ export interface BulkOptions {
 }
 
 export interface RestoreOptions extends BulkOptions {
+  /**
+   * Only adds what the cluster lacks, and carries over revocations (docs/reference/backups.md#merging). Nothing is
+   * overwritten or removed, even with `removesOthers`. Each conflict is reported as `keep`.
+   */
+  readonly merges?: boolean
   /** Unpins the pins that are not in the backup. By default they are kept. */
   readonly removesOthers?: boolean
   /** Fails with ACCESS_DENIED, and changes nothing, if the backup has a valid access token that the cluster lacks. */
@@ -79,8 +84,8 @@ export interface RestoredPin {
    * Details about the step. For `change`: the comma-separated names of the pin options that differ. For an expired pin:
    * `expired`. For the unpin of a CID that is not pinned: `not pinned`. For `remove`: `no undo` if the leader cannot
    * record the removal in the history, or `no grace period` if the pin's peers
-   * cannot retain the content. For the unpin of a CID that stays pinned for requests: `requested by accounts`. Otherwise
-   * empty.
+   * cannot retain the content. For the unpin of a CID that stays pinned for requests: `requested by accounts`. For
+   * `keep` in a merge: the options that differ, or `removed here`. Otherwise empty.
    */
   readonly what: string
   /** Why the change failed. Empty on success. */

@@ -28,7 +28,7 @@ const sendWithoutEnd = async (socket: Socket): Promise<void> => {
 
 describe('an endless request body does not block the response', () => {
   // These bodies are streamed to the cluster rather than buffered, so the API has no size limit for them.
-  const streamed = ['add', 'restore', 'importDenylist']
+  const streamed = ['add', 'restore', 'merge', 'importDenylist']
   for (const [name, route] of Object.entries<Route>(ROUTES).filter(([name]) => !streamed.includes(name))) {
     test(name, async () => {
       const api = Object.assign(await busyCluster(), {

@@ -153,7 +153,7 @@ it("an administrator's commands leave requests alone, and restore a removed acco
   expect(await admin.run('pin import --mirror pins.backup')).toMatchObject({
     code: 0,
     stdout: expect.stringMatching(/ 0 pinned, \d+ unchanged, 0 failed/),
-    stderr: expect.stringContaining('restore" brings them back'),
+    stderr: expect.stringContaining('restore --merge" brings them back'),
   })
   expect((await admin.run('accounts rm bob')).stderr).toContain('add --force')
   const removal = await admin('accounts rm --force bob')

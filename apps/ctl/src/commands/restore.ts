@@ -6,7 +6,14 @@ import { ClientError } from '../client-error.ts'
 import { type Confirm, terminalConfirm } from '../confirm.ts'
 import { escapeForTerminal, escapeStrings } from '../format/escape.ts'
 import { countOf } from '../format/human.ts'
-import { adviceLines, recordLines, restoredText, restoreSummary, unheldWarning } from '../format/restored.ts'
+import {
+  adviceLines,
+  mergeSummary,
+  recordLines,
+  restoredText,
+  restoreSummary,
+  unheldWarning,
+} from '../format/restored.ts'
 import { printSteps, Tally } from '../steps.ts'
 import { isUnknownRoute, requireRoute } from '../unknown-route.ts'
 import { BaseCommand } from './base-command.ts'
@@ -27,6 +34,10 @@ command then shows the plan and asks for confirmation. "ipfs-cluster-ctl undo" r
 removed and changed pins. Their content is protected from garbage collection for a
 grace period, unless --purge is given.
 
+With --merge, the cluster wins every conflict. The command adds what is missing,
+except what the cluster's history shows as removed, and carries over revoked tokens,
+suspensions and takedowns. Use it after a split brain.
+
 Try --dry-run first, which lists the changes without applying them. The command is
 idempotent: if it is interrupted, run it again to resume.
 
@@ -37,6 +48,7 @@ override the replication factors.`
   static override args = { file: Args.string() }
   static override flags = {
     'dry-run': Flags.boolean({ description: 'List the changes without applying them' }),
+    merge: Flags.boolean({ description: 'Only add what is missing, and carry over revocations' }),
     remove: Flags.boolean({ description: 'Unpin the pins that are not in the backup' }),
     purge: Flags.boolean({
       description: 'Allow garbage collection of the content of removed pins now, without a grace period',
@@ -58,15 +70,18 @@ override the replication factors.`
     const { checkBackup } = await import('@cluster/runtime/backup')
     const { openRereadable } = await import('@cluster/runtime/rereadable')
     if (args.file === undefined) throw new ClientError('', 'need a file, or - for the standard input')
+    if (flags.merge && (flags.remove || flags.purge))
+      throw new ClientError('', '--merge removes nothing: omit --remove and --purge')
     const { client, out } = await this.session(flags)
     await using input = await openRereadable(args.file).catch(unreadable)
     // Verify the whole backup before sending it. Peers running an older release apply each pin as they read it, so they
     // would restore part of a corrupt backup.
     const trailer = await checkBackup(input.read(), input.name).catch(unreadable)
-    await warnIfOtherCluster(client, trailer)
+    if (!flags.merge) await warnIfOtherCluster(client, trailer)
     const isDryRun = flags['dry-run']
     const options: RestoreOptions = {
       isDryRun,
+      merges: flags.merge,
       removesOthers: flags.remove,
       purges: flags.purge,
       replicationMin: flags['replication-min'],
@@ -76,9 +91,13 @@ override the replication factors.`
     const restore = async () => {
       const maxRemovals = confirm && (await confirmRemovals({ client, input, trailer, options }, confirm))
       const steps = client.restore(input.read(), { ...options, maxRemovals })
-      await printSteps(steps, out, { isDryRun, summary: (counts) => restoreSummary(trailer, counts, isDryRun) })
+      await printSteps(steps, out, {
+        isDryRun,
+        listsConflicts: flags.merge,
+        summary: (counts) => (flags.merge ? mergeSummary : restoreSummary)(trailer, counts, isDryRun),
+      })
     }
-    await requireRoute('does not support restore', restore())
+    await requireRoute(`does not support restore${flags.merge ? ' --merge' : ''}`, restore())
   }
 }
 

@@ -7,14 +7,16 @@ export type RecordKind = 'accounts' | 'tokens' | 'requests'
 export type RecordCounts = { [Kind in RecordKind]?: Record<RestoredPin['change'], number> }
 
 export function recordKindOf({ what }: RestoredPin): RecordKind | undefined {
-  if (what === 'account' || what === 'token') return `${what}s`
+  const [kind] = what.split(', ')
+  if (kind === 'account' || kind === 'token') return `${kind}s`
   return what.startsWith('request of ') ? 'requests' : undefined
 }
 
 export function restoredText({ cid, name, change, what, error }: RestoredPin): string {
+  const [kind, note] = what.split(', ')
   const subject =
-    what === 'account' || what === 'token'
-      ? `${what} ${name}`
+    kind === 'account' || kind === 'token'
+      ? `${kind} ${name}${note === undefined ? '' : ` (${note})`}`
       : `${cid}${name === '' ? '' : ` | ${name}`}${what === '' ? '' : ` (${what})`}`
   return `${change.padEnd(6)} ${subject}${error === '' ? '' : `: ERROR: ${error}`}`
 }
@@ -38,6 +40,17 @@ export function restoreSummary({ time, pins }: BackupTrailer, counts: StepCounts
     ...ifAny(failed, `${failed} failed`),
   ].join(', ')
 }
+
+export const mergeSummary = (
+  { time, pins }: BackupTrailer,
+  { add, keep, failed }: StepCounts,
+  isDryRun: boolean,
+): string =>
+  [
+    `${countOf(pins, 'pin')} in the backup of ${escapeForTerminal(time)}: ${add} ${isDryRun ? 'to be ' : ''}added`,
+    ...ifAny(keep, `${keep} skipped (different or removed in the cluster)`),
+    ...ifAny(failed, `${failed} failed`),
+  ].join(', ')
 
 export function undoSummary({ add, change, keep, failed }: StepCounts, isDryRun: boolean): string {
   const toBe = isDryRun ? 'to be ' : ''

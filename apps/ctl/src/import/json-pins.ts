@@ -115,7 +115,7 @@ const isBulkEnd = ({ type, changes, ...others }: Fields): boolean =>
   type === 'end' && typeof changes === 'number' && Object.keys(others).length === 0
 
 const ACCOUNTS_SKIPPED =
-  'skipping the accounts, tokens, named pins and pin requests of the backup: "ipfs-cluster-ctl restore" brings them back, from a backup or from "state export --backup". ' +
+  'skipping the accounts, tokens, named pins and pin requests of the backup: "ipfs-cluster-ctl restore --merge" brings them back, from a backup or from "state export --backup". ' +
   "Their content is pinned as the administrator's, unless accounts request it in this cluster"
 
 /** Other exports may have the same keys, as in `{"token":{"image":CID}}`, but not the same fields. */

@@ -12,7 +12,8 @@ import {
 import { type AbortOptions, ClusterError, type RestoreOptions, type Rows } from '@cluster/interface'
 import type { AccountRestore, AccountUndo, Plan, Step } from '../pins/index.ts'
 import type { AccountDeps } from './deps.ts'
-import { requestStep, restoreSteps, stepsOfLine } from './steps.ts'
+import { AccountMerger } from './merge.ts'
+import { ownerOf, requestStep, restoreSteps, stepsOfLine } from './steps.ts'
 
 const keyOf = ({ account, id }: RequestRecord): Uint8Array => Buffer.from(`${account} ${id}`)
 
@@ -25,6 +26,7 @@ export const accountRestore = (deps: AccountDeps): AccountRestore => ({
   async begin(plan: Plan, options: RestoreOptions & AbortOptions) {
     const seen = await deps.history.stores.temporary()
     const generations = new Map<string, number>()
+    let merger: AccountMerger | undefined
     return {
       [Symbol.asyncDispose]: async () => seen[Symbol.asyncDispose](),
       async add(lines: readonly BackupLine[]) {
@@ -33,10 +35,19 @@ export const accountRestore = (deps: AccountDeps): AccountRestore => ({
           throw new ClusterError('ACCESS_DENIED', {
             why: 'the backup would add an access token, which needs a password instead of a token',
           })
-        const keys = lines.flatMap((line) => ('request' in line ? [keyOf(line.request)] : []))
-        await seen.level.batch(keys.map((key) => ({ type: 'put', key, value: new Uint8Array() })))
         for (const line of lines) if ('account' in line) generations.set(line.account.name, line.account.createdAt)
-        await plan.add(lines.flatMap((line) => stepsFor(deps, line, generations.get(ownerOf(line)))))
+        if (options.merges) merger ??= await AccountMerger.create(deps, seen, options)
+        else {
+          const keys = lines.flatMap((line) => ('request' in line ? [keyOf(line.request)] : []))
+          await seen.level.batch(keys.map((key) => ({ type: 'put', key, value: new Uint8Array() })))
+        }
+        const steps: (Step | undefined)[] = []
+        for (const line of lines) {
+          const generation = generations.get(ownerOf(line))
+          const [step] = stepsFor(deps, line, generation)
+          steps.push(merger ? await merger.stepOf(line, generation, step) : step)
+        }
+        await plan.add(steps.filter((step) => step !== undefined))
       },
       async end(rows: Rows) {
         const change = options.removesOthers ? 'remove' : 'keep'
@@ -77,9 +88,6 @@ const lineOf = (former: Former): BackupLine =>
   former.request === undefined
     ? { account: former.account }
     : { request: former.request, allocations: former.allocations }
-
-const ownerOf = (line: BackupLine): string =>
-  'account' in line ? line.account.name : 'token' in line ? line.token.account : line.request.account
 
 const isOther = ({ store }: AccountDeps, name: string, generation: number | undefined): boolean =>
   generation !== undefined && (store.find(name)?.createdAt ?? generation) !== generation

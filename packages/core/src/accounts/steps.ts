@@ -24,6 +24,14 @@ export function assertMayEnable(tables: Tables, { by }: ChangeOptions): void {
   })
 }
 
+export const ownerOf = (line: BackupLine): string =>
+  'account' in line ? line.account.name : 'token' in line ? line.token.account : line.request.account
+
+export function isStored(tables: Tables, line: BackupLine): boolean {
+  if ('request' in line) return tables.request(line.request.account, line.request.id) !== undefined
+  return ('token' in line ? tables.token(line.token.id) : tables.account(line.account.name)) !== undefined
+}
+
 /** The step that makes the state match a line of a backup or the history. There is none if it already does. */
 export function stepsOfLine({ store: { tables }, clock }: AccountDeps, line: BackupLine): readonly Step[] {
   const step = (phase: 'accounts' | 'tokens', name: string, isNew: boolean, wanted = line): Step => ({
@@ -73,11 +81,12 @@ export function restoreSteps(deps: AccountDeps, { isAdmin }: { readonly isAdmin:
   return {
     ...committer(deps),
     handles: ({ account }) => account !== undefined,
-    async prepare({ account: { line, request } = {} }, options) {
+    async prepare({ account: { line, request, command } = {}, ifMissing }, options) {
       deps.store.writableLog()
       const { operation } = options
       if (request !== undefined) return { commands: [{ type: 'remove', ...request, operation }] }
-      if (line === undefined) return { commands: [] }
+      if (line === undefined) return { commands: command === undefined ? [] : [command] }
+      if (ifMissing && isStored(deps.store.tables, line)) return { commands: [], result: { change: 'keep' } }
       if ('token' in line || ('request' in line && line.error !== undefined))
         return { commands: [restoreCommandOf(line)] }
       if ('account' in line) {

@@ -6,6 +6,7 @@ import { isOnlyRequested } from './own-pins.ts'
 /** Its value is the pin's CID, because `pin update` copies metadata to another CID. */
 export const RECORD = 'pin-record'
 export const RECORD_KIND = 'pin-record-kind'
+export const RECORD_KEY = 'pin-record-key'
 
 /** The metadata of an account's request never reaches the pinset, so only administrators can write a record. */
 export const isRecord = (pin: Pin): boolean => pin.metadata[RECORD] === pin.cid && !isOnlyRequested(pin)

@@ -21,7 +21,7 @@ import { cidFromBytes } from '@cluster/interface/forms'
 import { assertWritable, readModifyWrite, type Writes } from '../common/consensus.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import { logPinned, logUnpinned } from '../common/log-lines.ts'
-import { isRecord, RECORD, RECORD_KIND } from '../common/record-pins.ts'
+import { isRecord, RECORD, RECORD_KEY, RECORD_KIND } from '../common/record-pins.ts'
 import { now } from '../common/time.ts'
 import { formatOperation, newOperation, type OperationDeps } from '../history/operation.ts'
 
@@ -51,7 +51,6 @@ export interface RecordDeps extends OperationDeps {
   readonly logger: Logger
 }
 
-const KEY = 'pin-record-key'
 const KINDS: readonly Kind[] = ['site', 'block', 'list']
 
 /** CID version 1, the raw codec, and the identity hash of 48 bytes. */
@@ -70,7 +69,7 @@ export function recordOf(pin: Pin | undefined): GatewayRecord | undefined {
   if (pin === undefined || !isRecord(pin)) return undefined
   const { cid, metadata: fields } = pin
   const kind = KINDS.find((each) => each === fields[RECORD_KIND])
-  const key = fields[KEY]
+  const key = fields[RECORD_KEY]
   return kind === undefined || key === undefined ? undefined : { cid, kind, key, fields }
 }
 
@@ -114,7 +113,7 @@ export async function writeRecord(
   const pin = await change(deps, 'pin', options, async () => {
     const entry = decide(await readRecord(deps.consensus.pinset, cid))
     if (entry === undefined) return undefined
-    const metadata = { ...entry.fields, [RECORD]: cid, [RECORD_KIND]: kind, [KEY]: key }
+    const metadata = { ...entry.fields, [RECORD]: cid, [RECORD_KIND]: kind, [RECORD_KEY]: key }
     const pin = pinOf(cid, { name: entry.title, metadata, replicationFactorMin: -1, replicationFactorMax: -1 })
     return { ...pin, timestamp: now(deps.clock) }
   })

@@ -16,7 +16,7 @@ export interface OperatorCalls {
   /**
    * Restores the pinset from a backup, and yields each difference. Pins that are not in the backup are kept, unless
    * `removesOthers` is set. If `maxRemovals` or a replication factor is set, the call fails with 501 on older releases,
-   * which would ignore those options.
+   * which would ignore those options. With `merges`, it fails with 404 on a peer that cannot merge.
    */
   restore(backup: AsyncIterable<Uint8Array>, options?: RestoreOptions & CallOptions): AsyncIterable<RestoredPin>
   /** Like `repoGc`, but reports each peer as it starts and finishes. In the last item, `left` is 0. */
@@ -42,7 +42,8 @@ export const operatorCalls = (exchange: Exchange, calls: RouteCalls): Pick<Opera
   async *restore(body, o = {}) {
     const { signal, maxRemovals, replicationMin, replicationMax } = o
     if ((maxRemovals ?? replicationMin ?? replicationMax) !== undefined) await rejectOlderPeer(calls, { signal })
-    const query = queryText(optionEntries(ROUTES.restore, o))
-    yield* exchange.uploaded('restore', { signal, body, headers: { 'content-type': NDJSON }, query })
+    const route = o.merges ? 'merge' : 'restore'
+    const query = queryText(optionEntries(ROUTES[route], o))
+    yield* exchange.uploaded(route, { signal, body, headers: { 'content-type': NDJSON }, query })
   },
 })

@@ -210,7 +210,7 @@ interface DeclaredCalls
 const WITHOUT_METHOD = [
   ...(['removal', 'drain', 'undrain', 'maintenance', 'stopRebalance', 'pauseMoves', 'resumeMoves'] as const),
   ...(['limitMoves', 'unlimitMoves', 'plan', 'planPath', 'verifyCid', 'purgeAll', 'file', 'live'] as const),
-  ...(['missingBlocks', 'addBlocks', 'upload'] as const),
+  ...(['missingBlocks', 'addBlocks', 'upload', 'merge'] as const),
 ]
 
 /**

@@ -1,4 +1,11 @@
-import { type BulkLine, type Clock, type ClusterApi, ClusterError, type OperationInfo } from '@cluster/interface'
+import {
+  type BulkLine,
+  type Clock,
+  type ClusterApi,
+  ClusterError,
+  type OperationInfo,
+  type RestoreOptions,
+} from '@cluster/interface'
 import { mayBeProxied } from '../add/upload-format.ts'
 import { ROUTES } from '../contract/routes.ts'
 import { parseCidText } from '../http/ids.ts'
@@ -39,19 +46,20 @@ export function historyHandlers(api: ClusterApi, clock: Clock) {
       )
     yield await supported(api.purge?.bind(api))({ operation, signal: request.signal, by: request })
   }
+  const restore = (request: RestRequest, options: () => RestoreOptions) =>
+    upload(request, () => {
+      if (api.restore === undefined) throw badRequest('this peer does not support restoring backups')
+      return api.restore(request.stream, {
+        ...options(),
+        // A forged backup would otherwise let an access token create one that outlives it.
+        refusesNewTokens: request.token !== undefined,
+        signal: request.signal,
+        by: request,
+      })
+    })
   return {
-    restore: (request) =>
-      upload(request, () => {
-        if (api.restore === undefined) throw badRequest('this peer does not support restoring backups')
-        const { query, signal, stream } = request
-        return api.restore(stream, {
-          ...optionsOf(ROUTES.restore, query),
-          // A forged backup would otherwise let an access token create one that outlives it.
-          refusesNewTokens: request.token !== undefined,
-          signal,
-          by: request,
-        })
-      }),
+    restore: (request) => restore(request, () => optionsOf(ROUTES.restore, request.query)),
+    merge: (request) => restore(request, () => ({ ...optionsOf(ROUTES.merge, request.query), merges: true })),
     bulk: (request) =>
       upload(request, async function* () {
         const { query, signal, stream, knownPeers } = request

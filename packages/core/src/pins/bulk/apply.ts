@@ -194,6 +194,8 @@ export class BulkOperation implements Disposable {
     if (step.change === 'keep') return
     if (this.#accounts?.handles(step)) return this.#prepareCommands(task, step, this.#accounts)
     if (step.change === 'remove') return this.#prepareRemoval(task, step)
+    if (step.ifMissing && (await ownPin(this.#deps.state, step.pin.cid)) !== undefined)
+      return void Object.assign(task.result, { change: 'keep' })
     const options = { ...this.#writes, size }
     return step.isRequest ? this.#preparePin(task, step.pin, options) : this.#prepareRestore(task, step.pin, options)
   }

@@ -1,5 +1,5 @@
 import { deserialize, serialize } from 'node:v8'
-import type { BackupLine } from '@cluster/accounts'
+import type { BackupLine, Command } from '@cluster/accounts'
 import { type AbortOptions, type CidText, ClusterError, errorText, type Pin, PinType } from '@cluster/interface'
 import { isPart, LevelBatch } from '@cluster/pinset'
 import type { HistoryStores, TemporaryStore } from '../../history/stores.ts'
@@ -13,6 +13,8 @@ export interface Step {
    * restored, and keeps its timestamp and allocations.
    */
   readonly isRequest?: boolean
+  /** Skips the addition if a client has written the same pin, account or request since the plan was made. */
+  readonly ifMissing?: boolean
   /** Why the client's line is invalid. */
   readonly error?: string
   /** Set for an account, a token or a request. `pin` then only has the CID and name to report. */
@@ -22,6 +24,8 @@ export interface Step {
     /** What to restore, or else which request to remove or keep. */
     readonly line?: BackupLine
     readonly request?: { readonly account: string; readonly id: string }
+    /** Takes the place of `line` if only a part of the record may change. */
+    readonly command?: Command
   }
 }
 

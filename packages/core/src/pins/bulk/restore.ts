@@ -26,6 +26,7 @@ import type { BulkDeps } from '../deps.ts'
 import type { AccountRestore } from './account-steps.ts'
 import { applyBulkChange } from './apply.ts'
 import { stepsToRestore } from './former-pin.ts'
+import { pinMerger } from './merge.ts'
 import type { Plan, Step } from './plan.ts'
 
 /** Streams a backup of the pinset. The backup includes every write that was acknowledged before this call. */
@@ -42,7 +43,7 @@ export async function* backupOf(deps: BulkDeps, options: AbortOptions = {}): Asy
   )
 }
 
-/** Restores the pinset from a backup, and reports each difference. */
+/** Restores the pinset from a backup, or merges the backup into it, and reports each difference. */
 export function restorePins(
   deps: BulkDeps,
   backup: AsyncIterable<Uint8Array>,
@@ -52,7 +53,9 @@ export function restorePins(
   return applyBulkChange(
     deps,
     {
-      command: 'restore',
+      command: options.merges ? 'merge' : 'restore',
+      // A merge skips the shards that this cluster has removed, but a new root may share them.
+      mayLackShards: options.merges === true,
       plan: (plan) => planRestore(deps, { backup, accounts }, plan, options),
       accounts: accounts.steps,
     },
@@ -68,6 +71,9 @@ async function planRestore(
 ): Promise<void> {
   const withFactors = factorsOf(options)
   await using planner = await accounts.begin(plan, options)
+  await using removed = options.merges ? await deps.history.stores.temporary() : undefined
+  const merged = removed && (await pinMerger(deps, removed, options))
+  const add = async (steps: readonly Step[]) => plan.add(merged ? await merged(steps) : steps)
   const others = {
     parse: parseBackupLine,
     take: (lines: readonly BackupLine[]) =>
@@ -88,8 +94,8 @@ async function planRestore(
   const view = await deps.view(options)
   try {
     for await (const differences of differencesOf(pinsOf(view, options), wanted()))
-      await plan.add(differences.flatMap((difference) => stepsOf(deps, difference, options)))
-    if (view.accounts !== undefined) await planner.end(view.accounts.rows)
+      await add(differences.flatMap((difference) => stepsOf(deps, difference, options)))
+    if (view.accounts !== undefined && !options.merges) await planner.end(view.accounts.rows)
   } finally {
     await view.close()
   }
@@ -101,7 +107,7 @@ async function planRestore(
   for (const part of unrooted) {
     if (!needsOf(part).adds.some((add) => complete.has(add))) continue
     const rooted = withNeeds(part, undefined, { isRooted: true, adds: [] })
-    await plan.add(stepsToRestore(rooted, await deps.state.get(part.cid), deps.clock))
+    await add(stepsToRestore(rooted, await deps.state.get(part.cid), deps.clock))
   }
 }
 
@@ -115,7 +121,7 @@ async function* pinsOf(view: PinsetView, { signal }: AbortOptions): AsyncGenerat
 function stepsOf({ clock }: BulkDeps, { stored, wanted }: Difference, options: RestoreOptions): readonly Step[] {
   if (wanted !== undefined) return isUnrooted(wanted) ? [] : stepsToRestore(wanted, stored, clock)
   // Shards and cluster DAG nodes are removed together with their root.
-  if (stored === undefined || isPart(stored)) return []
+  if (stored === undefined || isPart(stored) || options.merges) return []
   if (isRecord(stored)) return [{ change: 'keep', pin: stored, what: recordNote(stored) }]
   return [{ change: options.removesOthers ? 'remove' : 'keep', pin: stored, what: '' }]
 }

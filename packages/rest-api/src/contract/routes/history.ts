@@ -149,6 +149,14 @@ export const HISTORY_ROUTES = {
     stream(restoredPin),
     { query: [DRY_RUN, REMOVE, PURGE, MAX_REMOVALS, RESTORED_MIN, RESTORED_MAX], body: 'lines' },
   ),
+  // Not a parameter of `restore`, because earlier releases would ignore it and overwrite pins.
+  merge: route(
+    'POST /restore/merge',
+    'admin',
+    'Add what the cluster lacks from a backup, and carry over its revocations. Nothing is overwritten or removed.',
+    stream(restoredPin),
+    { query: [DRY_RUN, RESTORED_MIN, RESTORED_MAX], body: 'lines' },
+  ),
   bulk: route(
     'POST /bulk',
     'pin or unpin',

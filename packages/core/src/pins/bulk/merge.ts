@@ -1,0 +1,49 @@
+/** What a merge does with the administrator's pins (docs/reference/backups.md#merging). */
+
+import type { AbortOptions, Pin } from '@cluster/interface'
+import { isPart } from '@cluster/pinset'
+import { ownPins } from '../../common/own-pins.ts'
+import { isRecord, RECORD_KEY, RECORD_KIND } from '../../common/record-pins.ts'
+import type { TemporaryStore } from '../../history/stores.ts'
+import type { BulkDeps } from '../deps.ts'
+import type { Step } from './plan.ts'
+
+export const REMOVED_HERE = 'removed here'
+
+/** Identifies one write of a pin. A CID that the other side has pinned again, or for longer, has another key. */
+const keyOf = ({ cid, timestamp, expireAt }: Pin): Uint8Array => Buffer.from(`${cid} ${timestamp} ${expireAt}`)
+
+const listNameOf = (pin: Pin): string | undefined =>
+  isRecord(pin) && pin.metadata[RECORD_KIND] === 'list' ? pin.metadata[RECORD_KEY] : undefined
+
+/** Returns a function that turns the steps of a restore into those of a merge. It indexes the history in `level`. */
+export async function pinMerger(
+  { undo, state }: BulkDeps,
+  { level }: TemporaryStore,
+  { signal }: AbortOptions,
+): Promise<(steps: readonly Step[]) => Promise<readonly Step[]>> {
+  const options = signal ? { signal } : {}
+  for await (const entries of undo.list(options)) {
+    const pins = ownPins(entries.map(({ pin }) => pin)).filter(({ timestamp }) => timestamp !== undefined)
+    await level.batch(pins.map((pin) => ({ type: 'put', key: keyOf(pin), value: new Uint8Array() })))
+  }
+  const lists = new Set<string | undefined>()
+  for await (const pins of state.list({ criteria: { metadata: [[RECORD_KIND, 'list']] }, ...options }))
+    for (const pin of pins) lists.add(listNameOf(pin))
+  return async (steps) => {
+    const removed = await level.getMany(steps.map(({ pin }) => keyOf(pin)))
+    return steps.flatMap((step, i): readonly Step[] => {
+      const { change, pin, what } = step
+      if (change === 'add' && removed[i] === undefined) return [{ ...step, pin: beside(lists, pin), ifMissing: true }]
+      return isPart(pin) ? [] : [{ change: 'keep', pin, what: change === 'add' ? REMOVED_HERE : what }]
+    })
+  }
+}
+
+/** Renames a denylist whose name is taken. Only one version of a name is in force, so either side would lose rules. */
+function beside(lists: ReadonlySet<string | undefined>, pin: Pin): Pin {
+  const taken = listNameOf(pin)
+  if (taken === undefined || !lists.has(taken)) return pin
+  const name = `${taken.slice(0, 48)}-merged-${pin.cid.slice(-8)}`
+  return { ...pin, name: `denylist ${name}`, metadata: { ...pin.metadata, [RECORD_KEY]: name } }
+}
