@@ -57,7 +57,7 @@ it('after all peers are restored from copies, the diverged peer is out of servic
 
   c.start()
   const file = await untilOutOfService(c)
-  const advice = `ipfs-cluster-ctl pin import ${file}`
+  const advice = `ipfs-cluster-ctl restore --merge ${file}`
   for (const path of ['allocations', `allocations/${early[0]}`, 'backup'])
     expect((await fetch(`${c.restUrl}/${path}`)).status, path).toBe(503)
   const unpin = await c.ctl('pin', 'rm', early[0] ?? '')
@@ -84,7 +84,7 @@ it('after all peers are restored from copies, the diverged peer is out of servic
   expect((await c.service(['state', 'cleanup'], {}, 'y\n')).code).toBe(0)
   c.start({ args: ['--bootstrap', a.address] })
   await c.ready()
-  await c.ctlOk('pin', 'import', file)
+  await c.ctlOk('restore', '--merge', file)
   for (const peer of peers) await expectPins(peer, [...early, ...onlyInNewest, ...since], '?consistent=true')
 })
 

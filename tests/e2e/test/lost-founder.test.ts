@@ -67,8 +67,8 @@ it('a founder that has taken writes on its new volume stops, and its pins can be
   expect(await readFile(file, 'utf8')).toContain(MEANWHILE)
   a.start()
   await a.ready()
-  expect(await a.ctlOk('restore', '--dry-run', file)).toContain(MEANWHILE)
-  await a.ctlOk('pin', 'import', file)
+  expect(await a.ctlOk('restore', '--merge', '--dry-run', file)).toContain(MEANWHILE)
+  await a.ctlOk('restore', '--merge', file)
   await within(10_000, [a, b, c], async () => {
     for (const peer of [a, b, c]) await expectPins(peer, [BEFORE, MEANWHILE])
   })

@@ -7,7 +7,7 @@ export const olderText = (peer: PeerId): string =>
 
 export const separationText = ([peer, { group }]: [PeerId, LogStatus], known: string | undefined): string =>
   `${peer} now belongs to cluster ${group}, but the local log belongs to cluster ${known}, which has lost its quorum. If the ` +
-  'other peers stay in the new cluster, make this peer join them: save its pins with `state export`, run `state cleanup`, and start it with --bootstrap ' +
+  'other peers stay in the new cluster, make this peer join them: save its pins with `state export --backup`, run `state cleanup`, and start it with --bootstrap ' +
   `and the address of ${peer}. Otherwise, stop them and see docs/operations/majority-lost.md`
 
 export function decisionText({ withLog, silent, lost }: LogAvailability): string {

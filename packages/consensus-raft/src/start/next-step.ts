@@ -268,7 +268,7 @@ const isFromEarlierJoin = (ours: readonly PeerId[], { peer, info }: Target, self
  * this peer had lost its log. But the log still exists, and it may have pins that the recovered cluster lacks.
  */
 const RECOVERED =
-  'its cluster was recovered and expects this peer to have no log, but the log still exists. Save its pins with `state export`, then run ' +
+  'its cluster was recovered and expects this peer to have no log, but the log still exists. Save its pins with `state export --backup`, then run ' +
   '`state cleanup`: docs/operations/split-brain.md explains how to merge the saved pins back'
 
 const STAY: Decision = { type: 'stay', unreachable: [] }

@@ -259,7 +259,7 @@ const bootstrapText = (voters: readonly PeerId[]): string =>
 
 const elsewhereText = ({ address }: Target): string =>
   `${address} is no longer in the cluster of this peer, which keeps its own log. If that peer has lost its data, nothing needs to be done ` +
-  'here. If it was restored or recovered, and this peer is to follow it: stop this peer, save its pins with `state export`, run ' +
+  'here. If it was restored or recovered, and this peer is to follow it: stop this peer, save its pins with `state export --backup`, run ' +
   '`state cleanup`, and start it with --bootstrap again'
 
 const lossText = ({ address }: Target): string =>

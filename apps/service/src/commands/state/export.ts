@@ -17,7 +17,7 @@ raft.old.N or crdt.old.N, where 0 is the newest. --old N exports its pinset.
 
 "ipfs-cluster-ctl pin import" adds only ordinary pins to a running cluster. For
 sharded content, named pins, sites and accounts, export with --backup, and use
-"ipfs-cluster-ctl restore".`
+"ipfs-cluster-ctl restore --merge".`
 
   static override flags = {
     file: Flags.string({ char: 'f', default: '', description: 'writes to an output file' }),

@@ -21,6 +21,9 @@ old data is not readmitted: run "state cleanup" on it, then start it with
     readmit: Flags.string({
       description: 'comma-separated names or IDs of peers that lost their data and should rejoin',
     }),
+    'keep-second-cluster': Flags.boolean({
+      description: 'after a split brain, keep this side although an older cluster lists this peer',
+    }),
     force: Flags.boolean({ char: 'f', description: 'skip confirmation prompt' }),
   }
   static override strict = true
@@ -45,7 +48,7 @@ old data is not readmitted: run "state cleanup" on it, then start it with
       await prompt.close()
       if (!isConfirmed) return
       const { value: addresses } = await checkPeerstore(session.folder, peer, peer.identity.id)
-      const recovery = { survivors, readmitted, addresses }
+      const recovery = { survivors, readmitted, addresses, keepsSecondCluster: flags['keep-second-cluster'] }
       const { servers } = await during('recovering', () => recoverPeerset(peer, recovery, session.logger))
       const idsOf = (suffrage: string) => servers.filter((server) => server.suffrage === suffrage).map(({ id }) => id)
       session.logger.info(`the peerset is now ${idsOf('voter').join(', ')}: start these peers`)

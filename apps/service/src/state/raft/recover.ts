@@ -20,6 +20,8 @@ export interface Recovery {
   readonly readmitted: readonly PeerId[]
   /** The known addresses of the other peers, whether or not they survived. */
   readonly addresses?: readonly string[] | undefined
+  /** Recovers even if this peer has exited as a second cluster. */
+  readonly keepsSecondCluster?: boolean
 }
 
 /**
@@ -30,7 +32,7 @@ export interface Recovery {
  */
 export async function recoverPeerset(
   { config, identity }: LoadedPeer,
-  { survivors, readmitted, addresses = [] }: Recovery,
+  { survivors, readmitted, addresses = [], keepsSecondCluster }: Recovery,
   logger: Logger,
 ): Promise<Configuration> {
   const voters = [...new Set([...survivors, identity.id])].sort()
@@ -54,7 +56,8 @@ export async function recoverPeerset(
   // A recovery would make a second cluster the operator's choice, so that it no longer yields to the older one. An
   // unreadable file must not prevent the recovery, which rewrites it.
   const older = (await folder.origin().catch(() => undefined))?.older
-  if (older !== undefined) throw new ClusterError('SECOND_CLUSTER', { peer: older.peer, hasPins: true })
+  if (older !== undefined && !keepsSecondCluster)
+    throw new ClusterError('SECOND_CLUSTER', { peer: older.peer, hasPins: true })
   const leftOut = leftOutFile(folder.path)
   // If this repeats a recovery, the peerstore file may no longer have the peers that it left out.
   const known = new Set([...addresses, ...(await leftOut.read()).map(({ address }) => address)])
