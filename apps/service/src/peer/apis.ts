@@ -20,6 +20,7 @@ import { createApiHost, serveLibp2p } from '@cluster/rest-api/libp2p'
 import { createPinningService } from '@cluster/rest-api/pinning-service'
 import { createIpfsProxy } from '@cluster/rest-api/proxy'
 import { Stops } from '@cluster/runtime'
+import { restUsersOf } from '../config/own-user.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import { parseIdentity } from '../identity.ts'
 import type { CertificateFacts } from '../metrics/facts.ts'
@@ -54,7 +55,7 @@ export class Apis {
 
   constructor(deps: ApiDeps) {
     this.#deps = deps
-    this.#users = deps.config.api.restapi?.basic_auth_credentials ?? null
+    this.#users = restUsersOf(deps.config)
   }
 
   /** The URLs of the dashboard. Empty if it is disabled. */
@@ -90,7 +91,7 @@ export class Apis {
   async start(api: ClusterApi, own: readonly MultiaddrText[]): Promise<void> {
     const { config, configFolder, clock, logger, metrics, tracing } = this.#deps
     const onStop = this.#stops.add
-    const { restapi, ipfsproxy, pinsvcapi, gateway } = config.api
+    const { restapi, ipfsproxy, pinsvcapi, gateway } = servedApis(config)
     const options = { folder: configFolder }
     const depsFor = (facility: string) => ({
       api,
@@ -143,7 +144,8 @@ export class Apis {
    * Applies new credentials, headers, CORS settings and certificates to the running APIs. Returns a change for each
    * certificate that was replaced.
    */
-  async configure({ api }: ServiceConfig): Promise<readonly ConfigChange[]> {
+  async configure(config: ServiceConfig): Promise<readonly ConfigChange[]> {
+    const api = servedApis(config)
     const changes: ConfigChange[] = []
     for (const [name, server] of this.#servers) {
       const section = api[name]
@@ -206,6 +208,11 @@ export class Apis {
     if (separate.length > 0)
       logger.child(name).info(`${title} (libp2p-http): ENABLED. Listening on: ${separate.join(' ')}`)
   }
+}
+
+function servedApis(config: ServiceConfig): ServiceConfig['api'] {
+  const { api } = config
+  return api.restapi ? { ...api, restapi: { ...api.restapi, basic_auth_credentials: restUsersOf(config) } } : api
 }
 
 async function startService(service: HttpService, onStop: OnStop): Promise<void> {

@@ -1,6 +1,8 @@
 import { ClusterError } from '@cluster/interface'
 import { type Credentials, createClient, type RestClient, RestError } from '@cluster/rest-api/client'
+import { isPasswordHash } from '@cluster/rest-api/config'
 import { type Environment, plainValue } from '../config/environment.ts'
+import { restUsersOf } from '../config/own-user.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import type { ConfigWarning } from '../config/warning.ts'
 
@@ -14,9 +16,10 @@ export const ownHostOf = ({ api: { restapi } }: ServiceConfig): string | undefin
     .replace(/^\/ip6\/::\//, '/ip6/::1/')
 
 /** The peer's own users come first, because the variables of ipfs-cluster-ctl may be meant for another cluster. */
-function credentialsOf({ api }: ServiceConfig, env: Environment): { auth: Credentials; origin: string } | undefined {
-  for (const [user, password] of Object.entries(api.restapi?.basic_auth_credentials ?? {}))
-    if (password !== '') return { auth: { user, password }, origin: 'api.restapi.basic_auth_credentials' }
+function credentialsOf(config: ServiceConfig, env: Environment): { auth: Credentials; origin: string } | undefined {
+  for (const [user, password] of Object.entries(restUsersOf(config) ?? {}))
+    if (password !== '' && !isPasswordHash(password))
+      return { auth: { user, password }, origin: 'api.restapi.basic_auth_credentials' }
   const token = plainValue(env.IPFS_CLUSTER_TOKEN ?? '')
   if (token !== '') return { auth: { token }, origin: 'IPFS_CLUSTER_TOKEN' }
   const [user, ...password] = plainValue(env.CLUSTER_CREDENTIALS ?? '').split(':')

@@ -1,4 +1,3 @@
-import { createHash, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import {
   type AccessToken,
@@ -9,13 +8,14 @@ import {
   isClusterError,
   TOKEN_PREFIX,
 } from '@cluster/interface'
-import { issueToken, verifyToken } from './json-web-token.ts'
+import { issuerOf, issueToken, verifyToken } from './json-web-token.ts'
+import { type HashedLogin, HashVerifier, isPasswordHash, sameText } from './password-hash.ts'
 import { type Login, Sessions, sessionIdOf } from './sessions.ts'
 import { TokenSignals } from './token-signals.ts'
 
 const REALM = 'realm="Restricted IPFS Cluster API"'
 
-/** Passwords by username, or null if the API has no users. */
+/** Passwords or their hashes by username, or null if the API has no users. */
 export type Users = Readonly<Record<string, string>> | null
 
 export interface Refusal {
@@ -28,6 +28,8 @@ export interface Refusal {
   readonly user?: string | undefined
   /** Credentials that could be guessed were supplied, but are wrong. */
   readonly isWrong?: true
+  /** Set if the credentials may yet be right, because they have not been compared with their user's hash. */
+  readonly unverified?: HashedLogin
   /** The number of seconds until a rate-limited client may retry. */
   readonly retryAfter?: number
 }
@@ -48,14 +50,14 @@ const NO_CREDENTIALS: Identity = {
   message: 'unauthorized: no auth provided',
   challenges: [`Bearer ${REALM}`, `Basic ${REALM}`],
 }
-const WRONG_CREDENTIALS: Identity = {
+const WRONG_CREDENTIALS: Refusal = {
   ok: false,
   message: 'unauthorized: access denied',
   challenges: [`Basic ${REALM}`],
   isWrong: true,
 }
 const INVALID_TOKEN = [`Bearer ${REALM}, error="invalid_token"`]
-const BAD_TOKEN: Identity = {
+const BAD_TOKEN: Refusal = {
   ok: false,
   message: 'unauthorized: invalid token',
   challenges: INVALID_TOKEN,
@@ -75,9 +77,6 @@ export const refusalOf = (error: unknown): Refusal => ({
   error,
   ...(isClusterError(error, 'RATE_LIMITED') && { retryAfter: Math.max(1, Math.ceil(error.data.retryAfterMs / 1_000)) }),
 })
-
-const digest = (text: string) => createHash('sha256').update(text).digest()
-const sameText = (a: string, b: string): boolean => timingSafeEqual(digest(a), digest(b))
 
 function schemeAndValue(authorization = ''): readonly [scheme: string, value: string] {
   const [, scheme = '', value = ''] = /^(\S+) +(\S.*)$/.exec(authorization.trim()) ?? []
@@ -101,6 +100,37 @@ function tokenIn({ headers }: IncomingMessage, passwordOf: (user: string) => str
   if (scheme === 'bearer') return value.startsWith(TOKEN_PREFIX) ? value : undefined
   const [user = '', password = ''] = (scheme === 'basic' && basicOf(value)) || []
   return password.startsWith(TOKEN_PREFIX) && !passwordOf(user)?.startsWith(TOKEN_PREFIX) ? password : undefined
+}
+
+interface Passwords {
+  readonly of: (user: string) => string | undefined
+  readonly hashes: HashVerifier
+}
+
+function byHash(login: HashedLogin, { hashes }: Passwords, refusal: Refusal): Identity {
+  const known = hashes.tokenOf(login.hash)
+  if (known !== undefined && sameText(login.token, known)) return { ok: true, user: login.user }
+  return known === undefined ? { ...refusal, unverified: login } : refusal
+}
+
+function byJwt(token: string, passwords: Passwords, nowMs: number): Identity {
+  const user = issuerOf(token) ?? ''
+  const hash = passwords.of(user) ?? ''
+  if (isPasswordHash(hash)) return byHash({ user, hash, token }, passwords, BAD_TOKEN)
+  const verified = verifyToken(token, passwords.of, nowMs / 1000)
+  return verified === undefined ? BAD_TOKEN : { ok: true, ...verified }
+}
+
+function byHeader(authorization: string, passwords: Passwords, clock: Clock): Identity {
+  const [scheme, value] = schemeAndValue(authorization)
+  if (scheme === 'bearer') return byJwt(value, passwords, clock.now())
+  const basic = scheme === 'basic' ? basicOf(value) : undefined
+  if (basic === undefined) return NO_CREDENTIALS
+  const [user, password] = basic
+  const expected = (user !== '' && passwords.of(user)) || ''
+  if (isPasswordHash(expected))
+    return byHash({ user, hash: expected, token: issueToken(user, password) }, passwords, WRONG_CREDENTIALS)
+  return sameText(password, expected) && expected !== '' ? { ok: true, user } : WRONG_CREDENTIALS
 }
 
 /** Unlike a password or a cookie, a browser never sends a bearer token on its own. */
@@ -137,6 +167,7 @@ export interface Credentials {
 export interface Authentication extends Credentials {
   /** Authenticates a request (docs/internals/go/rest.md#authentication). With users or accounts, credentials are required. */
   identify(request: IncomingMessage): Identity
+  readonly hashes: HashVerifier
   /** Call this after the users have changed. */
   pruneSessions(): void
   /** Call this after accounts or tokens have changed. It aborts `revoked` for the tokens that have ended. */
@@ -149,26 +180,14 @@ export const createAuthentication = (
   accounts: () => AccountsApi | undefined = () => undefined,
 ): Authentication => {
   const passwordOf = (user: string) => {
-    const passwords = users() ?? {}
-    return Object.hasOwn(passwords, user) ? passwords[user] : undefined
+    const all = users() ?? {}
+    return Object.hasOwn(all, user) ? all[user] : undefined
   }
   const accessTokenIn = (request: IncomingMessage) => tokenIn(request, passwordOf)
   const sessions = new Sessions(clock, passwordOf)
   const tokens = new TokenSignals(accounts, clock)
+  const passwords = { of: passwordOf, hashes: new HashVerifier() }
 
-  const byToken = (text: string): Identity => {
-    const token = verifyToken(text, passwordOf, clock.now() / 1000)
-    return token === undefined ? BAD_TOKEN : { ok: true, ...token }
-  }
-  const byHeader = (authorization: string): Identity => {
-    const [scheme, value] = schemeAndValue(authorization)
-    if (scheme === 'bearer') return byToken(value)
-    const basic = scheme === 'basic' ? basicOf(value) : undefined
-    if (basic === undefined) return NO_CREDENTIALS
-    const [user, password] = basic
-    const expected = passwordOf(user) ?? ''
-    return sameText(password, expected) && user !== '' && expected !== '' ? { ok: true, user } : WRONG_CREDENTIALS
-  }
   /** A failure does not count as a failed login: these tokens cannot be guessed, and tenants may share an address. */
   const byAccessToken = (text: string): Identity | undefined => {
     try {
@@ -196,7 +215,7 @@ export const createAuthentication = (
     if (identity !== undefined) return identity
     if (users() === null && !accounts()?.requiresCredentials) return ANONYMOUS
     const { authorization } = request.headers
-    return authorization === undefined ? byCookie(request) : byHeader(authorization)
+    return authorization === undefined ? byCookie(request) : byHeader(authorization, passwords, clock)
   }
   const permanentUserOf = (request: IncomingMessage): string | undefined => {
     const identity = identify(request)
@@ -215,6 +234,7 @@ export const createAuthentication = (
 
   return {
     identify,
+    hashes: passwords.hashes,
     areAccountsEnabled,
     pruneSessions: () => sessions.prune(),
     checkTokens: () => tokens.check(),
@@ -225,7 +245,7 @@ export const createAuthentication = (
           why: 'an access token cannot create a JWT, which would outlive it: use the password',
         })
       const { user, password } = permanentLoginOf(request)
-      return issueToken(user, password)
+      return passwords.hashes.tokenOf(password) ?? issueToken(user, password)
     },
     login: (request, { isEncrypted }) => `${sessions.start(request, loginOf(request))}${isEncrypted ? '; Secure' : ''}`,
     logout: (request) => sessions.end(request),

@@ -78,6 +78,13 @@ export const isAdministrator = ({ token }: Pick<Caller, 'token'>): boolean => to
 
 const selectedAccount = ({ headers }: IncomingMessage): string | undefined => headers[ACCOUNT_HEADER]?.toString()
 
+const TOO_MANY_LOGINS: Refusal = {
+  ok: false,
+  message: 'too many logins are waiting to be checked: try again in 1 s',
+  challenges: [],
+  retryAfter: 1,
+}
+
 const denied = (why: string): ClusterError => new ClusterError('ACCESS_DENIED', { why })
 
 /**
@@ -134,14 +141,22 @@ export class Authorization {
     this.#streams.check()
   }
 
-  /** Returns a promise, which never rejects, only if the request has an access token or selects an account. */
+  /** Returns a promise, which never rejects, only for an access token, a selected account or a login to hash. */
   check(res: ServerResponse, route: RouteAccess): Verdict | Promise<Verdict> {
     if (route.access === 'open') return { ok: true, user: undefined }
     // Every web page can call this route and read the response, so it must not even test a password or a cookie.
     if (route.access === 'upload' && !hasBearerAccessToken(res.req)) return UPLOAD_TOKEN_NEEDED
     // Not in the constructor: a program may start its servers before the cluster behind `api` exists.
     this.#stopWatching ??= accountsOf(this.#api)?.onChange(() => this.#accountsChanged())
-    const identity = this.#identify(res.req)
+    const identity = this.#authentication.identify(res.req)
+    if (identity.ok || identity.unverified === undefined || this.#logins.isLimited(res.req))
+      return this.#checkAs(res, route, identity)
+    const check = () => this.#checkAs(res, route, this.#authentication.identify(res.req))
+    return this.#authentication.hashes.learn(identity.unverified)?.then(check, refusalOf) ?? TOO_MANY_LOGINS
+  }
+
+  #checkAs(res: ServerResponse, route: RouteAccess, claimed: Identity): Verdict | Promise<Verdict> {
+    const identity = this.#logins.check(res.req, () => claimed)
     const hasAccount = identity.ok
       ? (identity.token ?? selectedAccount(res.req)) !== undefined
       : mayBeOutdated(identity)

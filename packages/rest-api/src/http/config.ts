@@ -71,7 +71,9 @@ export const httpApiSection = z.strictObject({
     })
     .meta({ secret: true })
     .prefault(null)
-    .describe('Map of usernames to passwords. `null` disables authentication: every client has full access.'),
+    .describe(
+      'Map of usernames to passwords, or to the hashes that a token join writes. `null` disables authentication: every client has full access.',
+    ),
   http_log_file: z
     .string()
     .prefault('')

@@ -24,6 +24,12 @@ export const issueToken = (user: string, password: string): string => {
   return `${signed}.${createHmac('sha256', password).update(signed).digest('base64url')}`
 }
 
+/** The user that a token names. The token is not verified. */
+export const issuerOf = (token: string): string | undefined => {
+  const user = decodePart(token.split('.')[1] ?? '')?.iss
+  return typeof user === 'string' ? user : undefined
+}
+
 /** Checks the time claims: `exp` must be in the future, `nbf` and `iat` in the past. Non-numeric values are invalid. */
 const isCurrent = (claims: Readonly<Record<string, unknown>>, nowSeconds: number): boolean => {
   const holds = (name: string, check: (value: number) => boolean) => {

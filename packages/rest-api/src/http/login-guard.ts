@@ -51,6 +51,10 @@ export class LoginGuard {
     return identity
   }
 
+  isLimited({ socket }: IncomingMessage): boolean {
+    return (this.#debts.get(networkOf(socket.remoteAddress)) ?? 0) - this.#clock.monotonic() > BURST * PENALTY_MS
+  }
+
   #failed(from: string, debt: number, now: number): void {
     if (debt - now > BURST * PENALTY_MS)
       this.#logger.warn('too many failed logins: rate-limiting this address', { from })
