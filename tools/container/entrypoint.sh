@@ -9,6 +9,7 @@ folder=$IPFS_CLUSTER_PATH
 command=
 subcommand=
 option=
+joins=
 [ "$1" != ipfs-cluster-service ] || shift
 for word; do
   # The flags of another program, such as `sh -c`, do not name the directory.
@@ -16,9 +17,11 @@ for word; do
   case $option in
     -c | -config | --config) folder=$word ;;
     -l | -loglevel | --loglevel | -j | -bootstrap | --bootstrap) ;;
+    -join | --join) joins=1 ;;
     *)
       case $word in
         -c=* | -config=* | --config=*) folder=${word#*=} ;;
+        -join=* | --join=*) joins=1 ;;
         -h | -help | --help | -v | -version | --version) command=help ;;
         -*) option=$word && continue ;;
         *) if [ -z "$command" ]; then command=$word; else subcommand=${subcommand:-$word}; fi ;;
@@ -57,9 +60,9 @@ esac
 if [ -z "$IPFS_CLUSTER_CONSENSUS" ] && env | grep -q '^CLUSTER_CRDT_[A-Z_]*=.'; then
   if [ "$command" != daemon ] || [ ! -e "$folder/service.json" ]; then export IPFS_CLUSTER_CONSENSUS=crdt; fi
 fi
-# Only these commands have a use for an empty volume. The others should report it.
+# Only these commands have a use for an empty volume. The others should report it. --join needs no `init`.
 case "$command $subcommand" in
-  'daemon '* | 'state import') [ -e "$folder/service.json" ] || ipfs-cluster-service --config "$folder" init ;;
+  'daemon '* | 'state import') [ -n "$joins" ] || [ -e "$folder/service.json" ] || ipfs-cluster-service --config "$folder" init ;;
 esac
 case $1 in
   ipfs-cluster-* | sh) exec "$@" ;;

@@ -59,6 +59,8 @@ describe('the entry script', () => {
     ['--loglevel debug daemon', [INIT, '--loglevel debug daemon']],
     ['-d -l=info daemon -j ADDRESS', [INIT, '-d -l=info daemon -j ADDRESS']],
     ['--bootstrap ADDRESS --stats', [INIT, 'daemon --bootstrap ADDRESS --stats']],
+    ['--join TOKEN', ['daemon --join TOKEN']],
+    ['daemon --join=TOKEN', ['daemon --join=TOKEN']],
     ['-c other daemon', ['--config other init', '-c other daemon']],
     ['--config=other daemon', ['--config other init', '--config=other daemon']],
     ['--version', ['--version']],

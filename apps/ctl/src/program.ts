@@ -76,7 +76,8 @@ const ADVICE: Readonly<Record<string, string>> = {
   doctor:
     'Run "ipfs-cluster-service doctor" on the machine of a peer. For a verdict on the whole cluster, run "ipfs-cluster-ctl health".',
   sync: 'Use "recover" instead: it queries IPFS again and retries failed operations.',
-  'peers add': 'A new peer adds itself: start it with "ipfs-cluster-service daemon --bootstrap ADDRESS".',
+  'peers add':
+    'A new peer adds itself: start it with "ipfs-cluster-service daemon --join TOKEN". "peers invite" prints a token.',
 }
 
 /** Runs a command line and returns the exit code. */

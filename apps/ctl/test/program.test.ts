@@ -606,7 +606,7 @@ describe('usage errors', () => {
       stderr: 'No help topic for \'lst\'\nDid you mean "pin ls"?\n',
     })
     expect((await runProgram(['sync', A])).stderr).toMatch(/^No help topic for 'sync'\nUse "recover" instead: /)
-    expect((await runProgram(['peers', 'add', '/ip4/127.0.0.1/tcp/1'])).stderr).toContain('daemon --bootstrap')
+    expect((await runProgram(['peers', 'add', '/ip4/127.0.0.1/tcp/1'])).stderr).toContain('daemon --join')
   })
 
   it("show the command's help for an invalid flag", async () => {

@@ -19,6 +19,8 @@ export interface Identity {
   privateKey: PrivateKey
   /** A reference to the file that holds the key. It is saved instead of the key. */
   keyReference?: string | undefined
+  /** Set if the key was generated just now, so that no data can belong to it. */
+  isNew?: boolean
 }
 
 const identityFile = z.object({ id: z.string(), private_key: z.string() }).partial()
@@ -69,11 +71,12 @@ export function withEnvironment(keys: IdentityKeys, env: Environment): IdentityK
   }
 }
 
-const hasVariables = (env: Environment): boolean => env.CLUSTER_ID !== undefined || env.CLUSTER_PRIVATEKEY !== undefined
+export const hasVariables = (env: Environment): boolean =>
+  env.CLUSTER_ID !== undefined || env.CLUSTER_PRIVATEKEY !== undefined
 
 /** Returns the identity of a new peer: the one in the environment, or else a random one. */
 export async function initialIdentity(env: Environment): Promise<Identity> {
-  if (!hasVariables(env)) return generateIdentity()
+  if (!hasVariables(env)) return { ...(await generateIdentity()), isNew: true }
   const identity = parseIdentity(withEnvironment({}, env), 'the environment')
   return { ...identity, keyReference: referenceOf(env, 'CLUSTER_PRIVATEKEY') }
 }

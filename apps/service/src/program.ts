@@ -35,9 +35,10 @@ Launch a cluster:
 
 $ ipfs-cluster-service daemon
 
-Launch a peer and join an existing cluster:
+Launch a peer and join an existing cluster, with a token from
+"ipfs-cluster-ctl peers invite":
 
-$ ipfs-cluster-service daemon --bootstrap /ip4/192.168.1.2/tcp/9096/p2p/PEER_ID
+$ ipfs-cluster-service daemon --join TOKEN
 
 Set log levels, overall and per facility. The levels are critical,
 error, warning, notice, info and debug:
@@ -64,7 +65,7 @@ export const PROGRAM: Program = {
   groups: {
     'Run a peer': ['init', 'daemon'],
     'Check a peer': ['status', 'doctor', 'config', 'upgrade-check'],
-    'Back up and repair': ['state'],
+    'Back up and repair': ['state', 'reset'],
     'Set up this program': ['plugins', 'completion', 'version', 'help'],
   },
   commands: COMMANDS,

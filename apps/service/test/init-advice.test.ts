@@ -18,7 +18,7 @@ it('a raft peer is told to start, to invite, and to join with the token', () => 
   expect(adviceFor({}).match(/ipfs-cluster-(service|ctl) .*/g)).toEqual([
     'ipfs-cluster-service daemon',
     'ipfs-cluster-ctl peers invite',
-    'ipfs-cluster-service init --join <token>',
+    'ipfs-cluster-service daemon --join <token>',
   ])
   expect(adviceFor({}, { isContainer: true })).toContain('add --address')
 })

@@ -179,7 +179,9 @@ describe('init --custom-secret', () => {
 
 it('init prints how another peer joins, without the secret', async () => {
   const { stderr } = await run(['init'])
-  expect(stderr).toMatch(/ daemon\n.*: ipfs-cluster-ctl peers invite\n.*: ipfs-cluster-service init --join <token>\n$/)
+  expect(stderr).toMatch(
+    / daemon\n.*: ipfs-cluster-ctl peers invite\n.*: ipfs-cluster-service daemon --join <token>\n$/,
+  )
   expect(stderr).not.toContain(JSON.parse(readFileSync(at('service.json'), 'utf8')).cluster.secret)
 })
 

@@ -73,7 +73,7 @@ export function watchInstances(host: Libp2p, logger: Logger): void {
     const [first, second] = [other, one].map((connection) => locationOf(connection, seen.get(connection)))
     logger.error(
       `two processes run with the identity of ${one.remotePeer}: one at ${first}, one at ${second}. ` +
-        'Stop the process that uses the copied configuration, and run `ipfs-cluster-service init` to give it its own identity',
+        'Stop the process that uses the copied configuration, and run `ipfs-cluster-service reset` there to give it its own identity',
     )
     const later = laterOf(one, other)
     if (later === undefined) return

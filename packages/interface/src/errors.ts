@@ -273,7 +273,7 @@ export const ERRORS: ErrorTable = {
   REMOVED: {
     text: () =>
       'this peer was removed from its cluster, or left it, so it will not start a new cluster. Its old state is kept',
-    fix: 'to rejoin, start this peer with --bootstrap and the address of a member. To start a new, empty cluster instead, run `state cleanup` first',
+    fix: 'to rejoin, start this peer with --bootstrap and the address of a member, or with --join and a new token. To start a new, empty cluster instead, run `state cleanup` first',
   },
   LOG_MISSING: {
     text: ({ peers, address, doAnswer }) =>
@@ -411,7 +411,7 @@ export const ERRORS: ErrorTable = {
   },
   IDENTITY_IN_USE: {
     text: ({ peer, place }) => `another process is running with this peer's identity (${peer}) at ${place}`,
-    fix: 'stop one of the two processes. To add a peer, run `ipfs-cluster-service init` in a new directory. Do not copy the directory of another peer, because that also copies its identity',
+    fix: 'stop one of the two processes. If this machine is a copy of another, run `ipfs-cluster-service reset` to give it its own identity',
   },
   PORT_IN_USE: {
     text: ({ address, what }) => `${what}: ${address} is already in use`,

@@ -10,8 +10,14 @@ Runs the peer until it is stopped by SIGINT or SIGTERM.
 On SIGHUP the peer reloads service.json and applies the changes. It logs
 which changes need a restart. When run in a terminal, SIGHUP stops the peer.
 
---bootstrap makes the peer join the cluster of the given peers on its first start.
-The flag has no effect on a member, so it can stay in a systemd unit file.
+--join makes the peer a member of a running raft cluster, with a token from
+"ipfs-cluster-ctl peers invite". It copies the cluster secret and the shared settings,
+including the API users. It needs no "init", but keeps the other settings of an
+existing service.json.
+
+--bootstrap joins the cluster of the given peers too, but copies nothing.
+
+Neither flag has an effect on a member, so both can stay in a systemd unit file.
 
 In crdt mode, --bootstrap connects to the given peers and trusts them for this run,
 unless --no-trust is given. They do not trust this peer in return: see
@@ -22,6 +28,11 @@ consensus.crdt.trusted_peers.`
     bootstrap: Flags.string({
       char: 'j',
       description: 'join a cluster providing a comma-separated list of existing peers multiaddress(es)',
+    }),
+    join: Flags.string({
+      helpValue: 'TOKEN',
+      description:
+        'join a cluster with this token, or with "-", read it from stdin. Without a service.json, $CLUSTER_JOINTOKEN works too',
     }),
     leave: Flags.boolean({ char: 'x', hidden: true, description: 'remove peer from cluster on exit' }),
     stats: Flags.boolean({ description: 'enable stats collection' }),
@@ -35,6 +46,8 @@ consensus.crdt.trusted_peers.`
 
   async #run(stop: AbortSignal, hangUp: EventTarget): Promise<void> {
     const { flags, argv } = await this.parse(Daemon)
+    if (argv.some((word) => String(word).includes('join1_')))
+      throw new UsageError('the argument is a join token. Fix: put --join before it')
     // Reject positional arguments. Such an argument is probably an address, and the user forgot `--bootstrap` before
     // it. Ignoring the address would start a new cluster instead of joining one.
     if (argv.length > 0)
@@ -46,6 +59,10 @@ consensus.crdt.trusted_peers.`
     const { runDaemon } = await import('../daemon/run-daemon.ts')
     const { runPeer } = await import('../peer/run-peer.ts')
     const { bootstrap, leave, stats, tracing } = flags
+    if (flags.join !== undefined || session.env.CLUSTER_JOINTOKEN || session.env.CLUSTER_JOINTOKEN_FILE) {
+      const { joinOnStart } = await import('../init/join-on-start.ts')
+      await joinOnStart({ session, token: flags.join, hasBootstrap: Boolean(bootstrap), say: this.say })
+    }
     await runDaemon(
       { session, bootstrap, noTrust: flags['no-trust'], leave, stats, tracing, stop, hangUp, say: this.say },
       runPeer,

@@ -6,6 +6,7 @@ import { ConfigShow } from './config/show.ts'
 import { Daemon } from './daemon.ts'
 import { Doctor } from './doctor.ts'
 import { Init } from './init.ts'
+import { Reset } from './reset.ts'
 import { StateCleanup } from './state/cleanup.ts'
 import { StateCrdtDot, StateCrdtInfo, StateCrdtMarkClean, StateCrdtMarkDirty } from './state/crdt.ts'
 import { StateDowngrade } from './state/downgrade.ts'
@@ -38,6 +39,7 @@ export const COMMANDS = {
   'state:crdt:dot': StateCrdtDot,
   'state:crdt:mark-dirty': StateCrdtMarkDirty,
   'state:crdt:mark-clean': StateCrdtMarkClean,
+  reset: Reset,
   ...pluginCommands(pluginHost, BaseCommand.baseFlags),
   completion: completionCommand('ipfs-cluster-service', pluginHost, BaseCommand.baseFlags),
   version: Version,

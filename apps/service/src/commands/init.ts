@@ -15,7 +15,7 @@ prompts for one. All peers of a cluster need the same secret. Values from
 CLUSTER_* environment variables are written to the file.
 
 --join makes this peer a new member of a running raft cluster. It exchanges a token from
-"ipfs-cluster-ctl peers invite" for the cluster secret and the cluster-wide
+"ipfs-cluster-ctl peers invite" for the cluster secret and the shared
 settings. "daemon" then joins that cluster. If the token is refused, nothing is
 written. The peer gets the same kind of IPFS node as the inviting peer, unless
 --ipfs, or a CLUSTER_IPFSHTTP_* or CLUSTER_EMBEDDED_* variable, selects one.
@@ -33,7 +33,7 @@ The cluster secret is also derived from the seed unless CLUSTER_SECRET is set.
 Keep the seed secret: it yields the private key of every peer.
 
 --force overwrites an existing configuration with default values. The identity
-is kept: to get a new one, first remove identity.json and run "state cleanup".`
+is kept: to get a new one, run "reset".`
 
   static override args = {
     source: Args.string({

@@ -42,7 +42,7 @@ export function joinAdvice(id: PeerId, config: ServiceConfig, folder: string, ma
     return [
       start,
       `to let another peer join this one, then run${isMapped ? ` (for other machines, add --address with ${hostAddress})` : ''}: ${invite}`,
-      'that prints the command for the new machine: ipfs-cluster-service init --join <token>',
+      'that prints a token for the new machine: ipfs-cluster-service daemon --join <token>',
     ]
   const local = cluster.listen_multiaddress.find((each) => each.includes('/tcp/')) ?? '/ip4/127.0.0.1/tcp/9096'
   const [address = local] = reachableAddresses(cluster, machine.ips)

@@ -1,22 +1,25 @@
 import { existsSync } from 'node:fs'
-import { rm, rmdir } from 'node:fs/promises'
+import { readFile, rm, rmdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { UsageError } from '@cluster/cli'
 import { RaftFolder } from '@cluster/core'
 import { secretFingerprint } from '@cluster/host/section'
 import { ClusterError, isClusterError } from '@cluster/interface'
+import { onDisk, writeDurably } from '@cluster/runtime/files'
 import { lockFolder } from '@cluster/runtime/lock'
 import type { Session } from '../commands/base-command.ts'
-import { allocationWarnings } from '../config/allocation-metrics.ts'
 import { type Environment, plainValue } from '../config/environment.ts'
-import { CONFIG_FILE } from '../config/load.ts'
+import { formatJson, parseJsonObject } from '../config/json.ts'
+import { CONFIG_FILE, readConfig } from '../config/load.ts'
 import type { ServiceConfig } from '../config/schema.ts'
-import { isObject, type JsonObject, setAt, valueAt } from '../config/walk.ts'
+import { resolveReferences } from '../config/secret-references.ts'
+import { setAt } from '../config/walk.ts'
 import type { ConfigWarning } from '../config/warning.ts'
 import { during, Failure, rootCauseOf } from '../failure.ts'
 import { IDENTITY_FILE, type Identity, saveIdentity } from '../identity.ts'
-import { INHERITED_KEYS, type Offer } from '../invitations/messages.ts'
+import type { Offer } from '../invitations/messages.ts'
 import type { CheckedToken } from '../invitations/redeem.ts'
+import { copySettings, mustRequireCredentials } from '../invitations/settings.ts'
 
 /** Throws if the directory belongs to a peer already. `--force` replaces a configuration, but never a pinset. */
 export async function rejectUsedFolder(
@@ -25,7 +28,7 @@ export async function rejectUsedFolder(
 ): Promise<void> {
   if (await raft.hasContent())
     throw new UsageError(
-      `${raft.path} holds the state of a cluster. Fix: use another directory with --config, or run \`state cleanup\` and then repeat the command with --force`,
+      `${raft.path} holds the state of a cluster. Fix: use another directory with --config, or run \`state cleanup\` (on a cloned machine, \`reset\`) and then \`daemon --join\``,
     )
   if (!force && existsSync(join(folder, CONFIG_FILE)))
     throw new UsageError(
@@ -49,18 +52,36 @@ export async function checkUnfinishedJoin({ folder, force }: Session, raft: Raft
   )
 }
 
-/** Copies the cluster-wide settings into `file`. A key that the inviting peer leaves unset is unset here too. */
-export function inherit(file: JsonObject, { settings }: Offer): void {
-  for (const key of INHERITED_KEYS) {
-    const path = key.split('.')
-    const value = settings[key]
-    const section = valueAt(file, path.slice(0, -1))
-    if (value !== undefined) setAt(file, path, JSON.parse(value))
-    else if (isObject(section)) delete section[path.at(-1) ?? '']
-  }
+/** The configuration of a joining peer, before it is written. */
+export interface JoiningConfig {
+  readonly config: ServiceConfig
+  readonly warnings: readonly ConfigWarning[]
+  save(): Promise<void>
 }
 
-/** Throws if an environment variable would keep the peer out of the cluster. */
+/** Copies the offer into the existing service.json, whose other settings stay as they are. Throws CONFIG_INVALID. */
+export async function updatedConfig(session: Session, offer: Offer): Promise<JoiningConfig> {
+  const { folder, env } = session
+  const path = join(folder, CONFIG_FILE)
+  const file = parseJsonObject(await onDisk(path, () => readFile(path)))
+  if (file.source)
+    throw new UsageError(
+      `${path} has a remote source, which a join token cannot change. Fix: join with \`daemon --bootstrap ADDRESS\``,
+    )
+  const load = () => {
+    const resolved = structuredClone(file)
+    return readConfig(resolved, path, folder, resolveReferences(resolved, path, env)).config
+  }
+  const { secret } = load().cluster
+  // Until the token is redeemed, any valid secret will do.
+  if (secret === undefined || secretFingerprint(secret) !== offer.fingerprint)
+    setAt(file, ['cluster', 'secret'], offer.secret ?? '00'.repeat(32))
+  setAt(file, ['consensus', 'raft', 'init_peerset'], [])
+  const warnings = copySettings(file, offer, session)
+  return { config: load(), warnings, save: () => onDisk(path, () => writeDurably(path, formatJson(file, 2))) }
+}
+
+/** Throws if an environment variable would keep the peer out of the cluster, or open its APIs. */
 export function checkJoiningConfig({ cluster, consensus }: ServiceConfig, offer: Offer, env: Environment): void {
   const ours = cluster.secret && secretFingerprint(cluster.secret)
   const isOverridden = ours === undefined || plainValue(env.CLUSTER_SECRET ?? '') !== ''
@@ -68,21 +89,15 @@ export function checkJoiningConfig({ cluster, consensus }: ServiceConfig, offer:
     ...(isOverridden && ours !== offer.fingerprint
       ? ['CLUSTER_SECRET is not the secret of the cluster to join, and would override it: unset the variable']
       : []),
+    ...(mustRequireCredentials(offer) && !cluster.require_credentials
+      ? ['CLUSTER_REQUIRECREDENTIALS is false, but the cluster requires credentials: unset the variable']
+      : []),
     ...(consensus.raft?.init_peerset.length
       ? ['CLUSTER_RAFT_INITPEERSET is for a new cluster, and cannot be combined with a join token: unset it']
       : []),
   ]
   if (problems.length > 0)
     throw new Failure('joining', new ClusterError('CONFIG_INVALID', { file: 'the environment', problems }))
-}
-
-export function joinWarnings(config: ServiceConfig, { hasUsers }: Offer): readonly ConfigWarning[] {
-  const users = {
-    text: 'the REST API of the inviting peer has users, but this one has none: credentials are never copied',
-    fix: 'set api.restapi.basic_auth_credentials',
-  }
-  const lacksUsers = hasUsers && config.api.restapi?.basic_auth_credentials === null
-  return [...allocationWarnings(config), ...(lacksUsers ? [users] : [])]
 }
 
 /**
@@ -93,7 +108,8 @@ export async function redeemInto(
   session: Session,
   created: Identity | undefined,
   token: Pick<CheckedToken, 'redeem'>,
-  write: (secret: string) => Promise<void>,
+  write: (offer: Offer) => Promise<void>,
+  save = (identity: Identity) => saveIdentity(session.folder, identity),
 ): Promise<void> {
   const { folder } = session
   const identityFile = join(folder, IDENTITY_FILE)
@@ -104,7 +120,7 @@ export async function redeemInto(
     await rejectUsedFolder(session)
     if (created !== undefined) {
       if (existsSync(identityFile)) throw new Failure('saving identity', new ClusterError('LOCKED', { folder }))
-      await during('saving identity', () => saveIdentity(folder, created))
+      await during('saving identity', () => save(created))
     }
     await write(await during('joining', () => token.redeem()))
   } catch (err) {

@@ -11,6 +11,7 @@ import { systemClock } from '@cluster/runtime'
 import { onDisk, writeDurably } from '@cluster/runtime/files'
 import { lockFolder } from '@cluster/runtime/lock'
 import type { Session } from '../commands/base-command.ts'
+import { allocationWarnings } from '../config/allocation-metrics.ts'
 import { editorSchema, SCHEMA_FILE } from '../config/editor-schema.ts'
 import { applyEnvironment, plainValue } from '../config/environment.ts'
 import { GO_DATASTORES, isGoDatastore } from '../config/go-datastore.ts'
@@ -32,10 +33,10 @@ import {
   loadIdentity,
   parseIdentity,
   readIdentityFile,
-  saveIdentity,
   withEnvironment,
 } from '../identity.ts'
 import type { Offer } from '../invitations/messages.ts'
+import { copySettings } from '../invitations/settings.ts'
 import { parseToken, TOKEN_PREFIX, tokensIn } from '../invitations/token.ts'
 import { peerstorePath } from '../peer/settings.ts'
 import { Prompt } from '../prompt.ts'
@@ -44,12 +45,13 @@ import { daemonCommand, joinAdvice, storageAdvice } from './advice.ts'
 import {
   checkJoiningConfig,
   checkUnfinishedJoin,
-  inherit,
-  joinWarnings,
+  type JoiningConfig,
   redeemInto,
   rejectUsedFolder,
+  updatedConfig,
 } from './by-token.ts'
 import { fromSeed, type Seeded, type SeedOptions } from './from-seed.ts'
+import { installIdentity } from './new-identity.ts'
 import { type NodeKind, nodeOfJoiner } from './node-kind.ts'
 import { type InitialPeer, parsePeers } from './peers.ts'
 import { withRandomPorts } from './random-ports.ts'
@@ -68,6 +70,8 @@ export interface InitOptions {
   peers: string | undefined
   /** The value of `--join`: a token, or `-` for stdin. */
   join?: string | undefined
+  /** Set by `daemon --join`, which keeps the local settings of an existing service.json. */
+  isStarting?: boolean
   seed: SeedOptions
   randomPorts: boolean
   say(text: string): void
@@ -96,7 +100,7 @@ export async function initialise(options: InitOptions): Promise<void> {
     const old = await identityInConfig(session.folder)
     if (seeded === undefined && old === undefined) await rejectLostIdentity(session)
     const secret = options.customSecret && options.source === undefined ? await promptForSecret(prompt) : undefined
-    const config = await configOf(options, { ...kinds, ipfs: kinds.ipfs ?? 'kubo', peers, seeded, secret })
+    const { config } = await configOf(options, { ...kinds, ipfs: kinds.ipfs ?? 'kubo', peers, seeded, secret })
     const identity = await newIdentity(session, seeded?.identity ?? old)
     const raft = raftFolderOf(session.folder, config)
     const abandonsJoin = await checkUnfinishedJoin(session, raft)
@@ -127,8 +131,10 @@ async function initialiseByToken(
   token: string,
   { seeded, ...kinds }: Kinds & Pick<Choices, 'seeded'>,
 ): Promise<void> {
-  const { session, say } = options
-  const { folder, env } = session
+  const { say, isStarting = false } = options
+  const { folder, env } = options.session
+  const keepsConfig = isStarting && existsSync(join(folder, CONFIG_FILE))
+  const session = { ...options.session, force: options.session.force || keepsConfig }
   const claims = await during('joining', () => parseToken(token))
   await rejectUsedFolder(session)
   const created = await newIdentity(session, seeded?.identity ?? (await identityInConfig(folder)))
@@ -136,28 +142,33 @@ async function initialiseByToken(
   const { checkToken } = await import('../invitations/redeem.ts')
   const checked = await during('joining', () => checkToken(token, identity.privateKey, systemClock))
   const peers = parsePeers(checked.addresses.join(), "the inviting peer's")
-  const node = nodeOfJoiner(kinds.ipfs, env, checked.offer)
-  const draft = await configOf(options, {
-    ...kinds,
-    ipfs: node.kind,
-    peers: [],
-    seeded: undefined,
-    offer: checked.offer,
-  })
+  const node = nodeOfJoiner(kinds.ipfs, env, checked.offer, !isStarting)
+  const configFor = async (offer: Offer): Promise<JoiningConfig> => {
+    if (keepsConfig) return during('joining', () => updatedConfig(session, offer))
+    const choices = { ...kinds, ipfs: node.kind, peers: [], seeded: undefined, secret: offer.secret, offer }
+    const fresh = await configOf(options, choices)
+    return { ...fresh, save: () => saveConfig(options, fresh.config) }
+  }
+  const { config: draft } = await configFor(checked.offer)
   checkJoiningConfig(draft, checked.offer, env)
   const raft = raftFolderOf(folder, draft)
   await rejectUsedFolder(session, raft)
-  await redeemInto(session, created, checked, async (secret) => {
+  const writeFiles = async (offer: Offer) => {
     if (created !== undefined) say(`new identity written to ${join(folder, IDENTITY_FILE)}`)
-    const config = { ...draft, cluster: { ...draft.cluster, secret: parseSecret(secret) } }
+    const { config, warnings, save } = await configFor(offer)
+    // An existing service.json is updated first, so that no interruption lets the peer join with its former settings.
+    if (keepsConfig) await during('saving configuration', save)
     await during('saving the join', () => raft.rememberJoin(checked.addresses, claims.cluster))
     await savePeerstore(options, config, peers)
-    await saveConfig(options, config)
-  })
-  for (const warning of joinWarnings(draft, checked.offer)) session.logger.child('config').warn(warningLine(warning))
-  say(node.notice)
-  for (const line of storageAdvice(draft, folder)) say(line)
-  say(`to join the cluster of ${claims.peer}, start this peer with: ${daemonCommand(folder)}`)
+    if (!keepsConfig) await save()
+    for (const warning of [...warnings, ...(isStarting ? [] : allocationWarnings(config))])
+      session.logger.child('config').warn(warningLine(warning))
+  }
+  await redeemInto(session, created, checked, writeFiles, (each) => installIdentity(folder, draft, each, say))
+  if (keepsConfig) say(`the secret and the shared settings were copied to ${join(folder, CONFIG_FILE)}.`)
+  else for (const line of [node.notice, ...storageAdvice(draft, folder)]) say(line)
+  if (isStarting) say(`joining the cluster of ${claims.peer}`)
+  else say(`to join the cluster of ${claims.peer}, start this peer with: ${daemonCommand(folder)}`)
 }
 
 /** Returns the join token, if the peer is to join with one. */
@@ -288,7 +299,7 @@ interface Choices extends Kinds {
   ipfs: NodeKind
   peers: readonly InitialPeer[]
   seeded: Seeded | undefined
-  /** The secret that the user has typed. */
+  /** The secret that the user has typed, or that of the cluster to join. */
   secret?: string | undefined
   /** The settings of the cluster to join. */
   offer?: Offer
@@ -297,16 +308,18 @@ interface Choices extends Kinds {
 async function configOf(
   { session, randomPorts }: InitOptions,
   { ipfs, consensus, peers, seeded, secret, offer }: Choices,
-): Promise<ServiceConfig> {
+): Promise<Pick<JoiningConfig, 'config' | 'warnings'>> {
   // The cast is safe: `initFile` returns plain JSON, but its type lacks the index signature that `JsonObject` requires.
   const file = structuredClone(initFile(ipfs, consensus)) as unknown as JsonObject
   addAbsentObjects(file, serviceSchema)
   setAt(file, ['cluster', 'secret'], seeded?.secret ?? randomBytes(32).toString('hex'))
   if (randomPorts) await withRandomPorts(file)
-  if (offer !== undefined) inherit(file, offer)
+  const warnings = offer === undefined ? [] : copySettings(file, offer, session)
   const { setBy, problems, ignored } = applyEnvironment(file, session.env)
   const ofOtherMode = new Map([...ignored].filter(([, section]) => section.startsWith('consensus.')))
-  for (const warning of ignoredWarnings(ofOtherMode)) session.logger.child('config').warn(warningLine(warning))
+  // A join comes here twice.
+  if (offer?.secret === undefined)
+    for (const warning of ignoredWarnings(ofOtherMode)) session.logger.child('config').warn(warningLine(warning))
   if (secret !== undefined) setAt(file, ['cluster', 'secret'], secret)
   const first = seeded?.initialPeers.length ? seeded.initialPeers : peers.map(({ id }) => id)
   if (first.length > 0) setAt(file, ['consensus', consensus, PEERS_KEY[consensus]], [...new Set(first)])
@@ -318,7 +331,7 @@ async function configOf(
       new ClusterError('CONFIG_INVALID', { file: 'the environment', problems: all }),
     )
   }
-  return result.data
+  return { config: result.data, warnings }
 }
 
 async function promptForSecret(prompt: Prompt): Promise<string> {
@@ -342,7 +355,7 @@ async function write(
   await saveConfig(options, config)
   if (identity !== undefined) {
     logger.child('config').info('Saving identity')
-    await during('saving identity', () => saveIdentity(folder, identity))
+    await during('saving identity', () => installIdentity(folder, config, identity, say))
     say(`new identity written to ${join(folder, IDENTITY_FILE)}`)
   }
   await savePeerstore(options, config, peers)

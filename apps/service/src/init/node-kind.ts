@@ -16,6 +16,7 @@ export function nodeOfJoiner(
   flag: NodeKind | undefined,
   env: Environment,
   { ipfs: offered }: Pick<Offer, 'ipfs'>,
+  isRepeatable = true,
 ): { readonly kind: NodeKind; readonly notice: string } {
   const choice = (kind: NodeKind, why: string) => ({ kind, notice: `this peer uses ${NAMES[kind]}${why}` })
   if (flag !== undefined) return choice(flag, '.')
@@ -26,5 +27,6 @@ export function nodeOfJoiner(
   const kind = offered ?? 'kubo'
   const why = offered ? 'like the inviting peer' : 'because the inviting peer does not say what it uses'
   const other = kind === 'kubo' ? 'embedded' : 'kubo'
-  return choice(kind, `, ${why}. To change that, repeat this command with --force --ipfs ${other}`)
+  const advice = isRepeatable ? ` To change that, repeat this command with --force --ipfs ${other}` : ''
+  return choice(kind, `, ${why}.${advice}`)
 }

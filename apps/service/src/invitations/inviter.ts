@@ -3,7 +3,6 @@ import {
   type ChangeOptions,
   type Clock,
   ClusterError,
-  type ConfigValue,
   errorText,
   formatGoDuration,
   type Invitation,
@@ -17,7 +16,9 @@ import {
 } from '@cluster/interface'
 import { normalizeMultiaddr } from '@cluster/interface/settings'
 import { withoutLoopback } from '@cluster/peerstore'
-import { decodeMessage, encodeMessage, INHERITED_KEYS, type JoinReply, joinRequest, type Offer } from './messages.ts'
+import type { ServiceConfig } from '../config/schema.ts'
+import { decodeMessage, encodeMessage, type JoinReply, joinRequest, type Offer } from './messages.ts'
+import { offeredSettings } from './settings.ts'
 import { InvitationStore } from './store.ts'
 import { ADDRESSES_MAX, createToken, hashOf, idOf, isTcpAddress } from './token.ts'
 
@@ -36,18 +37,24 @@ export interface InviterDeps {
 
 /** What the inviter needs to know about its running peer. */
 export interface InvitingPeer {
-  /** If true, the new peer requires credentials from its first start. */
-  hasAccounts?(): boolean
   cluster(): string | undefined
   /** Throws unless the peer is a member in good standing. */
   assertMember(): void
   members(): readonly PeerId[]
   /** The addresses of a member, which may be this peer. */
   addressesOf(member: PeerId): readonly MultiaddrText[]
-  settings(): Iterable<ConfigValue>
+  isReachable(member: PeerId): Promise<boolean>
+  config(): ServiceConfig
 }
 
 const badRequest = (why: string) => new ClusterError('BAD_REQUEST', { why })
+
+/** The reason is one that earlier releases can decode. */
+const identityInUse = (peer: PeerId) =>
+  new ClusterError('TOKEN_REFUSED', {
+    reason: 'used',
+    why: `this peer has the ID of a running member, ${peer}. If this machine is a copy, first run \`ipfs-cluster-service reset\` on it`,
+  })
 
 /** Creates join tokens, and exchanges them for the cluster secret (docs/internals/join-tokens.md). */
 export class Inviter implements LocalInvitations, JoinListener {
@@ -121,7 +128,9 @@ export class Inviter implements LocalInvitations, JoinListener {
       const { store, peer } = this.#running()
       store.check(request.token, joiner)
       peer.assertMember()
-      const offer = this.#offer(peer, joiner)
+      if (joiner === this.#deps.self || (peer.members().includes(joiner) && (await peer.isReachable(joiner))))
+        throw identityInUse(joiner)
+      const offer = { ...this.#offer(peer, joiner), ...(await offeredSettings(peer.config(), request)) }
       if (!request.redeems) return { offer }
       await store.redeem(request.token, joiner)
       logger.info('invitation used: sending the cluster secret to a new peer', fields)
@@ -132,19 +141,12 @@ export class Inviter implements LocalInvitations, JoinListener {
     }
   }
 
-  #offer(peer: InvitingPeer, joiner: PeerId): Offer {
-    const values = [...peer.settings()]
-    const inherited = values.filter(({ key }) => INHERITED_KEYS.includes(key))
+  #offer(peer: InvitingPeer, joiner: PeerId): Pick<Offer, 'fingerprint' | 'members' | 'ipfs'> {
     const others = peer.members().filter((id) => id !== this.#deps.self && id !== joiner)
     return {
       fingerprint: secretFingerprint(this.#secret()),
-      settings: {
-        ...Object.fromEntries(inherited.map(({ key, value }) => [key, value])),
-        ...(peer.hasAccounts?.() && { 'cluster.require_credentials': 'true' }),
-      },
       members: others.slice(0, MEMBERS_MAX).flatMap((id) => peer.addressesOf(id).slice(0, ADDRESSES_MAX)),
-      hasUsers: values.some(({ key, value }) => key === 'api.restapi.basic_auth_credentials' && value !== 'null'),
-      ipfs: values.some(({ key }) => key.startsWith('ipfs_connector.embedded.')) ? 'embedded' : 'kubo',
+      ipfs: peer.config().ipfs_connector.embedded ? 'embedded' : 'kubo',
     }
   }
 

@@ -10,8 +10,8 @@ export interface CheckedToken {
   readonly offer: Offer
   /** The addresses to join through, starting with the one that answered. */
   readonly addresses: readonly MultiaddrText[]
-  /** Uses the token, and returns the cluster secret. Throws like `checkToken`. */
-  redeem(): Promise<string>
+  /** Uses the token, and returns the offer with its secrets. Throws like `checkToken`. */
+  redeem(): Promise<Offer & { readonly secret: string }>
 }
 
 const UNKNOWN = 'it does not know this invitation'
@@ -25,7 +25,11 @@ export async function checkToken(
   const { peer, expiresAt, addresses } = parseToken(token)
   const client = await joinClient(privateKey)
   const ask = async (candidates: readonly MultiaddrText[], redeems: boolean) => {
-    const call = { peer, invitation: idOf(hashOf(token)), message: encodeMessage({ token, redeems }) }
+    const call = {
+      peer,
+      invitation: idOf(hashOf(token)),
+      message: encodeMessage({ token, redeems, copiesUsers: true }),
+    }
     const answer = await firstAnswer(client, candidates, call)
     if ('reply' in answer) return { address: answer.address, offer: offerIn(answer, peer) }
     // The clock of the inviting peer decides, so this machine's clock only counts if that peer gives no answer.
@@ -44,9 +48,9 @@ export async function checkToken(
     offer,
     addresses: [...own, ...usableFrom(offer.members, address)],
     async redeem() {
-      const { secret } = (await ask([address], true)).offer
+      const { secret, ...rest } = (await ask([address], true)).offer
       if (secret === undefined) throw unusable(peer, address, 'its reply has no secret')
-      return secret
+      return { ...rest, secret }
     },
   }
 }

@@ -3,6 +3,7 @@ import type { Peer } from '@cluster/core'
 import { HostPubSub, onDuplicateIdentity, type RelayOptions } from '@cluster/host'
 import { hostConfigOf } from '@cluster/host/section'
 import { type Clock, ClusterError, errorText, isClusterError, type Logger } from '@cluster/interface'
+import { CLUSTER_RPC_PROTOCOL } from '@cluster/rpc'
 import { Stops, systemRandom } from '@cluster/runtime'
 import { startWebhooks, type Webhooks } from '@cluster/webhooks'
 import pjson from '../../package.json' with { type: 'json' }
@@ -228,6 +229,9 @@ const hostInfoOf = ({ config, live, logTail }: RunPeerOptions, network: Network,
   log: () => (config.api.restapi?.show_log ? (logTail?.() ?? []) : []),
 })
 
+/** Well within the ten seconds that a new peer waits for the answer to its token. */
+const PROBE_MS = 3_000
+
 function invitingPeerOf(
   { config, live }: RunPeerOptions,
   peer: Peer,
@@ -239,9 +243,14 @@ function invitingPeerOf(
     members: () => session.peers.storagePeers(),
     assertMember: () => consensus.assertCanInvite(peer),
     cluster: () => session.status().cluster,
-    hasAccounts: () => peer.cluster.accounts.isEnabled,
     addressesOf: (member) => (member === network.self ? network.addresses() : network.book.addressesOf(member)),
-    settings: () => shownValues(live?.settings ?? { config, origins: new Map() }),
+    isReachable: async (member) =>
+      network.connections.isConnected(member) ||
+      network.connections.probe(member, CLUSTER_RPC_PROTOCOL, { signal: AbortSignal.timeout(PROBE_MS) }).then(
+        () => true,
+        () => false,
+      ),
+    config: () => live?.config ?? config,
   }
 }
 

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { UsageError } from '@cluster/cli'
 import { initialVoters } from '@cluster/core'
-import type { Logger, PeerId, StateReader } from '@cluster/interface'
+import { isClusterError, type Logger, type PeerId, type StateReader } from '@cluster/interface'
 import { type CrdtMode, modeOf, type RaftMode } from '../config/consensus.ts'
 import type { LoadedPeer } from '../daemon/load-peer.ts'
 import type { Finding } from '../doctor/finding.ts'
@@ -54,7 +54,16 @@ function sourceOf<Folder extends { path: string; backups(): readonly Folder[] }>
 }
 
 const raftState = (mode: RaftMode, self: PeerId, logger: Logger): StoredState => ({
-  lines: (options) => raftLines(sourceOf(mode.folder, options?.old), self, logger, options),
+  async *lines(options) {
+    const linesOf = (peer: PeerId) => raftLines(sourceOf(mode.folder, options?.old), peer, logger, options)
+    try {
+      yield* linesOf(self)
+    } catch (err) {
+      // A backup from before `reset` belongs to the former identity.
+      if (options?.old === undefined || !isClusterError(err, 'WRONG_CLUSTER') || !err.data.writtenBy) throw err
+      yield* linesOf(err.data.writtenBy)
+    }
+  },
   async import(pins) {
     const voters = initialVoters(mode.section.init_peerset, self)
     await replaceRaftState(mode, { self, voters }, pins, logger)

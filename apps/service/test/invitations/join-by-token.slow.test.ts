@@ -12,6 +12,7 @@ import { failureLine } from '../../src/failure.ts'
 import { generateIdentity } from '../../src/identity.ts'
 import { redeemInto } from '../../src/init/by-token.ts'
 import { type InitOptions, initialise } from '../../src/init/initialise.ts'
+import { joinOnStart } from '../../src/init/join-on-start.ts'
 import { createToken, parseToken } from '../../src/invitations/token.ts'
 import { runPeer } from '../../src/peer/run-peer.ts'
 import { temporaryFolder } from '../folder.ts'
@@ -63,6 +64,9 @@ function machine() {
         output: { write: () => true },
         ...more,
       }).then(() => 'ok', failureLine),
+    /** What `daemon --join` does before it runs the peer. Resolves like `init`. */
+    join: (token: string) =>
+      joinOnStart({ session: session(), token, hasBootstrap: false, say: () => {} }).then(() => 'ok', failureLine),
     async daemon(env = {}, logger = new MemoryLogger()) {
       const loaded = await loadPeer(session(env), () => {})
       const running = await runPeer({
@@ -276,4 +280,51 @@ it('the daemon joins only the cluster that the token named, and never starts one
   }
   expect(await inviter.members()).toEqual([inviter.id])
   expect(await new RaftFolder(join(joiner.folder, 'raft')).hasContent()).toBe(false)
+})
+
+it('`daemon --join` continues an interrupted first run, and needs its token only until it has used it', async () => {
+  const [inviter, stranger] = await Promise.all([member(), member()])
+  const client = clientOf(inviter)
+  const [{ token, id }, expired] = [await client.invite(), await client.invite({ ttlMs: 1 })]
+  const joiner = machine()
+  const obstacle = join(joiner.folder, 'peerstore')
+  mkdirSync(obstacle, { recursive: true })
+  expect(await joiner.join(token)).toContain('error saving peerstore')
+  rmSync(obstacle, { recursive: true })
+  expect(await joiner.join(token)).toBe('ok')
+  await client.revokeInvitation(id)
+  expect(await joiner.join(token)).toBe('ok')
+  const joined = await joiner.daemon()
+  expect(await inviter.members()).toContain(joined)
+
+  const foreign = await clientOf(stranger).invite()
+  expect(await joiner.join(foreign.token)).toContain('the join token is for another cluster')
+  await clientOf(stranger).revokeInvitation(foreign.id)
+  for (const each of [token, expired.token, foreign.token, '']) expect(await joiner.join(each)).toBe('ok')
+
+  const twin = machine()
+  mkdirSync(twin.folder, { recursive: true })
+  writeFileSync(join(twin.folder, 'identity.json'), readFileSync(join(joiner.folder, 'identity.json')))
+  const spare = await client.invite()
+  expect(await twin.join(spare.token)).toContain(`the ID of a running member, ${joined}`)
+  expect(await machine().join(spare.token)).toBe('ok')
+})
+
+it('`daemon --join` after `init` keeps the local settings, and a new identity brings a new node key', async () => {
+  const client = clientOf(await member({ 'cluster.history_retention': '1h' }))
+  const joiner = machine()
+  const session = joiner.session({ CLUSTER_PEERNAME: 'attic' })
+  expect(await joiner.init(undefined, { session, ipfs: 'embedded' })).toBe('ok')
+  const node = join(joiner.folder, 'ipfs')
+  mkdirSync(node)
+  writeFileSync(join(node, 'key'), 'the key of another machine')
+  rmSync(join(joiner.folder, 'identity.json'))
+
+  const revoked = await client.invite()
+  await client.revokeInvitation(revoked.id)
+  expect(await joiner.join(revoked.token)).toContain('it was revoked')
+  expect(readdirSync(node)).toEqual(['key'])
+  expect(await joiner.join((await client.invite()).token)).toBe('ok')
+  expect(joiner.config().cluster).toMatchObject({ peername: 'attic', secret: SECRET, history_retention: '1h0m0s' })
+  expect(readdirSync(node)).toEqual(['key.old.0'])
 })

@@ -3,9 +3,6 @@ import { join } from 'node:path'
 import { isClusterError } from '@cluster/interface'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { serviceSchema } from '../../src/config/schema.ts'
-import { leaves } from '../../src/config/walk.ts'
-import { INHERITED_KEYS } from '../../src/invitations/messages.ts'
 import { INVITATIONS_MAX, InvitationStore } from '../../src/invitations/store.ts'
 import { hashOf, idOf } from '../../src/invitations/token.ts'
 import { temporaryFolder } from '../folder.ts'
@@ -99,9 +96,4 @@ it('a full store drops a closed invitation for a new one, but never an open one'
   await store.add('one', { expiresAt: 10, uses: 1 })
   expect(store.list().filter(({ state }) => state === 'open')).toHaveLength(INVITATIONS_MAX)
   await expect(store.add('two', { expiresAt: 10, uses: 1 })).rejects.toMatchObject({ code: 'BUSY' })
-})
-
-it('every inherited key exists, and none is a secret', () => {
-  const open = [...leaves(serviceSchema)].filter(({ meta }) => !meta.secret).map(({ path }) => path.join('.'))
-  expect(INHERITED_KEYS.filter((key) => !open.includes(key))).toEqual([])
 })

@@ -1,0 +1,119 @@
+/** How the shared settings get from the inviting peer to the new one (docs/reference/startup.md#shared-settings). */
+
+import { join } from 'node:path'
+import { applyEnvironment, type Environment } from '../config/environment.ts'
+import { type ServiceConfig, serviceSchema } from '../config/schema.ts'
+import { isReference } from '../config/secret-references.ts'
+import { SHARED_SETTINGS, withHashedPasswords } from '../config/shared-settings.ts'
+import { isObject, type Json, type JsonObject, leaves, setAt, valueAt } from '../config/walk.ts'
+import type { ConfigWarning } from '../config/warning.ts'
+import { fileOf } from '../config/write.ts'
+import { requiresCredentials } from '../upgrade/accounts-marker.ts'
+import type { Offer } from './messages.ts'
+
+type OfferedSettings = Pick<Offer, 'settings' | 'hasUsers' | 'openApis'>
+
+/** Leaves room for the rest of an offer in a reply of 60 KiB. */
+const SETTINGS_BYTES_MAX = 48 << 10
+const REQUIRE_CREDENTIALS = ['cluster', 'require_credentials']
+
+const FIELDS = [...leaves(serviceSchema)]
+  .map(({ path, meta }) => ({ key: path.join('.'), path, isSecret: meta.secret === true }))
+  .filter(({ key }) => key in SHARED_SETTINGS)
+
+/** The APIs that need no credentials, except those that are protected by the permissions of a Unix socket. */
+function openApisOf(file: JsonObject): string[] {
+  if (valueAt(file, REQUIRE_CREDENTIALS) === true) return []
+  return ['restapi', 'pinsvcapi', 'ipfsproxy'].filter((name) => {
+    const api = valueAt(file, ['api', name])
+    if (!isObject(api) || api.basic_auth_credentials) return false
+    const addresses = [api.http_listen_multiaddress ?? api.listen_multiaddress ?? []].flat()
+    return addresses.length === 0 || addresses.some((address) => !String(address).startsWith('/unix/'))
+  })
+}
+
+/** What a peer with this configuration answers to a join request. */
+export async function offeredSettings(
+  config: ServiceConfig,
+  { redeems, copiesUsers }: { readonly redeems: boolean; readonly copiesUsers?: boolean | undefined },
+): Promise<OfferedSettings> {
+  const file = fileOf(await withHashedPasswords(config))
+  const settingsOf = (withSecrets: boolean) =>
+    Object.fromEntries(
+      FIELDS.flatMap(({ key, path, isSecret }) => {
+        const value = valueAt(file, path)
+        return value === undefined || (isSecret && !withSecrets) ? [] : [[key, JSON.stringify(value)] as const]
+      }),
+    )
+  const { restapi, pinsvcapi } = config.api
+  const hasUsers = Boolean(restapi?.basic_auth_credentials)
+  if (requiresCredentials(config)) setAt(file, REQUIRE_CREDENTIALS, true)
+  if (copiesUsers && Buffer.byteLength(JSON.stringify(settingsOf(true))) <= SETTINGS_BYTES_MAX)
+    return { settings: settingsOf(redeems), hasUsers, openApis: openApisOf(file) }
+  // A peer that does not get the users is locked instead.
+  if (hasUsers || pinsvcapi?.basic_auth_credentials) setAt(file, REQUIRE_CREDENTIALS, true)
+  return { settings: settingsOf(false), hasUsers }
+}
+
+/** Whether the new peer needs `require_credentials` to be as closed as the inviting one. */
+export const mustRequireCredentials = ({ settings, hasUsers, openApis }: OfferedSettings): boolean =>
+  settings[REQUIRE_CREDENTIALS.join('.')] === 'true' || (hasUsers && openApis === undefined)
+
+/** Whether copying a value could only take away the users, webhooks or restrictions that a configuration has. */
+const onlyRemoves = (key: string, value: Json): boolean =>
+  value === null ||
+  (Array.isArray(value) && (value.length === 0 || value.includes('*'))) ||
+  (key === REQUIRE_CREDENTIALS.join('.') && value === false)
+
+/** Copies the offer into `file`, a service.json in `folder`. Returns what the operator should know about the result. */
+export function copySettings(
+  file: JsonObject,
+  offer: OfferedSettings & Pick<Offer, 'secret'>,
+  machine: { readonly folder: string; readonly env: Environment },
+): readonly ConfigWarning[] {
+  for (const { key, path } of FIELDS) {
+    const value: Json = JSON.parse(offer.settings[key] ?? 'null')
+    if (onlyRemoves(key, value) || isReference(value) || isReference(valueAt(file, path))) continue
+    if (isObject(valueAt(file, path.slice(0, -1)))) setAt(file, path, value)
+  }
+  if (mustRequireCredentials(offer)) setAt(file, REQUIRE_CREDENTIALS, true)
+  // Which APIs have users is only known once the token is redeemed.
+  if (offer.secret === undefined) return []
+  return [...(offer.openApis === undefined ? [notCopied(offer)] : []), ...closeApis(file, offer, machine)]
+}
+
+const notCopied = (offer: OfferedSettings): ConfigWarning => ({
+  text:
+    'the inviting peer sent no users or webhooks, because it runs an earlier release or has too many' +
+    (mustRequireCredentials(offer)
+      ? '. This peer requires credentials, so its APIs are locked until it has users'
+      : ''),
+  fix: 'if that peer has basic_auth_credentials or cluster.webhooks, copy them from its service.json',
+})
+
+/** Closes the APIs that would be open here, but are not known to be open on the inviting peer. */
+function closeApis(
+  file: JsonObject,
+  { openApis = ['restapi'] }: OfferedSettings,
+  { folder, env }: Parameters<typeof copySettings>[2],
+): readonly ConfigWarning[] {
+  const effective = structuredClone(file)
+  applyEnvironment(effective, env)
+  const warnings: ConfigWarning[] = []
+  for (const name of openApisOf(effective).filter((each) => !openApis.includes(each))) {
+    const why = 'because it would need no credentials here, and the inviting peer does not report it as open'
+    if (name === 'restapi') {
+      const socket = `/unix${join(folder, 'api-socket')}`
+      setAt(file, ['api', name, 'http_listen_multiaddress'], socket)
+      const text = `api.restapi listens on a Unix socket unless a variable overrides that, ${why}`
+      warnings.push({ text, fix: `pass --host ${socket} to ipfs-cluster-ctl` })
+    } else {
+      if (isObject(file.api)) delete file.api[name]
+      warnings.push({
+        text: `api.${name} is disabled, ${why}`,
+        fix: 'if you need it, add that section to service.json',
+      })
+    }
+  }
+  return warnings
+}

@@ -1,0 +1,105 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe, expect, it } from 'vitest'
+import { readConfig } from '../../src/config/load.ts'
+import { type ServiceConfig, serviceSchema } from '../../src/config/schema.ts'
+import { SHARED_SETTINGS, sharedSettingDigests, withHashedPasswords } from '../../src/config/shared-settings.ts'
+import { leaves } from '../../src/config/walk.ts'
+import { copySettings, offeredSettings } from '../../src/invitations/settings.ts'
+import { temporaryFolder } from '../folder.ts'
+import { changed, read } from './golden-file.ts'
+
+type Keys = Parameters<typeof changed>[0]
+
+const USERS = 'api.restapi.basic_auth_credentials'
+const hook = (name: string) => ({ url: `http://127.0.0.1:1/${name}`, secret: `whsec_${'A'.repeat(32)}` })
+const PROTECTED = {
+  [USERS]: { ada: 'the password' },
+  'api.pinsvcapi.basic_auth_credentials': { ada: 'the password' },
+  'cluster.webhooks': [hook('a')],
+}
+const REDEEM = { redeems: true, copiesUsers: true }
+const peer = (keys: Keys = {}) => read(changed(keys))
+
+async function differences(...configs: [ServiceConfig, ServiceConfig]): Promise<string[]> {
+  await Promise.all(configs.map(withHashedPasswords))
+  const [one = {}, other = {}] = configs.map(sharedSettingDigests)
+  return Object.keys(one).filter((key) => key in other && one[key] !== other[key])
+}
+
+function joined(offer: Parameters<typeof copySettings>[1], own: Keys = {}): ServiceConfig {
+  const file = changed(own)
+  copySettings(file, { ...offer, secret: '' }, { folder: '/conf', env: {} })
+  return read(file)
+}
+
+it('every shared setting exists', () => {
+  const keys = [...leaves(serviceSchema)].map(({ path }) => path.join('.'))
+  expect(keys).toEqual(expect.arrayContaining(Object.keys(SHARED_SETTINGS)))
+})
+
+describe('digests', () => {
+  it.each<[Keys, Keys]>([
+    [{ [USERS]: { a: '1', b: '' } }, { [USERS]: { b: '', a: '1' } }],
+    [{ 'cluster.webhooks': [hook('a'), hook('b')] }, { 'cluster.webhooks': [hook('b'), hook('a')] }],
+    [{ 'cluster.repin_grace_period': '600s' }, {}],
+    [{ 'cluster.replication_factor_min': 0, 'cluster.replication_factor_max': 0 }, {}],
+    [{ [USERS]: { a: '1' } }, { 'api.restapi': undefined }],
+    [{ [USERS]: { a: '1' } }, { 'cluster.follower_mode': true }],
+  ])('of %j and %j agree', async (one, other) => {
+    expect(await differences(peer(one), peer(other))).toEqual([])
+  })
+
+  it.each<Keys>([{ [USERS]: { ada: 'another' } }, { [USERS]: null }, { 'cluster.webhooks': [] }])(
+    'show the edit %j',
+    async (edit) => {
+      expect(await differences(peer(PROTECTED), peer({ ...PROTECTED, ...edit }))).toEqual(Object.keys(edit))
+    },
+  )
+
+  it('count accounts as require_credentials', async () => {
+    const folder = temporaryFolder()
+    const { config } = readConfig(changed({}), 'service.json', folder, {})
+    const closed = peer({ 'cluster.require_credentials': true })
+    expect(await differences(config, closed)).toEqual(['cluster.require_credentials'])
+    writeFileSync(join(folder, 'raft.accounts'), '')
+    expect(await differences(config, closed)).toEqual([])
+  })
+})
+
+describe('a token join', () => {
+  it('sends hashes and webhooks only on redemption, and leaves no difference', async () => {
+    const inviter = peer(PROTECTED)
+    expect(JSON.stringify(await offeredSettings(inviter, { ...REDEEM, redeems: false }))).not.toMatch(/ada|whsec/)
+    const offer = await offeredSettings(inviter, REDEEM)
+    expect(JSON.stringify(offer)).not.toContain('the password')
+    expect(await differences(inviter, joined(offer))).toEqual([])
+    expect(Object.keys(joined(offer).api)).toEqual(Object.keys(inviter.api))
+  })
+
+  it('opens no API that the inviting peer has disabled or keeps on a Unix socket', async () => {
+    const api = { restapi: { http_listen_multiaddress: '/unix/a' }, ipfsproxy: { listen_multiaddress: '/unix/b' } }
+    expect(joined(await offeredSettings(peer({ api }), REDEEM)).api).toEqual({
+      restapi: expect.objectContaining({ http_listen_multiaddress: ['/unix/conf/api-socket'] }),
+    })
+  })
+
+  it('takes no protection away from an existing configuration', async () => {
+    const own = { ...PROTECTED, 'cluster.require_credentials': true, 'api.restapi.cors_allowed_origins': ['http://a'] }
+    expect(joined(await offeredSettings(peer(), REDEEM), own)).toEqual(peer(own))
+  })
+
+  it('through an earlier release locks or disables the APIs that may be closed there', () => {
+    const settings = { 'cluster.require_credentials': 'false' }
+    expect(joined({ settings, hasUsers: true }).cluster.require_credentials).toBe(true)
+    expect(Object.keys(joined({ settings, hasUsers: false }).api)).toEqual(['restapi'])
+  })
+
+  it('locks a peer that cannot get the users: an earlier release, or if they do not fit', async () => {
+    const huge = peer({ ...PROTECTED, 'cluster.webhooks': [hook('a'.repeat(50_000))] })
+    for (const offer of [offeredSettings(peer(PROTECTED), { redeems: true }), offeredSettings(huge, REDEEM)]) {
+      const { settings } = await offer
+      expect([settings['cluster.require_credentials'], settings[USERS]]).toEqual(['true', undefined])
+    }
+  })
+})
