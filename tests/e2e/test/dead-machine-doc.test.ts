@@ -1,11 +1,9 @@
 import { randomBytes } from 'node:crypto'
-import { dirname } from 'node:path'
 import { expect, it } from 'vitest'
 import { within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
-import { CTL, runCommand, SERVICE } from '../src/command.ts'
+import { inShell, joinTokenIn } from '../src/guide-shell.ts'
 import { commandsIn, pageText } from '../src/pages.ts'
-import type { Peer } from '../src/peer.ts'
 import { addText, pinnedEverywhere } from '../src/pins.ts'
 
 type Mode = 'raft' | 'crdt'
@@ -14,19 +12,6 @@ type Mode = 'raft' | 'crdt'
 async function commandsFor(mode: Mode): Promise<string[]> {
   const sections = (await pageText('dead-machine')).split(/^#+ /m)
   return sections.filter((text) => !text.startsWith('With ') || text.startsWith(`With ${mode}`)).flatMap(commandsIn)
-}
-
-/** Runs a line in a shell on the peer's machine. It must succeed. */
-async function shell(peer: Peer, line: string): Promise<string> {
-  const env = {
-    ...peer.env,
-    ...peer.initEnv,
-    IPFS_CLUSTER_HOST: `/ip4/127.0.0.1/tcp/${peer.setup.ports.rest}`,
-    PATH: `${dirname(CTL)}:${dirname(SERVICE)}:${process.env.PATH}`,
-  }
-  const { code, stdout, stderr } = await runCommand('sh', ['-c', line], { env, timeoutMs: 90_000 })
-  expect(code, `${line}\n${stdout}${stderr}${peer.tail()}`).toBe(0)
-  return stdout
 }
 
 it.concurrent.each<Mode>(['raft', 'crdt'])('dead-machine.md restores all three replicas with %s', async (mode) => {
@@ -67,10 +52,12 @@ it.concurrent.each<Mode>(['raft', 'crdt'])('dead-machine.md restores all three r
       .replace(/\bSECRET\b/, cluster.secret)
       .replace('ADDRESS', survivor.address)
     const [, subcommand, ...args] = line.split(' ')
-    if (subcommand === 'daemon') replacement.start({ args })
-    else {
-      const output = await shell(subcommand === 'peers' ? survivor : replacement, line)
-      token = /--join (\S+)/.exec(output)?.[1] ?? token
+    if (subcommand === 'daemon') {
+      replacement.start({ args, env: replacement.initEnv })
+      await replacement.ready()
+    } else {
+      const output = await inShell(line.includes('ipfs-cluster-ctl') ? survivor : replacement, line)
+      token = joinTokenIn(output) ?? token
     }
   }
 

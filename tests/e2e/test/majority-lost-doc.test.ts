@@ -1,79 +1,72 @@
-import { readFile } from 'node:fs/promises'
-import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { expectGoodStart } from '../src/checks.ts'
+import { WITH_ADMIN } from '../src/accounts.ts'
+import { within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
+import {
+  anonymousStatuses,
+  CREATE_TENANT,
+  inShell,
+  joinTokenIn,
+  listSites,
+  tryInShell,
+  WITH_GATEWAY,
+} from '../src/guide-shell.ts'
+import { commandsIn, pageText } from '../src/pages.ts'
 import type { Peer } from '../src/peer.ts'
-import { cidOf, expectPins, pin } from '../src/pins.ts'
 
-const PAGE = new URL('../../../docs/operations/majority-lost.md', import.meta.url)
+const sectionOf = (page: string, title: string) => page.split(/^#+ /m).find((text) => text.startsWith(title)) ?? ''
 
-it('the commands in majority-lost.md recover a cluster that has lost its quorum', async () => {
+it('majority-lost.md recovers a cluster with passwords, accounts and sites', async () => {
   await using cluster = await TestCluster.create()
-  const peers = await cluster.addPeers(3, { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } })
+  const peers = await cluster.addPeers(3)
+  for (const peer of peers)
+    await peer.configure({ ...WITH_ADMIN, ...WITH_GATEWAY, 'consensus.raft.write_timeout': '5s' })
   await cluster.startFixed()
   const [survivor, returning, lost] = peers
-  if (!survivor || !returning || !lost) throw new Error('expected three peers')
-  const cids = Array.from({ length: 5 }, (_, n) => cidOf(`kept ${n}`))
-  for (const cid of cids) await pin(survivor, cid)
+  const [added] = await cluster.newPeers(1, { secret: undefined })
+  if (!survivor || !returning || !lost || !added) throw new Error('expected four peers')
+  const tenant = await inShell(survivor, CREATE_TENANT)
   await Promise.all([returning.kill(), lost.kill()])
-  const ok = async (peer: Peer, ...args: string[]) => {
-    const { code, stdout, stderr } = await peer.service(args)
-    expect(code, `${args.join(' ')}: ${stdout}${stderr}`).toBe(0)
-    return stdout
-  }
-  const joining = [await cluster.addPeer({ ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } }), returning]
-  const joined: Peer[] = []
-  const run: [RegExp, () => Promise<unknown>][] = [
-    [
-      /^ipfs-cluster-service doctor$/,
-      async () => {
-        const running = await survivor.service(['doctor'])
-        await survivor.stop()
-        for (const { stdout } of [running, await survivor.service(['doctor'])]) {
-          expect(stdout).toMatch(/^FAIL {2}majority: 1 of 3 .*majority-lost\.md/m)
-          expect(stdout).toContain(`PASS  identity: ${survivor.id}`)
-          expect(stdout).not.toContain('state recover')
-        }
-      },
-    ],
-    [
-      / state export --file pins\.json$/,
-      () => ok(survivor, 'state', 'export', '--file', join(cluster.folder, 'pins.json')),
-    ],
-    [/ state recover --peers [\w,]+$/, () => ok(survivor, 'state', 'recover', '--force', '--peers', survivor.id)],
-    [
-      / daemon$/,
-      async () => {
-        survivor.start()
-        await survivor.ready()
-        await expectPins(survivor, cids)
-      },
-    ],
-    [/ status$/, async () => expect(await ok(survivor, 'status')).toMatch(/^READY/)],
-    [/ init$/, async () => undefined],
-    [
-      / daemon --bootstrap \/ip4\/\S+$/,
-      async () => {
-        const peer = joining.shift()
-        if (!peer) throw new Error('the page joins more peers than this test provides')
-        peer.start({ args: ['--bootstrap', survivor.address] })
+
+  const [page, deadMachine] = [await pageText('majority-lost'), await pageText('dead-machine')]
+  const [identify = [], recover = [], repair = [], comeBack = []] = ['1.', '2.', '3.', 'If a lost'].map((title) =>
+    commandsIn(sectionOf(page, title)),
+  )
+  expect([...identify, ...recover, ...repair, ...comeBack]).toEqual(commandsIn(page))
+  const [invite = '', ...join] = commandsIn(sectionOf(deadMachine, 'With raft'))
+  const follow = async (peer: Peer, lines: readonly string[]) => {
+    for (const line of lines) {
+      const token = line.includes('TOKEN') ? joinTokenIn(await inShell(survivor, invite)) : ''
+      const [, subcommand, ...args] = line.replace('TOKEN', `${token}`).split(' ')
+      if (subcommand === 'daemon') {
+        peer.start({ args, env: peer.initEnv })
         await peer.ready()
-        joined.push(peer)
-        await expectPins(peer, cids)
-      },
-    ],
-    [/^ipfs-cluster-ctl recover$/, () => survivor.ctlOk('recover')],
-    [/^ipfs-cluster-ctl status --filter error$/, () => survivor.ctlOk('status', '--filter', 'error')],
-    [/ state cleanup$/, () => ok(returning, 'state', 'cleanup', '--force')],
-  ]
-  const text = await readFile(PAGE, 'utf8')
-  const commands = [...text.matchAll(/^\$ (.*)$/gm)].map(([, command = '']) => command)
-  expect(commands).toHaveLength(11)
-  for (const command of commands) {
-    const [, step] = run.find(([pattern]) => pattern.test(command)) ?? []
-    if (step === undefined) throw new Error(`no test step for this command: ${command}`)
-    await step()
+      } else await inShell(peer, line.replace(/12D3\S+/, survivor.id))
+    }
   }
-  await expectGoodStart([survivor, ...joined])
+
+  const running = await tryInShell(survivor, identify.join())
+  const [, symptom = 'no symptom'] = /`([^`]+)`, too many voters/.exec(deadMachine) ?? []
+  const removal = await tryInShell(survivor, `ipfs-cluster-ctl peers rm ${lost.id}`)
+  expect(removal.stdout + removal.stderr).toContain(symptom)
+  await survivor.stop()
+  for (const { stdout } of [running, await tryInShell(survivor, identify.join())]) {
+    expect(stdout).toMatch(/^FAIL {2}majority: 1 of 3 .*majority-lost\.md/m)
+    expect(stdout).toContain(`PASS  identity: ${survivor.id}`)
+    expect(stdout).not.toContain('state recover')
+  }
+  await follow(survivor, recover)
+  expect(sectionOf(page, '3.')).toContain('dead-machine.md#2-add-the-new-machine')
+  await follow(added, join)
+  await follow(survivor, repair)
+  await follow(returning, comeBack)
+
+  for (const peer of [added, returning]) {
+    expect(await anonymousStatuses(peer)).toEqual([401, 401, 401])
+    expect(await inShell(peer, listSites(tenant))).toContain('blog')
+  }
+  await within(30_000, [added], async () => {
+    expect((await inShell(added, 'ipfs-cluster-ctl status')).match(/: PINNED/g)).toHaveLength(3)
+    expect(await inShell(added, 'ipfs-cluster-ctl health')).toContain('healthy')
+  })
 })

@@ -114,16 +114,15 @@ describe('in a fresh clone', skipFor(await labObstacle()), () => {
     await expect(access(join(cwd, 'programs'))).rejects.toThrow('ENOENT')
   })
 
-  it('a second machine joins with the printed command, and stores content', { timeout: 300_000 }, async () => {
+  it('a second machine joins with the printed token, and stores content', { timeout: 300_000 }, async () => {
     await using lab = await Lab.create()
     const [first, second] = [await machine(lab, '10.0.0.2'), await machine(lab, '10.0.0.3')]
     const [path] = FIRST_PEER.split('\n')
     await using _first = await first.start(FIRST_PEER, 'READY')
 
-    const [command = '', token = ''] =
+    const [, token = ''] =
       /ipfs-cluster-service init --join (\S+).*/.exec(await first.run(`${path}\nipfs-cluster-ctl peers invite`)) ?? []
     const script = NEW_MACHINE.replace('<token>', token)
-    expect(script.split('\n')).toContain(command)
     await using _second = await second.start(`${path}\n${script}`, 'READY')
 
     expect((await second.run(ADD_A_FILE)).match(/: PINNED/g)).toHaveLength(2)

@@ -5,10 +5,10 @@ import { kuboMissing, kuboProgram } from '@cluster/testkit'
 import { expect } from 'vitest'
 import { LabCluster, type LabPeer } from '../lab/cluster.ts'
 import { labObstacle } from '../lab/namespace.ts'
-import { seeEachOther } from '../lab/networks.ts'
 import { row } from '../lab/row.ts'
 import { within } from '../src/checks.ts'
-import { CTL, runCommand } from '../src/command.ts'
+import { runCommand } from '../src/command.ts'
+import { CREATE_TENANT, joinTokenIn, listSites, PATH, WITH_GATEWAY } from '../src/guide-shell.ts'
 import { commandsOf, pageText } from '../src/pages.ts'
 
 type Json = { [key: string]: Json | string | number | boolean }
@@ -30,16 +30,16 @@ async function addKeys({ setup }: LabPeer, keys = ''): Promise<void> {
 
 const obstacle = (await labObstacle()) ?? (await kuboMissing())
 
-row('the tutorial builds a cluster and restores its pins on a new machine', obstacle, async () => {
+row('the tutorial builds a cluster and restores its pins, accounts and sites on a new machine', obstacle, async () => {
   await using resources = new AsyncDisposableStack()
   const cluster = resources.use(await LabCluster.create({ ipfs: 'kubo' }))
   const workdir = await mkdtemp(join(tmpdir(), 'workdir-'))
   resources.defer(() => rm(workdir, { recursive: true }))
   await writeFile(join(workdir, 'notes.txt'), 'notes')
   const text = (await pageText('whole-cluster')).replace('/mnt/backup', join(workdir, 'backup'))
-  const [settings, nightly] = [...text.matchAll(/```json\n([\s\S]*?)```/g)].map(([, json]) => json)
+  const [settings, users, nightly] = [...text.matchAll(/```json\n([\s\S]*?)```/g)].map(([, json]) => json)
   const kubo = await kuboProgram()
-  const env: Record<string, string> = {}
+  const env: Record<string, string> = { PATH }
 
   const run = async ({ setup }: LabPeer, program: string, ...args: readonly string[]): Promise<string> => {
     // Set the working directory with `env -C`, because entering a host's mount namespace resets it to `/`.
@@ -48,37 +48,32 @@ row('the tutorial builds a cluster and restores its pins on a new machine', obst
     expect(code, `${args.join(' ')}: ${stdout}${stderr}`).toBe(0)
     return stdout
   }
-  const ctl = (peer: LabPeer, line: string) => run(peer, CTL, ...line.split(' ').slice(1))
+  const ctl = (peer: LabPeer, line: string) => run(peer, 'sh', '-c', line)
   const ipfs = (peer: LabPeer, line: string) =>
     run(peer, 'sh', '-c', line.replace(/^ipfs/, `${kubo} --api /ip4/127.0.0.1/tcp/5001`))
   const started = async (peer: LabPeer, ...args: string[]) => {
+    const ip = peer.tcpAddress.split('/')[2] ?? ''
+    for (const name of ['cluster.pem', 'cluster.key', 'ca.pem'])
+      await cp(join(workdir, name), join(peer.setup.folder, name))
+    await addKeys(peer, settings?.replace('10.0.0.1', ip))
+    if (args.length === 0) await addKeys(peer, users)
+    // Each `init` generates its own secret. The gateway is for the tenant's site.
+    await peer.configure({ 'cluster.secret': ip.slice(-1).repeat(64), ...WITH_GATEWAY })
     peer.start({ args })
-    await peer.ready()
+    await within(30_000, [peer], async () => expect(peer.log).toContain('READY'))
   }
   // addPeer starts IPFS and runs `init`, so those commands of the tutorial are no-ops below.
   const [first, second, third] = await Promise.all([1, 2, 3].map((n) => cluster.addPeer(`10.0.0.${n}/24`)))
   if (!first || !second || !third) throw new Error('expected three peers')
   const all = [first, second, third]
-  let fresh = first
+  let [fresh, token, tenant] = [first, '', '']
   const addFresh = async () => {
     for (const peer of all) await peer.kill()
     fresh = await cluster.addPeer('10.0.0.4/24')
-    await fresh.configure({ 'cluster.secret': '11'.repeat(32) })
     await started(fresh)
     const folder = join(workdir, 'backup')
     const [latest = ''] = (await readdir(folder)).sort().reverse()
     await cp(join(folder, latest), join(workdir, 'pins.backup'))
-    for (const name of Object.keys(env)) delete env[name]
-  }
-  const restart = async (line: string) => {
-    for (const [n, peer] of all.entries()) {
-      for (const name of ['cluster.pem', 'cluster.key', 'ca.pem'])
-        await cp(join(workdir, name), join(peer.setup.folder, name))
-      await addKeys(peer, settings?.replace('10.0.0.1', `10.0.0.${n + 1}`))
-      expect(await peer.stop()).toBe(0)
-      peer.start()
-      expect((await peer.service(line.split(' ').slice(1))).stdout).toMatch(/^READY/)
-    }
   }
   const inShell = (line: string) => run(first, 'sh', '-c', line)
   const nothing = async () => undefined
@@ -91,31 +86,37 @@ row('the tutorial builds a cluster and restores its pins on a new machine', obst
   ] as const
 
   const steps: readonly (readonly [start: string, run: (line: string) => Promise<unknown>])[] = [
-    ['ipfs init', nothing],
-    ['ipfs daemon', nothing],
-    ['ipfs-cluster-service init', nothing],
-    ['ipfs-cluster-service daemon', () => started(first)],
-    ['ipfs-cluster-service init', nothing],
-    [
-      'ipfs-cluster-service daemon --bootstrap /ip4/10.0.0.1/tcp/9096/p2p/12D3',
-      () => Promise.all([second, third].map((peer) => started(peer, '--bootstrap', first.address))),
-    ],
-    ['ipfs-cluster-ctl peers ls', () => seeEachOther(all)],
-    ['ipfs-cluster-ctl add --wait notes.txt', (line) => ctl(second, line)],
     ...['req -x509', 'req -newkey'].map((start) => [`openssl ${start}`, inShell] as const),
     ['echo "subjectAltName=', inShell],
     ['openssl x509 -req', inShell],
-    ['ipfs-cluster-service status --wait 5m', restart],
+    ['ipfs-cluster-service init', nothing],
+    ['ipfs init', nothing],
+    ['ipfs daemon', nothing],
+    ['ipfs-cluster-service daemon', () => started(first)],
     exportStep,
+    [
+      'ipfs-cluster-ctl peers invite',
+      async (line) => {
+        token = joinTokenIn(await ctl(first, line)) ?? ''
+      },
+    ],
+    [
+      'ipfs-cluster-service daemon --join TOKEN',
+      () => Promise.all([second, third].map((peer) => started(peer, '--join', token))),
+    ],
+    ['ipfs-cluster-ctl add --wait notes.txt', (line) => ctl(second, line)],
     [
       'ipfs-cluster-ctl --host /ip4/10.0.0.1/tcp/9094 status',
       async (line) => {
         expect((await ctl(third, line)).match(/: PINNED/g)).toHaveLength(3)
         const scrape = "fetch('http://10.0.0.1:8888/metrics').then((res) => res.text()).then(console.log)"
         expect(await run(third, process.execPath, '-e', scrape)).toMatch(/^ipfscluster_pins 1$/m)
+        const anonymous =
+          "fetch('http://127.0.0.1:9095/api/v0/id', { method: 'POST' }).then((res) => console.log(res.status))"
+        expect(await run(third, process.execPath, '-e', anonymous)).toContain('401')
+        tenant = await ctl(third, CREATE_TENANT)
       },
     ],
-    exportStep,
     [
       'ipfs-cluster-ctl config reload',
       async (line) => {
@@ -141,12 +142,14 @@ row('the tutorial builds a cluster and restores its pins on a new machine', obst
     ],
     [
       'ipfs-cluster-ctl status',
-      (line) => within(30_000, [fresh], async () => expect(await ctl(fresh, line)).toMatch(/: PINNED/)),
+      (line) =>
+        within(30_000, [fresh], async () => expect((await ctl(fresh, line)).match(/: PINNED/g)).toHaveLength(2)),
     ],
   ]
   const lines = await commandsOf('whole-cluster')
   expect(lines.map((line, n) => line.slice(0, steps[n]?.[0].length))).toEqual(steps.map(([start]) => start))
   for (const [n, [, step]] of steps.entries()) await step(lines[n] ?? '')
+  expect(await ctl(fresh, listSites(tenant))).toContain('blog')
 
   // Also run the commands in backup.md that fetch a pinned backup from IPFS.
   const [, cid = ''] = /the backup is pinned in the cluster\t\{"cid":"(\w+)"/.exec(first.log) ?? []
