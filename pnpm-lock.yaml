@@ -91,9 +91,6 @@ importers:
       '@cluster/cli':
         specifier: workspace:*
         version: link:../../packages/cli
-      '@cluster/dashboard':
-        specifier: workspace:*
-        version: link:../../packages/dashboard
       '@cluster/gateway':
         specifier: workspace:*
         version: link:../../packages/gateway
@@ -1242,9 +1239,6 @@ importers:
       standardwebhooks:
         specifier: ^1.4.2
         version: 1.4.2
-      yaml:
-        specifier: 2.9.1
-        version: 2.9.1
 
   tests/e2e:
     devDependencies:

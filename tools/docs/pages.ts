@@ -1,11 +1,14 @@
 import { editorSchema } from '../../apps/service/src/config/editor-schema.ts'
+import { alertRules, runbookPage } from './alerts.ts'
 import { cliPage } from './cli.ts'
 import { configPage } from './config.ts'
 import { errorsPage } from './errors.ts'
 import { restPage } from './rest.ts'
 
-/** The pages in docs/reference that `pnpm run docs` generates. A test checks that they are up to date. */
+/** The files that `pnpm run docs` generates, relative to docs/reference. A test checks that they are up to date. */
 export const PAGES: Readonly<Record<string, () => string>> = {
+  '../operations/monitoring/alerts.yaml': alertRules,
+  '../operations/runbook.md': runbookPage,
   'cli.md': cliPage,
   'config.md': configPage,
   'errors.md': errorsPage,

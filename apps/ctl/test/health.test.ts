@@ -44,7 +44,12 @@ it('counts the replicas again before it calls a cluster healthy', async () => {
     status: 'critical',
     summary: '1 issue needs attention',
     issues: [
-      { status: 'critical', summary: '1 pin is unavailable', fix: expect.stringContaining('No reachable peer') },
+      {
+        name: 'ClusterPinsUnavailable',
+        status: 'critical',
+        summary: '1 pin is unavailable',
+        fix: expect.stringContaining('No reachable peer'),
+      },
     ],
   })
 })

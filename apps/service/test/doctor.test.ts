@@ -16,7 +16,6 @@ import { findingLine } from '../src/doctor/finding.ts'
 import { addressFindings } from '../src/doctor/network.ts'
 import { checkQuorum } from '../src/doctor/quorum.ts'
 import { runDoctor } from '../src/doctor/run-doctor.ts'
-import { trustFindings } from '../src/doctor/trusted-peers.ts'
 import { voterFindings } from '../src/doctor/voters.ts'
 import { generateIdentity } from '../src/identity.ts'
 import { changed, goldenFile, goldenText } from './config/golden-file.ts'
@@ -154,9 +153,11 @@ describe('doctor', () => {
     await expect(lockFolder(folder)).rejects.toMatchObject({ code: 'LOCKED' })
   })
 
-  it('asks the running peer whether pinsets have diverged', async () => {
+  it('judges the public status of a running peer that gives no overview', async () => {
     const peerStatus = { ready: true, role: 'leader', leader: SELF, applied_index: 9, commit_index: 9 }
-    const server = createHttpServer((_, answer) => answer.end(JSON.stringify(peerStatus)))
+    const server = createHttpServer(({ url }, answer) =>
+      answer.writeHead(url === '/overview' ? 404 : 200).end(JSON.stringify(peerStatus)),
+    )
     await once(server.listen(0, '127.0.0.1'), 'listening')
     onTestFinished(() => void server.close())
     const { port } = server.address() as AddressInfo // a listening TCP server has an AddressInfo
@@ -165,14 +166,14 @@ describe('doctor', () => {
     expect((await doctor(folder)).about('history')).toEqual([])
     const lock = await lockFolder(folder)
     onTestFinished(() => lock.release())
-    expect((await doctor(folder)).about('history')[0]).toMatch(/^PASS/)
+    expect((await doctor(folder)).about('health')[0]).toMatch(/^WARN .*cannot query/)
 
     Object.assign(peerStatus, { differs_from: [{ peer: 'OTHER', index: 7 }] })
     const { code, about } = await doctor(folder)
     expect(code).toBe(1)
     expect(about('history')).toEqual([
       expect.stringMatching(
-        `^FAIL  history: split brain: ${SELF} and OTHER have different pinsets after log entry 7.*split-brain.md`,
+        `^FAIL  history: split brain: this peer and OTHER have different pinsets after log entry 7.*split-brain.md`,
       ),
     ])
     server.closeAllConnections()
@@ -329,14 +330,6 @@ describe('doctor', () => {
     expect(findings.map(findingLine)).toEqual([expect.stringMatching(line)])
   })
 
-  it('warns a crdt peer that the others do not trust', () => {
-    const sync = { state: 'synced', heads: 1, height: 9, missingNodes: 0 } as const
-    expect(trustFindings({ ...fakeReadyStatus, sync })).toEqual([])
-    expect(trustFindings({ ...fakeReadyStatus, sync: { ...sync, isDistrusted: true } }).map(findingLine)).toEqual([
-      expect.stringMatching(/^WARN {2}trust: .*trusted_peers/),
-    ])
-  })
-
   it('counts only the voters of a running peer, and names settings that are not in effect', async () => {
     const { config } = await loadConfig({ folder: folderWith(), logger, env: {} })
     const quorum = { voters: ['a', 'b', 'c'], down: ['c'], failureTolerance: 0, maxVoters: 3 }
@@ -353,18 +346,12 @@ describe('doctor', () => {
     expect(checkQuorum(config, { id: SELF, isMember: true }, dials)).toMatchObject([
       { level: 'WARN', fix: expect.not.stringContaining('state recover') },
     ])
-    expect(voterFindings(status, { max_voters: 5, never_vote: true }, 4)).toMatchObject([
+    expect(voterFindings(status, { max_voters: 5, never_vote: true })).toMatchObject([
       {
-        level: 'WARN',
+        level: 'PASS',
         text: expect.stringMatching(/non-voter; 2 of 3 voters are up; failure tolerance: 0/),
-        fix: 'start c',
       },
       { level: 'WARN', text: 'max_voters is 5 here, but the cluster uses 3' },
-    ])
-    const alone = { voters: ['a'], down: [], failureTolerance: 0, maxVoters: 5 }
-    expect(voterFindings({ ...status, quorum: alone }, { never_vote: false }, 4)).toMatchObject([
-      { level: 'PASS' },
-      { level: 'WARN', text: expect.stringContaining('only 1 of 4 peers vote') },
     ])
   })
 
@@ -458,12 +445,12 @@ it('reports a scheduled backup that is missing, overdue, recent or failing', asy
     const time = new Date(Date.now() + offsetMs).toISOString().replace(/[-:]|\.\d+/g, '')
     writeFileSync(join(folder, 'backups', `pins-${time}.backup`), '')
   }
-  expect(await about()).toMatch(/^WARN .* has no backup, but backup_interval is 1h/)
+  expect(await about()).toMatch(/^WARN .* is no backup/)
   mkdirSync(join(folder, 'backups'))
   backUp(-2 * 3_600_000)
-  expect(await about()).toMatch(/^WARN .* is from .*, but backup_interval/)
+  expect(await about()).toMatch(/^WARN .* is from .*ClusterBackupTooOld/)
   backUp(-3_600_000)
   expect(await about()).toMatch(/^PASS /)
   writeFileSync(join(folder, 'backup-error.txt'), 'disk full')
-  expect(await about()).toMatch(/^WARN .* failed: disk full; the newest/)
+  expect(await about()).toMatch(/^WARN .* failed: disk full/)
 })

@@ -8,7 +8,7 @@ import type { Environment } from '../src/config/environment.ts'
 import { loadConfig } from '../src/config/load.ts'
 import { initFile } from '../src/config/schema.ts'
 import { findingLine } from '../src/doctor/finding.ts'
-import { checkRunningPeer } from '../src/doctor/history.ts'
+import { checkRunningPeer } from '../src/doctor/running-peer.ts'
 import { runStatus, statusJson, statusLine } from '../src/status/run-status.ts'
 import { upgradeFindings } from '../src/upgrade/run-check.ts'
 import { temporaryFolder } from './folder.ts'
@@ -28,7 +28,7 @@ async function outputsWith(variables: Environment) {
   const session = { folder, force: false, logger: deps.logger, env }
   const status: string[] = []
   expect(await runStatus(session, '0s', (facts) => status.push(statusLine(facts), statusJson(facts)))).toBe(0)
-  const doctor = await checkRunningPeer((await loadConfig(session)).config, undefined, env)
+  const { findings: doctor } = await checkRunningPeer((await loadConfig(session)).config, undefined, env)
   const upgrade = await Array.fromAsync(upgradeFindings(session))
   return [...status, ...[doctor, upgrade].map((findings) => findings.map(findingLine).join('\n'))]
 }

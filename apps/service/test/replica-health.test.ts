@@ -2,8 +2,6 @@ import { nanosOf, type PeerWork, pinOf, TrackerStatus } from '@cluster/interface
 import { FAKE_PEER_ID, FakeClusterApi, fakeReadyStatus, MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { Registry } from 'prom-client'
 import { expect, it } from 'vitest'
-import { findingLine } from '../src/doctor/finding.ts'
-import { replicaFindings } from '../src/doctor/replicas.ts'
 import { registerPinGauges } from '../src/metrics/pin-gauges.ts'
 
 const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
@@ -59,14 +57,4 @@ it.each([
   const scraping = samples(/pin_error|failing/)
   await clock.advance(9_000)
   expect(await scraping).toEqual(['ipfscluster_pins_failing 2'])
-})
-
-it.each([
-  [undefined, [/^WARN .* not counted/]],
-  [{ underReplicated: 0, unavailable: 0 }, [/^PASS /]],
-  [{ underReplicated: 2, unavailable: 0 }, [/^WARN .* 2 pins under-replicated, .* --under-replicated/]],
-  [{ underReplicated: 2, unavailable: 1 }, [/^WARN .* 2 pins under-/, /^WARN .* 1 pin unavailable, .* --unavailable/]],
-])('doctor reports the replica counts %j', (replicas, lines) => {
-  const findings = replicaFindings({ ...fakeReadyStatus, ...(replicas && { replicas }) })
-  expect(findings.map(findingLine)).toEqual(lines.map((line) => expect.stringMatching(line)))
 })

@@ -1,6 +1,6 @@
 import { pinOf } from '@cluster/interface'
+import { csvLine } from '@cluster/interface/csv'
 import { expect, test } from 'vitest'
-import { csvLine } from '../src/csv.ts'
 import { csvOf } from '../src/page/pins-csv.ts'
 import { usageCsv } from '../src/usage-csv.ts'
 

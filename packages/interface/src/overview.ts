@@ -57,6 +57,19 @@ export interface PeerOverview {
   readonly state?: PeerState
 }
 
+/** Something that is wrong with the cluster now. */
+export interface Condition {
+  /** A section of docs/operations/runbook.md. Later releases may add names. */
+  readonly name: string
+  readonly severity: 'critical' | 'warning'
+  readonly summary: string
+  readonly fix: string
+  /** The peer that has the condition, unless it concerns the whole cluster. */
+  readonly peer?: PeerId
+  /** Tells apart several conditions with the same name and peer. */
+  readonly instance?: string
+}
+
 export interface ClusterOverview {
   /** Number of pins in the pinset. */
   readonly pins: number
@@ -70,6 +83,8 @@ export interface ClusterOverview {
    */
   readonly usableBytes?: bigint
   readonly peers: readonly PeerOverview[]
+  /** Missing up to release 1.1. */
+  readonly conditions?: readonly Condition[]
 }
 
 /** The time series of one metric on one peer. */

@@ -8,6 +8,8 @@ export interface Condition {
   readonly name: string
   readonly severity: 'critical' | 'warning'
   readonly summary: string
+  /** Missing in the episodes that release 1.1 stored. */
+  readonly fix?: string
   readonly runbook: string
   /** The peer that has the failure, unless it is one of the whole cluster. */
   readonly peer?: PeerId | undefined
@@ -110,10 +112,10 @@ export class Alerts {
 
   #send(type: 'alert.firing' | 'alert.resolved', key: string, { condition, startsAt }: Episode): void {
     const { self, clock, send } = this.#deps
-    const { name, severity, summary, runbook, peer, isShared } = condition
+    const { name, severity, summary, fix, runbook, peer, isShared } = condition
     const subject = `${key}/${startsAt}`
     const firing = eventId('alert.firing', subject)
-    const data = { name, severity, summary, runbook, peer, starts_at: new Date(startsAt), reported_by: self }
+    const data = { name, severity, summary, fix, runbook, peer, starts_at: new Date(startsAt), reported_by: self }
     const after = type === 'alert.resolved' ? firing : undefined
     send(eventOf(type, subject, clock.now(), { alert: firing, ...data }), { isShared, after })
   }

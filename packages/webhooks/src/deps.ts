@@ -1,14 +1,14 @@
 import type { Peer, PeerContext } from '@cluster/core'
 import type { PeerId } from '@cluster/interface'
-import { type ConditionsDeps, conditionsOf, type Facts } from './conditions.ts'
+import { type ConditionsDeps, conditionsOf } from './conditions.ts'
 import type { DispatcherDeps } from './dispatcher.ts'
 import { observePins, type PinsDeps } from './pins.ts'
 import { post } from './post.ts'
 
 /** Derives from a peer everything that the dispatcher needs to know about the cluster. */
-export function depsOf(peer: Peer, context: PeerContext, facts: Facts): Omit<DispatcherDeps, 'store'> {
+export function depsOf(peer: Peer, context: PeerContext): Omit<DispatcherDeps, 'store'> {
   const { cluster, session, local } = peer
-  const { self, network, remote, settings, version, clock, random } = context
+  const { self, network, remote, version, clock, random } = context
   const logger = context.logger.child('cluster')
   const isTrusted = (member: PeerId) => member === self || session.peers.isTrusted(member)
   const pingedPeers = () => new Set(cluster.metrics('ping').map((ping) => ping.peer))
@@ -29,8 +29,8 @@ export function depsOf(peer: Peer, context: PeerContext, facts: Facts): Omit<Dis
   const isMember = (member: PeerId) =>
     cluster.peerStatus().sync === undefined ? session.peers.storagePeers().includes(member) : isTrusted(member)
   const conditions: ConditionsDeps = {
-    ...{ self, peername: settings.cluster.peername || self, cluster, facts, clock, startedAt: clock.now() },
-    memberCount: () => session.peers.storagePeers().length,
+    cluster,
+    startedAt: clock.now(),
     isSilent: (member) => isMember(member) && !pingedPeers().has(member),
   }
   return {
@@ -44,6 +44,6 @@ export function depsOf(peer: Peer, context: PeerContext, facts: Facts): Omit<Dis
     post: (endpoint, event, options) => post(endpoint, event, { ...options, clock, version }),
     isReady: () => session.status().ready,
     observe: (watches, options) => observePins(pins, watches, options),
-    conditions: () => conditionsOf(conditions),
+    conditions: (options) => conditionsOf(conditions, options),
   }
 }

@@ -26,7 +26,7 @@ export interface DispatcherDeps extends PeersDeps, Pick<OutboxOptions, 'observe'
   post(endpoint: Endpoint, event: WebhookEvent, options: AbortOptions): Promise<void>
   /** Whether this peer's pinset is current. */
   isReady(): boolean
-  conditions(): Promise<Conditions>
+  conditions(options: AbortOptions): Promise<Conditions>
 }
 
 /** The counts of one endpoint, which is named by its host and a digest of its URL. */
@@ -83,9 +83,8 @@ export class Dispatcher {
     })
     const run = async (signal: AbortSignal) => {
       if (deps.isReady()) this.#startingUntil = 0
-      const disabled = [...this.#targets.values()].flatMap(({ receiver }) => receiver.report())
-      const { present, isUnknown } = await deps.conditions()
-      return void (await this.#alerts.update({ present: [...present, ...disabled], isUnknown }, { signal }))
+      for (const { receiver } of this.#targets.values()) receiver.remind()
+      return void (await this.#alerts.update(await deps.conditions({ signal }), { signal }))
     }
     const intervalMs = () => Math.min(ALERT_INTERVAL_MS.max, Math.max(ALERT_INTERVAL_MS.min, this.#delayMs / 6))
     this.#loop = new Loop({ ...deps, name: 'checking for alerts', intervalMs, run })

@@ -1,5 +1,4 @@
-import type { Clock, Logger, PeerId } from '@cluster/interface'
-import type { Condition } from './alerts.ts'
+import type { Clock, Logger } from '@cluster/interface'
 import type { DeliveryError } from './failure.ts'
 
 const REMIND_EVERY_MS = 3_600_000
@@ -7,7 +6,6 @@ const WHY = 'it responded with status 410'
 const FIX = 'remove it from cluster.webhooks, or run `ipfs-cluster-ctl config reload` on this peer to enable it again'
 
 interface ReceiverDeps {
-  readonly self: PeerId
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -36,7 +34,7 @@ export class Receiver {
   onFailure({ kind, retryAfterMs }: DeliveryError): void {
     if (kind === 'gone') {
       this.#isDisabled = true
-      this.report()
+      this.remind()
     }
     if (kind === 'unavailable')
       this.#pausedUntil = Math.max(this.#pausedUntil, this.#deps.clock.monotonic() + retryAfterMs)
@@ -49,24 +47,11 @@ export class Receiver {
     this.#remindAt = 0
   }
 
-  /** Returns the alert for a disabled endpoint. It also logs it hourly, since there may be no other endpoint to tell. */
-  report(): readonly Condition[] {
-    if (!this.#isDisabled) return []
-    const { self, clock, logger } = this.#deps
-    if (clock.monotonic() >= this.#remindAt) {
-      this.#remindAt = clock.monotonic() + REMIND_EVERY_MS
-      logger.error('a webhook endpoint is disabled', { endpoint: this.#endpoint, why: WHY, fix: FIX })
-    }
-    return [
-      {
-        name: 'ClusterWebhookDisabled',
-        severity: 'warning',
-        summary: `The webhook endpoint ${this.#endpoint} is disabled, because ${WHY}. Fix: ${FIX}.`,
-        runbook: 'docs/reference/webhooks.md#delivery',
-        peer: self,
-        instance: this.#endpoint,
-        isShared: false,
-      },
-    ]
+  /** Logs a disabled endpoint hourly, since there may be no other endpoint to tell. */
+  remind(): void {
+    const { clock, logger } = this.#deps
+    if (!this.#isDisabled || clock.monotonic() < this.#remindAt) return
+    this.#remindAt = clock.monotonic() + REMIND_EVERY_MS
+    logger.error('a webhook endpoint is disabled', { endpoint: this.#endpoint, why: WHY, fix: FIX })
   }
 }

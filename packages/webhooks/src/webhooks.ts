@@ -1,7 +1,8 @@
 import { join } from 'node:path'
 import type { Peer } from '@cluster/core'
 import { ClusterError } from '@cluster/interface'
-import type { Facts } from './conditions.ts'
+import type { PeerHealthFacts } from '@cluster/interface/health'
+import { type Facts, healthFactsOf } from './conditions.ts'
 import { depsOf } from './deps.ts'
 import { Dispatcher, type DispatcherDeps, type WebhookCounts } from './dispatcher.ts'
 import type { WebhookSettings } from './section.ts'
@@ -12,7 +13,7 @@ export interface WebhooksOptions {
   readonly settings?: WebhookSettings
   /** The directory for the queues. Default: `webhooks` in the peer's `folder`. With neither, they are only in memory. */
   readonly folder?: string
-  /** Replaces `peer.context.facts`, for example to add alerts about backups and certificates. */
+  /** @deprecated Use the option `healthFacts` of `createPeer`. */
   readonly facts?: Facts
 }
 
@@ -32,8 +33,8 @@ export interface Webhooks {
 export async function startWebhooks(peer: Peer, options: WebhooksOptions = {}): Promise<Webhooks> {
   const { context } = peer
   if (context === undefined) throw new ClusterError('BAD_REQUEST', { why: 'webhooks need a peer from `createPeer`' })
-  const { settings, folder = context.folder && join(context.folder, 'webhooks'), facts = context.facts } = options
-  const webhooks = new PeerWebhooks(peer.session, depsOf(peer, context, facts), folder)
+  const { settings, folder = context.folder && join(context.folder, 'webhooks'), facts } = options
+  const webhooks = new PeerWebhooks(peer.session, depsOf(peer, context), folder, facts)
   const detach = context.webhooks.attach(webhooks)
   try {
     if (settings !== undefined) await webhooks.configure(settings)
@@ -49,14 +50,21 @@ class PeerWebhooks implements Webhooks {
   readonly #session: Peer['session']
   readonly #deps: Omit<DispatcherDeps, 'store'>
   readonly #folder: string | undefined
+  readonly #facts: Facts | undefined
   #running: { readonly dispatcher: Dispatcher; close(): Promise<void> } | undefined
   #latest = Promise.resolve()
   #isStopped = false
 
-  constructor(session: Peer['session'], deps: Omit<DispatcherDeps, 'store'>, folder: string | undefined) {
+  constructor(
+    session: Peer['session'],
+    deps: Omit<DispatcherDeps, 'store'>,
+    folder: string | undefined,
+    facts?: Facts,
+  ) {
     this.#session = session
     this.#deps = deps
     this.#folder = folder
+    this.#facts = facts
   }
 
   configure(settings: WebhookSettings): Promise<void> {
@@ -83,6 +91,11 @@ class PeerWebhooks implements Webhooks {
 
   counts(): readonly WebhookCounts[] {
     return this.#running?.dispatcher.counts() ?? []
+  }
+
+  async healthFacts(): Promise<Partial<PeerHealthFacts>> {
+    const disabledWebhooks = this.counts().flatMap(({ endpoint, isDisabled }) => (isDisabled ? endpoint : []))
+    return { ...(this.#facts && (await healthFactsOf(this.#facts))), disabledWebhooks }
   }
 
   async #configure(settings: WebhookSettings): Promise<void> {

@@ -297,7 +297,7 @@ test.each([
   expect(world.delivered).toHaveLength(3)
 })
 
-test('status 410 disables an endpoint and raises an alert, and a reload delivers what was queued', async () => {
+test('status 410 disables an endpoint, and a reload delivers what was queued', async () => {
   const webhooks: Endpoint[] = [
     { ...ONE, events: ['pin.replicated'] },
     { ...TWO, events: ['alert.firing', 'alert.resolved'] },
@@ -309,12 +309,12 @@ test('status 410 disables an endpoint and raises an alert, and a reload delivers
   world.failures.clear()
   world.pin('y', 'pin.replicated')
   await world.clock.advance(120_000)
-  expect(world.delivered).toEqual(['a alert.firing'])
+  expect(world.delivered).toEqual([])
   expect(world.peers.get('a')?.counts()).toMatchObject([{ isDisabled: true, queued: 2 }, { isDisabled: false }])
   expect(world.logger.lines.filter(({ text }) => text === 'a webhook endpoint is disabled')).toHaveLength(1)
   await world.peers.get('a')?.configure({ webhooks, webhook_alert_delay: 6_000 })
   await world.clock.advance(10_000)
-  expect(world.delivered.slice(1)).toEqual(['a pin.replicated', 'a pin.replicated', 'a alert.resolved'])
+  expect(world.delivered).toEqual(['a pin.replicated', 'a pin.replicated'])
 })
 
 test('a backlog is sent once, although the sender changes during the outage', async () => {

@@ -75,3 +75,21 @@ test('nothing is opened for a peer that has stopped', async () => {
   await startWebhooks(peer, { settings })
   expect(existsSync(join(folder, 'webhooks'))).toBe(false)
 })
+
+test('the option `facts` and a disabled endpoint become conditions of the peer', async () => {
+  const { receiver, settings, start } = await setUp()
+  const peer = await start()
+  const facts = {
+    ipfs: async () => ({ error: undefined, storage: { freeBytes: 50, totalBytes: 100 } }),
+    stateDisk: async () => undefined,
+    certificates: () => [{ api: 'restapi', expiresMs: 0 }],
+  }
+  await startWebhooks(peer, { settings: { ...settings, webhook_alert_delay: 1 }, facts })
+  const expiring = { name: 'ClusterCertificateExpiring', severity: 'warning', fix: expect.stringContaining('Renew') }
+  await expect.poll(() => receiver.events).toMatchObject([{ type: 'alert.firing', data: expiring }])
+  receiver.status = 410
+  await peer.cluster.pin(pinOf(cid))
+  await expect
+    .poll(async () => (await peer.cluster.overview()).conditions)
+    .toMatchObject([expiring, { name: 'ClusterWebhookDisabled' }])
+})

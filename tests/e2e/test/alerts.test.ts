@@ -63,7 +63,11 @@ it('a real Prometheus alerts on real faults, up to the death of all peers', NEED
   c.start()
   await Promise.all(cluster.peers.map((peer) => peer.ready()))
   await expectAlerts('BackupFailing peer0', 'BackupTooOld peer0', 'CertificateExpiring peer0', 'IpfsDown peer2')
-  expect((await a.service(['doctor'])).stdout).toMatch(/^WARN {2}backup: the last backup failed: .*backups/m)
+  expect((await a.service(['doctor'])).stdout).toMatch(/^WARN {2}backup: The last backup on peer0 failed: .*backups/m)
+  const { issues } = JSON.parse((await b.ctl('health', '--json')).stdout)
+  expect(issues).toMatchObject(
+    ['IpfsDown', 'BackupFailing', 'BackupTooOld', 'CertificateExpiring'].map((name) => ({ name: `Cluster${name}` })),
+  )
 
   const complaints = promtool(['check', 'metrics'], await scrape()).output.split('\n')
   expect(complaints.filter((line) => line !== '' && !RELEASED.test(line))).toEqual([])

@@ -200,8 +200,8 @@ describe("the dashboard's cluster views", NEEDS_CHROMIUM, () => {
     })
   })
 
-  it('shows alerts and recent changes on the first screen, before the charts', async () => {
-    expect((await headings()).slice(0, 4)).toEqual(['Peers', 'Alerts', 'Recent changes', 'Free space over time'])
+  it('shows events and recent changes on the first screen, before the charts', async () => {
+    expect((await headings()).slice(0, 4)).toEqual(['Peers', 'Peer events', 'Recent changes', 'Free space over time'])
     expect((await page.getByRole('heading', { name: 'Recent changes' }).boundingBox())?.y).toBeLessThan(800)
   })
 

@@ -290,9 +290,10 @@ describe('the dashboard', NEEDS_CHROMIUM, () => {
   })
 
   it('links from the pin errors to a pin that is being retried', async () => {
+    const failing = { name: 'ClusterPinsFail', severity: 'warning', summary: '1 replica failed to pin', fix: 'Wait.' }
     await page.route('**/overview', async (route) => {
-      const body = (await (await api('/overview')).text()).replace('"failed":0', '"failed":1')
-      await route.fulfill({ body, contentType: 'application/json' })
+      const overview = (await (await api('/overview')).json()) as object
+      await route.fulfill({ json: { ...overview, conditions: [failing] } })
     })
     await open('')
     await page.getByRole('link', { name: 'Show: 1 replica failed to pin' }).click()
@@ -306,7 +307,7 @@ describe('the dashboard', NEEDS_CHROMIUM, () => {
   it('does not report a healthy cluster before replicas are counted', async () => {
     await page.route('**/overview', async (route) => {
       const { replicas: _, ...uncounted } = (await (await api('/overview')).json()) as Record<string, unknown>
-      await route.fulfill({ json: uncounted })
+      await route.fulfill({ json: { ...uncounted, conditions: [] } })
     })
     await open('')
     await see('Counting replicas…')

@@ -1,5 +1,5 @@
 import { Args, Flags } from '@cluster/cli'
-import { usageCsv } from '@cluster/dashboard/usage-csv'
+import { usageCsv } from '@cluster/interface/csv'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { requiredArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'

@@ -1,5 +1,3 @@
-import { errorText, type PeerInfo } from '@cluster/interface'
-import { type RestClient, RestError } from '@cluster/rest-api/client'
 import type { ServiceConfig } from '../config/schema.ts'
 import { markerWarnings, openApiWarnings } from '../daemon/start-warnings.ts'
 import { requiresCredentials } from '../upgrade/accounts-marker.ts'
@@ -39,41 +37,3 @@ export function checkApiUsers({ api: { restapi, pinsvcapi, ipfsproxy } }: Servic
 }
 
 const USERS_KEY = 'api.restapi.basic_auth_credentials'
-
-interface Client extends Pick<RestClient, 'peerConfig'> {
-  peers(): AsyncIterable<Pick<PeerInfo, 'id' | 'error'>>
-}
-
-/** Whether the REST API of a peer has users. Undefined if it has no REST API, or does not show its settings. */
-async function hasUsers(client: Client, peer: string): Promise<boolean | undefined> {
-  try {
-    const users = (await client.peerConfig(peer)).find(({ key }) => key === USERS_KEY)
-    return users && users.value !== 'null'
-  } catch (err) {
-    // A peer without users withholds the settings of a peer with users.
-    if (err instanceof RestError && err.code === 'ACCESS_DENIED') return true
-    // The peer is a Go peer, or has just become unreachable.
-    if (err instanceof RestError && err.status !== 0 && err.status !== 401) return undefined
-    throw err
-  }
-}
-
-/** Asks the running peer whether only some peers have users. The others then give everyone the shared data. */
-export async function checkPeerUsers(client: Client): Promise<readonly Finding[]> {
-  const open: string[] = []
-  let isProtected = false
-  try {
-    for await (const { id, error } of client.peers()) {
-      const has = error === '' ? await hasUsers(client, id) : undefined
-      if (has === false) open.push(id)
-      isProtected ||= has === true
-    }
-  } catch (err) {
-    return [warn('users', `cannot check whether all peers have users: ${errorText(err)}`, 'check the log of this peer')]
-  }
-  if (!isProtected || open.length === 0) return []
-  const text =
-    `some peers have users, but these have none: ${open.join(', ')}. Anyone who can reach their REST API can read ` +
-    'the pinset, history, backups and content of the whole cluster, change pins and remove peers'
-  return [warn('users', text, `set ${USERS_KEY} on every peer`)]
-}

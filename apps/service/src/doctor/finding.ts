@@ -21,3 +21,6 @@ export function failed(subject: string, thrown: unknown): Finding {
 
 export const findingLine = ({ level, subject, text, fix }: Finding): string =>
   `${level}  ${subject}: ${text}${fix === undefined ? '' : `. Fix: ${fix}`}`
+
+/** Replaces control characters in a text that another peer has chosen. */
+export const printable = (text: string): string => text.replace(/\p{C}/gu, '?')

@@ -1,8 +1,8 @@
 import { modeOf } from '../config/consensus.ts'
 import type { ServiceConfig } from '../config/schema.ts'
-import { peersText } from '../status/sync-text.ts'
+import { peersText, syncText } from '../status/sync-text.ts'
 import { type Finding, pass, warn } from './finding.ts'
-import { askRunningPeer, syncFindings } from './history.ts'
+import { askRunningPeer } from './running-peer.ts'
 
 const TELL = "if this persists, tell the cluster's operator"
 const SYNC_FIXES = { waiting: `see the checks \`peer\` and \`cluster_name\` below; ${TELL}`, syncing: `wait; ${TELL}` }
@@ -21,9 +21,13 @@ export async function checkFollower(
   }
   const answer = await askRunningPeer(config, self, 'sync')
   if (!('status' in answer)) return [answer]
-  const absent = answer.status.sync?.absentPeers ?? []
+  const { sync } = answer.status
+  if (sync === undefined) return []
+  const { state, absentPeers: absent = [] } = sync
   return [
-    ...syncFindings(answer.status, SYNC_FIXES),
+    state === 'synced'
+      ? pass('sync', syncText(sync))
+      : warn('sync', `${syncText(sync)}; until then it unpins nothing`, SYNC_FIXES[state]),
     ...(absent.length > 0
       ? [warn('trusted peers', `absent: ${peersText(absent)}`, `check your network; ${TELL}`)]
       : []),

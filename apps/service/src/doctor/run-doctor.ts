@@ -3,6 +3,7 @@ import { systemClock } from '@cluster/runtime'
 import { holderOfFolder } from '@cluster/runtime/lock'
 import type { Session } from '../commands/base-command.ts'
 import { modeOf } from '../config/consensus.ts'
+import type { ServiceConfig } from '../config/schema.ts'
 import { addressWarnings, containerWarnings, runtimeEnvironmentOf } from '../daemon/start-warnings.ts'
 import { EXIT, type ExitCode } from '../exit-codes.ts'
 import { sessionFor } from '../follow/session.ts'
@@ -26,9 +27,9 @@ import {
 } from './files.ts'
 import { type Finding, findingLine, warn } from './finding.ts'
 import { checkFollower, neededAddresses } from './follower.ts'
-import { checkRunningPeer, runningStatusOf } from './history.ts'
 import { addressFindings, checkPorts } from './network.ts'
 import { checkQuorum } from './quorum.ts'
+import { checkRunningPeer, runningStatusOf } from './running-peer.ts'
 import { checkStateDisk } from './state-disk.ts'
 
 /**
@@ -74,10 +75,9 @@ async function* checklist(session: Session): AsyncGenerator<Finding> {
   yield* checkApiAccess(config)
   const state = await checkState(folder, loaded.value, identity.value?.id)
   yield* state.findings
-  yield await checkStateDisk(config)
   const self = identity.value?.id
   if (state.value !== undefined && isFollower) yield* await checkFollower(config, self, pid !== undefined)
-  else if (state.value !== undefined && pid !== undefined) yield* await checkRunningPeer(config, self, env)
+  yield* await checkHealth(session, config, self, state.value !== undefined && pid !== undefined && !isFollower)
   const newPeer = state.value === false ? identity.value : undefined
   yield* checkPeerset(loaded.value, newPeer)
   const known = await checkPeerstore(folder, loaded.value, self)
@@ -98,7 +98,18 @@ async function* checklist(session: Session): AsyncGenerator<Finding> {
     const cluster = state.value ? await mode.folder.clusterId().catch(() => undefined) : undefined
     yield* checkQuorum(config, { id: identity.value.id, isMember: state.value, cluster, status }, dials)
   }
-  yield* await checkBackups(config, folder, systemClock)
   yield* await checkIpfs(config, silent, isFollower ? FOLLOWER_IPFS_FIX : IPFS_UNREACHABLE_FIX)
   for (const { text, fix } of containerWarnings(config, environment)) yield warn('container', text, fix)
+}
+
+/** A running peer judges its own state disk and backups. They are read here only if it gives no verdict. */
+async function checkHealth(
+  { folder, env }: Session,
+  config: ServiceConfig,
+  self: string | undefined,
+  asksPeer: boolean,
+): Promise<readonly Finding[]> {
+  const { findings = [], isComplete = false } = asksPeer ? await checkRunningPeer(config, self, env) : {}
+  if (isComplete) return findings
+  return [...findings, await checkStateDisk(config), ...(await checkBackups(config, folder, systemClock))]
 }

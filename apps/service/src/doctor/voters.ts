@@ -2,14 +2,10 @@ import { DEFAULT_MAX_VOTERS } from '@cluster/core'
 import type { PeerStatus } from '@cluster/interface'
 import { type Finding, pass, warn } from './finding.ts'
 
-/** The fewest voters that tolerate a failure. */
-const FEWEST_TOLERANT = 3
-
 /** Reports this peer's role and the failure tolerance, and settings that are not in effect. */
 export function voterFindings(
   { role, quorum }: PeerStatus,
   settings: { readonly max_voters?: number | undefined; readonly never_vote: boolean },
-  members: number,
 ): readonly Finding[] {
   if (quorum === undefined || role === 'outsider') return []
   const { voters, down, failureTolerance, maxVoters = 0 } = quorum
@@ -17,7 +13,7 @@ export function voterFindings(
   const text =
     `this peer is a ${isVoter ? 'voter' : 'non-voter'}; ${voters.length - down.length} of ${voters.length} voters are up; ` +
     `failure tolerance: ${failureTolerance}; max_voters: ${maxVoters || 'no limit'}`
-  const found = [down.length === 0 ? pass('voters', text) : warn('voters', text, `start ${down.join(', ')}`)]
+  const found = [pass('voters', text)]
   const add = (problem: string, fix: string) =>
     found.push(warn('voters', problem, `${fix} (docs/operations/voters.md)`))
   if (settings.max_voters !== undefined && settings.max_voters !== maxVoters)
@@ -29,11 +25,6 @@ export function voterFindings(
     add(
       `all ${voters.length} voters count towards the quorum`,
       `set consensus.raft.max_voters to ${DEFAULT_MAX_VOTERS} on one peer, and restart it`,
-    )
-  if (voters.length < FEWEST_TOLERANT && members >= FEWEST_TOLERANT)
-    add(
-      `only ${voters.length} of ${members} peers vote, so the failure of one voter stops all writes`,
-      `run at least ${FEWEST_TOLERANT} peers without never_vote, and set max_voters to ${FEWEST_TOLERANT} or more`,
     )
   if (settings.never_vote && isVoter)
     add(

@@ -1,9 +1,12 @@
 import { PeerFacts } from '@cluster/core'
 import type { Clock } from '@cluster/interface'
+import type { PeerHealthFacts } from '@cluster/interface/health'
+import { within } from '@cluster/runtime'
 import { type BackupStatus, backupStatus } from '../backup/scheduled.ts'
 import { backupSettingsOf } from '../backup/section.ts'
 import { modeOf } from '../config/consensus.ts'
 import type { ServiceConfig } from '../config/schema.ts'
+import { sharedSettingDigests } from '../config/shared-settings.ts'
 import type { Ipfs } from '../peer/ipfs.ts'
 
 export interface CertificateFacts {
@@ -16,17 +19,20 @@ export interface FactsDeps {
   readonly ipfs: Pick<Ipfs, 'connector' | 'freeBytes'>
   readonly apis: { readonly certificates: readonly CertificateFacts[] }
   /** Returns the current configuration. */
-  readonly config: () => Pick<ServiceConfig, 'cluster' | 'consensus'>
+  readonly config: () => ServiceConfig
   readonly configFolder: string
   readonly clock: Clock
 }
 
-/** How long a reader waits for the disk of the backups. */
-const WAIT_MS = 3_000
+/** How long a reader waits for the disk of the backups. The overview waits for all facts for a second. */
+const WAIT_MS = 900
+/** When a read of that disk is given up. Each read that hangs occupies a thread, so they must not pile up. */
+const READ_TIMEOUT_MS = 86_400_000
 
 /** Adds what only the daemon knows about its peer. */
 export class DaemonFacts extends PeerFacts {
   readonly #deps: FactsDeps
+  #reading: Promise<BackupStatus> | undefined
 
   constructor(deps: FactsDeps) {
     const { ipfs, config, clock } = deps
@@ -38,7 +44,21 @@ export class DaemonFacts extends PeerFacts {
   async backup(): Promise<BackupStatus | undefined> {
     const { config, configFolder, clock } = this.#deps
     const settings = backupSettingsOf(config().cluster)
-    return settings.intervalMs === 0 ? undefined : backupStatus({ settings, configFolder, clock }, WAIT_MS)
+    const { intervalMs, folder } = settings
+    if (intervalMs === 0) return undefined
+    this.#reading ??= backupStatus({ settings, configFolder, clock }, READ_TIMEOUT_MS).finally(() => {
+      this.#reading = undefined
+    })
+    const hung = { intervalMs, lastSuccessMs: undefined, error: `${folder} does not respond` }
+    return within(clock, WAIT_MS, {}, async () => this.#reading).catch(() => hung)
+  }
+
+  async health(): Promise<Partial<PeerHealthFacts>> {
+    return {
+      backup: await this.backup(),
+      certificates: this.certificates().map(({ api, expiresMs }) => ({ api, expiresMs })),
+      settings: sharedSettingDigests(this.#deps.config()),
+    }
   }
 
   /** The TLS certificates that the APIs serve now, which may be older than the files. */

@@ -7,6 +7,7 @@ import type { WebhookCounts } from '@cluster/webhooks'
 import { Counter, collectDefaultMetrics, Histogram, Registry } from 'prom-client'
 import { registerAccountGauges } from './account-gauges.ts'
 import { registerAlertGauges } from './alert-gauges.ts'
+import { registerConditionGauge } from './condition-gauge.ts'
 import { countedIpfs, type IpfsCounts } from './counted-ipfs.ts'
 import { registerFactGauges } from './fact-gauges.ts'
 import type { DaemonFacts } from './facts.ts'
@@ -81,6 +82,7 @@ export class PeerMetrics {
     registerFactGauges(this.#registry, facts, this.#deps)
     registerPinGauges(this.#registry, { ...this.#deps, state: session.pinset, cluster })
     registerAccountGauges(this.#registry, cluster, this.#deps)
+    registerConditionGauge(this.#registry, cluster, this.#deps)
     registerMemberGauges(this.#registry, cluster)
     registerAlertGauges(this.#registry, cluster, host.peerId.toString())
     registerScrubMetrics(this.#registry, cluster, this.#deps)

@@ -64,6 +64,7 @@ import type {
   VerifyOptions,
 } from '@cluster/interface'
 import { pinOf } from '@cluster/interface'
+import type { Evaluation } from '@cluster/interface/health'
 import type { LocalOption } from '../rpc/remote-peers.ts'
 import type { LiveSettings } from '../settings/cluster.ts'
 import type { Services } from './services.ts'
@@ -392,6 +393,11 @@ export class Cluster implements ClusterApi, Startable {
 
   overview(options?: AbortOptions): Promise<ClusterOverview> {
     return this.#services.status.overview(options)
+  }
+
+  /** The health conditions of the cluster and of this peer. Unlike `overview`, it is cheap enough for every peer to poll. */
+  conditions(options?: AbortOptions): Promise<Evaluation> {
+    return this.#services.status.conditions(options)
   }
 
   /** The peers whose ping has expired. Unlike `overview`, this calls none of them. */

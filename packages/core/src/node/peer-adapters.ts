@@ -9,6 +9,7 @@ import type {
   Startable,
   Tracing,
 } from '@cluster/interface'
+import type { PeerHealthFacts } from '@cluster/interface/health'
 import type { AdoptionStore } from '../adoption/store.ts'
 import type { SizeStore } from '../capacity/size-store.ts'
 import type { StateDisk } from '../capacity/state-disk.ts'
@@ -94,6 +95,8 @@ export interface PeerAdapters extends RaftAdapters {
   freeBytes?: DiskInformerDeps['freeBytes']
   /** `createPeer` watches the disk of the data directory by default. */
   stateDisk?: StateDisk | undefined
+  /** Adds what only the program knows, such as its backups and certificates, to the facts that health conditions test. */
+  healthFacts?: () => Promise<Partial<PeerHealthFacts>>
 }
 
 export interface PeerSettings extends ConsensusSettings {

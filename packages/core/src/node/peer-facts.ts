@@ -27,7 +27,7 @@ const MEASURE_TIMEOUT_MS = 120_000
 const REUSE_FACTOR = 20
 
 /**
- * Measures a peer's IPFS node and state disk, for Prometheus and for webhooks. The methods work while the peer is not
+ * Measures a peer's IPFS node and state disk, for Prometheus. The methods work while the peer is not
  * ready, never reject, and return within a few seconds.
  */
 export class PeerFacts {

@@ -4,7 +4,7 @@ import { metricCodec } from '@cluster/rpc'
 import { Stops, silentLogger, systemClock, systemRandom, unlessAborted } from '@cluster/runtime'
 import { CredentialPolicy } from '../accounts/index.ts'
 import { releaseBallastToOpen } from '../capacity/ballast.ts'
-import { FolderDisk } from '../capacity/state-disk.ts'
+import { FolderDisk, type StateDisk } from '../capacity/state-disk.ts'
 import { peerHandlers } from '../rpc/rpc-handlers.ts'
 import { createRemotePeers } from '../rpc/rpc-remote-peers.ts'
 import { completeRemotePeers } from '../rpc/supplied.ts'
@@ -202,6 +202,7 @@ async function open<Session extends ConsensusSession>(
     ...options,
     ...context,
     stateDisk,
+    healthFacts: () => healthFactsOf(stateDisk, options, webhooks),
     // IPFS often shares the state disk, where it would use up the space of the released ballast.
     freeBytes: async (call: AbortOptions) => (stateDisk?.shortage === undefined ? freeBytes(call) : 0n),
   }
@@ -225,6 +226,12 @@ async function open<Session extends ConsensusSession>(
     offered: { ...context, version: ports.version, folder: options.folder, facts, webhooks },
   }
 }
+
+const healthFactsOf = async (disk: StateDisk | undefined, options: PeerOptions, webhooks: WebhooksSlot) => ({
+  stateShortage: disk?.shortage,
+  ...(await options.healthFacts?.()),
+  ...(await webhooks.healthFacts()),
+})
 
 async function untilReady(peer: Peer, signal: AbortSignal): Promise<void> {
   try {

@@ -1,9 +1,11 @@
 import { ClusterError } from '@cluster/interface'
+import type { PeerHealthFacts } from '@cluster/interface/health'
 import type { LocalPeer } from '../rpc/remote-peers.ts'
 
 export interface AttachedWebhooks {
   /** Answers another peer's call of `Cluster.Webhooks`. */
   answer(question: string): string
+  healthFacts?(): Promise<Partial<PeerHealthFacts>>
   /** Stops sending. Called before the peer's components stop, which would otherwise look like a failure. */
   stop(): Promise<void>
   /** Also stops. Called after the peer's components have stopped, so that their last changes are noted. */
@@ -32,6 +34,10 @@ export class WebhooksSlot {
       ...local,
       webhooks: async (question, call) => this.#webhooks?.answer(question) ?? local.webhooks(question, call),
     }
+  }
+
+  async healthFacts(): Promise<Partial<PeerHealthFacts> | undefined> {
+    return this.#webhooks?.healthFacts?.()
   }
 
   async stop(): Promise<void> {

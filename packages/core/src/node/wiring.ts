@@ -442,6 +442,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     ipfs,
     remote,
     host,
+    healthFacts: ports.healthFacts,
     slowPeers: new SlowPeers(clock),
     failureLog,
     clock,

@@ -13,7 +13,7 @@ import type {
 import { assertWritable } from '../common/consensus.ts'
 import { logPeerRequest } from '../common/log-lines.ts'
 import { WHOLE_CLUSTER } from '../peers/index.ts'
-import { allocatePin, bestCandidates, withPlacement } from './allocation.ts'
+import { allocateNow, allocatePin, bestCandidates, withPlacement } from './allocation.ts'
 import type { PlacementDeps } from './deps.ts'
 import { drainPeer } from './drain.ts'
 import { keptOnlyBy } from './kept-content.ts'
@@ -48,6 +48,11 @@ export class Placement {
     options: { size?: number | undefined } & AbortOptions,
   ): Promise<readonly PeerId[]> {
     return allocatePin(this.#deps, pin, current, options)
+  }
+
+  /** Chooses the peers for a new pin from the metrics that are already known. Throws NOT_ENOUGH_PEERS. */
+  allocateNow(pin: Pin): readonly PeerId[] {
+    return allocateNow(this.#deps, pin, [])
   }
 
   /** Records in a user's pin that its named peers take precedence over its spread. */

@@ -1,13 +1,16 @@
-import { PEER_ROLES, type PeerOverview, SYNC_STATES } from '@cluster/interface'
+import { PEER_ROLES, SYNC_STATES } from '@cluster/interface'
+import type { PeerHealthFacts } from '@cluster/interface/health'
 import * as z from 'zod'
 import { orNone } from './or-none.ts'
 
 /** The overview that a peer reports about itself. It omits the peer's ID, which is known from the connection. */
-export type ReportedOverview = Omit<PeerOverview, 'peer' | 'error'>
+export type ReportedOverview = Omit<PeerHealthFacts, 'peer' | 'error'>
 
 export const OVERVIEW_ALERTS_MAX = 100
 
 const count = z.int().nonnegative()
+/** Unix milliseconds that a `Date` can hold. */
+const time = z.number().min(-8e15).max(8e15)
 const large = orNone(
   z
     .string()
@@ -21,6 +24,7 @@ const quorum = z
     down: z.array(z.string()),
     failureTolerance: count,
     maxVoters: count.optional(),
+    neededRelays: z.array(z.string()).exactOptional(),
   })
   .transform(({ maxVoters, ...rest }) => ({ ...rest, ...(maxVoters !== undefined && { maxVoters }) }))
 
@@ -80,13 +84,19 @@ const overview = z.object({
   version: z.string(),
   status,
   ipfsError: z.string(),
-  work: z.object({ queued: count, pinning: count, failed: count, unpinning: count, oldest: large }),
+  work: orNone(z.object({ queued: count, pinning: count, failed: count, unpinning: count, oldest: large })),
   usedBytes: large,
   freeBytes: large,
   /** Restricted to HTTP(S), because the dashboard renders these as links. */
   dashboards: z.array(z.string().regex(/^https?:\/\//)).max(100),
   scrub: scrub.exactOptional(),
   alerts: z.array(alert).max(OVERVIEW_ALERTS_MAX).exactOptional(),
+  backup: z.object({ intervalMs: z.number(), lastSuccessMs: time.optional(), error: z.string().optional() }).optional(),
+  certificates: z.array(z.object({ api: z.string(), expiresMs: time })).optional(),
+  disabledWebhooks: z.array(z.string()).optional(),
+  settings: z.record(z.string(), z.string()).optional(),
+  stateShortage: z.string().optional(),
+  isLagging: z.boolean().optional(),
 })
 
 /** Encodes bigints as strings. */

@@ -1,135 +1,110 @@
 import {
   type AbortOptions,
   type Alert,
-  type Clock,
   type ClusterOverview,
   errorText,
-  type IpfsConnector,
   isClusterError,
   type Monitor,
   type PeerId,
   type PeerOverview,
   type PeerSet,
   type PeerState,
-  type PeerWork,
-  type ScrubStatus,
+  type PeerStatus,
   type StateReader,
 } from '@cluster/interface'
-import { callAll, within } from '@cluster/runtime'
+import { CONDITIONS, type Evaluation, emptyOverview, evaluate, type PeerHealthFacts } from '@cluster/interface/health'
+import { callAll } from '@cluster/runtime'
 import type { Capacity } from '../capacity/capacity.ts'
-import { defaultReserve, measureSpace, min, type Space } from '../capacity/space.ts'
+import { defaultReserve, min } from '../capacity/space.ts'
 import { usableBytesOf } from '../capacity/usable.ts'
 import { Cached } from '../common/cached.ts'
-import type { AdminStates, HostInfo } from '../peers/index.ts'
-import { type OwnIdentity, type PeerNames, peerStateOf } from '../peers/index.ts'
-import { OVERVIEW_ALERTS_MAX } from '../rpc/peer-overview.ts'
+import type { ConsensusPolicy } from '../common/consensus-policy.ts'
+import { type AdminStates, peerStateOf } from '../peers/index.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ClusterSettings } from '../settings/cluster.ts'
-import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
+import { AllocationCheck, type AllocationCheckDeps } from './allocation-check.ts'
+import { OwnOverview, type OwnOverviewDeps } from './own-overview.ts'
 
-export interface OverviewDeps {
-  readonly self: PeerId
-  readonly version: string
-  readonly settings: Pick<ClusterSettings, 'replicationFactorMin' | 'replicationFactorMax'>
-  readonly identity: OwnIdentity
-  readonly peerNames: Pick<PeerNames, 'nameOf'>
+export interface OverviewDeps extends OwnOverviewDeps, AllocationCheckDeps {
+  readonly settings: Pick<ClusterSettings, 'replicationFactorMin' | 'replicationFactorMax' | 'monitorPingIntervalMs'>
+  readonly policy: Pick<ConsensusPolicy, 'sync' | 'mayWrite' | 'distrusts'>
   readonly state: Pick<StateReader, 'count'>
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly adminStates: Pick<AdminStates, 'has' | 'list'>
-  readonly tracker: Pick<ControlledTracker, 'work'>
   readonly remote: Pick<RemotePeers, 'overview' | 'id'>
-  readonly ipfs: IpfsConnector
   readonly monitor: Pick<Monitor, 'latest' | 'latestOf'> & { absent(): readonly PeerId[] }
   readonly capacity: Pick<Capacity, 'own' | 'isFull' | 'members'>
-  readonly host: Pick<HostInfo, 'dashboards'>
-  readonly scrubber: { readonly status: ScrubStatus | undefined; readonly alerts: readonly Alert[] }
-  readonly clock: Clock
 }
+
+type Reports = ReadonlyMap<PeerId, PeerHealthFacts>
 
 /** Per-peer timeout. An overview must be fast even if a peer hangs. */
 const OVERVIEW_TIMEOUT_MS = 1_500
-/** Timeout for a peer's IPFS node. */
-const IPFS_TIMEOUT_MS = 1_000
-/** Cache TTL for disk usage: measuring a large repository can take seconds of disk I/O. */
-const SPACE_TTL_MS = 60_000
-const WORK_TTL_MS = 1_000
+/** For its notifications, a peer compares its settings with this many of the peers whose IDs follow its own. */
+const NEIGHBOURS = 2
+const NO_RESPONSE = 'it did not respond to this peer'
 
-/** Summarizes the state of the cluster without reading individual pins. */
+/** Gathers the facts of the cluster without reading individual pins, and evaluates the health conditions on them. */
 export class Overview {
   readonly #deps: OverviewDeps
-  readonly #work: Cached<PeerWork>
-  readonly #space: Cached<Space>
-  readonly #alerts: () => readonly Alert[]
+  readonly #own: OwnOverview
+  readonly #allocation: AllocationCheck
+  readonly #neighbours: Cached<Reports>
 
   constructor(deps: OverviewDeps, alerts: () => readonly Alert[]) {
-    const { tracker, ipfs, clock } = deps
     this.#deps = deps
-    this.#alerts = alerts
-    this.#work = new Cached(clock, WORK_TTL_MS, () => tracker.work())
-    this.#space = new Cached(clock, SPACE_TTL_MS, () => measureSpace({ ipfs }, undefined, {}))
+    this.#own = new OwnOverview(deps, alerts)
+    this.#allocation = new AllocationCheck(deps)
+    this.#neighbours = new Cached(deps.clock, deps.settings.monitorPingIntervalMs, () => this.#askNeighbours())
   }
 
   /** The overview of this peer. */
-  async here(status: PeerOverview['status'], options: AbortOptions = {}): Promise<PeerOverview> {
-    const { self, version, identity, clock, capacity, host, scrubber } = this.#deps
-    const withTimeout = <T>(call: () => Promise<T>) => within(clock, IPFS_TIMEOUT_MS, options, call)
-    const [ipfsError, measured, work] = await Promise.all([
-      withTimeout(() => identity.ipfsIdentity()).then(({ error }) => error, errorText),
-      // Prefer the disk informer's measurement, which accounts for free disk space and decides whether the peer is
-      // full. That measurement does not exist if the informer's metric is `reposize`.
-      capacity.own.space ?? withTimeout(() => this.#space.get()).catch(() => undefined),
-      this.#work.get(),
+  here(status: PeerStatus, options?: AbortOptions): Promise<PeerHealthFacts> {
+    return this.#own.measure(status, options)
+  }
+
+  /** Calls all members. */
+  async all(status: PeerStatus, options: AbortOptions = {}): Promise<ClusterOverview> {
+    const { self, peerSet, settings, clock, state } = this.#deps
+    const call = (peer: PeerId, to: AbortOptions) => (peer === self ? this.here(status, to) : this.#ask(peer, to))
+    const members = [...peerSet.storagePeers()].sort()
+    const [reports, allocationError] = await Promise.all([
+      this.#gather([...new Set([...members, self])], call, options),
+      this.#allocationError(status),
     ])
-    options.signal?.throwIfAborted()
-    // If IPFS is unreachable, omit the disk usage; `ipfsError` has the reason.
-    const space = ipfsError === '' ? measured : undefined
-    const scrub = scrubber.status
+    const facts = this.#describe(members, (peer) => reports.get(peer) ?? this.#unknown(peer, NO_RESPONSE))
+    const peers = facts.filter(({ peer }) => peer !== self || members.includes(self))
+    const isBlocked = allocationError !== undefined && settings.replicationFactorMin > 0
+    const usableBytes = isBlocked ? 0n : this.#usableBytes(peers)
+    const { replicas, scarcePins = 0 } = status
     return {
-      peer: self,
-      peername: identity.current.peername,
-      version,
-      error: '',
-      status,
-      ipfsError,
-      work,
-      usedBytes: space?.used,
-      freeBytes: space && (space.free > 0n ? space.free : 0n),
-      dashboards: host.dashboards?.() ?? [],
-      ...(scrub && { scrub }),
-      alerts: this.#alerts()
-        .slice(0, OVERVIEW_ALERTS_MAX)
-        .map(({ name, peer, value }) => ({ name, peer, value })),
+      pins: state.count,
+      ...(replicas && { replicas }),
+      scarcePins,
+      ...(usableBytes !== undefined && { usableBytes }),
+      peers: peers.map(({ settings: _, ...overview }) => overview),
+      conditions: evaluate({ peers: facts, replicas, allocationError }, clock.now()).present,
     }
   }
 
-  async all(status: PeerOverview['status'], options: AbortOptions = {}): Promise<ClusterOverview> {
-    const { self, peerSet, remote, clock, state } = this.#deps
-    const callOther = async (peer: PeerId, to: AbortOptions): Promise<PeerOverview> => {
-      try {
-        return { ...(await remote.overview(peer, to)), peer, error: '' }
-      } catch (err) {
-        return this.#identityOnly(peer, err, to)
-      }
-    }
-    const call = (peer: PeerId, to: AbortOptions) => (peer === self ? this.here(status, to) : callOther(peer, to))
-    const found = new Map<PeerId, PeerOverview>()
-    const members = [...peerSet.storagePeers()].sort()
-    for await (const reply of callAll(members, call, { clock, limitMs: OVERVIEW_TIMEOUT_MS, ...options }))
-      found.set(reply.peer, 'value' in reply ? reply.value : this.#unreachable(reply.peer, errorText(reply.error)))
-    const { adminStates } = this.#deps
-    const inMaintenance = adminStates.list().flatMap(({ peer, maintenanceUntil }) => (maintenanceUntil ? [peer] : []))
-    const absent = [...this.#absent(), ...inMaintenance]
-    const peers = [...new Set([...members, ...absent])].map((peer) => ({
-      ...(found.get(peer) ?? this.#unreachable(peer, 'it did not respond to this peer')),
-      state: peerStateOf(this.#deps, peer),
-    }))
-    const usableBytes = this.#usableBytes(peers)
+  /**
+   * The conditions that this peer notifies of: its own, and those of the cluster. Every peer may poll this, so it relies
+   * on pings instead of calling all members.
+   */
+  async conditions(status: PeerStatus, options?: AbortOptions): Promise<Evaluation> {
+    const { self, peerSet, clock } = this.#deps
+    const [own, allocationError] = await Promise.all([this.here(status, options), this.#allocationError(status)])
+    const neighbours = Object.keys(own.settings ?? {}).length > 0 ? await this.#neighbours.get() : undefined
+    const down = new Set(this.unreachablePeers())
+    const peers = this.#describe(peerSet.storagePeers(), (peer) =>
+      peer === self
+        ? own
+        : { ...this.#unknown(peer, down.has(peer) ? NO_RESPONSE : ''), settings: neighbours?.get(peer)?.settings },
+    )
+    const { present, unknown } = evaluate({ peers, replicas: status.replicas, allocationError }, clock.now())
     return {
-      pins: state.count,
-      ...(status?.replicas && { replicas: status.replicas }),
-      scarcePins: status?.scarcePins ?? 0,
-      ...(usableBytes !== undefined && { usableBytes }),
-      peers: peers.sort((a, b) => a.peername.localeCompare(b.peername, 'en', { numeric: true })),
+      present: present.filter(({ name, peer }) => peer === self || CONDITIONS[name].scope === 'cluster'),
+      unknown,
     }
   }
 
@@ -163,17 +138,59 @@ export class Overview {
     return monitor.absent().filter((peer) => !adminStates.has('drain', peer))
   }
 
-  /** Fallback for a peer that does not support the overview call: requests only its identity. */
-  async #identityOnly(peer: PeerId, err: unknown, options: AbortOptions): Promise<PeerOverview> {
-    if (!isClusterError(err, 'RPC_FAILED') && !isClusterError(err, 'RPC_NOT_AUTHORIZED')) throw err
-    const { peername, version, error, ipfs } = await this.#deps.remote.id(peer, options)
-    return { ...this.#unreachable(peer, error), peername, version, ipfsError: ipfs.error }
+  /** Lists the members, the absent peers and this one, which may not be a member yet, by name. */
+  #describe(members: readonly PeerId[], factsOf: (peer: PeerId) => PeerHealthFacts) {
+    const { self, adminStates } = this.#deps
+    const inMaintenance = adminStates.list().flatMap(({ peer, maintenanceUntil }) => (maintenanceUntil ? [peer] : []))
+    return [...new Set([...members, ...this.#absent(), ...inMaintenance, self])]
+      .map((peer) => ({ ...factsOf(peer), state: peerStateOf(this.#deps, peer) }))
+      .sort((a, b) => a.peername.localeCompare(b.peername, 'en', { numeric: true }))
   }
 
-  /** The overview of an unreachable peer. */
-  #unreachable(peer: PeerId, error: string): PeerOverview {
-    const peername = this.#deps.peerNames.nameOf(peer) ?? ''
-    const nothing = { status: undefined, work: undefined, usedBytes: undefined, freeBytes: undefined, dashboards: [] }
-    return { peer, peername, version: '', error, ipfsError: '', ...nothing }
+  async #allocationError({ ready }: PeerStatus): Promise<string | undefined> {
+    return ready && this.#deps.policy.mayWrite ? this.#allocation.error() : undefined
+  }
+
+  #askNeighbours(): Promise<Reports> {
+    const { self, monitor, policy } = this.#deps
+    const live = monitor
+      .latest('ping')
+      .flatMap(({ peer }) => (policy.distrusts(peer) ? [] : peer))
+      .sort()
+    const ring = [...live.filter((peer) => peer > self), ...live.filter((peer) => peer < self)]
+    return this.#gather(ring.slice(0, NEIGHBOURS), (peer, to) => this.#ask(peer, to), {})
+  }
+
+  async #gather(
+    peers: readonly PeerId[],
+    call: (peer: PeerId, to: AbortOptions) => Promise<PeerHealthFacts>,
+    options: AbortOptions,
+  ): Promise<Reports> {
+    const reports = new Map<PeerId, PeerHealthFacts>()
+    for await (const reply of callAll(peers, call, {
+      clock: this.#deps.clock,
+      limitMs: OVERVIEW_TIMEOUT_MS,
+      ...options,
+    }))
+      reports.set(reply.peer, 'value' in reply ? reply.value : this.#unknown(reply.peer, errorText(reply.error)))
+    return reports
+  }
+
+  /** A peer that lacks or refuses the overview call is asked only for its identity. */
+  async #ask(peer: PeerId, options: AbortOptions): Promise<PeerHealthFacts> {
+    const { remote, policy } = this.#deps
+    try {
+      const { settings, ...reported } = await remote.overview(peer, options)
+      return { ...reported, peer, error: '', settings: policy.distrusts(peer) ? undefined : settings }
+    } catch (err) {
+      if (!isClusterError(err, 'RPC_FAILED') && !isClusterError(err, 'RPC_NOT_AUTHORIZED')) throw err
+      const { peername, version, error, ipfs } = await remote.id(peer, options)
+      return { ...emptyOverview(peer, peername), version, error, ipfsError: ipfs.error }
+    }
+  }
+
+  /** The overview of a peer that has sent none. */
+  #unknown(peer: PeerId, error: string): PeerOverview {
+    return { ...emptyOverview(peer, this.#deps.peerNames.nameOf(peer) ?? ''), error }
   }
 }

@@ -18,6 +18,7 @@ import {
   type StateAge,
   type StatusFilter,
 } from '@cluster/interface'
+import type { Evaluation } from '@cluster/interface/health'
 import type { Capacity } from '../capacity/capacity.ts'
 import type { Reads } from '../common/consensus.ts'
 import { untilKnown } from '../common/first-sync.ts'
@@ -54,7 +55,7 @@ export class StatusService {
   constructor(deps: StatusDeps) {
     this.#deps = deps
     this.health = new HealthMonitor(deps, () => deps.placement.reconciler.wake({ isUrgent: false }))
-    this.#overview = new Overview(deps, () => this.#conditions())
+    this.#overview = new Overview(deps, () => this.#lastingAlerts())
   }
 
   ofPeer(): PeerStatus {
@@ -133,6 +134,10 @@ export class StatusService {
     return this.#overview.here(this.ofPeer(), options)
   }
 
+  conditions(options?: AbortOptions): Promise<Evaluation> {
+    return this.#overview.conditions(this.ofPeer(), options)
+  }
+
   unreachablePeers(): readonly PeerId[] {
     return this.#overview.unreachablePeers()
   }
@@ -144,13 +149,13 @@ export class StatusService {
   /** All current alerts, newest first. */
   alerts(): readonly Alert[] {
     const { monitoring } = this.#deps
-    const own = this.#conditions()
+    const own = this.#lastingAlerts()
     if (own.length === 0) return monitoring.alerts()
     return [...own, ...monitoring.alerts()].sort((a, b) => Number(b.triggeredAt - a.triggeredAt))
   }
 
   /** The alerts that last as long as their cause, unlike those about expired metrics. */
-  #conditions(): readonly Alert[] {
+  #lastingAlerts(): readonly Alert[] {
     const { consensus, capacity, scrubber, adoption } = this.#deps
     return [
       ...consensus.alerts(),

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto'
 import type { AbortOptions, MultiaddrText, PeerId } from '@cluster/interface'
 import { ClusterError } from '@cluster/interface'
 import { peerFromBytes } from '@cluster/interface/forms'
+import type { PeerHealthFacts } from '@cluster/interface/health'
 import { unlessAborted } from '@cluster/runtime'
 import { MemoryLogger, SeededRandom, settle } from '@cluster/testkit'
 import type { MetricCodec, PubSubMonitor } from '../../src/monitor/monitor.ts'
@@ -85,6 +86,8 @@ export interface Peer {
 export class World extends MemoryConsensus {
   /** What a peer's host says about relays. */
   relayingOf = (_peer: PeerId): { relayed: readonly PeerId[]; isRelay: boolean } => ({ relayed: [], isRelay: false })
+  /** What replaces the facts that a peer measures about itself. */
+  readonly healthFacts = new Map<PeerId, Partial<PeerHealthFacts>>()
   readonly peers = new Map<PeerId, Peer>()
   readonly #handlers = new Map<PeerId, (data: Uint8Array, from: PeerId) => void>()
   /** How far all wall clocks have been set ahead. */
@@ -188,6 +191,7 @@ export class World extends MemoryConsensus {
       ipfs,
       pubsub: this.#pubsub(id),
       metricCodec: jsonMetrics,
+      healthFacts: async () => this.healthFacts.get(id) ?? {},
       remote: createRemotePeers(options.tap?.(this.#client(id)) ?? this.#client(id)),
       addresses: {
         addressesOf: (peer): MultiaddrText[] => [`/ip4/10.0.0.9/tcp/9096/p2p/${peer}`],

@@ -1,8 +1,17 @@
 import type { ClusterOverview } from '@cluster/interface'
-import { type Finding, findingsOf, workOf } from './findings.ts'
-import { verdictTexts as t } from './texts.ts'
+import { type Condition, type ConditionName, healthVerdictOf } from '@cluster/interface/health'
 
-/** Whether a cluster needs attention. The overview page and `ipfs-cluster-ctl health` both show it. */
+/** Something that needs attention, and what to do about it. */
+export interface Finding {
+  readonly level: 'bad' | 'warn'
+  readonly title: string
+  readonly fix: string
+  /** The route with more details. */
+  readonly path?: readonly string[]
+  readonly query?: Readonly<Record<string, string>>
+}
+
+/** Whether a cluster needs attention, as the overview page shows it. */
 export interface Verdict {
   /** That of the most severe finding. Without findings, it is `unknown` until the replicas have been counted. */
   readonly level: Finding['level'] | 'ok' | 'unknown'
@@ -13,20 +22,24 @@ export interface Verdict {
   readonly findings: readonly Finding[]
 }
 
-/** Judges the answer of `GET /overview`. `now` is in Unix milliseconds. */
+const LEVELS = { healthy: 'ok', unknown: 'unknown', warning: 'warn', critical: 'bad' } as const
+
+/** The filter that lists the pins with a condition. */
+const PIN_FILTERS: ReadonlyMap<string, string> = new Map<ConditionName, string>([
+  ['ClusterPinsUnavailable', 'unavailable'],
+  ['ClusterPinsScarce', 'under-replicated'],
+  ['ClusterPinsFail', 'error'],
+  ['ClusterPinsWait', 'waiting'],
+])
+
+/** Renders the answer of `GET /overview`, with links. `now` is in Unix milliseconds. */
 export function verdictOf(overview: ClusterOverview, now: number): Verdict {
-  const findings = findingsOf(overview, now)
-  const [worst] = findings
-  if (worst !== undefined) return { level: worst.level, title: t.attention(findings.length), detail: '', findings }
-  if (overview.replicas === undefined)
-    return { level: 'unknown', title: t.counting, detail: t.countingDetail, findings }
-  return { level: 'ok', title: t.healthy, detail: healthyText(overview), findings }
+  const { status, summary, detail, issues } = healthVerdictOf(overview, now)
+  return { level: LEVELS[status], title: summary, detail, findings: issues.map(findingOf) }
 }
 
-function healthyText(overview: ClusterOverview): string {
-  const { inProgress } = workOf(overview)
-  const online = overview.peers.filter(({ error }) => error === '').length
-  const inMaintenance = overview.peers.filter(({ state }) => state === 'maintenance').length
-  const text = inProgress > 0 ? t.busy(inProgress) : t.healthyDetail(online)
-  return inMaintenance === 0 ? text : `${text} ${t.inMaintenance(inMaintenance)}`
+function findingOf({ name, severity, summary, fix, peer }: Condition): Finding {
+  const state = PIN_FILTERS.get(name)
+  const link = state ? { path: ['pins'], query: { state } } : { path: peer ? ['peers', peer] : ['peers'] }
+  return { level: LEVELS[severity], title: summary, fix, ...link }
 }

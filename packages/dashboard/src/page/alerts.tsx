@@ -1,6 +1,6 @@
 import { type Alert, type ClusterOverview, millisOf } from '@cluster/interface'
+import { CONDITIONS } from '@cluster/interface/health'
 import { ago, peerName } from '../format.ts'
-import { findingOfAlert } from '../health/findings.ts'
 import { Empty, Panel } from './components.tsx'
 import { usePolled } from './poll.ts'
 import { server } from './server.ts'
@@ -8,30 +8,27 @@ import { texts } from './texts.ts'
 
 const t = texts.alert
 const MAX_LISTED = 8
+/** The alerts that the verdict at the top of the page already shows. */
+const OF_CONDITIONS = new Set(Object.values(CONDITIONS).map(({ alert }) => alert))
 
 /** Describes an alert, with advice based on the current state of the cluster. */
 export function alertText({ name, peer, value }: Alert, { peers }: ClusterOverview): { what: string; fix: string } {
-  const finding = findingOfAlert({ name, peer, value }, { peers })
-  if (finding !== undefined) return { what: finding.title, fix: finding.fix }
   const now = peers.find((each) => each.peer === peer)
   const displayName = peerName(peer, now?.peername ?? '')
-  if (name === 'two_histories') return { what: t.splitBrain(displayName), fix: texts.finding.splitBrainFix }
-  // Show the alert's text only up to the first comma. The rest contains a CID, which is too long to display.
-  if (name === 'too_few_copies') return { what: value.split(',')[0] ?? '', fix: texts.finding.underReplicatedFix }
-  if (name === 'pins_unavailable') return { what: value.split(',')[0] ?? '', fix: texts.finding.unavailableFix }
   if (name === 'no_space') return { what: t.noSpace(displayName), fix: value }
-  if (name === 'shared_ipfs') return { what: t.sharedIpfs(displayName), fix: value }
   if (now?.state === 'maintenance')
     return { what: name === 'ping' ? t.unreachable(displayName) : t.metric(displayName, name), fix: t.inMaintenance }
   const fix = now === undefined ? t.removed : now.error === '' ? t.isBack : texts.finding.peerUnreachableFix
   if (name === 'ping') return { what: t.unreachable(displayName), fix }
-  return { what: t.metric(displayName, name), fix: now?.ipfsError ? texts.finding.ipfsFix : fix }
+  return { what: t.metric(displayName, name), fix: now?.ipfsError ? CONDITIONS.ClusterIpfsDown.fix : fix }
 }
 
 /** An unreachable peer raises one alert for each of its metrics. This function keeps only its `ping` alert. */
 function eventsOf(alerts: readonly Alert[]): readonly Alert[] {
   const unreachable = new Set(alerts.filter(({ name }) => name === 'ping').map(({ peer }) => peer))
-  return alerts.filter(({ name, peer }) => name === 'ping' || name.includes('_') || !unreachable.has(peer))
+  return alerts.filter(
+    ({ name, peer }) => name === 'ping' || name === 'no_space' || !(OF_CONDITIONS.has(name) || unreachable.has(peer)),
+  )
 }
 
 export const Alerts = ({ overview }: { overview: ClusterOverview }) => {

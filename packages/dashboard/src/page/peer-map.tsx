@@ -1,6 +1,6 @@
 import type { ClusterOverview, ConnectGraph, PeerOverview } from '@cluster/interface'
 import { peerName } from '../format.ts'
-import { isCrdt, isOfflineForMaintenance } from '../health/findings.ts'
+import { isCrdt, isOfflineForMaintenance } from '../health/peers.ts'
 import { Badge } from './components.tsx'
 import { type Link, linksOf } from './links.ts'
 import { go, to } from './route.ts'

@@ -1,6 +1,7 @@
 import type { ClusterOverview, PeerOverview } from '@cluster/interface'
+import { isNearlyFull, quorumOf } from '@cluster/interface/health'
 import { bytes, peerName } from '../format.ts'
-import { isCrdt, isNearlyFull, isOfflineForMaintenance, quorumOf, quorumText } from '../health/findings.ts'
+import { isCrdt, isOfflineForMaintenance, quorumText } from '../health/peers.ts'
 import { Badge } from './components.tsx'
 import { to } from './route.ts'
 import { texts } from './texts.ts'

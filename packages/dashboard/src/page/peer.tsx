@@ -1,7 +1,7 @@
 import { type ClusterOverview, millisOf, type PeerInfo, type PeerOverview, PinType } from '@cluster/interface'
 import { useState } from 'preact/hooks'
 import { ago, dateTime, number, peerName } from '../format.ts'
-import { isCrdt } from '../health/findings.ts'
+import { isCrdt } from '../health/peers.ts'
 import { ActivityCharts, StorageChart } from './charts/charts.tsx'
 import { Badge, Empty, Icon, Panel } from './components.tsx'
 import { ActionButton, CopyButton, Field } from './controls.tsx'

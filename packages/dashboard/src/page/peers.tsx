@@ -1,6 +1,6 @@
 import { type ClusterOverview, isLoopback, type PeerInfo, type PeerOverview } from '@cluster/interface'
 import { useState } from 'preact/hooks'
-import { isCrdt, isOfflineForMaintenance } from '../health/findings.ts'
+import { isCrdt, isOfflineForMaintenance } from '../health/peers.ts'
 import { Empty, Icon, Panel } from './components.tsx'
 import { Command, Dialog } from './controls.tsx'
 import { Invitations, Invite } from './invitations.tsx'

@@ -1,5 +1,5 @@
 import { formatTime, pinViews, type SizedPin } from '@cluster/interface'
-import { type Cell, csvLine } from '../csv.ts'
+import { type Cell, csvLine } from '@cluster/interface/csv'
 
 const timeOf = (time: bigint | undefined): Cell => (time === undefined ? undefined : formatTime(time))
 

@@ -1,8 +1,8 @@
 /** The user-facing strings, grouped by view, except those in accounts/texts.ts. They use the same terms as ipfs-cluster-ctl and the REST API. */
 
 import { millisOf, type ScrubStatus } from '@cluster/interface'
+import { CONDITIONS } from '@cluster/interface/health'
 import { count, dateTime, number } from '../format.ts'
-import { findingTexts } from '../health/texts.ts'
 
 /** Capitalizes a message from the API and ends it with a period. */
 export const sentence = (text: string): string =>
@@ -390,17 +390,17 @@ export const texts = {
     loggedInAs: (user: string) => `Logged in as ${user}`,
   },
   finding: {
-    ...findingTexts,
+    peerUnreachableFix: CONDITIONS.ClusterPeerDown.fix,
+    underReplicated: (n: number) => `${count(n, 'pin is', 'pins are')} under-replicated`,
+    unavailable: (n: number) => `${count(n, 'pin is', 'pins are')} unavailable`,
     more: (n: number) => `${n} more`,
     show: 'Show',
   },
   alert: {
-    title: 'Alerts',
-    none: 'No alerts since this peer started.',
+    title: 'Peer events',
+    none: 'No peer has gone offline or run out of space since this one started.',
     unreachable: (name: string) => `${name} became unreachable`,
     metric: (name: string, metric: string) => `${name} stopped reporting its ${metric} metric`,
-    splitBrain: (name: string) => `The pinset of ${name} diverged from that of this peer`,
-    sharedIpfs: (name: string) => `${name} shares its IPFS node with another peer`,
     noSpace: (name: string) => `${name} had no space for a pin`,
     inMaintenance: 'The peer is in maintenance. No action needed.',
     isBack: 'The peer is back online. No action needed.',

@@ -1,6 +1,6 @@
 import type { Account } from '@cluster/interface'
+import { usageCsv } from '@cluster/interface/csv'
 import { useState } from 'preact/hooks'
-import { usageCsv } from '../../usage-csv.ts'
 import { Badge, Icon, TableHead } from '../components.tsx'
 import { attempt } from '../notices.tsx'
 import { Pending } from '../pending.tsx'

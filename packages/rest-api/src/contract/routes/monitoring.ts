@@ -19,6 +19,7 @@ import {
   SYNC_STATES,
   type SyncStatus,
 } from '@cluster/interface'
+import type { Condition } from '@cluster/interface/health'
 import { replicaHealth } from '../replica-json.ts'
 import { nothing, one, route } from '../route.ts'
 import * as s from '../schema.ts'
@@ -127,6 +128,15 @@ const peerOverview = s.named('PeerOverview', () =>
   }),
 )
 
+const condition = s.object<Condition>({
+  name: s.doc(s.string, 'a section of the runbook'),
+  severity: s.withDefault(s.oneOf(['critical', 'warning'] as const), 'warning'),
+  summary: s.string,
+  fix: s.string,
+  peer: s.optional(s.string, 'absent if the condition concerns the whole cluster'),
+  instance: s.optional(s.string),
+})
+
 const clusterOverview = s.named('Overview', () =>
   s.object<ClusterOverview>({
     pins: s.doc(s.count, 'number of pins in the pinset'),
@@ -137,6 +147,7 @@ const clusterOverview = s.named('Overview', () =>
       'new content that fits at the default replication factors; absent if the free space is unknown',
     ),
     peers: s.list(peerOverview),
+    conditions: s.optional(s.list(condition), 'what is wrong with the cluster now'),
   }),
 )
 

@@ -1,7 +1,10 @@
 import type { ClusterOverview, PeerOverview } from '@cluster/interface'
 import { expect, test } from 'vitest'
-import { findingsOf, quorumText } from '../src/health/findings.ts'
+import { quorumText } from '../src/health/peers.ts'
+import { verdictOf } from '../src/health/verdict.ts'
 
+/** These overviews have no `conditions`, like those of release 1.1. */
+const findingsOf = (overview: ClusterOverview, now: number) => verdictOf(overview, now).findings
 const NOW = Date.parse('2026-01-02T00:00:00Z')
 const peer = (name: string, changes: Partial<PeerOverview> = {}): PeerOverview => ({
   ...{ peer: `id of ${name}`, peername: name, version: '1', error: '', ipfsError: '' },
@@ -37,13 +40,13 @@ test('critical findings come before warnings', () => {
   const found = findingsOf(cluster(a, peer('b', unreachable), peer('c', unreachable)), NOW)
   expect(found[0]?.title).toBe('No leader: the cluster cannot accept writes')
   expect(found[0]?.fix).toContain('2 of 3')
-  expect(found.map(({ level }) => level)).toEqual(['bad', 'warn', 'warn', 'warn'])
+  expect(found.map(({ level }) => level)).toEqual(['bad', 'warn', 'warn', 'warn', 'warn'])
 })
 
 test('many unreachable peers are one finding, which leaves out those in maintenance', () => {
   const down = ['b', 'c', 'd', 'e'].map((name) => peer(name, unreachable))
   const excused = peer('f', { ...unreachable, state: 'maintenance' })
-  expect(titles(cluster(peer('a'), ...down, excused))).toEqual(['4 peers are unreachable'])
+  expect(titles(cluster(peer('a'), ...down, excused))).toEqual(['b is unreachable (also c, d, e)'])
 })
 
 test('without a leader, the advice counts only the voters', () => {
@@ -69,19 +72,23 @@ test('without a leader, the summary of the voters follows the latest log and pro
 
 test.each<[string, ClusterOverview]>([
   ['b is unreachable', cluster(peer('a'), peer('b', unreachable))],
-  ['IPFS on b is unreachable', cluster(peer('a'), peer('b', { ipfsError: 'refused' }))],
-  ['b has only 4 B free', cluster(peer('a'), peer('b', { usedBytes: 96n, freeBytes: 4n }))],
+  ['IPFS on b is unreachable: refused', cluster(peer('a'), peer('b', { ipfsError: 'refused' }))],
+  ['b has only 4% of its space left', cluster(peer('a'), peer('b', { usedBytes: 96n, freeBytes: 4n }))],
+  [
+    'b refuses new pins: low',
+    cluster(peer('b', { alerts: [{ name: 'state_disk_low', peer: 'id of b', value: 'low' }] })),
+  ],
   ['b is full', cluster(peer('a'), peer('b', { state: 'full', usedBytes: 96n, freeBytes: 4n }))],
   ['2 pins are under-replicated', { ...cluster(peer('a')), replicas: { underReplicated: 2, unavailable: 0 } }],
   ['3 pins are unavailable', { ...cluster(peer('a')), replicas: { underReplicated: 3, unavailable: 3 } }],
   [
-    '2 replicas failed to pin',
+    '2 replicas failed to pin on a',
     cluster(peer('a', { work: { queued: 0, pinning: 0, failed: 2, unpinning: 0, oldest: undefined } })),
   ],
   [
-    'A pin has been pending for 2 hours',
+    'A pin that is 20 hours old is pending on a',
     cluster(
-      peer('a', { work: { queued: 1, pinning: 0, failed: 0, unpinning: 0, oldest: BigInt(NOW - 7.3e6) * 1_000_000n } }),
+      peer('a', { work: { queued: 1, pinning: 0, failed: 0, unpinning: 0, oldest: BigInt(NOW - 7.3e7) * 1_000_000n } }),
     ),
   ],
 ])('%s', (title, overview) => expect(titles(overview)).toEqual([title]))
@@ -109,7 +116,7 @@ test('a crdt cluster needs no leader, and only a peer that has never been synced
     return peer(name, { status: status && { ...status, ready, role: 'peer', leader: undefined, sync } })
   }
   const peers = [crdt('a', true, 'synced'), crdt('b', true, 'syncing'), crdt('c', false, 'waiting')]
-  expect(titles(cluster(...peers))).toEqual(['c is not synced'])
+  expect(titles(cluster(...peers))).toEqual(['c is not ready', 'c is not synced'])
 })
 
 test.each([
@@ -130,8 +137,7 @@ test.each([
   ['repairs_held', 'bad', 'Repairs are on hold: too many peers are down'],
   ['moves_paused', 'warn', 'Background copying is paused'],
   ['partial_partition', 'warn', 'b has a broken link to another peer'],
-  ['ipfs_read_only', 'warn', 'IPFS on b cannot write'],
-  ['state_disk_low', 'warn', 'The state disk of b is nearly full'],
+  ['ipfs_read_only', 'bad', 'IPFS on b cannot write'],
   ['corrupt_blocks', 'warn', 'b has lost blocks'],
   ['pinset_lost', 'warn', 'Most pins of b are not in the pinset'],
   ['scrub_behind', 'warn', 'The scrub of b is behind'],
@@ -149,4 +155,14 @@ test.each([
   const survivor = peer('a', { status: status && { ...status, ...(sync && { sync }) } })
   const findings = findingsOf(cluster(survivor, peer('b'), peer('c', unreachable)), NOW)
   expect(findings).toMatchObject([{ fix: expect.stringContaining('`ipfs-cluster-ctl peers rm`') }])
+})
+
+test.each([
+  ['active', ['c is unreachable', 'If one more voter fails, writes stop']],
+  ['maintenance', []],
+] as const)('one of three voters that is down in the state %s gives %j', (state, expected) => {
+  const quorum = { voters: ['id of a', 'id of b', 'id of c'], down: ['id of c'], failureTolerance: 0 }
+  const { status } = peer('a')
+  const a = peer('a', { status: status && { ...status, quorum } })
+  expect(titles(cluster(a, peer('b'), peer('c', { ...unreachable, state })))).toEqual(expected)
 })

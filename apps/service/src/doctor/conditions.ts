@@ -1,0 +1,25 @@
+import type { Condition, ConditionName } from '@cluster/interface/health'
+import { type Finding, fail, printable, warn } from './finding.ts'
+
+/** The subjects under which release 1.1 printed these conditions. The others have the subject `health`. */
+const SUBJECTS: ReadonlyMap<string, string> = new Map<ConditionName, string>([
+  ['ClusterNoFailureTolerated', 'voters'],
+  ['ClusterPinsetDiverged', 'history'],
+  ['ClusterPeerNotSynced', 'sync'],
+  ['ClusterPeerNotTrusted', 'trust'],
+  ['ClusterPinsUnavailable', 'replicas'],
+  ['ClusterPinsScarce', 'replicas'],
+  ['ClusterStateDiskFull', 'state disk'],
+  ['ClusterBlocksCorrupt', 'scrub'],
+  ['ClusterScrubBehind', 'scrub'],
+  ['ClusterBackupFailing', 'backup'],
+  ['ClusterBackupTooOld', 'backup'],
+  ['ClusterCertificateExpiring', 'certificate'],
+])
+
+/** FAIL and its exit code are reserved for the local peer, so other critical conditions state their severity. */
+export function findingOf({ name, severity, summary, fix, peer }: Condition, self: string): Finding {
+  const isCritical = severity === 'critical'
+  const text = `${printable(summary)} (${name}${isCritical ? ', critical' : ''})`
+  return (isCritical && peer === self ? fail : warn)(SUBJECTS.get(name) ?? 'health', text, printable(fix))
+}

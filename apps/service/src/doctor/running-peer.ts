@@ -1,0 +1,95 @@
+import { type ClusterOverview, errorText, type PeerStatus } from '@cluster/interface'
+import { conditionsIn, emptyOverview, healthVerdictOf, withReplicaCount } from '@cluster/interface/health'
+import { systemClock } from '@cluster/runtime'
+import type { Environment } from '../config/environment.ts'
+import type { ServiceConfig } from '../config/schema.ts'
+import { clientOf, credentialsProblem } from '../status/own-client.ts'
+import { syncText } from '../status/sync-text.ts'
+import { findingOf } from './conditions.ts'
+import { type Finding, pass, warn } from './finding.ts'
+import { scrubFindings } from './scrub.ts'
+import { voterFindings } from './voters.ts'
+
+/** Queries the running peer. Returns a warning if that fails, or if another peer has the address of its API. */
+export async function askRunningPeer(
+  config: ServiceConfig,
+  self: string | undefined,
+  subject: string,
+  env: Environment = {},
+): Promise<{ readonly status: PeerStatus } | Finding> {
+  try {
+    const { client, host } = clientOf(config, { env })
+    const status = await client.ready()
+    // A starting peer may not answer this yet.
+    const info = await (status.ready ? client.id() : client.id().catch(() => undefined))
+    if (!info?.id || self === undefined || info.id === self) return { status }
+    const text = `cannot query the running peer: another peer answers at ${host}: ${info.id} instead of ${self}`
+    return warn(subject, text, 'run `doctor` with the CLUSTER_* variables that the peer has')
+  } catch (err) {
+    return warn(subject, `cannot query the running peer: ${errorText(err)}`, 'check its log')
+  }
+}
+
+/** Returns the status of the running peer, or undefined if the request fails, which `checkRunningPeer` reports. */
+export async function runningStatusOf(
+  config: ServiceConfig,
+  self: string | undefined,
+  env: Environment,
+): Promise<PeerStatus | undefined> {
+  const answer = await askRunningPeer(config, self, 'history', env)
+  return 'status' in answer ? answer.status : undefined
+}
+
+/**
+ * Shows the conditions that the running peer reports. `isComplete` is false if it reports none, for example without
+ * credentials. The findings then cover only its public status.
+ */
+export async function checkRunningPeer(
+  config: ServiceConfig,
+  self: string | undefined,
+  env: Environment,
+): Promise<{ readonly findings: readonly Finding[]; readonly isComplete: boolean }> {
+  if (config.api.restapi === undefined) return { findings: [], isComplete: false }
+  const denied = await credentialsProblem(config, env)
+  const access = denied && warn('credentials', `cannot query the running peer: ${denied.text}`, denied.fix)
+  const answer = await askRunningPeer(config, self, 'history', env)
+  if (!('status' in answer)) return { findings: [access ?? answer], isComplete: false }
+  const { status } = answer
+  const reply = access ?? (await overviewOf(config, env, status))
+  const id = self ?? ''
+  const peers = [{ ...emptyOverview(id, 'this peer'), status }]
+  const overview: ClusterOverview = 'level' in reply ? { pins: 0, scarcePins: 0, ...status, peers } : reply
+  const problems = conditionsIn(overview, systemClock.now()).map((condition) => findingOf(condition, id))
+  const { raft } = config.consensus
+  const details = [
+    ...(status.sync?.state === 'synced' ? [pass('sync', syncText(status.sync))] : []),
+    ...(raft ? voterFindings(status, raft) : []),
+    ...overview.peers.flatMap(scrubFindings),
+  ].filter(({ level, subject }) => level !== 'PASS' || !problems.some((problem) => problem.subject === subject))
+  const verdict = 'level' in reply ? [reply] : verdictFindings(reply)
+  return { findings: [...verdict, ...problems, ...details], isComplete: overview.conditions !== undefined }
+}
+
+async function overviewOf(
+  config: ServiceConfig,
+  env: Environment,
+  { ready }: PeerStatus,
+): Promise<ClusterOverview | Finding> {
+  const { client } = clientOf(config, { env })
+  try {
+    const overview = await client.overview()
+    if (!ready || overview.conditions === undefined) return overview
+    // If a new count takes too long, the periodic one stands.
+    const replicas = await client.replicaHealth().catch(() => undefined)
+    return replicas ? withReplicaCount(overview, replicas, systemClock.now()) : overview
+  } catch (err) {
+    return warn('health', `cannot query the running peer: ${errorText(err)}`, 'check its log')
+  }
+}
+
+function verdictFindings(overview: ClusterOverview): readonly Finding[] {
+  const { status, summary, detail } = healthVerdictOf(overview, systemClock.now())
+  if (status === 'healthy') return [pass('health', `${summary}. ${detail}`)]
+  if (status !== 'unknown') return []
+  return [warn('replicas', 'the running peer has not counted replicas yet', 'run doctor again in a moment')]
+}

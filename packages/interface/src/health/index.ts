@@ -1,0 +1,8 @@
+/** The table of health conditions, its evaluation, and the verdict that clients show. */
+
+export type { Condition } from '../overview.ts'
+export { CONDITIONS, type ConditionName } from './conditions.ts'
+export { CONDITION_NAMES, type Evaluation, evaluate } from './evaluate.ts'
+export { emptyOverview, type HealthFacts, isNearlyFull, lacksLeader, type PeerHealthFacts, quorumOf } from './facts.ts'
+export type { ConditionRule } from './rule.ts'
+export { conditionsIn, type HealthVerdict, healthVerdictOf, withReplicaCount } from './verdict.ts'
