@@ -63,7 +63,7 @@ const PROGRAM: Omit<Program, 'commands'> = {
     'Publish websites': ['publish', 'sites', 'denylist'],
     'Manage pins': ['pin', 'status', 'recover', 'verify'],
     'Back up and undo': ['backup', 'restore', 'history', 'undo'],
-    'Operate the cluster': ['peers', 'rebalance', 'moves', 'config', 'ipfs'],
+    'Operate the cluster': ['peers', 'rebalance', 'moves', 'config', 'ipfs', 'finalize-upgrade'],
     'Monitor the cluster': ['health', 'dashboard', 'id', 'version', 'log'],
     'Share the cluster': ['accounts', 'tokens', 'requests'],
     'Set up this program': ['context', 'plugins', 'completion', 'help'],

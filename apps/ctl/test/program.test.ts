@@ -661,6 +661,7 @@ it('commands lists all commands', async () => {
       'restore',
       'history',
       'undo',
+      'finalize-upgrade',
       ...['', ' create', ' ls', ' list', ' show', ' update', ' suspend', ' resume', ' rm', ' remove'].map(
         (word) => `accounts${word}`,
       ),

@@ -5,12 +5,15 @@ import { withTrailer } from '@cluster/runtime/backup'
 import { writeStream } from '@cluster/runtime/files'
 import { MemoryLogger } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
+import { raftOf } from '../src/config/consensus.ts'
 import { loadPeer } from '../src/daemon/load-peer.ts'
 import { rootCauseOf } from '../src/failure.ts'
 import { parseFactors } from '../src/state/restored-pins.ts'
 import { runRestore } from '../src/state/run-restore.ts'
 import { storedStateOf } from '../src/state/stored-state.ts'
+import { holdsUpgrade } from '../src/upgrade/format-marker.ts'
 import { prepareData } from '../src/upgrade/prepare-data.ts'
+import { upgradeFindings } from '../src/upgrade/run-check.ts'
 import { goldenText } from './config/golden-file.ts'
 import { temporaryFolder } from './folder.ts'
 
@@ -44,7 +47,8 @@ function stoppedPeer() {
     const lines = text.split('\n').filter((line) => line !== '')
     return lines.map((line) => JSON.parse(line)).map(({ cid, name }) => `${cid} ${name}`)
   }
-  return { folder, session, restore, peer, pins }
+  const check = async () => (await Array.fromAsync(upgradeFindings(session))).find(({ subject }) => subject === 'data')
+  return { folder, session, restore, peer, pins, check }
 }
 
 it('restores a backup on a stopped peer after printing the changes', async () => {
@@ -73,11 +77,29 @@ describe('data on disk', () => {
     expect(readFileSync(note, 'utf8')).toMatch(/^\{"format":3,/)
   })
 
+  it('from 1.0.0 waits for the command, even through a restore, whereas a new cluster has format 4', async () => {
+    const accounts = ['{"account":{"name":"alice","createdAt":1,"quota":{}}}\n']
+    const { folder, session, restore, peer, check } = stoppedPeer()
+    const holds = async () => holdsUpgrade(raftOf((await peer()).config).folder)
+    await restore([lineOf(A, 'a')])
+    expect(await holds()).toBe(false)
+    writeFileSync(join(folder, 'raft.format'), '{"format":3,"version":"1.0.0"}')
+    await prepareData(await peer(), session.logger)
+    expect(await holds()).toBe(true)
+    await restore(accounts)
+    expect(await holds()).toBe(true)
+    expect(await check()).toMatchObject({ level: 'PASS', text: expect.stringContaining('finalize-upgrade') })
+    const fresh = stoppedPeer()
+    await fresh.restore(accounts)
+    expect((await fresh.check())?.text).toMatch(/has format 4, .* as is$/)
+  })
+
   it('from an older version is upgraded after its pins are backed up', async () => {
-    const { folder, session, restore, peer } = stoppedPeer()
+    const { folder, session, restore, peer, check } = stoppedPeer()
     expect(await prepareData(await peer(), session.logger)).toBeUndefined()
     await restore([lineOf(A, 'a')])
     writeFileSync(join(folder, 'raft.format'), '')
+    expect(await check()).toMatchObject({ level: 'WARN', text: expect.stringContaining('cannot be undone') })
     const backup = await prepareData(await peer(), session.logger)
     expect(readFileSync(backup ?? '', 'utf8').split('\n')).toMatchObject([
       expect.stringContaining(`"cid":"${A}"`),

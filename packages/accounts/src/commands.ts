@@ -27,6 +27,8 @@ export const ACCOUNTS_VERSION = 2
  * peer ignores it if a leader of an earlier release appends it to the log unchecked.
  */
 export const UPGRADE_REQUEST = '{"type":"upgrade"}'
+/** Like UPGRADE_REQUEST, but by the operator's command. Once there are accounts, the leader accepts only this one. */
+export const FINALIZE_REQUEST = '{"type":"finalize"}'
 
 const SINCE_VERSION_2 = [
   /** Charges requests that were written by version 1 anew. `recounted` follows the last of them. */

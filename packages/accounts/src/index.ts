@@ -18,6 +18,7 @@ export {
   ACCOUNTS_VERSION,
   type Command,
   type CommandOf,
+  FINALIZE_REQUEST,
   type Outcome,
   parseCommand,
   type Refusal,

@@ -198,6 +198,11 @@ export interface AccountsApi {
   remove(name: string, options?: { readonly isForced?: boolean } & ChangeOptions): Promise<AccountRemoval>
   /** A suspended account keeps its pins, but its tokens are refused and its sites are not served. Idempotent. */
   setSuspended?(name: string, isSuspended: boolean, options?: ChangeOptions): Promise<Account>
+  /**
+   * Saves and verifies a backup, and then switches the cluster to the latest data format, which cannot be undone.
+   * Idempotent. Throws ACCOUNTS_UNSUPPORTED unless all members are up and support it.
+   */
+  finalizeUpgrade?(options?: AbortOptions): Promise<FinalizedUpgrade>
 
   /** The tokens of one account or of all, including expired and revoked ones. */
   tokens(account?: string, options?: AbortOptions): Promise<readonly AccessToken[]>
@@ -211,6 +216,13 @@ export interface AccountsApi {
 
   /** Searches the requests of all accounts. */
   requests(query: RequestQuery, options?: AbortOptions): Promise<RequestPage>
+}
+
+export interface FinalizedUpgrade {
+  /** False if the cluster already had the latest format. */
+  readonly hasSwitched: boolean
+  /** The backup's path on the contacted peer. Empty without a switch, or if that peer has no disk. */
+  readonly backup: string
 }
 
 export interface AccountRemoval {

@@ -18,6 +18,7 @@ export {
   type AccountRemoval,
   type AccountsApi,
   ADMIN_ACCOUNT,
+  type FinalizedUpgrade,
   NAME_MATCHES,
   type NameMatch,
   type NewAccessToken,

@@ -42,6 +42,7 @@ export function withAccounts<Api extends ClusterApi>(api: Api) {
     tokens: async () => [TOKEN],
     createToken: async () => ({ ...TOKEN, token: 'secret' }),
     revokeToken: async () => ({ ...TOKEN, revokedAt: 1_767_225_600_004 }),
+    finalizeUpgrade: async () => ({ hasSwitched: true, backup: '/data/raft.before-4.backup' }),
     setSuspended: async () => ({ ...ACCOUNT, suspendedAt: 1_767_225_600_005 }),
     tokensFor: () => ({
       list: (...args) => accounts.tokens(...args),

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import { createReadStream } from 'node:fs'
 import {
   BACKUP_FORMAT,
   BACKUP_FORMAT_WITH_ACCOUNTS,
@@ -8,6 +9,7 @@ import {
   errorText,
   Utf8Stream,
 } from '@cluster/interface'
+import { writeStream } from './files.ts'
 
 /** Maximum line length in bytes, far more than any pin needs. */
 const LINE_MAX = 16 * 1024 * 1024
@@ -140,6 +142,13 @@ export async function checkBackup(backup: AsyncIterable<Uint8Array>, file: strin
     if (done) return value
   }
 }
+
+/** Writes a backup durably, and verifies the file by reading it back. Throws DISK_FAILED, BACKUP_DAMAGED. */
+export async function saveBackup(backup: AsyncIterable<string>, file: string): Promise<BackupTrailer> {
+  await writeStream(backup, file)
+  return checkBackup(createReadStream(file), file)
+}
+
 export {
   /** @deprecated Use `withTrailer`. */
   withTrailer as sealed,

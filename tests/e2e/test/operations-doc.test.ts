@@ -127,6 +127,11 @@ it('the commands in backup.md, troubleshooting.md and upgrading.md work and lose
       const held = await pinsOf(first)
       expect(acknowledged.filter((cid) => !(cid in held))).toEqual([])
     },
+    'ipfs-cluster-ctl finalize-upgrade': async (line) => {
+      expect(await ctl(line)).toContain('raft.before-4.backup')
+      for (const { setup } of peers)
+        expect(await readFile(join(setup.folder, 'raft.format'), 'utf8')).toContain('"format":4')
+    },
     'ipfs-cluster-service config show': async (line) => {
       const shown = await service(first, line)
       expect(shown).toMatch(/^cluster\.peername = "peer0" {2}\(.*service\.json\)$/m)

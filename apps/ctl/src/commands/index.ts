@@ -66,6 +66,7 @@ export const COMMANDS: Readonly<Record<string, () => Promise<Program['commands']
   restore: async () => (await import('./restore.ts')).Restore,
   history: async () => (await import('./history.ts')).History,
   undo: async () => (await import('./undo.ts')).Undo,
+  'finalize-upgrade': async () => (await import('./finalize-upgrade.ts')).FinalizeUpgrade,
   'accounts:create': async () => (await import('./accounts.ts')).AccountsCreate,
   'accounts:ls': async () => (await import('./accounts.ts')).AccountsLs,
   'accounts:list': async () => alias((await import('./accounts.ts')).AccountsLs),

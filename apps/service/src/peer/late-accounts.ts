@@ -62,6 +62,7 @@ export function lateAccounts(config: ServiceConfig, logger: Logger): LateAccount
       createToken: async (...args) => real().createToken(...args),
       revokeToken: async (...args) => real().revokeToken(...args),
       setSuspended: async (...args) => real().setSuspended(...args),
+      finalizeUpgrade: async (...args) => real().finalizeUpgrade(...args),
       tokensFor: (holder) => real().tokensFor(holder),
       recordUse: (id) => real().recordUse(id),
       requests: async (...args) => real().requests(...args),

@@ -18,7 +18,7 @@ import type { Identity } from '../identity.ts'
 import { Inviter, type InvitingPeer } from '../invitations/inviter.ts'
 import { DaemonFacts } from '../metrics/facts.ts'
 import type { LiveConfig } from '../reload/live-config.ts'
-import { ACCOUNTS_V2_FORMAT, markData } from '../upgrade/format-marker.ts'
+import { ACCOUNTS_V2_FORMAT, holdsUpgrade, markData } from '../upgrade/format-marker.ts'
 import { emptyPinsetWarning, type FormerData } from '../upgrade/former-data.ts'
 import { goStoppedAt } from '../upgrade/go-stop.ts'
 import { Apis } from './apis.ts'
@@ -149,6 +149,7 @@ async function startDaemonPeer(
     freeBytes: ipfs.freeBytes,
     requiresCredentials: early.accounts.requiresCredentials,
     onCredentialsRequired: early.requireCredentials,
+    holdsUpgrade: await holdsUpgrade(modeOf(config).folder),
     onAccountsUpgrade: () => markData(modeOf(config).folder, ACCOUNTS_V2_FORMAT),
     onRemoved: ipfs.whenUnneeded,
     tracing,

@@ -1,12 +1,13 @@
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { RaftFolder } from '@cluster/core'
+import { lastApplied, RaftFolder } from '@cluster/core'
 import { ClusterError } from '@cluster/interface'
 import { makeFolder, onDisk, writeDurably } from '@cluster/runtime/files'
 import * as z from 'zod'
 import pjson from '../../package.json' with { type: 'json' }
 import type { ConsensusMode } from '../config/consensus.ts'
+import { accountsMarkerOf } from './accounts-marker.ts'
 
 type Folder = ConsensusMode['folder']
 
@@ -19,12 +20,12 @@ export const currentFormat = (folder: Folder): number => (folder instanceof Raft
 
 /**
  * Format 3 with version 2 of the accounts. Data gets this format only when its cluster switches to that version, so that
- * a cluster without accounts, or in the middle of a rolling upgrade, can still be downgraded.
+ * it can be downgraded until then.
  */
 export const ACCOUNTS_V2_FORMAT = 4
 
 /** The content of the marker file next to the data directory. */
-const FormatMarker = z.object({ format: z.int().positive(), version: z.string() })
+const FormatMarker = z.object({ format: z.int().positive(), version: z.string(), isHeld: z.boolean().optional() })
 type FormatMarker = z.infer<typeof FormatMarker>
 
 const OLDEST: FormatMarker = { format: 1, version: 'of the first release' }
@@ -56,10 +57,23 @@ export async function rejectNewerData(folder: Folder): Promise<FormatMarker | un
   throw new ClusterError('NEWER_DATA', { folder: folder.path, ...marker, known })
 }
 
+/** Whether the data comes from a release without format 4, to which the operator may want to return. */
+export const isHeld = (marker: FormatMarker | undefined): boolean =>
+  marker !== undefined &&
+  marker.format < ACCOUNTS_V2_FORMAT &&
+  (marker.isHeld === true || marker.version === '1.0.0' || marker === OLDEST)
+
+/** Whether a stopped peer's switch to format 4 waits for the operator. A leader may ask before the pinset is open. */
+export async function holdsUpgrade(folder: Folder): Promise<boolean> {
+  const marker = await dataFormatOf(folder)
+  if (!(folder instanceof RaftFolder) || marker === undefined || marker.format >= ACCOUNTS_V2_FORMAT) return false
+  return isHeld(marker) || (existsSync(accountsMarkerOf(folder)) && (await lastApplied(folder.statePath)) > 0)
+}
+
 /** Records in the marker file that this version wrote the data. */
-export async function markData(folder: Folder, format: number = currentFormat(folder)): Promise<void> {
+export async function markData(folder: Folder, format: number = currentFormat(folder), isHeld = false): Promise<void> {
   const file = markerFile(folder)
-  const text = JSON.stringify({ format, version: pjson.version } satisfies FormatMarker)
+  const text = JSON.stringify({ format, version: pjson.version, ...(isHeld && { isHeld }) } satisfies FormatMarker)
   await onDisk(file, async () => {
     await makeFolder(dirname(file))
     await writeDurably(file, `${text}\n`)

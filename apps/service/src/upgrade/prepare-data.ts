@@ -1,13 +1,12 @@
 import { lastApplied } from '@cluster/core'
 import type { Logger } from '@cluster/interface'
 import { systemClock } from '@cluster/runtime'
-import { withTrailer } from '@cluster/runtime/backup'
-import { writeStream } from '@cluster/runtime/files'
+import { saveBackup, withTrailer } from '@cluster/runtime/backup'
 import pjson from '../../package.json' with { type: 'json' }
 import { modeOf, type RaftMode } from '../config/consensus.ts'
 import type { LoadedPeer } from '../daemon/load-peer.ts'
 import { raftLines } from '../state/raft/export.ts'
-import { currentFormat, markData, rejectNewerData } from './format-marker.ts'
+import { currentFormat, isHeld, markData, rejectNewerData } from './format-marker.ts'
 
 /**
  * If an earlier version wrote the peer's data, backs up the pinset and returns the path of the backup. Call this before
@@ -21,11 +20,9 @@ export async function prepareData(peer: LoadedPeer, logger: Logger): Promise<str
   const format = Math.max(marker?.format ?? 0, currentFormat(folder))
   if (marker?.format === format && marker.version === pjson.version) return undefined
   const isOlder = marker !== undefined && marker.format < currentFormat(folder)
-  const backup =
-    isOlder && mode.name === 'raft' && !mode.folder.hasGoData()
-      ? await backUpBeforeUpgrade(peer, mode, logger)
-      : undefined
-  await markData(folder, format)
+  const isOwnRaft = mode.name === 'raft' && !mode.folder.hasGoData()
+  const backup = isOlder && isOwnRaft ? await backUpBeforeUpgrade(peer, mode, logger) : undefined
+  await markData(folder, format, isOwnRaft && isHeld(marker))
   return backup
 }
 
@@ -33,7 +30,7 @@ async function backUpBeforeUpgrade(peer: LoadedPeer, { folder }: RaftMode, logge
   const file = `${folder.path}.before-${currentFormat(folder)}.backup`
   const time = new Date(systemClock.now()).toISOString()
   const facts = { cluster: (await folder.clusterId()) ?? null, index: await lastApplied(folder.statePath), time }
-  await writeStream(withTrailer(raftLines(folder, peer.identity.id, logger), facts), file)
+  await saveBackup(withTrailer(raftLines(folder, peer.identity.id, logger), facts), file)
   logger.child('raft').info('upgrading data written by an earlier version', { backup: file })
   return file
 }

@@ -12,7 +12,8 @@ import { checkConfig, checkState, checkTls } from '../doctor/files.ts'
 import { type Finding, fail, failed, pass, warn } from '../doctor/finding.ts'
 import { readIdentityFile } from '../identity.ts'
 import { clientOf, credentialsProblem } from '../status/own-client.ts'
-import { currentFormat, rejectNewerData } from './format-marker.ts'
+import { hasAccounts } from './accounts-marker.ts'
+import { ACCOUNTS_V2_FORMAT, currentFormat, rejectNewerData } from './format-marker.ts'
 
 /**
  * Checks whether this version can use the configuration and data, and whether the peer can safely restart now.
@@ -39,12 +40,17 @@ async function dataFinding(session: Session, loaded: LoadedConfig): Promise<Find
     if (problem !== undefined) return { ...problem, subject: 'data' }
     if (marker === undefined) return pass('data', `no data in ${folder.path}`)
     const what = `${folder.path} has format ${marker.format}, written by version ${marker.version}`
-    return pass(
-      'data',
-      marker.format >= currentFormat(folder)
-        ? `${what}: version ${pjson.version} can use it as is`
-        : `${what}: the first start of version ${pjson.version} will back up the pinset and migrate the data to format ${currentFormat(folder)}`,
-    )
+    if (marker.format < currentFormat(folder))
+      return warn(
+        'data',
+        `${what}: the first start of version ${pjson.version} will back up the pinset and migrate the data to format ${currentFormat(folder)}, which cannot be undone`,
+        'before you restart, read what a downgrade then takes: docs/reference/data-formats.md#downgrading-to-an-earlier-format',
+      )
+    const pending =
+      marker.format < ACCOUNTS_V2_FORMAT && hasAccounts(loaded.config)
+        ? `. The switch to format ${ACCOUNTS_V2_FORMAT}, which cannot be undone, waits for \`ipfs-cluster-ctl finalize-upgrade\``
+        : ''
+    return pass('data', `${what}: version ${pjson.version} can use it as is${pending}`)
   } catch (err) {
     return failed('data', err)
   }

@@ -11,13 +11,15 @@ const badInput = (why: string, cause?: unknown): ClusterError => new ClusterErro
 
 /**
  * Fills an empty state at `index` with the records of an export or a backup, and writes the same as a snapshot. Throws
- * BAD_REQUEST if the accounts among them are invalid.
+ * BAD_REQUEST if the accounts among them are invalid. With `upgradesAccounts`, accounts get the latest version even if no
+ * line needs it.
  */
 export async function importRecords(
   state: PinState,
   index: Index,
   records: AsyncIterable<Records>,
   write: (snapshot: Uint8Array) => Promise<void>,
+  { upgradesAccounts = false }: { readonly upgradesAccounts?: boolean } = {},
 ): Promise<void> {
   const iterator = records[Symbol.asyncIterator]()
   let first = await iterator.next()
@@ -33,7 +35,7 @@ export async function importRecords(
       teeToSnapshot(withoutAccounts(all(), 'the accounts must come before the pins'), write),
     )
   state.skipTo(index)
-  for await (const chunk of all()) await load(state, chunk)
+  for await (const chunk of all()) await load(state, chunk, upgradesAccounts)
   const snapshot = await state.snapshot()
   try {
     for await (const bytes of snapshot.read()) await write(bytes)
@@ -52,11 +54,13 @@ export async function* withoutAccounts(records: AsyncIterable<Records>, why: str
     })
 }
 
-async function load(state: PinState, records: Records): Promise<void> {
+async function load(state: PinState, records: Records, upgradesAccounts: boolean): Promise<void> {
   const lines = records.flatMap((record) => accountLineOf(record) ?? [])
   const commands = lines.map(commandOf)
   // Every voter imports the same lines, so the version changes at a line, however the input is split into chunks.
-  const first = commands.findIndex((command) => versionOf(command) > 1)
+  const first = commands.findIndex(
+    (command) => versionOf(command) > 1 || (upgradesAccounts && command.type === 'account'),
+  )
   if (first >= 0) commands.splice(first, 0, { type: 'version', version: ACCOUNTS_VERSION })
   const outcomes = await state.load(commands)
   const refusal = outcomes.find((outcome) => outcome.refusal)?.refusal

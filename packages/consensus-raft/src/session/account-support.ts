@@ -1,4 +1,4 @@
-import { ACCOUNTS_VERSION, type Command, Tables, UPGRADE_REQUEST } from '@cluster/accounts'
+import { ACCOUNTS_VERSION, type Command, FINALIZE_REQUEST, Tables, UPGRADE_REQUEST } from '@cluster/accounts'
 import {
   type AbortOptions,
   type Clock,
@@ -54,7 +54,13 @@ export class AccountSupport {
    * require credentials, since any of them could miss the commit. Throws ACCOUNTS_UNSUPPORTED.
    */
   async proposing<T>(commands: readonly string[], propose: Propose<T>, options: AbortOptions): Promise<T> {
-    if (commands.length === 1 && commands[0] === UPGRADE_REQUEST) return this.#upgrade(propose, options)
+    const request = commands.length === 1 ? commands[0] : undefined
+    // A follower of 1.1.0 asks whenever a client uses a feature of version 2.
+    if (request === UPGRADE_REQUEST && this.#tables.isEnabled && this.#tables.version < ACCOUNTS_VERSION)
+      throw new ClusterError('ACCOUNTS_UNSUPPORTED', {
+        why: 'this needs data format 4: upgrade all peers, and run `ipfs-cluster-ctl finalize-upgrade`',
+      })
+    if (request === UPGRADE_REQUEST || request === FINALIZE_REQUEST) return this.#upgrade(propose, options)
     if (this.#tables.isEnabled || (this.#tables.isInUse && !commands.some(createsAccount))) return propose(commands)
     this.#starting++
     try {

@@ -16,11 +16,12 @@ export const credentialsGuard =
   ) =>
   async (peer: PeerId, options: AbortOptions = {}): Promise<void> => {
     const { isEnabled, version } = new Tables(pinset.rows)
-    if (!membership.isMember(peer) || !isEnabled) return
+    if (!membership.isMember(peer)) return
     if (version > 1 && ((await remote.accountsVersion?.(peer, options)) ?? 1) < version)
       throw new ClusterError('ACCOUNTS_UNSUPPORTED', {
         why: `this cluster uses version ${version} of accounts, but ${peer} runs an earlier release`,
       })
+    if (!isEnabled) return
     try {
       await requireCredentials?.(peer, options)
     } catch (err) {

@@ -17,6 +17,7 @@ import {
   ADMIN_ACCOUNT,
   type ChangeOptions,
   ClusterError,
+  type FinalizedUpgrade,
   type NewAccessToken,
   QUOTA_NAMES,
   type Quota,
@@ -29,12 +30,12 @@ import {
 import { logAccountChange } from '../common/log-lines.ts'
 import { formatOperation, newOperation } from '../history/operation.ts'
 import type { AccountDeps } from './deps.ts'
-import { upgradeIfSupported } from './leader/upgrade.ts'
 import { RateLimiter } from './rate-limiter.ts'
 import { publicPage } from './shapes.ts'
 import { assertMayEnable } from './steps.ts'
 import type { TokenUses } from './token-uses.ts'
 import { authenticate, Tokens } from './tokens.ts'
+import type { AccountsUpgrade } from './upgrade.ts'
 
 const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
@@ -60,15 +61,17 @@ function checkLimits(limits: QuotaChange): void {
 export class Accounts implements AccountsApi {
   readonly #deps: AccountDeps
   readonly #uses: TokenUses
+  readonly #upgrade: AccountsUpgrade
   readonly #rates: RateLimiter
   readonly #listeners = new Set<() => void>()
   /** Cached, so that a request without credentials never depends on a readable store. */
   #isEnabled: boolean
 
-  constructor(deps: AccountDeps, uses: TokenUses) {
+  constructor(deps: AccountDeps, uses: TokenUses, upgrade: AccountsUpgrade) {
     const { store, consensus, clock } = deps
     this.#deps = deps
     this.#uses = uses
+    this.#upgrade = upgrade
     this.#rates = new RateLimiter(clock)
     this.#isEnabled = store.tables.isEnabled
     if (store.tables.version > 1) deps.credentials.upgraded()
@@ -144,11 +147,8 @@ export class Accounts implements AccountsApi {
     await deps.policy.catchUp(options)
     if (store.find(name) !== undefined) throw new ClusterError('ACCOUNT_EXISTS', { account: name })
     assertMayEnable(store.tables, options)
-    const isFirst = !store.tables.isEnabled
     await store.commit({ type: 'account', account: { name, createdAt: Math.round(clock.now()), quota } }, options)
     logAccountChange(deps, 'account created', { account: name, ...quota }, options)
-    // The leader would get to this within seconds, but the account's first requests may come sooner.
-    if (isFirst) await upgradeIfSupported(deps, options)
     return this.get(name, options)
   }
 
@@ -195,6 +195,10 @@ export class Accounts implements AccountsApi {
     await deps.store.commit(isSuspended ? { type: 'suspend', name, at } : { type: 'resume', name }, options)
     logAccountChange(deps, isSuspended ? 'account suspended' : 'account resumed', { account: name }, options)
     return this.get(name, options)
+  }
+
+  finalizeUpgrade(options: AbortOptions = {}): Promise<FinalizedUpgrade> {
+    return this.#upgrade.finalize(options)
   }
 
   tokensFor(holder?: AccessToken): TokenApi {

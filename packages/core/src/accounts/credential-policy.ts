@@ -20,6 +20,8 @@ export interface CredentialPolicyDeps {
   readonly requiresCredentials?: boolean | undefined
   readonly onCredentialsRequired?: (() => Promise<void>) | undefined
   readonly onAccountsUpgrade?: (() => Promise<void>) | undefined
+  readonly holdsUpgrade?: boolean | undefined
+  readonly folder?: { readonly path: string } | undefined
   readonly clock: Clock
 }
 
@@ -35,6 +37,7 @@ export class CredentialPolicy {
   readonly #confirmations = new WeakMap<object, Promise<void>>()
   #isRequired: boolean
   #isUpgraded = false
+  #isPrepared = false
   #preparation: Promise<void> | undefined
 
   constructor(deps: CredentialPolicyDeps) {
@@ -68,6 +71,18 @@ export class CredentialPolicy {
       throw err
     })
     await this.#preparation
+    this.#isPrepared = true
+  }
+
+  /** Whether only the operator's command may end downgrades of this peer. */
+  holdsUpgrade(hasAccounts: boolean): boolean {
+    return !this.#isUpgraded && !this.#isPrepared && (hasAccounts || this.#deps.holdsUpgrade === true)
+  }
+
+  /** The file for the backup that precedes the upgrade. A peer without a disk has none. */
+  get upgradeBackup(): string | undefined {
+    const { folder } = this.#deps
+    return folder && `${folder.path}.before-4.backup`
   }
 
   /** Call this once the cluster has the latest version of the accounts. */

@@ -11,13 +11,14 @@ import type { AccountRestore, AccountUndo } from '../pins/index.ts'
 import { Accounts } from './admin.ts'
 import type { AccountDeps, AccountServiceDeps } from './deps.ts'
 import { requestCleanup } from './leader/cleanup.ts'
-import { accountsUpgrade } from './leader/upgrade.ts'
+import { usageRecount } from './leader/recount.ts'
 import { RequestWatcher } from './leader/watcher.ts'
 import { withAccountOperations } from './operations.ts'
 import { ProgressReporter } from './progress.ts'
 import { accountRestore, accountUndo } from './restore.ts'
 import { AccountStore } from './store.ts'
 import { TokenUses } from './token-uses.ts'
+import { AccountsUpgrade } from './upgrade.ts'
 import { RequestFeed } from './view/events.ts'
 import { AccountRequests } from './view/requests.ts'
 import { addWithToken } from './view/token-upload.ts'
@@ -40,16 +41,17 @@ export class AccountService {
   readonly #views = new Map<string, AccountView>()
 
   constructor(given: AccountServiceDeps) {
-    const deps = { ...given, store: new AccountStore(given) }
+    const deps: AccountDeps = { ...given, store: new AccountStore(given, (...args) => upgrade.before(...args)) }
+    const upgrade = new AccountsUpgrade(deps)
     this.#deps = deps
     const uses = new TokenUses(deps)
-    this.api = new Accounts(deps, uses)
+    this.api = new Accounts(deps, uses, upgrade)
     this.progress = new ProgressReporter(deps)
     this.restore = accountRestore(deps)
     this.undo = accountUndo(deps)
     this.#feed = new RequestFeed(deps)
     this.tasks = deps.consensus.accountLog
-      ? [new RequestWatcher(deps, this.progress), requestCleanup(deps), accountsUpgrade(deps), uses.task]
+      ? [new RequestWatcher(deps, this.progress), requestCleanup(deps), usageRecount(deps), uses.task]
       : []
   }
 

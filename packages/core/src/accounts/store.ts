@@ -1,12 +1,4 @@
-import {
-  ACCOUNT_NAME,
-  type Command,
-  type Outcome,
-  type StoredAccount,
-  Tables,
-  UPGRADE_REQUEST,
-  versionOf,
-} from '@cluster/accounts'
+import { ACCOUNT_NAME, type Command, type Outcome, type StoredAccount, Tables } from '@cluster/accounts'
 import {
   type AbortOptions,
   ADMIN_ACCOUNT,
@@ -30,13 +22,17 @@ export interface AccountStoreDeps extends WritableDeps {
   readonly capacity: Pick<Capacity, 'assertStateRoom'>
 }
 
+type BeforeCommit = (commands: readonly Command[], options: AbortOptions) => Promise<void>
+
 /** Reads this peer's copy of the accounts, and commits commands. Without an account log, there are no accounts. */
 export class AccountStore {
   readonly rows: Rows
   readonly tables: Tables
   readonly #deps: AccountStoreDeps
+  readonly #beforeCommit: BeforeCommit | undefined
 
-  constructor(deps: AccountStoreDeps) {
+  constructor(deps: AccountStoreDeps, beforeCommit?: BeforeCommit) {
+    this.#beforeCommit = beforeCommit
     this.#deps = deps
     this.rows = deps.consensus.accountLog?.rows ?? NO_ROWS
     this.tables = new Tables(this.rows)
@@ -72,15 +68,6 @@ export class AccountStore {
     if (!this.tables.isInUse) await log.commit([], signal && { signal })
   }
 
-  /** Switches the cluster to the latest version of the accounts. Throws ACCOUNTS_UNSUPPORTED unless all members can. */
-  async upgrade({ signal }: AbortOptions): Promise<void> {
-    const [text = '{}'] = await this.writableLog().commit([UPGRADE_REQUEST], signal && { signal })
-    const { refusal }: Outcome = JSON.parse(text)
-    if (refusal === undefined) return
-    const why = 'this needs version 2 of accounts on all members, but the leader runs an earlier release'
-    throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why })
-  }
-
   /** Commits one command, and throws its refusal. */
   async commit(command: Command, options: AbortOptions): Promise<Outcome> {
     const [outcome = {}] = await this.commitAll([command], options)
@@ -91,8 +78,7 @@ export class AccountStore {
   async commitAll(commands: readonly Command[], { signal }: AbortOptions): Promise<readonly Outcome[]> {
     if (commands.length === 0) return []
     const log = this.writableLog()
-    const { version } = this.tables
-    if (commands.some((command) => versionOf(command) > version)) await this.upgrade(signal ? { signal } : {})
+    await this.#beforeCommit?.(commands, signal ? { signal } : {})
     if (commands.some(({ type }) => type === 'put')) this.#deps.capacity.assertStateRoom()
     const members = this.#deps.peerSet.storagePeers()
     const update: readonly Command[] =

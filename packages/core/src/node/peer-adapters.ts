@@ -89,6 +89,11 @@ export interface PeerAdapters extends RaftAdapters {
    * restart. Once it resolves, those releases must not be run on this peer's data.
    */
   onAccountsUpgrade?: () => Promise<void>
+  /**
+   * Set this if the data may have to go back to release 1.0.0. The first account then leaves its format as it is, until
+   * `accounts.finalizeUpgrade` is called. A cluster that already has accounts always waits for that call.
+   */
+  holdsUpgrade?: boolean
   /** Whether the peer refuses anonymous requests from its start, for example after `onCredentialsRequired`. */
   requiresCredentials?: boolean
   /** Free bytes on the disk that holds the blocks, if known. `createPeer` asks the connector by default. */

@@ -133,7 +133,7 @@ async function open<Session extends ConsensusSession>(
   { stops, signal }: { stops: Stops; signal: AbortSignal },
 ) {
   const { self, network, remote, settings, clock, logger } = context
-  const { ipfs, listeners, requiresCredentials, onCredentialsRequired, onAccountsUpgrade } = options
+  const { ipfs, listeners } = options
   const webhooks = new WebhooksSlot()
   stops.add(() => webhooks.close())
   const provider = consensus(context)
@@ -147,14 +147,7 @@ async function open<Session extends ConsensusSession>(
   }
   const isConnected = (peer: string) => network.connections.isConnected(peer)
   const subscribers: Subscribers = new Map()
-  const credentials = new CredentialPolicy({
-    self,
-    remote,
-    clock,
-    requiresCredentials,
-    onCredentialsRequired,
-    onAccountsUpgrade,
-  })
+  const credentials = new CredentialPolicy({ ...options, self, remote, clock, folder })
   const server = network.serve({
     handlers: peerHandlers(() => served().local, {
       handshake: provider.handshake?.bind(provider),
@@ -163,6 +156,7 @@ async function open<Session extends ConsensusSession>(
         provider.supportsAccounts && serving === undefined ? credentials.requireOf(self) : undefined,
       prepareAccountsUpgrade: () =>
         provider.supportsAccounts && serving === undefined ? credentials.prepareUpgradeOf(self) : undefined,
+      holdsUpgrade: () => credentials.holdsUpgrade(serving?.cluster.accounts.isEnabled === true),
     }),
     isTrusted: (peer) => served().session.peers.isTrusted(peer),
     beforeCall: (call) =>

@@ -12,6 +12,7 @@ export interface EarlyHandlers {
   /** Returns undefined to leave the call to the local peer. */
   readonly requireCredentials?: () => Promise<void> | undefined
   readonly prepareAccountsUpgrade?: () => Promise<void> | undefined
+  readonly holdsUpgrade?: () => boolean
 }
 
 const starting = (): never => {
@@ -21,7 +22,7 @@ const starting = (): never => {
 /** Creates the RPC handlers, which delegate to the local peer. `local` may throw while the peer is starting. */
 export function peerHandlers(
   local: () => LocalPeer,
-  { handshake = starting, deliver, requireCredentials, prepareAccountsUpgrade }: EarlyHandlers = {},
+  { handshake = starting, deliver, requireCredentials, prepareAccountsUpgrade, holdsUpgrade }: EarlyHandlers = {},
 ): Required<Handlers<PeerMethods>> {
   return {
     ...answers(peerMethods, local),
@@ -75,7 +76,8 @@ export function peerHandlers(
       if (peer.logCommands !== undefined) return peer.logCommands(commands, context)
       throw new ClusterError('CONSENSUS_UNSUPPORTED', { what: 'change accounts', capability: 'accounts' })
     },
-    'Consensus.Features': async () => ['accounts', 'accounts-v2'],
+    // A leader of 1.1.0 switches by itself as soon as all members list `accounts-v2`.
+    'Consensus.Features': async () => ['accounts', holdsUpgrade?.() ? 'accounts-v2-held' : 'accounts-v2'],
     'Consensus.Standing': async (theirs, { from }) => handshake(from, theirs),
   }
 }

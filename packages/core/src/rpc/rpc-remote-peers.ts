@@ -54,7 +54,8 @@ async function accountsVersion(client: PeerClient, peer: PeerId, options?: Abort
   const features = await client.call(peer, 'Consensus.Features', undefined, options).catch((err: unknown) => {
     if (!lacksMethod(err)) throw err
   })
-  return features?.includes('accounts-v2') ? 2 : features?.includes('accounts') ? 1 : 0
+  if (features?.includes('accounts-v2') || features?.includes('accounts-v2-held')) return 2
+  return features?.includes('accounts') ? 1 : 0
 }
 
 async function log(

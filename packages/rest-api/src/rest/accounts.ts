@@ -61,6 +61,7 @@ export function accountHandlers(api: ClusterApi) {
       }),
     suspendAccount: (request) => setSuspended(request, true),
     resumeAccount: (request) => setSuspended(request, false),
+    finalizeUpgrade: ({ signal }) => accounts().finalizeUpgrade?.({ signal }) ?? unsupported(),
   } satisfies Partial<Handlers>
 }
 

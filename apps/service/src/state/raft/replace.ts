@@ -7,7 +7,7 @@ import { FileStorage, type Index, type SnapshotMeta } from '@cluster/raft'
 import { systemClock } from '@cluster/runtime'
 import type { RaftMode } from '../../config/consensus.ts'
 import { markAccounts } from '../../upgrade/accounts-marker.ts'
-import { ACCOUNTS_V2_FORMAT, markData } from '../../upgrade/format-marker.ts'
+import { ACCOUNTS_V2_FORMAT, holdsUpgrade, markData } from '../../upgrade/format-marker.ts'
 import { cleanRaftFolder } from './clean.ts'
 
 /**
@@ -28,7 +28,9 @@ export async function replaceRaftState(
     await draft.create()
     await draft.keepOrigin({ by: 'operator' })
     const meta = snapshotOf(voters, await lastApplied(target.statePath))
-    const { hasAccounts, format } = await buildState(draft, { self, meta }, pins, logger)
+    // Several voters must build the same state, whichever release each of them runs.
+    const upgradesAccounts = voters.length === 1 && !(await holdsUpgrade(target))
+    const { hasAccounts, format } = await buildState(draft, { self, meta, upgradesAccounts }, pins, logger)
     // Written first, so that no crash leaves accounts without their marker.
     if (hasAccounts) await markAccounts(target)
     if (format !== undefined) await markData(target, format)
@@ -60,7 +62,11 @@ const snapshotOf = (voters: readonly PeerId[], replaced: Index): SnapshotMeta =>
 /** Builds the state and the initial snapshot in a single pass over the pins. */
 async function buildState(
   folder: RaftFolder,
-  { self, meta }: { readonly self: PeerId; readonly meta: SnapshotMeta },
+  {
+    self,
+    meta,
+    upgradesAccounts,
+  }: { readonly self: PeerId; readonly meta: SnapshotMeta; readonly upgradesAccounts: boolean },
   pins: AsyncIterable<readonly Uint8Array[]>,
   logger: Logger,
 ): Promise<{ readonly hasAccounts: boolean; readonly format: number | undefined }> {
@@ -72,7 +78,7 @@ async function buildState(
     let hasAccounts: boolean
     let format: number | undefined
     try {
-      await importRecords(state, meta.index, pins, (bytes) => sink.write(bytes))
+      await importRecords(state, meta.index, pins, (bytes) => sink.write(bytes), { upgradesAccounts })
       const { isEnabled, version } = new Tables(state.rows)
       hasAccounts = isEnabled
       if (version > 1) format = ACCOUNTS_V2_FORMAT

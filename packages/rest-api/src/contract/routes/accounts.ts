@@ -4,6 +4,7 @@ import {
   type AccessToken,
   type Account,
   type AccountRemoval,
+  type FinalizedUpgrade,
   millisOf,
   NAME_MATCHES,
   type NewAccessToken,
@@ -78,6 +79,13 @@ const account = s.named('Account', () =>
   }),
 )
 const accountList = s.named('AccountList', () => s.list(account))
+
+const finalizedUpgrade = s.named('FinalizedUpgrade', () =>
+  s.object<FinalizedUpgrade>({
+    hasSwitched: s.doc(s.boolean, 'false if the cluster already had the latest data format'),
+    backup: s.doc(string, 'path of the backup on the contacted peer; empty if none was made'),
+  }),
+)
 
 const accountRemoval = s.named('AccountRemoval', () =>
   s.object<AccountRemoval>({
@@ -286,6 +294,13 @@ export const ACCOUNT_ROUTES = {
   resumeAccount: route('POST /accounts/:account/resume', 'admin', 'End the suspension of an account.', one(account), {
     ...MANAGEMENT,
   }),
+  finalizeUpgrade: route(
+    'POST /upgrade/finalize',
+    'admin',
+    'Save and verify a backup, then switch the cluster to the latest data format. This cannot be undone.',
+    one(finalizedUpgrade),
+    { ...MANAGEMENT },
+  ),
   tokens: route(
     'GET /tokens',
     'any',
