@@ -145,7 +145,7 @@ export const ERRORS: ErrorTable = {
   },
   ACCOUNTS_UNSUPPORTED: {
     text: ({ why }) => why,
-    fix: 'accounts and named pins need raft, and members that all run a release that supports them. Upgrade, start or remove the peers named',
+    fix: 'accounts and named pins need raft, and members that all run a release that supports them. Upgrade, start or remove any peers named',
   },
   ACCOUNT_NOT_FOUND: {
     text: ({ account }) => `account ${JSON.stringify(account)} does not exist`,
@@ -441,15 +441,15 @@ export const ERRORS: ErrorTable = {
     text: ({ peer, hasPins }) =>
       `split brain: ${peer} lists this peer as a member of its cluster, but this peer has lost or rolled back its raft log and has been running a second cluster` +
       (hasPins
-        ? ', which has pins or accounts. To merge them: run `ipfs-cluster-service state export --file pins.json` and `ipfs-cluster-service state cleanup`, ' +
-          'start this peer, and run `ipfs-cluster-ctl pin import pins.json`'
+        ? ', which has pins or accounts. To merge them: run `ipfs-cluster-service state export --backup --file side.backup` and `ipfs-cluster-service state cleanup`, ' +
+          'start this peer, and run `ipfs-cluster-ctl restore --merge side.backup`'
         : '. If that cluster is empty, this peer gives it up at its next start'),
     fix: 'docs/operations/split-brain.md explains how to merge the two clusters',
   },
   TWO_HISTORIES: {
     text: ({ index, leader }) =>
       `split brain: the logs of this peer and of the cluster led by ${leader} diverged at entry ${index}. Both sides have acknowledged writes, so neither is discarded`,
-    fix: 'merge the pins of this peer into the cluster as described in docs/operations/split-brain.md: `state export`, `state cleanup`, join, `ipfs-cluster-ctl pin import`',
+    fix: 'merge the pins of this peer into the cluster as described in docs/operations/split-brain.md: `state export --backup`, `state cleanup`, join, `ipfs-cluster-ctl restore --merge`',
   },
   RECOVERY_REFUSED: {
     text: ({ peer, listed }) =>
@@ -491,8 +491,8 @@ export const ERRORS: ErrorTable = {
     text: ({ index, majority, file }) =>
       `the pinset of this peer has diverged: after log entry ${index} it differs from that of the majority (${majority.join(', ')}), so this peer is out of service. ` +
       `${file === undefined ? 'Its pins are not saved in a file' : `Its pins are saved in ${file}`}. To merge them: stop this peer, run ` +
-      `${file === undefined ? '`ipfs-cluster-service state export --file pins.json` and ' : ''}\`ipfs-cluster-service state cleanup\`, ` +
-      `start it with \`daemon --bootstrap\` and the address of a member, then run \`ipfs-cluster-ctl pin import ${file ?? 'pins.json'}\``,
+      `${file === undefined ? '`ipfs-cluster-service state export --backup --file side.backup` and ' : ''}\`ipfs-cluster-service state cleanup\`, ` +
+      `start it with \`daemon --bootstrap\` and the address of a member, then run \`ipfs-cluster-ctl restore --merge ${file ?? 'side.backup'}\``,
     fix: 'use another peer until the pins of this peer have been merged into the cluster; docs/operations/split-brain.md has the details',
   },
   INTERNAL: {
