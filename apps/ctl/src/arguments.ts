@@ -8,13 +8,13 @@ import {
   isPathNamespace,
   nanosOf,
   type PinMode,
-  parseGoDuration,
   parseTypedTime,
   type UnixNanos,
 } from '@cluster/interface'
 import type { SelectionOptions } from '@cluster/rest-api/client'
 import { isCid } from './cid-syntax.ts'
 import { ClientError } from './client-error.ts'
+import { durationArgument } from './duration.ts'
 
 /** Matches a string that starts with a multibase prefix. Input without such a prefix gets the same error as in Go. */
 const MULTIBASE = /^[079fFvVtTbBcChkKzZmMuU]/
@@ -163,13 +163,7 @@ export function selectionArgument(flags: SelectionFlagValues): SelectionOptions 
 /** Returns the expiry time: the current time plus the duration in `text`. Returns undefined for an empty string. */
 export function expireArgument(text: string, nowMs: number): UnixNanos | undefined {
   if (text === '') return undefined
-  const ms = parseGoDuration(text.replace(/^\d+d/, (days) => `${Number.parseInt(days, 10) * 24}h`))
-  if (ms === undefined)
-    throw new ClientError(
-      'parsing expire-in',
-      `time: invalid duration ${JSON.stringify(text)}: write it as 30m, 12h or 90d`,
-    )
-  return nanosOf(nowMs + ms)
+  return nanosOf(nowMs + durationArgument('expire-in', text))
 }
 
 interface PinFlagValues {

@@ -1,9 +1,9 @@
 import { Flags } from '@cluster/cli'
-import { parseGoDuration } from '@cluster/interface'
+import { parseDuration } from './duration.ts'
 
 const duration = Flags.custom<number>({
   parse: async (text) => {
-    const ms = parseGoDuration(text)
+    const ms = parseDuration(text)
     if (ms === undefined || ms < 0) throw new Error('parse error')
     return ms
   },

@@ -1,10 +1,11 @@
 import {
   type CidText,
-  distinctReplicas,
   type GlobalPinInfo,
-  isEverywhere,
   type Pin,
   type PinRequest,
+  type Replication,
+  replicasIn,
+  replicationOf,
   TrackerStatus,
 } from '@cluster/interface'
 import type { RestClient } from '@cluster/rest-api/client'
@@ -37,12 +38,12 @@ export interface WaitOptions {
   /** An account has a separate status for each mode. */
   mode?: Pin['mode']
   target: 'pinned' | 'unpinned'
-  /** How many peers must have the status. 0 or less means all. */
-  limit: number
+  /** How many peers must have the status, if not those that the pin requires. A negative number means all. */
+  limit?: number
+  /** The pin's minimum replication factor, for a peer that does not say whether the pin is replicated. */
+  minimum: number
   /** Milliseconds. 0 means no limit. */
   timeoutMs: number
-  /** Whether a wait for all peers leaves out those that cannot be reached. */
-  skipsUnreachable?: boolean
   /** Called after each request. */
   onProgress?: (reached: number, wanted: number) => void
 }
@@ -57,29 +58,38 @@ const FAILED: ReadonlySet<TrackerStatus> = new Set([
 ])
 
 /**
- * Waits until enough peers have the status (docs/internals/go/cli.md#waiting-for-a-status). Throws ClientError if a peer reports
- * an error, or on timeout.
+ * Waits until a pin is replicated, or unpinned. Throws ClientError if errors on its peers prevent that, or on timeout.
  */
 export const waitForStatus = (client: Status, options: WaitOptions, watch = realStopwatch): Promise<GlobalPinInfo> =>
   poll(options.timeoutMs, watch, async (signal) => {
     const info = await client.status(options.cid, { signal, mode: options.mode })
-    const { reached, wanted } = progressOf(info, options)
-    if (reached >= wanted) return info
-    options.onProgress?.(reached, wanted)
-    return undefined
+    const progress = options.target === 'pinned' ? pinProgress(info, options) : unpinProgress(info, options)
+    if (progress.confirmed < progress.required) return void options.onProgress?.(progress.confirmed, progress.required)
+    return info
   })
 
 /** Waits until a pin request is pinned. Throws ClientError if it fails, or on timeout. */
 export const waitForRequest = (
-  client: Pick<RestClient, 'request'>,
+  client: Pick<RestClient, 'request' | 'status'>,
   { id }: PinRequest,
   timeoutMs: number,
 ): Promise<PinRequest> =>
   poll(timeoutMs, realStopwatch, async (signal) => {
     const request = await client.request(id, { signal })
     if (request.status === 'failed') throw waitError('pinned', request.error ?? '')
-    return request.status === 'pinned' ? request : undefined
+    if (request.status !== 'pinned') return undefined
+    // The request is pinned, whether or not the skipped peers can be looked up.
+    const info = await client.status(request.cid, { signal }).catch(() => undefined)
+    if (info !== undefined) noteSkipped(info)
+    return request
   })
+
+/** Names the peers that a successful wait has left out. */
+export function noteSkipped(info: GlobalPinInfo): void {
+  const { unreachable } = info.replication ?? replicationOf(-1, replicasIn(info))
+  if (unreachable.length > 0)
+    process.stderr.write(`warning: did not wait for unreachable peers: ${escapeForTerminal(unreachable.join(', '))}\n`)
+}
 
 const UNDER_WAY = TrackerStatus.pinQueued | TrackerStatus.pinning | TrackerStatus.unpinQueued | TrackerStatus.unpinning
 
@@ -87,8 +97,14 @@ const UNDER_WAY = TrackerStatus.pinQueued | TrackerStatus.pinning | TrackerStatu
 export const busyPeers = ({ peerMap }: GlobalPinInfo): number =>
   [...peerMap.values()].filter(({ status }) => status & UNDER_WAY).length
 
-export const hasFailed = ({ peerMap }: GlobalPinInfo): boolean =>
-  peerMap.values().some(({ status }) => FAILED.has(status) || status === TrackerStatus.unexpectedlyUnpinned)
+/** Whether a retry has failed. A peer that is unreachable does not count if the pin is replicated without it. */
+export function hasFailed({ peerMap, replication }: GlobalPinInfo): boolean {
+  const isError = (status: TrackerStatus) =>
+    status === TrackerStatus.clusterError
+      ? replication?.status !== 'pinned'
+      : FAILED.has(status) || status === TrackerStatus.unexpectedlyUnpinned
+  return replication?.fault !== undefined || peerMap.values().some(({ status }) => isError(status))
+}
 
 /** Waits until no peer is busy with a CID, whatever the outcome. Throws ClientError on timeout. */
 export const waitForOutcome = (
@@ -131,30 +147,26 @@ const waitError = (target: WaitOptions['target'], cause: string): ClientError =>
     `error has occurred while attempting to reach status: ${target}${cause === '' ? '' : `\nCause: ${escapeForTerminal(cause)}`}`,
   )
 
-function progressOf(info: GlobalPinInfo, options: WaitOptions): { reached: number; wanted: number } {
-  const { target, limit, skipsUnreachable } = options
-  const reachable = new Map([...info.peerMap].filter(([, { status }]) => status !== TrackerStatus.clusterError))
-  const peerMap = skipsUnreachable && limit <= 0 && reachable.size > 0 ? reachable : info.peerMap
-  const statuses = [...peerMap.values()].map(({ status }) => status)
-  const failed = peerMap.values().find(({ status }) => FAILED.has(status))
-  if (failed !== undefined) throw waitError(target, failed.error)
-  const atTarget = statuses.filter((status) => status === TrackerStatus[target]).length
-  const wanted = Math.min(limit, statuses.length)
-  if (limit > 0 && target === 'unpinned') return { reached: atTarget, wanted }
-  if (limit > 0) {
-    const holders = [...peerMap].filter(([, { status }]) => status === TrackerStatus.pinned)
-    const counted = distinctReplicas(holders, ([, { ipfsPeerId }]) => ipfsPeerId)
-    const isOver = statuses.every((status) => status === TrackerStatus.pinned || status === TrackerStatus.remote)
-    const [sharer] = holders.find((holder) => !counted.includes(holder)) ?? []
-    if (isOver && counted.length < wanted && sharer !== undefined)
-      throw waitError(
-        target,
-        `only ${counted.length} of ${wanted} replicas exist: ${sharer} uses the same IPFS node as another peer. Give each peer its own node`,
-      )
-    return { reached: counted.length, wanted }
-  }
-  const remote = statuses.filter((status) => target === 'pinned' && status === TrackerStatus.remote).length
-  return { reached: atTarget + remote, wanted: statuses.length }
+type Progress = Pick<Replication, 'confirmed' | 'required'>
+
+function pinProgress(info: GlobalPinInfo, { limit, minimum }: WaitOptions): Progress {
+  // Go peers and earlier releases give no verdict. Nor does an account get one, which sees the cluster as one peer.
+  const replication =
+    (limit ? undefined : info.replication) ??
+    replicationOf(Math.min(limit || minimum, info.peerMap.size), replicasIn(info))
+  const { status, confirmed, required, fault } = replication
+  if (fault === undefined) return replication
+  if (status !== 'failed') throw waitError('pinned', `only ${confirmed} of ${required} replicas exist: ${fault}`)
+  const [only, ...others] = info.peerMap.values()
+  throw waitError('pinned', (others.length === 0 && only?.error) || fault)
+}
+
+function unpinProgress({ peerMap }: GlobalPinInfo, { limit = 0 }: WaitOptions): Progress {
+  const peers = [...peerMap.values()]
+  const failed = peers.find(({ status }) => FAILED.has(status))
+  if (failed !== undefined) throw waitError('unpinned', failed.error)
+  const confirmed = peers.filter(({ status }) => status === TrackerStatus.unpinned).length
+  return { confirmed, required: limit > 0 ? Math.min(limit, peers.length) : peers.length }
 }
 
 /**
@@ -184,7 +196,3 @@ export async function settledStatus(
     await watch.pause(SETTLE_POLL_MS)
   }
 }
-
-/** How many peers must hold a pin before it counts as pinned. */
-export const pinnedLimit = (pin: Pick<Pin, 'allocations' | 'replicationFactorMin'>): number =>
-  isEverywhere(pin) ? 0 : pin.replicationFactorMin

@@ -4,6 +4,7 @@ import {
   pinOf,
   type RepoGc,
   type RestoredPin,
+  replicationOf,
   TrackerStatus,
 } from '@cluster/interface'
 import { describe, expect, it, vi } from 'vitest'
@@ -22,7 +23,37 @@ const streamOf = <T>(...items: T[]) =>
     yield items
   }
 
+describe.each(['pin add', 'status', 'recover'])('%s --wait, while a peer is absent', (command) => {
+  it.each([
+    [['a', 'b'], 0, /did not wait for unreachable peers: garage/],
+    [['a'], 1, /only 1 of 2 replicas exist: garage: unreachable|still in error state/],
+  ])('with replicas on %j exits with %i', async (holders, code, text) => {
+    const { api, run } = await start()
+    await api.pin(pinOf(A))
+    const replicas = holders.map((name) => ({ name, state: 'pinned' as const }))
+    const replication = replicationOf(-1, [...replicas, { name: 'garage', state: 'unreachable' }])
+    const info = await api.status(A)
+    vi.spyOn(api, 'status').mockResolvedValue({ ...info, replication })
+    expect(await run(...command.split(' '), '--wait', A)).toMatchObject({ code, stderr: expect.stringMatching(text) })
+  })
+})
+
 describe('ipfs gc', () => {
+  it.each([
+    ['maintenance', 'down', 0],
+    ['maintenance', '', 1],
+    ['active', 'down', 1],
+  ] as const)('that fails on a peer in the state %s with the error "%s" exits with %i', async (state, error, code) => {
+    const { api, run } = await start()
+    const overview = await api.overview()
+    vi.spyOn(api, 'overview').mockResolvedValue({
+      ...overview,
+      peers: overview.peers.map((peer) => ({ ...peer, state, error })),
+    })
+    api.garbage = (await api.repoGc()).map((each) => (each.peer === OTHER ? { ...each, error: 'failed' } : each))
+    expect(await run('ipfs', 'gc')).toMatchObject({ code, stderr: expect.stringContaining(': two') })
+  })
+
   it.each<Partial<RepoGc>>([{ error: 'disk failed' }, { keys: [{ key: undefined, error: 'disk failed' }] }])(
     'prints all results, and fails if one peer reports %j',
     async (failure) => {

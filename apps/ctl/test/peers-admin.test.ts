@@ -35,12 +35,12 @@ it('peers maintenance sends the duration and rejects an invalid one', async () =
     adminStates: () => [{ peer: OTHER, isDrained: true, maintenanceUntil: undefined }],
   })
   const run = (...args: string[]) => runProgram(['-l', host, 'peers', ...args])
-  expect(await run('maintenance', OTHER, '--for', '1h30m')).toMatchObject({ code: 0 })
+  expect(await run('maintenance', OTHER, '--for', '1d1h30m')).toMatchObject({ code: 0 })
   expect(await run('maintenance', OTHER, '--undo')).toMatchObject({ code: 0 })
   expect(await run('maintenance', OTHER, '--for', 'soon')).toMatchObject({ code: 1 })
   expect((await run('maintenance', OTHER, '--for', '1000h')).stdout).toContain('not a duration of up to 720h')
   expect(calls).toEqual([
-    [OTHER, 5_400_000],
+    [OTHER, 91_800_000],
     [OTHER, 0],
   ])
   expect((await run('admin-state')).stdout).toBe(`${OTHER} | drained: it gets no new pins\n`)

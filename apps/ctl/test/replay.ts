@@ -63,6 +63,7 @@ const statusOf = (cid: string): GlobalPinInfo => ({
   created: 0n,
   metadata: {},
   peerMap: new Map(),
+  replication: { status: 'pinned', confirmed: 1, required: 1, isStored: true, unreachable: [] },
 })
 
 const lines = <T>(codec: Codec<T>, values: readonly T[]): string =>

@@ -101,6 +101,12 @@ describe('verify reads the replica counts of the cluster', () => {
     expect(await ctl('verify', '--local')).toMatchObject({ code: 0, stdout: OK_OUTPUT })
   })
 
+  it('but not for the pins that were added meanwhile', async () => {
+    const { api, ctl } = await clusterThatFinds({ ...INTACT, replicas: { underReplicated: 0, unavailable: 0 } })
+    Object.assign(api, { replicaHealth: async () => ({ underReplicated: 1, unavailable: 1 }) })
+    expect(await ctl('verify')).toMatchObject({ code: 0, stdout: OK_OUTPUT })
+  })
+
   it('unless the peer has none, but fails if it cannot count them', async () => {
     const { api, ctl } = await clusterThatFinds(INTACT)
     Object.assign(api, { replicaHealth: undefined })

@@ -56,7 +56,7 @@ class Script {
   }
 
   wait(options: Partial<WaitOptions> = {}) {
-    return waitForStatus(this.client, { cid: CID, target: 'pinned', limit: 0, timeoutMs: 0, ...options }, this.watch)
+    return waitForStatus(this.client, { cid: CID, target: 'pinned', minimum: -1, timeoutMs: 0, ...options }, this.watch)
   }
 }
 
@@ -64,8 +64,9 @@ describe('waiting for a status', () => {
   it.each<[string, Partial<WaitOptions>, string[], number]>([
     ['all pinned', {}, ['pinning pinning', 'pinned pinQueued', 'pinned pinned'], 3],
     ['remote counts as done', {}, ['pinned remote'], 1],
-    ['an unreachable peer left out', { skipsUnreachable: true }, ['pinning clusterError', 'pinned clusterError'], 2],
-    ['no peer at all', {}, [''], 1],
+    ['an unreachable peer left out', {}, ['pinned pinning clusterError', 'pinned pinned clusterError'], 2],
+    ['the minimum, although a peer fails', { minimum: 2 }, ['pinned pinning pinError', 'pinned pinned pinError'], 2],
+    ['a replica, and not without any peer', {}, ['', 'pinned'], 2],
     ['as many as asked for', { limit: 2 }, ['pinned pinning pinning', 'pinned pinned pinning'], 2],
     ['remote does not count against a limit', { limit: 2 }, ['pinned remote', 'pinned pinned'], 2],
     ['a limit above the peer count means all', { limit: 5 }, ['pinned pinning', 'pinned pinned'], 2],
@@ -79,9 +80,9 @@ describe('waiting for a status', () => {
   })
 
   it.each(['undefined', 'clusterError', 'pinError', 'unpinError'])(
-    'fails immediately with a peer in %s',
+    'fails immediately with one of two peers in %s',
     async (name) => {
-      const wait = new Script(`pinned ${name}`).wait({ limit: 1 })
+      const wait = new Script(`pinned ${name}`).wait()
       await expect(wait).rejects.toThrow('error has occurred while attempting to reach status: pinned')
     },
   )
@@ -97,7 +98,7 @@ describe('waiting for a status', () => {
   it('times out even if the contacted peer hangs', async () => {
     const status: RestClient['status'] = (_cid, { signal } = {}) =>
       new Promise((_, reject) => signal?.addEventListener('abort', () => reject(new RestError(0, 'aborted'))))
-    const wait = waitForStatus({ status }, { cid: CID, target: 'pinned', limit: 0, timeoutMs: 1 })
+    const wait = waitForStatus({ status }, { cid: CID, target: 'pinned', minimum: -1, timeoutMs: 1 })
     await expect(wait).rejects.toMatchObject({ message: 'context deadline exceeded', exitCode: 62 })
   })
 
@@ -133,8 +134,9 @@ it('counts peers that share an IPFS node once, and fails if no other peer is lef
   const { peerMap, ...info } = infoOf(['pinned', 'pinned', 'remote'])
   const shared = new Map([...peerMap].map(([peer, status]) => [peer, { ...status, ipfsPeerId: 'one node' }]))
   const client = { status: async () => ({ ...info, peerMap: shared }) }
-  const wait = (limit: number) => waitForStatus(client, { cid: CID, target: 'pinned', limit, timeoutMs: 0 })
-  await expect(wait(2)).rejects.toThrow('only 1 of 2 replicas exist: P1 uses the same IPFS node')
+  const wait = (limit: number) =>
+    waitForStatus(client, { cid: CID, target: 'pinned', limit, minimum: -1, timeoutMs: 0 })
+  await expect(wait(2)).rejects.toThrow('only 1 of 2 replicas exist: some of its peers share an IPFS node')
   await wait(1)
   await wait(0)
 })

@@ -249,8 +249,10 @@ export {
   type ReplicaApi,
   type ReplicaCount,
   type ReplicaHealth,
+  type Replication,
   type Verdict,
 } from './replicas.ts'
+export { type Replica, replicaOf, replicasIn, replicationOf } from './replication.ts'
 export {
   ownPinOf,
   type PinViews,

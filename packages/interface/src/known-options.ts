@@ -54,6 +54,7 @@ const RESULT_KEYS: Keys<SizedPin> & Keys<GlobalPinInfo> & Keys<AddedOutput> = {
   created: true,
   peerMap: true,
   replicas: true,
+  replication: true,
   bytes: true,
   existed: true,
 }
@@ -65,9 +66,11 @@ const RESULT_KEYS: Keys<SizedPin> & Keys<GlobalPinInfo> & Keys<AddedOutput> = {
  */
 export function rejectUnknownPinOptions(options: object, call: 'pin' | 'add'): void {
   const names = Object.entries(options).flatMap(([name, value]) => (value === undefined ? [] : [name]))
-  // Detect whether `options` is a pin or status that the client returned. The keys `allocations` and `replicas` are no
+  // Detect whether `options` is a pin or status that the client returned. Keys such as `allocations` and `replicas` are no
   // evidence of that: a caller may have written them by mistake, meaning `userAllocations` or the replication factors.
-  const isResult = names.some((name) => !['allocations', 'replicas'].includes(name) && Object.hasOwn(RESULT_KEYS, name))
+  const isResult = names.some(
+    (name) => !['allocations', 'replicas', 'replication'].includes(name) && Object.hasOwn(RESULT_KEYS, name),
+  )
   const accepted = [PIN_OPTIONS, ADD_OPTIONS, { signal: true }, isResult ? RESULT_KEYS : {}]
   const unknown = names.filter((name) => !accepted.some((known) => Object.hasOwn(known, name)))
   if (unknown.length === 0) return

@@ -499,7 +499,14 @@ export interface ClusterApi extends AdminApi, OperatorApi, ReplicaApi, HistoryAp
 
   /** If an account has pinned the CID in both modes, `mode` selects the request. The default is the recursive one. */
   status(cid: CidText, options?: { local?: boolean; mode?: Pin['mode'] } & AbortOptions): Promise<GlobalPinInfo>
-  statusAll(filter: StatusFilter, options?: { local?: boolean } & AbortOptions): AsyncIterable<readonly GlobalPinInfo[]>
+  /**
+   * `withReplication` adds `replication` to each pin that one of its peers lacks, also if all of them are absent, and
+   * omits the pins that need no replicas.
+   */
+  statusAll(
+    filter: StatusFilter,
+    options?: { local?: boolean; withReplication?: boolean } & AbortOptions,
+  ): AsyncIterable<readonly GlobalPinInfo[]>
   /** Explains the status of a pin on each peer and suggests a fix. */
   explain(cid: CidText, options?: AbortOptions): Promise<PinExplanation>
   /**

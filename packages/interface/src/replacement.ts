@@ -1,6 +1,6 @@
-import { distinctReplicas } from './distinct-replicas.ts'
 import { type CidText, isEverywhere, type Pin } from './pin.ts'
-import { type GlobalPinInfo, type PeerPinStatus, TrackerStatus } from './status.ts'
+import { replicasIn, replicationOf } from './replication.ts'
+import { type GlobalPinInfo, TrackerStatus } from './status.ts'
 
 /**
  * The metadata key that marks a pin for replacement; its value is `OLD_CID NEW_CID`. The old pin is removed once enough
@@ -22,35 +22,17 @@ export function withSuccessor(pin: Pin, by: CidText | undefined): Pin {
   return { ...pin, metadata: by === undefined ? metadata : { ...metadata, [KEY]: `${pin.cid} ${by}` } }
 }
 
-const SECOND = 1_000_000_000n
-const FAILED_STATUSES: ReadonlySet<TrackerStatus> = new Set([
-  TrackerStatus.clusterError,
-  TrackerStatus.pinError,
-  TrackerStatus.unpinned,
-])
-
-const countOf = (peers: readonly PeerPinStatus[]): number => distinctReplicas(peers, (peer) => peer.ipfsPeerId).length
-
 /**
- * Reports whether enough peers hold a pin. If the required number of replicas can no longer be reached, `fault`
- * explains why. A pin with replication factor -1 must be held by all reachable peers.
+ * Reports whether a pin that was just written is replicated. If the required number of replicas can no longer be
+ * reached, or the pin has been removed again, `fault` explains why.
  */
-export function replicationStatusOf(pin: Pin, { peerMap }: GlobalPinInfo): { isHeld: boolean; fault?: string } {
-  const peers = [...peerMap.values()].filter(({ status }) => status !== TrackerStatus.remote)
-  const reachable = peers.filter(({ status }) => status !== TrackerStatus.clusterError)
-  const needed = isEverywhere(pin) ? countOf(reachable) : Math.min(pin.replicationFactorMin, pin.allocations.length)
-  // Check the timestamp too. A peer that has not received the new pin yet may still report an older pin of the same
-  // CID, such as a direct pin. Timestamps are compared in whole seconds, because that is the precision that peers
-  // store.
-  const since = (pin.timestamp ?? 0n) / SECOND
-  const holders = reachable.filter(
-    ({ status, timestamp = 0n }) => status === TrackerStatus.pinned && timestamp / SECOND >= since,
-  )
-  if (countOf(holders) >= Math.max(1, needed)) return { isHeld: true }
-  const failed = peers.filter(({ status }) => FAILED_STATUSES.has(status))
-  const others = peers.filter(({ status }) => !FAILED_STATUSES.has(status))
-  if (countOf(others) >= Math.max(1, needed)) return { isHeld: false }
-  const faults = failed.map(({ peername, error }) => `${peername}: ${error || 'unpinned'}`)
-  if (countOf(others) < others.length) faults.push('some of its peers share an IPFS node, and so have only one replica')
-  return { isHeld: false, fault: faults.join('; ') }
+export function replicationStatusOf(pin: Pin, info: GlobalPinInfo): { isHeld: boolean; fault?: string } {
+  const peerMap = new Map(info.peerMap)
+  for (const [peer, each] of peerMap)
+    if (each.status === TrackerStatus.unpinned)
+      peerMap.set(peer, { ...each, status: TrackerStatus.pinError, error: 'unpinned' })
+  // The peer's own verdict is not enough, since it may be about an older pin of the same CID.
+  const shown = replicationOf(isEverywhere(pin) ? -1 : pin.replicationFactorMin, replicasIn({ peerMap }, pin.timestamp))
+  const { status, fault } = shown.status === 'pinned' ? (info.replication ?? shown) : shown
+  return { isHeld: status === 'pinned', ...(fault !== undefined && { fault }) }
 }

@@ -6,14 +6,29 @@ import type { PinFault } from './verify.ts'
 export interface ReplicaCount {
   /** Number of reachable members whose IPFS node holds the pin. */
   readonly confirmed: number
-  /**
-   * The number of replicas that the pin needs: its minimum replication factor, or the number of members if the factor
-   * is -1. Peers that are offline for maintenance are subtracted from this number.
-   */
+  /** As in `Replication`, but without the replicas on peers that are offline for maintenance. */
   readonly required: number
 }
 
 export const isUnderReplicated = ({ confirmed, required }: ReplicaCount): boolean => confirmed < required
+
+/** Whether a pin is replicated. Maintenance excuses no replica here, because users delete originals on this verdict. */
+export interface Replication {
+  /** `pinned`: the pin is replicated. `failed`: peers have failed to pin it, and the others are too few. */
+  readonly status: 'queued' | 'pinning' | 'pinned' | 'failed'
+  readonly confirmed: number
+  /** The minimum replication factor. For factor -1: the reachable peers, but at least two unless there is only one. */
+  readonly required: number
+  /**
+   * Whether the pin has its minimum, or two replicas for factor -1, whatever the other peers do. Replicas from before
+   * their peer became unreachable count.
+   */
+  readonly isStored: boolean
+  /** The names of the peers that should hold the pin, and were skipped. */
+  readonly unreachable: readonly string[]
+  /** Why the pin cannot get its required replicas until a peer recovers or is replaced. */
+  readonly fault?: string
+}
 
 /** The numbers of unhealthy pins in the whole pinset. */
 export interface ReplicaHealth {

@@ -1,5 +1,5 @@
 import type { CidText, MultiaddrText, PeerId, UnixNanos } from './pin.ts'
-import type { ReplicaCount } from './replicas.ts'
+import type { ReplicaCount, Replication } from './replicas.ts'
 
 /** The wire values (docs/internals/go/rpc.md#types). They are bit flags: a filter is a bitmask, and 0 matches all. */
 export const TrackerStatus = {
@@ -84,6 +84,8 @@ export interface GlobalPinInfo {
    * only for the under-replicated ones.
    */
   replicas?: ReplicaCount
+  /** Whether the pin is replicated. Part of a single pin's cluster-wide status, except from Go and earlier releases. */
+  replication?: Replication
   /** The content size in bytes, if known. */
   size?: number
 }

@@ -1,4 +1,5 @@
 import type { CidText, PeerId } from './pin.ts'
+import type { ReplicaHealth } from './replicas.ts'
 
 /** What is wrong with a pin on one peer. */
 export interface PinFault {
@@ -30,6 +31,11 @@ export interface PinsetCheck {
   notChecked?: { readonly count: number; readonly examples: readonly PinFault[] }
   /** Why the check is incomplete. Empty if it is complete. */
   error: string
+  /**
+   * The unhealthy pins among those that existed when the check started. Only the last result of a check of all pins on
+   * all peers has it, and none from an earlier release.
+   */
+  replicas?: ReplicaHealth
 }
 
 export interface VerifyOptions {

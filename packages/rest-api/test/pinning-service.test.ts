@@ -145,6 +145,24 @@ describe('a list', () => {
     expect((await list(`?cid=${A},${C}&name=x`)).cids).toEqual([A])
   })
 
+  test.each(['clusterError', 'pinError', 'pinQueued'] as const)(
+    'keeps stored content while a third peer is in %s',
+    async (status) => {
+      const { api, list } = await startService(fakeApi({ others: [OTHER] }))
+      api.members.push({ ...OTHER, id: 'third' })
+      pinned(api, A, 1)
+      api.statuses.set(
+        A,
+        new Map([
+          [OTHER.id, seen(TrackerStatus.pinned)],
+          ['third', seen(TrackerStatus[status])],
+        ]),
+      )
+      expect(await list()).toEqual({ count: 1, cids: [A] })
+      expect((await list('?status=queued,pinning,failed')).cids).toEqual([])
+    },
+  )
+
   test('has only pinned items by default', async () => {
     const { api, list } = await startService(fakeApi({ others: [OTHER] }))
     for (const [cid, second] of [

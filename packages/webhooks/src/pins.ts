@@ -11,9 +11,11 @@ import {
   type PeerId,
   type Pin,
   PinType,
+  type Replica,
   type RowWrite,
+  replicaOf,
+  replicationOf,
   type StateReader,
-  TrackerStatus,
 } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import { eventId, eventOf, type WebhookEvent } from './events.ts'
@@ -24,6 +26,10 @@ export interface PinsDeps {
   readonly cluster: Pick<ClusterApi, 'status'>
   /** Also answers for this peer. */
   readonly remote: Required<Pick<RemotePeers, 'progress' | 'status'>>
+  /** All peers, including those that are down. */
+  known(): readonly PeerId[]
+  /** The ID of the IPFS node of each peer that has announced it. */
+  nodes(): ReadonlyMap<PeerId, PeerId | undefined>
   /** The peers that are up. */
   live(): readonly PeerId[]
   isTrusted(peer: PeerId): boolean
@@ -44,9 +50,9 @@ export const watchIdOf = (pin: Pin): string => eventId('pin.replicated', subject
 
 interface Watched {
   readonly pin: Pin
-  readonly asked: readonly PeerId[]
-  readonly pinned: PeerId[]
-  readonly failed: PeerId[]
+  readonly nodes: ReturnType<PinsDeps['nodes']>
+  /** Has an entry for each peer that should hold the pin. */
+  readonly states: Map<PeerId, Replica['state']>
 }
 
 /** Asks the allocated peers about their replicas, with one call per peer. */
@@ -56,15 +62,21 @@ export async function observePins(
   options: AbortOptions,
 ): Promise<readonly Outcome[]> {
   const live = deps.live()
+  const nodes = deps.nodes()
+  const trusted = deps.known().filter((peer) => deps.isTrusted(peer))
   const all = await Promise.all(
     watches.map(async ({ id, cid }): Promise<Watched | undefined> => {
       const pin = await deps.pinset.get(cid)
       if (pin === undefined || watchIdOf(pin) !== id) return undefined
-      const isAsked = (peer: PeerId) => (isEverywhere(pin) ? deps.isTrusted(peer) : pin.allocations.includes(peer))
-      return { pin, asked: pin.type === PinType.meta ? [] : live.filter(isAsked), pinned: [], failed: [] }
+      const peers = pin.type === PinType.meta ? [] : isEverywhere(pin) ? trusted : pin.allocations
+      return {
+        pin,
+        nodes,
+        states: new Map(peers.map((peer) => [peer, live.includes(peer) ? 'queued' : 'unreachable'])),
+      }
     }),
   )
-  const askedOf = (peer: PeerId) => all.flatMap((watched) => (watched?.asked.includes(peer) ? watched : []))
+  const askedOf = (peer: PeerId) => all.flatMap((watched) => (watched?.states.has(peer) ? watched : []))
   await Promise.all(live.map((peer) => ask(deps, peer, askedOf(peer), options)))
   const outcomes: Outcome[] = []
   for (const watched of all) outcomes.push(watched === undefined ? 'gone' : await outcomeOf(deps, watched, options))
@@ -78,16 +90,12 @@ async function ask(deps: PinsDeps, peer: PeerId, all: readonly Watched[], option
   const questions = all.map(({ pin: { cid, mode } }) => ({ cid, mode }))
   const call = async (to: AbortOptions) => {
     try {
-      for (const [i, { status }] of (await remote.progress(peer, questions, to)).entries())
-        if (status === 'pinned' || status === 'failed') all[i]?.[status].push(peer)
+      for (const [i, { status, isUnreachable }] of (await remote.progress(peer, questions, to)).entries())
+        all[i]?.states.set(peer, isUnreachable ? 'unreachable' : status)
     } catch (err) {
       if (!isClusterError(err, 'RPC_FAILED') && !isClusterError(err, 'RPC_NOT_AUTHORIZED')) throw err
       // Go peers and earlier releases only report one pin at a time.
-      for (const { pin, pinned, failed } of all) {
-        const { status } = await remote.status(peer, pin.cid, to)
-        if (status === TrackerStatus.pinned) pinned.push(peer)
-        if (status === TrackerStatus.pinError) failed.push(peer)
-      }
+      for (const { pin, states } of all) states.set(peer, replicaOf(peer, await remote.status(peer, pin.cid, to)).state)
     }
   }
   await within(clock, TIMEOUT_MS, options, call).catch((err: unknown) => {
@@ -98,23 +106,24 @@ async function ask(deps: PinsDeps, peer: PeerId, all: readonly Watched[], option
 
 async function outcomeOf(deps: PinsDeps, watched: Watched, options: AbortOptions): Promise<Outcome> {
   const { clock } = deps
-  const { pin, asked, pinned, failed } = watched
+  const { pin, states, nodes } = watched
   const { cid, name, metadata } = pin
-  const replicas =
-    pin.type === PinType.meta
-      ? await ofShards(deps, cid, options)
-      : { confirmed: pinned.length, required: Math.max(1, isEverywhere(pin) ? asked.length : pin.replicationFactorMin) }
-  if (replicas === undefined) return undefined
-  const data = { cid, name, metadata, replicas }
-  if (replicas.confirmed >= replicas.required) return eventOf('pin.replicated', subjectOf(pin), clock.now(), data)
-  if (failed.length === 0 || asked.length - failed.length >= replicas.required) return undefined
+  const replicas = [...states].map(([peer, state]) => ({ name: peer, state, node: nodes.get(peer) }))
+  const replication =
+    pin.type === PinType.meta ? await ofShards(deps, cid, options) : replicationOf(pin.replicationFactorMin, replicas)
+  if (replication === undefined) return undefined
+  const { status, confirmed, required } = replication
+  const data = { cid, name, metadata, replicas: { confirmed, required } }
+  if (status === 'pinned') return eventOf('pin.replicated', subjectOf(pin), clock.now(), data)
+  if (status !== 'failed') return undefined
+  const failed = [...states.keys()].filter((peer) => states.get(peer) === 'failed')
   return eventOf('pin.failed', subjectOf(pin), clock.now(), { ...data, failed_peers: failed.toSorted() })
 }
 
 /** Counts the replicas of the least replicated shard. A failure must not hold up the other pins. */
 const ofShards = ({ cluster, clock, logger }: PinsDeps, cid: string, options: AbortOptions) =>
   within(clock, TIMEOUT_MS, options, (to) => cluster.status(cid, to)).then(
-    ({ replicas }) => replicas,
+    ({ replication }) => replication,
     (err: unknown) => void logger.debug('cannot count the replicas of a sharded pin', { cid, err }),
   )
 

@@ -23,6 +23,8 @@ async function outcomeOf(min: number, peers: string, stored: Partial<Pin> = {}):
   const deps = {
     ...{ remote, cluster: {}, clock: new VirtualClock(), logger: new MemoryLogger(), isTrusted: () => true },
     pinset: { get: async () => ({ ...pin, ...stored }) },
+    known: () => allocations,
+    nodes: () => new Map(['pinned8', 'pinned9'].map((peer) => [peer, 'shared'])),
     live: () => allocations.filter((peer) => peer !== 'down'),
   } as unknown as PinsDeps
   const [outcome] = await observePins(deps, [{ id: watchIdOf(pin), cid: pin.cid }], {})
@@ -37,7 +39,9 @@ test.each([
   [2, 'pinned down', undefined],
   [2, 'pinned pinning failed', undefined],
   [2, 'pinned failed', 'pin.failed'],
-  [-1, 'pinned down', 'pin.replicated'],
+  [2, 'pinned8 pinned9', undefined],
+  [-1, 'pinned1 pinned2 down', 'pin.replicated'],
+  [-1, 'pinned down', undefined],
   [-1, 'pinned silent', undefined],
   [-1, 'down', undefined],
 ])('a pin with factor %i on "%s" gives %s', async (min, peers, expected) => {

@@ -13,7 +13,6 @@ import { checkSources, contentOf, isUrl, linkWarnings, nameOf, sourcesOf } from 
 import { StatusLine } from '../status-line.ts'
 import { UploadProgress } from '../upload-progress.ts'
 import { sizeHintOf, totalSizeOf } from '../upload-size.ts'
-import { pinnedLimit } from '../wait.ts'
 import { requireReadScope, waitWithProgress } from './pin/status-after.ts'
 import { ignoreFlags, replicationFlag, skippedText, UploadCommand } from './upload-command.ts'
 
@@ -158,9 +157,12 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
     }
   }
 
-  async #wait(client: RestClient, cid: CidText, minimum: number, timeoutMs: number) {
-    const limit = await client.allocation(cid).then(pinnedLimit, () => minimum)
-    await waitWithProgress(client, { cid, mode: 'recursive', target: 'pinned', limit, timeoutMs })
+  async #wait(client: RestClient, cid: CidText, requested: number, timeoutMs: number) {
+    const minimum = await client.allocation(cid).then(
+      (pin) => pin.replicationFactorMin,
+      () => requested,
+    )
+    await waitWithProgress(client, { cid, mode: 'recursive', target: 'pinned', minimum, timeoutMs })
   }
 }
 

@@ -41,7 +41,6 @@ import { StatusLine } from '../status-line.ts'
 import { requireGateway } from '../unknown-route.ts'
 import { UploadProgress } from '../upload-progress.ts'
 import { totalSizeOf } from '../upload-size.ts'
-import { pinnedLimit } from '../wait.ts'
 import type { Session } from './base-command.ts'
 import { commandPrefix, otherPinHint } from './pin/advice.ts'
 import { waitWithProgress } from './pin/status-after.ts'
@@ -326,8 +325,11 @@ async function finishOrdinaryPin(job: Job, { cid, existed }: Upload, name: strin
     await client.pin(cid, { ...replication, userAllocations, name })
   else if (kept?.expires)
     note('warning: this content was pinned already, and its URL stops working when that pin expires')
-  const limit = await client.allocation(cid).then(pinnedLimit, () => replication.replicationFactorMin)
-  await waitWithProgress(client, { cid, mode: 'recursive', target: 'pinned', limit, timeoutMs, skipsUnreachable: true })
+  const minimum = await client.allocation(cid).then(
+    (pin) => pin.replicationFactorMin,
+    () => replication.replicationFactorMin,
+  )
+  await waitWithProgress(client, { cid, mode: 'recursive', target: 'pinned', minimum, timeoutMs })
   note(`This is an ordinary pin with the URL of its CID: ${escapeError(why)}.`)
   note('Each version has another URL, and older versions are not freed: remove them with "pin rm".')
   printPublished(job, cidUrls(job, cid), { cid })

@@ -8,7 +8,7 @@ import { countOf } from '../format/human.ts'
 import { statusText } from '../format/text.ts'
 import { resolveCids } from '../pin-names.ts'
 import { StatusLine } from '../status-line.ts'
-import { busyPeers, hasFailed, waitForOutcome } from '../wait.ts'
+import { busyPeers, hasFailed, noteSkipped, waitForOutcome } from '../wait.ts'
 import { BaseCommand } from './base-command.ts'
 
 export class Recover extends BaseCommand {
@@ -21,7 +21,8 @@ It returns once the retries are queued: "status" shows their outcome. Without an
 argument, it recovers all CIDs, which may take a long time.
 
 With CIDs and --wait, it waits until the retries have ended and prints their
-outcome, and the exit code is 0 only if no peer reports an error.
+outcome, and the exit code is 0 only if no peer reports an error. Unreachable
+peers are skipped if the pin is replicated without them.
 
 With --local, only the contacted peer recovers its items.`
   static override argsUsage = '[CID|Name]...'
@@ -71,9 +72,14 @@ With --local, only the contacted peer recovers its items.`
         info = await waitForOutcome(client, { cid, local, timeoutMs }, show).finally(() => line.clear())
       }
       out.value(info, codec, statusText)
-      if (hasFailed(info)) failed++
+      if (!waits) return
+      // The response to a retry does not say whether the pin is replicated.
+      const { replication } = info.replication || local ? info : await client.status(cid)
+      const outcome = { ...info, ...(replication && { replication }) }
+      if (hasFailed(outcome)) failed++
+      else noteSkipped(outcome)
     })
-    if (failed > 0 && waits)
+    if (failed > 0)
       throw new ClientError('recovering', `${countOf(failed, 'CID')} still in error state: see "pin explain"`)
   }
 }

@@ -11,7 +11,6 @@ import { statusText } from '../format/text.ts'
 import { resolveCids } from '../pin-names.ts'
 import { checkSearch, hintAtSearch, refuseFilters } from '../pin-search.ts'
 import { requireReplicaCounts } from '../unknown-route.ts'
-import { pinnedLimit } from '../wait.ts'
 import { BaseCommand } from './base-command.ts'
 import { waitWithProgress } from './pin/status-after.ts'
 
@@ -111,8 +110,8 @@ fails, it prints the cause, and the exit code is 1.`
 
 /** Throws PIN_NOT_FOUND instead of waiting for a CID that nobody has pinned. */
 async function waitUntilPinned(client: RestClient, cid: string, timeoutMs: number): Promise<void> {
-  const limit = pinnedLimit(await client.allocation(cid))
-  await waitWithProgress(client, { cid, target: 'pinned', limit, timeoutMs })
+  const { replicationFactorMin: minimum } = await client.allocation(cid)
+  await waitWithProgress(client, { cid, target: 'pinned', minimum, timeoutMs })
 }
 
 /**

@@ -1,5 +1,5 @@
 import { Args, Flags } from '@cluster/cli'
-import type { CidText } from '@cluster/interface'
+import type { CidText, ReplicaHealth } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { EXIT, SilentExit } from '../client-error.ts'
@@ -18,6 +18,7 @@ With a CID, every block of that item is read. Without one, a sample of blocks fr
 1,000 items is read. With --full, every block of every item is read, which can take hours.
 
 Unless --local is given, it then reports pins that are under-replicated or unavailable.
+Pins that are added while it runs are ignored.
 
 The exit code is 1 if a fault was found, a pin is under-replicated, or something could
 not be checked: a peer was unreachable, a pin is still being pinned, or its codec or hash
@@ -37,11 +38,13 @@ function is not supported.`
     const cid = args.cid === undefined ? undefined : await resolveCid(session, args.cid)
     const options = { isWhole: flags.full, local: flags.local, ...(cid !== undefined && { cid }) }
     let isOk = true
+    let counted: ReplicaHealth | undefined
     for await (const check of client.verify(options)) {
       isOk &&= isClean(check)
+      counted = check.replicas
       await out.item(check, ROUTES.verify.answer.codec, checkText)
     }
-    const shortage = flags.local ? undefined : await shortageOf(client, cid)
+    const shortage = flags.local ? undefined : await shortageOf(client, cid, counted)
     // With JSON output, report under-replication on stderr, so that stdout contains only the per-peer results.
     if (shortage !== undefined && out.isJson) process.stderr.write(`${shortage}\n`)
     else if (shortage !== undefined) out.line(shortage)
@@ -53,13 +56,18 @@ function is not supported.`
 const NOT_SUPPORTED = [400, 404, 405]
 
 /** Describes any under-replication. Undefined if there is none, or if the contacted peer does not count replicas. */
-async function shortageOf(client: RestClient, cid: CidText | undefined): Promise<string | undefined> {
+async function shortageOf(
+  client: RestClient,
+  cid: CidText | undefined,
+  counted?: ReplicaHealth,
+): Promise<string | undefined> {
   if (cid !== undefined) {
     const { replicas } = await client.status(cid)
     return replicas && replicaShortage(cid, replicas)
   }
   try {
-    return replicaShortages(await client.replicaHealth())
+    // An earlier release can only count all pins, including the new ones.
+    return replicaShortages(counted ?? (await client.replicaHealth()))
   } catch (err) {
     if (err instanceof RestError && NOT_SUPPORTED.includes(err.status)) return undefined
     throw err

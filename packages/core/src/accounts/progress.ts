@@ -53,6 +53,7 @@ export class ProgressReporter {
     if (stored === undefined || (mode === 'recursive' && stored.maxDepth >= 0)) return { status: 'queued' }
     const pin = pinOf(cid, { mode })
     const info = await tracker.status(cid, options)
+    if (info.status === TrackerStatus.clusterError) return { status: 'queued', isUnreachable: true }
     const tracked = STATUSES.get(info.status) ?? 'queued'
     const isRootOfPending = mode === 'direct' && stored.maxDepth < 0 && tracked !== 'pinned'
     const status = isRootOfPending && (await this.#isPinnedDirectly(pin, options)) ? 'pinned' : tracked

@@ -6,6 +6,7 @@ import {
   errorText,
   type IpfsConnector,
   isClusterError,
+  isUnderReplicated,
   type PeerId,
   type PeerSet,
   type PinFault,
@@ -14,15 +15,19 @@ import {
   PinType,
   type Random,
   type ReadBack,
+  type ReplicaHealth,
   type StateReader,
   TrackerStatus,
   type VerifyOptions,
 } from '@cluster/interface'
-import { callAll } from '@cluster/runtime'
+import { CidSet } from '@cluster/pinset'
+import { callAll, pause } from '@cluster/runtime'
 import { partsOf } from '../common/cluster-dag.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import { isIpfsUnreachable } from '../common/ipfs-unreachable.ts'
-import type { OwnIdentity, PeerNames } from '../peers/index.ts'
+import type { AdminStates, OwnIdentity, PeerNames } from '../peers/index.ts'
+import { countOf } from '../replicas/observed.ts'
+import type { ReplicaObserver } from '../replicas/observer.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import { callWhileResponsive } from '../rpc/responsive.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
@@ -37,6 +42,8 @@ export interface VerifyDeps {
   readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'readBack'>
   readonly remote: Pick<RemotePeers, 'verifyLocal' | 'version'>
   readonly peerNames: Pick<PeerNames, 'nameOf'>
+  readonly replicas: Pick<ReplicaObserver, 'survey'>
+  readonly adminStates: Pick<AdminStates, 'peers'>
   readonly random: Random
   readonly clock: Clock
 }
@@ -51,6 +58,9 @@ const FAULTS_MAX = 1_000
 const NOT_CHECKED_EXAMPLES = 10
 /** Per-peer timeout. Reading all of a peer's blocks can take days. */
 const TIMEOUT_MS = 7 * 24 * 60 * 60 * 1_000
+/** How long a check waits in total for the pins that were being fetched when it started. */
+const SETTLE_MS = 3_000
+const SETTLE_POLL_MS = 250
 
 /** Makes all peers verify their pins concurrently. Yields one result per peer, as the replies arrive. */
 export async function* verifyAll(
@@ -77,10 +87,51 @@ export async function* verifyAll(
     }
   }
   const options = { clock, limitMs: TIMEOUT_MS, ...(signal && { signal }) }
-  for await (const reply of callAll(local ? [self] : peerSet.storagePeers(), call, options)) {
+  const peers = local ? [self] : peerSet.storagePeers()
+  const to = signal ? { signal } : {}
+  const countsReplicas = !local && cid === undefined
+  // Timestamps do not tell which pins existed at the start, since a repair renews them.
+  const existing = new CidSet()
+  using _ = { [Symbol.dispose]: () => existing.clear() }
+  if (!local) deps.policy.sync.publish()
+  if (countsReplicas) for await (const pins of state.list(to)) for (const pin of pins) existing.add(pin.cid)
+  let [left, isClean] = [peers.length, true]
+  for await (const reply of callAll(peers, call, options)) {
     signal?.throwIfAborted()
-    yield ['value' in reply ? reply.value : failedCheck(reply.peer, reply.error)]
+    const check = 'value' in reply ? reply.value : failedCheck(reply.peer, reply.error)
+    isClean &&= check.error === '' && check.faults.length + check.pending === 0
+    if (--left === 0 && countsReplicas) {
+      const count = () => countAmong(deps, existing, to)
+      check.replicas = await settler(clock)(count, ({ underReplicated }) => isClean && underReplicated > 0)
+    }
+    yield [check]
   }
+}
+
+/** Returns a function that repeats `read` while its result is pending. All its calls share one time limit. */
+function settler(clock: Clock) {
+  let end: number | undefined
+  return async <T>(read: () => Promise<T>, isPending: (value: T) => boolean): Promise<T> => {
+    for (;;) {
+      const value = await read()
+      if (!isPending(value)) return value
+      end ??= clock.monotonic() + SETTLE_MS
+      if (clock.monotonic() >= end) return value
+      await pause(clock, SETTLE_POLL_MS)
+    }
+  }
+}
+
+async function countAmong(deps: VerifyDeps, cids: CidSet, options: AbortOptions): Promise<ReplicaHealth> {
+  using survey = await deps.replicas.survey(options)
+  const inMaintenance = deps.adminStates.peers('maintenance')
+  const health = { underReplicated: 0, unavailable: 0 }
+  for await (const chunk of survey.exceptions()) {
+    const counts = chunk.filter(({ pin }) => cids.has(pin.cid)).map((each) => countOf(each, inMaintenance))
+    health.underReplicated += counts.filter(isUnderReplicated).length
+    health.unavailable += counts.filter(({ confirmed }) => confirmed === 0).length
+  }
+  return health
 }
 
 const emptyCheck = (peer: PeerId, peername: string): PinsetCheck => ({
@@ -108,7 +159,12 @@ export async function verifyHere(
   const faults: PinFault[] = []
   const notChecked = { count: 0, examples: [] as PinFault[] }
   const isRead = (): boolean => isWhole || cid !== undefined || random.next() * state.count < SAMPLES
-  const inspect = async (info: PinInfo): Promise<void> => {
+  const settled = settler(deps.clock)
+  const inspect = async (listed: PinInfo): Promise<void> => {
+    // The listing is a snapshot, so a pin that it shows as missing may have been fetched or removed since.
+    const isDoubtful = PENDING.has(listed.status) || listed.status === TrackerStatus.unexpectedlyUnpinned
+    const current = () => tracker.status(listed.cid, options)
+    const info = isDoubtful ? await settled(current, ({ status }) => PENDING.has(status)) : listed
     if (info.status === TrackerStatus.clusterError) throw new ClusterError('IPFS_FAILED', { why: info.error })
     if (!WANTED.has(info.status)) return
     check.pins++

@@ -22,13 +22,17 @@ interface Outage {
 }
 
 /**
- * Tells which pins a member that is down cannot have. Without that, it might have the last replica of every pin that
- * nobody can fetch, or that is being fetched right now.
+ * Tells which pins a member that is down had, and which it cannot have. Without that, it might have the last replica of
+ * every pin that nobody can fetch, or that is being fetched right now.
  */
 export class LastSeen {
   readonly #clock: Clock
   readonly #lastPingAt: (peer: PeerId) => number | undefined
   readonly #sightings = new Map<PeerId, Sighting>()
+  /** Unlike a sighting, this outlasts an outage of IPFS, and the peer's absence from the peer set. */
+  readonly #confirmed = new Map<PeerId, { readonly at: number; readonly report: Report }>()
+  /** In Unix milliseconds. */
+  readonly #startedAt: number
   readonly #outages = new Map<PeerId, Outage>()
   /** The members at the first call of `begin`. Any other member has joined while this peer was running. */
   #earlier: ReadonlySet<PeerId> | undefined
@@ -36,6 +40,7 @@ export class LastSeen {
   constructor(clock: Clock, lastPingAt: (peer: PeerId) => number | undefined) {
     this.#lastPingAt = lastPingAt
     this.#clock = clock
+    this.#startedAt = clock.now()
   }
 
   /** Call this before a member is added, which may be before the first survey. */
@@ -56,6 +61,21 @@ export class LastSeen {
       if (!report.isReachable && !this.#outages.has(peer))
         this.#outages.set(peer, { since: at, created: new CidSet(), removed: new CidSet(), isSinceJoining })
     }
+  }
+
+  /** Call this with the reports of each survey, which started at `at`. */
+  recordReplicas(reports: ReadonlyMap<PeerId, Report>, at: number, offline: readonly PeerId[]): void {
+    for (const peer of this.#confirmed.keys())
+      if (!reports.has(peer) && !offline.includes(peer)) this.#confirmed.delete(peer)
+    for (const [peer, report] of reports)
+      if (report.confirms && !report.isBehind) this.#confirmed.set(peer, { at, report })
+  }
+
+  /** Whether a member held a pin when it last confirmed its replicas. Undefined if both predate this peer's start. */
+  held(peer: PeerId, pin: Pin): boolean | undefined {
+    const last = this.#confirmed.get(peer)
+    if (last === undefined) return writtenAt(pin) < this.#startedAt ? undefined : false
+    return writtenAt(pin) < last.at && last.report.stateOf(pin) === 'pinned'
   }
 
   /** Call this when a CID enters the pinset, or leaves it (without `pin`). */

@@ -1,4 +1,13 @@
-import { isAllocatedTo, isEverywhere, type PeerId, type Pin, type ReplicaCount } from '@cluster/interface'
+import {
+  isAllocatedTo,
+  isEverywhere,
+  type PeerId,
+  type Pin,
+  type Replica,
+  type ReplicaCount,
+  type Replication,
+  replicationOf,
+} from '@cluster/interface'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import { isRecord } from '../common/record-pins.ts'
 import { cannotStore } from '../tracker/cannot-store.ts'
@@ -14,6 +23,8 @@ export type ReplicaState = 'pinned' | 'absent' | 'unknown' | Deviation
 export interface ObservedPin {
   readonly pin: Pin
   readonly replicas: ReadonlyMap<PeerId, ReplicaState>
+  /** Without a membership: the trusted peers that are offline, and so have no report. */
+  readonly offline?: readonly PeerId[]
 }
 
 /** Whether IPFS has confirmed a complete replica. */
@@ -57,15 +68,30 @@ const MAY_COMPLETE: ReadonlySet<ReplicaState> = new Set(['unknown', 'unchecked',
 export const isAwaited = ({ pin, replicas }: ObservedPin, except: PeerId): boolean =>
   [...replicas].some(([peer, state]) => peer !== except && isAllocatedTo(pin, peer) && MAY_COMPLETE.has(state))
 
+/** A denylist is pinned on all peers only so that gateways need not fetch it. One replica serves them all. */
+export const minimumOf = (pin: Pin): number => (isRecord(pin) ? 1 : pin.replicationFactorMin)
+
+/** Judges a pin by the members' reports. The peers in `excused` need no replica while they are unreachable. */
+export function observedReplication(
+  { pin, replicas, offline = [] }: ObservedPin,
+  excused: readonly PeerId[] = [],
+): Replication {
+  const all: Replica[] = []
+  for (const [name, state] of replicas) {
+    if (isConfirmed(state)) all.push({ name, state: 'pinned' })
+    else if (isAllocatedTo(pin, name)) all.push({ name, state: state === 'unknown' ? 'unreachable' : 'queued' })
+  }
+  for (const name of offline) if (isEverywhere(pin) && !replicas.has(name)) all.push({ name, state: 'unreachable' })
+  const expected = all.filter(({ name, state }) => state !== 'unreachable' || !excused.includes(name))
+  const minimum = minimumOf(pin)
+  return replicationOf(minimum > 0 ? Math.max(1, minimum - (all.length - expected.length)) : minimum, expected)
+}
+
 /**
  * Counts a pin's confirmed and required replicas, which determine whether it is under-replicated or unavailable.
- * Replicas on peers that are down for maintenance are expected back, so they lower the required number.
+ * Replicas on peers that are down for maintenance are expected back, so their absence raises no alert.
  */
 export function countOf(observed: ObservedPin, inMaintenance: readonly PeerId[]): ReplicaCount {
-  const { pin, replicas } = observed
-  const wanted = pin.replicationFactorMin <= 0 && isEverywhere(pin) ? replicas.size : pin.replicationFactorMin
-  // A denylist is pinned on all peers only so that gateways need not fetch it. One replica serves them all.
-  const minimum = isRecord(pin) ? 1 : wanted
-  const excused = inMaintenance.filter((peer) => isAllocatedTo(pin, peer) && replicas.get(peer) === 'unknown')
-  return { confirmed: confirmedOf(observed), required: Math.max(1, minimum - excused.length) }
+  const { confirmed, required } = observedReplication(observed, inMaintenance)
+  return { confirmed, required }
 }

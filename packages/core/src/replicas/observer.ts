@@ -205,16 +205,24 @@ export class ReplicaObserver {
     }
     try {
       const revision = this.#revision
+      const startedAt = this.#deps.clock.now()
       const all = await this.#reportsOf(this.#members(), options)
       const departing = adminStates.peers('drain')
       const rank = ({ peer, isUntrusted }: Report) => `${isUntrusted} ${departing.includes(peer)} ${peer}`
       discountSharedNodes(all.toSorted((a, b) => (rank(a) < rank(b) ? -1 : 1)))
       const reports = new Map(all.map((report) => [report.peer, report]))
       this.#remember(reports)
+      const offline = (policy.watchesOtherPeers && policy.sync.offlinePeers?.()) || []
+      this.lastSeen.recordReplicas(reports, startedAt, offline)
       const peers = new Set(all.flatMap(({ peer, confirms }) => (confirms && !departing.includes(peer) ? [peer] : [])))
-      const doAllConfirm = all.every(({ confirms, isReliedOn }) => confirms || !isReliedOn)
+      const isLeftAlone = offline.length > 0 && all.filter(({ isReliedOn }) => isReliedOn).length < 2
+      const doAllConfirm = !isLeftAlone && all.every(({ confirms, isReliedOn }) => confirms || !isReliedOn)
       const healthy = { peers, doAllConfirm, domains: domainsOf(this.#deps) }
-      return new Survey(this.#surveyDeps, { reports, healthy, revision, written, unpublished, release }, options)
+      return new Survey(
+        this.#surveyDeps,
+        { reports, healthy, offline, revision, written, unpublished, release },
+        options,
+      )
     } catch (err) {
       release()
       throw err

@@ -36,6 +36,8 @@ export interface SurveyDeps {
 export interface SurveyResult {
   readonly reports: ReadonlyMap<PeerId, Report>
   readonly healthy: HealthyPeers
+  /** See `ObservedPin`. */
+  readonly offline: readonly PeerId[]
   /** The number of pinset changes that had been applied when the reports were requested. */
   readonly revision: number
   /** The pins that were written since the reports were requested. The set keeps growing until `release` is called. */
@@ -77,9 +79,17 @@ export class Survey implements Disposable {
    * need not be evaluated again.
    */
   get fingerprint(): string {
-    const { revision, healthy, unpublished } = this.#result
+    const { revision, healthy, unpublished, offline } = this.#result
     const reports = [...this.reports.values()].map(({ fingerprint }) => fingerprint)
-    return [revision, unpublished.size, ...healthy.peers, this.domains.poolSize, this.domains.key, ...reports].join()
+    return [
+      revision,
+      unpublished.size,
+      ...healthy.peers,
+      this.domains.poolSize,
+      this.domains.key,
+      ...reports,
+      ...offline,
+    ].join()
   }
 
   /** Every pin that needs replicas, in key order. */
@@ -114,8 +124,8 @@ export class Survey implements Disposable {
   }
 
   async observe(pins: readonly Pin[]): Promise<readonly ObservedPin[]> {
-    const { written } = this.#result
-    const observed = pins.map((pin) => ({ pin, replicas: this.#reported(pin) }))
+    const { written, offline } = this.#result
+    const observed = pins.map((pin) => ({ pin, replicas: this.#reported(pin), offline }))
     const outdated = observed.filter(({ pin }) => written.has(pin.cid))
     await Promise.all(outdated.map(({ pin, replicas }) => this.#requery(pin, replicas)))
     for (const { pin, replicas } of observed) {

@@ -23,6 +23,8 @@ export const progressReply = z
   .array(
     z.object({
       status: z.enum(['queued', 'pinning', 'pinned', 'failed']),
+      /** The peer cannot reach its IPFS node. */
+      isUnreachable: z.boolean().optional(),
       /** The pin has failed for good: this IPFS node cannot follow the links of a block. */
       isUndecodable: z.boolean().optional(),
       /** An external IPFS node rejects the content. Only a leader of an earlier release reads this, to move the pin. */

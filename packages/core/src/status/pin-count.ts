@@ -4,34 +4,32 @@ import {
   type GlobalPinInfo,
   type IpfsConnector,
   isAllocatedTo,
+  isUnderReplicated,
   type Logger,
-  type PeerSet,
   type Pin,
   PinType,
   type ReplicaCount,
-  type StateReader,
+  replicationOf,
 } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import { DAG_READ_TIMEOUT_MS, partsOf } from '../common/cluster-dag.ts'
-import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { AdminStates } from '../peers/index.ts'
-import { adjustForUnknownMembers, countOf, type ReplicaState } from '../replicas/observed.ts'
-import type { ReplicaObserver } from '../replicas/observer.ts'
+import { adjustForUnknownMembers, countOf, observedReplication, type ReplicaState } from '../replicas/observed.ts'
 import { stateOfStatus } from '../replicas/report.ts'
+import { needsReplicas } from '../replicas/suspects.ts'
 import type { HealthMonitor } from './health.ts'
+import { type ReplicationDeps, replicationByStatus } from './replication.ts'
 
-export interface PinCountDeps {
-  readonly policy: ConsensusPolicy
-  readonly state: StateReader
-  readonly peerSet: Pick<PeerSet, 'storagePeers'>
+export interface PinCountDeps extends ReplicationDeps {
   readonly adminStates: AdminStates
-  readonly replicas: ReplicaObserver
   readonly ipfs: Pick<IpfsConnector, 'blockGet'>
   readonly clock: Clock
   readonly logger: Logger
 }
 
-/** Adds the replica count to a pin's status. Sharded content gets the count of its least replicated shard. */
+type Counts = Pick<GlobalPinInfo, 'replicas' | 'replication'>
+
+/** Adds `replicas` and `replication` to a pin's status. Sharded content gets those of its least replicated shard. */
 export async function withReplicas(
   deps: PinCountDeps,
   health: HealthMonitor,
@@ -40,10 +38,11 @@ export async function withReplicas(
 ): Promise<GlobalPinInfo> {
   const pin = await deps.state.get(info.cid)
   if (pin === undefined || !deps.policy.showsOtherPeers) return info
-  const replicas = pin.type === PinType.meta ? await weakestShard(deps, pin, options) : countByStatus(deps, pin, info)
-  if (replicas === undefined) return info
-  if (replicas.confirmed < replicas.required !== health.wasUnderReplicated(info)) health.soon()
-  return { ...info, replicas }
+  const counts: Counts =
+    pin.type === PinType.meta ? await weakestShard(deps, pin, options) : { replicas: countByStatus(deps, pin, info) }
+  if (needsReplicas(pin)) counts.replication = replicationByStatus(deps, pin, info)
+  if (counts.replicas && isUnderReplicated(counts.replicas) !== health.wasUnderReplicated(info)) health.soon()
+  return { ...info, ...counts }
 }
 
 /** Adds the replica count to the under-replicated pins in a status stream. Healthy pins need no extra work. */
@@ -55,7 +54,7 @@ export async function* withReplicasIfUnder(
   const counted = async (info: GlobalPinInfo): Promise<GlobalPinInfo> => {
     const pin = health.wasUnderReplicated(info) ? await deps.state.get(info.cid) : undefined
     const replicas = pin && countByStatus(deps, pin, info)
-    return replicas && replicas.confirmed < replicas.required ? { ...info, replicas } : info
+    return replicas && isUnderReplicated(replicas) ? { ...info, replicas } : info
   }
   for await (const infos of lists)
     yield infos.some((info) => health.wasUnderReplicated(info)) ? await Promise.all(infos.map(counted)) : infos
@@ -78,31 +77,41 @@ function countByStatus(deps: PinCountDeps, pin: Pin, { peerMap }: GlobalPinInfo)
   }
   const states = new Map(peerSet.storagePeers().map((peer) => [peer, stateOf(peer)]))
   adjustForUnknownMembers(deps.policy, pin, states, replicas.reports)
-  return countOf({ pin, replicas: states }, adminStates.peers('maintenance'))
+  const offline = deps.policy.sync.offlinePeers?.() ?? []
+  return countOf({ pin, replicas: states, offline }, adminStates.peers('maintenance'))
 }
 
 /**
  * Returns the replica count of the least replicated shard of the meta pin `meta`. The shards are listed in the cluster
- * DAG. If no peer has a replica of that DAG, returns the DAG's own count (zero replicas). Returns undefined if this
+ * DAG. If no peer has a replica of that DAG, returns the DAG's own count (zero replicas). Returns no counts if this
  * peer fails to read the DAG from IPFS.
  */
-async function weakestShard(deps: PinCountDeps, meta: Pin, options: AbortOptions): Promise<ReplicaCount | undefined> {
-  const { state, replicas, adminStates, clock } = deps
+async function weakestShard(deps: PinCountDeps, meta: Pin, options: AbortOptions): Promise<Counts> {
+  const { state, replicas, adminStates, peerNames, clock } = deps
   using survey = await replicas.survey(options)
-  const weakest = async (cids: readonly string[]) => {
+  const weakest = async (cids: readonly string[]): Promise<Counts> => {
     const pins = (await Promise.all(cids.map((cid) => state.get(cid)))).filter((pin) => pin !== undefined)
-    if (pins.length < cids.length) return { confirmed: 0, required: Math.max(1, meta.replicationFactorMin) }
-    const counts = (await survey.observe(pins)).map((observed) => countOf(observed, adminStates.peers('maintenance')))
-    const isShort = (count: ReplicaCount) => Number(count.confirmed < count.required)
-    return counts.sort((a, b) => isShort(b) - isShort(a) || a.confirmed - b.confirmed)[0]
+    if (pins.length < cids.length) {
+      const replication = replicationOf(meta.replicationFactorMin, [])
+      return { replicas: { confirmed: 0, required: replication.required }, replication }
+    }
+    const observed = await survey.observe(pins)
+    const [count] = observed.map((each) => countOf(each, adminStates.peers('maintenance'))).sort(weakestFirst)
+    const [replication] = observed.map((each) => observedReplication(each)).sort(weakestFirst)
+    if (count === undefined || replication === undefined) return {}
+    const unreachable = replication.unreachable.map((peer) => peerNames.nameOf(peer) || peer)
+    return { replicas: count, replication: { ...replication, unreachable } }
   }
   const ofDag = await weakest(meta.reference === undefined ? [] : [meta.reference])
-  if (ofDag?.confirmed === 0) return ofDag
+  if (ofDag.replicas?.confirmed === 0) return ofDag
   try {
     return await weakest(await within(clock, DAG_READ_TIMEOUT_MS, options, (to) => partsOf(deps, meta, to)))
   } catch (err) {
     options.signal?.throwIfAborted()
     deps.logger.debug('cannot read the cluster DAG to count replicas', { cid: meta.cid, err })
-    return undefined
+    return {}
   }
 }
+
+const weakestFirst = (a: ReplicaCount, b: ReplicaCount): number =>
+  Number(isUnderReplicated(b)) - Number(isUnderReplicated(a)) || a.confirmed - b.confirmed

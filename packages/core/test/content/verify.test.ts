@@ -18,7 +18,7 @@ const pinned = async (count: number): Promise<void> => {
 }
 
 const verified = async (options = {}): Promise<PinsetCheck[]> => {
-  const answers = (await Array.fromAsync(world.first.cluster.verify(options))).flat()
+  const answers = (await world.run(Array.fromAsync(world.first.cluster.verify(options)))).flat()
   return answers.sort((x, y) => PEERS.indexOf(x.peer as never) - PEERS.indexOf(y.peer as never))
 }
 const statusOn = async (index: number) => (await world.peer(index).tracker.status(a)).status
@@ -27,12 +27,40 @@ describe('comparing the pinset with what IPFS holds', () => {
   it('reports how much each peer checked, and no faults', async () => {
     await pinned(2)
     const well = { pins: 2, pending: 0, blocks: 2, bytes: 20, faults: [], more: 0, error: '' }
-    expect(await verified()).toEqual([
+    expect(await verified()).toMatchObject([
       { ...well, peer: PEERS[0], peername: 'peer0' },
       { ...well, peer: PEERS[1], peername: 'peer1' },
     ])
     expect(await verified({ local: true })).toHaveLength(1)
     expect(await verified({ cid: a })).toMatchObject([{ pins: 1 }, { pins: 1 }])
+  })
+
+  it('counts only the pins that existed when it started, even if they are written again', async () => {
+    await pinned(2)
+    const { cluster } = world.first
+    const [old, added] = [cidOf('old'), cidOf('added')]
+    for (const { ipfs } of world.peers.values()) ipfs.stuck.add(old).add(added)
+    await cluster.pin(pinOf(old))
+    const checks = Array.fromAsync(cluster.verify())
+    await world.clock.advance(1_500)
+    for (const cid of [old, added]) await cluster.pin(pinOf(cid, { name: 'later' }))
+    expect((await world.run(checks)).flat()).toMatchObject([
+      { pending: 1 },
+      { pending: 1, replicas: { underReplicated: 1, unavailable: 1 } },
+    ])
+  })
+
+  it('waits briefly for the outcome of a pin that is being fetched', async () => {
+    await pinned(1)
+    const { cluster, ipfs } = world.first
+    ipfs.stuck.add(cidOf('slow'))
+    await cluster.pin(pinOf(cidOf('slow')))
+    const checks = Array.fromAsync(cluster.verify())
+    await world.clock.advance(1_000)
+    await cluster.unpin(cidOf('slow'))
+    expect((await world.run(checks)).flat()).toMatchObject([
+      { pending: 0, faults: [], replicas: { underReplicated: 0 } },
+    ])
   })
 
   it('detects a pin that a user removed from IPFS, and pins it again', async () => {

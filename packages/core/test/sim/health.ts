@@ -3,6 +3,7 @@ import {
   isAllocatedTo,
   isEverywhere,
   isUnderReplicated,
+  type PeerId,
   type Pin,
   type PinListOptions,
   PinType,
@@ -43,11 +44,12 @@ export async function auditHealth(world: World): Promise<void> {
 
 async function mismatchesOf(world: World, host: Host, api: ClusterApi): Promise<readonly string[]> {
   const adminStates = api.adminStates?.() ?? []
-  const excused = world.members.filter(({ id }) =>
-    adminStates.some((u) => u.peer === id && u.maintenanceUntil !== undefined),
-  )
+  const excused = adminStates.flatMap(({ peer, maintenanceUntil }) => (maintenanceUntil === undefined ? [] : peer))
   const pins = await listPins(api)
-  const real = new Map(pins.map((pin) => [pin.cid, realCount(world, pin, excused)]))
+  // Without a membership, a peer knows only of the absent peers that it has met, and that are not retired.
+  const absent = api.peerStatus().sync?.absentPeers ?? []
+  const known = world.isCrdt ? [...world.ready.map(({ id }) => id), ...absent] : world.members.map(({ id }) => id)
+  const real = new Map(pins.map((pin) => [pin.cid, realCount(world, pin, excused, known)]))
   const cidsWhere = (test: (count: ReplicaCount) => boolean) => [...real].filter(([, c]) => test(c)).map(([cid]) => cid)
   const underReplicated = cidsWhere(isUnderReplicated)
   const unavailable = cidsWhere(({ confirmed }) => confirmed === 0)
@@ -77,16 +79,20 @@ async function mismatchesOf(world: World, host: Host, api: ClusterApi): Promise<
 }
 
 /** Computes the `ReplicaCount` that peers should report for a pin, from the actual contents of the simulated disks. */
-function realCount({ members, ready, isCrdt }: World, pin: Pin, inMaintenance: readonly Host[]): ReplicaCount {
-  const answers = ({ isServing }: Host) => isServing
+function realCount(
+  { members }: World,
+  pin: Pin,
+  inMaintenance: readonly PeerId[],
+  known: readonly PeerId[],
+): ReplicaCount {
+  const serving = members.filter(({ isServing }) => isServing)
   const holds = (host: Host) =>
     host.ipfs.pins.has(pin.cid) && !host.ipfs.detectedAt.has(pin.cid) && !isOnlyForUndo(host, pin)
-  const expected = isCrdt && isEverywhere(pin) ? ready : members
-  const excused = inMaintenance.filter(
-    (host) => expected.includes(host) && !answers(host) && isAllocatedTo(pin, host.id),
-  )
-  const wanted = isEverywhere(pin) ? expected.length : pin.replicationFactorMin
-  return { confirmed: members.filter(answers).filter(holds).length, required: Math.max(1, wanted - excused.length) }
+  const isExcused = (peer: PeerId) => inMaintenance.includes(peer) && !serving.some(({ id }) => id === peer)
+  const required = isEverywhere(pin)
+    ? Math.max(serving.length, Math.min(2, known.filter((peer) => !isExcused(peer)).length))
+    : pin.replicationFactorMin - members.filter(({ id }) => isExcused(id) && isAllocatedTo(pin, id)).length
+  return { confirmed: serving.filter(holds).length, required: Math.max(1, required) }
 }
 
 /** A replica that has been handed over, and only stays for a grace period, does not count. */

@@ -64,9 +64,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     edits: [
       {
         file: 'replicas/observed.ts',
-        right: 'confirmed: confirmedOf(observed)',
-        wrong:
-          "confirmed: [...replicas].filter(([peer, state]) => state !== 'unknown' && isAllocatedTo(pin, peer)).length",
+        right: 'if (isConfirmed(state)) all.push',
+        wrong: "if (state !== 'unknown' && isAllocatedTo(pin, name)) all.push",
       },
     ],
   },

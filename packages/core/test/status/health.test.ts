@@ -42,7 +42,7 @@ async function expectHealth(index: number, underReplicated: string[], unavailabl
 }
 
 describe('under-replicated pins', () => {
-  it('are counted, listed and alerted while a peer is down, including those with factor -1', async () => {
+  it('are counted, listed and alerted while a peer is down, except those on all other peers', async () => {
     world = await World.start(3, { disableRepinning: true })
     const everywhere = cidOf('everywhere')
     await world.first.cluster.pin(pinOf(a, on(PEERS[0], PEERS[2])))
@@ -52,7 +52,7 @@ describe('under-replicated pins', () => {
     await expectHealth(0, [], [])
     world.crash(2)
     await world.clock.advance(20_000)
-    for (const index of [0, 1]) await expectHealth(index, [a, everywhere], [])
+    for (const index of [0, 1]) await expectHealth(index, [a], [])
     world.revive(2)
     await world.clock.advance(20_000)
     await expectHealth(0, [], [])

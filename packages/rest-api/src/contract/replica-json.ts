@@ -1,10 +1,34 @@
-import type { BlockedPins, PinFault, ReplicaCount, ReplicaHealth } from '@cluster/interface'
+import {
+  type BlockedPins,
+  type PinFault,
+  REQUEST_STATUSES,
+  type ReplicaCount,
+  type ReplicaHealth,
+  type Replication,
+} from '@cluster/interface'
 import * as s from './schema.ts'
 
 export const replicaCount = s.named('ReplicaCount', () =>
   s.object<ReplicaCount>({
     confirmed: s.doc(s.count, 'reachable members whose IPFS node holds the pin'),
-    required: s.doc(s.count, 'the minimum replication factor, or the number of members if that factor is -1'),
+    required: s.doc(s.count, 'as in Replication, but without the replicas on peers that are offline for maintenance'),
+  }),
+)
+
+export const replication = s.named('Replication', () =>
+  s.object<Replication>({
+    status: s.doc(s.withDefault(s.oneOf(REQUEST_STATUSES), 'queued'), '`pinned` if the pin is replicated'),
+    confirmed: s.doc(s.count, 'replicas on reachable peers'),
+    required: s.doc(
+      s.count,
+      'the minimum replication factor; for -1 the reachable peers, but at least two unless there is only one',
+    ),
+    isStored: s.doc(
+      s.boolean,
+      'whether the pin has its minimum, or two replicas for factor -1, including those last seen on unreachable peers',
+    ),
+    unreachable: s.doc(s.list(s.string), 'names of the peers that should hold the pin, and were skipped'),
+    fault: s.optional(s.string, 'why the pin cannot get its required replicas until a peer recovers or is replaced'),
   }),
 )
 

@@ -23,7 +23,7 @@ import {
   optionalField,
 } from './json-values.ts'
 import { contentSize, decodeMetadata } from './pin-json.ts'
-import { replicaCount } from './replica-json.ts'
+import { replicaCount, replication } from './replica-json.ts'
 import * as s from './schema.ts'
 
 const statusByName: ReadonlyMap<string, TrackerStatus> = new Map(
@@ -135,6 +135,7 @@ const encodeStatus = (info: GlobalPinInfo): string => {
     `,"created":"${formatTime(info.created)}"` +
     `,"metadata":${metadata.length === 0 ? 'null' : jsonMap(metadata, jsonString)}` +
     `,"peer_map":${info.peerMap.size === 0 ? 'null' : jsonMap(info.peerMap, encodePeerStatus)}` +
+    optionalField('replication', info.replication, replication.encode) +
     `${optionalField('replicas', info.replicas, replicaCount.encode)}${optionalField('size', info.size, String)}}`
   )
 }
@@ -160,6 +161,10 @@ const STATUS = s.shape({
   created: s.time,
   metadata: s.nullable(s.map(s.string)),
   peerMap: s.nullable(s.map(peerStatus)),
+  replication: s.optional(
+    replication,
+    'whether the pin is replicated. Absent if the request sets `local`; lists may omit it',
+  ),
   replicas: s.optional(
     replicaCount,
     'replica count of the pin. Absent if the request sets `local`. In lists, only under-replicated pins have this field',
@@ -181,6 +186,7 @@ export const globalPinInfo = s.handWritten<GlobalPinInfo>('GlobalPinInfo', STATU
       metadata: decodeMetadata(o.metadata),
       peerMap: new Map(asEntries(o.peer_map).map(([peer, status]) => [peer, decodePeerStatus(status)])),
     }
+    if (o.replication !== undefined) info.replication = replication.decode(o.replication)
     if (o.replicas !== undefined) info.replicas = replicaCount.decode(o.replicas)
     if (o.size !== undefined) info.size = asNumber(o.size)
     return info

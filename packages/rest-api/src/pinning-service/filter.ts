@@ -6,8 +6,9 @@ import {
   NAME_MATCHES,
   type PinCriteria,
   parseTime,
+  REQUEST_STATUSES,
   type RequestQuery,
-  type StatusFilter,
+  type RequestStatus,
   type UnixNanos,
 } from '@cluster/interface'
 import { parseCidText } from '../http/ids.ts'
@@ -16,7 +17,7 @@ import { givenTwice } from '../http/parameter-names.ts'
 import { goTimeError, metadataOf } from '../http/pin-options.ts'
 import type { Query } from '../http/query.ts'
 import { metaOf, NAME_LIMIT } from './pin-body.ts'
-import { type PinStatus, SERVICE_STATUSES, type ServiceStatus, statusesFor } from './pin-status.ts'
+import type { PinStatus } from './pin-status.ts'
 
 const DEFAULT_LIMIT = 10
 const MAX_LIMIT = 1000
@@ -36,11 +37,6 @@ export interface Filter {
   /** If not empty, only these CIDs are listed. */
   readonly cids: readonly CidText[]
   readonly limit: number
-  /**
-   * A bitmask of tracker statuses for a first, coarse filter. A pin can only match if some peer reports one of these
-   * statuses.
-   */
-  readonly statuses: StatusFilter
   matches(pin: PinStatus): boolean
   /** The part of `matches` that the index of the pinset can answer. */
   readonly criteria: PinCriteria
@@ -66,10 +62,10 @@ const cidOf = (text: string): CidText => {
 }
 
 /** Parses the `status` parameter. The default is `pinned`, as in the Pinning Services API specification. */
-const statusesOf = (query: Query): ReadonlySet<ServiceStatus> => {
+const statusesOf = (query: Query): ReadonlySet<RequestStatus> => {
   const names = listOf(query, 'status')
   if (names.length === 0) return new Set(['pinned'])
-  const known = SERVICE_STATUSES.filter((status) => names.includes(status))
+  const known = REQUEST_STATUSES.filter((status) => names.includes(status))
   return known.length > 0 ? new Set(known) : fail("error decoding 'status' query param: no valid filter")
 }
 
@@ -152,7 +148,6 @@ export const parseFilter = (query: Query): Filter => {
       limit,
     },
     criteria: { name: (!isPartial && query.get('name')) || undefined, metadata: meta },
-    statuses: statusesFor(wanted),
     matches: ({ status, created = 0n, name, meta: given }) =>
       wanted.has(status) &&
       matchesName(name) &&

@@ -1,7 +1,7 @@
 import { type AbortOptions, type Clock, type ClusterApi, type GlobalPinInfo, millisOf } from '@cluster/interface'
 import { fewPins } from '../http/few-pins.ts'
 import type { Filter } from './filter.ts'
-import { type PinStatus, pinStatusOf, SECOND } from './pin-status.ts'
+import { ALLOCATED, type PinStatus, pinStatusOf, SECOND } from './pin-status.ts'
 
 /** Maximum concurrent status lookups per request. */
 const PARALLEL = 16
@@ -51,7 +51,7 @@ async function* statusesOf(
   options: AbortOptions,
 ): AsyncIterable<readonly GlobalPinInfo[]> {
   const cids = filter.cids.length > 0 ? filter.cids : await fewPins(api, filter.criteria, options)
-  if (cids === undefined) return yield* api.statusAll(filter.statuses, options)
+  if (cids === undefined) return yield* api.statusAll(ALLOCATED, { ...options, withReplication: true })
   for (let start = 0; start < cids.length; start += PARALLEL) {
     const batch = cids.slice(start, start + PARALLEL)
     yield await Promise.all(batch.map((cid) => api.status(cid, options)))

@@ -7,7 +7,9 @@ import {
   jsonString,
   jsonStrings,
   type MultiaddrText,
-  type PeerPinStatus,
+  type RequestStatus,
+  replicasIn,
+  replicationOf,
   type StatusFilter,
   successorOf,
   TrackerStatus,
@@ -15,36 +17,26 @@ import {
 } from '@cluster/interface'
 import { delegatesAmong } from './delegates.ts'
 
-/**
- * The pin statuses of the Pinning Services API, by precedence: if peers disagree about a pin, the status that comes
- * first here is reported (docs/internals/go/pinning-service.md#status).
- */
-export const SERVICE_STATUSES = ['failed', 'queued', 'pinning', 'pinned'] as const
-export type ServiceStatus = (typeof SERVICE_STATUSES)[number]
+/** The statuses that a peer can have for a pin that it should hold. */
+export const ALLOCATED: StatusFilter =
+  (COMPOSITE_STATUSES.error ?? 0) |
+  TrackerStatus.pinQueued |
+  TrackerStatus.pinning |
+  TrackerStatus.pinned |
+  TrackerStatus.unexpectedlyUnpinned
 
-const BITS: Readonly<Record<ServiceStatus, StatusFilter>> = {
-  failed: COMPOSITE_STATUSES.error ?? 0,
-  queued: TrackerStatus.pinQueued,
-  pinning: TrackerStatus.pinning,
-  pinned: TrackerStatus.pinned,
-}
-
-/** The tracker statuses to query in order to find all pins with one of the wanted statuses. */
-export const statusesFor = (wanted: ReadonlySet<ServiceStatus>): StatusFilter => {
-  const last = SERVICE_STATUSES.findLastIndex((status) => wanted.has(status))
-  return SERVICE_STATUSES.slice(0, last + 1).reduce((sum, status) => sum | BITS[status], 0)
-}
-
-/** Combines the statuses of all peers. Undefined if no peer pins the CID. */
-export const serviceStatusOf = (peers: Iterable<PeerPinStatus>): ServiceStatus | undefined => {
+/** Undefined if no peer should hold the CID. Clients use the list of `pinned` content as their index. */
+function serviceStatusOf(info: GlobalPinInfo): RequestStatus | undefined {
   let bits = 0
-  for (const { status } of peers) bits |= status
-  return bits === 0 ? 'failed' : SERVICE_STATUSES.find((status) => (bits & BITS[status]) !== 0)
+  for (const { status } of info.peerMap.values()) bits |= status
+  if (bits & TrackerStatus.sharded || (info.replication === undefined && !(bits & ALLOCATED))) return undefined
+  const { isStored, status } = info.replication ?? replicationOf(-1, replicasIn(info))
+  return isStored ? 'pinned' : status
 }
 
 /** A pin's status, as the Pinning Services API specification defines it. */
 export interface PinStatus {
-  readonly status: ServiceStatus
+  readonly status: RequestStatus
   readonly created: UnixNanos | undefined
   readonly cid: CidText
   readonly name: string
@@ -79,7 +71,7 @@ export const createdOf = (cid: CidText, time: UnixNanos | undefined): UnixNanos 
  */
 export const pinStatusOf = (info: GlobalPinInfo): PinStatus | undefined => {
   if (successorOf(info) !== undefined) return undefined
-  const status = serviceStatusOf(info.peerMap.values())
+  const status = serviceStatusOf(info)
   if (status === undefined) return undefined
   const { cid, name, origins, metadata: meta } = info
   const delegates = delegatesAmong([...info.peerMap.values()].flatMap((peer) => peer.ipfsPeerAddresses))

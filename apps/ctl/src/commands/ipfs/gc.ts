@@ -1,4 +1,6 @@
 import { Flags } from '@cluster/cli'
+import type { PeerId, RepoGc } from '@cluster/interface'
+import type { RestClient } from '@cluster/rest-api/client'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { ClientError } from '../../client-error.ts'
 import { escapeForTerminal } from '../../format/escape.ts'
@@ -16,7 +18,7 @@ The blocks of a pin that has no confirmed replica are kept, since they may be
 all that is left of it. --force deletes them too.
 
 With --local, it runs only on the contacted peer. The exit code is 0 only if
-no peer reports an error.`
+no peer reports an error. A peer that is down for maintenance is skipped.`
   static override flags = {
     local: Flags.boolean({ description: 'run operation only on the contacted peer' }),
     force: Flags.boolean({ description: 'also delete the blocks of pins that have no confirmed replica' }),
@@ -26,14 +28,18 @@ no peer reports an error.`
   async run(): Promise<void> {
     const { flags } = await this.parse(IpfsGc)
     const { client, out } = await this.session(flags)
-    const results = await client.repoGc({ local: flags.local, isForced: flags.force })
-    out.value(results, ROUTES.repoGc.answer.codec, gcText)
+    const all = await client.repoGc({ local: flags.local, isForced: flags.force })
+    out.value(all, ROUTES.repoGc.answer.codec, gcText)
+    const excused = !flags.local && all.some(({ error }) => error !== '') ? await downForMaintenance(client) : []
+    const skipped = all.filter(({ peer, error }) => error !== '' && excused.includes(peer))
+    if (skipped.length > 0)
+      process.stderr.write(`warning: skipped peers that are down for maintenance: ${namesOf(skipped)}\n`)
+    const results = skipped.length === all.length ? all : all.filter((result) => !skipped.includes(result))
     const failed = results.filter(({ error, keys }) => error !== '' || keys.some((key) => key.error !== ''))
     if (failed.length > 0) {
-      const names = escapeForTerminal(failed.map(({ peer, peername }) => peername || peer).join(', '))
       throw new ClientError(
         'collecting garbage',
-        `failed on ${failed.length} of ${countOf(results.length, 'peer')}: ${names}`,
+        `failed on ${failed.length} of ${countOf(results.length, 'peer')}: ${namesOf(failed)}`,
       )
     }
     const unforced = results.filter(({ isForced }) => flags.force && !isForced).map(({ peer }) => peer)
@@ -43,4 +49,15 @@ no peer reports an error.`
         `--force had no effect on ${escapeForTerminal(unforced.join(', '))}. It needs this release on both that peer and the contacted one`,
       )
   }
+}
+
+const namesOf = (results: readonly RepoGc[]): string =>
+  escapeForTerminal(results.map(({ peer, peername }) => peername || peer).join(', '))
+
+/** If the contacted peer cannot tell, as a Go peer cannot, no failure is excused. */
+async function downForMaintenance(client: RestClient): Promise<readonly PeerId[]> {
+  const { peers } = await client.overview().catch(() => ({ peers: [] }))
+  return peers.flatMap(({ peer, state, error, ipfsError }) =>
+    state === 'maintenance' && (error || ipfsError) ? peer : [],
+  )
 }

@@ -1,14 +1,8 @@
 import { Flags } from '@cluster/cli'
-import {
-  type Invitation,
-  type InviteOptions,
-  isInvitationId,
-  isLoopback,
-  type NewInvitation,
-  parseGoDuration,
-} from '@cluster/interface'
+import { type Invitation, type InviteOptions, isInvitationId, isLoopback, type NewInvitation } from '@cluster/interface'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { ClientError } from '../../client-error.ts'
+import { durationArgument } from '../../duration.ts'
 import { escapeStrings } from '../../format/escape.ts'
 import { countOf } from '../../format/human.ts'
 import { requireRoute } from '../../unknown-route.ts'
@@ -45,9 +39,7 @@ An API without users creates tokens only for clients on its own machine.
       )
     if (revoke !== undefined && !isInvitationId(revoke))
       throw new ClientError('parsing revoke', 'expected the 16 digits of an invitation ID, as --list shows them')
-    const ttlMs = ttl === undefined ? undefined : parseGoDuration(ttl)
-    if (ttl !== undefined && ttlMs === undefined)
-      throw new ClientError('parsing ttl', `time: invalid duration ${JSON.stringify(ttl)}`)
+    const ttlMs = ttl === undefined ? undefined : durationArgument('ttl', ttl)
     const session = await this.session(flags)
     const run = () => {
       if (list) return listAll(session)

@@ -1,6 +1,6 @@
 import { Args, Flags } from '@cluster/cli'
-import { parseGoDuration } from '@cluster/interface'
-import { ClientError } from '../../client-error.ts'
+import { formatGoDuration } from '@cluster/interface'
+import { durationArgument } from '../../duration.ts'
 import { PEER_HELP, peersArgument } from '../../peer-arguments.ts'
 import { BaseCommand } from '../base-command.ts'
 
@@ -15,17 +15,16 @@ ${PEER_HELP}`
   static override argsUsage = '<peer>'
   static override args = { peer: Args.string() }
   static override flags = {
-    for: Flags.string({ default: '2h', description: 'duration, such as 30m or 1h30m (maximum 720h)' }),
+    for: Flags.string({ default: '2h', description: 'duration, such as 30m, 1h30m or 1d (maximum 30d)' }),
     undo: Flags.boolean({ description: 'end the maintenance window now' }),
   }
   static override strict = true
 
   async run(): Promise<void> {
     const { argv, flags } = await this.parse(PeersMaintenance)
-    if (parseGoDuration(flags.for) === undefined)
-      throw new ClientError('parsing for', `time: invalid duration ${JSON.stringify(flags.for)}`)
+    const duration = formatGoDuration(durationArgument('for', flags.for))
     const { client } = await this.session(flags)
     const [peer = ''] = await peersArgument(client, argv)
-    await (flags.undo ? client.endMaintenance(peer) : client.peerMaintenance(peer, flags.for))
+    await (flags.undo ? client.endMaintenance(peer) : client.peerMaintenance(peer, duration))
   }
 }

@@ -5,7 +5,6 @@ import { pinByCidFlags, pinOptionFlags, statusFlags } from '../../flags.ts'
 import { pinText } from '../../format/text.ts'
 import { allocationsArgument, PEER_HELP } from '../../peer-arguments.ts'
 import { resolveEach } from '../../pin-names.ts'
-import { pinnedLimit } from '../../wait.ts'
 import { BaseCommand } from '../base-command.ts'
 import { pathToPin } from './advice.ts'
 import { printAfter, requireReadScope } from './status-after.ts'
@@ -66,7 +65,6 @@ lines that failed and a summary, and exits with 0 only if every line was pinned.
       await printAfter(session, pin, {
         codec: ROUTES.pinPath.answer.codec,
         target: 'pinned',
-        defaultLimit: pinnedLimit(pin),
         flags,
       })
     })

@@ -68,9 +68,9 @@ if every line was unpinned, now or earlier according to "history".`
     await this.forEach(paths, async (path) => {
       const pin = await session.client.unpinPath(path)
       const note = stillPinnedNote(escapeStrings(pin))
-      if (note === undefined) return printAfter(session, pin, { codec, target: 'unpinned', defaultLimit: 0, flags })
+      if (note === undefined) return printAfter(session, pin, { codec, target: 'unpinned', flags })
       process.stderr.write(`${note}: see \`ipfs-cluster-ctl requests ls --cid ${pin.cid}\`\n`)
-      await printAfter(session, pin, { codec, target: 'pinned', defaultLimit: 0, flags: { ...flags, wait: false } })
+      await printAfter(session, pin, { codec, target: 'pinned', flags: { ...flags, wait: false } })
     })
   }
 }

@@ -4,26 +4,20 @@ import { type Codec, ROUTES } from '@cluster/rest-api/contract'
 import { ClientError } from '../../client-error.ts'
 import { pinText, statusText } from '../../format/text.ts'
 import { StatusLine } from '../../status-line.ts'
-import { settledStatus, type WaitOptions, waitForStatus } from '../../wait.ts'
+import { noteSkipped, settledStatus, type WaitOptions, waitForStatus } from '../../wait.ts'
 import type { Session } from '../base-command.ts'
 
 export interface StatusAfter {
   /** The codec for the pin in the response. */
   codec: Codec<Pin>
   target: WaitOptions['target']
-  /** The default for `--wait-limit`. */
-  defaultLimit: number
   flags: { 'no-status': boolean; wait: boolean; 'wait-limit': number; 'wait-timeout': number }
 }
 
 /** Prints the result of a pin command: the pin or its status. Waits first if `--wait` is set. */
-export async function printAfter(
-  { client, out }: Session,
-  pin: Pin,
-  { codec, target, defaultLimit, flags }: StatusAfter,
-) {
-  const limit = flags['wait-limit'] || defaultLimit
-  const options = { cid: pin.cid, mode: pin.mode, target, limit, timeoutMs: flags['wait-timeout'] }
+export async function printAfter({ client, out }: Session, pin: Pin, { codec, target, flags }: StatusAfter) {
+  const { 'wait-limit': limit, 'wait-timeout': timeoutMs } = flags
+  const options = { cid: pin.cid, mode: pin.mode, target, limit, minimum: pin.replicationFactorMin, timeoutMs }
   const waited = flags.wait ? await waitWithProgress(client, options) : undefined
   const status = flags['no-status']
     ? undefined
@@ -49,9 +43,7 @@ export async function waitWithProgress(client: Session['client'], options: WaitO
   const line = new StatusLine()
   const onProgress = (reached: number, wanted: number) =>
     line.show(`${options.target} on ${reached} of ${wanted} peers`)
-  try {
-    return await waitForStatus(client, { ...options, onProgress })
-  } finally {
-    line.clear()
-  }
+  const info = await waitForStatus(client, { ...options, onProgress }).finally(() => line.clear())
+  noteSkipped(info)
+  return info
 }

@@ -3,7 +3,6 @@ import { ROUTES } from '@cluster/rest-api/contract'
 import { cidArgument, expireArgument } from '../../arguments.ts'
 import { pinOptionFlags, statusFlags } from '../../flags.ts'
 import { resolveName } from '../../pin-names.ts'
-import { pinnedLimit } from '../../wait.ts'
 import { BaseCommand } from '../base-command.ts'
 import { pathToPin, useSet } from './advice.ts'
 import { printAfter, requireReadScope } from './status-after.ts'
@@ -41,7 +40,6 @@ depth, the later expiry and the higher replication factors of the two pins.
     await printAfter(session, pin, {
       codec: ROUTES.pinPath.answer.codec,
       target: 'pinned',
-      defaultLimit: pinnedLimit(pin),
       flags,
     })
   }

@@ -2,11 +2,13 @@ import { type CommandOf, type StoredRequest, targetOf } from '@cluster/accounts'
 import {
   type AbortOptions,
   ADMIN_ACCOUNT,
-  distinctReplicas,
   isEverywhere,
   type PeerId,
   type Pin,
   PinType,
+  type Replica,
+  type Replication,
+  replicationOf,
 } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import { isRaw, isSizedByRoot } from '../../capacity/root-size.ts'
@@ -120,6 +122,7 @@ async function confirm(
 ): Promise<ReadonlyMap<Watched, Progress>> {
   const confirmed = new Map<Watched, Progress>()
   const sizing = new Map<Watched, readonly [Watched, readonly PeerId[]]>()
+  const isReplicated = (watched: Watched) => statusOf(watched, deps.clock.now()) === 'pinned'
   for (const watched of all.filter(isReplicated).filter(admit))
     if (watched.request.isSizeFinal) confirmed.set(watched, { status: 'pinned' })
     else sizing.set(watched, [{ ...watched, answers: new Map() }, holdersOf(watched).slice(0, 1)])
@@ -176,16 +179,16 @@ async function ask(
 const holdersOf = ({ answers }: Watched): PeerId[] =>
   [...answers].flatMap(([peer, { status }]) => (status === 'pinned' ? peer : [])).sort()
 
-/** A request for all peers needs those that are up. */
-const neededOf = (watched: Watched): number => {
-  const min = watched.request.replicationFactorMin
-  return min < 0 ? Math.max(1, replicasOn(watched, watched.answers.keys())) : min
+function statusOf({ request, allocated, answers, nodes }: Watched, now: number): Replication['status'] {
+  const stateOf = (answer: Progress | undefined): Replica['state'] => {
+    if (answer === undefined || answer.isUnreachable) return 'unreachable'
+    if (answer.timeoutMs === undefined) return answer.status
+    // Clients stop waiting at `failed`, so an attempt that began before the request must not use up its timeout.
+    return Math.abs(now - request.createdAt) >= answer.timeoutMs ? 'failed' : 'pinning'
+  }
+  const replicas = allocated.map((name) => ({ name, state: stateOf(answers.get(name)), node: nodes.get(name) }))
+  return replicationOf(request.replicationFactorMin, replicas).status
 }
-
-const replicasOn = ({ nodes }: Watched, peers: Iterable<PeerId>): number =>
-  distinctReplicas(peers, (peer) => nodes.get(peer)).length
-
-const isReplicated = (watched: Watched): boolean => replicasOn(watched, holdersOf(watched)) >= neededOf(watched)
 
 /**
  * Content that the cluster cannot decode has no known size, and would block garbage collection on embedded nodes. All
@@ -206,22 +209,18 @@ function findingOf(watched: Watched, confirmed: Progress | undefined, now: numbe
   const sizes = [...answers, confirmed].flatMap((answer) => answer?.bytes ?? [])
   const size = sizes.length === 0 ? undefined : Math.max(...sizes)
   if (confirmed !== undefined) return { status: 'pinned', size }
-  // Clients stop waiting at `failed`, so an attempt that began before the request must not use up its timeout.
-  const failed = answers.filter(({ status, timeoutMs }) =>
-    timeoutMs === undefined ? status === 'failed' : Math.abs(now - request.createdAt) >= timeoutMs,
-  ).length
+  const status = statusOf(watched, now)
   // The status stays `failed` through the retries, instead of changing with each attempt.
-  if (request.status === 'failed' || (failed > 0 && answers.length - failed < neededOf(watched)))
-    return { status: 'failed', error: NOT_FETCHED, size }
-  const hasBegun = answers.some(({ status }) => status !== 'queued') && now - request.createdAt >= PINNING_AFTER_MS
+  if (request.status === 'failed' || status === 'failed') return { status: 'failed', error: NOT_FETCHED, size }
+  const hasBegun = status !== 'queued' && now - request.createdAt >= PINNING_AFTER_MS
   return { status: hasBegun ? 'pinning' : request.status, size }
 }
 
 /** An administrator has added this CID in shards. The cluster's own add has established its size. */
 async function ofSharded(deps: AccountDeps, { cid, mode }: StoredRequest, options: AbortOptions): Promise<Finding> {
   const { status, ipfs, clock } = deps
-  const { replicas, size } = await status.ofPin(cid, options)
-  if (replicas === undefined || replicas.confirmed < replicas.required) return { status: 'pinning' }
+  const { replication, size } = await status.ofPin(cid, options)
+  if (replication?.status !== 'pinned') return { status: 'pinning' }
   if (mode === 'recursive') return { status: 'pinned', size }
   // If the root cannot be read, the next round tries again.
   const root = await within(clock, TIMEOUT_MS, options, (to) => ipfs.blockGet(cid, to)).catch(() => undefined)

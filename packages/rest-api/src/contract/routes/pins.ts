@@ -30,7 +30,7 @@ import {
   UNDER_REPLICATED,
 } from '../parameters.ts'
 import { storedPin, submittedPin } from '../pin-json.ts'
-import { pinFaults } from '../replica-json.ts'
+import { pinFaults, replicaHealth } from '../replica-json.ts'
 import { one, route, stream } from '../route.ts'
 import * as s from '../schema.ts'
 import { globalPinInfo, trackerStatus } from '../status-json.ts'
@@ -121,6 +121,10 @@ const pinsetCheck = s.named('PinsetCheck', () =>
       'pins with blocks that could not be checked, such as those of an unknown codec; absent if none',
     ),
     error: s.doc(s.string, 'why the check is incomplete'),
+    replicas: s.optional(
+      replicaHealth,
+      'the unhealthy pins among those that existed at the start; only in the last result for all pins on all peers',
+    ),
   }),
 )
 
