@@ -1,4 +1,4 @@
-import type { Peer, PeerContext } from '@cluster/core'
+import { decodePing, type Peer, type PeerContext } from '@cluster/core'
 import type { PeerId } from '@cluster/interface'
 import { type ConditionsDeps, conditionsOf } from './conditions.ts'
 import type { DispatcherDeps } from './dispatcher.ts'
@@ -24,7 +24,19 @@ export function depsOf(peer: Peer, context: PeerContext): Omit<DispatcherDeps, '
         ? local.progress(questions, { from: self, signal })
         : remote.progress(member, questions, { signal }),
   }
-  const pins: PinsDeps = { pinset: session.pinset, cluster, remote: trackers, live, isTrusted, clock, logger }
+  const known = () => [...session.peers.storagePeers(), ...(session.sync?.offlinePeers?.() ?? [])]
+  const nodes = () => new Map(cluster.metrics('ping').map((ping) => [ping.peer, decodePing(ping.value).ipfsId]))
+  const pins: PinsDeps = {
+    pinset: session.pinset,
+    cluster,
+    remote: trackers,
+    known,
+    nodes,
+    live,
+    isTrusted,
+    clock,
+    logger,
+  }
   // A crdt cluster has no list of members.
   const isMember = (member: PeerId) =>
     cluster.peerStatus().sync === undefined ? session.peers.storagePeers().includes(member) : isTrusted(member)

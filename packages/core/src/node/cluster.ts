@@ -310,7 +310,10 @@ export class Cluster implements ClusterApi, Startable {
     return this.#services.status.ofPin(cid, options)
   }
 
-  statusAll(filter: StatusFilter, options?: LocalOption): AsyncIterable<readonly GlobalPinInfo[]> {
+  statusAll(
+    filter: StatusFilter,
+    options?: LocalOption & { withReplication?: boolean },
+  ): AsyncIterable<readonly GlobalPinInfo[]> {
     return this.#services.status.ofAllPins(filter, options)
   }
 

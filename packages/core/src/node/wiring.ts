@@ -443,6 +443,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     remote,
     host,
     healthFacts: ports.healthFacts,
+    isConnected,
     slowPeers: new SlowPeers(clock),
     failureLog,
     clock,

@@ -5,8 +5,6 @@ import {
   type ClusterOverview,
   type ConsensusSession,
   type GlobalPinInfo,
-  isAllocatedTo,
-  isEverywhere,
   type PeerId,
   type PeerOverview,
   type PeerSet,
@@ -14,9 +12,9 @@ import {
   type PeerWork,
   type Pin,
   type PinExplanation,
-  replicationStatusOf,
   type StateAge,
   type StatusFilter,
+  TrackerStatus,
 } from '@cluster/interface'
 import type { Evaluation } from '@cluster/interface/health'
 import type { Capacity } from '../capacity/capacity.ts'
@@ -31,6 +29,7 @@ import { type ExplainDeps, explainHere, explainPin } from './explain.ts'
 import { type HealthDeps, HealthMonitor } from './health.ts'
 import { Overview, type OverviewDeps } from './overview.ts'
 import { type PinCountDeps, withReplicas, withReplicasIfUnder } from './pin-count.ts'
+import { isReplicatedOnTrusted, withReplication } from './replication.ts'
 import { recoverAll, recoverCid, statusAll, statusOfCid } from './status.ts'
 
 export type StatusDeps = ExplainDeps &
@@ -87,22 +86,23 @@ export class StatusService {
     return options.local ? info : withReplicas(this.#deps, this.health, info, options)
   }
 
-  async *ofAllPins(filter: StatusFilter, options: LocalOption = {}): AsyncIterable<readonly GlobalPinInfo[]> {
+  async *ofAllPins(
+    filter: StatusFilter,
+    options: LocalOption & { withReplication?: boolean } = {},
+  ): AsyncIterable<readonly GlobalPinInfo[]> {
     if (this.#deps.policy.isInFirstSync()) await this.#deps.policy.catchUp(options)
-    const named = showAllNames(this.#deps, statusAll(this.#deps, filter, options), options)
+    const { showsOtherPeers, sync } = this.#deps.policy
+    const isJudged = options.withReplication && !options.local && showsOtherPeers
+    // A pin whose peers are all absent has no other status than `remote`.
+    const wanted = isJudged && filter !== 0 && sync.offlinePeers?.().length ? filter | TrackerStatus.remote : filter
+    const named = showAllNames(this.#deps, statusAll(this.#deps, wanted, options), options)
     const lists = this.#deps.capacity.sizes.ofStatuses(named)
-    yield* options.local ? lists : withReplicasIfUnder(this.#deps, this.health, lists)
+    yield* options.local ? lists : (isJudged ? withReplication : withReplicasIfUnder)(this.#deps, this.health, lists)
   }
 
   /** Whether enough peers hold the pin. If it is allocated to any trusted peers, those must hold it too. */
   async isReplicated(pin: Pin, options: AbortOptions): Promise<boolean> {
-    const info = await statusOfCid(this.#deps, pin.cid, options)
-    const trusted = [...info.peerMap].filter(([peer]) => isAllocatedTo(pin, peer) && !this.#deps.policy.distrusts(peer))
-    const hasUntrusted = [...info.peerMap.keys()].some((peer) => this.#deps.policy.distrusts(peer))
-    if (!hasUntrusted || trusted.length === 0) return replicationStatusOf(pin, info).isHeld
-    const trustedOnly = { ...pin, replicationFactorMin: Math.min(pin.replicationFactorMin, trusted.length) }
-    const isOnTrusted = replicationStatusOf(trustedOnly, { ...info, peerMap: new Map(trusted) }).isHeld
-    return isOnTrusted && (isEverywhere(pin) || replicationStatusOf(pin, info).isHeld)
+    return isReplicatedOnTrusted(this.#deps, pin, await statusOfCid(this.#deps, pin.cid, options))
   }
 
   async recover(cid: CidText, options: LocalOption = {}): Promise<GlobalPinInfo> {

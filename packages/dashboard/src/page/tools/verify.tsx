@@ -27,7 +27,7 @@ const start = (isFull: boolean) =>
       checks = [...checks, check]
       yield { isFull, checks }
     }
-    yield { isFull, checks, replicas: await longRunningClient.replicaHealth({ signal }) }
+    yield { isFull, checks, replicas: checks.at(-1)?.replicas ?? (await longRunningClient.replicaHealth({ signal })) }
   })
 
 function outcomeOf({ error, faults, pending, notChecked }: PinsetCheck): keyof typeof toolTexts.outcomes {
