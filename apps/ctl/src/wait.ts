@@ -1,6 +1,7 @@
 import {
   type CidText,
   type GlobalPinInfo,
+  isEverywhere,
   type Pin,
   type PinRequest,
   type Replication,
@@ -150,12 +151,13 @@ const waitError = (target: WaitOptions['target'], cause: string): ClientError =>
 type Progress = Pick<Replication, 'confirmed' | 'required'>
 
 function pinProgress(info: GlobalPinInfo, { limit, minimum }: WaitOptions): Progress {
+  const wanted = Math.min(limit || (isEverywhere(info) ? -1 : minimum), info.peerMap.size)
   // Go peers and earlier releases give no verdict. Nor does an account get one, which sees the cluster as one peer.
-  const replication =
-    (limit ? undefined : info.replication) ??
-    replicationOf(Math.min(limit || minimum, info.peerMap.size), replicasIn(info))
+  const replication = (limit ? undefined : info.replication) ?? replicationOf(wanted, replicasIn(info))
   const { status, confirmed, required, fault } = replication
-  if (fault === undefined) return replication
+  // A pin that is queued during an outage of IPFS starts as soon as that ends, which may have happened already.
+  const mayResume = status !== 'failed' && info.peerMap.values().some((peer) => peer.status === TrackerStatus.pinQueued)
+  if (fault === undefined || mayResume) return replication
   if (status !== 'failed') throw waitError('pinned', `only ${confirmed} of ${required} replicas exist: ${fault}`)
   const [only, ...others] = info.peerMap.values()
   throw waitError('pinned', (others.length === 0 && only?.error) || fault)

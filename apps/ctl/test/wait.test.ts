@@ -10,7 +10,7 @@ type StatusName = keyof typeof TrackerStatus
 const infoOf = (words: readonly StatusName[]): GlobalPinInfo => ({
   cid: CID,
   name: '',
-  allocations: [],
+  allocations: words.map((_, i) => `P${i}`),
   origins: [],
   created: undefined,
   metadata: {},

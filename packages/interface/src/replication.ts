@@ -49,6 +49,8 @@ const STATES: Partial<Record<TrackerStatus, Replica['state']>> = {
   [TrackerStatus.pinError]: 'failed',
   [TrackerStatus.unpinError]: 'failed',
 }
+/** The message of IPFS_UNREACHABLE, which a queued or failed pin shows. A status has no error code. */
+const IPFS_DOWN = 'IPFS is not reachable at '
 const SECOND = 1_000_000_000n
 
 /**
@@ -58,7 +60,8 @@ const SECOND = 1_000_000_000n
 export function replicaOf(peer: PeerId, reported: PeerPinStatus, since: UnixNanos = 0n): Replica {
   const { peername, status, ipfsPeerId: node, error, timestamp = 0n } = reported
   const isStale = status === TrackerStatus.pinned && timestamp / SECOND < since / SECOND
-  return { name: peername || peer, state: isStale ? 'queued' : (STATES[status] ?? 'queued'), node, error }
+  const state = error.startsWith(IPFS_DOWN) ? 'unreachable' : (STATES[status] ?? 'queued')
+  return { name: peername || peer, state: isStale ? 'queued' : state, node, error }
 }
 
 /** The replicas that a status shows. Prefer its `replication`, which also knows of absent and untrusted peers. */

@@ -6,6 +6,7 @@ import {
   isClusterError,
   type Pin,
   pinOf,
+  replicaOf,
   TrackerStatus,
 } from '@cluster/interface'
 import { isSizedByRoot, sizeFromRoot } from '../capacity/root-size.ts'
@@ -53,7 +54,7 @@ export class ProgressReporter {
     if (stored === undefined || (mode === 'recursive' && stored.maxDepth >= 0)) return { status: 'queued' }
     const pin = pinOf(cid, { mode })
     const info = await tracker.status(cid, options)
-    if (info.status === TrackerStatus.clusterError) return { status: 'queued', isUnreachable: true }
+    if (replicaOf(info.peer, info).state === 'unreachable') return { status: 'queued', isUnreachable: true }
     const tracked = STATUSES.get(info.status) ?? 'queued'
     const isRootOfPending = mode === 'direct' && stored.maxDepth < 0 && tracked !== 'pinned'
     const status = isRootOfPending && (await this.#isPinnedDirectly(pin, options)) ? 'pinned' : tracked

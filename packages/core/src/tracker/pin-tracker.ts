@@ -118,8 +118,11 @@ export class StatePinTracker implements PinTracker, Startable {
     this.#operations.wake()
   }
 
-  status(cid: CidText, options: AbortOptions = {}): Promise<PinInfo> {
-    return statusOfCid(this.#listing, cid, options)
+  async status(cid: CidText, options: AbortOptions = {}): Promise<PinInfo> {
+    const info = await statusOfCid(this.#listing, cid, options)
+    const { outage } = this.#watch
+    // The error tells whoever waits for the pin that this peer's queue is not moving.
+    return outage !== undefined && info.status === TrackerStatus.pinQueued ? { ...info, error: outage.error } : info
   }
 
   statusAll(filter: StatusFilter, options: AbortOptions = {}): AsyncIterable<readonly PinInfo[]> {

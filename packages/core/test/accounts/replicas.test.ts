@@ -39,3 +39,14 @@ it.each([true, false])('a request that Kubo rejects fails unless an embedded nod
   await peers.pass(60_000)
   expect((await statusAfterAMinute(peers, 1)) === 'failed').toBe(!can)
 })
+
+it.each([
+  [3, 'pinned'],
+  [2, 'pinning'],
+])('a request for all of %i peers, of which one has lost its IPFS node, is %s', async (count, status) => {
+  const peers = await Peers.start(count)
+  for (const { ipfs } of peers.disks) ipfs.blocks.set(cid, Uint8Array.of(1))
+  peers.ipfs(1).away = true
+  await peers.pass(60_000)
+  expect(await statusAfterAMinute(peers, -1)).toBe(status)
+})

@@ -117,7 +117,7 @@ describe('comparing the pinset with what IPFS holds', () => {
 
   it('sends unchecked pins to other peers, and accepts results without that field', async () => {
     await pinned(1)
-    const [check] = await verified()
+    const [check] = await verified({ local: true })
     const notChecked = { count: 3, examples: [{ cid: a, name: '', why: 'unknown codec' }] }
     for (const sent of check === undefined ? [] : [check, { ...check, notChecked }])
       expect(decodePinsetCheck(encodePinsetCheck(sent))).toStrictEqual(sent)

@@ -20,7 +20,10 @@ async function verdictOn(cid: string) {
   const { replication } = await world.run(cluster.status(cid))
   const filter = TrackerStatus.pinned | TrackerStatus.pinning | TrackerStatus.clusterError
   const listed = await world.run(Array.fromAsync(cluster.statusAll(filter, { withReplication: true })))
-  expect(listed.flat().find((info) => info.cid === cid)?.replication).toEqual(replication)
+  expect(listed.flat().find((info) => info.cid === cid)?.replication).toEqual({
+    ...replication,
+    fault: replication?.fault && expect.any(String),
+  })
   return replication
 }
 
@@ -54,6 +57,19 @@ describe.each([
       isStored: true,
       unreachable: ['peer2'],
     })
+    expect(await underReplicated()).toBe(0)
+  })
+
+  it('factor -1 skips a peer whose IPFS node is down, where pins fail or stay queued', async () => {
+    await start(3, {}, () => Object.assign(world.peer(2).ipfs, { away: true }))
+    const { cluster } = world.first
+    await cluster.pin(pinOf(next))
+    await world.clock.advance(1_000)
+    for (const cid of [old, next])
+      expect((await world.run(cluster.status(cid))).replication).toMatchObject({
+        status: 'pinned',
+        unreachable: ['peer2'],
+      })
     expect(await underReplicated()).toBe(0)
   })
 
