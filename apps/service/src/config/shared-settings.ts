@@ -70,6 +70,9 @@ function hashingOf(config: ServiceConfig): Hashing {
   return hashing
 }
 
+/** The hashes of the latest configuration by login, so that a reload only hashes the passwords that have changed. */
+let latest: ReadonlyMap<string, string> = new Map()
+
 /** Hashes one password at a time, so that the thread pool stays available for the disk. */
 async function hashUsers(config: ServiceConfig): Promise<ServiceConfig> {
   const api = structuredClone(config.api)
@@ -79,11 +82,12 @@ async function hashUsers(config: ServiceConfig): Promise<ServiceConfig> {
     const users = Object.entries(section.basic_auth_credentials).sort(([a], [b]) => (a < b ? -1 : 1))
     for (const user of users) {
       const login = JSON.stringify(user)
-      user[1] = hashes.get(login) ?? (await hashPassword(...user))
+      user[1] = hashes.get(login) ?? latest.get(login) ?? (await hashPassword(...user))
       hashes.set(login, user[1])
     }
     section.basic_auth_credentials = Object.fromEntries(users)
   }
+  latest = hashes
   return { ...config, api }
 }
 
