@@ -12,6 +12,7 @@ export class PeersInvite extends BaseCommand {
   static override summary = 'print a command with which a new peer joins the Cluster'
   static override description = `
 Run the printed command on the new machine, and then "ipfs-cluster-service daemon".
+"ipfs-cluster-service daemon --join TOKEN" does both.
 The new peer exchanges the token in the command for the cluster secret, so the contacted
 peer must be up at that time. Until it is used, treat the token like the secret.
 
@@ -68,7 +69,7 @@ async function create({ client, out }: Session, options: InviteOptions): Promise
 function explain({ id, uses, expiresAt, addresses }: NewInvitation, isJson: boolean): void {
   if (!isJson)
     note(
-      `Run this on the new machine, and then "ipfs-cluster-service daemon". The token admits ${countOf(uses, 'peer')} until ${timeText(expiresAt)}.\n` +
+      `Run this on the new machine, and then "ipfs-cluster-service daemon". To do both at once, replace "init" with "daemon".\nThe token admits ${countOf(uses, 'peer')} until ${timeText(expiresAt)}.\n` +
         `To revoke it: ipfs-cluster-ctl peers invite --revoke ${id}`,
     )
   if (addresses.every(isLoopback))
