@@ -168,8 +168,10 @@ describe('doctor', () => {
     onTestFinished(() => lock.release())
     expect((await doctor(folder)).about('health')[0]).toMatch(/^WARN .*cannot query/)
 
-    Object.assign(peerStatus, { differs_from: [{ peer: 'OTHER', index: 7 }] })
+    const quorum = { voters: [SELF, 'OTHER'], down: ['OTHER'], failure_tolerance: 0 }
+    Object.assign(peerStatus, { quorum, differs_from: [{ peer: 'OTHER', index: 7 }] })
     const { code, about } = await doctor(folder)
+    expect(about('health')[1]).toMatch(/^WARN .*OTHER is unreachable/)
     expect(code).toBe(1)
     expect(about('history')).toEqual([
       expect.stringMatching(

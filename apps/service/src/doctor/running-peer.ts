@@ -57,8 +57,7 @@ export async function checkRunningPeer(
   const { status } = answer
   const reply = access ?? (await overviewOf(config, env, status))
   const id = self ?? ''
-  const peers = [{ ...emptyOverview(id, 'this peer'), status }]
-  const overview: ClusterOverview = 'level' in reply ? { pins: 0, scarcePins: 0, ...status, peers } : reply
+  const overview: ClusterOverview = 'level' in reply ? publicOverview(id, status) : reply
   const problems = conditionsIn(overview, systemClock.now()).map((condition) => findingOf(condition, id))
   const { raft } = config.consensus
   const details = [
@@ -85,6 +84,16 @@ async function overviewOf(
   } catch (err) {
     return warn('health', `cannot query the running peer: ${errorText(err)}`, 'check its log')
   }
+}
+
+/** The part of an overview that a peer's status implies. */
+function publicOverview(self: string, status: PeerStatus): ClusterOverview {
+  const { replicas, quorum } = status
+  const others = (quorum?.voters ?? [])
+    .filter((peer) => peer !== self)
+    .map((peer) => ({ ...emptyOverview(peer, ''), error: quorum?.down.includes(peer) ? 'it is down' : '' }))
+  const peers = [{ ...emptyOverview(self, 'this peer'), status }, ...others]
+  return { pins: 0, scarcePins: 0, peers, ...(replicas && { replicas }) }
 }
 
 function verdictFindings(overview: ClusterOverview): readonly Finding[] {

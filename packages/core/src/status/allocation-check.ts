@@ -51,8 +51,9 @@ export class AllocationCheck {
       if (!isClusterError(err, 'NOT_ENOUGH_PEERS')) throw err
       const { needed, available, refused } = err.data
       const reasons = refused.slice(0, NAMED_MAX).map(({ peer, why }) => `${peerNames.nameOf(peer) || peer}: ${why}`)
-      const eligible = `${available} ${available === 1 ? 'peer is' : 'peers are'} eligible for factor ${needed}`
-      return reasons.length === 0 ? eligible : `${eligible} (${reasons.join('; ')})`
+      const eligible = `${available} ${available === 1 ? 'peer is' : 'peers are'} eligible`
+      const text = `No pin can be allocated with a replication factor of ${needed} or more: ${eligible}`
+      return reasons.length === 0 ? text : `${text} (${reasons.join('; ')})`
     }
   }
 }

@@ -77,3 +77,15 @@ it.each([
   await world.clock.advance(16_000)
   expect(await space()).toMatchObject({ usedBytes, freeBytes, state: 'full' })
 })
+
+it('says that nothing fits while no pin can be allocated, and names the cause', async () => {
+  world = await World.start(2, { replicationFactorMin: 2, replicationFactorMax: 2 })
+  world.leader = PEERS[0]
+  Object.assign(world.first.deps.allocator, { metricNames: ['tag:group'] })
+  expect(await world.run(world.first.cluster.overview())).toMatchObject({
+    usableBytes: 0n,
+    conditions: [
+      { name: 'ClusterCannotAllocate', summary: expect.stringContaining('peer1: no valid metric tag:group') },
+    ],
+  })
+})

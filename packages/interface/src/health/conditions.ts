@@ -137,7 +137,7 @@ const TABLE = {
     scope: 'cluster',
     meaning: 'Too few peers are eligible for the default replication factor or, if that is -1, for any other.',
     fix: 'Fix the peers that are refused, add peers, or lower `replication_factor_min`. A peer needs free space, and each tag that `allocate_by` lists.',
-    test: ({ allocationError: why }) => (why === undefined ? [] : [{ summary: `No pin can be allocated: ${why}` }]),
+    test: ({ allocationError: summary }) => (summary === undefined ? [] : [{ summary }]),
   },
   ClusterPinsUnavailable: {
     severity: 'critical',

@@ -24,7 +24,7 @@ export interface PeerHealthFacts extends PeerOverview {
 export interface HealthFacts {
   readonly replicas?: ClusterOverview['replicas']
   readonly peers: readonly PeerHealthFacts[]
-  /** Why a new pin would get no allocation. */
+  /** Says which new pins would get no allocation, and why. */
   readonly allocationError?: string | undefined
 }
 
