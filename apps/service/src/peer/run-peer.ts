@@ -147,6 +147,7 @@ async function startDaemonPeer(
     host: { ...hostInfoOf(options, network, apis), invitations: inviter },
     ipfs: metrics?.count(ipfs.connector) ?? ipfs.connector,
     freeBytes: ipfs.freeBytes,
+    healthFacts: () => facts.health(),
     requiresCredentials: early.accounts.requiresCredentials,
     onCredentialsRequired: early.requireCredentials,
     holdsUpgrade: await holdsUpgrade(modeOf(config).folder),
@@ -168,7 +169,7 @@ async function startDaemonPeer(
       },
     },
   })
-  const webhooks = await webhooksOf(options, peer, facts)
+  const webhooks = await webhooksOf(options, peer)
   metrics?.followWebhooks(() => webhooks.counts())
   // The file is in the data directory, so that the invitations end when this peer leaves its cluster.
   await inviter.open(join(consensus.folder, 'invitations.json'), invitingPeerOf(options, peer, network, consensus))
@@ -179,9 +180,9 @@ async function startDaemonPeer(
 }
 
 /** A peer runs even if its webhooks cannot start, so they get their endpoints in a second step. */
-async function webhooksOf(options: RunPeerOptions, peer: Peer, facts: DaemonFacts): Promise<Webhooks> {
+async function webhooksOf(options: RunPeerOptions, peer: Peer): Promise<Webhooks> {
   const { config, configFolder, live, logger } = options
-  const webhooks = await startWebhooks(peer, { folder: join(configFolder, 'webhooks'), facts })
+  const webhooks = await startWebhooks(peer, { folder: join(configFolder, 'webhooks') })
   const configure = (next: ServiceConfig) =>
     webhooks.configure(next.cluster).catch((err: unknown) => {
       logger.child('cluster').error('cannot start webhooks: fix the cause, then reload', { err })
