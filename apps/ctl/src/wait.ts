@@ -46,7 +46,7 @@ export interface WaitOptions {
   /** Milliseconds. 0 means no limit. */
   timeoutMs: number
   /** Called after each request. */
-  onProgress?: (reached: number, wanted: number) => void
+  onProgress?: (reached: number, wanted: number, fault?: string) => void
 }
 
 type Status = Pick<RestClient, 'status'>
@@ -65,7 +65,8 @@ export const waitForStatus = (client: Status, options: WaitOptions, watch = real
   poll(options.timeoutMs, watch, async (signal) => {
     const info = await client.status(options.cid, { signal, mode: options.mode })
     const progress = options.target === 'pinned' ? pinProgress(info, options) : unpinProgress(info, options)
-    if (progress.confirmed < progress.required) return void options.onProgress?.(progress.confirmed, progress.required)
+    if (progress.confirmed < progress.required)
+      return void options.onProgress?.(progress.confirmed, progress.required, progress.fault)
     return info
   })
 
@@ -148,17 +149,25 @@ const waitError = (target: WaitOptions['target'], cause: string): ClientError =>
     `error has occurred while attempting to reach status: ${target}${cause === '' ? '' : `\nCause: ${escapeForTerminal(cause)}`}`,
   )
 
-type Progress = Pick<Replication, 'confirmed' | 'required'>
+type Progress = Pick<Replication, 'confirmed' | 'required' | 'fault'>
 
-function pinProgress(info: GlobalPinInfo, { limit, minimum }: WaitOptions): Progress {
-  const wanted = Math.min(limit || (isEverywhere(info) ? -1 : minimum), info.peerMap.size)
-  // Go peers and earlier releases give no verdict. Nor does an account get one, which sees the cluster as one peer.
-  const replication = (limit ? undefined : info.replication) ?? replicationOf(wanted, replicasIn(info))
+function pinProgress(info: GlobalPinInfo, { limit = 0, minimum }: WaitOptions): Progress {
+  const replicas = replicasIn(info)
+  const wanted = limit < 0 ? replicas.length : limit || (isEverywhere(info) ? -1 : minimum)
+  // Go peers and earlier releases give no verdict. Nor does an account get one, which sees the cluster as one peer. A
+  // verdict that requires less than the minimum is about an older pin of the CID.
+  const { replication: verdict } = info
+  const isUsable = limit === 0 && verdict !== undefined && verdict.required >= minimum
+  const replication = isUsable ? verdict : replicationOf(Math.min(wanted, info.peerMap.size), replicas)
   const { status, confirmed, required, fault } = replication
   // A pin that is queued during an outage of IPFS starts as soon as that ends, which may have happened already.
   const mayResume = status !== 'failed' && info.peerMap.values().some((peer) => peer.status === TrackerStatus.pinQueued)
   if (fault === undefined || mayResume) return replication
-  if (status !== 'failed') throw waitError('pinned', `only ${confirmed} of ${required} replicas exist: ${fault}`)
+  const fix =
+    replication.unreachable.length > 0
+      ? '. Fix: start the unreachable peers and their IPFS, or remove those that are gone with "peers rm"'
+      : ''
+  if (status !== 'failed') throw waitError('pinned', `only ${confirmed} of ${required} replicas exist: ${fault}${fix}`)
   const [only, ...others] = info.peerMap.values()
   throw waitError('pinned', (others.length === 0 && only?.error) || fault)
 }

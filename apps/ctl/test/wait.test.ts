@@ -1,4 +1,4 @@
-import { type GlobalPinInfo, TrackerStatus } from '@cluster/interface'
+import { type GlobalPinInfo, replicationOf, TrackerStatus } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { describe, expect, it } from 'vitest'
 import { ClientError } from '../src/client-error.ts'
@@ -139,4 +139,21 @@ it('counts peers that share an IPFS node once, and fails if no other peer is lef
   await expect(wait(2)).rejects.toThrow('only 1 of 2 replicas exist: some of its peers share an IPFS node')
   await wait(1)
   await wait(0)
+})
+
+it('a negative limit skips no peer', async () => {
+  await expect(new Script('pinned pinned clusterError').wait({ limit: -1 })).rejects.toThrow(/only 2 of 3 .* Fix: /)
+})
+
+it('ignores the verdict on an older pin with a lower factor', async () => {
+  const script = new Script()
+  const replication = replicationOf(1, [{ name: 'P0', state: 'pinned' }])
+  script.client.status = async () => ({ ...infoOf(['pinned', 'remote']), replication })
+  await expect(script.wait({ minimum: 2, timeoutMs: 1 })).rejects.toMatchObject({ exitCode: 62 })
+})
+
+it('reports the obstacle while the pin is still queued', async () => {
+  const faults: unknown[] = []
+  await new Script('pinQueued clusterError', 'pinned pinned').wait({ onProgress: (...args) => faults.push(args[2]) })
+  expect(faults).toEqual(['P1: unreachable'])
 })

@@ -25,20 +25,23 @@ const countOf = (replicas: readonly Replica[]): number => distinctReplicas(repli
 export function replicationOf(minimum: number, replicas: readonly Replica[]): Replication {
   const having = (...states: Replica['state'][]) => replicas.filter(({ state }) => states.includes(state))
   const least = minimum > 0 ? minimum : countOf(replicas) > 1 ? 2 : 1
-  const required = minimum > 0 ? minimum : Math.max(least, countOf(having('pinned', 'pinning', 'queued', 'failed')))
-  const confirmed = countOf(having('pinned'))
+  const [held, reachable] = [countOf(having('pinned')), countOf(having('pinned', 'pinning', 'queued', 'failed'))]
+  const required = minimum > 0 ? minimum : Math.max(least, reachable)
+  // Factor -1 waits for each of the peers that share a node ID: they may be clones with separate disks.
+  const confirmed = minimum > 0 ? held : reachable - countOf(having('pinning', 'queued', 'failed'))
   const unreachable = having('unreachable').map(({ name }) => name)
-  const counts = { confirmed, required, isStored: confirmed >= least, unreachable }
+  const counts = { confirmed, required, isStored: held >= least, unreachable }
   if (confirmed >= required) return { status: 'pinned', ...counts }
 
   const status = having('pinned', 'pinning', 'failed').length > 0 ? 'pinning' : 'queued'
   const remaining = having('pinned', 'pinning', 'queued')
-  if (countOf(remaining) >= required) return { status, ...counts }
+  const hasFailed = having('failed').length > 0
+  if (countOf(remaining) >= required && (minimum > 0 || !hasFailed)) return { status, ...counts }
   const faults = having('failed', 'unreachable').map(({ name, state, error }) => `${name}: ${error || state}`)
   if (countOf(remaining) < remaining.length)
     faults.push('some of its peers share an IPFS node, and so have only one replica. Give each peer its own node')
   const fault = faults.length > 0 && { fault: faults.join('; ') }
-  return { status: having('failed').length > 0 ? 'failed' : status, ...counts, ...fault }
+  return { status: hasFailed ? 'failed' : status, ...counts, ...fault }
 }
 
 const STATES: Partial<Record<TrackerStatus, Replica['state']>> = {

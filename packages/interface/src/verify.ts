@@ -1,5 +1,4 @@
 import type { CidText, PeerId } from './pin.ts'
-import type { ReplicaHealth } from './replicas.ts'
 
 /** What is wrong with a pin on one peer. */
 export interface PinFault {
@@ -35,7 +34,7 @@ export interface PinsetCheck {
    * The unhealthy pins among those that existed when the check started. Only the last result of a check of all pins on
    * all peers has it, and none from an earlier release.
    */
-  replicas?: ReplicaHealth
+  replicas?: { readonly underReplicated: number; readonly unavailable: number }
 }
 
 export interface VerifyOptions {

@@ -87,7 +87,7 @@ export async function* verifyAll(
     }
   }
   const options = { clock, limitMs: TIMEOUT_MS, ...(signal && { signal }) }
-  const peers = local ? [self] : peerSet.storagePeers()
+  const peers = local ? [self] : [...peerSet.storagePeers(), ...(deps.policy.sync.offlinePeers?.() ?? [])]
   const to = signal ? { signal } : {}
   const countsReplicas = !local && cid === undefined
   // Timestamps do not tell which pins existed at the start, since a repair renews them.
@@ -95,16 +95,19 @@ export async function* verifyAll(
   using _ = { [Symbol.dispose]: () => existing.clear() }
   if (!local) deps.policy.sync.publish()
   if (countsReplicas) for await (const pins of state.list(to)) for (const pin of pins) existing.add(pin.cid)
+  const count = () => countAmong(deps, existing, to)
   let [left, isClean] = [peers.length, true]
   for await (const reply of callAll(peers, call, options)) {
     signal?.throwIfAborted()
     const check = 'value' in reply ? reply.value : failedCheck(reply.peer, reply.error)
     isClean &&= check.error === '' && check.faults.length + check.pending === 0
-    if (--left === 0 && countsReplicas) {
-      const count = () => countAmong(deps, existing, to)
-      check.replicas = await settler(clock)(count, ({ underReplicated }) => isClean && underReplicated > 0)
+    try {
+      if (--left === 0 && countsReplicas)
+        check.replicas = await settler(clock)(count, ({ underReplicated }) => isClean && underReplicated > 0)
+    } finally {
+      // A failed count must not hide the faults of the last peer.
+      yield [check]
     }
-    yield [check]
   }
 }
 

@@ -66,16 +66,12 @@ function isStored(deps: ReplicationDeps, pin: Pin, info: GlobalPinInfo): boolean
   for (const [peer, report] of reports)
     if (!isAllocatedTo(pin, peer) && report.stateOf(pin) === 'retained')
       all.push({ peer, name: peer, state: 'pinned', node: report.ipfsId })
-  const isAvailable = all.some(({ state }) => state === 'pinned')
-  // A restored pin has its old timestamp, which would pass for an old replica while the content is still being fetched.
-  if (!isAvailable && all.some(({ state }) => state !== 'unreachable')) return false
   const remembered = all.map(
     (each): Replica =>
-      each.state === 'unreachable' && (lastSeen.held(each.peer, pin) ?? isAvailable)
-        ? { ...each, state: 'pinned' }
-        : each,
+      each.state === 'unreachable' && lastSeen.held(each.peer, pin) ? { ...each, state: 'pinned' } : each,
   )
-  return replicationOf(minimumOf(pin), remembered).isStored
+  const minimum = minimumOf(pin) < 0 && lastSeen.predatesOthers(pin) ? 1 : minimumOf(pin)
+  return replicationOf(minimum, remembered).isStored
 }
 
 /** Whether a pin is replicated, also on its trusted peers alone. A stranger's word is no reason to delete anything. */

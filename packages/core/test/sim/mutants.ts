@@ -120,8 +120,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     edits: [
       {
         file: 'accounts/leader/observe.ts',
-        right: 'replicasOn(watched, holdersOf(watched)) >= neededOf(watched)',
-        wrong: 'holdersOf(watched).length >= 1',
+        right: 'replicationOf(request.replicationFactorMin, replicas)',
+        wrong: 'replicationOf(1, replicas)',
       },
     ],
   },

@@ -97,6 +97,13 @@ describe.each([
     expect(await verdictOn(old)).toMatchObject({ confirmed: 0, isStored })
   })
 
+  it('verify reports a peer that is down', async () => {
+    await start(3)
+    await crash(2)
+    const checks = (await world.run(Array.fromAsync(world.first.cluster.verify()))).flat()
+    expect(checks.filter(({ error }) => error !== '')).toMatchObject([{ peer: PEERS[2] }])
+  })
+
   it('maintenance silences the count, but does not end a wait', async () => {
     await start(3, on(PEERS[0], PEERS[2]))
     await world.first.cluster.peerMaintenance(PEERS[2], 3_600_000)

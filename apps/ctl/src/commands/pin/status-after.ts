@@ -2,6 +2,7 @@ import type { Pin } from '@cluster/interface'
 import { RestError, type WhoAmI } from '@cluster/rest-api/client'
 import { type Codec, ROUTES } from '@cluster/rest-api/contract'
 import { ClientError } from '../../client-error.ts'
+import { escapeForTerminal } from '../../format/escape.ts'
 import { pinText, statusText } from '../../format/text.ts'
 import { StatusLine } from '../../status-line.ts'
 import { noteSkipped, settledStatus, type WaitOptions, waitForStatus } from '../../wait.ts'
@@ -41,8 +42,15 @@ export async function requireReadScope({ caller }: Session, what: string): Promi
 /** Waits until enough peers report the target status, and shows the progress on a terminal. */
 export async function waitWithProgress(client: Session['client'], options: WaitOptions) {
   const line = new StatusLine()
-  const onProgress = (reached: number, wanted: number) =>
+  let hasWarned = false
+  const onProgress = (reached: number, wanted: number, fault?: string) => {
+    if (fault !== undefined && !hasWarned) {
+      hasWarned = true
+      line.clear()
+      process.stderr.write(`warning: waiting for ${escapeForTerminal(fault)}\n`)
+    }
     line.show(`${options.target} on ${reached} of ${wanted} peers`)
+  }
   const info = await waitForStatus(client, { ...options, onProgress }).finally(() => line.clear())
   noteSkipped(info)
   return info
