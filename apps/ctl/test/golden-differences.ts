@@ -52,7 +52,7 @@ export const DIFFERENCES: ReadonlyMap<string, Difference> = new Map<string, Diff
     'ctl-unknown-subcommand',
     withHint(
       "No help topic for 'add'\n" +
-        'A new peer adds itself: start it with "ipfs-cluster-service daemon --bootstrap ADDRESS".\n',
+        'A new peer adds itself: start it with "ipfs-cluster-service daemon --join TOKEN". "peers invite" prints a token.\n',
     ),
   ],
   ['ctl-refused-status-one', { row: '`status CID` that fails', stdout: noResponse }],

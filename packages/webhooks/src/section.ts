@@ -33,7 +33,7 @@ export const webhookKeys = z.object({
       // The whole list is secret, because many services put their token in the path of the URL.
       .meta({ hidden: true, secret: true })
       .prefault([]),
-    'The endpoints that are notified of alerts and of finished pins. Each has a `url`, a `secret` (`whsec_…`) and optionally a list of `events`. Set the same list on several peers, so that no event is lost with a peer.',
+    'The endpoints that are notified of alerts and of finished pins. Each has a `url`, a `secret` (`whsec_…`) and optionally a list of `events`. Set the same list on every peer, since each sends its own alerts.',
   ),
   webhook_alert_delay: about(
     goDuration.meta({ hidden: true }).prefault('1m'),

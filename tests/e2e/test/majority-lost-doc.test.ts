@@ -66,7 +66,16 @@ it('majority-lost.md recovers a cluster with passwords, accounts and sites', asy
     expect(await inShell(peer, listSites(tenant))).toContain('blog')
   }
   await within(30_000, [added], async () => {
-    expect((await inShell(added, 'ipfs-cluster-ctl status')).match(/: PINNED/g)).toHaveLength(3)
+    // The site is two pins: its content and its record.
+    expect((await inShell(added, 'ipfs-cluster-ctl status')).match(/: PINNED/g)).toHaveLength(6)
     expect(await inShell(added, 'ipfs-cluster-ctl health')).toContain('healthy')
+  })
+
+  await returning.configure({ 'api.pinsvcapi.basic_auth_credentials': { alice: 'edited' } })
+  await inShell(returning, 'ipfs-cluster-ctl config reload')
+  await within(30_000, [added], async () => {
+    const { stdout } = await tryInShell(added, 'ipfs-cluster-ctl health')
+    expect(stdout).toContain('different settings: api.pinsvcapi.basic_auth_credentials')
+    expect(stdout).not.toMatch(/edited|scrypt|api\.restapi/)
   })
 })

@@ -53,6 +53,7 @@ it('the commands in starting.md work as documented', async () => {
 
   await inShell(first, next('peers rm').replace(/12D3\w+/, second.id))
   expect(await second.exited()).toBe(0)
+  expect((await tryInShell(second, unit.replace('TOKEN', `${spent}`))).stderr).toContain('has since been removed')
   await inShell(second, next('state cleanup'))
   expect(lines).toEqual([])
 })

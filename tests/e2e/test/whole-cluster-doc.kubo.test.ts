@@ -143,7 +143,7 @@ row('the tutorial builds a cluster and restores its pins, accounts and sites on 
     [
       'ipfs-cluster-ctl status',
       (line) =>
-        within(30_000, [fresh], async () => expect((await ctl(fresh, line)).match(/: PINNED/g)).toHaveLength(2)),
+        within(30_000, [fresh], async () => expect((await ctl(fresh, line)).match(/: PINNED/g)).toHaveLength(3)),
     ],
   ]
   const lines = await commandsOf('whole-cluster')

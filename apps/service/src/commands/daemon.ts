@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import { Flags, UsageError } from '@cluster/cli'
 import { withSignals } from '../daemon/signals.ts'
 import { BaseCommand } from './base-command.ts'
@@ -61,7 +62,10 @@ consensus.crdt.trusted_peers.`
     const { bootstrap, leave, stats, tracing } = flags
     if (flags.join !== undefined || session.env.CLUSTER_JOINTOKEN || session.env.CLUSTER_JOINTOKEN_FILE) {
       const { joinOnStart } = await import('../init/join-on-start.ts')
-      await joinOnStart({ session, token: flags.join, hasBootstrap: Boolean(bootstrap), say: this.say })
+      const options = { session, token: flags.join, hasBootstrap: Boolean(bootstrap), say: this.say }
+      // The process may exit in the middle of a join, because the next start continues it.
+      if (!stop.aborted) await Promise.race([joinOnStart(options), once(stop, 'abort')])
+      if (stop.aborted) return
     }
     await runDaemon(
       { session, bootstrap, noTrust: flags['no-trust'], leave, stats, tracing, stop, hangUp, say: this.say },

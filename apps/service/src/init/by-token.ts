@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs'
 import { readFile, rm, rmdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { UsageError } from '@cluster/cli'
 import { RaftFolder } from '@cluster/core'
 import { secretFingerprint } from '@cluster/host/section'
@@ -13,13 +14,15 @@ import { formatJson, parseJsonObject } from '../config/json.ts'
 import { CONFIG_FILE, readConfig } from '../config/load.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import { resolveReferences } from '../config/secret-references.ts'
-import { setAt } from '../config/walk.ts'
+import { sharedSettingDigests, withHashedPasswords } from '../config/shared-settings.ts'
+import { setAt, valueAt } from '../config/walk.ts'
 import type { ConfigWarning } from '../config/warning.ts'
 import { during, Failure, rootCauseOf } from '../failure.ts'
 import { IDENTITY_FILE, type Identity, saveIdentity } from '../identity.ts'
 import type { Offer } from '../invitations/messages.ts'
 import type { CheckedToken } from '../invitations/redeem.ts'
 import { copySettings, mustRequireCredentials } from '../invitations/settings.ts'
+import { backupOf } from './new-identity.ts'
 
 /** Throws if the directory belongs to a peer already. `--force` replaces a configuration, but never a pinset. */
 export async function rejectUsedFolder(
@@ -63,7 +66,8 @@ export interface JoiningConfig {
 export async function updatedConfig(session: Session, offer: Offer): Promise<JoiningConfig> {
   const { folder, env } = session
   const path = join(folder, CONFIG_FILE)
-  const file = parseJsonObject(await onDisk(path, () => readFile(path)))
+  const text = await onDisk(path, () => readFile(path))
+  const [former, file] = [parseJsonObject(text), parseJsonObject(text)]
   if (file.source)
     throw new UsageError(
       `${path} has a remote source, which a join token cannot change. Fix: join with \`daemon --bootstrap ADDRESS\``,
@@ -77,9 +81,34 @@ export async function updatedConfig(session: Session, offer: Offer): Promise<Joi
   if (secret === undefined || secretFingerprint(secret) !== offer.fingerprint)
     setAt(file, ['cluster', 'secret'], offer.secret ?? '00'.repeat(32))
   setAt(file, ['consensus', 'raft', 'init_peerset'], [])
+  const before = await digestsOf(load())
   const warnings = copySettings(file, offer, session)
-  return { config: load(), warnings, save: () => onDisk(path, () => writeDurably(path, formatJson(file, 2))) }
+  const after = await digestsOf(load())
+  const replaced: string[] = []
+  for (const key of Object.keys(after)) {
+    const value = valueAt(former, key.split('.'))
+    if (value === undefined || value === null) continue
+    // A value with the same meaning stays, so that no password is needlessly replaced with its hash.
+    if (before[key] !== after[key]) replaced.push(key)
+    else if (typeof value === 'object') setAt(file, key.split('.'), value)
+  }
+  const backup = backupOf(path)
+  const replacement = {
+    text: `the cluster's values replace this peer's own: ${replaced.join(', ')}`,
+    fix: `if you need a former value, take it from ${backup}, and set it on every peer`,
+  }
+  return {
+    config: load(),
+    warnings: [...warnings, ...(replaced.length > 0 ? [replacement] : [])],
+    async save() {
+      if (isDeepStrictEqual(file, former)) return
+      await onDisk(backup, () => writeDurably(backup, text))
+      await onDisk(path, () => writeDurably(path, formatJson(file, 2)))
+    },
+  }
 }
+
+const digestsOf = (config: ServiceConfig) => withHashedPasswords(config).then(() => sharedSettingDigests(config))
 
 /** Throws if an environment variable would keep the peer out of the cluster, or open its APIs. */
 export function checkJoiningConfig({ cluster, consensus }: ServiceConfig, offer: Offer, env: Environment): void {

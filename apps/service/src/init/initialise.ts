@@ -153,6 +153,11 @@ async function initialiseByToken(
   checkJoiningConfig(draft, checked.offer, env)
   const raft = raftFolderOf(folder, draft)
   await rejectUsedFolder(session, raft)
+  // A supervisor's restart must not undo `peers rm` with the token that is still in the unit file.
+  if (isStarting && checked.offer.isRepeated && (await raft.joinIntent())?.addresses.length === 0) {
+    const why = 'this peer has already used it, and has since been removed'
+    throw new Failure('joining', new ClusterError('TOKEN_REFUSED', { reason: 'used', why }))
+  }
   const writeFiles = async (offer: Offer) => {
     if (created !== undefined) say(`new identity written to ${join(folder, IDENTITY_FILE)}`)
     const { config, warnings, save } = await configFor(offer)

@@ -5,7 +5,8 @@ import { onDisk, syncPath, writeDurably } from '@cluster/runtime/files'
 import type { ServiceConfig } from '../config/schema.ts'
 import { IDENTITY_FILE, type Identity, saveIdentity } from '../identity.ts'
 
-function backupOf(path: string): string {
+/** A free name under which to keep a file that is replaced. */
+export function backupOf(path: string): string {
   for (let n = 0; ; n++) if (!existsSync(`${path}.old.${n}`)) return `${path}.old.${n}`
 }
 

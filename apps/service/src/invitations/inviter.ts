@@ -126,11 +126,11 @@ export class Inviter implements LocalInvitations, JoinListener {
     const fields = { id: idOf(hashOf(request.token)), peer: joiner, from: address }
     try {
       const { store, peer } = this.#running()
-      store.check(request.token, joiner)
+      const isRepeated = store.check(request.token, joiner)
       peer.assertMember()
       if (joiner === this.#deps.self || (peer.members().includes(joiner) && (await peer.isReachable(joiner))))
         throw identityInUse(joiner)
-      const offer = { ...this.#offer(peer, joiner), ...(await offeredSettings(peer.config(), request)) }
+      const offer = { ...this.#offer(peer, joiner), ...(await offeredSettings(peer.config(), request)), isRepeated }
       if (!request.redeems) return { offer }
       await store.redeem(request.token, joiner)
       logger.info('invitation used: sending the cluster secret to a new peer', fields)

@@ -18,6 +18,8 @@ const offer = z.object({
   /** Addresses of other members, through which the peer can join if the inviting peer is down by then. */
   members: z.array(z.string()),
   hasUsers: z.boolean(),
+  /** Whether the new peer has used this token before. */
+  isRepeated: z.boolean().optional(),
   /** The APIs of the inviting peer that anyone can use. Only set if redeeming the token yields the users. */
   openApis: z.array(z.string()).optional(),
   /** The inviting peer's kind of IPFS node. Earlier releases send none, and a later one may send an unknown kind. */

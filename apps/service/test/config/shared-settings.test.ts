@@ -1,10 +1,12 @@
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { MemoryLogger } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
 import { readConfig } from '../../src/config/load.ts'
 import { type ServiceConfig, serviceSchema } from '../../src/config/schema.ts'
 import { SHARED_SETTINGS, sharedSettingDigests, withHashedPasswords } from '../../src/config/shared-settings.ts'
 import { leaves } from '../../src/config/walk.ts'
+import { updatedConfig } from '../../src/init/by-token.ts'
 import { copySettings, offeredSettings } from '../../src/invitations/settings.ts'
 import { temporaryFolder } from '../folder.ts'
 import { changed, read } from './golden-file.ts'
@@ -87,6 +89,29 @@ describe('a token join', () => {
   it('takes no protection away from an existing configuration', async () => {
     const own = { ...PROTECTED, 'cluster.require_credentials': true, 'api.restapi.cors_allowed_origins': ['http://a'] }
     expect(joined(await offeredSettings(peer(), REDEEM), own)).toEqual(peer(own))
+  })
+
+  it('names and backs up what it replaces in an existing file, and leaves equal passwords alone', async () => {
+    const folder = temporaryFolder()
+    const text = JSON.stringify(changed({ ...PROTECTED, 'cluster.webhooks': [hook('own')] }))
+    writeFileSync(join(folder, 'service.json'), text)
+    const offer = {
+      ...(await offeredSettings(peer(PROTECTED), REDEEM)),
+      fingerprint: '',
+      secret: 'ab'.repeat(32),
+      members: [],
+    }
+    const { config, warnings, save } = await updatedConfig(
+      { folder, env: {}, force: false, logger: new MemoryLogger() },
+      offer,
+    )
+    await save()
+    expect([config.api.restapi?.basic_auth_credentials, config.cluster.webhooks]).toEqual([
+      PROTECTED[USERS],
+      [hook('a')],
+    ])
+    expect(warnings).toMatchObject([{ text: expect.stringMatching(/own: cluster.webhooks$/) }])
+    expect(readFileSync(join(folder, 'service.json.old.0'), 'utf8')).toBe(text)
   })
 
   it('through an earlier release locks or disables the APIs that may be closed there', () => {

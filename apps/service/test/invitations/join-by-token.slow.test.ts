@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
@@ -16,6 +17,7 @@ import { joinOnStart } from '../../src/init/join-on-start.ts'
 import { createToken, parseToken } from '../../src/invitations/token.ts'
 import { runPeer } from '../../src/peer/run-peer.ts'
 import { temporaryFolder } from '../folder.ts'
+import { startProgram } from '../program.ts'
 import { startAll, TestPeer } from '../running.ts'
 
 const SECRET = 'ab'.repeat(32)
@@ -327,4 +329,12 @@ it('`daemon --join` after `init` keeps the local settings, and a new identity br
   expect(await joiner.join((await client.invite()).token)).toBe('ok')
   expect(joiner.config().cluster).toMatchObject({ peername: 'attic', secret: SECRET, history_retention: '1h0m0s' })
   expect(readdirSync(node)).toEqual(['key.old.0'])
+})
+
+it('SIGTERM stops a daemon that is waiting for its token', async () => {
+  const child = startProgram({ home: join(temporaryFolder(), 'home'), args: ['daemon', '--join', '-'] })
+  onTestFinished(() => void child.kill('SIGKILL'))
+  await once(child.stderr, 'data')
+  child.kill('SIGTERM')
+  expect(await once(child, 'exit')).toEqual([0, null])
 })
