@@ -1,10 +1,11 @@
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
+import { type AddressInfo, createServer } from 'node:net'
 import { eventually } from '@cluster/testkit'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { byteStream } from '@libp2p/utils'
 import { multiaddr } from '@multiformats/multiaddr'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import type { RelayOptions } from '../src/index.ts'
 import { startPeer, type TestPeer } from './hosts.ts'
 
@@ -72,6 +73,19 @@ describe('a relay', () => {
     await changed
     expect([a.relays?.status.relayed, a.relays?.undialed]).toEqual([[b.id], [b.id]])
     expect([relay.relays?.status.relayed, relay.relays?.undialed]).toEqual([[], [a.id, b.id]])
+  })
+
+  it('is recorded as needed without waiting for every dial to time out', async () => {
+    await using peers = await triangle()
+    const { a, b } = peers
+    let dials = 0
+    const silent = Array.from({ length: 4 }, () => createServer(() => dials++).listen(0, '127.0.0.1'))
+    for (const server of silent) onTestFinished(() => void server.close())
+    await Promise.all(silent.map((server) => once(server, 'listening')))
+    const ports = silent.map((server) => (server.address() as AddressInfo).port) // a listening TCP server has an AddressInfo
+    await a.book.learn(ports.map((port) => `/ip4/127.0.0.1/tcp/${port}/p2p/${b.id}`))
+    await Promise.all([new Promise<void>((resolve) => a.relays?.onChange(resolve)), a.relays?.dial(b.id)])
+    expect(dials).toBeLessThan(silent.length)
   })
 
   it('gives way to a direct connection as soon as one is possible, and is not recorded as needed', async () => {

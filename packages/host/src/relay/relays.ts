@@ -32,6 +32,8 @@ const DIAL_TIMEOUT_MS = 5_000
 const DIRECT_ADDRESSES_MAX = 16
 /** How often a relayed connection is checked. */
 const CHECK_MS = 1_000
+/** Dials count as failed after this long. NAT drops them silently, and until then a needed relay could be removed. */
+const UNDIALABLE_AFTER_MS = 2_000
 /** The backoff between attempts to reach a member without a relay. */
 const RETRY_MS = { min: 10_000, max: 120_000 }
 /** A replaced connection is closed after this many checks in a row, each with less traffic than `QUIET_BYTES`. */
@@ -273,7 +275,9 @@ export class Relays {
     // The first attempt waits for identify to bring the other side's addresses.
     await pause(this.#deps.clock, CHECK_MS, this.#stopping.signal)
     for (let waitMs = RETRY_MS.min; isOpen(); waitMs = Math.min(2 * waitMs, RETRY_MS.max)) {
-      this.#background(this.#dialDirectly(aided).then(() => isOpen() && this.#recordUndialable(peer)))
+      const overdue = pause(this.#deps.clock, UNDIALABLE_AFTER_MS, this.#stopping.signal)
+      const dialed = Promise.race([this.#dialDirectly(aided), overdue])
+      this.#background(dialed.then(() => isOpen() && this.#recordUndialable(peer)))
       if (aided.direction === 'inbound' && this.#direct(peer).length === 0) this.#background(this.#punch(aided))
       await pause(this.#deps.clock, waitMs, this.#stopping.signal)
     }
