@@ -3,9 +3,9 @@
 import { type AccountRecord, type BackupLine, type RequestRecord, scanHistory } from '@cluster/accounts'
 import { type AbortOptions, pinOf } from '@cluster/interface'
 import type { TemporaryStore } from '../history/stores.ts'
-import { REMOVED_HERE, type Step } from '../pins/index.ts'
+import { expiryConflict, REMOVED_HERE, type Step } from '../pins/index.ts'
 import type { AccountDeps } from './deps.ts'
-import { isStored, ownerOf, requestStep } from './steps.ts'
+import { ownerOf, requestStep } from './steps.ts'
 
 const accountKey = (name: string, generation: number | undefined): string => `account ${name} ${generation}`
 /** A request that the other side has made anew, or has extended, has another key. */
@@ -44,9 +44,13 @@ export class AccountMerger {
     if (step.error !== undefined || step.change === 'keep') return step
     // A restore changes a token only to revoke it.
     if ('token' in line) return step.change === 'add' ? step : { ...step, what: 'token, revoked' }
-    if (isStored(this.#store.tables, line)) return kept(step, 'differs')
-    if ('account' in line) return { ...step, ifMissing: true }
-    if (await this.#has(requestKey(line.request))) return kept(step, REMOVED_HERE)
+    if ('account' in line) return step.change === 'add' ? { ...step, ifMissing: true } : kept(step, 'differs')
+    const stored = this.#store.tables.request(line.request.account, line.request.id)
+    if (await this.#has(requestKey(line.request))) return kept(step, stored ? 'differs' : REMOVED_HERE)
+    if (stored !== undefined) {
+      const error = expiryConflict(stored.expiresAt, line.request.expiresAt)
+      return { ...kept(step, 'differs'), ...(error && { error }) }
+    }
     const request = { ...line.request, createdAt: await this.#reserveTime(line.request) }
     return { ...requestStep('add', request, { ...line, request }), ifMissing: true }
   }

@@ -27,7 +27,7 @@ export function assertMayEnable(tables: Tables, { by }: ChangeOptions): void {
 export const ownerOf = (line: BackupLine): string =>
   'account' in line ? line.account.name : 'token' in line ? line.token.account : line.request.account
 
-export function isStored(tables: Tables, line: BackupLine): boolean {
+function isStored(tables: Tables, line: BackupLine): boolean {
   if ('request' in line) return tables.request(line.request.account, line.request.id) !== undefined
   return ('token' in line ? tables.token(line.token.id) : tables.account(line.account.name)) !== undefined
 }

@@ -113,3 +113,18 @@ it('a merge does not overwrite what a client writes while it runs', async () => 
       await Promise.all([kept.pin(pinOf(a, { name: 'ours' })), alice.pin(pinOf(b, { name: 'ours' }))])
   expect([(await kept.pinGet(a)).name, (await alice.pinGet(b)).name]).toEqual(['ours', 'ours'])
 })
+
+it('a merge fails for content that the other side has since promised to keep longer', async () => {
+  const { kept, other, merge } = await split(async (cluster) => {
+    await cluster.pin(pinOf(a, { expireAt: tomorrow() }))
+    await (await account(cluster, 'alice')).pin(pinOf(b, { expireAt: tomorrow() }))
+    await cluster.pin(pinOf(c, { mode: 'direct' }))
+    await cluster.pin(pinOf(d))
+  })
+  await kept.pin(pinOf(d, { expireAt: tomorrow() }))
+  for (const cid of [a, c]) await other.pin(pinOf(cid))
+  await other.viewOf('alice', ALL).pin(pinOf(b))
+  expect(await merge()).toEqual(
+    ['expires earlier', 'expires earlier', 'is direct', 'keep expir'].map((text) => expect.stringContaining(text)),
+  )
+})

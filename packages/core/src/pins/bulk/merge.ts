@@ -2,13 +2,28 @@
 
 import type { AbortOptions, Pin } from '@cluster/interface'
 import { isPart } from '@cluster/pinset'
-import { ownPins } from '../../common/own-pins.ts'
+import { ownPin, ownPins } from '../../common/own-pins.ts'
 import { isRecord, RECORD_KEY, RECORD_KIND } from '../../common/record-pins.ts'
 import type { TemporaryStore } from '../../history/stores.ts'
 import type { BulkDeps } from '../deps.ts'
 import type { Step } from './plan.ts'
 
 export const REMOVED_HERE = 'removed here'
+
+/** Returns an error if the cluster would drop content earlier than the other side has promised. */
+export const expiryConflict = <T extends bigint | number>(
+  ours: T | undefined,
+  theirs: T | undefined,
+): string | undefined =>
+  ours !== undefined && (theirs === undefined || theirs > ours)
+    ? 'it expires earlier in the cluster than in the backup: to keep the content, pin it again'
+    : undefined
+
+function conflictOf(ours: Pin | undefined, theirs: Pin): string | undefined {
+  if (ours?.maxDepth === 0 && theirs.maxDepth !== 0)
+    return 'it is direct in the cluster, but recursive in the backup: to keep the content, pin it again'
+  return expiryConflict(ours?.expireAt, theirs.expireAt)
+}
 
 /** Identifies one write of a pin. A CID that the other side has pinned again, or for longer, has another key. */
 const keyOf = ({ cid, timestamp, expireAt }: Pin): Uint8Array => Buffer.from(`${cid} ${timestamp} ${expireAt}`)
@@ -31,12 +46,16 @@ export async function pinMerger(
   for await (const pins of state.list({ criteria: { metadata: [[RECORD_KIND, 'list']] }, ...options }))
     for (const pin of pins) lists.add(listNameOf(pin))
   return async (steps) => {
-    const removed = await level.getMany(steps.map(({ pin }) => keyOf(pin)))
-    return steps.flatMap((step, i): readonly Step[] => {
+    const superseded = await level.getMany(steps.map(({ pin }) => keyOf(pin)))
+    const merged = steps.map(async (step, i): Promise<readonly Step[]> => {
       const { change, pin, what } = step
-      if (change === 'add' && removed[i] === undefined) return [{ ...step, pin: beside(lists, pin), ifMissing: true }]
-      return isPart(pin) ? [] : [{ change: 'keep', pin, what: change === 'add' ? REMOVED_HERE : what }]
+      const isNew = superseded[i] === undefined
+      if (change === 'add' && isNew) return [{ ...step, pin: beside(lists, pin), ifMissing: true }]
+      if (isPart(pin)) return []
+      const error = change === 'change' && isNew ? conflictOf(await ownPin(state, pin.cid), pin) : undefined
+      return [{ change: 'keep', pin, what: change === 'add' ? REMOVED_HERE : what, ...(error && { error }) }]
     })
+    return (await Promise.all(merged)).flat()
   }
 }
 
