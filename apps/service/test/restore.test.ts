@@ -10,7 +10,7 @@ import { loadPeer } from '../src/daemon/load-peer.ts'
 import { rootCauseOf } from '../src/failure.ts'
 import { parseFactors } from '../src/state/restored-pins.ts'
 import { runRestore } from '../src/state/run-restore.ts'
-import { storedStateOf } from '../src/state/stored-state.ts'
+import { assertNotCleaned, storedStateOf } from '../src/state/stored-state.ts'
 import { holdsUpgrade } from '../src/upgrade/format-marker.ts'
 import { prepareData } from '../src/upgrade/prepare-data.ts'
 import { upgradeFindings } from '../src/upgrade/run-check.ts'
@@ -60,6 +60,15 @@ it('restores a backup on a stopped peer after printing the changes', async () =>
   expect(plan).toContain(`changed ${A} | new (name)\nremoved ${B} | b\n`)
   expect(plan).toContain('has 1 pins: 0 added, 1 changed, 1 removed\n')
   expect(await pins()).toEqual([`${A} a`, `${B} b`])
+})
+
+it('an export does not overwrite a backup from before the data was replaced', async () => {
+  const { folder, restore, peer } = stoppedPeer()
+  const exportAgain = async () => assertNotCleaned((await peer()).config, join(folder, 'backup'), true)
+  await restore([lineOf(A, 'a')])
+  await exportAgain()
+  await restore([lineOf(B, 'b')])
+  await expect(exportAgain()).rejects.toThrow('left as it is')
 })
 
 describe('data on disk', () => {

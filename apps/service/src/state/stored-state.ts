@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { UsageError } from '@cluster/cli'
 import { initialVoters } from '@cluster/core'
 import { isClusterError, type Logger, type PeerId, type StateReader } from '@cluster/interface'
@@ -35,13 +35,24 @@ export function storedStateOf({ config, identity }: LoadedPeer, logger: Logger):
   return mode.name === 'raft' ? raftState(mode, identity.id, logger) : crdtState(mode, logger)
 }
 
-/** An export that is repeated after `state cleanup` must not replace the saved pins with nothing. */
-export async function assertNotCleaned(config: LoadedPeer['config'], file: string): Promise<void> {
+/**
+ * An export that is repeated after `state cleanup` must not replace the saved pins with nothing, nor a backup for a merge
+ * with the state of the cluster that the peer has joined since.
+ */
+export async function assertNotCleaned(config: LoadedPeer['config'], file: string, isBackup = false): Promise<void> {
   const { folder } = modeOf(config)
-  if (!existsSync(file) || folder.backups().length === 0 || (await folder.hasContent())) return
-  throw new UsageError(
-    `${folder.path} is empty, so ${file} is left as it is. Fix: add --old 0 to export the former data`,
-  )
+  const [former] = folder.backups()
+  if (former === undefined || !existsSync(file)) return
+  if (!(await folder.hasContent()))
+    throw new UsageError(
+      `${folder.path} is empty, so ${file} is left as it is. Fix: add --old 0 to export the former data`,
+    )
+  const saved = statSync(file)
+  // The cleanup has renamed the directory, which sets its change time.
+  if (isBackup && saved.isFile() && saved.size > 0 && saved.mtimeMs <= statSync(former.path).ctimeMs)
+    throw new UsageError(
+      `${file} was saved before this peer's data was reset, so it is left as it is. Fix: merge it with \`ipfs-cluster-ctl restore --merge\`, or export to another file`,
+    )
 }
 
 function sourceOf<Folder extends { path: string; backups(): readonly Folder[] }>(folder: Folder, old?: number): Folder {

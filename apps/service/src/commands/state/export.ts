@@ -44,7 +44,7 @@ sharded content, named pins, sites and accounts, export with --backup, and use
     const { systemClock } = await import('@cluster/runtime')
     await withStoredPinset(session, this.say, async (peer) => {
       const lines = storedStateOf(peer, session.logger).lines({ withoutLog: flags.damaged, old: flags.old })
-      if (flags.file !== '' && flags.old === undefined) await assertNotCleaned(peer.config, flags.file)
+      if (flags.file !== '' && flags.old === undefined) await assertNotCleaned(peer.config, flags.file, flags.backup)
       // An export can include uncommitted entries, so it stands for no point in a cluster's log.
       const facts = { cluster: null, index: 0, time: new Date(systemClock.now()).toISOString() }
       await during('exporting state', () => writeOutput(flags.backup ? withTrailer(lines, facts) : lines, flags.file))
