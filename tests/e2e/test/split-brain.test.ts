@@ -1,5 +1,5 @@
 import { cp, rm } from 'node:fs/promises'
-import { nanosOf } from '@cluster/interface'
+import { nanosOf, PinType } from '@cluster/interface'
 import { createClient } from '@cluster/rest-api/client'
 import { expect, it } from 'vitest'
 import { ADMIN, adminOf, newAccount, WITH_ADMIN } from '../src/accounts.ts'
@@ -34,7 +34,7 @@ async function expectMerged(peers: readonly Peer[], pins: readonly Named[]): Pro
   for (const peer of peers) {
     const members = await Array.fromAsync(adminOf(peer).peers())
     expect(members.map(({ id, error }) => error || id).sort()).toEqual(peers.map(({ id }) => id).sort())
-    const held = await Array.fromAsync(adminOf(peer).allocations({ consistent: true }))
+    const held = await Array.fromAsync(adminOf(peer).allocations(PinType.all, { consistent: true }))
     const found = pins.map(({ cid }) => held.find((pin) => pin.cid === cid))
     expect(found, `pins of ${peer.name}`).toMatchObject(pins)
   }
@@ -45,7 +45,7 @@ async function followRunbook(abandoned: readonly Peer[], kept: Peer): Promise<vo
 }
 
 async function run(lines: readonly string[], peer: Peer, kept = peer): Promise<void> {
-  const env = { ...peer.env, CLUSTER_CREDENTIALS: `${ADMIN.user}:${ADMIN.password}` }
+  const env = { ...peer.env, IPFS_CLUSTER_HOST: peer.restUrl, CLUSTER_CREDENTIALS: `${ADMIN.user}:${ADMIN.password}` }
   const options = { env, cwd: peer.setup.folder, stdin: 'y\n' }
   for (const line of lines) {
     const [program, ...args] = line.replace(/\/ip4\/\S+/, kept.address).split(' ')
@@ -54,9 +54,8 @@ async function run(lines: readonly string[], peer: Peer, kept = peer): Promise<v
       await peer.ready()
       continue
     }
-    const { code, stdout, stderr } = await (program === 'ipfs-cluster-ctl'
-      ? runCommand(peer.programs.ctl, ['--host', peer.restUrl, ...args], options)
-      : runCommand(peer.programs.service, args, options))
+    const { ctl, service } = peer.programs
+    const { code, stdout, stderr } = await runCommand(program === 'ipfs-cluster-ctl' ? ctl : service, args, options)
     expect(code, `${line}: ${stdout}${stderr}`).toBe(0)
   }
 }
@@ -172,7 +171,9 @@ it('an initial peer restored from an old copy stops, and the merge keeps the new
     { host: moved, name: 'new' },
     { host: added, cid: cidOf('apart') },
   ])
-  expect(await b.ctlOk('--basic-auth', `${ADMIN.user}:${ADMIN.password}`, 'cat', cidOf('apart'))).toBe('apart')
+  expect(await b.ctlOk('--force-http', '--basic-auth', `${ADMIN.user}:${ADMIN.password}`, 'cat', cidOf('apart'))).toBe(
+    'apart',
+  )
   const requestsWith = (token: string) => createClient({ host: b.restUrl, auth: { token } }).requests()
   await requestsWith(tokens.added)
   await expect(requestsWith(tokens.revoked)).rejects.toThrow('revoked')
