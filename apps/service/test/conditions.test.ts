@@ -104,7 +104,7 @@ async function verdictsAfter(fault: Fault) {
   const { findings } = await checkRunningPeer(config, undefined, {})
   const [webhooks, gauges] = [new Set<string>(), new Set<string>()]
   for (const { cluster } of [world.first, world.peer(1)]) {
-    const { present } = await world.run(conditionsOf({ cluster, isSilent: () => false, startedAt: 0 }, {}))
+    const { present } = await world.run(conditionsOf({ cluster, startedAt: 0 }, {}))
     for (const { name, severity, summary } of present) webhooks.add(`${name} ${severity} ${summary}`)
     const registry = new Registry()
     registerConditionGauge(registry, cluster, { clock: world.clock, logger: new MemoryLogger() })

@@ -166,3 +166,9 @@ test.each([
   const a = peer('a', { status: status && { ...status, quorum } })
   expect(titles(cluster(a, peer('b'), peer('c', { ...unreachable, state })))).toEqual(expected)
 })
+
+test('a trusted crdt peer is unreachable until it is retired, even if the overview no longer lists it', () => {
+  const { status } = peer('a')
+  const sync = { state: 'synced', heads: 1, height: 9, missingNodes: 0, absentPeers: ['c'] } as const
+  expect(titles(cluster(peer('a', { status: status && { ...status, sync } })))).toEqual(['c is unreachable'])
+})

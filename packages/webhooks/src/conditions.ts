@@ -1,5 +1,5 @@
 import type { Peer, PeerFacts } from '@cluster/core'
-import { type AbortOptions, millisOf, type PeerId } from '@cluster/interface'
+import { type AbortOptions, millisOf } from '@cluster/interface'
 import { CONDITIONS, type PeerHealthFacts } from '@cluster/interface/health'
 import type { Conditions } from './alerts.ts'
 
@@ -23,18 +23,13 @@ export async function healthFactsOf(facts: Facts): Promise<Partial<PeerHealthFac
 }
 
 export interface ConditionsDeps {
-  readonly cluster: Pick<Peer['cluster'], 'conditions' | 'peerStatus' | 'adminStates' | 'work'>
-  /** Whether a peer still belongs to the cluster, and has no valid ping. */
-  isSilent(peer: PeerId): boolean
+  readonly cluster: Pick<Peer['cluster'], 'conditions' | 'peerStatus' | 'work'>
   /** When the webhooks started, in Unix milliseconds. */
   readonly startedAt: number
 }
 
 /** Returns the peer's conditions, and keeps the alerts open whose cause a restart has only made the peer forget. */
-export async function conditionsOf(
-  { cluster, isSilent, startedAt }: ConditionsDeps,
-  options: AbortOptions,
-): Promise<Conditions> {
+export async function conditionsOf({ cluster, startedAt }: ConditionsDeps, options: AbortOptions): Promise<Conditions> {
   const [{ present, unknown }, work] = await Promise.all([
     cluster.conditions(options),
     cluster.work().catch(() => undefined),
@@ -43,16 +38,12 @@ export async function conditionsOf(
   if (!cluster.peerStatus().ready) open.add('ClusterPinsFail').add('ClusterPinsWait').add('ClusterCannotAllocate')
   // Failures are counted in memory, so a pin from before the start may be about to fail again.
   if (work?.oldest !== undefined && millisOf(work.oldest) < startedAt) open.add('ClusterPinsFail')
-  const isExcused = (peer: PeerId) =>
-    cluster.adminStates().some((state) => state.peer === peer && (state.isDrained || state.maintenanceUntil))
   return {
     present: present.map((condition) => {
       const { scope, delayMinutes = 0 } = CONDITIONS[condition.name]
       const runbook = `docs/operations/runbook.md#${condition.name.toLowerCase()}`
       return { ...condition, runbook, isShared: scope === 'cluster', forMs: delayMinutes * 60_000 }
     }),
-    // After a restart, a crdt peer does not know of a peer that is down. So only a ping ends that alert.
-    isUnknown: ({ name, peer }) =>
-      open.has(name) || (name === 'ClusterPeerDown' && peer !== undefined && isSilent(peer) && !isExcused(peer)),
+    isUnknown: ({ name }) => open.has(name),
   }
 }

@@ -37,14 +37,7 @@ export function depsOf(peer: Peer, context: PeerContext): Omit<DispatcherDeps, '
     clock,
     logger,
   }
-  // A crdt cluster has no list of members.
-  const isMember = (member: PeerId) =>
-    cluster.peerStatus().sync === undefined ? session.peers.storagePeers().includes(member) : isTrusted(member)
-  const conditions: ConditionsDeps = {
-    cluster,
-    startedAt: clock.now(),
-    isSilent: (member) => isMember(member) && !pingedPeers().has(member),
-  }
+  const conditions: ConditionsDeps = { cluster, startedAt: clock.now() }
   return {
     ...{ self, clock, logger, random },
     senders() {

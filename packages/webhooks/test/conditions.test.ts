@@ -5,23 +5,19 @@ import { expect, test } from 'vitest'
 import { conditionsOf } from '../src/conditions.ts'
 
 const STARTED_AT = 1_000_000
-const USUAL = { silent: '', maintenance: [] as string[], oldestMs: STARTED_AT, unknown: [] as ConditionName[] }
+const USUAL = { oldestMs: STARTED_AT, unknown: [] as ConditionName[] }
 
 test.each<[ConditionName, Partial<typeof USUAL>, boolean]>([
-  ['ClusterPeerDown', { silent: 'b' }, true],
-  ['ClusterPeerDown', { silent: 'b', maintenance: ['b'] }, false],
-  ['ClusterPeerDown', { silent: 'c' }, false],
   ['ClusterPinsFail', { oldestMs: STARTED_AT - 1_000 }, true],
   ['ClusterPinsFail', {}, false],
   ['ClusterPinsScarce', { unknown: ['ClusterPinsScarce'] }, true],
 ])('after a restart, %s with %j is kept: %s', async (name, changes, isKept) => {
-  const { silent, maintenance, oldestMs, unknown } = { ...USUAL, ...changes }
+  const { oldestMs, unknown } = { ...USUAL, ...changes }
   const cluster = {
     conditions: async () => ({ present: [], unknown }),
     peerStatus: () => fakeReadyStatus,
-    adminStates: () => maintenance.map((peer) => ({ peer, isDrained: false, maintenanceUntil: STARTED_AT + 1 })),
     work: async () => ({ queued: 0, pinning: 0, unpinning: 0, failed: 0, oldest: nanosOf(oldestMs) }),
   }
-  const { isUnknown } = await conditionsOf({ cluster, startedAt: STARTED_AT, isSilent: (peer) => peer === silent }, {})
+  const { isUnknown } = await conditionsOf({ cluster, startedAt: STARTED_AT }, {})
   expect(isUnknown({ name, peer: 'b', severity: 'warning', summary: '', runbook: '', isShared: true })).toBe(isKept)
 })
