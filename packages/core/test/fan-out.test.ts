@@ -101,7 +101,8 @@ describe('in a cluster of three', () => {
     it('fails its part of a verification or a purge after a minute', async () => {
       const { content, undo } = world.first.services
       const failed = { peer: PEERS[2], error: 'timed out after 60s' }
-      const [checks, purges] = await world.run(Promise.all([listed(content.verify()), undo.purge()]), 60_000)
+      // A verification ends with a count of the replicas, which tries that peer once more.
+      const [checks, purges] = await world.run(Promise.all([listed(content.verify()), undo.purge()]), 75_000)
       expect(checks).toContainEqual(expect.objectContaining(failed))
       expect(purges).toContainEqual(expect.objectContaining(failed))
     })

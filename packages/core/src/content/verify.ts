@@ -59,7 +59,7 @@ const NOT_CHECKED_EXAMPLES = 10
 /** Per-peer timeout. Reading all of a peer's blocks can take days. */
 const TIMEOUT_MS = 7 * 24 * 60 * 60 * 1_000
 /** How long a check waits in total for the pins that were being fetched when it started. */
-const SETTLE_MS = 3_000
+const SETTLE_MS = 10_000
 const SETTLE_POLL_MS = 250
 
 /** Makes all peers verify their pins concurrently. Yields one result per peer, as the replies arrive. */
