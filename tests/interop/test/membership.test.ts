@@ -53,9 +53,7 @@ describeEachGo('%s', (kind) => {
       const member = cluster.ours[0] ?? seed
       const ours = await cluster.joinOurs(member)
       targets = alive().filter((peer) => peer !== go)
-      // Under writes, the removal of a Go peer can take minutes, which is more than `call` allows.
-      const removal = await fetch(`${ours.restUrl}/peers/${go.id}`, { method: 'DELETE' })
-      expect(removal.ok, await removal.text()).toBe(true)
+      await call(ours, 'DELETE', `/peers/${go.id}`)
       await go.exited()
     }
     const before = writer.acknowledged.size
@@ -67,5 +65,5 @@ describeEachGo('%s', (kind) => {
     process.stdout.write(
       `${acknowledged.size} pins acknowledged, ${writer.failures.length} refused: ${[...new Set(writer.failures)].slice(0, 5).join('; ')}\n`,
     )
-  }, 900_000)
+  })
 })
