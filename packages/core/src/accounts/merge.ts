@@ -15,6 +15,9 @@ const requestKey = ({ account, id, createdAt, expiresAt }: RequestRecord): strin
 const kept = ({ error, ...step }: Step, why: string): Step =>
   step.change === 'keep' ? step : { ...step, change: 'keep', what: `${step.what}, ${why}` }
 
+const nameTaken = (name: string): string =>
+  `both sides have created an account named ${JSON.stringify(name)}, and this cluster's is kept. To keep a CID of the other one, run \`ipfs-cluster-ctl --account NAME pin add CID\` for its owner`
+
 export class AccountMerger {
   readonly #store: AccountDeps['store']
   /** A set on disk, with the records in the cluster's history, and the creation times of the planned requests. */
@@ -41,6 +44,8 @@ export class AccountMerger {
     const suspension = 'account' in line ? this.#suspension(line.account) : undefined
     if (suspension !== undefined || step === undefined) return suspension
     if (await this.#isRemoved(ownerOf(line), generation)) return kept(step, REMOVED_HERE)
+    if (generation !== undefined && (this.#store.find(ownerOf(line))?.createdAt ?? generation) !== generation)
+      return { ...step, error: nameTaken(ownerOf(line)) }
     if (step.error !== undefined || step.change === 'keep') return step
     // A restore changes a token only to revoke it.
     if ('token' in line) return step.change === 'add' ? step : { ...step, what: 'token, revoked' }

@@ -128,3 +128,11 @@ it('a merge fails for content that the other side has since promised to keep lon
     ['expires earlier', 'expires earlier', 'is direct', 'keep expir'].map((text) => expect.stringContaining(text)),
   )
 })
+
+it('an account that both sides have created fails, without advice to remove the one that is kept', async () => {
+  const { kept, other, merge } = await split(async () => {})
+  await (await account(kept, 'alice')).pin(pinOf(a))
+  await (await account(other, 'alice', { pins: 5 })).pin(pinOf(b))
+  expect(await merge()).toEqual(Array(2).fill(expect.stringMatching(/^both sides have created .*"alice"/)))
+  expect(await cidsOf(kept)).toEqual([a])
+})
