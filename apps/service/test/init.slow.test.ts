@@ -31,7 +31,7 @@ const comparable = (text: string): string =>
   text
     .replaceAll(place, '/mnt')
     .replace(/^\S+Z\t(\w+)\t(\w+)\t(?:\S+\.go:\d+\t)?/gm, '$1 $2 ')
-    .replace(/^(to start this peer|to let another peer join|that prints the command).*\n/gm, '')
+    .replace(/^(to start this peer|to let another peer join|that prints a token).*\n/gm, '')
 
 const withoutSecrets = (text: string): string =>
   text.replace(/"secret": "\w+"/, '"secret": ""').replace(/"peername": "[^"]*"/, '"peername": ""')

@@ -18,7 +18,7 @@ async function outcomeOf(min: number, peers: string, stored: Partial<Pin> = {}):
       if (peer === 'silent') throw new Error('timeout')
       return [{ status: peer.replace(/\d/, '') }]
     },
-    status: async () => ({ status: TrackerStatus.pinned }),
+    status: async () => ({ status: TrackerStatus.pinned, error: '' }),
   }
   const deps = {
     ...{ remote, cluster: {}, clock: new VirtualClock(), logger: new MemoryLogger(), isTrusted: () => true },
