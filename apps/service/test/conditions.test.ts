@@ -14,6 +14,7 @@ import { checkRunningPeer } from '../src/doctor/running-peer.ts'
 import { registerConditionGauge } from '../src/metrics/condition-gauge.ts'
 import { clientOf } from '../src/status/own-client.ts'
 import { changed, read } from './config/golden-file.ts'
+import { TestPeer } from './running.ts'
 
 /*
  * Each fault is on the second of three peers, and clients contact the first. A fault that the fake network and IPFS
@@ -147,4 +148,16 @@ it('differing settings are named with their peers, and without their digests', a
   const verdicts = await verdictsAfter(FAULTS.ClusterSettingsDiffer)
   expect(verdicts.health.issues[0].summary).toMatch(/: cluster.webhooks \(peer0, peer2 versus peer1\)$/)
   expect(JSON.stringify(verdicts)).not.toContain('digest')
+})
+
+it('a peer that has joined with --bootstrap reports that it lacks the users and factors of its cluster', async () => {
+  const [member, joiner] = await Promise.all([TestPeer.create(), TestPeer.create()])
+  const users = { ada: 'a long password' }
+  member.settings.api = { restapi: { http_listen_multiaddress: '/ip4/127.0.0.1/tcp/0', basic_auth_credentials: users } }
+  for (const key of ['min', 'max']) member.settings[`cluster.replication_factor_${key}`] = 2
+  await (await member.start()).ready
+  await (await joiner.start([member.address])).ready
+  const health = async () => (await runProgram(['--host', joiner.restUrl, 'health'])).stdout
+  await expect.poll(health).toMatch(/settings: cluster.replication_factor_min, .*, api.restapi.basic_auth_credentials/)
+  expect(await health()).not.toMatch(/long password|scrypt/)
 })
