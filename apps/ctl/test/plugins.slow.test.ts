@@ -123,7 +123,7 @@ describe('a plugin as oclif generates it', () => {
   })
 
   it('appears in the help, with its topic and required arguments', async () => {
-    expect((await runHello('help')).stdout).toContain('hello       Say hello to the world and others')
+    expect((await runHello('help')).stdout).toMatch(/hello +Say hello to the world and others/)
     expect((await runHello('hello', '--help')).stdout).toContain('$ ipfs-cluster-ctl hello PERSON -f <value>')
   })
 })
