@@ -53,7 +53,10 @@ describeEachGo('%s', (kind) => {
       const member = cluster.ours[0] ?? seed
       const ours = await cluster.joinOurs(member)
       targets = alive().filter((peer) => peer !== go)
-      await call(ours, 'DELETE', `/peers/${go.id}`)
+      // A removal reads every pin, which can outlast the timeout of `call` on a busy machine. Its speed is tested with a
+      // virtual clock in packages/core/test/placement/under-writes.test.ts.
+      const removal = await fetch(`${ours.restUrl}/peers/${go.id}`, { method: 'DELETE' })
+      expect(removal.ok, await removal.text()).toBe(true)
       await go.exited()
     }
     const before = writer.acknowledged.size
@@ -65,5 +68,5 @@ describeEachGo('%s', (kind) => {
     process.stdout.write(
       `${acknowledged.size} pins acknowledged, ${writer.failures.length} refused: ${[...new Set(writer.failures)].slice(0, 5).join('; ')}\n`,
     )
-  })
+  }, 900_000)
 })
