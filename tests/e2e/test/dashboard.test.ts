@@ -292,7 +292,7 @@ describe('the dashboard', NEEDS_CHROMIUM, () => {
   it('links from the pin errors to a pin that is being retried', async () => {
     const failing = { name: 'ClusterPinsFail', severity: 'warning', summary: '1 replica failed to pin', fix: 'Wait.' }
     await page.route('**/overview', async (route) => {
-      const overview = (await (await api('/overview')).json()) as object
+      const overview = JSON.parse((await (await api('/overview')).text()).replace('"failed":0', '"failed":1'))
       await route.fulfill({ json: { ...overview, conditions: [failing] } })
     })
     await open('')
