@@ -35,7 +35,7 @@ export async function showLargeCluster(page: Page, real: { peers: readonly Recor
   await history('freespace', ({ free, fill }, step) => free + fill * (1 - step / POINTS))
   await history('pins_completed', (_, step) => 400 * step + 6_000 * Math.sin(step / 23))
   await history('pinqueue', (_, step) => Math.max(0, 30 * Math.cos(step / 23)))
-  await page.route('**/overview', (route) => route.fulfill({ json: { ...real, peers } }))
+  await page.route('**/overview', (route) => route.fulfill({ json: { ...real, peers, conditions: undefined } }))
   const up = peers.flatMap(({ peer, isDown }) => (isDown ? [] : [peer]))
   const links = Object.fromEntries(peers.map(({ peer, isDown }) => [peer, isDown ? [] : up]))
   await page.route('**/health/graph', (route) => route.fulfill({ json: { cluster_id: up[0], cluster_links: links } }))

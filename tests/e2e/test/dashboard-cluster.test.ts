@@ -228,7 +228,7 @@ describe("the dashboard's cluster views", NEEDS_CHROMIUM, () => {
     await page.getByLabel('Theme').selectOption('dark')
     await expectAccessible()
     expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(390)
-    await page.getByRole('link', { name: 'Show: 5 peers are unreachable' }).click()
+    await page.getByRole('link', { name: /^Show: .* is unreachable \(also / }).click()
     await page.locator('.dots').waitFor()
     expect(await page.locator('tbody tr').count()).toBe(5)
     await type('Search peers', 'draining')

@@ -38,8 +38,14 @@ export function verdictOf(overview: ClusterOverview, now: number): Verdict {
   return { level: LEVELS[status], title: summary, detail, findings: issues.map(findingOf) }
 }
 
-function findingOf({ name, severity, summary, fix, peer }: Condition): Finding {
+function findingOf(condition: Condition): Finding {
+  const { severity, summary, fix } = condition
+  return { level: LEVELS[severity], title: summary, fix, ...linkOf(condition) }
+}
+
+function linkOf({ name, peer }: Condition): Pick<Finding, 'path' | 'query'> {
   const state = PIN_FILTERS.get(name)
-  const link = state ? { path: ['pins'], query: { state } } : { path: peer ? ['peers', peer] : ['peers'] }
-  return { level: LEVELS[severity], title: summary, fix, ...link }
+  if (state !== undefined) return { path: ['pins'], query: { state } }
+  if (peer !== undefined) return { path: ['peers', peer] }
+  return name === 'ClusterPeerDown' ? { path: ['peers'], query: { search: 'unreachable' } } : { path: ['peers'] }
 }
