@@ -78,8 +78,10 @@ async function overviewOf(
   try {
     const overview = await client.overview()
     if (!ready || overview.conditions === undefined) return overview
-    // If a new count takes too long, the periodic one stands.
-    const replicas = await client.replicaHealth().catch(() => undefined)
+    const replicas = await client.replicaHealth().catch((err: unknown) => {
+      // A condition can explain a failed count. Without one, the cluster must not pass as healthy.
+      if (overview.conditions?.length === 0) throw err
+    })
     return replicas ? withReplicaCount(overview, replicas, systemClock.now()) : overview
   } catch (err) {
     return warn('health', `cannot query the running peer: ${errorText(err)}`, 'check its log')
