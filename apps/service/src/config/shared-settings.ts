@@ -2,7 +2,6 @@ import { createHmac } from 'node:crypto'
 import { hashPassword } from '@cluster/rest-api/config'
 import { requiresCredentials } from '../upgrade/accounts-marker.ts'
 import type { ServiceConfig } from './schema.ts'
-import { type JsonObject, valueAt } from './walk.ts'
 
 interface SharedSetting {
   /** Returns what peers compare, if that is not the parsed value. Undefined is not compared. */
@@ -102,8 +101,9 @@ export function sharedSettingDigests(config: ServiceConfig): Readonly<Record<str
   const digests: Record<string, string> = {}
   if (config.cluster.follower_mode) return digests
   for (const [key, { meaning }] of Object.entries(SHARED_SETTINGS)) {
-    // The cast is safe: the parsed values of the shared settings are JSON.
-    const value = meaning ? meaning(config) : valueAt(config as unknown as JsonObject, key.split('.'))
+    const value = meaning
+      ? meaning(config)
+      : key.split('.').reduce<unknown>((section, name) => Reflect.get(Object(section), name), config)
     if (value === undefined) continue
     const hmac = createHmac('sha256', config.cluster.secret ?? '').update(JSON.stringify([key, value]))
     digests[key] = hmac.digest('base64url').slice(0, 8)
