@@ -24,6 +24,7 @@ export class AllocationCheck {
 
   constructor(deps: AllocationCheckDeps) {
     this.#deps = deps
+    // Only the request for metrics matters here: `#errorNow` repeats the allocation, and reports its failure.
     const ask = () => deps.placement.allocate(this.#pin, [], {}).catch(() => undefined)
     this.#askForMetrics = new Cached(deps.clock, ASK_INTERVAL_MS, ask)
   }

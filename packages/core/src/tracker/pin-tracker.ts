@@ -121,7 +121,7 @@ export class StatePinTracker implements PinTracker, Startable {
   async status(cid: CidText, options: AbortOptions = {}): Promise<PinInfo> {
     const info = await statusOfCid(this.#listing, cid, options)
     const { outage } = this.#watch
-    // The error tells whoever waits for the pin that this peer's queue is not moving.
+    // A queued pin reports the IPFS outage, so that clients count this replica as unreachable.
     return outage !== undefined && info.status === TrackerStatus.pinQueued ? { ...info, error: outage.error } : info
   }
 
