@@ -1,4 +1,5 @@
 import { createHmac } from 'node:crypto'
+import { isObject } from '@cluster/interface'
 import { hashPassword } from '@cluster/rest-api/config'
 import { requiresCredentials } from '../upgrade/accounts-marker.ts'
 import type { ServiceConfig } from './schema.ts'
@@ -103,7 +104,7 @@ export function sharedSettingDigests(config: ServiceConfig): Readonly<Record<str
   for (const [key, { meaning }] of Object.entries(SHARED_SETTINGS)) {
     const value = meaning
       ? meaning(config)
-      : key.split('.').reduce<unknown>((section, name) => Reflect.get(Object(section), name), config)
+      : key.split('.').reduce<unknown>((section, name) => (isObject(section) ? section[name] : undefined), config)
     if (value === undefined) continue
     const hmac = createHmac('sha256', config.cluster.secret ?? '').update(JSON.stringify([key, value]))
     digests[key] = hmac.digest('base64url').slice(0, 8)
