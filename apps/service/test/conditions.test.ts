@@ -1,9 +1,9 @@
 import { verdictOf } from '@cluster/dashboard/health'
-import { type PeerStatus, pinOf } from '@cluster/interface'
+import { ClusterError, type PeerStatus, pinOf } from '@cluster/interface'
 import { CONDITION_NAMES, CONDITIONS, type ConditionName, type PeerHealthFacts } from '@cluster/interface/health'
 import { fakeReadyStatus, MemoryLogger } from '@cluster/testkit'
 import { Registry } from 'prom-client'
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { cidOf } from '../../../packages/core/test/support/cids.ts'
 import { PEERS, World } from '../../../packages/core/test/support/world.ts'
 import { conditionsOf } from '../../../packages/webhooks/src/conditions.ts'
@@ -112,7 +112,7 @@ async function verdictsAfter(fault: Fault) {
     for (const name of (await world.run(registry.metrics())).match(/\w+(?="} 1$)/gm) ?? []) gauges.add(name)
   }
   return {
-    health: { code, ...JSON.parse(stdout) },
+    health: { ...JSON.parse(stdout || '{}'), code },
     dashboard: verdictOf(await clientOf(config).client.overview(), world.clock.now()),
     doctor: findings.filter(({ level }) => level !== 'PASS').map(findingLine),
     webhooks: [...webhooks],
@@ -142,6 +142,16 @@ it.each(CONDITION_NAMES)('%s has the same verdict on every surface', async (name
     webhooks: [`${name} ${severity} ${summary}`],
     gauges: [name],
   })
+})
+
+it('a cluster whose replicas cannot be counted passes neither health nor doctor', async () => {
+  const { health, doctor } = await verdictsAfter((world) =>
+    vi
+      .spyOn(world.first.cluster, 'replicaHealth')
+      .mockRejectedValue(new ClusterError('IPFS_FAILED', { why: 'no count' })),
+  )
+  expect(health.code).toBe(2)
+  expect(doctor).toEqual([expect.stringContaining('no count')])
 })
 
 it('differing settings are named with their peers, and without their digests', async () => {
