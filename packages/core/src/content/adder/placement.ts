@@ -27,14 +27,16 @@ export async function placementOf(deps: AddDeps, addOptions: AddOptions, options
   const everywhere = pin.replicationFactorMin < 0
   const size = addOptions.sizeHint
   const chosen = everywhere ? eligiblePeers(deps) : await placement.allocate(pin, [], { ...options, size })
+  // A drain would never end if uploads kept being allocated to the draining peer.
+  const isLocal = addOptions.local && (everywhere || !deps.adminStates.has('drain', self))
   // With the `local` option, the blocks are stored only on this peer, so the pin must be allocated to this peer. If the
   // user has requested other peers, this peer is allocated in addition to them. It loses its allocation once the
   // requested peers have pinned the content.
   const others = addOptions.userAllocations.length === 0 ? chosen.slice(0, -1) : chosen
-  const allocations = addOptions.local && !chosen.includes(self) ? [...others, self] : chosen
+  const allocations = isLocal && !chosen.includes(self) ? [...others, self] : chosen
   if (!everywhere) placement.reserve(allocations, size)
   return {
-    destinations: addOptions.local ? [self] : allocations,
+    destinations: isLocal ? [self] : allocations,
     allocations,
     pinFor: (root) => ({ ...pin, cid: root, allocations: everywhere ? [] : allocations }),
   }

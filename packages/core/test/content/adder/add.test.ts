@@ -220,6 +220,13 @@ describe('the placement of an add', () => {
     expect(world.peer(1).ipfs.blocks.has(line?.cid ?? '')).toBe(false)
   })
 
+  it('with `local`, a draining peer sends the blocks to the allocated peer', async () => {
+    await world.run(Array.fromAsync(world.first.cluster.peerDrain(PEERS[0])))
+    const [line] = await add({ ...factors(1), local: true, userAllocations: [PEERS[1]] }, hello())
+    expect(line?.allocations).toEqual([PEERS[1]])
+    expect([0, 1].map((index) => world.peer(index).ipfs.blocks.has(line?.cid ?? ''))).toEqual([false, true])
+  })
+
   it('with `local` and user allocations, keeps the content on this peer until those peers hold it', async () => {
     const cid = 'QmRgVid6a9gqdGumb9F7XVaok8KxGtY3k1DXTuDmp9bEdC'
     world.peer(1).ipfs.stuck.add(cid)
