@@ -408,6 +408,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     remote,
     addresses,
     isConnected,
+    peers,
     orphans: adoption,
     inFlight: new InFlight(clock),
     metricsTimedOutAt: new Map<PeerId, number>(),

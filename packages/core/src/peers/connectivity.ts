@@ -61,22 +61,28 @@ export class Connectivity {
     this.#deps.host.onRelaying?.(listener)
   }
 
-  /** Whether the link between two peers needs a relay, and no other relay could take over if `stopped` went down. */
-  losesLink(stopped: PeerId, link: Link): boolean {
+  /**
+   * Whether the link between two peers needs a relay, and no other relay could take over if `stopped` went down. A link
+   * that a probe has found `indirect` counts as lost until the pings show it, and with it the relays that could take over.
+   */
+  losesLink(stopped: PeerId, link: Link, indirect: readonly Link[] = []): boolean {
+    if (!this.#isRelayed(...link)) return indirect.some((ends) => ends.every((end) => link.includes(end)))
     const takesOver = (relay: PeerId) =>
       this.#canRelay(relay, link) && !link.some((end) => this.reportOf(end)?.unreachable?.includes(relay))
-    return this.#isRelayed(...link) && !this.#live().some((relay) => relay !== stopped && takesOver(relay))
+    return !this.#live().some((relay) => relay !== stopped && takesOver(relay))
   }
 
   /**
    * Whether the other `voters` could elect a leader only as long as `peer` connects them: with its relay or, if it has
    * none, as the leader that they all reach.
    */
-  isNeededRelay(peer: PeerId, voters: readonly PeerId[]): boolean {
+  isNeededRelay(peer: PeerId, voters: readonly PeerId[], indirect: readonly Link[]): boolean {
     if (!this.#live().includes(peer)) return false
     const isRelay = this.#relaysOf(voters).includes(peer)
     const broken = new Set(this.brokenLinks().map((link) => link.join()))
-    const isLost = (link: Link) => broken.has(link.toSorted().join()) || (isRelay && this.losesLink(peer, link))
+    const isLost = (link: Link) =>
+      broken.has(link.toSorted().join()) ||
+      ((isRelay || !this.#isRelayed(...link)) && this.losesLink(peer, link, indirect))
     return this.#needsLinks(peer, voters, isLost)
   }
 

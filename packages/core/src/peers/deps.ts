@@ -27,8 +27,13 @@ export interface HostInfo {
   addresses(): readonly MultiaddrText[]
   bandwidth(): ReadonlyMap<string, Bandwidth>
   /** The members that this peer cannot connect to without a relay, and whether it is one. Absent without relays. */
-  relaying?(): { readonly relayed: readonly PeerId[]; readonly isRelay: boolean }
-  /** Calls `listener` whenever the result of `relaying` has changed. */
+  relaying?(): {
+    readonly relayed: readonly PeerId[]
+    /** The members that are relayed while a direct dial is still being tried. */
+    readonly unconfirmed?: readonly PeerId[]
+    readonly isRelay: boolean
+  }
+  /** Calls `listener` whenever `relaying().relayed` has changed. */
   onRelaying?(listener: () => void): void
   /** See `PeerStatus.undialed`. */
   undialed?(): readonly PeerId[]

@@ -2,6 +2,7 @@ import type { AbortOptions, ConnectGraph, PeerId } from '@cluster/interface'
 import { callAll, PEER_TIMEOUT_MS, within } from '@cluster/runtime'
 import { lacksMethod } from '../rpc/lacks-method.ts'
 import type { PeerLinks } from '../rpc/peer-links.ts'
+import type { Link } from './connectivity.ts'
 import type { PeersDeps } from './deps.ts'
 
 /**
@@ -61,11 +62,38 @@ export async function ownLinks(deps: PeersDeps, silent: readonly PeerId[], optio
     within(clock, CHECK_TIMEOUT_MS, options, (to) => ipfs.swarmPeers(to)).catch(() => []),
   ])
   const failed = new Set(replies.flatMap((reply) => ('error' in reply ? reply.peer : [])))
+  const { relayed = [], unconfirmed = [] } = deps.host.relaying?.() ?? {}
   return {
     peername: identity.current.peername,
+    relayed: [...relayed, ...unconfirmed],
     peers: others.filter((peer) => !failed.has(peer)),
     ipfs: node.id === undefined || node.error !== '' ? undefined : { id: node.id, swarm },
   }
+}
+
+/**
+ * Makes `peers` dial each other, and returns the links that failed or that needed a relay. Pings do not show these until
+ * some time after a join or restart. Nothing is learned about a peer that does not reply, such as a Go peer.
+ */
+export async function indirectLinks(
+  deps: PeersDeps,
+  peers: readonly PeerId[],
+  options: AbortOptions,
+): Promise<readonly Link[]> {
+  const { self, remote, clock } = deps
+  if (peers.length < 2) return []
+  const call = (peer: PeerId, to: AbortOptions) => (peer === self ? ownLinks(deps, [], to) : remote.links(peer, [], to))
+  const direct = new Map<PeerId, readonly PeerId[]>()
+  for await (const reply of callAll(peers, call, { clock, ...options }))
+    if ('value' in reply)
+      direct.set(
+        reply.peer,
+        reply.value.peers.filter((peer) => !reply.value.relayed?.includes(peer)),
+      )
+  const lacks = (from: PeerId, to: PeerId) => direct.get(from)?.includes(to) === false
+  return peers.flatMap((one) =>
+    peers.filter((other) => one < other && lacks(one, other) && lacks(other, one)).map((other): Link => [one, other]),
+  )
 }
 
 /** The fallback for Go peers and earlier releases, which makes the peer call every other member. */

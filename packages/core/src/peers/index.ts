@@ -1,7 +1,7 @@
 /** Who the members are, and which of them are live, drained or in maintenance. */
 
 export { AdminRecords, AdminStates, adminRecord, NEVER_EXPIRES, WHOLE_CLUSTER } from './admin-states.ts'
-export { Connectivity, RELAY_MS } from './connectivity.ts'
+export { Connectivity, type Link, RELAY_MS } from './connectivity.ts'
 export type { HostInfo } from './deps.ts'
 export { decodePing, encodePing, hasEmbeddedNode, OwnIdentity } from './identity.ts'
 export { InvitationService } from './invitations.ts'

@@ -14,8 +14,9 @@ import {
 import { assertWritable } from '../common/consensus.ts'
 import { logAdminState, logPeerRequest } from '../common/log-lines.ts'
 import type { PeerLinks } from '../rpc/peer-links.ts'
+import type { Link } from './connectivity.ts'
 import type { PeersDeps } from './deps.ts'
-import { connectGraph, ownLinks } from './graph.ts'
+import { connectGraph, indirectLinks, ownLinks } from './graph.ts'
 import { addPeer, allPeers, assertMember, ownInfo } from './peers.ts'
 
 /** Who the members are, how to reach them, and which of them are drained or in maintenance. */
@@ -48,6 +49,10 @@ export class PeerService {
 
   links(silent: readonly PeerId[], options: AbortOptions): Promise<PeerLinks> {
     return ownLinks(this.#deps, silent, options)
+  }
+
+  indirectLinks(peers: readonly PeerId[], options: AbortOptions): Promise<readonly Link[]> {
+    return indirectLinks(this.#deps, peers, options)
   }
 
   async add(peer: PeerId, options: ChangeOptions = {}): Promise<PeerInfo> {

@@ -17,7 +17,7 @@ import type { Capacity } from '../capacity/capacity.ts'
 import type { Reads, Writes } from '../common/consensus.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { History } from '../history/history.ts'
-import type { AdminStates, Connectivity } from '../peers/index.ts'
+import type { AdminStates, Connectivity, PeerService } from '../peers/index.ts'
 import type { ReplicaObserver } from '../replicas/observer.ts'
 import type { FailureLog } from '../rpc/failure-log.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
@@ -63,6 +63,7 @@ export interface MoveDeps extends AllocationDeps {
 export interface PlacementDeps extends MoveDeps {
   readonly consensus: Reads & Writes & Pick<ConsensusSession, 'divergence'>
   readonly peerSet: Pick<PeerSet, 'storagePeers' | 'voters' | 'isTrusted' | 'remove' | 'removalRefusal'>
+  readonly peers: Pick<PeerService, 'indirectLinks'>
   readonly addresses: Pick<PeerAddresses, 'forget'>
   readonly remote: MoveDeps['remote'] &
     Pick<RemotePeers, 'replicaReport' | 'holdings' | 'orphans' | 'status' | 'sealBatch'>

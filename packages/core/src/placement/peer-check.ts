@@ -7,7 +7,7 @@ import {
   type Pin,
   type Verdict,
 } from '@cluster/interface'
-import { assertMember, quorumObstacle } from '../peers/index.ts'
+import { assertMember, type Link, quorumObstacle } from '../peers/index.ts'
 import { isCovered } from '../replicas/guard.ts'
 import type { Survey } from '../replicas/survey.ts'
 import type { PlacementDeps } from './deps.ts'
@@ -15,6 +15,7 @@ import { keptOnlyBy } from './kept-content.ts'
 import { PinTally } from './reconciler/blocked-pins.ts'
 import { assessDeparture } from './reconciler/departure.ts'
 import { readRemaining } from './reconciler/departure-check.ts'
+import { probeOtherVoters } from './reconciler/obstacles.ts'
 import { shareWrites } from './unshared-writes.ts'
 
 const UNREADABLE = 'another peer lists a replica, but cannot read it'
@@ -33,6 +34,8 @@ export async function checkPeer(deps: PlacementDeps, peer: PeerId, options: Abor
   await deps.policy.catchUp(options)
   const unshared = await shareWrites(deps, peer, options)
   using survey = await deps.replicas.survey({ ...options, isVerified: true })
+  const { needsQuorum } = deps.policy
+  const indirect = needsQuorum ? await probeOtherVoters(deps, survey, peer, options) : []
   const { lastReplicas, uncovered } = await assessDeparture(deps, survey, peer, { ...options, readsAll: true })
   const lacking = new PinTally(uncovered)
   const unreadable: Pin[] = []
@@ -53,10 +56,9 @@ export async function checkPeer(deps: PlacementDeps, peer: PeerId, options: Abor
   const reading = needsOne ? 0 : left + kept.reading
   // The peerset may have changed during the check, which affects the quorum. If so, start over.
   assertListed(deps, peer)
-  const { needsQuorum } = deps.policy
   if (needsQuorum && deps.peerSet.storagePeers().join() !== [...survey.reports.keys()].join())
     return checkPeer(deps, peer, options)
-  const quorum = needsQuorum ? lossOfQuorum(deps, survey, peer) : undefined
+  const quorum = needsQuorum ? lossOfQuorum(deps, survey, peer, indirect) : undefined
   const differs = deps.consensus.status().differsFrom?.some((other) => other.peer === peer) ? DIFFERS : undefined
   const verdict = (pins: BlockedPins, ...others: (string | undefined)[]): Verdict => {
     const reasons = [quorum, ...others].filter((reason) => reason !== undefined)
@@ -115,6 +117,7 @@ function lossOfQuorum(
   { consensus, peerSet, connectivity }: PlacementDeps,
   { reports }: Survey,
   peer: PeerId,
+  indirect: readonly Link[],
 ): string | undefined {
   const voters = peerSet.voters()
   // Raft's view also has the voters that answer, but run another cluster.
@@ -124,7 +127,7 @@ function lossOfQuorum(
       voters,
       isUp: (voter) => !down.includes(voter) && reports.get(voter)?.isReachable === true,
       reaches: (from, to) =>
-        !connectivity.reportOf(from)?.unreachable?.includes(to) && !connectivity.losesLink(peer, [from, to]),
+        !connectivity.reportOf(from)?.unreachable?.includes(to) && !connectivity.losesLink(peer, [from, to], indirect),
     },
     peer,
     reports.size > voters.length ? 'voters' : 'peers',

@@ -5,7 +5,7 @@ import { assertNotNeeded, DepartureProgress } from './drain.ts'
 import { assessDeparture, type Departure, type DepartureOptions } from './reconciler/departure.ts'
 import { assertNoLastReplica, readAnyRemaining } from './reconciler/departure-check.ts'
 import { expel } from './reconciler/leave.ts'
-import { removalRefusal } from './reconciler/obstacles.ts'
+import { probeOtherVoters, removalRefusal } from './reconciler/obstacles.ts'
 import type { Reconciler } from './reconciler/reconciler.ts'
 import { polls } from './watch.ts'
 
@@ -214,7 +214,8 @@ async function assess(deps: PlacementDeps, peer: PeerId, options: DepartureOptio
   const departure = await assessDeparture(deps, survey, peer, options)
   const report = survey.reports.get(peer)
   const notConfirming = report?.confirms === false ? `${peer} confirms no replicas: ${report.error}` : undefined
-  const refusal = removalRefusal(deps, survey, peer)
+  const indirect = options.readsAll ? await probeOtherVoters(deps, survey, peer, options) : []
+  const refusal = removalRefusal(deps, survey, peer, indirect)
   const unreached = deps.connectivity
     .reportOf(peer)
     ?.unreachable?.find((other) => survey.reports.get(other)?.isReachable)

@@ -27,6 +27,22 @@ it('a peer is neither safe to stop nor removed while the other voters cannot rea
   expect(await check()).toMatchObject({ isSafe: true })
 })
 
+it.each(['not connected', 'relayed'])(
+  'a peer is neither safe to stop nor removed if the other voters are %s, before any ping says so',
+  async (link) => {
+    const world = await World.start(3)
+    onTestFinished(() => world.stop())
+    const [relay, second, third] = PEERS
+    const unconfirmed = (id: string) => (id === relay ? [] : [second, third].filter((other) => other !== id))
+    if (link === 'relayed') world.relayingOf = (id) => ({ isRelay: true, relayed: [], unconfirmed: unconfirmed(id) })
+    else world.cut(second, third)
+    const { cluster } = world.first
+    expect((await world.run(cluster.peerCheck(relay))).stop.isSafe).toBe(false)
+    await expect(world.run(cluster.peerRemove(relay))).rejects.toMatchObject({ code: 'QUORUM_NEEDED' })
+    expect((await world.run(cluster.peerCheck(second))).stop.isSafe).toBe(true)
+  },
+)
+
 it('the only relay of the other voters is neither safe to stop nor removed, until another can take over', async () => {
   const world = await World.start(4)
   onTestFinished(() => world.stop())

@@ -85,7 +85,10 @@ export interface Peer {
 /** Cluster peers in one process, started with `createPeer`. Only consensus, the network and IPFS are fakes. */
 export class World extends MemoryConsensus {
   /** What a peer's host says about relays. */
-  relayingOf = (_peer: PeerId): { relayed: readonly PeerId[]; isRelay: boolean } => ({ relayed: [], isRelay: false })
+  relayingOf = (_peer: PeerId): { relayed: readonly PeerId[]; unconfirmed?: readonly PeerId[]; isRelay: boolean } => ({
+    relayed: [],
+    isRelay: false,
+  })
   /** What replaces the facts that a peer measures about itself. */
   readonly healthFacts = new Map<PeerId, Partial<PeerHealthFacts>>()
   readonly peers = new Map<PeerId, Peer>()

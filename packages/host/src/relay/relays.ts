@@ -94,14 +94,18 @@ export class Relays {
 
   /**
    * The members that this host cannot connect to without a relay, and whether it is one itself. A punched hole counts,
-   * since it takes a relay to punch it again after a restart.
+   * since it takes a relay to punch it again after a restart. The `unconfirmed` members are relayed while a direct dial
+   * is still being tried.
    */
-  get status(): { readonly relayed: readonly PeerId[]; readonly isRelay: boolean } {
-    const relayed = [...this.#relayed].flatMap(([peer, state]) => (state === 'undialable' ? peer : []))
-    return { relayed, isRelay: this.#deps.hop }
+  get status(): Readonly<Record<'relayed' | 'unconfirmed', readonly PeerId[]> & { isRelay: boolean }> {
+    const { undialable = [], unconfirmed = [] } = Object.groupBy(
+      this.#relayed.keys(),
+      (peer) => this.#relayed.get(peer) ?? 'unconfirmed',
+    )
+    return { relayed: undialable, unconfirmed, isRelay: this.#deps.hop }
   }
 
-  /** Calls `listener` whenever `status` has changed. */
+  /** Calls `listener` whenever `status.relayed` has changed. */
   onChange(listener: () => void): void {
     this.#listeners.add(listener)
   }

@@ -1,7 +1,8 @@
-import { ClusterError, type PeerId, type PeerSet } from '@cluster/interface'
-import type { Connectivity } from '../../peers/index.ts'
+import { type AbortOptions, ClusterError, type PeerId, type PeerSet } from '@cluster/interface'
+import type { Connectivity, Link } from '../../peers/index.ts'
 import { confirmedOf, type ObservedPin, type ReplicaState } from '../../replicas/observed.ts'
 import type { Survey } from '../../replicas/survey.ts'
+import type { PlacementDeps } from '../deps.ts'
 
 const OBSTACLES: Partial<Record<ReplicaState, string>> = {
   'no-space': 'has no space for it',
@@ -36,6 +37,18 @@ export function obstacleOf(
   return [...(hasSource ? [] : ['no peer has a confirmed replica']), ...obstacles].join('; ')
 }
 
+/** Probes the links among the other voters, which may depend on `peer` for as long as it is up. */
+export async function probeOtherVoters(
+  { peerSet, peers }: Pick<PlacementDeps, 'peerSet' | 'peers'>,
+  { reports }: Survey,
+  peer: PeerId,
+  options: AbortOptions,
+): Promise<readonly Link[]> {
+  const isUp = (member: PeerId) => reports.get(member)?.isReachable === true
+  const others = peerSet.voters().filter((voter) => voter !== peer && isUp(voter))
+  return isUp(peer) ? peers.indirectLinks(others, options) : []
+}
+
 /**
  * Predicts from the members' reports whether removing `peer` would be rejected for lack of a quorum. The consensus provider
  * makes the final decision. This earlier check avoids moving pins for a removal that will fail, and also protects
@@ -45,10 +58,11 @@ export function removalRefusal(
   { peerSet, connectivity }: { peerSet: Pick<PeerSet, 'removalRefusal' | 'voters'>; connectivity: Connectivity },
   { reports }: Survey,
   peer: PeerId,
+  indirect: readonly Link[] = [],
 ): ClusterError | undefined {
   const voters = peerSet.voters().filter((voter) => voter !== peer)
   // Without a quorum, the peer could not even join again.
-  if (connectivity.isNeededRelay(peer, voters))
+  if (connectivity.isNeededRelay(peer, voters, indirect))
     return new ClusterError('QUORUM_NEEDED', { peer, voters: voters.length, unreachable: [], isRelay: true })
   // A voter has no entry in `reports` only if it has just joined, so count it as reachable.
   return peerSet.removalRefusal(peer, (id) => reports.get(id)?.isReachable !== false)
