@@ -326,6 +326,11 @@ export interface IpfsConnector extends Startable {
    * this method if its IPFS node stores no blocks.
    */
   readBack?(pin: Pick<Pin, 'cid' | 'maxDepth'>, options?: ReadBackOptions): Promise<ReadBack>
+  /**
+   * Calls the listener when the node finds that a block it had stored is corrupt or gone. The peer then finds and
+   * repairs the pins of that block. Only the multihash of `cid` counts. Returns a function that unsubscribes.
+   */
+  onBadBlock?(listener: (block: { readonly cid: CidText; readonly why: string }) => void): () => void
 }
 
 /** Produces this peer's metrics, which the allocator uses to choose peers. */
