@@ -1,0 +1,3 @@
+/** The bytes: how a peer stores, protects, reads and checks blocks. */
+
+export {}
