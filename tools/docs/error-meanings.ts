@@ -90,6 +90,7 @@ export const MEANINGS: Readonly<Record<ErrorCode, string>> = {
   CONFIG_MISSING: 'a configuration file does not exist',
   CONFIG_UNREACHABLE: 'the configuration could not be fetched from its `source`',
   LOCKED: 'another process is using the directory',
+  WRONG_REPOSITORY: "the embedded node's repository is missing, or is not the one that this peer used last",
   IDENTITY_IN_USE: "another process is running with this peer's identity",
   PORT_IN_USE: 'a listen address is already in use',
   DATA_DAMAGED: "one of this peer's data files is corrupt",

@@ -113,6 +113,8 @@ export const EXIT_CODES: Readonly<Record<ErrorCode, ExitCode>> = {
   CONFIG_MISSING: EXIT.config,
   CONFIG_UNREACHABLE: EXIT.network,
   LOCKED: EXIT.locked,
+  // A supervisor retries after this code, and the disk may be mounted by then.
+  WRONG_REPOSITORY: EXIT.io,
   IDENTITY_IN_USE: EXIT.locked,
   PORT_IN_USE: EXIT.network,
   DATA_DAMAGED: EXIT.data,

@@ -115,6 +115,7 @@ export const ERROR_DATA = {
   CONFIG_MISSING: z.object({ file: z.string() }),
   CONFIG_UNREACHABLE: z.object({ url: z.string(), why: z.string() }),
   LOCKED: z.object({ folder: z.string(), pid: z.number().optional() }),
+  WRONG_REPOSITORY: z.object({ folder: z.string(), expected: z.string(), isMissing: z.boolean() }),
   IDENTITY_IN_USE: z.object({ peer: z.string(), place: z.string() }),
   PORT_IN_USE: z.object({ address: z.string(), what: z.string() }),
   DATA_DAMAGED: z.object({ file: z.string(), offset: z.number(), why: z.string() }),

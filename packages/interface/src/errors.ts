@@ -409,6 +409,11 @@ export const ERRORS: ErrorTable = {
     text: ({ folder, pid }) => `another process${pid ? ` (${pid})` : ''} is already using ${folder}`,
     fix: 'stop that process, or give this peer its own directory with --config',
   },
+  WRONG_REPOSITORY: {
+    text: ({ folder, expected, isMissing }) =>
+      `this peer's IPFS repository (ID: ${expected}) is not in ${folder}, which holds ${isMissing ? 'none' : 'another one'}`,
+    fix: 'mount its disk, or correct ipfs_connector.embedded.folder. To go on without that repository, as on a new disk, start once with CLUSTER_EMBEDDED_REPLACES (ipfs_connector.embedded.replaces) set to that ID',
+  },
   IDENTITY_IN_USE: {
     text: ({ peer, place }) => `another process is running with this peer's identity (${peer}) at ${place}`,
     fix: 'stop one of the two processes. If this machine is a copy of another, run `ipfs-cluster-service reset` to give it its own identity',

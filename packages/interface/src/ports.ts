@@ -229,6 +229,13 @@ export interface GcOptions extends BlockPutOptions {
   readonly indexVersion?: number | undefined
   /** Stored blocks to keep although they are not pinned. Their links are not followed. */
   readonly keep?: readonly CidText[]
+  /**
+   * Gives up the blocks below an unreadable block of a pin, which cannot be told from garbage, and ends only when the
+   * removed blocks are gone from the disk. Without it, such a pin makes the collection fail before it deletes anything.
+   */
+  readonly isForced?: boolean | undefined
+  /** May be called once no more blocks will be removed. Freeing their space can take much longer. */
+  readonly onSwept?: () => void
 }
 
 export interface ConnectOptions extends AbortOptions {
@@ -290,6 +297,13 @@ export interface IpfsConnector extends Startable {
   sourceCount?(): number
   configKey(path: string, options?: AbortOptions): Promise<unknown>
   repoStat(options?: AbortOptions): Promise<RepoStat>
+  /** Identifies the repository of a started node. A connector has this method if `start` creates a missing repository. */
+  repositoryId?(): string
+  /**
+   * Called before `start` with the `repositoryId` of the last run, or with undefined if that was not recorded. Writes
+   * nothing. Throws WRONG_REPOSITORY if that repository is not there, unless the operator has declared it replaced.
+   */
+  expectRepository?(id: string | undefined): Promise<{ readonly isReplaced: boolean }>
   /**
    * Changes whenever the node loses track of blocks or pins. Throws IPFS_FAILED until it has found its blocks again, since
    * it reports them as missing meanwhile.
