@@ -17,6 +17,8 @@ export interface GetBlock {
   (cid: CID): Promise<Uint8Array>
   /** Lowers the number of blocks that a walk reads at a time, to save memory. It is asked at each block. */
   readonly concurrency?: (() => number) | undefined
+  /** With this, the getter does the reading ahead: a walk only names the stored blocks that it will ask for next. */
+  readonly prefetch?: ((cids: readonly CID[]) => void) | undefined
 }
 
 interface Pending<T> {
@@ -78,8 +80,10 @@ export class DepthFirstWalk<T extends { readonly cid: CID }> implements AsyncIte
 
   async #readAhead(): Promise<void> {
     const ahead = Math.min(READ_AHEAD, this.#get.concurrency?.() ?? READ_AHEAD) - 1
-    for (const pending of ahead < 1 ? [] : this.#stack.slice(-ahead).reverse())
-      if (!this.#isSkipped(pending.link.cid)) void this.#read(pending)
+    const next = (ahead < 1 ? [] : this.#stack.slice(-ahead).reverse()).filter(({ link }) => !this.#isSkipped(link.cid))
+    if (this.#get.prefetch !== undefined)
+      return this.#get.prefetch(next.filter(({ inlineDepth }) => inlineDepth === 0).map(({ link }) => link.cid))
+    for (const pending of next) void this.#read(pending)
     for (const [pending, read] of this.#reads) {
       if (this.#reads.size <= WAITING_MAX) break
       this.#reads.delete(pending)

@@ -50,6 +50,8 @@ const PUBLIC_CODES: ReadonlySet<ErrorCode> = new Set([
 export function refusalOf(err: unknown, isLocal: boolean): Answer {
   if (isLocal && (isClusterError(err, 'CONTENT_NOT_FOUND') || isClusterError(err, 'CONTENT_UNAVAILABLE')))
     return refusal(412, 'this peer does not store the content: retry without "Cache-Control: only-if-cached"')
+  if (isClusterError(err, 'BUSY') && err.data.queue === 'download')
+    return refusal(429, 'the gateway has too many requests: retry later')
   const status = errorStatus(err)
   if (isClusterError(err) && PUBLIC_CODES.has(err.code)) return refusal(status, err.message)
   if (status === 503) return refusal(503, 'the gateway is not ready or is busy: retry later')

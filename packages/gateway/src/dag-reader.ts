@@ -2,6 +2,7 @@ import { type GetBlock, nodeOf, resolvePath, type UnixFsNode } from '@cluster/ex
 import { type BlockReader, ClusterError, type Denylist, type GatewaySource, isClusterError } from '@cluster/interface'
 import { isIdentity } from '@cluster/interface/forms'
 import { yieldFairly } from '@cluster/rest-api/serving'
+import type { ReadBudget } from '@cluster/runtime/read-budget'
 import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
@@ -46,9 +47,12 @@ export class DagCache {
 }
 
 /** What all requests share. */
-interface Reading extends Pick<GetBlock, 'concurrency'> {
+interface Reading {
   readonly source: GatewaySource
   readonly cache: DagCache
+  /** For a source that has no budget of its own. */
+  readonly budget: ReadBudget
+  readonly budgetBytes: number
 }
 
 /** Reads the DAG of one request. Nothing that the denylist blocks comes out of it. */
@@ -64,7 +68,7 @@ export class DagReader {
   /** The paths of the entity that was found last. A takedown of one of them also ends a running download. */
   #sentPaths: () => readonly string[] = () => []
 
-  private constructor(target: Target, denylist: Denylist, { cache, concurrency }: Reading, signal: AbortSignal) {
+  private constructor(target: Target, denylist: Denylist, { cache }: Reading, signal: AbortSignal) {
     this.#target = target
     this.#denylist = denylist
     this.#cache = cache
@@ -73,7 +77,7 @@ export class DagReader {
       this.#refuse(() => [...this.#sentPaths(), `/ipfs/${cid}`])
       return this.#getAny(cid)
     }
-    this.get = Object.assign(get, { concurrency })
+    this.get = Object.assign(get, { prefetch: (cids: readonly CID[]) => this.#read?.prefetch?.(cids.map(String)) })
   }
 
   /** Throws CONTENT_BLOCKED, and the errors of the source. */
@@ -82,7 +86,7 @@ export class DagReader {
     target: Target,
     { isCar, ...options }: { readonly isCar: boolean; readonly isLocal: boolean; readonly signal: AbortSignal },
   ): Promise<DagReader> {
-    const { source } = reading
+    const { source, budget, budgetBytes } = reading
     const { signal } = options
     const reader = new DagReader(target, await source.denylist({ signal }), reading, signal)
     // A takedown also answers for content that is no longer pinned.
@@ -90,7 +94,9 @@ export class DagReader {
     const root = target.root.toString()
     // An inline CID must be pinned like any other, or a link could put any page on this domain. Its CAR has no block.
     const isEmptyCar = isCar && target.root.code === raw.code && target.root.multihash.code === identity.code
-    if (root !== PROBE && !isEmptyCar) reader.#read = await source.open(root, options)
+    if (root === PROBE || isEmptyCar) return reader
+    const read = await source.open(root, { ...options, budgetBytes })
+    reader.#read = read.prefetch ? read : budget.open(async (cid) => read(cid, { signal }), { signal, budgetBytes })
     return reader
   }
 
@@ -119,7 +125,7 @@ export class DagReader {
       this.#refuse(() => [`/ipfs/${cid}`], 'blocksBelow')
       return this.get(cid)
     }
-    return Object.assign(get, { concurrency: this.get.concurrency })
+    return Object.assign(get, { prefetch: this.get.prefetch })
   }
 
   /** A blocked CID does not block the paths through it, so this does not ask the denylist. */

@@ -4,6 +4,7 @@ import { type Clock, type GatewaySource, isClusterError, type Logger, type Traci
 import type { HttpService } from '@cluster/rest-api'
 import { createFastifyHandler, createHttpService, httpSettingsOf } from '@cluster/rest-api/serving'
 import { silentLogger, systemClock } from '@cluster/runtime'
+import { ReadBudget } from '@cluster/runtime/read-budget'
 import type { FastifyPluginAsync } from 'fastify'
 import { type Answer, type ResponseKind, refusal, refusalOf, withHeaders } from './answer.ts'
 import { contentAnswer, createRedirectsCache } from './content.ts'
@@ -12,7 +13,6 @@ import { isOnlyIfCached, parseRequest } from './request.ts'
 import { createRouter } from './routing.ts'
 import { type GatewayConfig, gatewaySection } from './section.ts'
 import { CORS_HEADERS, METHODS, type SendDeps, send } from './send.ts'
-import { Slots } from './slots.ts'
 import { completeSource, type Source } from './source.ts'
 
 /** A response that has ended, completely or not. */
@@ -45,20 +45,20 @@ export interface GatewayOptions {
 }
 
 const CLIENT_LEFT = 499
+/** What each of `max_concurrent_requests` adds to the budget: the largest chunk of a file, and a response's overhead. */
+const REQUEST_BYTES = (1024 + 16) * 1024
 /** Shared, because the default reason of an abort captures a stack trace for each request. */
 const CLOSED = new DOMException('the response has ended', 'AbortError')
 
 function createHandler(deps: GatewayDeps & SendDeps, config: GatewayConfig) {
   const { source, clock, logger, onResponse } = deps
   const route = createRouter(source, config)
-  const slots = new Slots(clock, config.max_concurrent_requests)
-  const [reading, redirects] = [
-    { source, cache: new DagCache(), concurrency: slots.concurrency },
-    createRedirectsCache(),
-  ]
+  const budgetBytes = config.max_concurrent_requests * REQUEST_BYTES
+  const reading = { source, cache: new DagCache(), budget: new ReadBudget(clock), budgetBytes }
+  const redirects = createRedirectsCache()
 
   return async (url: string, res: ServerResponse): Promise<void> => {
-    // Only `close` frees a slot.
+    // Only `close` returns a response's bytes to the budget.
     if (res.destroyed) return
     const { headers, method = '' } = res.req
     const control = new AbortController()
@@ -70,7 +70,6 @@ function createHandler(deps: GatewayDeps & SendDeps, config: GatewayConfig) {
     res.once('close', () => {
       // This also cancels the blocks that were requested ahead.
       control.abort(CLOSED)
-      slots.release(res)
       const now = clock.monotonic()
       const times = { firstByteSeconds: ((firstByteAt ?? now) - startedAt) / 1000, seconds: (now - startedAt) / 1000 }
       onResponse?.({ status: firstByteAt === undefined ? CLIENT_LEFT : res.statusCode, kind, bytes, ...times })
@@ -78,7 +77,6 @@ function createHandler(deps: GatewayDeps & SendDeps, config: GatewayConfig) {
     const onWrite = (written: number) => {
       firstByteAt ??= clock.monotonic()
       bytes += written
-      slots.noteWrite(res)
     }
     const respond = (answer: Answer, isIsolated = false) => {
       kind = answer.kind
@@ -89,7 +87,6 @@ function createHandler(deps: GatewayDeps & SendDeps, config: GatewayConfig) {
     try {
       if (!METHODS.includes(method))
         return await respond(withHeaders(refusal(405, 'the gateway is read-only'), { Allow: METHODS.join(', ') }))
-      if (!(await slots.take(res))) return await respond(refusal(429, 'the gateway has too many requests: retry later'))
       const request = parseRequest(url, headers, config.ssl_cert_file !== '')
       const target = await route(request, signal)
       if ('status' in target) return await respond(target)

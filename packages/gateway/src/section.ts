@@ -61,8 +61,8 @@ export const gatewaySection = z.strictObject({
     .min(1)
     .prefault(256)
     .describe(
-      'Maximum number of responses in progress. Another request waits for 2 seconds, and then gets status 429. ' +
-        'Higher values serve more downloads at once, and each of them keeps several blocks in memory.',
+      'Limits the memory of the responses in progress, to that of this many downloads with blocks of 1 MiB. Almost four ' +
+        'times as many fit with the default block size. Further downloads get status 429, but responses of less than 256 KiB are still served.',
     ),
 })
 export type GatewayConfig = z.output<typeof gatewaySection>

@@ -10,7 +10,11 @@ export type SiteAddress =
   | { readonly subdomain: string; readonly host?: undefined }
 
 /** Returns a block that has been checked against its CID. */
-export type BlockReader = (cid: CidText, options?: AbortOptions) => Promise<Uint8Array>
+export interface BlockReader {
+  (cid: CidText, options?: AbortOptions): Promise<Uint8Array>
+  /** Names the blocks that will be asked for next. A reader that has this limits its own memory and read-ahead. */
+  readonly prefetch?: (cids: readonly CidText[]) => void
+}
 
 /** The takedowns. A path is `/ipfs/CID` or `/ipns/HOST`, followed by decoded names. */
 export interface Denylist {
@@ -26,8 +30,14 @@ export interface GatewaySource {
    * Returns a reader for `root` and for the blocks that it links to, directly or not. Throws CONTENT_NOT_FOUND unless
    * `root` is part of a pin. The reader throws CONTENT_NOT_FOUND for a block that is not part of a pin, and
    * CONTENT_UNAVAILABLE for one that no peer returns. With `isLocal`, only this peer's IPFS node is read.
+   *
+   * `budgetBytes` is the memory that all responses together may hold, each until its `signal` aborts. The gateway
+   * enforces it, unless the reader has `prefetch`.
    */
-  open(root: CidText, options?: { readonly isLocal?: boolean } & AbortOptions): Promise<BlockReader>
+  open(
+    root: CidText,
+    options?: { readonly isLocal?: boolean; readonly budgetBytes?: number } & AbortOptions,
+  ): Promise<BlockReader>
   /** Returns the newest replicated version of a site, or undefined if nothing is published at the address. */
   resolveSite(address: SiteAddress, options?: AbortOptions): Promise<CidText | undefined>
   /** Returns the current takedowns. Throws CONTENT_UNAVAILABLE if a list cannot be read, so that nothing is served. */

@@ -1,5 +1,5 @@
 import { statfs } from 'node:fs/promises'
-import { type BlockDisk, configValue, isIntact, plainPath, readBack, rootOf } from '@cluster/connector-kit'
+import { configValue, isIntact, plainPath, readBack, rootOf } from '@cluster/connector-kit'
 import {
   type AbortOptions,
   type Block,
@@ -32,10 +32,9 @@ import { type Batches, silentLogger, systemClock } from '@cluster/runtime'
 import { multiaddr } from '@multiformats/multiaddr'
 import * as z from 'zod'
 import { type BlockLocation, hasUnflushedBlocks, locateBlocks } from './block-location.ts'
-import { blockSizes } from './block-sizes.ts'
 import { BlockWriter, holdBlock, holdBlocks } from './blocks.ts'
 import type { IpfsHttpConfig } from './config.ts'
-import { blockGet, diskOf, expectPinnableRoot, readBlock } from './disk.ts'
+import { diskOf, expectPinnableRoot, type KuboDisk } from './disk.ts'
 import { endpointOf } from './endpoint.ts'
 import { NAME, nameOver } from './names.ts'
 import { expectLocal, hasUndecodableBlock, type PinCall, pinAdd, pinUpdate } from './pin.ts'
@@ -122,7 +121,7 @@ export class KuboConnector implements IpfsConnector {
   #changes = 0
   #location: { readonly where: BlockLocation; readonly until: number } | undefined
   readonly #release: Release
-  readonly #disk: BlockDisk
+  readonly #disk: KuboDisk
   readonly #blocks: BlockWriter
   /** The nodes that this connector has added to Kubo's peering list. It removes no others, which may be a user's. */
   readonly #peered = new Set<PeerId>()
@@ -445,13 +444,12 @@ export class KuboConnector implements IpfsConnector {
   }
 
   blockSizes(cids: readonly CidText[], options: AbortOptions = {}): Promise<readonly (number | undefined)[]> {
-    return blockSizes(this.#rpc, cids, this.#config.ipfs_request_timeout, options.signal)
+    return this.#disk.sizes(cids, options.signal)
   }
 
   async blockGet(cid: CidText, options: { isOffline?: boolean } & AbortOptions = {}): Promise<Uint8Array> {
     const { isOffline = false, signal } = options
-    const timeoutMs = this.#config.ipfs_request_timeout
-    const data = await (isOffline ? readBlock : blockGet)(this.#rpc, parseCid(cid), timeoutMs, signal)
+    const data = await this.#disk[isOffline ? 'read' : 'fetch'](parseCid(cid), signal)
     if (typeof data === 'string' || (isOffline && !isIntact(parseCid(cid), data)))
       throw new ClusterError('CONTENT_NOT_HERE', { cid })
     return data

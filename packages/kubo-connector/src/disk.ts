@@ -4,6 +4,7 @@ import { parseCid } from '@cluster/interface/forms'
 import { base32upper } from 'multiformats/bases/base32'
 import type { CID } from 'multiformats/cid'
 import * as z from 'zod'
+import { blockSizes } from './block-sizes.ts'
 import { Overwriter } from './overwrite.ts'
 import type { Release } from './release.ts'
 import type { KuboRpc } from './rpc.ts'
@@ -17,7 +18,7 @@ const READ_FAILURES: readonly (readonly [RegExp, ReadFailure])[] = [
   [/not found|could not find/, 'missing'],
 ]
 
-export async function blockGet(
+async function blockGet(
   rpc: KuboRpc,
   cid: CID,
   timeoutMs: number,
@@ -29,7 +30,7 @@ export async function blockGet(
 }
 
 /** Reads a block exactly as stored, even if it is corrupt: by default Kubo does not verify hashes on read. */
-export async function readBlock(
+async function readBlock(
   rpc: KuboRpc,
   cid: CID,
   timeoutMs: number,
@@ -77,14 +78,25 @@ export async function expectPinnableRoot(
   throw new ClusterError('CONTENT_DAMAGED', { cid, blocks: 1, why })
 }
 
-export function diskOf(rpc: KuboRpc, release: Release, timeoutMs: number): BlockDisk {
-  const read: BlockDisk['read'] = (cid, signal) => readBlock(rpc, cid, timeoutMs, signal)
+/** Every read of single blocks goes through this, so that none reaches Kubo while the block is being replaced. */
+export interface KuboDisk extends BlockDisk {
+  read(cid: CID, signal: AbortSignal | undefined): Promise<Uint8Array | ReadFailure>
+  fetch(cid: CID, signal: AbortSignal | undefined): Promise<Uint8Array>
+  sizes(cids: readonly CidText[], signal: AbortSignal | undefined): Promise<readonly (number | undefined)[]>
+}
+
+export function diskOf(rpc: KuboRpc, release: Release, timeoutMs: number): KuboDisk {
+  const read: KuboDisk['read'] = (cid, signal) => readBlock(rpc, cid, timeoutMs, signal)
   const overwriter = new Overwriter({ rpc, release, read, timeoutMs })
   return {
     clock: rpc.clock,
-    read,
+    read: async (cid, signal) => (overwriter.isReplacing(cid) ? 'corrupt' : read(cid, signal)),
     replace: (blocks, signal) => overwriter.overwrite(blocks, signal),
-    fetch: (cid, signal) => blockGet(rpc, cid, timeoutMs, signal),
+    async fetch(cid, signal) {
+      await overwriter.untilReplaced(cid, signal)
+      return blockGet(rpc, cid, timeoutMs, signal)
+    },
+    sizes: (cids, signal) => blockSizes(rpc, cids, (cid) => overwriter.isReplacing(cid), timeoutMs, signal),
     howToRemove,
   }
 }

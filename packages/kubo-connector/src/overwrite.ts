@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { type BlockDisk, type CidBlock, inspect, type ReplaceFailure } from '@cluster/connector-kit'
+import { type BlockDisk, type CidBlock, inspect, keyOf, type ReplaceFailure } from '@cluster/connector-kit'
 import { unlessAborted } from '@cluster/runtime'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
@@ -14,7 +14,7 @@ const DEFAULT_CACHE_KEYS = 65_536
 const MAX_CACHE_KEYS = 2 ** 20
 const KEYS_PER_REQUEST = 1_024
 /**
- * Maximum attempts to evict a block's key from Kubo's cache. One may not be enough: if another client reads the block
+ * Maximum attempts to evict a block's key from Kubo's cache. One may not be enough: if another client of Kubo reads the block
  * before it is overwritten, the key is cached again.
  */
 const MAX_EVICTIONS = 3
@@ -48,6 +48,8 @@ export interface OverwriterDeps {
 export class Overwriter {
   readonly #deps: OverwriterDeps
   #idle: Promise<unknown> = Promise.resolve()
+  /** The keys that the running call is evicting. */
+  readonly #evicting = new Set<string>()
 
   constructor(deps: OverwriterDeps) {
     this.#deps = deps
@@ -58,15 +60,25 @@ export class Overwriter {
    * eviction done by an earlier call.
    */
   overwrite(blocks: readonly CidBlock[], signal: AbortSignal): Promise<ReplaceFailure | undefined> {
-    const result = this.#idle.then(() => this.#overwrite(blocks, signal))
+    const result = this.#idle.then(() => this.#overwrite(blocks, signal)).finally(() => this.#evicting.clear())
     this.#idle = Promise.allSettled([result])
     return unlessAborted(result, signal)
+  }
+
+  /** Whether a block is bad and about to be overwritten. Nothing may read it, which would put its key back in the cache. */
+  isReplacing(cid: CID): boolean {
+    return this.#evicting.size > 0 && this.#evicting.has(keyOf(cid))
+  }
+
+  async untilReplaced(cid: CID, signal: AbortSignal | undefined): Promise<void> {
+    while (this.isReplacing(cid)) await unlessAborted(this.#idle, signal)
   }
 
   async #overwrite(blocks: readonly CidBlock[], signal: AbortSignal): Promise<ReplaceFailure | undefined> {
     signal.throwIfAborted()
     let remaining = await this.#write(blocks, signal)
     if (remaining.length === 0) return undefined
+    for (const { cid } of remaining) this.#evicting.add(keyOf(cid))
     const failure = (why: string): ReplaceFailure => ({ cids: remaining.map(({ cid }) => cid), why })
     const cache = await this.#cache(signal)
     if ('obstacle' in cache) return failure(`Kubo does not overwrite blocks ${cache.obstacle}`)

@@ -1,3 +1,3 @@
 /** The bytes: how a peer stores, protects, reads and checks blocks. */
 
-export {}
+export { BlockReader } from './read/reader.ts'

@@ -1,4 +1,4 @@
-import { isIntact } from '@cluster/connector-kit'
+import { setMaxListeners } from 'node:events'
 import {
   carOf,
   type DagBlock,
@@ -23,24 +23,28 @@ import {
   errorText,
   type IpfsConnector,
   isClusterError,
+  type StateReader,
 } from '@cluster/interface'
-import { Deadline, unlessAborted } from '@cluster/runtime'
+import { isIdentity, parseCid } from '@cluster/interface/forms'
+import { type Demand, Priority } from '@cluster/runtime/read-budget'
 import type { CID } from 'multiformats/cid'
-import { identity } from 'multiformats/hashes/identity'
+import type { BlockReader } from '../blocks/index.ts'
 
-/** Timeout for fetching one block. Without it, a request for a block that no IPFS node has would hang. */
-const BLOCK_TIMEOUT_MS = 30_000
 /** Directory entries per chunk of a listing. */
 const CHUNK = 20
 
-interface Deps {
-  readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'resolve' | 'sourceCount'>
+export interface FilesDeps {
+  readonly reader: Pick<BlockReader, 'open' | 'budget'>
+  /** Not behind the read gate: a pin only tells whom to ask first, and downloads need no quorum. */
+  readonly pinset: Pick<StateReader, 'get'>
+  readonly ipfs: Pick<IpfsConnector, 'resolve'>
   readonly clock: Clock
-  readonly onCorrupt?: () => Promise<void>
 }
 
+type Read = (cid: CID, demand: Demand) => Promise<Uint8Array>
+
 /** Returns the file at a path. Throws IPFS_FAILED if the path does not exist or is a directory. */
-export async function fileAt(deps: Deps, path: string, options: AbortOptions = {}): Promise<ContentFile> {
+export async function fileAt(deps: FilesDeps, path: string, options: AbortOptions = {}): Promise<ContentFile> {
   const { file } = await dagAt(deps, path, options).catch(asIpfsFailure)
   if (file === undefined) throw new ClusterError('IPFS_FAILED', { why: `${path} is not a file` })
   return file
@@ -52,25 +56,14 @@ function asIpfsFailure(cause: unknown): never {
   throw new ClusterError('IPFS_FAILED', { why: errorText(cause) }, { cause })
 }
 
-export async function dagAt(deps: Deps, path: string, options: AbortOptions = {}): Promise<ContentDag> {
-  /** Runs a read, and cancels the blocks that it has requested ahead when it ends. */
-  async function* stream(read: (get: GetBlock) => AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
-    const control = new AbortController()
-    const signal = AbortSignal.any([control.signal, ...(options.signal ? [options.signal] : [])])
-    try {
-      yield* withPathInErrors(
-        path,
-        read((cid) => blockOf(deps, cid, { signal })),
-      )
-    } finally {
-      control.abort()
-    }
-  }
+export async function dagAt(deps: FilesDeps, path: string, options: AbortOptions = {}): Promise<ContentDag> {
   try {
-    const { cid, name, blocks } = await walk(deps, path, options)
-    const root = nodeOf({ cid, bytes: await blockOf(deps, cid, options) })
+    const { name, blocks, block, readBlock } = await open(deps, path, options)
+    const stream = (write: (get: GetBlock) => AsyncIterable<Uint8Array>) =>
+      withPathInErrors(path, download(deps, readBlock, write, options))
+    const root = nodeOf(block)
     const read = (range?: ByteRange) => stream((get) => fileContent(get, root, range))
-    const names = { name, cid: cid.toString() }
+    const names = { name, cid: block.cid.toString() }
     const isFile = root.type === 'file' || root.type === 'symlink'
     return {
       ...names,
@@ -85,69 +78,66 @@ export async function dagAt(deps: Deps, path: string, options: AbortOptions = {}
   }
 }
 
-/** Reads a block and checks its hash, which Kubo does not do for the blocks on its disk. */
-async function blockOf({ ipfs, clock, onCorrupt }: Deps, cid: CID, options: AbortOptions): Promise<Uint8Array> {
-  if (cid.multihash.code === identity.code) return cid.multihash.digest
-  options.signal?.throwIfAborted()
-  const text = cid.toString()
-  const expired = () =>
-    new ClusterError('IPFS_NO_PROGRESS', { cid: text, afterMs: BLOCK_TIMEOUT_MS, asked: ipfs.sourceCount?.() })
-  using deadline = new Deadline(clock, BLOCK_TIMEOUT_MS, { signal: options.signal, expired })
-  const bytes = await unlessAborted(ipfs.blockGet(text, { signal: deadline.signal }), deadline.signal)
-  if (isIntact(cid, bytes)) return bytes
-  await onCorrupt?.()
-  throw new Error(
-    `block ${cid} is corrupt on this peer, which now checks and repairs its pins: retry, or use another peer`,
-  )
+/** Runs an export within the peer's budget, and cancels the blocks that it has requested ahead when it ends. */
+async function* download(
+  { reader }: FilesDeps,
+  readBlock: Read,
+  write: (get: GetBlock) => AsyncIterable<Uint8Array>,
+  options: AbortOptions,
+): AsyncIterable<Uint8Array> {
+  const control = new AbortController()
+  const signal = AbortSignal.any([control.signal, ...(options.signal ? [options.signal] : [])])
+  setMaxListeners(0, signal)
+  try {
+    const read = reader.budget.open((cid, demand) => readBlock(parseCid(cid), demand), { signal })
+    const get = async (cid: CID) => (isIdentity(cid) ? cid.multihash.digest : read(cid.toString()))
+    yield* write(Object.assign(get, { prefetch: (cids: readonly CID[]) => read.prefetch?.(cids.map(String)) }))
+  } finally {
+    control.abort()
+  }
 }
 
-/** Resolves a path. `blocks` are the blocks that lead to `cid`. */
-async function walk(deps: Deps, path: string, options: AbortOptions) {
-  const immutable = path.split('/')[1] === 'ipns' ? `/ipfs/${await deps.ipfs.resolve(path, options)}` : path
-  const found = await resolvePath((cid) => blockOf(deps, cid, options), immutable, options)
-  if (found.isInside) throw new ClusterError('PATH_NOT_FOUND', { path })
-  return found
+/** Resolves a path, and reads the block that it leads to. `blocks` are those on the way. */
+async function open({ reader, pinset, ipfs }: FilesDeps, path: string, options: AbortOptions) {
+  const immutable = path.split('/')[1] === 'ipns' ? `/ipfs/${await ipfs.resolve(path, options)}` : path
+  const root = parseCid(immutable.split('/').slice(2).find(Boolean) ?? '')
+  const readBlock: Read = reader.open('network', await pinset.get(root.toString()))
+  const get: GetBlock = (cid) => readBlock(cid, { signal: options.signal, priority: Priority.small })
+  const { cid, name, blocks, isInside } = await resolvePath(get, immutable, options)
+  if (isInside) throw new ClusterError('PATH_NOT_FOUND', { path })
+  return { name, blocks, block: { cid, bytes: await get(cid) }, readBlock }
 }
 
 /** Lists the directory at a path. For a file, the only entry is the file itself. */
-export async function* entriesAt(
-  deps: Deps,
-  path: string,
-  options: AbortOptions = {},
-): AsyncIterable<readonly ContentEntry[]> {
-  const found = await find(deps, path, options)
-  if (!found.entry.isFolder) {
-    yield [found.entry]
+export const entriesAt = (deps: FilesDeps, path: string, options: AbortOptions = {}) =>
+  withPathInErrors(path, list(deps, path, options))
+
+async function* list(deps: FilesDeps, path: string, options: AbortOptions): AsyncIterable<readonly ContentEntry[]> {
+  const found = await open(deps, path, options).catch(asIpfsFailure)
+  const get: GetBlock = (cid) => found.readBlock(cid, options)
+  const entryOf = async (name: string, block: DagBlock): Promise<ContentEntry> => ({
+    name,
+    cid: block.cid.toString(),
+    ...(await statOf(block, options)),
+  })
+  const own = await entryOf(found.name, found.block)
+  if (!own.isFolder) {
+    yield [own]
     return
   }
   let links: DirectoryLink[] = []
   // An entry's type and file size are only known from its root block.
   const stat = async ({ cid, name, size }: DirectoryLink): Promise<ContentEntry> => {
-    const { entry } = await find(deps, `/ipfs/${cid}`, options)
-    return { ...entry, name: name.toString(), size: entry.isFolder ? BigInt(size) : entry.size }
+    const entry = await entryOf(name.toString(), { cid, bytes: await get(cid) })
+    return entry.isFolder ? { ...entry, size: BigInt(size) } : entry
   }
-  const get: GetBlock = (cid) => blockOf(deps, cid, options)
-  for await (const link of withPathInErrors(path, directoryEntries(get, nodeOf(found.block)))) {
+  for await (const link of directoryEntries(get, nodeOf(found.block))) {
     links.push(link)
     if (links.length < CHUNK) continue
     yield await Promise.all(links.map(stat))
     links = []
   }
   if (links.length > 0) yield await Promise.all(links.map(stat))
-}
-
-async function find(
-  deps: Deps,
-  path: string,
-  options: AbortOptions,
-): Promise<{ entry: ContentEntry; block: DagBlock }> {
-  try {
-    const { cid, name } = await walk(deps, path, options).catch(asIpfsFailure)
-    const block = { cid, bytes: await blockOf(deps, cid, options) }
-    return { entry: { name, cid: cid.toString(), ...(await statOf(block, options)) }, block }
-  } catch (err) {
-    throw failed(path, err)
-  }
 }
 
 async function* withPathInErrors<T>(path: string, items: AsyncIterable<T>): AsyncIterable<T> {

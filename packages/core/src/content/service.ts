@@ -17,8 +17,6 @@ import type {
   UploadPart,
   VerifyOptions,
 } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
-import type { Capacity } from '../capacity/capacity.ts'
 import { assertWritable } from '../common/consensus.ts'
 import { isAnyCollectable } from '../retention/index.ts'
 import type { LocalOption } from '../rpc/remote-peers.ts'
@@ -26,15 +24,12 @@ import { add, addCar, type UploadOptions } from './adder/add.ts'
 import { addBlocks } from './adder/incremental.ts'
 import { addInput, type InputDeps } from './adder/input.ts'
 import { missingBlocks } from './adder/missing-blocks.ts'
+import type { FilesDeps } from './files.ts'
 import { collectGarbage, collectLocalGarbage, collectWithProgress, type GcDeps } from './gc.ts'
 import { type RepoStatDeps, totalRepoStat } from './repo-stat.ts'
-import type { Scrubber } from './scrub/scrubber.ts'
 import { type VerifyDeps, verifyAll, verifyHere } from './verify.ts'
 
-export type ContentDeps = InputDeps &
-  GcDeps &
-  VerifyDeps &
-  RepoStatDeps & { readonly capacity: Pick<Capacity, 'forDownload'>; readonly scrubber: Pick<Scrubber, 'lost'> }
+export type ContentDeps = InputDeps & GcDeps & VerifyDeps & RepoStatDeps & FilesDeps
 
 /** The blocks in IPFS: adds, reads, verifies and garbage-collects them. */
 export class ContentService {
@@ -74,15 +69,15 @@ export class ContentService {
 
   async fileAt(path: string, options?: AbortOptions): Promise<ContentFile> {
     // Imported lazily, so that only peers that serve content load the UnixFS library.
-    return (await import('./files.ts')).fileAt(await this.#reading(path, options), path, options)
+    return (await import('./files.ts')).fileAt(this.#deps, path, options)
   }
 
   async dagAt(path: string, options?: AbortOptions): Promise<ContentDag> {
-    return (await import('./files.ts')).dagAt(await this.#reading(path, options), path, options)
+    return (await import('./files.ts')).dagAt(this.#deps, path, options)
   }
 
   async *entriesAt(path: string, options?: AbortOptions): AsyncIterable<readonly ContentEntry[]> {
-    yield* (await import('./files.ts')).entriesAt(await this.#reading(path, options), path, options)
+    yield* (await import('./files.ts')).entriesAt(this.#deps, path, options)
   }
 
   verify(options?: VerifyOptions & AbortOptions): AsyncIterable<readonly PinsetCheck[]> {
@@ -128,17 +123,5 @@ export class ContentService {
 
   repoStat(options?: AbortOptions): Promise<RepoStat> {
     return totalRepoStat(this.#deps, options)
-  }
-
-  /** The dependencies of a download. A corrupt block starts the repair of the path's root, and a check of all pins. */
-  async #reading(path: string, options: AbortOptions = {}) {
-    const { capacity, tracker, scrubber, clock } = this.#deps
-    const ipfs = await capacity.forDownload(options)
-    const onCorrupt = async (): Promise<void> => {
-      const [, namespace, root = ''] = path.split('/')
-      scrubber.lost()
-      if (namespace !== 'ipns') await tracker.repair(parseCid(root).toString())
-    }
-    return { ipfs, clock, onCorrupt }
   }
 }

@@ -1,25 +1,24 @@
 import {
   type AbortOptions,
   assertNotDiverged,
-  type BlockReader,
   type CidText,
   ClusterError,
   type GatewaySource,
   type Pin,
   type PinsetDivergence,
+  type BlockReader as ReadBlock,
   type StateChange,
 } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
-import { unlessAborted } from '@cluster/runtime'
+import type { Demand } from '@cluster/runtime/read-budget'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
+import type { BlockReader } from '../blocks/index.ts'
 import { linkChunks } from '../common/links.ts'
+import { lru } from '../common/lru.ts'
 import type { BlockOwner, BlockOwners } from '../rpc/block-owners.ts'
 import { BlockCache } from './blocks/cache.ts'
-import { type DamageDeps, damageReporter } from './blocks/damage.ts'
-import { Fetcher, type FetcherDeps } from './blocks/fetcher.ts'
 import { Locator, type LocatorDeps } from './blocks/locator.ts'
-import { lru } from './blocks/lru.ts'
 import { OwnerLookup, type OwnerLookupDeps } from './blocks/owner-lookup.ts'
 import { isRecursive, ServedPins, type ServedPinsDeps } from './blocks/served-pins.ts'
 
@@ -29,12 +28,11 @@ const LINKS_TTL_MS = 60_000
 
 export type BlockSourceDeps = ServedPinsDeps &
   OwnerLookupDeps &
-  LocatorDeps &
-  FetcherDeps &
-  DamageDeps & { readonly divergence: () => PinsetDivergence | undefined }
+  LocatorDeps & { readonly reader: BlockReader; readonly divergence: () => PinsetDivergence | undefined }
 
 export interface OpenOptions extends AbortOptions {
   readonly isLocal?: boolean
+  readonly budgetBytes?: number | undefined
   /** Also opens the pins in which the cluster keeps its records. Never set it for a client. */
   readonly includesRecords?: boolean
 }
@@ -52,7 +50,6 @@ export class BlockSource implements Pick<GatewaySource, 'open'> {
   readonly #served: ServedPins
   readonly #lookup: OwnerLookup
   readonly #locator: Locator
-  readonly #fetcher: Fetcher
   readonly #cache = new BlockCache()
   readonly #roots = lru<Root>(ROOTS_CACHED)
 
@@ -61,26 +58,28 @@ export class BlockSource implements Pick<GatewaySource, 'open'> {
     this.#served = new ServedPins(deps)
     this.#lookup = new OwnerLookup(deps, this.#served)
     this.#locator = new Locator(deps, this.#served, this.#lookup)
-    this.#fetcher = new Fetcher(deps, damageReporter(deps))
   }
 
   /**
    * Below the root of a recursive pin, the reader does not check that a block is linked to. The caller must ask only
    * for CIDs that it has found in the blocks that it has read.
    */
-  async open(root: CidText, options: OpenOptions = {}): Promise<BlockReader> {
-    const { isLocal = false, includesRecords = false } = options
+  async open(root: CidText, options: OpenOptions = {}): Promise<ReadBlock> {
+    const { isLocal = false, includesRecords = false, budgetBytes } = options
     assertNotDiverged(this.#deps.divergence())
     let [opened] = await this.#resolve(root, includesRecords, options.signal)
-    return async (cid, { signal } = {}) => {
+    const read = async (cid: CidText, demand: Demand = {}) => {
+      const { signal } = demand
       signal?.throwIfAborted()
       let pin = await this.#served.pinOf(opened.owner, includesRecords)
       // The pin has been removed, but another may include the root.
       if (pin === undefined) [opened, pin] = await this.#resolve(root, includesRecords, signal)
-      if (cid === root) return this.#readRoot(root, opened, pin, isLocal, signal)
-      if (isRecursive(pin) && opened.owner.codec === opened.cid.code) return this.#read(cid, pin, isLocal, signal)
-      return this.#readRoot(cid, ...(await this.#resolve(cid, false, signal)), isLocal, signal)
+      if (cid === root) return this.#readRoot(root, opened, pin, isLocal, demand)
+      if (isRecursive(pin) && opened.owner.codec === opened.cid.code) return this.#read(cid, pin, isLocal, demand)
+      return this.#readRoot(cid, ...(await this.#resolve(cid, false, signal)), isLocal, demand)
     }
+    const { signal } = options
+    return signal && budgetBytes ? this.#deps.reader.budget.open(read, { signal, budgetBytes }) : read
   }
 
   /** Answers the gateway of another peer. */
@@ -116,8 +115,8 @@ export class BlockSource implements Pick<GatewaySource, 'open'> {
   }
 
   /** Also remembers the links of the block, which a client that verifies blocks will open next. */
-  async #readRoot(text: CidText, root: Root, pin: Pin, isLocal: boolean, signal: AbortSignal | undefined) {
-    const data = await this.#read(text, pin, isLocal, signal)
+  async #readRoot(text: CidText, root: Root, pin: Pin, isLocal: boolean, demand: Demand) {
+    const data = await this.#read(text, pin, isLocal, demand)
     const { codec } = root.owner
     const now = this.#deps.clock.monotonic()
     if (codec === raw.code || !isRecursive(pin) || now < root.linksKnownUntil) return data
@@ -127,13 +126,18 @@ export class BlockSource implements Pick<GatewaySource, 'open'> {
     return data
   }
 
-  #read(text: CidText, pin: Pin, isLocal: boolean, signal: AbortSignal | undefined): Uint8Array | Promise<Uint8Array> {
+  #read(text: CidText, pin: Pin, isLocal: boolean, demand: Demand): Uint8Array | Promise<Uint8Array> {
     // The cache also has the blocks of other peers.
     const cached = isLocal ? undefined : this.#cache.get(text)
     if (cached !== undefined) return cached
     const cid = parseCid(text)
     if (isIdentity(cid)) return cid.multihash.digest
-    const fetch = () => this.#fetcher.fetch(pin, cid, isLocal)
-    return unlessAborted(isLocal ? fetch() : this.#cache.load(text, fetch), signal)
+    const fetch = async (shared: Demand) => {
+      const data = await this.#deps.reader.open(isLocal ? 'local' : 'cluster', pin)(cid, shared)
+      if (data !== undefined) return data
+      const why = isLocal ? 'this peer does not have the block' : 'no peer has the block'
+      throw new ClusterError('CONTENT_UNAVAILABLE', { cid: text, why })
+    }
+    return isLocal ? fetch(demand) : this.#cache.load(text, fetch, demand)
   }
 }

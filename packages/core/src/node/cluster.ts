@@ -86,8 +86,8 @@ export class Cluster implements ClusterApi, Startable {
     this.accounts = services.accounts.api
     this.gatewaySource = {
       // The options are copied, so that no caller can open the records.
-      open: (root, { isLocal = false, signal } = {}) =>
-        services.blocks.open(root, { isLocal, ...(signal && { signal }) }),
+      open: (root, { isLocal = false, budgetBytes, signal } = {}) =>
+        services.blocks.open(root, { isLocal, budgetBytes, ...(signal && { signal }) }),
       resolveSite: (address) => services.sites.resolve(address),
       denylist: (options) => services.takedowns.denylist(options),
     }

@@ -1,7 +1,9 @@
 import type { AbortOptions, ConsensusSession, PeerId, StateChange } from '@cluster/interface'
+import { parseCid } from '@cluster/interface/forms'
 import { ChangeFeed } from '@cluster/pinset'
 import { AccountService, type CredentialPolicy, mayLearnOfAccounts, pinNeedsOf } from '../accounts/index.ts'
 import { Adoption } from '../adoption/adoption.ts'
+import { BlockReader } from '../blocks/index.ts'
 import { Capacity } from '../capacity/capacity.ts'
 import { Reclaimer } from '../capacity/reclaimer.ts'
 import { policyOf } from '../common/consensus-policy.ts'
@@ -10,6 +12,7 @@ import { BlockIntake } from '../content/adder/block-intake.ts'
 import { ContentService } from '../content/index.ts'
 import { Scrubber } from '../content/scrub/scrubber.ts'
 import { uploadsFinished } from '../content/uploads.ts'
+import { damageReporter } from '../gateway/blocks/damage.ts'
 import { SiteService } from '../gateway/sites/service.ts'
 import { BlockSource } from '../gateway/source.ts'
 import { TakedownService } from '../gateway/takedowns/service.ts'
@@ -32,7 +35,6 @@ import {
 } from '../peers/index.ts'
 import { skippedTasksOf } from '../peers/liveness.ts'
 import { PeerNames } from '../peers/peer-names.ts'
-import { replicaSourceOf } from '../peers/replica-source.ts'
 import { SwarmLinks } from '../peers/swarms.ts'
 import { SteadyClock } from '../pins/expiry/steady-clock.ts'
 import { PinService } from '../pins/index.ts'
@@ -213,6 +215,16 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     logger: ports.logger.child('ipfshttp'),
   })
   const receiver = new BatchReceiver({ ipfs: ports.ipfs, capacity, intake, leases, ledger, links, clock })
+  const reader = new BlockReader({
+    self,
+    members,
+    isConnected,
+    policy,
+    ipfs: ports.ipfs,
+    fetchBlock: async (cid, options) => (await capacity.forDownload(options)).blockGet(cid, options),
+    remote,
+    clock,
+  })
   const allocator = new BalancedAllocator(config.allocateBy, random)
   const reports = new LatestReports()
   const remoteReplicas = new RemoteReplicas({ state, remote, clock, logger: ports.logger })
@@ -257,7 +269,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
       members: holders.members,
       holdings: holders.holdings,
       connect: (peer, options) => links.connectTo(peer, options),
-      copiesOf: replicaSourceOf({ self, members, remote, clock }),
+      copiesOf: (pin) => reader.copiesOf(pin),
     },
     config: config.tracker,
     clock,
@@ -295,6 +307,11 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     clock,
     random,
     logger,
+  })
+  const reportDamage = damageReporter({ self, ipfs: ports.ipfs, remote, tracker, scrubber, clock, logger })
+  reader.onLocalMiss(async (miss) => {
+    const pin = miss.pin && (await pinset.get(miss.pin).catch(() => undefined))
+    if (pin) reportDamage(pin, parseCid(miss.cid))
   })
   links.onConnected(() => ungatedTracker.restartSearches())
   ungatedTracker.events.on('ipfsBack', () => links.connectNow())
@@ -486,6 +503,8 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     replicas,
     placement,
     pins,
+    pinset,
+    reader,
     intake,
     receiver,
     leases,
@@ -510,12 +529,9 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     divergence,
     state: pinset,
     indexFolder: ports.blockIndexFolder,
-    capacity,
-    scrubber,
-    tracker,
+    reader,
     ipfs: ports.ipfs,
     remote,
-    isConnected,
     clock,
     steadyClock,
     logger: ports.logger.child('gateway'),

@@ -8,7 +8,20 @@ import * as dagCbor from '@ipld/dag-cbor'
 import type { CID } from 'multiformats/cid'
 import { beforeEach, expect, it, onTestFinished } from 'vitest'
 import { dagAt, entriesAt } from '../../src/content/files.ts'
-import { blocks, bytesOf, counts, deps, directory, file, leaf, node, open, put, shard } from '../support/dags.ts'
+import {
+  blocks,
+  bytesOf,
+  counts,
+  deps,
+  depsOf,
+  directory,
+  file,
+  leaf,
+  node,
+  open,
+  put,
+  shard,
+} from '../support/dags.ts'
 
 beforeEach(() => blocks.clear())
 
@@ -48,7 +61,7 @@ it('names a block that does not arrive, and says if there was nobody to ask', as
   const [clock, cid] = [new VirtualClock(), leaf('a')]
   const requested = Promise.withResolvers<void>()
   const never = () => new Promise<never>(() => requested.resolve())
-  const opened = dagAt({ clock, ipfs: { blockGet: never, resolve: never, sourceCount: () => 0 } }, `/ipfs/${cid}`)
+  const opened = dagAt(depsOf(clock, never), `/ipfs/${cid}`)
   await requested.promise
   const message = expect.stringMatching(`no block of ${cid} .* nobody to ask`)
   await Promise.all([expect(opened).rejects.toMatchObject({ code: 'IPFS_FAILED', message }), clock.advance(30_000)])

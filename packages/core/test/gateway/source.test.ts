@@ -2,18 +2,19 @@ import { keyOf } from '@cluster/connector-kit'
 import { type AddOptions, ClusterError, nanosOf, type Pin, PinType, pinOf, withRequesters } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { NOT_FOUND } from '@cluster/rpc'
+import { pause } from '@cluster/runtime'
 import { settle } from '@cluster/testkit'
 import * as dagCbor from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
+// The peers import this on the first lookup, which must not take virtual time.
+import { BlockIndex } from '../../src/gateway/blocks/block-index.ts'
 import type { PeerClient } from '../../src/rpc/rpc-remote-peers.ts'
 import { DagIpfs } from '../support/dag-ipfs.ts'
 import { blocks, directory, leaf, put } from '../support/dags.ts'
 import { addOptions, collect, file, upload } from '../support/uploads.ts'
 import { World } from '../support/world.ts'
-// The peers import this on the first lookup, which must not take virtual time.
-import '../../src/gateway/blocks/block-index.ts'
 
 const [a, b] = [leaf('a'), leaf('b')]
 const folder = directory(['a', a], ['b', b])
@@ -226,11 +227,27 @@ describe.each([
       const { get, world, elapsedMs, calls } = await setUp(isLeaderless)
       world.crash(1)
       world.frozen.add(world.peer(2).id)
-      await expect(get(stranger)).rejects.toMatchObject(notFound)
+      await expect(get(stranger)).rejects.toMatchObject(unavailable)
       expect(elapsedMs()).toBeLessThan(2_000)
-      await expect(get(a)).rejects.toMatchObject(notFound)
+      await expect(get(a)).rejects.toMatchObject(unavailable)
       expect(elapsedMs()).toBeLessThan(300)
       expect(calls.filter((call) => call.includes('BlockGet'))).toEqual([])
+    })
+
+    it('fails with a retryable error while the holder pauses, and succeeds right afterwards', async () => {
+      const { pin, get, world } = await setUp(isLeaderless)
+      await pin([1])
+      world.frozen.add(world.peer(1).id)
+      await expect(get(a)).rejects.toMatchObject(unavailable)
+      world.frozen.clear()
+      expect(await get(a)).toEqual(bytesOf(a))
+    })
+
+    it("fails with a retryable error while the peer's own index is slow", async () => {
+      const { pin, get } = await setUp(isLeaderless)
+      await pin([0])
+      using _ = vi.spyOn(BlockIndex.prototype, 'ownersOf').mockReturnValueOnce(new Promise(() => {}))
+      await expect(get(a)).rejects.toMatchObject(unavailable)
     })
 
     it('asks each member once for many requests', async () => {
@@ -358,8 +375,79 @@ describe.each([
       world.frozen.add(world.peer(1).id)
       for (const cid of leaves) read(`${cid}`).catch(() => undefined)
       await settle()
-      expect(calls).toHaveLength(32)
+      expect(calls).toHaveLength(16)
     })
+  })
+})
+
+describe('over a slow link', () => {
+  const CHUNK = 256 << 10
+  const chunks = Array.from({ length: 48 }, (_, i) => put(0x55, Buffer.alloc(CHUNK, i)))
+  const media = directory(...chunks.map((cid, i) => [`${10 + i}`, cid] as const))
+
+  /** The holder sends one block at a time, and a chunk in a second. */
+  async function setUpLink() {
+    const context = await setUp(false)
+    const { world, pin, source } = context
+    await pin([1])
+    await pin([1], {}, [media, ...chunks])
+    const sent: string[] = []
+    let freeAt = 0
+    world.peer(1).ipfs.blockGet = async (cid) => {
+      const [data, now] = [bytesOf(parseCid(cid)), world.clock.monotonic()]
+      sent.push(cid)
+      freeAt = Math.max(freeAt, now) + (1_000 * data.length) / CHUNK
+      await pause(world.clock, freeAt - now)
+      return data
+    }
+    const control = new AbortController()
+    const open = (cid: CID) => source.open(`${cid}`, { signal: control.signal, budgetBytes: 1 << 30 })
+    return { ...context, sent, control, open }
+  }
+
+  it('no read times out behind the others', async () => {
+    const { open, world } = await setUpLink()
+    const reads = Promise.allSettled(chunks.map(async (cid) => (await open(media))(`${cid}`)))
+    await settle()
+    await world.clock.advance(50_000)
+    expect((await reads).map(({ status }) => status)).not.toContain('rejected')
+  })
+
+  it('a page goes first, then the block that a download waits for, and read-ahead ends with its download', async () => {
+    const { open, world, run, sent, control } = await setUpLink()
+    const [player, page] = [await open(media), await open(root)]
+    for (const cid of [media, chunks[0]]) await run(player(`${cid}`))
+    player.prefetch?.(chunks.slice(1).map(String))
+    await settle()
+    sent.length = 0
+    await run(Promise.all([player(`${chunks[47]}`), page(`${a}`)]))
+    control.abort()
+    await world.clock.advance(50_000)
+    expect(sent.slice(0, 2)).toEqual([`${a}`, `${chunks[47]}`])
+    expect(sent.length).toBeLessThan(5)
+  })
+
+  it('all waiting reads fail after one timeout if the holder freezes', async () => {
+    const { open, world, run } = await setUpLink()
+    world.frozen.add(world.peer(1).id)
+    const results = await run(Promise.allSettled(chunks.map(async (cid) => (await open(media))(`${cid}`))))
+    expect(results).toMatchObject(chunks.map(() => ({ reason: unavailable })))
+  })
+})
+
+describe('a download from the REST API', () => {
+  it.each([
+    ['a pin of another peer', [1], `${root}/folder/a`],
+    ['a CID inside such a pin', [1], `${folder}/a`],
+    ['a pin whose local replica is corrupt', [0, 1], `${root}/folder/a`],
+  ])('reads %s, and has IPFS fetch nothing', async (_, holders, path) => {
+    const { pin, world, node, run } = await setUp(false)
+    await pin(holders)
+    node(0).stored.set(keyOf(a), bytesOf(b))
+    const blockGet = vi.spyOn(world.first.ipfs, 'blockGet')
+    const { read } = await run(world.first.cluster.fileAt(`/ipfs/${path}`))
+    expect(Buffer.concat(await Array.fromAsync(read()))).toEqual(bytesOf(a))
+    expect(blockGet.mock.calls.filter(([, options]) => !options?.isOffline)).toEqual([])
   })
 })
 

@@ -1,9 +1,11 @@
 import { createHash } from 'node:crypto'
+import { type Clock, ClusterError } from '@cluster/interface'
 import { systemClock } from '@cluster/runtime'
 import * as dagPb from '@ipld/dag-pb'
 import { UnixFS, type UnixFSOptions } from 'ipfs-unixfs'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
+import { BlockReader } from '../../src/blocks/index.ts'
 import { dagAt } from '../../src/content/files.ts'
 
 /** The blocks of the DAGs that a test has built, which `open` reads. */
@@ -37,6 +39,15 @@ async function blockGet(cid: string): Promise<Uint8Array> {
   counts.reads++
   return blocks.get(cid) ?? Promise.reject(new Error(`nobody has ${cid}`))
 }
-export const deps = { clock: systemClock, ipfs: { blockGet, resolve: async (name: string) => name } }
+
+/** A single peer with an empty disk, whose IPFS node finds blocks with `fetchBlock`. */
+export function depsOf(clock: Clock, fetchBlock: (cid: string) => Promise<Uint8Array>) {
+  const absent = (cid: string) => Promise.reject(new ClusterError('CONTENT_NOT_HERE', { cid }))
+  const ipfs = { blockGet: absent, sourceCount: () => 0, resolve: async (name: string) => name }
+  const alone = { self: 'self', members: () => [], isConnected: () => false, policy: { distrusts: () => false } }
+  const reader = new BlockReader({ ...alone, ipfs, remote: { blockGet: absent }, fetchBlock, clock })
+  return { reader, pinset: { get: async () => undefined }, ipfs, clock }
+}
+export const deps = depsOf(systemClock, blockGet)
 export const open = (path: CID | string) => dagAt(deps, `/ipfs/${path}`)
 export const bytesOf = async (chunks?: AsyncIterable<Uint8Array>) => Buffer.concat(await Array.fromAsync(chunks ?? []))

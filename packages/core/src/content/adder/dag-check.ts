@@ -1,11 +1,10 @@
 import { keyOf, splitForDecoding } from '@cluster/connector-kit'
-import { type AbortOptions, ClusterError, type PeerId } from '@cluster/interface'
+import { type AbortOptions, ClusterError, isClusterError } from '@cluster/interface'
 import { isIdentity } from '@cluster/interface/forms'
 import { CidSet } from '@cluster/pinset'
-import { callAll, PEER_TIMEOUT_MS, within, yieldToEventLoop } from '@cluster/runtime'
+import { yieldToEventLoop } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { decodableLinks } from '../../common/links.ts'
-import { blockFrom } from '../../rpc/block-from.ts'
 import type { AddDeps } from './deps.ts'
 
 /** Limits the memory of one check to about 80 MB. The blocks that it cannot remember are read back from IPFS. */
@@ -95,37 +94,22 @@ async function forEachLink(cid: CID, data: Uint8Array, visit: (link: CID) => voi
 const carLacksBlock = (cid: CID, holders: string): string =>
   `the CAR file is incomplete: it lacks block ${cid}, and ${holders}. Export the file again. To upload a DAG in parts, add all but the last with no-pin`
 
-/** Returns a function that reads a block from whichever peer has it. It throws BAD_REQUEST with the text of `lacks`. */
+/**
+ * Returns a function that reads a block from whichever peer has it. It throws BAD_REQUEST with the text of `lacks`, or
+ * CONTENT_UNAVAILABLE if a peer that may have the block has not answered.
+ */
 export function blockReader(
-  { self, ipfs, remote, peerSet, clock }: AddDeps,
+  { reader }: Pick<AddDeps, 'reader'>,
   options: AbortOptions,
   lacks: (cid: CID, holders: string) => string,
 ): (cid: CID) => Promise<Uint8Array> {
-  /** The peer that had the last block probably has the next one too. */
-  let source = self
-  const ask = (peer: PeerId, cid: CID, to: AbortOptions) => blockFrom({ self, ipfs, remote }, peer, cid, to)
-  return async (cid: CID): Promise<Uint8Array> => {
-    if (isIdentity(cid)) return cid.multihash.digest
-    const silent = new Set(peerSet.storagePeers())
-    const first = source
-    for (const peers of [[first], [...silent].filter((peer) => peer !== first)])
-      for await (const reply of callAll(peers, (peer, to) => ask(peer, cid, to), { ...options, clock })) {
-        if ('error' in reply) continue
-        silent.delete(reply.peer)
-        if (reply.value === undefined) continue
-        source = reply.peer
-        return reply.value
-      }
-    const incomplete = (holders: string, cause?: unknown) => {
-      options.signal?.throwIfAborted()
-      return new ClusterError('BAD_REQUEST', { why: lacks(cid, holders) }, { cause })
-    }
-    if (silent.size === 0) throw incomplete('no peer has that block')
-    // Go peers cannot be asked for a block, but their IPFS nodes can.
-    return within(clock, PEER_TIMEOUT_MS, options, (to) => ipfs.blockGet(cid.toString(), to)).catch(
-      (cause: unknown) => {
-        throw incomplete('IPFS could not fetch that block', cause)
-      },
-    )
+  const read = reader.open('cluster')
+  return async (cid) => {
+    const data = await read(cid, options).catch((cause: unknown) => {
+      if (!isClusterError(cause, 'CONTENT_UNAVAILABLE')) throw cause
+      throw new ClusterError('CONTENT_UNAVAILABLE', { ...cause.data, why: lacks(cid, cause.data.why) }, { cause })
+    })
+    if (data === undefined) throw new ClusterError('BAD_REQUEST', { why: lacks(cid, 'no peer has that block') })
+    return data
   }
 }

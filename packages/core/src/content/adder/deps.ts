@@ -9,6 +9,7 @@ import type {
   PeerSet,
   Pin,
 } from '@cluster/interface'
+import type { BlockReader } from '../../blocks/index.ts'
 import type { Capacity } from '../../capacity/capacity.ts'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
 import type { AdminStates } from '../../peers/index.ts'
@@ -32,6 +33,7 @@ export interface AddDeps {
   readonly capacity: Pick<Capacity, 'sizes' | 'isFull' | 'assertStateRoom'>
   readonly intake: BlockIntake
   readonly receiver: BatchReceiver
+  readonly reader: Pick<BlockReader, 'open'>
   readonly ipfs: Pick<IpfsConnector, 'blockGet'>
   readonly remote: Pick<
     RemotePeers,
@@ -39,7 +41,6 @@ export interface AddDeps {
     | 'isGo'
     | 'status'
     | 'blockStream'
-    | 'blockGet'
     | 'missingBlocks'
     | 'beginUpload'
     | 'storeBatch'

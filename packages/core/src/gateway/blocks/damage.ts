@@ -1,10 +1,10 @@
 import { type Clock, type IpfsConnector, type Logger, type Pin, PinType } from '@cluster/interface'
 import { PEER_TIMEOUT_MS, within } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import { ExpiringSet } from '../../common/expiring-set.ts'
 import { type BlockFromDeps, blockFrom } from '../../rpc/block-from.ts'
 import type { ControlledTracker } from '../../tracker/controlled-tracker.ts'
 import { pinnedHere } from '../../tracker/pinned-here.ts'
-import { ExpiringSet } from './expiring-set.ts'
 
 const CHECK_INTERVAL_MS = 10_000
 

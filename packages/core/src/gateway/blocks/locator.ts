@@ -3,11 +3,11 @@ import { type Clock, ClusterError, type PeerId, type Readiness } from '@cluster/
 import { callAll, Deadline, pause, unlessAborted, within } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
+import { ExpiringSet } from '../../common/expiring-set.ts'
+import { lru } from '../../common/lru.ts'
 import type { BlockOwner, BlockOwners } from '../../rpc/block-owners.ts'
 import { lacksMethod } from '../../rpc/lacks-method.ts'
 import type { RemotePeers } from '../../rpc/remote-peers.ts'
-import { ExpiringSet } from './expiring-set.ts'
-import { lru } from './lru.ts'
 import type { OwnerLookup } from './owner-lookup.ts'
 import { Semaphore } from './semaphore.ts'
 import type { ServedPins } from './served-pins.ts'
@@ -42,6 +42,8 @@ interface Search {
   readonly cid: CID
   /** The peers that have the block, and do not know its pins yet. */
   readonly indexing: Set<PeerId>
+  /** The peers whose last call has failed or timed out. Any of them may hold the block. */
+  readonly unanswered: Set<PeerId>
   /** Owners that other peers have named, and that this peer's pinset does not confirm. */
   readonly unconfirmed: BlockOwner[]
 }
@@ -53,7 +55,7 @@ export class Locator {
   readonly #local: OwnerLookup
   readonly #owners = lru<BlockOwner>(OWNERS_CACHED)
   readonly #lookups = new Map<string, Promise<BlockOwner | undefined>>()
-  readonly #slots = new Semaphore('gateway lookup', CONCURRENCY)
+  readonly #slots = new Semaphore(CONCURRENCY)
   readonly #unknown: ExpiringSet
   readonly #silent: ExpiringSet
   readonly #refusing: ExpiringSet
@@ -89,7 +91,7 @@ export class Locator {
   #start(key: string, cid: CID): Promise<BlockOwner | undefined> {
     if (this.#lookups.size >= LOOKUPS_MAX)
       throw new ClusterError('BUSY', { queue: 'gateway lookup', limit: LOOKUPS_MAX })
-    const lookup = this.#search({ cid, indexing: new Set(), unconfirmed: [] })
+    const lookup = this.#search({ cid, indexing: new Set(), unanswered: new Set(), unconfirmed: [] })
       .then((owner) => {
         if (owner === undefined) this.#unknown.add(key)
         else this.#owners.set(key, owner)
@@ -111,15 +113,22 @@ export class Locator {
       await pause(clock, ms)
       owner = await this.#ask([...search.indexing], search)
     }
-    return owner ?? (search.unconfirmed.length > 0 ? this.#afterCatchingUp(search) : undefined)
+    if (owner === undefined && search.unconfirmed.length > 0) owner = await this.#afterCatchingUp(search)
+    if (owner === undefined && search.unanswered.size > 0)
+      throw unavailable(search.cid, 'a peer that may have it does not respond')
+    return owner
   }
 
   #ask(peers: readonly PeerId[], search: Search): Promise<BlockOwner | undefined> {
     const { clock } = this.#deps
-    return this.#slots.run(1, async () => {
+    return this.#slots.run(async () => {
       const call = (peer: PeerId) => this.#call(peer, search.cid)
       for await (const reply of callAll(peers, call, { clock, limitMs: 0 })) {
-        if ('error' in reply) continue
+        if ('error' in reply) {
+          if (!lacksMethod(reply.error)) search.unanswered.add(reply.peer)
+          continue
+        }
+        search.unanswered.delete(reply.peer)
         if (reply.value.isIndexing) search.indexing.add(reply.peer)
         else search.indexing.delete(reply.peer)
         const owner = await this.#confirmed(reply.value.owners)

@@ -94,6 +94,13 @@ it('stores the parts of a DAG with no-pin, and pins it with the last one', async
   expect(isPinned(root)).toBe(true)
 })
 
+it('fails with a retryable error while the peer that has a missing block is down', async () => {
+  store(2, y)
+  world.crash(2)
+  await expect(add(root, [root, folder, x, z], { local: true })).rejects.toMatchObject({ code: 'CONTENT_UNAVAILABLE' })
+  expect(isPinned(root)).toBe(false)
+})
+
 it('has IPFS fetch a block if a peer cannot be asked for it, like a Go peer', async () => {
   const refusal = new ClusterError('RPC_NOT_AUTHORIZED', { method: 'IPFSConnector.BlockGet' })
   vi.spyOn(world.peer(2).local, 'blockGet').mockRejectedValue(refusal)

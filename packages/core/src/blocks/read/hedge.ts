@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events'
 import type { Clock, PeerId, Timer } from '@cluster/interface'
 
 /** How often a call that has not returned is checked. */
@@ -9,6 +10,8 @@ export interface Hedging<T> {
   readonly call: (peer: PeerId, signal: AbortSignal) => Promise<T | undefined>
   /** Whether to stop relying on a call that has run for this long. It may still win. */
   readonly isOverdue: (peer: PeerId, elapsedMs: number) => boolean
+  /** Ends the search without a result. */
+  readonly signal: AbortSignal | undefined
 }
 
 /**
@@ -17,8 +20,9 @@ export interface Hedging<T> {
  */
 export function firstResult<T>(
   peers: readonly PeerId[],
-  { clock, call, isOverdue }: Hedging<T>,
+  { clock, call, isOverdue, signal }: Hedging<T>,
 ): Promise<T | undefined> {
+  if (signal?.aborted) return Promise.resolve(undefined)
   const { promise, resolve } = Promise.withResolvers<T | undefined>()
   const control = new AbortController()
   /** The calls in flight that are not overdue, with their start times. */
@@ -27,10 +31,12 @@ export function firstResult<T>(
   let timer: Timer | undefined
   const finish = (result: T | undefined) => {
     isOver = true
+    signal?.removeEventListener('abort', onAbort)
     timer?.cancel()
     if (running > 0) control.abort(LOST)
     resolve(result)
   }
+  const onAbort = () => finish(undefined)
   const start = async (peer: PeerId) => {
     running++
     awaited.set(peer, clock.monotonic())
@@ -49,12 +55,14 @@ export function firstResult<T>(
     if (awaited.size === 0) {
       const next = peers.slice(called, called + Math.max(1, called))
       called += next.length
+      if (next.length > 1) setMaxListeners(0, control.signal)
       for (const peer of next) void start(peer)
     }
     timer?.cancel()
     if (running === 0) finish(undefined)
     else if (called < peers.length) timer = clock.schedule(HEDGE_MS, check)
   }
+  signal?.addEventListener('abort', onAbort)
   advance()
   return promise
 }
