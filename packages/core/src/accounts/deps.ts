@@ -1,4 +1,5 @@
 import type { AbortOptions, ConsensusSession, IpfsConnector, PeerId, Random, SiteApi } from '@cluster/interface'
+import type { ReplicaChecker } from '../blocks/index.ts'
 import type { ContentService } from '../content/index.ts'
 import type { AdminStates, PeerService } from '../peers/index.ts'
 import type { PinService, PinsDeps } from '../pins/index.ts'
@@ -17,7 +18,8 @@ export type AccountServiceDeps = PinsDeps & {
   readonly placement: Pick<Placement, 'bestCandidates'>
   readonly content: ContentService
   readonly status: Pick<StatusService, 'ofPin'>
-  readonly tracker: Pick<ControlledTracker, 'status' | 'explain' | 'repair' | 'isRepairing'>
+  readonly checker: Pick<ReplicaChecker, 'check' | 'poll'>
+  readonly tracker: Pick<ControlledTracker, 'status' | 'explain' | 'isRepairing'>
   readonly ipfs: Pick<IpfsConnector, 'readBack' | 'pinLsCid' | 'isEmbedded' | 'pinTimeoutMs'>
   readonly remote: Pick<RemotePeers, 'progress'>
   readonly sites: { of(account: string): Omit<SiteApi, 'grant'> }

@@ -13,9 +13,10 @@ import { isSizedByRoot, sizeFromRoot } from '../capacity/root-size.ts'
 import type { Progress, ProgressQuestion } from '../rpc/progress.ts'
 import { cannotStoreReason } from '../tracker/cannot-store.ts'
 import type { AccountDeps } from './deps.ts'
-import { Measurements } from './measurements.ts'
 
 const SMALL_BYTES = 4 << 20
+/** The leader no longer needs a measurement that it has not asked about for this long. */
+const MEASUREMENT_MS = 300_000
 /** Clients stop waiting at `failed`, so the reconciler gets this long to replace a peer that cannot store the pin. */
 const REPLACEMENT_MS = 30_000
 
@@ -28,18 +29,9 @@ const STATUSES: ReadonlyMap<TrackerStatus, Progress['status']> = new Map([
 /** Answers the leader's questions about this peer's replicas. */
 export class ProgressReporter {
   readonly #deps: AccountDeps
-  /** Separate, so that a small pin never waits for large ones to be read. */
-  readonly #small: Measurements
-  readonly #large: Measurements
 
   constructor(deps: AccountDeps) {
     this.#deps = deps
-    this.#small = new Measurements(deps)
-    this.#large = new Measurements(deps)
-  }
-
-  async stop(): Promise<void> {
-    await Promise.all([this.#small.stop(), this.#large.stop()])
   }
 
   report(questions: readonly ProgressQuestion[], options: AbortOptions): Promise<readonly Progress[]> {
@@ -77,7 +69,7 @@ export class ProgressReporter {
   }
 
   async #withSize(question: ProgressQuestion, status: Progress['status'], options: AbortOptions): Promise<Progress> {
-    const { tracker, ipfs } = this.#deps
+    const { tracker, checker, ipfs } = this.#deps
     const { account = '', size } = question
     const { cid } = targetOf(question)
     // Reading a corrupt root would keep it in Kubo's cache, and Kubo does not overwrite a cached block.
@@ -91,13 +83,23 @@ export class ProgressReporter {
       return { status, bytes: larger(declared, operation?.bytes) }
     }
     if (size === 'bound') return { status, bytes: declared }
-    const measured = (declared !== undefined && declared <= SMALL_BYTES ? this.#small : this.#large).poll(account, cid)
-    return { ...measured, status, bytes: larger(declared, measured.bytes) }
+    const read = await checker.poll(pinOf(cid), {
+      depth: 'whole',
+      priority: 'quota',
+      client: account,
+      isSmall: declared !== undefined && declared <= SMALL_BYTES,
+      maxAgeMs: MEASUREMENT_MS,
+      abandonAfterMs: MEASUREMENT_MS,
+      waitMs: 0,
+    })
+    // A damaged replica does not count as pinned until it has been repaired, so the leader asks another peer.
+    if (typeof read === 'string' || read.verdict !== 'intact') return { status, bytes: declared, sizing: 'running' }
+    return { status, bytes: larger(declared, read.bytes), sizing: read.notChecked ? 'impossible' : 'done' }
   }
 
   /** A lost root is repaired before the request is confirmed. */
   async #sizeByRoot(question: ProgressQuestion, options: AbortOptions): Promise<Pick<Progress, 'bytes' | 'sizing'>> {
-    const { ipfs, tracker, logger } = this.#deps
+    const { ipfs, checker, logger } = this.#deps
     const { cid, mode, size } = question
     try {
       const root = await ipfs.blockGet(cid, { ...options, isOffline: true })
@@ -106,12 +108,12 @@ export class ProgressReporter {
       // A failed call says nothing about the pin, so only a quota has to wait for the size.
       if (!isClusterError(err, 'CONTENT_NOT_HERE')) return { sizing: size === 'declared' ? 'done' : 'running' }
     }
-    const read = await ipfs
-      .readBack?.({ cid, maxDepth: 0 }, options)
-      .catch((err: unknown) => void logger.debug('cannot recheck a missing root; repairing it', { cid, err }))
-    if (read?.bad === 0) return { bytes: read.bytes, sizing: 'done' }
-    await tracker.repair(targetOf(question).cid)
-    return { sizing: 'running' }
+    // The only path below a wrapper leads through the requested root.
+    const depth = question.isWrapped ? 'path' : 'root'
+    const read = await checker
+      .check(pinOf(targetOf(question).cid), { ...options, depth, priority: 'quota' })
+      .catch((err: unknown) => void logger.debug('cannot recheck a missing root', { cid, err }))
+    return read?.verdict === 'intact' && read.blocks > 0 ? { bytes: read.bytes, sizing: 'done' } : { sizing: 'running' }
   }
 
   /** If IPFS cannot tell, the tracker's status already says so. */

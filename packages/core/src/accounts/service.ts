@@ -77,9 +77,8 @@ export class AccountService {
     return withAccountOperations(this.#deps, ofPinset, options)
   }
 
-  /** Ends the event streams and the measurements. */
-  stop(): Promise<void> {
+  /** Ends the event streams. */
+  async stop(): Promise<void> {
     this.#feed.stop()
-    return this.progress.stop()
   }
 }

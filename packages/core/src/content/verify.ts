@@ -14,7 +14,6 @@ import {
   type PinsetCheck,
   PinType,
   type Random,
-  type ReadBack,
   type ReplicaHealth,
   type StateReader,
   TrackerStatus,
@@ -22,6 +21,7 @@ import {
 } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
 import { callAll, pause } from '@cluster/runtime'
+import type { ReplicaChecker } from '../blocks/index.ts'
 import { partsOf } from '../common/cluster-dag.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import { isIpfsUnreachable } from '../common/ipfs-unreachable.ts'
@@ -38,8 +38,9 @@ export interface VerifyDeps {
   readonly state: StateReader
   readonly policy: ConsensusPolicy
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
-  readonly tracker: Pick<ControlledTracker, 'status' | 'statusAll' | 'recover' | 'repair'>
-  readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'readBack'>
+  readonly tracker: Pick<ControlledTracker, 'status' | 'statusAll' | 'recover'>
+  readonly ipfs: Pick<IpfsConnector, 'blockGet'>
+  readonly checker: Pick<ReplicaChecker, 'check'>
   readonly remote: Pick<RemotePeers, 'verifyLocal' | 'version'>
   readonly peerNames: Pick<PeerNames, 'nameOf'>
   readonly replicas: Pick<ReplicaObserver, 'survey'>
@@ -50,8 +51,6 @@ export interface VerifyDeps {
 
 /** Number of random pins whose blocks are sampled, unless a full check is requested. */
 const SAMPLES = 1_000
-/** Number of pins read back concurrently. */
-const CONCURRENCY = 8
 /** Maximum number of faults listed; the rest are only counted. */
 const FAULTS_MAX = 1_000
 /** Maximum number of pins listed as examples of those that could not be checked. */
@@ -153,9 +152,13 @@ const emptyCheck = (peer: PeerId, peername: string): PinsetCheck => ({
 export async function verifyHere(
   deps: VerifyDeps,
   { cid, isWhole = false }: VerifyOptions,
-  options: AbortOptions = {},
+  { signal }: AbortOptions = {},
 ): Promise<PinsetCheck> {
   const { self, identity, state, tracker, random } = deps
+  const failed = new AbortController()
+  const options = { signal: signal ? AbortSignal.any([signal, failed.signal]) : failed.signal }
+  // Each run is a client of its own, so that the check of one CID does not wait for a full one.
+  const client = Symbol('verify')
   // A peer that lacks the pins would find nothing wrong.
   await deps.policy.awaitKnownWrites(options)
   const check = emptyCheck(self, identity.current.peername)
@@ -175,6 +178,7 @@ export async function verifyHere(
     const finding = await findingOf(deps, info, {
       isRead: isRead(),
       isWhole: isWhole || cid !== undefined,
+      client,
       check,
       options,
     })
@@ -187,9 +191,10 @@ export async function verifyHere(
   }
   try {
     const infos = cid === undefined ? tracker.statusAll(0, options) : statusesOf(deps, cid, options)
-    await eachOf(infos, CONCURRENCY, inspect)
+    for await (const chunk of infos) await Promise.all(chunk.map(inspect))
   } catch (err) {
-    options.signal?.throwIfAborted()
+    failed.abort(err)
+    signal?.throwIfAborted()
     check.error = errorText(err)
   }
   return { ...check, faults, ...(notChecked.count > 0 && { notChecked }) }
@@ -214,6 +219,7 @@ async function* statusesOf(deps: VerifyDeps, cid: CidText, options: AbortOptions
 interface Inspection {
   isRead: boolean
   isWhole: boolean
+  client: symbol
   check: PinsetCheck
   options: AbortOptions
 }
@@ -231,55 +237,35 @@ async function findingOf(
 ): Promise<Finding | undefined> {
   const { tracker } = deps
   const hasFailed = status === TrackerStatus.unexpectedlyUnpinned || status === TrackerStatus.pinError
-  const found = hasFailed || status === TrackerStatus.pinned ? await readPin(deps, cid, inspect) : undefined
+  const found = hasFailed || status === TrackerStatus.pinned ? await readPin(deps, cid, hasFailed, inspect) : undefined
   if (hasFailed) {
-    // Repair a corrupt block before retrying the pin. IPFS does not refetch a block it already has, so every retry
-    // would fail.
-    if (typeof found === 'object' && found.hasCorruptBlock) await tracker.repair(cid)
     await tracker.recover(cid, inspect.options)
     return { type: 'fault', why: error }
   }
   if (found === undefined) return undefined
   if (typeof found === 'string') return { type: 'not checked', why: found }
-  if (found.bad === 0)
-    return found.notChecked === undefined ? undefined : { type: 'not checked', why: found.notChecked }
-  await tracker.repair(cid)
-  return { type: 'fault', why: found.why }
+  if (found.verdict !== 'intact') return { type: 'fault', why: found.why }
+  return found.notChecked === undefined ? undefined : { type: 'not checked', why: found.notChecked }
 }
 
 /** Returns the read result, or the reason why reading failed. Returns undefined if the pin was not sampled. */
 async function readPin(
-  { state, ipfs }: VerifyDeps,
+  { state, checker }: VerifyDeps,
   cid: CidText,
-  { isRead, isWhole, check, options }: Inspection,
-): Promise<ReadBack | string | undefined> {
+  hasFailed: boolean,
+  { isRead, isWhole, client, check, options }: Inspection,
+) {
   const pin = isRead ? await state.get(cid) : undefined
   if (pin === undefined) return undefined
   try {
-    const found = await ipfs.readBack?.(pin, { isWhole, ...options })
-    check.blocks += found?.blocks ?? 0
-    check.bytes += found?.bytes ?? 0
+    const depth = isWhole ? 'whole' : 'path'
+    const found = await checker.check(pin, { ...options, depth, priority: 'verify', client, hasFailed })
+    check.blocks += found.blocks
+    check.bytes += found.bytes
     return found
   } catch (err) {
     options.signal?.throwIfAborted()
     if (isIpfsUnreachable(err)) throw err
     return `IPFS cannot read the content: ${errorText(err)}`
-  }
-}
-
-/** Calls `use` for each item, `concurrency` at a time. Stops at the first error. */
-async function eachOf<T>(lists: AsyncIterable<readonly T[]>, concurrency: number, use: (item: T) => Promise<void>) {
-  for await (const list of lists) {
-    const items = list.values()
-    let isFailed = false
-    const worker = async (): Promise<void> => {
-      try {
-        for (const item of items) if (!isFailed) await use(item)
-      } catch (err) {
-        isFailed = true
-        throw err
-      }
-    }
-    await Promise.all(Array.from({ length: concurrency }, worker))
   }
 }

@@ -36,7 +36,7 @@ export interface LocalPeerDeps {
   readonly credentials: CredentialPolicy
   readonly policy: ConsensusPolicy
   readonly tracker: ControlledTracker
-  readonly replicas: Pick<ReplicaObserver, 'reporter' | 'reader'>
+  readonly replicas: Pick<ReplicaObserver, 'reporter' | 'readHere'>
   readonly capacity: Pick<Capacity, 'sizes'>
   readonly ipfs: IpfsConnector
   readonly orphans: Orphans | undefined
@@ -115,7 +115,7 @@ export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer 
     },
     orphans: (options) => firstOrphans(deps.orphans, options),
     verifyLocal: (wanted, options) => content.verifyHere(wanted, options),
-    readReplica: (request, options) => deps.replicas.reader.readHere(request, options),
+    readReplica: (request, options) => deps.replicas.readHere(request, options),
     repoGcLocal: collect,
     repoGcForced: (options) => collect({ ...options, isForced: true }),
     requireCredentials: async ({ from }) => policyFor(from).requireOf(self),

@@ -18,9 +18,9 @@ export interface TasksDeps {
   readonly peerSet: Pick<PeerSet, 'isTrusted'>
   readonly adminStates: AdminStates
   readonly peerNames: Startable
-  readonly scrubber: Startable
+  readonly checker: Startable
   readonly remoteReplicas: Startable
-  readonly replicas: Pick<ReplicaObserver, 'reporter' | 'reader' | 'reports' | 'onUnreachable'>
+  readonly replicas: Pick<ReplicaObserver, 'reporter' | 'reports' | 'onUnreachable'>
   readonly connectivity: Pick<Connectivity, 'reportOf' | 'onRelaying'>
   readonly capacity: Capacity
   readonly reclaimer: Startable
@@ -64,7 +64,6 @@ export class Tasks implements Startable {
     this.#all = [
       deps.peerNames,
       replicas.reporter,
-      replicas.reader,
       deps.remoteReplicas,
       this.#push,
       monitoring.relay,
@@ -72,7 +71,7 @@ export class Tasks implements Startable {
       deps.reclaimer,
       deps.capacity,
       ...this.#timed.map(({ task }) => task),
-      deps.scrubber,
+      deps.checker,
       undo.maintenance,
       ...accounts.tasks,
       this.#reconciler,

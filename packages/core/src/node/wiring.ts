@@ -1,18 +1,15 @@
 import type { AbortOptions, ConsensusSession, PeerId, StateChange } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
 import { ChangeFeed } from '@cluster/pinset'
 import { AccountService, type CredentialPolicy, mayLearnOfAccounts, pinNeedsOf } from '../accounts/index.ts'
 import { Adoption } from '../adoption/adoption.ts'
-import { BlockReader } from '../blocks/index.ts'
+import { BlockReader, ReplicaChecker } from '../blocks/index.ts'
 import { Capacity } from '../capacity/capacity.ts'
 import { Reclaimer } from '../capacity/reclaimer.ts'
 import { policyOf } from '../common/consensus-policy.ts'
 import { BatchReceiver } from '../content/adder/batch-receiver.ts'
 import { BlockIntake } from '../content/adder/block-intake.ts'
 import { ContentService } from '../content/index.ts'
-import { Scrubber } from '../content/scrub/scrubber.ts'
 import { uploadsFinished } from '../content/uploads.ts'
-import { damageReporter } from '../gateway/blocks/damage.ts'
 import { SiteService } from '../gateway/sites/service.ts'
 import { BlockSource } from '../gateway/source.ts'
 import { TakedownService } from '../gateway/takedowns/service.ts'
@@ -295,29 +292,23 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
       clock,
       logger: trackerLogger,
     })
-  const scrubber = new Scrubber({
+  const checker = new ReplicaChecker({
     self,
     settings,
     state,
     store: ports.scrub,
     identity,
     tracker,
-    ipfs,
+    trackerEvents: ungatedTracker.events,
+    ipfs: ports.ipfs,
     capacity,
     clock,
     random,
     logger,
   })
-  const reportDamage = damageReporter({ self, ipfs: ports.ipfs, remote, tracker, scrubber, clock, logger })
-  reader.onLocalMiss(async (miss) => {
-    const pin = miss.pin && (await pinset.get(miss.pin).catch(() => undefined))
-    if (pin) reportDamage(pin, parseCid(miss.cid))
-  })
+  reader.onLocalMiss((block) => checker.reportBadBlock(block))
   links.onConnected(() => ungatedTracker.restartSearches())
   ungatedTracker.events.on('ipfsBack', () => links.connectNow())
-  ungatedTracker.events.on('ipfsBack', () => scrubber.sampleWidely())
-  ungatedTracker.events.on('damage', (cid) => scrubber.lost(cid))
-  ungatedTracker.events.on('repair', (cid, blocks) => scrubber.countRepair(cid, blocks))
 
   // The replicas of all peers.
   const replicas = new ReplicaObserver({
@@ -327,6 +318,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     peerSet,
     state,
     log: pinset,
+    checker,
     ipfs: ports.ipfs,
     identity,
     tracker: ungatedTracker,
@@ -338,12 +330,11 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     remoteReplicas,
     isConnected,
     clock,
-    logger: ports.logger,
   })
   const connectivity = new Connectivity({ self, settings, peerSet, consensus, monitor, replicas, host, clock })
   history.onEntersOrLeaves((cid, pin) => replicas.lastSeen.changed(cid, pin))
 
-  for (const part of [adminStates, peerNames, steadyClock, scrubber]) await part.load()
+  for (const part of [adminStates, peerNames, steadyClock, checker]) await part.load()
 
   // The services.
   const peers = new PeerService({
@@ -454,7 +445,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     capacity,
     replicas,
     placement,
-    scrubber,
+    checker,
     adoption,
     tracker,
     ipfs,
@@ -512,7 +503,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     history,
     ledger,
     orphans: adoption,
-    scrubber,
+    checker,
     tracker,
     ipfs,
     remote,
@@ -581,6 +572,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     pins,
     content,
     sites,
+    checker,
     monitor,
     capacity,
     tracker,
@@ -616,7 +608,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
       peerSet,
       adminStates,
       peerNames,
-      scrubber,
+      checker,
       replicas,
       remoteReplicas,
       connectivity,
@@ -670,7 +662,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     /** What serves streams that must end before the session does. */
     streams: [changes, accounts],
     /** What works even if the tasks never start, in the order in which it stops. */
-    rest: [takedowns, blocks, reclaimer, capacity, monitor, adminStates],
+    rest: [takedowns, blocks, checker, reclaimer, capacity, monitor, adminStates],
     internals: { components: Object.assign({ ungatedTracker, operations }, placementDeps), services },
   }
 }

@@ -1,6 +1,6 @@
 import type { AbortOptions, Clock, PeerId, Pin } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
-import { POLL_MAX_MS } from './background-reads.ts'
+import { POLL_MAX_MS } from '../common/polled-tasks.ts'
 import { type CoverOptions, isCovered, type ReplicaGuard, type ReplicaProbe } from './guard.ts'
 import type { ObservedPin } from './observed.ts'
 

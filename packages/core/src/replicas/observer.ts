@@ -1,4 +1,5 @@
 import {
+  type AbortOptions,
   type Clock,
   type IpfsConnector,
   isEverywhere,
@@ -12,6 +13,7 @@ import { callAll } from '@cluster/runtime'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import { type AdminStates, lastPingAt, type OwnIdentity } from '../peers/index.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
+import type { ReadRequest, ReadResult } from '../rpc/replica-read.ts'
 import type { ReconcilerRole } from '../rpc/replica-report.ts'
 import type { ClusterSettings } from '../settings/cluster.ts'
 import { isRootPinned } from '../tracker/ipfs-pins.ts'
@@ -20,13 +22,13 @@ import { anyCopyGuard, DepartureReads } from './departure-reads.ts'
 import { type DomainsDeps, domainsOf } from './domains.ts'
 import { ReplicaGuard, type ReplicaProbe } from './guard.ts'
 import { LastSeen } from './last-seen.ts'
-import { type ReaderDeps, ReplicaReader } from './reader.ts'
+import { type OwnReplicaDeps, readOwnReplica } from './own-replica.ts'
 import { discountSharedNodes, type LatestReports, Report } from './report.ts'
 import { Reporter, type ReporterDeps } from './reporter.ts'
 import { type ObserveOptions, Survey, type SurveyDeps } from './survey.ts'
 import { listedMaxOf, Suspects } from './suspects.ts'
 
-export interface ObserverDeps extends ReaderDeps, DomainsDeps {
+export interface ObserverDeps extends OwnReplicaDeps, DomainsDeps {
   readonly self: PeerId
   readonly policy: ConsensusPolicy
   readonly settings: DomainsDeps['settings'] & Pick<ClusterSettings, 'disableRepinning'>
@@ -35,11 +37,11 @@ export interface ObserverDeps extends ReaderDeps, DomainsDeps {
     appliedIndex(): number
     onChange(listener: (changes: readonly StateChange[]) => void): () => void
   }
-  readonly tracker: ReporterDeps['tracker'] & ReaderDeps['tracker'] & Pick<PinTracker, 'status'>
+  readonly tracker: ReporterDeps['tracker'] & Pick<PinTracker, 'status'>
   readonly remote: CollectDeps['remote'] & Pick<RemotePeers, 'replicaReport'>
   readonly remoteReplicas: ReplicaProbe
   readonly reports: LatestReports
-  readonly ipfs: ReporterDeps['ipfs'] & Pick<IpfsConnector, 'pinLsCid' | 'readBack'>
+  readonly ipfs: ReporterDeps['ipfs'] & Pick<IpfsConnector, 'pinLsCid'>
   readonly identity: Pick<OwnIdentity, 'current'>
   readonly adminStates: AdminStates
   readonly isConnected: (peer: PeerId) => boolean
@@ -57,16 +59,13 @@ export interface SurveyOptions extends ObserveOptions {
 }
 
 /** Answers for this peer, and passes the other questions on. */
-const probeOfAll = (
-  { self, tracker, ipfs, remoteReplicas: others }: ObserverDeps,
-  reader: ReplicaReader,
-): ReplicaProbe => ({
+const probeOfAll = ({ self, state, checker, tracker, ipfs, remoteReplicas: others }: ObserverDeps): ReplicaProbe => ({
   status: (peer, cid, to) => (peer === self ? tracker.status(cid, to) : others.status(peer, cid, to)),
   pinsRoot: (peer, cid, to) => (peer === self ? isRootPinned(ipfs, cid, to) : others.pinsRoot(peer, cid, to)),
   async read(peer, request, to) {
     if (peer !== self) return others.read(peer, request, to)
     try {
-      return await reader.readHere(request, to)
+      return await readOwnReplica({ state, checker }, request, to)
     } catch {
       to.signal?.throwIfAborted()
       return 'unknown'
@@ -77,7 +76,6 @@ const probeOfAll = (
 /** The observed state: the single source of truth for which peers hold a pin in IPFS (docs/internals/replication.md). */
 export class ReplicaObserver {
   readonly reporter: Reporter
-  readonly reader: ReplicaReader
   readonly guard: ReplicaGuard
   readonly departureReads: DepartureReads
   /** The same for copies that the guard does not count, such as those of content outside the pinset. */
@@ -113,8 +111,7 @@ export class ReplicaObserver {
     const { self, state, log, remote, reports, identity, adminStates, monitor, policy, clock } = deps
     this.#deps = deps
     this.reporter = new Reporter({ ...deps, appliedIndex: () => log.appliedIndex(), role: () => this.#role() })
-    this.reader = new ReplicaReader(deps)
-    const probe = probeOfAll(deps, this.reader)
+    const probe = probeOfAll(deps)
     const members = () => this.#members()
     this.guard = new ReplicaGuard({ self, members, probe, reports, identity, adminStates, policy, clock })
     this.departureReads = new DepartureReads(this.guard, clock)
@@ -125,6 +122,11 @@ export class ReplicaObserver {
       peer === self ? this.reporter.report(request, to) : remote.replicaReport(peer, request, to)
     this.#collectDeps = { remote, replicaReport, adminStates, policy, clock }
     log.onChange((changes) => this.#apply(changes))
+  }
+
+  /** Answers a peer that is about to give up a replica. */
+  readHere(request: ReadRequest, options: AbortOptions): Promise<ReadResult> {
+    return readOwnReplica(this.#deps, request, options)
   }
 
   /** The most recently collected replica report of each member. */

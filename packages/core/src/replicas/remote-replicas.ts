@@ -1,10 +1,11 @@
 import type { AbortOptions, CidText, Clock, Logger, PeerId, PinInfo, Startable, StateReader } from '@cluster/interface'
-import { PEER_TIMEOUT_MS, within } from '@cluster/runtime'
+import { PEER_TIMEOUT_MS, unlessAborted, within } from '@cluster/runtime'
+import { ExpiringSet } from '../common/expiring-set.ts'
+import { POLL_MAX_MS, POLL_WAIT_MS, PolledTasks } from '../common/polled-tasks.ts'
 import { lacksMethod } from '../rpc/lacks-method.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ReadRequest, ReadResult } from '../rpc/replica-read.ts'
 import { callWhileResponsive } from '../rpc/responsive.ts'
-import { BackgroundReads, untilNextPoll } from './background-reads.ts'
 import type { ReplicaProbe } from './guard.ts'
 
 export interface RemoteReplicasDeps {
@@ -14,20 +15,26 @@ export interface RemoteReplicasDeps {
   readonly logger: Logger
 }
 
+/** A release without `readReplica` has no queue for its reads, so it gets only this many calls at a time. */
+const VERIFY_CALLS_MAX = 16
+
 /** Asks other peers about their replicas. */
 export class RemoteReplicas implements ReplicaProbe, Startable {
   readonly #deps: RemoteReplicasDeps
-  readonly #ofEarlierReleases: BackgroundReads
+  readonly #verifyCalls: PolledTasks
+  /** The replicas that such a call has found intact too late for its poll. */
+  readonly #lateReplies: ExpiringSet
 
   constructor(deps: RemoteReplicasDeps) {
     this.#deps = deps
-    this.#ofEarlierReleases = new BackgroundReads({ clock: deps.clock, logger: deps.logger, memoryMs: untilNextPoll })
+    this.#verifyCalls = new PolledTasks(deps.clock, VERIFY_CALLS_MAX)
+    this.#lateReplies = new ExpiringSet(deps.clock, POLL_MAX_MS)
   }
 
   async start(): Promise<void> {}
 
   async stop(): Promise<void> {
-    this.#ofEarlierReleases.stop()
+    await this.#verifyCalls.stop()
   }
 
   status(peer: PeerId, cid: CidText, options?: AbortOptions): Promise<PinInfo> {
@@ -45,10 +52,27 @@ export class RemoteReplicas implements ReplicaProbe, Startable {
       return await within(clock, PEER_TIMEOUT_MS, options, (to) => remote.readReplica(peer, request, to))
     } catch (err) {
       options.signal?.throwIfAborted()
-      if (!lacksMethod(err)) return 'unknown'
-      const key = `${request.cid} on ${peer}`
-      return this.#ofEarlierReleases.poll(key, (to) => this.#verify(peer, request, to), options)
+      return lacksMethod(err) ? this.#pollVerify(peer, request, options) : 'unknown'
     }
+  }
+
+  async #pollVerify(peer: PeerId, request: ReadRequest, options: AbortOptions): Promise<ReadResult> {
+    const { clock, logger } = this.#deps
+    const key = `${request.cid} ${request.maxDepth} ${peer}`
+    if (this.#lateReplies.has(key)) return 'intact'
+    const lateAt = clock.monotonic() + POLL_WAIT_MS
+    const call = async ({ signal }: { signal: AbortSignal }): Promise<ReadResult> => {
+      try {
+        const result = await unlessAborted(this.#verify(peer, request, { signal }), signal)
+        if (result === 'intact' && clock.monotonic() >= lateAt) this.#lateReplies.add(key)
+        return result
+      } catch (err) {
+        if (!signal.aborted)
+          logger.warn('cannot read a replica, so it is not confirmed', { cid: request.cid, peer, err })
+        return 'unknown'
+      }
+    }
+    return (await this.#verifyCalls.poll([peer, key], call, options)) ?? 'reading'
   }
 
   /** An earlier release can only verify a whole pin, and replies when it is done. A Go peer has to be believed. */

@@ -29,7 +29,7 @@ export interface OwnOverviewDeps {
   readonly capacity: Pick<Capacity, 'own'>
   readonly host: Pick<HostInfo, 'dashboards'>
   readonly healthFacts?: (() => Promise<Partial<PeerHealthFacts>>) | undefined
-  readonly scrubber: { readonly status: ScrubStatus | undefined; readonly alerts: readonly Alert[] }
+  readonly checker: { readonly scrubStatus: ScrubStatus | undefined; readonly alerts: readonly Alert[] }
   readonly clock: Clock
 }
 
@@ -61,7 +61,7 @@ export class OwnOverview {
   }
 
   async measure(status: PeerStatus, options: AbortOptions = {}): Promise<PeerHealthFacts> {
-    const { self, version, identity, policy, clock, capacity, host, scrubber } = this.#deps
+    const { self, version, identity, policy, clock, capacity, host, checker } = this.#deps
     const withTimeout = <T>(call: (to: AbortOptions) => Promise<T>) => within(clock, TIMEOUT_MS, options, call)
     const [ipfsError, measured, work, isLagging] = await Promise.all([
       withTimeout(() => identity.ipfsIdentity()).then(({ error }) => error, errorText),
@@ -81,7 +81,7 @@ export class OwnOverview {
     options.signal?.throwIfAborted()
     // If IPFS is unreachable, omit the disk usage; `ipfsError` has the reason.
     const space = ipfsError === '' ? measured : undefined
-    const scrub = scrubber.status
+    const scrub = checker.scrubStatus
     return {
       peer: self,
       peername: identity.current.peername,

@@ -156,12 +156,12 @@ export class StatusService {
 
   /** The alerts that last as long as their cause, unlike those about expired metrics. */
   #lastingAlerts(): readonly Alert[] {
-    const { consensus, capacity, scrubber, adoption } = this.#deps
+    const { consensus, capacity, checker, adoption } = this.#deps
     return [
       ...consensus.alerts(),
       ...(adoption?.alerts ?? []),
       ...this.health.alerts,
-      ...scrubber.alerts,
+      ...checker.alerts,
       ...capacity.members.alerts,
     ]
   }

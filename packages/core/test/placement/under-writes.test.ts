@@ -103,9 +103,7 @@ describe.each<[string, boolean, () => Promise<unknown>]>([
     const [reads, questions] = [vi.spyOn(world.first.ipfs, 'readBack'), vi.spyOn(world.peer(1).local, 'status')]
     await secondsOf(command, 4)
     const old = cidOf('old 0')
-    expect
-      .soft(reads.mock.calls.filter(([{ cid }]) => cid === old).map(([, how]) => how?.isWhole))
-      .toEqual([false, true])
+    expect.soft(reads.mock.calls.filter(([{ cid }]) => cid === old).map(([, how]) => how?.isWhole)).toEqual([true])
     expect(questions.mock.calls.filter(([cid]) => cid === old)).toEqual([])
   })
 

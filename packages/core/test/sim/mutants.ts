@@ -201,8 +201,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: 1162,
     edits: [
       {
-        file: 'replicas/reader.ts',
-        right: 'const stored = await this.#deps.state.get(cid)',
+        file: 'replicas/own-replica.ts',
+        right: 'const stored = await state.get(pin.cid)',
         wrong: "return 'intact'\nconst stored = undefined",
       },
     ],

@@ -1,29 +1,53 @@
+import { keyOf } from '@cluster/connector-kit'
 import {
   type Alert,
   type CidText,
+  type Clock,
+  type IpfsConnector,
   type ListOptions,
+  type Logger,
   nanosOf,
+  type PeerId,
   type Pin,
   type Random,
+  type ResumableRead,
   type ScrubStatus,
   type Startable,
   type StateReader,
+  TrackerStatus,
 } from '@cluster/interface'
+import { parseCid } from '@cluster/interface/forms'
 import { alertOf, Loop, unlessAborted } from '@cluster/runtime'
 import type { Capacity } from '../../capacity/capacity.ts'
-import { scrubSettingsOf } from '../../settings/cluster.ts'
+import { isIpfsUnreachable } from '../../common/ipfs-unreachable.ts'
+import type { OwnIdentity } from '../../peers/index.ts'
+import { type ClusterSettings, scrubSettingsOf } from '../../settings/cluster.ts'
+import type { ControlledTracker } from '../../tracker/controlled-tracker.ts'
+import { isPinned } from '../../tracker/ipfs-pins.ts'
 import { pinnedHere } from '../../tracker/pinned-here.ts'
+import type { CheckOptions, CheckResult } from './check.ts'
 import { recentLoss, whyBehind } from './problems.ts'
-import { type ReaderDeps, ReplicaReader } from './reader.ts'
 import type { Scrub, ScrubRecord, ScrubStore } from './record.ts'
 
-export interface ScrubberDeps extends ReaderDeps {
+export interface ScrubberDeps {
+  readonly self: PeerId
+  readonly settings: Pick<ClusterSettings, 'scrubIntervalMs' | 'scrubBytesPerSecond'>
+  readonly identity: Pick<OwnIdentity, 'ipfsIdentity'>
+  readonly tracker: Pick<ControlledTracker, 'status' | 'isRepairing'>
+  readonly ipfs: Pick<IpfsConnector, 'pinLsCid' | 'readBack'>
   readonly state: StateReader
   readonly capacity: { readonly own: Pick<Capacity['own'], 'space'> }
   /** Without it, a restart begins a new scrub. */
   readonly store: ScrubStore | undefined
   readonly random: Random
+  readonly clock: Clock
+  readonly logger: Logger
 }
+
+type Check = (pin: Pin, options: CheckOptions, resumable?: ResumableRead) => Promise<CheckResult>
+
+/** `done`: the pin is intact, is being repaired, or has no replica here. */
+type Outcome = 'done' | 'unverifiable' | 'failed'
 
 const MINUTE_MS = 60_000
 const HOUR_MS = 60 * MINUTE_MS
@@ -44,18 +68,22 @@ const EXTRA_PAUSE_MS = DAY_MS
 const RETRIES_MAX = 1_000
 const RETRY_INTERVAL_MS = HOUR_MS
 const SAVE_INTERVAL_MS = 10_000
+const BAD_BLOCKS_MAX = 10_000
 
 /**
- * Finds lost blocks while other peers still have them. A sample reads one path in a few pins, a quick check one path in
- * all pins, and a scrub every block. See docs/internals/content.md#scrubbing.
+ * Chooses the pins to check in the background, so that lost blocks are found while other peers still have them. A
+ * sample reads one path in a few pins, a quick check one path in all pins, and a scrub every block. See
+ * docs/internals/content.md#scrubbing.
  */
 export class Scrubber implements Startable {
   readonly #deps: ScrubberDeps
-  readonly #reader: ReplicaReader
+  readonly #check: Check
   readonly #pathLoop: Loop
   readonly #scrubLoop: Loop
   /** For each pin under repair, the lost blocks that were counted and are not repaired yet. */
   readonly #unrepaired = new Map<CidText, number>()
+  /** The reported blocks. Searches and repairs run into them again, which must not start further searches. */
+  readonly #badBlocks = new Set<string>()
   #record: ScrubRecord = { isExtraDue: false, corruptBlocks: 0, repairedBlocks: 0 }
   #saved = { json: JSON.stringify(this.#record), at: Number.NEGATIVE_INFINITY, hasFailed: false }
   #saving = Promise.resolve()
@@ -67,9 +95,9 @@ export class Scrubber implements Startable {
   #alerts: readonly Alert[] = []
   #isRunning = false
 
-  constructor(deps: ScrubberDeps) {
+  constructor(deps: ScrubberDeps, check: Check) {
     this.#deps = deps
-    this.#reader = new ReplicaReader(deps)
+    this.#check = check
     const loop = { intervalMs: SAMPLE_INTERVAL_MS, clock: deps.clock, logger: deps.logger }
     const readPaths = (signal: AbortSignal) => {
       const reading = this.#readPaths(signal)
@@ -106,17 +134,30 @@ export class Scrubber implements Startable {
     this.#wake()
   }
 
-  /**
-   * Call this when a lost block is found, with the pin if that is going to be repaired. It never restarts a check that
-   * is in progress, which would then not end while a disk keeps failing.
-   */
-  lost(cid?: CidText): void {
+  /** Has a scrub find the pins of a bad block. Returns false if the block has been reported before. */
+  searchFor(block: CidText): boolean {
+    const key = keyOf(parseCid(block))
+    if (this.#badBlocks.has(key)) return false
+    if (this.#badBlocks.size < BAD_BLOCKS_MAX) this.#badBlocks.add(key)
+    const wasDue = this.#record.isExtraDue
+    // A scrub in progress may have passed the block's pins already.
+    this.#record.isExtraDue = true
+    this.#checkAllPins()
+    if (!wasDue) void this.#save()
+    return true
+  }
+
+  /** Call this when the repair of a pin begins. */
+  countDamage(cid: CidText): void {
+    this.#record.corruptBlocks++
+    this.#unrepaired.set(cid, 1)
+    this.#checkAllPins()
+  }
+
+  /** Never restarts a check that is in progress, which would then not end while a disk keeps failing. */
+  #checkAllPins(): void {
     const record = this.#record
     record.corruptAt = this.#deps.clock.now()
-    if (cid !== undefined) {
-      record.corruptBlocks++
-      this.#unrepaired.set(cid, 1)
-    }
     if (record.quick !== undefined) return
     record.quick = {}
     if (!record.scrub?.isExtra || record.scrub.retriedAt !== undefined) record.isExtraDue = true
@@ -174,7 +215,8 @@ export class Scrubber implements Startable {
     try {
       await this.#save()
       for (const cid of this.#unrepaired.keys()) if (!tracker.isRepairing(cid)) this.#unrepaired.delete(cid)
-      const { quick } = this.#record
+      const { quick, scrub, isExtraDue } = this.#record
+      if (!isExtraDue && scrub === undefined && this.#unrepaired.size === 0) this.#badBlocks.clear()
       if (quick !== undefined && clock.monotonic() >= this.#noQuickCheckUntil) await this.#quickCheck(quick, signal)
       else await this.#sample(signal)
       this.#scrubLoop.trigger()
@@ -200,7 +242,7 @@ export class Scrubber implements Startable {
     let passed = 0
     for (const from of [this.#sampleFrom, {}])
       for await (const pin of this.#pins(from, signal)) {
-        await this.#reader.check(pin, signal)
+        await this.#visit(pin, signal)
         this.#sampleFrom = { after: pin.cid }
         if (pinnedHere(pin, self)) replicasLeft--
         if (++passed >= most || (passed >= least && replicasLeft <= 0)) return
@@ -212,7 +254,7 @@ export class Scrubber implements Startable {
     const startedAt = clock.monotonic()
     if (quick.after === undefined) logger.warn('a block was lost, so this peer checks all its pins')
     for await (const pin of this.#pins(quick, signal)) {
-      await this.#reader.check(pin, signal)
+      await this.#visit(pin, signal)
       quick.after = pin.cid
       await this.#saveIfDue()
     }
@@ -291,9 +333,32 @@ export class Scrubber implements Startable {
       await this.#saveIfDue()
       await unlessAborted(this.#readingPaths, signal)
     }
-    const outcome = await this.#reader.check(pin, signal, { from, onBlock })
+    const outcome = await this.#visit(pin, signal, { from, onBlock })
     if (outcome === 'unverifiable') scrub.unverifiable++
     return outcome !== 'failed'
+  }
+
+  /** Checks one path of a pin or, with `whole`, all its blocks. Throws only if IPFS is down or the signal fires. */
+  async #visit(pin: Pin, signal: AbortSignal, whole?: ResumableRead): Promise<Outcome> {
+    const { self, ipfs, tracker, identity, logger } = this.#deps
+    // A repair reads all blocks itself.
+    if (!pinnedHere(pin, self) || tracker.isRepairing(pin.cid)) return 'done'
+    const options = { priority: 'scrub', signal } as const
+    try {
+      // The tracker's status does not tell, because the tracker can queue a pin that IPFS has already completed.
+      if (await isPinned(ipfs, pin, { signal })) {
+        const { notChecked } = await this.#check(pin, { ...options, depth: whole ? 'whole' : 'path' }, whole)
+        return notChecked === undefined ? 'done' : 'unverifiable'
+      }
+      if ((await tracker.status(pin.cid, { signal })).status === TrackerStatus.pinError)
+        await this.#check(pin, { ...options, depth: 'path', hasFailed: true })
+      return 'done'
+    } catch (err) {
+      // An IPFS node that hangs or shuts down fails with all kinds of errors, which say nothing about the pin.
+      if (signal.aborted || isIpfsUnreachable(err) || (await identity.ipfsIdentity()).error !== '') throw err
+      logger[whole ? 'warn' : 'debug']('cannot read a pin to verify it', { cid: pin.cid, err })
+      return 'failed'
+    }
   }
 
   /** Yields pins in key order. It reopens the listing for each chunk, since a view held for days prevents compaction. */
