@@ -3,13 +3,13 @@ import { join } from 'node:path'
 import { cidOfKey, keyOf } from '@cluster/connector-kit'
 import { IpfsPinStatus, pinOf } from '@cluster/interface'
 import { rawBlock, stream, tree } from '@cluster/ipfs-connector/testing'
-import { eventually, flips, SeededRandom, systemClock } from '@cluster/testkit'
+import { eventually, flips, MemoryLogger, SeededRandom, systemClock } from '@cluster/testkit'
 import { ClassicLevel } from 'classic-level'
 import { CID } from 'multiformats/cid'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { Repo } from '../src/embedded/repo.ts'
 import type { StoredBlock } from '../src/embedded/store/stored-block.ts'
-import { collect, startNode, tempFolder } from './nodes.ts'
+import { collect, spyOnFiles, startNode, tempFolder } from './nodes.ts'
 
 const blockOf = (text: string): StoredBlock => {
   const { cid, data } = rawBlock(text)
@@ -32,9 +32,10 @@ const closedRepo = async ({ inTables = false } = {}): Promise<string> => {
 
 const opened = async (folder: string) => {
   const damages: string[] = []
-  const repo = await Repo.open(folder, Number.MAX_SAFE_INTEGER, (why) => damages.push(why))
+  const log = new MemoryLogger()
+  const repo = await Repo.open(folder, Number.MAX_SAFE_INTEGER, (why) => damages.push(why), { log })
   onTestFinished(() => repo.close())
-  return { repo, damages }
+  return { repo, damages, log }
 }
 
 const fileOf = async (folder: string, kind: RegExp): Promise<string> =>
@@ -172,6 +173,44 @@ it.each<[string, (folder: string, key: string) => Promise<void>]>([
   expect(await collect(repo)).toBe(99)
   expect(await readdir(join(folder, 'packs'))).toEqual(['00000002.pack'])
   expect((await repo.get(key))?.length).toBe(repo.size)
+})
+
+it.each([false, true])('sets a pack without a valid record aside (index damaged: %s)', async (isDamaged) => {
+  const folder = await closedRepo()
+  const foreign = await readFile(join(folder, FIRST_PACK))
+  await writeFile(join(folder, 'packs/00000050.pack'), foreign)
+  if (isDamaged) await rm(join(folder, 'CURRENT'))
+  const { repo, log } = await opened(folder)
+  await repo.removePin('pinned')
+  await collect(repo)
+  await repo.close()
+  await Repo.downgrade(folder, () => {})
+  expect(foreign.equals(await readFile(join(folder, 'packs/00000050.pack.unreadable')))).toBe(true)
+  expect(log.lines.filter(({ text }) => text.startsWith('set aside'))).toHaveLength(1)
+})
+
+it('does not take a read error for the torn end of a pack', async () => {
+  const [folder, killed] = [await tempFolder(), await tempFolder()]
+  const { repo } = await opened(folder)
+  await repo.put(blocks.slice(0, 1))
+  await repo.putPin('pinned', -1)
+  await repo.put(blocks)
+  await repo.sync()
+  await cp(folder, killed, { recursive: true })
+  const read = await spyOnFiles('read')
+  read.mockRejectedValue(Object.assign(new Error('i/o error'), { code: 'EIO' }))
+  await (await opened(killed)).repo.close()
+  read.mockRestore()
+  expect((await opened(killed)).repo.size).toBe(TOTAL)
+})
+
+it('deletes a pack whose only record was torn by a crash', async () => {
+  const folder = await tempFolder()
+  await (await opened(folder)).repo.close()
+  await cp(join(await closedRepo(), FIRST_PACK), join(folder, FIRST_PACK))
+  await truncate(join(folder, FIRST_PACK), 1_000)
+  await opened(folder)
+  expect(await readdir(join(folder, 'packs'))).toEqual([])
 })
 
 it('repairs an unreadable table, so that its contents can be stored again', async () => {

@@ -56,10 +56,10 @@ export class Repo {
   #epoch = 0
   #closing: Promise<void> | undefined
 
-  private constructor(store: BlockStore, { log = silentLogger, onReindexed = () => {} }: RepoOptions) {
+  private constructor(store: BlockStore, { onReindexed = () => {} }: RepoOptions) {
     this.#store = store
     this.reportDamage = store.deps.onDamage
-    this.#maintenance = new Maintenance(store, { clock: store.deps.clock, log, onReindexed })
+    this.#maintenance = new Maintenance(store, { ...store.deps, onReindexed })
     this.#sweeper = new Sweeper(store, () => this.#maintenance.hasIntactIndex())
     this.#writePin = store.turns.batched((writes) => this.#writePins(writes))
     this.#sync = store.turns.batched(() => store.syncPack())
@@ -82,7 +82,7 @@ export class Repo {
     const repo = await Repo.#load(folder, 0, onDamage, options)
     const store = repo.#store
     const { signal } = new AbortController()
-    const progress = progressLog({ log: silentLogger, ...options, ...store.deps }, 'converting the IPFS repository')
+    const progress = progressLog(store.deps, 'converting the IPFS repository')
     try {
       await repo.#maintenance.stop()
       await reindex(store, signal, (pack) => progress({ pack }))
@@ -93,7 +93,7 @@ export class Repo {
   }
 
   static async #load(folder: string, maxSize: number, onDamage: OnDamage, options: RepoOptions): Promise<Repo> {
-    const { clock = systemClock, packBytes } = options
+    const { clock = systemClock, log = silentLogger, packBytes } = options
     let store: BlockStore | undefined
     let loaded: Repo | undefined
     let isIntact = true
@@ -106,7 +106,7 @@ export class Repo {
     }
     const ballast = await onDisk(folder, () => Ballast.open(folder))
     const db = await Database.open(folder, onIndexDamage)
-    store = new BlockStore({ folder, db, ballast, clock, maxSize, packBytes, onDamage, onIndexDamage })
+    store = new BlockStore({ folder, db, ballast, clock, log, maxSize, packBytes, onDamage, onIndexDamage })
     const repo = new Repo(store, options)
     try {
       if (!isIntact) store.index.distrust()

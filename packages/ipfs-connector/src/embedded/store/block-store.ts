@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { type BlockKey, cidOfKey, isDataOf } from '@cluster/connector-kit'
-import { type Clock, ClusterError } from '@cluster/interface'
+import { type Clock, ClusterError, type Logger } from '@cluster/interface'
 import type { CID } from 'multiformats/cid'
 import { BlockIndex, type Location } from './block-index.ts'
 import type { Change, Database } from './database.ts'
@@ -23,6 +23,7 @@ export interface BlockStoreDeps {
   readonly db: Database
   readonly ballast: Ballast
   readonly clock: Clock
+  readonly log: Logger
   readonly maxSize: number
   readonly packBytes?: number | undefined
   readonly onDamage: OnDamage
@@ -70,7 +71,7 @@ export class BlockStore {
   constructor(deps: BlockStoreDeps) {
     this.deps = deps
     this.index = new BlockIndex(deps.db, deps.onIndexDamage)
-    this.packs = new Packs(join(deps.folder, 'packs'), deps.packBytes)
+    this.packs = new Packs(join(deps.folder, 'packs'), deps.log, deps.packBytes)
   }
 
   get size(): number {

@@ -58,6 +58,10 @@ function recordAt(bytes: Buffer, pack: number, start: number): PackRecord | unde
   return checksumOf(record) === bytes.readUInt32LE(8) ? record : undefined
 }
 
+/** Whether a pack begins with a valid header. That record may be torn, but the file is what its name says. */
+export const hasFirstHeader = async (read: (extent: Extent) => Promise<Buffer>, pack: number): Promise<boolean> =>
+  recordAt(await read({ pack, offset: 0, length: MAX_HEADER_BYTES }), pack, 0) !== undefined
+
 /**
  * Lists the records in a part of a pack, without verifying their data. It skips what is torn or corrupt, and `isWhole`
  * is then false. `read` returns fewer bytes than asked for if it cannot read them.

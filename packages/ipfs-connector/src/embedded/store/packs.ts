@@ -1,9 +1,17 @@
-import { fstatSync, statSync } from 'node:fs'
-import { type FileHandle, open, readdir, rm, stat } from 'node:fs/promises'
+import { existsSync, fstatSync, statSync } from 'node:fs'
+import { type FileHandle, open, readdir, rename, rm, rmdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { ClusterError } from '@cluster/interface'
+import { ClusterError, type Logger } from '@cluster/interface'
 import { makeFolder, syncPath } from '@cluster/runtime/files'
-import { type Extent, endOf, headerBytesOf, headerOf, listRecords, type PackRecord } from './pack-format.ts'
+import {
+  type Extent,
+  endOf,
+  hasFirstHeader,
+  headerBytesOf,
+  headerOf,
+  listRecords,
+  type PackRecord,
+} from './pack-format.ts'
 import { MIB } from './space.ts'
 import type { StoredBlock } from './stored-block.ts'
 import { codeOf, writeFailureOf } from './write-failure.ts'
@@ -16,6 +24,8 @@ const MAX_READERS = 32
 const MAX_READS = 16
 /** After these errors, the bytes are lost. Others, such as EMFILE, say nothing about them. */
 const LOST: ReadonlySet<unknown> = new Set(['ENOENT', 'EIO', 'EBADMSG'])
+const PACK_NAME = /^\d{8,}\.pack$/
+const SET_ASIDE_NAME = /^\d{8,}\.pack\.unreadable/
 
 interface Active {
   readonly pack: number
@@ -32,7 +42,10 @@ interface Active {
  */
 export class Packs {
   readonly #folder: string
+  readonly #log: Logger
   readonly #packBytes: number
+  /** The packs that have had a read error, or have no valid record. They may hold blocks that the index lacks. */
+  readonly #unreadable = new Set<number>()
   /** The least recently used comes first. */
   readonly #readers = new Map<number, Promise<FileHandle>>()
   readonly #waitingReads: (() => void)[] = []
@@ -41,7 +54,8 @@ export class Packs {
   #active: Active | undefined
   #lastPack = 0
 
-  constructor(folder: string, packBytes = PACK_BYTES) {
+  constructor(folder: string, log: Logger, packBytes = PACK_BYTES) {
+    this.#log = log
     this.#folder = folder
     this.#packBytes = packBytes
   }
@@ -50,13 +64,16 @@ export class Packs {
   async load(known: Iterable<number>): Promise<Map<number, number>> {
     await this.#onDisk(() => makeFolder(this.#folder))
     const sizes = new Map<number, number>()
-    const names = (await readdir(this.#folder)).filter((name) => /^\d{8,}\.pack$/.test(name)).sort()
+    const all = await readdir(this.#folder)
+    const names = all.filter((name) => PACK_NAME.test(name)).sort()
     for (let i = 0; i < names.length; i += MAX_READERS) {
       const some = names.slice(i, i + MAX_READERS).map((name) => Number.parseInt(name, 10))
       const found = await Promise.all(some.map(async (pack) => [pack, (await stat(this.#pathOf(pack))).size] as const))
       for (const [pack, size] of found) sizes.set(pack, size)
     }
-    for (const pack of [...known, ...sizes.keys()]) this.#lastPack = Math.max(this.#lastPack, pack)
+    // A pack is only valid under its own number, which stays free so that the operator can put the pack back.
+    const setAside = all.filter((name) => SET_ASIDE_NAME.test(name)).map((name) => Number.parseInt(name, 10))
+    for (const pack of [...known, ...sizes.keys(), ...setAside]) this.#lastPack = Math.max(this.#lastPack, pack)
     return sizes
   }
 
@@ -133,23 +150,41 @@ export class Packs {
     await active?.file.close().catch(() => {})
   }
 
-  /** Shortens a sealed pack, or deletes it if `length` is 0. */
+  /**
+   * Shortens a sealed pack, or deletes it if `length` is 0. What could not be read is never destroyed: such a pack
+   * keeps its length, and is set aside instead of being deleted.
+   */
   shrink(pack: number, length: number): Promise<void> {
     return this.#onDisk(async () => {
       if (length === 0) {
         // An open file would keep its space.
         await this.#closeReader(pack)
-        return await rm(this.#pathOf(pack), { force: true })
+        return await (this.#unreadable.has(pack) ? this.#setAside(pack) : rm(this.#pathOf(pack), { force: true }))
       }
+      if (this.#unreadable.has(pack)) return
       await using file = await open(this.#pathOf(pack), 'r+')
       await file.truncate(length)
     })
   }
 
-  /** Call when the index refers to no pack. */
+  async #setAside(pack: number): Promise<void> {
+    const path = this.#pathOf(pack)
+    if (!existsSync(path)) return
+    let file = `${path}.unreadable`
+    for (let n = 1; existsSync(file); n++) file = `${path}.unreadable.${n}`
+    await rename(path, file)
+    this.#log.error(
+      'set aside a pack that cannot be read: it is damaged, or was written under another number. Check the disk, and delete the file if no content is missing',
+      { file },
+    )
+  }
+
+  /** Call when the index refers to no pack. The directory stays if it has other files, such as packs that were set aside. */
   removeFolder(): Promise<void> {
     return this.#onDisk(async () => {
-      await rm(this.#folder, { recursive: true, force: true })
+      for (const pack of (await this.load([])).keys()) await this.shrink(pack, 0)
+      await syncPath(this.#folder)
+      if ((await readdir(this.#folder)).length === 0) await rmdir(this.#folder)
       await syncPath(join(this.#folder, '..'))
     })
   }
@@ -169,8 +204,9 @@ export class Packs {
       return bytesRead === length ? buffer : buffer.subarray(0, bytesRead)
     } catch (err) {
       await this.#closeReader(pack)
-      if (LOST.has(codeOf(err))) return Buffer.alloc(0)
-      throw err
+      if (!LOST.has(codeOf(err))) throw err
+      if (codeOf(err) !== 'ENOENT') this.#unreadable.add(pack)
+      return Buffer.alloc(0)
     } finally {
       const next = this.#waitingReads.shift()
       if (next === undefined) this.#reads--
@@ -178,8 +214,11 @@ export class Packs {
     }
   }
 
-  records(pack: number, from: number, to: number): Promise<{ records: PackRecord[]; isWhole: boolean }> {
-    return listRecords(this.read, { pack, offset: from, length: to - from })
+  async records(pack: number, from: number, to: number): Promise<{ records: PackRecord[]; isWhole: boolean }> {
+    const listed = await listRecords(this.read, { pack, offset: from, length: to - from })
+    const hasNoRecord = from === 0 && to > 0 && listed.records.length === 0
+    if (hasNoRecord && !(await hasFirstHeader(this.read, pack))) this.#unreadable.add(pack)
+    return listed
   }
 
   async close(): Promise<void> {
