@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { cidOfKey, keyOf } from '@cluster/connector-kit'
 import { IpfsPinStatus, pinOf } from '@cluster/interface'
 import { rawBlock, stream, tree } from '@cluster/ipfs-connector/testing'
-import { eventually, flips, MemoryLogger, SeededRandom, systemClock } from '@cluster/testkit'
+import { flips, MemoryLogger, SeededRandom, systemClock } from '@cluster/testkit'
 import { ClassicLevel } from 'classic-level'
 import { CID } from 'multiformats/cid'
 import { describe, expect, it, onTestFinished } from 'vitest'
@@ -316,7 +316,7 @@ describe('a pin record corrupted', () => {
   })
 })
 
-it('refetches a corrupt block on read, and does not report unverified pins as pinned', async () => {
+it('refetches a corrupt block on read, reports it even to a later listener, and keeps trusting the pins', async () => {
   const folder = await tempFolder()
   const other = await startNode(await tempFolder())
   const { root, blocks: content } = tree('damaged', 20)
@@ -334,8 +334,9 @@ it('refetches a corrupt block on read, and does not report unverified pins as pi
   await node.connectSwarms((await other.id()).addresses)
   expect(await node.pinLsCid(pinOf(root))).toBe(IpfsPinStatus.recursive)
   expect(Uint8Array.from(await node.blockGet(leaf.cid))).toEqual(leaf.data)
-  await eventually(async () => expect(await node.pinLsCid(pinOf(root))).toBe(IpfsPinStatus.unpinned))
-  await node.pin(pinOf(root))
+  const reported: string[] = []
+  node.onBadBlock(({ cid }) => reported.push(cid))
+  expect(reported).toEqual([leaf.cid])
   expect(await node.pinLsCid(pinOf(root))).toBe(IpfsPinStatus.recursive)
 })
 
@@ -359,7 +360,7 @@ it('refetches a corrupt block that only another node has requested', async () =>
   const asking = await startNode(await tempFolder())
   await asking.connectSwarms((await node.id()).addresses)
   expect(Uint8Array.from(await asking.blockGet(leaf.cid))).toEqual(leaf.data)
-  await eventually(async () => expect(doubts).toEqual(['in doubt']))
+  expect(doubts).toEqual([])
   await other.stop()
   expect(Uint8Array.from(await node.blockGet(leaf.cid))).toEqual(leaf.data)
 })

@@ -293,7 +293,7 @@ describe('garbage collection', () => {
     expect(await gc(connector)).toEqual([])
   })
 
-  it('removes nothing if a pin is missing a block that may have links', async () => {
+  it('removes nothing if a pin is missing a block that may have links, unless it is forced', async () => {
     const folder = await tempFolder()
     const before = await startNode(folder)
     const leaf = rawBlock('below a lost block')
@@ -308,13 +308,9 @@ describe('garbage collection', () => {
 
     const after = await startNode(folder)
     await expect(gc(after)).rejects.toThrow(`the pin of ${root.cid} lacks block ${middle.cid}`)
-    // The node reports the CID as unpinned until it has all the blocks again.
-    await eventually(async () => expect(await after.pinLsCid(pinOf(root.cid))).toBe(IpfsPinStatus.unpinned))
-    await after.blockPut(stream([middle]))
-    await after.pin(pinOf(root.cid))
-    expect(await after.pinLsCid(pinOf(root.cid))).toBe(IpfsPinStatus.recursive)
-    expect(await gc(after)).toEqual([])
-    expect((await after.blockGet(leaf.cid)).length).toBe(leaf.data.length)
+    expect(await after.blockSizes([leaf.cid])).toEqual([leaf.data.length])
+    expect(await Array.fromAsync(after.repoGc({ isForced: true }))).toEqual([{ key: leaf.cid, error: '' }])
+    expect(await after.blockSizes([root.cid])).toEqual([root.data.length])
   })
 
   it('stops when the consumer stops reading', async () => {

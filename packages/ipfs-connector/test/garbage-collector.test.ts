@@ -1,6 +1,8 @@
 import { hash } from 'node:crypto'
+import { truncate } from 'node:fs/promises'
 import { join } from 'node:path'
-import { node, rawBlock } from '@cluster/ipfs-connector/testing'
+import { pinOf } from '@cluster/interface'
+import { node, rawBlock, stream } from '@cluster/ipfs-connector/testing'
 import { NEEDS_ROOT } from '@cluster/testkit'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { GarbageCollector } from '../src/embedded/garbage-collector.ts'
@@ -8,7 +10,7 @@ import { KeySet } from '../src/embedded/key-set.ts'
 import { Repo, type RepoOptions } from '../src/embedded/repo.ts'
 import { headerBytesOf } from '../src/embedded/store/pack-format.ts'
 import { freeBytesIn, MIB } from '../src/embedded/store/space.ts'
-import { collect, fillDisk, packBytes, smallDisk, spyOnFiles, stored, tempFolder } from './nodes.ts'
+import { collect, fillDisk, packBytes, smallDisk, spyOnFiles, startNode, stored, tempFolder } from './nodes.ts'
 
 const open = async (folder: string, options?: RepoOptions) => {
   const damages: string[] = []
@@ -46,6 +48,20 @@ it('does not rewrite a pack for a few bytes while there is space', async () => {
   const writev = await spyOnFiles('writev')
   expect(await collect(repo)).toBe(1)
   expect(writev).not.toHaveBeenCalled()
+})
+
+it.each([false, true])('a forced collection removes the bytes, or says why not (damaged: %s)', async (isDamaged) => {
+  const folder = await tempFolder()
+  const ipfs = await startNode(folder)
+  const large = rawBlock('x'.repeat(100_000))
+  await ipfs.blockPut(stream([rawBlock('small'), large]))
+  await ipfs.pin(pinOf(large.cid))
+  expect(await Array.fromAsync(ipfs.repoGc())).toHaveLength(1)
+  if (isDamaged) await truncate(join(folder, 'repo/packs/00000001.pack'), 50_000)
+  const forced = Array.fromAsync(ipfs.repoGc({ isForced: true }))
+  if (isDamaged) return await expect(forced).rejects.toThrow('removed blocks remain on the disk')
+  await forced
+  expect(await packBytes(join(folder, 'repo'))).toBe(headerBytesOf(stored(large).key) + large.data.length)
 })
 
 it.for([

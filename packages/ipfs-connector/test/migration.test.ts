@@ -80,7 +80,7 @@ it(
     expect(log.lines.at(-1)?.text).toMatch(/No block is lost.*Free 100 MB/)
     await expectContent(repo)
 
-    expect(await collect(repo)).toBe(UNPINNED.length)
+    await expect(collect(repo)).rejects.toThrow(/needs room first.*Free 100 MB/)
     await truncate(other, (await stat(other)).size - 16 * MIB)
     await clock.advance(60_000)
     await logged('migrated')

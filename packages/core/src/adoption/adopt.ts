@@ -10,6 +10,7 @@ import {
 import { CidSet } from '@cluster/pinset'
 import { yieldToEventLoop } from '@cluster/runtime'
 import { type GoConfig, isGoPin } from '../tracker/go-pins.ts'
+import { hasPinRecord } from '../tracker/ipfs-pins.ts'
 import { isPin, Ledger } from '../tracker/ledger.ts'
 import { pinnedHere } from '../tracker/pinned-here.ts'
 import type { FormerState } from './store.ts'
@@ -73,7 +74,7 @@ export async function* adopt(
     const isDirect = status === IpfsPinStatus.direct
     // An embedded node lists a snapshot, so the tracker may have removed both the pin and its entry meanwhile.
     const listed = { cid, maxDepth: isDirect ? 0 : 1 }
-    if (ipfs.isEmbedded && (await ipfs.pinLsCid(listed, { includesSuspect: true })) === IpfsPinStatus.unpinned) continue
+    if (ipfs.isEmbedded && !(await hasPinRecord(ipfs, listed))) continue
     if (disposition !== 'orphan') await ledger.set(cid, { state: 'pinned', isAdopted, isDirect })
     yield { cid, disposition }
   }

@@ -17,7 +17,7 @@ import { confirmedOf, mayHold, type ObservedPin } from '../replicas/observed.ts'
 import type { ReplicaObserver } from '../replicas/observer.ts'
 import type { Survey } from '../replicas/survey.ts'
 import type { PinNeeds } from '../tracker/deps.ts'
-import { hasAllBlocks } from '../tracker/ipfs-pins.ts'
+import { hasAllBlocks, hasPinRecord } from '../tracker/ipfs-pins.ts'
 import { hadReplica, type Ledger } from '../tracker/ledger.ts'
 
 const CONCURRENCY = 4
@@ -28,7 +28,7 @@ export interface UnconfirmedDeps {
   readonly replicas: Pick<ReplicaObserver, 'survey' | 'lastSeen'>
   readonly ledger: Pick<Ledger, 'get'>
   readonly needs: Pick<PinNeeds, 'needsRoot'>
-  readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'readBack'>
+  readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'readBack' | 'pinLsCid' | 'isEmbedded'>
 }
 
 export interface UnconfirmedOptions extends AbortOptions {
@@ -50,6 +50,8 @@ export async function unconfirmedBlocks(
   using survey = await replicas.survey(options)
   const keep = async (observed: ObservedPin) => {
     const { pin } = observed
+    // An embedded node keeps all that is left of its own pins, and knows whether a corrupt block has links.
+    if (ipfs.isEmbedded && (await hasPinRecord(ipfs, pin, options))) return onKept?.(pin.cid)
     const wasWhole = hadReplica(await ledger.get(pin.cid))
     const isNew = !wasWhole && wasNeverComplete(deps, survey, observed)
     const isGivenUp = isFull && isNew && !(await hasAllBlocks(ipfs, pin, options))
@@ -99,7 +101,7 @@ function wasNeverComplete({ self, replicas }: UnconfirmedDeps, { reports }: Surv
  * block, or below a missing block of a replica that `wasWhole`. A download has nothing below its missing blocks.
  */
 export async function storedBlocks(
-  ipfs: UnconfirmedDeps['ipfs'],
+  ipfs: Pick<IpfsConnector, 'blockGet' | 'readBack'>,
   { cid: root, maxDepth }: Pin,
   { signal = new AbortController().signal, wasWhole = false }: { readonly wasWhole?: boolean } & AbortOptions,
 ): Promise<readonly CidText[]> {

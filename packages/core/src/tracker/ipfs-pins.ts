@@ -43,6 +43,10 @@ export async function isPinned(ipfs: Pins, pin: Pick<Pin, 'cid' | 'maxDepth'>, o
   return status === IpfsPinStatus.recursive || status === IpfsPinStatus.direct
 }
 
+/** Like `isPinned`, but also true for a pin that may lack blocks. It still protects the others. */
+export const hasPinRecord = async (ipfs: Pins, pin: Pick<Pin, 'cid' | 'maxDepth'>, options?: AbortOptions) =>
+  (await ipfs.pinLsCid(pin, { ...options, includesSuspect: true })) !== IpfsPinStatus.unpinned
+
 export const isPinnedDirectly = async (ipfs: Pins, cid: CidText, options: AbortOptions): Promise<boolean> =>
   (await ipfs.pinLsCid({ cid, maxDepth: 0 }, options)) === IpfsPinStatus.direct
 

@@ -45,11 +45,11 @@ const DIAL_TIMEOUT_MS = 10_000
 const PEERING_INTERVAL_MS = 15_000
 /** After this long without serving a block, assume that no other node needs blocks from this one. */
 const QUIET_MS = 5_000
-/** Maximum corrupt blocks refetched concurrently. Any others are refetched when their pins are verified. */
+/** Maximum corrupt blocks refetched concurrently. Any others are refetched when their pins are repaired. */
 const MAX_CONCURRENT_REFETCHES = 32
-/** A collection, which holds up pins and adds, waits this long for its space. The rest is freed in the background. */
+/** A collection that is not forced waits this long for its space. The rest is freed in the background. */
 const COMPACTION_WAIT_MS = 10_000
-/** Minimum interval between verifications of all pins, even if more corruption is found. */
+/** Minimum interval between verifications of all pins, even if the database keeps failing. */
 const VERIFY_INTERVAL_MS = 24 * 60 * 60 * 1_000
 
 export interface EmbeddedConnectorOptions {
@@ -59,11 +59,13 @@ export interface EmbeddedConnectorOptions {
   log?: Logger
   /** Signals that the metrics have changed. Called once per `informer_trigger_interval` pin or add operations. */
   onManyChanges?: () => void
-  /** Called when corruption is found at run time. After that, `pinLs` omits each CID until that CID is pinned again. */
+  /** Called when the database is found damaged at run time. Then `pinLs` omits each CID until that CID is pinned again. */
   onDoubt?: () => void
   /** Which IPFS nodes belong to members, and may use relays. Default: the node neither relays nor uses relays. */
   relay?: RelayOptions
 }
+
+type BadBlock = { readonly cid: CidText; readonly why: string }
 
 interface Running {
   repo: Repo
@@ -87,7 +89,11 @@ export class EmbeddedConnector implements IpfsConnector {
   readonly #relay: RelayOptions | undefined
   readonly #refetching = new Set<CidText>()
   readonly #stopping = new AbortController()
+  readonly #badBlockListeners = new Set<(block: BadBlock) => void>()
+  /** The last bad block that was found while nobody listened. */
+  #unheard: BadBlock | undefined
   #node: Running | undefined
+  #isCollecting = false
   #peeringTimer: Timer | undefined
   #changes = 0
   /** When a block was last served to another node. */
@@ -110,7 +116,7 @@ export class EmbeddedConnector implements IpfsConnector {
   async start(): Promise<void> {
     const { folder, listen_multiaddresses: listen, announce_multiaddresses: announce, storage_max } = this.#config
     const privateKey = await loadKey(folder)
-    const onDamage = (why: string, cid?: CID) => this.#onCorruption(why, cid)
+    const onDamage = (why: string, cid?: CID) => (cid ? this.#reportBadBlock(cid, why) : this.#onDatabaseDamage(why))
     const onReindexed = () => this.#node && this.#onDoubt()
     const repoOptions = { clock: this.#clock, log: this.#logger, onReindexed }
     const repo = await Repo.open(`${folder}/repo`, bytesOf(storage_max) ?? 0, onDamage, repoOptions)
@@ -279,17 +285,22 @@ export class EmbeddedConnector implements IpfsConnector {
 
   async *repoGc(options: GcOptions = {}): AsyncGenerator<GcKey> {
     const { gc, repo } = this.#running
-    if (gc.collecting) throw new ClusterError('IPFS_FAILED', { why: 'garbage collection is already running' })
+    if (this.#isCollecting) throw new ClusterError('IPFS_FAILED', { why: 'garbage collection is already running' })
+    this.#isCollecting = true
+    using running = new DisposableStack()
+    running.defer(() => {
+      this.#isCollecting = false
+    })
     this.#changed()
     using deadline = this.#deadline(0, () => new Error('no limit'), options)
     using kept = gc.begin()
-    // No collection is running, so there is nothing to wait for, and waiting would let a second one start.
+    // No collection is running, so there is nothing to wait for.
     for (const cid of options.keep ?? []) void kept.hold(keyOf(parseCid(cid)))
-    for await (const key of gc.collect(deadline.signal, options.indexVersion))
-      yield { key: cidOfKey(key).toString(), error: '' }
-    const compacted = repo.sweeper.compact()
+    for await (const key of gc.collect(deadline.signal, options)) yield { key: cidOfKey(key).toString(), error: '' }
+    options.onSwept?.()
+    const compacted = repo.sweeper.compact(options.isForced)
     compacted.catch((err: unknown) => this.#logger.warn('cannot free the disk space of removed blocks', { err }))
-    using wait = new Deadline(this.#clock, COMPACTION_WAIT_MS, deadline)
+    using wait = new Deadline(this.#clock, options.isForced ? 0 : COMPACTION_WAIT_MS, deadline)
     await unlessAborted(compacted, wait.signal).catch((err: unknown) => {
       if (!wait.hasPassed) throw err
     })
@@ -357,6 +368,13 @@ export class EmbeddedConnector implements IpfsConnector {
     return await readBack(diskOf(repo, exchange, this.#clock), pin, { ...options, signal: deadline.signal })
   }
 
+  onBadBlock(listener: (block: BadBlock) => void): () => void {
+    this.#badBlockListeners.add(listener)
+    if (this.#unheard !== undefined) listener(this.#unheard)
+    this.#unheard = undefined
+    return () => void this.#badBlockListeners.delete(listener)
+  }
+
   #keepPeering(): void {
     const { peering = [] } = this.#config
     if (peering.length === 0 || this.#node === undefined) return
@@ -364,12 +382,19 @@ export class EmbeddedConnector implements IpfsConnector {
     this.#peeringTimer = this.#clock.schedule(PEERING_INTERVAL_MS, () => this.#keepPeering())
   }
 
-  /** Refetches a corrupt block. More data may be corrupt, so all pins are marked as suspect until they are verified. */
-  #onCorruption(why: string, cid: CID | undefined): void {
+  /** What a bad block means for the pins is left to the listeners. */
+  #reportBadBlock(cid: CID, why: string): void {
+    const block = { cid: cid.toString(), why }
+    if (this.#badBlockListeners.size === 0) this.#unheard = block
+    for (const listener of this.#badBlockListeners) listener(block)
+    if (this.#node !== undefined) void this.#refetch(cid, this.#node)
+  }
+
+  /** Any record may be lost, so all pins are marked as suspect until they are verified. */
+  #onDatabaseDamage(why: string): void {
     // `#node` is undefined while the repository opens. In that case the repository marks the pins as suspect itself,
     // and they are verified after startup.
     const node = this.#node
-    if (node !== undefined && cid !== undefined) void this.#refetch(cid, node)
     const now = this.#clock.monotonic()
     if (now < this.#nextVerifyAt) return
     this.#nextVerifyAt = now + VERIFY_INTERVAL_MS

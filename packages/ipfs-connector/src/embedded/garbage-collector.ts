@@ -1,5 +1,5 @@
 import { type BlockKey, keyOf, linksOf, type Walk, walkDag } from '@cluster/connector-kit'
-import { ClusterError } from '@cluster/interface'
+import { ClusterError, type GcOptions } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import type { CID } from 'multiformats/cid'
 import { KeySet } from './key-set.ts'
@@ -24,10 +24,6 @@ export class GarbageCollector {
     this.#repo = repo
   }
 
-  get collecting(): boolean {
-    return this.#collecting
-  }
-
   begin(): Work {
     const keys = new Set<BlockKey>()
     this.#work.add(keys)
@@ -49,11 +45,11 @@ export class GarbageCollector {
    * Removes the blocks that are neither pinned nor in use by a running operation, and yields their keys. Only one
    * collection may run at a time.
    */
-  async *collect(signal: AbortSignal, indexVersion?: number): AsyncGenerator<BlockKey> {
+  async *collect(signal: AbortSignal, { indexVersion, isForced = false }: GcOptions = {}): AsyncGenerator<BlockKey> {
     this.#collecting = true
     try {
       using sweep = await this.#repo.sweeper.begin(signal)
-      const pinned = await this.#pinned(signal)
+      const pinned = await this.#pinned(signal, isForced)
       // Rebuilding the index brings back the blocks, but not their pins.
       if (indexVersion !== undefined && indexVersion !== (await this.#repo.sweeper.indexVersion())) {
         const why = 'garbage collection aborted: the index of the repository was damaged, and may lack pins. Try again'
@@ -83,13 +79,21 @@ export class GarbageCollector {
    * Finds all pinned blocks by walking the DAG of every pin. Keeping a reference count per block would avoid the walk,
    * but would make pinning slower.
    */
-  async #pinned(signal: AbortSignal): Promise<KeySet> {
+  async #pinned(signal: AbortSignal, isForced: boolean): Promise<KeySet> {
     const marked = new KeySet()
     const walked = new Set<string>()
     for await (const pins of this.#repo.pins()) {
       for (const { cid, depth } of pins) {
         // The descendants of a block that a depth-limited pin has visited are not necessarily marked.
-        await this.#mark({ root: parseCid(cid), depth, signal }, marked, depth < 0 ? walked : new Set())
+        const unreadable = await this.#mark(
+          { root: parseCid(cid), depth, signal },
+          marked,
+          depth < 0 ? walked : new Set(),
+        )
+        // Only a forced collection may delete the blocks below an unreadable one, and any unmarked block may be one.
+        if (unreadable === undefined || isForced) continue
+        const why = `the pin of ${cid} lacks block ${unreadable}, so the blocks below it would be deleted. Wait for the repair, add the content again, or unpin it (if it is in orphans.txt: \`pin add\`, then \`pin rm\`); \`ipfs gc --force\` deletes them`
+        throw new ClusterError('GC_MUST_WAIT', { why })
       }
     }
     return marked
@@ -97,18 +101,26 @@ export class GarbageCollector {
 
   /**
    * Marks the blocks of a pin as reachable. `walked` has the blocks whose descendants are marked, with their codec,
-   * because the same bytes have different links under different codecs.
+   * because the same bytes have different links under different codecs. Returns a block whose links cannot be read, if
+   * there is one.
    */
-  async #mark(pin: Pick<Walk, 'root' | 'depth' | 'signal'>, marked: KeySet, walked: Set<string>): Promise<void> {
+  async #mark(
+    pin: Pick<Walk, 'root' | 'depth' | 'signal'>,
+    marked: KeySet,
+    walked: Set<string>,
+  ): Promise<CID | undefined> {
+    let unreadable: CID | undefined
     const remember = (cid: CID, key: BlockKey, hasLinks: boolean): void => {
       if (pin.depth < 0 && (hasLinks || walked.size < REMEMBERED_LEAVES)) walked.add(`${cid.code} ${key}`)
     }
     const visit: Walk['visit'] = async (cid, key, isLeaf) => {
       marked.add(key)
       if (isLeaf || walked.has(`${cid.code} ${key}`)) return undefined
-      if (cid.code !== DAG_PB || (await this.#repo.leafSize(key)) === undefined)
-        return await this.#read(cid, key, pin.root)
-      remember(cid, key, false)
+      if (cid.code === DAG_PB && (await this.#repo.isLeaf(key))) return void remember(cid, key, false)
+      const data = isIdentity(cid) ? cid.multihash.digest : await this.#repo.get(key)
+      if (data !== undefined) return data
+      this.#repo.reportDamage(`the pin of ${pin.root} lacks block ${cid}`, cid)
+      unreadable ??= cid
       return undefined
     }
     const links: Walk['links'] = (cid, data) => {
@@ -117,18 +129,7 @@ export class GarbageCollector {
       return found
     }
     await walkDag({ ...pin, visit, links })
-  }
-
-  /**
-   * Reads a pinned block. Throws if it is missing: its descendants are then unknown, so nothing can safely be removed.
-   */
-  async #read(cid: CID, key: BlockKey, root: CID): Promise<Uint8Array> {
-    const data = isIdentity(cid) ? cid.multihash.digest : await this.#repo.get(key)
-    if (data !== undefined) return data
-    const problem = `the pin of ${root} lacks block ${cid}`
-    this.#repo.reportDamage(problem, cid)
-    const why = `garbage collection aborted: ${problem}. The block is being refetched; if no peer has it, remove the pin`
-    throw new ClusterError('IPFS_FAILED', { why })
+    return unreadable
   }
 }
 

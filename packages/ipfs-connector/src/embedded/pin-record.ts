@@ -6,7 +6,7 @@ import { parseCid } from '@cluster/interface/forms'
 export interface StoredPin {
   cid: string
   depth: number
-  /** Corruption was found after the pin was created, so blocks may be missing. */
+  /** The database was damaged after the pin was created, so blocks may be missing. */
   isSuspect: boolean
   /** The pin record itself is corrupt. Even its CID may be wrong. */
   isCorrupt: boolean
@@ -15,14 +15,14 @@ export interface StoredPin {
 const checksumOf = (cid: string, depth: number, epoch: number): number => crc32(`${cid} ${depth} ${epoch}`)
 
 /**
- * Encodes a pin record. `epoch` is the repository's corruption epoch, which changes whenever corruption is found. Pass
+ * Encodes a pin record. `epoch` is the repository's corruption epoch, which changes whenever its database is damaged. Pass
  * the epoch that was current before the first block of the pin was read.
  */
 export const encodePin = (cid: string, depth: number, epoch: number): string =>
   JSON.stringify([depth, epoch, checksumOf(cid, depth, epoch)])
 
 /**
- * Decodes a pin record. `current` is the repository's corruption epoch, which changes whenever corruption is found. A
+ * Decodes a pin record. `current` is the repository's corruption epoch, which changes whenever its database is damaged. A
  * pin written in another epoch may lack blocks, and is returned with `isSuspect` set.
  */
 export const decodePin = (cid: string, record: string, current: number): StoredPin => {

@@ -13,7 +13,7 @@ import { Ballast } from './store/space.ts'
 import type { StoredBlock } from './store/stored-block.ts'
 import { Sweeper } from './store/sweeper.ts'
 
-/** The codec that `leafSize` is about. */
+/** The codec that `leafSize` and `isLeaf` are about. */
 export const DAG_PB = 0x70
 const EPOCH = `${TABLE.meta}epoch`
 const EPOCHS = 2 ** 32
@@ -29,7 +29,7 @@ export interface RepoOptions {
 
 /** What had gone wrong with the repository when an operation began. */
 export interface Outset {
-  /** Changes whenever corruption is found. */
+  /** Changes whenever the database is found damaged. */
   readonly epoch: number
   readonly lastLoss?: unknown
 }
@@ -52,7 +52,7 @@ export class Repo {
   readonly #sweeper: Sweeper
   readonly #writePin: (write: PinWrite) => Promise<void>
   readonly #sync: (item: undefined) => Promise<void>
-  /** A new epoch starts when corruption is found. Pins from earlier epochs are suspect: they may lack blocks. */
+  /** A new epoch starts when the database is damaged. Pins from earlier epochs are suspect: they may lack blocks. */
   #epoch = 0
   #closing: Promise<void> | undefined
 
@@ -174,10 +174,16 @@ export class Repo {
   }
 
   /** The size of a block that has no links as dag-pb, and was stored at most `maxAgeMs` ago. It is not read. */
-  async leafSize(key: BlockKey, maxAgeMs = Number.POSITIVE_INFINITY): Promise<number | undefined> {
+  async leafSize(key: BlockKey, maxAgeMs: number): Promise<number | undefined> {
     this.#assertOpen()
     const leaf = await this.#store.leaf(key)
     return leaf && this.#store.deps.clock.now() - leaf.leafSince * 1_000 <= maxAgeMs ? leaf.length : undefined
+  }
+
+  /** Whether a block had no links as dag-pb when it was stored. The index knows that even if the block is corrupt now. */
+  async isLeaf(key: BlockKey): Promise<boolean> {
+    this.#assertOpen()
+    return Boolean((await this.#store.locate([key]))[0]?.leafSince)
   }
 
   /** Returns undefined for a missing block, and also for a corrupt one so that it gets stored again. */

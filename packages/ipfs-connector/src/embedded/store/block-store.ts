@@ -15,7 +15,7 @@ const MAX_BACKLOG = 8_192
 /** How many blocks of an earlier release are read at a time for their sizes. Each can have several megabytes. */
 const LEGACY_READS = 8
 
-/** `cid` identifies the corrupt or missing block, if known. */
+/** `cid` identifies a corrupt or missing block. Without it, the database is damaged, which may affect any pin. */
 export type OnDamage = (why: string, cid?: CID) => void
 
 export interface BlockStoreDeps {
@@ -224,7 +224,7 @@ export class BlockStore {
       // Comparing is much cheaper than hashing.
       if (Buffer.compare(await this.#read(stored), data) === 0) return this.trust(key)
       needed.set(key, 0)
-      if (!this.#corrupt.has(key)) this.deps.onDamage(`block ${cidOfKey(key)} does not match its hash`)
+      if (!this.#corrupt.has(key)) this.deps.onDamage(`block ${cidOfKey(key)} does not match its hash`, cidOfKey(key))
       this.#corrupt.add(key)
     }
     const comparisons: Promise<void>[] = []

@@ -76,8 +76,12 @@ export async function compact(store: BlockStore, { pack, length, used }: PackUsa
   if (used >= length) return
   const limit = Math.min(MAX_WASTE, (WASTE_PER_FREE * (await freeBytesIn(store.deps.folder))) / Math.max(store.size, 1))
   if (1 - used / length < limit && !(await isShortOfSpace(store))) return
-  await evacuate(store, pack, (records) => store.append(records).then(() => []), signal)
+  await rewrite(store, pack, signal)
 }
+
+/** Moves the blocks of a pack to the active one. */
+export const rewrite = (store: BlockStore, pack: number, signal: AbortSignal): Promise<void> =>
+  evacuate(store, pack, (records) => store.append(records).then(() => []), signal)
 
 /**
  * Moves the blocks out of a pack, and deletes it. It works from the end, and cuts the pack off after each step, so it

@@ -2,7 +2,7 @@ import { type Clock, ClusterError, isClusterError, type Logger } from '@cluster/
 import { Deadline, pause, unlessAborted } from '@cluster/runtime'
 import type { BlockStore } from './block-store.ts'
 import { isCorruption } from './damage.ts'
-import { migrate } from './migration.ts'
+import { migrate, ROOM_FIX } from './migration.ts'
 import { reindex } from './recovery.ts'
 
 const RETRY_MS = 60_000
@@ -94,9 +94,7 @@ export class Maintenance {
       } catch (err) {
         // The next write repairs a corrupt database, so one more attempt need not wait.
         if (signal.aborted || (attempt === 0 && isCorruption(err))) continue
-        const fix = isClusterError(err, 'IPFS_NO_SPACE')
-          ? 'Free 100 MB on its disk, or enlarge the disk'
-          : 'Check its disk'
+        const fix = isClusterError(err, 'IPFS_NO_SPACE') ? ROOM_FIX : 'Check its disk'
         log.error(`cannot ${what}. No block is lost, and the peer tries again every minute. ${fix}`, { err })
         await pause(clock, RETRY_MS, signal).catch(() => {})
       }

@@ -24,7 +24,7 @@ export async function migrate(store: BlockStore, signal: AbortSignal, onProgress
   for (;;) {
     const [first] = (await Array.fromAsync(db.keys(TABLE.blocks, last, 1))).flat()
     // A compaction that runs out of space leaves the disk full, and the database unwritable.
-    await turns.run(async () => assertRoom(store, await db.bytesOf(TABLE.blocks)))
+    await assertRoomToMigrate(store)
     await db.compact(TABLE.blocks, first, signal)
     await turns.run(() => db.probe())
     if (first === undefined) break
@@ -45,6 +45,12 @@ export async function migrate(store: BlockStore, signal: AbortSignal, onProgress
   await recount(store, signal)
   await turns.run(() => store.flush())
 }
+
+export const ROOM_FIX = 'Free 100 MB on its disk, or enlarge the disk'
+
+/** Throws IPFS_NO_SPACE if the migration cannot go on. */
+export const assertRoomToMigrate = (store: BlockStore): Promise<void> =>
+  store.turns.run(async () => assertRoom(store, await store.deps.db.bytesOf(TABLE.blocks)))
 
 /** Throws IPFS_NO_SPACE unless there is space for one step, and to compact a database with this many bytes. */
 async function assertRoom({ deps: { folder, ballast } }: BlockStore, bytes: number): Promise<void> {

@@ -1,8 +1,9 @@
 import type { BlockKey } from '@cluster/connector-kit'
-import { ClusterError } from '@cluster/interface'
+import { ClusterError, isClusterError } from '@cluster/interface'
 import { type BlockStore, isSamePlace } from './block-store.ts'
-import { compact, isShortOfSpace, type PackUsage, recordsOf, survey } from './compaction.ts'
+import { compact, isShortOfSpace, type PackUsage, recordsOf, rewrite, survey } from './compaction.ts'
 import { TABLE } from './database.ts'
+import { assertRoomToMigrate, ROOM_FIX } from './migration.ts'
 import { headerBytesOf } from './pack-format.ts'
 
 /** Number of blocks that are offered for removal at a time. */
@@ -20,7 +21,7 @@ export interface Sweep extends Disposable {
 export class Sweeper {
   readonly #store: BlockStore
   readonly #hasIntactIndex: () => Promise<boolean>
-  /** The packs that the last sweep has left for `compact`. */
+  /** The packs in which the last sweep has found unused space. */
   #left: PackUsage[] = []
   #compaction: { readonly control: AbortController; readonly done: Promise<void> } | undefined
 
@@ -53,10 +54,13 @@ export class Sweeper {
     }
   }
 
-  /** Frees the space that the last sweep has not freed itself. Resolves early at the next sweep, or at `stop`. */
-  compact(): Promise<void> {
+  /**
+   * Frees the space that the last sweep has not freed itself: where that is worthwhile, or with `isForced` in every pack.
+   * Resolves early at the next sweep, or at `stop`. Throws IPFS_FAILED if the space cannot be freed.
+   */
+  compact(isForced = false): Promise<void> {
     const control = new AbortController()
-    const done = this.#compactAll(this.#left.splice(0), control.signal).catch((err: unknown) => {
+    const done = this.#compactAll(this.#left.splice(0), isForced, control.signal).catch((err: unknown) => {
       if (!control.signal.aborted) throw err
     })
     this.#compaction = { control, done }
@@ -70,13 +74,27 @@ export class Sweeper {
     await this.#compaction?.done.catch(() => {})
   }
 
-  async #compactAll(usages: readonly PackUsage[], signal: AbortSignal): Promise<void> {
+  async #compactAll(usages: readonly PackUsage[], isForced: boolean, signal: AbortSignal): Promise<void> {
     const store = this.#store
-    for (const usage of usages) await compact(store, usage, signal)
-    // A migration needs the space itself.
-    if (store.size === 0 || store.index.hasLegacy) return
-    // If the space is still short, the next put reports that.
-    await store.turns.run(() => store.deps.ballast.restore(store.size)).catch(() => {})
+    const remains = ({ pack }: PackUsage) => store.index.lengths.has(pack)
+    for (const usage of usages.filter(remains))
+      await (isForced ? rewrite(store, usage.pack, signal) : compact(store, usage, signal))
+    // A migration needs the ballast's space itself. If that space is still short otherwise, the next put reports it.
+    if (store.index.hasLegacy) await this.#assertMigrating()
+    else if (store.size > 0) await store.turns.run(() => store.deps.ballast.restore(store.size)).catch(() => {})
+    const stuck = isForced ? usages.find(remains) : undefined
+    if (stuck === undefined) return
+    const why = `garbage was collected, but removed blocks remain on the disk, because pack ${stuck.pack} or its index is damaged. Run \`ipfs-cluster-ctl verify\`, unpin what cannot be repaired, and try again`
+    throw new ClusterError('IPFS_FAILED', { why })
+  }
+
+  /** Only the migration frees the space of the blocks that an earlier release has stored. */
+  async #assertMigrating(): Promise<void> {
+    await assertRoomToMigrate(this.#store).catch((cause: unknown) => {
+      if (!isClusterError(cause, 'IPFS_NO_SPACE')) throw cause
+      const why = `removed blocks keep their space until the IPFS repository is migrated to pack files, and that needs room first: ${cause.data.why}. ${ROOM_FIX}`
+      throw new ClusterError('IPFS_FAILED', { why }, { cause })
+    })
   }
 
   async *#candidates(isGarbage: (key: BlockKey) => boolean, signal: AbortSignal): AsyncGenerator<BlockKey[]> {
@@ -91,7 +109,7 @@ export class Sweeper {
       if (usage.used === usage.length) continue
       // Deleting a whole pack is quick. Moving blocks is not, and a collection holds up pins and adds.
       if (usage.used === 0 || (await isShortOfSpace(store))) await compact(store, usage, signal)
-      else this.#left.push(usage)
+      this.#left.push(usage)
     }
     await store.turns.run(() => store.flushToFree())
   }
