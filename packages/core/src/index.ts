@@ -69,6 +69,7 @@ export {
 } from '@cluster/pinset'
 export { withMethods } from '@cluster/runtime'
 export { adoptionStore } from './adoption/folder-store.ts'
+export { checkRepository, type LastRepository } from './adoption/repository.ts'
 export { Ballast, type DiskSpace, diskSpaceOf, releaseBallastToOpen } from './capacity/ballast.ts'
 export { LevelSizeStore } from './capacity/level-size-store.ts'
 export type { SizeStore, StoredSize } from './capacity/size-store.ts'

@@ -5,6 +5,7 @@ import { KuboConnector } from '@cluster/ipfs-connector'
 import { systemClock } from '@cluster/runtime'
 import type { ServiceConfig } from '../config/schema.ts'
 import { WHOLE_DISK } from '../config/sections/ipfs.ts'
+import { assertOwnRepository } from '../peer/ipfs.ts'
 import { type Finding, fail, failed, pass, warn } from './finding.ts'
 
 /** Tolerance for file timestamps, which are coarser than the clock and may come from another machine. */
@@ -43,11 +44,16 @@ const UNFLUSHED = warn(
 
 export async function checkIpfs(
   config: ServiceConfig,
+  configFolder: string,
   logger: Logger,
   unreachableFix: string,
 ): Promise<readonly Finding[]> {
   const { ipfshttp, embedded } = config.ipfs_connector
-  if (embedded !== undefined) return checkEmbedded(embedded)
+  if (embedded !== undefined)
+    return assertOwnRepository(config, configFolder).then(
+      () => checkEmbedded(embedded),
+      (err: unknown) => [failed('IPFS', err)],
+    )
   if (ipfshttp === undefined) return []
   const connector = new KuboConnector({ config: ipfshttp, clock: systemClock, log: logger })
   try {

@@ -98,7 +98,7 @@ async function* checklist(session: Session): AsyncGenerator<Finding> {
     const cluster = state.value ? await mode.folder.clusterId().catch(() => undefined) : undefined
     yield* checkQuorum(config, { id: identity.value.id, isMember: state.value, cluster, status }, dials)
   }
-  yield* await checkIpfs(config, silent, isFollower ? FOLLOWER_IPFS_FIX : IPFS_UNREACHABLE_FIX)
+  yield* await checkIpfs(config, folder, silent, isFollower ? FOLLOWER_IPFS_FIX : IPFS_UNREACHABLE_FIX)
   for (const { text, fix } of containerWarnings(config, environment)) yield warn('container', text, fix)
 }
 

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path'
-import { Ballast, diskSpaceOf, releaseBallastToOpen } from '@cluster/core'
+import { Ballast, checkRepository, diskSpaceOf, releaseBallastToOpen } from '@cluster/core'
 import type { RelayOptions } from '@cluster/host'
 import {
   type AbortOptions,
@@ -10,7 +10,7 @@ import {
   type Logger,
 } from '@cluster/interface'
 import { KuboConnector } from '@cluster/ipfs-connector'
-import { withMethods } from '@cluster/runtime'
+import { silentLogger, systemClock, withMethods } from '@cluster/runtime'
 import { modeOf } from '../config/consensus.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import { IPFS_UNREACHABLE_FIX } from '../ipfs-fix.ts'
@@ -82,6 +82,12 @@ export async function createIpfs(
     whenUnneeded: (options) => connector.whenUnneeded(options),
     ...events,
   }
+}
+
+/** Throws WRONG_REPOSITORY if the daemon would. Writes nothing, and is safe while the peer runs. */
+export async function assertOwnRepository(config: ServiceConfig, configFolder: string): Promise<void> {
+  const { connector } = await createIpfs(config, configFolder, { clock: systemClock, logger: silentLogger })
+  await checkRepository(connector, modeOf(config).folder)
 }
 
 class Listeners {

@@ -1,16 +1,19 @@
+import { checkRepository } from '@cluster/core'
 import {
   type CidText,
   errorText,
   IpfsPinStatus,
   isAllocatedTo,
+  isClusterError,
   type Logger,
   type Pin,
   PinType,
   type StateReader,
 } from '@cluster/interface'
 import { systemClock } from '@cluster/runtime'
+import { modeOf } from '../config/consensus.ts'
 import type { LoadedPeer } from '../daemon/load-peer.ts'
-import { type Finding, pass, warn } from '../doctor/finding.ts'
+import { type Finding, failed, pass, warn } from '../doctor/finding.ts'
 import { createIpfs } from '../peer/ipfs.ts'
 
 /** Maximum number of CIDs listed in one line of the output. */
@@ -26,6 +29,7 @@ export async function ipfsFinding(
   const { connector } = await createIpfs(config, configFolder, { clock: systemClock, logger: logger.child('ipfshttp') })
   const isAllocatedHere = (pin: Pin) => pin.type !== PinType.meta && isAllocatedTo(pin, identity.id)
   try {
+    await checkRepository(connector, modeOf(config).folder)
     await connector.start()
     const held = new Set<CidText>()
     for await (const { cid } of connector.pinLs()) held.add(cid)
@@ -45,6 +49,7 @@ export async function ipfsFinding(
     const text = `lacks ${missing.length} of the ${count} pins allocated to this peer: ${listCids(missing)}`
     return warn('IPFS', text, 'start the peer, which pins them again; `ipfs-cluster-ctl status` shows the progress')
   } catch (err) {
+    if (isClusterError(err, 'WRONG_REPOSITORY')) return failed('IPFS', err)
     return warn(
       'IPFS',
       `cannot compare the pinset with the pins in IPFS: ${errorText(err)}`,

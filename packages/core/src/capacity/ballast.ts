@@ -80,6 +80,7 @@ export class Ballast implements Startable {
   readonly #deps: BallastDeps
   readonly #loop: Loop
   #startedAt = 0
+  #device: number | undefined
   /** Reused while the file is written, since the process would keep the memory of one buffer per chunk. */
   #chunk: Buffer | undefined
 
@@ -104,6 +105,9 @@ export class Ballast implements Startable {
     const space = await diskSpaceOf(folder)
     const { available, reserve, isLow, ballast } = space
     onMeasured?.(space)
+    this.#device ??= space.device
+    // While the disk is unmounted, the file would be created in its mount point.
+    if (space.device !== this.#device) return MAX_INTERVAL_MS
     const isDue = available < AMPLE_BYTES || clock.monotonic() - this.#startedAt >= AMPLE_DELAY_MS
     if (ballast.size > 0 && available < reserve / 2) {
       await rm(ballast.path, { force: true })

@@ -3,6 +3,7 @@ import { type AbortOptions, type Clock, ClusterError, type ConsensusSession, err
 import { metricCodec } from '@cluster/rpc'
 import { Stops, silentLogger, systemClock, systemRandom, unlessAborted } from '@cluster/runtime'
 import { CredentialPolicy } from '../accounts/index.ts'
+import { checkRepository, recordRepository } from '../adoption/repository.ts'
 import { releaseBallastToOpen } from '../capacity/ballast.ts'
 import { FolderDisk, type StateDisk } from '../capacity/state-disk.ts'
 import { peerHandlers } from '../rpc/rpc-handlers.ts'
@@ -138,6 +139,7 @@ async function open<Session extends ConsensusSession>(
   stops.add(() => webhooks.close())
   const provider = consensus(context)
   const { folder } = provider
+  const repository = await checkRepository(ipfs, folder)
   if (folder) await releaseBallastToOpen(folder.path)
   // The RPC server must listen while the provider prepares, and answers STARTING until there is a peer.
   let serving: AssembledPeer | undefined
@@ -202,6 +204,7 @@ async function open<Session extends ConsensusSession>(
   }
   const { peer: opened, policy } = await assemblePeer(ports, settings, (hooks) => provider.open(hooks), credentials)
   stops.add(() => opened.stop())
+  await recordRepository(ports, folder, repository)
   if (disk) stops.add(() => disk.stop())
   await disk?.start()
   signal.throwIfAborted()

@@ -33,6 +33,13 @@ export const embeddedSection = z.strictObject({
     .min(1)
     .default('ipfs')
     .describe('Directory for the blocks, pins and key of the node, relative to the configuration directory.'),
+  replaces: z
+    .string()
+    .optional()
+    .describe(
+      'The ID of a lost repository, from the error that stops the start. The peer then goes on with whatever `folder` holds, ' +
+        'such as a new disk. This works once: the next repository has another ID.',
+    ),
   listen_multiaddress: addresses
     .default(['/ip4/0.0.0.0/tcp/4001', '/ip6/::/tcp/4001'])
     .describe('TCP or `/ws` multiaddresses on which the node listens for other IPFS nodes.'),

@@ -29,6 +29,7 @@ import { bytesOf, type EmbeddedConfig } from './config.ts'
 import { diskOf } from './disk.ts'
 import { Exchange, type WalkedBlock } from './exchange.ts'
 import { GarbageCollector } from './garbage-collector.ts'
+import { expectRepository, identify } from './identity.ts'
 import { loadKey } from './key.ts'
 import { DAG_PB, Repo } from './repo.ts'
 import { resolvePath } from './resolve.ts'
@@ -69,6 +70,7 @@ type BadBlock = { readonly cid: CidText; readonly why: string }
 
 interface Running {
   repo: Repo
+  repositoryId: string
   gc: GarbageCollector
   exchange: Exchange
 }
@@ -93,6 +95,8 @@ export class EmbeddedConnector implements IpfsConnector {
   /** The last bad block that was found while nobody listened. */
   #unheard: BadBlock | undefined
   #node: Running | undefined
+  /** The ID that the repository gets back if it has lost it. */
+  #expectedId: string | undefined
   #isCollecting = false
   #peeringTimer: Timer | undefined
   #changes = 0
@@ -112,6 +116,16 @@ export class EmbeddedConnector implements IpfsConnector {
     this.#onDoubt = onDoubt ?? (() => {})
   }
 
+  async expectRepository(id: string | undefined): Promise<{ isReplaced: boolean }> {
+    const found = await expectRepository(this.#config, id)
+    this.#expectedId = found.isReplaced ? undefined : id
+    return found
+  }
+
+  repositoryId(): string {
+    return this.#running.repositoryId
+  }
+
   /** Throws LOCKED, DISK_FAILED, PORT_IN_USE. */
   async start(): Promise<void> {
     const { folder, listen_multiaddresses: listen, announce_multiaddresses: announce, storage_max } = this.#config
@@ -121,12 +135,13 @@ export class EmbeddedConnector implements IpfsConnector {
     const repoOptions = { clock: this.#clock, log: this.#logger, onReindexed }
     const repo = await Repo.open(`${folder}/repo`, bytesOf(storage_max) ?? 0, onDamage, repoOptions)
     try {
+      const repositoryId = await identify(`${folder}/repo`, this.#expectedId)
       const onServe = () => {
         this.#lastServedAt = this.#clock.monotonic()
       }
       const deps = { onServe, relay: this.#relay, clock: this.#clock, logger: this.#logger }
       const exchange = await Exchange.start({ privateKey, listen, announce, repo, ...deps })
-      this.#node = { repo, gc: new GarbageCollector(repo), exchange }
+      this.#node = { repo, repositoryId, gc: new GarbageCollector(repo), exchange }
       this.#logger.info('embedded IPFS started', { id: exchange.id, addresses: exchange.addresses })
       this.#keepPeering()
     } catch (err) {
@@ -160,7 +175,8 @@ export class EmbeddedConnector implements IpfsConnector {
   }
 
   async id(): Promise<IpfsId> {
-    const { exchange } = this.#running
+    const { repo, exchange } = this.#running
+    repo.assertInPlace()
     return { id: exchange.id, addresses: exchange.addresses, error: '' }
   }
 
@@ -269,6 +285,7 @@ export class EmbeddedConnector implements IpfsConnector {
   }
 
   async repoStat(): Promise<RepoStat> {
+    this.#running.repo.assertInPlace()
     return {
       repoSize: BigInt(this.#running.repo.size),
       storageMax: BigInt(bytesOf(this.#config.storage_max) ?? 0),

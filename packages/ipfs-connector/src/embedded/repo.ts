@@ -2,12 +2,13 @@ import { randomInt } from 'node:crypto'
 import type { BlockKey } from '@cluster/connector-kit'
 import { type Clock, ClusterError, type Logger } from '@cluster/interface'
 import { silentLogger, systemClock } from '@cluster/runtime'
-import { onDisk } from '@cluster/runtime/files'
+import { makeFolder, onDisk } from '@cluster/runtime/files'
 import { decodePin, dropOrphans, encodePin, type StoredPin } from './pin-record.ts'
 import { BlockStore, type OnDamage } from './store/block-store.ts'
 import { type Change, Database, TABLE } from './store/database.ts'
 import { Maintenance, progressLog } from './store/maintenance.ts'
 import { migrateBack } from './store/migration.ts'
+import { placeGuard } from './store/place.ts'
 import { load, reindex } from './store/recovery.ts'
 import { Ballast } from './store/space.ts'
 import type { StoredBlock } from './store/stored-block.ts'
@@ -47,6 +48,8 @@ interface PinWrite {
 export class Repo {
   /** Call when stored data turns out to be corrupt. */
   readonly reportDamage: OnDamage
+  /** Throws IPFS_UNREACHABLE if a disk has been mounted or unmounted at the repository's path. */
+  readonly assertInPlace: () => void
   readonly #store: BlockStore
   readonly #maintenance: Maintenance
   readonly #sweeper: Sweeper
@@ -59,6 +62,7 @@ export class Repo {
   private constructor(store: BlockStore, { onReindexed = () => {} }: RepoOptions) {
     this.#store = store
     this.reportDamage = store.deps.onDamage
+    this.assertInPlace = store.deps.assertInPlace
     this.#maintenance = new Maintenance(store, { ...store.deps, onReindexed })
     this.#sweeper = new Sweeper(store, () => this.#maintenance.hasIntactIndex())
     this.#writePin = store.turns.batched((writes) => this.#writePins(writes))
@@ -104,9 +108,22 @@ export class Repo {
       store?.index.distrust()
       if (loaded !== undefined) loaded.#maintenance.startReindex()
     }
+    await onDisk(folder, () => makeFolder(folder))
+    const assertInPlace = placeGuard(folder, log)
     const ballast = await onDisk(folder, () => Ballast.open(folder))
-    const db = await Database.open(folder, onIndexDamage)
-    store = new BlockStore({ folder, db, ballast, clock, log, maxSize, packBytes, onDamage, onIndexDamage })
+    const db = await Database.open(folder, onIndexDamage, assertInPlace)
+    store = new BlockStore({
+      folder,
+      db,
+      ballast,
+      clock,
+      log,
+      maxSize,
+      packBytes,
+      assertInPlace,
+      onDamage,
+      onIndexDamage,
+    })
     const repo = new Repo(store, options)
     try {
       if (!isIntact) store.index.distrust()
@@ -151,11 +168,10 @@ export class Repo {
 
   async #close(): Promise<void> {
     await Promise.all([this.#maintenance.stop(), this.#sweeper.stop()])
-    await this.#store.turns.run(async () => {
-      // Nothing that was acknowledged depends on this. It only saves the next start from reading the end of a pack.
-      await this.#store.flush().catch(() => {})
-      await this.#closeFiles()
-    })
+    const { turns } = this.#store
+    // Nothing that was acknowledged depends on this. It only saves the next start from reading the end of a pack.
+    await turns.run(() => this.#store.flush()).catch(() => {})
+    await turns.runUnguarded(() => this.#closeFiles())
   }
 
   async #closeFiles(): Promise<void> {

@@ -37,6 +37,7 @@ const node = embeddedSection.shape
 
 export const embedded = about(
   embeddedSection.extend({
+    replaces: node.replaces.meta({ hidden: true }),
     // Validate addresses while loading the file, so that the error names the key.
     listen_multiaddress: describedAs(
       node.listen_multiaddress,

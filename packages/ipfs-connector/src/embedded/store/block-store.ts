@@ -26,6 +26,8 @@ export interface BlockStoreDeps {
   readonly log: Logger
   readonly maxSize: number
   readonly packBytes?: number | undefined
+  /** Throws while `folder` is not the directory that was opened. */
+  readonly assertInPlace: () => void
   readonly onDamage: OnDamage
   readonly onIndexDamage: (why: string) => void
 }
@@ -49,11 +51,12 @@ type Found = Location | Uint8Array | undefined
  * rules make that safe at any crash: the index only gets records that are durable, and a pack only shrinks once the
  * stored index no longer needs that part.
  *
- * All writes take turns. `append`, `syncPack` and the flushes are steps for a caller whose turn it is.
+ * All writes take turns, and none gets one while the directory is not in place. `append`, `syncPack` and the flushes
+ * are steps for a caller whose turn it is.
  */
 export class BlockStore {
   readonly deps: BlockStoreDeps
-  readonly turns = new Turns()
+  readonly turns = new Turns(() => this.deps.assertInPlace())
   readonly index: BlockIndex
   readonly packs: Packs
   /** Two recounts at a time would each correct the same error. */
@@ -104,6 +107,7 @@ export class BlockStore {
         this.#corrupt.delete(key)
         return data
       }
+      this.deps.assertInPlace()
       // The block may have been moved, replaced or removed during the read.
       const [now] = await this.#find([key])
       if (now !== undefined && isSamePlace(now, found)) {

@@ -48,26 +48,28 @@ interface Chunks<T> {
 export class Database {
   readonly #db: ClassicLevel<string, string>
   readonly #onDamage: (why: string) => void
+  readonly #assertInPlace: () => void
   #isClosed = false
   #hasFailed = false
   /** Set when a table is unreadable, which would make compaction fail. */
   #needsRepair = false
   #restoring: Promise<void> | undefined
 
-  private constructor(db: ClassicLevel<string, string>, onDamage: (why: string) => void) {
+  private constructor(db: ClassicLevel<string, string>, onDamage: (why: string) => void, assertInPlace: () => void) {
+    this.#assertInPlace = assertInPlace
     this.#db = db
     this.#onDamage = onDamage
   }
 
   /** `onDamage` is called when records are lost, either while opening or later. Throws LOCKED, DISK_FAILED. */
-  static async open(folder: string, onDamage: (why: string) => void): Promise<Database> {
+  static async open(folder: string, onDamage: (why: string) => void, assertInPlace: () => void): Promise<Database> {
     // The keys are hashes, which cannot be compressed.
     const db = await openAndRepair<string>(folder, { compression: false }, onDamage).catch((cause: unknown) => {
       const reason = cause instanceof Error ? cause.cause : undefined
       if (codeOf(reason) === 'LEVEL_LOCKED') throw new ClusterError('LOCKED', { folder }, { cause })
       throw new ClusterError('DISK_FAILED', { file: folder, why: errorText(reason ?? cause) }, { cause })
     })
-    return new Database(db, onDamage)
+    return new Database(db, onDamage, assertInPlace)
   }
 
   async close(): Promise<void> {
@@ -176,7 +178,9 @@ export class Database {
 
   /** Throws if LevelDB was closed after a failed write and cannot be reopened. */
   async #readable(): Promise<void> {
-    if (this.#db.status !== 'open') await this.#onDisk(async () => {})
+    if (this.#db.status === 'open') return
+    this.#assertInPlace()
+    await this.#onDisk(async () => {})
   }
 
   /** Handles a corrupt table: its contents count as missing, and LevelDB is repaired before the next write. */

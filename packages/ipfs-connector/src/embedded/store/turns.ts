@@ -1,8 +1,21 @@
 /** Runs tasks one at a time, in the order of their arrival. */
 export class Turns {
+  readonly #guard: () => void
   #last: Promise<unknown> = Promise.resolve()
 
+  /** `guard` is called before each task, which does not run if it throws. */
+  constructor(guard = () => {}) {
+    this.#guard = guard
+  }
+
   run<T>(task: () => Promise<T>): Promise<T> {
+    return this.runUnguarded(() => {
+      this.#guard()
+      return task()
+    })
+  }
+
+  runUnguarded<T>(task: () => Promise<T>): Promise<T> {
     const result = this.#last.then(task)
     // The task's caller gets its error.
     this.#last = result.catch(() => {})
@@ -15,8 +28,9 @@ export class Turns {
     return (item) => {
       if (waiting === undefined) {
         const items: Item[] = []
-        const done = this.run(() => {
+        const done = this.runUnguarded(() => {
           waiting = undefined
+          this.#guard()
           return task(items)
         })
         waiting = { items, done }
