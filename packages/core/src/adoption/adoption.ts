@@ -76,7 +76,7 @@ export class Adoption implements Startable, Orphans {
   }
 
   async start(): Promise<void> {
-    const { store, ledger, logger } = this.#deps
+    const { store, ledger, ipfs, isOnlyMember, logger } = this.#deps
     try {
       let stage = await store.stage()
       if (stage === undefined) {
@@ -84,7 +84,8 @@ export class Adoption implements Startable, Orphans {
         await store.setStage(stage)
       }
       // The directory may be an old copy, and no other peer would bring back the pins that were added since.
-      if (stage === 'done' && this.#deps.isOnlyMember?.()) stage = 'named'
+      // So may an embedded repository, in which nobody else would see the pins that were removed since.
+      if (stage === 'done' && (isOnlyMember?.() || ipfs.isEmbedded)) stage = 'named'
       if (stage === 'done') this.#scanned.resolve()
       else this.#running = this.#run(stage)
       if (stage === 'former') await this.#inheritTemporaryPins()
@@ -176,7 +177,7 @@ export class Adoption implements Startable, Orphans {
       await using former = stage === 'former' ? await store.openFormer() : undefined
       const doubt = former
         ? await doubtAbout(former, this.#deps, signal)
-        : 'this peer has no former pinset (from before it rejoined) to compare with'
+        : 'this peer has no record of them, and no former pinset to compare with'
       isSameHistory = doubt === undefined
       const list = await store.saveOrphans(this.#adopt({ former, isSameHistory, isFirst: stage === 'former', signal }))
       if (list !== undefined)
@@ -235,6 +236,7 @@ export class Adoption implements Startable, Orphans {
    */
   async #sharesIpfs(signal: AbortSignal): Promise<boolean> {
     const { ipfs, others, remote, clock } = this.#deps
+    if (ipfs.isEmbedded) return false
     const { id } = await ipfs.id({ signal })
     for await (const answer of callAll(others(), (peer, options) => remote.id(peer, options), { clock, signal }))
       if ('value' in answer && id !== undefined && answer.value.ipfs.id === id) return true

@@ -68,6 +68,10 @@ it.each([false, true])(
   },
 )
 
+it('reports a pin of an embedded repository that is older than the ledger', async () => {
+  expect(await giveOrphan(await Peers.start(2), 1, 'done')).toEqual([cid])
+})
+
 it('takes no pin for an orphan whose unpin was still pending at the restart', async () => {
   const peers = await Peers.start(1)
   await peers.run(peers.at(0).cluster.pin(pinOf(cid)))
