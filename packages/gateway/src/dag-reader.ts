@@ -77,7 +77,14 @@ export class DagReader {
       this.#refuse(() => [...this.#sentPaths(), `/ipfs/${cid}`])
       return this.#getAny(cid)
     }
-    this.get = Object.assign(get, { prefetch: (cids: readonly CID[]) => this.#read?.prefetch?.(cids.map(String)) })
+    const isAllowed = (cid: string) => denylist.isEmpty || !denylist.blocks(`/ipfs/${cid}`)
+    // A walk names each block several times, and the denylist may have to hash a path to look it up.
+    let allowed: readonly string[] = []
+    const prefetch = (cids: readonly CID[]) => {
+      allowed = cids.map(String).filter((cid) => allowed.includes(cid) || isAllowed(cid))
+      this.#read?.prefetch?.(allowed)
+    }
+    this.get = Object.assign(get, { prefetch })
   }
 
   /** Throws CONTENT_BLOCKED, and the errors of the source. */
