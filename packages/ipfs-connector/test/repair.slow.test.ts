@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { type Block, type HoldNode, pinOf, type ReplicaSource } from '@cluster/interface'
 import { ipfsHttpConfig, KuboConnector } from '@cluster/ipfs-connector'
 import { node, rawBlock, stream, tree } from '@cluster/ipfs-connector/testing'
+import { yieldToEventLoop } from '@cluster/runtime'
 import { eventually, Kubo, kuboMissing, skipFor } from '@cluster/testkit'
 import * as dagCbor from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
@@ -98,6 +99,24 @@ describe('repair in a real Kubo', skipFor(missing), () => {
     expect(await repair(root, copiesFrom(content.blocks))).toMatchObject({ blocks: 5, repaired: 1, bad: 0 })
     expect(await readFile(daemon.fileOf(content[which].cid))).toEqual(Buffer.from(content[which].data))
     expect(await pins()).toEqual(before)
+  })
+
+  it('replaces a block that is being read all the time', async () => {
+    const { daemon, kubo, pinned, repair } = shared
+    const { raw, blocks } = mixed('popular')
+    const root = await pinned(...blocks)
+    await daemon.damage(raw.cid, zeroed)
+    let isOver = false
+    const keepReading = async (read: () => Promise<unknown>) => {
+      while (!isOver) await read().then(yieldToEventLoop, yieldToEventLoop)
+    }
+    const [result] = await Promise.all([
+      repair(root, copiesFrom(blocks)).finally(() => (isOver = true)),
+      keepReading(() => kubo.blockGet(raw.cid)),
+      keepReading(() => kubo.blockGet(raw.cid, { isOffline: true })),
+      keepReading(() => kubo.blockSizes([raw.cid])),
+    ])
+    expect(result).toMatchObject({ repaired: 1, bad: 0 })
   })
 
   it('restores children that were garbage-collected while their root was corrupt', async () => {

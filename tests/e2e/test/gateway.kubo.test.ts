@@ -62,6 +62,7 @@ describe('the gateway and real Kubo', skipFor(await kuboMissing()), () => {
 
     await expect.poll(() => status(file), { timeout: 30_000 }).toBe(200)
     expect(Buffer.from(await (await get(`${root}/large`)).arrayBuffer()).equals(large)).toBe(true)
+    await front.ctlOk('get', '-o', at('out'), root)
     expect(await own.ipfs('refs', 'local')).toBe(stored)
     expect(await status(await own.ipfs('add', '-Q', at('private')))).toBe(404)
 

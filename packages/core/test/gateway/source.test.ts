@@ -395,7 +395,8 @@ describe('over a slow link', () => {
     let freeAt = 0
     world.peer(1).ipfs.blockGet = async (cid) => {
       const [data, now] = [bytesOf(parseCid(cid)), world.clock.monotonic()]
-      sent.push(cid)
+      // The holder also reads the roots for itself, to learn the sizes of its pins.
+      if (parseCid(cid).code === 0x55) sent.push(cid)
       freeAt = Math.max(freeAt, now) + (1_000 * data.length) / CHUNK
       await pause(world.clock, freeAt - now)
       return data
