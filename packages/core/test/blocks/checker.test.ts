@@ -250,6 +250,8 @@ describe('a reported block', () => {
     const before = await start()
     disk.badLeaf = new Set(cids.slice(7, 9))
     disk.report(leaf)
+    await settle()
+    expect(disk.saved?.isExtraDue).toBe(true)
     await clock.advance(20_500)
     expect([disk.blocks.length, disk.wholes, disk.repairs]).toEqual([21, [], []])
     await before.stop()
@@ -262,6 +264,7 @@ describe('a reported block', () => {
     const { cids, disk, clock, start } = await alone(5, withoutInterval)
     await start()
     disk.report({ ...leaf, cid: cidOf('other') })
+    await settle()
     await clock.advance(30_000)
     disk.badLeaf = new Set(cids.slice(0, 1))
     disk.report(leaf)
@@ -332,7 +335,9 @@ describe('a check', () => {
 
   it('shares its result with quotas, but not with handovers or verify', async () => {
     const { pin, disk, clock, checker } = await withChecker()
-    for (const options of [verify, verify, handover]) await checker.check(pin, options)
+    disk.wholeMs = 2_000
+    for (const options of [verify, verify, handover]) await world.run(checker.check(pin, options))
+    disk.wholeMs = 0
     expect(await checker.check(pin, quota)).toMatchObject({ verdict: 'intact', bytes: 10 * BLOCK_BYTES })
     expect(disk.wholes).toHaveLength(3)
     await clock.advance(MINUTE)
@@ -355,7 +360,8 @@ describe('a check', () => {
   it('keeps its result for a handover while many other pins are verified', async () => {
     const { pin, disk, clock, checker } = await withChecker()
     disk.wholeMs = 2_000
-    await Promise.all([checker.check(pin, handover), settle().then(() => clock.advance(3_000))])
+    await world.run(checker.check(pin, handover))
+    await clock.advance(1_000)
     disk.wholeMs = 0
     for (let i = 0; i < 10_001; i++) await checker.check({ cid: `${i}`, maxDepth: -1 }, verify)
     expect(await checker.check(pin, handover)).toHaveProperty('isCached')
@@ -374,8 +380,8 @@ describe('a check', () => {
 describe('a peer that has lost its blocks, but not its pins', () => {
   async function withLostBlocks() {
     const cids = await withPins(2, 20)
-    for (const cid of cids) {
-      world.first.ipfs.blocks.set(cid, Uint8Array.of(1))
+    for (const [i, cid] of cids.entries()) {
+      world.first.ipfs.blocks.set(cidOf(`pin ${i}`), Buffer.from(`pin ${i}`))
       world.peer(1).ipfs.lost.add(cid)
     }
     return cids
@@ -404,8 +410,8 @@ describe('a peer that has lost its blocks, but not its pins', () => {
   it('refetches all of them when a download meets one', async () => {
     const [cid = ''] = await withLostBlocks()
     const { cluster, ipfs } = world.peer(1)
-    // The fake's blocks do not match their CIDs, so the other replica is of no use to the download.
-    await expect(world.run(cluster.dagAt(`/ipfs/${cid}`))).rejects.toThrow()
+    await cluster.dagAt(`/ipfs/${cid}`)
+    await settle()
     await world.clock.advance(5_000)
     expect(ipfs.lost.size).toBe(0)
   })

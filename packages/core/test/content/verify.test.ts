@@ -14,7 +14,8 @@ const pinned = async (count: number): Promise<void> => {
   world = await World.start(count)
   for (const cid of [a, b]) await world.first.cluster.pin(pinOf(cid, { name: `name of ${cid}` }))
   await settle()
-  for (const { ipfs } of world.peers.values()) for (const cid of [a, b]) ipfs.blocks.set(cid, Uint8Array.of(1))
+  for (const { ipfs } of world.peers.values())
+    for (const text of ['a', 'b']) ipfs.blocks.set(cidOf(text), Buffer.from(text))
 }
 
 const verified = async (options = {}): Promise<PinsetCheck[]> => {

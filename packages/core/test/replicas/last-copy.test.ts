@@ -20,7 +20,7 @@ async function pin(cid: CidText, min = -1, ...peers: PeerId[]): Promise<void> {
 }
 
 /** Lets a peer serve the block to peers that repair it. */
-const serve = ({ ipfs }: Peer, cid: CidText) => ipfs.blocks.set(cid, Uint8Array.of(1))
+const serve = ({ ipfs }: Peer, text: string) => ipfs.blocks.set(cidOf(text), Buffer.from(text))
 
 /** Makes each whole read take `ms`, and returns the CIDs of those that have begun. */
 function slowReads({ ipfs }: Peer, ms: number): CidText[] {
@@ -47,7 +47,7 @@ describe('a replica that is listed, but whose blocks are lost,', () => {
   ])('is refetched before %s ends', async (_, depart) => {
     world = await World.start(2)
     await pin(a)
-    serve(world.peer(1), a)
+    serve(world.peer(1), 'a')
     world.first.ipfs.lost.add(a)
     await world.run<unknown>(depart())
     expect(world.first.ipfs.lost).toEqual(new Set())
@@ -76,7 +76,7 @@ describe('a replica that is listed, but whose blocks are lost,', () => {
     await world.clock.advance(MINUTE)
     expect(world.members).toContain(second)
     expect(await world.run(world.first.cluster.replicaHealth())).toMatchObject({ underReplicated: 1, unavailable: 0 })
-    serve(world.peer(1), a)
+    serve(world.peer(1), 'a')
     await world.run(removing, 10 * MINUTE)
   })
 
@@ -114,7 +114,7 @@ describe('a replica that is listed, but whose blocks are lost,', () => {
       world.peer(1).deps.remote.readReplica(first, { cid: a, maxDepth: -1, isWhole: true }),
     ).rejects.toSatisfy(lacksMethod)
     await pin(a)
-    serve(world.peer(1), a)
+    serve(world.peer(1), 'a')
     world.first.ipfs.lost.add(a)
     await world.run(removal(second))
     expect(world.first.ipfs.lost).toEqual(new Set())
