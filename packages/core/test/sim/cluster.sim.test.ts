@@ -21,10 +21,10 @@ describe.concurrent('a simulated cluster', { timeout: 1_500_000 }, () => {
   })
 
   it('is deterministic for a seed, regardless of earlier runs', async ({ expect, signal }) => {
-    const output = await simulate(['--trace', 3, 7, 3, 7], signal)
-    const [first, other, ...again] = output.replace(/^add=.*\n/m, '').split(/^(?= +0\.000 peer0 has)/m)
+    const output = await simulate(['--trace', 3, 7, 8, 3, 7, 8], signal)
+    const [first, other, uploads, ...again] = output.replace(/^add=.*\n/m, '').split(/^(?= +0\.000 peer0 has)/m)
     expect(first).toContain('the cluster has converged')
-    expect(again).toEqual([first, other])
+    expect(again).toEqual([first, other, uploads])
     expect(other).not.toBe(first)
   })
 })

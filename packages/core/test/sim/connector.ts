@@ -1,10 +1,12 @@
 import {
   type AbortOptions,
   type Block,
+  type BlockPutOptions,
   type CidText,
   type Clock,
   ClusterError,
   type GcKey,
+  type GcOptions,
   type IpfsConnector,
   type IpfsId,
   IpfsPinStatus,
@@ -18,7 +20,7 @@ import {
 } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
 import type { SeededRandom } from '@cluster/testkit'
-import type { Dag } from './dag.ts'
+import { type Catalog, isLeaseNode } from './catalog.ts'
 import type { Environment, Machine } from './environment.ts'
 import { checkCollection } from './gc-oracle.ts'
 import type { IpfsNode } from './ipfs-node.ts'
@@ -31,15 +33,15 @@ export interface IpfsEnvironment extends Environment {
   readonly network: Network
   readonly oracle: Oracle
   readonly moves: MoveOracle
-  dagOf(cid: CidText): Dag
-  blockOf(cid: CidText): Block
+  readonly catalog: Catalog
+  trace(line: string): void
 }
 
 const REQUEST_MS = 3
 const SEARCH_MS = 3_000
 const PIN_TIMEOUT_MS = 120_000
 
-type Root = Pick<Pin, 'cid'>
+type Root = Pick<Pin, 'cid' | 'maxDepth'>
 
 /** The connection from one peer process to its IPFS node. As with Kubo, requests are aborted when the process exits. */
 export class Connector implements IpfsConnector {
@@ -47,11 +49,13 @@ export class Connector implements IpfsConnector {
   readonly pinTimeoutMs = PIN_TIMEOUT_MS
   readonly pinsHoldUpGc: boolean
   readonly canKeepBlocks: boolean
+  readonly isEmbedded: boolean
   readonly #world: IpfsEnvironment
   readonly #host: Machine
   readonly #node: IpfsNode
   readonly #clock: Clock
-  readonly #fetches = new Set<{ readonly dag: Dag }>()
+  /** The blocks of each running request that will end with a pin. No collection deletes them. */
+  readonly #pinning = new Set<readonly Block[]>()
 
   constructor(world: IpfsEnvironment, host: Machine, clock: Clock) {
     this.#world = world
@@ -59,6 +63,7 @@ export class Connector implements IpfsConnector {
     this.#node = host.ipfs
     this.#clock = clock
     this.pinsHoldUpGc = host.ipfs.spec.pinsHoldUpGc
+    this.isEmbedded = host.ipfs.spec.isEmbedded === true
     // Most nodes can, but a connector that a user supplies need not.
     this.canKeepBlocks = host.ipfs.spec.isDiskVisible || this.pinsHoldUpGc
   }
@@ -72,31 +77,30 @@ export class Connector implements IpfsConnector {
     return { id: this.#host.id, addresses: [], error: '' }
   }
 
-  async pin({ cid }: Root, options: PinCallOptions = {}): Promise<void> {
+  async pin({ cid, maxDepth }: Root, options: PinCallOptions = {}): Promise<void> {
     await this.#wait(options)
-    if (this.#node.pins.has(cid)) return
-    const fetch = { dag: this.#world.dagOf(cid) }
-    this.#fetches.add(fetch)
+    if (this.#isPinned(cid)) return
+    const blocks = this.#world.catalog.blocksUnder(cid, maxDepth)
+    this.#pinning.add(blocks)
     try {
       let bytes = 0
-      for (const [i, block] of fetch.dag.blocks.entries()) {
-        if (!this.#node.blocks.has(block.cid)) await this.#fetch(cid, block, options)
+      for (const [i, block] of blocks.entries()) {
+        if (!this.#node.blocks.has(block.cid)) await this.#fetch(cid, block.cid, options)
         bytes += block.data.length
         options.onProgress?.({ blocks: i + 1, bytes })
       }
     } finally {
-      this.#fetches.delete(fetch)
+      this.#pinning.delete(blocks)
     }
-    this.#setPin(cid)
+    this.#setPin(cid, maxDepth)
     await this.#wait(options)
   }
 
   async pinLocal(cids: readonly CidText[], options?: AbortOptions): Promise<void> {
     await this.#wait(options)
     for (const cid of cids) {
-      if (this.#node.pins.has(cid)) continue
-      if (!this.#world.dagOf(cid).blocks.every((block) => this.#node.blocks.has(block.cid)))
-        throw new ClusterError('IPFS_FAILED', { why: `a block of ${cid} was not found locally` })
+      if (this.#isPinned(cid)) continue
+      if (!this.#hasAll(cid)) throw new ClusterError('IPFS_FAILED', { why: `a block of ${cid} was not found locally` })
       this.#setPin(cid)
     }
     await this.#wait(options)
@@ -104,6 +108,7 @@ export class Connector implements IpfsConnector {
 
   async unpin(cid: CidText, options?: AbortOptions): Promise<void> {
     await this.#wait(options)
+    if (this.#node.leases.delete(cid)) this.#world.trace(`${this.#host.name} unpins the lease node ${cid.slice(-6)}`)
     if (this.#node.pins.has(cid)) {
       this.#world.note('ipfsUnpins', `${this.#host.name} unpins ${cid}`)
       this.#world.oracle.beforeUnpin(this.#host, cid)
@@ -117,19 +122,19 @@ export class Connector implements IpfsConnector {
 
   async pinLsCid({ cid }: Root, options?: AbortOptions): Promise<IpfsPinStatus> {
     await this.#wait(options)
-    return this.#node.pins.has(cid) ? IpfsPinStatus.recursive : IpfsPinStatus.unpinned
+    return this.#isPinned(cid) ? this.#statusOf(cid) : IpfsPinStatus.unpinned
   }
 
   async ownerOf(cid: CidText, options?: AbortOptions): Promise<PinOwner | undefined> {
     await this.#wait(options)
-    return this.#node.pins.has(cid) ? 'cluster' : undefined
+    return this.#isPinned(cid) ? 'cluster' : undefined
   }
 
   async *pinLs(options?: AbortOptions): AsyncIterable<{ cid: CidText; status: IpfsPinStatus }> {
     await this.#wait(options)
-    const cids = [...this.#node.pins.keys()]
+    const cids = [...this.#node.pins.keys(), ...this.#node.leases]
     await this.#wait(options)
-    for (const cid of cids) yield { cid, status: IpfsPinStatus.recursive }
+    for (const cid of cids) yield { cid, status: this.#statusOf(cid) }
   }
 
   namedPins(options?: AbortOptions): AsyncIterable<{ cid: CidText; status: IpfsPinStatus }> {
@@ -155,48 +160,70 @@ export class Connector implements IpfsConnector {
     return this.#node.spec.isDiskVisible ? BigInt(this.#node.freeBytes) : undefined
   }
 
-  async *repoGc(options?: { readonly keep?: readonly CidText[] } & AbortOptions): AsyncIterable<GcKey> {
+  async *repoGc(options: GcOptions = {}): AsyncIterable<GcKey> {
     await this.#wait(options)
-    while (this.pinsHoldUpGc && this.#fetches.size > 0) await this.#wait(options, 1_000)
-    const pinned = [...this.#node.pins.keys()].map((cid) => this.#world.dagOf(cid))
-    const needed = [...pinned, ...[...this.#fetches].map(({ dag }) => dag)]
-    const kept = new Set(needed.flatMap(({ blocks }) => blocks.map(({ cid }) => cid)))
-    if (this.canKeepBlocks) for (const cid of options?.keep ?? []) kept.add(cid)
+    while (this.pinsHoldUpGc && this.#pinning.size > 0) await this.#wait(options, 1_000)
+    const garbage = this.sweep(this.canKeepBlocks ? options.keep : [])
+    if (this.isEmbedded) options.onSwept?.()
+    for (const key of garbage) yield { key, error: '' }
+  }
+
+  /** Deletes and returns the blocks that nothing protects. */
+  sweep(keep: readonly CidText[] = []): readonly CidText[] {
+    const { catalog } = this.#world
+    const { pins, leases, depths } = this.#node
+    const pinned = [...pins.keys(), ...leases].map((cid) => catalog.blocksUnder(cid, depths.get(cid)))
+    const needed = [...pinned, ...this.#pinning, ...keep.map((cid) => catalog.blocksUnder(cid, 0))]
+    const kept = new Set(needed.flat().map(({ cid }) => cid))
     const garbage = [...this.#node.blocks.keys()].filter((cid) => !kept.has(cid))
     if (garbage.length > 0) this.#assertWritable()
     checkCollection(this.#world, this.#host, new Set(garbage))
     for (const cid of garbage) this.#node.remove(cid)
     if (garbage.length > 0) this.#world.note('collections', `${this.#host.name} collects ${garbage.length} blocks`)
     this.#world.oracle.afterCollection(this.#host)
-    for (const key of garbage) yield { key, error: '' }
+    return garbage
   }
 
   async resolve(path: string): Promise<CidText> {
     return path.replace('/ipfs/', '')
   }
 
-  async blockPut(blocks: AsyncIterable<Block>, options?: AbortOptions): Promise<void> {
+  async blockPut(blocks: AsyncIterable<Block>, options: BlockPutOptions = {}): Promise<void> {
     const { outages } = this.#node
-    for await (const block of blocks) {
-      await this.#wait(options, REQUEST_MS, outages)
-      this.#store(block.cid, block)
+    const stored: Block[] = []
+    const pinsLast = !this.isEmbedded && options.pinsLast
+    if (pinsLast) this.#pinning.add(stored)
+    try {
+      for await (const sent of blocks) {
+        const block = this.#world.catalog.add(sent)
+        await this.#wait(options, REQUEST_MS, outages)
+        this.#store(block.cid, block)
+        stored.push(block)
+      }
+    } finally {
+      this.#pinning.delete(stored)
     }
+    const last = stored.at(-1)
+    if (pinsLast && last !== undefined && this.#hasAll(last.cid)) this.#setPin(last.cid)
   }
 
-  async blockGet(cid: CidText, options: { isOffline?: boolean } & AbortOptions = {}): Promise<Uint8Array> {
+  async blockGet(text: CidText, options: { isOffline?: boolean } & AbortOptions = {}): Promise<Uint8Array> {
     await this.#wait(options)
-    if (!this.#node.blocks.has(cid)) await this.#fetch(cid, this.#world.blockOf(cid), options)
-    if (!this.#node.isIntact(cid)) throw new ClusterError('CONTENT_NOT_HERE', { cid })
-    return this.#world.blockOf(cid).data
+    const cid = this.#world.catalog.find(text)?.cid ?? text
+    if (!this.#node.blocks.has(cid)) await this.#fetch(cid, cid, options)
+    const data = this.#node.blocks.get(cid)
+    if (data === undefined || !this.#node.isIntact(cid)) throw new ClusterError('CONTENT_NOT_HERE', { cid })
+    return data
   }
 
-  async readBack({ cid }: Root, options: ReadBackOptions = {}): Promise<ReadBack> {
+  async readBack({ cid, maxDepth }: Root, options: ReadBackOptions = {}): Promise<ReadBack> {
     await this.#wait(options)
     const node = this.#node
-    const dag = this.#world.dagOf(cid)
-    const leaf = this.#world.random.int(1, Math.max(1, dag.blocks.length - 1))
+    const { catalog } = this.#world
+    const blocks = catalog.blocksUnder(cid, maxDepth)
+    const leaf = this.#world.random.int(1, Math.max(1, blocks.length - 1))
     const result: ReadBack = { blocks: 0, bytes: 0, mended: 0, bad: 0, why: '' }
-    for (const [i, block] of dag.blocks.entries()) {
+    for (const [i, block] of blocks.entries()) {
       if (!options.isWhole && i !== 0 && i !== leaf) continue
       if (!node.isIntact(block.cid) && (await this.#repair(cid, block, options))) result.mended++
       if (node.isIntact(block.cid)) {
@@ -210,7 +237,7 @@ export class Connector implements IpfsConnector {
       // Stop if the bad block is the root, since the leaves cannot be found without it.
       if (i === 0) break
     }
-    if (node.holds(dag)) node.detectedAt.delete(cid)
+    if (node.holds({ cid, blocks: catalog.blocksUnder(cid, node.depths.get(cid)) })) node.detectedAt.delete(cid)
     else if (result.bad > 0 && node.pins.has(cid) && !node.detectedAt.has(cid)) {
       node.detectedAt.set(cid, this.#world.now)
       this.#world.note('detectedDamage', `${this.#host.name} finds ${cid} damaged`)
@@ -236,14 +263,15 @@ export class Connector implements IpfsConnector {
    * Simulates fetching a block. It arrives only if a node that has the block is up and reachable at both the start and
    * the end of the transfer.
    */
-  async #fetch(root: CidText, block: Block, options: PinCallOptions): Promise<void> {
+  async #fetch(root: CidText, cid: CidText, options: PinCallOptions): Promise<void> {
     if (options.isOffline) throw new ClusterError('CONTENT_NOT_HERE', { cid: root })
-    const hasSource = () => this.#swarm().some(({ ipfs }) => ipfs.isIntact(block.cid))
+    const hasSource = () => this.#swarm().some(({ ipfs }) => ipfs.isIntact(cid))
     for (const until = this.#world.now + PIN_TIMEOUT_MS; this.#world.now < until; ) {
       const isFound = hasSource()
       await this.#wait(options, isFound ? this.#node.spec.msPerBlock : SEARCH_MS)
-      if (this.#node.blocks.has(block.cid)) return
-      if (!isFound || !hasSource()) continue
+      if (this.#node.blocks.has(cid)) return
+      const block = this.#world.catalog.find(cid)
+      if (block === undefined || !isFound || !hasSource()) continue
       this.#world.note('transfers')
       return this.#store(root, block)
     }
@@ -265,8 +293,27 @@ export class Connector implements IpfsConnector {
     throw new ClusterError('IPFS_READ_ONLY', { why })
   }
 
-  #setPin(cid: CidText): void {
-    if (this.#node.pins.has(cid)) return
+  #hasAll(cid: CidText): boolean {
+    return this.#world.catalog.blocksUnder(cid).every((block) => this.#node.blocks.has(block.cid))
+  }
+
+  #isPinned(cid: CidText): boolean {
+    return this.#node.pins.has(cid) || this.#node.leases.has(cid)
+  }
+
+  #statusOf(cid: CidText): IpfsPinStatus {
+    return this.#node.depths.get(cid) === 0 ? IpfsPinStatus.direct : IpfsPinStatus.recursive
+  }
+
+  #setPin(cid: CidText, depth = -1): void {
+    if (this.#isPinned(cid)) return
+    this.#node.depths.set(cid, depth)
+    const block = this.#world.catalog.find(cid)
+    if (block !== undefined && isLeaseNode(block.data)) {
+      this.#node.leases.add(cid)
+      this.#world.count('leaseNodes', `${this.#host.name} pins the lease node ${cid.slice(-6)}`)
+      return
+    }
     this.#node.pins.set(cid, this.#world.now)
     this.#world.note('ipfsPins', `${this.#host.name} pins ${cid}`)
     this.#world.oracle.afterPin(this.#host, cid)

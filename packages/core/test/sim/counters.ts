@@ -6,6 +6,7 @@ export const COUNTERS = [
   ...(['backup', 'rename', 'restore', 'restoreRemove', 'mirror', 'undo', 'purge'] as const),
   ...(['createAccount', 'setQuota', 'removeAccount', 'undoAccount', 'accountAdd', 'accountPin', 'setName'] as const),
   ...(['createRequest', 'replaceRequest', 'removeRequest', 'accountUnpin', 'accountBulk', 'accountUndo'] as const),
+  ...(['plainAdd', 'localAdd', 'carAdd', 'shardedAdd', 'incrementalAdd', 'resumedAdd', 'forcedGc', 'ownGc'] as const),
   // Other operator actions.
   ...(['interruptions', 'repeats', 'joins', 'deadRemovals', 'doubleRemovals', 'checkedStops', 'checkedWipes'] as const),
   ...(['rerunRemovals', 'rerunRebalances', 'refusedRemovals', 'retirements'] as const),
@@ -17,7 +18,7 @@ export const COUNTERS = [
   // Actions of the cluster.
   ...(['starts', 'transfers', 'ipfsPins', 'ipfsUnpins', 'collections', 'pinTimeouts', 'noSpaceErrors'] as const),
   ...(['detectedDamage', 'repairedBlocks', 'removedPeers', 'announcedLosses', 'stuckMoves', 'unsafeChecks'] as const),
-  ...(['readOnlyErrors', 'heldRepairs'] as const),
+  ...(['readOnlyErrors', 'heldRepairs', 'leaseNodes'] as const),
   ...(['pinnedRequests', 'expiredRequests', 'releasedRequests', 'retiredReplacements', 'retiredVersions'] as const),
   // Invariant checks.
   ...(['checkedDrops', 'checkedHandovers', 'audits', 'auditedUnderReplicated', 'auditedUnavailable'] as const),

@@ -28,10 +28,12 @@ const blockOf = (codec: number, data: Uint8Array): Block => ({
 
 /**
  * Builds the DAG that adding a file would produce with CIDv1, raw leaves and chunks of `CHUNK_BYTES`. The content is
- * derived from `name`, so files with different names share no blocks.
+ * derived from `name`, so files with different names share no blocks. Those of one `family` share all but their last chunks.
  */
-export function dagOf(name: string, chunks: number): Dag {
-  const pieces = Array.from({ length: chunks }, (_, i) => Buffer.alloc(CHUNK_BYTES, `${name}/${i} `))
+export function dagOf(name: string, chunks: number, family = name): Dag {
+  const pieces = Array.from({ length: chunks }, (_, i) =>
+    Buffer.alloc(CHUNK_BYTES, `${i < chunks - 1 ? family : name}/${i} `),
+  )
   const leaves = pieces.map((piece) => blockOf(raw.code, piece))
   const blocks = chunks === 1 ? leaves : [rootOf(leaves), ...leaves]
   const size = blocks.reduce((sum, { data }) => sum + data.length, 0)

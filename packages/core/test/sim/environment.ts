@@ -8,6 +8,8 @@ export type Invariant =
   | 'drain'
   | 'removal'
   | 'add'
+  | 'upload'
+  | 'lease'
   | 'check'
   | 'health'
   | 'convergence'

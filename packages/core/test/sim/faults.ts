@@ -18,8 +18,10 @@ export class Faults {
   areLasting = false
   readonly #world: World
   readonly #endings = new Set<() => void>()
+  readonly #durationsMs: readonly number[]
 
-  constructor(world: World) {
+  constructor(world: World, durationsMs = DURATIONS_MS) {
+    this.#durationsMs = durationsMs
     this.#world = world
   }
 
@@ -37,6 +39,18 @@ export class Faults {
       [2, () => this.#corruptBlock(member())],
       [1, () => this.loseBlocks(member(), this.#world.random.pick([0.3, 0.8, 1]))],
       [1, () => this.replaceDisk(member(), 'destroyedDisks')],
+    ]
+  }
+
+  /** The faults that destroy no data, and that all end. */
+  get interruptions(): readonly Action[] {
+    const member = () => this.#world.random.pick(this.#world.members)
+    return [
+      [3, () => this.#crash(member())],
+      [1, () => this.restart(member())],
+      [1, () => this.#partition()],
+      [1, () => this.#breakAnyLink()],
+      [2, () => this.outage(member())],
     ]
   }
 
@@ -201,7 +215,7 @@ export class Faults {
     world.note('badBlocks', `! on ${name}, a block of ${dag.cid} is ${isLost ? 'lost' : 'corrupt'}`)
   }
 
-  #later(undo: () => void, afterMs = this.#world.random.pick(DURATIONS_MS)): void {
+  #later(undo: () => void, afterMs = this.#world.random.pick(this.#durationsMs)): void {
     const end = () => {
       if (this.#endings.delete(end)) undo()
     }

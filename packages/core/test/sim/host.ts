@@ -54,6 +54,7 @@ export interface Process {
   readonly endpoint: Endpoint
   readonly ended: PromiseWithResolvers<void>
   readonly starting: AbortController
+  connector?: Connector
   peer?: Peer
   /** The same peer, if it uses raft. */
   raftPeer?: RaftPeer
@@ -193,6 +194,7 @@ export class Host {
     const world = this.#world
     const { endpoint } = process
     const ipfs = new Connector(world, this, endpoint.clock)
+    process.connector = ipfs
     const options = {
       version: '1.1.6',
       clock: endpoint.clock,

@@ -1,4 +1,5 @@
 import type { Block, CidText } from '@cluster/interface'
+import { isLeaseNode } from './catalog.ts'
 import { DAG_BYTES_MAX, type Dag } from './dag.ts'
 
 /**
@@ -16,7 +17,12 @@ export interface IpfsSpec {
    */
   readonly isDiskVisible: boolean
   readonly pinsHoldUpGc: boolean
+  /** The peer relies on such a node never to collect garbage unasked. */
+  readonly isEmbedded?: boolean
 }
+
+/** A lease node is as large as a simulated chunk, but negligible beside a real one. */
+const sizeOf = (data: Uint8Array | undefined): number => (data === undefined || isLeaseNode(data) ? 0 : data.length)
 
 /** The repository of an IPFS daemon. It outlives the processes of the cluster peer. */
 export class IpfsNode {
@@ -25,6 +31,10 @@ export class IpfsNode {
   readonly corrupt = new Set<CidText>()
   /** The pins, each with its creation time. */
   readonly pins = new Map<CidText, number>()
+  /** The depths of the pins. */
+  readonly depths = new Map<CidText, number>()
+  /** The pinned lease nodes. They are not among `pins`, which are replicas. */
+  readonly leases = new Set<CidText>()
   /** For each damaged pin, the time at which the cluster peer first read one of its bad blocks. */
   readonly detectedAt = new Map<CidText, number>()
   /** For each pin that was lost when the disk was wiped, the time of the loss. */
@@ -75,7 +85,7 @@ export class IpfsNode {
   }
 
   /** Whether the node has a complete, intact and pinned replica. */
-  holds({ cid, blocks }: Dag): boolean {
+  holds({ cid, blocks }: Pick<Dag, 'cid' | 'blocks'>): boolean {
     return this.pins.has(cid) && blocks.every((block) => this.isIntact(block.cid))
   }
 
@@ -98,22 +108,22 @@ export class IpfsNode {
    */
   store({ cid, data }: Block): boolean {
     if (this.blocks.has(cid)) return true
-    if (data.length > this.freeBytes) return false
+    if (sizeOf(data) > this.freeBytes) return false
     this.blocks.set(cid, data)
-    this.usedBytes += data.length
+    this.usedBytes += sizeOf(data)
     this.occupy(0)
     return true
   }
 
   remove(cid: CidText): void {
-    this.usedBytes -= this.blocks.get(cid)?.length ?? 0
+    this.usedBytes -= sizeOf(this.blocks.get(cid))
     this.blocks.delete(cid)
     this.corrupt.delete(cid)
   }
 
   wipe(now: number): void {
     for (const cid of this.pins.keys()) this.lostAt.set(cid, now)
-    for (const map of [this.blocks, this.corrupt, this.pins, this.detectedAt]) map.clear()
+    for (const map of [this.blocks, this.corrupt, this.pins, this.leases, this.detectedAt]) map.clear()
     this.usedBytes = 0
   }
 }

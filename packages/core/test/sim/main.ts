@@ -2,13 +2,14 @@ import './scheduler.ts'
 import { parseArgs } from 'node:util'
 import { COUNTERS, type Counts } from './counters.ts'
 import { MUTANTS, plant } from './mutants.ts'
-import { hasAccounts, usesCrdt } from './seeds.ts'
+import { hasAccounts, hasUploads, usesCrdt } from './seeds.ts'
 
 const usage = `Simulates whole clusters with an operator and faults, each generated from a seed.
   --seeds N      the number of clusters (100)
   --from S       the first seed (1; with --minutes: derived from the current time)
   --minutes M    runs for this long instead
   --accounts     skips the seeds without accounts
+  --uploads      skips the seeds that are not runs of uploads
   --crdt         skips the seeds that use raft
   --bail         stops after the first seed that violates an invariant
   --trace        prints every event; one seed unless --seeds is given
@@ -23,6 +24,7 @@ const { values, positionals } = parseArgs({
     minutes: { type: 'string' },
     mutant: { type: 'string' },
     accounts: { type: 'boolean', default: false },
+    uploads: { type: 'boolean', default: false },
     crdt: { type: 'boolean', default: false },
     bail: { type: 'boolean', default: false },
     trace: { type: 'boolean', default: false },
@@ -43,7 +45,9 @@ function* seeds(): Generator<number> {
   const from = numberOf(values.from ?? String(isTimed ? Date.now() % 2 ** 31 : 1))
   const defaultCount = positionals.length > 0 ? 0 : values.trace ? 1 : 100
   const count = values.seeds !== undefined ? numberOf(values.seeds) : isTimed ? Infinity : defaultCount
-  const filters = [...(values.accounts ? [hasAccounts] : []), ...(values.crdt ? [usesCrdt] : [])]
+  const filters = [values.accounts && hasAccounts, values.uploads && hasUploads, values.crdt && usesCrdt].filter(
+    (filter) => filter !== false,
+  )
   for (let seed = from, left = count; left > 0 && Date.now() < until; seed++) {
     if (filters.length > 0 && !filters.some((accepts) => accepts(seed))) continue
     left--

@@ -1,11 +1,11 @@
-import { type AbortOptions, type BlockedPins, type ClusterApi, type PinOptions, pinOf } from '@cluster/interface'
-import { addOptions, collect, file, upload } from '../support/uploads.ts'
+import { type BlockedPins, type PinOptions, pinOf } from '@cluster/interface'
 import { follow, request, type Work } from './command.ts'
 import type { Counter } from './counters.ts'
-import { CHUNK_BYTES, type Dag } from './dag.ts'
+import type { Dag } from './dag.ts'
 import type { Action, Faults } from './faults.ts'
 import type { Host } from './host.ts'
 import { type Content, SUSPECT_MS } from './oracle.ts'
+import { addDag } from './uploads.ts'
 import { MINUTE, SECOND, type World } from './world.ts'
 
 type Placement = Pick<PinOptions, 'replicationFactorMin' | 'replicationFactorMax' | 'userAllocations'>
@@ -25,17 +25,6 @@ const MEMBERS_MAX = 6
 const REMOVALS = ['remove', 'remove', 'remove', 'forceRemove', 'peerRemove'] as const
 
 type Removal = (typeof REMOVALS)[number]
-
-export async function addDag(
-  api: ClusterApi,
-  { cid, bytes }: Dag,
-  pin: Partial<PinOptions>,
-  options: AbortOptions,
-): Promise<void> {
-  const format = { cidVersion: 1, rawLeaves: true, chunker: `size-${CHUNK_BYTES}` } as const
-  const outputs = await collect(api.add(upload(file('file', bytes)), addOptions({ ...format, ...pin }), options))
-  if (outputs.at(-1)?.cid !== cid) throw new RangeError(`the add of ${cid} returned ${outputs.at(-1)?.cid}`)
-}
 
 /**
  * A simulated operator. The operator sends commands to any peer, sometimes interrupts or repeats a command, and

@@ -63,6 +63,8 @@ interface Announcement {
 /** Checks the cluster's actions and reports against the actual disk contents. */
 export class Oracle {
   readonly contents = new Map<CidText, Content>()
+  /** The acknowledged uploads of a run in which no disk loses data, until their unpin is requested. */
+  readonly uploads = new Set<Dag>()
   /**
    * The peers that were removed with the Go-compatible API call, whose response cannot warn about data loss. For each
    * peer, the map holds a function that tells whether data loss was acceptable in that removal.
@@ -123,8 +125,17 @@ export class Oracle {
     else this.#world.violate('add', `the add of ${dag.cid} was acknowledged, but the members lack blocks of it`)
   }
 
+  checkUploads(when: string): void {
+    for (const dag of this.uploads) {
+      if (this.hasSource(dag)) continue
+      this.uploads.delete(dag)
+      this.#world.violate('add', `the acknowledged upload ${dag.cid} lacks blocks ${when}`)
+    }
+  }
+
   afterCollection(host: Machine): void {
     const world = this.#world
+    this.checkUploads(`after a collection on ${host.name}`)
     for (const content of this.pinned) {
       const { cid, blocks } = content.dag
       // A block counts as existing even if only a removed peer has it. The loss of such blocks is checked later, when

@@ -9,8 +9,9 @@ import { auditHealth } from './health.ts'
 import { Operator } from './operator.ts'
 import { settleUnderFaults } from './repair.ts'
 import { Scenarios } from './scenarios.ts'
-import { hasAccounts, hasLastingFaults } from './seeds.ts'
+import { hasAccounts, hasLastingFaults, hasUploads } from './seeds.ts'
 import { Tenants } from './tenants.ts'
+import { Uploader } from './uploader.ts'
 import { MINUTE, SECOND, World } from './world.ts'
 
 export interface Outcome {
@@ -31,7 +32,8 @@ export async function simulate(
   const world = new World(seed, onLine)
   const fail = (err: unknown) => world.violate('failure', err instanceof Error ? `${err.stack}` : String(err))
   process.on('unhandledRejection', fail)
-  const run = () => Promise.race([play(world, hasAccounts(seed), hasLastingFaults(seed)), watch(world, fatal)])
+  const start = () => (hasUploads(seed) ? playUploads(world) : play(world, hasAccounts(seed), hasLastingFaults(seed)))
+  const run = () => Promise.race([start(), watch(world, fatal)])
   await world.scheduler.run(run).catch(fail)
   process.off('unhandledRejection', fail)
   return { violations: world.violations, counts: world.counts, virtualMs: world.now }
@@ -104,6 +106,27 @@ async function play(world: World, withAccounts: boolean, withLastingFaults: bool
   await operator.verify()
   await converge(world)
   await auditHealth(world)
+}
+
+/** Shards and shared blocks have runs of their own, since the checks of replicas take each block to belong to one pin. */
+async function playUploads(world: World): Promise<void> {
+  const random = new SeededRandom(world.random.int(0, 2 ** 31))
+  const faults = new Faults(world, [100, SECOND, 5 * SECOND, 20 * SECOND, 90 * SECOND])
+  const uploader = new Uploader(world)
+  world.bootstrap(random.pick([1, 2, 3, 3, 3, 4]))
+  await world.sleep(MINUTE)
+  await uploader.collectDuringEachKind()
+  // A crdt write is on one disk when it is acknowledged, so a fault can hide it from the peers that have the blocks.
+  const faultChance = world.isCrdt ? 0 : random.pick([0, 0.05, 0.1, 0.2])
+  for (let steps = 150; steps > 0; steps--) {
+    world.random.reseed(random.int(0, 2 ** 31))
+    void random.pick(weighted(random.chance(faultChance) ? faults.interruptions : uploader.actions))()
+    await world.sleep(random.int(0, random.pick([50, 500, 10 * SECOND])))
+  }
+  await world.sleep(2 * MINUTE)
+  world.trace('the faults end')
+  faults.endAll()
+  await uploader.checkSpace()
 }
 
 type Act = Action[1]

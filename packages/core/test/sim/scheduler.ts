@@ -1,4 +1,6 @@
+import crypto from 'node:crypto'
 import { getEventListeners } from 'node:events'
+import { syncBuiltinESMExports } from 'node:module'
 import type { Clock, Timer } from '@cluster/interface'
 
 const START_MS = Date.UTC(2026, 0, 1)
@@ -68,6 +70,14 @@ Object.assign(globalThis, {
   setImmediate: (run: () => void) => (immediates === undefined ? realSetImmediate(run) : immediates.push(run)),
 })
 
+// Lease nodes contain random IDs, and their CIDs decide the order in which a peer finds them after a restart.
+let draws = 0
+Object.assign(crypto, {
+  randomUUID: () => `00000000-0000-4000-8000-${String(draws++).padStart(12, '0')}`,
+  randomBytes: (length: number) => Buffer.alloc(length, crypto.hash('sha256', String(draws++), 'buffer')),
+})
+syncBuiltinESMExports()
+
 // Track the signals from `AbortSignal.any`, so that they can be released after a simulation. Node keeps such a signal
 // alive while it has listeners, so calls that are still pending at the end would keep the whole simulation in memory.
 const realAny = AbortSignal.any.bind(AbortSignal)
@@ -111,6 +121,7 @@ export class Scheduler {
   async run(main: () => Promise<void>): Promise<void> {
     const queue: (() => void)[] = []
     immediates = queue
+    draws = 0
     let isDone = false
     const outcome = main()
     const end = () => {

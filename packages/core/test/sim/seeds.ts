@@ -1,8 +1,11 @@
 /** Accounts take part in the runs whose seed ends in 7. */
 export const hasAccounts = (seed: number): boolean => seed % 10 === 7
 
-/** The runs whose seed ends in 3 use crdt instead of raft. */
-export const usesCrdt = (seed: number): boolean => seed % 10 === 3
+/** The runs whose seed ends in 8 consist of uploads and collections. */
+export const hasUploads = (seed: number): boolean => seed % 10 === 8
+
+/** The runs whose seed ends in 3 use crdt instead of raft, and so does every fifth run of uploads. */
+export const usesCrdt = (seed: number): boolean => seed % 10 === 3 || seed % 50 === 38
 
 /** The runs whose seed ends in 0 to 4 finish with a round of faults that last. */
 export const hasLastingFaults = (seed: number): boolean => seed % 10 < 5

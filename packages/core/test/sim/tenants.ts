@@ -16,8 +16,9 @@ import { follow, type Work } from './command.ts'
 import type { Counter } from './counters.ts'
 import { CHUNK_BYTES } from './dag.ts'
 import type { Action } from './faults.ts'
-import { addDag, type Operator } from './operator.ts'
+import type { Operator } from './operator.ts'
 import type { Selector } from './request-oracle.ts'
+import { addDag } from './uploads.ts'
 import { MINUTE, SECOND, type World } from './world.ts'
 
 const ACCOUNTS = ['alice', 'bob', 'carol']

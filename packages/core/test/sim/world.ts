@@ -1,9 +1,10 @@
-import { type Block, type CidText, errorText, isClusterError, type LogFields, type Logger } from '@cluster/interface'
+import { type CidText, errorText, isClusterError, type LogFields, type Logger } from '@cluster/interface'
 import type { RaftStatus } from '@cluster/raft'
 import { pause } from '@cluster/runtime'
 import { SeededRandom } from '@cluster/testkit'
 import type { PeerSettings } from '../../src/node/compose.ts'
 import { defaultSettings } from '../../src/node/default-settings.ts'
+import { Catalog } from './catalog.ts'
 import type { Counter, Counts } from './counters.ts'
 import { CHUNK_BYTES, type Dag, dagOf, FILE_CHUNKS } from './dag.ts'
 import type { Invariant, Machine } from './environment.ts'
@@ -14,11 +15,10 @@ import { Network } from './network.ts'
 import { Oracle } from './oracle.ts'
 import { RequestOracle } from './request-oracle.ts'
 import { ProcessClock, Scheduler } from './scheduler.ts'
-import { hasLastingFaults, usesCrdt } from './seeds.ts'
+import { hasLastingFaults, hasUploads, usesCrdt } from './seeds.ts'
 
 export const SECOND = 1_000
 export const MINUTE = 60 * SECOND
-
 class Reseedable extends SeededRandom {
   #source: SeededRandom = new SeededRandom(this.seed)
 
@@ -38,6 +38,7 @@ export class World {
   /** The clock that schedules the simulated operator's commands and the injected faults. */
   readonly clock = new ProcessClock(this.scheduler)
   readonly network = new Network()
+  readonly catalog = new Catalog()
   readonly oracle = new Oracle(this)
   readonly requests = new RequestOracle(this)
   readonly moves = new MoveOracle(this)
@@ -60,7 +61,7 @@ export class World {
   readonly #domains: readonly string[]
   readonly #tag: string
   readonly #dags = new Map<CidText, Dag>()
-  readonly #blocks = new Map<CidText, Block>()
+  readonly #hasUploads: boolean
   readonly #names = new Map<string, string>()
   #membersIndex = 0
   /**
@@ -72,6 +73,7 @@ export class World {
   constructor(seed: number, onLine?: (line: string) => void) {
     this.random = new Reseedable(seed)
     this.#onLine = onLine
+    this.#hasUploads = hasUploads(seed)
     this.isCrdt = usesCrdt(seed)
     this.#domains = this.random.pick([[''], [''], ['eu', 'us'], ['eu', 'us'], ['eu', 'us', 'asia']])
     this.#tag = this.random.pick(['group', 'region'])
@@ -97,7 +99,7 @@ export class World {
   }
 
   addHost(initialPeers?: () => readonly Host[]): Host {
-    const spec = specOf(this.random)
+    const spec = this.#hasUploads ? ampleSpecOf(this.random) : specOf(this.random)
     const inTurn = this.#domains[this.hosts.length % this.#domains.length] ?? ''
     const host = new Host(this, spec, this.random.chance(0.8) ? inTurn : this.random.pick(this.#domains), initialPeers)
     this.hosts.push(host)
@@ -181,12 +183,12 @@ export class World {
     this.oracle.wipeRemoved(host, lastCopies, removedAt)
   }
 
-  newDag(): Dag {
+  newDag(chunks = this.random.pick(FILE_CHUNKS), family?: string): Dag {
     const name = `file${this.#dags.size}`
-    const dag = dagOf(name, this.random.pick(FILE_CHUNKS))
+    const dag = dagOf(name, chunks, family)
     this.#dags.set(dag.cid, dag)
     for (const block of dag.blocks) {
-      this.#blocks.set(block.cid, block)
+      this.catalog.add(block)
       this.#names.set(block.cid, block.cid === dag.cid ? name : `a leaf of ${name}`)
     }
     return dag
@@ -194,10 +196,6 @@ export class World {
 
   dagOf(cid: CidText): Dag {
     return this.#dags.get(cid) ?? unknown(cid)
-  }
-
-  blockOf(cid: CidText): Block {
-    return this.#blocks.get(cid) ?? unknown(cid)
   }
 
   count(counter: Counter, line?: string): void {
@@ -259,7 +257,7 @@ const printable = (_: string, value: unknown): unknown =>
   value instanceof Error ? errorText(value) : typeof value === 'bigint' ? String(value) : value
 
 function unknown(cid: CidText): never {
-  throw new RangeError(`IPFS was asked for ${cid}, which was never added or pinned`)
+  throw new RangeError(`${cid} was never added or pinned`)
 }
 
 /**
@@ -283,4 +281,12 @@ const specOf = (random: SeededRandom): IpfsSpec => ({
   msPerBlock: random.pick([20, 300, 2_000, 8_000]),
   isDiskVisible: random.chance(0.6),
   pinsHoldUpGc: random.chance(0.5),
+})
+
+/** A node on which every upload fits, so that none has a reason to fail. */
+const ampleSpecOf = (random: SeededRandom): IpfsSpec => ({
+  ...specOf(random),
+  capacity: 1e11,
+  msPerBlock: random.pick([20, 300]),
+  ...(random.chance(0.4) && { isEmbedded: true, isDiskVisible: true, pinsHoldUpGc: false }),
 })
