@@ -7,6 +7,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node'
  */
 const long: readonly string[] = [
   'cluster.sim.test.ts',
+  'soak.kubo.test.ts',
   'networks.test.ts',
   'hosts.test.ts',
   'git-url.slow.test.ts',

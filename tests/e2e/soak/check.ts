@@ -1,24 +1,21 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Kubo } from '@cluster/testkit'
-import { GONE, type Item, isOnly, type UserPin } from './items.ts'
-import type { Soak } from './model.ts'
-import { expiryOf, isHere, isPart, type PinLine, pinsetOf, unsettled } from './pinset.ts'
-import { readAll, type Wanted } from './reader.ts'
+import { errorText } from '@cluster/interface'
+import { type Blocks, damageOf, storedBlocks } from '../src/stored-blocks.ts'
+import { collect, readBack } from '../src/uploads.ts'
+import { GONE, type Item, isOnly } from './items.ts'
+import type { Fault, Soak } from './model.ts'
+import { expiryOf, isHere, type PinLine, pinsetOf, unsettled } from './pinset.ts'
 import { send } from './requests.ts'
 import type { Site } from './site.ts'
+import { leftovers } from './space.ts'
 
 /** Time allowed for the cluster to converge. Failed pins are retried after about ten seconds. */
 const SETTLE_MS = 90_000
-const POLL_MS = 500
+const POLL_MS = 1_000
 /** If a pin expires within this time, the check waits until the pin is gone. */
 const SOON_MS = 5_000
 
-/** A violated invariant. */
-export interface Fault {
-  readonly cid: string
-  readonly why: string
-  readonly item: Item | undefined
-}
+type Disks = ReadonlyMap<Site, Blocks>
 
 interface Settled {
   readonly pinset: readonly PinLine[]
@@ -35,16 +32,42 @@ interface Settled {
  * the exact state of every item.
  */
 export async function check(soak: Soak): Promise<readonly Fault[]> {
-  const { sites, log } = soak
+  // The pins are verified twice, since a lease that is still open at first may hide that nothing else protects them.
+  for (const step of [verify, leftovers, verify, unreadable]) {
+    const faults = await step(soak)
+    if (faults.length > 0) return faults
+  }
+  soak.log(`${soak.items.filter(({ isSolid }) => isSolid).length} pins read back, and all other space is free`)
+  return []
+}
+
+async function verify(soak: Soak): Promise<readonly Fault[]> {
   const { pinset, unavailable, faults } = await settle(soak)
   if (faults.length > 0) return faults
-  log(`settled, with ${pinset.length} pins`)
-  const gcFault = await collect(sites)
-  if (gcFault !== undefined) return [gcFault]
-  log('garbage collection finished')
-  const found = [...(await missingPins(soak, pinset, unavailable)), ...(await missingUserPins(soak))]
+  // Only a forced collection is sure to run, and to remove from the packs what an embedded node no longer has.
+  await Promise.all(soak.sites.map(({ peer }) => collect({ peer }, { isForced: true })))
+  const disks = new Map(await Promise.all(soak.sites.map(async (site) => [site, await storedBlocks(site)] as const)))
+  const found = await missingPins(soak, disks, pinset, unavailable)
+  for (const [site, blocks] of disks) found.push(...(await missingUserPins(soak, site, blocks)))
   if (found.length === 0) await adopt(soak, pinset, unavailable)
   return found
+}
+
+/** Downloads each pin through one of the peers, whether or not that peer has a replica. */
+async function unreadable({ sites, items }: Soak): Promise<readonly Fault[]> {
+  const faults: Fault[] = []
+  const queue = items.values().filter((item) => item.isSolid && item.mustBePinned)
+  const readThrough = async ({ peer }: Site) => {
+    for (const item of queue) {
+      const { content, cid = '' } = item
+      if (faults.length > 0) return
+      await readBack(peer, { content, cid }).catch((err: unknown) =>
+        faults.push({ cid, why: `cannot be read through ${peer.name}: ${errorText(err)}`, item }),
+      )
+    }
+  }
+  await Promise.all(sites.map(readThrough))
+  return faults
 }
 
 async function settle(soak: Soak): Promise<Settled> {
@@ -88,102 +111,49 @@ async function poll(soak: Soak, site: Site): Promise<Settled> {
   return { pinset, unavailable, faults }
 }
 
-/** Collects garbage on all peers. */
-async function collect([site]: readonly Site[]): Promise<Fault | undefined> {
-  const { answer, body } = await send('POST', `${site?.peer.restUrl}/ipfs/gc`)
-  const errors = answer === 'done' ? [...body.matchAll(/"error":"([^"]+)"/g)].map(([, text]) => text) : [body]
-  return errors.length === 0 ? undefined : { cid: '', why: `garbage collection failed: ${errors}`, item: undefined }
-}
-
 /**
  * Finds pins with missing blocks. Each IPFS node must hold all blocks of the pins that are allocated to its peer. For
  * sharded content, the nodes together must hold all blocks.
  */
 async function missingPins(
   soak: Soak,
+  disks: Disks,
   pinset: readonly PinLine[],
   unavailable: Set<string>,
-): Promise<readonly Fault[]> {
-  const wanted = pinset.filter(({ cid }) => !unavailable.has(cid))
+): Promise<Fault[]> {
+  // A pin may have expired or moved meanwhile, and the shards of a killed add may be unpinned at any time.
+  const current = new Map(((await pinsetOf(soak.sites)) ?? pinset).map((pin) => [pin.cid, `${pin.allocations}`]))
+  const wanted = pinset.filter(({ cid, allocations }) => !unavailable.has(cid) && current.get(cid) === `${allocations}`)
+  const together = new Map(disks.values().flatMap((blocks) => blocks.entries()))
   const faults: Fault[] = []
-  const readFrom = async (sites: readonly Site[], pins: readonly PinLine[], depth?: number) => {
-    const missing = await readAll(
-      sites,
-      pins.map((pin): Wanted => ({ cid: pin.cid, depth: depth ?? pin.max_depth })),
-    )
-    const names = sites.map(({ name }) => name).join(', ')
-    for (const pin of pins) {
-      const why = missing.get(pin.cid)
-      const item = soak.itemOf(pin)
-      // The pin may have expired meanwhile.
-      if (why === undefined || expiryOf(pin) < Date.now()) continue
-      // The root of sharded content has no pin status of its own (only its shards do), so missing content is first
-      // detected here.
-      if (pin.type === 'meta-pin' && !item?.isSolid) unavailable.add(pin.cid)
-      else faults.push({ cid: pin.cid, why: `incomplete on ${names}: ${why}`, item })
+  for (const pin of wanted) {
+    const { cid } = pin
+    const item = soak.itemOf(pin)
+    for (const [site, blocks] of disks) {
+      const damage = isHere(pin, site) && damageOf(blocks, cid, pin.max_depth)
+      if (damage) faults.push({ cid, why: `incomplete on ${site.name}: ${damage}`, item })
     }
-  }
-  for (const site of soak.sites)
-    await readFrom(
-      [site],
-      wanted.filter((pin) => isHere(pin, site)),
-    )
-  await readFrom(
-    soak.sites,
-    wanted.filter(({ type }) => type === 'meta-pin'),
-    -1,
-  )
-  if (faults.length === 0) return []
-  // Ignore faults of shards and cluster DAGs that are no longer pinned. If an add was killed, the cluster may unpin its
-  // shards and cluster DAG at any time.
-  const parts = new Set(pinset.filter(isPart).map(({ cid }) => cid))
-  const left = new Set((await pinsetOf(soak.sites))?.map(({ cid }) => cid))
-  return faults.filter(({ cid }) => left.has(cid) || !parts.has(cid))
-}
-
-async function missingUserPins({ sites, items }: Soak): Promise<readonly Fault[]> {
-  const faults: Fault[] = []
-  for (const site of sites) {
-    const { kubo } = site
-    if (kubo === undefined) continue
-    const pins = await usersPins(kubo)
-    const wanted: Wanted[] = []
-    for (const item of items) {
-      const { possible } = item.userPin(site)
-      const cid = item.cid ?? ''
-      const is = pins.get(cid) ?? 'none'
-      const isGood = possible.includes('none') || possible.includes(is)
-      if (isGood) item.userPin(site).know(is)
-      if (!isGood)
-        faults.push({ cid, why: `a user's pin on ${site.name} is ${is}, not ${possible.join(' or ')}`, item })
-      else if (isOnly(possible, 'recursive')) wanted.push({ cid, depth: -1 })
-    }
-    for (const [cid, why] of await readAll([site], wanted))
-      faults.push({
-        cid,
-        why: `pinned by a user on ${site.name}, but incomplete: ${why}`,
-        item: items.find((item) => item.cid === cid),
-      })
+    // Only the shards of sharded content have a pin status, so a root without content is first detected here.
+    const damage = pin.type === 'meta-pin' && damageOf(together, cid)
+    if (damage && item?.isSolid) faults.push({ cid, why: `incomplete: ${damage}`, item })
+    else if (damage) unavailable.add(cid)
   }
   return faults
 }
 
-/**
- * Returns the pins that users created in Kubo themselves. Pins that the cluster created are recognized by their name.
- * The name also shows whether the cluster replaced a user's direct pin. If so, the direct pin still counts as a user's
- * pin.
- */
-async function usersPins(kubo: Kubo): Promise<ReadonlyMap<string, UserPin>> {
-  const pins = new Map<string, UserPin>()
-  for (const type of ['direct', 'recursive'] as const) {
-    for (const line of (await kubo.ipfs('pin', 'ls', `--type=${type}`, '--names')).split('\n')) {
-      const [cid = '', , ...words] = line.split(' ')
-      const name = words.join(' ')
-      if (name.startsWith('ipfs-cluster, over')) pins.set(cid, 'direct')
-      else if (name !== 'ipfs-cluster') pins.set(cid, type)
-    }
+async function missingUserPins({ items }: Soak, site: Site, blocks: Blocks): Promise<readonly Fault[]> {
+  const faults: Fault[] = []
+  const pins = await site.userPins()
+  for (const item of items) {
+    const { possible } = item.userPin(site)
+    const cid = item.cid ?? ''
+    const is = pins.get(cid) ?? 'none'
+    if (possible.includes('none') || possible.includes(is)) item.userPin(site).know(is)
+    else faults.push({ cid, why: `a user's pin on ${site.name} is ${is}, not ${possible.join(' or ')}`, item })
+    const damage = isOnly(possible, 'recursive') && damageOf(blocks, cid)
+    if (damage) faults.push({ cid, why: `pinned by a user on ${site.name}, but ${damage}`, item })
   }
-  return pins
+  return faults
 }
 
 /** Records the actual state of items whose outcome was uncertain, and removes pins whose content is gone. */

@@ -1,17 +1,23 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { type AddOptions, nanosOf } from '@cluster/interface'
 import type { SeededRandom } from '@cluster/testkit'
-import { type Content, LARGE } from './contents.ts'
+import type { Content } from '../src/contents.ts'
+import type { Peer } from '../src/peer.ts'
+import { upload } from '../src/uploads.ts'
 import { ALWAYS, GONE, Item } from './items.ts'
 import type { Soak } from './model.ts'
-import { type Cut, type Reply, send, upload } from './requests.ts'
+import { lost, type Reply, send } from './requests.ts'
 
 /** Above this number of pins, clients unpin instead of adding. */
-const PINNED_MAX = 600
-const CUT_AFTER_MS = 300
+const PINNED_MAX = 200
+/** Long enough for the client and the peer to pass on an incomplete batch. */
+const PAUSE_MAX_MS = 5_000
+const ABORT_MAX_MS = 500
+/** Keeps a client from spinning while the peers refuse its requests. */
+const BACKOFF_MS = 200
 
-interface Added {
-  readonly name: string
-  readonly cid: string
-}
+/** An `interrupted` client disconnects after a pause in its data, and an `aborted` one at any moment. */
+const PACES = ['fast', 'fast', 'fast', 'fast', 'slow', 'interrupted', 'aborted'] as const
 
 /** A cluster client that sends random requests, one at a time. */
 export class Client {
@@ -23,7 +29,7 @@ export class Client {
     this.#soak = soak
     this.#random = random
     const { add, addAgain, pin, unpin, update } = this
-    this.#actions = [add, add, add, addAgain, pin, pin, unpin, update]
+    this.#actions = [add, add, add, add, addAgain, addAgain, pin, unpin, unpin, update]
   }
 
   async act(): Promise<void> {
@@ -37,22 +43,25 @@ export class Client {
     const cids = content.cids ?? [undefined]
     const items = cids.map((cid) => new Item(content, cid))
     this.#soak.items.push(...items)
-    await this.#upload(content, items)
+    const isDone = await this.#upload('new', content, items)
+    if (!isDone && this.#random.chance(0.7)) await this.#upload('resumed', content, items)
   }
 
   readonly addAgain = async (): Promise<void> => {
     const item = this.#pick()
     if (item === undefined) return
     const { content } = item
-    await this.#upload(content, this.#soak.itemsOf(content))
+    await this.#upload('repeated', content, this.#soak.itemsOf(content))
   }
 
   readonly pin = async (): Promise<void> => {
     const mayLack = this.#random.chance(0.1)
-    const item = this.#pick((one) => one.cid !== undefined && !one.content.isSharded && (one.isSomewhere || mayLack))
+    const item = this.#pick(
+      (one) => one.cid !== undefined && !one.content.options.shard && (one.isSomewhere || mayLack),
+    )
     if (item === undefined) return
     const { until, query } = this.#options(item.content)
-    await this.#change(item, `pin ${query}`, [until], send('POST', `${this.#url}/pins/${item.cid}?${query}`))
+    await this.#change(item, `pin ${query}`, [until], send('POST', `${this.#peer.restUrl}/pins/${item.cid}?${query}`))
   }
 
   /** Picks a random test content, and unpins all CIDs that were created when it was added. */
@@ -61,7 +70,7 @@ export class Client {
     if (item === undefined) return
     const items = this.#soak.itemsOf(item.content).filter(({ cid, isReserved }) => cid !== undefined && !isReserved)
     await Promise.all(
-      items.map((one) => this.#change(one, 'unpin', [GONE], send('DELETE', `${this.#url}/pins/${one.cid}`))),
+      items.map((one) => this.#change(one, 'unpin', [GONE], send('DELETE', `${this.#peer.restUrl}/pins/${one.cid}`))),
     )
   }
 
@@ -70,32 +79,52 @@ export class Client {
    * depends on their state.
    */
   readonly update = async (): Promise<void> => {
-    const isFree = (one: Item) => one.cid !== undefined && !one.content.isSharded && !one.pin.isOpen
+    const isFree = (one: Item) => one.cid !== undefined && !one.content.options.shard && !one.pin.isOpen
     const old = this.#pick((one) => isFree(one) && one.mayBePinned)
     const next = this.#pick((one) => isFree(one) && one !== old && one.isSomewhere)
     if (old === undefined || next === undefined) return
     old.isReserved = next.isReserved = true
     const untils = old.pin.possible.flatMap((from) => next.pin.possible.map((to) => Math.max(from, to)))
     const query = new URLSearchParams({ 'pin-update': old.cid ?? '', name: next.content.name })
-    const sent = send('POST', `${this.#url}/pins/${next.cid}?${query}`)
+    const sent = send('POST', `${this.#peer.restUrl}/pins/${next.cid}?${query}`)
     await this.#change(next, `update from ${old.cid}`, untils, sent)
     old.isReserved = next.isReserved = false
   }
 
-  async #upload(content: Content, items: readonly Item[]): Promise<void> {
-    const { random, until, query } = { random: this.#random, ...this.#options(content) }
-    const cut: Cut | undefined = random.chance(0.2)
-      ? { part: random.chance(0.5) ? 1 : random.next(), afterMs: random.int(0, CUT_AFTER_MS) }
-      : undefined
-    const url = `${this.#url}/add?stream-channels=false&${content.query}&${query}`
-    const sent = upload(url, content.files(), cut)
-    const what = `${cut === undefined ? 'add' : `add, cut at ${JSON.stringify(cut)},`} ${content.query}&${query}`
+  async #upload(attempt: 'new' | 'resumed' | 'repeated', content: Content, items: readonly Item[]): Promise<boolean> {
+    if (items.some(({ isReserved }) => isReserved)) return false
+    const random = this.#random
+    const peer = this.#peer
+    const { until, query, options } = this.#options(content)
+    const [pace, local, isIncremental] = [random.pick(PACES), random.chance(0.15), random.chance(0.5)]
+    const pauseMs = random.int(0, PAUSE_MAX_MS)
+    const wait = async () => {
+      await sleep(pauseMs)
+      if (pace === 'interrupted') throw new Error('interrupted')
+    }
+    const sent = upload(peer, content, {
+      options: { ...options, local },
+      isIncremental,
+      pause: pace === 'slow' || pace === 'interrupted' ? { at: Math.sqrt(random.next()), until: wait } : undefined,
+      signal: pace === 'aborted' ? AbortSignal.timeout(random.int(0, ABORT_MAX_MS)) : undefined,
+      // A failed add may still have pinned some of its roots.
+    }).then(({ cid }): Reply => ({ answer: 'done', status: 200, body: cid }), lost)
+    const { shard, format } = content.options
+    const traits = {
+      [attempt]: true,
+      [pace]: true,
+      local,
+      sharded: shard,
+      CAR: format,
+      incremental: isIncremental && !shard,
+    }
+    const kinds = Object.entries(traits).flatMap(([kind, applies]) => (applies ? kind : []))
+    const what = `add (${kinds.join(', ')}) through ${peer.name} ${query}`
     await Promise.all(items.map((item) => this.#change(item, what, [until], sent, true)))
     const { answer, body } = await sent
-    const [item] = items
-    if (answer !== 'done' || item === undefined || content.cids !== undefined) return
-    const added: readonly Added[] = JSON.parse(body)
-    item.cid = (added.find(({ name }) => name === LARGE) ?? added.at(-1))?.cid
+    for (const kind of kinds) this.#soak.count(`add ${kind}`, answer === 'done')
+    if (answer === 'done') for (const item of items) item.cid ??= body
+    return answer === 'done'
   }
 
   async #change(
@@ -108,15 +137,23 @@ export class Client {
     const answer = sent.then((reply) => reply.answer)
     await item.change(what, untils, isAdd, answer)
     const reply = await sent
-    if (reply.answer !== 'done') item.note(reply.body.slice(0, 300))
+    if (!isAdd) this.#soak.count(what.replace(/ .*/, ''), reply.answer === 'done')
+    if (reply.answer === 'done') return
+    item.note(reply.body.slice(0, 300))
+    await sleep(BACKOFF_MS)
   }
 
-  #options({ name }: Content): { until: number; query: string } {
+  /** Chooses the options of a pin, and returns them both as a query and for an upload. */
+  #options({ name }: Content): { until: number; query: string; options: Partial<AddOptions> } {
     const random = this.#random
-    const query = new URLSearchParams({ name, 'replication-min': '1', 'replication-max': `${random.int(1, 3)}` })
-    if (random.chance(0.85)) return { until: ALWAYS, query: `${query}` }
+    // A second replica would hide the loss of the first.
+    const max = random.pick([1, 1, 2, 3])
+    const options = { replicationFactorMin: 1, replicationFactorMax: max }
+    const query = `${new URLSearchParams({ name, 'replication-min': '1', 'replication-max': `${max}` })}`
+    if (random.chance(0.85)) return { until: ALWAYS, query, options }
     const seconds = random.pick([2, 5, 600])
-    return { until: Date.now() + seconds * 1000, query: `${query}&expire-in=${seconds}s` }
+    const until = Date.now() + seconds * 1000
+    return { until, query: `${query}&expire-in=${seconds}s`, options: { ...options, expireAt: nanosOf(until) } }
   }
 
   #pick(matches: (item: Item) => boolean = () => true): Item | undefined {
@@ -124,9 +161,9 @@ export class Client {
     return items.length === 0 ? undefined : this.#random.pick(items)
   }
 
-  /** The address of a random running peer. */
-  get #url(): string {
+  /** A random running peer. */
+  get #peer(): Peer {
     const running = this.#soak.sites.filter(({ peer }) => peer.running)
-    return this.#random.pick(running.length === 0 ? this.#soak.sites : running).peer.restUrl
+    return this.#random.pick(running.length === 0 ? this.#soak.sites : running).peer
   }
 }

@@ -1,5 +1,5 @@
 import { errorText } from '@cluster/interface'
-import type { Fault } from './check.ts'
+import type { Fault } from './model.ts'
 import { read, send } from './requests.ts'
 import type { Site } from './site.ts'
 

@@ -1,6 +1,6 @@
-import type { Content } from './contents.ts'
+import type { Content } from '../src/contents.ts'
 import { type Answer, PossibleStates } from './possible-states.ts'
-import type { Site } from './site.ts'
+import type { Site, UserPin } from './site.ts'
 
 /**
  * Special values for the time until which a CID is pinned, which is normally in wall-clock milliseconds. `ALWAYS` means
@@ -10,9 +10,6 @@ export const ALWAYS = Number.POSITIVE_INFINITY
 export const GONE = 0
 /** A pin that expires within this time may or may not exist. */
 const SOON_MS = 20_000
-
-/** A pin that a user has created directly in IPFS. */
-export type UserPin = 'none' | 'direct' | 'recursive'
 
 /** The model of one CID that is added, pinned and unpinned. */
 export class Item {

@@ -1,10 +1,18 @@
-import { type Content, Contents } from './contents.ts'
+import type { Content } from '../src/contents.ts'
+import { Contents } from './contents.ts'
 import type { Item } from './items.ts'
 import type { PinLine } from './pinset.ts'
 import type { Site } from './site.ts'
 
 /** How many of the most recent test contents stay in the model even after they are unpinned. */
-const LATEST_MAX = 300
+const LATEST_MAX = 100
+
+/** A violated invariant. */
+export interface Fault {
+  readonly cid: string
+  readonly why: string
+  readonly item?: Item | undefined
+}
 
 /** A cluster and the model of everything done to it. */
 export class Soak {
@@ -12,11 +20,29 @@ export class Soak {
   readonly contents: Contents
   readonly log: (text: string) => void
   items: Item[] = []
+  readonly #counts = new Map<string, { done: number; all: number }>()
 
   constructor(sites: readonly Site[], { seed, log }: { seed: number; log: (text: string) => void }) {
     this.sites = sites
     this.contents = new Contents(seed)
     this.log = log
+  }
+
+  get kubos(): readonly Site[] {
+    return this.sites.filter(({ kubo }) => kubo !== undefined)
+  }
+
+  /** How many actions of each kind have succeeded. It shows how much a run without a fault has tested. */
+  get tally(): string {
+    return [...this.#counts]
+      .map(([what, { done, all }]) => `${what} ${done}/${all}`)
+      .sort()
+      .join(', ')
+  }
+
+  count(what: string, isDone = true): void {
+    const { done = 0, all = 0 } = this.#counts.get(what) ?? {}
+    this.#counts.set(what, { done: done + Number(isDone), all: all + 1 })
   }
 
   /**

@@ -8,6 +8,7 @@ export interface PinLine {
   readonly type: 'pin' | 'meta-pin' | 'clusterdag-pin' | 'shard-pin'
   readonly allocations: readonly string[] | null
   readonly max_depth: number
+  readonly reference: string | null
   readonly expire_at: string
 }
 

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import type { Site } from './site.ts'
 
 /** Resource metrics that would reveal a slow leak. */
@@ -16,6 +17,19 @@ const line = (cells: readonly unknown[]) => `| ${cells.join(' | ')} |`
 
 /** The table's two header lines. */
 export const RESOURCES_HEADER = [line(['min', 'peer', ...Object.keys(RESOURCES)]), `|${' --- |'.repeat(10)}`].join('\n')
+
+/** The CPU time of this process and of all peers and Kubos, including those that have exited. Needs Linux. */
+export function cpuMs(sites: readonly Site[]): number {
+  const pids = [process.pid, ...sites.flatMap(({ peer, kubo }) => [peer.pid, kubo?.pid])].filter(Boolean)
+  // utime, stime, cutime and cstime, in hundredths of a second.
+  const ticks = pids.flatMap((pid) =>
+    readFileSync(`/proc/${pid}/stat`, 'utf8')
+      .replace(/^.*\) /, '')
+      .split(' ')
+      .slice(11, 15),
+  )
+  return ticks.reduce((sum, each) => sum + 10 * Number(each), 0)
+}
 
 /** Returns one table row per peer. */
 export async function resourceRows(sites: readonly Site[], minutes: number): Promise<string> {

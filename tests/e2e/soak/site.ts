@@ -1,3 +1,4 @@
+import { join } from 'node:path'
 import { Kubo } from '@cluster/testkit'
 import type { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
@@ -16,12 +17,17 @@ const SECTIONS = { kubo: 'ipfshttp', embedded: 'embedded' } as const
 
 export type IpfsKind = keyof typeof SECTIONS
 
+/** A pin that a user has created directly in IPFS. */
+export type UserPin = 'none' | 'direct' | 'recursive'
+
 /** A cluster peer and, unless it uses embedded IPFS, its Kubo daemon. */
 export class Site {
   readonly peer: Peer
   readonly kubo: Kubo | undefined
   /** Where the peer serves its metrics. */
   readonly metricsUrl: string
+  /** The CIDs that users have asked Kubo to pin. */
+  readonly userCids = new Set<string>()
 
   private constructor(peer: Peer, kubo: Kubo | undefined, metricsPort: number) {
     this.peer = peer
@@ -29,7 +35,12 @@ export class Site {
     this.metricsUrl = `http://127.0.0.1:${metricsPort}/metrics`
   }
 
-  static async create(cluster: TestCluster, kind: IpfsKind, resources: AsyncDisposableStack): Promise<Site> {
+  static async create(
+    cluster: TestCluster,
+    kind: IpfsKind,
+    resources: AsyncDisposableStack,
+    mutant?: string,
+  ): Promise<Site> {
     const kubo = kind === 'kubo' ? resources.use(await Kubo.start()) : undefined
     const peer = await cluster.addPeer(kubo === undefined ? {} : { ipfs: { kubo: kubo.api } })
     const section = `ipfs_connector.${SECTIONS[kind]}`
@@ -40,10 +51,31 @@ export class Site {
       [`${section}.pin_timeout`]: '15s',
       'observations.metrics': { enable_stats: true, prometheus_endpoint: `/ip4/127.0.0.1/tcp/${port}` },
     })
+    if (mutant !== undefined) {
+      peer.setup.programs = { ...peer.programs, service: join(import.meta.dirname, 'mutant-service.ts') }
+      peer.setup.env.SOAK_MUTANT = mutant
+    }
     return new Site(peer, kubo, port)
   }
 
   get name(): string {
     return this.peer.name
+  }
+
+  /**
+   * Returns the pins that users created in Kubo themselves. Pins that the cluster created are recognized by their name.
+   * The name also shows whether the cluster replaced a user's direct pin, which then still counts.
+   */
+  async userPins(): Promise<ReadonlyMap<string, UserPin>> {
+    const pins = new Map<string, UserPin>()
+    for (const type of ['direct', 'recursive'] as const) {
+      for (const line of (await this.kubo?.ipfs('pin', 'ls', `--type=${type}`, '--names'))?.split('\n') ?? []) {
+        const [cid = '', , ...words] = line.split(' ')
+        const name = words.join(' ')
+        if (this.userCids.has(cid) && name !== 'ipfs-cluster')
+          pins.set(cid, name.startsWith('ipfs-cluster, over') ? 'direct' : type)
+      }
+    }
+    return pins
   }
 }

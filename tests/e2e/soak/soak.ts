@@ -1,34 +1,43 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { errorText } from '@cluster/interface'
 import { SeededRandom } from '@cluster/testkit'
 import { TestCluster } from '../src/cluster.ts'
-import { check, type Fault } from './check.ts'
+import { untilLeasesEnd } from '../src/stored-blocks.ts'
+import { collect, destinationOf, untilAllocatable, uploadEachKind } from '../src/uploads.ts'
+import { check } from './check.ts'
 import { Client } from './clients.ts'
 import { type Explained, explain } from './explain.ts'
-import { collectGarbage, freezePeers, restartAll, restartKubos, restartPeers } from './faults.ts'
-import { Soak } from './model.ts'
-import { RESOURCES_HEADER, resourceRows } from './resources.ts'
-import { type IpfsKind, Site } from './site.ts'
+import { collectGarbage, collectInKubo, freezePeers, restartAll, restartKubos, restartPeers } from './faults.ts'
+import { ALWAYS, Item } from './items.ts'
+import { type Fault, Soak } from './model.ts'
+import { cpuMs, RESOURCES_HEADER, resourceRows } from './resources.ts'
+import { Site } from './site.ts'
 import { KuboUser } from './users.ts'
 
-const PEERS = 3
-const CLIENTS = 4
-const USERS = 2
-/** Interval between checks of all content. */
-const ROUND_MS = 60_000
-
-export interface SoakOptions {
-  readonly ms: number
-  readonly seed: number
-  readonly kind: IpfsKind
-  /** The factor by which the load is reduced. */
-  readonly slower: number
-  /** Never restart the first peer, so that resource leaks accumulate there. */
-  readonly sparesFirst: boolean
-  readonly log: (text: string) => void
-}
-
+const CLUSTERS = {
+  mixed: ['embedded', 'kubo', 'embedded'],
+  kubo: ['kubo', 'kubo', 'kubo'],
+  embedded: ['embedded', 'embedded', 'embedded'],
+} as const
+const CLIENTS = 5
+/** The duration of the load between two checks. */
+const ROUND_MS = 30_000
 /** Maximum number of faults to report. */
 const FAULTS_MAX = 5
+
+export interface SoakOptions {
+  /** No round starts after this time. */
+  readonly ms: number
+  readonly seed: number
+  readonly kind: keyof typeof CLUSTERS
+  /** The average number of cores to use. The run rests between rounds, since a thinner load would cause fewer races. */
+  readonly cores?: number | undefined
+  /** Never restart the first peer, so that resource leaks accumulate there. */
+  readonly sparesFirst?: boolean
+  /** The name of a bug to inject into the peers. */
+  readonly mutant?: string | undefined
+  readonly log: (text: string) => void
+}
 
 export interface Outcome {
   /** The first invariant violations that were found, with diagnostics. */
@@ -38,60 +47,90 @@ export interface Outcome {
   readonly logs: string | undefined
 }
 
-/** Runs a mixed concurrent workload against a cluster, and periodically verifies that nothing was lost. */
+/** Runs the workload of docs/internals/testing.md#the-soak, until its time is up or a check fails. */
 export async function runSoak(options: SoakOptions): Promise<Outcome> {
-  const { ms, seed, kind, slower, sparesFirst, log } = options
   await using resources = new AsyncDisposableStack()
   const cluster = resources.use(await TestCluster.create())
   const sites: Site[] = []
-  while (sites.length < PEERS) sites.push(await Site.create(cluster, kind, resources))
+  for (const kind of CLUSTERS[options.kind]) sites.push(await Site.create(cluster, kind, resources, options.mutant))
   await cluster.startFixed()
-  const soak = new Soak(sites, { seed, log })
-  const random = new SeededRandom(seed)
-  const started = performance.now()
-  const end = started + ms
-  const usage = () => resourceRows(sites, (performance.now() - started) / 60_000)
-  const table = [RESOURCES_HEADER, await usage()]
-  let faults: readonly Fault[] = []
-  while (faults.length === 0 && performance.now() < end) {
-    await use(soak, random, options, Math.min(ROUND_MS * slower, end - performance.now()))
-    log(`${soak.items.length} contents were used`)
-    table.push(await usage())
-    if (random.chance(0.5)) await restartAll(sparesFirst ? sites.slice(1) : sites)
-    faults = await check(soak)
-    log(`${soak.items.filter(({ isSolid }) => isSolid).length} of them are pinned and were read`)
-    table.push(await usage())
-    log(`resource usage:\n${table.join('\n')}`)
-  }
+  const soak = new Soak(sites, options)
+  const faults = await rounds(soak, options).catch((err: unknown) => [{ cid: '', why: errorText(err) }])
   const explained = await Promise.all(faults.slice(0, FAULTS_MAX).map((fault) => explain(fault, sites)))
   return { faults: explained, count: faults.length, logs: faults.length === 0 ? undefined : await cluster.keepLogs() }
 }
 
-async function use(soak: Soak, random: SeededRandom, { slower, sparesFirst }: SoakOptions, ms: number): Promise<void> {
+async function rounds(soak: Soak, options: SoakOptions): Promise<readonly Fault[]> {
+  const { ms, seed, cores, sparesFirst, log } = options
   const { sites } = soak
+  const random = new SeededRandom(seed)
+  await useWithoutFaults(soak)
+  log('every kind of upload has survived a collection')
+  const started = performance.now()
+  const elapsed = () => performance.now() - started
+  const cpuBefore = cores === undefined ? 0 : cpuMs(sites)
+  const table = [RESOURCES_HEADER, await resourceRows(sites, 0)]
+  const restarted = sparesFirst ? sites.slice(1) : sites
+  for (let round = 1; elapsed() < ms; round++) {
+    await use(soak, random, restarted, Math.min(ROUND_MS, ms))
+    log(`round ${round}; succeeded so far: ${soak.tally}`)
+    if (random.chance(0.3)) await restartAll(restarted)
+    const faults = await check(soak)
+    if (faults.length > 0) return faults
+    table.push(await resourceRows(sites, elapsed() / 60_000))
+    if (cores === undefined) continue
+    const used = cpuMs(sites) - cpuBefore
+    log(`${(used / 1000).toFixed(0)} s of CPU time so far`)
+    await sleep(Math.max(0, Math.min(used / cores, ms) - elapsed()))
+  }
+  log(`resource usage:\n${table.join('\n')}`)
+  return []
+}
+
+/** Under faults, any upload may fail and leave its lease behind. Here none may. */
+async function useWithoutFaults({ sites, items }: Soak): Promise<void> {
+  const [a, b] = sites
+  if (a === undefined || b === undefined) throw new RangeError('a soak needs two peers')
+  await untilAllocatable([a.peer, b.peer], sites.length)
+  const collectAll = () => Promise.all([collect(a), collect(b)])
+  const uploads = [
+    ...(await uploadEachKind(a, destinationOf(b), collectAll)),
+    ...(await uploadEachKind(b, destinationOf(a), collectAll)),
+  ]
+  for (const [cid, content] of new Map(uploads.map(({ cid, content }) => [cid, content]))) {
+    const item = new Item(content, cid)
+    await item.change('add', [ALWAYS], true, Promise.resolve('done'))
+    items.push(item)
+  }
+  for (const { kubo } of sites) if (kubo !== undefined) await untilLeasesEnd(kubo)
+}
+
+async function use(soak: Soak, random: SeededRandom, restarted: readonly Site[], ms: number): Promise<void> {
+  const { sites, kubos } = soak
   const stop = new AbortController()
   const { signal } = stop
   const timer = setTimeout(() => stop.abort(), ms)
   const next = () => new SeededRandom(random.int(0, 2 ** 31))
-  const hasKubo = sites[0]?.kubo !== undefined
   const actors = [
     ...Array.from({ length: CLIENTS }, () => new Client(soak, next())),
-    ...Array.from({ length: hasKubo ? USERS : 0 }, () => new KuboUser(soak, next())),
+    ...(kubos.length > 0 ? [new KuboUser(soak, next())] : []),
   ]
   const act = async (actor: Client | KuboUser) => {
-    while (!signal.aborted) {
-      const startedAt = performance.now()
-      await actor.act()
-      const restMs = (slower - 1) * (performance.now() - startedAt)
-      // The sleep is cut short when the run ends.
-      if (restMs > 0) await sleep(restMs, undefined, { signal }).catch(() => undefined)
-    }
+    while (!signal.aborted) await actor.act()
   }
-  const faults = [collectGarbage, freezePeers, ...(hasKubo ? [restartKubos] : [])]
+  // Each round omits some faults. With all of them at once, few uploads get as far as their commit.
+  const faults = [
+    [1, collectGarbage, sites],
+    [0.8, collectInKubo, kubos],
+    [0.8, restartPeers, restarted],
+    [0.4, restartKubos, kubos],
+    [0.3, freezePeers, sites],
+  ] as const
   const jobs = [
     ...actors.map(act),
-    restartPeers({ sites: sparesFirst ? sites.slice(1) : sites, random: next(), slower, signal }),
-    ...faults.map((inject) => inject({ sites, random: next(), slower, signal })),
+    ...faults
+      .filter(([chance, , targets]) => random.chance(chance) && targets.length > 0)
+      .map(([, inject, targets]) => inject({ soak, sites: targets, random: next(), signal })),
   ]
   // If one job fails, stop the others and wait for them before the cluster shuts down.
   await Promise.all(jobs.map((job) => job.finally(() => stop.abort()))).finally(() => Promise.allSettled(jobs))

@@ -1,15 +1,18 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { SeededRandom } from '@cluster/testkit'
-import { GONE, Item, isOnly, type UserPin } from './items.ts'
+import { GONE, Item, isOnly } from './items.ts'
 import type { Soak } from './model.ts'
 import type { Answer } from './possible-states.ts'
-import { type Reply, read, send, upload } from './requests.ts'
-import type { Site } from './site.ts'
+import { type Reply, read, send } from './requests.ts'
+import type { Site, UserPin } from './site.ts'
 
 /** How long a user waits for a pin to complete. A limit is needed because the content may be unavailable. */
 const PIN_LIMIT_MS = 5_000
 /** Time allowed for the cluster to cancel a pin. */
 const SETTLE_MS = 10_000
+
+/** A user's pin would hide that the cluster fails to protect the same blocks, so there must be few. */
+const PAUSE_MAX_MS = 1_000
 
 /** A user who talks to Kubo directly, bypassing the cluster. */
 export class KuboUser {
@@ -20,6 +23,9 @@ export class KuboUser {
     () => this.#pin(),
     () => this.#pin(),
     () => this.#unpin(),
+    () => this.#unpin(),
+    () => this.#unpin(),
+    () => this.#unpin(),
     () => this.#cancelled(),
   ]
 
@@ -28,13 +34,16 @@ export class KuboUser {
     this.#random = random
   }
 
-  act(): Promise<void> {
-    return this.#random.pick(this.#actions)()
+  async act(): Promise<void> {
+    await sleep(this.#random.int(0, PAUSE_MAX_MS))
+    await this.#random.pick(this.#actions)()
   }
 
   async #add(item = this.#newItem(), site = this.#site()): Promise<void> {
     const url = `${urlOf(site)}/add?pin=true&cid-version=1&raw-leaves=true`
-    await this.#change(item, site, 'ipfs add', 'recursive', () => upload(url, item.content.files()))
+    const form = new FormData()
+    for (const { name, data } of item.content.files()) form.append('file', new Blob([Buffer.from(data)]), name)
+    await this.#change(item, site, 'ipfs add', 'recursive', () => send('POST', url, undefined, form))
   }
 
   async #pin(): Promise<void> {
@@ -84,6 +93,7 @@ export class KuboUser {
    */
   async #change(item: Item, site: Site, what: string, becomes: UserPin, act: () => Promise<Reply>): Promise<void> {
     const before = await settledStateOf(site, item)
+    site.userCids.add(item.cid ?? '')
     const sent = act()
     const answer = sent.then(({ status, answer }): Answer => (status >= 400 ? 'refused' : answer))
     await item.changeUserPin(site, `${what} on ${site.name}`, becomes, answer)
@@ -108,7 +118,7 @@ export class KuboUser {
   }
 
   #site(): Site {
-    return this.#random.pick(this.#soak.sites)
+    return this.#random.pick(this.#soak.kubos)
   }
 }
 

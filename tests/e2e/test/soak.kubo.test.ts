@@ -1,19 +1,16 @@
+import { kuboMissing, skipFor } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { faultText } from '../soak/explain.ts'
 import { PossibleStates } from '../soak/possible-states.ts'
 import { runSoak } from '../soak/soak.ts'
 
-const LIMIT_MS = 180_000
-
-it(
-  'keeps all accepted content under a mixed workload; `npx pnpm soak` runs for longer',
-  async () => {
-    const options = { ms: 10_000, seed: 2, kind: 'embedded', slower: 1, sparesFirst: false, log: () => {} } as const
-    const { faults, logs } = await runSoak(options)
-    expect(faults.map(faultText), `logs in ${logs}`).toEqual([])
-  },
-  LIMIT_MS,
-)
+it('keeps all acknowledged content and frees the rest, under uploads, collections and kills; `pnpm soak` runs for longer', {
+  ...skipFor(await kuboMissing()),
+  timeout: 900_000,
+}, async () => {
+  const { faults, logs } = await runSoak({ ms: 15_000, seed: 2, kind: 'mixed', log: () => {} })
+  expect(faults.map(faultText), `logs in ${logs}`).toEqual([])
+})
 
 it('the soak model treats the outcome of concurrent or unanswered requests as uncertain', () => {
   const states = new PossibleStates('unpinned')

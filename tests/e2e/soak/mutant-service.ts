@@ -1,0 +1,8 @@
+#!/usr/bin/env -S node --conditions=@cluster/source
+/** Runs `ipfs-cluster-service` from its sources, with the bug that SOAK_MUTANT names. */
+
+import { plant } from '../../../packages/core/test/sim/mutants.ts'
+
+plant(process.env.SOAK_MUTANT ?? '')
+const { main } = await import('../../../apps/service/src/main.ts')
+process.exit(await main(process.argv.slice(2)))
