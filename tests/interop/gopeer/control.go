@@ -17,7 +17,7 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 )
 
-// control returns the HTTP API for tests: the cluster REST routes that they use, plus /raft, /crdt, /links and /mdns.
+// control returns the HTTP API for tests: the cluster REST routes that they use, plus /raft, /crdt, /blocks, /links and /mdns.
 func control(p *Peer) http.Handler {
 	mux := http.NewServeMux()
 	handle := func(pattern string, serve func(r *http.Request) (any, error)) {
@@ -64,6 +64,8 @@ func control(p *Peer) http.Handler {
 		return struct{}{}, err
 	})
 	handle("GET /crdt", func(r *http.Request) (any, error) { return p.crdt.status(r.Context()), nil })
+	handle("DELETE /blocks", p.takeBlocks)
+	handle("POST /blocks", p.sendBlocks)
 	handle("POST /links", func(r *http.Request) (any, error) { return struct{}{}, p.link(r.URL.Query().Get("to")) })
 	handle("DELETE /links", func(r *http.Request) (any, error) { return struct{}{}, p.cut(r.URL.Query().Get("to")) })
 	return mux
@@ -203,6 +205,9 @@ func pinOf(text string, query url.Values) (Pin, error) {
 	pin.Name = query.Get("name")
 	if query.Get("mode") == "direct" {
 		pin.Mode, pin.MaxDepth = modeDirect, 0
+	}
+	if query.Has("shard") {
+		pin.Type, pin.MaxDepth = typeShard, 1
 	}
 	for key, values := range query {
 		if name, ok := strings.CutPrefix(key, "meta-"); ok {

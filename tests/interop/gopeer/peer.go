@@ -8,6 +8,7 @@ import (
 	"io"
 	"log"
 	"os"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -43,6 +44,7 @@ type Peer struct {
 	raft      *raft.Raft
 	store     *raft.InmemStore
 	crdt      *Crdt
+	blocks    sync.Map
 	gater     *conngater.BasicConnectionGater
 
 	rejected    atomic.Int64

@@ -24,9 +24,10 @@ func withPeer(address ma.Multiaddr, id peer.ID) Addr {
 func serveRPC(p *Peer) error {
 	server := rpc.NewServer(p.host, rpcProtocol)
 	services := map[string]any{
-		"Cluster":    &clusterService{p},
-		"Consensus":  &consensusService{p},
-		"PinTracker": &trackerService{p},
+		"Cluster":       &clusterService{p},
+		"Consensus":     &consensusService{p},
+		"IPFSConnector": &connectorService{p},
+		"PinTracker":    &trackerService{p},
 	}
 	for name, service := range services {
 		if err := server.RegisterName(name, service); err != nil {

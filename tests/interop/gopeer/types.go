@@ -73,6 +73,7 @@ type Pin struct {
 
 const (
 	typeData      = 2
+	typeShard     = 16
 	modeRecursive = 0
 	modeDirect    = 1
 	depthInfinite = -1
@@ -132,6 +133,12 @@ type Metric struct {
 	Weight        int64   `codec:"w,omitempty"`
 	Partitionable bool    `codec:"o,omitempty"`
 	ReceivedAt    int64   `codec:"t,omitempty"`
+}
+
+type NodeWithMeta struct {
+	Data    []byte `codec:"d,omitempty"`
+	Cid     Cid    `codec:"c,omitempty"`
+	CumSize uint64 `codec:"s,omitempty"`
 }
 
 type Version struct {

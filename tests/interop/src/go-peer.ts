@@ -1,3 +1,4 @@
+import { type Blocks, rawCid } from '@cluster/e2e/stored-blocks.ts'
 import { goPeerProgram } from '@cluster/testkit'
 import type { GoMember, GoOptions, InitialPeer } from './go-member.ts'
 import { RunningProgram } from './process.ts'
@@ -47,6 +48,7 @@ export class GoPeer implements GoMember {
   readonly restUrl: string
   readonly #program: RunningProgram
   readonly #options: GoOptions
+  readonly #blocks = new Map<string, Buffer>()
 
   private constructor(program: RunningProgram, ready: Pick<GoPeer, 'id' | 'address' | 'restUrl'>, options: GoOptions) {
     this.#program = program
@@ -112,6 +114,28 @@ export class GoPeer implements GoMember {
   /** Closes the connections to this peer, and refuses new ones until `connect` is called. */
   async cut(peer: InitialPeer): Promise<void> {
     await call(this, 'DELETE', `/links?to=${peer.address}`)
+  }
+
+  /** The blocks that other peers have streamed to this one. */
+  async blocks(): Promise<Blocks> {
+    const received: Record<string, string> = JSON.parse(await call(this, 'DELETE', '/blocks'))
+    for (const [cid, data] of Object.entries(received)) this.#blocks.set(rawCid(cid), Buffer.from(data, 'base64'))
+    return this.#blocks
+  }
+
+  /** Sends blocks to a peer in one stream, as an add through a Go peer does before it pins the root. */
+  async sendBlocks(to: InitialPeer, blocks: AsyncIterable<{ cid: string; data: Uint8Array }>): Promise<void> {
+    async function* lines() {
+      for await (const { cid, data } of blocks)
+        yield Buffer.from(`${JSON.stringify({ cid: { '/': cid }, data: Buffer.from(data).toString('base64') })}\n`)
+    }
+    const response = await fetch(`${this.restUrl}/blocks?to=${to.id}`, {
+      method: 'POST',
+      body: lines(),
+      duplex: 'half',
+    })
+    const text = await response.text()
+    if (!response.ok) throw new Error(`${this.name} cannot send blocks: ${text}`)
   }
 
   async leads(): Promise<boolean> {

@@ -48,7 +48,10 @@ export class MixedCluster implements AsyncDisposable {
   }
 
   /** Adds a TypeScript peer without starting it. */
-  async addOurs(configuration: Record<string, unknown> = {}, setup: Pick<PeerSetup, 'consensus'> = {}): Promise<Peer> {
+  async addOurs(
+    configuration: Record<string, unknown> = {},
+    setup: Partial<Pick<PeerSetup, 'consensus' | 'ipfs'>> = {},
+  ): Promise<Peer> {
     const kubo = this.#kubos && (await FakeKubo.start({ everythingExists: true }))
     if (kubo !== undefined) this.#kubos?.push(kubo)
     const peer = await this.#ours.addPeer({
