@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pinOf } from '@cluster/interface'
@@ -6,6 +6,7 @@ import { FakeKubo, MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { afterAll, expect, it } from 'vitest'
 import { readConfig } from '../src/config/load.ts'
 import type { JsonObject } from '../src/config/walk.ts'
+import { checkIpfs } from '../src/doctor/clock-and-ipfs.ts'
 import { createIpfs } from '../src/peer/ipfs.ts'
 import { changed } from './config/golden-file.ts'
 
@@ -43,4 +44,14 @@ it('passes its settings to the embedded node', async () => {
   expect(address).toBe(`the embedded node in ${join(folder, 'blocks')}`)
   expect(connector.keepsPins).toBe(true)
   await expect(connector.unpin(CID)).rejects.toThrow('disallowed by configuration')
+})
+
+it('doctor reports a missing repository, unless the variable that it recommends is set', async () => {
+  mkdirSync(join(folder, 'raft/pinned'), { recursive: true })
+  const findings = async (env: Record<string, string>) => {
+    const { config } = readConfig(changed({ ipfs_connector: { embedded: {} } }), 'service.json', folder, env)
+    return JSON.stringify(await checkIpfs(config, folder, new MemoryLogger(), ''))
+  }
+  expect(await findings({})).toMatch(/ID: unknown.*holds none.*CLUSTER_EMBEDDED_REPLACES/)
+  expect(await findings({ CLUSTER_EMBEDDED_REPLACES: 'unknown' })).toContain('free on its disk')
 })

@@ -26,7 +26,7 @@ async function machine() {
     onTestFinished(stop)
     async function add(content: string | Uint8Array): Promise<string> {
       const cid = (await Array.fromAsync(cluster.add({ path: 'file', content }))).at(-1)?.cid ?? ''
-      await eventually(async () => expect(await cluster.replicationSummary()).toMatchObject({ unavailable: 0 }))
+      await eventually(async () => expect(await cluster.replicaHealth()).toMatchObject({ unavailable: 0 }))
       return cid
     }
     const read = async (cid: string) => String(await buffer((await cluster.fileAt(`/ipfs/${cid}`)).read()))
@@ -129,7 +129,7 @@ it('collects garbage beside a corrupt leaf of an only replica, and keeps the res
   await writeFile(at('ipfs/repo/packs/00000002.pack'), pack.fill(0, hit, hit + 32), { flag: 'r+' })
   const readBack = () => ipfs.readBack?.(pinOf(cid), { isWhole: true })
   expect(await readBack()).toMatchObject({ bad: 1 })
-  await eventually(async () => expect(await cluster.replicationSummary()).toMatchObject({ unavailable: 1 }))
+  await eventually(async () => expect(await cluster.replicaHealth()).toMatchObject({ unavailable: 1 }))
   expect(await ipfs.pinLsCid(pinOf(other))).toBe(IpfsPinStatus.recursive)
   for (const isForced of [false, true]) {
     const garbage = rawBlock('garbage')
