@@ -155,10 +155,10 @@ describe('the directories of core', () => {
   it('make IPFS give up content only in retention, whose index lists every way', () => {
     const removing = files.filter((file) => /\bipfs\.(unpin|repoGc)\(/.test(read(file)))
     expect(removing.map((file) => file.slice(SRC.length)).sort()).toEqual([
+      'blocks/store/lease-nodes.ts',
       'capacity/write-watch.ts',
       'retention/collect.ts',
       'retention/replicas.ts',
-      'retention/temporary-pins.ts',
     ])
   })
 

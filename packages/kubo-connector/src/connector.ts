@@ -175,6 +175,7 @@ export class KuboConnector implements IpfsConnector {
 
   async pin(pin: Pin, options: PinCallOptions & PinLocalOptions = {}): Promise<void> {
     const cid = canonicalCid(pin.cid)
+    if (pin.maxDepth !== 0 && this.#blocks.held.takePinned(cid)) return
     if (await this.#isPinned(cid, pin.maxDepth, options)) return
     this.#changed()
     if (pin.origins.length > 0 && !options.isOffline)

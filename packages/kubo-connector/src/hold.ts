@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { type BlockKey, keyOf, linksOf, splitForDecoding } from '@cluster/connector-kit'
-import type { CidText, HoldNode } from '@cluster/interface'
+import type { Block, CidText, HoldNode } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { yieldToEventLoop } from '@cluster/runtime'
 import { blockLength, createWriter, headerLength } from '@ipld/car/buffer-writer'
@@ -19,7 +19,7 @@ const SEEN_MAX = 30_000
  * entries to find the oldest key of a Set.
  */
 const EVICTION_BATCH = 1_000
-/** `HeldRoots` ignores further nodes while it has this many links. */
+/** `HeldRoots` starts over once it has this many nodes or roots. */
 const HELD_MAX = 10_000
 
 /**
@@ -81,28 +81,40 @@ export interface Holder extends HoldNode {
   readonly data: Uint8Array
 }
 
-/** The roots that are known to be complete in Kubo, because a temporary pin has protected them since their import. */
+/** What the imports with `pinsLast` have shown, which saves the pins that follow them a request each. */
 export class HeldRoots {
-  readonly #links = new Map<CidText, readonly CidText[]>()
+  readonly #rootsOf = new Map<CidText, readonly CidText[]>()
+  /** The DAGs that are complete in Kubo, because a pinned node has linked to all their blocks since their import. */
   readonly #roots = new Set<CidText>()
-  #size = 0
+  readonly #pinned = new Set<CidText>()
 
-  /** Call when Kubo has pinned the nodes. */
-  add(holders: readonly HoldNode[]): void {
-    for (const { cid, links } of holders) {
-      if (this.#size + links.length > HELD_MAX) return
-      this.#size += links.length
-      this.#links.set(cid, links)
-      for (const root of links) this.#roots.add(root)
+  /** Call when Kubo has imported the blocks, and pinned the node. */
+  async add(node: Block, blocks: readonly Block[]): Promise<void> {
+    const cid = parseCid(node.cid)
+    const linked = new Set(blocks.length > 0 && cid.code === dagCbor.code ? linksOf(cid, node.data).map(keyOf) : [])
+    const finder = new RootFinder()
+    for (const block of blocks) {
+      const child = parseCid(block.cid)
+      if (linked.has(keyOf(child))) await finder.add(child, block.data)
     }
+    if (Math.max(this.#rootsOf.size, this.#roots.size) >= HELD_MAX)
+      for (const known of [this.#rootsOf, this.#roots, this.#pinned]) known.clear()
+    const roots = finder.all().map(String)
+    this.#pinned.add(cid.toString())
+    this.#rootsOf.set(cid.toString(), roots)
+    for (const root of roots) this.#roots.add(root)
   }
 
   /** Call before any CID is unpinned. */
   release(cid: CidText): void {
-    const links = this.#links.get(cid) ?? []
-    this.#size -= links.length
-    this.#links.delete(cid)
-    for (const root of links) this.#roots.delete(root)
+    for (const root of this.#rootsOf.get(cid) ?? []) this.#roots.delete(root)
+    this.#rootsOf.delete(cid)
+    this.#pinned.delete(cid)
+  }
+
+  /** Whether an import has just pinned the node. True only once. */
+  takePinned(node: CidText): boolean {
+    return this.#pinned.delete(node)
   }
 
   /** Whether the root is held. True only once, since a pin that has to be repeated may have met a lost block. */
@@ -112,7 +124,7 @@ export class HeldRoots {
 }
 
 /** Builds a temporary node that links to `links`. It includes a random ID, so that every such node has a unique CID. */
-export async function holderOf(links: readonly CID[]): Promise<Holder> {
+async function holderOf(links: readonly CID[]): Promise<Holder> {
   const data = dagCbor.encode({ 'ipfs-cluster-add': randomUUID(), links })
   const cid = CID.createV1(dagCbor.code, await sha256.digest(data))
   return { cid: cid.toString(), data, links: links.map(String) }
@@ -125,7 +137,7 @@ export const holdersOf = (roots: readonly CID[]): Promise<Holder[]> => {
 }
 
 /** Encodes a CAR with these nodes as its roots. */
-export function carOf(holders: readonly Holder[]): Uint8Array {
+export function carOf(holders: readonly Block[]): Uint8Array {
   const blocks = holders.map(({ cid, data }) => ({ cid: parseCid(cid), bytes: data }))
   const roots = blocks.map(({ cid }) => cid)
   const length = blocks.reduce((sum, block) => sum + blockLength(block), headerLength({ roots }))

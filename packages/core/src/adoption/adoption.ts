@@ -88,7 +88,7 @@ export class Adoption implements Startable, Orphans {
       if (stage === 'done' && (isOnlyMember?.() || ipfs.isEmbedded)) stage = 'named'
       if (stage === 'done') this.#scanned.resolve()
       else this.#running = this.#run(stage)
-      if (stage === 'former') await this.#inheritTemporaryPins()
+      if (stage === 'former') await this.#inheritLeases()
     } catch (err) {
       logger.error('cannot scan IPFS for pins that this peer created earlier; will retry at the next start', { err })
     }
@@ -117,8 +117,8 @@ export class Adoption implements Startable, Orphans {
       if (!this.#repinned.has(cid) && (await isStored(ipfs, cid, options))) yield cid
   }
 
-  /** Copies the temporary pins of adds from the former ledger. `TemporaryPins`, which starts later, then removes them. */
-  async #inheritTemporaryPins(): Promise<void> {
+  /** Copies the nodes of leases from the former ledger. `BlockStore`, which starts later, then removes them. */
+  async #inheritLeases(): Promise<void> {
     const { store, ledger } = this.#deps
     await using former = await store.openFormer()
     if (former === undefined) return

@@ -14,12 +14,10 @@ import { type CollectDeps, type CollectOptions, collectBlocks } from '../retenti
 import { lacksMethod } from '../rpc/lacks-method.ts'
 import type { LocalOption, RemotePeers } from '../rpc/remote-peers.ts'
 import { callWhileResponsive } from '../rpc/responsive.ts'
-import { pinnedHere } from '../tracker/pinned-here.ts'
-import { type UploadsDeps, untilPinned } from './uploads.ts'
 
-export interface GcDeps extends UploadsDeps, CollectDeps {
+export interface GcDeps extends CollectDeps {
   readonly identity: OwnIdentity
-  readonly consensus: Pick<ConsensusSession, 'divergence' | 'stateAge'>
+  readonly consensus: Pick<ConsensusSession, 'divergence'>
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly remote: Pick<RemotePeers, 'repoGcLocal' | 'repoGcForced' | 'version'>
   readonly peerNames: Pick<PeerNames, 'nameOf'>
@@ -75,16 +73,13 @@ async function collectOn(deps: GcDeps, peer: PeerId, options: CollectOptions): P
 
 /** Collects garbage on this peer. A failure is reported in the result. */
 export async function collectLocalGarbage(deps: GcDeps, options: CollectOptions = {}): Promise<RepoGc> {
-  const { self, identity, intake, peerSet } = deps
+  const { self, identity } = deps
   assertNotDiverged(deps.consensus.divergence())
-  const untilAllocated = untilPinned(deps, (pin) => pinnedHere(pin, self))
-  const pauseUploads = (to: AbortOptions) =>
-    intake.close(untilAllocated, { isAlone: peerSet.storagePeers().length === 1, ...to })
   const keys: GcKey[] = []
   let more = 0
   let error = ''
   try {
-    for await (const key of collectBlocks(deps, pauseUploads, options)) {
+    for await (const key of collectBlocks(deps, options)) {
       if (keys.length < KEYS_MAX) keys.push(key)
       else {
         more++

@@ -32,6 +32,7 @@ export const gatedTracker = (tracker: ControlledTracker, gate: ReadGate): Contro
   work: () => tracker.work(),
   explain: (cid) => tracker.explain(cid),
   isRepairing: (cid) => tracker.isRepairing(cid),
+  awaitRunning: (kind, options) => tracker.awaitRunning(kind, options),
   pause: (options) => tracker.pause(options),
   pinLocalContent: (options) => tracker.pinLocalContent(options),
 })

@@ -12,10 +12,9 @@ import {
 import type { CredentialPolicy } from '../accounts/index.ts'
 import { firstOrphans } from '../adoption/first-orphans.ts'
 import type { Orphans } from '../adoption/store.ts'
+import type { BlockStore } from '../blocks/index.ts'
 import type { Capacity } from '../capacity/capacity.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
-import type { BatchReceiver } from '../content/adder/batch-receiver.ts'
-import type { BlockIntake } from '../content/adder/block-intake.ts'
 import type { HostInfo } from '../peers/index.ts'
 import { encodeHoldings } from '../peers/sources.ts'
 import type { SwarmLinks } from '../peers/swarms.ts'
@@ -40,15 +39,14 @@ export interface LocalPeerDeps {
   readonly capacity: Pick<Capacity, 'sizes'>
   readonly ipfs: IpfsConnector
   readonly orphans: Orphans | undefined
-  readonly intake: BlockIntake
-  readonly receiver: BatchReceiver
+  readonly store: BlockStore
   readonly links: Pick<SwarmLinks, 'connectTo'>
   readonly host: Pick<HostInfo, 'webhooks'>
 }
 
 /** Implements the RPC methods that other peers call on this one. */
 export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer => {
-  const { self, tracker, ipfs, intake, receiver, consensus } = deps
+  const { self, tracker, ipfs, store, consensus } = deps
   const { peers, monitoring, placement, status, content, undo } = services
   const collect = (options: { isForced?: boolean } & AbortOptions) =>
     deps.policy.allowsRemoteGc
@@ -125,12 +123,13 @@ export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer 
     pinSizes: (cids) => deps.capacity.sizes.answer(cids),
     repoStat: (options) => ipfs.repoStat(options),
     swarmPeers: (options) => ipfs.swarmPeers(options),
-    blockStream: (blocks, options) => intake.receive(blocks, options),
-    missingBlocks: (blocks, options) => receiver.missingBlocks(blocks, options),
-    beginUpload: (request, options) => receiver.beginUpload(request, options),
-    storeBatch: (messages, options) => receiver.storeBatch(messages, options),
-    completeDags: (request, options) => receiver.completeDags(request, options),
-    endUpload: (request, options) => receiver.endUpload(request, options),
+    blockStream: (blocks, options) => store.storeStream(blocks, options),
+    storeAll: (request, options) => store.storeAll(request, options),
+    missingBlocks: (blocks, options) => store.missingBlocks(blocks, options),
+    beginUpload: (request, options) => store.beginUpload(request, options),
+    storeBatch: (messages, options) => store.storeBatch(messages, options),
+    completeDags: (request, options) => store.completeDags(request, options),
+    endUpload: (request, options) => store.endUpload(request, options),
     history: (request, options) => undo.page(request, options),
     purge: (operation, options) => undo.purgeHere(operation, options),
     sealBatch: (options) => sealBatch(deps, options),

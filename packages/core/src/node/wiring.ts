@@ -1,15 +1,13 @@
 import type { AbortOptions, ConsensusSession, PeerId, StateChange } from '@cluster/interface'
 import { ChangeFeed } from '@cluster/pinset'
+import { withMethods } from '@cluster/runtime'
 import { AccountService, type CredentialPolicy, mayLearnOfAccounts, pinNeedsOf } from '../accounts/index.ts'
 import { Adoption } from '../adoption/adoption.ts'
-import { BlockReader, ReplicaChecker } from '../blocks/index.ts'
+import { BlockReader, BlockStore, ReplicaChecker } from '../blocks/index.ts'
 import { Capacity } from '../capacity/capacity.ts'
 import { Reclaimer } from '../capacity/reclaimer.ts'
 import { policyOf } from '../common/consensus-policy.ts'
-import { BatchReceiver } from '../content/adder/batch-receiver.ts'
-import { BlockIntake } from '../content/adder/block-intake.ts'
 import { ContentService } from '../content/index.ts'
-import { uploadsFinished } from '../content/uploads.ts'
 import { SiteService } from '../gateway/sites/service.ts'
 import { BlockSource } from '../gateway/source.ts'
 import { TakedownService } from '../gateway/takedowns/service.ts'
@@ -44,7 +42,7 @@ import { ReplicaGuard } from '../replicas/guard.ts'
 import { ReplicaObserver } from '../replicas/observer.ts'
 import { RemoteReplicas } from '../replicas/remote-replicas.ts'
 import { LatestReports } from '../replicas/report.ts'
-import { ReplicaRetention, TemporaryPins, UploadLeases } from '../retention/index.ts'
+import { ReplicaRetention } from '../retention/index.ts'
 import { FailureLog } from '../rpc/failure-log.ts'
 import { StatusService } from '../status/index.ts'
 import { SlowPeers } from '../status/slow-peers.ts'
@@ -148,18 +146,17 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
   })
   const ipfs = traced?.ipfs(capacity.ipfs) ?? capacity.ipfs
   const identity = new OwnIdentity(settings.peername, ipfs, clock, logger)
-  const temporaryPins = new TemporaryPins({
+  const store = new BlockStore({
     self,
-    ipfs,
+    ipfs: withMethods(ports.ipfs, { blockPut: ipfs.blockPut }),
+    capacity,
     ledger,
     state: pinset,
     operations,
+    isLeaving: () => adminStates.has('leave', self) || !members().includes(self),
     clock,
     logger: trackerLogger,
   })
-  const leases = new UploadLeases({ ipfs, ledger, temporaryPins, clock, logger: trackerLogger })
-  const isLeaving = () => adminStates.has('leave', self) || !members().includes(self)
-  const intake = new BlockIntake(ipfs, clock, { isRestart, onHold: temporaryPins.begin, isLeaving })
   operations.on('done', (cid) => capacity.sizes.completed(cid))
 
   // What this peer knows of the others.
@@ -211,7 +208,6 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     clock,
     logger: ports.logger.child('ipfshttp'),
   })
-  const receiver = new BatchReceiver({ ipfs: ports.ipfs, capacity, intake, leases, ledger, links, clock })
   const reader = new BlockReader({
     self,
     members,
@@ -245,7 +241,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     grace: history,
     needs,
     policy,
-    temporaryPins,
+    store,
     handover: (pin, options) => guard.confirm(pin, { ...options, dropping: [self] }),
   })
   // Without a log, the other peers are unknown at the start.
@@ -421,7 +417,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     inFlight: new InFlight(clock),
     metricsTimedOutAt: new Map<PeerId, number>(),
     awaitedOutages: new Map<PeerId, string>(),
-    uploadsFinished: (options: AbortOptions) => uploadsFinished({ state, changes, consensus, intake, leases }, options),
+    uploadsFinished: (options: AbortOptions) => store.uploadsFinished(options),
     failureLog,
     clock,
     logger,
@@ -484,7 +480,6 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     consensus,
     peerSet,
     state,
-    changes,
     needs,
     identity,
     peerNames,
@@ -496,10 +491,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     pins,
     pinset,
     reader,
-    intake,
-    receiver,
-    leases,
-    temporaryPins,
+    store,
     history,
     ledger,
     orphans: adoption,
@@ -634,8 +626,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
       replicas,
       capacity,
       ipfs,
-      intake,
-      receiver,
+      store,
       orphans: adoption,
       links,
       host,
@@ -647,7 +638,8 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     traced?.forgetFormer(applied)
     capacity.apply(applied)
     blocks.apply(applied)
-    return ungatedTracker.apply(applied)
+    ungatedTracker.apply(applied)
+    store.apply(applied)
   })
   return {
     cluster,
@@ -658,7 +650,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     adminStates,
     unsubscribe,
     /** The background tasks, in the order in which they start. */
-    background: [steadyClock, adoption ?? [], ungatedTracker, temporaryPins, leases, links, cluster].flat(),
+    background: [steadyClock, adoption ?? [], ungatedTracker, store, links, cluster].flat(),
     /** What serves streams that must end before the session does. */
     streams: [changes, accounts],
     /** What works even if the tasks never start, in the order in which it stops. */

@@ -10,19 +10,21 @@ import {
   isClusterError,
   type Logger,
 } from '@cluster/interface'
+import { within } from '@cluster/runtime'
+import type { BlockStore } from '../blocks/index.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
 import { blocksOfLostPins, type LostPinsDeps } from './lost-pins.ts'
-import type { TemporaryPins } from './temporary-pins.ts'
 import { type UnconfirmedDeps, type UnconfirmedOptions, unconfirmedBlocks } from './unconfirmed-blocks.ts'
-import type { UploadLeases } from './upload-leases.ts'
+
+/** How long a collection waits for the running unpins, whose blocks it is expected to free. */
+const UNPINS_WAIT_MS = 10_000
 
 export interface CollectDeps extends UnconfirmedDeps, LostPinsDeps {
   readonly policy: ConsensusPolicy
   readonly pins: { pinClusterDags(options: AbortOptions): Promise<void> }
-  readonly tracker: Pick<ControlledTracker, 'pause' | 'pinLocalContent'>
-  readonly temporaryPins: Pick<TemporaryPins, 'begin'>
-  readonly leases: Pick<UploadLeases, 'isInUse' | 'prepareCollection'>
+  readonly tracker: Pick<ControlledTracker, 'awaitRunning' | 'pause' | 'pinLocalContent'>
+  readonly store: Pick<BlockStore, 'beginCollection' | 'hold'>
   readonly capacity: { room(options: AbortOptions): Promise<number> }
   readonly ipfs: IpfsConnector
   readonly clock: Clock
@@ -38,37 +40,48 @@ export interface CollectOptions extends AbortOptions, Pick<UnconfirmedOptions, '
 
 /**
  * Deletes the blocks that no pin or upload needs (docs/internals/content.md#garbage-collection). If any step before that fails,
- * nothing is deleted. `pauseUploads` resolves once the accepted uploads are in the pinset, to a function that lets new
- * ones in again.
+ * nothing is deleted. Pins and uploads go on while it waits for a download or a leader.
  */
 export async function* collectBlocks(
   deps: CollectDeps,
-  pauseUploads: (options: AbortOptions) => Promise<() => void>,
   { isFull = false, isForced, ...options }: CollectOptions,
 ): AsyncIterable<GcKey> {
-  const { tracker, ipfs, policy } = deps
+  const { tracker, store, ipfs, policy, clock } = deps
   // While IPFS rebuilds its index, the steps below would take stored content for missing, and leave it unprotected.
   const indexVersion = await ipfs.indexVersion?.(options)
-  using paused = new DisposableStack()
   // Some IPFS versions start collecting only when no pin is running.
-  paused.defer(await tracker.pause({ untilIdle: ipfs.pinsHoldUpGc, ...options }))
-  paused.defer(await pauseUploads(options))
+  if (ipfs.pinsHoldUpGc) await tracker.awaitRunning('pins', options)
+  using held = new DisposableStack()
+  const collection = held.use(await store.beginCollection(options))
+  const pauseAndPin = async () => {
+    const resume = await tracker.pause({ untilIdle: ipfs.pinsHoldUpGc, ...options })
+    held.defer(resume)
+    await tracker.pinLocalContent(options)
+    return resume
+  }
   await catchUpOrThrow(deps, options)
   await deps.pins.pinClusterDags(options)
-  await tracker.pinLocalContent(options)
+  await within(clock, UNPINS_WAIT_MS, options, (to) => tracker.awaitRunning('unpins', to)).catch(() =>
+    options.signal?.throwIfAborted(),
+  )
+  const resume = await pauseAndPin()
   const keep = isForced || !policy.confirmsBeforeDeleting ? [] : await blocksToKeep(deps, isFull, options)
   // The steps above can take long, and more writes may have been announced meanwhile.
-  if (!policy.sync.isSynced) await catchUpOrThrow(deps, options).then(() => tracker.pinLocalContent(options))
-  const endsIdle = isFull || isForced === true || (await deps.capacity.room(options)) <= 0
-  await deps.leases.prepareCollection({ ...options, endsIdle })
-  // Without links, a temporary pin is removed as soon as the collection has ended.
+  if (!policy.sync.isSynced) {
+    resume()
+    await catchUpOrThrow(deps, options)
+    await pauseAndPin()
+  }
+  const endsInterrupted = isFull || isForced === true || (await deps.capacity.room(options)) <= 0
+  const leased = await collection.holdWrites({ ...options, endsInterrupted })
   const onHold: GcOptions['onHold'] = (nodes, ended) =>
-    deps.temporaryPins.begin(
+    store.hold(
       nodes.map(({ cid }) => ({ cid, links: [] })),
       ended,
     )
+  const onSwept = () => held.dispose()
   try {
-    yield* ipfs.repoGc({ ...options, keep, onHold, indexVersion })
+    yield* ipfs.repoGc({ ...options, keep: [...keep, ...leased], onHold, onSwept, indexVersion, isForced })
   } catch (cause) {
     if (keep.length === 0 || !isClusterError(cause, 'IPFS_NO_SPACE')) throw cause
     const why = `IPFS needs a few kB to protect the blocks of pins without a confirmed replica (\`status --unavailable\`), and its disk has none. Free them, or unpin those; \`ipfs gc --force\` deletes their blocks`

@@ -1,14 +1,13 @@
 /**
  * Every path on which a peer makes its IPFS node give up content. No other directory of core calls `unpin` or `repoGc`,
- * except that `capacity/write-watch.ts` unpins its own probe.
+ * except that `blocks/store` unpins the nodes of its leases, and `capacity/write-watch.ts` its own probe.
  *
  * 1. `ReplicaRetention.unpin` removes the IPFS pin of a replica. It waits for a synced pinset, and then acts only if
  *    `whyRetained` has no reason. The tracker calls it after a pinset change, a comparison, or the end of a grace period.
  * 2. `ReplicaRetention.dropRecursive` removes a recursive IPFS pin whose CID is now pinned directly, and keeps its root.
- * 3. `TemporaryPins` removes the pin that protects an upload, once the content is pinned here, or after a minute if the
- *    tracker has no work for it. It also removes those that protect blocks during 2 and 4. `UploadLeases` decides
- *    for a large upload: as above once it is committed, at once if it has failed, or after a day if it can be resumed.
- *    A forced collection and a full disk end the leases of interrupted uploads.
+ * 3. `Leases.release` in `blocks/store` ends the protection of an upload: once its pin has taken over, when it has failed,
+ *    or after a day if it can be resumed. A forced collection and a full disk end the leases of interrupted uploads.
+ *    The nodes with which Kubo protects blocks during 2 and 4 have leases too.
  * 4. `collectBlocks` deletes unpinned blocks, for `ipfs gc`, the proxy's `repo/gc` and a full disk. It keeps those of pins
  *    without a confirmed replica, unless it is forced, or the disk is full with a download that was never complete.
  *    It also keeps those of orphans and of content in its grace period, if IPFS has lost their pins.
@@ -24,11 +23,9 @@
  * - `placement/reconciler/runner.ts`: a pin is reallocated, once `ReplicaGuard` has confirmed its other replicas.
  *
  * None of this restrains commands that reach Kubo directly, such as its own collector, or a `block/rm` that an
- * administrator sends through the proxy. The connectors remove nothing unasked but their own temporary pins.
+ * administrator sends through the proxy. The connectors remove nothing unasked.
  */
 
 export { type CollectDeps, type CollectOptions, collectBlocks } from './collect.ts'
 export { hasContentToHandOver, ReplicaRetention, type ReplicaRetentionDeps } from './replicas.ts'
-export { TemporaryPins } from './temporary-pins.ts'
 export { isAnyCollectable } from './unconfirmed-blocks.ts'
-export { UploadLeases } from './upload-leases.ts'

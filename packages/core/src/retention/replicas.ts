@@ -7,6 +7,7 @@ import {
   PinType,
 } from '@cluster/interface'
 import { unlessAborted } from '@cluster/runtime'
+import type { BlockStore } from '../blocks/index.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { Cover } from '../replicas/guard.ts'
 import type { PinNeeds, Retention, TrackerDeps, UnpinOptions } from '../tracker/deps.ts'
@@ -14,12 +15,11 @@ import { hasAllBlocks, isPinned, isPinnedDirectly, isPinnedRecursively, isRootPi
 import { confirms, hadReplica, isDamaged } from '../tracker/ledger.ts'
 import { pinnedHere } from '../tracker/pinned-here.ts'
 import type { Outcome } from '../tracker/run.ts'
-import type { TemporaryPins } from './temporary-pins.ts'
 
 export interface ReplicaRetentionDeps extends Pick<TrackerDeps, 'self' | 'state' | 'ledger' | 'grace' | 'needs'> {
   readonly policy: Pick<ConsensusPolicy, 'sync' | 'catchUp' | 'confirmsBeforeDeleting'>
   readonly ipfs: Pick<IpfsConnector, 'unpin' | 'keepsPins' | 'ownerOf' | 'pinLsCid'>
-  readonly temporaryPins: Pick<TemporaryPins, 'begin'>
+  readonly store: Pick<BlockStore, 'hold'>
   /** Counts the other peers that hold a pin, or its root block, and how many must before this peer drops its replica. */
   readonly handover: (pin: Pin, options: { isRootOnly: boolean } & AbortOptions) => Promise<Cover>
 }
@@ -111,7 +111,7 @@ export class ReplicaRetention implements Retention {
   }
 
   async unpin(cid: CidText, { signal, mayReappear, onUnpin }: UnpinOptions): Promise<Outcome> {
-    const { ledger, ipfs, grace, temporaryPins } = this.#deps
+    const { ledger, ipfs, grace, store } = this.#deps
     const pin = await this.#syncedPin(cid, signal)
     const reason = await this.whyRetained(cid, pin, signal)
     if (reason === 'allocated') return { type: 'outdated', pin }
@@ -123,7 +123,7 @@ export class ReplicaRetention implements Retention {
       signal.throwIfAborted()
       if (grace.isInGracePeriod(cid)) return { type: 'done' }
       onUnpin()
-      await ipfs.unpin(cid, { signal, onHold: temporaryPins.begin })
+      await ipfs.unpin(cid, { signal, onHold: store.hold })
     }
     if ((reason === undefined || reason === 'not-owned') && !mayReappear) await ledger.forget(cid)
     return { type: 'done' }
@@ -134,13 +134,13 @@ export class ReplicaRetention implements Retention {
    * before the tracker has carried out the unpin.
    */
   async dropRecursive(cid: CidText, signal: AbortSignal): Promise<boolean> {
-    const { ledger, ipfs, policy, temporaryPins } = this.#deps
+    const { ledger, ipfs, policy, store } = this.#deps
     if (!(await isPinnedRecursively(ipfs, cid, { signal }))) return true
     if (!(await ledger.ownsPin(ipfs, cid, { signal }))) throw new ClusterError('PINNED_BY_USER', { cid })
     // A write that makes the pin recursive again aborts this attempt.
     if (!policy.sync.isSynced) await policy.catchUp({ signal }).then(() => signal.throwIfAborted())
     if (this.keepsWhole(cid)) return false
-    await ipfs.unpin(cid, { signal, onHold: temporaryPins.begin, keepsBlock: true })
+    await ipfs.unpin(cid, { signal, onHold: store.hold, keepsBlock: true })
     return true
   }
 

@@ -44,7 +44,9 @@ import {
   beginUpload,
   blockRefs,
   completeDags,
-  uploadRoots,
+  endUpload,
+  SMALL_BYTES,
+  smallUpload,
 } from './uploads.ts'
 
 /**
@@ -256,6 +258,14 @@ export const peerMethods = defineMethods({
     access: 'trusted',
     replyBytesMax: 2 * BATCH_BLOCKS,
   }),
+  /** Gives a small upload a lease of a minute, and stores all its blocks. Release 1.1.0 lacks this method. */
+  'Upload.StoreAll': unary({
+    as: 'storeAll',
+    arg: smallUpload,
+    reply: empty(),
+    access: 'trusted',
+    argBytesMax: 2 * SMALL_BYTES,
+  }),
   /** Gives an upload a lease, which protects its blocks from garbage collection. */
   'Upload.Begin': unary({ ...small, as: 'beginUpload', arg: beginUpload, reply: batchSupport, access: 'trusted' }),
   /** Stores a batch of blocks under the lease of an upload. The stream has no replies: its end is the answer. */
@@ -270,7 +280,7 @@ export const peerMethods = defineMethods({
   /** Ends the lease of an upload, and returns whether it has lasted until now. */
   'Upload.End': unary({
     as: 'endUpload',
-    arg: uploadRoots,
+    arg: endUpload,
     reply: bool(),
     access: 'trusted',
     argBytesMax: ROOTS_BYTES_MAX,

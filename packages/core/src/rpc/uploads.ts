@@ -1,11 +1,15 @@
-/** The messages with which a peer stores a large upload on another (docs/internals/content.md#how-an-upload-travels). */
+/** The messages with which a peer stores an upload on another (docs/internals/content.md#how-an-upload-travels). */
 
-import type { Block, BlockRef, CidText, PeerId } from '@cluster/interface'
-import { array, bool, bytesView, type Codec, field, mapped, nullable, struct, text, uint } from '@cluster/msgpack'
-import { maybePeerId, requiredCid } from '@cluster/rpc'
+import type { Block, BlockRef, CidText } from '@cluster/interface'
+import { array, bytesView, type Codec, field, mapped, nullable, struct, text, uint } from '@cluster/msgpack'
+import { requiredCid } from '@cluster/rpc'
 
 /** Maximum number of blocks in a batch, and in a query for missing blocks. */
 export const BATCH_BLOCKS = 1_024
+/** A batch ends with the block that reaches this size. */
+export const BATCH_BYTES = 8 * 1024 * 1024
+/** Maximum size of an upload that is stored in one call. */
+export const SMALL_BYTES = 1024 * 1024
 
 /** The states of a block on a peer. A reply has one byte for each block. */
 export const BLOCK_STATE = { present: 0, missing: 1, corrupt: 2 } as const
@@ -17,19 +21,17 @@ export interface BeginUpload {
   readonly key: string
   /** What is left of the account's quota, which limits its interrupted uploads. */
   readonly bytesMax: number
-  /** The peer that stores each batch first. */
-  readonly source: PeerId | undefined
 }
 
-/** How a peer takes the batches of an upload: not at all, only from the caller, or also by fetching them with IPFS. */
-export type BatchSupport = 'none' | 'push' | 'fetch'
+/** Whether a peer takes batches. Release 1.1.0 takes none with `unpin_disable`. */
+export type BatchSupport = 'none' | 'push'
 
 export interface BatchHeader {
   readonly upload: string
   /** All blocks of the batch, including those that do not follow. */
   readonly blocks: readonly BlockRef[]
-  /** Whether IPFS fetches the blocks that do not follow. Otherwise it must already have them. */
-  readonly fetches: boolean
+  /** The bytes that are expected after this batch, or 0 if that is unknown. */
+  readonly restBytes: number
 }
 
 /** A batch is its header, followed by any number of its blocks. */
@@ -49,14 +51,21 @@ export const beginUpload: Codec<BeginUpload> = struct('ugorji', {
   upload: field('u', text()),
   key: field('k', text()),
   bytesMax: field('m', uint()),
-  source: field('s', maybePeerId()),
 })
 
-export const batchSupport = mapped(
-  text(),
-  (value): BatchSupport => (value === 'push' || value === 'fetch' ? value : 'none'),
-  String,
-)
+export const batchSupport = mapped(text(), (value): BatchSupport => (value === 'push' ? value : 'none'), String)
+
+const block = struct('ugorji', { cid: field('c', requiredCid()), data: field('d', bytesView()) })
+
+export interface SmallUpload {
+  readonly upload: string
+  readonly blocks: readonly Block[]
+}
+
+export const smallUpload: Codec<SmallUpload> = struct('ugorji', {
+  upload: field('u', text()),
+  blocks: field('b', array(block, { maxLength: BATCH_BLOCKS })),
+})
 
 export const batchMessage: Codec<BatchMessage> = struct('ugorji', {
   header: field(
@@ -65,17 +74,29 @@ export const batchMessage: Codec<BatchMessage> = struct('ugorji', {
       struct('ugorji', {
         upload: field('u', text()),
         blocks: field('b', blockRefs),
-        fetches: field('f', bool()),
+        restBytes: field('r', uint()),
       }),
     ),
   ),
-  block: field('b', nullable(struct('ugorji', { cid: field('c', requiredCid()), data: field('d', bytesView()) }))),
+  block: field('b', nullable(block)),
 })
 
-export const uploadRoots: Codec<UploadRoots> = struct('ugorji', {
-  upload: field('u', text()),
-  roots: field('r', array(requiredCid())),
-})
+export interface EndUpload extends UploadRoots {
+  /** The upload's key, and the time since this attempt began. They tell a peer without its lease which earlier ones to end. */
+  readonly key?: string
+  readonly ageMs?: number
+}
+
+export const endUpload: Codec<EndUpload> = mapped(
+  struct('ugorji', {
+    upload: field('u', text()),
+    roots: field('r', array(requiredCid())),
+    key: field('k', text()),
+    ageMs: field('a', uint()),
+  }),
+  (fields): EndUpload => fields,
+  ({ upload, roots, key = '', ageMs = 0 }) => ({ upload, roots, key, ageMs: Math.ceil(ageMs) }),
+)
 
 export interface CompleteDags extends UploadRoots {
   /** IPFS stops once it has seen more bytes than this. */

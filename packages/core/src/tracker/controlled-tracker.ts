@@ -10,6 +10,7 @@ export interface ControlledTracker extends PinTracker {
   repair(cid: string): Promise<void>
   isRepairing(cid: string): boolean
   holding(cid: string, options: AbortOptions): Promise<Holding>
+  awaitRunning(kind: 'pins' | 'unpins', options: AbortOptions): Promise<void>
   pause(options: { untilIdle: boolean } & AbortOptions): Promise<() => void>
   pinLocalContent(options: AbortOptions): Promise<void>
   released: ReleasedPins

@@ -118,6 +118,12 @@ export class Operations extends EventEmitter<Events> {
     return this.#runs.values().some((run) => run.stalled && !run.isOffline)
   }
 
+  /** Whether some pin is pending whose content is stored locally, or has not been looked for yet. */
+  get mayPinLocalContent(): boolean {
+    if (this.queue.isWaiting('local') || this.queue.isWaiting('check') || !this.overflow.isEmpty) return true
+    return this.#awaitingIpfs.size > 0 || this.#runs.values().some((run) => run.isOffline)
+  }
+
   /** Like `values`, but unpacks the backlogs as it proceeds, so that each operation can be passed to `take`. */
   *toTake(): Generator<Operation> {
     for (const operation of this.#objects.values()) {

@@ -231,9 +231,14 @@ export class StatePinTracker implements PinTracker, Startable {
     return this.#operations.get(cid)?.isDamaged === true
   }
 
+  /** Resolves when the pins or unpins that are running now have ended or stalled. It holds up no others. */
+  awaitRunning(kind: 'pins' | 'unpins', options: AbortOptions): Promise<void> {
+    return this.#workers.awaitRunning(kind, options)
+  }
+
   /**
-   * Pauses pinning for garbage collection, until the returned function is called. With `untilIdle`, it resolves only
-   * when no pin is running.
+   * Pauses pinning for garbage collection, until the returned function is called. With `untilIdle`, it requeues the
+   * running downloads, and resolves when no pin is running.
    */
   async pause({ untilIdle, ...options }: { untilIdle: boolean } & AbortOptions): Promise<() => void> {
     const resume = this.#workers.pausePins()

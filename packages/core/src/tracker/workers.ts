@@ -69,8 +69,8 @@ export class Workers {
   #startsLeft = STARTS_PER_TICK
   #ticks = 0
   #pauses = 0
-  /** The number of callers waiting until no pin is running. */
-  #ending = 0
+  /** For each caller of `awaitRunning`, the attempts that it waits for. */
+  readonly #awaited = new Set<ReadonlySet<Run>>()
   #stallTimer: Timer | undefined
   #gatherTimer: Timer | undefined
   #batches = 0
@@ -122,18 +122,26 @@ export class Workers {
   }
 
   /**
-   * Resolves when no pin is running, so that garbage collection can start. Call `pausePins` first. Stalled pins are
-   * aborted and requeued. A stalled pin that has already fetched some blocks first gets `GC_STALL_MS` to make
-   * progress, since garbage collection would delete those blocks.
+   * Resolves when the attempts that are running now have ended, while others go on starting. Stalled pins are aborted and
+   * requeued. One that has already fetched some blocks first gets `GC_STALL_MS` to make progress, since garbage
+   * collection would delete those blocks.
    */
-  async endPins(options: AbortOptions): Promise<void> {
-    this.#ending++
+  async awaitRunning(kind: 'pins' | 'unpins', options: AbortOptions): Promise<void> {
+    const running = kind === 'pins' ? this.#pins : this.#unpins.unpin
+    const awaited = new Set(running.values())
+    this.#awaited.add(awaited)
     try {
       this.#endStalled()
-      await this.#idle(() => this.#pins.size === 0, options)
+      await this.#idle(() => !running.values().some((run) => awaited.has(run)), options)
     } finally {
-      this.#ending--
+      this.#awaited.delete(awaited)
     }
+  }
+
+  /** Requeues the running downloads, and resolves when no pin is running. Call `pausePins` first. */
+  endPins(options: AbortOptions): Promise<void> {
+    for (const run of this.#pins.values()) if (!run.isOffline) run.request.abort()
+    return this.awaitRunning('pins', options)
   }
 
   /** Requeues the pins that are waiting for content, so that IPFS restarts its search. */
@@ -143,7 +151,7 @@ export class Workers {
 
   #endStalled(): void {
     const before = this.#deps.clock.monotonic() - GC_STALL_MS
-    for (const run of this.#pins.values())
+    for (const run of this.#awaited.values().flatMap((runs) => this.#pins.values().filter((each) => runs.has(each))))
       if (run.stalled && (run.blocks === 0 || run.lastProgress <= before)) run.request.abort()
   }
 
@@ -347,7 +355,7 @@ export class Workers {
     this.#stallTimer = this.#deps.clock.schedule(STALL_CHECK_MS, () => {
       this.#stallTimer = undefined
       for (const [operation, run] of this.#pins) this.#checkProgress(operation, run)
-      if (this.#ending > 0) this.#endStalled()
+      this.#endStalled()
       if (this.#pins.size > 0) this.#watchForStalls()
       this.#wake()
     })

@@ -33,7 +33,7 @@ export function trackerOf({ ledger, sources, ...options }: Options): TestTracker
     needs: pinNeedsOf({}),
     grace: { isInGracePeriod: () => false, formerPin: () => undefined },
     handover: async () => ({ held: 1, needed: 1 }),
-    temporaryPins: { begin: async () => {} },
+    store: { hold: async () => {} },
     sources: {
       members: () => [],
       holdings: async () => [],

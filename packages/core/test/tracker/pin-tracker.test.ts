@@ -751,23 +751,21 @@ describe('concurrency', () => {
     expect((await tracker.explain(moved.at(-1) ?? '')).operation).toMatchObject({ kind: 'remote', queue: 'unpin' })
   })
 
-  it('makes garbage collection wait for a pin as long as it is progressing', async () => {
+  it('makes garbage collection wait for a pin as long as it is progressing, while other pins go on', async () => {
     await start()
     ipfs.stuck.add(a)
     state.pin(pinOf(a))
     await settle()
-    const paused = tracker.pause({ untilIdle: true })
+    const ended = tracker.awaitRunning('pins', {})
     state.pin(pinOf(b))
     for (let ms = 0; ms < 600_000; ms += 10_000) {
       ipfs.progress.get(a)?.({ blocks: ms + 1, bytes: undefined })
       await clock.advance(10_000)
     }
     expect([...ipfs.busy]).toEqual([a])
+    expect([...ipfs.pinned.keys()]).toEqual([b])
     ipfs.release(a)
-    const resume = await paused
-    expect([...ipfs.pinned.keys()]).toEqual([a])
-    resume()
-    await settle()
+    await ended
     expect(ipfs.pinned.size).toBe(2)
   })
 
@@ -779,9 +777,10 @@ describe('concurrency', () => {
     await settle()
     ipfs.progress.get(b)?.({ blocks: 7, bytes: undefined })
     await clock.advance(20_000)
-    const paused = tracker.pause({ untilIdle: true })
+    const paused = tracker.awaitRunning('pins', {}).then(() => tracker.pause({ untilIdle: true }))
+    ipfs.journal.length = 0
     await settle()
-    expect([...ipfs.busy]).toEqual([b])
+    expect(ipfs.journal.filter((line) => line.includes('ended'))).toEqual([`pin ended ${a}`])
     await clock.advance(41_000)
     const resume = await paused
     expect(ipfs.running).toBe(0)
@@ -871,7 +870,7 @@ describe('concurrency', () => {
     await settle()
     ipfs.progress.get(a)?.({ blocks: undefined, bytes: undefined })
     await clock.advance(20_000)
-    const paused = tracker.pause({ untilIdle: true })
+    const paused = tracker.awaitRunning('pins', {}).then(() => tracker.pause({ untilIdle: true }))
     await clock.advance(20_000)
     ipfs.release(a)
     const resume = await paused

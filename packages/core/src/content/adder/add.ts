@@ -144,7 +144,7 @@ export async function* run(
       )
     },
   }
-  const done = storeWithHold(job)
+  const done = (addOptions.shard ? storeShards(job) : storeWhole(job))
     .then(() => held.release())
     .then(
       () => outputs.close(),
@@ -169,16 +169,6 @@ interface Job {
   emit: (output: AddedOutput) => Promise<void>
   /** Like `emit`, for an output of `importAll`. */
   report: (output: Parameters<Emit>[0], allocations: readonly string[]) => Promise<void>
-}
-
-/** Runs the add. IPFS garbage collection is blocked until the add's pin is committed or the add has failed. */
-async function storeWithHold(job: Job): Promise<void> {
-  const release = await job.deps.intake.hold({ signal: job.signal })
-  try {
-    await (job.addOptions.shard ? storeShards(job) : storeWhole(job))
-  } finally {
-    release()
-  }
 }
 
 async function storeWhole({ deps, addOptions, signal, by, owner, key, importAll, emit, report }: Job): Promise<void> {

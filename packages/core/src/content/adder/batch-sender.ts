@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto'
 import { type Block, type CidText, isClusterError, type PeerId } from '@cluster/interface'
 import { PEER_TIMEOUT_MS, unlessAborted, within } from '@cluster/runtime'
+import type { BlockStore } from '../../blocks/index.ts'
 import { lacksMethod } from '../../rpc/lacks-method.ts'
 import { callWhileResponsive } from '../../rpc/responsive.ts'
 import { BATCH_BLOCKS, type BatchMessage, type BatchSupport, type BeginUpload, BLOCK_STATE } from '../../rpc/uploads.ts'
-import type { BatchReceiver } from './batch-receiver.ts'
 import { BatchSource } from './batch-source.ts'
 import { type Batch, Batches, refsOf } from './batches.ts'
 import type { SendBlocks } from './block-spread.ts'
@@ -17,14 +17,14 @@ const WINDOW = 3
 /** IPFS nodes write each fetched block on its own, so smaller blocks are faster to send in one stream. */
 const FETCHED_BLOCK_BYTES = 64 * 1024
 
-type Receiver = Pick<BatchReceiver, 'missingBlocks' | 'beginUpload' | 'storeBatch' | 'completeDags' | 'endUpload'>
+type Receiver = Pick<BlockStore, 'missingBlocks' | 'beginUpload' | 'storeBatch' | 'completeDags' | 'endUpload'>
 export type LeaseTerms = Pick<BeginUpload, 'key' | 'bytesMax'>
 type Sending = { readonly signal: AbortSignal; onProgress(): void }
 
 /** The destination's side of an upload, on this peer or another. */
-export const receiverOn = ({ self, receiver, remote }: AddDeps, peer: PeerId): Receiver =>
+export const receiverOn = ({ self, store, remote }: AddDeps, peer: PeerId): Receiver =>
   peer === self
-    ? receiver
+    ? store
     : {
         missingBlocks: (blocks, options) => remote.missingBlocks(peer, blocks, options),
         beginUpload: (request, options) => remote.beginUpload(peer, request, options),
@@ -35,9 +35,9 @@ export const receiverOn = ({ self, receiver, remote }: AddDeps, peer: PeerId): R
 
 /** Sends every block in one stream, which all implementations accept. */
 export const streamSender =
-  ({ self, intake, remote }: AddDeps): SendBlocks =>
+  ({ self, store, remote }: AddDeps): SendBlocks =>
   (peer, blocks, { signal }) =>
-    peer === self ? intake.put(blocks, { signal }) : remote.blockStream(peer, blocks, { signal })
+    peer === self ? store.storeStream(blocks, { signal }) : remote.blockStream(peer, blocks, { signal })
 
 /** Takes the blocks of one upload to its destinations in the cheapest way (docs/internals/content.md#how-an-upload-travels). */
 export class BatchSender {
@@ -119,7 +119,7 @@ export class BatchSender {
     }
     const failed = new AbortController()
     const sending = { ...outer, signal: AbortSignal.any([outer.signal, failed.signal]) }
-    let mayFetch = support === 'fetch' && from !== undefined
+    let mayFetch = false
     const store = async (batch: Batch) => {
       const isFetched = mayFetch && batch.bytes >= batch.blocks.length * FETCHED_BLOCK_BYTES
       if (isFetched && (await source.hasStored(batch, sending.signal))) {
@@ -168,8 +168,8 @@ export class BatchSender {
     )
   }
 
-  async #store(peer: PeerId, batch: Batch, { fetches, sent }: Mode, { signal, onProgress }: Sending): Promise<void> {
-    const header = { upload: this.#upload, blocks: refsOf(batch), fetches }
+  async #store(peer: PeerId, batch: Batch, { sent }: Mode, { signal, onProgress }: Sending): Promise<void> {
+    const header = { upload: this.#upload, blocks: refsOf(batch), restBytes: 0 }
     async function* messages(): AsyncGenerator<BatchMessage> {
       yield { header, block: undefined }
       for (const block of sent) {

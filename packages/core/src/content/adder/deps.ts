@@ -9,7 +9,7 @@ import type {
   PeerSet,
   Pin,
 } from '@cluster/interface'
-import type { BlockReader } from '../../blocks/index.ts'
+import type { BlockReader, BlockStore } from '../../blocks/index.ts'
 import type { Capacity } from '../../capacity/capacity.ts'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
 import type { AdminStates } from '../../peers/index.ts'
@@ -17,8 +17,6 @@ import type { PinService } from '../../pins/index.ts'
 import type { Placement } from '../../placement/index.ts'
 import type { FailureLog } from '../../rpc/failure-log.ts'
 import type { RemotePeers } from '../../rpc/remote-peers.ts'
-import type { BatchReceiver } from './batch-receiver.ts'
-import type { BlockIntake } from './block-intake.ts'
 
 export interface AddDeps {
   readonly self: PeerId
@@ -31,8 +29,7 @@ export interface AddDeps {
   readonly pins: Pick<PinService, 'pin' | 'withFactors' | 'beginSharded'>
   readonly placement: Pick<Placement, 'allocate' | 'reserve'>
   readonly capacity: Pick<Capacity, 'sizes' | 'isFull' | 'assertStateRoom'>
-  readonly intake: BlockIntake
-  readonly receiver: BatchReceiver
+  readonly store: BlockStore
   readonly reader: Pick<BlockReader, 'open'>
   readonly ipfs: Pick<IpfsConnector, 'blockGet'>
   readonly remote: Pick<

@@ -99,7 +99,7 @@ export class Sharder {
     // This waits until now, because Kubo pins a shard recursively, and so may need the blocks of later shards.
     for (const { pin, receivers } of this.#done) await awaitProtected(deps, pin, receivers, signal)
     const { root: dag, blocks } = linkNodes(this.#done.map(({ pin }) => CID.parse(pin.cid)))
-    await deps.intake.put(each(blocks), { signal })
+    await deps.store.storeStream(each(blocks), { signal })
     const name = `${addOptions.name}-clusterDAG`
     const everywhere = { replicationFactorMin: -1, replicationFactorMax: -1 }
     const options = { ...pinOptionsOf(addOptions), userAllocations: [] }

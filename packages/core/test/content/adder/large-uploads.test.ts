@@ -12,9 +12,7 @@ import {
 import { parseCid } from '@cluster/interface/forms'
 import { settle } from '@cluster/testkit'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { TemporaryPins, UploadLeases } from '../../../src/retention/index.ts'
-import { LEASE_MS } from '../../../src/retention/upload-leases.ts'
-import { Ledger } from '../../../src/tracker/ledger.ts'
+import { LEASE_MS } from '../../../src/blocks/store/leases.ts'
 import { account, onePeer } from '../../accounts/support.ts'
 import { DagIpfs } from '../../support/dag-ipfs.ts'
 import { addOptions, collect, file, upload } from '../../support/uploads.ts'
@@ -287,24 +285,6 @@ describe('an incremental upload', () => {
     expect(await world.run(cluster.repoGc({ local: true, isForced: true }))).toMatchObject([{ error: '' }])
   })
 
-  it('keeps its blocks through a restart of the peer, until the same day is over', async () => {
-    await interrupt(on(1))
-    const { id: self, ipfs, state, deps, logger } = world.peer(1)
-    let aheadMs = 0
-    const clock = { ...deps.clock, now: () => world.clock.now() + aheadMs }
-    const common = { ipfs, ledger: new Ledger(world.peer(1).ledger), clock, logger }
-    const temporaryPins = new TemporaryPins({ ...common, self, state, operations: deps.operations })
-    const leases = new UploadLeases({ ...common, temporaryPins })
-    await temporaryPins.start()
-    await world.clock.advance(120_000)
-    await leases.prepareCollection({ endsIdle: false })
-    expect(ipfs.pinned.size).toBe(2)
-    aheadMs = LEASE_MS
-    await leases.prepareCollection({ endsIdle: false })
-    expect(ipfs.pinned.size).toBe(0)
-    await temporaryPins.stop()
-  })
-
   it('replaces a block that a power cut has truncated', async () => {
     await interrupt(on(0))
     nodes[0].stored.set(keyOf(parseCid(big.blocks[3]?.cid ?? '')), new Uint8Array())
@@ -331,8 +311,8 @@ describe('an incremental upload', () => {
     for (const [i, block] of blocks.entries()) {
       const [upload, size] = [`upload ${i}`, block.data.length]
       const key = `${i === 0 ? 'bob' : 'alice'}/${i}`
-      await local.beginUpload({ upload, key, bytesMax: 2 * size, source: undefined }, call)
-      const header = { upload, blocks: [{ cid: block.cid, size }], fetches: false }
+      await local.beginUpload({ upload, key, bytesMax: 2 * size }, call)
+      const header = { upload, blocks: [{ cid: block.cid, size }], restBytes: 0 }
       await local.storeBatch(
         ReadableStream.from([
           { header, block: undefined },
