@@ -1,7 +1,7 @@
-import { readdir, readFile, stat, truncate, writeFile } from 'node:fs/promises'
+import { readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { within } from '../src/checks.ts'
+import { addText, pinnedEverywhere, within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 
@@ -29,7 +29,7 @@ async function ownStatuses(peer: Peer): Promise<Record<string, number>> {
   return counts
 }
 
-it('an embedded node reports a corrupt repository and refetches the missing blocks', async () => {
+it('an embedded node reports a corrupt or missing repository and refetches the missing blocks', async () => {
   await using cluster = await TestCluster.create()
   const [damaged, other] = await cluster.addPeers(2)
   if (damaged === undefined || other === undefined) throw new Error('two peers')
@@ -61,4 +61,18 @@ it('an embedded node reports a corrupt repository and refetches the missing bloc
   await other.kill()
   const read = async (folder: string) => (await fetch(`${damaged.restUrl}/plan/ipfs/${folder}/name`)).status
   expect(await Promise.all(folders.map(read))).toEqual(folders.map(() => 200))
+
+  other.start()
+  await other.ready()
+  const onlyCopy = await addText(damaged, 'file', 'only copy', `&replication=1&user-allocations=${damaged.id}`)
+  await pinnedEverywhere(damaged, onlyCopy, cluster.peers)
+  await damaged.stop()
+  await rm(repo, { recursive: true })
+  const refused = await damaged.service(['daemon'])
+  expect(refused.code).toBe(6)
+  damaged.start({ env: { CLUSTER_EMBEDDED_REPLACES: /\(ID: (\w+)\)/.exec(refused.stderr)?.[1] ?? '' } })
+  await damaged.ready()
+  await within(20_000, cluster.peers, async () => expect(await ownStatuses(damaged)).toMatchObject({ pinned: COUNT }))
+  await damaged.ctlOk('ipfs', 'gc', '--local')
+  await other.ctlOk('peers', 'drain', damaged.id)
 })
