@@ -1,7 +1,9 @@
 import { connectorSuite, rawBlock, stream } from '@cluster/connector-kit/testing'
-import type { Block, HoldNode } from '@cluster/interface'
 import { ipfsHttpConfig, KuboConnector } from '@cluster/kubo-connector'
 import { Kubo, kuboMissing, MemoryLogger, skipFor, systemClock } from '@cluster/testkit'
+import * as dagCbor from '@ipld/dag-cbor'
+import { CID } from 'multiformats/cid'
+import { identity } from 'multiformats/hashes/identity'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { burstsTo } from '../src/burst.ts'
 import { notPinnedIn } from '../src/names.ts'
@@ -16,23 +18,20 @@ it('a real Kubo answers every lookup in a burst and names each unpinned CID', sk
   expect([...notPinnedIn(await send(paths, new AbortController().signal))]).toEqual(cids)
 })
 
-it('a real Kubo protects concurrent small uploads, also beside one that it rejects', skipFor(missing), async () => {
+it('a real Kubo protects blocks by an inline node, which leaves nothing behind', skipFor(missing), async () => {
   await using daemon = await Kubo.start()
   const kubo = new KuboConnector({ config: ipfsHttpConfig.parse({ node_multiaddress: daemon.api }) })
   onTestFinished(() => kubo.stop())
   const before = await Array.fromAsync(kubo.pinLs())
-  const nodes: HoldNode[] = []
-  const onHold = async (held: readonly HoldNode[]) => void nodes.push(...held)
-  const put = (block: Block) => kubo.blockPut(stream([block]), { onHold })
-  const blocks = Array.from({ length: 16 }, (_, i) => rawBlock(`upload ${i}`))
-  await Promise.all(blocks.slice(0, 8).map(put))
-  expect(nodes.map(({ links }) => links.length)).toEqual([1, 7])
-  const others = blocks.slice(8).map(put)
-  const wrong = { cid: rawBlock('said').cid, data: rawBlock('sent').data }
-  await Promise.all([...others, expect(put(wrong)).rejects.toMatchObject({ code: 'IPFS_FAILED' })])
+  const blocks = [rawBlock('one'), rawBlock('two')]
+  const data = dagCbor.encode({ padding: 'x'.repeat(28), links: blocks.map(({ cid }) => CID.parse(cid)) })
+  expect(data).toHaveLength(128)
+  const cid = CID.createV1(dagCbor.code, identity.digest(data)).toString()
+  await kubo.blockPut(stream([...blocks, { cid, data }]), { pinsLast: true })
   await Array.fromAsync(kubo.repoGc())
-  for (const { cid } of blocks) expect(await kubo.blockGet(cid, { isOffline: true })).toBeDefined()
-  for (const { cid } of nodes) await kubo.unpin(cid)
+  await kubo.unpin(cid)
+  const removed = await Array.fromAsync(kubo.repoGc())
+  expect(removed.map(({ key }) => key).sort()).toEqual(blocks.map((block) => block.cid).sort())
   expect(await Array.fromAsync(kubo.pinLs())).toEqual(before)
 })
 

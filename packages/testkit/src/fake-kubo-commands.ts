@@ -228,12 +228,14 @@ export class FakeKuboCommands {
       const car = await CarBlockIterator.fromIterable(part)
       roots.push(...(await car.getRoots()))
       for await (const { cid, bytes } of car) {
+        count++
+        // Kubo counts a block with an identity CID, but does not store it.
+        if (cid.multihash.code === 0) continue
         const found = createHash(HASHES[cid.multihash.code] ?? '')
           .update(bytes)
           .digest()
         if (!found.equals(cid.multihash.digest)) throw new Error(`mismatch in content integrity: ${textOf(cid)}`)
         this.#kubo.repo.put(cid, bytes)
-        count++
       }
     }
     for (const root of roots) {

@@ -103,10 +103,13 @@ export class FakeRepo {
   /** Removes all unpinned blocks and returns their CIDs. */
   collect(): CID[] {
     const kept = new Set<string>()
+    // By CID, since a block has no links under the raw codec.
+    const walked = new Set<string>()
     for (const [text, type] of this.pins) {
       const waiting = [parse(text)]
       for (let cid = waiting.pop(); cid !== undefined; cid = waiting.pop()) {
-        if (kept.has(keyOf(cid))) continue
+        if (walked.has(textOf(cid))) continue
+        if (type === 'recursive') walked.add(textOf(cid))
         kept.add(keyOf(cid))
         const data = this.local(cid)
         if (type === 'recursive' && data !== undefined) waiting.push(...linksOf(cid, data).map((link) => link.cid))

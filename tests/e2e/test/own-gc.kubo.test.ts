@@ -37,7 +37,7 @@ describe("Kubo's own garbage collection", () => {
         expect(status.match(/ PINNED /g)).toHaveLength(ADDS)
       })
     })
-    // The temporary pins that protected the adds from garbage collection must be removed too, leaving one pin per add.
+    // The leases that protected the adds from garbage collection must be removed too, leaving one pin per add.
     await within(20_000, [peer], async () => expect(await pins()).toBe(before + ADDS))
     expect(await peer.ctlOk('verify', '--full')).not.toMatch(/missing|damaged|corrupt/i)
   })

@@ -1,8 +1,8 @@
 import { pinOf } from '@cluster/interface'
 import { settle } from '@cluster/testkit'
-import { afterEach, describe, expect, it } from 'vitest'
+import { afterEach, describe, expect, it, vi } from 'vitest'
 import { cidOf } from '../support/cids.ts'
-import type { FakeIpfs } from '../support/fake-ipfs.ts'
+import { DagIpfs } from '../support/dag-ipfs.ts'
 import { addOptions, collect, file, upload } from '../support/uploads.ts'
 import { PEERS, World } from '../support/world.ts'
 
@@ -72,116 +72,82 @@ describe('garbage collection', () => {
   })
 })
 
-describe('garbage collection during an add', () => {
-  /** Starts an add on the only peer. Its upload continues until `end` is called. */
-  const longAdd = async () => {
-    world = await World.start(1)
-    const end = Promise.withResolvers<void>()
+describe.each([
+  ['the contacted peer', 0],
+  ['another peer', 1],
+])('garbage collection on %s', (_, index) => {
+  const start = async (options = {}) => {
+    world = await World.start(2, {}, [], options)
+    const node = new DagIpfs(world.peer(index).ipfs)
+    new DagIpfs(world.peer(1 - index).ipfs)
+    await world.clock.advance(1_000)
+    return node
+  }
+  const collectAtOnce = async () => {
+    const collecting = world.peer(index).cluster.repoGc({ local: true })
+    expect(await Promise.race([collecting, world.clock.advance(100)])).toMatchObject([{ error: '' }])
+  }
+  const add = async (sources = upload(file('one', 'one'))) =>
+    (await collect(world.first.cluster.add(sources, addOptions({ wrap: true })))).at(-1)?.cid ?? ''
+
+  it('does not wait for a paused upload, and keeps its blocks', async () => {
+    const node = await start()
+    const resumed = Promise.withResolvers<void>()
     async function* sources() {
       yield file('one', 'one')
-      await end.promise
+      await resumed.promise
       yield file('two', 'two')
     }
-    const { cluster, ipfs } = world.first
-    const adding = collect(cluster.add(sources(), addOptions({ wrap: true })))
-    await settle()
-    return { adding, cluster, ipfs, end: end.resolve }
-  }
-  const journalOf = (ipfs: FakeIpfs) => ipfs.journal.filter((call) => !call.includes('ended'))
-
-  it('waits until the content is pinned, and blocks the next add', async () => {
-    const { adding, cluster, ipfs, end } = await longAdd()
-    const collecting = cluster.repoGc({ local: true })
-    await settle()
-    const next = collect(cluster.add(upload(file('next', 'next')), addOptions()))
-    await world.clock.advance(10_000)
-    expect([...ipfs.blocks.values()].some((data) => Buffer.from(data).includes('next'))).toBe(false)
-    end()
-    await settle()
-    const root = (await adding).at(-1)?.cid
-    expect(await collecting).toMatchObject([{ error: '' }])
-    const [{ cid = '' } = {}] = await next
-    await settle()
-    const calls = [`pin ${root}`, 'gc', `pin ${cid}`]
-    expect(journalOf(ipfs).filter((call) => calls.includes(call))).toEqual(calls)
+    const adding = add(sources())
+    await world.clock.advance(90_000)
+    expect(node.bytes).toBeGreaterThan(0)
+    await collectAtOnce()
+    resumed.resolve()
+    expect(node.has(await world.run(adding))).toBe(true)
   })
 
-  it('gives up without side effects when the add takes too long', async () => {
-    const { adding, cluster, ipfs, end } = await longAdd()
-    const collecting = cluster.repoGc({ local: true })
-    await settle()
-    await world.clock.advance(60_000)
-    expect(await collecting).toMatchObject([{ keys: [], error: expect.stringContaining('files are being added') }])
-    end()
-    await adding
-    await settle()
-    expect(journalOf(ipfs)).not.toContain('gc')
-    expect(ipfs.pinned.size).toBe(1)
+  it('does not wait for the commit of an upload, and keeps its blocks', async () => {
+    const node = await start()
+    const committed = Promise.withResolvers<void>()
+    world.beforeRetry = () => committed.promise
+    const adding = add()
+    await world.clock.advance(30_000)
+    await collectAtOnce()
+    committed.resolve()
+    expect(node.has(await world.run(adding))).toBe(true)
+  })
+
+  it('frees an upload that has just been unpinned', async () => {
+    const node = await start()
+    await world.first.cluster.unpin(await add())
+    await collectAtOnce()
+    expect(node.bytes).toBe(0)
+  })
+
+  it('does not wait after a restart', async () => {
+    await start({ isRestart: true })
+    await collectAtOnce()
   })
 })
 
 describe('garbage collection with pins still in flight', () => {
-  it('waits indefinitely for an add whose pin is not committed yet', async () => {
+  it.each(['a download', 'the leader'])('lets pins and uploads go on while it waits for %s', async (awaited) => {
     world = await World.start(1)
-    const { cluster, ipfs } = world.first
-    const committed = Promise.withResolvers<void>()
-    world.beforeRetry = () => committed.promise
-    const adding = collect(cluster.add(upload(file('one', 'one')), addOptions()))
-    await settle()
-    expect(ipfs.blocks.size).toBe(1)
-    const collecting = cluster.repoGc({ local: true })
-    await world.clock.advance(30_000)
-    expect(ipfs.journal).toEqual([])
-    committed.resolve()
-    const [{ cid = '' } = {}] = await adding
-    expect(await collecting).toMatchObject([{ error: '' }])
-    expect(ipfs.journal).toEqual([`pin ${cid}`, `pin ended ${cid}`, 'gc', 'gc ended'])
-  })
-
-  it('also waits for an add on another peer', async () => {
-    world = await World.start(2)
-    const committed = Promise.withResolvers<void>()
-    world.beforeRetry = () => committed.promise
-    const adding = collect(world.first.cluster.add(upload(file('one', 'one')), addOptions()))
-    await settle()
-    const { cluster, ipfs } = world.peer(1)
-    expect(ipfs.blocks.size).toBe(1)
-    const collecting = cluster.repoGc({ local: true })
-    await world.clock.advance(30_000)
-    expect(ipfs.journal).toEqual([])
-    committed.resolve()
-    const [{ cid = '' } = {}] = await adding
+    const { cluster, ipfs, deps } = world.first
+    const leader = Promise.withResolvers<void>()
+    if (awaited === 'the leader') vi.spyOn(deps.policy, 'catchUp').mockReturnValueOnce(leader.promise)
+    else ipfs.stuck.add(a)
+    await cluster.pin(pinOf(a))
     await world.clock.advance(1_000)
-    expect(await collecting).toMatchObject([{ error: '' }])
-    expect(ipfs.journal).toEqual([`pin ${cid}`, `pin ended ${cid}`, 'gc', 'gc ended'])
-  })
-
-  it('proceeds when an add on another peer is still not pinned after a minute', async () => {
-    world = await World.start(2)
-    world.beforeRetry = () => new Promise(() => {})
-    void collect(world.first.cluster.add(upload(file('one', 'one')), addOptions()))
+    const collecting = cluster.repoGc({ local: true })
     await settle()
-    const { cluster, ipfs } = world.peer(1)
-    const collecting = cluster.repoGc({ local: true })
-    await world.clock.advance(61_000)
+    void collect(cluster.add(upload(file('one', 'one')), addOptions()))
+    await world.clock.advance(100)
+    expect([...ipfs.pinned.keys()].filter((cid) => cid !== a && world.first.state.pins.has(cid))).toHaveLength(1)
+    expect(ipfs.journal).not.toContain('gc')
+    leader.resolve()
+    ipfs.release(a)
     expect(await collecting).toMatchObject([{ error: '' }])
-    expect(ipfs.journal).toEqual(['gc', 'gc ended'])
-  })
-
-  it('waits after a restart while blocks received before it may still get pinned', async () => {
-    world = await World.start(2, {}, [], { isRestart: true })
-    const { cluster, ipfs } = world.peer(1)
-    const collecting = cluster.repoGc({ local: true })
-    await world.clock.advance(59_000)
-    expect(ipfs.journal).toEqual([])
-    await world.clock.advance(2_000)
-    expect(await collecting).toMatchObject([{ error: '' }])
-  })
-
-  it('does not wait after a restart in a single-peer cluster', async () => {
-    world = await World.start(1, {}, [], { isRestart: true })
-    const { cluster } = world.first
-    expect(await cluster.repoGc({ local: true })).toMatchObject([{ error: '' }])
   })
 
   it('collects nothing without a leader, since a pin for local blocks may be in flight', async () => {
