@@ -1,5 +1,6 @@
 import type {
   AbortOptions,
+  CidText,
   IpfsConnector,
   Monitor,
   PeerId,
@@ -8,6 +9,7 @@ import type {
   Startable,
   StateChange,
 } from '@cluster/interface'
+import { Garbage } from './garbage.ts'
 import { MemberSpace } from './member-space.ts'
 import { OwnSpace } from './own-space.ts'
 import { RoomGauge } from './room-gauge.ts'
@@ -16,6 +18,7 @@ import { MemorySizeStore, type SizeStore } from './size-store.ts'
 import type { Space, SpaceDeps } from './space.ts'
 import { SpaceGuard } from './space-guard.ts'
 import { assertStateRoom, type StateDisk } from './state-disk.ts'
+import { UploadRoom } from './upload-room.ts'
 import { WriteWatch } from './write-watch.ts'
 
 const OTHER_DISK_NOTE =
@@ -42,12 +45,11 @@ export class Capacity implements Startable {
   readonly own: OwnSpace
   /** Throws PEER_FULL while the state disk is below its reserve. */
   readonly assertStateRoom: () => void
-  /** Call this when a pin, upload or download has run out of space and left blocks behind. */
-  readonly filled: () => void
+  readonly uploads: UploadRoom
+  readonly garbage: Garbage
   readonly #gauge: RoomGauge
   readonly #guard: SpaceGuard
   readonly #writes: WriteWatch
-  #onGarbage = () => {}
 
   constructor(deps: CapacityDeps) {
     const { ipfs, config, metrics, clock, stateDisk } = deps
@@ -55,39 +57,29 @@ export class Capacity implements Startable {
     this.sizes = new SizeService({ ...deps, store: deps.sizes ?? new MemorySizeStore(), livePeers })
     this.members = new MemberSpace(metrics, deps.isLive, clock)
     this.own = new OwnSpace(deps)
-    this.filled = () => {
-      this.own.changed()
-      if (config?.gc_when_full !== false && !ipfs.keepsPins) this.#onGarbage()
-    }
+    this.garbage = new Garbage(() => config?.gc_when_full !== false && !ipfs.keepsPins)
     this.assertStateRoom = () => assertStateRoom(deps)
     this.own.stateDiskHas(stateDisk?.shortage)
     stateDisk?.onChange(() => this.own.stateDiskHas(stateDisk.shortage))
     this.#gauge = new RoomGauge({ ...deps, reserveBytes: config?.reserve_bytes })
     this.#writes = new WriteWatch({ ...deps, onChange: (why) => this.own.readOnly(why) })
+    const note = () => {
+      if (stateDisk?.shortage !== undefined) return `${this.own.heldNote}; ${stateDisk.shortage}`
+      return this.own.heldNote + (ipfs.freeBytes === undefined || ipfs.isEmbedded ? '' : OTHER_DISK_NOTE)
+    }
+    const shared = { ...deps, ipfs: this.#writes.connector(), gauge: this.#gauge, garbage: this.garbage, note }
+    this.uploads = new UploadRoom(shared)
     this.#guard = new SpaceGuard({
-      ...deps,
-      ipfs: this.#writes.connector(),
-      gauge: this.#gauge,
+      ...shared,
       sizes: this.sizes.known,
       onNoSpace: (pin, why) => this.own.refused(pin, why),
-      onStored: (block) => this.sizes.stored(block),
-      note: () => {
-        if (stateDisk?.shortage !== undefined) return `${this.own.heldNote}; ${stateDisk.shortage}`
-        return this.own.heldNote + (ipfs.freeBytes === undefined || ipfs.isEmbedded ? '' : OTHER_DISK_NOTE)
-      },
-      onFilled: this.filled,
     })
     this.ipfs = this.#guard.connector()
   }
 
-  /** Calls the listener when the disk has filled up with blocks that garbage collection should delete. */
-  onGarbage(listener: () => void): void {
-    this.#onGarbage = listener
-  }
-
-  /** The IPFS connector for a client's download, which must not fill the disk either. */
-  forDownload(options: AbortOptions): Promise<IpfsConnector> {
-    return this.#guard.forDownload(options)
+  /** Fetches a block through IPFS for a client's download. Throws PEER_FULL if IPFS has no room to store it. */
+  fetchBlock(cid: CidText, options: AbortOptions): Promise<Uint8Array> {
+    return this.#guard.fetchBlock(cid, options)
   }
 
   /** The bytes that IPFS may still store, recently measured. Zero or negative if it is full, infinite if unknown. */
@@ -101,6 +93,7 @@ export class Capacity implements Startable {
 
   async stop(): Promise<void> {
     this.#writes.stop()
+    this.uploads.stop()
     this.own.stop()
     await this.sizes.stop()
   }
@@ -117,6 +110,8 @@ export class Capacity implements Startable {
   measured(space: Space): void {
     this.#gauge.update(space)
     this.own.measured(space)
+    // A full peer refuses through its metrics, so no request reaches it.
+    if (this.#gauge.last <= 0) this.garbage.roomNeeded()
   }
 
   /**

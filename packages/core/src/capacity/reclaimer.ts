@@ -3,7 +3,8 @@ import type { Capacity } from './capacity.ts'
 
 /** Debounce interval, so that pins that fail together share one garbage collection. */
 const DEBOUNCE_MS = 500
-const PAUSE_MS = 60_000
+/** The delay before a failed collection is retried, and between two checks of the pins whose blocks had to stay. */
+const RETRY_MS = 60_000
 /**
  * The pause between two garbage collections is this multiple of the time that the last one took. The pause is needed
  * because pinning and uploading have to wait while a collection runs.
@@ -11,7 +12,7 @@ const PAUSE_MS = 60_000
 const PAUSE_FACTOR = 10
 
 export interface ReclaimerDeps {
-  capacity: Pick<Capacity, 'onGarbage' | 'own'>
+  capacity: Pick<Capacity, 'garbage' | 'own'>
   content: {
     /** Collects garbage, and returns the pins whose blocks had to stay. Throws if collecting is not safe now. */
     collectUnattended(options: AbortOptions): Promise<readonly CidText[]>
@@ -22,14 +23,12 @@ export interface ReclaimerDeps {
 }
 
 /**
- * Runs garbage collection after the disk has filled up, to free the blocks of failed pins. Retries until it succeeds.
- * A collection keeps the blocks of a pin without a confirmed replica, such as one that is just being reallocated. A full
- * peer starts no download that would ask for another collection, so this class also repeats it once those blocks can go.
+ * Runs the collections that `Garbage` wants, and retries them until they succeed. A collection keeps the blocks of a pin
+ * without a confirmed replica, such as one that is just being reallocated, so it is repeated once those blocks can go.
  */
 export class Reclaimer implements Startable {
   readonly #deps: ReclaimerDeps
   readonly #control = new AbortController()
-  #isWanted = false
   #kept: readonly CidText[] = []
   #notBefore = Number.NEGATIVE_INFINITY
   #timer: Timer | undefined
@@ -38,18 +37,16 @@ export class Reclaimer implements Startable {
 
   constructor(deps: ReclaimerDeps) {
     this.#deps = deps
-    deps.capacity.onGarbage(() => {
-      this.#isWanted = true
-      this.#schedule()
-    })
+    deps.capacity.garbage.onWanted(() => this.#schedule(DEBOUNCE_MS))
   }
 
   async start(): Promise<void> {}
 
-  #schedule(): void {
+  #schedule(delayMs: number): void {
     const { clock } = this.#deps
-    if (this.#timer !== undefined || this.#control.signal.aborted) return
-    this.#timer = clock.schedule(Math.max(this.#notBefore - clock.monotonic(), DEBOUNCE_MS), () => {
+    if (this.#running !== undefined || this.#control.signal.aborted) return
+    this.#timer?.cancel()
+    this.#timer = clock.schedule(Math.max(this.#notBefore - clock.monotonic(), delayMs), () => {
       this.#running = this.#run()
     })
   }
@@ -61,34 +58,28 @@ export class Reclaimer implements Startable {
   }
 
   async #run(): Promise<void> {
-    const { content, clock, logger } = this.#deps
+    const { capacity, content, logger } = this.#deps
+    const { garbage } = capacity
     const { signal } = this.#control
-    const startedAt = clock.monotonic()
     try {
-      if (this.#isWanted || (await content.isAnyCollectable(this.#kept, { signal }))) await this.#collect(signal)
+      if (garbage.isWanted || (await content.isAnyCollectable(this.#kept, { signal }))) await this.#collect(signal)
+      this.#isFailing = false
     } catch (err) {
       if (!signal.aborted && !this.#isFailing)
-        logger.warn(
-          'cannot delete the blocks left by a pin, upload or download that ran out of disk space; will retry',
-          { err },
-        )
+        logger.warn('cannot collect garbage after running out of disk space; will retry', { err })
       this.#isFailing = true
-      this.#isWanted = true
     }
-    const now = clock.monotonic()
-    this.#notBefore = now + Math.max(PAUSE_MS, PAUSE_FACTOR * (now - startedAt))
-    this.#timer = undefined
-    if (this.#isWanted || this.#kept.length > 0) this.#schedule()
+    this.#running = undefined
+    if (garbage.isBeingFreed) this.#schedule(DEBOUNCE_MS)
+    else if (garbage.isWanted || this.#kept.length > 0) this.#schedule(RETRY_MS)
   }
 
   async #collect(signal: AbortSignal): Promise<void> {
-    const { capacity, content, logger } = this.#deps
-    this.#isWanted = false
-    this.#kept = await content.collectUnattended({ signal })
+    const { capacity, content, clock, logger } = this.#deps
+    const startedAt = clock.monotonic()
+    this.#kept = await capacity.garbage.collect(() => content.collectUnattended({ signal }))
+    this.#notBefore = clock.monotonic() + PAUSE_FACTOR * (clock.monotonic() - startedAt)
     capacity.own.changed()
-    this.#isFailing = false
-    logger.info(
-      'ran garbage collection to delete the blocks left by a pin, upload or download that ran out of disk space',
-    )
+    logger.info('ran garbage collection after running out of disk space')
   }
 }

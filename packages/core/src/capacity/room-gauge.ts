@@ -12,15 +12,6 @@ const MAX_AGE_MS = 30_000
 /** Maximum time that a pin waits for a free-space measurement, which can take seconds on a large repository. */
 const WAIT_MS = 1_000
 const LIMIT_MS = 60_000
-/** IPFS may still have this much of an upload in memory. Kubo stores blocks in batches of up to 100 MiB. */
-const BUFFERED_MAX = 128 * 1024 * 1024
-
-/** The account of a running upload with a `RoomGauge`. */
-export interface Upload extends Disposable {
-  readonly bytes: number
-  /** Counts a block if it fits, judging by the last measurement. Never waits. */
-  take(bytes: number): boolean
-}
 
 export interface RoomGaugeDeps extends SpaceDeps {
   ipfs: Pick<IpfsConnector, 'repoStat' | 'ownerOf' | 'isEmbedded'>
@@ -36,7 +27,9 @@ export class RoomGauge {
   #reserve = 0
   /** Without a known disk, nothing says how many bytes a block takes, so only measurements stop an upload. */
   #hasDisk = false
-  readonly #uploads = new Set<Upload>()
+  #used = 0
+  /** The size of the batches that IPFS is writing. */
+  #writing = 0
   /** Bytes that uploads have passed to IPFS, and that no measurement has shown yet. */
   #unmeasured = 0
   #freshUntil = Number.NEGATIVE_INFINITY
@@ -47,7 +40,7 @@ export class RoomGauge {
   }
 
   /** Records a free-space measurement, such as one made by the disk informer. */
-  update({ free, freeOnDisk, reserve }: Space): void {
+  update({ used, free, freeOnDisk, reserve }: Space): void {
     const { ipfs, clock } = this.#deps
     // For an external IPFS daemon, use only the free disk space and ignore StorageMax. Kubo does not enforce that
     // setting, and many repositories far exceed it. An external daemon is recognized by its connector's `ownerOf`
@@ -56,29 +49,42 @@ export class RoomGauge {
     const room = limit === undefined ? Number.POSITIVE_INFINITY : Number(limit - reserve)
     const written = room < this.#room && Number.isFinite(this.#room) ? this.#room - room : 0
     // The limit matters for blocks that IPFS already had, which never show in a measurement.
-    const buffered = this.#uploads.values().reduce((sum, { bytes }) => sum + Math.min(bytes, BUFFERED_MAX), 0)
-    this.#unmeasured = Math.min(Math.max(this.#unmeasured - written, 0), buffered)
+    this.#unmeasured = Math.min(Math.max(this.#unmeasured - written, 0), this.#writing)
+    this.#used = Number(used)
     this.#room = room
     this.#reserve = Number(reserve)
     this.#hasDisk = freeOnDisk !== undefined
     this.#freshUntil = clock.monotonic() + Math.min(Math.max(this.#room / BYTES_PER_MS, MIN_AGE_MS), MAX_AGE_MS)
   }
 
-  /** Starts to count the bytes of an upload, which can use up the room faster than it can be measured. */
-  beginUpload(): Upload {
-    const upload = {
-      bytes: 0,
-      take: (bytes: number) => {
-        if (this.#deps.clock.monotonic() >= this.#freshUntil) this.#measuring ??= this.#measure()
-        if (this.#room <= 0 || (this.#hasDisk && this.#unmeasured + bytes > this.#room)) return false
-        this.#unmeasured += bytes
-        upload.bytes += bytes
-        return true
+  /** The available bytes at the last measurement. */
+  get last(): number {
+    return this.#room
+  }
+
+  /** The room that IPFS would have if it were empty. Infinite if unknown. */
+  get capacity(): number {
+    return this.#room + this.#used
+  }
+
+  get isWriting(): boolean {
+    return this.#writing > 0
+  }
+
+  /**
+   * Counts a write if it fits, since uploads use up the room faster than it can be measured. Dispose of the result when
+   * the write has ended.
+   */
+  take(bytes: number): Disposable | undefined {
+    if (this.#deps.clock.monotonic() >= this.#freshUntil) this.#measuring ??= this.#measure()
+    if (bytes > 0 && (this.#room <= 0 || (this.#hasDisk && this.#unmeasured + bytes > this.#room))) return undefined
+    this.#unmeasured += bytes
+    this.#writing += bytes
+    return {
+      [Symbol.dispose]: () => {
+        this.#writing -= bytes
       },
-      [Symbol.dispose]: () => void this.#uploads.delete(upload),
     }
-    this.#uploads.add(upload)
-    return upload
   }
 
   /** The free space and the reserve, for messages. */

@@ -1,7 +1,5 @@
 import {
   type AbortOptions,
-  type Block,
-  type BlockPutOptions,
   type CidText,
   ClusterError,
   errorText,
@@ -14,6 +12,7 @@ import {
   type PinLocalOptions,
 } from '@cluster/interface'
 import { within, withMethods } from '@cluster/runtime'
+import type { Garbage } from './garbage.ts'
 import { estimateMissingBytes, type SamplerDeps } from './missing-bytes.ts'
 import type { PinSizes } from './pin-sizes.ts'
 import { RetrySlot } from './retry-slot.ts'
@@ -49,14 +48,11 @@ const REMEMBERED_MAX = 10_000
 export interface SpaceGuardDeps extends SamplerDeps {
   self: PeerId
   ipfs: IpfsConnector
-  gauge: Pick<RoomGauge, 'recent' | 'now' | 'beginUpload' | 'text'>
+  gauge: Pick<RoomGauge, 'recent' | 'now' | 'last' | 'capacity' | 'text'>
+  garbage: Pick<Garbage, 'mayExist' | 'roomNeeded'>
   sizes: Pick<PinSizes, 'cached' | 'record'>
   /** Called the first time that there is not enough space for a pin. It is not called again when the pin is retried. */
   onNoSpace: (pin: Pin, why: string) => void
-  /** Called when a pin, an add or a download has used up the space and left unpinned blocks behind. */
-  onFilled: () => void
-  /** Called with the last block of each upload that IPFS has stored. That is usually its root. */
-  onStored?: (last: Block) => void
   /** Returns a suffix for out-of-space messages, with what else the operator should know to make room. */
   note: () => string
 }
@@ -90,8 +86,8 @@ interface Fetch {
 }
 
 /**
- * Stops everything that stores blocks at the reserve. A pin that needs too much space fails with IPFS_NO_SPACE, either
- * before or during its download. A client's upload or download fails with PEER_FULL.
+ * Stops everything that fetches blocks at the reserve. A pin that needs too much space fails with IPFS_NO_SPACE, either
+ * before or during its download. A client's download fails with PEER_FULL.
  */
 export class SpaceGuard {
   readonly #deps: SpaceGuardDeps
@@ -105,67 +101,30 @@ export class SpaceGuard {
 
   /** Returns the connector, wrapped with this guard. */
   connector(): IpfsConnector {
-    const { ipfs } = this.#deps
+    const { ipfs, garbage } = this.#deps
     return withMethods(ipfs, {
+      unpin: (cid, options) => ipfs.unpin(cid, options).then(() => garbage.mayExist()),
       pin: (pin, options = {}) => (options.isOffline ? ipfs.pin(pin, options) : this.#pin(pin, options)),
       ...(ipfs.pinLocal && { pinLocal: (cids, options = {}) => this.#pinLocal(cids, options) }),
-      blockPut: (blocks, options = {}) => this.#blockPut(blocks, options),
     })
   }
 
-  async #blockPut(blocks: AsyncIterable<Block>, options: BlockPutOptions): Promise<void> {
-    const { ipfs, gauge, onFilled, onStored } = this.#deps
-    using upload = gauge.beginUpload()
-    let last: Block | undefined
-    let isStopped = false
-    async function* fitting(): AsyncGenerator<Block> {
-      for await (const block of blocks) {
-        const { length } = block.data
-        isStopped = !upload.take(length) && !(await gauge.now(options).then(() => upload.take(length)))
-        if (isStopped) throw new Error('the upload has reached the reserve')
-        last = block
-        yield block
-      }
-    }
+  /** Fetches a block for a client's download. IPFS stores what it fetches, so a full peer serves only what it has. */
+  async fetchBlock(cid: CidText, options: AbortOptions): Promise<Uint8Array> {
+    const { self, ipfs, gauge, garbage, note } = this.#deps
+    // Do not wait for a measurement, which can take seconds. Without a signal it cannot fail.
+    void gauge.recent({})
+    const isOffline = gauge.last <= 0
     try {
-      await ipfs.blockPut(fitting(), options)
+      const data = await ipfs.blockGet(cid, { ...options, isOffline })
+      if (!isOffline) garbage.mayExist()
+      return data
     } catch (cause) {
-      if (!isStopped && !isNoSpaceError(cause)) throw cause
-      if (upload.bytes > 0) onFilled()
-      const what = `more than ${formatBytes(upload.bytes)} of this upload`
-      const fix = 'Fix: free space, raise the storage limit, or add a peer'
-      throw this.#full(what, isStopped ? gauge.text : errorText(cause), fix, cause)
+      if (!isNoSpaceError(cause) && !(isOffline && isClusterError(cause, 'CONTENT_NOT_HERE'))) throw cause
+      garbage.roomNeeded()
+      const why = `peer ${self} has no space for block ${cid}: ${gauge.text}${note()}. Fix: download through a peer that holds the pin`
+      throw new ClusterError('PEER_FULL', { why }, { cause })
     }
-    if (last !== undefined) onStored?.(last)
-  }
-
-  #full(what: string, reason: string, fix: string, cause: unknown): ClusterError {
-    const { self, note } = this.#deps
-    const why = `peer ${self} has no space for ${what}: ${reason}${note()}. ${fix}`
-    return new ClusterError('PEER_FULL', { why }, { cause })
-  }
-
-  /**
-   * Returns the connector for one client's download. IPFS stores each block that it fetches, so a full peer serves only
-   * the blocks that it has.
-   */
-  async forDownload(options: AbortOptions): Promise<IpfsConnector> {
-    const { ipfs, gauge, onFilled } = this.#deps
-    const roomAtStart = await gauge.recent(options)
-    let room = roomAtStart
-    const blockGet: IpfsConnector['blockGet'] = async (cid, call) => {
-      // Do not wait for a measurement, which can take seconds. Without a signal it cannot fail.
-      void gauge.recent({}).then((bytes) => (room = bytes))
-      const isOffline = room <= 0
-      try {
-        return await ipfs.blockGet(cid, { ...call, isOffline })
-      } catch (cause) {
-        if (!isNoSpaceError(cause) && !(isOffline && isClusterError(cause, 'CONTENT_NOT_HERE'))) throw cause
-        if (roomAtStart > 0) onFilled()
-        throw this.#full(`block ${cid}`, gauge.text, 'Fix: download through a peer that holds the pin', cause)
-      }
-    }
-    return withMethods(ipfs, { blockGet })
   }
 
   /** Call this when a CID is unpinned. */
@@ -180,13 +139,13 @@ export class SpaceGuard {
    * tracker then pins each CID individually, with space checks.
    */
   async #pinLocal(cids: readonly CidText[], options: PinLocalOptions): Promise<void> {
-    const { ipfs, gauge, onFilled } = this.#deps
+    const { ipfs, gauge, garbage } = this.#deps
     if (cids.some((cid) => this.#refusals.has(cid)) || (await gauge.recent(options)) < AMPLE_ROOM)
       throw new ClusterError('CONTENT_NOT_HERE', { cid: cids.join(', ') })
     try {
       await ipfs.pinLocal?.(cids, options)
     } catch (err) {
-      if (isNoSpaceError(err)) onFilled()
+      if (isNoSpaceError(err)) garbage.mayExist()
       throw err
     }
   }
@@ -244,7 +203,7 @@ export class SpaceGuard {
   }
 
   async #fetch(fetch: Fetch, options: PinCallOptions): Promise<void> {
-    const { gauge, onFilled } = this.#deps
+    const { gauge } = this.#deps
     const { pin } = fetch
     let stop: Stop | undefined
     try {
@@ -258,18 +217,12 @@ export class SpaceGuard {
       const why = isClusterError(err, 'IPFS_NO_SPACE') ? err.data.why : errorText(err)
       stop = { needs: needsAfterFilling(fetch), hasFilledDisk: true, why }
     }
-    if (stop === undefined) return
-    try {
-      await this.#refuse(pin, stop, options)
-    } catch (err) {
-      if (stop.hasFilledDisk) onFilled()
-      throw err
-    }
+    if (stop !== undefined) await this.#refuse(pin, stop, options)
   }
 
   /** Runs the pin, checking its size and the available space as it progresses. Returns the reason if it was stopped. */
   async #download(fetch: Fetch, options: PinCallOptions): Promise<Stop | undefined> {
-    const { ipfs, clock } = this.#deps
+    const { ipfs, garbage, clock } = this.#deps
     const control = new AbortController()
     const signal = options.signal === undefined ? control.signal : AbortSignal.any([options.signal, control.signal])
     let stop: Stop | undefined
@@ -290,6 +243,7 @@ export class SpaceGuard {
       await ipfs.pin(fetch.pin, { ...options, signal, onProgress })
       return undefined
     } catch (err) {
+      if (fetch.hasProgress || isNoSpaceError(err)) garbage.mayExist()
       if (stop === undefined) throw err
       return stop
     }
@@ -348,6 +302,8 @@ export class SpaceGuard {
       if (!isClusterError(err, 'CONTENT_NOT_HERE') && !isNoSpaceError(err)) throw err
     }
     await this.#remember(pin, stop)
+    // No collection makes room for a pin that is larger than the repository.
+    if (stop.hasFilledDisk || stop.needs <= this.#deps.gauge.capacity) this.#deps.garbage.roomNeeded()
     throw new ClusterError('IPFS_NO_SPACE', { cid, why: stop.why + this.#deps.note() })
   }
 

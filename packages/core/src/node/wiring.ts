@@ -214,7 +214,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     isConnected,
     policy,
     ipfs: ports.ipfs,
-    fetchBlock: async (cid, options) => (await capacity.forDownload(options)).blockGet(cid, options),
+    fetchBlock: (cid, options) => capacity.fetchBlock(cid, options),
     remote,
     clock,
   })

@@ -15,7 +15,7 @@ import { Capacity, type CapacityDeps } from '../../src/capacity/capacity.ts'
 import { Reclaimer } from '../../src/capacity/reclaimer.ts'
 import { cidOf } from '../support/cids.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
-import { file, pieces } from '../support/uploads.ts'
+import { file } from '../support/uploads.ts'
 import { type Dag, dagOf, noise } from './dags.ts'
 
 const DISK = 240_000
@@ -197,7 +197,7 @@ describe('a pin whose root declares more than the available space', () => {
     ipfs.blockMs = 10
     expect(await run(result)).toMatchObject(NO_SPACE)
     expect(ipfs.downloaded).toBeLessThan(DISK / 3)
-    expect(collections).toEqual([])
+    expect([collections.length, ipfs.used]).toEqual([1, 0])
   })
 
   it('is pinned by a daemon, which does not enforce StorageMax, unless the disk is too small', async () => {
@@ -318,10 +318,9 @@ describe('the guard', () => {
         if (++tries === 1) throw new ClusterError('GC_MUST_WAIT', { why: 'files are being added on this peer' })
       },
     }))
-    async function* blocks() {
-      for await (const data of pieces(noise('a', 10))) yield { cid: cidOf('a'), data }
-    }
-    await expect(capacity.ipfs.blockPut(blocks())).rejects.toMatchObject({ code: 'PEER_FULL', cause: { cause: full } })
+    const batch = { upload: 'a', blocks: [{ cid: cidOf('a'), size: 10 }], restBytes: 0 }
+    const admitted = capacity.uploads.admit(batch, {}, () => capacity.ipfs.blockPut(ReadableStream.from([])))
+    await expect(admitted).rejects.toMatchObject({ code: 'PEER_FULL', cause: { cause: full } })
     await clock.advance(600_000)
     expect(tries).toBe(2)
   })
@@ -329,8 +328,8 @@ describe('the guard', () => {
 
 describe("a client's download", () => {
   const download = async (capacity: Capacity, { blocks }: Dag) => {
-    const ipfs = await capacity.forDownload({})
-    for (const cid of blocks.keys()) await ipfs.blockGet(cid)
+    await capacity.room({})
+    for (const cid of blocks.keys()) await capacity.fetchBlock(cid, {})
   }
   const refused = (work: Promise<void>) => expect(work).rejects.toThrow('download through a peer that holds the pin')
 
@@ -351,10 +350,12 @@ describe("a client's download", () => {
     const { ipfs, capacity, collections, run } = setup()
     const [stored, other] = [await fileDag('a', 232_000), await fileDag('b', 1_000)]
     ipfs.store(stored)
+    await ipfs.pin(ipfs.offer(stored))
     ipfs.limit = ipfs.used + 2_000
     ipfs.offer(other)
     await run(download(capacity, stored))
     await run(refused(download(capacity, other)))
-    expect([ipfs.downloaded, collections]).toEqual([0, []])
+    await run(refused(download(capacity, other)))
+    expect([ipfs.downloaded, collections.length]).toEqual([0, 1])
   })
 })

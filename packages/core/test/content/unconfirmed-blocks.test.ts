@@ -120,14 +120,7 @@ describe('a full peer', () => {
     await pinOn(A, B)
     world.crash(1)
     const collections = () => ipfs.journal.filter((call) => call === 'gc').length
-    vi.spyOn(ipfs, 'blockPut').mockImplementationOnce(async (blocks) => {
-      await Array.fromAsync(blocks)
-      throw new ClusterError('IPFS_NO_SPACE', { cid: '', why: 'no space left on device' })
-    })
-    async function* upload() {
-      for (const [cid, data] of dag.blocks) yield { cid, data }
-    }
-    await expect(deps.capacity.ipfs.blockPut(upload())).rejects.toMatchObject({ code: 'PEER_FULL' })
+    deps.capacity.garbage.roomNeeded()
     await world.clock.advance(180_000)
     expect([collections(), ipfs.kept.toSorted()]).toEqual([1, part])
 

@@ -14,6 +14,7 @@ import {
 import { parseCid } from '@cluster/interface/forms'
 import { Loop, unlessAborted, untilAborted, within } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import type { UploadRoom } from '../../capacity/upload-room.ts'
 import {
   BATCH_BLOCKS,
   BATCH_BYTES,
@@ -42,7 +43,10 @@ const RECURSIVE = { maxDepth: -1 }
 
 export interface BlockStoreDeps extends LeasesDeps, WriterDeps {
   readonly ledger: Ledger
-  readonly capacity: WriterDeps['capacity'] & { readonly sizes: { stored(root: Block): void } }
+  readonly capacity: WriterDeps['capacity'] & {
+    readonly uploads: Pick<UploadRoom, 'admit' | 'end'>
+    readonly sizes: { stored(root: Block): void }
+  }
   /** Whether this peer is leaving the cluster or has left. It then begins no upload, whose only copy it could end up with. */
   readonly isLeaving: () => boolean
 }
@@ -126,7 +130,7 @@ export class BlockStore implements Startable {
     }
     const sent = new Set(blocks.map(({ cid }) => cid))
     const omitted = header.blocks.filter(({ cid }) => !sent.has(cid))
-    await this.#store({ lease, blocks, omitted }, options)
+    await this.#store({ lease, blocks, omitted, restBytes: header.restBytes }, options)
   }
 
   /** Begins a small upload, and stores all its blocks. Its lease lasts a minute, unless it is renewed. */
@@ -254,16 +258,21 @@ export class BlockStore implements Startable {
     return this.#deps.leases.begin(terms, kind)
   }
 
-  async #store({ lease, blocks, omitted }: Omit<Batch, 'bytes'>, options: AbortOptions): Promise<void> {
+  async #store(
+    { lease, blocks, omitted, restBytes = 0 }: Omit<Batch, 'bytes'> & { readonly restBytes?: number | undefined },
+    options: AbortOptions,
+  ): Promise<void> {
     const { leases, copies, capacity } = this.#deps
     const refs = [...refsOf(blocks), ...omitted]
-    if (refs.length === 0) return
     const batch = { lease, blocks, omitted, bytes: refs.reduce((sum, { size }) => sum + size, 0) }
     // A shared node lasts as long as the longest of its leases.
     const isShared = lease.isShort && lease.bytes + batch.bytes <= SHARED_BYTES && refs.length <= SHARED_BLOCKS
     try {
-      await copies.replaceCorrupt(blocks, options)
-      await (isShared ? this.#groups.write(batch, options) : writeBatches(this.#deps, [batch], options))
+      await capacity.uploads.admit({ upload: lease.upload, blocks: refs, restBytes }, options, async () => {
+        if (refs.length === 0) return
+        await copies.replaceCorrupt(blocks, options)
+        await (isShared ? this.#groups.write(batch, options) : writeBatches(this.#deps, [batch], options))
+      })
     } catch (err) {
       // This peer is dropped from the upload, and is about to collect garbage, perhaps before the upload has ended.
       if (isClusterError(err, 'PEER_FULL')) leases.release(lease)

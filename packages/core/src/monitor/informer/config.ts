@@ -30,8 +30,8 @@ export const diskConfig = z
       .boolean()
       .optional()
       .describe(
-        'If a pin or an add fills the disk and fails, run garbage collection to free the blocks that it stored. ' +
-          'Like `ipfs gc`, this also removes all other unpinned blocks. Default: true.',
+        'Run garbage collection when the peer is full, or lacks the room for a pin, an add or a download. ' +
+          'Like `ipfs gc`, this removes all unpinned blocks. Default: true.',
       ),
   })
   .describe('Publishes the free or used space of the IPFS repository. A full peer gets no new pins.')

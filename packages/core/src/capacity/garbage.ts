@@ -1,0 +1,57 @@
+/**
+ * Decides when a peer collects garbage by itself: whenever it refuses something for lack of space, and may have garbage.
+ * `Reclaimer` runs the collections.
+ */
+export class Garbage {
+  readonly #isEnabled: () => boolean
+  /** True at the start, since nothing records what the previous run has left. */
+  #mayExist = true
+  #isWanted = false
+  #state: 'idle' | 'collecting' | 'failed' = 'idle'
+  #onWanted = () => {}
+
+  constructor(isEnabled: () => boolean) {
+    this.#isEnabled = isEnabled
+  }
+
+  get isWanted(): boolean {
+    return this.#isWanted
+  }
+
+  /** Whether a collection is running or about to, so that waiting may bring room. */
+  get isBeingFreed(): boolean {
+    return this.#state === 'collecting' || (this.#isWanted && this.#state === 'idle')
+  }
+
+  onWanted(listener: () => void): void {
+    this.#onWanted = listener
+  }
+
+  /** Call this when blocks may have been left without a pin. */
+  mayExist(): void {
+    this.#mayExist = true
+  }
+
+  /** Call this when the peer lacks the room for something. */
+  roomNeeded(): void {
+    if (this.#isWanted || !this.#mayExist || !this.#isEnabled()) return
+    this.#isWanted = true
+    this.#onWanted()
+  }
+
+  /** Runs a collection. If that fails, another one is wanted. */
+  async collect<T>(run: () => Promise<T>): Promise<T> {
+    this.#mayExist = false
+    this.#isWanted = false
+    this.#state = 'collecting'
+    try {
+      const result = await run()
+      this.#state = 'idle'
+      return result
+    } catch (err) {
+      this.#isWanted = true
+      this.#state = 'failed'
+      throw err
+    }
+  }
+}

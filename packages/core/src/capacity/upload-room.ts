@@ -1,0 +1,141 @@
+import {
+  type AbortOptions,
+  type BlockRef,
+  type Clock,
+  ClusterError,
+  errorText,
+  type IpfsConnector,
+  isClusterError,
+  type PeerId,
+  type Timer,
+} from '@cluster/interface'
+import { pause } from '@cluster/runtime'
+import type { Garbage } from './garbage.ts'
+import type { RoomGauge } from './room-gauge.ts'
+import { formatBytes } from './space.ts'
+
+/** How long a batch waits for room. Its sender drops a destination that holds up the others for 30 s. */
+const WAIT_MS = 20_000
+const POLL_MS = 250
+/** An upload without a batch for this long counts as garbage, since a full peer's collection ends idle leases. */
+const IDLE_MS = 90_000
+
+export interface UploadRoomDeps {
+  readonly self: PeerId
+  readonly ipfs: Pick<IpfsConnector, 'blockSizes'>
+  readonly gauge: RoomGauge
+  readonly garbage: Garbage
+  /** Returns a suffix for out-of-space messages, with what else the operator should know to make room. */
+  readonly note: () => string
+  readonly clock: Clock
+}
+
+export interface BatchRequest {
+  readonly upload: string
+  readonly blocks: readonly BlockRef[]
+  /** How much of the upload is expected after this batch, or 0 if that is unknown. */
+  readonly restBytes: number
+}
+
+interface Account {
+  /** The size of the batches that have been admitted. */
+  bytes: number
+  idle?: Timer
+}
+
+const sizeOf = (blocks: readonly BlockRef[]): number => blocks.reduce((sum, { size }) => sum + size, 0)
+
+/**
+ * Shares this peer's room among uploads, batch by batch. When it runs out, the largest upload fails, and the others
+ * wait for the collection of its blocks (docs/internals/capacity.md#uploads-and-downloads).
+ */
+export class UploadRoom {
+  readonly #deps: UploadRoomDeps
+  readonly #accounts = new Map<string, Account>()
+
+  constructor(deps: UploadRoomDeps) {
+    this.#deps = deps
+  }
+
+  /** Runs the `write` of a batch once there is room for it. Throws PEER_FULL, upon which the lease must end. */
+  async admit<T>(batch: BatchRequest, options: AbortOptions, write: () => Promise<T>): Promise<T> {
+    const account = this.#accountOf(batch.upload)
+    await this.#assertPossible(batch, account, options)
+    using _room = await this.#take(batch, account, options)
+    const before = account.bytes
+    account.bytes += sizeOf(batch.blocks)
+    try {
+      return await write()
+    } catch (cause) {
+      if (!isClusterError(cause, 'IPFS_NO_SPACE')) throw cause
+      throw this.#refuse(account, partOf(before, sizeOf(batch.blocks)), errorText(cause), cause)
+    }
+  }
+
+  /** Call this when the lease of an upload ends. */
+  end(upload: string): void {
+    const account = this.#accounts.get(upload)
+    if (account === undefined) return
+    account.idle?.cancel()
+    this.#accounts.delete(upload)
+    if (account.bytes > 0) this.#deps.garbage.mayExist()
+  }
+
+  stop(): void {
+    for (const upload of this.#accounts.keys()) this.end(upload)
+  }
+
+  #accountOf(upload: string): Account {
+    const account = this.#accounts.get(upload) ?? { bytes: 0 }
+    this.#accounts.set(upload, account)
+    account.idle?.cancel()
+    account.idle = this.#deps.clock.schedule(IDLE_MS, () => this.end(upload))
+    return account
+  }
+
+  /**
+   * Refuses an upload by its announced size. Any stored block may turn out to be one of its own, which needs no room,
+   * so only an upload that exceeds the room and the stored bytes together is certain not to fit.
+   */
+  async #assertPossible({ blocks, restBytes }: BatchRequest, account: Account, options: AbortOptions): Promise<void> {
+    const { gauge } = this.#deps
+    const size = account.bytes + sizeOf(blocks) + restBytes
+    if (restBytes === 0 || size <= gauge.capacity) return
+    await gauge.now(options)
+    if (size > gauge.capacity) throw this.#refuse(account, `this upload of about ${formatBytes(size)}`, gauge.text)
+  }
+
+  async #take({ upload, blocks }: BatchRequest, account: Account, options: AbortOptions): Promise<Disposable> {
+    const { ipfs, gauge, garbage, clock } = this.#deps
+    const ample = gauge.take(sizeOf(blocks))
+    if (ample !== undefined) return ample
+    const cids = blocks.map(({ cid }) => cid)
+    for (const until = clock.monotonic() + WAIT_MS; ; await pause(clock, POLL_MS, options.signal)) {
+      // Read before the measurement, which does not show the work of a collection or write that ends meanwhile.
+      const wasChanging = garbage.isBeingFreed || gauge.isWriting
+      const sizes = await ipfs.blockSizes?.(cids, options)
+      const needs = sizeOf(blocks.filter((_, i) => sizes?.[i] === undefined))
+      await gauge.now(options)
+      const room = gauge.take(needs)
+      if (room !== undefined) return room
+      garbage.roomNeeded()
+      const isLargest = this.#accounts.values().every(({ bytes }) => bytes <= account.bytes)
+      const mayGetRoom = wasChanging || garbage.isBeingFreed || !isLargest
+      if (!mayGetRoom || !this.#accounts.has(upload) || clock.monotonic() >= until)
+        throw this.#refuse(account, partOf(account.bytes, needs), gauge.text)
+    }
+  }
+
+  #refuse({ bytes }: Account, what: string, reason: string, cause?: unknown): ClusterError {
+    const { self, garbage, note } = this.#deps
+    if (bytes > 0) {
+      garbage.mayExist()
+      garbage.roomNeeded()
+    }
+    const why = `peer ${self} has no space for ${what}: ${reason}${note()}. Fix: free space, raise the storage limit, or add a peer`
+    return new ClusterError('PEER_FULL', { why }, { cause })
+  }
+}
+
+const partOf = (taken: number, needs: number): string =>
+  `${formatBytes(needs)} of this upload${taken > 0 ? `, after taking ${formatBytes(taken)} of it` : ''}`
