@@ -420,7 +420,7 @@ export interface AddOptions extends PinOptions {
    * default), or its whole `block`.
    */
   hamtSizeEstimation?: 'links' | 'block' | undefined
-  /** The approximate upload size in bytes. Peers with enough free space are preferred. */
+  /** The approximate upload size in bytes. Peers with enough free space are preferred, and smaller ones refuse early. */
   sizeHint?: number | undefined
   /**
    * If the root is already pinned, that pin keeps its options, except that a direct pin becomes recursive. Not for
@@ -447,8 +447,11 @@ export interface BlockRef {
 
 /** A part of an incremental upload, whose client builds the DAG and leaves out the blocks that the cluster has. */
 export type UploadPart =
-  /** The first part. An upload with the same `key` as an interrupted one takes over its blocks. At most 64 characters. */
-  | { readonly type: 'start'; readonly key: string }
+  /**
+   * The first part. An upload with the same `key` as an interrupted one takes over its blocks. At most 64 characters.
+   * `sample` names some of the first blocks, sent or not. The peers that have them are preferred for the upload.
+   */
+  | { readonly type: 'start'; readonly key: string; readonly sample?: readonly BlockRef[] }
   | ({ readonly type: 'block' } & Block)
   /** Blocks of this total size were left out. */
   | { readonly type: 'skipped'; readonly bytes: number }

@@ -78,6 +78,14 @@ function carOf(data: Buffer): Buffer {
   return Buffer.concat([header, section(cidOf(root), root), section(cidOf(other), other)])
 }
 
+test('an incremental upload names its first blocks, also those that it leaves out', async () => {
+  const { add, parts } = await setUp()
+  await add(LARGE)
+  const sample = blocksOf(parts.splice(0)).map(({ cid, data }) => ({ cid, size: data.length }))
+  await add(LARGE)
+  expect(parts[0]).toMatchObject({ type: 'start', sample })
+})
+
 describe('an incremental upload yields the same as a plain one', () => {
   const CHUNKERS = ['', 'size-5000', 'rabin', 'rabin-10000-20000-80000', 'buzhash']
   test.each<Partial<AddOptions>>([

@@ -39,6 +39,11 @@ function uploadOf(...sizes: readonly number[]): fc.Arbitrary<readonly UploadPart
   return fc.tuple(fc.array(part), fc.array(cid)).map(([parts, roots]) => [START, ...parts, { type: 'end', roots }])
 }
 
+test.each(['no', 'no:1', 'bafkqaaa:-1', 'bafkqaaa:1,'])('refuses the sample %s', async (sample) => {
+  const parts = parseUploadParts(ReadableStream.from(encodeParts([START])), sample)
+  await expect(Array.fromAsync(parts)).rejects.toThrow('each item must be CID:SIZE')
+})
+
 const comparable = (parts: readonly UploadPart[]) =>
   parts.map((part) => (part.type === 'block' ? { ...part, data: hash('sha1', part.data) } : part))
 

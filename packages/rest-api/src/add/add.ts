@@ -9,7 +9,7 @@ import {
   isOneOf,
 } from '@cluster/interface'
 import type { FastifyReply } from 'fastify'
-import { UPLOAD_TYPE } from '../contract/content-types.ts'
+import { UPLOAD_SAMPLE, UPLOAD_TYPE } from '../contract/content-types.ts'
 import { addedOutput } from '../contract/routes/content.ts'
 import { IN_BAND, inBandLine, type ListFormat, wantsNdjson } from '../http/list-format.ts'
 import { errorBody, hijackReply, JSON_TYPE, writeError, writeJson } from '../http/raw-response.ts'
@@ -70,7 +70,8 @@ function blocksAdder(api: ClusterApi, contentType: string): Adder {
   return async function* (request, options) {
     if (api.addBlocks === undefined)
       throw new ClusterError('INTERNAL', { why: 'incremental uploads are not supported' })
-    yield* api.addBlocks(parseUploadParts(request.stream), options, { signal: request.signal, by: request })
+    const parts = parseUploadParts(request.stream, request.header(UPLOAD_SAMPLE.header))
+    yield* api.addBlocks(parts, options, { signal: request.signal, by: request })
   }
 }
 

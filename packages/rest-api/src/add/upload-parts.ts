@@ -1,6 +1,7 @@
-import { type CidText, ClusterError, errorText, type UploadPart } from '@cluster/interface'
+import { type BlockRef, type CidText, ClusterError, errorText, type UploadPart } from '@cluster/interface'
 import { canonicalCid, cidFromBytes } from '@cluster/interface/forms'
 import { CID } from 'multiformats/cid'
+import { UPLOAD_SAMPLE } from '../contract/content-types.ts'
 import { parseJson } from '../contract/json-values.ts'
 import { addedOutput } from '../contract/routes/content.ts'
 import { FRAMES, HEADER_BYTES } from '../contract/upload-frames.ts'
@@ -57,7 +58,6 @@ class FrameReader {
 }
 
 const DECODERS = {
-  start: (payload: Buffer): UploadPart => ({ type: 'start', key: payload.toString() }),
   block(payload: Buffer): UploadPart {
     const { size } = CID.inspectBytes(payload)
     return { type: 'block', cid: cidFromBytes(payload.subarray(0, size)), data: payload.subarray(size) }
@@ -83,11 +83,21 @@ function decoded<T>(name: FrameName, decode: (payload: Buffer) => T, payload: Bu
   }
 }
 
+const parseSample = (header: string): readonly BlockRef[] =>
+  header.split(',', UPLOAD_SAMPLE.blocksMax).map((item) => {
+    const [, cid, size] = /^ *(\w+):(\d{1,9})$/.exec(item) ?? []
+    try {
+      return { cid: canonicalCid(cid ?? '?'), size: Number(size) }
+    } catch (err) {
+      throw malformed(`${UPLOAD_SAMPLE.header} has ${JSON.stringify(item)}: each item must be CID:SIZE`, err)
+    }
+  })
+
 /**
  * Yields the parts of an incremental upload as they arrive, from its `start` to its `end`. Throws BAD_REQUEST if the
  * body is malformed or truncated. The chunks of `stream` must not be modified later.
  */
-export async function* parseUploadParts(stream: AsyncIterable<Uint8Array>): AsyncIterable<UploadPart> {
+export async function* parseUploadParts(stream: AsyncIterable<Uint8Array>, sample = ''): AsyncIterable<UploadPart> {
   const reader = new FrameReader(stream)
   const roots: CidText[] = []
   let rootBytes = 0
@@ -96,7 +106,9 @@ export async function* parseUploadParts(stream: AsyncIterable<Uint8Array>): Asyn
     if (isFirst !== (name === 'start')) throw malformed('the first frame, and no other, must be of type start')
     if (name === 'invalid') throw new ClusterError('BAD_REQUEST', { why: payload.toString() })
     if (name === 'end') return yield { type: 'end', roots }
-    if (name !== 'root') yield decoded(name, DECODERS[name], payload)
+    if (name === 'start')
+      yield { type: name, key: payload.toString(), ...(sample !== '' && { sample: parseSample(sample) }) }
+    else if (name !== 'root') yield decoded(name, DECODERS[name], payload)
     else {
       // A very short CID takes as much memory as a usual one.
       rootBytes += Math.max(payload.length, 32)

@@ -1,5 +1,5 @@
 import type { AddedOutput, BlockRef } from '@cluster/interface'
-import { UPLOAD_TYPE } from '../contract/content-types.ts'
+import { UPLOAD_SAMPLE, UPLOAD_TYPE } from '../contract/content-types.ts'
 import type { Exchange } from './exchange.ts'
 import { plainUpload, type Upload, type Uploader } from './plain-upload.ts'
 import { readAhead } from './read-ahead.ts'
@@ -51,7 +51,7 @@ async function* sendBlocks(exchange: Exchange, upload: Upload): AsyncIterable<Ad
   if (started === undefined) return yield* plainUpload(exchange, upload)
   try {
     const { signal, query } = upload
-    const headers = { 'content-type': UPLOAD_TYPE }
+    const headers = { 'content-type': UPLOAD_TYPE, [UPLOAD_SAMPLE.header]: started.sample }
     const outputs = exchange.uploaded('addBlocks', { signal, query, headers, body: started.body })
     if (upload.options.format !== 'car') return yield* outputs
     // A CAR file is reported only once its DAG is known to be complete.

@@ -11,6 +11,7 @@ import {
 } from '@cluster/interface'
 import { cidFromBytes } from '@cluster/interface/forms'
 import { systemClock, within } from '@cluster/runtime'
+import { UPLOAD_SAMPLE } from '../contract/content-types.ts'
 import { CID_CHARACTERS_MAX } from '../contract/routes/content.ts'
 import { encodeParts, type SentPart } from '../contract/upload-frames.ts'
 import { BlockBuffers } from './block-buffers.ts'
@@ -35,6 +36,8 @@ export type AskMissing = (blocks: readonly BlockRef[], signal: AbortSignal) => P
 export interface StartedUpload {
   /** The body for `POST /add/blocks`. It throws the error of a source. */
   readonly body: AsyncIterable<Uint8Array>
+  /** The value of the header `UPLOAD_SAMPLE`. */
+  readonly sample: string
   /** The name of the last output so far, which for a CAR file is the name of that file. */
   carName(): string
   /** Stops reading the sources. */
@@ -50,6 +53,12 @@ interface Answered extends Batch<End> {
 }
 
 const blocksOf = ({ parts }: Batch<End>): readonly Block[] => parts.filter((part) => part.type === 'block')
+
+function sampleOf(batch: Batch<End>): string {
+  const blocks = blocksOf(batch).filter(({ cid }) => cid.length <= CID_CHARACTERS_MAX)
+  const step = Math.ceil(blocks.length / UPLOAD_SAMPLE.blocksMax)
+  return blocks.flatMap(({ cid, data }, i) => (i % step === 0 ? `${cid}:${data.length}` : [])).join()
+}
 
 /**
  * Three things happen at once, each to one batch: the first is sent, the peer is asked about the second, and the third is
@@ -79,12 +88,13 @@ class UploadBody {
   }
 
   /** Resolves with the body when the first batch is built, so that the peer does not wait for it. */
-  async start(build: DagBuilder): Promise<AsyncIterable<Uint8Array>> {
+  async start(build: DagBuilder): Promise<Pick<StartedUpload, 'body' | 'sample'>> {
     const { signal } = this.#upload
     signal?.addEventListener('abort', () => this.stop(), { signal: this.#stopped.signal })
     if (signal?.aborted) this.stop()
     else void this.#build(build)
-    return this.#chunks(await this.#batches.take(FIRST_WAIT_MS))
+    const first = await this.#batches.take(FIRST_WAIT_MS)
+    return { body: this.#chunks(first), sample: sampleOf(first) }
   }
 
   stop(): void {
@@ -244,5 +254,5 @@ export async function startUpload(
   const build = dagBuilderFor(upload.options)
   if (build === undefined) return undefined
   const body = new UploadBody(upload, ask, clock)
-  return { body: await body.start(build), carName: () => body.lastName, stop: () => body.stop() }
+  return { ...(await body.start(build)), carName: () => body.lastName, stop: () => body.stop() }
 }
