@@ -1,10 +1,16 @@
-import { type AbortOptions, isClusterError, type PeerId, type Pin, pinOf } from '@cluster/interface'
+import { type AbortOptions, type Allocator, isClusterError, type PeerId, type Pin, pinOf } from '@cluster/interface'
 import { formatBytes } from '../capacity/space.ts'
 import { domainsOf, PLACEMENT_KEY } from '../replicas/domains.ts'
 import { allocate } from './allocator/allocate.ts'
 import { avoidingSharedNodes } from './allocator/shared-nodes.ts'
 import type { AllocationDeps } from './deps.ts'
 import { awaitNamedPeers, type Excluded, freshMetrics } from './fresh-metrics.ts'
+
+export interface AllocationHints {
+  readonly size?: number | undefined
+  /** Peers that have blocks of the content, best first. They rank first in their failure domains, and need no room. */
+  readonly preferred?: readonly PeerId[]
+}
 
 /**
  * Allocates a pin, preferring peers with room for `size` bytes. Metrics are typically missing right after a start, so
@@ -14,15 +20,15 @@ export async function allocatePin(
   deps: AllocationDeps,
   pin: Pin,
   current: readonly PeerId[],
-  { size, ...options }: { size?: number | undefined } & AbortOptions = {},
+  options: AllocationHints & AbortOptions = {},
 ): Promise<readonly PeerId[]> {
   if (pin.userAllocations.length > 0 && current.length < pin.replicationFactorMin)
     await awaitNamedPeers(deps, pin.userAllocations, options)
   try {
-    return allocateBySize(deps, pin, current, size, new Map())
+    return allocateBySize(deps, pin, current, options, new Map())
   } catch (err) {
     if (!isClusterError(err, 'NOT_ENOUGH_PEERS')) throw err
-    return allocateBySize(deps, pin, current, size, await freshMetrics(deps, options))
+    return allocateBySize(deps, pin, current, options, await freshMetrics(deps, options))
   }
 }
 
@@ -36,24 +42,24 @@ function allocateBySize(
   deps: AllocationDeps,
   pin: Pin,
   current: readonly PeerId[],
-  size: number | undefined,
+  { size, preferred = [] }: AllocationHints,
   excluded: Excluded,
 ): readonly PeerId[] {
-  if (size === undefined) return allocateNow(deps, pin, current, excluded)
+  if (size === undefined) return allocateNow(deps, pin, current, excluded, { preferred })
   const lacking = (isPendingCounted: boolean) =>
     [...withoutRoom(deps, size, { isPendingCounted })].filter(
-      ([peer]) => !current.includes(peer) && !pin.userAllocations.includes(peer),
+      ([peer]) => ![...current, ...pin.userAllocations, ...preferred].includes(peer),
     )
   const tooSmall = new Map(lacking(false))
   for (const rejected of [lacking(true), tooSmall]) {
     try {
-      return allocateNow(deps, pin, current, new Map([...rejected, ...excluded]))
+      return allocateNow(deps, pin, current, new Map([...rejected, ...excluded]), { preferred })
     } catch (err) {
       if (!isClusterError(err, 'NOT_ENOUGH_PEERS')) throw err
     }
   }
   const withRoom = deps.peerSet.storagePeers().filter((peer) => !tooSmall.has(peer))
-  return allocateNow(deps, { ...pin, userAllocations: withRoom }, current, excluded)
+  return allocateNow(deps, { ...pin, userAllocations: withRoom }, current, excluded, { preferred })
 }
 
 /** Allocates a pin using only the metrics already known. `excluded` maps ineligible peers to the reason. */
@@ -62,7 +68,7 @@ export function allocateNow(
   pin: Pin,
   current: readonly PeerId[],
   excluded: Excluded = new Map(),
-  holders?: readonly PeerId[],
+  { holders, preferred = [] }: { holders?: readonly PeerId[] | undefined } & Pick<AllocationHints, 'preferred'> = {},
 ): readonly PeerId[] {
   const { allocator, monitor, peerSet, inFlight, capacity, settings, adminStates, connectivity, replicas } = deps
   const members = peerSet.storagePeers()
@@ -87,13 +93,25 @@ export function allocateNow(
       inMaintenance: current.filter((peer) => adminStates.has('maintenance', peer) && !adminStates.has('drain', peer)),
       wanted: pin.userAllocations,
       holders,
+      isReordered: preferred.length > 0,
       domains: () => domainsOf(deps),
       lastResort: members.filter((peer) => connectivity.isCutOff(peer)),
       excluded: rejected,
       metrics,
     },
-    avoidingSharedNodes(allocator, replicas.reports, [...current, ...pin.allocations]),
+    avoidingSharedNodes(preferring(allocator, preferred), replicas.reports, [...current, ...pin.allocations]),
   )
+}
+
+function preferring(allocator: Allocator, preferred: readonly PeerId[]): Allocator {
+  if (preferred.length === 0) return allocator
+  return {
+    metricNames: allocator.metricNames,
+    order(request) {
+      const ordered = allocator.order(request)
+      return [...new Set([...preferred.filter((peer) => ordered.includes(peer)), ...ordered])]
+    },
+  }
 }
 
 /**
@@ -130,7 +148,7 @@ export function candidatesFor(
     ...(size === undefined ? [] : withoutRoom(deps, size, { isPendingCounted: true })),
     ...excluded,
   ])
-  return allocateNow(deps, { ...pin, replicationFactorMin: 1, replicationFactorMax: count }, [], rejected, holders)
+  return allocateNow(deps, { ...pin, replicationFactorMin: 1, replicationFactorMax: count }, [], rejected, { holders })
 }
 
 export function bestCandidates(deps: AllocationDeps, count: number): readonly PeerId[] {

@@ -13,7 +13,7 @@ import type {
 import { assertWritable } from '../common/consensus.ts'
 import { logPeerRequest } from '../common/log-lines.ts'
 import { WHOLE_CLUSTER } from '../peers/index.ts'
-import { allocateNow, allocatePin, bestCandidates, withPlacement } from './allocation.ts'
+import { type AllocationHints, allocateNow, allocatePin, bestCandidates, withPlacement } from './allocation.ts'
 import type { PlacementDeps } from './deps.ts'
 import { drainPeer } from './drain.ts'
 import { keptOnlyBy } from './kept-content.ts'
@@ -42,11 +42,7 @@ export class Placement {
   }
 
   /** Chooses the peers for a pin, and keeps those of `current` that are still eligible. Throws NOT_ENOUGH_PEERS. */
-  allocate(
-    pin: Pin,
-    current: readonly PeerId[],
-    options: { size?: number | undefined } & AbortOptions,
-  ): Promise<readonly PeerId[]> {
+  allocate(pin: Pin, current: readonly PeerId[], options: AllocationHints & AbortOptions): Promise<readonly PeerId[]> {
     return allocatePin(this.#deps, pin, current, options)
   }
 

@@ -13,7 +13,9 @@ export interface AllocationInput {
   wanted: readonly PeerId[]
   /** Peers that hold the pin, and whose domains the new peers should avoid. By default, the eligible of `current`. */
   holders?: readonly PeerId[] | undefined
-  /** Called only if the pin has peers already, since the allocator itself spreads the replicas of a new one. */
+  /** Set if the allocator's order ignores the failure domains. */
+  isReordered?: boolean
+  /** Not called for a plain new pin, whose replicas the allocator itself spreads. */
   domains?: () => FailureDomains
   /** Peers that are chosen only if there are not enough others. */
   lastResort?: readonly PeerId[]
@@ -42,7 +44,8 @@ export function allocate(input: AllocationInput, allocator: Allocator): readonly
   const chosen = available < needed ? [] : allocator.order({ priority, candidates, metrics: input.metrics })
   if (chosen.length < needed) throw new ClusterError('NOT_ENOUGH_PEERS', { needed, wanted, available, refused })
   const holders = input.holders ?? current
-  if (holders.length + current.length + priority.length + lastResort.length === 0) return chosen.slice(0, wanted)
+  if (!input.isReordered && holders.length + current.length + priority.length + lastResort.length === 0)
+    return chosen.slice(0, wanted)
   const tierOf = (peer: PeerId) => (priority.includes(peer) ? 0 : lastResort.includes(peer) ? 2 : 1)
   const known = domains()
   const added: PeerId[] = []
