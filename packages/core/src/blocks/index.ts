@@ -1,6 +1,8 @@
-/** The bytes: how a peer stores, protects, reads and checks blocks. */
+/** The bytes: how a peer sends, stores, protects, reads and checks blocks. */
 
 export { ReplicaChecker } from './check/checker.ts'
 export { type ScrubStore, scrubFile } from './check/record.ts'
 export { BlockReader } from './read/reader.ts'
+export { BlockSender } from './send/sender.ts'
+export type { Transfer } from './send/transfer.ts'
 export { BlockStore } from './store/store.ts'

@@ -1,4 +1,4 @@
 /** The blocks in IPFS. */
 
-export type { UploadOwner } from './adder/add.ts'
+export type { UploadOwner } from './adder/job.ts'
 export { ContentService } from './service.ts'

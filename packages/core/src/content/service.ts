@@ -23,7 +23,6 @@ import type { LocalOption } from '../rpc/remote-peers.ts'
 import { add, addCar, type UploadOptions } from './adder/add.ts'
 import { addBlocks } from './adder/incremental.ts'
 import { addInput, type InputDeps } from './adder/input.ts'
-import { missingBlocks } from './adder/missing-blocks.ts'
 import type { FilesDeps } from './files.ts'
 import { collectGarbage, collectLocalGarbage, collectWithProgress, type GcDeps } from './gc.ts'
 import { type RepoStatDeps, totalRepoStat } from './repo-stat.ts'
@@ -52,7 +51,7 @@ export class ContentService {
   }
 
   missingBlocks(blocks: readonly BlockRef[], options?: AbortOptions): Promise<readonly CidText[]> {
-    return missingBlocks(this.#deps, blocks, options)
+    return this.#deps.sender.missingBlocks(blocks, options)
   }
 
   addBlocks(

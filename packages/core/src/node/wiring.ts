@@ -3,7 +3,7 @@ import { ChangeFeed } from '@cluster/pinset'
 import { withMethods } from '@cluster/runtime'
 import { AccountService, type CredentialPolicy, mayLearnOfAccounts, pinNeedsOf } from '../accounts/index.ts'
 import { Adoption } from '../adoption/adoption.ts'
-import { BlockReader, BlockStore, ReplicaChecker } from '../blocks/index.ts'
+import { BlockReader, BlockSender, BlockStore, ReplicaChecker } from '../blocks/index.ts'
 import { Capacity } from '../capacity/capacity.ts'
 import { Reclaimer } from '../capacity/reclaimer.ts'
 import { policyOf } from '../common/consensus-policy.ts'
@@ -474,6 +474,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     steadyClock,
     logger,
   })
+  const sender = new BlockSender({ self, store, remote, policy, peerSet, monitor, failureLog, clock })
   const content = new ContentService({
     self,
     policy,
@@ -491,6 +492,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     pins,
     pinset,
     reader,
+    sender,
     store,
     history,
     ledger,

@@ -17,6 +17,7 @@ import {
   type ReadBackOptions,
   type RepoStat,
 } from '@cluster/interface'
+import { isIdentity, parseCid } from '@cluster/interface/forms'
 
 /** An in-memory fake of an IPFS daemon, with fault injection. */
 export class FakeIpfs implements IpfsConnector {
@@ -206,7 +207,8 @@ export class FakeIpfs implements IpfsConnector {
     let count = 0
     for await (const { cid, data } of blocks) {
       await this.#answer(signal)
-      this.blocks.set(cid, data)
+      // An inline block, such as the node of a small lease, takes no space.
+      if (!isIdentity(parseCid(cid))) this.blocks.set(cid, data)
       count++
     }
     if (count === 0) throw new ClusterError('IPFS_FAILED', { why: 'no blocks' })

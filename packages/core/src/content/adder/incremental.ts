@@ -3,10 +3,12 @@ import type { AddedOutput, AddOptions, CidText, UploadPart } from '@cluster/inte
 import { parseCid } from '@cluster/interface/forms'
 import { Deadline, unlessAborted } from '@cluster/runtime'
 import { sizeFromRoot } from '../../capacity/root-size.ts'
-import { type Import, refuse, refuseUnsupported, run, type UploadOptions } from './add.ts'
+import { refuseUnsupported, run, type UploadOptions } from './add.ts'
+import { lacksBlock } from './dag-blocks.ts'
 import { blockReader, DagCheck } from './dag-check.ts'
 import type { AddDeps } from './deps.ts'
-import { lacksBlock, NO_LIMIT, type SizeLimit } from './transfer.ts'
+import { type Job, type Root, refuse } from './job.ts'
+import { Upload } from './upload.ts'
 
 /** Proxies close a response that is silent for a minute, and completing a large DAG takes longer. */
 const KEEP_ALIVE_MS = 10_000
@@ -29,24 +31,17 @@ export async function* addBlocks(
     const rest = { [Symbol.asyncIterator]: () => ({ next: () => iterator.next() }) }
     // One account's upload must not end the leases of another's.
     const key = `${options.owner?.name ?? ''}/${start.key}`
-    yield* run(deps, addOptions, { ...options, key }, (put, emit, job) =>
-      replay(deps, rest, { ...job, put, emit, limit: options.owner ?? NO_LIMIT }),
-    )
+    const incremental = { key, sample: start.sample ?? [] }
+    yield* run({ deps, options, addOptions, incremental }, Upload.open, (upload, job) => replay(rest, upload, job))
   } finally {
     // Not awaited: a source that has stalled would never finish. Its error would only repeat this one.
     iterator.return?.().catch(() => undefined)
   }
 }
 
-type Job = Parameters<Import>[2] & {
-  readonly put: Parameters<Import>[0]
-  readonly emit: Parameters<Import>[1]
-  readonly limit: SizeLimit
-}
-
 /** Does with the parts what the client's importer would have done on this peer, and checks what it has left out. */
-async function replay(deps: AddDeps, parts: AsyncIterable<UploadPart>, job: Job): ReturnType<Import> {
-  const { put, emit, limit, signal } = job
+async function replay(parts: AsyncIterable<UploadPart>, upload: Upload, job: Job): Promise<readonly Root[]> {
+  const { deps, owner, signal } = job
   using dag = new DagCheck()
   let last: { cid: CidText; data: Uint8Array } | undefined
   let roots: readonly CidText[] | undefined
@@ -54,15 +49,16 @@ async function replay(deps: AddDeps, parts: AsyncIterable<UploadPart>, job: Job)
   for await (const part of parts) {
     if (roots !== undefined || part.type === 'start') refuse(`the upload has a misplaced part of type ${part.type}`)
     else if (part.type === 'end') roots = part.roots
-    else if (part.type === 'output') await emit(part.output)
+    else if (part.type === 'output') await upload.emit(part.output)
     else if (part.type === 'skipped') {
       bytes += part.bytes
-      limit.assertFits(bytes)
+      owner?.assertFits(bytes)
+      upload.skip(part.bytes)
     } else {
       const cid = parseCid(part.cid)
       verifyBlock(cid, part.data)
       await dag.add(cid, part.data)
-      await put(cid, part.data)
+      await upload.put(cid, part.data)
       bytes += part.data.length
       last = part
     }
@@ -71,28 +67,29 @@ async function replay(deps: AddDeps, parts: AsyncIterable<UploadPart>, job: Job)
   if (roots.length === 0) refuse('nothing to add: the upload is empty')
   const all = roots
   const finish = async () => {
-    await job.flush()
+    const isWhole = all.every((cid) => dag.isSelfContained(parseCid(cid)))
+    await upload.flush(all, { isWhole })
     const read = blockReader(deps, { signal }, lacksBlock)
     const sized: { cid: CidText; size?: number }[] = []
     for (const cid of all) {
       const size = sizeFromRoot(cid, -1, cid === last?.cid ? last.data : await read(parseCid(cid)))
       sized.push(size === undefined ? { cid } : { cid, size })
     }
-    limit.assertFits(sized.reduce((sum, { size = 0 }) => sum + size, 0))
-    if (!all.every((cid) => dag.isSelfContained(parseCid(cid)))) await job.complete(all, limit)
+    owner?.assertFits(sized.reduce((sum, { size = 0 }) => sum + size, 0))
+    if (!isWhole) await upload.complete(all)
     return sized.map((root) => ({ ...root, isDeclared: true }))
   }
-  return await withKeepAlive(deps, finish(), job)
+  return await withKeepAlive(finish(), job)
 }
 
-async function withKeepAlive<T>({ clock }: AddDeps, work: Promise<T>, { emit }: Job): Promise<T> {
+async function withKeepAlive<T>(work: Promise<T>, { deps, outputs }: Job): Promise<T> {
   for (;;) {
-    using interval = new Deadline(clock, KEEP_ALIVE_MS)
+    using interval = new Deadline(deps.clock, KEEP_ALIVE_MS)
     try {
       return await unlessAborted(work, interval.signal)
     } catch (err) {
       if (err !== interval.signal.reason) throw err
     }
-    await emit({ name: '', cid: undefined, bytes: undefined, size: undefined })
+    await outputs.push({ name: '', cid: undefined, bytes: undefined, size: undefined, allocations: undefined })
   }
 }

@@ -11,8 +11,9 @@ import {
   rejectUnknownPinOptions,
 } from '@cluster/interface'
 import type { PeerNames } from '../../peers/index.ts'
-import { add, addCar, refuse, type UploadOptions } from './add.ts'
+import { add, addCar, type UploadOptions } from './add.ts'
 import type { AddDeps } from './deps.ts'
+import { refuse } from './job.ts'
 
 export type InputDeps = AddDeps & { readonly peerNames: Pick<PeerNames, 'list'> }
 

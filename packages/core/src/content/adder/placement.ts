@@ -12,14 +12,17 @@ export interface Destinations {
    * -1.
    */
   allocations: readonly PeerId[]
+  /** Whether other peers could have been chosen. */
+  hasChoice: boolean
   pinFor: (root: string) => Pin
 }
 
-/**
- * Chooses the peers for an add. Call this before reading the upload, so that no blocks are stored for content that
- * cannot be allocated.
- */
-export async function placementOf(deps: AddDeps, addOptions: AddOptions, options: AbortOptions): Promise<Destinations> {
+/** Chooses the peers for an add, without side effects. `preferred` are those that have its blocks, best first. */
+export async function placementOf(
+  deps: AddDeps,
+  addOptions: AddOptions,
+  options: { readonly preferred?: readonly PeerId[] } & AbortOptions,
+): Promise<Destinations> {
   assertWritable(deps)
   deps.capacity.assertStateRoom()
   const { self, placement } = deps
@@ -34,10 +37,12 @@ export async function placementOf(deps: AddDeps, addOptions: AddOptions, options
   // requested peers have pinned the content.
   const others = addOptions.userAllocations.length === 0 ? chosen.slice(0, -1) : chosen
   const allocations = isLocal && !chosen.includes(self) ? [...others, self] : chosen
-  if (!everywhere) placement.reserve(allocations, size)
+  const fixed = allocations.filter((peer) => addOptions.userAllocations.includes(peer) || (isLocal && peer === self))
+  const isDecided = fixed.length >= Math.max(pin.replicationFactorMax, addOptions.userAllocations.length)
   return {
     destinations: isLocal ? [self] : allocations,
     allocations,
+    hasChoice: !everywhere && !isDecided && allocations.length < deps.peerSet.storagePeers().length,
     pinFor: (root) => ({ ...pin, cid: root, allocations: everywhere ? [] : allocations }),
   }
 }

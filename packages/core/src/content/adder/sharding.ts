@@ -1,24 +1,18 @@
 import { hasherNamed } from '@cluster/importer'
-import {
-  type AddedOutput,
-  type AddOptions,
-  type Block,
-  type CidText,
-  ClusterError,
-  type PeerId,
-  type Pin,
-  PinType,
-  pinOf,
-} from '@cluster/interface'
+import { type Block, type CidText, type PeerId, type Pin, PinType, pinOf } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
 import { within } from '@cluster/runtime'
 import { encode } from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
+import type { Transfer } from '../../blocks/index.ts'
+import { assertWritable } from '../../common/consensus.ts'
+import { logPinned } from '../../common/log-lines.ts'
 import type { PartPins } from '../../pins/index.ts'
 import { awaitProtected } from './await-protected.ts'
-import { BlockSpread, type SendBlocks } from './block-spread.ts'
-import type { AddDeps } from './deps.ts'
-import { type Destinations, pinOptionsOf, placementOf } from './placement.ts'
+import { type Job, type Root, refuse, type Sink } from './job.ts'
+import type { Imported } from './outputs.ts'
+import { pinOptionsOf } from './placement.ts'
+import { Upload } from './upload.ts'
 
 const DAG_CBOR = 0x71
 /** Maximum links per node, which keeps a node below 256 KiB. */
@@ -26,29 +20,18 @@ const LINKS_MAX = 5_984
 /** Timeout for unpinning the shards and cluster DAG of a failed add. */
 const UNDO_LIMIT_MS = 60_000
 
-type Emit = (output: AddedOutput) => Promise<void>
-
 interface Shard {
-  placement: Destinations
-  spread: BlockSpread
+  upload: Upload
   links: CID[]
   size: bigint
-}
-
-interface ShardDeps {
-  deps: AddDeps
-  addOptions: AddOptions
-  send: SendBlocks
-  emit: Emit
-  signal: AbortSignal
 }
 
 /**
  * Splits the blocks of one DAG across several pins (docs/internals/go/cluster.md#sharded-content). Each shard is a pinned node
  * that links to all its blocks. The cluster DAG links to all shards, and the root gets a meta pin.
  */
-export class Sharder {
-  readonly #deps: ShardDeps
+export class Sharder implements Sink {
+  readonly #job: Job
   readonly #limit: bigint
   readonly #seen = new CidSet()
   readonly #done: { readonly pin: Pin; readonly receivers: readonly PeerId[] }[] = []
@@ -56,35 +39,32 @@ export class Sharder {
   #root: Pin | undefined
   #total = 0n
   #current: Shard | undefined
+  #dagTransfer: Transfer | undefined
 
-  constructor(deps: ShardDeps) {
-    this.#deps = deps
-    this.#pins = deps.deps.pins.beginSharded()
-    this.#limit = deps.addOptions.shardSize
+  constructor(job: Job) {
+    assertWritable(job.deps)
+    this.#job = job
+    this.#pins = job.deps.pins.beginSharded()
+    this.#limit = job.addOptions.shardSize
   }
 
-  /** The peers that get the current shard. */
-  get allocations(): readonly PeerId[] {
-    return this.#current?.placement.allocations ?? []
+  /** A result names the peers that get the current shard. */
+  emit(output: Imported): Promise<void> {
+    return this.#current?.upload.emit(output) ?? this.#job.outputs.report(output, [])
   }
 
   async put(cid: CID, data: Uint8Array): Promise<void> {
+    this.#job.signal.throwIfAborted()
     const text = cid.toString()
     if (this.#seen.has(text)) return
     this.#seen.add(text)
     const length = BigInt(data.length)
-    let shard = this.#current ?? (await this.#open())
-    if (shard.size + length >= this.#limit) {
-      if (shard.size === 0n)
-        throw new ClusterError('BAD_REQUEST', { why: "block doesn't fit in empty shard: shard size too small?" })
-      await this.#flush(shard)
-      shard = await this.#open()
-      if (length >= this.#limit)
-        throw new ClusterError('BAD_REQUEST', { why: "block doesn't fit in empty shard: shard size too small?" })
-    }
+    if (length >= this.#limit) refuse("block doesn't fit in empty shard: shard size too small?")
+    if ((this.#current?.size ?? 0n) + length >= this.#limit) await this.flush()
+    const shard = this.#current ?? (await this.#open())
     shard.links.push(cid)
     shard.size += length
-    await shard.spread.put({ cid: text, data })
+    await shard.upload.put(cid, data)
   }
 
   /** Stores and pins the current shard. */
@@ -92,14 +72,26 @@ export class Sharder {
     if (this.#current !== undefined) await this.#flush(this.#current)
   }
 
+  async commit([root, second]: readonly Root[]): Promise<void> {
+    const { deps, by } = this.#job
+    if (root === undefined || second !== undefined)
+      return refuse('a sharded add accepts only one top-level entry: wrap multiple entries in a directory')
+    const pin = await this.#finish(root.cid)
+    if (root.size !== undefined) deps.capacity.sizes.known.record(pin, root.size)
+    logPinned(deps, pin, by === undefined ? {} : { by })
+  }
+
   /** Flushes the last shard, then pins the cluster DAG and the root. Returns the root's pin. */
-  async finish(root: CidText): Promise<Pin> {
-    const { deps, addOptions, emit, signal } = this.#deps
+  async #finish(root: CidText): Promise<Pin> {
+    const { deps, addOptions, outputs, signal } = this.#job
     await this.flush()
     // This waits until now, because Kubo pins a shard recursively, and so may need the blocks of later shards.
     for (const { pin, receivers } of this.#done) await awaitProtected(deps, pin, receivers, signal)
     const { root: dag, blocks } = linkNodes(this.#done.map(({ pin }) => CID.parse(pin.cid)))
-    await deps.store.storeStream(each(blocks), { signal })
+    const transfer = deps.sender.open([deps.self], { bytesMax: Number.MAX_SAFE_INTEGER, size: undefined }, signal)
+    this.#dagTransfer = transfer
+    for (const block of blocks) await transfer.put(block)
+    await transfer.flush({ isWhole: true })
     const name = `${addOptions.name}-clusterDAG`
     const everywhere = { replicationFactorMin: -1, replicationFactorMax: -1 }
     const options = { ...pinOptionsOf(addOptions), userAllocations: [] }
@@ -109,9 +101,10 @@ export class Sharder {
       const node = pinOf(cid, { ...options, ...everywhere, name })
       await this.#pins.pin({ ...node, type: PinType.clusterDag, maxDepth: 0, reference: root }, { signal })
     }
+    await transfer.confirm(blocks.map(({ cid }) => cid))
     this.#root = { ...pinOf(root, options), type: PinType.meta, maxDepth: 0, reference: dag.toString() }
     await this.#pins.finish(this.#root, { signal })
-    await emit({ name, cid: dag.toString(), bytes: undefined, size: this.#total, allocations: undefined })
+    await outputs.push({ name, cid: dag.toString(), bytes: undefined, size: this.#total, allocations: undefined })
     return this.#root
   }
 
@@ -119,9 +112,10 @@ export class Sharder {
    * Aborts a failed add, and unpins the shards and cluster DAG nodes that only this add needed. No root refers to them,
    * so they would otherwise stay pinned forever. This method never throws.
    */
-  async undo(why: unknown): Promise<void> {
-    this.#current?.spread.abandon(why)
-    const { clock, logger } = this.#deps.deps
+  async abandon(why: unknown): Promise<void> {
+    this.#current?.upload.abandon(why)
+    this.#dagTransfer?.abandon(why)
+    const { clock, logger } = this.#job.deps
     try {
       // The write that pins the root may have succeeded, with only its response lost. In that case `release` keeps the
       // shards pinned.
@@ -133,25 +127,24 @@ export class Sharder {
   }
 
   async #open(): Promise<Shard> {
-    const { deps, addOptions, send, signal } = this.#deps
+    const { addOptions } = this.#job
     const left = (addOptions.sizeHint ?? 0) - Number(this.#total)
     const sizeHint = left > 0 ? Math.min(left, Number(this.#limit)) : undefined
-    const placement = await placementOf(deps, { ...addOptions, sizeHint }, { signal })
-    const spread = new BlockSpread(placement.destinations, { ...deps, send, signal })
-    this.#current = { placement, spread, links: [], size: 0n }
+    const upload = await Upload.open({ ...this.#job, addOptions: { ...addOptions, sizeHint } })
+    this.#current = { upload, links: [], size: 0n }
     return this.#current
   }
 
-  async #flush({ placement, spread, links, size }: Shard): Promise<void> {
-    const { addOptions, emit, signal } = this.#deps
+  async #flush({ upload, links, size }: Shard): Promise<void> {
+    const { addOptions, outputs, signal } = this.#job
     const { root, blocks } = linkNodes(links)
-    for (const block of blocks) await spread.put(block)
-    await spread.finish()
+    for (const { cid, data } of blocks) await upload.put(CID.parse(cid), data)
+    await upload.flush([root.toString()], { isWhole: true })
     const index = this.#done.length
-    const { allocations } = placement
+    const { allocations, pinFor } = upload.placement
     const pin = await this.#pins.pin(
       {
-        ...placement.pinFor(root.toString()),
+        ...pinFor(root.toString()),
         type: PinType.shard,
         name: `${addOptions.name}-shard-${index}`,
         maxDepth: blocks.length > 1 ? 2 : 1,
@@ -160,11 +153,10 @@ export class Sharder {
       },
       { signal },
     )
-    spread.checkMembers()
-    this.#done.push({ pin, receivers: spread.peers })
+    this.#done.push({ pin, receivers: await upload.confirm([pin.cid]) })
     this.#total += size
     this.#current = undefined
-    await emit({ name: `shard-${index}`, cid: root.toString(), bytes: undefined, size, allocations })
+    await outputs.push({ name: `shard-${index}`, cid: root.toString(), bytes: undefined, size, allocations })
   }
 }
 
@@ -186,8 +178,4 @@ export function linkNodes(links: readonly CID[]): { root: CID; blocks: readonly 
   const leaves: CID[] = []
   for (let at = 0; at < links.length; at += LINKS_MAX) leaves.push(node(links.slice(at, at + LINKS_MAX)))
   return { root: node(leaves), blocks }
-}
-
-async function* each<T>(values: readonly T[]): AsyncIterable<T> {
-  yield* values
 }

@@ -633,9 +633,11 @@ describe('CAR', () => {
   }
   const addCar = (bytes: Uint8Array, options: Partial<AddOptions> = {}) =>
     collect(world.first.cluster.addCar(pieces(bytes, 50), addOptions({ format: 'car', ...options })))
+  /** The nodes of leases are dag-cbor. */
+  const isContent = ([cid]: readonly [string, Uint8Array]) => cid.startsWith('Qm')
   const added = async () => {
     const lines = await add({ noPin: true }, ...dir())
-    return { root: lines.at(-1)?.cid ?? '', blocks: [...world.first.ipfs.blocks] }
+    return { root: lines.at(-1)?.cid ?? '', blocks: [...world.first.ipfs.blocks].filter(isContent) }
   }
 
   it('stores the blocks unchanged and pins the root', async () => {
@@ -643,7 +645,7 @@ describe('CAR', () => {
     for (const { ipfs } of world.peers.values()) ipfs.blocks.clear()
     const lines = await addCar(await car([root], blocks))
     expect(lines).toMatchObject([{ name: '', cid: root, bytes: 189n, size: undefined }])
-    expect(world.peer(1).ipfs.blocks.size).toBe(blocks.length)
+    expect([...world.peer(1).ipfs.blocks].filter(isContent)).toHaveLength(blocks.length)
     expect(world.first.state.pins.has(root)).toBe(true)
   })
 

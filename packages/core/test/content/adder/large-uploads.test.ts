@@ -1,6 +1,4 @@
-import { createCipheriv, createHash } from 'node:crypto'
 import { keyOf } from '@cluster/connector-kit'
-import { createImporter } from '@cluster/importer'
 import {
   type AddOptions,
   type Block,
@@ -15,26 +13,13 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { LEASE_MS } from '../../../src/blocks/store/leases.ts'
 import { account, onePeer } from '../../accounts/support.ts'
 import { DagIpfs } from '../../support/dag-ipfs.ts'
+import { contentOf, type Dag, dagOf, inMib, MIB, OVERHEAD } from '../../support/large-dags.ts'
 import { addOptions, collect, file, upload } from '../../support/uploads.ts'
 import { PEERS, World } from '../../support/world.ts'
 
-const MIB = 1024 * 1024
 const SIZE = 20 * MIB
-/** More than the inner nodes of a DAG and the nodes of its lease. */
-const OVERHEAD = 64 * 1024
-
-const contentOf = (seed: string, size: number) =>
-  createCipheriv('aes-256-ctr', createHash('sha256').update(seed).digest(), Buffer.alloc(16)).update(Buffer.alloc(size))
-
-async function dagOf(data: Uint8Array) {
-  const blocks: Block[] = []
-  const put = async (cid: unknown, block: Uint8Array) => void blocks.push({ cid: String(cid), data: block })
-  const [root] = await createImporter(addOptions())(upload(file('file', data)), { put, emit: async () => {} })
-  return { data, blocks, root: root?.cid ?? '' }
-}
-type Dag = Awaited<ReturnType<typeof dagOf>>
-
 const big = await dagOf(contentOf('big', SIZE))
+const small = await dagOf(contentOf('small', 1_000))
 const longer = await dagOf(Buffer.concat([big.data, contentOf('more', MIB / 2)]))
 
 let world: World
@@ -58,7 +43,6 @@ const on = (...peers: number[]) => ({
 const disconnect = () => {
   for (const node of nodes) node.connectTo([])
 }
-const inMib = (bytes: number) => Math.floor((bytes + OVERHEAD) / MIB)
 const add = (dag: Dag, options: Partial<AddOptions> = {}) =>
   world.run(collect(world.first.cluster.add(upload(file('file', dag.data)), addOptions(options))))
 
@@ -107,25 +91,14 @@ const interrupt = (options: Partial<AddOptions> = {}) =>
   expect(world.run(incremental(big, { options, stopsAt: 17 * MIB }))).rejects.toThrow('interrupted')
 
 describe('a large upload', () => {
-  it('is stored once, and fetched from there by the other nodes, before its pin is written', async () => {
-    const holders = holdersAtCommit(big)
-    await add(big)
-    expect(holders).toEqual([true, true, true])
-    expect(nodes.map(({ putBytes }) => inMib(putBytes))).toEqual([20, 0, 0])
-  })
-
   it('does not pass through the node of a peer that is not allocated', async () => {
     const holders = holdersAtCommit(big)
     await add(big, on(1, 2))
     expect(holders).toEqual([false, true, true])
-    expect(nodes.map(({ putBytes }) => inMib(putBytes)).toSorted()).toEqual([0, 0, 20])
+    expect(nodes.map(({ putBytes }) => inMib(putBytes)).toSorted()).toEqual([0, 20, 20])
   })
 
-  it.each([
-    ['are not connected', disconnect],
-    ['are connected, but get no blocks', () => nodes.forEach((node) => void Object.assign(node, { neighbours: [] }))],
-  ])('is sent to nodes that %s, except for the blocks that they have', async (_, arrange) => {
-    arrange()
+  it('is sent to all nodes before its pin is written, except for the blocks that they have', async () => {
     const holders = holdersAtCommit(big)
     await add(big)
     expect(holders).toEqual([true, true, true])
@@ -133,7 +106,7 @@ describe('a large upload', () => {
     expect(nodes.map(({ putBytes }) => inMib(putBytes))).toEqual([20, 20, 20])
   })
 
-  it('reaches the other peers if its source fails midway', async () => {
+  it('reaches the other peers if one fails midway', async () => {
     const { storeBatch } = world.peer(1).local
     vi.spyOn(world.peer(1).local, 'storeBatch').mockImplementationOnce(storeBatch).mockRejectedValue(new Error('lost'))
     const holders = holdersAtCommit(big)
@@ -141,7 +114,7 @@ describe('a large upload', () => {
     expect(holders).toEqual([false, false, true])
   })
 
-  it('reaches the other peers if its source freezes', async () => {
+  it('reaches the other peers if one freezes', async () => {
     world.frozen.add(PEERS[1])
     const holders = holdersAtCommit(big)
     await add(big, on(1, 2))
@@ -152,7 +125,7 @@ describe('a large upload', () => {
     const refusal = new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Upload.Begin' })
     vi.spyOn(world.peer(1).local, 'beginUpload').mockRejectedValue(refusal)
     await add(big)
-    expect(nodes.map(({ putBytes }) => inMib(putBytes))).toEqual([20, 20, 0])
+    expect(nodes.map(({ putBytes }) => inMib(putBytes))).toEqual([20, 20, 20])
   })
 
   it('sends a block again that IPFS has collected since it was asked', async () => {
@@ -187,15 +160,41 @@ describe('a large upload', () => {
     expect(pins).toEqual([0])
   })
 
-  it('fails if its only replica was given up while the pin was being written', async () => {
+  it.each([
+    ['succeeds if its lease is renewed', false, /^added$/],
+    ['fails if its only replica was given up', true, /has not confirmed that it has kept the blocks/],
+  ])('%s while the pin is being written, as does a small one', async (_, isCutOff, outcome) => {
     const { consensus } = world.first.deps
     const logPin = consensus.logPin.bind(consensus)
-    vi.spyOn(consensus, 'logPin').mockImplementationOnce(async (...args) => {
+    vi.spyOn(consensus, 'logPin').mockImplementation(async (...args) => {
+      using renewals = vi.spyOn(world.peer(1).local, 'storeBatch')
+      if (isCutOff) renewals.mockRejectedValue(new Error('lost'))
       await new Promise<void>((resolve) => world.clock.schedule(61_000, resolve))
       await world.peer(1).cluster.repoGc({ local: true, isForced: true })
       return logPin(...args)
     })
-    await expect(add(big, on(1))).rejects.toThrow('has not confirmed that it has kept the blocks')
+    for (const dag of [big, small]) {
+      expect(await add(dag, on(1)).then(() => 'added', String)).toMatch(outcome)
+      expect(nodes[1].has(dag.root)).toBe(!isCutOff)
+    }
+  })
+})
+
+describe('a small upload', () => {
+  it('waits for one call to each destination', async () => {
+    for (const name of ['missingBlocks', 'beginUpload', 'storeBatch', 'endUpload'] as const)
+      vi.spyOn(world.peer(1).local, name).mockReturnValue(new Promise<never>(() => {}))
+    const holders = holdersAtCommit(small)
+    await collect(world.first.cluster.add(small.data, on(1)))
+    expect(holders).toEqual([false, true, false])
+  })
+
+  it('is streamed to a peer that lacks that call', async () => {
+    const refusal = new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Upload.StoreAll' })
+    vi.spyOn(world.peer(1).local, 'storeAll').mockRejectedValue(refusal)
+    const holders = holdersAtCommit(small)
+    await add(small, on(1))
+    expect(holders).toEqual([false, true, false])
   })
 })
 

@@ -1,0 +1,165 @@
+import type { AddOptions, AddSource, UploadPart } from '@cluster/interface'
+import { pause } from '@cluster/runtime'
+import { afterEach, describe, expect, it } from 'vitest'
+import { DagIpfs } from '../../support/dag-ipfs.ts'
+import { contentOf, type Dag, dagOf, inMib, MIB } from '../../support/large-dags.ts'
+import { addOptions, collect, file, upload } from '../../support/uploads.ts'
+import { PEERS, World } from '../../support/world.ts'
+
+const [A, B] = PEERS
+const ONE = { replicationFactorMin: 1, replicationFactorMax: 1 }
+const old = await dagOf(contentOf('old', 12 * MIB))
+const changed = await dagOf(Buffer.concat([Buffer.from('!'), old.data.subarray(1)]))
+const doubled = await dagOf(Buffer.concat([old.data, contentOf('more', 12 * MIB)]))
+
+let world: World
+let nodes: DagIpfs[]
+afterEach(() => world.stop())
+
+/** Starts one peer for each disk, whose size is in MiB. */
+async function start(...disks: number[]): Promise<void> {
+  world = await World.start(disks.length)
+  nodes = disks.map((mib, i) => {
+    const node = new DagIpfs(world.peer(i).ipfs)
+    Object.assign(node.fake, {
+      repoStat: async () => ({ repoSize: BigInt(node.bytes), storageMax: 10n ** 12n }),
+      freeBytes: async () => BigInt(mib * MIB - node.bytes),
+    })
+    return node
+  })
+  await measured()
+}
+const measured = () => world.clock.advance(30_000)
+const stored = () => nodes.map(({ bytes }) => inMib(bytes))
+
+const adding = (options: Partial<AddOptions>, ...sources: AddSource[]) =>
+  collect(world.first.cluster.add(upload(...sources), addOptions({ ...ONE, ...options })))
+const plain = ({ data }: Pick<Dag, 'data'>, options: Partial<AddOptions> = {}) =>
+  world.run(adding({ sizeHint: data.length, ...options }, file('file', data)))
+
+async function incremental(dag: Dag, options: Partial<AddOptions> = {}, stopsAt = Infinity) {
+  const { cluster } = world.first
+  const refs = dag.blocks.map(({ cid, data }) => ({ cid, size: data.length }))
+  const missing = await cluster.missingBlocks(refs)
+  async function* parts(): AsyncGenerator<UploadPart> {
+    yield { type: 'start', key: 'key', sample: refs.slice(0, 16) }
+    for (const [i, block] of dag.blocks.entries()) {
+      if (i === stopsAt) return await pause(world.clock, 1_000)
+      const isSent = block.cid === dag.root || missing.includes(block.cid)
+      yield isSent ? { type: 'block', ...block } : { type: 'skipped', bytes: block.data.length }
+    }
+    yield { type: 'end', roots: [dag.root] }
+  }
+  return world.run(collect(cluster.addBlocks(parts(), addOptions({ ...ONE, sizeHint: dag.data.length, ...options }))))
+}
+
+describe.each([
+  ['a plain', plain],
+  ['an incremental', incremental],
+])('%s upload', (_, add) => {
+  it('of unchanged content or a new version stays with its blocks, even without room for a second copy', async () => {
+    await start(40, 16)
+    await add(old, { userAllocations: [B] })
+    await measured()
+    for (const dag of [old, changed]) {
+      await add(dag)
+      expect([world.first.state.pins.get(dag.root)?.allocations, stored()]).toEqual([[B], [0, 12]])
+    }
+  })
+
+  it('goes elsewhere at the next attempt if its changes do not fit beside its blocks', async () => {
+    await start(40, 16)
+    await add(old, { userAllocations: [B] })
+    await add(doubled).catch(() => add(doubled))
+    expect(world.first.state.pins.get(doubled.root)?.allocations).toEqual([A])
+  })
+
+  it('that is larger than the peer fails before a block is stored', async () => {
+    await start(20)
+    await expect(add(doubled)).rejects.toThrow('no space for this upload of about 25.2 MB: IPFS has 21 MB left')
+    expect(nodes[0]?.putBytes).toBe(0)
+  })
+})
+
+it.each<[string, Partial<AddOptions>, () => AddSource[]]>([
+  ['a small file', {}, () => [file('file', 'small')]],
+  ['a directory', {}, () => [file('d/a', 'small'), file('d/b', old.data)]],
+  ['shards', { shard: true, shardSize: BigInt(5 * MIB) }, () => [file('file', old.data)]],
+])('adding %s again moves nothing, and names the same peers', async (_, options, sources) => {
+  await start(400, 40)
+  const first = await world.run(adding({ ...options, userAllocations: [B] }, ...sources()))
+  expect(await world.run(adding(options, ...sources()))).toEqual(first)
+  expect(nodes.map(({ putBytes }) => inMib(putBytes))).toEqual([0, stored()[1]])
+})
+
+it('prefers the peers that have the blocks only within the failure domains', async () => {
+  world = await World.start(4, {}, [], { regions: ['eu', 'eu', 'eu', 'us'] })
+  const twice = { replicationFactorMin: 2, replicationFactorMax: 2 }
+  await adding({ ...twice, userAllocations: [A, B] }, file('file', 'small'))
+  const [again] = await adding(twice, file('file', 'small'))
+  expect(again?.allocations).toEqual([expect.toBeOneOf([A, B]), PEERS[3]])
+})
+
+it.each([
+  ['continues where it was', [], [0, 12]],
+  ['on another peer frees the blocks of the first attempt', [A], [12, 0]],
+])('a resumed upload %s', async (_, userAllocations, expected) => {
+  await start(400, 40)
+  await expect(incremental(old, { userAllocations: [B] }, 40)).rejects.toThrow('cut short')
+  await measured()
+  await incremental(old, { userAllocations })
+  await world.run(world.first.cluster.repoGc())
+  expect(stored()).toEqual(expected)
+})
+
+describe('an upload of unknown size that does not fit', () => {
+  const tooLarge = () => plain(doubled, { sizeHint: undefined })
+
+  it('says how much the peer has taken, and leaves nothing, each time', async () => {
+    await start(20)
+    for (const _ of [1, 2]) {
+      await expect(tooLarge()).rejects.toThrow('no space for 8.4 MB of this upload, after taking 16.8 MB of it')
+      await world.clock.advance(2_000)
+      expect(stored()).toEqual([0])
+    }
+  })
+
+  it('does not take a smaller one with it', async () => {
+    await start(20)
+    async function* paused(data: Uint8Array, at: number, ms: number) {
+      yield data.subarray(0, at)
+      await pause(world.clock, ms)
+      yield data.subarray(at)
+    }
+    const large = adding({}, { type: 'file', path: 'large', content: paused(doubled.data, 17 * MIB, 8_000) })
+    const small = adding({}, { type: 'file', path: 'small', content: paused(contentOf('small', 5 * MIB), 0, 4_000) })
+    const outcomes = await world.run(Promise.allSettled([large, small]))
+    expect(outcomes).toMatchObject([{ reason: { code: 'PEER_FULL' } }, { status: 'fulfilled' }])
+    expect(stored()).toEqual([5])
+  })
+})
+
+describe('garbage is collected', () => {
+  it.each([
+    ['an upload needs its room', 15],
+    ['it fills the peer', 20],
+  ])('after a restart if %s', async (_, mib) => {
+    await start(20)
+    nodes[0]?.stored.set('garbage', new Uint8Array(mib * MIB))
+    await measured()
+    await plain(old)
+    expect(stored()).toEqual([12])
+  })
+
+  it('once by a peer that stays full, and again after an unpin', async () => {
+    await start(20)
+    await plain(old)
+    const { ipfs, cluster, logger } = world.first
+    Object.assign(ipfs, { freeBytes: async () => 0n })
+    await world.clock.advance(300_000)
+    expect(logger.lines.filter(({ text }) => text.startsWith('ran garbage collection'))).toHaveLength(1)
+    await cluster.unpin(old.root)
+    await measured()
+    expect(stored()).toEqual([0])
+  })
+})
