@@ -55,7 +55,11 @@ class Peer {
     const store = new BlockStore({
       self: 'me',
       ipfs,
-      capacity: { room: async () => 1e12, sizes: { stored: () => {} } },
+      capacity: {
+        room: async () => 1e12,
+        sizes: { stored: () => {} },
+        uploads: { admit: (_, __, write) => write(), end: () => {} },
+      },
       ledger: new Ledger(this.ledger),
       state,
       operations,
