@@ -117,6 +117,7 @@ export class Connector implements IpfsConnector {
       this.#node.unpinnedAt.set(cid, this.#world.now)
       this.#node.detectedAt.delete(cid)
     }
+    if (this.#node.spec.collectsAfterUnpin) this.sweep()
     await this.#wait(options)
   }
 

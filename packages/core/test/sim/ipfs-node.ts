@@ -19,6 +19,8 @@ export interface IpfsSpec {
   readonly pinsHoldUpGc: boolean
   /** The peer relies on such a node never to collect garbage unasked. */
   readonly isEmbedded?: boolean
+  /** The node collects garbage by itself at the worst moment, which random collections rarely hit. */
+  readonly collectsAfterUnpin?: boolean
 }
 
 /** A lease node is as large as a simulated chunk, but negligible beside a real one. */

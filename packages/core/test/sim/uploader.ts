@@ -43,6 +43,7 @@ export class Uploader {
       [6, () => this.#addAnyhow(this.#newFile())],
       [3, () => this.#withIdle((file) => this.#addAnyhow(file))],
       [2, () => this.#withIdle((file) => this.#unpin(file))],
+      [1, () => this.#withIdle((file) => this.#unpin(file, { addsAgain: true }))],
       [4, () => this.#collect(random.pick(this.#world.hosts), random.pick(COLLECTIONS))],
     ]
   }
@@ -162,14 +163,16 @@ export class Uploader {
     return true
   }
 
-  async #unpin(file: File): Promise<void> {
+  async #unpin(file: File, { addsAgain = false } = {}): Promise<void> {
     const world = this.#world
     const { cid } = file.dag
     const via = world.random.pick(world.hosts)
     world.oracle.uploads.delete(file.dag)
     world.trace(`> unpin ${cid} through ${via.name}`)
     // A failed unpin may take effect at any later time, so the file is not used again.
-    if (await request(world, via, `unpin ${cid}`, (api, options) => api.unpin(cid, options))) this.#idle.add(file)
+    if (!(await request(world, via, `unpin ${cid}`, (api, options) => api.unpin(cid, options)))) return
+    if (addsAgain) await this.#addAnyhow(file)
+    else this.#idle.add(file)
   }
 
   async #collectAll(collection: Collection): Promise<void> {

@@ -45,10 +45,11 @@ function carOf({ cid, blocks, size }: Dag): Uint8Array {
 }
 
 async function* partsOf(api: ClusterApi, { cid, blocks, size }: Dag, sending: Sending): AsyncGenerator<UploadPart> {
-  const missing = await api.missingBlocks?.(blocks.map((block) => ({ cid: block.cid, size: block.data.length })))
+  const sample = blocks.map((block) => ({ cid: block.cid, size: block.data.length }))
+  const missing = await api.missingBlocks?.(sample)
   const ordered = [...blocks.slice(1), ...blocks.slice(0, 1)]
   // As with the real client, files that start alike have the same key.
-  yield { type: 'start', key: ordered[0]?.cid ?? '' }
+  yield { type: 'start', key: ordered[0]?.cid ?? '', sample: sample.slice(0, 8) }
   for (const [i, block] of ordered.entries()) {
     if (i === ordered.length >> 1) await sending.midway?.()
     const isSkipped = block.cid !== cid && !missing?.includes(block.cid)

@@ -288,5 +288,7 @@ const ampleSpecOf = (random: SeededRandom): IpfsSpec => ({
   ...specOf(random),
   capacity: 1e11,
   msPerBlock: random.pick([20, 300]),
-  ...(random.chance(0.4) && { isEmbedded: true, isDiskVisible: true, pinsHoldUpGc: false }),
+  ...(random.chance(0.4)
+    ? { isEmbedded: true, isDiskVisible: true, pinsHoldUpGc: false }
+    : { collectsAfterUnpin: random.chance(0.7) }),
 })
