@@ -9,7 +9,7 @@ export const COUNTERS = [
   ...(['plainAdd', 'localAdd', 'carAdd', 'shardedAdd', 'incrementalAdd', 'resumedAdd', 'forcedGc', 'ownGc'] as const),
   // Other operator actions.
   ...(['interruptions', 'repeats', 'joins', 'deadRemovals', 'doubleRemovals', 'checkedStops', 'checkedWipes'] as const),
-  ...(['rerunRemovals', 'rerunRebalances', 'refusedRemovals', 'retirements'] as const),
+  ...(['rerunRemovals', 'rerunRebalances', 'refusedRemovals', 'retirements', 'laggingAdd'] as const),
   // Kinds of run.
   ...(['crdtRuns', 'runsWithDomains'] as const),
   // Faults.

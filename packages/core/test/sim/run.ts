@@ -111,11 +111,12 @@ async function play(world: World, withAccounts: boolean, withLastingFaults: bool
 /** Shards and shared blocks have runs of their own, since the checks of replicas take each block to belong to one pin. */
 async function playUploads(world: World): Promise<void> {
   const random = new SeededRandom(world.random.int(0, 2 ** 31))
-  const faults = new Faults(world, [100, SECOND, 5 * SECOND, 20 * SECOND, 90 * SECOND, 3 * MINUTE])
+  const faults = new Faults(world, [100, SECOND, 5 * SECOND, 20 * SECOND, 90 * SECOND])
   const uploader = new Uploader(world)
   world.bootstrap(random.pick([1, 2, 3, 3, 3, 4]))
   await world.sleep(MINUTE)
   await uploader.collectDuringEachKind()
+  await uploader.addToLaggingPeer(faults)
   // A crdt write is on one disk when it is acknowledged, so a fault can hide it from the peers that have the blocks.
   const faultChance = world.isCrdt ? 0 : random.pick([0, 0.05, 0.1, 0.2])
   for (let steps = 150; steps > 0; steps--) {

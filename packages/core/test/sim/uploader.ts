@@ -3,7 +3,7 @@ import { pause } from '@cluster/runtime'
 import { request } from './command.ts'
 import { Connector } from './connector.ts'
 import type { Dag } from './dag.ts'
-import type { Action } from './faults.ts'
+import type { Action, Faults } from './faults.ts'
 import { listPins } from './health.ts'
 import type { Host } from './host.ts'
 import { addDag, type Sending, UPLOAD_KINDS, type UploadKind } from './uploads.ts'
@@ -24,6 +24,9 @@ interface File {
   /** A root cannot be both sharded and whole. */
   readonly isSharded: boolean
 }
+
+/** The contacted peer and the only destination, if they are not left to chance. */
+type Route = { readonly via?: Host; readonly to?: Host }
 
 /** Runs uploads of every kind against collections of every kind, and checks the invariants `upload` and `lease`. */
 export class Uploader {
@@ -65,6 +68,25 @@ export class Uploader {
     await this.#resumeAfterCollection()
     await world.sleep(LEASE_END_MS)
     this.#checkLeases('every upload has succeeded')
+  }
+
+  /** Uploads to a peer that is cut off from the leader, and so learns late of the pin, and of an unpin before it. */
+  async addToLaggingPeer(faults: Faults): Promise<void> {
+    const world = this.#world
+    const { leader, random } = world
+    const [via, to] = world.ready.filter((host) => host !== leader)
+    if (world.isCrdt || via === undefined || to === undefined) return
+    const { dag, isSharded } = this.#newFile()
+    const add = () => this.#add(dag, { kind: isSharded ? 'sharded' : random.pick(['plain', 'incremental']), via, to })
+    const isRepeated = random.chance(0.5) && (await add())
+    await world.sleep(3 * SECOND)
+    faults.areLasting = true
+    faults.breakLink(leader, to)
+    world.oracle.uploads.delete(dag)
+    const isGone = !isRepeated || (await request(world, via, 'unpin', (api, options) => api.unpin(dag.cid, options)))
+    if (isGone && (await add())) world.count('laggingAdd')
+    await world.sleep(random.pick([5 * SECOND, 2 * MINUTE, 2 * MINUTE]))
+    faults.endAll()
   }
 
   /** Call this once the faults and the commands have ended. */
@@ -135,14 +157,14 @@ export class Uploader {
     if (random.chance(0.5)) for (const host of world.hosts) void this.#collect(host, random.pick(COLLECTIONS))
   }
 
-  async #add(dag: Dag, { midway, ...sending }: Sending, limitMs?: number): Promise<boolean> {
+  async #add(dag: Dag, { midway, to, ...sending }: Sending & Route, limitMs?: number): Promise<boolean> {
     const world = this.#world
     const { random } = world
-    const via = random.pick(world.hosts)
+    const via = sending.via ?? random.pick(world.hosts)
     const clock = via.process?.endpoint.clock ?? world.clock
     // A second replica would hide the loss of the first.
-    const max = random.pick([1, 1, 1, 2, -1])
-    const userAllocations = max > 0 && random.chance(0.3) ? [random.pick(world.hosts).id] : []
+    const max = to ? 1 : random.pick([1, 1, 1, 2, -1])
+    const userAllocations = to || (max > 0 && random.chance(0.3)) ? [(to ?? random.pick(world.hosts)).id] : []
     const pin = { replicationFactorMin: Math.min(1, max), replicationFactorMax: max, userAllocations }
     const counter = `${sending.kind ?? 'plain'}Add` as const
     const label = `${counter} ${dag.cid} ..${max} ${userAllocations}${midway ? ' with a pause' : ''}`
