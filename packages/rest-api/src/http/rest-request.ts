@@ -120,7 +120,7 @@ export class RestRequest implements Caller {
     return this.revoked === undefined ? { by: this } : { by: this, signal: this.revoked }
   }
 
-  header(name: 'accept' | 'content-type' | 'content-length' | 'last-event-id'): string {
+  header(name: 'accept' | 'content-type' | 'content-length' | 'last-event-id' | 'x-upload-sample'): string {
     const value = this.#raw.headers[name]
     return Array.isArray(value) ? (value[0] ?? '') : (value ?? '')
   }
