@@ -95,14 +95,16 @@ export class UploadRoom {
 
   /**
    * Refuses an upload by its announced size. Any stored block may turn out to be one of its own, which needs no room,
-   * so only an upload that exceeds the room and the stored bytes together is certain not to fit.
+   * so the upload has to exceed the room and the stored bytes together.
    */
   async #assertPossible({ blocks, restBytes }: BatchRequest, account: Account, options: AbortOptions): Promise<void> {
     const { gauge } = this.#deps
     const size = account.bytes + sizeOf(blocks) + restBytes
     if (restBytes === 0 || size <= gauge.capacity) return
     await gauge.now(options)
-    if (size > gauge.capacity) throw this.#refuse(account, `this upload of about ${formatBytes(size)}`, gauge.text)
+    if (size <= gauge.capacity) return
+    const reason = `${gauge.text}; if most of its blocks repeat, send it without a size (from stdin, or with size-hint=0)`
+    throw this.#refuse(account, `this upload of about ${formatBytes(size)}`, reason)
   }
 
   async #take({ upload, blocks }: BatchRequest, account: Account, options: AbortOptions): Promise<Disposable> {
