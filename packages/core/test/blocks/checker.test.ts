@@ -260,7 +260,7 @@ describe('a reported block', () => {
     expect([disk.blocks.length, disk.repairs]).toEqual([101, cids.slice(7, 9)])
   })
 
-  it('is searched for even if the search for another has passed its pin', async () => {
+  it('is searched for soon, even if the search for another has passed its pin', async () => {
     const { cids, disk, clock, start } = await alone(5, withoutInterval)
     await start()
     disk.report({ ...leaf, cid: cidOf('other') })
@@ -268,7 +268,7 @@ describe('a reported block', () => {
     await clock.advance(30_000)
     disk.badLeaf = new Set(cids.slice(0, 1))
     disk.report(leaf)
-    await clock.advance(DAY + HOUR)
+    await clock.advance(3 * MINUTE)
     expect(disk.repairs).toEqual(cids.slice(0, 1))
   })
 

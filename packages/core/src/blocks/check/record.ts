@@ -40,6 +40,8 @@ const record = z.object({
   /** The quick check that is due or in progress. */
   quick: z.object({ after: cid.optional() }).optional(),
   isExtraDue: z.boolean(),
+  /** The extra scrub has to find the pins of a reported block, so it begins without the usual pause. */
+  isSearchDue: z.literal(true).optional(),
   extraEndedAt: time.optional(),
   corruptBlocks: count,
   repairedBlocks: count,

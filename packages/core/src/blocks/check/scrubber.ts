@@ -63,7 +63,7 @@ const SEARCH_FACTOR = 100
 const OUTAGE_RETRY_MS = 5_000
 /** Maximum fraction of time spent on quick checks, while a disk keeps losing blocks. */
 const QUICK_DUTY_CYCLE = 1 / 10
-/** A lost block starts no scrub until this long after the end of the previous such scrub. */
+/** A damaged pin starts no scrub until this long after the end of the previous such scrub. */
 const EXTRA_PAUSE_MS = DAY_MS
 const RETRIES_MAX = 1_000
 const RETRY_INTERVAL_MS = HOUR_MS
@@ -138,8 +138,12 @@ export class Scrubber implements Startable {
   searchFor(block: CidText): boolean {
     const key = keyOf(parseCid(block))
     if (this.#badBlocks.has(key)) return false
-    if (this.#badBlocks.size < BAD_BLOCKS_MAX) this.#badBlocks.add(key)
     const wasDue = this.#record.isExtraDue
+    // A block that is not remembered would start one search after another.
+    if (this.#badBlocks.size < BAD_BLOCKS_MAX) {
+      this.#badBlocks.add(key)
+      this.#record.isSearchDue = true
+    }
     // A scrub in progress may have passed the block's pins already.
     this.#record.isExtraDue = true
     this.#checkAllPins()
@@ -215,8 +219,9 @@ export class Scrubber implements Startable {
     try {
       await this.#save()
       for (const cid of this.#unrepaired.keys()) if (!tracker.isRepairing(cid)) this.#unrepaired.delete(cid)
-      const { quick, scrub, isExtraDue } = this.#record
-      if (!isExtraDue && scrub === undefined && this.#unrepaired.size === 0) this.#badBlocks.clear()
+      const { quick, scrub, isExtraDue, extraEndedAt } = this.#record
+      const isSearchOver = !isExtraDue && !scrub?.isExtra && this.#hasPassed(EXTRA_PAUSE_MS, extraEndedAt)
+      if (isSearchOver && this.#unrepaired.size === 0) this.#badBlocks.clear()
       if (quick !== undefined && clock.monotonic() >= this.#noQuickCheckUntil) await this.#quickCheck(quick, signal)
       else await this.#sample(signal)
       this.#scrubLoop.trigger()
@@ -300,9 +305,10 @@ export class Scrubber implements Startable {
     // A scrub that only retries its skipped pins gives way to the next one.
     if (scrub !== undefined && scrub.retriedAt === undefined) return scrub
     const { intervalMs } = scrubSettingsOf(this.#deps.settings)
-    const isExtra = record.isExtraDue && this.#hasPassed(EXTRA_PAUSE_MS, record.extraEndedAt)
+    const isExtra = record.isSearchDue ?? (record.isExtraDue && this.#hasPassed(EXTRA_PAUSE_MS, record.extraEndedAt))
     if (!isExtra && !(intervalMs > 0 && this.#hasPassed(intervalMs, (scrub ?? record.last)?.startedAt))) return scrub
     record.isExtraDue = false
+    record.isSearchDue = undefined
     return { startedAt: this.#deps.clock.now(), isExtra, passed: 0, bytes: 0, skipped: 0, retries: [], unverifiable: 0 }
   }
 
