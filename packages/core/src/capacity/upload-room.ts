@@ -40,6 +40,7 @@ export interface BatchRequest {
 interface Account {
   /** The size of the batches that have been admitted. */
   bytes: number
+  isRecovered?: true
   idle?: Timer
 }
 
@@ -72,13 +73,18 @@ export class UploadRoom {
     }
   }
 
+  /** Call this for a lease from before this start, whose blocks become garbage like those of any idle upload. */
+  recovered(upload: string): void {
+    this.#accountOf(upload).isRecovered = true
+  }
+
   /** Call this when the lease of an upload ends. */
   end(upload: string): void {
     const account = this.#accounts.get(upload)
     if (account === undefined) return
     account.idle?.cancel()
     this.#accounts.delete(upload)
-    if (account.bytes > 0) this.#deps.garbage.mayExist()
+    if (account.bytes > 0 || account.isRecovered) this.#deps.garbage.mayExist()
   }
 
   stop(): void {

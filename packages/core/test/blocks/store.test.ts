@@ -58,7 +58,7 @@ class Peer {
       capacity: {
         room: async () => 1e12,
         sizes: { stored: () => {} },
-        uploads: { admit: (_, __, write) => write(), end: () => {} },
+        uploads: { admit: (_, __, write) => write(), recovered: () => {}, end: () => {} },
       },
       ledger: new Ledger(this.ledger),
       state,

@@ -326,6 +326,16 @@ describe('the guard', () => {
   })
 })
 
+it('a full peer collects again once an upload from before its start is idle', async () => {
+  const { capacity, clock, collections } = setup()
+  capacity.uploads.recovered('interrupted')
+  for (let i = 0; i < 10; i++) {
+    capacity.measured({ used: BigInt(DISK), free: 0n, freeOnDisk: 0n, reserve: 1n })
+    await clock.advance(30_000)
+  }
+  expect(collections).toHaveLength(2)
+})
+
 describe("a client's download", () => {
   const download = async (capacity: Capacity, { blocks }: Dag) => {
     await capacity.room({})

@@ -44,7 +44,7 @@ const RECURSIVE = { maxDepth: -1 }
 export interface BlockStoreDeps extends LeasesDeps, WriterDeps {
   readonly ledger: Ledger
   readonly capacity: WriterDeps['capacity'] & {
-    readonly uploads: Pick<UploadRoom, 'admit' | 'end'>
+    readonly uploads: Pick<UploadRoom, 'admit' | 'recovered' | 'end'>
     readonly sizes: { stored(root: Block): void }
   }
   /** Whether this peer is leaving the cluster or has left. It then begins no upload, whose only copy it could end up with. */
@@ -298,6 +298,7 @@ export class BlockStore implements Startable {
     const recover = async () => {
       for await (const { cid, links, terms } of this.#nodes.found()) {
         const lease = leases.recover(cid, terms)
+        this.#deps.capacity.uploads.recovered(lease.upload)
         const node = { cid, isPinned: !ipfs.keepsPins, written: Promise.resolve(true) }
         leases.attach(lease, node, pinsNodes(ipfs, lease) ? [] : [cid, ...links])
       }
