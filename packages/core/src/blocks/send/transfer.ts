@@ -20,6 +20,8 @@ import { Destination } from './destination.ts'
  */
 const FIRST_LINGER_MS = 500
 const LINGER_MS = 10_000
+/** Leases are no longer renewed for a client that is silent for this long, so that it cannot keep a peer from leaving. */
+const SILENCE_MAX_MS = 300_000
 const TICK_MS = 5_000
 /** A destination is dropped if it accepts no block for this long and thereby delays the others. */
 const STALL_TIMEOUT_MS = 30_000
@@ -64,6 +66,8 @@ export class Transfer {
   /** The latest step. Steps take turns, since the timer cuts batches too. */
   #turn: Promise<unknown> = Promise.resolve()
   #timer: Timer
+  /** When the upload last moved on, or undefined once it no longer waits for its client. */
+  #heardAt: number | undefined
   #hasEnded = false
   readonly #onAbort = () => this.#dropAll(this.#signal.reason)
 
@@ -72,6 +76,7 @@ export class Transfer {
     this.#terms = terms
     this.#signal = signal
     this.#begunAt = deps.clock.monotonic()
+    this.#heardAt = this.#begunAt
     const lease = { upload: this.#upload, key: terms.incremental?.key ?? '', bytesMax: terms.bytesMax }
     this.#destinations = peers.map((peer) => new Destination(deps, peer, lease))
     this.#timer = deps.clock.schedule(FIRST_LINGER_MS, () => this.#tick())
@@ -82,6 +87,7 @@ export class Transfer {
     this.#assertAlive()
     if (this.#recent.includes(block.cid)) return this.skip(block.data.length)
     if (this.#recent.push(block.cid) > DEDUP_WINDOW) this.#recent.shift()
+    this.#heard()
     this.#batch.push(block)
     this.#batchBytes += block.data.length
     if (this.#batchBytes >= BATCH_BYTES || this.#batch.length >= BATCH_BLOCKS) await this.#cut()
@@ -89,12 +95,14 @@ export class Transfer {
 
   /** Counts bytes of the upload that need not be sent. */
   skip(bytes: number): void {
+    this.#heard()
     this.#skippedBytes += bytes
   }
 
   /** Resolves when the destinations have stored all blocks so far. `isWhole` promises that `complete` will not follow. */
   async flush({ isWhole = false } = {}): Promise<void> {
     this.#assertAlive()
+    this.#heardAt = undefined
     if (isWhole && this.#cutAt === undefined && this.#batchBytes <= SMALL_BYTES) {
       const blocks = this.#takeBatch()
       await this.#step((destination) => destination.sendAll(blocks).then(() => destination.drain()))
@@ -148,6 +156,10 @@ export class Transfer {
     this.#dropAll(why)
     if (this.#terms.incremental === undefined || isOneOf(why, ['QUOTA_EXCEEDED', 'PEER_FULL']))
       for (const destination of this.#destinations) void destination.end([])
+  }
+
+  #heard(): void {
+    if (this.#heardAt !== undefined) this.#heardAt = this.#deps.clock.monotonic()
   }
 
   #stop(): void {
@@ -214,7 +226,8 @@ export class Transfer {
     const hasLingered = this.#cutAt === undefined || (this.#batch.length > 0 && now - this.#cutAt >= LINGER_MS)
     if (hasLingered && this.#awaited.size === 0) void this.#cut()
     const alive = this.#destinations.filter(isAlive)
-    for (const destination of alive) destination.renewIfDue()
+    if (this.#awaited.size > 0) this.#heard()
+    if (now - (this.#heardAt ?? now) < SILENCE_MAX_MS) for (const destination of alive) destination.renewIfDue()
     // If all destinations are stalled, for example by garbage collection, none is dropped.
     if (this.#awaited.size >= alive.length) return
     for (const [destination, since] of this.#awaited)

@@ -139,6 +139,23 @@ describe('an upload of unknown size that does not fit', () => {
   })
 })
 
+it('a forced collection frees a paused upload only after minutes of silence', async () => {
+  await start(40)
+  const resumed = Promise.withResolvers<void>()
+  async function* content() {
+    yield old.data
+    await resumed.promise
+  }
+  const paused = adding({}, { type: 'file', path: 'file', content: content() })
+  for (const expected of [12, 0]) {
+    await world.clock.advance(200_000)
+    await world.run(world.first.cluster.repoGc({ isForced: true }))
+    expect(stored()).toEqual([expected])
+  }
+  resumed.resolve()
+  await expect(paused).rejects.toThrow('collected garbage during the upload')
+})
+
 describe('garbage is collected', () => {
   it.each([
     ['an upload needs its room', 15],
