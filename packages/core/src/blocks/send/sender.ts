@@ -9,9 +9,11 @@ import { Transfer, type TransferTerms } from './transfer.ts'
 const SAMPLE = 8
 /** A peer that answers the sample later counts as having nothing, so that it does not set the pace of an upload. */
 const SAMPLE_TIMEOUT_MS = 2_000
-/** A peer with a smaller share of a sample may only have blocks that are common, such as zeros. */
+/** A peer with a smaller share of a sample may only have blocks that are common, such as a licence. */
 const HOLDER_SHARE = 1 / 4
 const MISFITS_MAX = 1_000
+/** Long enough for the next run of a daily backup. */
+const MISFIT_MS = 48 * 3_600_000
 
 /** What is known of an upload at its start: its first blocks, and its approximate size. */
 interface Head {
@@ -23,7 +25,7 @@ interface Head {
 export class BlockSender {
   readonly #deps: SendDeps
   /** The size of each upload that a peer had no room for, by that peer and the upload's first block. */
-  readonly #misfits = new LRUCache<string, number>({ max: MISFITS_MAX })
+  readonly #misfits = new LRUCache<string, { readonly size: number; readonly until: number }>({ max: MISFITS_MAX })
 
   constructor(deps: SendDeps) {
     this.#deps = deps
@@ -61,9 +63,14 @@ export class BlockSender {
 
   /** Returns the peers that have the first blocks of an upload, those with the most first. */
   async holdersOf(head: Head, options: AbortOptions): Promise<readonly PeerId[]> {
-    const sample = sampleOf([...new Map(head.sample.map((block) => [block.cid, block])).values()])
+    // A block that repeats, such as zeros, is in unrelated content too.
+    const copies = Map.groupBy(head.sample, ({ cid }) => cid)
+    const sample = sampleOf(head.sample.filter(({ cid }) => copies.get(cid)?.length === 1))
     if (sample.length === 0) return []
-    const mayFit = (peer: PeerId) => (head.size ?? 0) < (this.#misfits.get(misfitKey(peer, head)) ?? Infinity)
+    const mayFit = (peer: PeerId) => {
+      const misfit = this.#misfits.get(misfitKey(peer, head))
+      return misfit === undefined || (head.size ?? 0) < misfit.size || misfit.until <= this.#deps.clock.monotonic()
+    }
     const ask = async (peer: PeerId) => ({ peer, count: await this.#countStored(peer, sample, options) })
     return (await Promise.all(trustedPeers(this.#deps).filter(mayFit).map(ask)))
       .filter(({ count }) => count >= sample.length * HOLDER_SHARE)
@@ -73,7 +80,8 @@ export class BlockSender {
 
   /** Keeps these peers out of `holdersOf` for the next attempt, which would otherwise fail on them again. */
   didNotFit(peers: readonly PeerId[], head: Head): void {
-    for (const peer of peers) this.#misfits.set(misfitKey(peer, head), head.size ?? 0)
+    const misfit = { size: head.size ?? 0, until: this.#deps.clock.monotonic() + MISFIT_MS }
+    for (const peer of peers) this.#misfits.set(misfitKey(peer, head), misfit)
   }
 
   /** A corrupt copy counts too, since an upload repairs it. */

@@ -35,6 +35,8 @@ export interface TransferTerms {
   readonly bytesMax: number
   /** The approximate size, including the blocks that are left out. */
   readonly size: number | undefined
+  /** Added to the error if the upload does not fit. */
+  readonly fullNote?: string
 }
 
 /**
@@ -81,6 +83,11 @@ export class Transfer {
     this.#destinations = peers.map((peer) => new Destination(deps, peer, lease))
     this.#timer = deps.clock.schedule(FIRST_LINGER_MS, () => this.#tick())
     signal.addEventListener('abort', this.#onAbort)
+  }
+
+  /** The destinations that have refused for lack of room. */
+  get fullPeers(): readonly PeerId[] {
+    return this.#destinations.filter(({ failure }) => isClusterError(failure, 'PEER_FULL')).map(({ peer }) => peer)
   }
 
   async put(block: Block): Promise<void> {
@@ -247,9 +254,10 @@ export class Transfer {
     if (this.#destinations.some(isAlive)) return
     const failures = this.#destinations.map(({ failure }) => failure)
     const reasons = new Set(failures.map((failure) => errorText(failure)))
+    const note = this.fullPeers.length > 0 ? (this.#terms.fullNote ?? '') : ''
     throw new ClusterError(
-      failures.some((failure) => isClusterError(failure, 'PEER_FULL')) ? 'PEER_FULL' : 'IPFS_FAILED',
-      { why: `failed to put block on all destinations: ${[...reasons].join('; ')}` },
+      this.fullPeers.length > 0 ? 'PEER_FULL' : 'IPFS_FAILED',
+      { why: `failed to put block on all destinations: ${[...reasons].join('; ')}${note}` },
       { cause: new AggregateError(failures) },
     )
   }

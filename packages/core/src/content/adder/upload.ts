@@ -2,7 +2,6 @@ import {
   type Block,
   type BlockRef,
   type CidText,
-  isClusterError,
   isEverywhere,
   type PeerId,
   type Pin,
@@ -25,6 +24,8 @@ const HEAD_MS = 500
 const HEAD_OUTPUTS = 256
 /** Yield to the event loop this often, so that adding thousands of small files does not stall it. */
 const YIELD_INTERVAL_MS = 2
+const RETRY_NOTE =
+  '. Or run the command again: this attempt went to peers that have its first blocks, and the next may go to others'
 
 /**
  * Content on its way from an importer to the peers of one allocation. If there is a choice of peers, the first blocks
@@ -112,17 +113,21 @@ export class Upload implements Sink {
 
   /** Call this once the roots are in the pinset. Returns the peers that have all blocks. */
   async confirm(roots: readonly CidText[]): Promise<readonly PeerId[]> {
+    this.#noteFullPeers()
     return (await this.#start()).confirm(roots)
   }
 
   abandon(why: unknown): void {
-    const { deps, addOptions } = this.#job
+    this.#noteFullPeers()
     this.#isAbandoned = true
     this.#timer?.cancel()
     this.#allocations.resolve(this.#placement.allocations)
     this.#transfer?.abandon(why)
-    if (isClusterError(why, 'PEER_FULL'))
-      deps.sender.didNotFit(this.#placement.destinations, { sample: this.#sample, size: addOptions.sizeHint })
+  }
+
+  #noteFullPeers(): void {
+    const { deps, addOptions } = this.#job
+    deps.sender.didNotFit(this.#transfer?.fullPeers ?? [], { sample: this.#sample, size: addOptions.sizeHint })
   }
 
   async #startWhenDue(): Promise<void> {
@@ -164,7 +169,8 @@ export class Upload implements Sink {
     this.#allocations.resolve(allocations)
     const gained = allocations.filter((peer) => !holders.includes(peer))
     if (!isEverywhere(pinFor(''))) deps.placement.reserve(gained, size)
-    const terms = { incremental, size, bytesMax: owner?.bytesMax ?? Number.MAX_SAFE_INTEGER }
+    const fullNote = gained.length < allocations.length ? RETRY_NOTE : ''
+    const terms = { incremental, size, fullNote, bytesMax: owner?.bytesMax ?? Number.MAX_SAFE_INTEGER }
     const transfer = deps.sender.open(destinations, terms, signal)
     this.#transfer = transfer
     transfer.skip(this.#head.skippedBytes)

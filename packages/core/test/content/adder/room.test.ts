@@ -70,7 +70,8 @@ describe.each([
   it('goes elsewhere at the next attempt if its changes do not fit beside its blocks', async () => {
     await start(40, 16)
     await add(old, { userAllocations: [B] })
-    await add(doubled).catch(() => add(doubled))
+    await expect(add(doubled)).rejects.toThrow('run the command again')
+    await add(doubled)
     expect(world.first.state.pins.get(doubled.root)?.allocations).toEqual([A])
   })
 
@@ -90,6 +91,13 @@ it.each<[string, Partial<AddOptions>, () => AddSource[]]>([
   const first = await world.run(adding({ ...options, userAllocations: [B] }, ...sources()))
   expect(await world.run(adding(options, ...sources()))).toEqual(first)
   expect(nodes.map(({ putBytes }) => inMib(putBytes))).toEqual([0, stored()[1]])
+})
+
+it('files that only start with the same zeros do not gather on one peer', async () => {
+  await start(400, 40)
+  const image = (seed: string) => ({ data: Buffer.concat([Buffer.alloc(9 * MIB), contentOf(seed, 100)]) })
+  await plain(image('a'), { userAllocations: [B] })
+  expect(await plain(image('b'))).toMatchObject([{ allocations: [A] }])
 })
 
 it('prefers the peers that have the blocks only within the failure domains', async () => {
