@@ -23,8 +23,8 @@ export interface BeginUpload {
   readonly bytesMax: number
 }
 
-/** Whether a peer takes batches. Release 1.1.0 takes none with `unpin_disable`. */
-export type BatchSupport = 'none' | 'push'
+/** Whether a peer takes batches. Release 1.1.0 takes none with `unpin_disable`, and its `fetch` includes `push`. */
+export type BatchSupport = 'none' | 'push' | 'fetch'
 
 export interface BatchHeader {
   readonly upload: string
@@ -53,7 +53,11 @@ export const beginUpload: Codec<BeginUpload> = struct('ugorji', {
   bytesMax: field('m', uint()),
 })
 
-export const batchSupport = mapped(text(), (value): BatchSupport => (value === 'push' ? value : 'none'), String)
+export const batchSupport = mapped(
+  text(),
+  (value): BatchSupport => (value === 'push' || value === 'fetch' ? value : 'none'),
+  String,
+)
 
 const block = struct('ugorji', { cid: field('c', requiredCid()), data: field('d', bytesView()) })
 

@@ -520,8 +520,8 @@ describe('peer RPC', () => {
   test('the steps of a large upload arrive with every field', async () => {
     const blocks = Array.from({ length: 1_024 }, (_, size) => ({ cid: cidOf(size), size }))
     const [begin, header] = [
-      { upload: 'u', key: 'k', bytesMax: 2 ** 40, source: PEERS[1] },
-      { upload: 'u', blocks, fetches: true },
+      { upload: 'u', key: 'k', bytesMax: 2 ** 40 },
+      { upload: 'u', blocks, restBytes: 7 },
     ]
     const end = { upload: 'u', roots: [cidOf(1)] }
     const complete = { ...end, bytesMax: Number.MAX_SAFE_INTEGER }
@@ -533,7 +533,13 @@ describe('peer RPC', () => {
     expect(await remote.beginUpload(to, begin)).toBe('fetch')
     await remote.storeBatch(to, batch())
     expect([await remote.completeDags(to, complete), await remote.endUpload(to, end)]).toEqual([true, false])
-    expect(local.calls.map(([, arg]) => arg)).toEqual([begin, header, [cidOf(1), 1 << 20], complete, end])
+    expect(local.calls.map(([, arg]) => arg)).toEqual([
+      begin,
+      header,
+      [cidOf(1), 1 << 20],
+      complete,
+      { ...end, key: '', ageMs: 0 },
+    ])
   })
 
   test('a non-member may only call open methods', async () => {
