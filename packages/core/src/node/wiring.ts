@@ -153,6 +153,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     ledger,
     state: pinset,
     operations,
+    policy,
     isLeaving: () => adminStates.has('leave', self) || !members().includes(self),
     clock,
     logger: trackerLogger,

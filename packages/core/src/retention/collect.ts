@@ -64,7 +64,10 @@ export async function* collectBlocks(
   await within(clock, UNPINS_WAIT_MS, options, (to) => tracker.awaitRunning('unpins', to)).catch(() =>
     options.signal?.throwIfAborted(),
   )
+  const endsInterrupted = isFull || isForced === true || (await deps.capacity.room(options)) <= 0
+  await collection.endDueLeases({ ...options, endsInterrupted })
   const resume = await pauseAndPin()
+  // The tracker stays paused, since a download would add blocks that this list lacks.
   const keep = isForced || !policy.confirmsBeforeDeleting ? [] : await blocksToKeep(deps, isFull, options)
   // The steps above can take long, and more writes may have been announced meanwhile.
   if (!policy.sync.isSynced) {
@@ -72,8 +75,7 @@ export async function* collectBlocks(
     await catchUpOrThrow(deps, options)
     await pauseAndPin()
   }
-  const endsInterrupted = isFull || isForced === true || (await deps.capacity.room(options)) <= 0
-  const leased = await collection.holdWrites({ ...options, endsInterrupted })
+  const leased = await collection.holdWrites(options)
   const onHold: GcOptions['onHold'] = (nodes, ended) =>
     store.hold(
       nodes.map(({ cid }) => ({ cid, links: [] })),

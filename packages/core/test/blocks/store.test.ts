@@ -43,6 +43,7 @@ class Peer {
     mayPinLocalContent: false,
   })
   isLeaving = false
+  hasLeader = true
   store: BlockStore
 
   constructor(kind: Partial<IpfsConnector> = {}) {
@@ -63,6 +64,7 @@ class Peer {
       ledger: new Ledger(this.ledger),
       state,
       operations,
+      policy: { catchUp: () => (this.hasLeader ? Promise.resolve() : Promise.reject(new Error('no leader'))) },
       isLeaving: () => this.isLeaving,
       clock,
       logger: new MemoryLogger(),
@@ -90,13 +92,15 @@ class Peer {
     this.busy.delete(cid)
     this.operations.emit('done', cid)
     await settle()
+    await this.clock.advance(1_000)
   }
 
   /** Collects garbage, and returns whether the block is left. `meanwhile` runs after the pinset has caught up. */
   async keeps({ cid }: Pick<Block, 'cid'>, meanwhile?: () => Promise<unknown>): Promise<boolean> {
     using collection = await this.store.beginCollection({})
     await meanwhile?.()
-    const kept = new Set((await collection.holdWrites({ endsInterrupted: false })).map((cid) => keyOf(parseCid(cid))))
+    await collection.endDueLeases({ endsInterrupted: false })
+    const kept = new Set((await collection.holdWrites({})).map((cid) => keyOf(parseCid(cid))))
     const spared = [...this.node.stored].filter(([key]) => kept.has(key))
     this.node.collect()
     for (const [key, data] of spared) this.node.stored.set(key, data)
@@ -234,6 +238,34 @@ describe('a lease', () => {
     expect(await peer.keeps({ cid: root })).toBe(true)
   })
 
+  it.each([
+    ['lacks its pin', false],
+    ['has an earlier pin of its root', true],
+  ])('lasts while this peer is cut off from the leader, and %s', async (_, wasPinned) => {
+    const peer = new Peer()
+    if (wasPinned) peer.commit(pinOf(one.cid))
+    await peer.confirm(one.cid)
+    peer.hasLeader = false
+    await peer.store.storeAll({ upload: 'u', blocks: [one] })
+    await peer.store.endUpload({ upload: 'u', roots: [one.cid] })
+    await peer.clock.advance(2 * RUNS_OUT_MS)
+    expect(peer.ipfs.pinned.size).toBe(1)
+    peer.hasLeader = true
+    await peer.clock.advance(10_000)
+    expect(peer.ipfs.pinned.size).toBe(0)
+  })
+
+  it('of an interrupted attempt is not given up while the upload is being resumed', async () => {
+    const { store, ipfs, clock } = new Peer()
+    await store.beginUpload({ ...plainTerms('first'), key: '/k' })
+    await store.storeBatch(batch('first', [one]))
+    await clock.advance(RUNS_OUT_MS)
+    await store.beginUpload({ ...plainTerms('second'), key: '/k' })
+    using collection = await store.beginCollection({})
+    await collection.endDueLeases({ endsInterrupted: true })
+    expect(ipfs.pinned.size).toBe(1)
+  })
+
   it('is renewed by an empty batch, and its sender learns when it has run out', async () => {
     const { store, clock } = new Peer()
     await store.storeAll({ upload: 'u', blocks: [one] })
@@ -308,7 +340,7 @@ describe('a collection', () => {
   it('holds back writes and the next collection until it has ended', async () => {
     const { store } = new Peer()
     const collection = await store.beginCollection({})
-    await collection.holdWrites({ endsInterrupted: false })
+    await collection.holdWrites({})
     const ended = vi.fn()
     for (const call of [store.storeAll({ upload: 'u', blocks: [one] }), store.beginCollection({})])
       void call.then(ended)

@@ -20,6 +20,8 @@ export interface Lease extends BeginUpload {
   readonly isRecovered: boolean
   /** Set once the upload has finished. */
   roots?: Set<Root>
+  /** Whether the pinset has caught up since then. Before, it may have an earlier pin of a root, and lack its removal. */
+  isCaughtUp?: boolean
   /** The last blocks of a stream, among which there may be further roots. */
   tail: readonly CidText[]
   readonly nodes: LeaseNode[]
@@ -54,6 +56,7 @@ export const plainTerms = (upload: string): BeginUpload => ({ upload, key: '', b
  *
  * Invariant: from the write of a block until a pin has taken over, a lease protects it, or its upload fails. A lease ends
  * as a whole, and only in `release`. From then on `running` throws and `find` fails, so its sender learns of the loss.
+ * Once the sender has been answered, only a pinset that has caught up since can end the lease.
  */
 export class Leases {
   readonly #deps: LeasesDeps
@@ -61,11 +64,8 @@ export class Leases {
   readonly #leases = new Map<string, Lease>()
   /** The pending roots by their CIDs, oldest first. */
   readonly #awaited = new Map<CidText, Map<Root, Lease>>()
-  /**
-   * Set during a collection. That knows only the pins that were committed before it began, so time stands still for the
-   * leases, and no pin takes over from an upload that has finished since.
-   */
-  #frozen: { readonly at: number; readonly finishedSince: Set<Lease> } | undefined
+  /** The pinset has every pin that was committed before this monotonic time. A short lease runs out by it. */
+  #caughtUpAt = Number.NEGATIVE_INFINITY
 
   constructor(deps: LeasesDeps, nodes: Pick<LeaseNodes, 'retain' | 'release'>) {
     this.#deps = deps
@@ -77,7 +77,16 @@ export class Leases {
 
   /** Whether an upload may still commit a pin that this peer has not seen. */
   get mayCommit(): boolean {
-    return this.#leases.values().some((lease) => !this.#isIdle(lease) && !isCommitted(lease))
+    const mayGoOn = (lease: Lease) => !this.#isIdle(lease) || (lease.roots === undefined && !lease.isRecovered)
+    return this.#leases.values().some((lease) => mayGoOn(lease) && !isCommitted(lease))
+  }
+
+  /** Whether a lease cannot end before the pinset has caught up. */
+  get awaitsCatchUp(): boolean {
+    const isOverdue = (lease: Lease) => this.#isIdle(lease) && !this.#isIdle(lease, this.#caughtUpAt)
+    return this.#leases
+      .values()
+      .some((lease) => lease.isShort && ((lease.roots && !lease.isCaughtUp) || isOverdue(lease)))
   }
 
   get kept(): readonly CidText[] {
@@ -135,7 +144,6 @@ export class Leases {
     if (roots.length === 0) this.release(lease)
     else {
       this.#touch(lease).isShort = true
-      this.#frozen?.finishedSince.add(lease)
       for (const cid of roots) this.#await(lease, rootOf(cid, commit))
       void this.#settle(lease)
     }
@@ -156,11 +164,15 @@ export class Leases {
     for (const node of lease.nodes) this.#nodes.release(node)
   }
 
+  /** An upload that is being resumed keeps its earlier attempts, since it does not send their blocks again. */
   releaseInterrupted(): void {
-    for (const lease of this.#interrupted()) this.release(lease)
+    const resumed = new Set(
+      this.#leases.values().flatMap((lease) => (lease.key && !this.#isIdle(lease) ? [lease.key] : [])),
+    )
+    for (const lease of this.#interrupted()) if (!resumed.has(lease.key)) this.release(lease)
   }
 
-  /** A later attempt at an upload renews the leases of the earlier ones, since it does not send their blocks again. */
+  /** A later attempt at an upload renews the leases of the earlier ones. */
   releaseExpired(): void {
     for (const lease of this.#leases.values()) if (lease.isShort && this.#hasRunOut(lease)) this.release(lease)
     const now = this.#deps.clock.now()
@@ -170,19 +182,15 @@ export class Leases {
     this.#releaseOverQuota()
   }
 
-  /** Ends the leases from which pins have taken over. */
-  async releaseSettled(): Promise<void> {
-    await Promise.all(this.#leases.values().map((lease) => this.#settle(lease)))
-  }
-
-  /** Call this before a collection catches up with the pinset, and dispose of the result after it. */
-  freeze(): Disposable {
-    this.#frozen = { at: this.#deps.clock.monotonic(), finishedSince: new Set() }
-    return {
-      [Symbol.dispose]: () => {
-        this.#frozen = undefined
-        void this.releaseSettled()
-      },
+  /** Call this before the pinset catches up, and the result once it has. That ends the leases which are due. */
+  beforeCatchUp(): () => Promise<void> {
+    const at = this.#deps.clock.monotonic()
+    const finished = [...this.#leases.values().filter(({ roots }) => roots !== undefined)]
+    return async () => {
+      this.#caughtUpAt = Math.max(this.#caughtUpAt, at)
+      for (const lease of finished) lease.isCaughtUp = true
+      await Promise.all(finished.map((lease) => this.#settle(lease)))
+      this.releaseExpired()
     }
   }
 
@@ -225,8 +233,8 @@ export class Leases {
     return lease
   }
 
-  #isIdle({ calls, usedAt }: Lease, ms = IDLE_MS): boolean {
-    return calls === 0 && usedAt + ms <= (this.#frozen?.at ?? this.#deps.clock.monotonic())
+  #isIdle({ calls, usedAt }: Lease, at = this.#deps.clock.monotonic()): boolean {
+    return calls === 0 && usedAt + IDLE_MS <= at
   }
 
   #interrupted(): Iterable<Lease> {
@@ -235,9 +243,14 @@ export class Leases {
 
   /** Whether a short lease is idle, and the tracker is not about to pin its blocks. */
   #hasRunOut(lease: Lease): boolean {
-    if (!this.#isIdle(lease) || lease.roots?.values().some((root) => isBeingPinned(this.#deps, root))) return false
+    if (!this.#isIdle(lease, this.#caughtUpAt)) return false
+    if (lease.roots?.values().some((root) => isBeingPinned(this.#deps, root))) return false
     // The roots are unknown after a restart, or if a stream has not ended with them. Any pin of local content may be theirs.
-    return isCommitted(lease) || !this.#deps.operations.mayPinLocalContent || this.#isIdle(lease, BUSY_TRACKER_MS)
+    return (
+      isCommitted(lease) ||
+      !this.#deps.operations.mayPinLocalContent ||
+      lease.usedAt + BUSY_TRACKER_MS <= this.#deps.clock.monotonic()
+    )
   }
 
   /** Keeps the newest interrupted uploads of each account, as far as they fit into what was left of its quota. */
@@ -258,7 +271,8 @@ export class Leases {
   async #settle(lease: Lease, roots: Iterable<Root> = lease.roots ?? []): Promise<void> {
     try {
       for (const root of roots) {
-        if (!(await isSettled(this.#deps, root)) || this.#frozen?.finishedSince.has(lease)) continue
+        const { isCaughtUp } = lease
+        if (!(await isSettled(this.#deps, root)) || !isCaughtUp) continue
         this.#forget(lease, root)
         if (lease.roots?.size === 0) this.release(lease)
       }

@@ -12,7 +12,7 @@ import {
   type StateChange,
 } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
-import { Loop, unlessAborted, untilAborted, within } from '@cluster/runtime'
+import { Loop, pause, unlessAborted, untilAborted, within } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { UploadRoom } from '../../capacity/upload-room.ts'
 import {
@@ -37,12 +37,15 @@ import { type Batch, fetchDags, pinsNodes, type WriterDeps, writeBatches } from 
 const SHARED_BYTES = 256 * 1024
 const SHARED_BLOCKS = 64
 const SWEEP_INTERVAL_MS = 5_000
+/** The uploads that finish within this time share one request to the leader. */
+const CATCH_UP_PAUSE_MS = 250
 /** A collection goes on after this long, since IPFS may need the space that it frees in order to unpin. */
 const UNPIN_WAIT_MS = 10_000
 const RECURSIVE = { maxDepth: -1 }
 
 export interface BlockStoreDeps extends LeasesDeps, WriterDeps {
   readonly ledger: Ledger
+  readonly policy: { catchUp(options: AbortOptions): Promise<void> }
   readonly capacity: WriterDeps['capacity'] & {
     readonly uploads: Pick<UploadRoom, 'admit' | 'recovered' | 'end'>
     readonly sizes: { stored(root: Block): void }
@@ -53,11 +56,10 @@ export interface BlockStoreDeps extends LeasesDeps, WriterDeps {
 
 /** The store's part in a garbage collection. Disposing of it lets writes in again. */
 export interface Collection extends Disposable {
-  /**
-   * Call this last before IPFS collects. Ends the leases that are due, holds back writes, and returns the leased blocks
-   * that no pin protects. `endsInterrupted` gives up the uploads that could be resumed. Throws GC_MUST_WAIT.
-   */
-  holdWrites(options: { readonly endsInterrupted: boolean } & AbortOptions): Promise<readonly CidText[]>
+  /** Call this once the pinset has caught up. `endsInterrupted` also gives up the uploads that could be resumed. */
+  endDueLeases(options: { readonly endsInterrupted: boolean } & AbortOptions): Promise<void>
+  /** Call this last before IPFS collects. Returns the leased blocks that no pin protects. Throws GC_MUST_WAIT. */
+  holdWrites(options: AbortOptions): Promise<readonly CidText[]>
 }
 
 /** Stores the blocks of uploads, each batch under a lease (docs/internals/content.md#how-an-upload-travels). */
@@ -66,6 +68,7 @@ export class BlockStore implements Startable {
   readonly #nodes: LeaseNodes
   readonly #groups: GroupCommit<Batch>
   readonly #sweeps: Loop
+  readonly #catchUps: Loop
   #recovery: Promise<void> | undefined
   /** Resolves when the running collection has ended. */
   #collection: Promise<void> | undefined
@@ -83,15 +86,22 @@ export class BlockStore implements Startable {
       return undefined
     }
     this.#sweeps = new Loop({ name: 'ending the leases of uploads', intervalMs: SWEEP_INTERVAL_MS, clock, logger, run })
+    this.#catchUps = new Loop({
+      name: 'looking up the pins of uploads',
+      intervalMs: SWEEP_INTERVAL_MS,
+      clock,
+      logger,
+      run: (signal) => this.#catchUp(signal),
+    })
   }
 
   /** The leases from before this start are recovered in the background, since that reads the whole ledger. */
-  start(): Promise<void> {
-    return this.#sweeps.start()
+  async start(): Promise<void> {
+    await Promise.all([this.#sweeps.start(), this.#catchUps.start()])
   }
 
   async stop(): Promise<void> {
-    await Promise.all([this.#sweeps.stop(), this.#nodes.stop()])
+    await Promise.all([this.#sweeps.stop(), this.#catchUps.stop(), this.#nodes.stop()])
   }
 
   /** Call this with each change of the pinset, after the tracker. */
@@ -160,6 +170,7 @@ export class BlockStore implements Startable {
       if (lease.tail.length === 0) refuse('BlockStream: no blocks to peek in blocks channel')
     })
     this.#deps.leases.finish(lease, lease.tail.slice(-1), 'expected')
+    this.#catchUps.trigger()
   }
 
   /** Fetches what this peer lacks of the DAGs, and leases them. Returns false if IPFS has not found all blocks. */
@@ -189,6 +200,7 @@ export class BlockStore implements Startable {
     const earlier = leases.attemptsUntil(lease?.key || key, lease?.begunAt ?? clock.monotonic() - ageMs)
     if (roots.length > 0)
       for (const attempt of earlier) leases.finish(attempt, lease === undefined ? [] : roots, 'reported')
+    this.#catchUps.trigger()
     for (const root of lease?.pinnedRoots ?? [])
       if (!hadReplica(await ledger.get(root)) || !(await this.#isPinned(root, options))) return false
     return lease !== undefined
@@ -235,22 +247,38 @@ export class BlockStore implements Startable {
     held.defer(() => {
       this.#collection = undefined
       resolve()
+      this.#catchUps.trigger()
     })
-    held.use(leases.freeze())
-    const holdWrites: Collection['holdWrites'] = async ({ endsInterrupted, ...options }) => {
-      await leases.releaseSettled()
-      leases.releaseExpired()
+    const onCaughtUp = leases.beforeCatchUp()
+    const endDueLeases: Collection['endDueLeases'] = async ({ endsInterrupted, ...options }) => {
+      await onCaughtUp()
       if (endsInterrupted || (ipfs.keepsPins && !ipfs.canKeepBlocks)) leases.releaseInterrupted()
       await within(clock, UNPIN_WAIT_MS, options, () => this.#nodes.whenUnpinned()).catch(() =>
         options.signal?.throwIfAborted(),
       )
+    }
+    const holdWrites: Collection['holdWrites'] = async (options) => {
       await gate.close(held, options)
       const { kept } = leases
       if (kept.length === 0 || ipfs.canKeepBlocks) return kept
       const why = 'files are being added on this peer, and with unpin_disable IPFS cannot protect them'
       throw new ClusterError('GC_MUST_WAIT', { why })
     }
-    return { holdWrites, [Symbol.dispose]: () => held.dispose() }
+    return { endDueLeases, holdWrites, [Symbol.dispose]: () => held.dispose() }
+  }
+
+  async #catchUp(signal: AbortSignal): Promise<undefined> {
+    const { leases, policy, clock, logger } = this.#deps
+    if (!leases.awaitsCatchUp) return
+    const onCaughtUp = leases.beforeCatchUp()
+    try {
+      await unlessAborted(policy.catchUp({ signal }), signal)
+      // A running collection has caught up earlier, and may know nothing of the pins that would end these leases.
+      if (this.#collection === undefined) await onCaughtUp()
+    } catch (err) {
+      logger.debug('leases stay until the pinset has caught up', { err })
+    }
+    await pause(clock, CATCH_UP_PAUSE_MS, signal)
   }
 
   #begin(terms: BeginUpload, kind: Pick<Lease, 'isShort'>): Lease {
