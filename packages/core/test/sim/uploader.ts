@@ -76,16 +76,17 @@ export class Uploader {
     const { leader, random } = world
     const [via, to] = world.ready.filter((host) => host !== leader)
     if (world.isCrdt || via === undefined || to === undefined) return
-    const { dag, isSharded } = this.#newFile()
-    const add = () => this.#add(dag, { kind: isSharded ? 'sharded' : random.pick(['plain', 'incremental']), via, to })
-    const isRepeated = random.chance(0.5) && (await add())
+    const [repeated, fresh] = [this.#newFile(), this.#newFile()]
+    const add = ({ dag, isSharded }: File) =>
+      this.#add(dag, { kind: isSharded ? 'sharded' : random.pick(['plain', 'incremental']), via, to })
+    await add(repeated)
     await world.sleep(3 * SECOND)
     faults.areLasting = true
     faults.breakLink(leader, to)
-    world.oracle.uploads.delete(dag)
-    const isGone = !isRepeated || (await request(world, via, 'unpin', (api, options) => api.unpin(dag.cid, options)))
-    if (isGone && (await add())) world.count('laggingAdd')
-    await world.sleep(random.pick([5 * SECOND, 2 * MINUTE, 2 * MINUTE]))
+    if (await add(fresh)) world.count('laggingAdd')
+    world.oracle.uploads.delete(repeated.dag)
+    if (await request(world, via, 'unpin', (api, options) => api.unpin(repeated.dag.cid, options))) await add(repeated)
+    await world.sleep(2 * MINUTE)
     faults.endAll()
   }
 
