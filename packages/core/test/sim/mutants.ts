@@ -198,25 +198,25 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   'empty-lease': {
     bug: 'the nodes of a lease link to none of its blocks',
     violates: ['add'],
-    seed: 18,
+    seed: 48,
     edits: [{ file: 'blocks/store/writer.ts', right: 'rawLinks(batches.flatMap(cidsOf))', wrong: '[]' }],
   },
   'lease-ends-before-pin': {
     bug: 'a lease ends with its upload, before IPFS has pinned the content',
     violates: ['add'],
-    seed: 18,
+    seed: 48,
     edits: [{ file: 'blocks/store/leases.ts', right: 'if (roots.length === 0)', wrong: 'if (true)' }],
   },
   'collects-leased': {
     bug: 'an embedded node collects the blocks of a lease whose nodes are not pinned',
     violates: ['add'],
-    seed: 18,
+    seed: 48,
     edits: [{ file: 'retention/collect.ts', right: '[...keep, ...leased]', wrong: 'keep' }],
   },
   'keeps-interrupted': {
     bug: 'a forced collection leaves the leases of interrupted uploads',
     violates: ['lease'],
-    seed: 18,
+    seed: 48,
     edits: [
       {
         file: 'blocks/store/leases.ts',
