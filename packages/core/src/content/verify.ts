@@ -31,6 +31,7 @@ import type { ReplicaObserver } from '../replicas/observer.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import { callWhileResponsive } from '../rpc/responsive.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
+import { pinnedHere } from '../tracker/pinned-here.ts'
 
 export interface VerifyDeps {
   readonly self: PeerId
@@ -244,6 +245,11 @@ async function findingOf(
   }
   if (found === undefined) return undefined
   if (typeof found === 'string') return { type: 'not checked', why: found }
+  // The pin may have been removed or moved, and its blocks collected, while it waited to be read.
+  if (found.verdict === 'incomplete') {
+    const pin = await deps.state.get(cid)
+    if (pin === undefined || !pinnedHere(pin, deps.self)) return undefined
+  }
   if (found.verdict !== 'intact') return { type: 'fault', why: found.why }
   return found.notChecked === undefined ? undefined : { type: 'not checked', why: found.notChecked }
 }

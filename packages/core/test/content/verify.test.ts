@@ -64,6 +64,20 @@ describe('comparing the pinset with what IPFS holds', () => {
     ])
   })
 
+  it('finds no fault in a pin that is removed and collected while it waits to be read', async () => {
+    await pinned(1)
+    const { cluster, ipfs } = world.first
+    const readBack = ipfs.readBack.bind(ipfs)
+    ipfs.readBack = async (pin, options) => {
+      await cluster.unpin(pin.cid)
+      ipfs.lost.add(pin.cid)
+      return readBack(pin, options)
+    }
+    const [check] = await verified({ cid: a })
+    expect(check).toMatchObject({ faults: [], error: '' })
+    expect(check).not.toHaveProperty('notChecked')
+  })
+
   it('detects a pin that a user removed from IPFS, and pins it again', async () => {
     await pinned(2)
     world.peer(1).ipfs.pinned.delete(a)
