@@ -50,12 +50,22 @@ const REQUEST_BYTES = (1024 + 16) * 1024
 /** Shared, because the default reason of an abort captures a stack trace for each request. */
 const CLOSED = new DOMException('the response has ended', 'AbortError')
 
+/** The kernel's buffers hide the progress of a slow client for many seconds. */
+const STALLED_MS = 60_000
+
+/** Disconnects one client that has stopped reading. A paused video stays for as long as nobody needs its memory. */
+function dropStalled(wroteAt: ReadonlyMap<ServerResponse, number>, now: number): void {
+  for (const [res, at] of wroteAt)
+    if (now - at >= STALLED_MS && res.writableLength > 0 && !res.destroyed) return void res.destroy()
+}
+
 function createHandler(deps: GatewayDeps & SendDeps, config: GatewayConfig) {
   const { source, clock, logger, onResponse } = deps
   const route = createRouter(source, config)
   const budgetBytes = config.max_concurrent_requests * REQUEST_BYTES
   const reading = { source, cache: new DagCache(), budget: new ReadBudget(clock), budgetBytes }
   const redirects = createRedirectsCache()
+  const wroteAt = new Map<ServerResponse, number>()
 
   return async (url: string, res: ServerResponse): Promise<void> => {
     // Only `close` returns a response's bytes to the budget.
@@ -70,6 +80,7 @@ function createHandler(deps: GatewayDeps & SendDeps, config: GatewayConfig) {
     res.once('close', () => {
       // This also cancels the blocks that were requested ahead.
       control.abort(CLOSED)
+      wroteAt.delete(res)
       const now = clock.monotonic()
       const times = { firstByteSeconds: ((firstByteAt ?? now) - startedAt) / 1000, seconds: (now - startedAt) / 1000 }
       onResponse?.({ status: firstByteAt === undefined ? CLIENT_LEFT : res.statusCode, kind, bytes, ...times })
@@ -77,6 +88,7 @@ function createHandler(deps: GatewayDeps & SendDeps, config: GatewayConfig) {
     const onWrite = (written: number) => {
       firstByteAt ??= clock.monotonic()
       bytes += written
+      if (written > 0 && !signal.aborted) wroteAt.set(res, clock.monotonic())
     }
     const respond = (answer: Answer, isIsolated = false) => {
       kind = answer.kind
@@ -97,6 +109,7 @@ function createHandler(deps: GatewayDeps & SendDeps, config: GatewayConfig) {
     } catch (err) {
       if (signal.aborted) return
       const answer = refusalOf(err, isLocal)
+      if (answer.status === 429) dropStalled(wroteAt, clock.monotonic())
       if (answer.status >= 500) logger[isClusterError(err) ? 'debug' : 'warn']('cannot serve a request', { url, err })
       await respond(answer)
     }

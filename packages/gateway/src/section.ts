@@ -62,7 +62,7 @@ export const gatewaySection = z.strictObject({
     .prefault(256)
     .describe(
       'Limits the memory of the responses in progress, to that of this many downloads with blocks of 1 MiB. Almost four ' +
-        'times as many fit with the default block size. Further downloads get status 429, but responses of less than 256 KiB are still served.',
+        'times as many fit with the default block size. Further downloads get status 429, but files of up to about 200 kB are still served.',
     ),
 })
 export type GatewayConfig = z.output<typeof gatewaySection>

@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
+import { VirtualClock } from '@cluster/testkit'
 import type { CID } from 'multiformats/cid'
 import { expect, it } from 'vitest'
 import { startGateway } from './support.ts'
@@ -19,6 +20,24 @@ it('refuses long downloads but serves pages while its budget is used up, until a
   download.destroy()
   await left.promise
   expect((await get(`/ipfs/${chunk}`)).status).toBe(200)
+})
+
+it('refuses an archive of tiny files before its status, and then drops a client that has stalled for a minute', async () => {
+  const clock = new VirtualClock()
+  const left = Promise.withResolvers<void>()
+  const { source, begin, get } = await startGateway(
+    { max_concurrent_requests: 1 },
+    { clock, onResponse: ({ kind }) => kind === 'file' && left.resolve() },
+  )
+  const files = Array.from({ length: 2_000 }, (_, n) => [`${n}`, `${n}`.padEnd(100)])
+  const archive = `/ipfs/${source.directory(Object.fromEntries(files))}?format=tar`
+  // The kernel's buffers cannot take a block of this size, so the response stalls at its first write.
+  const stalled = await begin(`/ipfs/${source.leaf(Buffer.alloc(32 << 20))}`)
+  await clock.advance(60_000)
+  expect((await get(archive)).status).toBe(429)
+  await left.promise
+  expect((await get(archive)).status).toBe(200)
+  stalled.destroy()
 })
 
 it('frees the budget of the pipelined requests of a client that has left', async () => {

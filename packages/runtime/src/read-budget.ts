@@ -2,6 +2,8 @@ import { type BlockReader, type CidText, type Clock, ClusterError } from '@clust
 
 /** A download is small until it has read more than this. A gateway sends no status before, so it can still refuse. */
 const SMALL_BYTES = 256 << 10
+/** Each block counts as this much larger, so that an archive of tiny files is also refused before its status is sent. */
+const FRAMING_BYTES = 4 << 10
 /** Small downloads may use this much even if long ones have used up the budget. */
 const SMALL_RESERVE_BYTES = 64 << 20
 /** The approximate memory of a download besides its blocks. */
@@ -28,7 +30,10 @@ type Read = (cid: CidText, demand: Demand) => Promise<Uint8Array>
 interface DownloadOptions {
   /** Must abort when the download ends, which returns its bytes to the budget. */
   readonly signal: AbortSignal
-  /** The download fails with BUSY if all downloads together would hold more than this. */
+  /**
+   * The download fails with BUSY if all downloads together would hold more than this. Without it, only its read-ahead
+   * counts, so that downloads that are never refused cannot shut out the others.
+   */
   readonly budgetBytes?: number
 }
 
@@ -107,7 +112,7 @@ class Download {
     signal.throwIfAborted()
     this.#idleSince = this.#clock.monotonic()
     this.#slowBlocks--
-    this.#readBytes += data.length
+    this.#readBytes += data.length + FRAMING_BYTES
     this.#blockBytes = Math.max(this.#blockBytes, data.length)
     if (this.#readBytes > SMALL_BYTES) this.#hold('long', DOWNLOAD_BYTES + this.#blockBytes)
     else this.#hold('small', DOWNLOAD_BYTES + this.#readBytes)
@@ -136,7 +141,8 @@ class Download {
   }
 
   /** Changes the download's share. Throws BUSY, unless it has already been admitted as a long download. */
-  #hold(kind: 'small' | 'long', bytes: number): void {
+  #hold(kind: 'small' | 'long', wanted: number): void {
+    const bytes = Number.isFinite(this.#budgetBytes) ? wanted : 0
     const usage = this.#usage
     const more = bytes - this.#heldBytes
     const isExempt = kind === 'small' ? usage.small + more <= SMALL_RESERVE_BYTES : usage.long === 0

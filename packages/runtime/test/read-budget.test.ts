@@ -30,7 +30,7 @@ function setUp(budgetBytes = 256 << 20) {
     }
     return players
   }
-  return { time, open, play }
+  return { budget, time, open, play }
 }
 
 it('admits hundreds of slow downloads, which share 32 MiB of read-ahead', async () => {
@@ -44,6 +44,12 @@ it('refuses only new long downloads when it is used up', async () => {
   await expect(play(1)).rejects.toMatchObject({ code: 'BUSY' })
   for (let i = 0; i < 100; i++) await open().read('page')
   await expect(first?.read('9')).resolves.toBe(CHUNK)
+})
+
+it('refuses no download because of those that have no limit', async () => {
+  const { budget, play } = setUp(1 << 20)
+  for (let i = 0; i < 10; i++) await budget.open(async () => CHUNK, new AbortController())('0')
+  await expect(play(3)).resolves.toHaveLength(3)
 })
 
 it('limits small downloads too', () => {

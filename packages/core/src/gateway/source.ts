@@ -132,12 +132,12 @@ export class BlockSource implements Pick<GatewaySource, 'open'> {
     if (cached !== undefined) return cached
     const cid = parseCid(text)
     if (isIdentity(cid)) return cid.multihash.digest
-    const fetch = async (shared: Demand) => {
+    const load = async (shared: Demand) => {
       const data = await this.#deps.reader.open(isLocal ? 'local' : 'cluster', pin)(cid, shared)
       if (data !== undefined) return data
       const why = isLocal ? 'this peer does not have the block' : 'no peer has the block'
       throw new ClusterError('CONTENT_UNAVAILABLE', { cid: text, why })
     }
-    return isLocal ? fetch(demand) : this.#cache.load(text, fetch, demand)
+    return isLocal ? load(demand) : this.#cache.load(text, load, demand)
   }
 }
