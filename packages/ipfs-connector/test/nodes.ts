@@ -53,7 +53,9 @@ export const spyOnFiles = async (method: 'read' | 'writev' | 'datasync') => {
 
 export const packBytes = async (repoFolder: string): Promise<number> => {
   const packs = join(repoFolder, 'packs')
-  const stats = await Promise.all((await readdir(packs)).map((name) => stat(join(packs, name))))
+  const stats = await Promise.all(
+    (await readdir(packs)).filter((name) => name !== 'ID').map((name) => stat(join(packs, name))),
+  )
   return stats.reduce((sum, { size }) => sum + size, 0)
 }
 

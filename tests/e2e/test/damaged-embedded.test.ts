@@ -1,9 +1,10 @@
 import { readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { addText, pinnedEverywhere, within } from '../src/checks.ts'
+import { within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
+import { addText, pinnedEverywhere } from '../src/pins.ts'
 
 const COUNT = 200
 

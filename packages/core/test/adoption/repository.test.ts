@@ -37,7 +37,7 @@ async function machine() {
     unmount: (disk = 'disk') => rename(at('ipfs'), at(disk)).then(() => mkdir(at('ipfs'))),
     mount: () => rm(at('ipfs'), { recursive: true }).then(() => rename(at('disk'), at('ipfs'))),
     asEarlierRelease: () =>
-      Promise.all(['ipfs/repo/ID', 'raft/pinned/REPOSITORY'].map((path) => rm(at(path), { force: true }))),
+      Promise.all(['ipfs/repo/packs/ID', 'raft/pinned/REPOSITORY'].map((path) => rm(at(path), { force: true }))),
   }
 }
 type Machine = Awaited<ReturnType<typeof machine>>
@@ -73,8 +73,20 @@ it('does not start on another repository, even one of an earlier release', async
   const other = node()
   await other.start().then(() => other.stop())
   await expect(start()).rejects.toMatchObject(refusal(false))
-  await rm(at('ipfs/repo/ID'))
+  await rm(at('ipfs/repo/packs/ID'))
   await expect(start()).rejects.toMatchObject(refusal(false))
+})
+
+it('takes back a repository that it has given up, under a new ID', async () => {
+  const { node, start, unmount, mount, cid, id } = await usedMachine()
+  await unmount()
+  const between = await start(node({ replaces: id }))
+  const replaces = between.ipfs.repositoryId?.()
+  await between.stop()
+  await mount()
+  const { ipfs, read } = await start(node({ replaces }))
+  expect(await read(cid)).toBe('only copy')
+  expect(ipfs.repositoryId?.()).not.toBe(id)
 })
 
 it('recognizes its repository without the key and the index', async () => {

@@ -95,8 +95,7 @@ export class EmbeddedConnector implements IpfsConnector {
   /** The last bad block that was found while nobody listened. */
   #unheard: BadBlock | undefined
   #node: Running | undefined
-  /** The ID that the repository gets back if it has lost it. */
-  #expectedId: string | undefined
+  #isReplacement = false
   #isCollecting = false
   #peeringTimer: Timer | undefined
   #changes = 0
@@ -118,7 +117,7 @@ export class EmbeddedConnector implements IpfsConnector {
 
   async expectRepository(id: string | undefined): Promise<{ isReplaced: boolean }> {
     const found = await expectRepository(this.#config, id)
-    this.#expectedId = found.isReplaced ? undefined : id
+    this.#isReplacement = found.isReplaced
     return found
   }
 
@@ -135,7 +134,7 @@ export class EmbeddedConnector implements IpfsConnector {
     const repoOptions = { clock: this.#clock, log: this.#logger, onReindexed }
     const repo = await Repo.open(`${folder}/repo`, bytesOf(storage_max) ?? 0, onDamage, repoOptions)
     try {
-      const repositoryId = await identify(`${folder}/repo`, this.#expectedId)
+      const repositoryId = await identify(`${folder}/repo`, this.#isReplacement)
       const onServe = () => {
         this.#lastServedAt = this.#clock.monotonic()
       }
@@ -381,6 +380,8 @@ export class EmbeddedConnector implements IpfsConnector {
 
   async readBack(pin: Pick<Pin, 'cid' | 'maxDepth'>, options: ReadBackOptions = {}): Promise<ReadBack> {
     const { repo, exchange } = this.#running
+    // Open files stay readable after an unmount, but are no replica to rely on.
+    repo.assertInPlace()
     using deadline = this.#deadline(0, () => new Error('no limit'), options)
     return await readBack(diskOf(repo, exchange, this.#clock), pin, { ...options, signal: deadline.signal })
   }

@@ -1,13 +1,13 @@
 import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { readdir, readFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { ClusterError } from '@cluster/interface'
-import { isMissing, onDisk, writeDurably } from '@cluster/runtime/files'
+import { isMissing, onDisk, syncPath, writeDurably } from '@cluster/runtime/files'
 import type { EmbeddedConfig } from './config.ts'
 
-/** The ID is not the node's peer ID, because a repository outlasts the node's key, and a key can outlast its repository. */
-const ID_FILE = 'ID'
+/** The ID lies beside the blocks, which outlast both the node's key and the index. */
+const ID_FILE = 'packs/ID'
 /** The name of a repository that only releases without IDs have used. */
 const UNKNOWN = 'unknown'
 
@@ -17,11 +17,20 @@ async function readId(repo: string): Promise<string | undefined> {
   return /^[0-9a-f]{16}$/.test(id) ? id : undefined
 }
 
-/** Returns the ID of the repository in the directory `repo`, which gets `id` if it has none. Throws DISK_FAILED. */
-export async function identify(repo: string, id = randomBytes(8).toString('hex')): Promise<string> {
+/**
+ * Returns the ID of the repository in the directory `repo`. A replacement always gets a new one, so an ID that has been
+ * given up is never expected again. Throws DISK_FAILED.
+ */
+export async function identify(repo: string, isReplacement: boolean): Promise<string> {
   const stored = await readId(repo)
-  if (stored === undefined) await onDisk(repo, () => writeDurably(join(repo, ID_FILE), `${id}\n`))
-  return stored ?? id
+  if (stored !== undefined && !isReplacement) return stored
+  const id = randomBytes(8).toString('hex')
+  await onDisk(repo, async () => {
+    await writeDurably(join(repo, ID_FILE), `${id}\n`)
+    // The directories may be new, and must not be lost once the peer has recorded the ID.
+    for (const folder of [repo, dirname(repo)]) await syncPath(folder)
+  })
+  return id
 }
 
 /** See `IpfsConnector.expectRepository`. `replaces` names one repository, so it never excuses the loss of the next. */
@@ -36,12 +45,8 @@ export async function expectRepository(
       throw err
     }),
   )
-  const hasDatabase = names.some((name) => /^CURRENT$|\.(ldb|log)$/.test(name))
-  const exists = hasDatabase || names.includes('packs') || names.includes(ID_FILE)
-  const id = await readId(repo)
-  // Whoever deletes the index to have it rebuilt may delete the ID with it.
-  const isExpected = expected === UNKNOWN || (id === undefined ? !hasDatabase : id === expected)
-  if (exists && isExpected) return { isReplaced: false }
+  const exists = names.some((name) => /^(CURRENT|packs)$|\.(ldb|log)$/.test(name))
+  if (expected === UNKNOWN ? exists : (await readId(repo)) === expected) return { isReplaced: false }
   if (replaces === expected) return { isReplaced: true }
   throw new ClusterError('WRONG_REPOSITORY', { folder, expected, isMissing: !exists })
 }
