@@ -64,6 +64,14 @@ it.each([false, true])('a forced collection removes the bytes, or says why not (
   expect(await packBytes(join(folder, 'repo'))).toBe(headerBytesOf(stored(large).key) + large.data.length)
 })
 
+it('a forced collection does not claim to have erased a pack that it has set aside', async () => {
+  const ipfs = await startNode(await tempFolder())
+  await ipfs.blockPut(stream([rawBlock('garbage')]))
+  const read = await spyOnFiles('read')
+  read.mockRejectedValue(Object.assign(new Error('i/o error'), { code: 'EIO' }))
+  await expect(Array.fromAsync(ipfs.repoGc({ isForced: true }))).rejects.toThrow('was set aside')
+})
+
 it.for([
   { count: 128, bytes: 262_144, isRestarted: false },
   { count: 128, bytes: 262_144, isRestarted: true },

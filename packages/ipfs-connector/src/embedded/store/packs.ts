@@ -81,6 +81,10 @@ export class Packs {
     return this.#active?.pack
   }
 
+  isUnreadable(pack: number): boolean {
+    return this.#unreadable.has(pack)
+  }
+
   get isFull(): boolean {
     return (
       this.#active !== undefined && (this.#active.length >= this.#packBytes || this.#active.records >= PACK_RECORDS)
@@ -169,7 +173,7 @@ export class Packs {
 
   async #setAside(pack: number): Promise<void> {
     const path = this.#pathOf(pack)
-    if (!existsSync(path)) return
+    if (!existsSync(path)) return void this.#unreadable.delete(pack)
     let file = `${path}.unreadable`
     for (let n = 1; existsSync(file); n++) file = `${path}.unreadable.${n}`
     await rename(path, file)

@@ -82,10 +82,22 @@ export class Sweeper {
     // A migration needs the ballast's space itself. If that space is still short otherwise, the next put reports it.
     if (store.index.hasLegacy) await this.#assertMigrating()
     else if (store.size > 0) await store.turns.run(() => store.deps.ballast.restore(store.size)).catch(() => {})
-    const stuck = isForced ? usages.find(remains) : undefined
-    if (stuck === undefined) return
-    const why = `garbage was collected, but removed blocks remain on the disk, because pack ${stuck.pack} or its index is damaged. Run \`ipfs-cluster-ctl verify\`, unpin what cannot be repaired, and try again`
+    const reason = isForced ? this.#whyNotErased(usages) : undefined
+    if (reason === undefined) return
+    const why = `garbage was collected, but removed blocks remain on the disk: ${reason}`
     throw new ClusterError('IPFS_FAILED', { why })
+  }
+
+  #whyNotErased(usages: readonly PackUsage[]): string | undefined {
+    const { index, packs } = this.#store
+    if (index.hasLegacy) return 'the repository is being migrated. Try again when the log says that it is done'
+    for (const { pack } of usages) {
+      if (index.lengths.has(pack))
+        return `pack ${pack} or its index is damaged. Run \`ipfs-cluster-ctl verify\`, unpin what cannot be repaired, and try again`
+      if (packs.isUnreadable(pack))
+        return `pack ${pack} cannot be read, and was set aside. Delete the file that the log names if no content is missing`
+    }
+    return undefined
   }
 
   /** Only the migration frees the space of the blocks that an earlier release has stored. */
