@@ -18,7 +18,9 @@ describe('with an embedded node', NEEDS_ROOT, () => {
     const peer = await cluster.addPeer()
     await peer.configure({ 'ipfs_connector.embedded.folder': disk })
     await cluster.startFixed()
-    await peer.ctlOk('add', '--no-pin', await noiseFile(cluster, 'garbage', 20 * MB))
+    // With --no-pin, the upload's lease would keep the blocks for a minute after the restart.
+    const cid = await peer.ctlOk('add', '-Q', '--wait', await noiseFile(cluster, 'garbage', 20 * MB))
+    await peer.ctlOk('pin', 'rm', '--wait', cid.trim())
     await peer.kill()
     fillDisk(disk)
     peer.start()
