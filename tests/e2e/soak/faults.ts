@@ -8,8 +8,8 @@ const PAUSE_MAX_MS = 12_000
 const GC_PAUSE_MAX_MS = 3_000
 const DOWNTIME_MAX_MS = 4_000
 const FROZEN_MAX_MS = 8_000
-/** Timeout for a peer's startup, generous enough for a busy machine. */
-const START_MS = 90_000
+/** Timeout for a peer's startup, generous enough for a busy machine and for a mutant, which runs from the sources. */
+export const START_MS = 180_000
 
 export interface FaultOptions {
   readonly soak: Soak

@@ -7,7 +7,15 @@ import { collect, destinationOf, untilAllocatable, uploadEachKind } from '../src
 import { check } from './check.ts'
 import { Client } from './clients.ts'
 import { type Explained, explain } from './explain.ts'
-import { collectGarbage, collectInKubo, freezePeers, restartAll, restartKubos, restartPeers } from './faults.ts'
+import {
+  collectGarbage,
+  collectInKubo,
+  freezePeers,
+  restartAll,
+  restartKubos,
+  restartPeers,
+  START_MS,
+} from './faults.ts'
 import { ALWAYS, Item } from './items.ts'
 import { type Fault, Soak } from './model.ts'
 import { cpuMs, RESOURCES_HEADER, resourceRows } from './resources.ts'
@@ -53,7 +61,7 @@ export async function runSoak(options: SoakOptions): Promise<Outcome> {
   const cluster = resources.use(await TestCluster.create())
   const sites: Site[] = []
   for (const kind of CLUSTERS[options.kind]) sites.push(await Site.create(cluster, kind, resources, options.mutant))
-  await cluster.startFixed()
+  await cluster.startFixed(cluster.peers, START_MS)
   const soak = new Soak(sites, options)
   const faults = await rounds(soak, options).catch((err: unknown) => [{ cid: '', why: errorText(err) }])
   const explained = await Promise.all(faults.slice(0, FAULTS_MAX).map((fault) => explain(fault, sites)))

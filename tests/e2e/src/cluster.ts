@@ -84,14 +84,14 @@ export class TestCluster implements AsyncDisposable {
   }
 
   /** Sets up a fixed peerset as documented, then starts all daemons concurrently. Resolves when all are ready. */
-  async startFixed(peers: readonly Peer[] = this.peers): Promise<void> {
+  async startFixed(peers: readonly Peer[] = this.peers, timeoutMs?: number): Promise<void> {
     const ids = peers.map(({ id }) => id)
     for (const peer of peers) {
       await peer.writePeerstore(peers)
       await peer.configure({ 'consensus.raft.init_peerset': ids })
     }
     for (const peer of peers) peer.start()
-    await Promise.all(peers.map((peer) => peer.ready()))
+    await Promise.all(peers.map((peer) => peer.ready(timeoutMs)))
   }
 
   /** Writes all logs to a directory that is not cleaned up. */
