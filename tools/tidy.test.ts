@@ -156,6 +156,8 @@ describe('the directories of core', () => {
     const removing = files.filter((file) => /\bipfs\.(unpin|repoGc)\(/.test(read(file)))
     expect(removing.map((file) => file.slice(SRC.length)).sort()).toEqual([
       'blocks/store/lease-nodes.ts',
+      // It only passes on the calls of the others.
+      'capacity/space-guard.ts',
       'capacity/write-watch.ts',
       'retention/collect.ts',
       'retention/replicas.ts',

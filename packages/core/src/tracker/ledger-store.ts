@@ -7,7 +7,7 @@ export interface LedgerEntry {
    * - `pinned`: IPFS has confirmed the pin.
    * - `damaged`: IPFS has lost blocks of the pin.
    * - `unpinned`: a damaged pin was removed, but IPFS may still store its corrupt blocks, and reuse them for a new pin.
-   * - `temporary`: the pin is not for the pinset, but protects blocks for a while (`retention/temporary-pins.ts`).
+   * - `temporary`: the pin is not for the pinset, but protects blocks for a while (`blocks/store/leases.ts`).
    */
   readonly state: 'requested' | 'pinned' | 'damaged' | 'unpinned' | 'temporary'
   /**
