@@ -148,6 +148,8 @@ export async function uploadEachKind(via: Machine, to: Destination, collectAll: 
     halfStored.then(() => send(folder(named('folder'), 3))),
     collected.then(() => send(resumed, { isIncremental: true })),
   ])
+  // Repeating an upload would restore its lost blocks.
+  await assertWhole(to, others)
   const [, ...again] = await Promise.all([
     collectAll(),
     send(streamed, { isIncremental: true }),
