@@ -178,7 +178,7 @@ export class Packs {
     for (let n = 1; existsSync(file); n++) file = `${path}.unreadable.${n}`
     await rename(path, file)
     this.#log.error(
-      'set aside a pack that cannot be read: it is damaged, or was written under another number. Check the disk, and delete the file if no content is missing',
+      'set aside a pack that cannot be read: it is damaged, was torn by a power cut, or was written under another number. Check the disk, and delete the file if no content is missing',
       { file },
     )
   }
