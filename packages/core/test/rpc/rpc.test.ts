@@ -32,7 +32,7 @@ import type { LocalExplanation } from '../../src/rpc/pin-explanation.ts'
 import type { LocalPeer, RemotePeers } from '../../src/rpc/remote-peers.ts'
 import type { ReportChunk, ReportRequest } from '../../src/rpc/replica-report.ts'
 import { createRemotePeers } from '../../src/rpc/rpc-remote-peers.ts'
-import type { BatchMessage, BeginUpload, CompleteDags, UploadRoots } from '../../src/rpc/uploads.ts'
+import type { BatchMessage, BeginUpload, CompleteDags, SmallUpload, UploadRoots } from '../../src/rpc/uploads.ts'
 
 const info = (id: PeerId): PeerInfo => ({
   id,
@@ -254,6 +254,9 @@ class RecordingPeer implements LocalPeer {
   async completeDags(request: CompleteDags) {
     this.#take('completeDags', request)
     return true
+  }
+  async storeAll({ upload, blocks }: SmallUpload) {
+    this.#take('storeAll', [upload, blocks[0]?.data.length])
   }
   async endUpload(request: UploadRoots) {
     this.#take('endUpload', request)
@@ -533,12 +536,14 @@ describe('peer RPC', () => {
     expect(await remote.beginUpload(to, begin)).toBe('fetch')
     await remote.storeBatch(to, batch())
     expect([await remote.completeDags(to, complete), await remote.endUpload(to, end)]).toEqual([true, false])
+    await remote.storeAll(to, { upload: 'small', blocks: [{ cid: cidOf(1), data: new Uint8Array(1 << 20) }] })
     expect(local.calls.map(([, arg]) => arg)).toEqual([
       begin,
       header,
       [cidOf(1), 1 << 20],
       complete,
       { ...end, key: '', ageMs: 0 },
+      ['small', 1 << 20],
     ])
   })
 
