@@ -1,6 +1,6 @@
 /** The messages with which a peer stores an upload on another (docs/internals/content.md#how-an-upload-travels). */
 
-import type { Block, BlockRef, CidText } from '@cluster/interface'
+import type { Block, BlockRef, CidText, PeerId } from '@cluster/interface'
 import { array, bytesView, type Codec, field, mapped, nullable, struct, text, uint } from '@cluster/msgpack'
 import { requiredCid } from '@cluster/rpc'
 
@@ -21,6 +21,8 @@ export interface BeginUpload {
   readonly key: string
   /** What is left of the account's quota, which limits its interrupted uploads. */
   readonly bytesMax: number
+  /** @deprecated Ignored: a destination gets its blocks from the caller. */
+  readonly source?: PeerId | undefined
 }
 
 /** Whether a peer takes batches. Release 1.1.0 takes none with `unpin_disable`, and its `fetch` includes `push`. */
@@ -31,7 +33,9 @@ export interface BatchHeader {
   /** All blocks of the batch, including those that do not follow. */
   readonly blocks: readonly BlockRef[]
   /** The bytes that are expected after this batch, or 0 if that is unknown. */
-  readonly restBytes: number
+  readonly restBytes?: number
+  /** @deprecated Ignored: the peer must already have the blocks that do not follow. */
+  readonly fetches?: boolean
 }
 
 /** A batch is its header, followed by any number of its blocks. */
@@ -71,17 +75,14 @@ export const smallUpload: Codec<SmallUpload> = struct('ugorji', {
   blocks: field('b', array(block, { maxLength: BATCH_BLOCKS })),
 })
 
+const batchHeader = mapped(
+  struct('ugorji', { upload: field('u', text()), blocks: field('b', blockRefs), restBytes: field('r', uint()) }),
+  (fields): BatchHeader => fields,
+  ({ upload, blocks, restBytes = 0 }) => ({ upload, blocks, restBytes }),
+)
+
 export const batchMessage: Codec<BatchMessage> = struct('ugorji', {
-  header: field(
-    'h',
-    nullable(
-      struct('ugorji', {
-        upload: field('u', text()),
-        blocks: field('b', blockRefs),
-        restBytes: field('r', uint()),
-      }),
-    ),
-  ),
+  header: field('h', nullable(batchHeader)),
   block: field('b', nullable(block)),
 })
 
