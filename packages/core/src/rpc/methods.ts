@@ -280,6 +280,7 @@ export const peerMethods = defineMethods({
   /** Ends the lease of an upload, and returns whether it has lasted until now. */
   'Upload.End': unary({
     as: 'endUpload',
+    isBatched: true,
     arg: endUpload,
     reply: bool(),
     access: 'trusted',
