@@ -1245,9 +1245,6 @@ importers:
       '@cluster/interface':
         specifier: workspace:*
         version: link:../../packages/interface
-      '@cluster/ipfs-connector':
-        specifier: workspace:*
-        version: link:../../packages/ipfs-connector
       '@cluster/rest-api':
         specifier: workspace:*
         version: link:../../packages/rest-api
