@@ -6,6 +6,7 @@ import { promisify } from 'node:util'
 import { base32upper } from 'multiformats/bases/base32'
 import { CID } from 'multiformats/cid'
 import { eventually } from './eventually.ts'
+import { freePort } from './free-ports.ts'
 import { kuboProgram } from './go-programs.ts'
 
 const run = promisify(execFile)
@@ -128,12 +129,9 @@ export class Kubo {
         if (child.exitCode !== null) throw new Error(`ipfs daemon exited: ${output}`)
         return output.includes('Daemon is ready')
       },
-      { timeoutMs: 30_000 },
+      { timeoutMs: 120_000 },
     )
     this.#api = (await readFile(join(this.folder, 'api'), 'utf8')).trim()
-    await this.#configure((config) => {
-      config.Addresses = { ...Object(config.Addresses), API: this.#api }
-    })
   }
 
   /** Stops the daemon; `SIGKILL` simulates a crash. `restart` starts it again. */
@@ -158,6 +156,8 @@ export class Kubo {
   }
 
   async #isolate(): Promise<void> {
+    // Any other socket could take an ephemeral port while the daemon restarts.
+    const apiPort = await freePort()
     await this.#configure((config) => {
       config.Bootstrap = []
       config.Routing = { Type: 'none' }
@@ -170,7 +170,7 @@ export class Kubo {
       if (this.#hasHost) return
       config.Addresses = {
         ...Object(config.Addresses),
-        API: '/ip4/127.0.0.1/tcp/0',
+        API: `/ip4/127.0.0.1/tcp/${apiPort}`,
         Gateway: '/ip4/127.0.0.1/tcp/0',
         Swarm: ['/ip4/127.0.0.1/tcp/0'],
       }
