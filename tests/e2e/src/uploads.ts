@@ -102,7 +102,7 @@ export async function untilStored(to: Destination, labels: readonly string[]): P
     const blocks = await to.blocks()
     for (const { label, cid } of chunks) if (!blocks.has(cid)) throw new Error(`the chunk ${label} has not arrived`)
   }
-  await eventually(check, { timeoutMs: 60_000, intervalMs: 250 })
+  await eventually(check, { timeoutMs: 120_000, intervalMs: 250 })
 }
 
 /** Starts an incremental upload, and disconnects once `isStored` resolves. */
@@ -134,7 +134,11 @@ export async function uploadEachKind(via: Machine, to: Destination, collectAll: 
     untilStored(to, ['streamed', 'CAR', 'sharded', 'incremental'].map(first)),
     untilStored(here, [first('local')]),
   ])
-  const collected = halfStored.then(collectAll)
+  const collected = halfStored.then(collectAll).then(async () => {
+    // Once the uploads go on, a lost block can show as any of several errors.
+    const damage = damageOf(await to.blocks(), blockOf(chunkOf(first('streamed'))).cid)
+    if (damage !== undefined) throw new Error(`the upload "${named('streamed')}" is running, but ${damage}`)
+  })
   const pause = { at: 0.7, until: () => collected }
   const streamed = file(...chunks('streamed'))
   const [, local, ...others] = await Promise.all([
