@@ -1,16 +1,17 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { errorText } from '@cluster/interface'
 import { type Blocks, damageOf, storedBlocks } from '../src/stored-blocks.ts'
-import { collect, readBack } from '../src/uploads.ts'
+import { readBack } from '../src/uploads.ts'
+import { assertRunning } from './faults.ts'
 import { GONE, type Item, isOnly } from './items.ts'
 import type { Fault, Soak } from './model.ts'
 import { expiryOf, isHere, type PinLine, pinsetOf, unsettled } from './pinset.ts'
-import { send } from './requests.ts'
+import { forceCollection, send } from './requests.ts'
 import type { Site } from './site.ts'
 import { leftovers } from './space.ts'
 
-/** Time allowed for the cluster to converge. Failed pins are retried after about ten seconds. */
-const SETTLE_MS = 90_000
+/** Time allowed for the cluster to converge. Failed pins are retried after 10, 30 and 60 s. */
+const SETTLE_MS = 180_000
 const POLL_MS = 1_000
 /** If a pin expires within this time, the check waits until the pin is gone. */
 const SOON_MS = 5_000
@@ -34,6 +35,7 @@ interface Settled {
 export async function check(soak: Soak): Promise<readonly Fault[]> {
   // The pins are verified twice, since a lease that is still open at first may hide that nothing else protects them.
   for (const step of [verify, leftovers, verify, unreadable]) {
+    assertRunning(soak.sites)
     const faults = await step(soak)
     if (faults.length > 0) return faults
   }
@@ -45,7 +47,7 @@ async function verify(soak: Soak): Promise<readonly Fault[]> {
   const { pinset, unavailable, faults } = await settle(soak)
   if (faults.length > 0) return faults
   // Only a forced collection is sure to run, and to remove from the packs what an embedded node no longer has.
-  await Promise.all(soak.sites.map(({ peer }) => collect({ peer }, { isForced: true })))
+  await Promise.all(soak.sites.map(forceCollection))
   const disks = new Map(await Promise.all(soak.sites.map(async (site) => [site, await storedBlocks(site)] as const)))
   const found = await missingPins(soak, disks, pinset, unavailable)
   for (const [site, blocks] of disks) found.push(...(await missingUserPins(soak, site, blocks)))
@@ -61,9 +63,10 @@ async function unreadable({ sites, items }: Soak): Promise<readonly Fault[]> {
     for (const item of queue) {
       const { content, cid = '' } = item
       if (faults.length > 0) return
-      await readBack(peer, { content, cid }).catch((err: unknown) =>
-        faults.push({ cid, why: `cannot be read through ${peer.name}: ${errorText(err)}`, item }),
-      )
+      await readBack(peer, { content, cid }).catch((err: unknown) => {
+        // The pin may have expired during a slow download.
+        if (item.mayBePinned) faults.push({ cid, why: `cannot be read through ${peer.name}: ${errorText(err)}`, item })
+      })
     }
   }
   await Promise.all(sites.map(readThrough))
@@ -76,20 +79,15 @@ async function settle(soak: Soak): Promise<Settled> {
   if (site === undefined) throw new RangeError('a soak without peers')
   await send('POST', `${site.peer.restUrl}/pins/recover`)
   for (;;) {
+    const isLast = performance.now() > end
     const settled = await poll(soak, site)
-    if (settled.faults.length === 0 || performance.now() > end) return settled
+    if (settled.faults.length === 0 || isLast) return settled
     await sleep(POLL_MS)
   }
 }
 
 async function poll(soak: Soak, site: Site): Promise<Settled> {
   const pinset = await pinsetOf(soak.sites)
-  if (pinset === undefined)
-    return {
-      pinset: [],
-      unavailable: new Set(),
-      faults: [{ cid: '', why: 'the peers have different pinsets', item: undefined }],
-    }
   const faults: Fault[] = []
   const unavailable = new Set<string>()
   const pinned = new Set(pinset.map(({ cid }) => cid))
@@ -122,7 +120,7 @@ async function missingPins(
   unavailable: Set<string>,
 ): Promise<Fault[]> {
   // A pin may have expired or moved meanwhile, and the shards of a killed add may be unpinned at any time.
-  const current = new Map(((await pinsetOf(soak.sites)) ?? pinset).map((pin) => [pin.cid, `${pin.allocations}`]))
+  const current = new Map((await pinsetOf(soak.sites)).map((pin) => [pin.cid, `${pin.allocations}`]))
   const wanted = pinset.filter(({ cid, allocations }) => !unavailable.has(cid) && current.get(cid) === `${allocations}`)
   const together = new Map(disks.values().flatMap((blocks) => blocks.entries()))
   const faults: Fault[] = []

@@ -23,6 +23,7 @@ export interface FaultOptions {
 export async function restartPeers({ soak, sites, random, signal }: FaultOptions): Promise<void> {
   while (await pause(random, signal)) {
     const { peer } = random.pick(sites)
+    assertRunning(sites)
     await (random.chance(0.6) ? peer.kill() : peer.stop())
     await sleep(random.int(0, DOWNTIME_MAX_MS))
     peer.start()
@@ -73,9 +74,15 @@ export async function collectInKubo({ soak, sites, random, signal }: FaultOption
 
 /** Kills and restarts all peers at once, as in a power loss. */
 export async function restartAll(sites: readonly Site[]): Promise<void> {
+  assertRunning(sites)
   await Promise.all(sites.map(({ peer }) => peer.kill()))
   for (const { peer } of sites) peer.start()
   await Promise.all(sites.map(({ peer }) => peer.ready(START_MS)))
+}
+
+/** A restart would hide that a peer has crashed. */
+export function assertRunning(sites: readonly Site[]): void {
+  for (const { peer } of sites) if (!peer.running) throw new Error(`${peer.name} has exited by itself\n${peer.tail()}`)
 }
 
 /** Waits for a random time. Returns false if the run has ended. */

@@ -1,14 +1,16 @@
 import { parseArgs } from 'node:util'
-import { faultText } from './explain.ts'
 import { runSoak } from './soak.ts'
 
 const usage = `Runs three real peers under a mixed workload with faults, and checks for data loss and leaks. Needs a build, and Go for Kubo.
   --minutes N     duration (default 10); each round is 30 s of load, and a check of a minute or two
   --ipfs KIND     mixed (default), kubo or embedded
   --cores N       rest between rounds, so as to use this many cores on average, such as 0.5 (Linux only)
-  --mutant NAME   inject one of the bugs of \`pnpm sim:cluster\` into the peers
+  --mutant NAME   inject one of the bugs of \`pnpm sim:cluster\` into the peers, and stop when it is caught
   --spare         never restart the first peer, so that leaks show up in the resource table
-  --seed S        random seed (default: the current time)`
+  --seed S        random seed (default: the current time); after a fault, a new cluster goes on with the next one`
+
+/** Ends a run whose clusters fail at once, as they do without a build. */
+const FAILED_SEEDS_MAX = 30
 
 async function main(): Promise<void> {
   const { values } = parseArgs({
@@ -34,20 +36,18 @@ async function main(): Promise<void> {
   }
   const started = performance.now()
   const log = (text: string) => console.log(`${((performance.now() - started) / 1000).toFixed(0)} s: ${text}`)
-  log(`seed ${seed}`)
-  const { faults, count, logs } = await runSoak({
-    ms: minutes * 60_000,
-    seed,
-    kind,
-    cores,
-    mutant: values.mutant,
-    sparesFirst: values.spare,
-    log,
-  })
-  if (faults.length === 0) return
-  for (const fault of faults) console.error(faultText(fault))
-  console.error(`${count} faults with seed ${seed}; peer logs are in ${logs}`)
-  process.exitCode = 1
+  const left = () => started + minutes * 60_000 - performance.now()
+  const { mutant, spare: sparesFirst } = values
+  const failed: number[] = []
+  for (let next = seed; left() > 0; next++) {
+    log(`seed ${next}`)
+    const { faults } = await runSoak({ ms: left(), seed: next, kind, cores, mutant, sparesFirst, log })
+    if (faults.length === 0) break
+    failed.push(next)
+    if (mutant !== undefined || failed.length === FAILED_SEEDS_MAX) break
+  }
+  log(failed.length === 0 ? 'no faults' : `faults with these seeds: ${failed.join(', ')}`)
+  if (failed.length > 0) process.exitCode = 1
 }
 
 await main()

@@ -1,4 +1,5 @@
-import { read, readLines } from './requests.ts'
+import { eventually } from '@cluster/testkit'
+import { ELECTION, read, readLines } from './requests.ts'
 import type { Site } from './site.ts'
 
 /** A pin as returned by the REST API. */
@@ -32,12 +33,15 @@ export const expiryOf = (pin: PinLine): number => {
   return time > 0 && !isPart(pin) ? time : Number.POSITIVE_INFINITY
 }
 
-/** Returns the pinset if all peers agree on it, otherwise undefined. */
-export async function pinsetOf(sites: readonly Site[]): Promise<readonly PinLine[] | undefined> {
+/** Returns the pinset once all peers agree on it. */
+export const pinsetOf = (sites: readonly Site[]): Promise<readonly PinLine[]> =>
+  eventually(() => commonPinset(sites), ELECTION)
+
+async function commonPinset(sites: readonly Site[]): Promise<readonly PinLine[]> {
   const path = '/allocations?filter=all&consistent=true'
   const texts = await Promise.all(sites.map(({ peer }) => read(peer, path)))
   const [text = ''] = texts
-  if (texts.some((other) => other !== text)) return undefined
+  if (texts.some((other) => other !== text)) throw new Error('the peers have different pinsets')
   return text
     .split('\n')
     .filter((line) => line !== '')
@@ -52,7 +56,7 @@ const GOOD = ['pinned', 'remote', 'sharded']
  */
 export async function unsettled({ peer }: Site): Promise<ReadonlyMap<string, string>> {
   const found = new Map<string, string>()
-  for (const { cid, peer_map: peers } of await readLines<StatusLine>(peer, '/pins')) {
+  for (const { cid, peer_map: peers } of await eventually(() => readLines<StatusLine>(peer, '/pins'), ELECTION)) {
     const bad = Object.values(peers ?? {}).filter(({ status }) => !GOOD.includes(status))
     if (bad.length > 0)
       found.set(cid, bad.map(({ peername, status, error }) => `${peername}: ${status} ${error}`).join('; '))

@@ -1,6 +1,11 @@
+import { errorText } from '@cluster/interface'
+import { eventually } from '@cluster/testkit'
 import type { Peer } from '../src/peer.ts'
-import { TIMEOUT_MS } from '../src/uploads.ts'
+import { collect, TIMEOUT_MS } from '../src/uploads.ts'
 import type { Answer } from './possible-states.ts'
+
+/** How a check waits for a leader. On a busy machine, an election can happen at any time. */
+export const ELECTION = { timeoutMs: 90_000, intervalMs: 1_000 }
 
 export interface Reply {
   readonly answer: Answer
@@ -36,6 +41,17 @@ export async function read(peer: Peer, path: string): Promise<string> {
 export async function readLines<T>(peer: Peer, path: string): Promise<readonly T[]> {
   const lines = (await read(peer, path)).split('\n').filter((line) => line !== '')
   return lines.map((line): T => JSON.parse(line))
+}
+
+/** Forces a collection. Only the lack of a leader is a reason to try again. */
+export async function forceCollection({ peer }: { readonly peer: Peer }): Promise<void> {
+  const attempt = () =>
+    collect({ peer }, { isForced: true }).catch((err: unknown) => {
+      if (errorText(err).includes('cannot catch up')) throw err
+      return err
+    })
+  const failure = await eventually(attempt, ELECTION)
+  if (failure !== undefined) throw failure
 }
 
 export const lost = (err: unknown): Reply => ({ answer: 'lost', status: 0, body: String(err) })

@@ -2,11 +2,20 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { errorText } from '@cluster/interface'
 import { SeededRandom } from '@cluster/testkit'
 import { TestCluster } from '../src/cluster.ts'
+import { file, labelsOf } from '../src/contents.ts'
 import { untilLeasesEnd } from '../src/stored-blocks.ts'
-import { collect, destinationOf, untilAllocatable, uploadEachKind } from '../src/uploads.ts'
+import {
+  collect,
+  destinationOf,
+  interrupt,
+  RESUMABLE_CHUNKS,
+  untilAllocatable,
+  untilStored,
+  uploadEachKind,
+} from '../src/uploads.ts'
 import { check } from './check.ts'
 import { Client } from './clients.ts'
-import { type Explained, explain } from './explain.ts'
+import { type Explained, explain, faultText } from './explain.ts'
 import {
   collectGarbage,
   collectInKubo,
@@ -32,9 +41,12 @@ const CLIENTS = 5
 const ROUND_MS = 30_000
 /** Maximum number of faults to report. */
 const FAULTS_MAX = 5
+/** Catches what has no timeout of its own, such as a command that waits for a lock in Kubo. */
+const HANG_MS = 900_000
+const EXPLAIN_MS = 60_000
 
 export interface SoakOptions {
-  /** No round starts after this time. */
+  /** Only the first round may start after this time. */
   readonly ms: number
   readonly seed: number
   readonly kind: keyof typeof CLUSTERS
@@ -50,46 +62,62 @@ export interface SoakOptions {
 export interface Outcome {
   /** The first invariant violations that were found, with diagnostics. */
   readonly faults: readonly Explained[]
-  readonly count: number
   /** The directory with all peers' logs, if something went wrong. */
   readonly logs: string | undefined
 }
 
 /** Runs the workload of docs/internals/testing.md#the-soak, until its time is up or a check fails. */
 export async function runSoak(options: SoakOptions): Promise<Outcome> {
+  const end = performance.now() + options.ms
   await using resources = new AsyncDisposableStack()
   const cluster = resources.use(await TestCluster.create())
   const sites: Site[] = []
-  for (const kind of CLUSTERS[options.kind]) sites.push(await Site.create(cluster, kind, resources, options.mutant))
-  await cluster.startFixed(cluster.peers, START_MS)
-  const soak = new Soak(sites, options)
-  const faults = await rounds(soak, options).catch((err: unknown) => [{ cid: '', why: errorText(err) }])
-  const explained = await Promise.all(faults.slice(0, FAULTS_MAX).map((fault) => explain(fault, sites)))
-  return { faults: explained, count: faults.length, logs: faults.length === 0 ? undefined : await cluster.keepLogs() }
+  const run = async () => {
+    for (const kind of CLUSTERS[options.kind]) sites.push(await Site.create(cluster, kind, resources, options.mutant))
+    await cluster.startFixed(cluster.peers, START_MS)
+    return rounds(new Soak(sites, options), end, options)
+  }
+  const faults = await run().catch((err: unknown) => [{ cid: '', why: errorText(err) }])
+  if (faults.length === 0) return { faults: [], logs: undefined }
+  const logs = await cluster.keepLogs()
+  options.log(`FAULT with seed ${options.seed} (1 of ${faults.length}; logs in ${logs}): ${faults[0]?.why}`)
+  const diagnose = (fault: Fault) =>
+    limited('the diagnosis', explain(fault, sites), EXPLAIN_MS).catch((err) => ({ ...fault, nodes: [errorText(err)] }))
+  const explained = await Promise.all(faults.slice(0, FAULTS_MAX).map(diagnose))
+  for (const fault of explained) if (fault.cid !== '') options.log(faultText(fault))
+  return { faults: explained, logs }
 }
 
-async function rounds(soak: Soak, options: SoakOptions): Promise<readonly Fault[]> {
+function limited<T>(what: string, work: Promise<T>, ms = HANG_MS): Promise<T> {
+  const late = sleep(ms, undefined, { ref: false }).then(() => {
+    throw new Error(`${what} has not ended within ${ms / 1000} s`)
+  })
+  return Promise.race([work, late])
+}
+
+async function rounds(soak: Soak, end: number, options: SoakOptions): Promise<readonly Fault[]> {
   const { ms, seed, cores, sparesFirst, log } = options
   const { sites } = soak
   const random = new SeededRandom(seed)
-  await useWithoutFaults(soak)
+  await limited('the load without faults', useWithoutFaults(soak))
   log('every kind of upload has survived a collection')
+  await Promise.all(sites.map(abandonUpload))
   const started = performance.now()
   const elapsed = () => performance.now() - started
   const cpuBefore = cores === undefined ? 0 : cpuMs(sites)
   const table = [RESOURCES_HEADER, await resourceRows(sites, 0)]
   const restarted = sparesFirst ? sites.slice(1) : sites
-  for (let round = 1; elapsed() < ms; round++) {
-    await use(soak, random, restarted, Math.min(ROUND_MS, ms))
+  for (let round = 1; round === 1 || performance.now() < end; round++) {
+    await limited('the load', use(soak, random, restarted, Math.min(ROUND_MS, ms)))
     log(`round ${round}; succeeded so far: ${soak.tally}`)
     if (random.chance(0.3)) await restartAll(restarted)
-    const faults = await check(soak)
+    const faults = await limited('the check', check(soak))
     if (faults.length > 0) return faults
     table.push(await resourceRows(sites, elapsed() / 60_000))
     if (cores === undefined) continue
     const used = cpuMs(sites) - cpuBefore
     log(`${(used / 1000).toFixed(0)} s of CPU time so far`)
-    await sleep(Math.max(0, Math.min(used / cores, ms) - elapsed()))
+    await sleep(Math.max(0, Math.min(started + used / cores, end) - performance.now()))
   }
   log(`resource usage:\n${table.join('\n')}`)
   return []
@@ -99,7 +127,10 @@ async function rounds(soak: Soak, options: SoakOptions): Promise<readonly Fault[
 async function useWithoutFaults({ sites, items }: Soak): Promise<void> {
   const [a, b] = sites
   if (a === undefined || b === undefined) throw new RangeError('a soak needs two peers')
-  await untilAllocatable([a.peer, b.peer], sites.length)
+  await untilAllocatable(
+    sites.map(({ peer }) => peer),
+    sites.length,
+  )
   const collectAll = () => Promise.all([collect(a), collect(b)])
   const uploads = [
     ...(await uploadEachKind(a, destinationOf(b), collectAll)),
@@ -111,6 +142,13 @@ async function useWithoutFaults({ sites, items }: Soak): Promise<void> {
     items.push(item)
   }
   for (const { kubo } of sites) if (kubo !== undefined) await untilLeasesEnd(kubo)
+}
+
+/** Leaves a lease that only a forced collection ends. A round may leave none, since clients resume most uploads. */
+async function abandonUpload(site: Site): Promise<void> {
+  const to = destinationOf(site)
+  const labels = labelsOf(`abandoned on ${site.name}`, RESUMABLE_CHUNKS)
+  await interrupt(site.peer, to, file('abandoned', labels), () => untilStored(to, labels.slice(0, 1)))
 }
 
 async function use(soak: Soak, random: SeededRandom, restarted: readonly Site[], ms: number): Promise<void> {

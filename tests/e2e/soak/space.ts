@@ -1,12 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Blocks, isLeaseNode, rawCid, storedBlocks, untilLeasesEnd, walk } from '../src/stored-blocks.ts'
-import { collect } from '../src/uploads.ts'
 import type { Fault, Soak } from './model.ts'
 import { isHere, isPart, type PinLine, pinsetOf } from './pinset.ts'
+import { forceCollection } from './requests.ts'
 import type { Site } from './site.ts'
 
 /** A forced collection spares a lease until it has been idle for a minute, and a surplus replica goes about as late. */
-const FREE_MS = 150_000
+const FREE_MS = 180_000
 const POLL_MS = 10_000
 /** The root of Kubo's MFS. */
 const EMPTY_DIRECTORY = 'QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn'
@@ -14,10 +14,12 @@ const EMPTY_DIRECTORY = 'QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn'
 /** Forces collections until each disk has only the blocks of its pins. Returns what is left if that takes too long. */
 export async function leftovers({ sites, log }: Soak): Promise<readonly Fault[]> {
   for (const end = performance.now() + FREE_MS; ; await sleep(POLL_MS)) {
-    const pinset = (await pinsetOf(sites)) ?? []
+    // Only a collection that began after the deadline counts, however long each takes.
+    const isLast = performance.now() > end
+    const pinset = await pinsetOf(sites)
     const faults = (await Promise.all(sites.map((site) => leftoversOn(site, pinset)))).flat()
     if (faults.length === 0) break
-    if (performance.now() > end) return faults
+    if (isLast) return faults
     log(`waiting: ${faults[0]?.cid} ${faults[0]?.why}`)
   }
   // An inlined lease node takes no block.
@@ -26,7 +28,7 @@ export async function leftovers({ sites, log }: Soak): Promise<readonly Fault[]>
 }
 
 async function leftoversOn(site: Site, pinset: readonly PinLine[]): Promise<readonly Fault[]> {
-  await collect({ peer: site.peer }, { isForced: true })
+  await forceCollection(site)
   const blocks = await storedBlocks(site)
   const pins = pinset.filter((pin) => isHere(pin, site))
   const roots: (readonly [cid: string, depth: number])[] = [

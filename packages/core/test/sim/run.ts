@@ -31,11 +31,11 @@ export async function simulate(
 ): Promise<Outcome> {
   const world = new World(seed, onLine)
   const fail = (err: unknown) => world.violate('failure', err instanceof Error ? `${err.stack}` : String(err))
-  process.on('unhandledRejection', fail)
+  process.on('unhandledRejection', fail).on('uncaughtException', fail)
   const start = () => (hasUploads(seed) ? playUploads(world) : play(world, hasAccounts(seed), hasLastingFaults(seed)))
   const run = () => Promise.race([start(), watch(world, fatal)])
   await world.scheduler.run(run).catch(fail)
-  process.off('unhandledRejection', fail)
+  process.off('unhandledRejection', fail).off('uncaughtException', fail)
   return { violations: world.violations, counts: world.counts, virtualMs: world.now }
 }
 
