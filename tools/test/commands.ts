@@ -59,9 +59,11 @@ export const LONG_FILES: readonly string[] = [
   'tests/e2e/test/own-work.timed.test.ts',
   'tests/e2e/test/rounds.test.ts',
   'tests/e2e/test/soak-mutants.kubo.test.ts',
+  'tests/e2e/test/soak.kubo.test.ts',
   'tests/interop/test/nat.test.ts',
   'tests/interop/test/networks.test.ts',
   'tests/interop/test/soak.test.ts',
+  'tests/interop/test/uploads.test.ts',
   'tools/release/git-url.slow.test.ts',
 ]
 

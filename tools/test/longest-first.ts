@@ -7,7 +7,9 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node'
  */
 const long: readonly string[] = [
   'cluster.sim.test.ts',
+  'soak-mutants.kubo.test.ts',
   'soak.kubo.test.ts',
+  'upgrade.test.ts',
   'networks.test.ts',
   'hosts.test.ts',
   'git-url.slow.test.ts',
@@ -19,7 +21,6 @@ const long: readonly string[] = [
   'safe-advice.test.ts',
   'mistakes.test.ts',
   'lost-founder.test.ts',
-  'upgrade.test.ts',
   'state.slow.test.ts',
   'lost-volumes.test.ts',
   'leadership.test.ts',
