@@ -1,6 +1,8 @@
 import { fstatSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
+import type { AddOptions } from '@cluster/interface'
+import { distinctSizeOf, type SizedFile } from './distinct-size.ts'
 import { isStdin, isStream, isUrl, nativePath, type SourceOptions, sourcesOf } from './sources.ts'
 
 /** Minimum upload size for which a size hint is sent. Smaller uploads fit in the space that every peer keeps free. */
@@ -16,31 +18,35 @@ const ENTRIES_PER_TURN = 500
 const isLocal = (path: string): boolean => !isUrl(path) && !isStream(path)
 
 /** Yields the size of each entry that is added for local paths, which is 0 for directories and links. */
-async function* sizesOf(paths: readonly string[], options: SourceOptions): AsyncIterable<number> {
+async function* sizesOf(paths: readonly string[], options: SourceOptions): AsyncIterable<SizedFile> {
   for (const path of paths) {
     const parent = dirname(resolve(path))
-    for await (const source of sourcesOf([path], options))
-      yield source.type === 'file' ? statSync(nativePath(join(parent, source.path))).size : 0
+    for await (const source of sourcesOf([path], options)) {
+      const native = nativePath(join(parent, source.path))
+      yield { path: native, size: source.type === 'file' ? statSync(native).size : 0 }
+    }
   }
 }
 
 /**
- * Returns a lower bound on the upload size in bytes. The cluster uses it to choose peers with enough space. URLs and
- * streams are not counted. Returns undefined if the size is negligible, or if a file is unreadable, which the
+ * Returns lower bounds on the upload size in bytes. The cluster uses them to choose peers with enough space, and to refuse
+ * early. URLs and streams are not counted. Returns none if the size is negligible, or if a file is unreadable, which the
  * upload will report later.
  */
-export async function sizeHintOf(paths: readonly string[], options: SourceOptions): Promise<number | undefined> {
-  let bytes = 0
-  let entries = 0
+export async function sizeHintsOf(
+  paths: readonly string[],
+  options: SourceOptions,
+  { format, chunker }: Pick<AddOptions, 'format' | 'chunker'>,
+): Promise<Pick<AddOptions, 'sizeHint' | 'distinctSize'>> {
+  const files: SizedFile[] = []
   try {
-    for await (const size of sizesOf(paths.filter(isLocal), options)) {
-      if (++entries > ENTRIES_MAX) break
-      bytes += size
-    }
+    for await (const file of sizesOf(paths.filter(isLocal), options)) if (files.push(file) >= ENTRIES_MAX) break
+    const sizeHint = files.reduce((sum, { size }) => sum + size, 0)
+    if (sizeHint < HINT_FROM) return {}
+    return { sizeHint, distinctSize: format === 'car' ? undefined : distinctSizeOf(files, chunker) }
   } catch {
-    return undefined
+    return {}
   }
-  return bytes < HINT_FROM ? undefined : bytes
 }
 
 /**
@@ -58,7 +64,7 @@ export async function totalSizeOf(
     const others = paths.filter((path) => !isStdin(path))
     if (stdin?.isFile() === false || !others.every(isLocal)) return undefined
     let bytes = stdin?.size ?? 0
-    for await (const size of sizesOf(others, options)) {
+    for await (const { size } of sizesOf(others, options)) {
       bytes += size
       if (++entries % ENTRIES_PER_TURN === 0) await setImmediate()
       signal?.throwIfAborted()

@@ -23,6 +23,7 @@ export function addOptionsOf(options: PartialAddOptions = {}): AddOptions {
     cidVersion: 0,
     hamtSizeEstimation: undefined,
     sizeHint: undefined,
+    distinctSize: undefined,
     keepExisting: undefined,
     rawLeaves: cidVersion === 1,
     ...Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined)),

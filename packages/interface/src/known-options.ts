@@ -34,6 +34,7 @@ const ADD_OPTIONS: Keys<AddOptions> = {
   cidVersion: true,
   noCopy: true,
   sizeHint: true,
+  distinctSize: true,
   maxFileLinks: true,
   hamtSizeEstimation: true,
   keepExisting: true,

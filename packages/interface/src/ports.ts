@@ -420,8 +420,10 @@ export interface AddOptions extends PinOptions {
    * default), or its whole `block`.
    */
   hamtSizeEstimation?: 'links' | 'block' | undefined
-  /** The approximate upload size in bytes. Peers with enough free space are preferred, and smaller ones refuse early. */
+  /** The approximate upload size in bytes. Peers with enough free space are preferred. */
   sizeHint?: number | undefined
+  /** A lower bound on the bytes of the content's distinct blocks. A smaller peer refuses the upload at once. */
+  distinctSize?: number | undefined
   /**
    * If the root is already pinned, that pin keeps its options, except that a direct pin becomes recursive. Not for
    * sharded adds.

@@ -60,10 +60,10 @@ type Kind = 'kubo' | 'embedded'
 
 const freeOn = (disk: string): Promise<number> => statfs(disk).then(({ bavail, bsize }) => bavail * bsize)
 
-async function upload(peer: Peer, file: string, query = ''): Promise<Response> {
+async function upload(peer: Peer, file: string): Promise<Response> {
   const body = new FormData()
   body.append('file', new Blob([await readFile(file)]), 'file')
-  return fetch(`${peer.restUrl}/add?stream-channels=false${query}`, { method: 'POST', body })
+  return fetch(`${peer.restUrl}/add?stream-channels=false`, { method: 'POST', body })
 }
 
 export async function expectOversizedUploadToStop(kind: Kind): Promise<void> {
@@ -83,13 +83,13 @@ export async function expectOversizedUploadToStop(kind: Kind): Promise<void> {
     for (let n = 0; isUploading; n++) await pin(second, small, `?name=${n}`)
   })()
   const large = await noiseFile(cluster, 'large', 160 * MB)
-  // With too small a hint, the peers find out only as they fill up.
-  const added = upload(first, large, '&size-hint=1').finally(() => (isUploading = false))
+  // Without a distinct size, the peers find out only as they fill up.
+  const added = upload(first, large).finally(() => (isUploading = false))
   const [late] = await Promise.all([added, writing])
   expect([late.status, await late.text()]).toEqual([507, expect.stringMatching(/after taking \d\d[.\d]* MB/)])
   const { code, stdout } = await first.ctl('add', await noiseFile(cluster, 'other', 160 * MB))
   expect(code).not.toBe(0)
-  for (const { id } of peers) expect(stdout).toContain(`peer ${id} has no space for this upload of about 160 MB`)
+  for (const { id } of peers) expect(stdout).toContain(`peer ${id} has no space for this upload of at least`)
   expect(stdout).toContain('reserve of 50 MB')
 
   await within(30_000, peers, async () => {

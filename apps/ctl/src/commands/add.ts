@@ -12,7 +12,7 @@ import { allocationsArgument } from '../peer-arguments.ts'
 import { checkSources, contentOf, isUrl, linkWarnings, nameOf, sourcesOf } from '../sources.ts'
 import { StatusLine } from '../status-line.ts'
 import { UploadProgress } from '../upload-progress.ts'
-import { sizeHintOf, totalSizeOf } from '../upload-size.ts'
+import { sizeHintsOf, totalSizeOf } from '../upload-size.ts'
 import { requireReadScope, waitWithProgress } from './pin/status-after.ts'
 import { ignoreFlags, replicationFlag, skippedText, UploadCommand } from './upload-command.ts'
 
@@ -129,7 +129,7 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
     if (options.format !== 'car') for (const warning of linkWarnings(paths)) process.stderr.write(`${warning}\n`)
     if (flags.wait) await requireReadScope(session, '--wait')
     const userAllocations = await allocationsArgument(client, flags.allocations)
-    const hinted = { ...options, userAllocations, sizeHint: await sizeHintOf(paths, { ...flags, ignores }) }
+    const hinted = { ...options, userAllocations, ...(await sizeHintsOf(paths, { ...flags, ignores }, options)) }
     const line = new StatusLine()
     const progress = new UploadProgress(line)
     const ended = new AbortController()

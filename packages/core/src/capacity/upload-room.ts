@@ -33,7 +33,7 @@ export interface UploadRoomDeps {
 export interface BatchRequest {
   readonly upload: string
   readonly blocks: readonly BlockRef[]
-  /** How much of the upload is expected after this batch, or 0 if that is unknown. */
+  /** What is left of the upload's `distinctSize` after this batch, or 0. */
   readonly restBytes: number
 }
 
@@ -100,17 +100,16 @@ export class UploadRoom {
   }
 
   /**
-   * Refuses an upload by its announced size. Any stored block may turn out to be one of its own, which needs no room,
+   * Refuses an upload by its distinct size. Any stored block may turn out to be one of its own, which needs no room,
    * so the upload has to exceed the room and the stored bytes together.
    */
   async #assertPossible({ blocks, restBytes }: BatchRequest, account: Account, options: AbortOptions): Promise<void> {
     const { gauge } = this.#deps
-    const size = account.bytes + sizeOf(blocks) + restBytes
+    const size = sizeOf(blocks) + restBytes
     if (restBytes === 0 || size <= gauge.capacity) return
     await gauge.now(options)
     if (size <= gauge.capacity) return
-    const reason = `${gauge.text}; if most of its blocks repeat, send it without a size (from stdin, or with size-hint=0)`
-    throw this.#refuse(account, `this upload of about ${formatBytes(size)}`, reason)
+    throw this.#refuse(account, `this upload of at least ${formatBytes(size)}`, gauge.text)
   }
 
   async #take({ upload, blocks }: BatchRequest, account: Account, options: AbortOptions): Promise<Disposable> {

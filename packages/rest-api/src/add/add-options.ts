@@ -84,6 +84,7 @@ export const parseAddOptions = (query: Query, clock: Clock, peers?: KnownPeers):
     maxFileLinks: maxFileLinksOf(query),
     hamtSizeEstimation: choiceOf(query, 'hamt-size-estimation', ['links', 'block'] as const),
     sizeHint: sizeHintOf(query.get('size-hint')),
+    distinctSize: sizeHintOf(query.get('distinct-size')),
     keepExisting: is('keep-existing') || undefined,
   })
   return { options, lateError: lateErrorOf(version, options) }

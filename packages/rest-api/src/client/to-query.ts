@@ -60,6 +60,7 @@ const addEntries = (options: Partial<AddOptions>): readonly Entry[] => [
   ['recursive', options.recursive],
   ['hidden', options.hidden],
   ['size-hint', options.sizeHint],
+  ['distinct-size', options.distinctSize],
   ['keep-existing', options.keepExisting],
 ]
 

@@ -150,6 +150,10 @@ export const ADD_OPTIONS: readonly Parameter[] = [
     'size-hint',
     'approximate upload size in bytes, used to pick peers with enough space; default: Content-Length',
   ),
+  integer(
+    'distinct-size',
+    'lower bound on the bytes of the distinct blocks; a smaller peer refuses the upload at once',
+  ),
   boolean('recursive', 'accepted for client compatibility; has no effect'),
   boolean('hidden', 'accepted for client compatibility; has no effect'),
 ]

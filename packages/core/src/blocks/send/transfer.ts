@@ -33,8 +33,8 @@ export interface TransferTerms {
   readonly incremental?: { readonly key: string } | undefined
   /** The most that the DAGs may contain. */
   readonly bytesMax: number
-  /** The approximate size, including the blocks that are left out. */
-  readonly size: number | undefined
+  /** A lower bound on the bytes of the distinct blocks, including those that are left out. */
+  readonly distinctSize?: number | undefined
   /** Added to the error if the upload does not fit. */
   readonly fullNote?: string
 }
@@ -62,7 +62,6 @@ export class Transfer {
   #batch: Block[] = []
   #batchBytes = 0
   #sentBytes = 0
-  #skippedBytes = 0
   /** When the last batch was cut. */
   #cutAt: number | undefined
   /** The latest step. Steps take turns, since the timer cuts batches too. */
@@ -92,7 +91,7 @@ export class Transfer {
 
   async put(block: Block): Promise<void> {
     this.#assertAlive()
-    if (this.#recent.includes(block.cid)) return this.skip(block.data.length)
+    if (this.#recent.includes(block.cid)) return this.skip()
     if (this.#recent.push(block.cid) > DEDUP_WINDOW) this.#recent.shift()
     this.#heard()
     this.#batch.push(block)
@@ -100,10 +99,9 @@ export class Transfer {
     if (this.#batchBytes >= BATCH_BYTES || this.#batch.length >= BATCH_BLOCKS) await this.#cut()
   }
 
-  /** Counts bytes of the upload that need not be sent. */
-  skip(bytes: number): void {
+  /** Call this when the upload moves on without a block to send. */
+  skip(): void {
     this.#heard()
-    this.#skippedBytes += bytes
   }
 
   /** Resolves when the destinations have stored all blocks so far. `isWhole` promises that `complete` will not follow. */
@@ -204,15 +202,9 @@ export class Transfer {
     const blocks = this.#takeBatch()
     const isCopy = this.#lacking !== undefined
     const areMissing = this.#terms.incremental !== undefined && !isCopy
-    const batch = { blocks, areMissing, restBytes: isLast || isCopy ? 0 : this.#restBytes() }
+    const restBytes = Math.floor(Math.min(this.#terms.distinctSize || 0, Number.MAX_SAFE_INTEGER)) - this.#sentBytes
+    const batch = { blocks, areMissing, restBytes: isLast || isCopy ? 0 : Math.max(restBytes, 0) }
     return this.#step((destination) => destination.send(batch))
-  }
-
-  /** Assumes that the rest has the same share of repeated and stored blocks, once a batch's worth shows that share. */
-  #restBytes(): number {
-    const passed = this.#sentBytes + this.#skippedBytes
-    const rest = Math.min(this.#terms.size ?? 0, Number.MAX_SAFE_INTEGER) - passed
-    return rest > 0 && passed >= BATCH_BYTES ? Math.floor(rest * (this.#sentBytes / passed)) : 0
   }
 
   /** Runs a step on all destinations at once. Never rejects. */

@@ -53,7 +53,7 @@ async function replay(parts: AsyncIterable<UploadPart>, upload: Upload, job: Job
     else if (part.type === 'skipped') {
       bytes += part.bytes
       owner?.assertFits(bytes)
-      upload.skip(part.bytes)
+      upload.skip()
     } else {
       const cid = parseCid(part.cid)
       verifyBlock(cid, part.data)

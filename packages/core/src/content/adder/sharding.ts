@@ -88,7 +88,7 @@ export class Sharder implements Sink {
     // This waits until now, because Kubo pins a shard recursively, and so may need the blocks of later shards.
     for (const { pin, receivers } of this.#done) await awaitProtected(deps, pin, receivers, signal)
     const { root: dag, blocks } = linkNodes(this.#done.map(({ pin }) => CID.parse(pin.cid)))
-    const transfer = deps.sender.open([deps.self], { bytesMax: Number.MAX_SAFE_INTEGER, size: undefined }, signal)
+    const transfer = deps.sender.open([deps.self], { bytesMax: Number.MAX_SAFE_INTEGER }, signal)
     this.#dagTransfer = transfer
     for (const block of blocks) await transfer.put(block)
     await transfer.flush({ isWhole: true })
@@ -130,7 +130,7 @@ export class Sharder implements Sink {
     const { addOptions } = this.#job
     const left = (addOptions.sizeHint ?? 0) - Number(this.#total)
     const sizeHint = left > 0 ? Math.min(left, Number(this.#limit)) : undefined
-    const upload = await Upload.open({ ...this.#job, addOptions: { ...addOptions, sizeHint } })
+    const upload = await Upload.open({ ...this.#job, addOptions: { ...addOptions, sizeHint, distinctSize: undefined } })
     this.#current = { upload, links: [], size: 0n }
     return this.#current
   }

@@ -36,7 +36,7 @@ export class Upload implements Sink {
   /** Provisional until the transfer has started. */
   #placement: Destinations
   readonly #allocations = Promise.withResolvers<readonly PeerId[]>()
-  readonly #head = { blocks: [] as Block[], bytes: 0, skippedBytes: 0, outputs: 0 }
+  readonly #head = { blocks: [] as Block[], bytes: 0, outputs: 0 }
   #timer: Timer | undefined
   #sample: readonly BlockRef[] = []
   /** Resolves once the transfer has taken the first blocks. */
@@ -77,10 +77,9 @@ export class Upload implements Sink {
     await this.#startWhenDue()
   }
 
-  /** Counts bytes that the client has left out. */
-  skip(bytes: number): void {
-    if (this.#transfer === undefined) this.#head.skippedBytes += bytes
-    else this.#transfer.skip(bytes)
+  /** Call this when the client leaves out blocks, which shows that it is still there. */
+  skip(): void {
+    this.#transfer?.skip()
   }
 
   async emit(output: Imported): Promise<void> {
@@ -165,15 +164,14 @@ export class Upload implements Sink {
     if (this.#isAbandoned) throw new Error('the upload has failed')
     const { deps, addOptions, owner, incremental, signal } = this.#job
     const { destinations, allocations, pinFor } = this.#placement
-    const size = addOptions.sizeHint
+    const { sizeHint, distinctSize } = addOptions
     this.#allocations.resolve(allocations)
     const gained = allocations.filter((peer) => !holders.includes(peer))
-    if (!isEverywhere(pinFor(''))) deps.placement.reserve(gained, size)
+    if (!isEverywhere(pinFor(''))) deps.placement.reserve(gained, sizeHint)
     const fullNote = gained.length < allocations.length ? RETRY_NOTE : ''
-    const terms = { incremental, size, fullNote, bytesMax: owner?.bytesMax ?? Number.MAX_SAFE_INTEGER }
+    const terms = { incremental, distinctSize, fullNote, bytesMax: owner?.bytesMax ?? Number.MAX_SAFE_INTEGER }
     const transfer = deps.sender.open(destinations, terms, signal)
     this.#transfer = transfer
-    transfer.skip(this.#head.skippedBytes)
     for (const block of this.#head.blocks.splice(0)) await transfer.put(block)
     return transfer
   }

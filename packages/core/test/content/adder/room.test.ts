@@ -75,9 +75,17 @@ describe.each([
     expect(world.first.state.pins.get(doubled.root)?.allocations).toEqual([A])
   })
 
+  it('that is larger than the peer only before deduplication is stored', async () => {
+    await start(20)
+    await add(await dagOf(Buffer.concat([old.data, old.data, Buffer.alloc(4 * MIB)])))
+    expect(stored()).toEqual([12])
+  })
+
   it('that is larger than the peer fails before a block is stored', async () => {
     await start(20)
-    await expect(add(doubled)).rejects.toThrow('no space for this upload of about 25.2 MB: IPFS has 21 MB left')
+    await expect(add(doubled, { distinctSize: 24 * MIB })).rejects.toThrow(
+      'no space for this upload of at least 25.2 MB: IPFS has 21 MB left',
+    )
     expect(nodes[0]?.putBytes).toBe(0)
   })
 })
