@@ -8,7 +8,7 @@ import { awaitNamedPeers, type Excluded, freshMetrics } from './fresh-metrics.ts
 
 export interface AllocationHints {
   readonly size?: number | undefined
-  /** Peers that have blocks of the content, best first. They rank first in their failure domains, and need no room. */
+  /** Peers that have blocks of the content, best first. They rank first in their failure domains, even if they are full. */
   readonly preferred?: readonly PeerId[]
 }
 
@@ -73,8 +73,13 @@ export function allocateNow(
   const { allocator, monitor, peerSet, inFlight, capacity, settings, adminStates, connectivity, replicas } = deps
   const members = peerSet.storagePeers()
   const metrics = new Map(allocator.metricNames.map((name) => [name, inFlight.discount(monitor.latest(name))] as const))
+  // A full peer publishes no `freespace` metric, without which the allocator would skip it.
+  for (const peer of preferred.filter((holder) => capacity.isFull(holder))) {
+    const others = metrics.get('freespace')?.filter((metric) => metric.peer !== peer) ?? []
+    if (others[0] !== undefined) metrics.set('freespace', [...others, { ...others[0], peer, value: '0', weight: 0n }])
+  }
   // Exclude full peers explicitly: a peer that has just filled up still has a valid `freespace` metric for a while.
-  const full = members.filter((peer) => capacity.isFull(peer) && !current.includes(peer))
+  const full = members.filter((peer) => capacity.isFull(peer) && !current.includes(peer) && !preferred.includes(peer))
   const trusted = settings.pinOnlyOnUntrustedPeers ? members.filter((peer) => peerSet.isTrusted(peer)) : []
   const untrusted = settings.pinOnlyOnTrustedPeers ? members.filter((peer) => !peerSet.isTrusted(peer)) : []
   const rejected = new Map([
@@ -160,15 +165,19 @@ export function bestCandidates(deps: AllocationDeps, count: number): readonly Pe
   }
 }
 
+/** The room of each member that reports it, without the bytes that are on their way there. */
+export const roomsLeft = ({ capacity, inFlight }: AllocationDeps): ReadonlyMap<PeerId, number> =>
+  new Map([...capacity.members.rooms()].map(([peer, room]) => [peer, room - inFlight.pendingBytes(peer, room)]))
+
 /** The members that have no room for `size` bytes, with the reason. */
 function withoutRoom(
-  { capacity, inFlight }: AllocationDeps,
+  deps: AllocationDeps,
   size: number,
   { isPendingCounted }: { isPendingCounted: boolean },
 ): Excluded {
+  const { capacity } = deps
   const rejected = new Map<PeerId, string>()
-  for (const [peer, room] of capacity.members.rooms()) {
-    const left = room - (isPendingCounted ? inFlight.pendingBytes(peer, room) : 0)
+  for (const [peer, left] of isPendingCounted ? roomsLeft(deps) : capacity.members.rooms()) {
     if (left >= size) continue
     const held = capacity.members.heldNote(peer)
     rejected.set(peer, `it has room for ${formatBytes(left)}, and the pin needs ${formatBytes(size)}${held}`)

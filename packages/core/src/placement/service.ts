@@ -13,7 +13,14 @@ import type {
 import { assertWritable } from '../common/consensus.ts'
 import { logPeerRequest } from '../common/log-lines.ts'
 import { WHOLE_CLUSTER } from '../peers/index.ts'
-import { type AllocationHints, allocateNow, allocatePin, bestCandidates, withPlacement } from './allocation.ts'
+import {
+  type AllocationHints,
+  allocateNow,
+  allocatePin,
+  bestCandidates,
+  roomsLeft,
+  withPlacement,
+} from './allocation.ts'
 import type { PlacementDeps } from './deps.ts'
 import { drainPeer } from './drain.ts'
 import { keptOnlyBy } from './kept-content.ts'
@@ -59,6 +66,10 @@ export class Placement {
   /** Up to `count` peers that a new pin would be allocated to, best first. */
   bestCandidates(count: number): readonly PeerId[] {
     return bestCandidates(this.#deps, count)
+  }
+
+  rooms(): ReadonlyMap<PeerId, number> {
+    return roomsLeft(this.#deps)
   }
 
   /** Counts a pin against these peers until their metrics reflect it. */

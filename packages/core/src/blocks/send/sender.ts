@@ -1,6 +1,5 @@
 import { type AbortOptions, type BlockRef, type CidText, ClusterError, type PeerId } from '@cluster/interface'
 import { PEER_TIMEOUT_MS, within } from '@cluster/runtime'
-import { LRUCache } from 'lru-cache'
 import { BATCH_BLOCKS, BLOCK_STATE } from '../../rpc/uploads.ts'
 import { type SendDeps, storeOn, trustedPeers } from './deps.ts'
 import { Transfer, type TransferTerms } from './transfer.ts'
@@ -11,21 +10,10 @@ const SAMPLE = 8
 const SAMPLE_TIMEOUT_MS = 2_000
 /** A peer with a smaller share of a sample may only have blocks that are common, such as a licence. */
 const HOLDER_SHARE = 1 / 4
-const MISFITS_MAX = 1_000
-/** Long enough for the next run of a daily backup. */
-const MISFIT_MS = 48 * 3_600_000
-
-/** What is known of an upload at its start: its first blocks, and its approximate size. */
-interface Head {
-  readonly sample: readonly BlockRef[]
-  readonly size: number | undefined
-}
 
 /** The sending side of uploads: finds out which peers have their blocks, and takes the others to their destinations. */
 export class BlockSender {
   readonly #deps: SendDeps
-  /** The size of each upload that a peer had no room for, by that peer and the upload's first block. */
-  readonly #misfits = new LRUCache<string, { readonly size: number; readonly until: number }>({ max: MISFITS_MAX })
 
   constructor(deps: SendDeps) {
     this.#deps = deps
@@ -62,26 +50,16 @@ export class BlockSender {
   }
 
   /** Returns the peers that have the first blocks of an upload, those with the most first. */
-  async holdersOf(head: Head, options: AbortOptions): Promise<readonly PeerId[]> {
+  async holdersOf(head: readonly BlockRef[], options: AbortOptions): Promise<readonly PeerId[]> {
     // A block that repeats, such as zeros, is in unrelated content too.
-    const copies = Map.groupBy(head.sample, ({ cid }) => cid)
-    const sample = sampleOf(head.sample.filter(({ cid }) => copies.get(cid)?.length === 1))
+    const copies = Map.groupBy(head, ({ cid }) => cid)
+    const sample = sampleOf(head.filter(({ cid }) => copies.get(cid)?.length === 1))
     if (sample.length === 0) return []
-    const mayFit = (peer: PeerId) => {
-      const misfit = this.#misfits.get(misfitKey(peer, head))
-      return misfit === undefined || (head.size ?? 0) < misfit.size || misfit.until <= this.#deps.clock.monotonic()
-    }
     const ask = async (peer: PeerId) => ({ peer, count: await this.#countStored(peer, sample, options) })
-    return (await Promise.all(trustedPeers(this.#deps).filter(mayFit).map(ask)))
+    return (await Promise.all(trustedPeers(this.#deps).map(ask)))
       .filter(({ count }) => count >= sample.length * HOLDER_SHARE)
       .sort((a, b) => b.count - a.count)
       .map(({ peer }) => peer)
-  }
-
-  /** Keeps these peers out of `holdersOf` for the next attempt, which would otherwise fail on them again. */
-  didNotFit(peers: readonly PeerId[], head: Head): void {
-    const misfit = { size: head.size ?? 0, until: this.#deps.clock.monotonic() + MISFIT_MS }
-    for (const peer of peers) this.#misfits.set(misfitKey(peer, head), misfit)
   }
 
   /** A corrupt copy counts too, since an upload repairs it. */
@@ -103,8 +81,6 @@ export class BlockSender {
     )
   }
 }
-
-const misfitKey = (peer: PeerId, { sample }: Head): string => `${peer} ${sample[0]?.cid}`
 
 /** Spreads the sample over the bytes, so that no run of stored blocks is overlooked unless it is a small part of them. */
 function sampleOf(blocks: readonly BlockRef[]): readonly BlockRef[] {

@@ -35,6 +35,8 @@ export interface TransferTerms {
   readonly bytesMax: number
   /** A lower bound on the bytes of the distinct blocks, including those that are left out. */
   readonly distinctSize?: number | undefined
+  /** Peers that take the place of the destinations if more of them last. Until that is known, both get the blocks. */
+  readonly fallback?: readonly PeerId[] | undefined
   /** Added to the error if the upload does not fit. */
   readonly fullNote?: string
 }
@@ -54,6 +56,7 @@ export class Transfer {
   readonly #upload = randomUUID()
   readonly #begunAt: number
   readonly #destinations: readonly Destination[]
+  #peers: readonly PeerId[]
   /** Set while only these destinations get blocks: those that could not fetch what the upload has left out. */
   #lacking: readonly Destination[] | undefined
   /** The destinations that the upload is waiting for, and since when. */
@@ -79,14 +82,21 @@ export class Transfer {
     this.#begunAt = deps.clock.monotonic()
     this.#heardAt = this.#begunAt
     const lease = { upload: this.#upload, key: terms.incremental?.key ?? '', bytesMax: terms.bytesMax }
-    this.#destinations = peers.map((peer) => new Destination(deps, peer, lease))
+    this.#peers = peers
+    this.#destinations = [...new Set([...peers, ...(terms.fallback ?? [])])].map(
+      (peer) => new Destination(deps, peer, lease),
+    )
     this.#timer = deps.clock.schedule(FIRST_LINGER_MS, () => this.#tick())
     signal.addEventListener('abort', this.#onAbort)
   }
 
-  /** The destinations that have refused for lack of room. */
-  get fullPeers(): readonly PeerId[] {
-    return this.#destinations.filter(({ failure }) => isClusterError(failure, 'PEER_FULL')).map(({ peer }) => peer)
+  /** Final once the content is whole. */
+  get hasFallenBack(): boolean {
+    return this.#peers === this.#terms.fallback
+  }
+
+  drop(peer: PeerId, why: unknown): void {
+    for (const destination of this.#alive([peer])) destination.drop(why)
   }
 
   async put(block: Block): Promise<void> {
@@ -115,6 +125,7 @@ export class Transfer {
       await this.#cut({ isLast: true })
       await this.#step((destination) => destination.drain())
     }
+    if (isWhole) this.#choose()
     this.#assertMembers()
   }
 
@@ -122,8 +133,23 @@ export class Transfer {
    * Call this after `flush`, if blocks of the DAGs were left out. Each destination fetches them with IPFS. Only if one
    * cannot, `blocks` is read, which has all blocks of the DAGs.
    */
-  async complete(roots: readonly CidText[], blocks: AsyncIterable<Block>): Promise<void> {
-    const alive = this.#destinations.filter(isAlive)
+  async complete(roots: readonly CidText[], blocks: () => AsyncIterable<Block>): Promise<void> {
+    const asked = new Set<Destination>()
+    const unasked = () => this.#alive(this.#best()).filter((destination) => !asked.has(destination))
+    // The fallback would have to fetch everything, so it waits until it is needed.
+    for (let next = unasked(); next.length > 0; next = unasked()) {
+      for (const destination of next) asked.add(destination)
+      await this.#completeOn(next, roots, blocks())
+    }
+    this.#choose()
+    this.#assertMembers()
+  }
+
+  async #completeOn(
+    alive: readonly Destination[],
+    roots: readonly CidText[],
+    blocks: AsyncIterable<Block>,
+  ): Promise<void> {
     const areComplete = await Promise.all(alive.map((destination) => destination.complete(roots)))
     const lacking = alive.filter((destination, i) => !areComplete[i] && isAlive(destination))
     try {
@@ -138,7 +164,25 @@ export class Transfer {
       if (!areComplete.includes(true) || isClusterError(err, 'QUOTA_EXCEEDED')) throw err
       for (const destination of lacking) destination.drop(err)
     }
-    this.#assertMembers()
+  }
+
+  #alive(peers: readonly PeerId[]): readonly Destination[] {
+    return this.#destinations.filter((destination) => isAlive(destination) && peers.includes(destination.peer))
+  }
+
+  #best(): readonly PeerId[] {
+    const { fallback } = this.#terms
+    if (fallback === undefined) return this.#peers
+    const gain = this.#alive(fallback).length - this.#alive(this.#peers).length
+    // With as many left, the shorter list has fewer peers that have failed.
+    return gain > 0 || (gain === 0 && fallback.length < this.#peers.length) ? fallback : this.#peers
+  }
+
+  /** Drops the peers that will not get the pin. They may lack what was left out, so `confirm` must not count them. */
+  #choose(): void {
+    this.#peers = this.#best()
+    for (const destination of this.#destinations)
+      if (!this.#peers.includes(destination.peer)) destination.drop(new Error(`${destination.peer} only stood by`))
   }
 
   /**
@@ -147,7 +191,9 @@ export class Transfer {
    */
   async confirm(roots: readonly CidText[]): Promise<readonly PeerId[]> {
     this.#stop()
-    await Promise.all(this.#destinations.map((destination) => destination.end(roots)))
+    await Promise.all(
+      this.#destinations.map((destination) => destination.end(this.#peers.includes(destination.peer) ? roots : [])),
+    )
     this.#assertMembers()
     const receivers = this.#destinations.filter(isAlive).map(({ peer }) => peer)
     this.#endEarlierAttempts(roots, receivers)
@@ -246,9 +292,10 @@ export class Transfer {
     if (this.#destinations.some(isAlive)) return
     const failures = this.#destinations.map(({ failure }) => failure)
     const reasons = new Set(failures.map((failure) => errorText(failure)))
-    const note = this.fullPeers.length > 0 ? (this.#terms.fullNote ?? '') : ''
+    const isFull = failures.some((failure) => isClusterError(failure, 'PEER_FULL'))
+    const note = isFull ? (this.#terms.fullNote ?? '') : ''
     throw new ClusterError(
-      this.fullPeers.length > 0 ? 'PEER_FULL' : 'IPFS_FAILED',
+      isFull ? 'PEER_FULL' : 'IPFS_FAILED',
       { why: `failed to put block on all destinations: ${[...reasons].join('; ')}${note}` },
       { cause: new AggregateError(failures) },
     )

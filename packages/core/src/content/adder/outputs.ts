@@ -57,6 +57,12 @@ export class Outputs implements AsyncIterable<AddedOutput> {
     if (!this.#holdsAll) await this.#release()
   }
 
+  /** Corrects the results that are still held, among them that of the root. */
+  reallocate(from: Allocations, allocations: Allocations): void {
+    for (const [i, item] of this.#held.entries())
+      if (item.allocations === from) this.#held[i] = { ...item, allocations }
+  }
+
   /** Call this after the commit. */
   async finish(): Promise<void> {
     await this.#release()

@@ -47,6 +47,35 @@ export async function placementOf(
   }
 }
 
+/**
+ * Returns where an add goes if it outgrows the `preferred` peers among the `chosen`. How much of it is new shows only at
+ * its end, so there is a fallback if such a peer lacks the room for all of it, and another has that, or twice the room.
+ */
+export async function fallbackOf(
+  deps: AddDeps,
+  addOptions: AddOptions,
+  chosen: Destinations,
+  {
+    preferred,
+    size,
+    ...options
+  }: { readonly preferred: readonly PeerId[]; readonly size: number | undefined } & AbortOptions,
+): Promise<Destinations | undefined> {
+  if (preferred.length === 0) return undefined
+  const rooms = deps.placement.rooms()
+  const roomOf = (peer: PeerId) => (deps.capacity.isFull(peer) ? 0 : Math.max(rooms.get(peer) ?? Infinity, 0))
+  const needs = size || Infinity
+  const roomy = preferred.filter((peer) => roomOf(peer) >= needs)
+  const tight = chosen.destinations.filter((peer) => preferred.includes(peer) && !roomy.includes(peer))
+  if (tight.length === 0) return undefined
+  const kept = chosen.destinations.filter((peer) => !tight.includes(peer))
+  const fallback = await placementOf(deps, addOptions, { ...options, preferred: [...kept, ...roomy] })
+  const enough = Math.min(needs, 2 * Math.min(...tight.map(roomOf)))
+  const isBetter = (peer: PeerId) => !chosen.destinations.includes(peer) && roomOf(peer) >= enough
+  const needsFewer = fallback.destinations.length < chosen.destinations.length
+  return needsFewer || fallback.destinations.some(isBetter) ? fallback : undefined
+}
+
 /** The live peers that may store an upload, which excludes those that are full or leaving the cluster. */
 function eligiblePeers(deps: AddDeps): readonly PeerId[] {
   const staying = livePeers(deps).filter((peer) => !deps.adminStates.has('leave', peer))

@@ -1,12 +1,4 @@
-import {
-  type Block,
-  type BlockRef,
-  type CidText,
-  isEverywhere,
-  type PeerId,
-  type Pin,
-  type Timer,
-} from '@cluster/interface'
+import { type Block, type CidText, isEverywhere, type PeerId, type Pin, type Timer } from '@cluster/interface'
 import { cidFromBytes } from '@cluster/interface/forms'
 import { yieldToEventLoop } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
@@ -17,15 +9,14 @@ import { commitRoot } from './commit.ts'
 import { dagBlocks } from './dag-blocks.ts'
 import type { Job, Root, Sink } from './job.ts'
 import type { Imported } from './outputs.ts'
-import { type Destinations, placementOf } from './placement.ts'
+import { type Destinations, fallbackOf, placementOf } from './placement.ts'
 
 /** The longest that blocks and results wait for the allocation, and the most results. A client may be waiting for one. */
 const HEAD_MS = 500
 const HEAD_OUTPUTS = 256
 /** Yield to the event loop this often, so that adding thousands of small files does not stall it. */
 const YIELD_INTERVAL_MS = 2
-const RETRY_NOTE =
-  '. Or run the command again: this attempt went to peers that have its first blocks, and the next may go to others'
+const HOLDERS_NOTE = '. The upload went to peers that have its first blocks: name others with --allocations'
 
 /**
  * Content on its way from an importer to the peers of one allocation. If there is a choice of peers, the first blocks
@@ -38,7 +29,9 @@ export class Upload implements Sink {
   readonly #allocations = Promise.withResolvers<readonly PeerId[]>()
   readonly #head = { blocks: [] as Block[], bytes: 0, outputs: 0 }
   #timer: Timer | undefined
-  #sample: readonly BlockRef[] = []
+  #fallback: Destinations | undefined
+  /** The preferred peers that were full at the allocation. */
+  #full: PeerId[] = []
   /** Resolves once the transfer has taken the first blocks. */
   #started: Promise<Transfer> | undefined
   #transfer: Transfer | undefined
@@ -57,9 +50,9 @@ export class Upload implements Sink {
     if (!placement.hasChoice) this.#started = this.#send([])
   }
 
-  /** Final after `flush`. */
+  /** Final once the whole content is flushed. */
   get placement(): Destinations {
-    return this.#placement
+    return (this.#transfer?.hasFallenBack && this.#fallback) || this.#placement
   }
 
   async put(cid: CID, data: Uint8Array): Promise<void> {
@@ -91,42 +84,42 @@ export class Upload implements Sink {
   }
 
   async flush(roots: readonly CidText[], options: { isWhole?: boolean } = {}): Promise<void> {
-    await (await this.#start(roots.at(-1))).flush(options)
+    const transfer = await this.#start(roots.at(-1))
+    // A full peer keeps its pins, but gets no new one. Kubo would take the blocks, since it does not enforce StorageMax.
+    for (const peer of this.#full.splice(0))
+      for (const root of roots)
+        if (!(await this.#job.deps.state.get(root))?.allocations.includes(peer))
+          transfer.drop(peer, new Error(`${peer} is full`))
+    await transfer.flush(options)
   }
 
   /** Call this after `flush`. It brings the blocks that were left out to the destinations, and under their leases. */
   async complete(roots: readonly CidText[]): Promise<void> {
-    await (await this.#start()).complete(roots, dagBlocks(this.#job, roots))
+    await (await this.#start()).complete(roots, () => dagBlocks(this.#job, roots))
   }
 
   async commit(roots: readonly Root[]): Promise<void> {
     const job = this.#job
     const cids = roots.map(({ cid }) => cid)
     await this.flush(cids, { isWhole: true })
+    const { allocations, pinFor } = this.placement
+    job.outputs.reallocate(this.#allocations.promise, allocations)
     const pins: Pin[] = []
-    for (const root of job.addOptions.noPin ? [] : roots)
-      pins.push(await commitRoot(job, this.#placement.pinFor(root.cid), root))
+    for (const root of job.addOptions.noPin ? [] : roots) pins.push(await commitRoot(job, pinFor(root.cid), root))
     const receivers = await this.confirm(cids)
     for (const pin of pins) await awaitProtected(job.deps, pin, receivers, job.signal)
   }
 
   /** Call this once the roots are in the pinset. Returns the peers that have all blocks. */
   async confirm(roots: readonly CidText[]): Promise<readonly PeerId[]> {
-    this.#noteFullPeers()
     return (await this.#start()).confirm(roots)
   }
 
   abandon(why: unknown): void {
-    this.#noteFullPeers()
     this.#isAbandoned = true
     this.#timer?.cancel()
     this.#allocations.resolve(this.#placement.allocations)
     this.#transfer?.abandon(why)
-  }
-
-  #noteFullPeers(): void {
-    const { deps, addOptions } = this.#job
-    deps.sender.didNotFit(this.#transfer?.fullPeers ?? [], { sample: this.#sample, size: addOptions.sizeHint })
   }
 
   async #startWhenDue(): Promise<void> {
@@ -149,11 +142,16 @@ export class Upload implements Sink {
     try {
       // Asking the peers would take longer than sending a small upload.
       const asked = root !== undefined && bytes <= SMALL_BYTES ? [] : blocks
-      this.#sample = incremental?.sample ?? asked.map(({ cid, data }) => ({ cid, size: data.length }))
+      const sample = incremental?.sample ?? asked.map(({ cid, data }) => ({ cid, size: data.length }))
       const pin = root === undefined ? undefined : await deps.state.get(root)
-      const holders = await deps.sender.holdersOf({ sample: this.#sample, size: addOptions.sizeHint }, { signal })
-      const preferred = [...new Set([...(pin?.allocations ?? []), ...holders])]
+      const holders = await deps.sender.holdersOf(sample, { signal })
+      // With `local`, the other peers are no destinations, so no fallback could replace a full one.
+      const isUsable = (peer: PeerId) => !addOptions.local || !deps.capacity.isFull(peer)
+      const preferred = [...new Set([...(pin?.allocations ?? []), ...holders])].filter(isUsable)
       this.#placement = await placementOf(deps, addOptions, { signal, preferred })
+      const size = root !== undefined && incremental === undefined ? bytes : addOptions.sizeHint
+      this.#fallback = await fallbackOf(deps, addOptions, this.#placement, { signal, preferred, size })
+      this.#full = preferred.filter((peer) => deps.capacity.isFull(peer))
       return preferred
     } finally {
       this.#allocations.resolve(this.#placement.allocations)
@@ -168,8 +166,15 @@ export class Upload implements Sink {
     this.#allocations.resolve(allocations)
     const gained = allocations.filter((peer) => !holders.includes(peer))
     if (!isEverywhere(pinFor(''))) deps.placement.reserve(gained, sizeHint)
-    const fullNote = gained.length < allocations.length ? RETRY_NOTE : ''
-    const terms = { incremental, distinctSize, fullNote, bytesMax: owner?.bytesMax ?? Number.MAX_SAFE_INTEGER }
+    const fallback = this.#fallback?.destinations
+    const fullNote = fallback === undefined && gained.length < allocations.length ? HOLDERS_NOTE : ''
+    const terms = {
+      incremental,
+      distinctSize,
+      fallback,
+      fullNote,
+      bytesMax: owner?.bytesMax ?? Number.MAX_SAFE_INTEGER,
+    }
     const transfer = deps.sender.open(destinations, terms, signal)
     this.#transfer = transfer
     for (const block of this.#head.blocks.splice(0)) await transfer.put(block)

@@ -6,7 +6,7 @@ import { contentOf, type Dag, dagOf, inMib, MIB } from '../../support/large-dags
 import { addOptions, collect, file, upload } from '../../support/uploads.ts'
 import { PEERS, World } from '../../support/world.ts'
 
-const [A, B] = PEERS
+const [A, B, C] = PEERS
 const ONE = { replicationFactorMin: 1, replicationFactorMax: 1 }
 const old = await dagOf(contentOf('old', 12 * MIB))
 const changed = await dagOf(Buffer.concat([Buffer.from('!'), old.data.subarray(1)]))
@@ -63,15 +63,44 @@ describe.each([
     await measured()
     for (const dag of [old, changed]) {
       await add(dag)
+      // The other peer stands by, and gets what the client sends.
+      if (add === plain) await world.run(world.first.cluster.repoGc())
       expect([world.first.state.pins.get(dag.root)?.allocations, stored()]).toEqual([[B], [0, 12]])
     }
   })
 
-  it('goes elsewhere at the next attempt if its changes do not fit beside its blocks', async () => {
-    await start(40, 16)
+  it.each([
+    [[B], [A]],
+    [
+      [B, C],
+      [A, C],
+    ],
+  ])('goes elsewhere if its changes do not fit beside its blocks (%#)', async (holders, expected) => {
+    await start(400, 16, 60)
+    const factors = { replicationFactorMin: holders.length, replicationFactorMax: holders.length }
+    await add(old, { ...factors, userAllocations: holders })
+    const outputs = await add(doubled, factors)
+    const allocations = world.first.state.pins.get(doubled.root)?.allocations
+    expect(new Set(allocations)).toEqual(new Set(expected))
+    if (add === plain) expect(outputs).toMatchObject([{ allocations }])
+    expect(stored().slice(0, 2)).toEqual([24, 12])
+  })
+
+  it.each([
+    ['disk', { freeBytes: async () => 0n }],
+    ['StorageMax', { repoStat: async () => ({ repoSize: 1n, storageMax: 1n }) }],
+  ])('stays on a peer with a full %s only if it is unchanged', async (_, limit) => {
+    await start(40, 40)
     await add(old, { userAllocations: [B] })
-    await expect(add(doubled)).rejects.toThrow('run the command again')
-    await add(doubled)
+    Object.assign(world.peer(1).ipfs, limit)
+    await world.clock.advance(90_000)
+    for (const dag of [old, changed]) await add(dag)
+    expect([old, changed].map(({ root }) => world.first.state.pins.get(root)?.allocations)).toEqual([[B], [A]])
+  })
+
+  it('does without an optional replica on a holder that it has outgrown', async () => {
+    await start(40, 16)
+    for (const dag of [old, doubled]) await add(dag, { replicationFactorMax: 2 })
     expect(world.first.state.pins.get(doubled.root)?.allocations).toEqual([A])
   })
 
@@ -97,7 +126,7 @@ it.each<[string, Partial<AddOptions>, () => AddSource[]]>([
 ])('adding %s again moves nothing, and names the same peers', async (_, options, sources) => {
   await start(400, 40)
   const first = await world.run(adding({ ...options, userAllocations: [B] }, ...sources()))
-  expect(await world.run(adding(options, ...sources()))).toEqual(first)
+  expect(await world.run(adding({ ...options, sizeHint: 13 * MIB }, ...sources()))).toEqual(first)
   expect(nodes.map(({ putBytes }) => inMib(putBytes))).toEqual([0, stored()[1]])
 })
 
