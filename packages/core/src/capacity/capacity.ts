@@ -110,8 +110,7 @@ export class Capacity implements Startable {
   measured(space: Space): void {
     this.#gauge.update(space)
     this.own.measured(space)
-    // A full peer refuses through its metrics, so no request reaches it.
-    if (this.#gauge.last <= 0) this.garbage.roomNeeded()
+    if (this.#gauge.last <= 0) this.garbage.full()
   }
 
   /**

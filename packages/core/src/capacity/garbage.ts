@@ -1,11 +1,15 @@
 /**
- * Decides when a peer collects garbage by itself: whenever it refuses something for lack of space, and may have garbage.
- * `Reclaimer` runs the collections.
+ * Decides when a peer collects garbage by itself. `Reclaimer` runs the collections.
+ *
+ * Invariant: a collection also deletes the unpinned blocks of users, so being full is no reason for one. The peer must
+ * have refused something for lack of space, or have left garbage itself.
  */
 export class Garbage {
   readonly #isEnabled: () => boolean
   /** True at the start, since nothing records what the previous run has left. */
   #mayExist = true
+  /** Never reset, since a lease can keep such blocks through a collection. */
+  #hasAbandoned = false
   #isWanted = false
   #state: 'idle' | 'collecting' | 'failed' = 'idle'
   #onWanted = () => {}
@@ -30,6 +34,17 @@ export class Garbage {
   /** Call this when blocks may have been left without a pin. */
   mayExist(): void {
     this.#mayExist = true
+  }
+
+  /** Call this when the peer has given up blocks: after an unpin, or when an upload or a pin has failed. */
+  abandoned(): void {
+    this.#hasAbandoned = true
+    this.mayExist()
+  }
+
+  /** Call this while the peer is full. It then refuses through its metrics, so few requests reach it. */
+  full(): void {
+    if (this.#hasAbandoned) this.roomNeeded()
   }
 
   /** Call this when the peer lacks the room for something. */

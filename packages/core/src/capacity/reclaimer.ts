@@ -1,5 +1,6 @@
 import type { AbortOptions, CidText, Clock, Logger, Startable, Timer } from '@cluster/interface'
 import type { Capacity } from './capacity.ts'
+import type { PendingCollection } from './pending-collection.ts'
 
 /** Debounce interval, so that pins that fail together share one garbage collection. */
 const DEBOUNCE_MS = 500
@@ -18,6 +19,7 @@ export interface ReclaimerDeps {
     collectUnattended(options: AbortOptions): Promise<readonly CidText[]>
     isAnyCollectable(kept: readonly CidText[], options: AbortOptions): Promise<boolean>
   }
+  pending?: PendingCollection | undefined
   clock: Clock
   logger: Logger
 }
@@ -34,13 +36,27 @@ export class Reclaimer implements Startable {
   #timer: Timer | undefined
   #running: Promise<void> | undefined
   #isFailing = false
+  #saved: Promise<void> = Promise.resolve()
 
   constructor(deps: ReclaimerDeps) {
     this.#deps = deps
-    deps.capacity.garbage.onWanted(() => this.#schedule(DEBOUNCE_MS))
+    deps.capacity.garbage.onWanted(() => {
+      this.#save(true)
+      this.#schedule(DEBOUNCE_MS)
+    })
   }
 
-  async start(): Promise<void> {}
+  async start(): Promise<void> {
+    if (this.#deps.pending?.read()) this.#deps.capacity.garbage.roomNeeded()
+  }
+
+  #save(isPending: boolean): void {
+    const { pending, logger } = this.#deps
+    if (this.#control.signal.aborted) return
+    this.#saved = this.#saved
+      .then(() => pending?.write(isPending))
+      .catch((err: unknown) => logger.warn('cannot record whether a garbage collection is pending', { err }))
+  }
 
   #schedule(delayMs: number): void {
     const { clock } = this.#deps
@@ -55,6 +71,7 @@ export class Reclaimer implements Startable {
     this.#control.abort()
     this.#timer?.cancel()
     await this.#running
+    await this.#saved
   }
 
   async #run(): Promise<void> {
@@ -79,6 +96,7 @@ export class Reclaimer implements Startable {
     const startedAt = clock.monotonic()
     this.#kept = await capacity.garbage.collect(() => content.collectUnattended({ signal }))
     this.#notBefore = clock.monotonic() + PAUSE_FACTOR * (clock.monotonic() - startedAt)
+    this.#save(capacity.garbage.isWanted || this.#kept.length > 0)
     capacity.own.changed()
     logger.info('ran garbage collection after running out of disk space')
   }

@@ -49,7 +49,7 @@ export interface SpaceGuardDeps extends SamplerDeps {
   self: PeerId
   ipfs: IpfsConnector
   gauge: Pick<RoomGauge, 'recent' | 'now' | 'last' | 'capacity' | 'text'>
-  garbage: Pick<Garbage, 'mayExist' | 'roomNeeded'>
+  garbage: Pick<Garbage, 'mayExist' | 'abandoned' | 'roomNeeded'>
   sizes: Pick<PinSizes, 'cached' | 'record'>
   /** Called the first time that there is not enough space for a pin. It is not called again when the pin is retried. */
   onNoSpace: (pin: Pin, why: string) => void
@@ -103,7 +103,7 @@ export class SpaceGuard {
   connector(): IpfsConnector {
     const { ipfs, garbage } = this.#deps
     return withMethods(ipfs, {
-      unpin: (cid, options) => ipfs.unpin(cid, options).then(() => garbage.mayExist()),
+      unpin: (cid, options) => ipfs.unpin(cid, options).then(() => garbage.abandoned()),
       pin: (pin, options = {}) => (options.isOffline ? ipfs.pin(pin, options) : this.#pin(pin, options)),
       ...(ipfs.pinLocal && { pinLocal: (cids, options = {}) => this.#pinLocal(cids, options) }),
     })
@@ -145,7 +145,7 @@ export class SpaceGuard {
     try {
       await ipfs.pinLocal?.(cids, options)
     } catch (err) {
-      if (isNoSpaceError(err)) garbage.mayExist()
+      if (isNoSpaceError(err)) garbage.abandoned()
       throw err
     }
   }
@@ -243,7 +243,7 @@ export class SpaceGuard {
       await ipfs.pin(fetch.pin, { ...options, signal, onProgress })
       return undefined
     } catch (err) {
-      if (fetch.hasProgress || isNoSpaceError(err)) garbage.mayExist()
+      if (fetch.hasProgress || isNoSpaceError(err)) garbage.abandoned()
       if (stop === undefined) throw err
       return stop
     }

@@ -37,6 +37,13 @@ export interface BatchRequest {
   readonly restBytes: number
 }
 
+interface EndedLease {
+  readonly upload: string
+  readonly bytes: number
+  readonly isRecovered?: boolean
+  readonly roots?: unknown
+}
+
 interface Account {
   /** The size of the batches that have been admitted. */
   bytes: number
@@ -78,24 +85,27 @@ export class UploadRoom {
     this.#accountOf(upload).isRecovered = true
   }
 
-  /** Call this when the lease of an upload ends. */
-  end(upload: string): void {
+  /** Call this when the lease of an upload ends, which may be long after its last batch. It has `roots` if it succeeded. */
+  end({ upload, bytes, isRecovered, roots }: EndedLease): void {
+    const { garbage } = this.#deps
     const account = this.#accounts.get(upload)
-    if (account === undefined) return
-    account.idle?.cancel()
+    account?.idle?.cancel()
     this.#accounts.delete(upload)
-    if (account.bytes > 0 || account.isRecovered) this.#deps.garbage.mayExist()
+    if (bytes === 0 && !account?.bytes && !isRecovered) return
+    if (roots === undefined) garbage.abandoned()
+    else garbage.mayExist()
   }
 
   stop(): void {
-    for (const upload of this.#accounts.keys()) this.end(upload)
+    for (const { idle } of this.#accounts.values()) idle?.cancel()
+    this.#accounts.clear()
   }
 
   #accountOf(upload: string): Account {
     const account = this.#accounts.get(upload) ?? { bytes: 0 }
     this.#accounts.set(upload, account)
     account.idle?.cancel()
-    account.idle = this.#deps.clock.schedule(IDLE_MS, () => this.end(upload))
+    account.idle = this.#deps.clock.schedule(IDLE_MS, () => this.end({ upload, ...account }))
     return account
   }
 

@@ -12,6 +12,7 @@ import type {
 import type { PeerHealthFacts } from '@cluster/interface/health'
 import type { AdoptionStore } from '../adoption/store.ts'
 import type { ScrubStore } from '../blocks/index.ts'
+import type { PendingCollection } from '../capacity/pending-collection.ts'
 import type { SizeStore } from '../capacity/size-store.ts'
 import type { StateDisk } from '../capacity/state-disk.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
@@ -65,6 +66,8 @@ export interface PeerAdapters extends RaftAdapters {
   trustedTime?: TrustedTimeStore
   /** Persists the progress of the scrub. If this store is omitted, each start begins a new scrub. */
   scrub?: ScrubStore
+  /** If this store is omitted, a restart forgets that the peer was about to collect garbage. */
+  pendingCollection?: PendingCollection
   /** Caches the content sizes of pins. If this store is omitted, a restart forgets the sizes. */
   sizes?: SizeStore
   /** Where to cache which pins a block belongs to, once a gateway has asked. If this is omitted, that is kept in memory. */

@@ -3,6 +3,7 @@ import type { Clock, DataFolder, Logger } from '@cluster/interface'
 import { adoptionStore } from '../adoption/folder-store.ts'
 import { scrubFile } from '../blocks/index.ts'
 import { LevelSizeStore } from '../capacity/level-size-store.ts'
+import { pendingCollectionFile } from '../capacity/pending-collection.ts'
 import { levelHistoryStores } from '../history/stores.ts'
 import { adminStateFile } from '../peers/admin-state-file.ts'
 import { peerNamesFile } from '../peers/peer-names-file.ts'
@@ -21,6 +22,7 @@ type Stores = Pick<
   | 'adminStates'
   | 'peerNames'
   | 'scrub'
+  | 'pendingCollection'
   | 'blockIndexFolder'
 >
 
@@ -37,6 +39,7 @@ export function storesIn(folder: DataFolder | undefined, { clock, logger }: { cl
     adminStates: adminStateFile(folder.path),
     peerNames: peerNamesFile(folder.path),
     scrub: scrubFile(folder.path),
+    pendingCollection: pendingCollectionFile(folder.path),
     blockIndexFolder: join(folder.path, 'block-index'),
   }
 }

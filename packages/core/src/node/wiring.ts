@@ -595,7 +595,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
   }
 
   // What drives them: background tasks, users and other peers.
-  const reclaimer = new Reclaimer({ capacity, content, clock, logger: diskLogger })
+  const reclaimer = new Reclaimer({ capacity, content, pending: ports.pendingCollection, clock, logger: diskLogger })
   const tasks = new Tasks(
     {
       self,

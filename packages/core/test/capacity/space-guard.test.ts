@@ -1,3 +1,6 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import {
   type AbortOptions,
   type CidText,
@@ -10,9 +13,10 @@ import {
 } from '@cluster/interface'
 import { pause, withMethods } from '@cluster/runtime'
 import { MemoryLogger, SeededRandom, settle, VirtualClock } from '@cluster/testkit'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { Capacity, type CapacityDeps } from '../../src/capacity/capacity.ts'
-import { Reclaimer } from '../../src/capacity/reclaimer.ts'
+import { pendingCollectionFile } from '../../src/capacity/pending-collection.ts'
+import { Reclaimer, type ReclaimerDeps } from '../../src/capacity/reclaimer.ts'
 import { cidOf } from '../support/cids.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
 import { file } from '../support/uploads.ts'
@@ -85,7 +89,11 @@ class SmallIpfs extends FakeIpfs {
   }
 }
 
-function setup(change: (ipfs: SmallIpfs) => Partial<CapacityDeps & { collect(): Promise<void> }> = () => ({})) {
+function setup(
+  change: (
+    ipfs: SmallIpfs,
+  ) => Partial<CapacityDeps & Pick<ReclaimerDeps, 'pending'> & { collect(): Promise<void> }> = () => ({}),
+) {
   const ipfs = new SmallIpfs()
   const { clock } = ipfs
   const collections: number[] = []
@@ -109,7 +117,7 @@ function setup(change: (ipfs: SmallIpfs) => Partial<CapacityDeps & { collect(): 
   }
   const capacity = new Capacity(deps)
   const content = { collectUnattended: () => deps.collect().then(() => []), isAnyCollectable: async () => false }
-  new Reclaimer({ ...deps, capacity, content })
+  const reclaimer = new Reclaimer({ ...deps, capacity, content })
   /** Resolves to the error, or to undefined if the pin succeeds. */
   const attempt = (pin: Pin, options?: PinCallOptions) =>
     capacity.ipfs.pin(pin, options).then(
@@ -121,7 +129,7 @@ function setup(change: (ipfs: SmallIpfs) => Partial<CapacityDeps & { collect(): 
     await clock.advance(ms)
     return work
   }
-  return { ipfs, clock, capacity, collections, attempt, run, pin: (pin: Pin) => run(attempt(pin)) }
+  return { ipfs, clock, capacity, reclaimer, collections, attempt, run, pin: (pin: Pin) => run(attempt(pin)) }
 }
 
 const fileDag = (seed: string, bytes: number) => dagOf(file(seed, noise(seed, bytes)))
@@ -326,14 +334,34 @@ describe('the guard', () => {
   })
 })
 
-it('a full peer collects again once an upload from before its start is idle', async () => {
+it('a full peer collects once an upload from before its start is idle, and again when its lease ends', async () => {
   const { capacity, clock, collections } = setup()
-  capacity.uploads.recovered('interrupted')
-  for (let i = 0; i < 10; i++) {
-    capacity.measured({ used: BigInt(DISK), free: 0n, freeOnDisk: 0n, reserve: 1n })
-    await clock.advance(30_000)
+  const stayFull = async (halfMinutes: number) => {
+    for (let i = 0; i < halfMinutes; i++) {
+      capacity.measured({ used: BigInt(DISK), free: 0n, freeOnDisk: 0n, reserve: 1n })
+      await clock.advance(30_000)
+    }
+    return collections.length
   }
-  expect(collections).toHaveLength(2)
+  capacity.uploads.recovered('interrupted')
+  expect([await stayFull(2), await stayFull(10)]).toEqual([0, 1])
+  capacity.uploads.end({ upload: 'interrupted', bytes: 1 })
+  expect(await stayFull(10)).toBe(2)
+})
+
+it('a pending collection runs after a restart, and only after one', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'gc-pending-'))
+  onTestFinished(() => rm(folder, { recursive: true }))
+  const boot = () => setup(() => ({ pending: pendingCollectionFile(folder) }))
+  const first = boot()
+  first.capacity.garbage.roomNeeded()
+  await first.reclaimer.stop()
+  for (const expected of [1, 0]) {
+    const { reclaimer, run, collections } = boot()
+    await run(reclaimer.start())
+    await reclaimer.stop()
+    expect(collections).toHaveLength(expected)
+  }
 })
 
 describe("a client's download", () => {

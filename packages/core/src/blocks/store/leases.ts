@@ -43,7 +43,7 @@ export interface LeasesDeps extends RootDeps {
     readonly mayPinLocalContent: boolean
     on(event: 'done', listener: (cid: CidText) => void): unknown
   }
-  readonly capacity: { readonly uploads: { end(upload: string): void } }
+  readonly capacity: { readonly uploads: { end(lease: Lease): void } }
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -159,7 +159,7 @@ export class Leases {
   release(lease: Lease): void {
     if (this.#leases.get(lease.upload) !== lease) return
     this.#leases.delete(lease.upload)
-    this.#deps.capacity.uploads.end(lease.upload)
+    this.#deps.capacity.uploads.end(lease)
     for (const root of lease.roots ?? []) this.#forget(lease, root)
     for (const node of lease.nodes) this.#nodes.release(node)
   }

@@ -30,7 +30,7 @@ export const diskConfig = z
       .boolean()
       .optional()
       .describe(
-        'Run garbage collection when the peer is full, or lacks the room for a pin, an add or a download. ' +
+        'Run garbage collection when the peer lacks the room for a pin, an add or a download, or is full after an unpin. ' +
           'Like `ipfs gc`, this removes all unpinned blocks. Default: true.',
       ),
   })

@@ -202,24 +202,43 @@ it('a forced collection frees a paused upload only after minutes of silence', as
 })
 
 describe('garbage is collected', () => {
-  it.each([
-    ['an upload needs its room', 15],
-    ['it fills the peer', 20],
-  ])('after a restart if %s', async (_, mib) => {
+  it('after a restart if an upload needs its room', async () => {
     await start(20)
-    nodes[0]?.stored.set('garbage', new Uint8Array(mib * MIB))
+    nodes[0]?.stored.set('garbage', new Uint8Array(15 * MIB))
     await measured()
     await plain(old)
     expect(stored()).toEqual([12])
   })
 
-  it('once by a peer that stays full, and again after an unpin', async () => {
+  it('beside a paused upload, which holds up no other and then succeeds', async () => {
+    await start(20)
+    const resumed = Promise.withResolvers<void>()
+    async function* content() {
+      yield old.data.subarray(0, 9 * MIB)
+      await resumed.promise
+      yield old.data.subarray(9 * MIB)
+    }
+    const paused = adding({}, { type: 'file', path: 'file', content: content() })
+    await world.clock.advance(120_000)
+    nodes[0]?.stored.set('garbage', new Uint8Array(11 * MIB))
+    await measured()
+    const startedAt = world.clock.monotonic()
+    await world.run(adding({ replicationFactorMin: -1, replicationFactorMax: -1 }, file('small', 'small')))
+    expect(world.clock.monotonic() - startedAt).toBeLessThan(5_000)
+    expect(stored()).toEqual([9])
+    resumed.resolve()
+    expect(await world.run(paused)).toMatchObject([{ cid: old.root }])
+    expect(stored()).toEqual([12])
+  })
+
+  it('by a full peer only once it has left some itself', async () => {
     await start(20)
     await plain(old)
-    const { ipfs, cluster, logger } = world.first
+    await plain({ data: contentOf('unpinned', 2 * MIB) }, { noPin: true })
+    const { ipfs, cluster } = world.first
     Object.assign(ipfs, { freeBytes: async () => 0n })
     await world.clock.advance(300_000)
-    expect(logger.lines.filter(({ text }) => text.startsWith('ran garbage collection'))).toHaveLength(1)
+    expect(stored()).toEqual([14])
     await cluster.unpin(old.root)
     await measured()
     expect(stored()).toEqual([0])
