@@ -54,7 +54,7 @@ export const spyOnFiles = async (method: 'read' | 'writev' | 'datasync') => {
 export const packBytes = async (repoFolder: string): Promise<number> => {
   const packs = join(repoFolder, 'packs')
   const stats = await Promise.all(
-    (await readdir(packs)).filter((name) => name.endsWith('.pack')).map((name) => stat(join(packs, name))),
+    (await readdir(packs)).filter((name) => name.includes('.pack')).map((name) => stat(join(packs, name))),
   )
   return stats.reduce((sum, { size }) => sum + size, 0)
 }

@@ -57,6 +57,7 @@ export class BlockIndex {
   readonly #onDamage: (why: string) => void
   readonly #lengths = new Map<number, number>()
   readonly #changedPacks = new Set<number>()
+  readonly #partlyIndexed = new Set<number>()
   /** Undefined stands for a removed block. */
   readonly #changed = new Map<BlockKey, Location | undefined>()
   #writtenState: Change[1]
@@ -106,6 +107,14 @@ export class BlockIndex {
     this.damages++
   }
 
+  /**
+   * Call when a search for blocks could not read all of a pack. Invariant: a record that was skipped never counts as
+   * unused space. `Packs` protects it until the process ends, and the next start resumes the rebuild at its pack.
+   */
+  markPartlyIndexed(pack: number): void {
+    this.#partlyIndexed.add(pack)
+  }
+
   setLength(pack: number, length: number): void {
     if (length === 0) this.#lengths.delete(pack)
     else this.#lengths.set(pack, length)
@@ -146,7 +155,9 @@ export class BlockIndex {
 
   /** Stores all changes, and `others`, atomically and durably. Nothing may change meanwhile. */
   async write(others: readonly Change[] = []): Promise<void> {
-    const state = encode(STATE, [FORMAT, this.size, this.reindexFrom ?? -1, Number(this.hasLegacy)])
+    let resumeAt = this.reindexFrom
+    for (const pack of this.#partlyIndexed) if (this.#lengths.has(pack)) resumeAt = Math.min(resumeAt ?? pack, pack)
+    const state = encode(STATE, [FORMAT, this.size, resumeAt ?? -1, Number(this.hasLegacy)])
     const changes: Change[] = []
     for (const [key, at] of this.#changed) {
       changes.push(at ? encode(TABLE.at + key, [at.pack, at.offset, at.length, at.leafSince]) : [TABLE.at + key])

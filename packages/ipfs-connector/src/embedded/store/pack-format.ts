@@ -58,9 +58,19 @@ function recordAt(bytes: Buffer, pack: number, start: number): PackRecord | unde
   return checksumOf(record) === bytes.readUInt32LE(8) ? record : undefined
 }
 
-/** Whether a pack begins with a valid header. That record may be torn, but the file is what its name says. */
-export const hasFirstHeader = async (read: (extent: Extent) => Promise<Buffer>, pack: number): Promise<boolean> =>
-  recordAt(await read({ pack, offset: 0, length: MAX_HEADER_BYTES }), pack, 0) !== undefined
+/**
+ * The state of a pack's first header. If it is `valid`, the file is what its name says. An `unwritten` one is cut short
+ * or all zeros, as after a power cut before the pack's first fsync.
+ */
+export async function firstHeaderOf(
+  read: (extent: Extent) => Promise<Buffer>,
+  pack: number,
+): Promise<'valid' | 'unwritten' | 'invalid'> {
+  const bytes = await read({ pack, offset: 0, length: MAX_HEADER_BYTES })
+  if (recordAt(bytes, pack, 0) !== undefined) return 'valid'
+  const isShort = bytes.length < FIXED_BYTES + (bytes[FIXED_BYTES - 1] ?? 0)
+  return isShort || bytes.every((byte) => byte === 0) ? 'unwritten' : 'invalid'
+}
 
 /**
  * Lists the records in a part of a pack, without verifying their data. It skips what is torn or corrupt, and `isWhole`

@@ -6,7 +6,7 @@ import { makeFolder, syncPath } from '@cluster/runtime/files'
 import {
   type Extent,
   endOf,
-  hasFirstHeader,
+  firstHeaderOf,
   headerBytesOf,
   headerOf,
   listRecords,
@@ -178,7 +178,7 @@ export class Packs {
     for (let n = 1; existsSync(file); n++) file = `${path}.unreadable.${n}`
     await rename(path, file)
     this.#log.error(
-      'set aside a pack that cannot be read: it is damaged, was torn by a power cut, or was written under another number. Check the disk, and delete the file if no content is missing',
+      'set aside a pack that cannot be read: it is damaged, or was written under another number. Check the disk, and delete the file if no content is missing',
       { file },
     )
   }
@@ -218,10 +218,17 @@ export class Packs {
     }
   }
 
-  async records(pack: number, from: number, to: number): Promise<{ records: PackRecord[]; isWhole: boolean }> {
+  /** `mayBeTorn`: the index does not know this part as durable. */
+  async records(
+    pack: number,
+    from: number,
+    to: number,
+    { mayBeTorn = false } = {},
+  ): Promise<{ records: PackRecord[]; isWhole: boolean }> {
     const listed = await listRecords(this.read, { pack, offset: from, length: to - from })
     const hasNoRecord = from === 0 && to > 0 && listed.records.length === 0
-    if (hasNoRecord && !(await hasFirstHeader(this.read, pack))) this.#unreadable.add(pack)
+    const header = hasNoRecord ? await firstHeaderOf(this.read, pack) : 'valid'
+    if (header === 'invalid' || (header === 'unwritten' && !mayBeTorn)) this.#unreadable.add(pack)
     return listed
   }
 

@@ -31,8 +31,9 @@ export async function load(store: BlockStore): Promise<void> {
 async function replay(store: BlockStore, tail: Extent): Promise<void> {
   const { packs, index } = store
   await packs.syncOld(tail.pack)
-  const { records } = await packs.records(tail.pack, tail.offset, endOf(tail))
+  const { records } = await packs.records(tail.pack, tail.offset, endOf(tail), { mayBeTorn: true })
   for (let i = 0; i < records.length; i += CHUNK) await adopt(store, records.slice(i, i + CHUNK))
+  if (packs.isUnreadable(tail.pack)) index.markPartlyIndexed(tail.pack)
   const last = records.at(-1)
   const length = last === undefined ? tail.offset : endOf(last)
   index.setLength(tail.pack, length)
@@ -85,6 +86,7 @@ export async function reindex(store: BlockStore, signal: AbortSignal, onProgress
         signal.throwIfAborted()
         await turns.run(() => store.syncPack().then(() => adopt(store, records.slice(i, i + CHUNK))))
       }
+      if (packs.isUnreadable(pack)) index.markPartlyIndexed(pack)
     }
     await turns.run(async () => {
       if (index.damages === damages) index.reindexFrom = from === 0 ? 1 : pack < Infinity ? pack + 1 : undefined
