@@ -10,6 +10,8 @@ const PROGRESS_MS = 30_000
 /** A start or a collection waits this long for the index to be rebuilt. */
 const REINDEX_WAIT_MS = 10_000
 
+export const REINDEXED = 'rebuilt the index of the embedded IPFS repository'
+
 export interface MaintenanceDeps {
   readonly clock: Clock
   readonly log: Logger
@@ -63,7 +65,7 @@ export class Maintenance {
     const progress = progressLog(this.#deps, 'rebuilding the index of the embedded IPFS repository')
     this.#reindexing = this.#untilDone('rebuild the index of the embedded IPFS repository', async (signal) => {
       await reindex(this.#store, signal, (pack) => progress({ pack, packs: index.lengths.size }))
-      log.info('rebuilt the index of the embedded IPFS repository')
+      log.info(REINDEXED)
       onReindexed()
     }).finally(() => {
       this.#reindexing = undefined

@@ -3,6 +3,7 @@ import { ClusterError, isClusterError } from '@cluster/interface'
 import { type BlockStore, isSamePlace } from './block-store.ts'
 import { compact, isShortOfSpace, type PackUsage, recordsOf, rewrite, survey } from './compaction.ts'
 import { TABLE } from './database.ts'
+import { REINDEXED } from './maintenance.ts'
 import { assertRoomToMigrate, ROOM_FIX } from './migration.ts'
 import { headerBytesOf } from './pack-format.ts'
 
@@ -150,7 +151,9 @@ export class Sweeper {
 
   async #assertIntactIndex(): Promise<void> {
     if (await this.#hasIntactIndex()) return
-    const why = 'the index of the repository is being rebuilt. Try again when the log says that it is done'
+    const { lengths, reindexFrom = Infinity } = this.#store.index
+    const done = [...lengths.keys()].filter((pack) => pack < reindexFrom).length
+    const why = `the index of the repository is being rebuilt (${done} of ${lengths.size} packs are done). Try again when this peer logs "${REINDEXED}"`
     throw new ClusterError('IPFS_FAILED', { why })
   }
 }
