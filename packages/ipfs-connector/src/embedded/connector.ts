@@ -174,13 +174,12 @@ export class EmbeddedConnector implements IpfsConnector {
   }
 
   async id(): Promise<IpfsId> {
-    const { repo, exchange } = this.#running
-    repo.assertInPlace()
+    const { exchange } = this.#mounted
     return { id: exchange.id, addresses: exchange.addresses, error: '' }
   }
 
   async pin(pin: Pin, options: PinCallOptions = {}): Promise<void> {
-    const { repo, gc } = this.#running
+    const { repo, gc } = this.#mounted
     const root = parseCid(pin.cid)
     const cid = root.toString()
     const { outset } = repo
@@ -226,7 +225,7 @@ export class EmbeddedConnector implements IpfsConnector {
     pin: Pick<Pin, 'cid' | 'maxDepth'>,
     { includesSuspect }: { includesSuspect?: boolean } & AbortOptions = {},
   ): Promise<IpfsPinStatus> {
-    const held = await this.#running.repo.pin(canonicalCid(pin.cid))
+    const held = await this.#mounted.repo.pin(canonicalCid(pin.cid))
     if (held === undefined || (held.isSuspect && !includesSuspect) || !covers(held.depth, pin.maxDepth))
       return IpfsPinStatus.unpinned
     return statusOf(held.depth)
@@ -236,7 +235,7 @@ export class EmbeddedConnector implements IpfsConnector {
     signal,
     includesSuspect,
   }: { includesSuspect?: boolean } & AbortOptions = {}): AsyncGenerator<{ cid: CidText; status: IpfsPinStatus }> {
-    for await (const pins of this.#running.repo.pins()) {
+    for await (const pins of this.#mounted.repo.pins()) {
       signal?.throwIfAborted()
       for (const { cid, depth, isSuspect } of pins)
         if (includesSuspect || !isSuspect) yield { cid, status: statusOf(depth) }
@@ -284,9 +283,8 @@ export class EmbeddedConnector implements IpfsConnector {
   }
 
   async repoStat(): Promise<RepoStat> {
-    this.#running.repo.assertInPlace()
     return {
-      repoSize: BigInt(this.#running.repo.size),
+      repoSize: BigInt(this.#mounted.repo.size),
       storageMax: BigInt(bytesOf(this.#config.storage_max) ?? 0),
     }
   }
@@ -296,7 +294,7 @@ export class EmbeddedConnector implements IpfsConnector {
   }
 
   async indexVersion({ signal }: AbortOptions = {}): Promise<number> {
-    return await unlessAborted(this.#running.repo.sweeper.indexVersion(), signal)
+    return await unlessAborted(this.#mounted.repo.sweeper.indexVersion(), signal)
   }
 
   async *repoGc(options: GcOptions = {}): AsyncGenerator<GcKey> {
@@ -368,7 +366,7 @@ export class EmbeddedConnector implements IpfsConnector {
   async blockSizes(cids: readonly CidText[], { signal }: AbortOptions = {}): Promise<readonly (number | undefined)[]> {
     signal?.throwIfAborted()
     const parsed = cids.map((cid) => parseCid(cid))
-    const sizes = await this.#running.repo.sizes(parsed.map(keyOf))
+    const sizes = await this.#mounted.repo.sizes(parsed.map(keyOf))
     return parsed.map((cid, i) => (isIdentity(cid) ? cid.multihash.size : sizes[i]))
   }
 
@@ -379,9 +377,7 @@ export class EmbeddedConnector implements IpfsConnector {
   }
 
   async readBack(pin: Pick<Pin, 'cid' | 'maxDepth'>, options: ReadBackOptions = {}): Promise<ReadBack> {
-    const { repo, exchange } = this.#running
-    // Open files stay readable after an unmount, but are no replica to rely on.
-    repo.assertInPlace()
+    const { repo, exchange } = this.#mounted
     using deadline = this.#deadline(0, () => new Error('no limit'), options)
     return await readBack(diskOf(repo, exchange, this.#clock), pin, { ...options, signal: deadline.signal })
   }
@@ -456,6 +452,13 @@ export class EmbeddedConnector implements IpfsConnector {
     if (this.#node !== undefined) return this.#node
     if (this.#stopping.signal.aborted) throw new ClusterError('STOPPED', {})
     throw new ClusterError('IPFS_UNREACHABLE', { address: 'this process', why: 'the embedded IPFS is not running' })
+  }
+
+  /** For every answer that says what this node holds. Open files stay readable after an unmount, but are no replica. */
+  get #mounted(): Running {
+    const node = this.#running
+    node.repo.assertInPlace()
+    return node
   }
 
   /** The bytes that a stored leaf adds to the progress of a pin, or undefined if the block has to be read or fetched. */
