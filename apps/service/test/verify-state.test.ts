@@ -1,4 +1,4 @@
-import { existsSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { encodeLogOp, levelStores, PinState } from '@cluster/core'
 import { pinOf } from '@cluster/interface'
@@ -20,6 +20,21 @@ const entry = (index: number, cid: string, type: 'pin' | 'unpin' = 'pin'): Entry
   const all = { replicationFactorMin: -1, replicationFactorMax: -1 }
   return { index, term: 1, type: EntryType.command, data: encodeLogOp({ type, pin: pinOf(cid, all) }) }
 }
+
+it('leaves it to the daemon to replace a lost repository', async () => {
+  const folder = temporaryFolder()
+  const embedded = { listen_multiaddress: '/ip4/127.0.0.1/tcp/0' }
+  writeFileSync(join(folder, 'service.json'), JSON.stringify(changed({ ipfs_connector: { embedded } })))
+  writeFileSync(join(folder, 'identity.json'), goldenText('identity.json'))
+  const logger = new MemoryLogger()
+  const env = { CLUSTER_EMBEDDED_REPLACES: 'unknown' }
+  const peer = await loadPeer({ folder, force: true, logger, env }, () => undefined)
+  const { ledgerPath, statePath } = raftOf(peer.config).folder
+  mkdirSync(ledgerPath, { recursive: true })
+  const state = await PinState.open({ stores: levelStores(statePath), clock: systemClock, logger })
+  const { level } = await ipfsFinding(peer, state, folder, logger).finally(() => state.close())
+  expect([level, existsSync(join(folder, 'ipfs'))]).toEqual(['WARN', false])
+})
 
 it('compares the log, pinset and IPFS of a stopped peer, and reports each difference', async () => {
   const kubo = await FakeKubo.start()

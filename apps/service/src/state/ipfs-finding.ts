@@ -29,7 +29,14 @@ export async function ipfsFinding(
   const { connector } = await createIpfs(config, configFolder, { clock: systemClock, logger: logger.child('ipfshttp') })
   const isAllocatedHere = (pin: Pin) => pin.type !== PinType.meta && isAllocatedTo(pin, identity.id)
   try {
-    await checkRepository(connector, modeOf(config).folder)
+    const { isReplaced } = await checkRepository(connector, modeOf(config).folder)
+    // Starting the node would create the new repository, or change its ID.
+    if (isReplaced)
+      return warn(
+        'IPFS',
+        'its repository is declared replaced',
+        'start the peer, which fetches its pins from the others',
+      )
     await connector.start()
     const held = new Set<CidText>()
     for await (const { cid } of connector.pinLs()) held.add(cid)
