@@ -412,7 +412,7 @@ export const ERRORS: ErrorTable = {
   WRONG_REPOSITORY: {
     text: ({ folder, expected, isMissing }) =>
       `this peer's IPFS repository (ID: ${expected}) is not in ${folder}, which holds ${isMissing ? 'none' : 'another one'}`,
-    fix: 'mount its disk, or correct ipfs_connector.embedded.folder. To go on without that repository, as on a new disk, start once with CLUSTER_EMBEDDED_REPLACES (ipfs_connector.embedded.replaces) set to that ID',
+    fix: 'mount its disk, or correct ipfs_connector.embedded.folder. To go on without that repository, as on a new disk, start once with CLUSTER_EMBEDDED_REPLACES (ipfs_connector.embedded.replaces) set to that ID. On ephemeral storage, leave it set to `any`',
   },
   IDENTITY_IN_USE: {
     text: ({ peer, place }) => `another process is running with this peer's identity (${peer}) at ${place}`,

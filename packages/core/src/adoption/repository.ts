@@ -25,7 +25,7 @@ const fileIn = ({ ledgerPath }: DataFolder): string => join(ledgerPath, 'REPOSIT
 
 async function recordedIn(folder: DataFolder): Promise<string | undefined> {
   const file = fileIn(folder)
-  const id = existsSync(file) ? (await onDisk(file, () => readFile(file, 'latin1'))).trim() : ''
+  const id = existsSync(file) ? (await onDisk(file, () => readFile(file, 'utf8'))).trim() : ''
   return /^[!-~]{1,128}$/.test(id) ? id : undefined
 }
 

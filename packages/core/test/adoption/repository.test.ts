@@ -9,6 +9,7 @@ import { EmbeddedConnector, embeddedConfig } from '@cluster/ipfs-connector/embed
 import { rawBlock, stream } from '@cluster/ipfs-connector/testing'
 import { eventually } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
+import { checkRepository } from '../../src/adoption/repository.ts'
 import { createPeer } from '../../src/node/create-peer.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
 
@@ -116,20 +117,61 @@ it.each([false, true])('accepts one new disk, which has nothing to protect (upgr
   await expect(start(node({ replaces }))).rejects.toMatchObject(refusal(true))
 })
 
-it.each([false, true])('stores nothing while its disk is away (another is there: %s)', async (hasOther) => {
-  const { at, start, unmount, mount, cid } = await usedMachine()
-  const { ipfs, add, read } = await start()
-  await add('opens a pack')
-  await unmount()
-  if (hasOther) await cp(at('disk'), at('ipfs'), { recursive: true })
-  const before = await readdir(at('ipfs'), { recursive: true })
-  await expect(add('refused')).rejects.toThrow('has been unmounted')
-  await expect(ipfs.id()).rejects.toMatchObject({ code: 'IPFS_UNREACHABLE' })
-  expect(await readdir(at('ipfs'), { recursive: true })).toEqual(before)
-  await mount()
-  await ipfs.blockPut(stream([rawBlock('accepted')]))
-  expect(await read(cid)).toBe('only copy')
+it('accepts every new disk if its storage is declared ephemeral, and keeps a repository that has survived', async () => {
+  const { node, start, unmount, asEarlierRelease } = await usedMachine()
+  await asEarlierRelease()
+  const ids = new Set<string | undefined>()
+  for (const lost of ['first', 'second', undefined]) {
+    if (lost) await unmount(lost)
+    const { cluster, ipfs, stop } = await start(node({ replaces: 'any' }))
+    ids.add(ipfs.repositoryId?.())
+    expect(await cluster.repoGc()).toMatchObject([{ error: '' }])
+    await stop()
+  }
+  expect(ids.size).toBe(2)
 })
+
+it('does not take empty directories for the repository of an earlier release', async () => {
+  const { at, start, unmount, asEarlierRelease } = await usedMachine()
+  await asEarlierRelease()
+  await unmount()
+  await mkdir(at('ipfs/repo/packs'), { recursive: true })
+  await expect(start()).rejects.toMatchObject(refusal(true))
+})
+
+it('reads an ID that an editor has saved or a user has pasted', async () => {
+  const { at, node, unmount, id } = await usedMachine()
+  const check = (settings = {}) => checkRepository(node(settings), new RaftFolder(at('raft')))
+  for (const file of ['ipfs/repo/packs/ID', 'raft/pinned/REPOSITORY']) await writeFile(at(file), `\ufeff${id}\r\n`)
+  expect(await check()).toEqual({ id, isReplaced: false })
+  await unmount()
+  expect(await check({ replaces: ` ${id?.toUpperCase()}\r` })).toEqual({ id, isReplaced: true })
+})
+
+it.each([false, true])(
+  'stores and confirms nothing while its disk is away (another is there: %s)',
+  async (hasOther) => {
+    const { at, start, unmount, mount, cid } = await usedMachine()
+    const { ipfs, add, read } = await start()
+    await add('opens a pack')
+    await unmount()
+    if (hasOther) await cp(at('disk'), at('ipfs'), { recursive: true })
+    const before = await readdir(at('ipfs'), { recursive: true })
+    await expect(add('refused')).rejects.toThrow('has been unmounted')
+    for (const confirm of [
+      () => ipfs.id(),
+      () => ipfs.pin(pinOf(cid)),
+      () => ipfs.pinLsCid(pinOf(cid)),
+      () => Array.fromAsync(ipfs.pinLs()),
+      () => ipfs.blockSizes?.([cid]),
+    ])
+      await expect(confirm()).rejects.toMatchObject({ code: 'IPFS_UNREACHABLE' })
+    expect(await readdir(at('ipfs'), { recursive: true })).toEqual(before)
+    await mount()
+    await ipfs.blockPut(stream([rawBlock('accepted')]))
+    expect(await read(cid)).toBe('only copy')
+  },
+)
 
 it('collects garbage beside a corrupt leaf of an only replica, and keeps the rest of it', async () => {
   const { at, start, cid: other } = await usedMachine()

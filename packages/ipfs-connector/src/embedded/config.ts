@@ -38,7 +38,7 @@ export const embeddedSection = z.strictObject({
     .optional()
     .describe(
       'The ID of a lost repository, from the error that stops the start. The peer then goes on with whatever `folder` holds, ' +
-        'such as a new disk. This works once: the next repository has another ID.',
+        'such as a new disk. This works once: the next repository has another ID. For ephemeral storage, `any` accepts every loss.',
     ),
   listen_multiaddress: addresses
     .default(['/ip4/0.0.0.0/tcp/4001', '/ip6/::/tcp/4001'])

@@ -10,10 +10,20 @@ import type { EmbeddedConfig } from './config.ts'
 const ID_FILE = 'packs/ID'
 /** The name of a repository that only releases without IDs have used. */
 const UNKNOWN = 'unknown'
+/** As the value of `replaces`, declares the storage ephemeral. */
+const ANY = 'any'
+
+const namesIn = (folder: string): Promise<string[]> =>
+  onDisk(folder, () =>
+    readdir(folder).catch((err: unknown) => {
+      if (isMissing(err)) return []
+      throw err
+    }),
+  )
 
 async function readId(repo: string): Promise<string | undefined> {
   const file = join(repo, ID_FILE)
-  const id = existsSync(file) ? (await onDisk(file, () => readFile(file, 'latin1'))).trim() : ''
+  const id = existsSync(file) ? (await onDisk(file, () => readFile(file, 'utf8'))).trim() : ''
   return /^[0-9a-f]{16}$/.test(id) ? id : undefined
 }
 
@@ -33,20 +43,15 @@ export async function identify(repo: string, isReplacement: boolean): Promise<st
   return id
 }
 
-/** See `IpfsConnector.expectRepository`. `replaces` names one repository, so it never excuses the loss of the next. */
+/** See `IpfsConnector.expectRepository`. An ID in `replaces` never excuses the loss of the next repository. */
 export async function expectRepository(
-  { folder, replaces }: EmbeddedConfig,
+  { folder, replaces = '' }: EmbeddedConfig,
   expected = UNKNOWN,
 ): Promise<{ isReplaced: boolean }> {
   const repo = join(folder, 'repo')
-  const names = await onDisk(repo, () =>
-    readdir(repo).catch((err: unknown): string[] => {
-      if (isMissing(err)) return []
-      throw err
-    }),
-  )
-  const exists = names.some((name) => /^(CURRENT|packs)$|\.(ldb|log)$/.test(name))
+  const names = [...(await namesIn(repo)), ...(await namesIn(join(repo, 'packs')))]
+  const exists = names.some((name) => /^CURRENT$|\.(ldb|log|pack)$/.test(name))
   if (expected === UNKNOWN ? exists : (await readId(repo)) === expected) return { isReplaced: false }
-  if (replaces === expected) return { isReplaced: true }
+  if ([expected.toLowerCase(), ANY].includes(replaces.trim().toLowerCase())) return { isReplaced: true }
   throw new ClusterError('WRONG_REPOSITORY', { folder, expected, isMissing: !exists })
 }
