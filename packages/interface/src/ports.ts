@@ -342,9 +342,12 @@ export interface IpfsConnector extends Startable {
   readBack?(pin: Pick<Pin, 'cid' | 'maxDepth'>, options?: ReadBackOptions): Promise<ReadBack>
   /**
    * Calls the listener when the node finds that a block it had stored is corrupt or gone. The peer then finds and
-   * repairs the pins of that block. Only the multihash of `cid` counts. Returns a function that unsubscribes.
+   * repairs the pins of that block. Only the multihash of `cid` counts. `isNew` says that the node took the block for
+   * intact until now, even if it has reported it before. Returns a function that unsubscribes.
    */
-  onBadBlock?(listener: (block: { readonly cid: CidText; readonly why: string }) => void): () => void
+  onBadBlock?(
+    listener: (block: { readonly cid: CidText; readonly why: string; readonly isNew?: boolean }) => void,
+  ): () => void
 }
 
 /** Produces this peer's metrics, which the allocator uses to choose peers. */

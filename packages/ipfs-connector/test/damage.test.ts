@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { cidOfKey, keyOf } from '@cluster/connector-kit'
 import { IpfsPinStatus, pinOf } from '@cluster/interface'
 import { rawBlock, stream, tree } from '@cluster/ipfs-connector/testing'
-import { flips, MemoryLogger, SeededRandom, systemClock } from '@cluster/testkit'
+import { flips, MemoryLogger, SeededRandom, systemClock, VirtualClock } from '@cluster/testkit'
 import { ClassicLevel } from 'classic-level'
 import { CID } from 'multiformats/cid'
 import { describe, expect, it, onTestFinished } from 'vitest'
@@ -119,6 +119,20 @@ it('treats a corrupt block as missing until it is stored again', async () => {
   expect(repo.size).toBe(size)
 })
 
+it('reports a block as newly corrupt once, and again after it was replaced', async () => {
+  const folder = await tempFolder()
+  const node = await startNode(folder)
+  const block = rawBlock('fragile')
+  const reports: unknown[] = []
+  node.onBadBlock(({ isNew }) => reports.push(isNew))
+  for (let round = 0; round < 2; round++) {
+    await node.blockPut(stream([block]))
+    await flipBit(join(folder, 'repo', FIRST_PACK), (bytes) => bytes.length - 1)
+    for (let i = 0; i < 2; i++) await node.readBack(pinOf(block.cid))
+  }
+  expect(reports).toEqual([true, false, true, false])
+})
+
 it('replaces a corrupt block that is put again, even if it has not been read', async () => {
   const folder = await closedRepo()
   const [changed = blockOf('')] = blocks
@@ -204,11 +218,49 @@ it('does not take a read error for the torn end of a pack', async () => {
   expect((await opened(killed)).repo.size).toBe(TOTAL)
 })
 
-it('deletes a pack whose only record was torn by a crash', async () => {
+it('searches a pack again at the next start if a rebuild of the index could not read it', async () => {
+  const folder = await closedRepo()
+  for (const name of await readdir(folder)) if (name !== 'packs') await rm(join(folder, name))
+  const read = await spyOnFiles('read')
+  read.mockRejectedValue(Object.assign(new Error('i/o error'), { code: 'EIO' }))
+  for (let i = 0; i < 2; i++) await (await opened(folder)).repo.close()
+  read.mockRestore()
+  const { repo } = await opened(folder)
+  const { key } = blocks[50] ?? blockOf('')
+  await repo.putPin(cidOfKey(key).toString(), 0)
+  await collect(repo)
+  expect(await repo.get(key)).toBeDefined()
+  await repo.close()
+  expect((await opened(folder)).log.lines).toEqual([])
+})
+
+it('says how far the rebuild of the index is when it refuses to collect', async () => {
+  const folder = await closedRepo()
+  await rm(join(folder, 'CURRENT'))
+  const clock = new VirtualClock()
+  const reading = Promise.withResolvers<void>()
+  const read = await spyOnFiles('read')
+  read.mockImplementation(async () => {
+    reading.resolve()
+    throw new Error('too many open files')
+  })
+  const opening = Repo.open(folder, Number.MAX_SAFE_INTEGER, undefined, { clock })
+  await reading.promise
+  await clock.advance(10_000)
+  const repo = await opening
+  onTestFinished(() => repo.close())
+  await Promise.all([expect(collect(repo)).rejects.toThrow(/0 of 1 packs.*"rebuilt the index/), clock.advance(20_000)])
+})
+
+it.each<[string, (record: Buffer) => Buffer]>([
+  ['in its data', (record) => record],
+  ['in its header', (record) => record.subarray(0, 20)],
+  ['before its first sector was written', (record) => record.fill(0, 0, 512)],
+])('deletes a pack whose only record was torn by a crash %s', async (_, tear) => {
   const folder = await tempFolder()
   await (await opened(folder)).repo.close()
-  await cp(join(await closedRepo(), FIRST_PACK), join(folder, FIRST_PACK))
-  await truncate(join(folder, FIRST_PACK), 1_000)
+  const pack = await readFile(join(await closedRepo(), FIRST_PACK))
+  await writeFile(join(folder, FIRST_PACK), tear(pack.subarray(0, 1_000)))
   await opened(folder)
   expect(await readdir(join(folder, 'packs'))).toEqual([])
 })

@@ -118,6 +118,7 @@ async function pinWanted(
   } catch (err) {
     if (!wasHeld || !isClusterError(err, 'CONTENT_NOT_HERE') || !(await hasRoot(ipfs, cid, { signal }))) throw err
     // The replica has lost blocks. Unlike a download, a repair also replaces corrupt ones, and its error names them.
+    if (!operation.isDamaged) deps.events.emit('damage', cid)
     await ledger.damaged(cid)
     return { type: 'damaged' }
   }

@@ -46,7 +46,7 @@ async function alone(count: number, settings = { scrubIntervalMs: DAY, scrubByte
     /** How long a whole read takes, unless it is a scrub's, and the pins of those that have begun. */
     wholeMs: 0,
     wholes: [] as string[],
-    report: (_block: { cid: string; why: string }) => {},
+    report: (_block: { cid: string; why: string; isNew?: boolean }) => {},
     blocks: [] as string[],
     paths: [] as string[],
     repairs: [] as string[],
@@ -301,8 +301,8 @@ describe('a check', () => {
   const quota: CheckOptions = { depth: 'whole', priority: 'quota', maxAgeMs: MINUTE }
 
   async function withChecker(settings = withoutInterval) {
-    const { cids, disk, clock, start } = await alone(10, settings)
-    return { pin: pinOf(cids[0] ?? ''), disk, clock, checker: await start() }
+    const { cids, disk, clock, trackerEvents, start } = await alone(10, settings)
+    return { pin: pinOf(cids[0] ?? ''), disk, clock, trackerEvents, checker: await start() }
   }
 
   it('waits neither for a scrub nor for the long reads of others, which free their slots when aborted', async () => {
@@ -355,6 +355,26 @@ describe('a check', () => {
       await clock.advance(MINUTE)
     }
     expect(await poll()).toMatchObject({ verdict: 'intact' })
+  })
+
+  it.each(['tracker', 'node'])('is repeated if a block that the %s has repaired goes bad again', async (repairer) => {
+    const { pin, disk, trackerEvents, checker } = await withChecker()
+    disk.report(leaf)
+    disk.wholeMs = 2_000
+    await world.run(checker.check(pin, handover))
+    disk.wholeMs = 0
+    disk.report(leaf)
+    expect(await checker.check(pin, handover)).toHaveProperty('isCached')
+    if (repairer === 'tracker') trackerEvents.emit('repair', pin.cid, { repaired: 1, bad: 0 })
+    disk.report({ ...leaf, isNew: repairer === 'node' })
+    expect(await checker.check(pin, handover)).not.toHaveProperty('isCached')
+  })
+
+  it('is repeated if the tracker runs into damage', async () => {
+    const { pin, trackerEvents, checker } = await withChecker()
+    await checker.check(pin, quota)
+    trackerEvents.emit('damage', pin.cid)
+    expect(await checker.check(pin, quota)).not.toHaveProperty('isCached')
   })
 
   it('keeps its result for a handover while many other pins are verified', async () => {

@@ -66,7 +66,7 @@ export interface EmbeddedConnectorOptions {
   relay?: RelayOptions
 }
 
-type BadBlock = { readonly cid: CidText; readonly why: string }
+type BadBlock = { readonly cid: CidText; readonly why: string; readonly isNew: boolean }
 
 interface Running {
   repo: Repo
@@ -129,7 +129,8 @@ export class EmbeddedConnector implements IpfsConnector {
   async start(): Promise<void> {
     const { folder, listen_multiaddresses: listen, announce_multiaddresses: announce, storage_max } = this.#config
     const privateKey = await loadKey(folder)
-    const onDamage = (why: string, cid?: CID) => (cid ? this.#reportBadBlock(cid, why) : this.#onDatabaseDamage(why))
+    const onDamage = (why: string, cid?: CID, isNew = false) =>
+      cid ? this.#reportBadBlock(cid, why, isNew) : this.#onDatabaseDamage(why)
     const onReindexed = () => this.#node && this.#onDoubt()
     const repoOptions = { clock: this.#clock, log: this.#logger, onReindexed }
     const repo = await Repo.open(`${folder}/repo`, bytesOf(storage_max) ?? 0, onDamage, repoOptions)
@@ -397,8 +398,8 @@ export class EmbeddedConnector implements IpfsConnector {
   }
 
   /** What a bad block means for the pins is left to the listeners. */
-  #reportBadBlock(cid: CID, why: string): void {
-    const block = { cid: cid.toString(), why }
+  #reportBadBlock(cid: CID, why: string, isNew: boolean): void {
+    const block = { cid: cid.toString(), why, isNew }
     if (this.#badBlockListeners.size === 0) this.#unheard = block
     for (const listener of this.#badBlockListeners) listener(block)
     if (this.#node !== undefined) void this.#refetch(cid, this.#node)

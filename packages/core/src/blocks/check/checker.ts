@@ -37,6 +37,8 @@ export interface BadBlock {
   readonly pin?: CidText | undefined
   /** What the IPFS node has found. Only the node knows that it had the block, so other reports are checked first. */
   readonly why?: string
+  /** The IPFS node took the block for intact until now. */
+  readonly isNew?: boolean
 }
 
 /** A disk reads whole pages, so a smaller block counts as this many bytes against the budget. */
@@ -53,8 +55,8 @@ const LOG_INTERVAL_MS = 1_000
 const NOTHING_READ: ReadBack = { blocks: 0, bytes: 0, mended: 0, bad: 0, why: '' }
 
 /**
- * Reads this peer's replicas from disk, for scrubs, `verify`, handovers and quotas. It alone has the tracker repair a
- * replica, and only one in which it has seen a bad block. See docs/internals/content.md#integrity-checks.
+ * Reads this peer's replicas from disk, for scrubs, `verify`, handovers and quotas. It has the tracker repair a
+ * replica only if it has seen a bad block in it. See docs/internals/content.md#integrity-checks.
  */
 export class ReplicaChecker implements Startable {
   readonly #deps: CheckerDeps
@@ -78,7 +80,10 @@ export class ReplicaChecker implements Startable {
     this.#reported = new ExpiringSet(clock, REPORT_INTERVAL_MS)
     this.#logged = new ExpiringSet(clock, LOG_INTERVAL_MS)
     trackerEvents.on('ipfsBack', () => this.#scrubber.sampleWidely())
-    trackerEvents.on('damage', (cid) => this.#scrubber.countDamage(cid))
+    trackerEvents.on('damage', (cid) => {
+      this.#results.forget(cid)
+      this.#scrubber.countDamage(cid)
+    })
     trackerEvents.on('repair', (cid, blocks) => this.#scrubber.countRepair(cid, blocks))
   }
 
@@ -134,8 +139,8 @@ export class ReplicaChecker implements Startable {
     )
   }
 
-  async #examine({ cid, pin: root, why }: BadBlock, options: AbortOptions): Promise<void> {
-    if (why !== undefined) return this.#search(cid, why)
+  async #examine({ cid, pin: root, why, isNew }: BadBlock, options: AbortOptions): Promise<void> {
+    if (why !== undefined) return this.#search(cid, why, isNew)
     const { self, state, ipfs, tracker } = this.#deps
     if (root !== undefined && (this.#reported.has(root) || tracker.isRepairing(root))) return
     const pin = root === undefined ? undefined : await state.get(root)
@@ -158,8 +163,8 @@ export class ReplicaChecker implements Startable {
     }
   }
 
-  #search(block: CidText, why: string): void {
-    if (!this.#scrubber.searchFor(block)) return
+  #search(block: CidText, why: string, isNew = false): void {
+    if (!this.#scrubber.searchFor(block, isNew)) return
     this.#results.countBadBlock()
     this.#logLoss('IPFS has lost a block; searching for its pins', { why })
   }

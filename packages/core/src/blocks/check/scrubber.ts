@@ -134,10 +134,10 @@ export class Scrubber implements Startable {
     this.#wake()
   }
 
-  /** Has a scrub find the pins of a bad block. Returns false if the block has been reported before. */
-  searchFor(block: CidText): boolean {
+  /** Has a scrub find the pins of a bad block. Returns false if the block is known to be bad. */
+  searchFor(block: CidText, isNew: boolean): boolean {
     const key = keyOf(parseCid(block))
-    if (this.#badBlocks.has(key)) return false
+    if (this.#badBlocks.has(key) && !isNew) return false
     const wasDue = this.#record.isExtraDue
     // A block that is not remembered would start one search after another.
     if (this.#badBlocks.size < BAD_BLOCKS_MAX) {
@@ -177,6 +177,8 @@ export class Scrubber implements Startable {
     record.repairedBlocks += found - bad
     record.corruptBlocks = Math.max(record.corruptBlocks + found - counted, record.repairedBlocks)
     this.#unrepaired.set(cid, bad)
+    // A repaired block can go bad again, and the repair does not say which blocks it has replaced.
+    if (found > bad) this.#badBlocks.clear()
   }
 
   /** Undefined if the IPFS node stores no blocks. */

@@ -16,7 +16,7 @@ const MAX_BACKLOG = 8_192
 const LEGACY_READS = 8
 
 /** `cid` identifies a corrupt or missing block. Without it, the database is damaged, which may affect any pin. */
-export type OnDamage = (why: string, cid?: CID) => void
+export type OnDamage = (why: string, cid?: CID, isNew?: boolean) => void
 
 export interface BlockStoreDeps {
   readonly folder: string
@@ -111,8 +111,7 @@ export class BlockStore {
       // The block may have been moved, replaced or removed during the read.
       const [now] = await this.#find([key])
       if (now !== undefined && isSamePlace(now, found)) {
-        this.#corrupt.add(key)
-        this.deps.onDamage(`block ${cid} does not match its hash`, cid)
+        this.#reportCorrupt(key)
         break
       }
       found = now
@@ -189,6 +188,12 @@ export class BlockStore {
     this.#corrupt.delete(key)
   }
 
+  #reportCorrupt(key: BlockKey): void {
+    const [cid, isNew] = [cidOfKey(key), !this.#corrupt.has(key)]
+    this.#corrupt.add(key)
+    this.deps.onDamage(`block ${cid} does not match its hash`, cid, isNew)
+  }
+
   async #store(puts: readonly Put[]): Promise<void> {
     const { clock, maxSize, ballast } = this.deps
     const needed = await this.#needed(puts.flatMap(({ blocks }) => blocks))
@@ -228,8 +233,7 @@ export class BlockStore {
       // Comparing is much cheaper than hashing.
       if (Buffer.compare(await this.#read(stored), data) === 0) return this.trust(key)
       needed.set(key, 0)
-      if (!this.#corrupt.has(key)) this.deps.onDamage(`block ${cidOfKey(key)} does not match its hash`, cidOfKey(key))
-      this.#corrupt.add(key)
+      if (!this.#corrupt.has(key)) this.#reportCorrupt(key)
     }
     const comparisons: Promise<void>[] = []
     for (const [i, block] of blocks.entries()) {
