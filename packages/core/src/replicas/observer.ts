@@ -231,6 +231,11 @@ export class ReplicaObserver {
     }
   }
 
+  /** This peer's own part of a survey. It waits for no other member. */
+  ownReport(options: AbortOptions): Promise<Report> {
+    return this.#query(this.#deps.self, options)
+  }
+
   #members(): readonly PeerId[] {
     const { self, peerSet, policy } = this.#deps
     return policy.watchesOtherPeers ? peerSet.storagePeers() : [self]

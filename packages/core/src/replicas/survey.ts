@@ -44,6 +44,8 @@ export interface SurveyResult {
   readonly written: Pick<CidSet, 'has'>
   /** The pins that the other peers have not been told about, and so cannot report. They are in `written` too. */
   readonly unpublished: ReadonlySet<CidText>
+  /** If set, no other member is asked about the pins in `written`. */
+  readonly asksOnly?: PeerId
   readonly release: () => void
 }
 
@@ -90,6 +92,19 @@ export class Survey implements Disposable {
       ...reports,
       ...offline,
     ].join()
+  }
+
+  /**
+   * Returns this survey with a newer report of one member. The result asks no other member anything, so their replicas
+   * of the pins that were written since their reports are `unknown`. It is valid until this survey is disposed of.
+   */
+  with(report: Report): Survey {
+    const reports = new Map(this.reports).set(report.peer, report)
+    const before = this.#result.healthy
+    const others = new Set([...before.peers].filter((peer) => peer !== report.peer))
+    const healthy = report.confirms ? before : { ...before, peers: others, doAllConfirm: false }
+    const result = { ...this.#result, reports, healthy, asksOnly: report.peer, release: () => {} }
+    return new Survey(this.#deps, result, this.#options)
   }
 
   /** Every pin that needs replicas, in key order. */
@@ -149,7 +164,7 @@ export class Survey implements Disposable {
     const { status, clock } = this.#deps
     const unlisted = [...replicas].flatMap(([peer, state]) => (state === 'pinned' || state === 'absent' ? [peer] : []))
     for (const peer of unlisted) replicas.set(peer, 'unknown')
-    const allocated = unlisted.filter((peer) => isAllocatedTo(pin, peer))
+    const allocated = unlisted.filter((peer) => isAllocatedTo(pin, peer) && (this.#result.asksOnly ?? peer) === peer)
     for await (const reply of callAll(allocated, (peer, to) => status(peer, pin.cid, to), { clock, ...this.#options }))
       if ('value' in reply) replicas.set(reply.peer, stateOfStatus(reply.value))
   }

@@ -13,6 +13,7 @@ import {
 import { within } from '@cluster/runtime'
 import type { BlockStore } from '../blocks/index.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
+import type { Survey } from '../replicas/survey.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
 import { blocksOfLostPins, type LostPinsDeps } from './lost-pins.ts'
 import { type UnconfirmedDeps, type UnconfirmedOptions, unconfirmedBlocks } from './unconfirmed-blocks.ts'
@@ -40,7 +41,7 @@ export interface CollectOptions extends AbortOptions, Pick<UnconfirmedOptions, '
 
 /**
  * Deletes the blocks that no pin or upload needs (docs/internals/content.md#garbage-collection). If any step before that fails,
- * nothing is deleted. Pins and uploads go on while it waits for a download or a leader.
+ * nothing is deleted. Pins and uploads go on while it waits for a download, a leader or another member.
  */
 export async function* collectBlocks(
   deps: CollectDeps,
@@ -66,9 +67,10 @@ export async function* collectBlocks(
   )
   const endsInterrupted = isFull || isForced === true || (await deps.capacity.room(options)) <= 0
   await collection.endDueLeases({ ...options, endsInterrupted })
+  const survey = isForced || !policy.confirmsBeforeDeleting ? undefined : held.use(await deps.replicas.survey(options))
   const resume = await pauseAndPin()
   // The tracker stays paused, since a download would add blocks that this list lacks.
-  const keep = isForced || !policy.confirmsBeforeDeleting ? [] : await blocksToKeep(deps, isFull, options)
+  const keep = survey === undefined ? [] : await blocksToKeep(deps, survey, { ...options, isFull })
   // The steps above can take long, and more writes may have been announced meanwhile.
   if (!policy.sync.isSynced) {
     resume()
@@ -92,8 +94,12 @@ export async function* collectBlocks(
 }
 
 /** Throws GC_MUST_WAIT if there are any, and IPFS cannot keep them. */
-async function blocksToKeep(deps: CollectDeps, isFull: boolean, options: CollectOptions): Promise<readonly CidText[]> {
-  const byPin = [...(await unconfirmedBlocks(deps, { ...options, isFull })), ...(await blocksOfLostPins(deps, options))]
+async function blocksToKeep(
+  deps: CollectDeps,
+  survey: Survey,
+  options: UnconfirmedOptions,
+): Promise<readonly CidText[]> {
+  const byPin = [...(await unconfirmedBlocks(deps, survey, options)), ...(await blocksOfLostPins(deps, options))]
   const [cid] = byPin[0] ?? []
   if (cid === undefined) return []
   if (!deps.ipfs.canKeepBlocks) {

@@ -25,7 +25,7 @@ const CONCURRENCY = 4
 export interface UnconfirmedDeps {
   readonly self: PeerId
   readonly state: StateReader
-  readonly replicas: Pick<ReplicaObserver, 'survey' | 'lastSeen'>
+  readonly replicas: Pick<ReplicaObserver, 'survey' | 'ownReport' | 'lastSeen'>
   readonly ledger: Pick<Ledger, 'get'>
   readonly needs: Pick<PinNeeds, 'needsRoot'>
   readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'readBack' | 'pinLsCid' | 'isEmbedded'>
@@ -40,14 +40,16 @@ export interface UnconfirmedOptions extends AbortOptions {
 /**
  * Returns the blocks that this peer stores of each pin without a confirmed replica. They may be all that is left of the
  * content, or the source from which other peers are fetching it. `isFull` gives up the part of a pin that did not fit.
+ * Only the other members' reports are taken from the `earlier` survey, since this peer may have found a loss after it.
  */
 export async function unconfirmedBlocks(
   deps: UnconfirmedDeps,
+  earlier: Survey,
   { isFull, onKept, ...options }: UnconfirmedOptions,
 ): Promise<ReadonlyMap<CidText, readonly CidText[]>> {
   const { replicas, ledger, needs, ipfs } = deps
   const kept = new Map<CidText, readonly CidText[]>()
-  using survey = await replicas.survey(options)
+  const survey = earlier.with(await replicas.ownReport(options))
   const keep = async (observed: ObservedPin) => {
     const { pin } = observed
     // An embedded node keeps all that is left of its own pins, and knows whether a corrupt block has links.

@@ -1,10 +1,11 @@
 import { ClusterError, type PeerId, pinOf } from '@cluster/interface'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { dagOf, noise } from '../capacity/dags.ts'
+import { cidOf } from '../support/cids.ts'
 import { file } from '../support/uploads.ts'
 import { PEERS, World } from '../support/world.ts'
 
-const [A, B] = PEERS
+const [A, B, C] = PEERS
 const dag = await dagOf(file('file', noise('content', 3_000)))
 const part = [dag.cid, ...[...dag.blocks.keys()].filter((cid) => cid !== dag.cid).slice(0, 1)].toSorted()
 let world: World
@@ -53,6 +54,23 @@ describe('garbage collection', () => {
     world.peer(1).ipfs.release(dag.cid)
     await world.clock.advance(1_000)
     expect(await keptByHand()).toEqual([])
+  })
+
+  it('lets pins go on while it waits for a silent peer, and keeps a download that begins meanwhile', async () => {
+    const { ipfs, cluster } = world.first
+    vi.spyOn(world.peer(1).deps.replicas.reporter, 'report').mockImplementation(async function* () {
+      yield* await new Promise<never[]>(() => {})
+    })
+    const collecting = cluster.repoGc({ local: true })
+    await world.clock.advance(1_000)
+    await cluster.pin(pinOf(cidOf('other')))
+    await cluster.pin(pinOf(dag.cid, { replicationFactorMin: 2, replicationFactorMax: 2, userAllocations: [A, C] }))
+    // Nobody is asked about the new pins either, since the tracker is paused by then.
+    vi.spyOn(world.peer(2).tracker, 'status').mockReturnValue(new Promise(() => {}))
+    await world.clock.advance(1_000)
+    expect([ipfs.pinned.has(cidOf('other')), ipfs.journal.includes('gc')]).toEqual([true, false])
+    expect(await Promise.race([collecting, world.clock.advance(9_000)])).toMatchObject([{ error: '' }])
+    expect(ipfs.kept.toSorted()).toEqual(part)
   })
 
   it('looks for stored content only once IPFS has rebuilt its index', async () => {

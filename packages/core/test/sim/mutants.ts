@@ -193,7 +193,9 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     bug: 'garbage collection deletes the blocks of a pin without a confirmed replica',
     violates: ['gc'],
     seed: 240,
-    edits: [{ file: 'retention/collect.ts', right: 'await blocksToKeep(deps, isFull, options)', wrong: '[]' }],
+    edits: [
+      { file: 'retention/collect.ts', right: 'await blocksToKeep(deps, survey, { ...options, isFull })', wrong: '[]' },
+    ],
   },
   'empty-lease': {
     bug: 'the nodes of a lease link to none of its blocks',
