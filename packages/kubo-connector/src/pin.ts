@@ -85,8 +85,9 @@ export async function hasUndecodableBlock(call: PinCall, cid: CidText, options: 
 
 type WalkOptions = Omit<PinAddOptions, 'name'>
 
+/** Walks the blocks that a pin needs. `pin/add` ignores `max-depth`, so a shard also needs all that its blocks link to. */
 const refsPath = (cid: CidText, depth: number): string =>
-  `refs?arg=${cid}&recursive=true&unique=true${depth < 0 ? '' : `&max-depth=${depth}`}`
+  `refs?arg=${cid}&recursive=true&unique=true${depth === 0 ? '&max-depth=0' : ''}`
 
 /** The last message is all that Kubo says about a missing block below the root. */
 const isMissing = (failure: string): boolean => /not found|could not find|failed to fetch all nodes/.test(failure)

@@ -2,9 +2,12 @@ import { Kubo } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
 import { within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
+import { blockOf, chunkOf, labelsOf, sharded } from '../src/contents.ts'
 import type { Peer } from '../src/peer.ts'
 import { PeerWithKubo } from '../src/peer-with-kubo.ts'
 import { allocations, pin } from '../src/pins.ts'
+import { rawCid, untilLeasesEnd } from '../src/stored-blocks.ts'
+import { upload } from '../src/uploads.ts'
 
 /** Enough files that Kubo can be stopped before it has pinned them all. */
 const FILES = 1_000
@@ -67,6 +70,19 @@ describe('garbage collection with a real Kubo', () => {
     await kubo.restart()
     await collect(peer)
     expect(await goneFrom(kubo, cids)).toEqual([])
+  })
+
+  it('keeps a whole shard that links to a missing block of another, without waiting for that block', async () => {
+    await using one = await PeerWithKubo.start({ 'ipfs_connector.ipfshttp.pin_timeout': '10s' })
+    const { kubo, peer } = one
+    const labels = labelsOf('chunk', 4)
+    const [lost = '', besideLost = '', ...lastShard] = labels.map((label) => blockOf(chunkOf(label)).cid)
+    const { cid } = await upload(peer, sharded('file', labels, 2))
+    await untilLeasesEnd(kubo)
+    await kubo.ipfs('pin', 'rm', ...(await kubo.ipfs('pin', 'ls', '--type=recursive', '--quiet')).trim().split('\n'))
+    await kubo.ipfs('block', 'rm', lost)
+    await peer.ctlOk('ipfs', 'gc', '--force')
+    expect(await goneFrom(kubo, [besideLost, ...lastShard, rawCid(cid)])).toEqual([besideLost])
   })
 
   it('keeps adds whose pins are reallocated before Kubo has pinned them', async () => {

@@ -16,7 +16,12 @@ import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { Survey } from '../replicas/survey.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
 import { blocksOfLostPins, type LostPinsDeps } from './lost-pins.ts'
-import { type UnconfirmedDeps, type UnconfirmedOptions, unconfirmedBlocks } from './unconfirmed-blocks.ts'
+import {
+  blocksOfWholeShards,
+  type UnconfirmedDeps,
+  type UnconfirmedOptions,
+  unconfirmedBlocks,
+} from './unconfirmed-blocks.ts'
 
 /** How long a collection waits for the running unpins, whose blocks it is expected to free. */
 const UNPINS_WAIT_MS = 10_000
@@ -57,8 +62,7 @@ export async function* collectBlocks(
   const pauseAndPin = async () => {
     const resume = await tracker.pause({ untilIdle: ipfs.pinsHoldUpGc, ...options })
     held.defer(resume)
-    await tracker.pinLocalContent(options)
-    return resume
+    return { resume, unpinned: await tracker.pinLocalContent(options) }
   }
   await catchUpOrThrow(deps, options)
   await deps.pins.pinClusterDags(options)
@@ -68,15 +72,16 @@ export async function* collectBlocks(
   const endsInterrupted = isFull || isForced === true || (await deps.capacity.room(options)) <= 0
   await collection.endDueLeases({ ...options, endsInterrupted })
   const survey = isForced || !policy.confirmsBeforeDeleting ? undefined : held.use(await deps.replicas.survey(options))
-  const resume = await pauseAndPin()
+  let paused = await pauseAndPin()
   // The tracker stays paused, since a download would add blocks that this list lacks.
-  const keep = survey === undefined ? [] : await blocksToKeep(deps, survey, { ...options, isFull })
+  const unconfirmed = survey === undefined ? [] : await blocksToKeep(deps, survey, { ...options, isFull })
   // The steps above can take long, and more writes may have been announced meanwhile.
   if (!policy.sync.isSynced) {
-    resume()
+    paused.resume()
     await catchUpOrThrow(deps, options)
-    await pauseAndPin()
+    paused = await pauseAndPin()
   }
+  const keep = [...new Set([...unconfirmed, ...(await blocksOfWholeShards(deps, paused.unpinned, options))])]
   const leased = await collection.holdWrites(options)
   const onHold: GcOptions['onHold'] = (nodes, ended) =>
     store.hold(
@@ -88,7 +93,8 @@ export async function* collectBlocks(
     yield* ipfs.repoGc({ ...options, keep: [...keep, ...leased], onHold, onSwept, indexVersion, isForced })
   } catch (cause) {
     if (keep.length === 0 || !isClusterError(cause, 'IPFS_NO_SPACE')) throw cause
-    const why = `IPFS needs a few kB to protect the blocks of pins without a confirmed replica (\`status --unavailable\`), and its disk has none. Free them, or unpin those; \`ipfs gc --force\` deletes their blocks`
+    const force = isForced ? '' : '; `ipfs gc --force` deletes their blocks'
+    const why = `IPFS needs a few kB to protect the blocks of pins without a confirmed replica (\`status --unavailable\`), and its disk has none. Free them, or unpin those${force}`
     throw new ClusterError('GC_MUST_WAIT', { why }, { cause })
   }
 }

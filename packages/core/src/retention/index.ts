@@ -11,6 +11,7 @@
  * 4. `collectBlocks` deletes unpinned blocks, for `ipfs gc`, the proxy's `repo/gc` and a full disk. It keeps those of pins
  *    without a confirmed replica, unless it is forced, or the disk is full with a download that was never complete.
  *    It also keeps those of orphans and of content in its grace period, if IPFS has lost their pins.
+ *    Even a forced one keeps a whole shard that is allocated here, which Kubo may be unable to pin yet.
  *
  * A crdt follower confirms no other replicas in 1 and 4 (`confirmsBeforeDeleting`). Paths 1 and 2 touch only pins that
  * the `Ledger` owns. Besides the tracker, `adoption/` records pins there: those of Go peers and of an earlier membership.

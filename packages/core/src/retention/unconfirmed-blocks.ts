@@ -7,6 +7,7 @@ import {
   isClusterError,
   type PeerId,
   type Pin,
+  PinType,
   type StateReader,
 } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
@@ -71,6 +72,24 @@ export async function unconfirmedBlocks(
     await Promise.all(Array.from({ length: CONCURRENCY }, worker))
   }
   return kept
+}
+
+/**
+ * Returns the blocks of the shards among `unpinned` that are stored whole. Kubo can pin a shard only once it has fetched
+ * what its blocks link to in other shards. Until then, every collection keeps it as if it were pinned.
+ */
+export async function blocksOfWholeShards(
+  { state, ipfs }: UnconfirmedDeps,
+  unpinned: readonly CidText[],
+  options: AbortOptions,
+): Promise<readonly CidText[]> {
+  const shards: (readonly CidText[])[] = []
+  for (const cid of unpinned) {
+    const pin = await state.get(cid)
+    if (pin?.type === PinType.shard && (await hasAllBlocks(ipfs, pin, options)))
+      shards.push(await storedBlocks(ipfs, pin, options))
+  }
+  return shards.flat()
 }
 
 /** Whether the reason to keep the blocks has ended for any of the pins that `onKept` has reported. Reads no blocks. */

@@ -253,10 +253,10 @@ export class StatePinTracker implements PinTracker, Startable {
 
   /**
    * Pins all content that is allocated to this peer and already stored locally. Garbage collection would otherwise
-   * delete that content, which may be the only replica. Call this after `pause`, with an up-to-date pinset. Throws
-   * GC_MUST_WAIT.
+   * delete that content, which may be the only replica. Call this after `pause`, with an up-to-date pinset. Returns
+   * the CIDs that IPFS cannot pin with the blocks that it has. Throws GC_MUST_WAIT.
    */
-  async pinLocalContent(options: AbortOptions): Promise<void> {
+  async pinLocalContent(options: AbortOptions): Promise<readonly CidText[]> {
     await this.#comparison.complete(options).catch((err: unknown) => {
       options.signal?.throwIfAborted()
       this.#assertNoOverflow()
@@ -264,6 +264,7 @@ export class StatePinTracker implements PinTracker, Startable {
     })
     // The concurrent `pinNext` loops below share this one iterator, so each operation is handled once.
     const operations = this.#operations.toTake()
+    const unpinned: CidText[] = []
     let refusal: Error | undefined
     const pinNext = async (): Promise<void> => {
       for (const operation of operations) {
@@ -273,6 +274,7 @@ export class StatePinTracker implements PinTracker, Startable {
           this.#operations.take(operation)
           const failure = await this.#workers.pinIfHere(operation)
           if (failure === undefined) continue
+          unpinned.push(operation.cid)
           // IPFS cannot pin these blocks. The collection keeps them if they may be the only copy.
           if (isUnpinnable(failure)) break
           refusal ??= mustWait(`${operation.cid} is not pinned: ${errorText(failure)}`, failure)
@@ -284,6 +286,7 @@ export class StatePinTracker implements PinTracker, Startable {
     if (refusal !== undefined) throw refusal
     if (this.#operations.isStopped) throw mustWait('this peer has stopped pinning')
     this.#assertNoOverflow()
+    return unpinned
   }
 
   #assertNoOverflow(): void {

@@ -1,4 +1,4 @@
-import { ClusterError, type PeerId, pinOf } from '@cluster/interface'
+import { ClusterError, type PeerId, PinType, pinOf } from '@cluster/interface'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { dagOf, noise } from '../capacity/dags.ts'
 import { cidOf } from '../support/cids.ts'
@@ -54,6 +54,16 @@ describe('garbage collection', () => {
     world.peer(1).ipfs.release(dag.cid)
     await world.clock.advance(1_000)
     expect(await keptByHand()).toEqual([])
+  })
+
+  it('keeps a whole shard that IPFS cannot pin yet, even if it is forced', async () => {
+    const { ipfs, cluster } = world.first
+    await cluster.pin({ ...pinOf(dag.cid), type: PinType.shard, maxDepth: 1 })
+    await world.clock.advance(30_000)
+    expect(await keptByHand({ isForced: true })).toEqual([])
+    for (const [cid, data] of dag.blocks) ipfs.blocks.set(cid, data)
+    vi.mocked(ipfs.readBack).mockRestore()
+    expect(await keptByHand({ isForced: true })).toEqual([...dag.blocks.keys()].toSorted())
   })
 
   it('lets pins go on while it waits for a silent peer, and keeps a download that begins meanwhile', async () => {
