@@ -264,6 +264,11 @@ export interface IpfsConnector extends Startable {
   pinLocal?(cids: readonly CidText[], options?: PinLocalOptions): Promise<void>
   /** Idempotent: succeeds if the CID is not pinned. */
   unpin(cid: CidText, options?: UnpinOptions): Promise<void>
+  /**
+   * Like `unpin`, for a temporary node that the peer has created to protect other blocks. It works even with `keepsPins`.
+   * Without this method, the peer uses `unpin`, and pins no such node if `keepsPins` is set.
+   */
+  unpinTemporary?(cid: CidText, options?: AbortOptions): Promise<void>
   pinLsCid(
     pin: Pick<Pin, 'cid' | 'maxDepth'>,
     options?: { includesSuspect?: boolean } & AbortOptions,

@@ -269,22 +269,30 @@ export class KuboConnector implements IpfsConnector {
     if (this.keepsPins) {
       throw new ClusterError('IPFS_FAILED', { why: 'ipfs unpinning is disallowed by configuration on this peer' })
     }
-    this.#blocks.held.release(canonicalCid(cid))
     const name = this.#names.toRestore(canonicalCid(cid))
     if (name !== undefined || options.keepsBlock) {
       await expectPinnableRoot(this.#rpc, cid, this.#config.ipfs_request_timeout, options.signal)
       // The CID will be pinned directly after this unpin. Protect its root block from garbage collection in between.
       await holdBlock(this.#rpc, cid, options)
     }
-    const path = `pin/rm?arg=${canonicalCid(cid)}`
-    using deadline = this.#rpc.deadline(path, this.#config.unpin_timeout, options.signal)
-    const isExpectedError = (message: string) => message.endsWith('not pinned or pinned indirectly')
-    await this.#rpc.bytes({ path, deadline, kind: 'long', isExpectedError })
+    await this.#pinRm(cid, options)
     if (name === undefined) return
     // Restoring the direct pin must not be cancelled, so don't pass the signal.
     const call = { rpc: this.#rpc, clock: this.#clock, pinTimeoutMs: LOCAL_TIMEOUT_MS }
     await pinAdd(call, [canonicalCid(cid)], { depth: 0, name, isOffline: true })
     this.#names.restored(canonicalCid(cid))
+  }
+
+  unpinTemporary(cid: CidText, options: AbortOptions = {}): Promise<void> {
+    return this.#pinRm(cid, options)
+  }
+
+  async #pinRm(cid: CidText, { signal }: AbortOptions): Promise<void> {
+    this.#blocks.held.release(canonicalCid(cid))
+    const path = `pin/rm?arg=${canonicalCid(cid)}`
+    using deadline = this.#rpc.deadline(path, this.#config.unpin_timeout, signal)
+    const isExpectedError = (message: string) => message.endsWith('not pinned or pinned indirectly')
+    await this.#rpc.bytes({ path, deadline, kind: 'long', isExpectedError })
   }
 
   pinLsCid(pin: Pick<Pin, 'cid' | 'maxDepth'>, options: AbortOptions = {}): Promise<IpfsPinStatus> {
@@ -400,9 +408,9 @@ export class KuboConnector implements IpfsConnector {
     return BigInt(Math.min(reported.diskinfo.free_space, reported.diskinfo.total_space))
   }
 
-  /** Kubo keeps blocks by a temporary pin, which `unpin_disable` would make permanent. */
+  /** Kubo keeps blocks by a temporary pin. */
   get canKeepBlocks(): boolean {
-    return !this.keepsPins
+    return true
   }
 
   async *repoGc(options: GcOptions = {}): AsyncGenerator<GcKey> {
@@ -425,8 +433,7 @@ export class KuboConnector implements IpfsConnector {
   }
 
   async blockPut(blocks: AsyncIterable<Block>, options: BlockPutOptions = {}): Promise<void> {
-    // Drop `onHold` if unpinning is disabled. The temporary pins that protect the blocks from garbage collection could
-    // never be removed.
+    // A caller that passes `onHold` removes the temporary pins with `unpin`, which `unpin_disable` forbids.
     const { onHold, ...others } = options
     try {
       await this.#blocks.put(blocks, this.keepsPins ? others : options)

@@ -492,11 +492,14 @@ it('connects over a unix socket', async () => {
   expect((await kubo.id()).id).toBe(fake.id)
 })
 
-it('refuses to unpin with unpin_disable', async () => {
+it('removes only temporary pins with unpin_disable', async () => {
   const { fake, kubo } = await open({ unpin_disable: true })
   expect(kubo.keepsPins).toBe(true)
   await expect(kubo.unpin(cid)).rejects.toThrow('ipfs unpinning is disallowed by configuration on this peer')
   expect(fake.calls).toEqual([])
+  await kubo.pin(pinOf(cid))
+  await kubo.unpinTemporary(cid)
+  expect(await kubo.pinLsCid(pinOf(cid))).toBe(IpfsPinStatus.unpinned)
 })
 
 it('triggers new metrics after enough changes: two per pin, one per add or garbage collection', async () => {

@@ -7,7 +7,7 @@ import type { Peer } from '../src/peer.ts'
 import { PeerWithKubo } from '../src/peer-with-kubo.ts'
 import { allocations, pin } from '../src/pins.ts'
 import { rawCid, untilLeasesEnd } from '../src/stored-blocks.ts'
-import { upload } from '../src/uploads.ts'
+import { destinationOf, untilStored, upload } from '../src/uploads.ts'
 
 /** Enough files that Kubo can be stopped before it has pinned them all. */
 const FILES = 1_000
@@ -72,17 +72,23 @@ describe('garbage collection with a real Kubo', () => {
     expect(await goneFrom(kubo, cids)).toEqual([])
   })
 
-  it('keeps a whole shard that links to a missing block of another, without waiting for that block', async () => {
-    await using one = await PeerWithKubo.start({ 'ipfs_connector.ipfshttp.pin_timeout': '10s' })
+  it('keeps a running upload, and a whole shard that links to a missing block, even with unpin_disable', async () => {
+    await using one = await PeerWithKubo.start({
+      'ipfs_connector.ipfshttp.pin_timeout': '10s',
+      'ipfs_connector.ipfshttp.unpin_disable': true,
+    })
     const { kubo, peer } = one
     const labels = labelsOf('chunk', 4)
     const [lost = '', besideLost = '', ...lastShard] = labels.map((label) => blockOf(chunkOf(label)).cid)
-    const { cid } = await upload(peer, sharded('file', labels, 2))
+    const until = () => untilStored(destinationOf(one), labels.slice(0, 1)).then(() => peer.ctlOk('ipfs', 'gc'))
+    const { cid } = await upload(peer, sharded('file', labels, 2), { pause: { at: 0.6, until } })
+    expect(await goneFrom(kubo, [lost, besideLost, ...lastShard])).toEqual([])
     await untilLeasesEnd(kubo)
     await kubo.ipfs('pin', 'rm', ...(await kubo.ipfs('pin', 'ls', '--type=recursive', '--quiet')).trim().split('\n'))
     await kubo.ipfs('block', 'rm', lost)
     await peer.ctlOk('ipfs', 'gc', '--force')
     expect(await goneFrom(kubo, [besideLost, ...lastShard, rawCid(cid)])).toEqual([besideLost])
+    await untilLeasesEnd(kubo)
   })
 
   it('keeps adds whose pins are reallocated before Kubo has pinned them', async () => {

@@ -110,6 +110,15 @@ class Peer {
 
 describe.each([
   ['a node that may collect unasked', {}],
+  [
+    'a node that removes only temporary pins',
+    {
+      keepsPins: true,
+      canKeepBlocks: false,
+      unpin: () => Promise.reject(new Error('disabled')),
+      unpinTemporary: FakeIpfs.prototype.unpin,
+    },
+  ],
   ['an embedded node', { isEmbedded: true }],
   ['an embedded node with unpin_disable', { isEmbedded: true, keepsPins: true }],
 ])('with %s, a lease', (_, kind) => {

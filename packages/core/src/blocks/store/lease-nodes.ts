@@ -20,11 +20,15 @@ export interface LeaseNode {
 }
 
 export interface LeaseNodesDeps {
-  readonly ipfs: Pick<IpfsConnector, 'unpin' | 'blockGet' | 'indexVersion'>
+  readonly ipfs: Pick<IpfsConnector, 'unpin' | 'unpinTemporary' | 'blockGet' | 'indexVersion'>
   readonly ledger: Pick<Ledger, 'get' | 'list' | 'forget'>
   readonly clock: Clock
   readonly logger: Logger
 }
+
+/** Whether the pin of a node can be removed again. */
+export const canUnpinNodes = ({ keepsPins, unpinTemporary }: IpfsConnector): boolean =>
+  !keepsPins || unpinTemporary !== undefined
 
 /** Counts the leases that share each node, and removes a node from IPFS and the ledger when the last has ended. */
 export class LeaseNodes {
@@ -104,7 +108,8 @@ export class LeaseNodes {
   async #remove({ cid, isPinned, written }: LeaseNode): Promise<void> {
     const { ipfs, ledger, clock } = this.#deps
     const { signal } = this.#stopped
-    const unpin = () => this.#retry(cid, () => this.#inLane(() => ipfs.unpin(cid, { signal })))
+    const request = () => ipfs.unpinTemporary?.(cid, { signal }) ?? ipfs.unpin(cid, { signal })
+    const unpin = () => this.#retry(cid, () => this.#inLane(request))
     // An unpin that overtook the write would leave the node pinned for good.
     const ended = unlessAborted(written, signal)
     if (isPinned) await track(this.#unpins, ended.then(unpin))

@@ -28,7 +28,7 @@ import {
 import { confirms, hadReplica, type Ledger } from '../../tracker/ledger.ts'
 import { Gate } from './gate.ts'
 import { GroupCommit } from './group-commit.ts'
-import { LeaseNodes } from './lease-nodes.ts'
+import { canUnpinNodes, LeaseNodes } from './lease-nodes.ts'
 import { type Lease, Leases, type LeasesDeps, plainTerms } from './leases.ts'
 import { refsOf, StoredCopies } from './stored-copies.ts'
 import { type Batch, fetchDags, pinsNodes, type WriterDeps, writeBatches } from './writer.ts'
@@ -252,7 +252,7 @@ export class BlockStore implements Startable {
     const onCaughtUp = leases.beforeCatchUp()
     const endDueLeases: Collection['endDueLeases'] = async ({ endsInterrupted, ...options }) => {
       await onCaughtUp()
-      if (endsInterrupted || (ipfs.keepsPins && !ipfs.canKeepBlocks)) leases.releaseInterrupted()
+      if (endsInterrupted || !(canUnpinNodes(ipfs) || ipfs.canKeepBlocks)) leases.releaseInterrupted()
       await within(clock, UNPIN_WAIT_MS, options, () => this.#nodes.whenUnpinned()).catch(() =>
         options.signal?.throwIfAborted(),
       )
@@ -261,7 +261,7 @@ export class BlockStore implements Startable {
       await gate.close(held, options)
       const { kept } = leases
       if (kept.length === 0 || ipfs.canKeepBlocks) return kept
-      const why = 'files are being added on this peer, and with unpin_disable IPFS cannot protect them'
+      const why = 'files are being added on this peer, and its connector can neither unpin nor keep blocks'
       throw new ClusterError('GC_MUST_WAIT', { why })
     }
     return { endDueLeases, holdWrites, [Symbol.dispose]: () => held.dispose() }
@@ -327,7 +327,7 @@ export class BlockStore implements Startable {
       for await (const { cid, links, terms } of this.#nodes.found()) {
         const lease = leases.recover(cid, terms)
         this.#deps.capacity.uploads.recovered(lease.upload)
-        const node = { cid, isPinned: !ipfs.keepsPins, written: Promise.resolve(true) }
+        const node = { cid, isPinned: canUnpinNodes(ipfs), written: Promise.resolve(true) }
         leases.attach(lease, node, pinsNodes(ipfs, lease) ? [] : [cid, ...links])
       }
     }

@@ -14,6 +14,7 @@ import { Deadline } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Ledger } from '../../tracker/ledger.ts'
 import type { Gate } from './gate.ts'
+import { canUnpinNodes } from './lease-nodes.ts'
 import type { Lease, Leases } from './leases.ts'
 import { encodeNode, rawLinks } from './node-format.ts'
 import type { StoredCopies } from './stored-copies.ts'
@@ -47,11 +48,11 @@ export interface WriterDeps {
 type Deps = WriterDeps & { readonly gate: Gate; readonly leases: Leases; readonly copies: StoredCopies }
 
 /**
- * Whether IPFS pins the nodes of a lease. If not, each collection is told to keep its blocks. `unpin_disable` would make
- * the pins permanent. An embedded node never collects unasked, so a short lease saves itself the pin's synced writes.
+ * Whether IPFS pins the nodes of a lease. If not, each collection is told to keep its blocks. An embedded node
+ * never collects unasked, so a short lease saves itself the pin's synced writes.
  */
-export const pinsNodes = ({ keepsPins, isEmbedded, canKeepBlocks }: IpfsConnector, { isShort }: Lease): boolean =>
-  !keepsPins && !(isShort && isEmbedded && canKeepBlocks)
+export const pinsNodes = (ipfs: IpfsConnector, { isShort }: Lease): boolean =>
+  canUnpinNodes(ipfs) && !(isShort && ipfs.isEmbedded && ipfs.canKeepBlocks)
 
 /** The only path on which uploaded blocks reach IPFS. The batches share one node, which each of their leases retains. */
 export function writeBatches(deps: Deps, batches: readonly Batch[], options: AbortOptions): Promise<void> {
@@ -112,7 +113,7 @@ export async function fetchDags(
       return closing.aborted ? undefined : false
     }
   }
-  if (ipfs.keepsPins || (await capacity.room(options)) < FETCH_ROOM) return false
+  if (!canUnpinNodes(ipfs) || (await capacity.room(options)) < FETCH_ROOM) return false
   for (;;) {
     const isComplete = await gate.pass(attempt, options)
     if (isComplete !== undefined) return isComplete
