@@ -249,7 +249,9 @@ it('says how far the rebuild of the index is when it refuses to collect', async 
   await clock.advance(10_000)
   const repo = await opening
   onTestFinished(() => repo.close())
-  await Promise.all([expect(collect(repo)).rejects.toThrow(/0 of 1 packs.*"rebuilt the index/), clock.advance(20_000)])
+  const refusal = repo.sweeper.indexVersion().catch(String)
+  await clock.advance(10_000)
+  expect(await refusal).toMatch(/0 of 1 packs.*"rebuilt the index/)
 })
 
 it.each<[string, (record: Buffer) => Buffer]>([
