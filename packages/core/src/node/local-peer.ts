@@ -12,7 +12,7 @@ import {
 import type { CredentialPolicy } from '../accounts/index.ts'
 import { firstOrphans } from '../adoption/first-orphans.ts'
 import type { Orphans } from '../adoption/store.ts'
-import type { BlockStore } from '../blocks/index.ts'
+import type { BlockStore, ReplicaChecker } from '../blocks/index.ts'
 import type { Capacity } from '../capacity/capacity.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { HostInfo } from '../peers/index.ts'
@@ -36,6 +36,7 @@ export interface LocalPeerDeps {
   readonly policy: ConsensusPolicy
   readonly tracker: ControlledTracker
   readonly replicas: Pick<ReplicaObserver, 'reporter' | 'readHere'>
+  readonly checker: Pick<ReplicaChecker, 'hasAllBlocks'>
   readonly capacity: Pick<Capacity, 'sizes'>
   readonly ipfs: IpfsConnector
   readonly orphans: Orphans | undefined

@@ -13,6 +13,7 @@ import type {
 } from '@cluster/interface'
 import type { ChangeFeed } from '@cluster/pinset'
 import type { Orphans } from '../adoption/store.ts'
+import type { ReplicaChecker } from '../blocks/index.ts'
 import type { Capacity } from '../capacity/capacity.ts'
 import type { Reads, Writes } from '../common/consensus.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
@@ -54,8 +55,9 @@ export interface MoveDeps extends AllocationDeps {
   readonly policy: ConsensusPolicy
   readonly consensus: Reads & Writes
   readonly replicas: ReplicaObserver
+  readonly checker: Pick<ReplicaChecker, 'hasAllBlocks'>
   readonly needs: PinNeeds
-  readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'readBack' | 'pinLsCid' | 'repoStat'>
+  readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'pinLsCid' | 'repoStat'>
   readonly remote: Pick<RemotePeers, 'id' | 'blockGet' | 'storesWhole' | 'repoStat'>
 }
 

@@ -7,11 +7,11 @@ import {
   PinType,
 } from '@cluster/interface'
 import { unlessAborted } from '@cluster/runtime'
-import type { BlockStore } from '../blocks/index.ts'
+import type { BlockStore, ReplicaChecker } from '../blocks/index.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { Cover } from '../replicas/guard.ts'
 import type { PinNeeds, Retention, TrackerDeps, UnpinOptions } from '../tracker/deps.ts'
-import { hasAllBlocks, isPinned, isPinnedDirectly, isPinnedRecursively, isRootPinned } from '../tracker/ipfs-pins.ts'
+import { isPinned, isPinnedDirectly, isPinnedRecursively, isRootPinned } from '../tracker/ipfs-pins.ts'
 import { confirms, hadReplica, isDamaged } from '../tracker/ledger.ts'
 import { pinnedHere } from '../tracker/pinned-here.ts'
 import type { Outcome } from '../tracker/run.ts'
@@ -165,12 +165,17 @@ export class ReplicaRetention implements Retention {
 export async function hasContentToHandOver(
   {
     ipfs,
+    checker,
     needs,
-  }: { readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'readBack' | 'pinLsCid'>; readonly needs: PinNeeds },
+  }: {
+    readonly ipfs: Pick<IpfsConnector, 'pinLsCid'>
+    readonly checker: Pick<ReplicaChecker, 'hasAllBlocks'>
+    readonly needs: PinNeeds
+  },
   pin: Pin,
   options: AbortOptions,
 ): Promise<boolean> {
-  if (await hasAllBlocks(ipfs, pin, options)) return true
+  if (await checker.hasAllBlocks(pin, options)) return true
   // The caller has had a root that is needed on its own confirmed.
   if (pin.maxDepth >= 0 || needs.rootHandover(pin) === 'nothing' || needs.needsRoot(pin)) return false
   return isPinnedDirectly(ipfs, pin.cid, options)

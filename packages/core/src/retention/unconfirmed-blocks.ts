@@ -13,12 +13,13 @@ import {
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import type { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
+import type { ReplicaChecker } from '../blocks/index.ts'
 import { decodableLinks } from '../common/links.ts'
 import { confirmedOf, mayHold, type ObservedPin } from '../replicas/observed.ts'
 import type { ReplicaObserver } from '../replicas/observer.ts'
 import type { Survey } from '../replicas/survey.ts'
 import type { PinNeeds } from '../tracker/deps.ts'
-import { hasAllBlocks, hasPinRecord } from '../tracker/ipfs-pins.ts'
+import { hasPinRecord } from '../tracker/ipfs-pins.ts'
 import { hadReplica, type Ledger } from '../tracker/ledger.ts'
 
 const CONCURRENCY = 4
@@ -28,6 +29,7 @@ export interface UnconfirmedDeps {
   readonly state: StateReader
   readonly replicas: Pick<ReplicaObserver, 'survey' | 'ownReport' | 'lastSeen'>
   readonly ledger: Pick<Ledger, 'get'>
+  readonly checker: Pick<ReplicaChecker, 'hasAllBlocks'>
   readonly needs: Pick<PinNeeds, 'needsRoot'>
   readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'readBack' | 'pinLsCid' | 'isEmbedded'>
 }
@@ -57,7 +59,7 @@ export async function unconfirmedBlocks(
     if (ipfs.isEmbedded && (await hasPinRecord(ipfs, pin, options))) return onKept?.(pin.cid)
     const wasWhole = hadReplica(await ledger.get(pin.cid))
     const isNew = !wasWhole && wasNeverComplete(deps, survey, observed)
-    const isGivenUp = isFull && isNew && !(await hasAllBlocks(ipfs, pin, options))
+    const isGivenUp = isFull && isNew && !(await deps.checker.hasAllBlocks(pin, options))
     if (isGivenUp && !needs.needsRoot(pin)) return
     const blocks = await storedBlocks(ipfs, isGivenUp ? { ...pin, maxDepth: 0 } : pin, { ...options, wasWhole })
     if (blocks.length === 0) return
@@ -79,14 +81,14 @@ export async function unconfirmedBlocks(
  * what its blocks link to in other shards. Until then, every collection keeps it as if it were pinned.
  */
 export async function blocksOfWholeShards(
-  { state, ipfs }: UnconfirmedDeps,
+  { state, ipfs, checker }: UnconfirmedDeps,
   unpinned: readonly CidText[],
   options: AbortOptions,
 ): Promise<readonly CidText[]> {
   const shards: (readonly CidText[])[] = []
   for (const cid of unpinned) {
     const pin = await state.get(cid)
-    if (pin?.type === PinType.shard && (await hasAllBlocks(ipfs, pin, options)))
+    if (pin?.type === PinType.shard && (await checker.hasAllBlocks(pin, options)))
       shards.push(await storedBlocks(ipfs, pin, options))
   }
   return shards.flat()

@@ -26,17 +26,6 @@ export async function hasRoot(ipfs: Pick<IpfsConnector, 'blockGet'>, cid: CidTex
   }
 }
 
-/** Whether IPFS stores all blocks of a pin, pinned or not. */
-export async function hasAllBlocks(
-  ipfs: Pick<IpfsConnector, 'blockGet' | 'readBack'>,
-  pin: Pin,
-  options: AbortOptions,
-) {
-  if (!(await hasRoot(ipfs, pin.cid, options))) return false
-  const read = await ipfs.readBack?.(pin, { ...options, isWhole: true })
-  return read === undefined || read.bad === 0
-}
-
 /** Whether IPFS has pinned the CID in the mode of `pin`. */
 export async function isPinned(ipfs: Pins, pin: Pick<Pin, 'cid' | 'maxDepth'>, options: AbortOptions) {
   const status = await ipfs.pinLsCid(pin, options)

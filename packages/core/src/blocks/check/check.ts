@@ -4,7 +4,7 @@ export type Replica = Pick<Pin, 'cid' | 'maxDepth'>
 
 /** `path` is one random path from the root to a leaf. */
 export type Depth = 'root' | 'path' | 'whole'
-export type Priority = 'handover' | 'quota' | 'verify' | 'scrub'
+export type Priority = 'handover' | 'retention' | 'quota' | 'verify' | 'scrub'
 
 export interface CheckOptions extends AbortOptions {
   readonly depth: Depth

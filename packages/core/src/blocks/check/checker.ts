@@ -17,7 +17,7 @@ import { PolledTasks, type PollOptions } from '../../common/polled-tasks.ts'
 import { scrubSettingsOf } from '../../settings/cluster.ts'
 import type { ControlledTracker } from '../../tracker/controlled-tracker.ts'
 import type { TrackerEvents } from '../../tracker/deps.ts'
-import { isPinned, isRootPinned } from '../../tracker/ipfs-pins.ts'
+import { hasRoot, isPinned, isRootPinned } from '../../tracker/ipfs-pins.ts'
 import { pinnedHere } from '../../tracker/pinned-here.ts'
 import { DiskBudget } from './budget.ts'
 import type { CheckOptions, CheckResult, Replica } from './check.ts'
@@ -115,6 +115,13 @@ export class ReplicaChecker implements Startable {
   /** Reads a replica, and has it repaired if it is damaged. Throws if IPFS fails to read it. */
   async check(pin: Replica, options: CheckOptions): Promise<CheckResult> {
     return this.#results.get(pin, options) ?? this.#run(pin, options)
+  }
+
+  /** Whether IPFS stores all blocks of a pin, pinned or not. A collection asks this, and must not wait for handovers. */
+  async hasAllBlocks(pin: Replica, options: AbortOptions): Promise<boolean> {
+    if (!(await hasRoot(this.#deps.ipfs, pin.cid, options))) return false
+    const { verdict } = await this.check(pin, { ...options, depth: 'whole', priority: 'retention' })
+    return verdict === 'intact'
   }
 
   /** Like `check`, for a caller that cannot wait. The check goes on: ask again while the result is `reading`. */

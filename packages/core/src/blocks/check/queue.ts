@@ -1,7 +1,13 @@
 import type { CheckOptions, Priority } from './check.ts'
 
 const SLOTS_PER_LANE = 16
-const SLOTS_PER_CLIENT: Readonly<Record<Priority, number>> = { handover: 8, quota: 4, verify: 8, scrub: 1 }
+const SLOTS_PER_CLIENT: Readonly<Record<Priority, number>> = {
+  handover: 8,
+  retention: 16,
+  quota: 4,
+  verify: 8,
+  scrub: 1,
+}
 
 interface Client {
   running: number
