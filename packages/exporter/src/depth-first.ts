@@ -21,10 +21,25 @@ export interface GetBlock {
   readonly prefetch?: ((cids: readonly CID[]) => void) | undefined
 }
 
-interface Pending<T> {
-  readonly link: T
+/**
+ * A link on the stack. Its CID is a string until its turn is near: a CID object takes ten times the memory, and is a view
+ * of the parent block, which would stay in memory too.
+ */
+class Pending<T extends { readonly cid: CID }> {
   /** The number of identity CIDs that this one is nested in, including itself. */
   readonly inlineDepth: number
+  readonly #link: Omit<T, 'cid'> & { cid: CID | string }
+
+  constructor(link: T, inlineDepth: number) {
+    this.inlineDepth = inlineDepth
+    this.#link = { ...link, cid: Buffer.from(link.cid.bytes).toString('latin1') }
+  }
+
+  get link(): T {
+    const link = this.#link
+    if (typeof link.cid === 'string') link.cid = CID.decode(new Uint8Array(Buffer.from(link.cid, 'latin1')))
+    return link as T
+  }
 }
 
 /**
@@ -53,8 +68,7 @@ export class DepthFirstWalk<T extends { readonly cid: CID }> implements AsyncIte
       const inlineDepth = link.cid.multihash.code === identity.code ? this.#inlineDepth + 1 : 0
       if (inlineDepth > INLINE_DEPTH_MAX)
         throw new Error(`inline blocks are nested more than ${INLINE_DEPTH_MAX} levels deep`)
-      // A decoded CID is a view of its block, which would stay in memory for as long as the link is on the stack.
-      this.#stack.push({ link: { ...link, cid: CID.decode(new Uint8Array(link.cid.bytes)) }, inlineDepth })
+      this.#stack.push(new Pending(link, inlineDepth))
     }
   }
 
