@@ -103,8 +103,13 @@ export class DagReader {
     const isEmptyCar = isCar && target.root.code === raw.code && target.root.multihash.code === identity.code
     if (root === PROBE || isEmptyCar) return reader
     const read = await source.open(root, { ...options, budgetBytes })
-    reader.#read = read.prefetch ? read : budget.open(async (cid) => read(cid, { signal }), { signal, budgetBytes })
+    reader.#read = read.reserve ? read : budget.open(async (cid) => read(cid, { signal }), { signal, budgetBytes })
     return reader
+  }
+
+  /** Reserves the memory of a long response. Throws BUSY. */
+  reserve(copies: number): void {
+    this.#read?.reserve?.(copies)
   }
 
   /** Returns what is at a path, or undefined if it does not exist. Throws CONTENT_BLOCKED. */

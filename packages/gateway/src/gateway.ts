@@ -45,8 +45,8 @@ export interface GatewayOptions {
 }
 
 const CLIENT_LEFT = 499
-/** What each of `max_concurrent_requests` adds to the budget: the largest chunk of a file, and a response's overhead. */
-const REQUEST_BYTES = (1024 + 16) * 1024
+/** What each of `max_concurrent_requests` adds to the budget: an archive of default chunks, with their framing. */
+const REQUEST_BYTES = 1537 << 10
 /** Shared, because the default reason of an abort captures a stack trace for each request. */
 const CLOSED = new DOMException('the response has ended', 'AbortError')
 
@@ -90,9 +90,9 @@ function createHandler(deps: GatewayDeps & SendDeps, config: GatewayConfig) {
       bytes += written
       if (written > 0 && !signal.aborted) wroteAt.set(res, clock.monotonic())
     }
-    const respond = (answer: Answer, isIsolated = false) => {
+    const respond = (answer: Answer, isIsolated = false, dag?: DagReader) => {
       kind = answer.kind
-      return send(deps, res, answer, { isIsolated, onWrite })
+      return send(deps, res, answer, { isIsolated, onWrite, reserve: (copies) => dag?.reserve(copies) })
     }
 
     const isLocal = isOnlyIfCached(headers)
@@ -105,7 +105,7 @@ function createHandler(deps: GatewayDeps & SendDeps, config: GatewayConfig) {
       // Each block that is read ahead may listen.
       setMaxListeners(0, signal)
       const dag = await DagReader.open(reading, target, { isCar: request.formats[0] === 'car', isLocal, signal })
-      await respond(await contentAnswer({ request, target, dag, clock }, redirects), target.origin !== 'path')
+      await respond(await contentAnswer({ request, target, dag, clock }, redirects), target.origin !== 'path', dag)
     } catch (err) {
       if (signal.aborted) return
       const answer = refusalOf(err, isLocal)

@@ -61,8 +61,8 @@ export const gatewaySection = z.strictObject({
     .min(1)
     .prefault(256)
     .describe(
-      'Limits the memory of the responses in progress, to that of this many downloads with blocks of 1 MiB. Almost four ' +
-        'times as many fit with the default block size. Further downloads get status 429, but files of up to about 200 kB are still served.',
+      'Limits the memory of the downloads in progress to 1.5 MiB times this number. With blocks of 256 KiB, that admits this many archives ' +
+        'or twice as many files. Further downloads get status 429, but responses of up to 256 KiB are still sent.',
     ),
 })
 export type GatewayConfig = z.output<typeof gatewaySection>

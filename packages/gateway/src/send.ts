@@ -34,8 +34,16 @@ export const CORS_HEADERS = {
 const SANDBOX =
   'sandbox allow-scripts allow-forms allow-modals allow-downloads allow-popups allow-popups-to-escape-sandbox'
 
-/** A failure or a takedown within this many bytes gets a status of its own, and not a broken connection. */
+/**
+ * A failure or a takedown within this many bytes gets a status of its own, and not a broken connection. A response that
+ * ends within them is small.
+ */
 const BUFFER_BYTES = 256 * 1024
+/**
+ * The measured memory of a response that waits for its client, in blocks. Suspended generators retain an earlier block
+ * besides the current one, and an archive also has framed copies.
+ */
+const COPIES = { file: 2, archive: 5 }
 
 export interface SendDeps {
   readonly clock: Clock
@@ -49,6 +57,8 @@ export interface SendOptions {
   readonly isIsolated: boolean
   /** Called for the headers, with 0, and for each chunk of the body. */
   readonly onWrite: (bytes: number) => void
+  /** Called before the headers of a long response, with the copies of a block that it keeps. Throws to refuse it. */
+  readonly reserve: (copies: number) => void
 }
 
 /** A proxy that passes on a visitor's forwarding headers must not serve the result to others. */
@@ -57,7 +67,7 @@ const varyOf = (request: IncomingHttpHeaders): string =>
 
 /** Throws only before the response has started. */
 export async function send(deps: SendDeps, res: ServerResponse, answer: Answer, options: SendOptions): Promise<void> {
-  const { isIsolated, onWrite } = options
+  const { isIsolated, onWrite, reserve } = options
   const { headers: request, method } = res.req
   const { body } = answer
   const start = (status: number, described: Answer['headers']): ServerResponse => {
@@ -88,9 +98,16 @@ export async function send(deps: SendDeps, res: ServerResponse, answer: Answer, 
   const startContent = () => start(isOk ? selected.status : answer.status, { ...selected.headers, ETag: body.etag })
   const hasBody = selected.status < 300 && method !== 'HEAD'
   if (!hasBody || body.bytes !== undefined) {
+    const bytes = hasBody ? body.bytes?.subarray(range?.start, range?.end) : undefined
+    if (bytes !== undefined && bytes.length > BUFFER_BYTES) reserve(1)
     startContent()
-    return end(hasBody ? body.bytes?.subarray(range?.start, range?.end) : undefined)
+    return end(bytes)
   }
   const stream = { name: body.name, chunks: body.read(range), hasLength: body.size !== undefined }
-  return sendBody(deps, { ...stream, bufferBytes: BUFFER_BYTES, onWrite }, startContent)
+  const length = range === undefined ? body.size : range.end - range.start
+  return sendBody(deps, { ...stream, bufferBytes: BUFFER_BYTES, onWrite }, (isWhole) => {
+    if (length === undefined ? !isWhole : length > BUFFER_BYTES)
+      reserve(length === undefined ? COPIES.archive : COPIES.file)
+    return startContent()
+  })
 }

@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { VirtualClock } from '@cluster/testkit'
@@ -20,6 +21,31 @@ it('refuses long downloads but serves pages while its budget is used up, until a
   download.destroy()
   await left.promise
   expect((await get(`/ipfs/${chunk}`)).status).toBe(200)
+})
+
+it('answers a HEAD and a small range of a large file while its budget is used up', async () => {
+  const { source, begin, get } = await startGateway({ max_concurrent_requests: 1 })
+  const large = () => `/ipfs/${source.file(Array(100).fill(source.leaf(randomBytes(1 << 20))))}`
+  const download = await begin(large())
+  expect((await get(large(), {}, 'HEAD')).status).toBe(200)
+  for (const range of ['bytes=1048570-1048669', 'bytes=0-262143'])
+    expect((await get(large(), { range })).status).toBe(206)
+  expect((await get(large(), { range: 'bytes=0-262144' })).status).toBe(429)
+  expect((await get(`/ipfs/${source.leaf(randomBytes(1 << 20))}`)).status).toBe(429)
+  download.destroy()
+})
+
+it.each([
+  { kib: 1024, query: '', admitted: 1 },
+  { kib: 256, query: '', admitted: 4 },
+  { kib: 256, query: '?format=tar', admitted: 2 },
+])('admits downloads by the memory that they take: %o', async ({ kib, query, admitted }) => {
+  const { source, begin } = await startGateway({ max_concurrent_requests: 2 })
+  const large = source.file(Array(1000).fill(source.leaf(Buffer.alloc(kib << 10))))
+  const responses = []
+  while (responses.length <= admitted) responses.push(await begin(`/ipfs/${large}${query}`))
+  for (const response of responses) response.destroy()
+  expect(responses.map(({ statusCode }) => statusCode)).toEqual([...Array(admitted).fill(200), 429])
 })
 
 it('refuses an archive of tiny files before its status, and then drops a client that has stalled for a minute', async () => {
@@ -52,7 +78,7 @@ it('frees the budget of the pipelined requests of a client that has left', async
   await once(socket, 'data')
   socket.destroy()
   await expect.poll(() => records).not.toHaveLength(0)
-  expect((await get(`/ipfs/${large}`, { range: 'bytes=0-9' })).status).toBe(206)
+  expect((await get(`/ipfs/${large}`, { range: 'bytes=0-999999' })).status).toBe(206)
 })
 
 it('serves other requests during a walk that produces no output', async () => {

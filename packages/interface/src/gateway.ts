@@ -12,8 +12,13 @@ export type SiteAddress =
 /** Returns a block that has been checked against its CID. */
 export interface BlockReader {
   (cid: CidText, options?: AbortOptions): Promise<Uint8Array>
-  /** Names the blocks that will be asked for next. A reader that has this limits its own memory and read-ahead. */
+  /** Names the blocks that will be asked for next. */
   readonly prefetch?: (cids: readonly CidText[]) => void
+  /**
+   * Called before a response starts that may wait for its client, and that keeps this many copies of a block meanwhile.
+   * Throws BUSY. A reader that has this limits its own memory and read-ahead.
+   */
+  readonly reserve?: (copies: number) => void
 }
 
 /** The takedowns. A path is `/ipfs/CID` or `/ipns/HOST`, followed by decoded names. */
@@ -32,7 +37,7 @@ export interface GatewaySource {
    * CONTENT_UNAVAILABLE for one that no peer returns. With `isLocal`, only this peer's IPFS node is read.
    *
    * `budgetBytes` is the memory that all responses together may hold, each until its `signal` aborts. The gateway
-   * enforces it, unless the reader has `prefetch`.
+   * enforces it, unless the reader has `reserve`.
    */
   open(
     root: CidText,

@@ -1,13 +1,13 @@
 import { type BlockReader, type CidText, type Clock, ClusterError } from '@cluster/interface'
 
-/** A download is small until it has read more than this. A gateway sends no status before, so it can still refuse. */
-const SMALL_BYTES = 256 << 10
-/** Each block counts as this much larger, so that an archive of tiny files is also refused before its status is sent. */
-const FRAMING_BYTES = 4 << 10
+/** The size of a default chunk. A download has the highest priority until it has read this much. */
+const CHUNK_BYTES = 256 << 10
 /** Small downloads may use this much even if long ones have used up the budget. */
 const SMALL_RESERVE_BYTES = 64 << 20
-/** The approximate memory of a download besides its blocks. */
-const DOWNLOAD_BYTES = 16 << 10
+/** The approximate memory of a small download besides its blocks. */
+const SMALL_OVERHEAD_BYTES = 32 << 10
+/** The same for a long one: mostly the links that it has yet to follow. */
+const LONG_OVERHEAD_BYTES = 256 << 10
 const AHEAD_BYTES_MAX = 32 << 20
 /** A block that was read ahead waits while the walk is below an earlier sibling. A download keeps this many. */
 const AHEAD_BLOCKS_MAX = 64
@@ -47,8 +47,8 @@ interface Usage {
 }
 
 /**
- * Counts the bytes that downloads fetch or keep for their clients. A download is refused only at its start, and reads
- * ahead only into spare room.
+ * Counts the bytes that downloads fetch or keep for their clients. A download is small until it calls `reserve`. From
+ * then on it is long, and never refused. It reads ahead only into spare room.
  */
 export class ReadBudget {
   readonly #clock: Clock
@@ -58,11 +58,12 @@ export class ReadBudget {
     this.#clock = clock
   }
 
-  /** Returns the reader of one download, which asks for one block at a time. Both throw BUSY. */
+  /** Returns the reader of one download, which asks for one block at a time. Throws BUSY, as does the reader. */
   open(read: Read, options: DownloadOptions): BlockReader {
     const download = new Download(this.#usage, this.#clock, read, options)
     const prefetch = (cids: readonly CidText[]) => download.prefetch(cids)
-    return Object.assign((cid: CidText) => download.get(cid), { prefetch })
+    const reserve = (copies: number) => download.reserve(copies)
+    return Object.assign((cid: CidText) => download.get(cid), { prefetch, reserve })
   }
 }
 
@@ -86,7 +87,8 @@ class Download {
   #heldBytes = 0
   #readBytes = 0
   /** The expected size of a block: the largest so far, and at least that of a default chunk. */
-  #blockBytes = SMALL_BYTES
+  #blockBytes = CHUNK_BYTES
+  #copies = 1
   #idleSince = Number.POSITIVE_INFINITY
   #slowBlocks = 0
 
@@ -97,14 +99,14 @@ class Download {
     this.#signal = signal
     this.#budgetBytes = budgetBytes ?? Number.POSITIVE_INFINITY
     signal.throwIfAborted()
-    this.#hold('small', DOWNLOAD_BYTES)
+    this.#hold('small', SMALL_OVERHEAD_BYTES)
     usage.downloads++
     signal.addEventListener('abort', () => this.#end(), { once: true })
   }
 
   async get(cid: CidText): Promise<Uint8Array> {
     const signal = this.#signal
-    const priority = this.#kind === 'small' ? Priority.small : Priority.needed
+    const priority = this.#readBytes < CHUNK_BYTES ? Priority.small : Priority.needed
     const ahead = this.#remove(cid)
     if (ahead !== undefined) ahead.demand.priority = priority
     this.#idleSince = Number.POSITIVE_INFINITY
@@ -112,11 +114,18 @@ class Download {
     signal.throwIfAborted()
     this.#idleSince = this.#clock.monotonic()
     this.#slowBlocks--
-    this.#readBytes += data.length + FRAMING_BYTES
+    this.#readBytes += data.length
     this.#blockBytes = Math.max(this.#blockBytes, data.length)
-    if (this.#readBytes > SMALL_BYTES) this.#hold('long', DOWNLOAD_BYTES + this.#blockBytes)
-    else this.#hold('small', DOWNLOAD_BYTES + this.#readBytes)
+    if (this.#kind === 'long') this.reserve(this.#copies)
+    // A small range can span two blocks.
+    else this.#hold('small', SMALL_OVERHEAD_BYTES + Math.min(this.#readBytes, 2 * this.#blockBytes))
     return data
+  }
+
+  reserve(copies: number): void {
+    this.#signal.throwIfAborted()
+    this.#copies = copies
+    this.#hold('long', LONG_OVERHEAD_BYTES + copies * this.#blockBytes)
   }
 
   prefetch(cids: readonly CidText[]): void {

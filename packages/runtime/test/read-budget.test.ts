@@ -5,7 +5,7 @@ import { ReadBudget } from '../src/read-budget.ts'
 const CHUNK = new Uint8Array(256 << 10)
 const NEXT = ['1', '2', '3', '4', '5', '6', '7', '8']
 
-function setUp(budgetBytes = 256 << 20) {
+function setUp(budgetBytes = 512 << 20) {
   const time = { now: 0 }
   const budget = new ReadBudget({ ...systemClock, monotonic: () => time.now })
   const open = () => {
@@ -26,6 +26,7 @@ function setUp(budgetBytes = 256 << 20) {
       player.reads.length = 0
       player.read.prefetch?.(NEXT)
       await player.read('0')
+      player.read.reserve?.(2)
       players.push(player)
     }
     return players
@@ -39,7 +40,7 @@ it('admits hundreds of slow downloads, which share 32 MiB of read-ahead', async 
 })
 
 it('refuses only new long downloads when it is used up', async () => {
-  const { open, play } = setUp(1 << 20)
+  const { open, play } = setUp(2.5 * 2 ** 20)
   const [first] = await play(3)
   await expect(play(1)).rejects.toMatchObject({ code: 'BUSY' })
   for (let i = 0; i < 100; i++) await open().read('page')
@@ -47,7 +48,7 @@ it('refuses only new long downloads when it is used up', async () => {
 })
 
 it('refuses no download because of those that have no limit', async () => {
-  const { budget, play } = setUp(1 << 20)
+  const { budget, play } = setUp(2.5 * 2 ** 20)
   for (let i = 0; i < 10; i++) await budget.open(async () => CHUNK, new AbortController())('0')
   await expect(play(3)).resolves.toHaveLength(3)
 })

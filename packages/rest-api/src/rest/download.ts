@@ -108,23 +108,34 @@ interface Body {
 /** Bounds the buffer of a body that consists of tiny chunks. */
 const BUFFERED_CHUNKS_MAX = 256
 
-/**
- * Streams a body with backpressure. `start` writes the headers. A failure before that is thrown, to become a normal error
- * response. A later one is logged and breaks the connection, so that the client cannot mistake a part for the whole.
- */
-export async function sendBody(deps: DownloadDeps, body: Body, start: () => ServerResponse): Promise<void> {
-  const { clock, logger, ended } = deps
-  const { name, hasLength, bufferBytes = 0, onWrite } = body
-  const chunks = (body.chunks && !hasLength ? withoutBoundaries(body.chunks) : body.chunks)?.[Symbol.asyncIterator]()
+/** Reads the first chunks of a body. */
+async function readStart(chunks: AsyncIterator<Uint8Array> | undefined, bufferBytes: number) {
   const buffered: Uint8Array[] = []
   for (let bytes = 0; buffered.length === 0 || (bytes < bufferBytes && buffered.length < BUFFERED_CHUNKS_MAX); ) {
     const next = await chunks?.next()
-    if (next === undefined || next.done) break
+    if (next === undefined || next.done) return { buffered, isWhole: true }
     buffered.push(next.value)
     bytes += next.value.length
   }
+  return { buffered, isWhole: false }
+}
+
+/**
+ * Streams a body with backpressure. `start` writes the headers. A failure before that is thrown, to become a normal error
+ * response. A later one is logged and breaks the connection, so that the client cannot mistake a part for the whole.
+ * `isWhole` tells `start` that the body has ended within the buffer.
+ */
+export async function sendBody(
+  deps: DownloadDeps,
+  body: Body,
+  start: (isWhole: boolean) => ServerResponse,
+): Promise<void> {
+  const { clock, logger, ended } = deps
+  const { name, hasLength, bufferBytes = 0, onWrite } = body
+  const chunks = (body.chunks && !hasLength ? withoutBoundaries(body.chunks) : body.chunks)?.[Symbol.asyncIterator]()
+  const { buffered, isWhole } = await readStart(chunks, bufferBytes)
   const nextChunk = async (): Promise<Uint8Array | undefined> => buffered.shift() ?? (await chunks?.next())?.value
-  const res = start()
+  const res = start(isWhole)
   // In HTTP/1.0, which nginx uses by default, a normal close marks the end of a complete archive. A reset does not.
   const endsWithClose = !hasLength && !res.chunkedEncoding
   const cutShort = () => (endsWithClose ? resetConnection(res) : res.destroy())
