@@ -3,7 +3,7 @@ import { lru } from './lru.ts'
 
 const SIZE_MAX = 4_096
 
-/** A bounded set that forgets each key after a fixed time. */
+/** A bounded set whose keys expire after a fixed time. */
 export class ExpiringSet {
   readonly #until = lru<number>(SIZE_MAX)
   readonly #clock: Clock
@@ -17,6 +17,11 @@ export class ExpiringSet {
   has(key: string): boolean {
     const until = this.#until.get(key)
     return until !== undefined && this.#clock.monotonic() < until
+  }
+
+  /** Like `has`, but also true for a key that has expired. */
+  had(key: string): boolean {
+    return this.#until.has(key)
   }
 
   add(key: string): void {

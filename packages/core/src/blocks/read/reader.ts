@@ -44,6 +44,8 @@ const LOCAL_WINDOW: Window = { min: 16 << 20, max: 16 << 20 }
 const IPFS_WINDOW: Window = { min: 4 << 20, max: 4 << 20 }
 const CALL_BYTES_MIN = 128 << 10
 const REMEMBERED_MAX = 4_096
+/** With these errors, IPFS has not searched for the block. */
+const NOT_SEARCHED = ['PEER_FULL', 'BUSY', 'IPFS_UNREACHABLE'] as const
 
 export interface BlockReaderDeps extends BlockFromDeps {
   readonly members: () => readonly PeerId[]
@@ -66,8 +68,9 @@ export interface BlockReaderDeps extends BlockFromDeps {
 type Reach = 'local' | 'others' | 'cluster' | 'network'
 
 /**
- * Returns a verified block, or undefined if every peer that may hold it has answered that it does not. Throws
- * CONTENT_UNAVAILABLE if one has not answered, and with the reach `network` the errors of IPFS.
+ * Returns a verified block, or undefined if every peer that may hold it has answered that it does not. IPFS answers for
+ * the peers that cannot be asked. Throws CONTENT_UNAVAILABLE if a peer has not answered, and with the reach `network`
+ * the errors of IPFS.
  */
 type ReadBlock<Absent = undefined> = (cid: CID, demand?: Demand) => Promise<Uint8Array | Absent>
 
@@ -151,8 +154,9 @@ export class BlockReader {
     const found = await this.#fromPeers(session, cid, demand)
     if (found instanceof Uint8Array) return found
     if (found.unanswered.length === 0) return undefined
+    const refuses = (peer: PeerId) => this.#refusing.had(peer)
     // A holder that refuses the call still has an IPFS node, and so may a peer that has stopped during an upload.
-    const mayFetch = session.pin === undefined || found.unanswered.some((peer) => session.skipped.has(peer))
+    const mayFetch = session.pin === undefined || found.unanswered.some(refuses)
     if (session.reach !== 'cluster' || !mayFetch)
       throw unavailable(cid, 'a peer that may have the block does not respond')
     const request = { bytes: CALL_BYTES_MIN, timeoutMs: HOLDER_TIMEOUT_MS, demand, signal: demand.signal }
@@ -160,6 +164,7 @@ export class BlockReader {
       return await this.#ipfsLink.run(request, (to) => this.#throughIpfs(session, cid, to))
     } catch (cause) {
       demand.signal?.throwIfAborted()
+      if (found.unanswered.every(refuses) && !NOT_SEARCHED.some((code) => isClusterError(cause, code))) return undefined
       throw unavailable(cid, 'IPFS could not fetch that block from the peers that cannot be asked', cause)
     }
   }
@@ -205,6 +210,7 @@ export class BlockReader {
       const startedAt = clock.monotonic()
       try {
         const data = await this.#ask(session, peer, cid, demand, signal)
+        this.#refusing.delete(peer)
         if (data === undefined) lacking.push(peer)
         return data
       } catch (err) {

@@ -101,6 +101,16 @@ it('fails with a retryable error while the peer that has a missing block is down
   expect(isPinned(root)).toBe(false)
 })
 
+it('is a bad request if IPFS cannot fetch a missing block from a Go peer either, also once that is down', async () => {
+  const refusal = new ClusterError('RPC_NOT_AUTHORIZED', { method: 'IPFSConnector.BlockGet' })
+  vi.spyOn(world.peer(2).local, 'blockGet').mockRejectedValue(refusal)
+  const addIncomplete = () => add(root, [root, folder, x, z], { local: true })
+  await expect(addIncomplete()).rejects.toMatchObject({ code: 'BAD_REQUEST' })
+  await world.clock.advance(60_000)
+  world.crash(2)
+  await expect(addIncomplete()).rejects.toMatchObject({ code: 'BAD_REQUEST' })
+})
+
 it('has IPFS fetch a block if a peer cannot be asked for it, like a Go peer', async () => {
   const refusal = new ClusterError('RPC_NOT_AUTHORIZED', { method: 'IPFSConnector.BlockGet' })
   vi.spyOn(world.peer(2).local, 'blockGet').mockRejectedValue(refusal)
