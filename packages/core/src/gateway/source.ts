@@ -88,7 +88,7 @@ export class BlockSource implements Pick<GatewaySource, 'open'> {
   }
 
   apply(changes: readonly StateChange[]): void {
-    this.#locator.forgetUnknown()
+    this.#locator.apply(changes)
     this.#lookup.apply(changes)
   }
 

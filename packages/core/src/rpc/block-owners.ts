@@ -18,6 +18,8 @@ export interface BlockOwners {
   readonly owners: readonly BlockOwner[]
   /** The peer has the block, but has not indexed all of its pins yet. */
   readonly isIndexing: boolean
+  /** No pin that is allocated to the peer includes the block. Release 1.1 never says so. */
+  readonly isRuledOut: boolean
 }
 
 const owner = struct('ugorji', {
@@ -29,4 +31,5 @@ const owner = struct('ugorji', {
 export const blockOwners: Codec<BlockOwners> = struct('ugorji', {
   owners: field('o', array(owner, { maxLength: OWNERS_MAX })),
   isIndexing: field('i', bool()),
+  isRuledOut: field('x', bool()),
 })

@@ -224,7 +224,8 @@ describe.each([
 
   describe('a lookup', () => {
     it('of an unknown CID is short while peers are dead or frozen, and reads no block', async () => {
-      const { get, world, elapsedMs, calls } = await setUp(isLeaderless)
+      const { pin, get, world, elapsedMs, calls } = await setUp(isLeaderless)
+      await pin([1, 2])
       world.crash(1)
       world.frozen.add(world.peer(2).id)
       await expect(get(stranger)).rejects.toMatchObject(unavailable)
@@ -232,6 +233,35 @@ describe.each([
       await expect(get(a)).rejects.toMatchObject(unavailable)
       expect(elapsedMs()).toBeLessThan(300)
       expect(calls.filter((call) => call.includes('BlockGet'))).toEqual([])
+    })
+
+    it('needs no answer from a silent peer while another has indexed each of its pins', async () => {
+      const { pin, get, world } = await setUp(isLeaderless)
+      await pin([1, 2])
+      world.frozen.add(world.peer(2).id)
+      await get(a)
+      await expect(get(stranger)).rejects.toMatchObject(notFound)
+      await pin([2], {}, [directory(['new', stranger]), stranger])
+      await expect(get(stranger)).rejects.toMatchObject(unavailable)
+    })
+
+    it('needs the answer of a silent holder while the other is still fetching the pin', async () => {
+      const { pin, get, store, world } = await setUp(isLeaderless)
+      store([2], DAG)
+      await pin([1, 2], {}, [root])
+      world.frozen.add(world.peer(2).id)
+      for (const cid of [a, b]) await expect(get(cid)).rejects.toMatchObject(unavailable)
+    })
+
+    it('needs no answer from a Go peer, also once that is down', async () => {
+      const { pin, get, world, lacking } = await setUp(isLeaderless)
+      lacking.set(2, /Block/)
+      await pin([2])
+      await expect(get(stranger)).rejects.toMatchObject(notFound)
+      await world.clock.advance(60_000)
+      lacking.clear()
+      world.crash(2)
+      await expect(get(stranger)).rejects.toMatchObject(notFound)
     })
 
     it('fails with a retryable error while the holder pauses, and succeeds right afterwards', async () => {

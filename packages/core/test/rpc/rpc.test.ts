@@ -207,7 +207,7 @@ class RecordingPeer implements LocalPeer {
   repoGcForced = () => this.repoGcLocal()
   sealBatch = async () => 'heads'
   async blockOwners(cid: string) {
-    return { owners: [{ pin: cid, codec: 0x0129, isRoot: true }], isIndexing: true }
+    return { owners: [{ pin: cid, codec: 0x0129, isRoot: true }], isIndexing: true, isRuledOut: true }
   }
   async storesWhole(cid: string) {
     return cid === cidOf(1)
@@ -467,7 +467,7 @@ describe('peer RPC', () => {
   test('returns the holdings for a bounded list of CIDs', async () => {
     expect([...(await remote.holdings(to, [cidOf(2), cidOf(1)]))]).toEqual([0, 2])
     const owners = [{ pin: cidOf(1), codec: 0x0129, isRoot: true }]
-    expect(await remote.blockOwners(to, cidOf(1))).toEqual({ owners, isIndexing: true })
+    expect(await remote.blockOwners(to, cidOf(1))).toEqual({ owners, isIndexing: true, isRuledOut: true })
     expect([await remote.storesWhole(to, cidOf(1)), await remote.storesWhole(to, cidOf(2))]).toEqual([true, false])
     expect(await remote.readReplica(to, { cid: cidOf(1), maxDepth: -1, isWhole: true })).toBe('reading')
     expect(await remote.repoGcForced(to)).toEqual(await remote.repoGcLocal(to))

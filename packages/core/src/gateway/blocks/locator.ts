@@ -1,5 +1,12 @@
 import { keyOf } from '@cluster/connector-kit'
-import { type Clock, ClusterError, type PeerId, type Readiness } from '@cluster/interface'
+import {
+  type Clock,
+  ClusterError,
+  type PeerId,
+  type Readiness,
+  type StateChange,
+  type StateReader,
+} from '@cluster/interface'
 import { callAll, Deadline, pause, unlessAborted, within } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
@@ -8,6 +15,7 @@ import { lru } from '../../common/lru.ts'
 import type { BlockOwner, BlockOwners } from '../../rpc/block-owners.ts'
 import { lacksMethod } from '../../rpc/lacks-method.ts'
 import type { RemotePeers } from '../../rpc/remote-peers.ts'
+import { HolderSets } from './holder-sets.ts'
 import type { OwnerLookup } from './owner-lookup.ts'
 import { Semaphore } from './semaphore.ts'
 import type { ServedPins } from './served-pins.ts'
@@ -27,10 +35,12 @@ const INDEX_WAIT_MS = 5_000
 const FIRST_POLL_MS = 20
 const LAST_POLL_MS = 500
 const CATCH_UP_MS = 1_000
+const SCAN_WAIT_MS = 1_000
 
 export interface LocatorDeps {
   readonly self: PeerId
   readonly members: () => readonly PeerId[]
+  readonly state: Pick<StateReader, 'list'>
   readonly policy: Pick<ConsensusPolicy, 'distrusts' | 'catchUp' | 'isInFirstSync'>
   readonly readiness: Pick<Readiness, 'isCaughtUp'>
   readonly remote: Pick<RemotePeers, 'blockOwners'>
@@ -42,8 +52,10 @@ interface Search {
   readonly cid: CID
   /** The peers that have the block, and do not know its pins yet. */
   readonly indexing: Set<PeerId>
-  /** The peers whose last call has failed or timed out. Any of them may hold the block. */
+  /** The peers whose last call has failed or timed out, except for those that could never answer. */
   readonly unanswered: Set<PeerId>
+  /** The peers that know that none of their pins includes the block. */
+  readonly ruledOut: Set<PeerId>
   /** Owners that other peers have named, and that this peer's pinset does not confirm. */
   readonly unconfirmed: BlockOwner[]
 }
@@ -53,6 +65,7 @@ export class Locator {
   readonly #deps: LocatorDeps
   readonly #served: ServedPins
   readonly #local: OwnerLookup
+  readonly #holders: HolderSets
   readonly #owners = lru<BlockOwner>(OWNERS_CACHED)
   readonly #lookups = new Map<string, Promise<BlockOwner | undefined>>()
   readonly #slots = new Semaphore(CONCURRENCY)
@@ -64,6 +77,7 @@ export class Locator {
     this.#deps = deps
     this.#served = served
     this.#local = local
+    this.#holders = new HolderSets(deps)
     this.#unknown = new ExpiringSet(deps.clock, UNKNOWN_TTL_MS)
     this.#silent = new ExpiringSet(deps.clock, SILENT_TTL_MS)
     this.#refusing = new ExpiringSet(deps.clock, REFUSAL_TTL_MS)
@@ -83,15 +97,21 @@ export class Locator {
     for (const link of links) this.#owners.set(keyOf(link), { pin, codec: link.code, isRoot: false })
   }
 
-  /** Call this when pins have been added. */
-  forgetUnknown(): void {
+  apply(changes: readonly StateChange[]): void {
+    this.#holders.apply(changes)
     this.#unknown.clear()
   }
 
   #start(key: string, cid: CID): Promise<BlockOwner | undefined> {
     if (this.#lookups.size >= LOOKUPS_MAX)
       throw new ClusterError('BUSY', { queue: 'gateway lookup', limit: LOOKUPS_MAX })
-    const lookup = this.#search({ cid, indexing: new Set(), unanswered: new Set(), unconfirmed: [] })
+    const lookup = this.#search({
+      cid,
+      indexing: new Set(),
+      unanswered: new Set(),
+      ruledOut: new Set(),
+      unconfirmed: [],
+    })
       .then((owner) => {
         if (owner === undefined) this.#unknown.add(key)
         else this.#owners.set(key, owner)
@@ -114,9 +134,22 @@ export class Locator {
       owner = await this.#ask([...search.indexing], search)
     }
     if (owner === undefined && search.unconfirmed.length > 0) owner = await this.#afterCatchingUp(search)
-    if (owner === undefined && search.unanswered.size > 0)
+    if (owner === undefined && search.unanswered.size > 0 && !(await this.#isRuledOut(search)))
       throw unavailable(search.cid, 'a peer that may have it does not respond')
     return owner
+  }
+
+  /** Whether each pin has a holder that rules the block out, or only holders that can never be asked. */
+  async #isRuledOut({ ruledOut }: Search): Promise<boolean> {
+    const { policy, readiness, clock } = this.#deps
+    if (!readiness.isCaughtUp || policy.isInFirstSync()) return false
+    const result = this.#holders.every((holders) =>
+      holders.length === 0
+        ? ruledOut.size > 0
+        : holders.some((peer) => ruledOut.has(peer)) || holders.every((peer) => this.#refusing.had(peer)),
+    )
+    using deadline = new Deadline(clock, SCAN_WAIT_MS)
+    return await unlessAborted(result, deadline.signal).catch(() => false)
   }
 
   #ask(peers: readonly PeerId[], search: Search): Promise<BlockOwner | undefined> {
@@ -125,10 +158,11 @@ export class Locator {
       const call = (peer: PeerId) => this.#call(peer, search.cid)
       for await (const reply of callAll(peers, call, { clock, limitMs: 0 })) {
         if ('error' in reply) {
-          if (!lacksMethod(reply.error)) search.unanswered.add(reply.peer)
+          if (!this.#refusing.had(reply.peer)) search.unanswered.add(reply.peer)
           continue
         }
         search.unanswered.delete(reply.peer)
+        if (reply.value.isRuledOut) search.ruledOut.add(reply.peer)
         if (reply.value.isIndexing) search.indexing.add(reply.peer)
         else search.indexing.delete(reply.peer)
         const owner = await this.#confirmed(reply.value.owners)
@@ -149,6 +183,7 @@ export class Locator {
         peer === self ? this.#local.answer(cid, { signal }) : remote.blockOwners(peer, cid.toString(), { signal })
       const reply = await unlessAborted(asking, signal)
       this.#silent.delete(peer)
+      this.#refusing.delete(peer)
       return reply
     } catch (err) {
       if (lacksMethod(err)) this.#refusing.add(peer)

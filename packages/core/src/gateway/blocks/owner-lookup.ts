@@ -15,7 +15,7 @@ import type { ServedPins } from './served-pins.ts'
 
 export type OwnerLookupDeps = BlockIndexDeps & BlockFromDeps & { readonly ipfs: Pick<IpfsConnector, 'blockSizes'> }
 
-const NONE: BlockOwners = { owners: [], isIndexing: false }
+const NONE: BlockOwners = { owners: [], isIndexing: false, isRuledOut: false }
 
 /** This peer's answer to which pins a block belongs to. A cluster without a gateway never asks, and builds no index. */
 export class OwnerLookup {
@@ -31,7 +31,7 @@ export class OwnerLookup {
 
   async answer(cid: CID, options: AbortOptions): Promise<BlockOwners> {
     const root = await this.#served.rootOwner(cid)
-    if (root !== undefined) return { owners: [root], isIndexing: false }
+    if (root !== undefined) return { ...NONE, owners: [root] }
     const index = await this.#opened()
     // Read first: the index may get the block, and become current, during the lookup.
     const wasCurrent = index.isCurrent
@@ -40,11 +40,11 @@ export class OwnerLookup {
       if (!isClusterError(err, 'DISK_FAILED')) throw err
       return []
     })
-    if (owners.length > 0) return { owners, isIndexing: false }
-    if (wasCurrent && index.isCurrent && !index.hasIncompletePins) return NONE
+    if (owners.length > 0) return { ...NONE, owners }
+    if (wasCurrent && index.isCurrent && !index.hasIncompletePins) return { ...NONE, isRuledOut: true }
     if (!(await this.#has(cid, options))) return NONE
     index.retryIncomplete()
-    return { owners, isIndexing: !wasCurrent || !index.isCurrent }
+    return { ...NONE, isIndexing: !wasCurrent || !index.isCurrent }
   }
 
   apply(changes: readonly StateChange[]): void {
