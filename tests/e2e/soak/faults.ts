@@ -58,9 +58,13 @@ export async function restartKubos({ soak, sites, random, signal }: FaultOptions
 export async function collectGarbage({ soak, sites, random, signal }: FaultOptions): Promise<void> {
   while (await pause(random, signal, GC_PAUSE_MAX_MS)) {
     const isForced = random.chance(0.3)
-    const url = `${random.pick(sites).peer.restUrl}/ipfs/gc?local=${random.chance(0.7)}&force=${isForced}`
+    const [{ peer }, isLocal] = [random.pick(sites), random.chance(0.9)]
+    const url = `${peer.restUrl}/ipfs/gc?local=${isLocal}&force=${isForced}`
     const { answer, body } = await send('POST', url, signal)
-    soak.count(isForced ? 'forced gc' : 'gc', answer === 'done' && !/"error":"[^"]/.test(body))
+    soak.count(
+      `${isForced ? 'forced gc' : 'gc'} on ${isLocal ? peer.name : 'all'}`,
+      answer === 'done' && !/"error":"[^"]/.test(body),
+    )
   }
 }
 

@@ -2,7 +2,7 @@ import { parseArgs } from 'node:util'
 import { runSoak } from './soak.ts'
 
 const usage = `Runs three real peers under a mixed workload with faults, and checks for data loss and leaks. Needs a build, and Go for Kubo.
-  --minutes N     duration (default 10); each round is 30 s of load, and a check of a minute or two
+  --minutes N     duration (default 10); each round is a minute of load, and a check of a minute or two
   --ipfs KIND     mixed (default), kubo or embedded
   --cores N       rest between rounds, so as to use this many cores on average, such as 0.5 (Linux only)
   --mutant NAME   inject one of the bugs of \`pnpm sim:cluster\` into the peers, and stop when it is caught

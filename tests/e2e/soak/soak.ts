@@ -38,7 +38,7 @@ const CLUSTERS = {
 } as const
 const CLIENTS = 5
 /** The duration of the load between two checks. */
-const ROUND_MS = 30_000
+const ROUND_MS = 60_000
 /** Maximum number of faults to report. */
 const FAULTS_MAX = 5
 /** Catches what has no timeout of its own, such as a command that waits for a lock in Kubo. */
@@ -166,7 +166,8 @@ async function use(soak: Soak, random: SeededRandom, restarted: readonly Site[],
   }
   // Each round omits some faults. With all of them at once, few uploads get as far as their commit.
   const faults = [
-    [1, collectGarbage, sites],
+    // One job for each peer, since a collection with Kubo may wait for downloads during much of a round.
+    ...sites.map((site) => [1, collectGarbage, [site]] as const),
     [0.8, collectInKubo, kubos],
     [0.8, restartPeers, restarted],
     [0.4, restartKubos, kubos],
