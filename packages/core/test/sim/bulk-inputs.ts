@@ -42,21 +42,25 @@ export async function foreignBackup({ random }: World, { text }: Input): Promise
 }
 
 /** Truncates a backup, or corrupts it in a way that leaves each line valid. */
-export function corrupted({ random }: World, { text }: Input): string {
+export function corrupted({ random, isScripted }: World, { text }: Input): string {
+  // Only the checksum reveals this change.
+  const renamed = text.replace('"name":"', '"name":"x')
+  if (isScripted) return renamed
   const lines = linesOf(text)
   const at = random.int(0, lines.length - 1) % lines.length
   const corruptedText = random.pick([
     () => text.slice(0, random.int(0, text.length - 3)),
     () => lines.slice(0, at).join(''),
     () => lines.toSpliced(at, 1).join(''),
-    () => text.replace('"name":"', '"name":"x'),
+    () => renamed,
   ])()
   return corruptedText === text ? '' : corruptedText
 }
 
 /** A fake source for `mirror` that serves the given pins. If `isCut` is set, it silently truncates its list of pins. */
-export function serverOf({ random }: World, { pins }: Input, isCut: boolean): MirrorSource {
-  const listed = [...pins.values()].slice(0, isCut ? random.int(0, pins.size) : pins.size)
+export function serverOf({ random, isScripted }: World, { pins }: Input, isCut: boolean): MirrorSource {
+  const cut = () => (isScripted ? pins.size - 1 : random.int(0, pins.size))
+  const listed = [...pins.values()].slice(0, isCut ? cut() : pins.size)
   return {
     pins: () => streamOf(listed.map((value, i) => ({ at: `line ${i + 1}`, value }))),
     has: async (cid) => pins.has(cid),

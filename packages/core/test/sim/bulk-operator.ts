@@ -18,6 +18,12 @@ const SETTLE_MS = 45 * SECOND
 const optionsOf = (pin: Pin | undefined): string =>
   JSON.stringify(pin && [pin.name, pin.mode, pin.replicationFactorMin, pin.replicationFactorMax, pin.metadata])
 
+function someCommand({ random }: World) {
+  const kind = random.pick(['restore', 'restoreRemove', 'restoreRemove', 'mirror', 'mirror'] as const)
+  const flaw = random.pick(['none', 'none', 'none', 'damaged', kind === 'mirror' ? 'cutList' : 'damaged'] as const)
+  return { kind, flaw }
+}
+
 /**
  * Runs backups, restores, mirrors, undos and purges under faults. Only one command runs at a time, and all faults are
  * ended after each command, so that every change of the pinset can be attributed to one command.
@@ -35,7 +41,7 @@ export class BulkOperator {
     this.#operator = operator
   }
 
-  async round(): Promise<void> {
+  async round(given?: ReturnType<typeof someCommand>): Promise<void> {
     const world = this.#world
     const { random } = world
     const backup = await this.#ask('backup', async (api, options) => {
@@ -46,14 +52,13 @@ export class BulkOperator {
     this.#backups.push(backup.value)
     await this.#diverge()
     const own = random.pick(this.#backups)
-    const isForeign = random.chance(0.4)
+    const isForeign = !given && random.chance(0.4)
     const input = isForeign ? await foreignBackup(world, own) : own
     const before = await this.#settle()
     if (before === undefined) return
     if (isForeign) world.count('foreignInputs')
 
-    const kind = random.pick(['restore', 'restoreRemove', 'restoreRemove', 'mirror', 'mirror'] as const)
-    const flaw = random.pick(['none', 'none', 'none', 'damaged', kind === 'mirror' ? 'cutList' : 'damaged'] as const)
+    const { kind, flaw } = given ?? someCommand(world)
     const purges = random.chance(0.15)
     const removable =
       kind === 'restore' || flaw === 'damaged' ? [] : [...before.keys()].filter((c) => !input.pins.has(c))
@@ -207,7 +212,8 @@ export class BulkOperator {
 
   /** Starts some faults, now or during the next command. */
   #provoke(): void {
-    const { random, clock } = this.#world
+    const { random, clock, isScripted } = this.#world
+    if (isScripted) return
     this.#faults.isCalm = false
     for (let count = random.pick([0, 0, 1, 1, 2]); count > 0; count--) {
       const [, act] = random.pick(this.#faults.actions)
@@ -236,7 +242,7 @@ export class BulkOperator {
   async #steps(counter: Counter, label: string, start: Steps) {
     const world = this.#world
     const steps: RestoredPin[] = []
-    const limitMs = world.random.chance(0.2) ? world.random.pick([5, 100, SECOND]) : undefined
+    const limitMs = !world.isScripted && world.random.chance(0.2) ? world.random.pick([5, 100, SECOND]) : undefined
     world.trace(`${counter} ${label}`)
     const work: Work<unknown> = async (api, options) =>
       follow(await start(api, options), (step) => {

@@ -35,7 +35,7 @@ export class Faults {
       [2, () => this.#breakAnyLink()],
       [2, () => this.outage(member())],
       [2, () => this.#fillUp(member())],
-      [2, () => this.#makeReadOnly(member())],
+      [2, () => this.makeReadOnly(member())],
       [2, () => this.#corruptBlock(member())],
       [1, () => this.loseBlocks(member(), this.#world.random.pick([0.3, 0.8, 1]))],
       [1, () => this.replaceDisk(member(), 'destroyedDisks')],
@@ -59,7 +59,7 @@ export class Faults {
     const member = () => this.#world.random.pick(this.#world.members)
     return [
       [3, () => this.#breakAnyLink()],
-      [2, () => this.#makeReadOnly(member())],
+      [2, () => this.makeReadOnly(member())],
       [1, () => this.outage(member())],
     ]
   }
@@ -177,7 +177,7 @@ export class Faults {
     this.#later(() => this.healNetwork())
   }
 
-  #makeReadOnly({ ipfs, name }: Host): void {
+  makeReadOnly({ ipfs, name }: Host): void {
     const world = this.#world
     if (ipfs.isReadOnly) return
     ipfs.isReadOnly = true

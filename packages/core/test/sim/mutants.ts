@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { registerHooks } from 'node:module'
 import type { Invariant } from './environment.ts'
+import { SCRIPTED_SEED } from './seeds.ts'
 
 interface Edit {
   /** The file to patch, relative to this package's `src` directory. */
@@ -36,7 +37,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   'leaves-too-early': {
     bug: 'a peer leaves once its pins have new peers, without waiting for their replicas',
     violates: ['removal', 'durability'],
-    seed: 665,
+    seed: SCRIPTED_SEED,
     edits: [
       {
         file: 'placement/reconciler/leave.ts',
@@ -80,7 +81,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   'trusts-cut-list': {
     bug: 'a mirror does not confirm its removals with the source',
     violates: ['bulk'],
-    seed: 5046,
+    seed: SCRIPTED_SEED,
     edits: [
       {
         file: '../../../apps/ctl/src/import/mirror-plan.ts',
@@ -98,7 +99,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   'ignores-checksum': {
     bug: 'a restore does not compare the checksum of its backup',
     violates: ['bulk'],
-    seed: 6,
+    seed: SCRIPTED_SEED,
     edits: [{ file: '../../runtime/src/backup.ts', right: 'trailer.sha256 === sum.beforeLastLine()', wrong: 'true' }],
   },
   'unpins-requested': {
@@ -145,7 +146,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   'stays-on-read-only-peer': {
     bug: 'a peer with a read-only disk is never replaced',
     violates: ['repair'],
-    seed: 244,
+    seed: SCRIPTED_SEED,
     edits: [
       {
         file: 'placement/reconciler/plan.ts',
@@ -163,7 +164,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   'drops-before-copy': {
     bug: 'a rebalance drops a replica before the new one exists',
     violates: ['voluntary'],
-    seed: 24,
+    seed: SCRIPTED_SEED,
     edits: [
       {
         file: 'placement/reconciler/plan.ts',

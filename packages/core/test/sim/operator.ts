@@ -37,12 +37,14 @@ export class Operator {
   readonly #lenient = new Set<Host>()
   readonly #factors: readonly (typeof FACTORS)[number][]
 
-  constructor(world: World, faults: Faults) {
+  constructor(world: World, faults: Faults, factors?: (typeof FACTORS)[number]) {
     this.#world = world
     this.#faults = faults
     // Each simulation uses only a few of the possible replication factors. If it used all of them, there would always
     // be a pin whose factor prevents a drain or a peer removal.
-    this.#factors = Array.from({ length: world.random.int(1, 5) }, () => world.random.pick(FACTORS))
+    this.#factors = factors
+      ? [factors]
+      : Array.from({ length: world.random.int(1, 5) }, () => world.random.pick(FACTORS))
   }
 
   get actions(): readonly Action[] {
@@ -223,17 +225,16 @@ export class Operator {
   }
 
   /** Adds content to a member's IPFS node without pinning it there, and then pins that content through the cluster. */
-  async pinLocal(): Promise<void> {
-    const { ipfs, name } = this.#world.random.pick(this.#world.members)
+  async pinLocal({ ipfs, name } = this.#world.random.pick(this.#world.members), preferred?: Host): Promise<void> {
     const content = this.newContent()
     if (!ipfs.isUp || ipfs.isReadOnly || ipfs.freeBytes < content.dag.size) return
     for (const block of content.dag.blocks) ipfs.store(block)
     this.#world.note(undefined, `the IPFS of ${name} gets ${content.dag.cid}`)
-    await this.#pin('pinLocal', content)
+    await this.#pin('pinLocal', content, preferred)
   }
 
-  async #pin(counter: Counter, content: Content): Promise<void> {
-    await this.#write(counter, content, undefined, (api, options, placement) =>
+  async #pin(counter: Counter, content: Content, preferred?: Host): Promise<void> {
+    await this.#write(counter, content, preferred, (api, options, placement) =>
       api.pin(pinOf(content.dag.cid, placement), options),
     )
   }
@@ -328,7 +329,8 @@ export class Operator {
     const world = this.#world
     const { random } = world
     for (let repeats = 0; ; repeats++) {
-      const limitMs = random.chance(0.3) ? random.pick([5, 100, SECOND, 3 * SECOND, 20 * SECOND]) : undefined
+      const limitMs =
+        !world.isScripted && random.chance(0.3) ? random.pick([5, 100, SECOND, 3 * SECOND, 20 * SECOND]) : undefined
       if (await this.attempt(counter, args, work, limitMs)) return true
       if (repeats === 2 || random.chance(0.3)) return false
       await world.sleep(random.int(0, 5 * SECOND))

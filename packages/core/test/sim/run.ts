@@ -9,6 +9,7 @@ import { auditHealth } from './health.ts'
 import { Operator } from './operator.ts'
 import { settleUnderFaults } from './repair.ts'
 import { Scenarios } from './scenarios.ts'
+import { playScript } from './script.ts'
 import { hasAccounts, hasLastingFaults, hasUploads } from './seeds.ts'
 import { Tenants } from './tenants.ts'
 import { Uploader } from './uploader.ts'
@@ -33,7 +34,7 @@ export async function simulate(
   const fail = (err: unknown) => world.violate('failure', err instanceof Error ? `${err.stack}` : String(err))
   process.on('unhandledRejection', fail).on('uncaughtException', fail)
   const start = () => (hasUploads(seed) ? playUploads(world) : play(world, hasAccounts(seed), hasLastingFaults(seed)))
-  const run = () => Promise.race([start(), watch(world, fatal)])
+  const run = () => Promise.race([world.isScripted ? playScript(world) : start(), watch(world, fatal)])
   await world.scheduler.run(run).catch(fail)
   process.off('unhandledRejection', fail).off('uncaughtException', fail)
   return { violations: world.violations, counts: world.counts, virtualMs: world.now }

@@ -1,3 +1,6 @@
+/** The run that follows a script, without random faults or interruptions. */
+export const SCRIPTED_SEED = 0
+
 /** Accounts take part in the runs whose seed ends in 7. */
 export const hasAccounts = (seed: number): boolean => seed % 10 === 7
 

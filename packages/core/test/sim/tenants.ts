@@ -62,8 +62,18 @@ export class Tenants {
     for (const account of ACCOUNTS) await this.#createAccount(account)
   }
 
-  async #createAccount(name: string): Promise<void> {
-    const quota = this.#quota()
+  async replaceVersionAndUndoRemoval(): Promise<void> {
+    const world = this.#world
+    await this.#createAccount('alice', {})
+    for (const { dag } of world.oracle.pinned.slice(0, 2)) {
+      const wanted = { ...this.#wanted(dag.cid), name: 'site', expireAt: undefined }
+      await this.#write('setName', 'alice', dag.cid, (view, to) => view.requests.set(wanted, { ...to, keep: 1 }))
+      await world.sleep(MINUTE)
+    }
+    await this.#removeAccount('alice')
+  }
+
+  async #createAccount(name: string, quota = this.#quota()): Promise<void> {
     await this.#operator.command('createAccount', `${name} ${JSON.stringify(quota)}`, (api, options) =>
       accountsOf(api).create(name, quota, { ...options, by }),
     )
@@ -87,7 +97,7 @@ export class Tenants {
       }),
     )
     await world.sleep(world.random.int(0, 10 * SECOND))
-    if (!isRemoved || world.random.chance(0.3)) return this.#createAccount(name)
+    if (!isRemoved || (!world.isScripted && world.random.chance(0.3))) return this.#createAccount(name)
     await this.#operator.command('undoAccount', `${name} ${operation}`, (api, options) =>
       world.requests.permitting('exceed', selects, () => this.#steps(name, api.undo?.(operation, { ...options, by }))),
     )

@@ -15,7 +15,7 @@ import { Network } from './network.ts'
 import { Oracle } from './oracle.ts'
 import { RequestOracle } from './request-oracle.ts'
 import { ProcessClock, Scheduler } from './scheduler.ts'
-import { hasLastingFaults, hasUploads, usesCrdt } from './seeds.ts'
+import { hasLastingFaults, hasUploads, SCRIPTED_SEED, usesCrdt } from './seeds.ts'
 
 export const SECOND = 1_000
 export const MINUTE = 60 * SECOND
@@ -43,6 +43,7 @@ export class World {
   readonly requests = new RequestOracle(this)
   readonly moves = new MoveOracle(this)
   readonly isCrdt: boolean
+  readonly isScripted: boolean
   readonly settings: PeerSettings
   readonly hosts: Host[] = []
   /** The committed peerset. In crdt mode, which has none, every machine that has ever started. */
@@ -75,6 +76,7 @@ export class World {
     this.#onLine = onLine
     this.#hasUploads = hasUploads(seed)
     this.isCrdt = usesCrdt(seed)
+    this.isScripted = seed === SCRIPTED_SEED
     this.#domains = this.random.pick([[''], [''], ['eu', 'us'], ['eu', 'us'], ['eu', 'us', 'asia']])
     this.#tag = this.random.pick(['group', 'region'])
     // A run with lasting faults waits out the grace period, which must then be short.
@@ -99,7 +101,7 @@ export class World {
   }
 
   addHost(initialPeers?: () => readonly Host[]): Host {
-    const spec = this.#hasUploads ? ampleSpecOf(this.random) : specOf(this.random)
+    const spec = this.isScripted ? SLOW_SPEC : (this.#hasUploads ? ampleSpecOf : specOf)(this.random)
     const inTurn = this.#domains[this.hosts.length % this.#domains.length] ?? ''
     const host = new Host(this, spec, this.random.chance(0.8) ? inTurn : this.random.pick(this.#domains), initialPeers)
     this.hosts.push(host)
@@ -275,6 +277,9 @@ function settingsOf(random: SeededRandom, tag: string, graceMinutes: readonly nu
     pinQueue: { metric_ttl: 30 * SECOND, weight_bucket_size: 100_000 },
   }
 }
+
+/** A node with room for everything, on which a copy takes long enough for an early drop to show. */
+const SLOW_SPEC: IpfsSpec = { capacity: 1e11, msPerBlock: 8_000, isDiskVisible: true, pinsHoldUpGc: false }
 
 const specOf = (random: SeededRandom): IpfsSpec => ({
   capacity: random.pick([24, 60, 200, 200, 400, 400]) * CHUNK_BYTES,
