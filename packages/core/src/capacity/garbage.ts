@@ -11,6 +11,7 @@ export class Garbage {
   /** Never reset, since a lease can keep such blocks through a collection. */
   #hasAbandoned = false
   #isWanted = false
+  #isUrgent = false
   #state: 'idle' | 'collecting' | 'failed' = 'idle'
   #onWanted = () => {}
 
@@ -20,6 +21,11 @@ export class Garbage {
 
   get isWanted(): boolean {
     return this.#isWanted
+  }
+
+  /** Whether the wanted collection is certain to bring room, so that no pause should delay it. */
+  get isUrgent(): boolean {
+    return this.#isUrgent
   }
 
   /** Whether a collection is running or about to, so that waiting may bring room. */
@@ -54,10 +60,19 @@ export class Garbage {
     this.#onWanted()
   }
 
+  /** Call this when an upload has used up the room and was refused. Others may be waiting for that room. */
+  overflowed(): void {
+    if (!this.#isEnabled()) return
+    this.#isWanted = true
+    this.#isUrgent = true
+    this.#onWanted()
+  }
+
   /** Runs a collection. If that fails, another one is wanted. */
   async collect<T>(run: () => Promise<T>): Promise<T> {
     this.#mayExist = false
     this.#isWanted = false
+    this.#isUrgent = false
     this.#state = 'collecting'
     try {
       const result = await run()

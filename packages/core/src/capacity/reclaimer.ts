@@ -59,10 +59,11 @@ export class Reclaimer implements Startable {
   }
 
   #schedule(delayMs: number): void {
-    const { clock } = this.#deps
+    const { capacity, clock } = this.#deps
     if (this.#running !== undefined || this.#control.signal.aborted) return
     this.#timer?.cancel()
-    this.#timer = clock.schedule(Math.max(this.#notBefore - clock.monotonic(), delayMs), () => {
+    const pauseMs = capacity.garbage.isUrgent ? 0 : this.#notBefore - clock.monotonic()
+    this.#timer = clock.schedule(Math.max(pauseMs, delayMs), () => {
       this.#running = this.#run()
     })
   }

@@ -60,6 +60,8 @@ const sizeOf = (blocks: readonly BlockRef[]): number => blocks.reduce((sum, { si
 export class UploadRoom {
   readonly #deps: UploadRoomDeps
   readonly #accounts = new Map<string, Account>()
+  /** When an upload last gave up its room. The others then wait anew, since its blocks have yet to be collected. */
+  #overflowedAt = Number.NEGATIVE_INFINITY
 
   constructor(deps: UploadRoomDeps) {
     this.#deps = deps
@@ -127,7 +129,7 @@ export class UploadRoom {
     const ample = gauge.take(sizeOf(blocks))
     if (ample !== undefined) return ample
     const cids = blocks.map(({ cid }) => cid)
-    for (const until = clock.monotonic() + WAIT_MS; ; await pause(clock, POLL_MS, options.signal)) {
+    for (const since = clock.monotonic(); ; await pause(clock, POLL_MS, options.signal)) {
       // Read before the measurement, which does not show the work of a collection or write that ends meanwhile.
       const wasChanging = garbage.isBeingFreed || gauge.isWriting
       const sizes = await ipfs.blockSizes?.(cids, options)
@@ -138,18 +140,20 @@ export class UploadRoom {
       garbage.roomNeeded()
       const isLargest = this.#accounts.values().every(({ bytes }) => bytes <= account.bytes)
       const mayGetRoom = wasChanging || garbage.isBeingFreed || !isLargest
+      const until = Math.max(since, this.#overflowedAt) + WAIT_MS
       if (!mayGetRoom || !this.#accounts.has(upload) || clock.monotonic() >= until)
         throw this.#refuse(account, partOf(account.bytes, needs), gauge.text)
     }
   }
 
   #refuse({ bytes }: Account, what: string, reason: string, cause?: unknown): ClusterError {
-    const { self, garbage, note } = this.#deps
+    const { self, garbage, note, clock } = this.#deps
+    const retry = garbage.isBeingFreed ? 'retry after the pending garbage collection, ' : ''
     if (bytes > 0) {
-      garbage.mayExist()
-      garbage.roomNeeded()
+      this.#overflowedAt = clock.monotonic()
+      garbage.overflowed()
     }
-    const why = `peer ${self} has no space for ${what}: ${reason}${note()}. Fix: free space, raise the storage limit, or add a peer`
+    const why = `peer ${self} has no space for ${what}: ${reason}${note()}. Fix: ${retry}free space, raise the storage limit, or add a peer`
     return new ClusterError('PEER_FULL', { why }, { cause })
   }
 }

@@ -169,8 +169,14 @@ describe('an upload of unknown size that does not fit', () => {
     }
   })
 
-  it('does not take a smaller one with it', async () => {
+  it.each([0, 13_000])('does not take a smaller one with it if a collection takes %i ms', async (gcMs) => {
     await start(20)
+    const { ipfs } = world.first
+    const repoGc = ipfs.repoGc.bind(ipfs)
+    ipfs.repoGc = async function* (options) {
+      await pause(world.clock, gcMs)
+      yield* repoGc(options)
+    }
     async function* paused(data: Uint8Array, at: number, ms: number) {
       yield data.subarray(0, at)
       await pause(world.clock, ms)
