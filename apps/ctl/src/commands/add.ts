@@ -55,7 +55,8 @@ from there when they pin it.
 
 An upload above 1 MiB sends only the blocks that the cluster lacks. If it is
 interrupted, run the same command again to resume it: the peers keep its blocks
-for 24 hours. Go peers and earlier releases always get all of the content.
+for 24 hours, unless they run out of space. Go peers and earlier releases
+always get all of the content.
 
 --replication, or --rmin and --rmax, set how many peers pin the content: -1 means
 every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for

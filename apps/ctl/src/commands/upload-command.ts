@@ -6,7 +6,8 @@ import type { UploadProgress } from '../upload-progress.ts'
 import { BaseCommand } from './base-command.ts'
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const
-const RESUME_HINT = 'To resume the upload, run the same command again. The peers keep its blocks for 24 hours.\n'
+const RESUME_HINT =
+  'To resume the upload, run the same command again. The peers keep its blocks for 24 hours, unless they run out of space.\n'
 
 /** After a refusal, another attempt would fail in the same way. A full cluster does not keep the blocks. */
 const isInterruption = (err: unknown): boolean =>
