@@ -234,6 +234,14 @@ export interface GcOptions extends BlockPutOptions {
    * removed blocks are gone from the disk. Without it, such a pin makes the collection fail before it deletes anything.
    */
   readonly isForced?: boolean | undefined
+  /**
+   * A forced collection calls this for each such block, before it deletes anything. If the result is a copy of the
+   * block, its links are followed, and nothing is given up.
+   */
+  readonly recover?: (
+    block: { readonly cid: CidText; readonly pin: CidText },
+    options: { signal: AbortSignal },
+  ) => Promise<Uint8Array | undefined>
   /** May be called once no more blocks will be removed. Freeing their space can take much longer. */
   readonly onSwept?: () => void
 }

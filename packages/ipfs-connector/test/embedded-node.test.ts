@@ -308,6 +308,7 @@ describe('garbage collection', () => {
 
     const after = await startNode(folder)
     await expect(gc(after)).rejects.toThrow(`the pin of ${root.cid} lacks block ${middle.cid}`)
+    await Array.fromAsync(after.repoGc({ isForced: true, recover: async () => middle.data }))
     expect(await after.blockSizes([leaf.cid])).toEqual([leaf.data.length])
     expect(await Array.fromAsync(after.repoGc({ isForced: true }))).toEqual([{ key: leaf.cid, error: '' }])
     expect(await after.blockSizes([root.cid])).toEqual([root.data.length])

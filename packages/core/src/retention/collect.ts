@@ -9,9 +9,10 @@ import {
   type IpfsConnector,
   isClusterError,
   type Logger,
+  pinOf,
 } from '@cluster/interface'
 import { within } from '@cluster/runtime'
-import type { BlockStore } from '../blocks/index.ts'
+import type { BlockReader, BlockStore, ReplicaChecker } from '../blocks/index.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { Survey } from '../replicas/survey.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
@@ -31,6 +32,8 @@ export interface CollectDeps extends UnconfirmedDeps, LostPinsDeps {
   readonly pins: { pinClusterDags(options: AbortOptions): Promise<void> }
   readonly tracker: Pick<ControlledTracker, 'awaitRunning' | 'pause' | 'pinLocalContent'>
   readonly store: Pick<BlockStore, 'beginCollection' | 'hold'>
+  readonly reader: Pick<BlockReader, 'copiesOf'>
+  readonly checker: Pick<ReplicaChecker, 'hasAllBlocks' | 'repair'>
   readonly capacity: { room(options: AbortOptions): Promise<number> }
   readonly ipfs: IpfsConnector
   readonly clock: Clock
@@ -88,14 +91,35 @@ export async function* collectBlocks(
       nodes.map(({ cid }) => ({ cid, links: [] })),
       ended,
     )
+  const recover = recovery(deps)
   const onSwept = () => held.dispose()
   try {
-    yield* ipfs.repoGc({ ...options, keep: [...keep, ...leased], onHold, onSwept, indexVersion, isForced })
+    yield* ipfs.repoGc({ ...options, keep: [...keep, ...leased], onHold, onSwept, indexVersion, isForced, recover })
   } catch (cause) {
     if (keep.length === 0 || !isClusterError(cause, 'IPFS_NO_SPACE')) throw cause
     const force = isForced ? '' : '; `ipfs gc --force` deletes their blocks'
     const why = `IPFS needs a few kB to protect the blocks of pins without a confirmed replica (\`status --unavailable\`), and its disk has none. Free them, or unpin those${force}`
     throw new ClusterError('GC_MUST_WAIT', { why }, { cause })
+  }
+}
+
+/**
+ * Invariant: a forced collection gives up the blocks below an unreadable one only after the replica has stopped counting
+ * as confirmed, and no other member has supplied that block. They may be the only intact copies.
+ */
+function recovery({ state, checker, reader, logger }: CollectDeps): NonNullable<GcOptions['recover']> {
+  const givenUp = new Set<CidText>()
+  return async ({ cid, pin }, options) => {
+    await checker.repair(pin, `block ${cid} is missing or corrupt`)
+    const copies = reader.copiesOf((await state.get(pin)) ?? pinOf(pin))
+    for await (const copy of copies(cid, options)) return copy
+    if (!givenUp.has(pin))
+      logger.warn('no peer has supplied a lost block of a pin, so `ipfs gc --force` deletes those below it', {
+        cid: pin,
+        block: cid,
+      })
+    givenUp.add(pin)
+    return undefined
   }
 }
 

@@ -1,4 +1,4 @@
-import { ClusterError, type PeerId, PinType, pinOf } from '@cluster/interface'
+import { ClusterError, type GcOptions, type PeerId, PinType, pinOf } from '@cluster/interface'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { dagOf, noise } from '../capacity/dags.ts'
 import { cidOf } from '../support/cids.ts'
@@ -54,6 +54,23 @@ describe('garbage collection', () => {
     world.peer(1).ipfs.release(dag.cid)
     await world.clock.advance(1_000)
     expect(await keptByHand()).toEqual([])
+  })
+
+  it('unconfirms a replica and asks the other peers for a lost block, before force gives up those below it', async () => {
+    const { ipfs, tracker } = world.first
+    vi.mocked(ipfs.readBack).mockRestore()
+    ipfs.release(dag.cid)
+    await pinOn(A, B)
+    for (const [cid, data] of dag.blocks) world.peer(1).ipfs.blocks.set(cid, data)
+    const seen: unknown[] = [tracker.isRepairing(dag.cid)]
+    async function* repoGc({ recover }: GcOptions = {}) {
+      const copy = await recover?.({ cid: dag.cid, pin: dag.cid }, { signal: new AbortController().signal })
+      seen.push(copy?.length, tracker.isRepairing(dag.cid))
+      yield* []
+    }
+    vi.spyOn(ipfs, 'repoGc').mockImplementation(repoGc)
+    await keptByHand({ isForced: true })
+    expect(seen).toEqual([false, dag.blocks.get(dag.cid)?.length, true])
   })
 
   it('keeps a whole shard that IPFS cannot pin yet, even if it is forced', async () => {

@@ -1,4 +1,4 @@
-import { type BlockKey, keyOf, linksOf, type Walk, walkDag } from '@cluster/connector-kit'
+import { type BlockKey, isDataOf, keyOf, linksOf, type Walk, walkDag } from '@cluster/connector-kit'
 import { ClusterError, type GcOptions } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import type { CID } from 'multiformats/cid'
@@ -45,11 +45,14 @@ export class GarbageCollector {
    * Removes the blocks that are neither pinned nor in use by a running operation, and yields their keys. Only one
    * collection may run at a time.
    */
-  async *collect(signal: AbortSignal, { indexVersion, isForced = false }: GcOptions = {}): AsyncGenerator<BlockKey> {
+  async *collect(
+    signal: AbortSignal,
+    { indexVersion, isForced = false, recover }: GcOptions = {},
+  ): AsyncGenerator<BlockKey> {
     this.#collecting = true
     try {
       using sweep = await this.#repo.sweeper.begin(signal)
-      const pinned = await this.#pinned(signal, isForced)
+      const pinned = await this.#pinned(signal, isForced, recover)
       // Rebuilding the index brings back the blocks, but not their pins.
       if (indexVersion !== undefined && indexVersion !== (await this.#repo.sweeper.indexVersion())) {
         const why = 'garbage collection aborted: the index of the repository was damaged, and may lack pins. Try again'
@@ -79,7 +82,7 @@ export class GarbageCollector {
    * Finds all pinned blocks by walking the DAG of every pin. Keeping a reference count per block would avoid the walk,
    * but would make pinning slower.
    */
-  async #pinned(signal: AbortSignal, isForced: boolean): Promise<KeySet> {
+  async #pinned(signal: AbortSignal, isForced: boolean, recover: GcOptions['recover']): Promise<KeySet> {
     const marked = new KeySet()
     const walked = new Set<string>()
     for await (const pins of this.#repo.pins()) {
@@ -89,6 +92,7 @@ export class GarbageCollector {
           { root: parseCid(cid), depth, signal },
           marked,
           depth < 0 ? walked : new Set(),
+          isForced ? recover : undefined,
         )
         // Only a forced collection may delete the blocks below an unreadable one, and any unmarked block may be one.
         if (unreadable === undefined || isForced) continue
@@ -108,18 +112,21 @@ export class GarbageCollector {
     pin: Pick<Walk, 'root' | 'depth' | 'signal'>,
     marked: KeySet,
     walked: Set<string>,
+    recover: GcOptions['recover'],
   ): Promise<CID | undefined> {
     let unreadable: CID | undefined
     const remember = (cid: CID, key: BlockKey, hasLinks: boolean): void => {
       if (pin.depth < 0 && (hasLinks || walked.size < REMEMBERED_LEAVES)) walked.add(`${cid.code} ${key}`)
     }
-    const visit: Walk['visit'] = async (cid, key, isLeaf) => {
+    const visit: Walk['visit'] = async (cid, key, isLeaf, signal) => {
       marked.add(key)
       if (isLeaf || walked.has(`${cid.code} ${key}`)) return undefined
       if (cid.code === DAG_PB && (await this.#repo.isLeaf(key))) return void remember(cid, key, false)
       const data = isIdentity(cid) ? cid.multihash.digest : await this.#repo.get(key)
       if (data !== undefined) return data
       this.#repo.reportDamage(`the pin of ${pin.root} lacks block ${cid}`, cid)
+      const copy = await recover?.({ cid: cid.toString(), pin: pin.root.toString() }, { signal })
+      if (copy !== undefined && isDataOf(cid, copy)) return copy
       unreadable ??= cid
       return undefined
     }

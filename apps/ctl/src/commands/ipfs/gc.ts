@@ -16,8 +16,8 @@ respective IPFS daemons, one after the other.
 
 The blocks of a pin that has no confirmed replica are kept, since they may be
 all that is left of it. --force deletes them too. In an embedded node, it also
-deletes those below an unreadable block of any pin, and erases all deleted
-blocks from the pack files.
+deletes those below an unreadable block of any pin if no peer supplies that
+block, and erases all deleted blocks from the pack files.
 
 With --local, it runs only on the contacted peer. The exit code is 0 only if
 no peer reports an error. A peer that is down for maintenance is skipped.`

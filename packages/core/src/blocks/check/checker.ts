@@ -166,7 +166,7 @@ export class ReplicaChecker implements Startable {
       if (!isClusterError(err, 'CONTENT_NOT_HERE')) throw err
       const fault = `block ${cid} is missing or corrupt`
       this.#search(cid, fault)
-      if (owner !== undefined) await this.#repair(owner.cid, fault)
+      if (owner !== undefined) await this.repair(owner.cid, fault)
     }
   }
 
@@ -225,7 +225,7 @@ export class ReplicaChecker implements Startable {
     // IPFS does not refetch a block that it has, so a corrupt one makes every attempt to pin fail.
     const isDamaged = found.hasCorruptBlock || (!options.hasFailed && (await this.#isListed(pin, options.depth)))
     if (!isDamaged) return 'incomplete'
-    await this.#repair(pin.cid, found.why)
+    await this.repair(pin.cid, found.why)
     return 'damaged'
   }
 
@@ -236,7 +236,8 @@ export class ReplicaChecker implements Startable {
     return within(clock, PEER_TIMEOUT_MS, this.#stopping, ask).catch(() => true)
   }
 
-  async #repair(cid: CidText, why: string): Promise<void> {
+  /** Call this for a pin that is known to lack a block. Once it resolves, the replica no longer counts as confirmed. */
+  async repair(cid: CidText, why: string): Promise<void> {
     const { tracker } = this.#deps
     this.#results.forget(cid)
     if (!tracker.isRepairing(cid))
