@@ -133,6 +133,18 @@ it('reports a block as newly corrupt once, and again after it was replaced', asy
   expect(reports).toEqual([true, false, true, false])
 })
 
+it('does not confirm a pin again that has a block which is known to be corrupt', async () => {
+  const folder = await tempFolder()
+  const node = await startNode(folder)
+  const [intact, damaged] = [rawBlock('intact'), rawBlock('damaged')]
+  await node.blockPut(stream([intact, damaged]))
+  for (const { cid } of [intact, damaged]) await node.pin(pinOf(cid))
+  await flipBit(join(folder, 'repo', FIRST_PACK), (bytes) => bytes.length - 1)
+  await node.readBack(pinOf(damaged.cid))
+  await node.pin(pinOf(intact.cid), { isOffline: true })
+  await expect(node.pin(pinOf(damaged.cid), { isOffline: true })).rejects.toMatchObject({ code: 'CONTENT_NOT_HERE' })
+})
+
 it('replaces a corrupt block that is put again, even if it has not been read', async () => {
   const folder = await closedRepo()
   const [changed = blockOf('')] = blocks

@@ -186,8 +186,10 @@ export class EmbeddedConnector implements IpfsConnector {
     const { outset } = repo
     const held = await repo.pin(cid)
     const isSuspect = held?.isSuspect ?? false
-    if (held !== undefined && !isSuspect && covers(held.depth, pin.maxDepth)) return
-    if (pin.maxDepth === 0 && held !== undefined && !isSuspect) {
+    const isHeld = held !== undefined && !isSuspect && covers(held.depth, pin.maxDepth)
+    // The record does not say whether a corrupt block belongs to this pin. A walk does, without reading the leaves.
+    if (isHeld && !repo.hasCorruptBlocks) return
+    if (pin.maxDepth === 0 && held !== undefined && !isSuspect && !isHeld) {
       throw new ClusterError('IPFS_FAILED', { why: `pin: ${cid} already pinned recursively` })
     }
     this.#changed()
@@ -202,7 +204,7 @@ export class EmbeddedConnector implements IpfsConnector {
     const visit: Walk['visit'] = async (cid, key, isLeaf, signal) => {
       await work.hold(key)
       // If the pin may be corrupt (`isSuspect`), read even its leaf blocks, since only reading reveals corruption.
-      const unread = isSuspect ? undefined : await this.#leafBytes(cid, key, isLeaf)
+      const unread = isSuspect ? undefined : await this.#leafBytes(cid, key, isLeaf, isHeld ? Infinity : FRESH_MS)
       const block = unread === undefined ? await get(cid, isLeaf, signal) : undefined
       deadline.restart()
       progress.blocks++
@@ -211,7 +213,7 @@ export class EmbeddedConnector implements IpfsConnector {
       return block?.data
     }
     await walkDag({ root, depth: pin.maxDepth, signal: deadline.signal, visit })
-    await repo.putPin(cid, pin.maxDepth, deadline.signal, outset)
+    if (!isHeld) await repo.putPin(cid, pin.maxDepth, deadline.signal, outset)
     this.#changed()
   }
 
@@ -463,10 +465,10 @@ export class EmbeddedConnector implements IpfsConnector {
   }
 
   /** The bytes that a stored leaf adds to the progress of a pin, or undefined if the block has to be read or fetched. */
-  async #leafBytes(cid: CID, key: string, isLeaf: boolean): Promise<number | undefined> {
+  async #leafBytes(cid: CID, key: string, isLeaf: boolean, maxAgeMs: number): Promise<number | undefined> {
     const { repo } = this.#running
     if (isLeaf) return isIdentity(cid) || (await repo.has(key)) ? 0 : undefined
-    return cid.code === DAG_PB ? await repo.leafSize(key, FRESH_MS) : undefined
+    return cid.code === DAG_PB ? await repo.leafSize(key, maxAgeMs) : undefined
   }
 
   /** Reads a block locally, or fetches it from another node. */

@@ -149,6 +149,11 @@ export class Repo {
     return this.#store.size
   }
 
+  /** Whether any block has been found corrupt since the start, and is not replaced or removed yet. */
+  get hasCorruptBlocks(): boolean {
+    return this.#store.hasCorruptBlocks
+  }
+
   /** Read it before an operation first stores or looks for a block, and pass it to `sync` or `putPin`. */
   get outset(): Outset {
     return { epoch: this.#epoch, lastLoss: this.#store.lastLoss }

@@ -86,6 +86,10 @@ export class BlockStore {
     return this.#lastLoss
   }
 
+  get hasCorruptBlocks(): boolean {
+    return this.#corrupt.size > 0
+  }
+
   /** Reads no pack. A block that is known to be corrupt counts as missing. */
   async sizes(keys: readonly BlockKey[]): Promise<(number | undefined)[]> {
     const lengths = await this.#lengths(keys)
