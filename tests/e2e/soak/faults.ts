@@ -60,11 +60,14 @@ export async function collectGarbage({ soak, sites, random, signal }: FaultOptio
     const isForced = random.chance(0.3)
     const [{ peer }, isLocal] = [random.pick(sites), random.chance(0.9)]
     const url = `${peer.restUrl}/ipfs/gc?local=${isLocal}&force=${isForced}`
+    const what = `${isForced ? 'forced gc' : 'gc'} on ${isLocal ? peer.name : 'all'}`
+    const started = performance.now()
     const { answer, body } = await send('POST', url, signal)
-    soak.count(
-      `${isForced ? 'forced gc' : 'gc'} on ${isLocal ? peer.name : 'all'}`,
-      answer === 'done' && !/"error":"[^"]/.test(body),
-    )
+    const seconds = Math.round((performance.now() - started) / 1000)
+    const error = answer === 'done' ? /"error":"([^"]+)/.exec(body)?.[1] : body
+    soak.count(what, error === undefined)
+    // Faults can explain a failed or slow collection, so it is left to the reader.
+    if (error !== undefined || seconds > 10) soak.log(`${what} took ${seconds} s: ${error?.slice(0, 300) ?? 'done'}`)
   }
 }
 
