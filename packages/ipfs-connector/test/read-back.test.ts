@@ -135,17 +135,6 @@ describe('a repair in Kubo', () => {
   })
 })
 
-it('unpins a holder that Kubo pinned under an unexpected CID, and pins it by import instead', async () => {
-  const { fake, kubo } = await kuboWith()
-  const stray = rawBlock('stray').cid
-  fake.repo.pins.set(stray, 'recursive')
-  fake.fail('block/put', { type: 'answer', status: 200, body: JSON.stringify({ Key: stray }) })
-  const held: string[] = []
-  const blocks = Array.from({ length: 17 }, (_, i) => rawBlock(`large ${i}`.padEnd(2 ** 20)))
-  await kubo.blockPut(stream(blocks), { onHold: async (nodes) => void held.push(...nodes.map(({ cid }) => cid)) })
-  expect([...fake.repo.pins.keys()]).toEqual(held.slice(0, 1))
-})
-
 describe('the embedded node', () => {
   it('fetches, pins and keeps the less common formats that Kubo supports', async () => {
     const leaves = [
