@@ -30,7 +30,7 @@ export class Faults {
     return [
       [3, () => this.#crash(member())],
       [1, () => this.restart(member())],
-      [1, () => this.#die(member())],
+      [1, () => this.die(member())],
       [1, () => this.#partition()],
       [2, () => this.#breakAnyLink()],
       [2, () => this.outage(member())],
@@ -136,7 +136,7 @@ export class Faults {
     } else this.#later(() => host.start())
   }
 
-  #die(host: Host): void {
+  die(host: Host): void {
     if (host.isDead || !this.canLose(host, { dies: true })) return
     this.#world.note('deaths', `! ${host.name} dies`)
     host.isDead = true

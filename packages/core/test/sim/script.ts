@@ -43,4 +43,10 @@ export async function playScript(world: World): Promise<void> {
   await new Tenants(world, operator).replaceVersionAndUndoRemoval()
   await bulk.finish()
   await converge(world)
+
+  world.trace('a dead peer is removed')
+  faults.isCalm = false
+  faults.die(readOnly)
+  await world.sleep(MINUTE)
+  await operator.remove(readOnly, { kind: 'forceRemove' })
 }
