@@ -146,18 +146,6 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
   })
   const ipfs = traced?.ipfs(capacity.ipfs) ?? capacity.ipfs
   const identity = new OwnIdentity(settings.peername, ipfs, clock, logger)
-  const store = new BlockStore({
-    self,
-    ipfs: withMethods(ports.ipfs, { blockPut: ipfs.blockPut }),
-    capacity,
-    ledger,
-    state: pinset,
-    operations,
-    policy,
-    isLeaving: () => adminStates.has('leave', self) || !members().includes(self),
-    clock,
-    logger: trackerLogger,
-  })
   operations.on('done', (cid) => capacity.sizes.completed(cid))
 
   // What this peer knows of the others.
@@ -208,6 +196,19 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     hasStalledPins: () => operations.hasStalledPins,
     clock,
     logger: ports.logger.child('ipfshttp'),
+  })
+  const store = new BlockStore({
+    self,
+    ipfs: withMethods(ports.ipfs, { blockPut: ipfs.blockPut }),
+    capacity,
+    ledger,
+    links,
+    state: pinset,
+    operations,
+    policy,
+    isLeaving: () => adminStates.has('leave', self) || !members().includes(self),
+    clock,
+    logger: trackerLogger,
   })
   const reader = new BlockReader({
     self,

@@ -119,6 +119,15 @@ export class SwarmLinks implements Startable {
     return true
   }
 
+  /** Links to the node of a member, and returns whether IPFS is connected to it. */
+  async reaches(peer: PeerId, options: AbortOptions): Promise<boolean> {
+    const { ipfs, monitor } = this.#deps
+    await this.connectTo(peer, options)
+    const ping = monitor.latest('ping').find((metric) => metric.peer === peer)
+    const node = ping && decodePing(ping.value).ipfsId
+    return node !== undefined && (await ipfs.swarmPeers(options).catch((): readonly PeerId[] => [])).includes(node)
+  }
+
   #permanent(): readonly PeerId[] {
     const { members, self, isTrusted = () => true } = this.#deps
     const others = members().filter((peer) => peer !== self)

@@ -1,8 +1,8 @@
 /** The messages with which a peer stores an upload on another (docs/internals/content.md#how-an-upload-travels). */
 
 import type { Block, BlockRef, CidText, PeerId } from '@cluster/interface'
-import { array, bytesView, type Codec, field, mapped, nullable, struct, text, uint } from '@cluster/msgpack'
-import { requiredCid } from '@cluster/rpc'
+import { array, bool, bytesView, type Codec, field, mapped, nullable, struct, text, uint } from '@cluster/msgpack'
+import { maybePeerId, requiredCid } from '@cluster/rpc'
 
 /** Maximum number of blocks in a batch, and in a query for missing blocks. */
 export const BATCH_BLOCKS = 1_024
@@ -21,11 +21,11 @@ export interface BeginUpload {
   readonly key: string
   /** What is left of the account's quota, which limits its interrupted uploads. */
   readonly bytesMax: number
-  /** @deprecated Ignored: a destination gets its blocks from the caller. */
+  /** The destination from whose IPFS node this peer could fetch the batches. */
   readonly source?: PeerId | undefined
 }
 
-/** Whether a peer takes batches. Release 1.1.0 takes none with `unpin_disable`, and its `fetch` includes `push`. */
+/** How a peer takes batches: from the caller, or also by fetching. Release 1.1.0 takes none with `unpin_disable`. */
 export type BatchSupport = 'none' | 'push' | 'fetch'
 
 export interface BatchHeader {
@@ -34,7 +34,7 @@ export interface BatchHeader {
   readonly blocks: readonly BlockRef[]
   /** The bytes that are expected after this batch, or 0 if that is unknown. */
   readonly restBytes?: number
-  /** @deprecated Ignored: the peer must already have the blocks that do not follow. */
+  /** Set if no block follows, and IPFS is to fetch them. Otherwise it must already have those that do not follow. */
   readonly fetches?: boolean
 }
 
@@ -51,11 +51,16 @@ export const blockRefs: Codec<readonly BlockRef[]> = array(
   { maxLength: BATCH_BLOCKS },
 )
 
-export const beginUpload: Codec<BeginUpload> = struct('ugorji', {
-  upload: field('u', text()),
-  key: field('k', text()),
-  bytesMax: field('m', uint()),
-})
+export const beginUpload: Codec<BeginUpload> = mapped(
+  struct('ugorji', {
+    upload: field('u', text()),
+    key: field('k', text()),
+    bytesMax: field('m', uint()),
+    source: field('s', maybePeerId()),
+  }),
+  (fields): BeginUpload => fields,
+  ({ upload, key, bytesMax, source }) => ({ upload, key, bytesMax, source }),
+)
 
 export const batchSupport = mapped(
   text(),
@@ -76,9 +81,14 @@ export const smallUpload: Codec<SmallUpload> = struct('ugorji', {
 })
 
 const batchHeader = mapped(
-  struct('ugorji', { upload: field('u', text()), blocks: field('b', blockRefs), restBytes: field('r', uint()) }),
+  struct('ugorji', {
+    upload: field('u', text()),
+    blocks: field('b', blockRefs),
+    restBytes: field('r', uint()),
+    fetches: field('f', bool()),
+  }),
   (fields): BatchHeader => fields,
-  ({ upload, blocks, restBytes = 0 }) => ({ upload, blocks, restBytes }),
+  ({ upload, blocks, restBytes = 0, fetches = false }) => ({ upload, blocks, restBytes, fetches }),
 )
 
 export const batchMessage: Codec<BatchMessage> = struct('ugorji', {

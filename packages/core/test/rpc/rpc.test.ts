@@ -524,7 +524,7 @@ describe('peer RPC', () => {
     const blocks = Array.from({ length: 1_024 }, (_, size) => ({ cid: cidOf(size), size }))
     const [begin, header] = [
       { upload: 'u', key: 'k', bytesMax: 2 ** 40 },
-      { upload: 'u', blocks, restBytes: 7 },
+      { upload: 'u', blocks, restBytes: 7, fetches: true },
     ]
     const end = { upload: 'u', roots: [cidOf(1)] }
     const complete = { ...end, bytesMax: Number.MAX_SAFE_INTEGER }

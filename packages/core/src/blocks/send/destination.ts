@@ -11,6 +11,10 @@ const WINDOW = 3
 const RENEWAL_MS = 20_000
 /** The lease of a small upload lasts at least a minute, so for this long it needs no confirmation. */
 const CERTAIN_MS = 30_000
+/** Kubo writes each fetched block on its own, so smaller blocks are faster to send. */
+const FETCHED_BLOCK_BYTES = 64 * 1024
+/** After this long, a destination stops waiting for its source, and is sent the rest of the upload. */
+const SOURCE_WAIT_MS = 10_000
 const TAKE_BLOCKS = 'take the blocks of adds'
 
 export interface Batch {
@@ -35,15 +39,20 @@ export class Destination {
   readonly #running = new Set<Promise<unknown>>()
   /** Undefined until the first call. A peer without batches, such as a Go peer, takes a stream and has no lease. */
   #route: 'lease' | 'stream' | undefined
+  /** The destination from whose IPFS node this one fetches, for as long as that works. */
+  #source: Destination | undefined
+  /** Whether the peer has stored a batch under its lease. */
+  readonly #stored = new WeakMap<Batch, Promise<boolean>>()
   #stream: Channel<readonly Block[]> | undefined
   #certainUntil = Number.NEGATIVE_INFINITY
   #renewedAt = Number.NEGATIVE_INFINITY
 
-  constructor(deps: SendDeps, peer: PeerId, terms: BeginUpload) {
+  constructor(deps: SendDeps, peer: PeerId, terms: BeginUpload, source?: Destination) {
     this.#deps = deps
     this.peer = peer
     this.#store = storeOn(deps, peer)
-    this.#terms = terms
+    this.#terms = { ...terms, source: source?.peer }
+    this.#source = source
     this.movedAt = deps.clock.monotonic()
   }
 
@@ -56,12 +65,17 @@ export class Destination {
     if (this.#route === 'stream') await this.#sendToStream(blocks)
   }
 
-  /** Resolves when there is room for the next batch. An empty one only begins the lease. */
+  /** Resolves when there is room for the next batch. An empty one only begins the lease. Call it on the source first. */
   async send(batch: Batch): Promise<void> {
+    const stored = Promise.withResolvers<boolean>()
+    this.#stored.set(batch, stored.promise)
     await this.#open(() => this.#store.beginUpload(this.#terms, this.#call))
     if (batch.blocks.length === 0) return
-    if (this.#route === 'stream') return this.#sendToStream(batch.blocks)
-    void this.#run(() => this.#storeMissing(batch))
+    if (this.#route === 'stream') {
+      stored.resolve(false)
+      return this.#sendToStream(batch.blocks)
+    }
+    stored.resolve(this.#run(() => this.#deliver(batch)).then(() => this.failure === undefined))
     while (this.#running.size >= WINDOW) await Promise.race(this.#running)
   }
 
@@ -133,6 +147,7 @@ export class Destination {
     this.#route = 'lease'
     await this.#run(async () => {
       const reply = await begin().catch((err: unknown) => (lacksMethod(err) ? 'none' : Promise.reject(err)))
+      if (reply !== 'fetch') this.#source = undefined
       if (reply === 'none') this.#route = 'stream'
     })
   }
@@ -153,21 +168,37 @@ export class Destination {
     this.movedAt = this.#deps.clock.monotonic()
   }
 
-  async #storeMissing(batch: Batch): Promise<void> {
+  /** Sends as few blocks as it can: none if the peer can fetch them, or else those that it lacks, or else all. */
+  async #deliver(batch: Batch): Promise<void> {
     const { blocks, areMissing } = batch
-    const states = areMissing ? [] : await this.#store.missingBlocks(refsOf(blocks), this.#call)
+    const fetches = await this.#canFetch(batch)
+    if (fetches && (await isFound(this.#storeBatch({ ...batch, fetches }, [], this.#call)))) return
+    const states = areMissing && !fetches ? [] : await this.#store.missingBlocks(refsOf(blocks), this.#call)
     const missing = blocks.filter((_, i) => states[i] !== BLOCK_STATE.present)
-    try {
-      await this.#storeBatch(batch, missing, this.#call)
-    } catch (err) {
-      // A collection may have deleted a block since the query.
-      if (missing.length === blocks.length || !isClusterError(err, 'CONTENT_NOT_HERE')) throw err
-      await this.#storeBatch(batch, blocks, this.#call)
-    }
+    if (fetches && missing.length > blocks.length / 2) this.#source = undefined
+    // A collection may have deleted a block since the query.
+    if (missing.length < blocks.length && (await isFound(this.#storeBatch(batch, missing, this.#call)))) return
+    await this.#storeBatch(batch, blocks, this.#call)
   }
 
-  #storeBatch(batch: Omit<Batch, 'areMissing'>, sent: readonly Block[], options: AbortOptions): Promise<void> {
-    const header = { upload: this.#terms.upload, blocks: refsOf(batch.blocks), restBytes: batch.restBytes }
+  /** Waits until the source has stored a batch that is worth fetching. */
+  async #canFetch(batch: Batch): Promise<boolean> {
+    const stored = this.#source === undefined ? undefined : this.#source.#stored.get(batch)
+    const bytes = batch.blocks.reduce((sum, { data }) => sum + data.length, 0)
+    if (stored === undefined || bytes < batch.blocks.length * FETCHED_BLOCK_BYTES) return false
+    if (!(await within(this.#deps.clock, SOURCE_WAIT_MS, this.#call, () => stored).catch(() => false)))
+      this.#source = undefined
+    this.#moved()
+    return this.#source !== undefined
+  }
+
+  #storeBatch(
+    batch: Omit<Batch, 'areMissing'> & { readonly fetches?: boolean },
+    sent: readonly Block[],
+    options: AbortOptions,
+  ): Promise<void> {
+    const { blocks, restBytes, fetches = false } = batch
+    const header = { upload: this.#terms.upload, blocks: refsOf(blocks), restBytes, fetches }
     return this.#store.storeBatch(this.#messages(header, sent), options)
   }
 
@@ -199,5 +230,12 @@ export class Destination {
       }
   }
 }
+
+/** Resolves to false if a peer has not found the blocks that were left out of a batch. */
+const isFound = (storing: Promise<void>): Promise<boolean> =>
+  storing.then(
+    () => true,
+    (err: unknown) => (isClusterError(err, 'CONTENT_NOT_HERE') ? false : Promise.reject(err)),
+  )
 
 const refsOf = (blocks: readonly Block[]) => blocks.map(({ cid, data }) => ({ cid, size: data.length }))

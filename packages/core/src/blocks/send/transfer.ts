@@ -55,7 +55,7 @@ export class Transfer {
   readonly #signal: AbortSignal
   readonly #upload = randomUUID()
   readonly #begunAt: number
-  readonly #destinations: readonly Destination[]
+  readonly #destinations: Destination[] = []
   #peers: readonly PeerId[]
   /** Set while only these destinations get blocks: those that could not fetch what the upload has left out. */
   #lacking: readonly Destination[] | undefined
@@ -83,9 +83,10 @@ export class Transfer {
     this.#heardAt = this.#begunAt
     const lease = { upload: this.#upload, key: terms.incremental?.key ?? '', bytesMax: terms.bytesMax }
     this.#peers = peers
-    this.#destinations = [...new Set([...peers, ...(terms.fallback ?? [])])].map(
-      (peer) => new Destination(deps, peer, lease),
-    )
+    // The first destination is the source of the others. This peer makes the best one, since it needs no network.
+    const own = peers.filter((peer) => peer === deps.self)
+    for (const peer of new Set([...own, ...peers, ...(terms.fallback ?? [])]))
+      this.#destinations.push(new Destination(deps, peer, lease, this.#destinations[0]))
     this.#timer = deps.clock.schedule(FIRST_LINGER_MS, () => this.#tick())
     signal.addEventListener('abort', this.#onAbort)
   }

@@ -8,6 +8,7 @@ import {
   type HoldNode,
   IpfsPinStatus,
   isClusterError,
+  type PeerId,
   type Startable,
   type StateChange,
 } from '@cluster/interface'
@@ -18,6 +19,7 @@ import type { UploadRoom } from '../../capacity/upload-room.ts'
 import {
   BATCH_BLOCKS,
   BATCH_BYTES,
+  type BatchHeader,
   type BatchMessage,
   type BatchSupport,
   type BeginUpload,
@@ -31,7 +33,7 @@ import { GroupCommit } from './group-commit.ts'
 import { canUnpinNodes, LeaseNodes } from './lease-nodes.ts'
 import { type Lease, Leases, type LeasesDeps, plainTerms } from './leases.ts'
 import { refsOf, StoredCopies } from './stored-copies.ts'
-import { type Batch, fetchDags, pinsNodes, type WriterDeps, writeBatches } from './writer.ts'
+import { type Batch, fetchBatch, fetchDags, pinsNodes, type WriterDeps, writeBatches } from './writer.ts'
 
 /** An upload within both limits shares its write with others. */
 const SHARED_BYTES = 256 * 1024
@@ -45,6 +47,7 @@ const RECURSIVE = { maxDepth: -1 }
 
 export interface BlockStoreDeps extends LeasesDeps, WriterDeps {
   readonly ledger: Ledger
+  readonly links: { reaches(peer: PeerId, options: AbortOptions): Promise<boolean> }
   readonly policy: { catchUp(options: AbortOptions): Promise<void> }
   readonly capacity: WriterDeps['capacity'] & {
     readonly uploads: Pick<UploadRoom, 'admit' | 'recovered' | 'end'>
@@ -114,14 +117,16 @@ export class BlockStore implements Startable {
     return this.#deps.copies.states(blocks, options)
   }
 
-  async beginUpload(terms: BeginUpload, _options?: AbortOptions): Promise<BatchSupport> {
+  /** Kubo fetches a batch for about what importing it costs, which saves both peers the transfer. An embedded node does not. */
+  async beginUpload({ source, ...terms }: BeginUpload, options: AbortOptions = {}): Promise<BatchSupport> {
+    const { ipfs, links } = this.#deps
     this.#begin(terms, { isShort: false })
-    return 'push'
+    return source !== undefined && !ipfs.isEmbedded && (await links.reaches(source, options)) ? 'fetch' : 'push'
   }
 
   /**
    * Resolves once all blocks of a batch are on disk and leased. A batch without blocks only renews the lease. Throws
-   * CONTENT_NOT_HERE if some are neither sent nor stored.
+   * CONTENT_NOT_HERE if some are neither sent nor found.
    */
   async storeBatch(messages: AsyncIterable<BatchMessage>, options: AbortOptions = {}): Promise<void> {
     const { leases } = this.#deps
@@ -140,7 +145,7 @@ export class BlockStore implements Startable {
     }
     const sent = new Set(blocks.map(({ cid }) => cid))
     const omitted = header.blocks.filter(({ cid }) => !sent.has(cid))
-    await this.#store({ lease, blocks, omitted, restBytes: header.restBytes }, options)
+    await this.#store({ ...header, lease, blocks, omitted }, options)
   }
 
   /** Begins a small upload, and stores all its blocks. Its lease lasts a minute, unless it is renewed. */
@@ -287,7 +292,13 @@ export class BlockStore implements Startable {
   }
 
   async #store(
-    { lease, blocks, omitted, restBytes = 0 }: Omit<Batch, 'bytes'> & { readonly restBytes?: number | undefined },
+    {
+      lease,
+      blocks,
+      omitted,
+      restBytes = 0,
+      fetches,
+    }: Omit<Batch, 'bytes'> & Pick<BatchHeader, 'restBytes' | 'fetches'>,
     options: AbortOptions,
   ): Promise<void> {
     const { leases, copies, capacity } = this.#deps
@@ -298,6 +309,7 @@ export class BlockStore implements Startable {
     try {
       await capacity.uploads.admit({ upload: lease.upload, blocks: refs, restBytes }, options, async () => {
         if (refs.length === 0) return
+        if (fetches) return fetchBatch(this.#deps, batch, options)
         await copies.replaceCorrupt(blocks, options)
         await (isShared ? this.#groups.write(batch, options) : writeBatches(this.#deps, [batch], options))
       })

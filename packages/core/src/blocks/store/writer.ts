@@ -12,6 +12,7 @@ import {
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { Deadline } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import { BLOCK_STATE } from '../../rpc/uploads.ts'
 import type { Ledger } from '../../tracker/ledger.ts'
 import type { Gate } from './gate.ts'
 import { canUnpinNodes } from './lease-nodes.ts'
@@ -24,6 +25,8 @@ import type { StoredCopies } from './stored-copies.ts'
  * sends them. Kubo would search the network for a missing one, and hold up every collection meanwhile.
  */
 const STALL_MS = 10_000
+/** Kubo loses a request for a block now and then, and repeats it only after 30 s. Sending the rest of a batch is cheap. */
+const BATCH_STALL_MS = 2_000
 /** Fetched bytes show only in measurements of the disk. With less room, the caller sends the blocks, which are counted. */
 const FETCH_ROOM = 1_000_000_000
 
@@ -54,7 +57,7 @@ type Deps = WriterDeps & { readonly gate: Gate; readonly leases: Leases; readonl
 export const pinsNodes = (ipfs: IpfsConnector, { isShort }: Lease): boolean =>
   canUnpinNodes(ipfs) && !(isShort && ipfs.isEmbedded && ipfs.canKeepBlocks)
 
-/** The only path on which uploaded blocks reach IPFS. The batches share one node, which each of their leases retains. */
+/** The only path on which this peer writes uploaded blocks to IPFS. The batches share one node, which each of their leases retains. */
 export function writeBatches(deps: Deps, batches: readonly Batch[], options: AbortOptions): Promise<void> {
   const { ipfs, gate, copies, clock } = deps
   const omitted = batches.flatMap((batch) => batch.omitted)
@@ -75,36 +78,61 @@ export function writeBatches(deps: Deps, batches: readonly Batch[], options: Abo
   }, options)
 }
 
+/** Has IPFS fetch the omitted blocks of a batch. Throws CONTENT_NOT_HERE if the caller has to send them. */
+export async function fetchBatch(deps: Deps, batch: Batch, options: AbortOptions): Promise<void> {
+  // IPFS would not fetch a block of which it has a corrupt copy.
+  const hasCorrupt = (await deps.copies.states(batch.omitted, options)).includes(BLOCK_STATE.corrupt)
+  const fetch = { links: rawLinks(cidsOf(batch)), bytes: batch.bytes, bytesMax: Infinity, stallMs: BATCH_STALL_MS }
+  if (hasCorrupt || !(await tryFetch(deps, batch.lease, fetch, options)))
+    throw new ClusterError('CONTENT_NOT_HERE', { cid: batch.omitted[0]?.cid ?? '' })
+}
+
+interface Fetch {
+  readonly links: readonly CID[]
+  /** The size, if it is known. */
+  readonly bytes?: number
+  readonly bytesMax: number
+  readonly stallMs?: number
+}
+
 /**
  * Adds whole DAGs to a lease, for which IPFS fetches the blocks that it lacks. Returns false if that stalls, or needs too
  * much space. A fetch depends on other nodes, so it gives way to a collection, and starts over after it.
  */
-export async function fetchDags(
+export async function fetchDags(deps: Deps, lease: Lease, fetch: Fetch, options: AbortOptions): Promise<boolean> {
+  for (;;) {
+    const isComplete = await tryFetch(deps, lease, fetch, options)
+    if (isComplete !== undefined) return isComplete
+  }
+}
+
+/** Returns undefined if the fetch has given way to a collection. */
+async function tryFetch(
   deps: Deps,
   lease: Lease,
-  { links, bytesMax }: { readonly links: readonly CID[]; readonly bytesMax: number },
+  { links, bytes = 0, bytesMax, stallMs = STALL_MS }: Fetch,
   options: AbortOptions,
-): Promise<boolean> {
+): Promise<boolean | undefined> {
   const { ipfs, gate, capacity, clock } = deps
   const attempt = async (closing: AbortSignal): Promise<boolean | undefined> => {
-    using stall = new Deadline(clock, STALL_MS, options)
+    using stall = new Deadline(clock, stallMs, options)
     const full = new AbortController()
     const signal = AbortSignal.any([stall.signal, full.signal, closing])
     const fetch = async (node: Block) => {
       await ipfs.blockPut(each([node]), { signal })
       await ipfs.pin(pinOf(node.cid), {
         signal,
-        onProgress({ bytes = 0 }) {
+        onProgress({ bytes: fetched = 0 }) {
           stall.restart()
           // Without a signal, a measurement cannot fail.
           void capacity
             .room({})
-            .then((room) => (room < FETCH_ROOM || bytes > bytesMax + node.data.length) && full.abort())
+            .then((room) => (room < FETCH_ROOM || fetched > bytesMax + node.data.length) && full.abort())
         },
       })
     }
     try {
-      await withNode(deps, [{ lease, blocks: [], omitted: [], bytes: 0 }], { links, isPinned: true }, fetch)
+      await withNode(deps, [{ lease, blocks: [], omitted: [], bytes }], { links, isPinned: true }, fetch)
       return true
     } catch (err) {
       options.signal?.throwIfAborted()
@@ -114,10 +142,7 @@ export async function fetchDags(
     }
   }
   if (!canUnpinNodes(ipfs) || (await capacity.room(options)) < FETCH_ROOM) return false
-  for (;;) {
-    const isComplete = await gate.pass(attempt, options)
-    if (isComplete !== undefined) return isComplete
-  }
+  return gate.pass(attempt, options)
 }
 
 /** Gives the leases a new node, and records it before `write` stores it, so that it is found after a crash. */
