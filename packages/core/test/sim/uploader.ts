@@ -201,6 +201,8 @@ export class Uploader {
   async #collectAll(collection: Collection): Promise<void> {
     const collect = async (host: Host) => {
       const error = await this.#collect(host, collection, COLLECTION_MS)
+      // A connector that cannot keep blocks has to refuse if a pin is committed while the tracker is paused.
+      if (host.process?.connector?.canKeepBlocks === false && error.includes('may have the only copy')) return
       if (error !== '') this.#world.violate('upload', `${collection} on ${host.name} fails without a fault: ${error}`)
     }
     await Promise.all(this.#world.hosts.map(collect))
