@@ -25,7 +25,7 @@ export interface Batch {
   readonly areMissing: boolean
 }
 
-/** One peer's part in an upload. No method rejects: the first error drops the destination, and is its `failure`. */
+/** One peer's part in an upload. Only `missingOf` rejects: the first error drops the destination, and is its `failure`. */
 export class Destination {
   readonly peer: PeerId
   failure: unknown
@@ -77,6 +77,12 @@ export class Destination {
     }
     stored.resolve(this.#run(() => this.#deliver(batch)).then(() => this.failure === undefined))
     while (this.#running.size >= WINDOW) await Promise.race(this.#running)
+  }
+
+  /** Returns the blocks of which the peer has no intact copy. */
+  async missingOf(blocks: readonly Block[], options: AbortOptions): Promise<readonly Block[]> {
+    const states = await this.#store.missingBlocks(refsOf(blocks), options)
+    return blocks.filter((_, i) => states[i] !== BLOCK_STATE.present)
   }
 
   /** Resolves when the peer has stored all that it was sent. */
@@ -173,8 +179,7 @@ export class Destination {
     const { blocks, areMissing } = batch
     const fetches = await this.#canFetch(batch)
     if (fetches && (await isFound(this.#storeBatch({ ...batch, fetches }, [], this.#call)))) return
-    const states = areMissing && !fetches ? [] : await this.#store.missingBlocks(refsOf(blocks), this.#call)
-    const missing = blocks.filter((_, i) => states[i] !== BLOCK_STATE.present)
+    const missing = areMissing && !fetches ? blocks : await this.missingOf(blocks, this.#call)
     if (fetches && missing.length > blocks.length / 2) this.#source = undefined
     // A collection may have deleted a block since the query.
     if (missing.length < blocks.length && (await isFound(this.#storeBatch(batch, missing, this.#call)))) return

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import {
+  type AbortOptions,
   type Block,
   type CidText,
   ClusterError,
@@ -37,6 +38,8 @@ export interface TransferTerms {
   readonly distinctSize?: number | undefined
   /** Peers that take the place of the destinations if more of them last. Until that is known, both get the blocks. */
   readonly fallback?: readonly PeerId[] | undefined
+  /** Set if the fallback only needs the blocks that a destination lacks, since `complete` can bring it the others. */
+  readonly sparesFallback?: boolean
   /** Added to the error if the upload does not fit. */
   readonly fullNote?: string
 }
@@ -73,6 +76,7 @@ export class Transfer {
   /** When the upload last moved on, or undefined once it no longer waits for its client. */
   #heardAt: number | undefined
   #hasEnded = false
+  #isFallbackPartial = false
   readonly #onAbort = () => this.#dropAll(this.#signal.reason)
 
   constructor(deps: SendDeps, peers: readonly PeerId[], terms: TransferTerms, signal: AbortSignal) {
@@ -96,6 +100,11 @@ export class Transfer {
     return this.#peers === this.#terms.fallback
   }
 
+  /** Whether `complete` has to follow a flush of the whole content, since a spared fallback has taken over. */
+  get isPartial(): boolean {
+    return this.#isFallbackPartial && this.hasFallenBack
+  }
+
   drop(peer: PeerId, why: unknown): void {
     for (const destination of this.#alive([peer])) destination.drop(why)
   }
@@ -115,7 +124,7 @@ export class Transfer {
     this.#heard()
   }
 
-  /** Resolves when the destinations have stored all blocks so far. `isWhole` promises that `complete` will not follow. */
+  /** Resolves when the destinations have stored all blocks so far. `isWhole` says that the caller has left out none. */
   async flush({ isWhole = false } = {}): Promise<void> {
     this.#assertAlive()
     this.#heardAt = undefined
@@ -143,6 +152,7 @@ export class Transfer {
       await this.#completeOn(next, roots, blocks())
     }
     this.#choose()
+    this.#isFallbackPartial = false
     this.#assertMembers()
   }
 
@@ -192,6 +202,7 @@ export class Transfer {
    */
   async confirm(roots: readonly CidText[]): Promise<readonly PeerId[]> {
     this.#stop()
+    if (this.isPartial) this.#dropAll(new Error('the fallback has not been completed'))
     await Promise.all(
       this.#destinations.map((destination) => destination.end(this.#peers.includes(destination.peer) ? roots : [])),
     )
@@ -251,7 +262,23 @@ export class Transfer {
     const areMissing = this.#terms.incremental !== undefined && !isCopy
     const restBytes = Math.floor(Math.min(this.#terms.distinctSize || 0, Number.MAX_SAFE_INTEGER)) - this.#sentBytes
     const batch = { blocks, areMissing, restBytes: isLast || isCopy ? 0 : Math.max(restBytes, 0) }
-    return this.#step((destination) => destination.send(batch))
+    if (!this.#terms.sparesFallback || isCopy) return this.#step((destination) => destination.send(batch))
+    // Every destination waits for the answer, which would change once the batch is stored.
+    const asking = this.#changesAmong(blocks)
+    return this.#step(async (destination) => {
+      const changes = await asking
+      return destination.send(this.#peers.includes(destination.peer) ? batch : { ...batch, blocks: changes })
+    })
+  }
+
+  /** Returns the blocks that are new to a peer which the fallback would replace. Never rejects. */
+  async #changesAmong(blocks: readonly Block[]): Promise<readonly Block[]> {
+    const holder = this.#alive(this.#peers).find(({ peer }) => !this.#terms.fallback?.includes(peer))
+    if (holder === undefined || blocks.length === 0) return blocks
+    const ask = (options: AbortOptions) => holder.missingOf(blocks, options)
+    const changes = await within(this.#deps.clock, PEER_TIMEOUT_MS, { signal: this.#signal }, ask).catch(() => blocks)
+    this.#isFallbackPartial ||= changes.length < blocks.length
+    return changes
   }
 
   /** Runs a step on all destinations at once. Never rejects. */

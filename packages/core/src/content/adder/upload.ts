@@ -102,6 +102,7 @@ export class Upload implements Sink {
     const job = this.#job
     const cids = roots.map(({ cid }) => cid)
     await this.flush(cids, { isWhole: true })
+    if (this.#transfer?.isPartial) await this.complete(cids)
     const { allocations, pinFor } = this.placement
     job.outputs.reallocate(this.#allocations.promise, allocations)
     const pins: Pin[] = []
@@ -172,6 +173,8 @@ export class Upload implements Sink {
       incremental,
       distinctSize,
       fallback,
+      // An incremental upload has only changes anyway. A shard, or content that is not pinned, need not be a whole DAG.
+      sparesFallback: fallback !== undefined && incremental === undefined && !addOptions.shard && !addOptions.noPin,
       fullNote,
       bytesMax: owner?.bytesMax ?? Number.MAX_SAFE_INTEGER,
     }

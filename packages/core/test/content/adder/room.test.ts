@@ -63,8 +63,6 @@ describe.each([
     await measured()
     for (const dag of [old, changed]) {
       await add(dag)
-      // The other peer stands by, and gets what the client sends.
-      if (add === plain) await world.run(world.first.cluster.repoGc())
       expect([world.first.state.pins.get(dag.root)?.allocations, stored()]).toEqual([[B], [0, 12]])
     }
   })
