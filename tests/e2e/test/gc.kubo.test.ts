@@ -113,6 +113,7 @@ describe('garbage collection with a real Kubo', () => {
       await Promise.all(cids.slice(i, i + 50).map((cid) => pin(to, cid, '?replication=1')))
     await first.restart()
     await collect(from)
+    expect(await goneFrom(second, await goneFrom(first, cids)), 'lost').toEqual([])
     await within(60_000, cluster.peers, async () => expect(await goneFrom(second, cids)).toEqual([]))
   })
 })
