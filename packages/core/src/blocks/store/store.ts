@@ -310,8 +310,9 @@ export class BlockStore implements Startable {
       await capacity.uploads.admit({ upload: lease.upload, blocks: refs, restBytes }, options, async () => {
         if (refs.length === 0) return
         if (fetches) return fetchBatch(this.#deps, batch, options)
-        await copies.replaceCorrupt(blocks, options)
+        const corrupt = await copies.corruptAmong(blocks, options)
         await (isShared ? this.#groups.write(batch, options) : writeBatches(this.#deps, [batch], options))
+        await copies.replace(corrupt, options)
       })
     } catch (err) {
       // This peer is dropped from the upload, and is about to collect garbage, perhaps before the upload has ended.

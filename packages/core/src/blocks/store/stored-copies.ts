@@ -54,13 +54,18 @@ export class StoredCopies {
     return states
   }
 
-  /** Overwrites the corrupt copies of blocks that are about to be written. */
-  async replaceCorrupt(blocks: readonly Block[], options: AbortOptions): Promise<void> {
+  /** Returns the blocks of which IPFS has corrupt copies. Call this before the write, when few have to be read. */
+  async corruptAmong(blocks: readonly Block[], options: AbortOptions): Promise<readonly Block[]> {
     const unknown = blocks.filter(({ cid }) => this.#takeAnswer(cid) !== BLOCK_STATE.missing)
     // Such a connector cannot tell a corrupt block from a missing one.
-    if (this.#ipfs.blockSizes === undefined) return
+    if (this.#ipfs.blockSizes === undefined) return []
     const states = await this.#lookUp(refsOf(unknown), options)
-    for (const { cid, data } of unknown.filter((_, i) => states[i] === BLOCK_STATE.corrupt)) {
+    return unknown.filter((_, i) => states[i] === BLOCK_STATE.corrupt)
+  }
+
+  /** Overwrites the copies that are still corrupt after the write. That often replaces them, even unreadable ones. */
+  async replace(blocks: readonly Block[], options: AbortOptions): Promise<void> {
+    for (const { cid, data } of blocks) {
       const copiesOf = () => ReadableStream.from([data])
       const read = await this.#ipfs.readBack?.({ cid, maxDepth: 0 }, { ...options, copiesOf })
       if (read !== undefined && read.bad > 0) throw new ClusterError('IPFS_FAILED', { why: read.why })
