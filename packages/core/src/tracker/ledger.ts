@@ -39,7 +39,6 @@ export class Ledger {
    * may still succeed, and must not mark the CID as intact.
    */
   readonly #damaged = new Set<CidText>()
-  #hasDamage = false
   #claimChanges = 0
 
   constructor(store: PinLedger) {
@@ -48,14 +47,6 @@ export class Ledger {
 
   get hasLost(): boolean {
     return this.#store.hasLost === true
-  }
-
-  /**
-   * Whether IPFS may store corrupt blocks, since a pin has been recorded as damaged. They can outlast the pin, so this
-   * stays true until a restart. Damage from before the start counts once the ledger has been listed.
-   */
-  get hasDamage(): boolean {
-    return this.#hasDamage
   }
 
   async get(cid: CidText): Promise<Entry> {
@@ -73,7 +64,6 @@ export class Ledger {
     options?: AbortOptions,
   ): AsyncIterable<readonly (readonly [CidText, LedgerEntry])[]> {
     for await (const marks of this.#store.list(options)) {
-      this.#hasDamage ||= marks.some(([, mark]) => isDamaged(ENTRIES[mark]))
       yield marks.map(([cid, mark]) => [cid, ENTRIES[mark]] as const).filter(([, entry]) => includes(entry))
     }
   }
@@ -139,7 +129,6 @@ export class Ledger {
 
   async damaged(cid: CidText): Promise<void> {
     this.#damaged.add(cid)
-    this.#hasDamage = true
     await this.set(cid, { ...(await this.get(cid)), state: 'damaged' })
   }
 
