@@ -219,7 +219,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   'keeps-interrupted': {
     bug: 'a forced collection leaves the leases of interrupted uploads',
     violates: ['lease'],
-    seed: 48,
+    seed: 18,
     edits: [
       {
         file: 'blocks/store/leases.ts',
