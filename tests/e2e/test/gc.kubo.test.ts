@@ -98,7 +98,7 @@ describe('garbage collection with a real Kubo', () => {
     const from = await cluster.addPeer({ ipfs: { kubo: first.api } })
     const to = await cluster.addPeer({ ipfs: { kubo: second.api } })
     for (const peer of cluster.peers) {
-      await peer.configure({ 'informer.disk.metric_ttl': '1s', 'ipfs_connector.ipfshttp.connect_swarms_delay': '1s' })
+      await peer.configure({ 'informer.disk.metric_ttl': '5s', 'ipfs_connector.ipfshttp.connect_swarms_delay': '1s' })
     }
     await cluster.startFixed()
     const site = { kubo: first, peer: from }
