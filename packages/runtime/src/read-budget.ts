@@ -19,7 +19,7 @@ const SLOW_BLOCKS = 64
 /** The order in which waiting reads start, the lowest first. */
 export const Priority = { small: 0, needed: 1, ahead: 2 } as const
 
-/** Somebody's wish for a block. Its priority can change while the read waits. */
+/** A request for a block. Its priority can change while the read waits. */
 export interface Demand {
   readonly signal?: AbortSignal | undefined
   readonly priority?: number

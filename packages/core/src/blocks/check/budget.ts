@@ -23,7 +23,7 @@ export class DiskBudget {
     this.#bytesPerSecond = bytesPerSecond
   }
 
-  /** Counts the bytes of a check that somebody is waiting for. */
+  /** Counts the bytes of a foreground check. */
   charge(bytes: number): void {
     this.#owed = Math.min(this.#owed + bytes, this.#bytesPerSecond())
   }
