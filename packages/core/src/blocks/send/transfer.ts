@@ -111,7 +111,7 @@ export class Transfer {
 
   async put(block: Block): Promise<void> {
     this.#assertAlive()
-    if (this.#recent.includes(block.cid)) return this.skip()
+    if (this.#recent.includes(block.cid)) return this.#heard()
     if (this.#recent.push(block.cid) > DEDUP_WINDOW) this.#recent.shift()
     this.#heard()
     this.#batch.push(block)
@@ -119,9 +119,9 @@ export class Transfer {
     if (this.#batchBytes >= BATCH_BYTES || this.#batch.length >= BATCH_BLOCKS) await this.#cut()
   }
 
-  /** Call this when the upload moves on without a block to send. */
+  /** Call this when the upload moves on without a block to send, also if it waits for its client again after `flush`. */
   skip(): void {
-    this.#heard()
+    this.#heardAt = this.#deps.clock.monotonic()
   }
 
   /** Resolves when the destinations have stored all blocks so far. `isWhole` says that the caller has left out none. */

@@ -1,11 +1,13 @@
 import { hasherNamed } from '@cluster/importer'
 import { type Block, type CidText, type PeerId, type Pin, PinType, pinOf } from '@cluster/interface'
+import { isIdentity } from '@cluster/interface/forms'
 import { CidSet } from '@cluster/pinset'
 import { within } from '@cluster/runtime'
 import { encode } from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import type { Transfer } from '../../blocks/index.ts'
 import { assertWritable } from '../../common/consensus.ts'
+import { linkChunks } from '../../common/links.ts'
 import { logPinned } from '../../common/log-lines.ts'
 import type { PartPins } from '../../pins/index.ts'
 import { awaitProtected } from './await-protected.ts'
@@ -19,21 +21,31 @@ const DAG_CBOR = 0x71
 const LINKS_MAX = 5_984
 /** Timeout for unpinning the shards and cluster DAG of a failed add. */
 const UNDO_LIMIT_MS = 60_000
+/** A shard that links to more blocks than this before they arrive waits for the end of the add. */
+const AWAITED_MAX = 100_000
 
 interface Shard {
-  upload: Upload
-  links: CID[]
+  readonly upload: Upload
+  readonly links: CID[]
   size: bigint
+  /** The blocks below those of the shard that have yet to arrive, as in a CAR file that begins with its root. */
+  readonly awaited: Set<CidText>
 }
 
 /**
  * Splits the blocks of one DAG across several pins (docs/internals/go/cluster.md#sharded-content). Each shard is a pinned node
  * that links to all its blocks. The cluster DAG links to all shards, and the root gets a meta pin.
+ *
+ * Kubo pins a shard recursively, and would search the network for blocks that the client has yet to send. A shard
+ * therefore stays under its lease, and out of the pinset, until all blocks below it are stored.
  */
 export class Sharder implements Sink {
   readonly #job: Job
   readonly #limit: bigint
   readonly #seen = new CidSet()
+  readonly #shards: CID[] = []
+  /** The shards that are stored, with the pins that have yet to be committed. */
+  readonly #uncommitted = new Map<Shard, Pin>()
   readonly #done: { readonly pin: Pin; readonly receivers: readonly PeerId[] }[] = []
   readonly #pins: PartPins
   #root: Pin | undefined
@@ -64,12 +76,14 @@ export class Sharder implements Sink {
     const shard = this.#current ?? (await this.#open())
     shard.links.push(cid)
     shard.size += length
+    await this.#awaitLinks(shard, cid, data)
     await shard.upload.put(cid, data)
   }
 
-  /** Stores and pins the current shard. */
+  /** Stores the current shard, and pins the shards that await no more blocks. */
   async flush(): Promise<void> {
-    if (this.#current !== undefined) await this.#flush(this.#current)
+    if (this.#current !== undefined) await this.#store(this.#current)
+    for (const [shard, pin] of this.#uncommitted) if (shard.awaited.size === 0) await this.#commit(shard, pin)
   }
 
   async commit([root, second]: readonly Root[]): Promise<void> {
@@ -85,9 +99,9 @@ export class Sharder implements Sink {
   async #finish(root: CidText): Promise<Pin> {
     const { deps, addOptions, outputs, signal } = this.#job
     await this.flush()
-    // This waits until now, because Kubo pins a shard recursively, and so may need the blocks of later shards.
+    for (const [shard, pin] of this.#uncommitted) await this.#commit(shard, pin)
     for (const { pin, receivers } of this.#done) await awaitProtected(deps, pin, receivers, signal)
-    const { root: dag, blocks } = linkNodes(this.#done.map(({ pin }) => CID.parse(pin.cid)))
+    const { root: dag, blocks } = linkNodes(this.#shards)
     const transfer = deps.sender.open([deps.self], { bytesMax: Number.MAX_SAFE_INTEGER }, signal)
     this.#dagTransfer = transfer
     for (const block of blocks) await transfer.put(block)
@@ -114,6 +128,7 @@ export class Sharder implements Sink {
    */
   async abandon(why: unknown): Promise<void> {
     this.#current?.upload.abandon(why)
+    for (const { upload } of this.#uncommitted.keys()) upload.abandon(why)
     this.#dagTransfer?.abandon(why)
     const { clock, logger } = this.#job.deps
     try {
@@ -131,32 +146,49 @@ export class Sharder implements Sink {
     const left = (addOptions.sizeHint ?? 0) - Number(this.#total)
     const sizeHint = left > 0 ? Math.min(left, Number(this.#limit)) : undefined
     const upload = await Upload.open({ ...this.#job, addOptions: { ...addOptions, sizeHint, distinctSize: undefined } })
-    this.#current = { upload, links: [], size: 0n }
+    this.#current = { upload, links: [], size: 0n, awaited: new Set() }
     return this.#current
   }
 
-  async #flush({ upload, links, size }: Shard): Promise<void> {
-    const { addOptions, outputs, signal } = this.#job
-    const { root, blocks } = linkNodes(links)
+  /** Makes the shard of a block, and those that have awaited the block, await its links. */
+  async #awaitLinks(own: Shard, cid: CID, data: Uint8Array): Promise<void> {
+    const above: Set<CidText>[] = []
+    for (const { awaited, upload } of [own, ...this.#uncommitted.keys()]) {
+      upload.skip()
+      if (awaited.size < AWAITED_MAX && (awaited.delete(cid.toString()) || awaited === own.awaited)) above.push(awaited)
+    }
+    for await (const links of linkChunks(cid, data))
+      for (const link of links.filter((each) => !isIdentity(each)).map(String))
+        if (!this.#seen.has(link)) for (const awaited of above) awaited.add(link)
+  }
+
+  async #store(shard: Shard): Promise<void> {
+    const { upload, links, size } = shard
+    const { addOptions, outputs } = this.#job
+    const { root, blocks } = linkNodes(links.splice(0))
     for (const { cid, data } of blocks) await upload.put(CID.parse(cid), data)
     await upload.flush([root.toString()], { isWhole: true })
-    const index = this.#done.length
+    const index = this.#shards.length
     const { allocations, pinFor } = upload.placement
-    const pin = await this.#pins.pin(
-      {
-        ...pinFor(root.toString()),
-        type: PinType.shard,
-        name: `${addOptions.name}-shard-${index}`,
-        maxDepth: blocks.length > 1 ? 2 : 1,
-        reference: this.#done.at(-1)?.pin.cid,
-        shardSize: size,
-      },
-      { signal },
-    )
-    this.#done.push({ pin, receivers: await upload.confirm([pin.cid]) })
+    this.#uncommitted.set(shard, {
+      ...pinFor(root.toString()),
+      type: PinType.shard,
+      name: `${addOptions.name}-shard-${index}`,
+      maxDepth: blocks.length > 1 ? 2 : 1,
+      reference: this.#shards.at(-1)?.toString(),
+      shardSize: size,
+    })
+    this.#shards.push(root)
     this.#total += size
     this.#current = undefined
     await outputs.push({ name: `shard-${index}`, cid: root.toString(), bytes: undefined, size, allocations })
+  }
+
+  async #commit(shard: Shard, request: Pin): Promise<void> {
+    for (const { upload } of this.#uncommitted.keys()) upload.skip()
+    const pin = await this.#pins.pin(request, { signal: this.#job.signal })
+    this.#done.push({ pin, receivers: await shard.upload.confirm([pin.cid]) })
+    this.#uncommitted.delete(shard)
   }
 }
 

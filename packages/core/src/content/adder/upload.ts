@@ -70,7 +70,7 @@ export class Upload implements Sink {
     await this.#startWhenDue()
   }
 
-  /** Call this when the client leaves out blocks, which shows that it is still there. */
+  /** Call this when the client leaves out blocks or sends those of a later shard, which shows that it is still there. */
   skip(): void {
     this.#transfer?.skip()
   }

@@ -64,6 +64,15 @@ describe.each([{}, { shard: true, shardSize: 130n }])('a CAR file, added with %o
   })
 })
 
+it('pins a shard as soon as the blocks below it have arrived, and no sooner', async () => {
+  const leaves = ['a', 'b', 'c', 'd', 'e'].map((letter) => leaf(letter.repeat(100)))
+  const inner = parent(...leaves.slice(0, 2))
+  const top = parent(inner, ...leaves.slice(2))
+  await add(top, [top, inner, ...leaves], { shard: true, shardSize: 170n, name: '' })
+  const names = [...world.first.state.pins.values()].map(({ name }) => name)
+  expect(names.slice(0, 7)).toEqual([2, 1, 3, 4, 5, 0, 6].map((index) => `-shard-${index}`))
+})
+
 it('accepts exactly the complete files, in any order of blocks, and reads nothing back for them', async () => {
   const reads = [...world.peers.values()].map(({ ipfs }) => vi.spyOn(ipfs, 'blockGet'))
   const files = fc.oneof(fc.shuffledSubarray([...ALL, x, folder], { minLength: 5 }), fc.shuffledSubarray(ALL))
