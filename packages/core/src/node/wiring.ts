@@ -298,6 +298,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     identity,
     tracker,
     trackerEvents: ungatedTracker.events,
+    reader,
     ipfs: ports.ipfs,
     capacity,
     clock,

@@ -50,11 +50,16 @@ async function alone(count: number, settings = { scrubIntervalMs: DAY, scrubByte
     blocks: [] as string[],
     paths: [] as string[],
     repairs: [] as string[],
+    replaced: [] as string[],
     saved: undefined as ScrubRecord | undefined,
   }
-  const readBack: IpfsConnector['readBack'] = async ({ cid }, { resumable, isWhole, signal } = {}) => {
+  const readBack: IpfsConnector['readBack'] = async ({ cid }, { resumable, isWhole, copiesOf, signal } = {}) => {
     const isBad = disk.bad.has(cid) || (isWhole === true && disk.badLeaf.has(cid))
     const found = { blocks: 1, bytes: 0, mended: 0, bad: Number(isBad), why: '' }
+    if (copiesOf !== undefined) {
+      disk.replaced.push(cid)
+      return found
+    }
     if (isWhole && resumable === undefined) {
       disk.wholes.push(cid)
       if (disk.wholeMs > 0) await pause(clock, disk.wholeMs, signal)
@@ -92,6 +97,7 @@ async function alone(count: number, settings = { scrubIntervalMs: DAY, scrubByte
           return () => {}
         },
       },
+      reader: { copiesOf: () => () => ReadableStream.from([]) },
       trackerEvents,
       tracker: {
         status: (cid) => world.first.tracker.status(cid),
@@ -113,6 +119,14 @@ async function alone(count: number, settings = { scrubIntervalMs: DAY, scrubByte
 }
 
 const alertsOf = ({ alerts }: ReplicaChecker) => Object.fromEntries(alerts.map(({ name, value }) => [name, value]))
+
+it('replaces the first 32 blocks that the node reports, before a scrub has found their pins', async () => {
+  const { disk, start } = await alone(1)
+  await start()
+  const blocks = Array.from({ length: 40 }, (_, i) => cidOf(`block ${i}`))
+  for (const cid of blocks) for (const isNew of [true, false]) disk.report({ cid, why: 'corrupt', isNew })
+  expect(disk.replaced).toEqual(blocks.slice(0, 32))
+})
 
 describe('a scrub', () => {
   it('reads every block once per interval, within the limit', async () => {

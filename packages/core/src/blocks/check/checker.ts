@@ -6,6 +6,7 @@ import {
   type IpfsConnector,
   isClusterError,
   PinType,
+  pinOf,
   type ReadBack,
   type ResumableRead,
   type ScrubStatus,
@@ -19,6 +20,7 @@ import type { ControlledTracker } from '../../tracker/controlled-tracker.ts'
 import type { TrackerEvents } from '../../tracker/deps.ts'
 import { hasRoot, isPinned, isRootPinned } from '../../tracker/ipfs-pins.ts'
 import { pinnedHere } from '../../tracker/pinned-here.ts'
+import type { BlockReader } from '../read/reader.ts'
 import { DiskBudget } from './budget.ts'
 import type { CheckOptions, CheckResult, Replica } from './check.ts'
 import { CheckQueue, laneOf } from './queue.ts'
@@ -28,6 +30,7 @@ import { Scrubber, type ScrubberDeps } from './scrubber.ts'
 export type CheckerDeps = ScrubberDeps & {
   readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'blockSizes' | 'onBadBlock'>
   readonly tracker: Pick<ControlledTracker, 'holding' | 'repair'>
+  readonly reader: Pick<BlockReader, 'copiesOf'>
   readonly trackerEvents: EventEmitter<TrackerEvents>
 }
 
@@ -51,6 +54,8 @@ const POLLED_MAX = 256
 const REPORT_INTERVAL_MS = 10_000
 /** A replaced disk has lost every pin, which must not flood the log. */
 const LOG_INTERVAL_MS = 1_000
+/** Further blocks that the IPFS node reports are replaced when a scrub has found their pins. */
+const REPLACING_MAX = 32
 /** A node that stores no blocks has to be believed. */
 const NOTHING_READ: ReadBack = { blocks: 0, bytes: 0, mended: 0, bad: 0, why: '' }
 
@@ -67,6 +72,7 @@ export class ReplicaChecker implements Startable {
   readonly #scrubber: Scrubber
   readonly #reported: ExpiringSet
   readonly #logged: ExpiringSet
+  readonly #replacing = new Set<CidText>()
   readonly #stopping = new AbortController()
   #unsubscribe: (() => void) | undefined
 
@@ -147,7 +153,10 @@ export class ReplicaChecker implements Startable {
   }
 
   async #examine({ cid, pin: root, why, isNew }: BadBlock, options: AbortOptions): Promise<void> {
-    if (why !== undefined) return this.#search(cid, why, isNew)
+    if (why !== undefined) {
+      this.#search(cid, why, isNew)
+      return this.#replace(cid)
+    }
     const { self, state, ipfs, tracker } = this.#deps
     if (root !== undefined && (this.#reported.has(root) || tracker.isRepairing(root))) return
     const pin = root === undefined ? undefined : await state.get(root)
@@ -167,6 +176,20 @@ export class ReplicaChecker implements Startable {
       const fault = `block ${cid} is missing or corrupt`
       this.#search(cid, fault)
       if (owner !== undefined) await this.repair(owner.cid, fault)
+    }
+  }
+
+  /** Repairs one block without waiting for the search for its pins, which can take as long as a scrub. */
+  async #replace(cid: CidText): Promise<void> {
+    const { ipfs, reader, logger } = this.#deps
+    if (this.#replacing.has(cid) || this.#replacing.size >= REPLACING_MAX) return
+    this.#replacing.add(cid)
+    try {
+      const options = { copiesOf: reader.copiesOf(pinOf(cid)), signal: this.#stopping.signal }
+      const found = await ipfs.readBack?.({ cid, maxDepth: 0 }, options)
+      if (found?.repaired) logger.info('refetched a corrupt block', { cid })
+    } finally {
+      this.#replacing.delete(cid)
     }
   }
 
