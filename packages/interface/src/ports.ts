@@ -319,9 +319,9 @@ export interface IpfsConnector extends Startable {
   expectRepository?(id: string | undefined): Promise<{ readonly isReplaced: boolean }>
   /**
    * Changes whenever the node loses track of blocks or pins. Throws IPFS_FAILED until it has found its blocks again, since
-   * it reports them as missing meanwhile.
+   * it reports them as missing meanwhile. With `waits`, it throws only if that search is failing.
    */
-  indexVersion?(options?: AbortOptions): Promise<number>
+  indexVersion?(options?: { readonly waits?: boolean | undefined } & AbortOptions): Promise<number>
   repoGc(options?: GcOptions): AsyncIterable<GcKey>
   /** True if `repoGc` supports `keep`. If not, the peer skips a collection that would have to keep blocks. */
   readonly canKeepBlocks?: boolean

@@ -264,6 +264,29 @@ it('says how far the rebuild of the index is when it refuses to collect', async 
   const refusal = repo.sweeper.indexVersion().catch(String)
   await clock.advance(10_000)
   expect(await refusal).toMatch(/0 of 1 packs.*"rebuilt the index/)
+  await repo.afterReindex()
+})
+
+it('waits for a slow rebuild of the index when asked to', async () => {
+  const folder = await closedRepo()
+  await rm(join(folder, 'CURRENT'))
+  const clock = new VirtualClock()
+  const [reading, resumed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+  const read = await spyOnFiles('read')
+  read.mockImplementationOnce(async function (this: unknown, ...args: unknown[]) {
+    reading.resolve()
+    await resumed.promise
+    return Reflect.apply(read, this, args)
+  })
+  const opening = Repo.open(folder, Number.MAX_SAFE_INTEGER, undefined, { clock })
+  await reading.promise
+  await clock.advance(10_000)
+  const repo = await opening
+  onTestFinished(() => repo.close())
+  const version = repo.afterReindex().then(() => repo.sweeper.indexVersion())
+  await clock.advance(60_000)
+  resumed.resolve()
+  expect(await version).toBe(1)
 })
 
 it.each<[string, (record: Buffer) => Buffer]>([

@@ -57,7 +57,7 @@ export async function* collectBlocks(
 ): AsyncIterable<GcKey> {
   const { tracker, store, ipfs, policy, clock } = deps
   // While IPFS rebuilds its index, the steps below would take stored content for missing, and leave it unprotected.
-  const indexVersion = await ipfs.indexVersion?.(options)
+  const indexVersion = await ipfs.indexVersion?.({ ...options, waits: isForced })
   // Some IPFS versions start collecting only when no pin is running.
   if (ipfs.pinsHoldUpGc) await tracker.awaitRunning('pins', options)
   using held = new DisposableStack()
@@ -93,12 +93,19 @@ export async function* collectBlocks(
     )
   const recover = recovery(deps)
   const onSwept = () => held.dispose()
+  const gcOptions = { ...options, onHold, onSwept, indexVersion, isForced, recover }
   try {
-    yield* ipfs.repoGc({ ...options, keep: [...keep, ...leased], onHold, onSwept, indexVersion, isForced, recover })
+    yield* ipfs.repoGc({ ...gcOptions, keep: [...keep, ...leased] })
   } catch (cause) {
     if (keep.length === 0 || !isClusterError(cause, 'IPFS_NO_SPACE')) throw cause
-    const force = isForced ? '' : '; `ipfs gc --force` deletes their blocks'
-    const why = `IPFS needs a few kB to protect the blocks of pins without a confirmed replica (\`status --unavailable\`), and its disk has none. Free them, or unpin those${force}`
+    if (isForced) {
+      deps.logger.warn(
+        'IPFS has no space to protect the shards that it has yet to pin, so `ipfs gc --force` deletes them',
+      )
+      return yield* ipfs.repoGc({ ...gcOptions, keep: leased })
+    }
+    const why =
+      'IPFS needs a few kB to protect the blocks of pins without a confirmed replica (`status --unavailable`), and its disk has none. Free them, or unpin those; `ipfs gc --force` deletes their blocks'
     throw new ClusterError('GC_MUST_WAIT', { why }, { cause })
   }
 }

@@ -73,7 +73,7 @@ describe('garbage collection', () => {
     expect(seen).toEqual([false, dag.blocks.get(dag.cid)?.length, true])
   })
 
-  it('keeps a whole shard that IPFS cannot pin yet, even if it is forced', async () => {
+  it('keeps a whole shard that IPFS cannot pin yet, even if it is forced, unless IPFS has no space for that', async () => {
     const { ipfs, cluster } = world.first
     await cluster.pin({ ...pinOf(dag.cid), type: PinType.shard, maxDepth: 1 })
     await world.clock.advance(30_000)
@@ -81,6 +81,10 @@ describe('garbage collection', () => {
     for (const [cid, data] of dag.blocks) ipfs.blocks.set(cid, data)
     vi.mocked(ipfs.readBack).mockRestore()
     expect(await keptByHand({ isForced: true })).toEqual([...dag.blocks.keys()].toSorted())
+    vi.spyOn(ipfs, 'repoGc').mockImplementationOnce(() => {
+      throw new ClusterError('IPFS_NO_SPACE', { cid: '', why: 'no space left on device' })
+    })
+    expect(await keptByHand({ isForced: true })).toEqual([])
   })
 
   it('lets pins go on while it waits for a silent peer, and keeps a download that begins meanwhile', async () => {

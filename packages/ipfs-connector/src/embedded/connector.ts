@@ -296,7 +296,8 @@ export class EmbeddedConnector implements IpfsConnector {
     return BigInt(await freeBytesIn(this.#config.folder))
   }
 
-  async indexVersion({ signal }: AbortOptions = {}): Promise<number> {
+  async indexVersion({ signal, waits }: { readonly waits?: boolean | undefined } & AbortOptions = {}): Promise<number> {
+    if (waits) await unlessAborted(this.#mounted.repo.afterReindex(), signal)
     return await unlessAborted(this.#mounted.repo.sweeper.indexVersion(), signal)
   }
 
@@ -399,11 +400,12 @@ export class EmbeddedConnector implements IpfsConnector {
     this.#peeringTimer = this.#clock.schedule(PEERING_INTERVAL_MS, () => this.#keepPeering())
   }
 
-  /** What a bad block means for the pins is left to the listeners. */
+  /** The listeners decide what to do about a bad block. A node that is used without any, and so without a peer, refetches it. */
   #reportBadBlock(cid: CID, why: string, isNew: boolean): void {
     const block = { cid: cid.toString(), why, isNew }
-    if (this.#badBlockListeners.size === 0) this.#unheard = block
     for (const listener of this.#badBlockListeners) listener(block)
+    if (this.#badBlockListeners.size > 0) return
+    this.#unheard = block
     if (this.#node !== undefined) void this.#refetch(cid, this.#node)
   }
 

@@ -81,6 +81,10 @@ export class Repo {
     return repo
   }
 
+  afterReindex(): Promise<void> {
+    return this.#maintenance.afterReindex()
+  }
+
   /** Converts a repository for the releases that keep blocks in LevelDB. It can be interrupted and repeated. */
   static async downgrade(folder: string, onDamage: OnDamage, options: RepoOptions = {}): Promise<void> {
     const repo = await Repo.#load(folder, 0, onDamage, options)

@@ -35,6 +35,7 @@ export class Maintenance {
   readonly #deps: MaintenanceDeps
   readonly #stopping = new AbortController()
   #reindexing: Promise<void> | undefined
+  #reindexAttempt: Promise<void> | undefined
   #migrating: Promise<void> | undefined
 
   constructor(store: BlockStore, deps: MaintenanceDeps) {
@@ -64,13 +65,19 @@ export class Maintenance {
     const { log, onReindexed } = this.#deps
     const progress = progressLog(this.#deps, 'rebuilding the index of the embedded IPFS repository')
     this.#reindexing = this.#untilDone('rebuild the index of the embedded IPFS repository', async (signal) => {
-      await reindex(this.#store, signal, (pack) => progress({ pack, packs: index.lengths.size }))
+      this.#reindexAttempt = reindex(this.#store, signal, (pack) => progress({ pack, packs: index.lengths.size }))
+      await this.#reindexAttempt
       log.info(REINDEXED)
       onReindexed()
     }).finally(() => {
       this.#reindexing = undefined
       this.startReindex()
     })
+  }
+
+  /** Resolves when the running attempt to rebuild the index has succeeded or failed. */
+  async afterReindex(): Promise<void> {
+    await Promise.allSettled([this.#reindexAttempt])
   }
 
   /** Waits a little for the index to be rebuilt, and returns whether it is intact. */
