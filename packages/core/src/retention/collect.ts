@@ -26,6 +26,7 @@ import {
 
 /** How long a collection waits for the running unpins, whose blocks it is expected to free. */
 const UNPINS_WAIT_MS = 10_000
+const LOGGED_CIDS_MAX = 100
 
 export interface CollectDeps extends UnconfirmedDeps, LostPinsDeps {
   readonly policy: ConsensusPolicy
@@ -101,6 +102,7 @@ export async function* collectBlocks(
     if (isForced) {
       deps.logger.warn(
         'IPFS has no space to protect the shards that it has yet to pin, so `ipfs gc --force` deletes them',
+        { unpinned: paused.unpinned.slice(0, LOGGED_CIDS_MAX) },
       )
       return yield* ipfs.repoGc({ ...gcOptions, keep: leased })
     }

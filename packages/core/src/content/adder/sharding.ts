@@ -67,6 +67,7 @@ export class Sharder implements Sink {
 
   async put(cid: CID, data: Uint8Array): Promise<void> {
     this.#job.signal.throwIfAborted()
+    this.#renewLeases()
     const text = cid.toString()
     if (this.#seen.has(text)) return
     this.#seen.add(text)
@@ -150,11 +151,15 @@ export class Sharder implements Sink {
     return this.#current
   }
 
+  /** Tells the shards that the add is making progress, although they may get no block. */
+  #renewLeases(): void {
+    for (const shard of [this.#current, ...this.#uncommitted.keys()]) shard?.upload.skip()
+  }
+
   /** Makes the shard of a block, and those that have awaited the block, await its links. */
   async #awaitLinks(own: Shard, cid: CID, data: Uint8Array): Promise<void> {
     const above: Set<CidText>[] = []
-    for (const { awaited, upload } of [own, ...this.#uncommitted.keys()]) {
-      upload.skip()
+    for (const { awaited } of [own, ...this.#uncommitted.keys()]) {
       if (awaited.size < AWAITED_MAX && (awaited.delete(cid.toString()) || awaited === own.awaited)) above.push(awaited)
     }
     for await (const links of linkChunks(cid, data))
@@ -185,7 +190,7 @@ export class Sharder implements Sink {
   }
 
   async #commit(shard: Shard, request: Pin): Promise<void> {
-    for (const { upload } of this.#uncommitted.keys()) upload.skip()
+    this.#renewLeases()
     const pin = await this.#pins.pin(request, { signal: this.#job.signal })
     this.#done.push({ pin, receivers: await shard.upload.confirm([pin.cid]) })
     this.#uncommitted.delete(shard)
