@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { runCommand } from '../src/command.ts'
 import { type ContentCluster, jsonLines, type Side, untilPinned } from './content-clusters.ts'
 
+const MIB = 2 ** 20
 const SMALL_BYTES = 10_000
 const CLIENTS = 16
 
@@ -15,6 +16,7 @@ export interface Sizes {
 
 /** The content of a round. No two parts share a block, so a row saves nothing by skipping blocks that a peer has. */
 export interface Content {
+  readonly folder: string
   readonly large: string
   readonly local: string
   readonly files: string
@@ -30,10 +32,16 @@ function noise(seed: string): (length: number) => Buffer<ArrayBuffer> {
 export async function writeContent(folder: string, round: number, sizes: Sizes): Promise<Content> {
   const next = noise(`round ${round}`)
   const [large, local, files] = [join(folder, 'large'), join(folder, 'local'), join(folder, 'files')]
-  for (const file of [large, local]) for (let n = 0; n < sizes.mebibytes; n++) await appendFile(file, next(2 ** 20))
+  for (const file of [large, local]) for (let n = 0; n < sizes.mebibytes; n++) await appendFile(file, next(MIB))
   await mkdir(files)
   for (let n = 0; n < sizes.files; n++) await writeFile(join(files, String(n)), next(SMALL_BYTES))
-  return { large, local, files, uploads: Array.from({ length: sizes.uploads }, () => new Blob([next(SMALL_BYTES)])) }
+  return {
+    folder,
+    large,
+    local,
+    files,
+    uploads: Array.from({ length: sizes.uploads }, () => new Blob([next(SMALL_BYTES)])),
+  }
 }
 
 /** One side in one round. */
@@ -48,6 +56,8 @@ export interface Run {
 export interface Row {
   readonly name: string
   readonly title: string
+  /** The size of the row's content. */
+  readonly bytes: number
   /** The rows that must run before this one, even if they are not reported. */
   readonly needs?: readonly string[]
   /** Returns the CIDs that every peer must then pin. */
@@ -88,30 +98,40 @@ export async function warmUp(cluster: ContentCluster): Promise<void> {
 }
 
 export const rowsOf = ({ mebibytes, files, uploads }: Sizes): readonly Row[] => [
-  { name: 'large', title: `\`add\` of ${mebibytes} MiB`, start: (run) => add(run, run.content.large) },
+  {
+    name: 'large',
+    bytes: mebibytes * MIB,
+    title: `\`add\` of ${mebibytes} MiB`,
+    start: (run) => add(run, run.content.large),
+  },
   {
     name: 'local',
+    bytes: mebibytes * MIB,
     title: `\`add --local\` of ${mebibytes} MiB`,
     start: (run) => add(run, '--local', run.content.local),
   },
   {
     name: 'files',
+    bytes: files * SMALL_BYTES,
     title: `\`add -r\` of ${files.toLocaleString('en')} files of 10 kB`,
     start: (run) => add(run, '-r', run.content.files),
   },
   {
     name: 'again',
+    bytes: mebibytes * MIB,
     title: `the first ${mebibytes} MiB again`,
     needs: ['large'],
     start: (run) => add(run, run.content.large),
   },
   {
     name: 'uploads',
+    bytes: uploads * SMALL_BYTES,
     title: `${uploads.toLocaleString('en')} uploads of 10 kB, ${CLIENTS} at a time`,
     start: uploadAll,
   },
   {
     name: 'join',
+    bytes: 2 * mebibytes * MIB + (files + uploads) * SMALL_BYTES,
     title: 'a fourth peer joins and fetches everything',
     needs: ['large', 'local', 'files', 'uploads'],
     start: async ({ cluster, pinned }) => {

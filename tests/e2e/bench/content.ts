@@ -10,7 +10,15 @@ import { printHead, printRow, programsIn, rotated, spread } from './comparison.t
 import { type ContentCluster, confirmInKubo, type Side, startContentCluster, untilPinned } from './content-clusters.ts'
 import { type Content, type Row, type Run, rowsOf, warmUp, writeContent } from './content-rows.ts'
 import { GO_PROGRAMS } from './go-peers.ts'
-import { cpuMs, cpuMsOfEndedChildren, type Measured, memoryMb, timed } from './process-stats.ts'
+import {
+  bytesRead,
+  cpuMs,
+  cpuMsOfEndedChildren,
+  fullCollections,
+  type Measured,
+  memoryMb,
+  timed,
+} from './process-stats.ts'
 
 /**
  * Adds content to three peers with real IPFS nodes, and measures the time until every node has the pin. Prints the
@@ -100,34 +108,63 @@ async function cutProfiles({ side, cluster }: Run, name: string | undefined): Pr
   }
 }
 
-/** CPU times include the background work that follows the last pin. */
+const sumOf = (all: readonly Measured[], read: (each: Measured) => number): number | undefined =>
+  all.length === 0 ? undefined : all.reduce((sum, each) => sum + read(each), 0)
+
+/** Counters, of which a row reports the growth. */
+const COSTS: readonly (readonly [title: string, read: (run: Run, row: Row) => number | undefined])[] = [
+  ['CPU of the peers, s', ({ cluster }) => sumOf(cluster.peers, (peer) => cpuMs(peer) / 1_000)],
+  ['CPU of Kubo, s', ({ cluster }) => sumOf(cluster.kubos, (kubo) => cpuMs(kubo) / 1_000)],
+  [
+    'full garbage collections of the peers',
+    ({ side, cluster, content }) =>
+      sumOf(side.kind === 'go' ? [] : cluster.peers, (peer) => fullCollections(content.folder, peer)),
+  ],
+  [
+    'bytes read per byte, by the peers',
+    ({ cluster }, { bytes }) => sumOf(cluster.peers, (peer) => bytesRead(peer) / bytes),
+  ],
+  ['bytes read per byte, by Kubo', ({ cluster }, { bytes }) => sumOf(cluster.kubos, (kubo) => bytesRead(kubo) / bytes)],
+]
+
+/** The client is ctl and this process, which sends the small uploads and polls for the pins. */
+const CLIENT_CPU = 'CPU of the client, s'
+const clientCpuMs = (): number => cpuMsOfEndedChildren() + cpuMs(process)
+
+/** The costs include the background work that follows the last pin. */
 async function measure(row: Row, run: Run, round: number): Promise<Results> {
   const { side, cluster } = run
-  const cpuOf = (all: readonly Measured[]) => all.reduce((sum, each) => sum + cpuMs(each), 0) / 1_000
   await cutProfiles(run, undefined)
-  const before = { peers: cpuOf(cluster.peers), kubos: cpuOf(cluster.kubos), ctl: cpuMsOfEndedChildren() }
+  const before = { costs: COSTS.map(([, read]) => read(run, row)), client: clientCpuMs() }
   const { ms, value: cids } = await timed(async () => {
     const cids = await row.start(run)
     await untilPinned(cluster, cids)
     return cids
   })
-  const ctl = (cpuMsOfEndedChildren() - before.ctl) / 1_000
+  const clientMs = clientCpuMs() - before.client
   await confirmInKubo(cluster, cids)
   for (const cid of cids) run.pinned.add(cid)
   await settle(cluster)
   const results: Results = new Map([
     [`${row.title}, s`, ms / 1_000],
-    [`${row.name}: CPU of the peers, s`, cpuOf(cluster.peers) - before.peers],
+    [`${row.name}: ${CLIENT_CPU}`, clientMs / 1_000],
   ])
-  if (cluster.kubos.length > 0) results.set(`${row.name}: CPU of Kubo, s`, cpuOf(cluster.kubos) - before.kubos)
-  if (ctl > 0) results.set(`${row.name}: CPU of ctl, s`, ctl)
+  for (const [i, [title, read]] of COSTS.entries()) {
+    const total = read(run, row)
+    if (total !== undefined) results.set(`${row.name}: ${title}`, total - (before.costs[i] ?? 0))
+  }
   await cutProfiles(run, isReported(row.name) ? `${side.name}-${row.name}-round${round}` : undefined)
   return results
 }
 
 async function runSide(side: Side, content: Content, round: number): Promise<{ results: Results; cids: string }> {
-  const profiler = `${process.env.NODE_OPTIONS ?? ''} --import=${import.meta.resolve('./profiler.ts')}`
-  const env = PROFILES === undefined ? {} : { NODE_OPTIONS: profiler, BENCH_PROFILES: PROFILES }
+  const counter = `--require=${JSON.stringify(join(import.meta.dirname, 'count-gc.cjs'))}`
+  const profiler = PROFILES === undefined ? '' : `--import=${import.meta.resolve('./profiler.ts')}`
+  const env = {
+    NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} ${counter} ${profiler}`,
+    BENCH_COUNTERS: content.folder,
+    BENCH_PROFILES: PROFILES ?? '',
+  }
   await using cluster = await startContentCluster(side, env)
   await warmUp(cluster)
   await settle(cluster)
@@ -139,15 +176,16 @@ async function runSide(side: Side, content: Content, round: number): Promise<{ r
     for (const [title, value] of measured) results.set(title, value)
   }
   const [[peer], [kubo]] = [cluster.peers, cluster.kubos]
-  if (peer) results.set(MEMORY.peer, memoryMb(peer).all).set(MEMORY.peak, memoryMb(peer).peak)
+  if (peer) results.set(MEMORY.peer, memoryMb(peer).all)
+  results.set(MEMORY.peak, Math.max(...cluster.peers.map((each) => memoryMb(each).peak)))
   if (kubo) results.set(MEMORY.kubo, memoryMb(kubo).all)
   return { results, cids: [...run.pinned].sort().join() }
 }
 
 const MEMORY = {
   peer: 'memory of the first peer afterwards, MB',
-  peak: 'memory: its peak, MB',
-  kubo: 'memory: its Kubo, MB',
+  peak: 'memory: the highest peak of a peer, MB',
+  kubo: 'memory: the first Kubo, MB',
 }
 
 /** All sides add the same content, each to a new cluster that runs alone. */
@@ -181,11 +219,14 @@ function report(sides: readonly Side[], rounds: readonly Map<string, Results>[])
   for (const { name, title } of REPORTED) {
     printValues(`${title}, s`)
     // Compute ratios per round, since the speed of a shared machine varies from minute to minute.
-    print(`${name}: ratio to Go`, (round, side) => {
-      const [own, go] = [side, 'go'].map((each) => round.get(each)?.get(`${title}, s`))
-      return side !== 'go' && own && go ? own / go : undefined
-    })
-    for (const part of ['the peers', 'Kubo', 'ctl']) printValues(`${name}: CPU of ${part}, s`)
+    const printRatio = (to: string, baseOf: (side: string) => string) =>
+      print(`${name}: ratio to ${to}`, (round, side) => {
+        const [own, base] = [side, baseOf(side)].map((each) => round.get(each)?.get(`${title}, s`))
+        return side !== 'go' && own && base ? own / base : undefined
+      })
+    printRatio('Go', () => 'go')
+    printRatio('the earlier build', (side) => `earlier-${side}`)
+    for (const cost of [CLIENT_CPU, ...COSTS.map(([cost]) => cost)]) printValues(`${name}: ${cost}`)
   }
   if (isReported('memory')) for (const title of Object.values(MEMORY)) printValues(title)
 }

@@ -1,4 +1,5 @@
-import { readFileSync } from 'node:fs'
+import { readFileSync, statSync } from 'node:fs'
+import { join } from 'node:path'
 
 /** An OS process. `pid` is undefined while it is not running. */
 export interface Measured {
@@ -19,6 +20,14 @@ export function cpuMsOfEndedChildren(): number {
   const fields = statOf(process.pid)
   return (Number(fields[13]) + Number(fields[14])) * 10
 }
+
+/** The bytes that a process has read from files and sockets, including the page cache. Linux only. */
+export const bytesRead = ({ pid }: Measured): number =>
+  Number(/rchar: (\d+)/.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))?.[1])
+
+/** The full garbage collections that `count-gc.cjs` has recorded in `folder`. */
+export const fullCollections = (folder: string, { pid }: Measured): number =>
+  statSync(join(folder, `${pid}.gc`), { throwIfNoEntry: false })?.size ?? 0
 
 /**
  * A peer's memory in megabytes. `own` excludes mapped files, which the OS can reclaim; `peak` is the high-water mark.
