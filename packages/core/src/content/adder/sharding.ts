@@ -83,8 +83,7 @@ export class Sharder implements Sink {
 
   /** Stores the current shard, and pins the shards that await no more blocks. */
   async flush(): Promise<void> {
-    if (this.#current !== undefined) await this.#store(this.#current)
-    for (const [shard, pin] of this.#uncommitted) if (shard.awaited.size === 0) await this.#commit(shard, pin)
+    if (this.#current !== undefined) await this.#flush(this.#current)
   }
 
   async commit([root, second]: readonly Root[]): Promise<void> {
@@ -167,7 +166,7 @@ export class Sharder implements Sink {
         if (!this.#seen.has(link)) for (const awaited of above) awaited.add(link)
   }
 
-  async #store(shard: Shard): Promise<void> {
+  async #flush(shard: Shard): Promise<void> {
     const { upload, links, size } = shard
     const { addOptions, outputs } = this.#job
     const { root, blocks } = linkNodes(links.splice(0))
@@ -186,6 +185,7 @@ export class Sharder implements Sink {
     this.#shards.push(root)
     this.#total += size
     this.#current = undefined
+    for (const [stored, pin] of this.#uncommitted) if (stored.awaited.size === 0) await this.#commit(stored, pin)
     await outputs.push({ name: `shard-${index}`, cid: root.toString(), bytes: undefined, size, allocations })
   }
 
