@@ -965,6 +965,9 @@ importers:
       '@libp2p/interface':
         specifier: ^3.3.0
         version: 3.3.0
+      uint8arraylist:
+        specifier: ^3.0.2
+        version: 3.0.2
     devDependencies:
       '@chainsafe/libp2p-noise':
         specifier: 17.0.0

@@ -27,7 +27,7 @@ export type CodecOf<C> = C extends Codec<infer T> ? T : never
  * A writer is kept for reuse only up to this size in bytes. Otherwise the memory needed to encode one large value would
  * never be freed.
  */
-const POOLED_BYTES_MAX = 1 << 20
+export const POOLED_BYTES_MAX = 1 << 20
 let idle: Writer | undefined = new Writer(4096)
 
 /** Calls `fill` with a writer and returns the bytes written. Reentrant: `fill` may call `written`. */

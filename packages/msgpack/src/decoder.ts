@@ -76,7 +76,8 @@ export class Decoder {
     const held = this.#end - this.#start
     const size = held + chunkBytes
     const expected = Math.min(this.#declared + chunkBytes, GROWTH_MAX * size)
-    const grown = new Uint8Array(Math.max(Math.ceil(size * 1.5), expected))
+    // Only the bytes that have been pushed are ever read, so the rest need not be zeroed.
+    const grown = new Uint8Array(Buffer.allocUnsafeSlow(Math.max(Math.ceil(size * 1.5), expected)).buffer)
     grown.set(this.#buffer.subarray(this.#start, this.#end))
     this.#buffer = grown
     this.#scanned -= this.#start

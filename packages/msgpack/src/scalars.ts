@@ -73,9 +73,15 @@ export const bytes = (): Codec<Uint8Array> =>
 
 /**
  * Like `bytes`, but zero-copy, which is twice as fast for many small values. The view keeps the entire message in
- * memory, so use it when the bytes make up most of the message or are copied later.
+ * memory, so use it when the bytes make up most of the message or are copied later. `isImmutable` promises that a value
+ * never changes after it was written, so that a `FrameWriter` need not copy it either.
  */
-export const bytesView = (): Codec<Uint8Array> => codec<Uint8Array>({ ...bytes(), read: (r) => r.view() })
+export const bytesView = ({ isImmutable = false } = {}): Codec<Uint8Array> =>
+  codec<Uint8Array>({
+    ...bytes(),
+    write: (w, value) => (isImmutable ? w.immutableBytes(value) : w.bytes(value)),
+    read: (r) => r.view(),
+  })
 
 /**
  * Wraps a codec so that nil decodes to `undefined` instead of the zero value. In a struct field with `omitEmpty`, only

@@ -1,8 +1,10 @@
 import { setImmediate as otherTurns } from 'node:timers/promises'
 import type { Stream, StreamMessageEvent } from '@libp2p/interface'
-import { type Codec, written } from './codec.ts'
+import { Uint8ArrayList } from 'uint8arraylist'
+import type { Codec } from './codec.ts'
 import { Decoder } from './decoder.ts'
 import { MsgpackError } from './errors.ts'
+import { writtenParts } from './parts.ts'
 import type { Writer } from './writer.ts'
 
 /**
@@ -239,7 +241,11 @@ export class FrameWriter {
    * closed.
    */
   send(fill: (writer: Writer) => void): boolean {
-    return this.sendBytes(written(fill))
+    const frame = writtenParts(fill)
+    if (frame instanceof Uint8Array) return this.sendBytes(frame)
+    this.flush()
+    this.#stream.send(Uint8ArrayList.fromUint8Arrays(frame))
+    return ++this.#burst < BURST && !this.#stream.writableNeedsDrain
   }
 
   sendBytes(frame: Uint8Array): boolean {

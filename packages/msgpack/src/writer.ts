@@ -140,6 +140,11 @@ export class Writer {
     this.#length += value.length
   }
 
+  /** Like `bytes`, for a value that will not change. A subclass may refer to it instead of copying it. */
+  immutableBytes(value: Uint8Array): void {
+    this.bytes(value)
+  }
+
   arrayHeader(length: number): void {
     this.#header(length, 0x90, 0xdc)
   }
