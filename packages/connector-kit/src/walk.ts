@@ -22,7 +22,10 @@ export interface Walk {
   concurrency?: number
 }
 
-/** Visits a DAG's blocks concurrently. If one visit throws, the rest are aborted and the error is rethrown. */
+/**
+ * Visits a DAG's blocks concurrently. Visits start in runs, once half of the earlier ones have ended, so that they can
+ * share their lookups, requests and writes. If one throws, the rest are aborted and the error is rethrown.
+ */
 export async function walkDag({ root, depth, visit, links = linksOf, ...walk }: Walk): Promise<void> {
   const { concurrency = CONCURRENCY } = walk
   const failed = new AbortController()
@@ -59,7 +62,7 @@ export async function walkDag({ root, depth, visit, links = linksOf, ...walk }: 
   const onEnded = (): void => {
     running--
     if (signal.aborted) failed.abort(signal.reason)
-    else startSteps()
+    else if (running <= concurrency / 2) startSteps()
     if (running === 0) idle.resolve()
   }
   const onFailed = (err: unknown): void => {

@@ -3,6 +3,8 @@ import { identity } from 'multiformats/hashes/identity'
 
 /** Number of blocks that are read at a time. */
 const READ_AHEAD = 8
+/** A getter with `prefetch` bounds its own memory, and is told of more blocks, so that it can fetch them in runs. */
+const PREFETCH_AHEAD = 16
 /** A block that was read ahead waits while the walk is below an earlier sibling. At most this many are kept. */
 const WAITING_MAX = 64
 /** Each level of nested identity CIDs decodes the same bytes again. */
@@ -93,7 +95,8 @@ export class DepthFirstWalk<T extends { readonly cid: CID }> implements AsyncIte
   }
 
   async #readAhead(): Promise<void> {
-    const ahead = Math.min(READ_AHEAD, this.#get.concurrency?.() ?? READ_AHEAD) - 1
+    const most = this.#get.prefetch === undefined ? READ_AHEAD : PREFETCH_AHEAD
+    const ahead = Math.min(most, this.#get.concurrency?.() ?? most) - 1
     const next = (ahead < 1 ? [] : this.#stack.slice(-ahead).reverse()).filter(({ link }) => !this.#isSkipped(link.cid))
     if (this.#get.prefetch !== undefined)
       return this.#get.prefetch(next.filter(({ inlineDepth }) => inlineDepth === 0).map(({ link }) => link.cid))

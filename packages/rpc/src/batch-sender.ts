@@ -25,7 +25,8 @@ export class BatchSender {
   readonly #open: Open
   /** Keyed by peer, then by method name. */
   readonly #batches = new Map<PeerId, Map<string, Batches<unknown, unknown>>>()
-  readonly #refusedUntil = new Map<PeerId, number>()
+  /** By method too, since an earlier release may accept batches of other methods. */
+  readonly #refusedUntil = new Map<Target, number>()
 
   constructor(clock: Clock, open: Open) {
     this.#clock = clock
@@ -48,8 +49,8 @@ export class BatchSender {
   }
 
   async #send(target: Target, calls: readonly Call[], options: AbortOptions): Promise<void> {
-    const { peer, method } = target
-    const canBatch = calls.length > 1 && (this.#refusedUntil.get(peer) ?? 0) <= this.#clock.monotonic()
+    const { method } = target
+    const canBatch = calls.length > 1 && (this.#refusedUntil.get(target) ?? 0) <= this.#clock.monotonic()
     const batch = new Map<Call, Uint8Array>()
     for (const call of calls) {
       const encoded = canBatch ? encodedIfSmall(method, call.arg) : undefined
@@ -61,7 +62,7 @@ export class BatchSender {
       await this.#sendTogether(target, batch, options)
     } catch (err) {
       const isRefused = isClusterError(err, 'RPC_FAILED') && err.data.why.startsWith(NOT_FOUND)
-      if (isRefused) this.#refusedUntil.set(peer, this.#clock.monotonic() + RETRY_BATCHES_MS)
+      if (isRefused) this.#refusedUntil.set(target, this.#clock.monotonic() + RETRY_BATCHES_MS)
       for (const call of batch.keys()) {
         if (isRefused) void this.#sendAlone(target, call, options)
         else call.reject(err)

@@ -1,5 +1,17 @@
 import { errorText } from '@cluster/interface'
-import { array, bytes, type CodecOf, field, int, nullable, optional, struct, text, uint } from '@cluster/msgpack'
+import {
+  array,
+  bytes,
+  bytesView,
+  type CodecOf,
+  field,
+  int,
+  nullable,
+  optional,
+  struct,
+  text,
+  uint,
+} from '@cluster/msgpack'
 import { yieldToEventLoop } from '@cluster/runtime'
 import { type UnaryMethod, unary } from './methods.ts'
 import { type Failure, failureOf, serverFailure } from './remote-error.ts'
@@ -12,6 +24,9 @@ export const BATCH_CALLS_MAX = 64
 /** Maximum argument size of a batched call, in bytes. A call with a larger argument is sent alone. */
 export const BATCHED_BYTES_MAX = 8 << 10
 
+/** A message of replies ends with the one that reaches this size. */
+const MESSAGE_BYTES = 64 << 10
+
 const failure = struct('ugorji', {
   error: field('e', text()),
   errorType: optional('t', int()),
@@ -21,7 +36,7 @@ const failure = struct('ugorji', {
 const outcome = struct('ugorji', {
   /** The position of the call in its batch. */
   index: field('i', uint()),
-  reply: optional('r', bytes()),
+  reply: optional('r', bytesView({ isImmutable: true })),
   failure: optional('f', nullable(failure)),
 })
 export type Outcome = CodecOf<typeof outcome>
@@ -61,8 +76,22 @@ export async function* outcomesOf(
     if (ready.length < left) await yieldToEventLoop()
     left -= ready.length
     woken = Promise.withResolvers()
-    yield ready.splice(0)
+    yield* byMessage(ready.splice(0))
   }
+}
+
+/** The caller gets no reply of a message before all have arrived, so large ones do not share theirs. */
+function* byMessage(outcomes: readonly Outcome[]): Generator<Outcome[]> {
+  const some: Outcome[] = []
+  let size = 0
+  for (const each of outcomes) {
+    some.push(each)
+    size += each.reply.length
+    if (size < MESSAGE_BYTES) continue
+    size = 0
+    yield some.splice(0)
+  }
+  if (some.length > 0) yield some
 }
 
 async function outcomeOf(method: Method, index: number, encoded: Uint8Array, handle: Handle): Promise<Outcome> {

@@ -106,6 +106,12 @@ test('a peer of an earlier release gets each call once, and batches again after 
   expect(seen.messages).toBe(5)
 })
 
+test('a large reply ends its message, so that it need not wait for the next one', async () => {
+  const args = ['1', '70000', '70000', '1', '1'].map((size) => text().encode(size))
+  const messages = await collect(outcomesOf(upper(true), args, async (size) => 'x'.repeat(Number(size))))
+  expect(messages.map(({ length }) => length)).toEqual([2, 1, 2])
+})
+
 test('each call has exactly one outcome, for any argument bytes', async () => {
   const arg = fc.oneof(
     fc.uint8Array(),

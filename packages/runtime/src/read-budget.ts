@@ -130,6 +130,9 @@ class Download {
 
   prefetch(cids: readonly CidText[]): void {
     if (this.#signal.aborted || this.#slowBlocks > 0) return
+    // Reads that start together share a request, so wait until half of the read-ahead has been used.
+    const started = cids.findIndex((cid) => !this.#ahead.has(cid))
+    if (started > cids.length / 2) return
     for (const cid of cids) {
       if (this.#ahead.has(cid)) continue
       if (!this.#makeRoom()) return

@@ -83,3 +83,14 @@ it('reads a block again if reading it ahead has failed', async () => {
   await read('0')
   await expect(read('1')).resolves.toBe(CHUNK)
 })
+
+it('reads ahead in runs of about half of the blocks that it is told of', async () => {
+  const { read, reads } = setUp().open()
+  const runs: number[] = []
+  for (let next = 0; next < 9; next++) {
+    read.prefetch?.(NEXT.map((_, i) => String(next + i)))
+    runs.push(reads.splice(0).length)
+    await read(String(next))
+  }
+  expect(runs).toEqual([8, 0, 0, 0, 4, 0, 0, 0, 4])
+})

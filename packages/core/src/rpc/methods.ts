@@ -237,8 +237,9 @@ export const peerMethods = defineMethods({
   'IPFSConnector.BlockGet': unary({
     ...small,
     as: 'blockGet',
+    isBatched: true,
     arg: requiredCid(),
-    reply: bytesView(),
+    reply: bytesView({ isImmutable: true }),
     access: 'trusted',
     replyBytesMax: BLOCK_BYTES_MAX,
   }),

@@ -108,10 +108,12 @@ export class Link {
     this.#waiting.delete(request)
   }
 
+  /** Reads that start together share a request, so all but those of small responses wait until half of the window is free. */
   #admit(): void {
+    const isRunDue = this.#bytes <= this.#window / 2
     while (this.#waiting.size > 0) {
       const next = this.#waiting.keys().reduce((best, one) => (priorityOf(one) < priorityOf(best) ? one : best))
-      if (!this.#fits(next)) return
+      if (!this.#fits(next) || !(isRunDue || priorityOf(next) === Priority.small)) return
       this.#bytes += next.bytes
       this.#waiting.get(next)?.resolve()
       this.#waiting.delete(next)

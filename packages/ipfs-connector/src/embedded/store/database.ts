@@ -36,6 +36,11 @@ export function keyBetween(low: string, high: string): string {
   return low < key && key < high ? key : low
 }
 
+interface Lookup {
+  readonly keys: string[]
+  readonly values: Promise<(string | undefined)[]>
+}
+
 interface Chunks<T> {
   nextv(size: number): Promise<T[]>
   close(): Promise<void>
@@ -50,6 +55,7 @@ export class Database {
   readonly #onDamage: (why: string) => void
   readonly #assertInPlace: () => void
   #isClosed = false
+  #nextLookup: Lookup | undefined
   #hasFailed = false
   /** Set when a table is unreadable, which would make compaction fail. */
   #needsRepair = false
@@ -80,13 +86,29 @@ export class Database {
   }
 
   async get(key: string): Promise<string | undefined> {
-    await this.#readable()
-    return await this.#db.get(key).catch((err) => this.#handleCorruption(err))
+    return (await this.getMany([key]))[0]
   }
 
-  async getMany(keys: string[]): Promise<(string | undefined)[]> {
-    await this.#readable()
-    return (await this.#db.getMany(keys).catch((err) => this.#handleCorruption(err))) ?? []
+  /** The lookups of one tick share a trip to the thread pool, which costs several times as much as a lookup. */
+  async getMany(keys: readonly string[]): Promise<(string | undefined)[]> {
+    this.#nextLookup ??= this.#scheduleLookup()
+    const lookup = this.#nextLookup
+    const from = lookup.keys.length
+    for (const key of keys) lookup.keys.push(key)
+    return (await lookup.values).slice(from, from + keys.length)
+  }
+
+  #scheduleLookup(): Lookup {
+    const keys: string[] = []
+    const read = async () => {
+      await new Promise((resolve) => process.nextTick(resolve))
+      this.#nextLookup = undefined
+      await this.#readable()
+      // One corrupt table fails the whole lookup, but must not hide the keys in other tables.
+      const each = () => Promise.all(keys.map((key) => this.#db.get(key).catch((err) => this.#handleCorruption(err))))
+      return await this.#db.getMany(keys).catch(each)
+    }
+    return { keys, values: read() }
   }
 
   async getBytes(key: string): Promise<Uint8Array | undefined> {
