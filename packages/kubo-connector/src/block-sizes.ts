@@ -1,45 +1,80 @@
-import { cidOfKey, keyOf } from '@cluster/connector-kit'
 import type { CidText } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
+import { cidFromBytes, parseCid } from '@cluster/interface/forms'
 import { unlessAborted } from '@cluster/runtime'
-import type { CID } from 'multiformats/cid'
+import * as raw from 'multiformats/codecs/raw'
 import * as z from 'zod'
 import type { KuboRpc } from './rpc.ts'
 
 /** Kubo reads a block to tell its size, so a longer burst could time out on a slow disk. */
 const BURST_BLOCKS = 64
+const RAW_PREFIX = Uint8Array.of(1, raw.code)
 
 const stat = z.object({ Size: z.number() })
-const pathOf = (cid: string): string => `block/stat?arg=${cid}&offline=true`
+const statPath = (cid: CidText): string => `block/stat?arg=${cid}&offline=true`
 
-/** `block/stat` takes one CID, so the requests are pipelined. A block that Kubo cannot read counts as missing. */
-export async function blockSizes(
-  rpc: KuboRpc,
-  blocks: readonly CidText[],
-  isUnreadable: (cid: CID) => boolean,
-  timeoutMs: number,
-  signal: AbortSignal | undefined,
-): Promise<readonly (number | undefined)[]> {
-  // Kubo names a block in this form, whatever it was asked for.
-  const cids = blocks.map((cid) => cidOfKey(keyOf(parseCid(cid))))
-  const sizes = new Map<string, number | undefined>()
-  for (let at = 0; at < cids.length; at += BURST_BLOCKS) {
-    const some = cids
-      .slice(at, at + BURST_BLOCKS)
-      .filter((cid) => !isUnreadable(cid))
-      .map(String)
-    // A single request is cheaper on a pooled connection.
-    const text = some.length > 1 ? await unlessAborted(rpc.burst(some.map(pathOf)), signal) : ''
-    for (const [, cid = '', size] of text.matchAll(/"Key":"(\w+)","Size":(\d+)\}/g)) sizes.set(cid, Number(size))
-    for (const [, cid = ''] of text.matchAll(/could not find (\w+)"/g)) sizes.set(cid, undefined)
-    for (const cid of some) if (!sizes.has(cid)) sizes.set(cid, await blockSize(rpc, cid, timeoutMs, signal))
+/**
+ * Looks up the sizes of stored blocks. `block/stat` takes one CID, so its requests are pipelined. `refs` names the
+ * missing ones among many CIDs for a fraction of that cost, and goes first while most blocks turn out to be missing.
+ */
+export class BlockSizes {
+  readonly #rpc: KuboRpc
+  readonly #timeoutMs: number
+  #expectsMissing = true
+
+  constructor(rpc: KuboRpc, timeoutMs: number) {
+    this.#rpc = rpc
+    this.#timeoutMs = timeoutMs
   }
-  return cids.map((cid) => sizes.get(cid.toString()))
+
+  /** A block that Kubo cannot read counts as missing. So does one that `isSkipped`, about which Kubo is not asked. */
+  async of(
+    blocks: readonly CidText[],
+    isSkipped: (cid: CidText) => boolean,
+    signal: AbortSignal | undefined,
+  ): Promise<readonly (number | undefined)[]> {
+    const sizes: (number | undefined)[] = []
+    for (let at = 0; at < blocks.length; at += BURST_BLOCKS) {
+      const cids = blocks.slice(at, at + BURST_BLOCKS).map((cid) => (isSkipped(cid) ? undefined : rawCidOf(cid)))
+      const found = await this.#lookUp(
+        cids.filter((cid) => cid !== undefined),
+        signal,
+      )
+      for (const cid of cids) sizes.push(cid === undefined ? undefined : found.get(cid))
+    }
+    return sizes
+  }
+
+  async #lookUp(cids: readonly CidText[], signal: AbortSignal | undefined) {
+    const sizes = new Map<CidText, number | undefined>()
+    let rest = cids
+    const scan = (text: string) => {
+      for (const [, cid = '', size] of text.matchAll(/"Key":"(\w+)","Size":(\d+)\}/g)) sizes.set(cid, Number(size))
+      for (const [, cid = ''] of text.matchAll(/could not find (\w+)"/g)) sizes.set(cid, undefined)
+      rest = rest.filter((cid) => !sizes.has(cid))
+    }
+    if (rest.length > 1 && this.#expectsMissing) scan(await this.#refs(rest, signal))
+    // A single request is cheaper on a pooled connection.
+    if (rest.length > 1) scan(await unlessAborted(this.#rpc.burst(rest.map(statPath)), signal))
+    for (const cid of rest) sizes.set(cid, await this.#stat(cid, signal))
+    this.#expectsMissing = cids.filter((cid) => sizes.get(cid) === undefined).length > cids.length / 2
+    return sizes
+  }
+
+  async #refs(cids: readonly CidText[], signal: AbortSignal | undefined): Promise<string> {
+    const path = `refs?arg=${cids.join('&arg=')}&offline=true`
+    using deadline = this.#rpc.deadline(`refs of ${cids.length} blocks`, this.#timeoutMs, signal)
+    return new TextDecoder().decode(
+      await this.#rpc.bytes({ path, deadline, kind: 'short', isExpectedError: () => true }),
+    )
+  }
+
+  async #stat(cid: CidText, signal: AbortSignal | undefined): Promise<number | undefined> {
+    const path = statPath(cid)
+    using deadline = this.#rpc.deadline(path, this.#timeoutMs, signal)
+    const stats = this.#rpc.objects(stat, { path, deadline, kind: 'short', isExpectedError: () => true })
+    return (await Array.fromAsync(stats)).flat()[0]?.Size
+  }
 }
 
-async function blockSize(rpc: KuboRpc, cid: string, timeoutMs: number, signal: AbortSignal | undefined) {
-  const path = pathOf(cid)
-  using deadline = rpc.deadline(path, timeoutMs, signal)
-  const stats = await Array.fromAsync(rpc.objects(stat, { path, deadline, kind: 'short', isExpectedError: () => true }))
-  return stats.flat()[0]?.Size
-}
+/** Kubo names a block in this form, whatever it was asked for. */
+const rawCidOf = (cid: CidText): CidText => cidFromBytes(Buffer.concat([RAW_PREFIX, parseCid(cid).multihash.bytes]))

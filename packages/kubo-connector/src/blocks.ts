@@ -5,16 +5,16 @@ import { Deadline, untilAborted, yieldToEventLoop } from '@cluster/runtime'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import { dagImport, FIRST_PART, FOOT, multipartOf, NEXT_PART } from './dag-import.ts'
-import { carOf, HeldRoots, holdersOf, RootFinder, sectionOf } from './hold.ts'
+import { carOf, HeldRoots, holdersOf, RootFinder, sectionHeadOf } from './hold.ts'
 import type { KuboRpc } from './rpc.ts'
 
 const HEAD = Buffer.concat([FIRST_PART, carOf([])])
 /** With `pinsLast`, an import up to this size is sent in one piece, which is cheaper than a stream. */
 const SMALL_BYTES = 1024 * 1024
 /** Small blocks are copied into buffers of this size, because one write per block would dominate the cost. */
-const PACK_BYTES = 64 * 1024
+const PACK_BYTES = 128 * 1024
 /** Sections above this size are sent on their own. */
-const COPIED_BYTES = PACK_BYTES / 4
+const COPIED_BYTES = PACK_BYTES / 8
 /** Maximum bytes buffered for the connection. */
 const HIGH_WATER = 256 * 1024
 /**
@@ -155,7 +155,8 @@ async function* sectionsOf(
     counts.bytes += data.length
     if (counts.bytes <= SMALL_BYTES) counts.first.push(counts.last)
     await counts.roots?.add(cid, data)
-    yield sectionOf(cid, data)
+    yield sectionHeadOf(cid, data.length)
+    yield data
   }
 }
 

@@ -4,7 +4,7 @@ import { parseCid } from '@cluster/interface/forms'
 import { base32upper } from 'multiformats/bases/base32'
 import type { CID } from 'multiformats/cid'
 import * as z from 'zod'
-import { blockSizes } from './block-sizes.ts'
+import { BlockSizes } from './block-sizes.ts'
 import { Overwriter } from './overwrite.ts'
 import type { Release } from './release.ts'
 import type { KuboRpc } from './rpc.ts'
@@ -88,6 +88,7 @@ export interface KuboDisk extends BlockDisk {
 export function diskOf(rpc: KuboRpc, release: Release, timeoutMs: number): KuboDisk {
   const read: KuboDisk['read'] = (cid, signal) => readBlock(rpc, cid, timeoutMs, signal)
   const overwriter = new Overwriter({ rpc, release, read, timeoutMs })
+  const sizes = new BlockSizes(rpc, timeoutMs)
   return {
     clock: rpc.clock,
     read: async (cid, signal) => (overwriter.isReplacing(cid) ? 'corrupt' : read(cid, signal)),
@@ -96,7 +97,7 @@ export function diskOf(rpc: KuboRpc, release: Release, timeoutMs: number): KuboD
       await overwriter.untilReplaced(cid, signal)
       return blockGet(rpc, cid, timeoutMs, signal)
     },
-    sizes: (cids, signal) => blockSizes(rpc, cids, (cid) => overwriter.isReplacing(cid), timeoutMs, signal),
+    sizes: (cids, signal) => sizes.of(cids, (cid) => overwriter.isReplacing(parseCid(cid)), signal),
     howToRemove,
   }
 }

@@ -5,6 +5,7 @@ import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { yieldToEventLoop } from '@cluster/runtime'
 import { blockLength, createWriter, headerLength } from '@ipld/car/buffer-writer'
 import * as dagCbor from '@ipld/dag-cbor'
+import { varint } from 'multiformats'
 import { CID } from 'multiformats/cid'
 import { sha256 } from 'multiformats/hashes/sha2'
 
@@ -146,10 +147,11 @@ export function carOf(holders: readonly Block[]): Uint8Array {
   return writer.close()
 }
 
-/** Encodes a block as a CAR section, without the header that precedes the first section. */
-export function sectionOf(cid: CID, bytes: Uint8Array): Uint8Array {
-  const section = Buffer.allocUnsafe(blockLength({ cid, bytes }))
-  const { buffer, byteOffset, byteLength } = section
-  createWriter(buffer, { byteOffset, byteLength, headerSize: 0 }).write({ cid, bytes })
-  return section
+/** Encodes what precedes the data of a block in a CAR: the length of its section, and its CID. */
+export function sectionHeadOf({ bytes }: CID, dataLength: number): Uint8Array {
+  const length = bytes.length + dataLength
+  const head = Buffer.allocUnsafe(varint.encodingLength(length) + bytes.length)
+  varint.encodeTo(length, head)
+  head.set(bytes, head.length - bytes.length)
+  return head
 }

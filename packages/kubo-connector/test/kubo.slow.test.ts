@@ -35,6 +35,17 @@ it('a real Kubo protects blocks by an inline node, which leaves nothing behind',
   expect(await Array.fromAsync(kubo.pinLs())).toEqual(before)
 })
 
+it('a real Kubo tells the sizes of its blocks, whether most are stored or missing', skipFor(missing), async () => {
+  await using daemon = await Kubo.start()
+  const kubo = new KuboConnector({ config: ipfsHttpConfig.parse({ node_multiaddress: daemon.api }) })
+  onTestFinished(() => kubo.stop())
+  const blocks = Array.from({ length: 300 }, (_, i) => rawBlock('x'.repeat(i + 1)))
+  const stored = blocks.filter((_, i) => i % 10 === 0 || (i > 60 && i < 180))
+  await kubo.blockPut(stream(stored))
+  const sizes = blocks.map((block) => (stored.includes(block) ? block.data.length : undefined))
+  expect(await kubo.blockSizes(blocks.map(({ cid }) => cid))).toEqual(sizes)
+})
+
 describe('Kubo connector with a real Kubo', skipFor(missing), () => {
   connectorSuite(
     async ({ pinTimeoutMs }) => {
