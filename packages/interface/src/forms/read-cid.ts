@@ -57,10 +57,19 @@ const decode = (text: string): CID => {
   }
 }
 
+/** The blocks of a batch pass several layers as text, and parsing a CID takes longer than hashing a small block. */
+const CACHED_MAX = 4_096
+const cached = new Map<string, CID>()
+
 /** Parses a CID in any base. Its `toString` returns the canonical form. Throws BAD_REQUEST with Go's error message. */
 export const parseCid = (text: string): CID => {
+  const known = cached.get(text)
+  if (known !== undefined) return known
   try {
-    return decode(text)
+    const cid = decode(text)
+    if (cached.size >= CACHED_MAX) cached.clear()
+    if (isCommon(text)) cached.set(text, cid)
+    return cid
   } catch (cause) {
     throw new ClusterError('BAD_REQUEST', { why: `invalid cid: ${cidTypoHint(text) ?? errorText(cause)}` }, { cause })
   }
