@@ -1,6 +1,6 @@
 import { randomInt } from 'node:crypto'
 import { errorText, type Pin, type ReadBack, type ReadBackOptions } from '@cluster/interface'
-import { isIdentity, parseCid } from '@cluster/interface/forms'
+import { cidFromBytes, isIdentity, parseCid } from '@cluster/interface/forms'
 import type { CID } from 'multiformats/cid'
 import { type BlockDisk, inspect } from './block-disk.ts'
 import { hasKnownHash } from './hashes.ts'
@@ -16,7 +16,14 @@ import { type Walk, walkDag } from './walk.ts'
 export async function readBack(
   disk: BlockDisk,
   { cid: root, maxDepth }: Pick<Pin, 'cid' | 'maxDepth'>,
-  { isWhole = false, resumable, copiesOf, onProgress, signal = new AbortController().signal }: ReadBackOptions,
+  {
+    isWhole = false,
+    resumable,
+    copiesOf,
+    onProgress,
+    onIntact,
+    signal = new AbortController().signal,
+  }: ReadBackOptions,
 ): Promise<ReadBack> {
   const result: ReadBack = { blocks: 0, bytes: 0, mended: 0, bad: 0, why: '' }
   const onFailed = (why: string): void => {
@@ -51,7 +58,8 @@ export async function readBack(
   const visit = async (cid: CID, isLeaf: boolean, signal: AbortSignal): Promise<Uint8Array | undefined> => {
     if (isIdentity(cid)) return cid.multihash.digest
     let data = await inspect(disk, cid, signal)
-    if (!(data instanceof Uint8Array)) {
+    if (data instanceof Uint8Array) onIntact?.(cidFromBytes(cid.bytes))
+    else {
       const fault = data
       if (!fault.isMissing) result.hasCorruptBlock = true
       if (repair === undefined) return void onFailed(fault.why)

@@ -98,7 +98,9 @@ async function* checked(decoder: Decoder, reader: Reader): AsyncIterable<{ cid: 
     }
     const next = await iterator.next().catch(corrupt)
     if (next.done) break
-    const { cid, bytes } = next.value
+    const { cid } = next.value
+    // The block is verified only here, so it must not change if the source reuses its buffer.
+    const bytes = new Uint8Array(next.value.bytes)
     verifyBlock(cid, bytes)
     yield { cid, bytes }
   }

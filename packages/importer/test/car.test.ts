@@ -45,3 +45,11 @@ it('accepts the JSON and CBOR codecs, and names one that it does not support', (
   for (const codec of [0x71, 0x0129, 0x51, 0x0200]) expect(verify(codec)).not.toThrow()
   expect(verify(0x90)).toThrow('has codec 0x90')
 })
+
+it('passes on blocks that stay intact when the source reuses its buffer', async () => {
+  const buffer = Buffer.from(v1)
+  const blocks: Uint8Array[] = []
+  await importCar(ReadableStream.from([buffer]), async (_, bytes) => void blocks.push(bytes), { isRootLast: true })
+  buffer.fill(1)
+  expect(Buffer.concat(blocks)).toEqual(data)
+})

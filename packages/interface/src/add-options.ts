@@ -25,6 +25,7 @@ export function addOptionsOf(options: PartialAddOptions = {}): AddOptions {
     sizeHint: undefined,
     distinctSize: undefined,
     keepExisting: undefined,
+    verify: undefined,
     rawLeaves: cidVersion === 1,
     ...Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined)),
     // For these, an empty text or 0 selects the default too.

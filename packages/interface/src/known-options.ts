@@ -38,6 +38,7 @@ const ADD_OPTIONS: Keys<AddOptions> = {
   maxFileLinks: true,
   hamtSizeEstimation: true,
   keepExisting: true,
+  verify: true,
 }
 
 /**

@@ -177,6 +177,8 @@ export interface ReadBackOptions extends PinCallOptions {
   readonly copiesOf?: ReplicaSource
   /** For use with `isWhole`. A connector may ignore it, and read all blocks at once. */
   readonly resumable?: ResumableRead
+  /** May be called for each block whose copy on disk was intact. */
+  readonly onIntact?: (cid: CidText) => void
 }
 
 /** The result of reading the blocks of a pin from the disk. */
@@ -222,6 +224,8 @@ export interface BlockPutOptions extends AbortOptions {
    * no collection can come in between. Not for use with `onHold`.
    */
   readonly pinsLast?: boolean
+  /** The caller has checked the blocks against their CIDs, so a node in the same process need not hash them again. */
+  readonly isHashed?: boolean
 }
 
 export interface GcOptions extends BlockPutOptions {
@@ -308,6 +312,8 @@ export interface IpfsConnector extends Startable {
    * if its node also searches beyond them.
    */
   sourceCount?(): number
+  /** Grows whenever a connection to IPFS fails. The node may have crashed, so the peer verifies its blocks anew. */
+  outageCount?(): number
   configKey(path: string, options?: AbortOptions): Promise<unknown>
   repoStat(options?: AbortOptions): Promise<RepoStat>
   /** Identifies the repository of a started node. A connector has this method if `start` creates a missing repository. */
@@ -445,6 +451,8 @@ export interface AddOptions extends PinOptions {
    * sharded adds.
    */
   keepExisting?: boolean | undefined
+  /** Makes the receiving peers read and repair all their copies of the blocks, even those that they have verified recently. */
+  verify?: boolean | undefined
 }
 
 export interface AddedOutput {
@@ -564,7 +572,8 @@ export interface ClusterApi extends AdminApi, OperatorApi, ReplicaApi, HistoryAp
   missingBlocks?(blocks: readonly BlockRef[], options?: AbortOptions): Promise<readonly CidText[]>
   /**
    * Pins the roots of an incremental upload, once the allocated peers have their whole DAGs. While that takes, it yields
-   * an item without `cid` and `bytes` every few seconds. Refuses `shard` and `noPin`.
+   * an item without `cid` and `bytes` every few seconds. Refuses `shard`, `noPin` and `verify`. The data of the parts is
+   * not copied, and must not be modified.
    */
   addBlocks?(
     parts: AsyncIterable<UploadPart>,

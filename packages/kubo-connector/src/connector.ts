@@ -166,6 +166,10 @@ export class KuboConnector implements IpfsConnector {
     return { id: ID, addresses: (Addresses ?? []).filter((text) => this.#isAddress(text)), error: '' }
   }
 
+  outageCount(): number {
+    return this.#rpc.outages
+  }
+
   /** Finds out whether the daemon's version and datastore are fit for a cluster. */
   async inspect(options: AbortOptions = {}): Promise<KuboFacts> {
     const { version, unsupported } = (await this.#release.capabilities(options).catch(unlessRefused)) ?? {}

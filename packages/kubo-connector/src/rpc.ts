@@ -65,6 +65,8 @@ const PROXY_FAILURES = new Set([407, 502, 503, 504])
 
 /** An HTTP client for Kubo's RPC API. Handles connection pooling, Kubo's error formats and daemon outages. */
 export class KuboRpc {
+  /** The number of calls whose connection has failed. */
+  outages = 0
   readonly #options: KuboRpcOptions
   readonly #pools: Readonly<Record<Call['kind'], Pool>>
   readonly #headers: Readonly<Record<string, string>>
@@ -222,7 +224,9 @@ export class KuboRpc {
    */
   #failureOf(call: Call, err: unknown): unknown {
     if (call.deadline.signal.aborted) return call.deadline.signal.reason
-    return err instanceof TransportError ? this.#circuit.failed(err) : err
+    if (!(err instanceof TransportError)) return err
+    this.outages++
+    return this.#circuit.failed(err)
   }
 
   async #probe(): Promise<void> {

@@ -79,6 +79,10 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
         'If the content is already pinned, keep the name, expiry and other options of that pin. Go peers ignore this',
     }),
     'no-incremental': Flags.boolean({ description: 'Send all of the content, even what the cluster already has' }),
+    verify: Flags.boolean({
+      description:
+        'Send all of the content, and have the peers read and repair their copies, even those verified in the last 7 days',
+    }),
     ...addWaitFlags,
     'wrap-with-directory': Flags.boolean({ char: 'w', description: 'Wrap with a directory object' }),
     format: Flags.string({
@@ -180,6 +184,7 @@ interface AddFlags {
   'wrap-with-directory': boolean
   'no-pin': boolean
   'keep-existing': boolean
+  verify: boolean
   format: string
   layout: string
   profile: string
@@ -209,6 +214,7 @@ function addOptions(flags: AddFlags, nowMs: number, hasSeveral: boolean) {
     wrap: flags['wrap-with-directory'] || hasSeveral,
     noPin: flags['no-pin'],
     ...(flags['keep-existing'] && { keepExisting: true }),
+    ...(flags.verify && { verify: true }),
     streamChannels: true,
     format: oneOf(FORMATS, flags.format, 'format'),
     layout: oneOf(LAYOUTS, flags.layout || 'balanced', 'layout'),

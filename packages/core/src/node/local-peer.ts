@@ -36,7 +36,7 @@ export interface LocalPeerDeps {
   readonly policy: ConsensusPolicy
   readonly tracker: ControlledTracker
   readonly replicas: Pick<ReplicaObserver, 'reporter' | 'readHere'>
-  readonly checker: Pick<ReplicaChecker, 'hasAllBlocks'>
+  readonly checker: Pick<ReplicaChecker, 'hasAllBlocks' | 'reportBadBlock'>
   readonly capacity: Pick<Capacity, 'sizes'>
   readonly ipfs: IpfsConnector
   readonly orphans: Orphans | undefined
@@ -97,8 +97,9 @@ export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer 
       try {
         return await ipfs.blockGet(cid, { ...options, isOffline: true })
       } catch (err) {
-        if (isClusterError(err, 'CONTENT_NOT_HERE')) return new Uint8Array()
-        throw err
+        if (!isClusterError(err, 'CONTENT_NOT_HERE')) throw err
+        deps.checker.reportBadBlock({ cid })
+        return new Uint8Array()
       }
     },
     blockOwners: (cid, options) => services.blocks.ownersOf(cid, options),

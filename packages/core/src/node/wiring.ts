@@ -3,7 +3,7 @@ import { ChangeFeed } from '@cluster/pinset'
 import { withMethods } from '@cluster/runtime'
 import { AccountService, type CredentialPolicy, mayLearnOfAccounts, pinNeedsOf } from '../accounts/index.ts'
 import { Adoption } from '../adoption/adoption.ts'
-import { BlockReader, BlockSender, BlockStore, ReplicaChecker } from '../blocks/index.ts'
+import { BlockReader, BlockSender, BlockStore, ReplicaChecker, VerifiedBlocks } from '../blocks/index.ts'
 import { Capacity } from '../capacity/capacity.ts'
 import { Reclaimer } from '../capacity/reclaimer.ts'
 import { policyOf } from '../common/consensus-policy.ts'
@@ -197,8 +197,10 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     clock,
     logger: ports.logger.child('ipfshttp'),
   })
+  const verified = new VerifiedBlocks(ports.ipfs, clock)
   const store = new BlockStore({
     self,
+    verified,
     ipfs: withMethods(ports.ipfs, { blockPut: ipfs.blockPut }),
     capacity,
     ledger,
@@ -299,6 +301,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     tracker,
     trackerEvents: ungatedTracker.events,
     reader,
+    verified,
     ipfs: ports.ipfs,
     capacity,
     clock,

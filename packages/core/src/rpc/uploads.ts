@@ -21,6 +21,8 @@ export interface BeginUpload {
   readonly key: string
   /** What is left of the account's quota, which limits its interrupted uploads. */
   readonly bytesMax: number
+  /** Makes the peer read all its copies of the blocks, even those verified recently. */
+  readonly verifies?: boolean | undefined
   /** The destination from whose IPFS node this peer could fetch the batches. */
   readonly source?: PeerId | undefined
 }
@@ -57,9 +59,11 @@ export const beginUpload: Codec<BeginUpload> = mapped(
     key: field('k', text()),
     bytesMax: field('m', uint()),
     source: field('s', maybePeerId()),
+    // Inverted, so that the uploads of release 1.1.0, which cannot ask for the full check, always get it.
+    trusts: field('t', bool()),
   }),
-  (fields): BeginUpload => fields,
-  ({ upload, key, bytesMax, source }) => ({ upload, key, bytesMax, source }),
+  ({ trusts, ...fields }): BeginUpload => ({ ...fields, verifies: !trusts }),
+  ({ upload, key, bytesMax, source, verifies }) => ({ upload, key, bytesMax, source, trusts: !verifies }),
 )
 
 export const batchSupport = mapped(
@@ -68,7 +72,7 @@ export const batchSupport = mapped(
   String,
 )
 
-const block = struct('ugorji', { cid: field('c', requiredCid()), data: field('d', bytesView()) })
+const block = struct('ugorji', { cid: field('c', requiredCid()), data: field('d', bytesView({ isImmutable: true })) })
 
 export interface SmallUpload {
   readonly upload: string

@@ -9,6 +9,7 @@ import { afterEach, describe, expect, it, onTestFinished } from 'vitest'
 import type { CheckOptions } from '../../src/blocks/check/check.ts'
 import { type ScrubRecord, type ScrubStore, scrubFile } from '../../src/blocks/check/record.ts'
 import { ReplicaChecker } from '../../src/blocks/index.ts'
+import { VerifiedBlocks } from '../../src/blocks/verified.ts'
 import { decodePeerOverview, encodePeerOverview } from '../../src/rpc/peer-overview.ts'
 import type { TrackerEvents } from '../../src/tracker/deps.ts'
 import { cidOf } from '../support/cids.ts'
@@ -98,6 +99,7 @@ async function alone(count: number, settings = { scrubIntervalMs: DAY, scrubByte
         },
       },
       reader: { copiesOf: () => () => ReadableStream.from([]) },
+      verified: new VerifiedBlocks({}, clock),
       trackerEvents,
       tracker: {
         status: (cid) => world.first.tracker.status(cid),

@@ -9,7 +9,7 @@ import * as dagCbor from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import { sha256 } from 'multiformats/hashes/sha2'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { BlockStore } from '../../src/blocks/index.ts'
+import { BlockStore, VerifiedBlocks } from '../../src/blocks/index.ts'
 import { LEASE_MS, plainTerms } from '../../src/blocks/store/leases.ts'
 import { refsOf } from '../../src/blocks/store/stored-copies.ts'
 import { BATCH_BLOCKS, type BatchMessage } from '../../src/rpc/uploads.ts'
@@ -56,6 +56,7 @@ class Peer {
     const store = new BlockStore({
       self: 'me',
       ipfs,
+      verified: new VerifiedBlocks({}, clock),
       capacity: {
         room: async () => 1e12,
         sizes: { stored: () => {} },

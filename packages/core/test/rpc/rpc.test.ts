@@ -523,7 +523,7 @@ describe('peer RPC', () => {
   test('the steps of a large upload arrive with every field', async () => {
     const blocks = Array.from({ length: 1_024 }, (_, size) => ({ cid: cidOf(size), size }))
     const [begin, header] = [
-      { upload: 'u', key: 'k', bytesMax: 2 ** 40 },
+      { upload: 'u', key: 'k', bytesMax: 2 ** 40, verifies: true },
       { upload: 'u', blocks, restBytes: 7, fetches: true },
     ]
     const end = { upload: 'u', roots: [cidOf(1)] }

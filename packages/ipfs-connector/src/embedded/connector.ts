@@ -3,6 +3,7 @@ import type { RelayOptions } from '@cluster/host/transport'
 import {
   type AbortOptions,
   type Block,
+  type BlockPutOptions,
   type CidText,
   type Clock,
   ClusterError,
@@ -41,6 +42,8 @@ const MAX_ORIGINS = 10
 const WRITE_BYTES = 1024 * 1024
 /** A pin does not read the leaves that were verified and stored this recently. */
 const FRESH_MS = 60 * 60 * 1_000
+/** The blocks that a pin fetches at a time. It asks for the next run when half of them have arrived. */
+const PIN_CONCURRENCY = 64
 const DIAL_TIMEOUT_MS = 10_000
 /** How often the nodes in `peering` are dialed. libp2p's own reconnection gives up after a few attempts. */
 const PEERING_INTERVAL_MS = 15_000
@@ -212,7 +215,7 @@ export class EmbeddedConnector implements IpfsConnector {
       options.onProgress?.({ ...progress })
       return block?.data
     }
-    await walkDag({ root, depth: pin.maxDepth, signal: deadline.signal, visit })
+    await walkDag({ root, depth: pin.maxDepth, signal: deadline.signal, visit, concurrency: PIN_CONCURRENCY })
     if (!isHeld) await repo.putPin(cid, pin.maxDepth, deadline.signal, outset)
     this.#changed()
   }
@@ -331,7 +334,7 @@ export class EmbeddedConnector implements IpfsConnector {
     return await resolvePath(known.path, (cid) => this.#get(cid, deadline.signal))
   }
 
-  async blockPut(blocks: AsyncIterable<Block>, options: AbortOptions = {}): Promise<void> {
+  async blockPut(blocks: AsyncIterable<Block>, options: BlockPutOptions = {}): Promise<void> {
     const { repo, gc, exchange } = this.#running
     const { outset } = repo
     using work = gc.begin()
@@ -349,7 +352,7 @@ export class EmbeddedConnector implements IpfsConnector {
     for await (const { cid: text, data } of untilAborted(blocks, deadline.signal)) {
       empty = false
       const cid = parseCid(text)
-      if (!isDataOf(cid, data)) {
+      if (!options.isHashed && !isDataOf(cid, data)) {
         throw new ClusterError('IPFS_FAILED', { why: `the data of block ${text} does not match its CID` })
       }
       if (isIdentity(cid)) continue

@@ -86,6 +86,7 @@ export const parseAddOptions = (query: Query, clock: Clock, peers?: KnownPeers):
     sizeHint: sizeHintOf(query.get('size-hint')),
     distinctSize: sizeHintOf(query.get('distinct-size')),
     keepExisting: is('keep-existing') || undefined,
+    verify: is('verify') || undefined,
   })
   return { options, lateError: lateErrorOf(version, options) }
 }

@@ -14,8 +14,8 @@ const PROXY_STATUSES = [403, 404, 405, 413]
 
 /** Sends only the blocks that the cluster lacks, if that is possible and worthwhile, and otherwise all of the content. */
 export const incrementalUpload: Uploader = (exchange, upload) => {
-  const { shard, noPin, noCopy } = upload.options
-  const isPlain = upload.isIncremental === false || shard || noPin || noCopy
+  const { shard, noPin, noCopy, verify } = upload.options
+  const isPlain = upload.isIncremental === false || shard || noPin || noCopy || verify
   return isPlain ? plainUpload(exchange, upload) : bySize(exchange, upload)
 }
 

@@ -62,6 +62,7 @@ const addEntries = (options: Partial<AddOptions>): readonly Entry[] => [
   ['size-hint', options.sizeHint],
   ['distinct-size', options.distinctSize],
   ['keep-existing', options.keepExisting],
+  ['verify', options.verify],
 ]
 
 /**

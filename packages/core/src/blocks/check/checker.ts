@@ -21,6 +21,7 @@ import type { TrackerEvents } from '../../tracker/deps.ts'
 import { hasRoot, isPinned, isRootPinned } from '../../tracker/ipfs-pins.ts'
 import { pinnedHere } from '../../tracker/pinned-here.ts'
 import type { BlockReader } from '../read/reader.ts'
+import type { VerifiedBlocks } from '../verified.ts'
 import { DiskBudget } from './budget.ts'
 import type { CheckOptions, CheckResult, Replica } from './check.ts'
 import { CheckQueue, laneOf } from './queue.ts'
@@ -31,6 +32,7 @@ export type CheckerDeps = ScrubberDeps & {
   readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'blockSizes' | 'onBadBlock'>
   readonly tracker: Pick<ControlledTracker, 'holding' | 'repair'>
   readonly reader: Pick<BlockReader, 'copiesOf'>
+  readonly verified: VerifiedBlocks
   readonly trackerEvents: EventEmitter<TrackerEvents>
 }
 
@@ -77,7 +79,7 @@ export class ReplicaChecker implements Startable {
   #unsubscribe: (() => void) | undefined
 
   constructor(deps: CheckerDeps) {
-    const { settings, trackerEvents, clock } = deps
+    const { settings, trackerEvents, verified, clock } = deps
     this.#deps = deps
     this.#budget = new DiskBudget(clock, () => scrubSettingsOf(settings).bytesPerSecond)
     this.#results = new CheckResults(clock)
@@ -85,6 +87,8 @@ export class ReplicaChecker implements Startable {
     this.#scrubber = new Scrubber(deps, (pin, options, resumable) => this.#run(pin, options, resumable))
     this.#reported = new ExpiringSet(clock, REPORT_INTERVAL_MS)
     this.#logged = new ExpiringSet(clock, LOG_INTERVAL_MS)
+    // A repair can come upon bad blocks that no check has reported.
+    for (const event of ['damage', 'repair'] as const) trackerEvents.on(event, () => verified.clear())
     trackerEvents.on('ipfsBack', () => this.#scrubber.sampleWidely())
     trackerEvents.on('damage', (cid) => {
       this.#results.forget(cid)
@@ -194,6 +198,7 @@ export class ReplicaChecker implements Startable {
   }
 
   #search(block: CidText, why: string, isNew = false): void {
+    this.#deps.verified.clear()
     if (!this.#scrubber.searchFor(block, isNew)) return
     this.#results.countBadBlock()
     this.#logLoss('IPFS has lost a block; searching for its pins', { why })
@@ -226,6 +231,7 @@ export class ReplicaChecker implements Startable {
     const reading = ipfs.readBack?.(depth === 'root' ? { cid: pin.cid, maxDepth: 0 } : pin, {
       isWhole: depth === 'whole',
       signal: idle.signal,
+      onIntact: this.#deps.verified.begin('check'),
       ...(resumable && { resumable: { from: resumable.from, onBlock } }),
       onProgress: ({ bytes = counted }) => {
         idle.restart()
@@ -242,6 +248,7 @@ export class ReplicaChecker implements Startable {
     if (found.bad === 0) return 'intact'
     const { self, state } = this.#deps
     this.#results.forget(pin.cid)
+    if (found.hasCorruptBlock) this.#deps.verified.clear()
     // Orphans and content that is kept for undo are read too, but only the pinset is repaired.
     const stored = await state.get(pin.cid)
     if (stored === undefined || !pinnedHere(stored, self)) return 'incomplete'

@@ -204,7 +204,7 @@ export class Destination {
   ): Promise<void> {
     const { blocks, restBytes, fetches = false } = batch
     const header = { upload: this.#terms.upload, blocks: refsOf(blocks), restBytes, fetches }
-    return this.#store.storeBatch(this.#messages(header, sent), options)
+    return this.#store.storeBatch(this.#messages(header, sent), { ...options, isHashed: this.peer === this.#deps.self })
   }
 
   async *#messages(header: BatchMessage['header'], blocks: readonly Block[]): AsyncGenerator<BatchMessage> {

@@ -32,6 +32,8 @@ const DEDUP_WINDOW = 2
 export interface TransferTerms {
   /** Set if the client sends only blocks that no peer has. All attempts at one such upload have the same `key`. */
   readonly incremental?: { readonly key: string } | undefined
+  /** Makes the destinations read all their copies of the blocks. */
+  readonly verifies?: boolean | undefined
   /** The most that the DAGs may contain. */
   readonly bytesMax: number
   /** A lower bound on the bytes of the distinct blocks, including those that are left out. */
@@ -85,7 +87,12 @@ export class Transfer {
     this.#signal = signal
     this.#begunAt = deps.clock.monotonic()
     this.#heardAt = this.#begunAt
-    const lease = { upload: this.#upload, key: terms.incremental?.key ?? '', bytesMax: terms.bytesMax }
+    const lease = {
+      upload: this.#upload,
+      key: terms.incremental?.key ?? '',
+      bytesMax: terms.bytesMax,
+      verifies: terms.verifies,
+    }
     this.#peers = peers
     // The first destination is the source of the others. This peer makes the best one, since it needs no network.
     const own = peers.filter((peer) => peer === deps.self)
@@ -109,6 +116,7 @@ export class Transfer {
     for (const destination of this.#alive([peer])) destination.drop(why)
   }
 
+  /** The block must match its CID, and must not be modified afterwards. */
   async put(block: Block): Promise<void> {
     this.#assertAlive()
     if (this.#recent.includes(block.cid)) return this.#heard()

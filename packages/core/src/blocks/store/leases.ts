@@ -48,8 +48,13 @@ export interface LeasesDeps extends RootDeps {
   readonly logger: Logger
 }
 
-/** The terms of an upload that cannot be resumed. */
-export const plainTerms = (upload: string): BeginUpload => ({ upload, key: '', bytesMax: Number.MAX_SAFE_INTEGER })
+/** The terms of an upload that cannot be resumed, and whose sender has no way to ask for a full check. */
+export const plainTerms = (upload: string): BeginUpload => ({
+  upload,
+  key: '',
+  bytesMax: Number.MAX_SAFE_INTEGER,
+  verifies: true,
+})
 
 /**
  * Decides how long the blocks of each upload are protected (docs/internals/content.md#leases).
@@ -209,13 +214,14 @@ export class Leases {
     }
   }
 
-  #create({ upload, key, bytesMax }: BeginUpload, kind: Pick<Lease, 'isShort' | 'isRecovered'>): Lease {
+  #create({ upload, key, bytesMax, verifies }: BeginUpload, kind: Pick<Lease, 'isShort' | 'isRecovered'>): Lease {
     const now = this.#deps.clock.monotonic()
     const contents = { tail: [], nodes: [], kept: [], pinnedRoots: [], bytes: 0 }
     const lease: Lease = {
       upload,
       key,
       bytesMax,
+      verifies,
       ...kind,
       ...contents,
       calls: 0,

@@ -28,6 +28,7 @@ import {
   type SmallUpload,
 } from '../../rpc/uploads.ts'
 import { confirms, hadReplica, type Ledger } from '../../tracker/ledger.ts'
+import type { VerifiedBlocks } from '../verified.ts'
 import { Gate } from './gate.ts'
 import { GroupCommit } from './group-commit.ts'
 import { canUnpinNodes, LeaseNodes } from './lease-nodes.ts'
@@ -47,6 +48,7 @@ const RECURSIVE = { maxDepth: -1 }
 
 export interface BlockStoreDeps extends LeasesDeps, WriterDeps {
   readonly ledger: Ledger
+  readonly verified: VerifiedBlocks
   readonly links: { reaches(peer: PeerId, options: AbortOptions): Promise<boolean> }
   readonly policy: { catchUp(options: AbortOptions): Promise<void> }
   readonly capacity: WriterDeps['capacity'] & {
@@ -77,11 +79,11 @@ export class BlockStore implements Startable {
   #collection: Promise<void> | undefined
 
   constructor(deps: BlockStoreDeps) {
-    const { ipfs, clock, logger } = deps
+    const { clock, logger } = deps
     this.#nodes = new LeaseNodes(deps)
     const gate = new Gate(clock)
     const leases = new Leases(deps, this.#nodes)
-    this.#deps = { ...deps, gate, leases, copies: new StoredCopies(ipfs, gate, clock) }
+    this.#deps = { ...deps, gate, leases, copies: new StoredCopies({ ...deps, gate }) }
     this.#groups = new GroupCommit((batches, options) => writeBatches(this.#deps, batches, options), clock)
     const run = async () => {
       leases.releaseExpired()
@@ -128,7 +130,10 @@ export class BlockStore implements Startable {
    * Resolves once all blocks of a batch are on disk and leased. A batch without blocks only renews the lease. Throws
    * CONTENT_NOT_HERE if some are neither sent nor found.
    */
-  async storeBatch(messages: AsyncIterable<BatchMessage>, options: AbortOptions = {}): Promise<void> {
+  async storeBatch(
+    messages: AsyncIterable<BatchMessage>,
+    { isHashed, ...options }: Pick<Batch, 'isHashed'> & AbortOptions = {},
+  ): Promise<void> {
     const { leases } = this.#deps
     const iterator = messages[Symbol.asyncIterator]()
     const header: BatchMessage['header'] = (await iterator.next()).value?.header
@@ -145,7 +150,7 @@ export class BlockStore implements Startable {
     }
     const sent = new Set(blocks.map(({ cid }) => cid))
     const omitted = header.blocks.filter(({ cid }) => !sent.has(cid))
-    await this.#store({ ...header, lease, blocks, omitted }, options)
+    await this.#store({ ...header, lease, blocks, omitted, isHashed }, options)
   }
 
   /** Begins a small upload, and stores all its blocks. Its lease lasts a minute, unless it is renewed. */
@@ -298,21 +303,20 @@ export class BlockStore implements Startable {
       omitted,
       restBytes = 0,
       fetches,
+      isHashed,
     }: Omit<Batch, 'bytes'> & Pick<BatchHeader, 'restBytes' | 'fetches'>,
     options: AbortOptions,
   ): Promise<void> {
-    const { leases, copies, capacity } = this.#deps
+    const { leases, capacity } = this.#deps
     const refs = [...refsOf(blocks), ...omitted]
-    const batch = { lease, blocks, omitted, bytes: refs.reduce((sum, { size }) => sum + size, 0) }
+    const batch = { lease, blocks, omitted, isHashed, bytes: refs.reduce((sum, { size }) => sum + size, 0) }
     // A shared node lasts as long as the longest of its leases.
     const isShared = lease.isShort && lease.bytes + batch.bytes <= SHARED_BYTES && refs.length <= SHARED_BLOCKS
     try {
       await capacity.uploads.admit({ upload: lease.upload, blocks: refs, restBytes }, options, async () => {
         if (refs.length === 0) return
         if (fetches) return fetchBatch(this.#deps, batch, options)
-        const corrupt = await copies.corruptAmong(blocks, options)
         await (isShared ? this.#groups.write(batch, options) : writeBatches(this.#deps, [batch], options))
-        await copies.replace(corrupt, options)
       })
     } catch (err) {
       // This peer is dropped from the upload, and is about to collect garbage, perhaps before the upload has ended.

@@ -9,6 +9,7 @@ import {
   isClusterError,
 } from '@cluster/interface'
 import { BATCH_BLOCKS, BLOCK_STATE } from '../../rpc/uploads.ts'
+import type { VerifiedBlocks } from '../verified.ts'
 import type { Gate } from './gate.ts'
 
 const READ_CONCURRENCY = 8
@@ -23,7 +24,17 @@ interface Answer {
   readonly outdated: AbortSignal
 }
 
-type Ipfs = Pick<IpfsConnector, 'blockSizes' | 'blockGet' | 'readBack'>
+interface StoredCopiesDeps {
+  readonly ipfs: Pick<IpfsConnector, 'blockSizes' | 'blockGet' | 'readBack'>
+  readonly gate: Pick<Gate, 'closing'>
+  readonly verified: VerifiedBlocks
+  readonly clock: Clock
+}
+
+export interface LookupOptions extends AbortOptions {
+  /** Also reads the copies that have been verified recently. */
+  readonly readsAll?: boolean | undefined
+}
 
 export const refsOf = (blocks: readonly Block[]): readonly BlockRef[] =>
   blocks.map(({ cid, data }) => ({ cid, size: data.length }))
@@ -33,82 +44,93 @@ export const refsOf = (blocks: readonly Block[]): readonly BlockRef[] =>
  * the original once the upload is acknowledged.
  */
 export class StoredCopies {
-  readonly #ipfs: Ipfs
-  readonly #gate: Pick<Gate, 'closing'>
-  readonly #clock: Clock
+  readonly #deps: StoredCopiesDeps
   readonly #answers = new Map<CidText, Answer>()
 
-  constructor(ipfs: Ipfs, gate: Pick<Gate, 'closing'>, clock: Clock) {
-    this.#ipfs = ipfs
-    this.#gate = gate
-    this.#clock = clock
+  constructor(deps: StoredCopiesDeps) {
+    this.#deps = deps
   }
 
   /** Returns a `BLOCK_STATE` for each block. */
   async states(blocks: readonly BlockRef[], options: AbortOptions): Promise<Uint8Array> {
-    const outdated = this.#gate.closing
+    const outdated = this.#deps.gate.closing
     const states = await this.#lookUp(blocks, options)
-    const until = this.#clock.monotonic() + ANSWER_TTL_MS
+    const until = this.#deps.clock.monotonic() + ANSWER_TTL_MS
     if (this.#answers.size >= ANSWERS_MAX) this.#answers.clear()
     for (const [i, { cid }] of blocks.entries()) this.#answers.set(cid, { state: states[i], until, outdated })
     return states
   }
 
-  /** Returns the blocks of which IPFS has corrupt copies. Call this before the write, when few have to be read. */
-  async corruptAmong(blocks: readonly Block[], options: AbortOptions): Promise<readonly Block[]> {
-    const unknown = blocks.filter(({ cid }) => this.#takeAnswer(cid) !== BLOCK_STATE.missing)
+  /**
+   * Runs `write`, which stores the blocks. It is given those of which IPFS has corrupt copies, and must replace them or
+   * throw. The lookup comes first, when few blocks have to be read.
+   */
+  async write(
+    blocks: readonly BlockRef[],
+    options: LookupOptions,
+    write: (corrupt: ReadonlySet<CidText>) => Promise<void>,
+  ): Promise<void> {
+    const { ipfs, verified } = this.#deps
     // Such a connector cannot tell a corrupt block from a missing one.
-    if (this.#ipfs.blockSizes === undefined) return []
-    const states = await this.#lookUp(refsOf(unknown), options)
-    return unknown.filter((_, i) => states[i] === BLOCK_STATE.corrupt)
+    if (ipfs.blockSizes === undefined) return write(new Set())
+    const onIntact = verified.begin('upload')
+    const unknown = blocks.filter(({ cid }) => this.#takeAnswer(cid, options) !== BLOCK_STATE.missing)
+    const states = await this.#lookUp(unknown, options)
+    await write(new Set(unknown.flatMap(({ cid }, i) => (states[i] === BLOCK_STATE.corrupt ? [cid] : []))))
+    for (const { cid } of blocks) onIntact(cid)
   }
 
-  /** Overwrites the copies that are still corrupt after the write. That often replaces them, even unreadable ones. */
-  async replace(blocks: readonly Block[], options: AbortOptions): Promise<void> {
-    for (const { cid, data } of blocks) {
-      const copiesOf = () => ReadableStream.from([data])
-      const read = await this.#ipfs.readBack?.({ cid, maxDepth: 0 }, { ...options, copiesOf })
-      if (read !== undefined && read.bad > 0) throw new ClusterError('IPFS_FAILED', { why: read.why })
-    }
+  /** Overwrites a copy if it is still corrupt after the write. That often replaces it, even an unreadable one. */
+  async replace({ cid, data }: Block, options: AbortOptions): Promise<void> {
+    const copiesOf = () => ReadableStream.from([data])
+    const read = await this.#deps.ipfs.readBack?.({ cid, maxDepth: 0 }, { ...options, copiesOf })
+    if (read !== undefined && read.bad > 0) throw new ClusterError('IPFS_FAILED', { why: read.why })
   }
 
   /** Throws CONTENT_NOT_HERE unless the blocks are stored and intact. */
-  async assertPresent(blocks: readonly BlockRef[], options: AbortOptions): Promise<void> {
-    const unknown = blocks.filter(({ cid }) => this.#takeAnswer(cid) !== BLOCK_STATE.present)
+  async assertPresent(blocks: readonly BlockRef[], options: LookupOptions): Promise<void> {
+    const unknown = blocks.filter(({ cid }) => this.#takeAnswer(cid, options) !== BLOCK_STATE.present)
     const states = await this.#lookUp(unknown, options)
     const lacking = unknown.find((_, i) => states[i] !== BLOCK_STATE.present)
     if (lacking !== undefined) throw new ClusterError('CONTENT_NOT_HERE', { cid: lacking.cid })
   }
 
-  #takeAnswer(cid: CidText): number | undefined {
+  #takeAnswer(cid: CidText, { readsAll }: LookupOptions): number | undefined {
     const answer = this.#answers.get(cid)
     this.#answers.delete(cid)
-    return answer && !answer.outdated.aborted && this.#clock.monotonic() < answer.until ? answer.state : undefined
+    const isValid = answer && !readsAll && !answer.outdated.aborted && this.#deps.clock.monotonic() < answer.until
+    return isValid ? answer.state : undefined
   }
 
-  async #lookUp(blocks: readonly BlockRef[], options: AbortOptions): Promise<Uint8Array> {
+  async #lookUp(blocks: readonly BlockRef[], { readsAll, ...options }: LookupOptions): Promise<Uint8Array> {
+    const { ipfs, verified } = this.#deps
     const states = new Uint8Array(blocks.length)
     if (blocks.length === 0) return states
+    const onIntact = verified.begin('upload')
     const cids = blocks.map(({ cid }) => cid)
-    const sizes = await this.#ipfs.blockSizes?.(cids, options)
+    const sizes = await ipfs.blockSizes?.(cids, options)
     const queue = blocks.entries()
     const worker = async () => {
       for (const [i, block] of queue) {
-        const mustRead = sizes === undefined || sizes[i] === block.size
-        if (mustRead && (await this.#isIntact(block, options))) continue
-        states[i] = sizes?.[i] === undefined ? BLOCK_STATE.missing : BLOCK_STATE.corrupt
+        const size = sizes?.[i]
+        if (size === block.size && !readsAll && verified.has(block.cid)) continue
+        const data = sizes === undefined || size !== undefined ? await this.#read(block.cid, options) : undefined
+        if (data !== undefined) onIntact(block.cid)
+        else if (size !== undefined) verified.clear()
+        if (data?.length !== block.size) states[i] = size === undefined ? BLOCK_STATE.missing : BLOCK_STATE.corrupt
       }
     }
-    await Promise.all(Array.from({ length: READ_CONCURRENCY }, worker))
+    await Promise.all(Array.from({ length: Math.min(READ_CONCURRENCY, blocks.length) }, worker))
     return states
   }
 
-  async #isIntact({ cid, size }: BlockRef, options: AbortOptions): Promise<boolean> {
+  /** Returns undefined unless IPFS has an intact copy. */
+  async #read(cid: CidText, options: AbortOptions): Promise<Uint8Array | undefined> {
     try {
-      return (await this.#ipfs.blockGet(cid, { ...options, isOffline: true })).length === size
+      return await this.#deps.ipfs.blockGet(cid, { ...options, isOffline: true })
     } catch (err) {
       if (!isClusterError(err, 'CONTENT_NOT_HERE')) throw err
-      return false
+      return undefined
     }
   }
 }

@@ -12,13 +12,12 @@ import {
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { Deadline } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { BLOCK_STATE } from '../../rpc/uploads.ts'
 import type { Ledger } from '../../tracker/ledger.ts'
 import type { Gate } from './gate.ts'
 import { canUnpinNodes } from './lease-nodes.ts'
 import type { Lease, Leases } from './leases.ts'
 import { encodeNode, rawLinks } from './node-format.ts'
-import type { StoredCopies } from './stored-copies.ts'
+import { refsOf, type StoredCopies } from './stored-copies.ts'
 
 /**
  * A pin that relies on blocks which were not sent is given up after this long without progress, and the caller then
@@ -36,6 +35,8 @@ export interface Batch {
   readonly blocks: readonly Block[]
   /** The blocks that the sender has left out, since this peer had them. */
   readonly omitted: readonly BlockRef[]
+  /** Whether this peer has already checked `blocks` against their CIDs. */
+  readonly isHashed?: boolean | undefined
   /** Including the omitted blocks. */
   readonly bytes: number
 }
@@ -61,30 +62,36 @@ export const pinsNodes = (ipfs: IpfsConnector, { isShort }: Lease): boolean =>
 export function writeBatches(deps: Deps, batches: readonly Batch[], options: AbortOptions): Promise<void> {
   const { ipfs, gate, copies, clock } = deps
   const omitted = batches.flatMap((batch) => batch.omitted)
+  const sent = batches.flatMap((batch) => batch.blocks)
+  const lookup = { ...options, readsAll: batches.some(({ lease }) => lease.verifies) }
+  const isHashed = batches.every((batch) => batch.isHashed)
   const isPinned = batches.some(({ lease }) => pinsNodes(ipfs, lease))
   const put = async (node: Block) => {
     const expired = () => new ClusterError('CONTENT_NOT_HERE', { cid: omitted[0]?.cid ?? '' })
     using stall = new Deadline(clock, omitted.length > 0 ? STALL_MS : 0, { signal: options.signal, expired })
     const { signal } = stall
-    const blocks = batches.flatMap((batch) => batch.blocks)
-    if (isPinned || !isIdentity(parseCid(node.cid))) blocks.push(node)
-    if (blocks.length > 0) await ipfs.blockPut(each(blocks), { signal, pinsLast: isPinned })
+    const blocks = isPinned || !isIdentity(parseCid(node.cid)) ? [...sent, node] : sent
+    if (blocks.length > 0) await ipfs.blockPut(each(blocks), { signal, pinsLast: isPinned, isHashed })
     if (isPinned) await ipfs.pin(pinOf(node.cid), { signal, isOffline: true })
   }
-  return gate.pass(async () => {
-    await copies.assertPresent(omitted, options)
-    const links = rawLinks(batches.flatMap(cidsOf))
-    await withNode(deps, batches, { links, isPinned }, put)
-  }, options)
+  return copies.write(refsOf(sent), lookup, async (corrupt) => {
+    await gate.pass(async () => {
+      await copies.assertPresent(omitted, lookup)
+      const links = rawLinks(batches.flatMap(cidsOf))
+      await withNode(deps, batches, { links, isPinned }, put)
+    }, options)
+    for (const block of sent) if (corrupt.has(block.cid)) await copies.replace(block, options)
+  })
 }
 
 /** Has IPFS fetch the omitted blocks of a batch. Throws CONTENT_NOT_HERE if the caller has to send them. */
-export async function fetchBatch(deps: Deps, batch: Batch, options: AbortOptions): Promise<void> {
-  // IPFS would not fetch a block of which it has a corrupt copy.
-  const hasCorrupt = (await deps.copies.states(batch.omitted, options)).includes(BLOCK_STATE.corrupt)
+export function fetchBatch(deps: Deps, batch: Batch, options: AbortOptions): Promise<void> {
   const fetch = { links: rawLinks(cidsOf(batch)), bytes: batch.bytes, bytesMax: Infinity, stallMs: BATCH_STALL_MS }
-  if (hasCorrupt || !(await tryFetch(deps, batch.lease, fetch, options)))
-    throw new ClusterError('CONTENT_NOT_HERE', { cid: batch.omitted[0]?.cid ?? '' })
+  return deps.copies.write(batch.omitted, { ...options, readsAll: batch.lease.verifies }, async (corrupt) => {
+    // IPFS would not fetch a block of which it has a corrupt copy.
+    if (corrupt.size > 0 || !(await tryFetch(deps, batch.lease, fetch, options)))
+      throw new ClusterError('CONTENT_NOT_HERE', { cid: batch.omitted[0]?.cid ?? '' })
+  })
 }
 
 interface Fetch {

@@ -23,6 +23,7 @@ export async function* addBlocks(
 ): AsyncIterable<AddedOutput> {
   refuseUnsupported(addOptions)
   if (addOptions.shard || addOptions.noPin) refuse('an incremental upload cannot use shard or no-pin: use POST /add')
+  if (addOptions.verify) refuse('an incremental upload cannot use verify, which needs all blocks: use POST /add')
   const iterator = parts[Symbol.asyncIterator]()
   try {
     const { done, value: start } = await iterator.next()

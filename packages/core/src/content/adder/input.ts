@@ -22,6 +22,7 @@ const CHOICES: Readonly<Record<string, readonly unknown[]>> = {
   layout: ['balanced', 'trickle'],
   cidVersion: [0, 1],
   keepExisting: [true, false],
+  verify: [true, false],
   hamtSizeEstimation: ['links', 'block'],
 }
 const DEFAULTS: ReadonlyMap<string, unknown> = new Map(Object.entries(addOptionsOf()))

@@ -172,6 +172,7 @@ export class Upload implements Sink {
     const terms = {
       incremental,
       distinctSize,
+      verifies: addOptions.verify,
       fallback,
       // An incremental upload has only changes anyway. A shard, or content that is not pinned, need not be a whole DAG.
       sparesFallback: fallback !== undefined && incremental === undefined && !addOptions.shard && !addOptions.noPin,

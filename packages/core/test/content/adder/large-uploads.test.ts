@@ -4,6 +4,7 @@ import {
   type Block,
   type ClusterApi,
   ClusterError,
+  type IpfsConnector,
   TrackerStatus,
   type UploadPart,
 } from '@cluster/interface'
@@ -336,14 +337,6 @@ describe('an incremental upload', () => {
     expect(blocks.map(({ cid }) => nodes[1].has(cid))).toEqual([true, false, true, true])
   })
 
-  it('replaces a corrupt block of the right size that nobody has noticed', async () => {
-    await add(big, on(0))
-    const { cid, data } = big.blocks[3] as Block
-    nodes[0].stored.set(keyOf(parseCid(cid)), new Uint8Array(data.length))
-    await world.run(incremental(big, { options: on(0) }))
-    expect(nodes[0].has(big.root)).toBe(true)
-  })
-
   it('repairs a pin that is known to be damaged', async () => {
     await add(big, on(0))
     const { cid, data } = big.blocks[3] as Block
@@ -362,6 +355,69 @@ describe('an incremental upload', () => {
     const bob = await account(cluster, 'bob', { bytes: 2 * SIZE })
     expect(await incremental(big, { through: bob })).toBeLessThan(OVERHEAD)
     expect(inMib((await bob.requests.account()).usage.bytes)).toBe(20)
+  })
+})
+
+describe('a repeated upload', () => {
+  const [leaf, other] = big.blocks.slice(3) as [Block, Block]
+  const corrupt = (node: DagIpfs, { cid, data }: Block, length = data.length) =>
+    node.stored.set(keyOf(parseCid(cid)), new Uint8Array(length))
+  const again = () => world.run(incremental(big, { options: on(0) }))
+  const spyOnReads = () => {
+    const spies = nodes.map(({ fake }) => vi.spyOn(fake, 'blockGet'))
+    return () => spies.flatMap(({ mock }) => mock.calls.filter(([cid]) => cid !== big.root)).length
+  }
+
+  it('reads no block that a peer has recently stored or fetched', async () => {
+    await add(big)
+    const reads = spyOnReads()
+    await world.run(incremental(big))
+    await add(big)
+    expect(reads()).toBe(0)
+  })
+
+  it('reads no block that a check has recently found intact', async () => {
+    for (const { cid, data } of big.blocks) nodes[0].stored.set(keyOf(parseCid(cid)), data)
+    const readBack: IpfsConnector['readBack'] = async (_, { onIntact } = {}) => {
+      for (const { cid } of big.blocks) onIntact?.(cid)
+      return { blocks: 1, bytes: 1, mended: 0, bad: 0, why: '' }
+    }
+    Object.assign(nodes[0].fake, { readBack })
+    await world.first.deps.checker.hasAllBlocks({ cid: big.root, maxDepth: -1 }, {})
+    const reads = spyOnReads()
+    expect(await again()).toBeLessThan(OVERHEAD)
+    expect(reads()).toBe(0)
+  })
+
+  it.each([{}, { shard: true }])(
+    'with verify and %o replaces corrupt blocks that nobody has noticed',
+    async (options) => {
+      await add(big, { noPin: true })
+      for (const node of nodes) corrupt(node, leaf)
+      await add(big, { ...options, verify: true })
+      expect(nodes.map((node) => node.has(big.root))).toEqual([true, true, true])
+    },
+  )
+
+  it('cannot be both incremental and verified', async () => {
+    await expect(incremental(big, { options: { verify: true } })).rejects.toThrow('cannot use verify')
+  })
+
+  it.each<[string, () => unknown]>([
+    ['it is truncated', () => corrupt(nodes[0], leaf, 1)],
+    ['it is gone', () => nodes[0].stored.delete(keyOf(parseCid(leaf.cid)))],
+    ['IPFS has been down', () => Object.assign(nodes[0].fake, { outageCount: () => 1 })],
+    [
+      'another peer has asked for a different corrupt block',
+      () => corrupt(nodes[0], other) && world.peer(1).deps.remote.blockGet(world.first.id, other.cid),
+    ],
+  ])('replaces a bad block if %s', async (_, event) => {
+    await add(big, on(0))
+    corrupt(nodes[0], leaf)
+    await event()
+    await settle()
+    await again()
+    expect(nodes[0].has(big.root)).toBe(true)
   })
 })
 
