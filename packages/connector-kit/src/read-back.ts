@@ -9,6 +9,9 @@ import { Repair } from './repair.ts'
 import { resumableWalk } from './resumable-walk.ts'
 import { type Walk, walkDag } from './walk.ts'
 
+/** A walk pauses while more than half of its visits wait, as those of a repair do for blocks that no node has. */
+const REPAIR_CONCURRENCY = 64
+
 /**
  * Reads a pin's blocks from disk and verifies them. If the `copiesOf` option provides a source of replicas, also
  * replaces missing and corrupt blocks.
@@ -88,7 +91,9 @@ export async function readBack(
     visit: (cid, _key, isLeaf, signal) => visit(cid, isLeaf, signal),
     links: isWhole ? links : (cid, data) => pickRandom(links(cid, data)),
   }
-  await walkDag(resumable ? resumableWalk(walk, resumable) : walk)
+  await walkDag(
+    resumable ? resumableWalk(walk, resumable) : { ...walk, ...(repair && { concurrency: REPAIR_CONCURRENCY }) },
+  )
   await repair?.flush()
   return { ...result, repaired: result.mended }
 }

@@ -1,6 +1,6 @@
-import { walkDag } from '@cluster/connector-kit'
+import { type BlockDisk, readBack, walkDag } from '@cluster/connector-kit'
 import { node, rawBlock } from '@cluster/connector-kit/testing'
-import { yieldToEventLoop } from '@cluster/runtime'
+import { systemClock, unlessAborted, yieldToEventLoop } from '@cluster/runtime'
 import { CID } from 'multiformats/cid'
 import { expect, it } from 'vitest'
 
@@ -22,4 +22,24 @@ it('a walk starts its visits in runs, even if they end one by one', async () => 
   }
   await walking
   expect([...started]).toEqual([8, 12, 16])
+})
+
+it('a repair goes on while it searches for 32 blocks that no node has', async () => {
+  const leaves = Array.from({ length: 200 }, (_, i) => rawBlock(`leaf ${i}`))
+  const root = node(Object.fromEntries(leaves.entries()))
+  const unread = new Map([root, ...leaves.slice(0, -32)].map(({ cid, data }) => [cid, data]))
+  const control = new AbortController()
+  const disk: BlockDisk = {
+    clock: systemClock,
+    async read(cid) {
+      const data = unread.get(cid.toString())
+      unread.delete(cid.toString())
+      if (unread.size === 0) control.abort(new Error('all others were read'))
+      return data ?? 'missing'
+    },
+    replace: async () => undefined,
+    fetch: (_, signal) => unlessAborted(new Promise<never>(() => {}), signal),
+  }
+  const options = { isWhole: true, copiesOf: () => ReadableStream.from([]), signal: control.signal }
+  await expect(readBack(disk, { cid: root.cid, maxDepth: -1 }, options)).rejects.toThrow('all others were read')
 })
