@@ -312,7 +312,7 @@ export interface IpfsConnector extends Startable {
    * if its node also searches beyond them.
    */
   sourceCount?(): number
-  /** Grows whenever a connection to IPFS fails. The node may have crashed, so the peer verifies its blocks anew. */
+  /** Grows whenever a connection to IPFS fails or is lost. The node may have crashed, so the peer verifies its blocks anew. */
   outageCount?(): number
   configKey(path: string, options?: AbortOptions): Promise<unknown>
   repoStat(options?: AbortOptions): Promise<RepoStat>

@@ -1,4 +1,5 @@
 import type { ClientRequest } from 'node:http'
+import type { Socket } from 'node:net'
 import { HttpClient } from '@cluster/runtime/http'
 import type { Endpoint } from './endpoint.ts'
 import { TransportError } from './transport-error.ts'
@@ -21,6 +22,9 @@ export const clientOf = ({ origin, socketPath }: Endpoint, signal: AbortSignal):
 
 /** A pool of keep-alive connections to the daemon, opened on demand. */
 export class Pool {
+  /** How often the last open connection has closed. */
+  disconnects = 0
+  readonly #sockets = new Set<Socket>()
   readonly #client: HttpClient
   readonly #closed: AbortSignal
   /**
@@ -43,11 +47,20 @@ export class Pool {
     else await this.#acquire(signal)
     try {
       if (this.#closed.aborted) throw new TransportError(this.#closed.reason)
-      return this.#client.request({ method: 'POST', path, headers }).once('close', () => this.#release())
+      const request = this.#client.request({ method: 'POST', path, headers })
+      if (!request.reusedSocket) request.once('socket', (socket) => this.#track(socket))
+      return request.once('close', () => this.#release())
     } catch (err) {
       this.#release()
       throw err
     }
+  }
+
+  #track(socket: Socket): void {
+    this.#sockets.add(socket)
+    socket.once('close', () => {
+      if (this.#sockets.delete(socket) && this.#sockets.size === 0) this.disconnects++
+    })
   }
 
   async #acquire(signal: AbortSignal): Promise<void> {

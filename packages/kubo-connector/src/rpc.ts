@@ -65,8 +65,6 @@ const PROXY_FAILURES = new Set([407, 502, 503, 504])
 
 /** An HTTP client for Kubo's RPC API. Handles connection pooling, Kubo's error formats and daemon outages. */
 export class KuboRpc {
-  /** The number of calls whose connection has failed. */
-  outages = 0
   readonly #options: KuboRpcOptions
   readonly #pools: Readonly<Record<Call['kind'], Pool>>
   readonly #headers: Readonly<Record<string, string>>
@@ -75,6 +73,7 @@ export class KuboRpc {
   /** Names the proxy of HTTP_PROXY or HTTPS_PROXY, for messages. */
   readonly #via: string
   readonly #closed = new AbortController()
+  #failures = 0
   #noBurstsUntil = Number.NEGATIVE_INFINITY
 
   constructor(options: KuboRpcOptions) {
@@ -98,6 +97,11 @@ export class KuboRpc {
 
   get clock(): Clock {
     return this.#options.clock
+  }
+
+  /** Only an open connection shows that Kubo has not restarted between two calls. A peer's regular calls keep one open. */
+  get outages(): number {
+    return this.#failures + this.#pools.short.disconnects
   }
 
   close(): void {
@@ -225,7 +229,7 @@ export class KuboRpc {
   #failureOf(call: Call, err: unknown): unknown {
     if (call.deadline.signal.aborted) return call.deadline.signal.reason
     if (!(err instanceof TransportError)) return err
-    this.outages++
+    this.#failures++
     return this.#circuit.failed(err)
   }
 

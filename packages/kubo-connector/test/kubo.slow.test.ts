@@ -1,6 +1,6 @@
 import { connectorSuite, rawBlock, stream } from '@cluster/connector-kit/testing'
 import { ipfsHttpConfig, KuboConnector } from '@cluster/kubo-connector'
-import { Kubo, kuboMissing, MemoryLogger, skipFor, systemClock } from '@cluster/testkit'
+import { eventually, Kubo, kuboMissing, MemoryLogger, skipFor, systemClock } from '@cluster/testkit'
 import * as dagCbor from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
@@ -45,6 +45,23 @@ it('a real Kubo tells the sizes of its blocks, whether most are stored or missin
   const sizes = blocks.map((block) => (stored.includes(block) ? block.data.length : undefined))
   expect(await kubo.blockSizes(blocks.map(({ cid }) => cid))).toEqual(sizes)
 })
+
+it(
+  'the crash of a real Kubo counts as an outage even if no call fails, and its errors do not',
+  skipFor(missing),
+  async () => {
+    await using daemon = await Kubo.start()
+    const kubo = new KuboConnector({ config: ipfsHttpConfig.parse({ node_multiaddress: daemon.api }) })
+    onTestFinished(() => kubo.stop())
+    const { cid } = rawBlock('absent')
+    for (const cids of [[cid], [cid, cid]]) await kubo.blockSizes(cids)
+    await kubo.pinLsCid({ cid, maxDepth: -1 })
+    await kubo.id()
+    expect(kubo.outageCount()).toBe(0)
+    process.kill(daemon.pid ?? Number.NaN, 'SIGKILL')
+    await eventually(() => expect(kubo.outageCount()).toBeGreaterThan(0))
+  },
+)
 
 describe('Kubo connector with a real Kubo', skipFor(missing), () => {
   connectorSuite(
