@@ -81,7 +81,7 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
     'no-incremental': Flags.boolean({ description: 'Send all of the content, even what the cluster already has' }),
     verify: Flags.boolean({
       description:
-        'Send all of the content, and have the peers read and repair their copies, even those verified in the last 7 days',
+        'Send all of the content, and have the receiving peers read and repair their copies, even those verified in the last 7 days',
     }),
     ...addWaitFlags,
     'wrap-with-directory': Flags.boolean({ char: 'w', description: 'Wrap with a directory object' }),

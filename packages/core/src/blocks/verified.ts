@@ -27,6 +27,11 @@ export class VerifiedBlocks {
     this.#since = clock.monotonic()
   }
 
+  /** Changes whenever the list is emptied. */
+  get generation(): object {
+    return this.#current()
+  }
+
   has(cid: CidText): boolean {
     return this.#current().has(keyOf(parseCid(cid)))
   }

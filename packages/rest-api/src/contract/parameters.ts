@@ -144,7 +144,10 @@ export const ADD_OPTIONS: readonly Parameter[] = [
     'keep-existing',
     'if the root has a pin that has not expired, keep the options of that pin, and end with a line that has `existed`; a direct pin becomes recursive',
   ),
-  boolean('verify', 'read and repair all stored copies of the blocks, even those verified in the last 7 days'),
+  boolean(
+    'verify',
+    'make the receiving peers read and repair their copies of the blocks, even those verified in the last 7 days; not with `local`',
+  ),
   boolean('nocopy', 'reference the files instead of copying them; not supported'),
   boolean('shard', 'split the content into shards, each with its own pin and allocations'),
   integer(

@@ -161,7 +161,9 @@ export class ReplicaChecker implements Startable {
       this.#search(cid, why, isNew)
       return this.#replace(cid)
     }
-    const { self, state, ipfs, tracker } = this.#deps
+    const { self, state, ipfs, tracker, verified } = this.#deps
+    // An upload must not rely on the block, even if no pin needs it now.
+    if (verified.has(cid)) verified.clear()
     if (root !== undefined && (this.#reported.has(root) || tracker.isRepairing(root))) return
     const pin = root === undefined ? undefined : await state.get(root)
     // Which shard has a block is not known here, and a pin of limited depth may not include it.

@@ -22,6 +22,7 @@ interface Answer {
   readonly until: number
   /** Fires when a collection may have removed the block. */
   readonly outdated: AbortSignal
+  readonly generation: VerifiedBlocks['generation']
 }
 
 interface StoredCopiesDeps {
@@ -54,10 +55,12 @@ export class StoredCopies {
   /** Returns a `BLOCK_STATE` for each block. */
   async states(blocks: readonly BlockRef[], options: AbortOptions): Promise<Uint8Array> {
     const outdated = this.#deps.gate.closing
+    const { generation } = this.#deps.verified
     const states = await this.#lookUp(blocks, options)
     const until = this.#deps.clock.monotonic() + ANSWER_TTL_MS
     if (this.#answers.size >= ANSWERS_MAX) this.#answers.clear()
-    for (const [i, { cid }] of blocks.entries()) this.#answers.set(cid, { state: states[i], until, outdated })
+    for (const [i, { cid }] of blocks.entries())
+      this.#answers.set(cid, { state: states[i], until, outdated, generation })
     return states
   }
 
@@ -98,8 +101,8 @@ export class StoredCopies {
   #takeAnswer(cid: CidText, { readsAll }: LookupOptions): number | undefined {
     const answer = this.#answers.get(cid)
     this.#answers.delete(cid)
-    const isValid = answer && !readsAll && !answer.outdated.aborted && this.#deps.clock.monotonic() < answer.until
-    return isValid ? answer.state : undefined
+    if (readsAll || answer?.generation !== this.#deps.verified.generation) return undefined
+    return !answer.outdated.aborted && this.#deps.clock.monotonic() < answer.until ? answer.state : undefined
   }
 
   async #lookUp(blocks: readonly BlockRef[], { readsAll, ...options }: LookupOptions): Promise<Uint8Array> {

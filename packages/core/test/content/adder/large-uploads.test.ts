@@ -399,8 +399,9 @@ describe('a repeated upload', () => {
     },
   )
 
-  it('cannot be both incremental and verified', async () => {
+  it('cannot be verified if it is incremental or local', async () => {
     await expect(incremental(big, { options: { verify: true } })).rejects.toThrow('cannot use verify')
+    await expect(add(big, { verify: true, local: true })).rejects.toThrow('verify cannot be combined with local')
   })
 
   it.each<[string, () => unknown]>([
