@@ -5,7 +5,8 @@ import { Deadline, untilAborted, yieldToEventLoop } from '@cluster/runtime'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import { dagImport, FIRST_PART, FOOT, multipartOf, NEXT_PART } from './dag-import.ts'
-import { carOf, HeldRoots, holdersOf, RootFinder, sectionHeadOf } from './hold.ts'
+import { HeldBlocks, ImportedLinks } from './held-blocks.ts'
+import { carOf, holdersOf, RootFinder, sectionHeadOf } from './hold.ts'
 import type { KuboRpc } from './rpc.ts'
 
 const HEAD = Buffer.concat([FIRST_PART, carOf([])])
@@ -31,15 +32,15 @@ interface Counts {
   sent: number
   bytes: number
   last?: Block
-  /** The blocks within the first `SMALL_BYTES`. */
-  readonly first: Block[]
+  /** Set for `pinsLast`. */
+  readonly links: ImportedLinks | undefined
   /** Set for `onHold`. */
   readonly roots: RootFinder | undefined
 }
 
 /** Stores blocks with `dag/import`, which takes half as long as `block/put` for small blocks. */
 export class BlockWriter {
-  readonly held = new HeldRoots()
+  readonly held = new HeldBlocks()
   readonly #rpc: KuboRpc
 
   constructor(rpc: KuboRpc) {
@@ -55,7 +56,8 @@ export class BlockWriter {
     const reading = new AbortController()
     const onAbort = () => reading.abort(signal?.reason)
     signal?.addEventListener('abort', onAbort)
-    const counts: Counts = { given: 0, sent: 0, bytes: 0, first: [], roots: onHold && new RootFinder() }
+    const links = pinsLast ? new ImportedLinks() : undefined
+    const counts: Counts = { given: 0, sent: 0, bytes: 0, links, roots: onHold && new RootFinder() }
     const sections = sectionsOf(untilAborted(blocks, reading.signal), counts)
     const request = Promise.withResolvers<void>()
     const end = async (): Promise<readonly Uint8Array[]> => {
@@ -80,8 +82,8 @@ export class BlockWriter {
       const body = stream ?? Buffer.concat([...start, ...(await end())])
       using deadline = new Deadline(this.#rpc.clock, 0, { signal: reading.signal })
       const pinFailure = await dagImport(this.#rpc, body, () => counts.sent, deadline)
-      if (pinsLast && pinFailure === undefined && counts.last !== undefined)
-        await this.held.add(counts.last, stream === undefined ? counts.first : [])
+      if (links !== undefined && pinFailure === undefined && counts.last !== undefined)
+        this.held.add(counts.last, links)
     } finally {
       stream?.destroy()
       request.resolve()
@@ -153,7 +155,7 @@ async function* sectionsOf(
     if (isIdentity(cid)) continue
     counts.sent++
     counts.bytes += data.length
-    if (counts.bytes <= SMALL_BYTES) counts.first.push(counts.last)
+    await counts.links?.add(cid, data)
     await counts.roots?.add(cid, data)
     yield sectionHeadOf(cid, data.length)
     yield data

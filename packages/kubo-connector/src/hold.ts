@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { type BlockKey, keyOf, linksOf, splitForDecoding } from '@cluster/connector-kit'
-import type { Block, CidText, HoldNode } from '@cluster/interface'
+import type { Block, HoldNode } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { yieldToEventLoop } from '@cluster/runtime'
 import { blockLength, createWriter, headerLength } from '@ipld/car/buffer-writer'
@@ -20,8 +20,6 @@ const SEEN_MAX = 30_000
  * entries to find the oldest key of a Set.
  */
 const EVICTION_BATCH = 1_000
-/** `HeldRoots` starts over once it has this many nodes or roots. */
-const HELD_MAX = 10_000
 
 /**
  * Finds the roots among the blocks being added, that is, the blocks that no other block links to. Pinning the roots
@@ -80,48 +78,6 @@ export class RootFinder {
 /** A temporary DAG node. While it is pinned, the blocks that it links to are protected from garbage collection. */
 export interface Holder extends HoldNode {
   readonly data: Uint8Array
-}
-
-/** What the imports with `pinsLast` have shown, which saves the pins that follow them a request each. */
-export class HeldRoots {
-  readonly #rootsOf = new Map<CidText, readonly CidText[]>()
-  /** The DAGs that are complete in Kubo, because a pinned node has linked to all their blocks since their import. */
-  readonly #roots = new Set<CidText>()
-  readonly #pinned = new Set<CidText>()
-
-  /** Call when Kubo has imported the blocks, and pinned the node. */
-  async add(node: Block, blocks: readonly Block[]): Promise<void> {
-    const cid = parseCid(node.cid)
-    const linked = new Set(blocks.length > 0 && cid.code === dagCbor.code ? linksOf(cid, node.data).map(keyOf) : [])
-    const finder = new RootFinder()
-    for (const block of blocks) {
-      const child = parseCid(block.cid)
-      if (linked.has(keyOf(child))) await finder.add(child, block.data)
-    }
-    if (Math.max(this.#rootsOf.size, this.#roots.size) >= HELD_MAX)
-      for (const known of [this.#rootsOf, this.#roots, this.#pinned]) known.clear()
-    const roots = finder.all().map(String)
-    this.#pinned.add(cid.toString())
-    this.#rootsOf.set(cid.toString(), roots)
-    for (const root of roots) this.#roots.add(root)
-  }
-
-  /** Call before any CID is unpinned. */
-  release(cid: CidText): void {
-    for (const root of this.#rootsOf.get(cid) ?? []) this.#roots.delete(root)
-    this.#rootsOf.delete(cid)
-    this.#pinned.delete(cid)
-  }
-
-  /** Whether an import has just pinned the node. True only once. */
-  takePinned(node: CidText): boolean {
-    return this.#pinned.delete(node)
-  }
-
-  /** Whether the root is held. True only once, since a pin that has to be repeated may have met a lost block. */
-  take(root: CidText): boolean {
-    return this.#roots.delete(root)
-  }
 }
 
 /** Builds a temporary node that links to `links`. It includes a random ID, so that every such node has a unique CID. */

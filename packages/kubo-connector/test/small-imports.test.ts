@@ -1,9 +1,10 @@
-import { rawBlock, stream } from '@cluster/connector-kit/testing'
+import { rawBlock, stream, tree } from '@cluster/connector-kit/testing'
 import { type Block, pinOf } from '@cluster/interface'
 import { ipfsHttpConfig, KuboConnector } from '@cluster/kubo-connector'
 import { FakeKubo, VirtualClock } from '@cluster/testkit'
 import * as dagCbor from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
+import * as raw from 'multiformats/codecs/raw'
 import { identity } from 'multiformats/hashes/identity'
 import { describe, expect, it, onTestFinished } from 'vitest'
 
@@ -22,7 +23,7 @@ async function open() {
   const nodes: Block[] = []
   /** Stores a block as a peer does, with a node that protects it. */
   const put = async (block: Block) => {
-    const data = dagCbor.encode([CID.parse(block.cid)])
+    const data = dagCbor.encode([CID.createV1(raw.code, CID.parse(block.cid).multihash)])
     const node = { cid: CID.createV1(dagCbor.code, identity.digest(data)).toString(), data }
     nodes.push(node)
     await kubo.blockPut(stream([block, node]), { pinsLast: true })
@@ -32,6 +33,21 @@ async function open() {
   const counts = () => Object.fromEntries([...fake.counts].filter(([command]) => command !== 'version'))
   return { fake, kubo, nodes, put, counts }
 }
+
+it.each([
+  [0, undefined],
+  [1, 1],
+])(
+  'an upload in several imports, %i of them released, has Kubo check its DAG only if need be',
+  async (released, checks) => {
+    const { kubo, nodes, put, counts } = await open()
+    const { root, blocks } = tree('batches', 3)
+    for (const block of blocks) await put(block)
+    for (const { cid } of nodes.slice(0, released)) await kubo.unpin(cid)
+    await kubo.pin(pinOf(root), { isOffline: true })
+    expect(counts().refs).toBe(checks)
+  },
+)
 
 describe('a small upload', () => {
   it('waits for no timer, and takes five requests on one connection per pool until it is pinned', async () => {
