@@ -117,7 +117,7 @@ export class StoredCopies {
       for (const [i, block] of queue) {
         const size = sizes?.[i]
         if (size === block.size && !readsAll && verified.has(block.cid)) continue
-        const data = sizes === undefined || size !== undefined ? await this.#read(block.cid, options) : undefined
+        const data = sizes === undefined || size === block.size ? await this.#read(block.cid, options) : undefined
         if (data !== undefined) onIntact(block.cid)
         else if (size !== undefined) verified.clear()
         if (data?.length !== block.size) states[i] = size === undefined ? BLOCK_STATE.missing : BLOCK_STATE.corrupt
