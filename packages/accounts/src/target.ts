@@ -1,5 +1,5 @@
 import { ADMIN_ACCOUNT, type Pin, PinType } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
+import { cidFromBytes, parseCid } from '@cluster/interface/forms'
 import * as dagCbor from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
@@ -24,5 +24,8 @@ export function targetOf({ cid, mode, isWrapped }: Target & Pick<RequestRecord, 
   const root = parseCid(cid)
   // Blocks are stored by multihash, so the raw codec selects the same block without its links.
   const link = mode === 'direct' ? CID.createV1(raw.code, root.multihash) : root
-  return { cid: CID.createV1(dagCbor.code, identity.digest(dagCbor.encode([link]))).toString(), mode: 'recursive' }
+  return {
+    cid: cidFromBytes(CID.createV1(dagCbor.code, identity.digest(dagCbor.encode([link]))).bytes),
+    mode: 'recursive',
+  }
 }

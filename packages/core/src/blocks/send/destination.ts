@@ -61,7 +61,9 @@ export class Destination {
     const { self, remote, clock } = this.#deps
     if (this.peer !== self && remote.isGo(this.peer)) this.#route = 'stream'
     this.#certainUntil = clock.monotonic() + CERTAIN_MS
-    await this.#open(() => this.#store.storeAll({ upload: this.#terms.upload, blocks }, this.#call))
+    await this.#open(() =>
+      this.#store.storeAll({ upload: this.#terms.upload, blocks }, { ...this.#call, isHashed: this.peer === self }),
+    )
     if (this.#route === 'stream') await this.#sendToStream(blocks)
   }
 

@@ -6,6 +6,11 @@ const GROUP_MAX = 64
 const GROUP_BYTES = 2 * 1024 * 1024
 /** A group waits at most this long for the write before it. */
 const WAIT_MS = 1_000
+/**
+ * While uploads overlap, the next group gathers for the duration of the last write times its batches, up to this limit.
+ * The uploads of a group go on together, so they also share their messages, commits and pins.
+ */
+const GATHER_MS = 50
 
 type Write<T> = (batches: readonly T[], options: AbortOptions) => Promise<void>
 
@@ -26,7 +31,7 @@ interface Group<T> {
 export class GroupCommit<T extends { readonly bytes: number }> {
   readonly #write: Write<T>
   readonly #clock: Clock
-  /** The group that was sent last, until it has ended or taken `WAIT_MS`. */
+  /** The group that was sent last, until it has ended and the next has gathered, or it has taken `WAIT_MS`. */
   #running: Group<T> | undefined
   #next: Group<T> | undefined
 
@@ -68,8 +73,15 @@ export class GroupCommit<T extends { readonly bytes: number }> {
       if (this.#running === group) this.#sendNext()
     }
     const timer = this.#clock.schedule(WAIT_MS, giveWay)
+    const startedAt = this.#clock.monotonic()
+    const gather = () => {
+      const isBusy = group.batches.size > 1 || this.#next !== undefined
+      const ms = isBusy ? Math.min(group.batches.size * (this.#clock.monotonic() - startedAt), GATHER_MS) : 0
+      if (ms < 1) giveWay()
+      else this.#clock.schedule(ms, giveWay, { ref: true })
+    }
     const { resolve, reject } = group.isStored
-    this.#send(group).finally(giveWay).then(resolve, reject)
+    this.#send(group).finally(gather).then(resolve, reject)
   }
 
   async #send({ batches, abandoned }: Group<T>): Promise<boolean> {

@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto'
 import { hasherNamed } from '@cluster/importer'
 import type { Block, CidText } from '@cluster/interface'
-import { isIdentity, parseCid } from '@cluster/interface/forms'
+import { cidFromBytes, isIdentity, parseCid } from '@cluster/interface/forms'
 import * as dagCbor from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
@@ -38,7 +38,7 @@ export function encodeNode(links: readonly CID[], terms: StoredTerms | undefined
   const nonce = randomBytes(12).toString('base64url')
   const data = dagCbor.encode(terms === undefined ? { 'ipfs-cluster-add': nonce, links } : { ...terms, nonce, links })
   const digest = data.length <= INLINE_BYTES_MAX ? identity.digest(data) : sha256.digest(data)
-  return { cid: CID.createV1(dagCbor.code, digest).toString(), data }
+  return { cid: cidFromBytes(CID.createV1(dagCbor.code, digest).bytes), data }
 }
 
 export function decodeNode(data: Uint8Array): { readonly links: readonly CidText[]; readonly terms?: StoredTerms } {

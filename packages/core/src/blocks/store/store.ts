@@ -59,6 +59,8 @@ export interface BlockStoreDeps extends LeasesDeps, WriterDeps {
   readonly isLeaving: () => boolean
 }
 
+type WriteOptions = Pick<Batch, 'isHashed'> & AbortOptions
+
 /** The store's part in a garbage collection. Disposing of it lets writes in again. */
 export interface Collection extends Disposable {
   /** Call this once the pinset has caught up. `endsInterrupted` also gives up the uploads that could be resumed. */
@@ -130,10 +132,7 @@ export class BlockStore implements Startable {
    * Resolves once all blocks of a batch are on disk and leased. A batch without blocks only renews the lease. Throws
    * CONTENT_NOT_HERE if some are neither sent nor found.
    */
-  async storeBatch(
-    messages: AsyncIterable<BatchMessage>,
-    { isHashed, ...options }: Pick<Batch, 'isHashed'> & AbortOptions = {},
-  ): Promise<void> {
+  async storeBatch(messages: AsyncIterable<BatchMessage>, options: WriteOptions = {}): Promise<void> {
     const { leases } = this.#deps
     const iterator = messages[Symbol.asyncIterator]()
     const header: BatchMessage['header'] = (await iterator.next()).value?.header
@@ -150,13 +149,15 @@ export class BlockStore implements Startable {
     }
     const sent = new Set(blocks.map(({ cid }) => cid))
     const omitted = header.blocks.filter(({ cid }) => !sent.has(cid))
-    await this.#store({ ...header, lease, blocks, omitted, isHashed }, options)
+    await this.#store({ ...header, lease, blocks, omitted, isHashed: options.isHashed }, options)
   }
 
   /** Begins a small upload, and stores all its blocks. Its lease lasts a minute, unless it is renewed. */
-  async storeAll({ upload, blocks }: SmallUpload, options: AbortOptions = {}): Promise<void> {
+  async storeAll({ upload, blocks }: SmallUpload, options: WriteOptions = {}): Promise<void> {
     const lease = this.#begin(plainTerms(upload), { isShort: true })
-    await this.#releasingOnError(lease, () => this.#store({ lease, blocks, omitted: [] }, options))
+    await this.#releasingOnError(lease, () =>
+      this.#store({ lease, blocks, omitted: [], isHashed: options.isHashed }, options),
+    )
   }
 
   /**
