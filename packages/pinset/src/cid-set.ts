@@ -1,6 +1,6 @@
 import type { CidText } from '@cluster/interface'
 import { yieldToEventLoop } from '@cluster/runtime'
-import { FINGERPRINT_WORDS, fingerprintOf } from './cid-fingerprint.ts'
+import { FINGERPRINT_WORDS, fingerprintOf, PROCESS_SEEDS } from './cid-fingerprint.ts'
 import { releasePages, withOwnPages } from './own-pages.ts'
 
 const FIRST_SLOTS = 16
@@ -23,21 +23,41 @@ export class CidSet {
    * during a check of the cluster's replicas are never filled.
    */
   readonly #partitions: (Partition | undefined)[] = []
+  #seeds = PROCESS_SEEDS
   #size = 0
+
+  /** Reads the result of `toBytes`, also in another process. Damaged bytes only lose entries. */
+  static fromBytes(bytes: Uint8Array): CidSet {
+    const words = new Uint32Array(new Uint8Array(bytes).buffer, 0, bytes.length >>> 2)
+    const set = new CidSet()
+    if (words.length >= FINGERPRINT_WORDS) set.#seeds = words.slice(0, FINGERPRINT_WORDS)
+    for (let at = FINGERPRINT_WORDS; at < words.length; at += FINGERPRINT_WORDS)
+      if (words[at + 1]) set.#insert(words.subarray(at, at + FINGERPRINT_WORDS))
+    return set
+  }
+
+  /** The seeds, followed by the hash tables. */
+  toBytes(): Uint8Array {
+    const tables = [this.#seeds, ...this.#partitions.flatMap((partition) => partition?.slots ?? [])]
+    return Buffer.concat(tables.map(({ buffer }) => new Uint8Array(buffer)))
+  }
 
   get size(): number {
     return this.#size
   }
 
   add(cid: CidText): void {
-    const fingerprint = fingerprintOf(cid)
+    this.#insert(fingerprintOf(cid, this.#seeds))
+  }
+
+  #insert(fingerprint: Uint32Array): void {
     const index = indexOf(fingerprint)
     this.#partitions[index] ??= new Partition()
     if (this.#partitions[index].add(fingerprint)) this.#size++
   }
 
   has(cid: CidText): boolean {
-    const fingerprint = fingerprintOf(cid)
+    const fingerprint = fingerprintOf(cid, this.#seeds)
     return this.#partitions[indexOf(fingerprint)]?.has(fingerprint) ?? false
   }
 

@@ -1,5 +1,5 @@
 import { yieldToEventLoop } from '@cluster/runtime'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { CidSet } from '../src/cid-set.ts'
 import { cidOf } from './samples.ts'
 
@@ -12,6 +12,15 @@ describe('a set of CIDs', () => {
     expect(set.size).toBe(cids.length)
     expect(cids.every((cid) => set.has(cid))).toBe(true)
     expect(Array.from({ length: 30_000 }, (_, i) => cidOf(30_000 + i)).some((cid) => set.has(cid))).toBe(false)
+  })
+
+  it('can be read by a process with other seeds', async () => {
+    const set = new CidSet()
+    const texts = Array.from({ length: 60_000 }, (_, i) => `bafk${i}`)
+    for (const text of texts) set.add(text)
+    vi.resetModules()
+    const read = (await import('../src/cid-set.ts')).CidSet.fromBytes(set.toBytes())
+    expect([read.size, texts.every((text) => read.has(text)), read.has('bafk')]).toEqual([texts.length, true, false])
   })
 
   it('is empty after `clear`, and can be filled again', () => {

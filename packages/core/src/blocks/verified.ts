@@ -1,5 +1,5 @@
 import { keyOf } from '@cluster/connector-kit'
-import type { CidText, Clock, IpfsConnector } from '@cluster/interface'
+import type { CidText, Clock, IpfsConnector, Logger } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { CidSet } from '@cluster/pinset'
 
@@ -7,24 +7,65 @@ const WINDOW_MS = 7 * 24 * 3_600_000
 /** A million blocks take 17 MB, and are 256 GiB of default chunks. A scrub leaves half of the room to uploads. */
 const BLOCKS_MAX = { upload: 2 ** 20, check: 2 ** 19 }
 
+interface SavedList {
+  /** When the window began, in Unix milliseconds. */
+  readonly since: number
+  readonly keys: CidSet
+}
+
+export interface VerifiedStore {
+  /** Returns the list of the last stop, and durably deletes it, so that a crash leaves none. */
+  take(): Promise<SavedList | undefined>
+  write(list: SavedList): Promise<void>
+}
+
+interface VerifiedDeps {
+  readonly ipfs: Pick<IpfsConnector, 'outageCount'>
+  readonly store?: VerifiedStore | undefined
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
 /**
  * The blocks that this peer has recently written, or read and found intact. An upload does not read them again
  * (docs/internals/content.md#repeated-uploads). They may have been collected since, so it still asks whether they exist.
  *
- * Invariant: a block is listed only if its verification began within the window, and after the last sign of damage
- * and the last outage of IPFS. The list is not stored, so it outlasts no stop.
+ * Invariant: a block is listed only if its verification began within the window, and after the last sign of damage,
+ * the last outage of IPFS and the peer's last crash.
  */
 export class VerifiedBlocks {
-  readonly #ipfs: Pick<IpfsConnector, 'outageCount'>
-  readonly #clock: Clock
+  readonly #deps: VerifiedDeps
   #keys = new CidSet()
   #since: number
   #outages = 0
 
-  constructor(ipfs: Pick<IpfsConnector, 'outageCount'>, clock: Clock) {
-    this.#ipfs = ipfs
-    this.#clock = clock
-    this.#since = clock.monotonic()
+  constructor(deps: VerifiedDeps) {
+    this.#deps = deps
+    this.#since = deps.clock.monotonic()
+  }
+
+  async load(): Promise<void> {
+    const { store, clock } = this.#deps
+    const saved = await store?.take().catch(this.#onLost)
+    if (saved === undefined || !this.#survivesStop || !(saved.since <= clock.now())) return
+    this.#keys = saved.keys
+    this.#since = clock.monotonic() - (clock.now() - saved.since)
+  }
+
+  async stop(): Promise<void> {
+    const { store, clock } = this.#deps
+    const keys = this.#current()
+    if (keys.size === 0 || !this.#survivesStop) return
+    await store?.write({ since: clock.now() - (clock.monotonic() - this.#since), keys }).catch(this.#onLost)
+  }
+
+  /** An IPFS node in another process could crash unnoticed while the peer is stopped. */
+  get #survivesStop(): boolean {
+    return this.#deps.ipfs.outageCount === undefined
+  }
+
+  readonly #onLost = (err: unknown): undefined => {
+    this.#deps.logger.warn('the list of verified blocks is lost, so a repeated upload reads them again', { err })
   }
 
   /** Changes whenever the list is emptied. */
@@ -48,12 +89,12 @@ export class VerifiedBlocks {
   clear(): void {
     this.#keys.clear()
     this.#keys = new CidSet()
-    this.#since = this.#clock.monotonic()
+    this.#since = this.#deps.clock.monotonic()
   }
 
   #current(): CidSet {
-    const outages = this.#ipfs.outageCount?.() ?? 0
-    if (outages !== this.#outages || this.#clock.monotonic() - this.#since >= WINDOW_MS) this.clear()
+    const outages = this.#deps.ipfs.outageCount?.() ?? 0
+    if (outages !== this.#outages || this.#deps.clock.monotonic() - this.#since >= WINDOW_MS) this.clear()
     this.#outages = outages
     return this.#keys
   }

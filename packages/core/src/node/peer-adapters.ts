@@ -11,7 +11,7 @@ import type {
 } from '@cluster/interface'
 import type { PeerHealthFacts } from '@cluster/interface/health'
 import type { AdoptionStore } from '../adoption/store.ts'
-import type { ScrubStore } from '../blocks/index.ts'
+import type { ScrubStore, VerifiedStore } from '../blocks/index.ts'
 import type { PendingCollection } from '../capacity/pending-collection.ts'
 import type { SizeStore } from '../capacity/size-store.ts'
 import type { StateDisk } from '../capacity/state-disk.ts'
@@ -66,6 +66,8 @@ export interface PeerAdapters extends RaftAdapters {
   trustedTime?: TrustedTimeStore
   /** Persists the progress of the scrub. If this store is omitted, each start begins a new scrub. */
   scrub?: ScrubStore
+  /** If this store is omitted, a restart forgets which blocks were verified recently. */
+  verified?: VerifiedStore
   /** If this store is omitted, a restart forgets that the peer was about to collect garbage. */
   pendingCollection?: PendingCollection
   /** Caches the content sizes of pins. If this store is omitted, a restart forgets the sizes. */

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import type { Clock, DataFolder, Logger } from '@cluster/interface'
 import { adoptionStore } from '../adoption/folder-store.ts'
-import { scrubFile } from '../blocks/index.ts'
+import { scrubFile, verifiedFile } from '../blocks/index.ts'
 import { LevelSizeStore } from '../capacity/level-size-store.ts'
 import { pendingCollectionFile } from '../capacity/pending-collection.ts'
 import { levelHistoryStores } from '../history/stores.ts'
@@ -22,6 +22,7 @@ type Stores = Pick<
   | 'adminStates'
   | 'peerNames'
   | 'scrub'
+  | 'verified'
   | 'pendingCollection'
   | 'blockIndexFolder'
 >
@@ -39,6 +40,7 @@ export function storesIn(folder: DataFolder | undefined, { clock, logger }: { cl
     adminStates: adminStateFile(folder.path),
     peerNames: peerNamesFile(folder.path),
     scrub: scrubFile(folder.path),
+    verified: verifiedFile(folder.path),
     pendingCollection: pendingCollectionFile(folder.path),
     blockIndexFolder: join(folder.path, 'block-index'),
   }

@@ -197,7 +197,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     clock,
     logger: ports.logger.child('ipfshttp'),
   })
-  const verified = new VerifiedBlocks(ports.ipfs, clock)
+  const verified = new VerifiedBlocks({ ipfs: ports.ipfs, store: ports.verified, clock, logger })
   const store = new BlockStore({
     self,
     verified,
@@ -336,7 +336,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
   const connectivity = new Connectivity({ self, settings, peerSet, consensus, monitor, replicas, host, clock })
   history.onEntersOrLeaves((cid, pin) => replicas.lastSeen.changed(cid, pin))
 
-  for (const part of [adminStates, peerNames, steadyClock, checker]) await part.load()
+  for (const part of [adminStates, peerNames, steadyClock, verified, checker]) await part.load()
 
   // The services.
   const peers = new PeerService({
@@ -664,7 +664,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     /** What serves streams that must end before the session does. */
     streams: [changes, accounts],
     /** What works even if the tasks never start, in the order in which it stops. */
-    rest: [takedowns, blocks, checker, reclaimer, capacity, monitor, adminStates],
+    rest: [takedowns, blocks, checker, verified, reclaimer, capacity, monitor, adminStates],
     internals: { components: Object.assign({ ungatedTracker, operations }, placementDeps), services },
   }
 }

@@ -99,7 +99,7 @@ async function alone(count: number, settings = { scrubIntervalMs: DAY, scrubByte
         },
       },
       reader: { copiesOf: () => () => ReadableStream.from([]) },
-      verified: new VerifiedBlocks({}, clock),
+      verified: new VerifiedBlocks({ ipfs: {}, clock, logger: new MemoryLogger() }),
       trackerEvents,
       tracker: {
         status: (cid) => world.first.tracker.status(cid),

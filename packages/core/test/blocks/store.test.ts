@@ -56,7 +56,7 @@ class Peer {
     const store = new BlockStore({
       self: 'me',
       ipfs,
-      verified: new VerifiedBlocks({}, clock),
+      verified: new VerifiedBlocks({ ipfs: {}, clock, logger: new MemoryLogger() }),
       capacity: {
         room: async () => 1e12,
         sizes: { stored: () => {} },
