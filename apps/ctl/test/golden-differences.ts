@@ -16,9 +16,9 @@ const notClusterApi: Difference = {
 }
 
 /** What is not a peer ID may be a name, so the command asks the peer, which in these recordings is not running. */
-const looksUpName: Difference = { row: 'Commands and values that are refused', stdout: noResponse, stderr: '' }
+const looksUpName: Difference = { row: 'Clearer messages', stdout: noResponse, stderr: '' }
 
-const withHint = (stderr: string): Difference => ({ row: 'Commands and values that are refused', stderr })
+const withHint = (stderr: string): Difference => ({ row: 'Clearer messages', stderr })
 
 const gcFailed = (where: string): Difference => ({
   row: '`ipfs gc` that fails on a peer',
@@ -31,10 +31,10 @@ const gcFailed = (where: string): Difference => ({
  * output.
  */
 export const DIFFERENCES: ReadonlyMap<string, Difference> = new Map<string, Difference>([
-  ['ctl-bad-host', { row: '`--host` with a URL or `host:port`', stdout: noResponse, stderr: '' }],
+  ['ctl-bad-host', { row: 'More accepted input', stdout: noResponse, stderr: '' }],
   [
     'ctl-global-flag-after-command',
-    { row: 'Global flags after the command', stdout: '{\n    "code": 0,\n    "message": …\n}\n' },
+    { row: 'More accepted input', stdout: '{\n    "code": 0,\n    "message": …\n}\n' },
   ],
   [
     'ctl-add-bad-expire',

@@ -90,16 +90,16 @@ const EMPTY_FORMS = /: (?:null|\[\]|\{\})(?=,?$)/gm
  */
 const NO_RESPONSE = /(Code: 0\n {2}Message: |"code": 0,\n {4}"message": ).*(?:\n {2}\* .*)?/
 
-/** The row "A refused connection or a TLS error" of docs/reference/compatibility.md. */
+/** A refused connection or a TLS error: see "Clearer messages" in docs/reference/compatibility.md. */
 const HINT = /^(?:No peer is listening at |The peer at \S+ uses TLS\.|The peer's certificate is not trusted\.).*\n/m
 
-/** The row "`--wait` for a pin that fails" of docs/reference/compatibility.md. */
+/** `--wait` for a pin that fails: see "Clearer messages" in docs/reference/compatibility.md. */
 const CAUSE = /^Cause: .*\n/m
 
-/** The row "`add -r` with hidden entries" of docs/reference/compatibility.md. */
+/** `add -r` with hidden entries: see "Clearer messages" in docs/reference/compatibility.md. */
 const SKIPPED = /^skipped 1 hidden entry; use --hidden\n/m
 
-/** The row "The name of a pin in place of a CID" of docs/reference/compatibility.md. */
+/** The name of a pin in place of a CID: see "More accepted input" in docs/reference/compatibility.md. */
 const NO_NAME = /^(?:No pin has that name either\.|It could not be looked up as the name of a pin:).*\n/m
 
 const NO_ADDRESS = /(lookup [a-z.]+).*/

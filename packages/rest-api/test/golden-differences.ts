@@ -19,7 +19,7 @@ const rejectedOption = (message: string): Difference => ({
 /** Describes an error response whose message is Go's message plus an explanation. */
 const explained = (message: string): Difference => ({
   ...rejectedOption(message),
-  row: 'Invalid value of a parameter',
+  row: 'Clearer messages',
 })
 
 const failedAdd = (status: number, message: string, row = 'Add that fails before its first line'): Difference => ({
@@ -82,7 +82,7 @@ export const DIFFERENCES: ReadonlyMap<string, Difference> = new Map<string, Diff
   [
     'pin-bad-cid-truncated',
     {
-      row: 'Text that is nearly a CID',
+      row: 'Clearer messages',
       response: {
         body: '{"code":400,"message":"error decoding Cid: invalid cid: too short: 45 characters, expected 46"}\n',
       },
@@ -91,7 +91,7 @@ export const DIFFERENCES: ReadonlyMap<string, Difference> = new Map<string, Diff
   [
     'pins-get-ipfs-path',
     {
-      row: 'CID with spaces or quotation marks around it, as `/ipfs/CID`, or as the URL of a gateway',
+      row: 'More accepted input',
       response: { body: '{"code":404,"message":"pin is not part of the pinset"}\n' },
     },
   ],

@@ -46,7 +46,7 @@ const DIFFERENCES = new Map<string, Difference>([
   [
     'ps-add-notjson',
     {
-      row: 'Error messages for invalid JSON',
+      row: 'Clearer messages',
       response: refused('error decoding request body: Unexpected token \'o\', "nope" is not valid JSON'),
     },
   ],

@@ -49,7 +49,7 @@ const DIFFERENCES: ReadonlyMap<string, Difference> = new Map<string, Difference>
   [
     'px-pinls-ipfs-path',
     {
-      row: '`pin/ls` with `arg=/ipfs/CID` or `arg=CID/NAME`',
+      row: 'Closer to Kubo',
       response: {
         body: `{"Message":"Error: path 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6' is not pinned","Code":0,"Type":"error"}`,
       },
@@ -58,7 +58,7 @@ const DIFFERENCES: ReadonlyMap<string, Difference> = new Map<string, Difference>
   [
     'px-add-progress',
     {
-      row: '`progress=true` on `add`',
+      row: 'Closer to Kubo',
       response: { body: bodyOfRecording('px-add-progress').replaceAll('"Name":""', '"Name":"big.bin"') },
     },
   ],
@@ -98,7 +98,7 @@ const DIFFERENCES: ReadonlyMap<string, Difference> = new Map<string, Difference>
   [
     'px-pinrm-notpinned',
     {
-      row: '`pin/rm` of what is not pinned',
+      row: 'Closer to Kubo',
       response: {
         body: '{"Message":"pin is not part of the pinset: not pinned or pinned indirectly","Code":0,"Type":"error"}',
       },
@@ -107,7 +107,7 @@ const DIFFERENCES: ReadonlyMap<string, Difference> = new Map<string, Difference>
   [
     'px-repostat-query',
     {
-      row: '`NumObjects`, `RepoPath` and `Version` in `repo/stat`',
+      row: 'Closer to Kubo',
       response: {
         body: '{"RepoSize":1498658,"StorageMax":10000000000,"NumObjects":0,"RepoPath":"","Version":""}',
       },
