@@ -40,11 +40,19 @@ interface Counts {
 
 /** Stores blocks with `dag/import`, which takes half as long as `block/put` for small blocks. */
 export class BlockWriter {
-  readonly held = new HeldBlocks()
   readonly #rpc: KuboRpc
+  #held = new HeldBlocks()
+  #outages = 0
 
   constructor(rpc: KuboRpc) {
     this.#rpc = rpc
+  }
+
+  /** Empty after each outage, in which Kubo may have lost blocks or pins. */
+  get held(): HeldBlocks {
+    if (this.#outages !== this.#rpc.outages) this.#held = new HeldBlocks()
+    this.#outages = this.#rpc.outages
+    return this.#held
   }
 
   /**

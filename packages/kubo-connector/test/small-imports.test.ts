@@ -31,8 +31,20 @@ async function open() {
     fake.repo.collect()
   }
   const counts = () => Object.fromEntries([...fake.counts].filter(([command]) => command !== 'version'))
-  return { fake, kubo, nodes, put, counts }
+  return { fake, kubo, nodes, put, counts, clock }
 }
+
+it('has Kubo check a DAG that was imported before an outage', async () => {
+  const { fake, kubo, put, counts, clock } = await open()
+  const { root, blocks } = tree('outage', 3)
+  for (const block of blocks) await put(block)
+  await fake.stopListening()
+  await expect(kubo.id()).rejects.toMatchObject({ code: 'IPFS_UNREACHABLE' })
+  await fake.resumeListening()
+  await clock.advance(2_000)
+  await kubo.pin(pinOf(root), { isOffline: true })
+  expect(counts().refs).toBe(1)
+})
 
 it.each([
   [0, undefined],
