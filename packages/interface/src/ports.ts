@@ -312,7 +312,10 @@ export interface IpfsConnector extends Startable {
    * if its node also searches beyond them.
    */
   sourceCount?(): number
-  /** Grows whenever a connection to IPFS fails or is lost. The node may have crashed, so the peer verifies its blocks anew. */
+  /**
+   * Grows whenever any block may have been lost, as when the connection to IPFS or the node's database fails. The peer then
+   * verifies its blocks anew.
+   */
   outageCount?(): number
   configKey(path: string, options?: AbortOptions): Promise<unknown>
   repoStat(options?: AbortOptions): Promise<RepoStat>

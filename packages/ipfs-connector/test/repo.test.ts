@@ -1,5 +1,5 @@
 import { readdirSync } from 'node:fs'
-import { cp, stat } from 'node:fs/promises'
+import { cp, rm, stat, truncate } from 'node:fs/promises'
 import { join } from 'node:path'
 import { keyOf } from '@cluster/connector-kit'
 import { isClusterError, pinOf } from '@cluster/interface'
@@ -136,6 +136,18 @@ it('writes the index as it grows, so that it does not pile up in memory', async 
   onTestFinished(() => write.mockRestore())
   for (let i = 0; i < 20; i++) await repo.put(Array.from({ length: 1_000 }, (_, j) => blockOf(`${i} ${j}`)))
   expect(write.mock.calls.map(([changes]) => Math.round([...changes].length / 1_000))).toEqual([9, 9])
+})
+
+it.each([
+  ['truncated', (path: string) => truncate(path, 10)],
+  ['deleted', (path: string) => rm(path)],
+])('tells no size of a block whose pack was %s while the node ran', async (_, damage) => {
+  const folder = await tempFolder()
+  const connector = await startNode(folder)
+  const block = rawBlock('lost')
+  await connector.blockPut(stream([block]))
+  await damage(join(folder, 'repo/packs/00000001.pack'))
+  expect(await connector.blockSizes([block.cid])).toEqual([undefined])
 })
 
 it('tells the sizes of blocks, and pins fresh leaves, without reading them', async () => {

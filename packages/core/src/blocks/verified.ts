@@ -20,7 +20,7 @@ export interface VerifiedStore {
 }
 
 interface VerifiedDeps {
-  readonly ipfs: Pick<IpfsConnector, 'outageCount'>
+  readonly ipfs: Pick<IpfsConnector, 'outageCount' | 'isEmbedded'>
   readonly store?: VerifiedStore | undefined
   readonly clock: Clock
   readonly logger: Logger
@@ -61,7 +61,7 @@ export class VerifiedBlocks {
 
   /** An IPFS node in another process could crash unnoticed while the peer is stopped. */
   get #survivesStop(): boolean {
-    return this.#deps.ipfs.outageCount === undefined
+    return this.#deps.ipfs.isEmbedded === true
   }
 
   readonly #onLost = (err: unknown): undefined => {

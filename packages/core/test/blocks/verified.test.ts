@@ -35,7 +35,7 @@ it.each(['damage', 'an outage'])('ignores a read that began before %s', (event) 
 })
 
 describe('after a clean stop', () => {
-  async function stoppedPeer(ipfs = {}) {
+  async function stoppedPeer(ipfs: object = { isEmbedded: true }) {
     const folder = await mkdtemp(join(tmpdir(), 'verified-'))
     onTestFinished(() => rm(folder, { recursive: true }))
     const clock = new VirtualClock()
@@ -68,6 +68,13 @@ describe('after a clean stop', () => {
 
   it('does not trust a node that may have crashed meanwhile', async () => {
     const { start } = await stoppedPeer({ outageCount: () => 0 })
+    expect((await start()).has(CID)).toBe(false)
+  })
+
+  it('does not trust a node that finds its database damaged at the start', async () => {
+    const ipfs = { isEmbedded: true, outageCount: () => 0 }
+    const { start } = await stoppedPeer(ipfs)
+    ipfs.outageCount = () => 1
     expect((await start()).has(CID)).toBe(false)
   })
 

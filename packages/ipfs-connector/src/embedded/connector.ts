@@ -104,6 +104,7 @@ export class EmbeddedConnector implements IpfsConnector {
   #changes = 0
   /** When a block was last served to another node. */
   #lastServedAt = 0
+  #databaseFailures = 0
   #nextVerifyAt = Number.NEGATIVE_INFINITY
 
   constructor(options: EmbeddedConnectorOptions) {
@@ -122,6 +123,10 @@ export class EmbeddedConnector implements IpfsConnector {
     const found = await expectRepository(this.#config, id)
     this.#isReplacement = found.isReplaced
     return found
+  }
+
+  outageCount(): number {
+    return this.#databaseFailures
   }
 
   repositoryId(): string {
@@ -373,7 +378,7 @@ export class EmbeddedConnector implements IpfsConnector {
   async blockSizes(cids: readonly CidText[], { signal }: AbortOptions = {}): Promise<readonly (number | undefined)[]> {
     signal?.throwIfAborted()
     const parsed = cids.map((cid) => parseCid(cid))
-    const sizes = await this.#mounted.repo.sizes(parsed.map(keyOf))
+    const sizes = await this.#mounted.repo.sizesOnDisk(parsed.map(keyOf))
     return parsed.map((cid, i) => (isIdentity(cid) ? cid.multihash.size : sizes[i]))
   }
 
@@ -414,6 +419,7 @@ export class EmbeddedConnector implements IpfsConnector {
 
   /** Any record may be lost, so all pins are marked as suspect until they are verified. */
   #onDatabaseDamage(why: string): void {
+    this.#databaseFailures++
     // `#node` is undefined while the repository opens. In that case the repository marks the pins as suspect itself,
     // and they are verified after startup.
     const node = this.#node

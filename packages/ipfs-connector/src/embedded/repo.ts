@@ -198,6 +198,13 @@ export class Repo {
     return await this.#store.sizes(keys)
   }
 
+  /** Like `sizes`, but also notices a pack that has been truncated or deleted since the start. */
+  async sizesOnDisk(keys: readonly BlockKey[]): Promise<(number | undefined)[]> {
+    const sizes = await this.sizes(keys)
+    const lost = await this.#store.truncated(keys.filter((_, i) => sizes[i] !== undefined))
+    return keys.map((key, i) => (lost.has(key) ? undefined : sizes[i]))
+  }
+
   /** The size of a block that has no links as dag-pb, and was stored at most `maxAgeMs` ago. It is not read. */
   async leafSize(key: BlockKey, maxAgeMs: number): Promise<number | undefined> {
     this.#assertOpen()

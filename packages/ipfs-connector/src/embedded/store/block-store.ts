@@ -96,6 +96,22 @@ export class BlockStore {
     return keys.map((key, i) => (this.#corrupt.has(key) ? undefined : lengths[i]))
   }
 
+  /** Returns the blocks that lie beyond the end of their pack's file, and reports them as corrupt. */
+  async truncated(keys: readonly BlockKey[]): Promise<ReadonlySet<BlockKey>> {
+    const locations = await this.locate(keys)
+    const fileSizes = new Map<number, number>()
+    const lost = new Set<BlockKey>()
+    for (const [i, key] of keys.entries()) {
+      const location = locations[i]
+      if (location === undefined) continue
+      const fileSize = fileSizes.get(location.pack) ?? (await this.packs.fileSize(location.pack))
+      fileSizes.set(location.pack, fileSize)
+      // Only a read tells a lost block from one that a compaction has just moved.
+      if (endOf(location) > fileSize && (await this.get(key)) === undefined) lost.add(key)
+    }
+    return lost
+  }
+
   /** The location of a block that has no links as dag-pb, and is not known to be corrupt. */
   async leaf(key: BlockKey): Promise<Location | undefined> {
     const [location] = await this.locate([key])

@@ -85,6 +85,11 @@ export class Packs {
     return this.#unreadable.has(pack)
   }
 
+  /** Returns 0 if the file is missing or inaccessible. */
+  async fileSize(pack: number): Promise<number> {
+    return (await stat(this.#pathOf(pack)).catch(() => undefined))?.size ?? 0
+  }
+
   get isFull(): boolean {
     return (
       this.#active !== undefined && (this.#active.length >= this.#packBytes || this.#active.records >= PACK_RECORDS)
