@@ -3,6 +3,9 @@ import { type EditorSchema, editorSchema } from '../../apps/service/src/config/e
 import { variableOf } from '../../apps/service/src/config/environment.ts'
 import { initFile } from '../../apps/service/src/config/schema.ts'
 
+/** The sections that come first in their group, and so describe the keys that the group shares. */
+const MOST_USED = new Set(['restapi', 'ipfshttp', 'raft'])
+
 /** Generates `docs/reference/config.md` from the schema of service.json. */
 export function configPage(): string {
   const { $schema: _schema, source: _source, datastore: _datastore, ...groups } = editorSchema().properties ?? {}
@@ -29,28 +32,39 @@ If the file contains only \`{"source": "https://…"}\`, the configuration is fe
 older file, add \`"$schema": "./service.schema.json"\` at the top and copy [service.schema.json](service.schema.json) next to it.
 Copy the schema again after an upgrade to pick up new keys.
 
-${sections([], { properties: groups }, { ...initFile(), consensus }).join('\n\n')}
+${sections([], { properties: groups }, { ...initFile(), consensus }, new Map()).join('\n\n')}
 `
 }
 
-/** Renders one table for each section that has keys of its own. */
-function sections(path: readonly string[], node: EditorSchema, written: unknown): string[] {
+/**
+ * Renders one table for each section that has keys of its own. `homes` maps each description to the first section that has it,
+ * to which later sections refer.
+ */
+function sections(path: readonly string[], node: EditorSchema, written: unknown, homes: Map<string, string>): string[] {
+  const name = path.join('.')
   const entries = Object.entries(node.properties ?? {})
   const keys = entries.filter(([, value]) => value.properties === undefined)
   const rows = keys.map(([key, value]) => {
     const isRequired = node.required?.includes(key) ?? false
-    return `| \`${key}\` | ${defaultOf(value, valueAt(written, key), isRequired)} | ${cell(value.description ?? '')} |`
+    const initial = defaultOf(value, valueAt(written, key), isRequired)
+    const description = cell(value.description ?? '')
+    const id = `${key} ${description}`
+    const home = homes.get(id)
+    if (home === undefined) homes.set(id, name)
+    const text = home === undefined ? description : `See [\`${home}\`](#${home.replaceAll('.', '')}).`
+    return `| \`${key}\` | ${initial} | ${text} |`
   })
   const prefix = variableOf([...path, '']).replace(/_?$/, '_')
   const own =
     rows.length === 0
       ? []
       : [
-          `## ${path.join('.')}\n\n${node.description ?? ''} Environment variable prefix: \`${prefix}\`.\n\n| key | default | description |\n| --- | --- | --- |\n${rows.join('\n')}`,
+          `## ${name}\n\n${node.description ?? ''} Environment variable prefix: \`${prefix}\`.\n\n| key | default | description |\n| --- | --- | --- |\n${rows.join('\n')}`,
         ]
   const subsections = entries
     .filter(([, value]) => value.properties !== undefined)
-    .flatMap(([key, value]) => sections([...path, key], value, valueAt(written, key) ?? value.default))
+    .toSorted(([a], [b]) => Number(MOST_USED.has(b)) - Number(MOST_USED.has(a)))
+    .flatMap(([key, value]) => sections([...path, key], value, valueAt(written, key) ?? value.default, homes))
   return [...own, ...subsections]
 }
 

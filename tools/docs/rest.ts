@@ -1,4 +1,5 @@
 import { openApiDocument } from '../../packages/rest-api/src/contract/openapi.ts'
+import { ADD_OPTIONS, PIN_OPTIONS, SELECTION } from '../../packages/rest-api/src/contract/parameters.ts'
 
 /** The subset of OpenAPI that is needed to generate the REST reference page. */
 interface Schema {
@@ -6,6 +7,7 @@ interface Schema {
   type?: string | readonly string[]
   format?: string
   description?: string
+  const?: string
   enum?: readonly string[]
   anyOf?: readonly Schema[]
   items?: Schema
@@ -22,7 +24,7 @@ interface Parameter {
 type Content = Readonly<Record<string, { schema: Schema }>>
 interface Response {
   description: string
-  headers?: Readonly<Record<string, { description: string }>>
+  headers?: Readonly<Record<string, { description: string; schema: Schema }>>
   content?: Content
 }
 interface Operation {
@@ -39,36 +41,104 @@ interface Document {
   components: { schemas: Readonly<Record<string, Schema>> }
 }
 
-const cell = (text: string): string => text.replaceAll('|', '\\|').replaceAll('\n', ' ')
-const table = (columns: readonly string[], rows: readonly (readonly string[])[]): string =>
-  [columns, columns.map(() => '---'), ...rows].map((row) => `| ${row.map(cell).join(' | ')} |`).join('\n')
+interface Route {
+  /** The method and the path. */
+  line: string
+  operation: Operation
+}
+
+/** Lines that several routes have. The page prints them once, under `title`, and those routes link to it. */
+interface Shared {
+  title: string
+  lines: readonly string[]
+  /** The description that those routes share. */
+  note?: string | undefined
+}
+
+const PARAMETER_GROUPS = { 'Pin options': PIN_OPTIONS, 'Add options': ADD_OPTIONS, 'List filters': SELECTION }
+
+/** Query parameters that mean the same on every route that has them. */
+const COMMON_PARAMETERS = new Set(['consistent', 'dry-run'])
+
+/** The end of the description of each parameter that takes a time. */
+const TIME_FORMAT = /: (RFC 3339, .*)/
+
+/** The response formats that several routes have, each with one such route. */
+const STREAMS = { 'List stream': 'GET /allocations', 'Upload stream': 'POST /add' }
+
+/** Descriptions of responses that the page's introduction covers. */
+const IMPLIED = new Set(['Success.', 'Success, no content.'])
+const EMPTY_LIST = 'The list is empty.'
+
+/** The string formats that the page explains once, by the description of their fields. */
+const FORMATS = new Map([
+  ['peer id in base58btc', 'peer ID'],
+  ['CID: version 0 in base58btc, version 1 in base32', 'CID'],
+  ['RFC 3339, with up to nanosecond precision; year 1 means "never"', 'timestamp'],
+])
 
 /** Generates `docs/reference/rest.md` from the OpenAPI document. */
 export function restPage(): string {
   const { paths, components }: Document = JSON.parse(JSON.stringify(openApiDocument('')))
-  const operations = Object.entries(paths).flatMap(([path, methods]) =>
-    Object.entries(methods).map(([method, operation]) => ({ line: `${method.toUpperCase()} ${path}`, operation })),
-  )
-  const rows = operations.map(({ line, operation }) => [
-    `[\`${line}\`](#${anchorOf(line)})`,
-    operation['x-scope'],
-    operation.summary,
+  const routes = Object.entries(paths)
+    .toSorted(([a], [b]) => (a < b ? -1 : 1))
+    .flatMap(([path, methods]) =>
+      Object.entries(methods).map(([method, operation]) => ({ line: `${method.toUpperCase()} ${path}`, operation })),
+    )
+  const groups = parameterGroups(routes)
+  const streams = Object.entries(STREAMS).map(([title, example]) => ({
+    title,
+    lines: routes
+      .filter(({ line }) => line === example)
+      .flatMap(({ operation }) => operation.responses[200]?.description ?? []),
+  }))
+  const parameters = routes.flatMap(({ operation }) => operation.parameters ?? [])
+  const headers = routes.flatMap(({ operation }) => Object.entries(operation.responses[200]?.headers ?? {}))
+  const timeFormat = parameters.map(({ description = '' }) => TIME_FORMAT.exec(description)?.[1]).find(Boolean)
+  const shared: Shared[] = [
+    { title: 'Path parameters', lines: parameters.filter((each) => each.in === 'path').map(parameterLine) },
+    {
+      title: 'Common parameters',
+      lines: parameters.filter(({ name }) => COMMON_PARAMETERS.has(name)).map(parameterLine),
+    },
+    ...groups,
+    {
+      title: 'Response headers',
+      lines: headers.map(([name, { schema, description }]) => item(name, typeText(schema), description)),
+    },
+    ...streams,
+  ]
+  const resources = [...Map.groupBy(routes, ({ line }) => `/${line.split('/')[1]}`)]
+  const sections = resources.flatMap(([name, own]) => [
+    `## Routes of ${name}`,
+    ...own.map((route) => section(route, groups, streams)),
   ])
   return `# REST API
 
 The API listens on \`/ip4/127.0.0.1/tcp/9094\` by default; configure it in the \`api.restapi\` section. \`GET /openapi.json\` returns
-this reference as an OpenAPI document. Errors have the body \`{"code": <status>, "message": "..."}\`, with the error code in the
-\`X-Cluster-Error\` header (see [errors](errors.md)).
+this reference as an OpenAPI document. See also the [limits and formats](apis.md).
 
-An access token needs the listed scope, and then sees only its own account. \`any\` means any valid credentials, \`upload\` an upload token, and \`open\` none.
+The routes are sorted by path, and followed by their [types](#types):
+${resources.map(([name]) => `[\`${name}\`](#${anchorOf(`Routes of ${name}`)})`).join(',\n')}.
+
+## Conventions
+
+The parameters that a route lists go in the query. A time is ${timeFormat}.
+Bodies are \`application/json\`, unless a route names another type.
+An empty list stream has status 204. Every route can fail with an [Error](#error) as its body, and an [error code](errors.md) in the \`X-Cluster-Error\` header.
+
+An access token needs the route's scope, and then sees only its own account. \`any\` means any valid credentials, \`upload\` an upload token, and \`open\` none.
 Administrators can call every route. With the header \`X-Cluster-Account: NAME\`, they act in that account on every route
 whose scope is not \`admin\`.
 
-${table(['route', 'scope', 'description'], rows)}
+${shared.map(sharedSection).join('\n\n')}
 
-${operations.map(({ line, operation }) => section(line, operation)).join('\n\n')}
+${sections.join('\n\n')}
 
 ## Types
+
+A peer ID is a string in base58btc. A CID is a string in base58btc for version 0, and in base32 for version 1. A timestamp is an RFC 3339 string
+with up to nanosecond precision, in which year 1 means "never".
 
 ${Object.entries(components.schemas).map(type).join('\n\n')}
 `
@@ -81,45 +151,84 @@ const anchorOf = (heading: string): string =>
     .replace(/[^a-z0-9 _-]/g, '')
     .replaceAll(' ', '-')
 
-function section(line: string, operation: Operation): string {
+const link = ({ title }: Shared): string => `[${title.toLowerCase()}](#${anchorOf(title)})`
+const item = (name: string, kind: string, description?: string): string =>
+  `- \`${name}\` (${kind})${description ? `: ${description}` : ''}`
+
+function parameterLine({ name, schema, description = '' }: Parameter): string {
+  return item(name, TIME_FORMAT.test(description) ? 'time' : typeText(schema), description.replace(TIME_FORMAT, ''))
+}
+
+/** Takes the lines of each group of parameters from the first route that has the whole group. */
+function parameterGroups(routes: readonly Route[]): Shared[] {
+  return Object.entries(PARAMETER_GROUPS).map(([title, members]) => {
+    const names = new Set(members.map(({ name }) => name))
+    for (const { operation } of routes) {
+      const lines = operation.parameters?.filter(({ name }) => names.has(name)).map(parameterLine)
+      // A route's description is about metadata, which is not among the add options.
+      if (lines?.length === names.size)
+        return { title, lines, note: members === ADD_OPTIONS ? undefined : operation.description }
+    }
+    throw new Error(`no route has the ${title}`)
+  })
+}
+
+const sharedSection = ({ title, lines, note }: Shared): string =>
+  [`### ${title}`, [...new Set(lines)].join('\n'), note].filter(Boolean).join('\n\n')
+
+function section({ line, operation }: Route, groups: readonly Shared[], streams: readonly Shared[]): string {
   const { summary, description, parameters = [], requestBody, responses } = operation
-  const query = parameters.map((each) => [`\`${each.name}\``, each.in, typeText(each.schema), each.description ?? ''])
-  const rows = Object.entries(responses).map(([status, response]) => [
-    status === 'default' ? 'other' : status,
-    contentText(response.content),
-    response.description,
-    Object.keys(response.headers ?? {})
-      .map((name) => `\`${name}\``)
-      .join(', '),
-  ])
-  const hasHeaders = rows.some(([, , , headers]) => headers !== '')
-  const columns = ['status', 'body', 'meaning', ...(hasHeaders ? ['headers'] : [])]
+  const all = parameters
+    .filter((each) => each.in !== 'path')
+    .map((each) =>
+      COMMON_PARAMETERS.has(each.name) ? `- [\`${each.name}\`](#common-parameters)` : parameterLine(each),
+    )
+  const used = groups.filter(({ lines }) => lines.every((each) => all.includes(each)))
+  const inputs = [
+    ...all.filter((each) => !used.some(({ lines }) => lines.includes(each))),
+    ...used.map((group) => `- the ${link(group)}`),
+    ...(requestBody === undefined ? [] : [`- body: ${contentText(requestBody.content)}`]),
+  ]
+  const outputs = Object.entries(responses)
+    .filter(([status, response]) => status !== 'default' && response.description !== EMPTY_LIST)
+    .map(([status, response]) => responseText(status, response, streams))
+  const own = used.some(({ note }) => note === description) ? '' : description
+  const introduction = [summary, own, `Scope: \`${operation['x-scope']}\`.`].filter(Boolean).join(' ')
+  return [`### ${line}`, introduction, inputs.join('\n'), ...outputs].filter(Boolean).join('\n\n')
+}
+
+function responseText(
+  status: string,
+  { description, content, headers = {} }: Response,
+  streams: readonly Shared[],
+): string {
+  const stream = streams.find(({ lines }) => lines.includes(description))
+  const json = content?.['application/json']?.schema ?? {}
+  const body = stream === undefined ? contentText(content) : `${link(stream)} of ${typeText(json.anyOf?.[0] ?? json)}`
+  const names = Object.keys(headers).map((name) => `\`${name}\``)
   return [
-    `## ${line}`,
-    [summary, description ?? '', operation['x-scope'] === 'open' ? 'No authentication required.' : '']
-      .filter((text) => text)
-      .join(' '),
-    ...(query.length === 0 ? [] : [table(['parameter', 'in', 'type', 'meaning'], query)]),
-    ...(requestBody === undefined ? [] : [`Body: ${contentText(requestBody.content)}.`]),
-    table(
-      columns,
-      rows.map((row) => row.slice(0, columns.length)),
-    ),
-  ].join('\n\n')
+    `Response ${status}${body && `: ${body}`}.`,
+    ...(stream !== undefined || IMPLIED.has(description) ? [] : [description]),
+    ...(names.length === 0 ? [] : [`[Headers](#response-headers): ${names.join(', ')}.`]),
+  ].join(' ')
 }
 
 const contentText = (content: Content = {}): string =>
   Object.entries(content)
-    .map(([name, { schema }]) => `\`${name}\`: ${typeText(schema)}`)
+    .map(([name, { schema }]) =>
+      name === 'application/json' ? typeText(schema) : `${typeText(schema)} as \`${name}\``,
+    )
     .join('; ')
 
 function type([name, schema]: readonly [string, Schema]): string {
-  const fields = Object.entries(schema.properties ?? {}).map(([field, value]) => [
-    `\`${field}\`${schema.required?.includes(field) ? '' : ' (optional)'}`,
-    typeText(value),
-    value.description ?? '',
-  ])
-  return `### ${name}\n\n${fields.length === 0 ? `A ${typeText(schema)}.` : table(['field', 'type', 'meaning'], fields)}`
+  const fields = Object.entries(schema.properties ?? {}).map(([field, value]) => {
+    const optional = schema.required?.includes(field) ? '' : ', optional'
+    const format = value.type === 'string' ? FORMATS.get(value.description ?? '') : undefined
+    return format === undefined
+      ? item(field, typeText(value) + optional, value.description)
+      : item(field, format + optional)
+  })
+  return `### ${name}\n\n${fields.length === 0 ? `A ${typeText(schema)}.` : fields.join('\n')}`
 }
 
 function typeText(schema: Schema): string {
@@ -128,13 +237,14 @@ function typeText(schema: Schema): string {
     return `[${name}](#${anchorOf(name)})`
   }
   if (schema.anyOf !== undefined) return schema.anyOf.map(typeText).join(' or ')
+  if (schema.const !== undefined) return `\`${schema.const}\``
   if (schema.enum !== undefined) return schema.enum.map((word) => `\`${word}\``).join(', ')
   if (schema.type === 'array') return `list of ${typeText(schema.items ?? {})}`
   if (schema.type === 'object') return objectText(schema)
   const { type: kind = 'anything' } = schema
   return [
+    ...(schema.format === undefined ? [] : [schema.format]),
     typeof kind === 'string' ? kind : kind.join(' or '),
-    ...(schema.format === undefined ? [] : [`(${schema.format})`]),
   ].join(' ')
 }
 

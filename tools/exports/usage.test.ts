@@ -18,7 +18,9 @@ describe('each command of the first release has all its flags', () => {
   const helps = new Map(page.split(/^##+ (?=ipfs)/m).map((text) => [text.slice(0, text.indexOf('\n')), text]))
 
   it.each(Object.entries(firstRelease.commands))('%s', (command, flags) => {
-    const rows = helps.get(command)?.match(/^ {3}--.*?(?= {2}|$)/gm) ?? []
+    expect(helps.has(command)).toBe(true)
+    // The page mentions the help flag once for all commands.
+    const rows = ['--help, -h', ...(helps.get(command)?.match(/^ {3}--.*?(?= {2}|$)/gm) ?? [])]
     expect(rows.flatMap((row) => row.match(/(?<![\w-])--?[a-z][\w-]*/gi) ?? [])).toEqual(
       expect.arrayContaining([...wordsIn(flags)]),
     )
