@@ -150,6 +150,16 @@ it.each([
   expect(await connector.blockSizes([block.cid])).toEqual([undefined])
 })
 
+it('does not hide the truncation of its active pack by appending to it', async () => {
+  const folder = await tempFolder()
+  const connector = await startNode(folder)
+  const [lost, next] = [rawBlock('lost'), rawBlock('next')]
+  await connector.blockPut(stream([lost]))
+  await truncate(join(folder, 'repo/packs/00000001.pack'), 10)
+  await connector.blockPut(stream([next]))
+  expect(await connector.blockSizes([lost.cid, next.cid])).toEqual([undefined, next.data.length])
+})
+
 it('tells the sizes of blocks, and pins fresh leaves, without reading them', async () => {
   const clock = new VirtualClock()
   const connector = await startNode(await tempFolder(), {}, clock)

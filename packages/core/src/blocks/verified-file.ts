@@ -15,6 +15,7 @@ export function verifiedFile(folder: string): VerifiedStore {
       if (data === undefined) return undefined
       await rm(file)
       await syncPath(folder)
+      if (data.length < TIME_BYTES) throw new Error(`${file} is truncated`)
       return { since: data.readDoubleLE(), keys: CidSet.fromBytes(data.subarray(TIME_BYTES)) }
     },
     write({ since, keys }) {

@@ -90,10 +90,11 @@ export class Packs {
     return (await stat(this.#pathOf(pack)).catch(() => undefined))?.size ?? 0
   }
 
+  /** Also true of a pack that something has truncated. An append would fill the gap with zeros, and hide the loss. */
   get isFull(): boolean {
-    return (
-      this.#active !== undefined && (this.#active.length >= this.#packBytes || this.#active.records >= PACK_RECORDS)
-    )
+    const active = this.#active
+    if (active === undefined) return false
+    return active.length >= this.#packBytes || active.records >= PACK_RECORDS || isTruncated(active)
   }
 
   /** Appends all blocks or none, with one system call. They can be read at once, but are not durable before `sync`. */
@@ -112,7 +113,7 @@ export class Packs {
       })
       await writeAll(active.file, buffers, active.length, end).catch(async (err: unknown) => {
         // This only returns the space. If it fails, the next append overwrites the rest, or the next start cuts it off.
-        await active.file.truncate(active.length).catch(() => {})
+        await cutTo(active.file, active.length).catch(() => {})
         throw err
       })
       active.length = end
@@ -132,9 +133,10 @@ export class Packs {
       await active.file.datasync()
       if (isDeleted(active.file, this.#pathOf(active.pack)))
         throw new Error(`${this.#pathOf(active.pack)} has been deleted or replaced`)
+      if (isTruncated(active)) throw new Error(`${this.#pathOf(active.pack)} has been truncated`)
       if (active.syncedLength === 0) await this.#syncFolders()
     } catch (cause) {
-      await active.file.truncate(active.syncedLength).catch(() => {})
+      await cutTo(active.file, active.syncedLength).catch(() => {})
       await this.seal()
       throw writeFailureOf(this.#folder, cause)
     }
@@ -172,7 +174,7 @@ export class Packs {
       }
       if (this.#unreadable.has(pack)) return
       await using file = await open(this.#pathOf(pack), 'r+')
-      await file.truncate(length)
+      await cutTo(file, length)
     })
   }
 
@@ -287,6 +289,13 @@ function isDeleted(file: FileHandle, path: string): boolean {
   const { nlink, ino } = fstatSync(file.fd)
   // Some network file systems do not count links.
   return nlink === 0 && statSync(path, { throwIfNoEntry: false })?.ino !== ino
+}
+
+const isTruncated = ({ file, length }: Active): boolean => fstatSync(file.fd).size < length
+
+/** Unlike `truncate`, this never extends the file. */
+async function cutTo(file: FileHandle, length: number): Promise<void> {
+  if (fstatSync(file.fd).size > length) await file.truncate(length)
 }
 
 async function writeAll(file: FileHandle, buffers: Uint8Array[], start: number, end: number): Promise<void> {
