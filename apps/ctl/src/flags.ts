@@ -1,5 +1,5 @@
 import { Flags } from '@cluster/cli'
-import { parseDuration } from './duration.ts'
+import { parseDuration } from '@cluster/interface'
 
 const duration = Flags.custom<number>({
   parse: async (text) => {

@@ -1,11 +1,11 @@
 import * as z from 'zod'
-import { formatGoDuration, parseGoDuration } from './duration.ts'
+import { formatGoDuration, parseDuration } from './duration.ts'
 
 /** A non-negative duration in a configuration file: a Go duration string on disk, milliseconds in memory. */
 export const goDuration = z
   .codec(z.string(), z.number().nonnegative(), {
     decode: (text, ctx) => {
-      const ms = parseGoDuration(text)
+      const ms = parseDuration(text)
       if (ms !== undefined) return ms
       ctx.issues.push({
         code: 'custom',
@@ -17,7 +17,7 @@ export const goDuration = z
     encode: formatGoDuration,
   })
   // Repeat the format as a regular expression, so that editors can validate durations from the JSON Schema.
-  .meta({ pattern: '^(0|((\\d+\\.?\\d*|\\.\\d+)(ns|us|µs|μs|ms|s|m|h))+)$' })
+  .meta({ pattern: '^(0|((\\d+\\.?\\d*|\\.\\d+)(ns|us|µs|μs|ms|s|m|h|d))+)$' })
 
 /** A duration above zero. */
 export const positiveDuration = goDuration.refine((ms) => ms > 0, { error: 'must be longer than 0s' })

@@ -1,4 +1,4 @@
-/** Nanoseconds in each unit of Go's `time.ParseDuration`. */
+/** Nanoseconds in each unit of Go's `time.ParseDuration`, and in a day of 24 hours. */
 const UNITS: Readonly<Record<string, number>> = {
   ns: 1,
   us: 1e3,
@@ -8,17 +8,18 @@ const UNITS: Readonly<Record<string, number>> = {
   s: 1e9,
   m: 60e9,
   h: 3_600e9,
+  d: 86_400e9,
 }
 /** The escapes are the two spellings of µ: the micro sign and the Greek letter. */
-const PART = /(\d+\.?\d*|\.\d+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h)/gy
+const PART = /(\d+\.?\d*|\.\d+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h|d)/gy
 /** Go stores durations as int64 nanoseconds. */
 const MAX_NANOS = 2 ** 63
 
 /**
- * Parses a Go duration (`1h2m3.5s`, `-200ms`, `0`) into milliseconds, with nanosecond precision. Returns undefined if
- * it is invalid.
+ * Parses a duration in Go's format, with days as a further unit (`7d`, `1h2m3.5s`, `-200ms`, `0`), into milliseconds with
+ * nanosecond precision. Returns undefined if it is invalid.
  */
-export const parseGoDuration = (text: string): number | undefined => {
+export const parseDuration = (text: string): number | undefined => {
   const sign = text.startsWith('-') ? -1 : 1
   const body = /^[+-]/.test(text) ? text.slice(1) : text
   if (body === '0') return 0
@@ -31,6 +32,10 @@ export const parseGoDuration = (text: string): number | undefined => {
   if (body === '' || end !== body.length || !(nanos < MAX_NANOS)) return undefined
   return nanos === 0 ? 0 : (sign * nanos) / 1e6
 }
+
+/** Like `parseDuration`, but accepts only what Go does. */
+export const parseGoDuration = (text: string): number | undefined =>
+  text.includes('d') ? undefined : parseDuration(text)
 
 const decimal = (nanos: number, unit: number): string => (nanos / unit).toFixed(9).replace(/0+$/, '').replace(/\.$/, '')
 

@@ -85,7 +85,7 @@ export type { ByteRange, CarOptions, ContentDag, ContentEntry, ContentFile } fro
 export * from './deprecated.ts'
 export { distinctReplicas } from './distinct-replicas.ts'
 export { assertNotDiverged, divergedError } from './divergence.ts'
-export { formatGoDuration, parseGoDuration } from './duration.ts'
+export { formatGoDuration, parseDuration, parseGoDuration } from './duration.ts'
 export { goDuration, positiveDuration } from './duration-codec.ts'
 export { ERROR_DATA } from './error-data.ts'
 export {

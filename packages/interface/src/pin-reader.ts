@@ -12,7 +12,7 @@ import {
   pinTypeOf,
   type UnixNanos,
 } from './pin.ts'
-import { parseTime } from './time.ts'
+import { parseTypedTime } from './time.ts'
 import { withToJson } from './to-json.ts'
 
 /**
@@ -29,7 +29,7 @@ export interface PinTexts {
 
 /** Parses a timestamp. Returns undefined for Go's zero time, which means "not set". */
 const timeOf = (text: string): UnixNanos | undefined => {
-  const time = parseTime(text)
+  const time = parseTypedTime(text, 'utc')
   if (time === undefined) throw new TypeError('invalid time: expected a form like 2026-01-31T10:00:00Z')
   return time === 'zero' ? undefined : time
 }

@@ -139,7 +139,7 @@ const PLAIN_TIME = /^(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d)(:\d\d)?)?$/
  * that they repeat is the earlier.
  */
 export function parseTypedTime(text: string, zone: 'utc' | 'local'): UnixNanos | 'zero' | undefined {
-  const [, date, clock, seconds = ':00'] = PLAIN_TIME.exec(text) ?? []
+  const [, date, clock, seconds = ':00'] = (text.length <= DATE_TIME_LENGTH && PLAIN_TIME.exec(text)) || []
   if (date === undefined) return parseTime(text)
   const plain = `${date}T${clock ?? '00:00'}${seconds}`
   const inUtc = parseStrict(`${plain}Z`)

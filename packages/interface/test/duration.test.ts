@@ -1,4 +1,5 @@
-import { formatGoDuration, goDuration, parseGoDuration } from '@cluster/interface'
+import { formatGoDuration, goDuration, parseDuration, parseGoDuration } from '@cluster/interface'
+import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
 describe('Go durations', () => {
@@ -43,6 +44,16 @@ describe('Go durations', () => {
   ])('%d ms is written as %s, and read back', (ms, text) => {
     expect(formatGoDuration(ms)).toBe(text)
     expect(parseGoDuration(text)).toBe(ms)
+  })
+
+  it('may have days of 24 hours, in flags and in files', () => {
+    fc.assert(
+      fc.property(fc.nat(10_000), fc.nat(100), (days, hours) => {
+        const ms = (days * 24 + hours) * 3_600_000
+        expect([parseDuration(`${days}d${hours}h`), goDuration.parse(`${hours}h${days}d`)]).toEqual([ms, ms])
+      }),
+    )
+    expect(parseDuration('1.5d')).toBe(parseDuration('36h'))
   })
 
   it('is a string in files and milliseconds in memory', () => {

@@ -1,5 +1,6 @@
 import fc from 'fast-check'
 import { afterEach, expect, it, vi } from 'vitest'
+import { pinReader } from '../src/pin-reader.ts'
 import { nanosOf, parseTime, parseTypedTime } from '../src/time.ts'
 
 afterEach(() => void vi.unstubAllEnvs())
@@ -32,4 +33,10 @@ it('reads every date and minute in UTC, which the parser of stored times refuses
       expect(parseTime(text)).toBeUndefined()
     }),
   )
+})
+
+it('reads a plain date in a list of pins as UTC', () => {
+  vi.stubEnv('TZ', 'Europe/Berlin')
+  const read = pinReader({ cid: String, peer: String, address: String })
+  expect(read({ cid: 'bafkqaaa', expire_at: '2028-03-04' }).expireAt).toBe(nanosOf(Date.UTC(2028, 2, 4)))
 })

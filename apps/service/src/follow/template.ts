@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { ClusterError, parseGoDuration } from '@cluster/interface'
+import { ClusterError, parseDuration } from '@cluster/interface'
 import * as z from 'zod'
 import { initFile, type ServiceConfig, serviceSchema } from '../config/schema.ts'
 import { isObject, type Json, type JsonObject, leaves, setAt, valueAt } from '../config/walk.ts'
@@ -119,7 +119,7 @@ function problemOf(key: string, value: Json): string | undefined {
     if (addresses.length > ADDRESSES_MAX) return `a template may list at most ${ADDRESSES_MAX} addresses`
     if (addresses.some((address) => /\/unix\//.test(String(address)))) return 'a template may not name a Unix socket'
   }
-  const ms = /_(interval|ttl|timeout)$/.test(key) ? (parseGoDuration(String(value)) ?? 0) : 0
+  const ms = /_(interval|ttl|timeout)$/.test(key) ? (parseDuration(String(value)) ?? 0) : 0
   if (ms > 0 && ms < DURATION_MIN_MS) return `${JSON.stringify(value)} is too short: a template must give at least 1s`
   return undefined
 }

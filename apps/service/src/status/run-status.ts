@@ -7,7 +7,7 @@ import {
   type PeerInfo,
   type PeerStatus,
   type PinsetDifference,
-  parseGoDuration,
+  parseDuration,
 } from '@cluster/interface'
 import type { RestClient } from '@cluster/rest-api/client'
 import { asError, systemClock } from '@cluster/runtime'
@@ -30,7 +30,7 @@ export async function runStatus(
   wait: string,
   print: (facts: StatusFacts) => void,
 ): Promise<ExitCode> {
-  const waitMs = parseGoDuration(wait)
+  const waitMs = parseDuration(wait)
   if (waitMs === undefined || waitMs < 0)
     throw new UsageError(`Incorrect Usage: --wait "${wait}": expected a duration such as 30s or 5m`)
   const { config } = await during('loading configurations', () => configFor(session))

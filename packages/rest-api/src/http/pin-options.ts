@@ -6,7 +6,7 @@ import {
   errorText,
   type PinMode,
   type PinOptions,
-  parseGoDuration,
+  parseDuration,
   parseTypedTime,
 } from '@cluster/interface'
 import { booleanIn } from './booleans.ts'
@@ -45,7 +45,7 @@ const expireAtOf = (query: Query, clock: Clock): bigint | undefined => {
   const duration = query.get('expire-in')
   if (!duration) return undefined
   const ms =
-    parseGoDuration(duration) ??
+    parseDuration(duration) ??
     fail(
       `expire-in cannot be parsed: time: invalid duration ${JSON.stringify(duration)}: expected a duration such as 1h30m`,
     )

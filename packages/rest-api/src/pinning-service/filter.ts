@@ -5,7 +5,7 @@ import {
   millisOf,
   NAME_MATCHES,
   type PinCriteria,
-  parseTime,
+  parseTypedTime,
   REQUEST_STATUSES,
   type RequestQuery,
   type RequestStatus,
@@ -72,7 +72,8 @@ const statusesOf = (query: Query): ReadonlySet<RequestStatus> => {
 const timeOf = (query: Query, name: 'before' | 'after'): UnixNanos | undefined => {
   const text = query.get(name)
   if (!text) return undefined
-  const time = parseTime(text) ?? fail(`error decoding '${name}' query param: ${text}: ${goTimeError(text)}`)
+  const time =
+    parseTypedTime(text, 'utc') ?? fail(`error decoding '${name}' query param: ${text}: ${goTimeError(text)}`)
   return time === 'zero' ? undefined : time
 }
 

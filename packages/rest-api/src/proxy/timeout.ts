@@ -1,4 +1,4 @@
-import { type AbortOptions, type Clock, ClusterError, parseGoDuration } from '@cluster/interface'
+import { type AbortOptions, type Clock, ClusterError, parseDuration } from '@cluster/interface'
 import type { Exchange } from './exchange.ts'
 
 /**
@@ -13,7 +13,7 @@ export const timeoutOf = (
 ): AbortOptions => {
   const text = parameters.text('timeout')
   if (text === undefined) return revoked ? { signal: revoked } : {}
-  const ms = parseGoDuration(text)
+  const ms = parseDuration(text)
   if (ms === undefined)
     return parameters.reject('timeout', `cannot be ${JSON.stringify(text)}: must be a duration, such as 30s`)
   const control = new AbortController()

@@ -3,6 +3,8 @@ import {
   type AccountsApi,
   type ClusterApi,
   ClusterError,
+  millisOf,
+  parseTypedTime,
   TOKEN_PREFIX,
   type TokenApi,
   type TokenOptions,
@@ -47,7 +49,13 @@ function tokensOf(accounts: AccountsApi, { token }: RestRequest): TokenApi {
 
 function commonOptions({ token }: RestRequest, { account = token?.account, expires_at: expiry, ...rest }: CommonBody) {
   if (account === undefined) throw badRequest('account is missing: name the account that the token is for')
-  return { ...rest, account, expiresAt: expiry ? Date.parse(expiry) : undefined }
+  return { ...rest, account, expiresAt: typeof expiry === 'string' ? expiryOf(expiry) : undefined }
+}
+
+function expiryOf(text: string): number {
+  const time = parseTypedTime(text, 'utc')
+  if (typeof time === 'bigint') return millisOf(time)
+  throw badRequest(`expires_at: ${JSON.stringify(text)} is not a time such as 2030-12-31 or 2030-12-31T23:59:59Z`)
 }
 
 /** Handlers for access tokens. `api` is the whole cluster's even for an account, since the caller's token limits them. */

@@ -176,7 +176,7 @@ const quotaChange = (z: Zod) =>
 const commonTokenOptions = (z: Zod, expiry: string) => ({
   account: z.string().optional().describe("by default, the account of the caller's token"),
   label: z.string().optional(),
-  expires_at: z.datetime({ offset: true }).nullable().optional().describe(expiry),
+  expires_at: z.string().meta({ format: 'date-time' }).nullable().optional().describe(expiry),
 })
 const tokenOptions = (z: Zod) =>
   z.strictObject({

@@ -11,7 +11,7 @@ import {
   type PeerDrain,
   type PeerRemoval,
   type PeerShare,
-  parseGoDuration,
+  parseDuration,
   type Rebalance,
   type RepoGc,
   type Verdict,
@@ -187,7 +187,7 @@ const FOR: Option<'duration', string, number | undefined> = {
   parse: (text) =>
     text === ''
       ? undefined
-      : (upTo(MAINTENANCE_MAX_MS, parseGoDuration(text)) ??
+      : (upTo(MAINTENANCE_MAX_MS, parseDuration(text)) ??
         invalid('for', text, 'a duration of up to 720h, such as 2h or 1h30m')),
 }
 const RATE = option.custom(

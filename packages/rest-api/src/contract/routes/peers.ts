@@ -10,7 +10,7 @@ import {
   type NamedPeer,
   type NewInvitation,
   type PeerInfo,
-  parseGoDuration,
+  parseDuration,
 } from '@cluster/interface'
 import { anyJson } from '../codec.ts'
 import { option } from '../parameters.ts'
@@ -104,7 +104,7 @@ const invitationList = s.named('InvitationList', () =>
 const LEVELS = option.string('set', 'levels', 'levels to change, in the syntax of `--loglevel`: info,pintracker:debug')
 const TTL = option.custom(
   option.string('ttl', 'ttlMs', 'time until the token expires, such as 2h; the default is 15m, and the maximum 168h'),
-  { expected: 'a duration, such as 15m or 2h', parse: parseGoDuration, format: (ms) => `${ms}ms` },
+  { expected: 'a duration, such as 15m or 2h', parse: parseDuration, format: (ms) => `${ms}ms` },
 )
 const USES = option.custom(
   option.integer('uses', 'uses', 'number of peers that can join with the token; the default is 1'),
