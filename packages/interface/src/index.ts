@@ -196,7 +196,7 @@ export {
   type StringifiedPin,
   type UnixNanos,
 } from './pin.ts'
-export { pinHasName, pinHasText, withNamedPins, withoutNamedPins } from './pin-names.ts'
+export { pinHasName, pinHasText, pinNamesOf, withNamedPins, withoutNamedPins } from './pin-names.ts'
 export { type PinTexts, pinReader } from './pin-reader.ts'
 export { storedPinJson, submittedPinJson } from './pin-writer.ts'
 export type { Pinset, PinsetPoint, PinsetView, PinWrite, StateJournal, StateListener } from './pinset.ts'
@@ -239,6 +239,7 @@ export type {
   WriteOptions,
 } from './ports.ts'
 export { HIDDEN_VALUE, publicUrl } from './public-url.ts'
+export { isRecord, RECORD } from './record-pin.ts'
 export { replicationStatusOf, successorOf, withSuccessor } from './replacement.ts'
 export {
   type BlockedPins,

@@ -37,6 +37,10 @@ function namedPinsOf({ metadata }: Named): readonly string[] {
   }
 }
 
+/** The pin's own name, and those of the named pins that have it as a version. */
+export const pinNamesOf = (pin: Named): readonly string[] =>
+  [...new Set([pin.name, ...namedPinsOf(pin)])].filter((name) => name !== '')
+
 /** Whether the pin, or one of its named pins, has exactly this name. */
 export const pinHasName = (pin: Named, name: string): boolean => pin.name === name || namedPinsOf(pin).includes(name)
 

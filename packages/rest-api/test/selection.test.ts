@@ -249,3 +249,41 @@ test('plain dates are in UTC, and must exist', async () => {
   expect(await cidsIn('after=2026-01-01&before=2026-01-01+00:01')).toHaveLength(19)
   expect((await get('after=2026-02-30')).status).toBe(400)
 })
+
+test('sorts the matching pins largest first in pages, and counts those of unknown size, which come last', async () => {
+  const { api, client } = await setUp()
+  for (const [n, size] of [
+    [0, 5],
+    [1, 999],
+    [3, 0],
+    [6, 70],
+    [9, 8],
+    [12, 600],
+    [15, 9],
+  ] as const)
+    Object.assign(api.pinset.get(cidOf(n)) ?? {}, { size })
+  const unknown: number[] = []
+  const options = { isLargestFirst: true, name: 'third', limit: 2, onUnknownSizes: (n: number) => unknown.push(n) }
+  const sizes: (number | undefined)[] = []
+  for (const skip of [0, 2, 4, 6])
+    for await (const { size } of client.allocations(PinType.all, { ...options, skip })) sizes.push(size)
+  expect(sizes).toEqual([600, 70, 9, 8, 5, 0, undefined])
+  expect(unknown).toEqual([1, 1, 1, 1])
+  for (const bad of [{}, { limit: 2, skip: 9_999 }, { limit: 1, cursor: cidOf(1) }, { limit: 1, isNewestFirst: true }])
+    await expect(
+      Array.fromAsync(client.allocations(PinType.all, { isLargestFirst: true, ...bad })),
+    ).rejects.toMatchObject({ status: 400 })
+})
+
+test('hides records before it applies the limit, but not a pin that has copied their metadata', async () => {
+  const { api, client } = await setUp()
+  const [record = '', ...others] = ordered(api.pinset.values())
+  for (const pin of api.pinset.values()) pin.metadata = { 'pin-record': record }
+  const cidsOf = async (items: AsyncIterable<{ cid: string }>) =>
+    (await Array.fromAsync(items, ({ cid }) => cid)).sort()
+  for (const page of [{}, { limit: 19 }, { limit: 19, isNewestFirst: true }, { limit: 19, isLargestFirst: true }]) {
+    expect(await cidsOf(client.allocations(PinType.all, { ...page, hidesRecords: true }))).toEqual(others)
+    expect(await cidsOf(client.statusAll(0, { ...page, hidesRecords: true }))).toEqual(others)
+  }
+  expect(await cidsOf(client.allocations(PinType.all))).toContain(record)
+})

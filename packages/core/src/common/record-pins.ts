@@ -1,15 +1,14 @@
 /** Recognizes the pins in which the gateway stores its sites and takedowns, so that ordinary changes leave them alone. */
 
-import { ClusterError, type Pin } from '@cluster/interface'
+import { ClusterError, isRecord as isMarked, type Pin } from '@cluster/interface'
 import { isOnlyRequested } from './own-pins.ts'
 
-/** Its value is the pin's CID, because `pin update` copies metadata to another CID. */
-export const RECORD = 'pin-record'
+export { RECORD } from '@cluster/interface'
 export const RECORD_KIND = 'pin-record-kind'
 export const RECORD_KEY = 'pin-record-key'
 
 /** The metadata of an account's request never reaches the pinset, so only administrators can write a record. */
-export const isRecord = (pin: Pin): boolean => pin.metadata[RECORD] === pin.cid && !isOnlyRequested(pin)
+export const isRecord = (pin: Pin): boolean => isMarked(pin) && !isOnlyRequested(pin)
 
 /** Whether the pin is a record that is complete in the pinset. Only an imported denylist has blocks. */
 export const isInlineRecord = (pin: Pin): boolean => isRecord(pin) && pin.metadata[RECORD_KIND] !== 'list'

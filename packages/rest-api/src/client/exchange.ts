@@ -28,6 +28,8 @@ export interface ReadOptions extends CallOptions {
 
 export interface Call extends CallOptions {
   readonly onAge?: ReadOptions['onAge']
+  /** Receives the headers of a list before its first item. */
+  readonly onHeaders?: (header: (name: string) => string | undefined) => void
   /** Values for the placeholders (`:name` and `*`) in the route's path. */
   readonly params?: Readonly<Record<string, string>>
   /** The query string, including the `?`. */
@@ -182,6 +184,7 @@ export class Exchange {
         `${endpointText(endpoint)} does not support selecting pins: it would ignore the filters and list all pins`,
       )
     }
+    call.onHeaders?.(response.header)
     try {
       for await (const batch of jsonLines(response.body))
         for (const json of batch) {

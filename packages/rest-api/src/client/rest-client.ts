@@ -26,6 +26,7 @@ import type {
 } from '@cluster/interface'
 import { addSourcesOf, formatTime } from '@cluster/interface'
 import { ACCOUNT_HEADER } from '../contract/access.ts'
+import { UNKNOWN_SIZES_HEADER } from '../contract/parameters.ts'
 import { formatTypeFilter } from '../contract/pin-json.ts'
 import { formatStatusFilter } from '../contract/status-json.ts'
 import { type AccountCalls, accountCalls } from './account-calls.ts'
@@ -115,6 +116,8 @@ export interface SelectionOptions {
   readonly after?: UnixNanos
   /** Only pins created at or before this time. */
   readonly before?: UnixNanos
+  /** Leaves out the pins that store sites and takedowns. */
+  readonly hidesRecords?: boolean
 }
 
 export interface PinSelection extends ReadOptions, SelectionOptions {
@@ -125,6 +128,13 @@ export interface PinSelection extends ReadOptions, SelectionOptions {
    * the last pin.
    */
   readonly isNewestFirst?: boolean
+  /**
+   * Sorts pins largest first, and those of unknown size last. Requires `limit`. For later pages, `skip` counts matching
+   * pins. The two add up to at most 10,000.
+   */
+  readonly isLargestFirst?: boolean
+  /** With `isLargestFirst`, receives the number of matching pins whose size the peer does not know. */
+  readonly onUnknownSizes?: (count: number) => void
   /** Only pins that expire at or before this time. */
   readonly expiresBefore?: UnixNanos
 }
@@ -246,6 +256,7 @@ const selectionEntries = (o: SelectionOptions): readonly Entry[] => [
   ...metadataEntries(o.metadata),
   ['after', o.after === undefined ? undefined : formatTime(o.after)],
   ['before', o.before === undefined ? undefined : formatTime(o.before)],
+  ['records', o.hidesRecords ? 'false' : undefined],
 ]
 const statusEntries = (o: StatusOptions): readonly Entry[] => [['local', o.local || undefined], ...readEntries(o)]
 
@@ -312,9 +323,14 @@ export function clientWith(uploader: Uploader, options: ClientOptions): RestClie
     allocations: (filter, o = {}) =>
       exchange.stream('allocations', {
         ...callOf(o),
+        onHeaders: (header) => {
+          const count = Number(header(UNKNOWN_SIZES_HEADER.toLowerCase()))
+          if (Number.isSafeInteger(count)) o.onUnknownSizes?.(count)
+        },
         ...selectionCall(o, [
           ['filter', formatTypeFilter(filter)],
           ['skip', o.skip],
+          ['largest', o.isLargestFirst || undefined],
           ['newest', o.isNewestFirst || undefined],
           ['expires-before', o.expiresBefore === undefined ? undefined : formatTime(o.expiresBefore)],
           ...readEntries(o),

@@ -86,6 +86,8 @@ export const SINCE = integer(
   'resume after this log index; by default only new changes are sent. `Last-Event-ID` takes precedence. With crdt, an index is valid only on the peer that sent it',
 )
 
+export const RECORDS = boolean('records', 'also list the pins that store sites and takedowns; the default is true')
+
 /** Filter and pagination parameters for lists of pins. Metadata has the form `meta-KEY=value`. */
 export const SELECTION: readonly Parameter[] = [
   integer('limit', 'maximum number of items'),
@@ -98,12 +100,19 @@ export const SELECTION: readonly Parameter[] = [
   string('holder', 'only pins that are allocated to this peer: its ID, name or ID prefix'),
   time('after', 'only pins created at or after this time'),
   time('before', 'only pins created at or before this time'),
+  RECORDS,
 ]
 
 export const SKIP = integer('skip', 'number of pins to skip before filters apply; skipping is cheap')
 export const NEWEST = boolean(
   'newest',
   'sort newest first; for the next page, set `cursor` and `before` to the CID and time of the last pin',
+)
+/** The response header of a list by size that counts the matching pins of unknown size, on all pages. */
+export const UNKNOWN_SIZES_HEADER = 'X-Cluster-Unknown-Sizes'
+export const LARGEST = boolean(
+  'largest',
+  `sort largest first; pins of unknown size come last, and the response header \`${UNKNOWN_SIZES_HEADER}\` counts them. Needs \`limit\`. For later pages, \`skip\` counts matching pins; the two add up to at most 10000`,
 )
 export const EXPIRES_BEFORE = time('expires-before', 'only pins that expire at or before this time')
 

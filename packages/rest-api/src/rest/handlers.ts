@@ -19,7 +19,7 @@ import {
 } from '@cluster/interface'
 import { canonicalCid, parsePeerId } from '@cluster/interface/forms'
 import { oneByOne } from '@cluster/runtime'
-import { NEWEST, SINCE } from '../contract/parameters.ts'
+import { LARGEST, NEWEST, SINCE } from '../contract/parameters.ts'
 import { ROUTES } from '../contract/routes.ts'
 import { filterBitsOf, STATUS_FILTER_NAMES } from '../contract/status-json.ts'
 import type { Credentials } from '../http/authentication.ts'
@@ -35,6 +35,7 @@ import type { Handlers, TokenRoute } from './handler-types.ts'
 import { historyHandlers } from './history.ts'
 import { invitationHandlers } from './invitations.ts'
 import { bodyOf } from './json-body.ts'
+import { largestFirst } from './largest.ts'
 import { newestFirst } from './newest.ts'
 import { optionsOf } from './options.ts'
 import { protectedPeerHandlers } from './protected-peers.ts'
@@ -202,10 +203,10 @@ export const createHandlers = (
     allocations: (request) => {
       const filter = pinTypeFilter(request.query)
       const selection = parseSelection(request.query)
-      if (request.query.get(NEWEST.name) === 'true')
-        return reads.list(request, () =>
-          newestFirst((criteria) => api.pins(filter, { signal: request.signal, criteria }), selection),
-        )
+      const all = (criteria = selection.criteria) => api.pins(filter, { signal: request.signal, criteria })
+      if (request.query.get(LARGEST.name) === 'true')
+        return reads.list(request, () => largestFirst(all, selection, request))
+      if (request.query.get(NEWEST.name) === 'true') return reads.list(request, () => newestFirst(all, selection))
       const { cursor, criteria } = selection
       const skip = skipOf(request.query)
       const options = { signal: request.signal, skip, criteria, ...(cursor === undefined ? {} : { after: cursor }) }

@@ -2,6 +2,7 @@ import {
   type CidText,
   ClusterError,
   errorText,
+  isRecord,
   type PeerId,
   type PinCriteria,
   parseTypedTime,
@@ -10,7 +11,7 @@ import {
   type UnixNanos,
 } from '@cluster/interface'
 import { parsePeerId } from '@cluster/interface/forms'
-import { EXPIRES_BEFORE, SKIP } from '../contract/parameters.ts'
+import { EXPIRES_BEFORE, RECORDS, SKIP } from '../contract/parameters.ts'
 import { parseCidText } from '../http/ids.ts'
 import { metadataOf } from '../http/pin-options.ts'
 import type { Query } from '../http/query.ts'
@@ -25,8 +26,9 @@ export interface Selection {
   readonly cursor: CidText | undefined
   /** Only pins created at or before this time. */
   readonly before: UnixNanos | undefined
-  /** Whether any search criterion is set. If false, `matches` accepts every pin. */
+  /** Whether any search criterion is set. If false, `matches` rejects only hidden records. */
   readonly isNarrow: boolean
+  readonly hidesRecords: boolean
   /** The part of `matches` that a listing can evaluate itself. */
   readonly criteria: PinCriteria
   matches(item: Selectable): boolean
@@ -101,6 +103,7 @@ export const parseSelection = (query: Query): Selection => {
   const search = query.get('search')?.toLowerCase() || undefined
   const holder = holderOf(query)
   const expiresBefore = timeOf(query, EXPIRES_BEFORE.name)
+  const hidesRecords = query.get(RECORDS.name) === 'false'
   const isInTime = (created: UnixNanos | undefined): boolean =>
     (after === undefined && before === undefined) ||
     (created !== undefined && (after === undefined || created >= after) && (before === undefined || created <= before))
@@ -111,7 +114,9 @@ export const parseSelection = (query: Query): Selection => {
     criteria: { name, metadata, since: after, until: before, text: search },
     isNarrow:
       metadata.length > 0 || [name, search, holder, after, before, expiresBefore].some((each) => each !== undefined),
+    hidesRecords,
     matches: (item) =>
+      !(hidesRecords && isRecord(item)) &&
       (name === undefined || pinHasName(item, name)) &&
       metadata.every(([key, value]) => Object.hasOwn(item.metadata, key) && item.metadata[key] === value) &&
       isInTime(item.created) &&
@@ -124,12 +129,12 @@ export const parseSelection = (query: Query): Selection => {
 /** Yields only items that match, up to `limit`. */
 export async function* selected<T>(
   chunks: AsyncIterable<readonly T[]>,
-  { limit, isNarrow, matches }: Selection,
+  { limit, isNarrow, hidesRecords, matches }: Selection,
   selectable: (item: T) => Selectable,
 ): AsyncIterable<readonly T[]> {
   let left = limit
   for await (const chunk of chunks) {
-    const matching = isNarrow ? chunk.filter((item) => matches(selectable(item))) : chunk
+    const matching = isNarrow || hidesRecords ? chunk.filter((item) => matches(selectable(item))) : chunk
     if (matching.length > 0) yield matching.length > left ? matching.slice(0, left) : matching
     left -= matching.length
     if (left <= 0) return

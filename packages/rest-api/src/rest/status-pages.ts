@@ -68,7 +68,9 @@ export const selectedStatuses = (
 ): AsyncIterable<readonly GlobalPinInfo[]> => {
   const { limit, cursor, isNarrow } = selection
   if (!replicas && limit === Number.POSITIVE_INFINITY && cursor === undefined)
-    return isNarrow ? searched(api, { ...options, filter, selection, replicas }) : api.statusAll(filter, options)
+    return isNarrow
+      ? searched(api, { ...options, filter, selection, replicas })
+      : selected(api.statusAll(filter, options), selection, (info) => info)
   // Reject rather than clamp a larger limit: the client would mistake a short page for the last one.
   if (limit > PAGE_MAX && limit !== Number.POSITIVE_INFINITY)
     throw new ClusterError('BAD_REQUEST', { why: `parameter limit invalid: the maximum page size is ${PAGE_MAX}` })
@@ -76,7 +78,7 @@ export const selectedStatuses = (
   if (!replicas && filter !== 0 && (filter & COMMON_STATUSES) === 0)
     return smallest(api.statusAll(filter, options), page)
   const infos = statusesOf(api, { ...options, filter, selection: page, replicas })
-  return selected(infos, { ...page, isNarrow: false }, (info) => info)
+  return selected(infos, { ...page, isNarrow: false, hidesRecords: false }, (info) => info)
 }
 
 /** Yields the statuses of all selected pins, in any order. */

@@ -15,6 +15,7 @@ import {
   CONSISTENT,
   DEGRADED,
   EXPIRES_BEFORE,
+  LARGEST,
   LOCAL,
   MISPLACED,
   NEWEST,
@@ -133,7 +134,7 @@ const WHOLE = option.boolean('whole', 'isWhole', 'deprecated: use full')
 
 export const PIN_ROUTES = {
   allocations: route('GET /allocations', 'read', 'List the pinset.', stream(storedPin), {
-    query: [PIN_TYPE_FILTER, ...SELECTION, EXPIRES_BEFORE, NEWEST, SKIP, CONSISTENT],
+    query: [PIN_TYPE_FILTER, ...SELECTION, EXPIRES_BEFORE, NEWEST, LARGEST, SKIP, CONSISTENT],
     hasMetadataFilter: true,
   }),
   allocation: route('GET /allocations/:hash', 'read', 'Get one pin from the pinset.', one(storedPin), {
