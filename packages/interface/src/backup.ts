@@ -99,4 +99,11 @@ export interface RestoredPin {
   readonly operation?: string
   /** Set if the pin was restored although fewer peers are available than its minimum replication factor. */
   readonly isUnderReplicated?: true
+  /**
+   * Set by an undo with `checksContent`, unless a peer has the content. `gone`: no peer has all of it. `unknown`: only a
+   * peer that cannot be asked may have it. `unchecked`: a peer has its root, but the rest was not read in time.
+   */
+  readonly content?: 'gone' | 'unknown' | 'unchecked'
+  /** Explains `content` to the user. */
+  readonly contentNote?: string
 }

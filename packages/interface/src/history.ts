@@ -26,10 +26,15 @@ export interface HistoryEntry extends OperationInfo {
 export interface OperationSummary extends OperationInfo {
   readonly unpinned: number
   readonly overwritten: number
+  /** Up to three distinct names of its pins. A pin without a name has its CID here. */
+  readonly names?: readonly string[]
+  readonly hasMoreNames?: true
 }
 
 export interface HistoryFilter {
   readonly cid?: CidText | undefined
+  /** The name that the pin had before the change. */
+  readonly name?: string | undefined
   readonly operation?: string | undefined
 }
 
@@ -44,7 +49,14 @@ export interface Purged {
 }
 
 /** One change in a bulk request. The `pin` field is the same request that `ClusterApi.pin` accepts. */
-export type BulkChange = { readonly type: 'pin'; readonly pin: Pin } | { readonly type: 'unpin'; readonly cid: CidText }
+export type BulkChange =
+  | { readonly type: 'pin'; readonly pin: Pin }
+  | {
+      readonly type: 'unpin'
+      readonly cid: CidText
+      /** Removes only the caller's request with this ID, such as one version of a name. */
+      readonly request?: string | undefined
+    }
 
 /** A line of a bulk request. An invalid line is passed on too, so that it gets its result in order. */
 export type BulkLine = BulkChange | { readonly type: 'invalid'; readonly cid: string; readonly error: string }
@@ -64,12 +76,14 @@ export interface HistoryApi {
   ): AsyncIterable<readonly RestoredPin[]>
   /** Streams the pins that were unpinned or overwritten, newest first. */
   history?(options?: HistoryFilter & AbortOptions): AsyncIterable<readonly HistoryEntry[]>
-  /** The newest `limit` operations (100 by default), newest first. */
-  operations?(options?: { readonly limit?: number } & AbortOptions): Promise<readonly OperationSummary[]>
+  /** The newest `limit` operations (100 by default), newest first. `search` is a CID, or a part of a name in any case. */
+  operations?(
+    options?: { readonly limit?: number; readonly search?: string | undefined } & AbortOptions,
+  ): Promise<readonly OperationSummary[]>
   /** Restores the pins that an operation unpinned or overwrote. Removes nothing. Throws OPERATION_NOT_FOUND. */
   undo?(
     operation: string,
-    options?: { readonly isDryRun?: boolean } & ChangeOptions,
+    options?: { readonly isDryRun?: boolean; readonly checksContent?: boolean } & ChangeOptions,
   ): AsyncIterable<readonly RestoredPin[]>
   /**
    * Ends the grace period for removed content on every peer. Applies only to `operation` if it is given, and otherwise

@@ -4,12 +4,14 @@ export interface AbortOptions {
   signal?: AbortSignal
 }
 
-/** Who requested a change. Used only for logging. */
+/** Who requested a change. Used only for the log and the history. */
 export interface Requester {
   /** Undefined if the API has no authentication. */
   readonly user: string | undefined
   /** The IP address from which the request came, or the id of a peer. */
   readonly address: string | undefined
+  /** A user's changes with the same group are one operation in the history. */
+  readonly group?: string | undefined
 }
 
 export interface ChangeOptions extends AbortOptions {

@@ -9,7 +9,7 @@ import {
   restoreCommandOf,
   type Tables,
 } from '@cluster/accounts'
-import { type ChangeOptions, ClusterError, pinOf, QUOTA_NAMES } from '@cluster/interface'
+import { ADMIN_ACCOUNT, type ChangeOptions, type CidText, ClusterError, pinOf, QUOTA_NAMES } from '@cluster/interface'
 import { type AccountSteps, orWithOneReplica, type Step } from '../pins/index.ts'
 import type { AccountDeps } from './deps.ts'
 import { place } from './plan.ts'
@@ -76,14 +76,28 @@ export function requestStep(change: Step['change'], request: RequestRecord, line
   }
 }
 
+/** Prepares the unpin of one request. One that is gone is no failure, so that an interrupted change can be repeated. */
+export function requestRemoval(
+  { store }: AccountDeps,
+  { cid, ...target }: { readonly account: string; readonly id: string; readonly cid: CidText },
+  operation: string,
+): Awaited<ReturnType<AccountSteps['prepare']>> {
+  const stored = store.tables.request(target.account, target.id)
+  if (stored === undefined || !isListed(stored)) return { commands: [], result: { change: 'keep', what: 'not pinned' } }
+  if (stored.cid !== cid)
+    throw new ClusterError('BAD_REQUEST', { why: `request ${target.id} is for ${stored.cid}, not for ${cid}` })
+  return { commands: [{ type: 'remove', ...target, operation }], result: { name: stored.name } }
+}
+
 /** Carries out the steps from this file. An administrator's steps ignore quotas. */
 export function restoreSteps(deps: AccountDeps, { isAdmin }: { readonly isAdmin: boolean }): AccountSteps {
   return {
     ...committer(deps),
-    handles: ({ account }) => account !== undefined,
-    async prepare({ account: { line, request, command } = {}, ifMissing }, options) {
+    handles: ({ account, requestId }) => account !== undefined || requestId !== undefined,
+    async prepare({ account: { line, request, command } = {}, ifMissing, requestId: id, pin: { cid } }, options) {
       deps.store.writableLog()
       const { operation } = options
+      if (id !== undefined) return requestRemoval(deps, { account: ADMIN_ACCOUNT, id, cid }, operation)
       if (request !== undefined) return { commands: [{ type: 'remove', ...request, operation }] }
       if (line === undefined) return { commands: command === undefined ? [] : [command] }
       if (ifMissing && isStored(deps.store.tables, line)) return { commands: [], result: { change: 'keep' } }

@@ -41,7 +41,10 @@ export function newOperation(
   { by, hasGrace = false }: { readonly hasGrace?: boolean } & ChangeOptions = {},
 ): Operation {
   const time = Math.round(clock.now())
-  return { id: operationId(self, time, history.nextSerial()), command, user: by?.user ?? '', time, hasGrace }
+  const user = by?.user ?? ''
+  // The user is part of a group's ID, so that nobody can add to another user's operation.
+  const id = by?.group ? operationId(JSON.stringify([user, by.group])) : operationId(self, time, history.nextSerial())
+  return { id, command, user, time, hasGrace }
 }
 
 /** Serializes an operation as a log entry tag. The user name is truncated if the tag would be too long. */

@@ -16,7 +16,7 @@ import type {
 import { TOKEN_PREFIX } from '@cluster/interface'
 import type { WhoAmI } from '../contract/routes/accounts.ts'
 import { ROUTES } from '../contract/routes.ts'
-import type { CallOptions, Exchange } from './exchange.ts'
+import type { CallOptions, Exchange, RemovalOptions } from './exchange.ts'
 import type { RouteCalls } from './route-calls.ts'
 import { metadataEntries, optionEntries, pinOptionEntries, queryText } from './to-query.ts'
 
@@ -52,7 +52,7 @@ export interface AccountCalls {
   /** One page of the account's pin requests. An administrator without the `account` option searches all accounts. */
   requests(query?: RequestQuery, options?: CallOptions): Promise<RequestPage>
   request(id: string, options?: CallOptions): Promise<PinRequest>
-  removeRequest(id: string, options?: CallOptions): Promise<PinRequest>
+  removeRequest(id: string, options?: RemovalOptions): Promise<PinRequest>
   /**
    * Makes `target`, a CID or an IPFS path, the current version of a named pin. An older version is released once `keep`
    * newer ones are pinned. `keep` defaults to that of the previous version, or 1.

@@ -45,6 +45,10 @@ const NO_ROUTE: ReadonlySet<number> = new Set([404, 405, 501])
 /** How long the result of asking a peer for the route is reused. Peers get upgraded, and the client fails over. */
 const PROBE_VALID_MS = 10_000
 
+/** How release 1.1.0 rejects an unpin with `request`. The error has no code of its own. */
+const UNKNOWN_REQUEST_KEY = 'or path, not "request"'
+const NO_VERSION_REMOVAL = 'the contacted peer is too old to remove versions in one operation: upgrade it'
+
 const headers = { 'content-type': NDJSON }
 
 export function bulkCalls(exchange: Exchange): BulkCalls {
@@ -106,7 +110,7 @@ async function* streamed(exchange: Exchange, changes: AsyncIterable<Change>, o: 
     if ('type' in line) isComplete = line.changes === sent
     else {
       answered++
-      yield line
+      yield line.error.endsWith(UNKNOWN_REQUEST_KEY) ? { ...line, error: NO_VERSION_REMOVAL } : line
     }
   }
   if (!isComplete || answered !== sent)
@@ -137,6 +141,7 @@ async function* heldBack(changes: AsyncIterable<Change>, { maxRemovals: max }: B
   const held: Change[] = []
   let removals = 0
   for await (const change of changes) {
+    if ('request' in change && change.request !== undefined) throw new RestError(501, NO_VERSION_REMOVAL)
     if (change.type === 'unpin') removals++
     if (removals > 0 || max !== undefined) held.push(change)
     else yield change

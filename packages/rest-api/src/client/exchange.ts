@@ -15,6 +15,11 @@ export interface CallOptions {
   readonly signal?: AbortSignal | undefined
 }
 
+export interface RemovalOptions extends CallOptions {
+  /** A random text. Removals with the same one are one operation in the history. Releases up to 1.1.0 ignore it. */
+  readonly group?: string | undefined
+}
+
 /** Options for requests that a peer answers from its local copy of the pinset. */
 export interface ReadOptions extends CallOptions {
   /** If true, the response reflects every write that any peer acknowledged before the call. Go peers ignore this. */

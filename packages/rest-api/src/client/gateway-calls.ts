@@ -1,6 +1,6 @@
 import type { GatewayInfo, Site, SiteAddress, Takedown, WantedSite } from '@cluster/interface'
 import { segment } from './account-calls.ts'
-import type { CallOptions, Exchange } from './exchange.ts'
+import type { CallOptions, Exchange, RemovalOptions } from './exchange.ts'
 import type { RouteCalls } from './route-calls.ts'
 
 /** The gateway, sites and takedowns. Go peers and earlier releases respond with 404. */
@@ -13,7 +13,7 @@ export interface GatewayCalls {
   /** Publishes a named pin, which need not exist yet. The site serves its newest version that is replicated. */
   setSite(site: WantedSite, options?: { readonly isDryRun?: boolean | undefined } & CallOptions): Promise<Site>
   /** Stops serving a site, and keeps its named pin. */
-  removeSite(address: SiteAddress, options?: CallOptions): Promise<Site>
+  removeSite(address: SiteAddress, options?: RemovalOptions): Promise<Site>
   /** Lets an account publish under a host, until an administrator removes that with `removeSite`. */
   grantHost(host: string, account: string, options?: CallOptions): Promise<Site>
 

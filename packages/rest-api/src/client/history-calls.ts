@@ -6,10 +6,18 @@ import type { RouteCalls } from './route-calls.ts'
 export interface HistoryCalls {
   /** The previous versions of unpinned and overwritten pins, newest first. */
   history(options?: HistoryFilter & CallOptions): AsyncIterable<HistoryEntry>
-  /** Lists the latest operations that unpinned or overwrote pins, newest first. `limit` defaults to 100. */
-  operations(options?: { readonly limit?: number } & CallOptions): AsyncIterable<OperationSummary>
+  /**
+   * Lists the latest operations that unpinned or overwrote pins, newest first. `limit` defaults to 100. `search` is a CID,
+   * or a part of a name in any case. Releases up to 1.1.0 ignore it, and also `name` and `checksContent`.
+   */
+  operations(
+    options?: { readonly limit?: number; readonly search?: string | undefined } & CallOptions,
+  ): AsyncIterable<OperationSummary>
   /** Restores the pins that an operation unpinned or overwrote, and yields each step. Never removes a pin. */
-  undo(operation: string, options?: { readonly isDryRun?: boolean } & CallOptions): AsyncIterable<RestoredPin>
+  undo(
+    operation: string,
+    options?: { readonly isDryRun?: boolean; readonly checksContent?: boolean } & CallOptions,
+  ): AsyncIterable<RestoredPin>
   /**
    * Allows unpinned content to be garbage collected now, by ending its grace period. Applies to the content that
    * `operation` unpinned, or to all unpinned content if no operation is given. If a peer's result has an `error`, that

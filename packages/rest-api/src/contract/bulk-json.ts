@@ -20,6 +20,10 @@ export const BULK_LINE = s.anyOf(
   s.shape({ type: s.literal('unpin'), cid: s.cid }),
   s.shape({ type: s.literal('unpin'), path }),
   s.doc(
+    s.shape({ type: s.literal('unpin'), cid: s.cid, request: s.string }),
+    "removes only the caller's request with this id, such as one version of a name",
+  ),
+  s.doc(
     s.shape({ type: s.literal('end'), changes: s.count }),
     'the last line of the body, with the number of changes before it. If this line is missing, the request fails, and nothing is unpinned',
   ),
@@ -33,7 +37,7 @@ export function encodeBulkChange(change: BulkChange | BulkPathChange): string {
   const { type } = change
   if ('path' in change)
     return JSON.stringify({ type, path: change.path, ...(type === 'pin' && optionsJson(change.options ?? {})) })
-  if (type !== 'pin') return JSON.stringify({ type, cid: change.cid })
+  if (type !== 'pin') return JSON.stringify({ type, cid: change.cid, request: change.request })
   assertPlainPin(change.pin)
   return JSON.stringify({ type, cid: change.pin.cid, ...optionsJson(change.pin) })
 }

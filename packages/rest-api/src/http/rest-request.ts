@@ -1,6 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { type AccessToken, type AccountView, type ChangeOptions, type Clock, ClusterError } from '@cluster/interface'
 import type { FastifyReply } from 'fastify'
+import { GROUP } from '../contract/routes/history.ts'
 import type { Caller } from './authorization.ts'
 import { BodyChunks } from './body-chunks.ts'
 import type { ListParameters } from './list-parameters.ts'
@@ -91,6 +92,10 @@ export class RestRequest implements Caller {
   /** The client's IP address, or its peer id for HTTP over libp2p. */
   get address(): string | undefined {
     return this.#raw.socket.remoteAddress
+  }
+
+  get group(): string | undefined {
+    return (this.#raw.method === 'DELETE' && this.query.get(GROUP.name)) || undefined
   }
 
   /** Whether the client uses TLS, either directly or to a reverse proxy. */

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto'
 import {
   type ChangeOptions,
   type CidText,
@@ -99,11 +100,12 @@ export const version: Command = async (exchange, { api }) => exchange.json(`{"Ve
 
 export const pinRemove: Command = (exchange, { api, clock, limit }) => {
   const isAny = exchange.parameters.is('recursive', true)
+  const write = exchange.args.length > 1 ? { ...limit, by: { ...exchange.requester, group: randomUUID() } } : limit
   return forEachPath(exchange, clock, async (path) => {
-    if (isAny) return (await api.unpinPath(path, limit).catch(notPinned)).cid
+    if (isAny) return (await api.unpinPath(path, write).catch(notPinned)).cid
     const { cid, mode } = await api.pinGet(await api.resolve(path, limit), limit).catch(notPinned)
     if (mode === 'recursive') throw new ClusterError('PIN_INVALID', { why: `${cid} is pinned recursively` })
-    return (await api.unpin(cid, limit)).cid
+    return (await api.unpin(cid, write)).cid
   })
 }
 

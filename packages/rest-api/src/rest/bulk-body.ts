@@ -118,9 +118,13 @@ async function changeOf({ type, cid, path, ...others }: Json, deps: BodyDeps): P
   if (type !== 'unpin') throw new TypeError(`type ${JSON.stringify(type)} must be pin, unpin or end`)
   // Reject any other key on an unpin line. Ignoring a key such as `dry_run` would remove the pin against the user's
   // intent.
-  const [other] = Object.keys(others)
+  const { request, ...unknown } = others
+  const [other] = Object.keys(unknown)
   if (other !== undefined) throw new TypeError(`an unpin has only type and cid or path, not ${JSON.stringify(other)}`)
-  return { type, cid: await cidOf(cid, path, deps) }
+  if (request === undefined) return { type, cid: await cidOf(cid, path, deps) }
+  if (typeof request !== 'string' || !/^[0-9a-f]{32}$/.test(request))
+    throw new TypeError('"request" must be the id of a request, which has 32 hexadecimal digits')
+  return { type, cid: await cidOf(cid, path, deps), request }
 }
 
 type Line = BulkLine | { readonly type: 'end'; readonly json: Json }

@@ -80,8 +80,8 @@ export function historyHandlers(api: ClusterApi, clock: Clock) {
       }),
     async *history(request) {
       const { query, signal } = request
-      const { cid, operation } = optionsOf(ROUTES.history, query)
-      const filter = { cid: cid && parseCidText(cid), operation }
+      const { cid, name, operation } = optionsOf(ROUTES.history, query)
+      const filter = { cid: cid && parseCidText(cid), name, operation }
       for await (const entries of supported(api.history?.bind(api))({ ...filter, signal }))
         yield withVisibleUsers(request, entries)
     },

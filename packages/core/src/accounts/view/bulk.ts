@@ -1,6 +1,6 @@
 import { differingOptions } from '@cluster/accounts'
 import type { AccountSteps } from '../../pins/index.ts'
-import { committer } from '../steps.ts'
+import { committer, requestRemoval } from '../steps.ts'
 import type { AccountRequests } from './requests.ts'
 
 const NAMED = 'version of a named pin'
@@ -9,10 +9,12 @@ const NAMED = 'version of a named pin'
 export const bulkSteps = (requests: AccountRequests): AccountSteps => ({
   ...committer(requests.deps),
   handles: () => true,
-  async prepare({ change, pin }, options) {
+  async prepare({ change, pin, requestId: id }, options) {
     const { operation } = options
     if (change === 'remove') {
       requests.need('unpin')
+      if (id !== undefined)
+        return requestRemoval(requests.deps, { account: requests.name, id, cid: pin.cid }, operation)
       const { removed, version } = await requests.toUnpin(pin.cid, options)
       const [first] = removed
       if (first === undefined) return { commands: [], result: { change: 'keep', what: version ? NAMED : 'not pinned' } }

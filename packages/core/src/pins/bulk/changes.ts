@@ -116,7 +116,8 @@ async function countRefusedPins(sources: readonly Batches[], check: (pin: Pin) =
 
 function stepOf(line: BulkLine): Step {
   if (line.type === 'pin') return { change: 'add', pin: line.pin, what: '', isRequest: true }
-  if (line.type === 'unpin') return { change: 'remove', pin: pinOf(line.cid), what: '', isRequest: true }
+  if (line.type === 'unpin')
+    return { change: 'remove', pin: pinOf(line.cid), what: '', isRequest: true, requestId: line.request }
   return { change: 'keep', pin: pinOf(line.cid), what: '', error: line.error }
 }
 

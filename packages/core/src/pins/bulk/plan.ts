@@ -15,6 +15,8 @@ export interface Step {
   readonly isRequest?: boolean
   /** Skips the addition if a client has written the same pin, account or request since the plan was made. */
   readonly ifMissing?: boolean
+  /** For a client's unpin: the one request of the client to remove. */
+  readonly requestId?: string | undefined
   /** Why the client's line is invalid. */
   readonly error?: string
   /** Set for an account, a token or a request. `pin` then only has the CID and name to report. */

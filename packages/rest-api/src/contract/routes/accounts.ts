@@ -24,6 +24,7 @@ import { invalid, option, PIN_OPTIONS, time as timeParameter } from '../paramete
 import { decodeMetadata } from '../pin-json.ts'
 import { nothing, one, route } from '../route.ts'
 import * as s from '../schema.ts'
+import { GROUP } from './history.ts'
 
 /** Who the credentials of a request belong to, and what they may do. */
 export interface WhoAmI {
@@ -337,7 +338,7 @@ export const ACCOUNT_ROUTES = {
     { query: REQUEST_QUERY, isList: true, hasMetadataFilter: true, isPrivate: true },
   ),
   request: route('GET /requests/:id', 'read', 'Get a pin request.', one(pinRequest), { isPrivate: true }),
-  removeRequest: route('DELETE /requests/:id', 'unpin', 'Remove a pin request.', one(pinRequest)),
+  removeRequest: route('DELETE /requests/:id', 'unpin', 'Remove a pin request.', one(pinRequest), { query: [GROUP] }),
   setNamedPin: route(
     'POST /names/:name',
     'pin and unpin',

@@ -4,6 +4,7 @@ import type { GatewayInfo, Site, Takedown } from '@cluster/interface'
 import { DRY_RUN, option } from '../parameters.ts'
 import { one, route } from '../route.ts'
 import * as s from '../schema.ts'
+import { GROUP } from './history.ts'
 
 const string = s.plainString
 
@@ -78,7 +79,7 @@ export const GATEWAY_ROUTES = {
     'pin and unpin',
     'Stop serving the site at a host or subdomain. Its named pin stays.',
     one(site),
-    { query: [HOST, SUBDOMAIN] },
+    { query: [HOST, SUBDOMAIN, GROUP] },
   ),
   grantHost: route('POST /sites/grants', 'admin', 'Let an account publish under a host name.', one(site), {
     query: [HOST, ACCOUNT],

@@ -47,6 +47,11 @@ const restoredPin = s.named('RestoredPin', () =>
       s.onlyTrue,
       'the pin is allocated to fewer peers than its minimum replication factor',
     ),
+    content: s.optional(
+      s.oneOf(['gone', 'unknown', 'unchecked']),
+      'set by an undo with `check-content` if no peer has all of the content, if only a peer that cannot be asked may have it, or if it was not read in time',
+    ),
+    contentNote: s.optional(s.nonEmpty(s.string), 'explains `content`'),
   }),
 )
 
@@ -80,7 +85,13 @@ const historyEntry = s.named('HistoryEntry', () =>
   }),
 )
 const operationSummary = s.named('OperationSummary', () =>
-  s.object<OperationSummary>({ ...operationFields, unpinned: s.count, overwritten: s.count }),
+  s.object<OperationSummary>({
+    ...operationFields,
+    unpinned: s.count,
+    overwritten: s.count,
+    names: s.optional(s.list(s.string), 'up to three distinct names of the pins; the CID for a pin without a name'),
+    hasMoreNames: s.optional(s.onlyTrue, 'the pins have further names'),
+  }),
 )
 
 const purged = s.named('Purged', () =>
@@ -125,7 +136,19 @@ const COMMAND = option.custom(option.string('command', 'command', 'one-word labe
   expected: 'a word of up to 32 characters',
   parse: (text) => (/^[\w-]{1,32}$/.test(text) ? text : undefined),
 })
+export const GROUP = option.string(
+  'group',
+  'group',
+  "a random text: a user's removals with the same one are one operation in the history",
+)
 const HISTORY_CID = option.string('cid', 'cid', 'only entries for this CID')
+const HISTORY_NAME = option.string('name', 'name', 'only entries of pins that had this name')
+const SEARCH = option.string('search', 'search', 'only operations on this CID, or on a pin with this text in its name')
+const CHECK_CONTENT = option.boolean(
+  'check-content',
+  'checksContent',
+  'ask the peers whether they still have the content',
+)
 const OPERATION = option.string('operation', 'operation', 'only entries of this operation')
 const OPERATIONS_LIMIT = option.integer(
   'limit',
@@ -169,21 +192,21 @@ export const HISTORY_ROUTES = {
     'read',
     'List the previous versions of unpinned and overwritten pins, newest first.',
     stream(historyEntry),
-    { query: [HISTORY_CID, OPERATION], isPrivate: true },
+    { query: [HISTORY_CID, HISTORY_NAME, OPERATION], isPrivate: true },
   ),
   operations: route(
     'GET /history/operations',
     'read',
     'List the operations that unpinned or overwrote pins, newest first.',
     stream(operationSummary),
-    { query: [OPERATIONS_LIMIT], isPrivate: true },
+    { query: [OPERATIONS_LIMIT, SEARCH], isPrivate: true },
   ),
   undo: route(
     'POST /history/:operation/undo',
     'pin and unpin',
     'Restore the pins that an operation unpinned or overwrote. Never removes a pin.',
     stream(restoredPin),
-    { query: [DRY_RUN] },
+    { query: [DRY_RUN, CHECK_CONTENT] },
   ),
   purge: route(
     'POST /history/:operation/purge',

@@ -35,6 +35,7 @@ import { pinFaults, replicaHealth } from '../replica-json.ts'
 import { one, route, stream } from '../route.ts'
 import * as s from '../schema.ts'
 import { globalPinInfo, trackerStatus } from '../status-json.ts'
+import { GROUP } from './history.ts'
 
 /** Unix milliseconds, written as Go writes a time. */
 const time = s.convert(s.withDefault(s.time, 0n), (ms: number) => BigInt(Math.trunc(ms)) * 1_000_000n, millisOf)
@@ -170,9 +171,9 @@ export const PIN_ROUTES = {
     query: PIN_OPTIONS,
     hasOptionsInBody: true,
   }),
-  unpin: route('DELETE /pins/:hash', 'unpin', 'Unpin a CID.', one(storedPin), { query: PIN_OPTIONS }),
+  unpin: route('DELETE /pins/:hash', 'unpin', 'Unpin a CID.', one(storedPin), { query: [...PIN_OPTIONS, GROUP] }),
   unpinPath: route('DELETE /pins/:namespace/*', 'unpin', 'Resolve an IPFS path and unpin its CID.', one(storedPin), {
-    query: PIN_OPTIONS,
+    query: [...PIN_OPTIONS, GROUP],
   }),
   plan: route(
     'GET /plan/:hash',
