@@ -143,10 +143,10 @@ Gateway:   http://localhost:${8090 + portOffset}/ipfs/CID
 
 Try these in another terminal:
   export PATH=${shellWord(join(ROOT, 'node_modules/.bin'))}:"$PATH"
-  ipfs-cluster-ctl${host} peers ls --table
+  ipfs-cluster-ctl${host} peers ls
   ipfs-cluster-ctl${host} add --wait --name readme ${shellWord(join(ROOT, 'README.md'))}
   ipfs-cluster-ctl${host} publish --name docs ${shellWord(join(ROOT, 'docs'))}
-  ipfs-cluster-ctl${host} status --table
+  ipfs-cluster-ctl${host} status
   ipfs-cluster-ctl${host} health
 
 Press Ctrl-C to stop all peers. The next start resumes this cluster.`)

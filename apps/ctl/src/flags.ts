@@ -42,7 +42,11 @@ export const TIME_HELP = {
 }
 
 export const tableFlag = {
-  table: Flags.boolean({ description: 'Print a table with one row per item. Its columns may change between releases' }),
+  table: Flags.boolean({
+    allowNo: true,
+    description:
+      'Print a table, whose columns may change between releases. Default: on a terminal. --no-table prints all details',
+  }),
 }
 
 /** Flags that filter a pin listing. */

@@ -37,6 +37,26 @@ export function checkSearch<T extends Pick<Pin, 'cid' | 'name' | 'metadata'>>(
   })()
 }
 
+/** Whether an error is how a Go peer or an earlier release answers a list option that it does not know. */
+export const isRefusedOption = (err: unknown): err is RestError =>
+  err instanceof RestError && [400, 501].includes(err.status)
+
+/** Lists without the records of sites and takedowns, or with them if the contacted peer cannot leave them out. */
+export async function* withoutRecords<T>(
+  list: (options?: { hidesRecords: true }) => AsyncIterable<T>,
+): AsyncIterable<T> {
+  let isEmpty = true
+  try {
+    for await (const item of list({ hidesRecords: true })) {
+      isEmpty = false
+      yield item
+    }
+  } catch (err) {
+    if (!isEmpty || !isRefusedOption(err)) throw err
+    yield* list()
+  }
+}
+
 /** Passes a listing through, and points to `--search` if `--name` has matched nothing. */
 export function hintAtSearch<T>(items: AsyncIterable<T>, { name, cursor }: SearchFlags): AsyncIterable<T> {
   if (!name || cursor) return items

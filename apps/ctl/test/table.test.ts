@@ -1,5 +1,6 @@
-import { pinOf, TrackerStatus } from '@cluster/interface'
-import { expect, it } from 'vitest'
+import { ClusterError, pinOf, TrackerStatus, withNamedPins } from '@cluster/interface'
+import { emptyOverview } from '@cluster/interface/health'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { type Column, Table } from '../src/format/table.ts'
 import { runProgram } from './run-program.ts'
 import { OTHER, startCluster } from './server.ts'
@@ -29,6 +30,7 @@ it('truncates only free text, and only on a terminal', () => {
   const name = '写真'.repeat(40)
   expect(linesOf([name], 27)[1]).toBe('0123456789  写真写真…   x')
   expect(linesOf([name], 5)[1]).toBe('0123456789  写真写…   x')
+  expect(linesOf(['a name that wraps'], 20)[1]).toContain('a name that wraps')
   expect(linesOf([name])[1]).toContain(name)
 })
 
@@ -57,4 +59,99 @@ it('pin ls, status and peers ls print one row per item, with the names of peers'
     code: 1,
     stdout: '',
   })
+})
+
+const LARGE = 'QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn'
+const UNSIZED = 'QmbFMke1KXqnYyBBWxB74N4c5SBnJMVAiMNRcGu6x1AwQH'
+const SITE = 'bafkqabtimvwgy3yk'
+
+/** Three pins and the record of a site, with stdout as a terminal of the given width. */
+async function onTerminal(width = 200) {
+  const { api, host } = await startCluster()
+  const expireAt = BigInt(new Date(2031, 2, 4, 12).getTime()) * 1_000_000n
+  for (const pin of [
+    { ...pinOf(CID, { name: 'small', expireAt }), size: 900 },
+    { ...withNamedPins(pinOf(LARGE, { name: 'a' }), ['docs']), size: 5_000_000 },
+    pinOf(UNSIZED),
+    { ...pinOf(SITE, { metadata: { 'pin-record': SITE } }), size: 6 },
+  ])
+    api.pinset.set(pin.cid, pin)
+  const { isTTY, columns } = process.stdout
+  Object.assign(process.stdout, { isTTY: true, columns: width })
+  onTestFinished(() => void Object.assign(process.stdout, { isTTY, columns }))
+  const ctl = async (line: string) => {
+    const result = await runProgram(['--host', host, ...line.split(' ')])
+    return {
+      ...result,
+      rows: result.stdout
+        .trimEnd()
+        .split('\n')
+        .map((row) => row.split(/ {2,}/)),
+    }
+  }
+  return { api, ctl }
+}
+
+it.each(['pin ls', 'status'])(
+  '%s prints a table without records on a terminal, and everything elsewhere',
+  async (command) => {
+    const { ctl } = await onTerminal()
+    expect((await ctl(command)).rows.map(([cid]) => cid).sort()).toEqual(['CID', CID, LARGE, UNSIZED])
+    for (const more of ['--no-table', '--table=false', '--json', SITE])
+      expect((await ctl(`${command} ${more}`)).stdout).toContain(SITE)
+    process.stdout.isTTY = false
+    expect((await ctl(command)).stdout).toContain(`${CID} | small`)
+  },
+)
+
+it('lists the largest pins first, with all names and the expiry, in the columns that fit', async () => {
+  const { ctl } = await onTerminal(80)
+  expect((await ctl('pin ls --sort size')).rows).toEqual([
+    ['CID', 'NAME', 'SIZE', 'EXPIRES'],
+    [LARGE, 'a, docs', '5.0 MB', '-'],
+    [CID, 'small', '900 B', '2031-03-04'],
+    [UNSIZED, '-', 'unknown', '-'],
+  ])
+  const { rows, stderr } = await ctl('pin ls --sort size --limit 1')
+  expect(rows.map(([cid]) => cid)).toEqual(['CID', LARGE])
+  expect(stderr).toContain('1 pin of unknown size')
+  for (const bad of ['name', `size ${CID}`, `size --cursor ${CID}`, 'size --limit 10001'])
+    expect((await ctl(`pin ls --sort ${bad}`)).code, bad).toBe(1)
+})
+
+it('prints a table, but no unsorted list, if the peer refuses the options for them', async () => {
+  const { api, ctl } = await onTerminal()
+  const refuseOnce = () =>
+    vi.spyOn(api, 'pins').mockImplementationOnce(() => {
+      throw new ClusterError('BAD_REQUEST', { why: 'unknown parameter' })
+    })
+  refuseOnce()
+  expect((await ctl('pin ls')).rows).toHaveLength(5)
+  refuseOnce()
+  expect(await ctl('pin ls --no-table --sort size')).toMatchObject({
+    code: 2,
+    stdout: expect.stringContaining('cannot sort by size'),
+  })
+})
+
+it('shows the space of each peer, and says once that a peer is unreachable', async () => {
+  const { api, ctl } = await onTerminal()
+  const error = 'cannot reach any of many addresses'
+  const peers = [
+    { ...emptyOverview(api.self.id, 'one'), usedBytes: 3_000_000n, freeBytes: 40_000_000_000n },
+    { ...emptyOverview(OTHER, 'two'), error },
+  ]
+  Object.assign(api, { overview: async () => ({ pins: 4, scarcePins: 0, peers }) })
+  const other = (await api.status(CID)).peerMap.get(OTHER)
+  for (const cid of [CID, LARGE])
+    if (other) api.statuses.set(cid, new Map([[OTHER, { ...other, status: TrackerStatus.clusterError, error }]]))
+  expect(await ctl('status')).toMatchObject({
+    stdout: expect.not.stringContaining(error),
+    stderr: 'two: unreachable\n',
+  })
+  expect((await ctl('peers ls')).rows.map((row) => row.slice(-3, -1))).toEqual([
+    ['USED', 'FREE'],
+    ['3.0 MB', '40 GB'],
+    ['unknown', 'unknown'],
+  ])
 })

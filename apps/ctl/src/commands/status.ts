@@ -6,10 +6,11 @@ import { selectionArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
 import { addWaitFlags, consistentFlag, selectionFlags, tableFlag } from '../flags.ts'
 import { statusColumns } from '../format/columns.ts'
-import { printList } from '../format/table.ts'
+import { StatusNotes } from '../format/status-notes.ts'
+import { isTable, printList } from '../format/table.ts'
 import { statusText } from '../format/text.ts'
 import { resolveCids } from '../pin-names.ts'
-import { checkSearch, hintAtSearch, refuseFilters } from '../pin-search.ts'
+import { checkSearch, hintAtSearch, refuseFilters, withoutRecords } from '../pin-search.ts'
 import { requireReplicaCounts } from '../unknown-route.ts'
 import { BaseCommand } from './base-command.ts'
 import { waitWithProgress } from './pin/status-after.ts'
@@ -44,8 +45,9 @@ response.
 The status of a CID may be out of date. To recheck it and retry failed pins, run
 "recover". With --local, only the contacted peer is queried.
 
-An additional line shows the size of an item if it is known, and its confirmed
-replicas if it is under-replicated.
+With --no-table, an additional line shows the size of an item if it is known, and
+its confirmed replicas if it is under-replicated. The table leaves out the pins
+that store sites and takedowns, unless it is filtered by status or replicas.
 
 With --wait, the command first waits until the given CIDs are pinned. If one
 fails, it prints the cause, and the exit code is 1.`
@@ -99,12 +101,20 @@ fails, it prints the cause, and the exit code is 1.`
     const counts = condition && (await requireReplicaCounts(client.replicaHealth()))
     if ((isDegraded || isMisplaced) && counts?.degraded === undefined)
       throw new ClientError('', `the peer runs an earlier release, which does not count ${condition} pins: upgrade it`)
-    const infos = hintAtSearch(checkSearch(checked(statuses(client, cids, filter, options)), flags), flags)
-    const columns = flags.table ? statusColumns({ hasAllPeers: !local && filter === 0 }) : undefined
+    const columns = isTable(out, flags) ? statusColumns({ hasAllPeers: !local && filter === 0 }) : undefined
+    const isWholeList = cids.length === 0 && !isUnderReplicated && condition === undefined
+    const list = (more = {}) => statuses(client, cids, filter, { ...options, ...more })
+    // A search for faults includes the records, because the counts of unhealthy pins do.
+    const listed = columns && isWholeList && filter === 0 ? withoutRecords(list) : list()
+    const notes = columns && new StatusNotes()
     await printList(out, { codec: ROUTES.statusAll.answer.codec, text: statusText, columns }, async (print) => {
-      for await (const info of infos) await print(info)
+      for await (const info of hintAtSearch(checkSearch(checked(listed), flags), flags)) {
+        notes?.add(info)
+        await print(info)
+      }
     })
-    if (cids.length === 0 && !isUnderReplicated && condition === undefined) await warnAboutReplicas(client)
+    await notes?.print(local ? undefined : client)
+    if (isWholeList) await warnAboutReplicas(client)
   }
 }
 

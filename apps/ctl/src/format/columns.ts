@@ -1,4 +1,4 @@
-/** The columns of `--table`. */
+/** The columns of the tables. */
 
 import {
   type GlobalPinInfo,
@@ -7,12 +7,15 @@ import {
   millisOf,
   type PeerId,
   type PeerInfo,
+  type PeerOverview,
   type PeerPinStatus,
   type PeerStatus,
   PinType,
+  pinNamesOf,
   type SizedPin,
   STATUS_NAMES,
   TrackerStatus,
+  type UnixNanos,
 } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { humanBytes } from './human.ts'
@@ -32,6 +35,25 @@ export async function peerNames(client: Pick<RestClient, 'metrics'>): Promise<Pe
   return new Map(pings.map(({ peer, value }) => [peer, nameInPing(value)]))
 }
 
+type Overviews = ReadonlyMap<PeerId, PeerOverview>
+
+/** What the peers report about themselves. Empty for an account, and if the contacted peer is a Go peer. */
+export async function peerOverviews(client: Pick<RestClient, 'overview'>): Promise<Overviews> {
+  const { peers } = await client.overview().catch((err: unknown) => {
+    if (!(err instanceof RestError)) throw err
+    return { peers: [] }
+  })
+  return new Map(peers.map((each) => [each.peer, each]))
+}
+
+/** Empty for a healthy peer. The errors themselves list every address that was tried, and do not fit a table. */
+export const faultText = ({ error, ipfsError }: Pick<PeerOverview, 'error' | 'ipfsError'>): string =>
+  error !== '' ? 'unreachable' : ipfsError !== '' ? 'IPFS unreachable' : ''
+
+const bytesCell = (bytes: bigint | number | undefined): string =>
+  bytes === undefined ? 'unknown' : humanBytes(BigInt(bytes))
+const dateCell = (time: UnixNanos | undefined): string => (isUnsetTime(time) ? '' : localDate(millisOf(time)))
+
 function nameInPing(ping: string): string {
   try {
     const name: unknown = JSON.parse(ping).peer_name
@@ -42,9 +64,9 @@ function nameInPing(ping: string): string {
   }
 }
 
-const CID_AND_NAME: readonly Column<Pick<SizedPin, 'cid' | 'name'>>[] = [
+const CID_AND_NAME: readonly Column<Pick<SizedPin, 'cid' | 'name' | 'metadata'>>[] = [
   { header: 'CID', cell: ({ cid }) => cid },
-  { header: 'NAME', cell: ({ name }) => name, isText: true },
+  { header: 'NAME', cell: (pin) => pinNamesOf(pin).join(', '), isText: true },
 ]
 
 function holdersText(pin: SizedPin, names: PeerNames): string {
@@ -61,9 +83,10 @@ function holdersText(pin: SizedPin, names: PeerNames): string {
 
 export const pinColumns = (names: PeerNames): readonly Column<SizedPin>[] => [
   ...CID_AND_NAME,
-  { header: 'SIZE', cell: ({ size }) => (size === undefined ? '' : humanBytes(BigInt(size))) },
-  { header: 'ADDED', cell: ({ timestamp }) => (isUnsetTime(timestamp) ? '' : localDate(millisOf(timestamp))) },
-  { header: 'PEERS', cell: (pin) => holdersText(pin, names), isText: true },
+  { header: 'SIZE', cell: ({ size }) => bytesCell(size) },
+  { header: 'ADDED', cell: ({ timestamp }) => dateCell(timestamp), isOptional: true },
+  { header: 'EXPIRES', cell: ({ expireAt }) => dateCell(expireAt), isRare: true },
+  { header: 'PEERS', cell: (pin) => holdersText(pin, names), isText: true, isOptional: true },
 ]
 
 /** From the status that least needs attention. Those that are missing are errors, and need it most. */
@@ -82,7 +105,7 @@ function statusCell(info: GlobalPinInfo): string {
   return worst === undefined ? '' : STATUS_NAMES[worst.status].toUpperCase()
 }
 
-/** The peers that have the worst status, and the error of one. */
+/** The peers that have the worst status, and the error of one, unless it concerns a whole peer (`StatusNotes`). */
 function peersCell(info: GlobalPinInfo): string {
   const worst = worstOf(info)
   const peers = [...info.peerMap].filter(([, { status }]) => status === worst?.status)
@@ -90,7 +113,7 @@ function peersCell(info: GlobalPinInfo): string {
     .map(([id, { peername }]) => peername || id)
     .sort()
     .join(',')
-  return worst?.error ? `${names}: ${worst.error}` : names
+  return worst?.error && worst.status !== TrackerStatus.clusterError ? `${names}: ${worst.error}` : names
 }
 
 /** How many peers have pinned it, of those that should. */
@@ -105,20 +128,23 @@ function pinnedCell({ peerMap, replicas }: GlobalPinInfo): string {
 /** With a status filter or `--local`, the statuses lack peers, and a count of them would mislead. */
 export const statusColumns = ({ hasAllPeers }: { hasAllPeers: boolean }): readonly Column<GlobalPinInfo>[] => [
   ...CID_AND_NAME,
-  ...(hasAllPeers ? [{ header: 'PINNED', cell: pinnedCell }] : []),
+  ...(hasAllPeers ? [{ header: 'PINNED', cell: pinnedCell, isOptional: true }] : []),
   { header: 'STATUS', cell: statusCell },
   { header: 'PEERS', cell: peersCell, isText: true },
 ]
 
-const healthCell = ({ error, ipfs }: PeerInfo): string =>
-  error !== '' ? `ERROR: ${error}` : ipfs.error !== '' ? `IPFS ERROR: ${ipfs.error}` : 'OK'
-
-export function peerColumns(names: PeerNames, status: PeerStatus | undefined): readonly Column<PeerInfo>[] {
+export function peerColumns(
+  names: PeerNames,
+  overviews: Overviews,
+  status: PeerStatus | undefined,
+): readonly Column<PeerInfo>[] {
   const quorum = status?.quorum
   return [
     { header: 'NAME', cell: ({ id, peername }) => peername || (names.get(id) ?? ''), isText: true },
-    { header: 'ID', cell: ({ id }) => id },
+    { header: 'ID', cell: ({ id }) => id, isText: true },
     ...(status && quorum ? [{ header: 'ROLE', cell: ({ id }: PeerInfo) => roleOf(id, status, quorum) }] : []),
-    { header: 'STATUS', cell: healthCell, isText: true },
+    { header: 'USED', cell: ({ id }) => bytesCell(overviews.get(id)?.usedBytes) },
+    { header: 'FREE', cell: ({ id }) => bytesCell(overviews.get(id)?.freeBytes) },
+    { header: 'STATUS', cell: ({ error, ipfs }) => faultText({ error, ipfsError: ipfs.error }) || 'OK' },
   ]
 }

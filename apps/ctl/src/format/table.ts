@@ -10,10 +10,15 @@ export interface Column<T> {
   readonly cell: (item: T) => string
   /** Free text, which is truncated to fit a terminal. */
   readonly isText?: boolean
+  /** Left out if the terminal is too narrow, from left to right. */
+  readonly isOptional?: boolean
+  /** Left out of a short list in which all its cells are empty. */
+  readonly isRare?: boolean
 }
 
 /** The widths come from the first rows, so that the others can be printed as they arrive. */
 const SAMPLE = 100
+const EMPTY = '-'
 const GAP = '  '
 /** Free text is not truncated to fewer columns than this. */
 const TEXT_MIN = 8
@@ -30,8 +35,9 @@ function truncated(text: string, limit: number): string {
 /** Lays out items as lines. `width` is that of the terminal; without one, nothing is truncated. */
 export class Table<T> {
   readonly #columns: readonly Column<T>[]
-  readonly #width: number | undefined
+  #width: number | undefined
   #waiting: (readonly string[])[]
+  /** The width of a column that is left out is 0. */
   #widths: readonly number[] | undefined
 
   constructor(columns: readonly Column<T>[], width: number | undefined) {
@@ -42,7 +48,7 @@ export class Table<T> {
 
   /** Returns the lines that are ready to print. */
   add(item: T): readonly string[] {
-    this.#waiting.push(this.#columns.map(({ cell }) => escapeForTerminal(cell(item)) || '-'))
+    this.#waiting.push(this.#columns.map(({ cell }) => escapeForTerminal(cell(item)) || EMPTY))
     return this.#widths === undefined && this.#waiting.length <= SAMPLE ? [] : this.flush()
   }
 
@@ -56,12 +62,21 @@ export class Table<T> {
 
   #fit(rows: readonly (readonly string[])[]): readonly number[] {
     const hasMore = rows.length > SAMPLE
-    const sized = this.#columns.map(({ isText = false }, i) => {
+    const sized = this.#columns.map(({ isText = false, isOptional, isRare }, i) => {
+      if (isRare && !hasMore && rows.slice(1).every((cells) => cells[i] === EMPTY)) return { width: 0 }
       const widest = Math.min(Math.max(...rows.map((cells) => widthOf(cells[i] ?? ''))), PADDING_MAX)
-      return { isText, width: isText && hasMore ? Math.max(widest, 2 * TEXT_MIN) : widest }
+      return { isText, isOptional, width: isText && hasMore ? Math.max(widest, 2 * TEXT_MIN) : widest }
     })
-    const total = sized.reduce((sum, { width }) => sum + width + GAP.length, -GAP.length)
-    for (let excess = total - (this.#width ?? total); excess > 0; excess--) {
+    const excessWith = (textMax: number, columns = sized): number => {
+      const widths = columns.map(({ isText, width }) => (isText ? Math.min(width, textMax) : width))
+      const total = widths.reduce((sum, width) => (width === 0 ? sum : sum + width + GAP.length), -GAP.length)
+      return total - (this.#width ?? total)
+    }
+    // Rows that wrap in any case may fill their second line.
+    const required = sized.filter(({ isOptional }) => !isOptional)
+    if (this.#width !== undefined && excessWith(TEXT_MIN, required) > 0) this.#width *= 2
+    for (const column of sized) if (column.isOptional && excessWith(2 * TEXT_MIN) > 0) column.width = 0
+    for (let excess = excessWith(PADDING_MAX); excess > 0; excess--) {
       const [widest] = sized.filter(({ isText }) => isText).sort((a, b) => b.width - a.width)
       if (widest === undefined || widest.width <= TEXT_MIN) break
       widest.width--
@@ -71,9 +86,11 @@ export class Table<T> {
 
   #line(cells: readonly string[], widths: readonly number[]): string {
     let line = ''
+    const last = widths.findLastIndex((width) => width > 0)
     for (const [i, cell] of cells.entries()) {
-      const isLast = i === cells.length - 1
+      const isLast = i === last
       const width = widths[i] ?? 0
+      if (width === 0) continue
       const room = isLast ? Math.max((this.#width ?? 0) - widthOf(line), width) : width
       const text = this.#width !== undefined && this.#columns[i]?.isText ? truncated(cell, room) : cell
       line += isLast ? text : `${text}${' '.repeat(Math.max(width - widthOf(text), 0))}${GAP}`
@@ -81,6 +98,10 @@ export class Table<T> {
     return line
   }
 }
+
+/** Whether a list is printed as a table. Scripts get Go's text unless they ask for one. */
+export const isTable = (out: Output, { table }: { readonly table: boolean | undefined }): boolean =>
+  table ?? (process.stdout.isTTY === true && !out.isJson)
 
 export interface ListFormat<T> {
   readonly codec: Codec<T>

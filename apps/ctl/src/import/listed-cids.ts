@@ -22,8 +22,12 @@ import { type Field, holdsCid, keyOf, passedOver, recordPins } from './record-pi
 const ROW_MAX = 64 * 1024
 const DELIMITERS = { '\t': 'tabs', ';': 'semicolons', ',': 'commas', '|': 'bars' } as const
 type Delimiter = keyof typeof DELIMITERS
-/** The headers of `pin ls --table` and `status --table`. Their rows lack most options, and abbreviate the others. */
-const OWN_TABLE = /^CID +NAME +(?:SIZE +ADDED|(?:PINNED +)?STATUS) +PEERS$/
+/**
+ * The headers of the tables of `pin ls` and `status`, whose rows lack most options and abbreviate the others. The second
+ * form is that of a narrow terminal.
+ */
+const OWN_TABLE =
+  /^CID +NAME +(?:SIZE(?: +ADDED)?(?: +EXPIRES)? +PEERS|(?:PINNED +)?STATUS +PEERS)$|^CID {45,}NAME +SIZE(?: +EXPIRES)?$/
 const IN_COMMENT = 'not pinned, because it is in a comment: remove the # or the CID'
 /** The line below the titles in Markdown, and in the tables that PowerShell and databases print. */
 const RULE = /^(?=.*--)[\s|:+-]+$/

@@ -1,7 +1,7 @@
 import { ROUTES } from '@cluster/rest-api/contract'
 import { tableFlag } from '../../flags.ts'
-import { peerColumns, peerNames } from '../../format/columns.ts'
-import { printList } from '../../format/table.ts'
+import { peerColumns, peerNames, peerOverviews } from '../../format/columns.ts'
+import { isTable, printList } from '../../format/table.ts'
 import { peerText, quorumText, roleText, unsyncedText } from '../../format/text.ts'
 import { BaseCommand } from '../base-command.ts'
 
@@ -12,7 +12,10 @@ This command provides a list of the ID information of all the peers in the
 cluster. A peer that cannot be reached is listed with the error. With raft,
 the text output also shows which peers vote, and how many more voters may
 fail. With crdt, it lists the peers that are online, and says if the
-contacted peer is not synced.`
+contacted peer is not synced.
+
+The table shows the used and free space of each peer's IPFS node, as last
+measured. For whole IDs, addresses and errors, use --no-table.`
   static override flags = { ...tableFlag }
 
   async run(): Promise<void> {
@@ -20,16 +23,18 @@ contacted peer is not synced.`
     const { client, out } = await this.session(flags)
     // The roles are optional: Go peers have no such route, and any other failure also fails the listing itself.
     const asked = out.isJson ? undefined : client.ready().catch(() => undefined)
-    const columns = flags.table ? peerColumns(await peerNames(client), await asked) : undefined
+    const columns = isTable(out, flags)
+      ? peerColumns(...(await Promise.all([peerNames(client), peerOverviews(client), asked])))
+      : undefined
     await printList(out, { codec: ROUTES.peers.answer.codec, text: peerText, columns }, async (print) => {
       for await (const peer of client.peers()) {
         const status = await asked
         await print(peer)
-        if (status?.quorum && !flags.table) out.line(roleText(peer.id, status, status.quorum))
+        if (status?.quorum && !columns) out.line(roleText(peer.id, status, status.quorum))
       }
     })
     const status = await asked
-    const note = (text: string) => (flags.table ? process.stderr.write(`${text}\n`) : out.line(text))
+    const note = (text: string) => (columns ? process.stderr.write(`${text}\n`) : out.line(text))
     if (status?.quorum) note(quorumText(status.quorum))
     if (status?.sync && !status.ready) note(unsyncedText(status.sync))
   }

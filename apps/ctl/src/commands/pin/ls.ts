@@ -5,10 +5,11 @@ import { selectionArgument } from '../../arguments.ts'
 import { ClientError } from '../../client-error.ts'
 import { consistentFlag, selectionFlags, tableFlag } from '../../flags.ts'
 import { peerNames, pinColumns } from '../../format/columns.ts'
-import { printList } from '../../format/table.ts'
+import { isTable, printList } from '../../format/table.ts'
 import { pinText } from '../../format/text.ts'
+import { LARGEST_MAX, largestPins } from '../../largest-pins.ts'
 import { resolveCids } from '../../pin-names.ts'
-import { checkSearch, hintAtSearch, refuseFilters } from '../../pin-search.ts'
+import { checkSearch, hintAtSearch, refuseFilters, withoutRecords } from '../../pin-search.ts'
 import { BaseCommand } from '../base-command.ts'
 
 export class PinLs extends BaseCommand {
@@ -18,7 +19,10 @@ This command will list the CIDs which are tracked by IPFS Cluster and to which
 peers they are currently allocated. This list does not include any monitoring
 information about the IPFS status of the CIDs, it merely represents the list of
 pins which are part of the shared state of the cluster. For IPFS-status
-information about the pins, use "status".`
+information about the pins, use "status".
+
+The table leaves out the pins that store sites and takedowns: see "sites" and
+"denylist". A size includes the blocks that a pin shares with others.`
   static override argsUsage = '[CID|Name]...'
   static override args = { cid: Args.string() }
   static override flags = {
@@ -26,6 +30,11 @@ information about the pins, use "status".`
       default: 'all',
       helpValue: ['all', 'pin', 'meta-pin', 'clusterdag-pin', 'shard-pin'],
       description: 'Comma separated list of pin types: all, pin, meta-pin, clusterdag-pin, shard-pin',
+    }),
+    sort: Flags.string({
+      options: ['size'],
+      helpValue: 'size',
+      description: `List the largest pins first, up to ${LARGEST_MAX}. Unknown sizes come last`,
     }),
     ...selectionFlags,
     ...consistentFlag,
@@ -37,15 +46,25 @@ information about the pins, use "status".`
     const { codec } = ROUTES.allocations.answer
     const read = { consistent: flags.consistent }
     refuseFilters(flags, argv, { hasFilter: filterOf(flags.filter) !== PinType.all })
+    if (flags.sort && argv.length > 0)
+      throw new ClientError('', '--sort orders the whole pinset and cannot be combined with CIDs or names')
     const session = await this.session(flags)
     const { client, out } = session
-    const columns = flags.table ? pinColumns(await peerNames(client)) : undefined
+    const columns = isTable(out, flags) ? pinColumns(await peerNames(client)) : undefined
+    const notes: string[] = []
     await printList(out, { codec, text: pinText, columns }, async (print) => {
       if (argv.length > 0)
         return this.forEach(await resolveCids(session, argv), async (cid) => print(await client.allocation(cid, read)))
-      const pins = client.allocations(filterOf(flags.filter), { ...read, ...selectionArgument(flags) })
+      const filter = filterOf(flags.filter)
+      const selection = { ...read, ...selectionArgument(flags) }
+      const list = (more = {}) =>
+        flags.sort
+          ? largestPins(client, filter, { ...selection, ...more }, (text) => notes.push(text))
+          : client.allocations(filter, { ...selection, ...more })
+      const pins = columns ? withoutRecords(list) : list()
       for await (const pin of hintAtSearch(checkSearch(pins, flags), flags)) await print(pin)
     })
+    for (const text of notes) process.stderr.write(`${text}\n`)
   }
 }
 
