@@ -2,7 +2,14 @@ import { existsSync, fstatSync, lstatSync, readFileSync, realpathSync, type Stat
 import { type FileHandle, open, readdir, readlink } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { crc32 } from 'node:zlib'
-import { type AddSource, decodeFileName, encodeFileName, errorText, publicUrl } from '@cluster/interface'
+import {
+  type AddSource,
+  decodeFileName,
+  encodeFileName,
+  errorText,
+  type FileMetadata,
+  publicUrl,
+} from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import { get } from '@cluster/runtime/http'
 import { ClientError } from './client-error.ts'
@@ -14,6 +21,7 @@ import type { Ignores } from './ignore-rules.ts'
  * opening a stream.
  */
 const READ_BYTES = 1024 * 1024
+const SECOND_NS = 1_000_000_000n
 
 export interface SourceOptions {
   recursive: boolean
@@ -21,6 +29,10 @@ export interface SourceOptions {
   ignores: Ignores
   /** Called for each entry that is left out only because it is hidden. A directory counts once. */
   onHidden?: () => void
+  'preserve-mode'?: boolean
+  'preserve-mtime'?: boolean
+  /** Receives a line for each file whose mode cannot be preserved. */
+  onWarning?: (text: string) => void
 }
 
 export const isUrl = (path: string): boolean => /^https?:\/\//.test(path)
@@ -83,10 +95,16 @@ const withoutSlash = (path: string): string => join(dirname(path), basename(path
  */
 async function* walk(path: string, name: string, below: string, options: SourceOptions): AsyncIterable<AddSource> {
   const found = statOf(path)
+  const metadata = metadataOf(path, found, options)
   if (found.isSymbolicLink())
-    yield { type: 'symlink', path: name, target: decodeFileName(await readlink(nativePath(path), 'buffer')) }
+    yield {
+      type: 'symlink',
+      path: name,
+      target: decodeFileName(await readlink(nativePath(path), 'buffer')),
+      ...metadata,
+    }
   else if (found.isDirectory()) {
-    yield { type: 'directory', path: name }
+    yield { type: 'directory', path: name, ...metadata }
     const { hidden, ignores, onHidden } = options
     const entries = (await readdir(nativePath(path), { withFileTypes: true, encoding: 'buffer' }))
       .map((entry) => ({ name: decodeFileName(entry.name), isDirectory: entry.isDirectory() }))
@@ -97,11 +115,29 @@ async function* walk(path: string, name: string, below: string, options: SourceO
       else yield* walk(join(path, entry), `${name}/${entry}`, `${below}${entry}/`, options)
     }
   } else if (found.isFile())
-    yield { type: 'file', path: name, content: found.size <= READ_BYTES ? readWhole(path) : readLarge(path) }
+    yield {
+      type: 'file',
+      path: name,
+      content: found.size <= READ_BYTES ? readWhole(path) : readLarge(path),
+      ...metadata,
+    }
   else {
     const fix = below === '' ? '' : '. Fix: leave it out with --ignore'
     throw new ClientError('', `${escapeForTerminal(path)} is neither a file, a directory nor a symbolic link${fix}`)
   }
+}
+
+function metadataOf(path: string, found: Stats, options: SourceOptions): FileMetadata | undefined {
+  const mode = options['preserve-mode'] ? found.mode & 0o7777 : undefined
+  if (mode === 0 && found.isFile())
+    options.onWarning?.(
+      `warning: ${escapeForTerminal(path)} has the mode 0000, which IPFS does not store: it will be restored as 0644`,
+    )
+  if (!options['preserve-mtime']) return mode === undefined ? undefined : { mode }
+  // Only this slower kind of stat has exact nanoseconds.
+  const { mtimeNs } = lstatSync(nativePath(path), { bigint: true })
+  const nsecs = ((mtimeNs % SECOND_NS) + SECOND_NS) % SECOND_NS
+  return { mode, mtime: { secs: Number((mtimeNs - nsecs) / SECOND_NS), nsecs: Number(nsecs) } }
 }
 
 /** Reads a file, a stream or a URL. */

@@ -12,6 +12,7 @@ type Estimation = AddOptions['hamtSizeEstimation']
 
 class Directory {
   readonly children = new Map<string, Directory | Node>()
+  metadata: Uint8Array | undefined
 }
 
 /** Collects the directories of an upload, and encodes them as UnixFS nodes once all their entries are known. */
@@ -22,8 +23,8 @@ export class DirectoryTree {
     return this.#root.children.size === 0
   }
 
-  addDirectory(path: readonly string[]): void {
-    this.#reach(path)
+  addDirectory(path: readonly string[], metadata?: Uint8Array): void {
+    this.#reach(path).metadata ??= metadata
   }
 
   add(path: readonly string[], node: Node): void {
@@ -46,7 +47,7 @@ export class DirectoryTree {
         continue
       }
       open.pop()
-      const node = await directoryNode(make, at.links, estimation)
+      const node = await directoryNode(make, at, estimation)
       open.at(-1)?.links.push({ name: at.name, node })
       yield { path: at.path, node }
     }
@@ -75,6 +76,7 @@ interface PendingDirectory {
   readonly name: string
   readonly path: string
   readonly links: NamedLink[]
+  readonly metadata: Uint8Array | undefined
   readonly below: Iterator<{ name: string; child: Directory }>
 }
 
@@ -85,11 +87,11 @@ function pendingDirectory(name: string, path: string, directory: Directory): Pen
     if (child instanceof Directory) directories.push({ name, child })
     else links.push({ name, node: child })
   }
-  return { name, path, links, below: sorted(directories).values() }
+  return { name, path, links, metadata: directory.metadata, below: sorted(directories).values() }
 }
 
-function needsHamt(links: readonly NamedLink[], estimation: Estimation): boolean {
-  let size = estimation === 'block' ? EMPTY_BYTES : 0
+function needsHamt({ links, metadata }: PendingDirectory, estimation: Estimation): boolean {
+  let size = estimation === 'block' ? EMPTY_BYTES + (metadata?.length ?? 0) : 0
   for (const link of links) {
     size +=
       estimation === 'block' ? linkBytes(link).length : encodeFileName(link.name).length + link.node.cid.byteLength
@@ -98,10 +100,11 @@ function needsHamt(links: readonly NamedLink[], estimation: Estimation): boolean
   return false
 }
 
-async function directoryNode(make: NodeMaker, links: readonly NamedLink[], estimation: Estimation): Promise<Node> {
+async function directoryNode(make: NodeMaker, directory: PendingDirectory, estimation: Estimation): Promise<Node> {
+  const { links, metadata } = directory
   // A HAMT has its own order, so skip the sort, which would take seconds for a huge directory.
-  if (needsHamt(links, estimation)) return hamtDirectory(make, links)
-  return make.unixFs(new UnixFS({ type: 'directory' }), sorted(links))
+  if (needsHamt(directory, estimation)) return hamtDirectory(make, links, metadata)
+  return make.unixFs(new UnixFS({ type: 'directory' }), sorted(links), metadata)
 }
 
 /** Sorts by the bytes of the names, as links are sorted in a block. */

@@ -11,6 +11,8 @@ export type Layout = (
   chunks: AsyncIterable<Uint8Array>,
   make: NodeMaker,
   options: Pick<AddOptions, 'rawLeaves' | 'maxFileLinks'>,
+  /** Goes into the root only. */
+  metadata?: Uint8Array,
 ) => Promise<Node>
 
 /** Iterates over chunks. It looks ahead only when asked, because that invalidates the chunk that was taken last. */
@@ -42,23 +44,30 @@ class Chunks implements AsyncDisposable {
 const leafOf = (make: NodeMaker, rawLeaves: boolean, type: 'file' | 'raw', chunk: Uint8Array): Promise<Node> =>
   rawLeaves ? make.raw(chunk) : make.leaf(type, chunk)
 
-const parentOf = (make: NodeMaker, children: readonly Node[]): Promise<Node> =>
+const parentOf = (make: NodeMaker, children: readonly Node[], metadata?: Uint8Array): Promise<Node> =>
   make.unixFs(
     new UnixFS({ type: 'file', blockSizes: children.map(({ fileSize }) => fileSize) }),
     children.map((node) => ({ name: '', node })),
+    metadata,
   )
 
 /** The balanced DAG layout, which puts all leaves at the same depth. A file of one chunk is a single leaf. */
-export const balanced: Layout = async (source, make, { rawLeaves, maxFileLinks = LINKS_MAX }) => {
+export const balanced: Layout = async (source, make, { rawLeaves, maxFileLinks = LINKS_MAX }, metadata) => {
   await using chunks = new Chunks(source)
   const leaf = async () => leafOf(make, rawLeaves, 'file', await chunks.take())
-  const fill = async (depth: number, children: Node[]): Promise<Node> => {
+  const fill = async (depth: number, children: Node[], ifLast?: Uint8Array): Promise<Node> => {
     while (children.length < maxFileLinks && (await chunks.hasMore()))
       children.push(depth === 1 ? await leaf() : await fill(depth - 1, []))
-    return parentOf(make, children)
+    return parentOf(make, children, ifLast && !(await chunks.hasMore()) ? ifLast : undefined)
   }
-  let root = await leaf()
-  for (let depth = 1; await chunks.hasMore(); depth++) root = await fill(depth, [root])
+  let first = await chunks.take()
+  if (metadata) {
+    // Only looking ahead tells whether this leaf is the root, and that invalidates the chunk.
+    first = Buffer.from(first)
+    if (!(await chunks.hasMore())) return make.unixFs(new UnixFS({ type: 'file', data: first }), [], metadata)
+  }
+  let root = await leafOf(make, rawLeaves, 'file', first)
+  for (let depth = 1; await chunks.hasMore(); depth++) root = await fill(depth, [root], metadata)
   return root
 }
 
@@ -66,16 +75,16 @@ export const balanced: Layout = async (source, make, { rawLeaves, maxFileLinks =
  * The trickle DAG layout, optimized for sequential reads: each node links to leaves first, then to ever deeper
  * subtrees.
  */
-export const trickle: Layout = async (source, make, { rawLeaves, maxFileLinks = LINKS_MAX }) => {
+export const trickle: Layout = async (source, make, { rawLeaves, maxFileLinks = LINKS_MAX }, metadata) => {
   await using chunks = new Chunks(source)
-  const fill = async (depthMax: number): Promise<Node> => {
+  const fill = async (depthMax: number, own?: Uint8Array): Promise<Node> => {
     const children: Node[] = []
     while (children.length < maxFileLinks && (await chunks.hasMore()))
       children.push(await leafOf(make, rawLeaves, 'raw', await chunks.take()))
     for (let depth = 1; depth < depthMax && (await chunks.hasMore()); depth++)
       for (let i = 0; i < DEPTH_REPEAT && (await chunks.hasMore()); i++) children.push(await fill(depth))
-    return parentOf(make, children)
+    return parentOf(make, children, own)
   }
   // The `await` is needed because `chunks` is disposed when this function returns.
-  return await fill(Number.POSITIVE_INFINITY)
+  return await fill(Number.POSITIVE_INFINITY, metadata)
 }

@@ -16,13 +16,17 @@ interface Hashed extends NamedLink {
 /**
  * Builds a HAMT-sharded directory with up to 256 links per node, for directories whose links do not fit into one block.
  */
-export async function hamtDirectory(make: NodeMaker, entries: readonly NamedLink[]): Promise<Node> {
+export async function hamtDirectory(
+  make: NodeMaker,
+  entries: readonly NamedLink[],
+  metadata?: Uint8Array,
+): Promise<Node> {
   const hashed: Hashed[] = []
   for (const entry of entries) {
     hashed.push({ ...entry, hash: await hashOf(entry.name) })
     if (hashed.length % NAMES_PER_YIELD === 0) await yieldToEventLoop()
   }
-  return shard(make, hashed, 0)
+  return shard(make, hashed, 0, metadata)
 }
 
 /** Hashes an entry's name to the first 64 bits of murmur3-128. Each level of the HAMT consumes one byte of the hash. */
@@ -31,7 +35,7 @@ async function hashOf(name: string): Promise<Uint8Array> {
   return digest.subarray(0, 8)
 }
 
-async function shard(make: NodeMaker, entries: readonly Hashed[], level: number): Promise<Node> {
+async function shard(make: NodeMaker, entries: readonly Hashed[], level: number, metadata?: Uint8Array): Promise<Node> {
   const slots = new Map<number, Hashed[]>()
   for (const entry of entries) {
     const byte = entry.hash[level]
@@ -51,7 +55,7 @@ async function shard(make: NodeMaker, entries: readonly Hashed[], level: number)
   }
   const data = bitfield([...slots.keys()])
   const node = new UnixFS({ type: 'hamt-sharded-directory', data, hashType: MURMUR3_64, fanout: BigInt(FANOUT) })
-  return make.unixFs(node, links)
+  return make.unixFs(node, links, metadata)
 }
 
 /** Encodes which of a HAMT node's 256 buckets are in use, as a big-endian bitfield without leading zero bytes. */

@@ -4,6 +4,7 @@ import { UnixFS } from 'ipfs-unixfs'
 import type { Chunker } from './chunkers.ts'
 import { DirectoryTree } from './directory-tree.ts'
 import { balanced, trickle } from './file-layout.ts'
+import { metadataOf } from './metadata.ts'
 import type { Node, NodeMaker } from './nodes.ts'
 
 /** While a file is read, progress is reported once per this many bytes. */
@@ -15,7 +16,17 @@ const LEVELS_MAX = 1_000
 export interface ImportDeps {
   make: NodeMaker
   chunker: Chunker
-  options: Pick<AddOptions, 'wrap' | 'progress' | 'layout' | 'rawLeaves' | 'maxFileLinks' | 'hamtSizeEstimation'>
+  options: Pick<
+    AddOptions,
+    | 'wrap'
+    | 'progress'
+    | 'layout'
+    | 'rawLeaves'
+    | 'maxFileLinks'
+    | 'hamtSizeEstimation'
+    | 'preserveMode'
+    | 'preserveMtime'
+  >
   /**
    * Sends one output (a result or a progress report) to the client. Resolves when there is room for the next output.
    */
@@ -45,7 +56,7 @@ export async function importSources(deps: ImportDeps, sources: AsyncIterable<Add
     top = wrap ? '' : first
     const inTree = wrap || path.length > 1
     if (source.type === 'directory') {
-      tree.addDirectory(path)
+      tree.addDirectory(path, metadataOf(source, deps.options))
       continue
     }
     const node = await importEntry(deps, source, wrap ? path : path.slice(1))
@@ -90,11 +101,12 @@ function importEntry(
   below: readonly string[],
 ): Promise<Node> {
   const { make, chunker, options } = deps
+  const metadata = metadataOf(source, options)
   if (source.type === 'symlink')
-    return make.unixFs(new UnixFS({ type: 'symlink', data: encodeFileName(source.target) }))
+    return make.unixFs(new UnixFS({ type: 'symlink', data: encodeFileName(source.target) }), [], metadata)
   const content = options.progress ? counted(deps, source.content, below.join('/')) : source.content
   const layout = options.layout === 'trickle' ? trickle : balanced
-  return layout(chunker(content), make, options)
+  return layout(chunker(content), make, options, metadata)
 }
 
 /** Passes `content` through, and reports the number of bytes read so far every `PROGRESS_STEP` bytes and at the end. */

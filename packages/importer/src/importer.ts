@@ -43,6 +43,10 @@ export function createImporter(given: Partial<ImportOptions> = {}): Importer {
   const { cidVersion, maxFileLinks: links } = options
   if (links !== undefined && !(Number.isInteger(links) && links >= 2 && links <= FILE_LINKS_MAX))
     refuse(`max-file-links is ${links}: it must be between 2 and ${FILE_LINKS_MAX}`)
+  if (options.rawLeaves && (options.preserveMode || options.preserveMtime))
+    refuse(
+      'raw-leaves cannot be used with preserve-mode or preserve-mtime, which a raw block cannot store: turn it off',
+    )
   const hasher = hasherNamed(options.hashFunction)
   if (cidVersion === 0 && hasher.code !== 0x12)
     refuse(`invalid cid: invalid v0 prefix: with ${options.hashFunction}, cid-version has to be 1`)

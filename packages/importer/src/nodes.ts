@@ -61,15 +61,16 @@ export class NodeMaker {
     return { cid, size: BigInt(block.length), fileSize: BigInt(chunk.length) }
   }
 
-  /** Builds a DAG-PB node with UnixFS `data`. The `links` are encoded in the given order. */
-  async unixFs(data: UnixFS, links: readonly NamedLink[] = []): Promise<Node> {
+  /** Builds a DAG-PB node with UnixFS `data` and the result of `metadataOf`. The `links` are encoded in the given order. */
+  async unixFs(data: UnixFS, links: readonly NamedLink[] = [], metadata?: Uint8Array): Promise<Node> {
     // A DAG-PB block is the concatenation of its links followed by its data, so it can be encoded incrementally.
     const parts: Uint8Array[] = []
     for (let at = 0; at < links.length; at += LINKS_PER_YIELD) {
       parts.push(...links.slice(at, at + LINKS_PER_YIELD).map(linkBytes))
       if (links.length > LINKS_PER_YIELD) await yieldToEventLoop()
     }
-    const block = Buffer.concat([...parts, encode({ Data: data.marshal(), Links: [] })])
+    const message = metadata ? Buffer.concat([data.marshal(), metadata]) : data.marshal()
+    const block = Buffer.concat([...parts, encode({ Data: message, Links: [] })])
     const cid = await this.#putDagPb(block)
     const size = links.reduce((sum, { node }) => sum + node.size, BigInt(block.length))
     return { cid, size, fileSize: data.fileSize() }
@@ -112,4 +113,5 @@ const leafBlock = (type: number, chunk: Uint8Array, allocate: Allocate): Uint8Ar
   return block
 }
 
-const varintOf = (value: number): Uint8Array => varint.encodeTo(value, new Uint8Array(varint.encodingLength(value)))
+export const varintOf = (value: number): Uint8Array =>
+  varint.encodeTo(value, new Uint8Array(varint.encodingLength(value)))

@@ -1,3 +1,4 @@
+import { chmodSync, lstatSync, lutimesSync, readdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs'
 import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -132,6 +133,55 @@ describe("the root CID matches Kubo's", skipFor(missing), () => {
     expect(await rootOf({ wrap: true }, [file('small', FILES.small ?? '')])).toBe(
       await kuboRoot(join(folder, 'small'), ['-w']),
     )
+  })
+
+  describe('with modes and times', () => {
+    const BOTH = { preserveMode: true, preserveMtime: true }
+    const FLAGS = ['--preserve-mode', '--preserve-mtime']
+
+    /** With these flags, Kubo 0.43 fails to add a directory with `--only-hash`. */
+    const storedRoot = async (path: string, flags: readonly string[]) =>
+      (await kubo.ipfs('add', '-Q', '-r', ...flags, path)).trim()
+
+    function sourcesAt(path: string): AddSource[] {
+      const native = join(folder, path)
+      const found = lstatSync(native, { bigint: true })
+      const mtime = { secs: Number(found.mtimeNs / 10n ** 9n), nsecs: Number(found.mtimeNs % 10n ** 9n) }
+      const entry = { path, mode: Number(found.mode), mtime }
+      if (found.isFile()) return [{ ...file(path, readFileSync(native)), ...entry }]
+      if (found.isSymbolicLink()) return [{ type: 'symlink', target: readlinkSync(native), ...entry }]
+      return [{ type: 'directory', ...entry }, ...readdirSync(native).flatMap((name) => sourcesAt(`${path}/${name}`))]
+    }
+
+    beforeAll(async () => {
+      const at = (name: string) => join(folder, 'kept', name)
+      await mkdir(at('sub/void'), { recursive: true })
+      for (const [name, data] of Object.entries({ ...FILES, large: bytes(700_000) })) await writeFile(at(name), data)
+      await symlink('small', at('link'))
+      for (const [name, mode] of Object.entries({ small: 0o600, large: 0o4755, sub: 0o2750, 'sub/void': 0o1777 }))
+        chmodSync(at(name), mode)
+      for (const [name, ms] of Object.entries({ small: 0, empty: -86_400_000, link: 1_500, sub: 5e12 }))
+        lutimesSync(at(name), 0, new Date(ms))
+    })
+
+    it.each<(typeof VARIANTS)[number]>([
+      ['modes only', { preserveMode: true }, ['--preserve-mode']],
+      ['times only', { preserveMtime: true }, ['--preserve-mtime']],
+      ['wrapped', { ...BOTH, wrap: true }, [...FLAGS, '-w']],
+      ['CID version 1', { ...BOTH, cidVersion: 1 }, [...FLAGS, '--cid-version=1']],
+      ['several levels', { ...BOTH, maxFileLinks: 2 }, [...FLAGS, '--max-file-links=2']],
+      ['trickle', { ...BOTH, layout: 'trickle', maxFileLinks: 2 }, [...FLAGS, '-t', '--max-file-links=2']],
+      ['not asked for', {}, []],
+    ])('%s', async (_, options, flags) => {
+      expect(await rootOf(options, sourcesAt('kept'))).toBe(await storedRoot(join(folder, 'kept'), flags))
+    })
+
+    it('a HAMT', async () => {
+      const path = join(folder, 'hamt')
+      await mkdir(path, { mode: 0o700 })
+      for (let i = 0; i < 1_000; i++) writeFileSync(join(path, String(i).padEnd(250, 'x')), 'a')
+      expect(await rootOf(BOTH, sourcesAt('hamt'))).toBe(await storedRoot(path, FLAGS))
+    })
   })
 
   it.each([

@@ -1,5 +1,5 @@
 import type { PartialAddOptions } from './add-options.ts'
-import type { AddSource } from './ports.ts'
+import type { AddSource, FileMetadata } from './ports.ts'
 
 /** Text is encoded as UTF-8. */
 type Chunk = string | ArrayBuffer | ArrayBufferView
@@ -7,11 +7,16 @@ type Chunk = string | ArrayBuffer | ArrayBufferView
 /** The content of one file. Node's streams are async iterables. */
 export type AddContent = Chunk | Blob | ReadableStream<Chunk> | AsyncIterable<Chunk> | Iterable<Chunk>
 
+interface EntryMetadata {
+  readonly mode?: FileMetadata['mode']
+  readonly mtime?: FileMetadata['mtime'] | Date
+}
+
 /** A file, directory or symlink. `{ path }` alone is a directory. A file without a path is unnamed, except a `File`. */
 export type AddEntry =
   | AddSource
-  | { readonly type?: 'file'; readonly path?: string; readonly content: AddContent }
-  | { readonly path: string; readonly content?: never }
+  | ({ readonly type?: 'file'; readonly path?: string; readonly content: AddContent } & EntryMetadata)
+  | ({ readonly path: string; readonly content?: never } & EntryMetadata)
   | Chunk
   | Blob
 
@@ -84,22 +89,48 @@ function fileOf(given: string | undefined, content: unknown): AddSource {
 }
 
 /** Without a `type`, the keys decide what an entry is, so a misspelt one must not pass. */
-function rejectUnknownKeys(entry: Fields, name: string): void {
+function rejectUnknownKeys(entry: Fields, name: string, options: PartialAddOptions): void {
   for (const [key, value] of Object.entries(entry)) {
     if (['type', 'path', 'content'].includes(key)) continue
     if (key !== 'mode' && key !== 'mtime') throw invalid(name, `unknown key "${key}". Pass { path, content }`)
-    if (value !== undefined) throw invalid(name, `the cluster does not store "${key}". Omit it`)
+    const option = key === 'mode' ? 'preserveMode' : 'preserveMtime'
+    if (value !== undefined && !options[option])
+      throw invalid(name, `the cluster does not store "${key}" by default. Set ${option}, or omit it`)
   }
 }
 
-function sourceOf(entry: unknown): AddSource {
+const isDate = (value: unknown): value is Date => tagOf(value) === 'Date'
+const isWhole = (value: unknown, from: number, below: number): value is number =>
+  typeof value === 'number' && Number.isInteger(value) && value >= from && value < below
+
+function timeOf(mtime: unknown, name: string): FileMetadata['mtime'] {
+  if (isDate(mtime))
+    return timeOf({ secs: Math.floor(mtime.getTime() / 1000), nsecs: mtime.getUTCMilliseconds() * 1e6 }, name)
+  const fields: Fields = isObject(mtime) ? mtime : {}
+  const { secs, nsecs = 0 } = fields
+  if (isWhole(secs, 1 - 1e15, 1e15) && isWhole(nsecs, 0, 1e9)) return { secs, nsecs }
+  throw invalid(name, 'its mtime is not a time. Pass a Date, or whole numbers as { secs, nsecs }')
+}
+
+function modeOf(mode: unknown, name: string): number {
+  if (isWhole(mode, 0, 2 ** 32)) return mode & 0o7777
+  throw invalid(name, `its mode is ${typeof mode === 'number' ? mode : typeText(mode)}. Pass a number such as 0o644`)
+}
+
+/** Copies the metadata that `options` asks for from an entry to its source. */
+function copyMetadata({ mode, mtime }: Fields, source: AddSource, options: PartialAddOptions): void {
+  if (options.preserveMode && mode !== undefined) source.mode = modeOf(mode, JSON.stringify(source.path))
+  if (options.preserveMtime && mtime !== undefined) source.mtime = timeOf(mtime, JSON.stringify(source.path))
+}
+
+function sourceOf(entry: unknown, options: PartialAddOptions): AddSource {
   if (isChunk(entry) || isBlob(entry)) return fileOf(undefined, entry)
   if (!isObject(entry) || tagOf(entry) !== 'Object' || isIterable(entry))
     throw invalid(typeText(entry), 'pass { path, content }, a string, bytes, a Blob or a File, or an iterable of those')
   const { type, path, content, target } = entry
   if (path !== undefined && typeof path !== 'string') throw invalid(`a path that is ${typeText(path)}`, 'pass a string')
   const name = path ? JSON.stringify(path) : 'an entry without a path'
-  if (type === undefined) rejectUnknownKeys(entry, name)
+  if (type === undefined) rejectUnknownKeys(entry, name, options)
   if (type === 'file' || (type === undefined && 'content' in entry)) return fileOf(path, content)
   if (type === undefined && path) return { type: 'directory', path }
   if (path !== undefined) {
@@ -128,10 +159,8 @@ function splitDirectoryGuard(): (source: AddSource) => void {
 }
 
 /** Normalizes the input of `add` while it is uploaded. Throws TypeError at the first invalid entry or chunk. */
-export async function* addSourcesOf(
-  input: AddInput,
-  { wrap, format }: PartialAddOptions = {},
-): AsyncIterable<AddSource> {
+export async function* addSourcesOf(input: AddInput, options: PartialAddOptions = {}): AsyncIterable<AddSource> {
+  const { wrap, format } = options
   const byteStream = () => invalid('a bare stream of bytes', 'pass { path, content: stream }')
   if (isObject(input) && 'readableObjectMode' in input && !input.readableObjectMode) throw byteStream()
   const items = itemsOf(input)
@@ -146,7 +175,8 @@ export async function* addSourcesOf(
     if (++count > entriesMax) throw severalCars()
     // Each chunk would become a file of its own.
     if (isStream && isChunk(entry)) throw byteStream()
-    const source = sourceOf(entry)
+    const source = sourceOf(entry, options)
+    if (isObject(entry)) copyMetadata(entry, source, options)
     // Entries with a `type` may repeat a name on purpose, as in `ipfs-cluster-ctl add -r a/photos b/photos`.
     if (!wrap && !(isObject(entry) && entry.type === source.type)) guard(source)
     yield source

@@ -26,7 +26,9 @@ export function addOptionsOf(options: PartialAddOptions = {}): AddOptions {
     distinctSize: undefined,
     keepExisting: undefined,
     verify: undefined,
-    rawLeaves: cidVersion === 1,
+    preserveMode: undefined,
+    preserveMtime: undefined,
+    rawLeaves: cidVersion === 1 && !options.preserveMode && !options.preserveMtime,
     ...Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined)),
     // For these, an empty text or 0 selects the default too.
     chunker: !chunker || chunker === 'default' ? 'size-262144' : chunker,

@@ -214,6 +214,7 @@ export type {
   ConnectOptions,
   Consensus,
   DecidePin,
+  FileMetadata,
   GcOptions,
   HoldNode,
   Informer,

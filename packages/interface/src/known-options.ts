@@ -33,6 +33,8 @@ const ADD_OPTIONS: Keys<AddOptions> = {
   hashFunction: true,
   cidVersion: true,
   noCopy: true,
+  preserveMode: true,
+  preserveMtime: true,
   sizeHint: true,
   distinctSize: true,
   maxFileLinks: true,

@@ -416,11 +416,21 @@ export interface PeerAddresses {
   forget(peer: PeerId): Promise<void>
 }
 
+/** What an add stores with `preserveMode` and `preserveMtime`. */
+export interface FileMetadata {
+  /** The POSIX permissions, with setuid, setgid and sticky. Higher bits are ignored. */
+  mode?: number | undefined
+  /** Whole seconds since 1970, and the nanoseconds after them. */
+  mtime?: { readonly secs: number; readonly nsecs?: number | undefined } | undefined
+}
+
 /** An entry of an upload. For a `path` or `target` that is not UTF-8, use `decodeFileName`. */
-export type AddSource =
-  | { type: 'file'; path: string; content: AsyncIterable<Uint8Array> }
-  | { type: 'directory'; path: string }
-  | { type: 'symlink'; path: string; target: string }
+export type AddSource = FileMetadata &
+  (
+    | { type: 'file'; path: string; content: AsyncIterable<Uint8Array> }
+    | { type: 'directory'; path: string }
+    | { type: 'symlink'; path: string; target: string }
+  )
 
 export interface AddOptions extends PinOptions {
   local: boolean
@@ -438,6 +448,10 @@ export interface AddOptions extends PinOptions {
   hashFunction: string
   cidVersion: 0 | 1
   noCopy: boolean
+  /** Stores the `mode` of each entry. As in Kubo, this changes the CIDs, and rules out raw leaves. */
+  preserveMode?: boolean | undefined
+  /** Stores the `mtime` of each entry, with the same effects. */
+  preserveMtime?: boolean | undefined
   /** Maximum links per node of a file. The default is 174. */
   maxFileLinks?: number | undefined
   /**

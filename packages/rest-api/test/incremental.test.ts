@@ -298,3 +298,35 @@ describe('the routes', () => {
     expect(response).toMatchObject({ status: 400, body: expect.stringContaining(text) })
   })
 })
+
+describe('modes and times', () => {
+  const BOTH = { preserveMode: true, preserveMtime: true }
+  const entries = () => tree().map((entry) => ({ ...entry, mode: 0o104750, mtime: { secs: -1, nsecs: 5e6 } }))
+
+  test('give the same CIDs whether the client or the peer builds the DAG', async () => {
+    const { add, paths } = await setUp()
+    const added = await add(entries(), BOTH)
+    expect(paths).toContain('/add/blocks')
+    expect(await add(entries(), BOTH, { isIncremental: false })).toEqual(added)
+    const without = (await add(tree())).map(({ cid }) => cid)
+    expect(added.filter(({ cid }) => without.includes(cid))).toEqual([])
+  })
+
+  test('take a Date', async () => {
+    const { add } = await setUp()
+    expect(await add({ content: 'a', mtime: new Date(-995) }, BOTH)).toEqual(
+      await add({ content: 'a', mtime: { secs: -1, nsecs: 5e6 } }, BOTH),
+    )
+  })
+
+  test.each([
+    [{ mode: -1 }, BOTH, 'its mode is -1'],
+    [{ mtime: new Date(Number.NaN) }, BOTH, 'not a time'],
+    [{ mode: 0o600 }, { preserveMtime: true }, 'Set preserveMode'],
+    [{}, { ...BOTH, rawLeaves: true }, 'raw-leaves cannot'],
+    [{}, { ...BOTH, format: 'car' }, 'imported unchanged'],
+  ] as const)('are never dropped silently: %j with %j', async (metadata, options, message) => {
+    const { add } = await setUp()
+    await expect(add({ content: 'a', ...metadata }, options)).rejects.toThrow(message)
+  })
+})

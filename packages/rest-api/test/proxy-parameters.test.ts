@@ -220,6 +220,7 @@ describe('add', () => {
     ['?hash=blake2b-256', { hashFunction: 'blake2b-256', cidVersion: 1, rawLeaves: true }],
     ['?hash=SHA2-256', { cidVersion: 0, rawLeaves: false }],
     ['?cid-version=1&raw-leaves=false', { cidVersion: 1, rawLeaves: false }],
+    ['?cid-version=1&preserve-mode&preserve-mtime', { preserveMode: true, preserveMtime: true, rawLeaves: false }],
     // The parameters that the `ipfs` CLI always sends.
     ['?empty-dirs=true&inline-limit=32&pin=true&progress=false&fast-provide-root=true', { noPin: false }],
     // The cluster's own parameters.
@@ -234,7 +235,7 @@ describe('add', () => {
     ['to-files=/', 'to-files is not supported when adding to cluster'],
     ['n=true', 'only-hash is not supported when adding to cluster'],
     ['mode=0644', 'mode is not supported when adding to cluster'],
-    ['preserve-mtime=true', 'preserve-mtime is not supported when adding to cluster'],
+    ['mtime=1', 'mtime is not supported when adding to cluster'],
     ['inline=1', 'inline is not supported when adding to cluster'],
     ['max-hamt-fanout=16', 'max-hamt-fanout is not supported when adding to cluster'],
     ['pin=false&pin-name=x', 'pin-name cannot be used with pin=false'],
@@ -271,7 +272,7 @@ describe('add', () => {
     const pathsOf = async (parameters: string) => (await add(parameters, upload)).added?.entries.map(({ path }) => path)
     expect(await pathsOf('')).toEqual(['d', 'd/e', 'd/f'])
     expect(await pathsOf('?empty-dirs=false')).toEqual(['d', 'd/f'])
-    expect(await pathsOf('?E=false&w=true')).toEqual(['d/f'])
+    expect(await pathsOf('?E=false&w=true')).toEqual(['d', 'd/f'])
   })
 
   test('names an unnamed file after its CID, but not an unnamed directory', async () => {

@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest'
 import { GO_SERVICE, GoService, NEEDS_GO_SERVICE } from '../src/go-service.ts'
 
 describe('the real Go service, which has no incremental uploads,', skipFor(await kuboMissing()), () => {
-  it('gets all of a large file from ctl', NEEDS_GO_SERVICE, async () => {
+  it('gets all of a large file from ctl, but none whose mode it would drop', NEEDS_GO_SERVICE, async () => {
     await using kubo = await Kubo.start()
     const go = await GoService.create(GO_SERVICE ?? '', { name: 'go', secret: randomBytes(32).toString('hex') })
     try {
@@ -24,6 +24,10 @@ describe('the real Go service, which has no incremental uploads,', skipFor(await
       expect(code, stdout).toBe(0)
       expect(stdout.trim()).toBe((await kubo.ipfs('add', '-Q', '--only-hash', path)).trim())
       expect(stderr.match(/(?<=POST: http:..[\d.:]+)\/[\w/]+/g)).toEqual(['/blocks/missing', '/add'])
+
+      const refused = await ctl('add', '--preserve-mode', path)
+      expect(refused.code).not.toBe(0)
+      expect(refused.stdout + refused.stderr).toContain('cannot store modes')
     } finally {
       await go.kill()
     }

@@ -100,6 +100,12 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
       description: 'Include files that are hidden.  Only takes effect on recursive add',
     }),
     ...ignoreFlags,
+    'preserve-mode': Flags.boolean({
+      description: 'Store permissions, which "get" restores. Changes the CIDs, and turns raw leaves off',
+    }),
+    'preserve-mtime': Flags.boolean({
+      description: 'Store modification times, which "get" restores. Changes the CIDs, and turns raw leaves off',
+    }),
     profile: Flags.string({
       default: DEFAULT_PROFILE,
       description: "Build the same DAG as Kubo with this profile: 'unixfs-v0-2015' or 'unixfs-v1-2025'",
@@ -144,11 +150,15 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
       })
     let skipped = 0
     const onHidden = () => skipped++
+    const onWarning = (text: string) => {
+      line.clear()
+      process.stderr.write(`${text}\n`)
+    }
     const call = { isIncremental: !flags['no-incremental'], onProgress: progress.onBlocks }
     const added =
       options.format === 'car'
         ? client.addCar(progress.content(contentOf(first), first), hinted, { ...call, fileName: nameOf(first) })
-        : client.add(progress.sources(sourcesOf(paths, { ...flags, ignores, onHidden })), hinted, call)
+        : client.add(progress.sources(sourcesOf(paths, { ...flags, ignores, onHidden, onWarning })), hinted, call)
     try {
       const last = await this.resumable(progress, line, printAdded(added, out, line, flags))
       if (line.isVisible && !flags.quiet && !flags.quieter && progress.summary !== '')
@@ -185,6 +195,8 @@ interface AddFlags {
   'no-pin': boolean
   'keep-existing': boolean
   verify: boolean
+  'preserve-mode': boolean
+  'preserve-mtime': boolean
   format: string
   layout: string
   profile: string
@@ -219,7 +231,9 @@ function addOptions(flags: AddFlags, nowMs: number, hasSeveral: boolean) {
     format: oneOf(FORMATS, flags.format, 'format'),
     layout: oneOf(LAYOUTS, flags.layout || 'balanced', 'layout'),
     chunker: flags.chunker ?? profile.chunker,
-    rawLeaves: flags['raw-leaves'] || version !== 0,
+    rawLeaves: flags['raw-leaves'] || (version !== 0 && !flags['preserve-mode'] && !flags['preserve-mtime']),
+    preserveMode: flags['preserve-mode'],
+    preserveMtime: flags['preserve-mtime'],
     hashFunction: flags.hash,
     cidVersion: oneOf([0, 1] as const, version, 'cid-version'),
   } satisfies Partial<AddOptions>

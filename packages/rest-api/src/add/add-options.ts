@@ -1,4 +1,5 @@
 import { type AddOptions, addOptionsOf, type Clock, ClusterError } from '@cluster/interface'
+import { METADATA_FORMAT } from '../contract/part-name.ts'
 import { booleanIn } from '../http/booleans.ts'
 import type { KnownPeers } from '../http/peer-parameters.ts'
 import { parsePinOptions } from '../http/pin-options.ts'
@@ -52,6 +53,8 @@ const lateErrorOf = (version: number | undefined, options: AddOptions): ClusterE
   if (version !== undefined && version !== options.cidVersion)
     return late(`bad CID Version: unknown CID version: ${version}: must be 0 or 1`)
   if (options.format === 'car' && options.wrap) return late('cannot wrap a CAR file upload')
+  if (options.format === 'car' && (options.preserveMode || options.preserveMtime))
+    return late('a CAR file is imported unchanged: add it without preserve-mode and preserve-mtime')
   return undefined
 }
 
@@ -60,7 +63,7 @@ const lateErrorOf = (version: number | undefined, options: AddOptions): ClusterE
  * followed by the allowed values.
  */
 export const parseAddOptions = (query: Query, clock: Clock, peers?: KnownPeers): ParsedAdd => {
-  const format = choiceOf(query, 'format', ['unixfs', 'car'])
+  const format = query.get('format') === METADATA_FORMAT ? 'unixfs' : choiceOf(query, 'format', ['unixfs', 'car'])
   const layout = choiceOf(query, 'layout', ['balanced', 'trickle'])
   const is = (name: string) => booleanIn(query, name)
   const version = versionOf(query)
@@ -81,6 +84,8 @@ export const parseAddOptions = (query: Query, clock: Clock, peers?: KnownPeers):
     hashFunction: query.get('hash'),
     cidVersion: version === 0 || version === 1 ? version : undefined,
     noCopy: is('nocopy'),
+    preserveMode: is('preserve-mode') || undefined,
+    preserveMtime: is('preserve-mtime') || undefined,
     maxFileLinks: maxFileLinksOf(query),
     hamtSizeEstimation: choiceOf(query, 'hamt-size-estimation', ['links', 'block'] as const),
     sizeHint: sizeHintOf(query.get('size-hint')),

@@ -1,5 +1,6 @@
 import { type AddOptions, type AddSource, ClusterError, decodeFileName } from '@cluster/interface'
 import { cleanPath } from '../contract/clean-path.ts'
+import { parsePartName } from '../contract/part-name.ts'
 import { SYMLINK_BYTES_MAX } from '../contract/routes/content.ts'
 import { decodePercent } from '../http/query.ts'
 import { headerParameters, headerToken } from './content-disposition.ts'
@@ -18,12 +19,15 @@ export const boundaryOf = (contentType: string): string => {
   return boundary
 }
 
+const dispositionOf = ({ headers }: Part, parameter: 'name' | 'filename'): string =>
+  headerParameters(headers.get('content-disposition') ?? '').get(parameter) ?? ''
+
 /**
  * Returns the file path of a multipart part. The path is decoded like a query string (`+` is a space), and normalized
  * so that it cannot escape the root of the upload.
  */
-const pathOf = ({ headers }: Part): string => {
-  const name = headerParameters(headers.get('content-disposition') ?? '').get('filename') ?? ''
+const pathOf = (part: Part): string => {
+  const name = dispositionOf(part, 'filename')
   return cleanPath(`/${decodePercent(name.replaceAll('+', ' '), decodeFileName) ?? name}`).slice(1)
 }
 
@@ -67,7 +71,9 @@ export async function* addSources(
     empty = false
     const source = await sourceOf(part)
     if (source.type === 'file') rejectNoCopy(part, options)
-    yield source
+    yield options.preserveMode || options.preserveMtime
+      ? { ...source, ...parsePartName(dispositionOf(part, 'name'), options) }
+      : source
   }
   if (empty && !options.wrap) throw badRequest('the upload contains no files')
 }

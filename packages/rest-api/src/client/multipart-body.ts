@@ -1,4 +1,5 @@
 import { type AddSource, encodeFileName } from '@cluster/interface'
+import { partNameOf } from '../contract/part-name.ts'
 import { coalesced } from './coalesce.ts'
 
 const TYPES = {
@@ -36,7 +37,7 @@ async function* parts(
   for await (const source of sources) {
     const name = percentEncoded(source.path)
     yield bytes(
-      `--${boundary}\r\nContent-Disposition: form-data; name="file"; filename="${name}"\r\n` +
+      `--${boundary}\r\nContent-Disposition: form-data; name="${partNameOf(source)}"; filename="${name}"\r\n` +
         `Content-Type: ${TYPES[source.type]}\r\n\r\n`,
     )
     yield* contentOf(source)

@@ -39,6 +39,7 @@ import { type GatewayCalls, gatewayCalls } from './gateway-calls.ts'
 import { type HistoryCalls, historyCalls } from './history-calls.ts'
 import { type Endpoint, parseHost } from './host.ts'
 import { withDryRunCheck } from './known-options.ts'
+import { withMetadataHint } from './metadata-refusal.ts'
 import { type OperatorCalls, operatorCalls } from './operator-calls.ts'
 import { plainUpload, type Upload, type Uploader, type UploadOptions } from './plain-upload.ts'
 import { type RouteCalls, routeCalls } from './route-calls.ts'
@@ -317,7 +318,7 @@ export function clientWith(uploader: Uploader, options: ClientOptions): RestClie
     ...historyCalls(calls),
     ...contentCalls(exchange),
     peerAdd: (peer, o) => exchange.one('peerAdd', { ...o, body: JSON.stringify({ peer_id: peer }) }),
-    add: (input, add = {}, o) => upload(addSourcesOf(input, add), add, o),
+    add: (input, add = {}, o) => withMetadataHint(upload(addSourcesOf(input, add), add, o), add),
     addCar: (content, add = {}, { fileName = add.name || 'archive.car', ...o } = {}) =>
       upload([{ type: 'file', path: fileName, content }], { ...add, format: 'car' }, o),
     allocations: (filter, o = {}) =>

@@ -1,6 +1,7 @@
 import type { AddOptions, PinOptions } from '@cluster/interface'
 import { formatTime, rejectUnknownPinOptions } from '@cluster/interface'
 import { isOption, type Option } from '../contract/parameters.ts'
+import { METADATA_FORMAT } from '../contract/part-name.ts'
 import type { Route } from '../contract/route.ts'
 
 export type Entry = readonly [string, string | number | bigint | boolean | undefined]
@@ -40,14 +41,19 @@ const pinEntries = (options: Partial<PinOptions>): readonly Entry[] => [
   ...metadataEntries(options.metadata),
 ]
 
+export const formatOf = ({ format, preserveMode, preserveMtime }: Partial<AddOptions>): string | undefined =>
+  (preserveMode || preserveMtime) && (format ?? 'unixfs') === 'unixfs' ? METADATA_FORMAT : format
+
 const addEntries = (options: Partial<AddOptions>): readonly Entry[] => [
   ...pinEntries(options),
-  ['format', options.format],
+  ['format', formatOf(options)],
   ['layout', options.layout],
   ['chunker', options.chunker],
   ['hash', options.hashFunction],
   ['cid-version', options.cidVersion],
   ['raw-leaves', options.rawLeaves],
+  ['preserve-mode', options.preserveMode || undefined],
+  ['preserve-mtime', options.preserveMtime || undefined],
   ['max-file-links', options.maxFileLinks],
   ['hamt-size-estimation', options.hamtSizeEstimation],
   ['local', options.local],

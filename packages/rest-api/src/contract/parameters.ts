@@ -133,12 +133,23 @@ export const PIN_OPTIONS: readonly Parameter[] = [
 
 /** The parameters of `POST /add`, other than the pin options (docs/internals/go/rest.md#parameters-of-an-add). */
 export const ADD_OPTIONS: readonly Parameter[] = [
-  string('format', 'unixfs (default) or car'),
+  string(
+    'format',
+    'unixfs (default) or car; unixfs-1.5 is the same as unixfs, but peers that would ignore `preserve-mode` and `preserve-mtime` refuse it',
+  ),
   string('layout', 'balanced (default) or trickle'),
   string('chunker', 'chunking algorithm: size-N, rabin, rabin-N, rabin-MIN-AVG-MAX or buzhash'),
   string('hash', 'name of the multihash function'),
   integer('cid-version', 'CID version: 0 (default) or 1'),
   boolean('raw-leaves', 'store leaves as raw blocks; the default for CID version 1'),
+  boolean(
+    'preserve-mode',
+    'store the mode in the field name of each part, as in `file?mode=0644`; not with raw leaves',
+  ),
+  boolean(
+    'preserve-mtime',
+    'store the time in the field name of each part, as in `file?mtime=1700000000&mtime-nsecs=5`; not with raw leaves',
+  ),
   integer('max-file-links', 'maximum links per node of a file: 2 to 16384; the default is 174'),
   string(
     'hamt-size-estimation',

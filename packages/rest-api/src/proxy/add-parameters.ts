@@ -23,8 +23,6 @@ const UNSUPPORTED = [
   'only-hash',
   'to-files',
   'inline',
-  'preserve-mode',
-  'preserve-mtime',
   'mode',
   'mtime',
   'mtime-nsecs',

@@ -51,13 +51,13 @@ const formatOf = (exchange: Exchange): AddResponseFormat => ({
   json: (_res, status, text, headers) => exchange.json(`${text}\n`, status, headers),
 })
 
-/**
- * Drops the empty directories of an upload, by omitting directory entries. Non-empty directories are recreated from the
- * paths of their files.
- */
+/** Drops the empty directories of an upload. As in Kubo, a directory is empty unless the next entry is in it. */
 async function* withoutEmptyDirs(sources: AsyncIterable<AddSource>, wraps: boolean): AsyncIterable<AddSource> {
+  let held: AddSource | undefined
   for await (const source of sources) {
-    if (source.type !== 'directory' || !(wraps || source.path.includes('/'))) yield source
+    if (held !== undefined && source.path.startsWith(`${held.path}/`)) yield held
+    held = source.type === 'directory' && (wraps || source.path.includes('/')) ? source : undefined
+    if (held === undefined) yield source
   }
 }
 

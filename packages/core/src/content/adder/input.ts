@@ -23,6 +23,8 @@ const CHOICES: Readonly<Record<string, readonly unknown[]>> = {
   cidVersion: [0, 1],
   keepExisting: [true, false],
   verify: [true, false],
+  preserveMode: [true, false],
+  preserveMtime: [true, false],
   hamtSizeEstimation: ['links', 'block'],
 }
 const DEFAULTS: ReadonlyMap<string, unknown> = new Map(Object.entries(addOptionsOf()))
