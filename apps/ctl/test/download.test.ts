@@ -1,5 +1,7 @@
 import { once } from 'node:events'
 import {
+  chmodSync,
+  lstatSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -14,7 +16,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type ByteRange, ClusterError, type ContentDag } from '@cluster/interface'
 import { freePort } from '@cluster/testkit'
-import { Header } from 'tar'
+import { Header, type HeaderData } from 'tar'
 import { expect, it, onTestFinished } from 'vitest'
 import { progressText } from '../src/download/progress.ts'
 import { runProgram } from './run-program.ts'
@@ -23,10 +25,11 @@ import { startCluster } from './server.ts'
 const A = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 const END = Buffer.alloc(1024)
 
-function entry(path: string, type: Header['type'], text = ''): Buffer {
+function entry(path: string, type: Header['type'], text = '', fields: HeaderData = {}): Buffer {
+  const mode = type === 'Directory' ? 0o755 : 0o644
   const isLink = type === 'SymbolicLink' || type === 'Link'
   const record = Buffer.alloc(text && !isLink ? 1024 : 512)
-  new Header({ path, type, mode: 0o644, ...(isLink ? { linkpath: text, size: 0 } : { size: text.length }) }).encode(
+  new Header({ path, type, mode, ...fields, ...(isLink ? { linkpath: text, size: 0 } : { size: text.length }) }).encode(
     record,
   )
   if (!isLink) record.write(text, 512, 'latin1')
@@ -183,6 +186,38 @@ it('get merges a directory into an existing one, and changes nothing if an entry
   expect(files()).toEqual(['d', 'd/b', 'd/c'])
   expect(await get('--force')).toMatchObject({ code: 0, stdout: `saved ${target}\n` })
   expect([files(), readFileSync(join(target, 'd/b'), 'utf8')]).toEqual([['a', 'd', 'd/b', 'd/c'], 'b'])
+})
+
+const stored = (mode: number, secs: number) => ({ mode, mtime: new Date(secs * 1000) })
+const metadataAt = (path: string) => stored(lstatSync(path).mode & 0o7777, lstatSync(path).mtimeMs / 1000)
+const READ_ONLY = [
+  entry('r', 'Directory', '', stored(0o500, 1)),
+  entry('r/d', 'Directory', '', stored(0o500, 2)),
+  entry('r/d/tool', 'File', 'a', stored(0o6700, -3)),
+  entry('r/link', 'SymbolicLink', 'd/tool', stored(0o777, 4)),
+]
+
+it.each(['a new', 'an existing'])('get restores modes and times, but not setuid, in %s directory', async (kind) => {
+  const { target, get } = await serve(...READ_ONLY, END)
+  if (kind === 'an existing') mkdirSync(target, 0o700)
+  expect((await get()).code).toBe(0)
+  const found = ['', 'd', 'd/tool', 'link'].map((name) => metadataAt(join(target, name)))
+  for (const name of ['', 'd']) chmodSync(join(target, name), 0o700)
+  const top = kind === 'a new' ? stored(0o500, 1) : { mode: 0o700 }
+  expect(found).toMatchObject([top, stored(0o500, 2), stored(0o700, -3), { mtime: new Date(4000) }])
+})
+
+it('get removes the read-only directories of a failed download', async () => {
+  const { folder, get } = await serve(...READ_ONLY)
+  expect([(await get()).code, readdirSync(folder)]).toEqual([1, []])
+})
+
+it("get gives a single file its stored time, but never that of the peer's clock", async () => {
+  const key = await serve(entry('r', 'File', 'a', stored(0o600, 0)), END)
+  const plain = await serve(entry('r', 'File', 'a', { ...stored(0o644, 1), ctime: new Date(1000) }), END)
+  for (const { get } of [key, plain]) await get()
+  expect(metadataAt(key.target)).toEqual(stored(0o600, 0))
+  expect(lstatSync(plain.target).mtimeMs).toBeGreaterThan(1000)
 })
 
 it('the progress bar never claims that a download is complete', () => {

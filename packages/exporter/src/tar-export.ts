@@ -20,7 +20,8 @@ interface Directory {
 type Link = Omit<DirectoryLink, 'size'> & { readonly directory?: Directory }
 
 /**
- * Streams a UnixFS DAG as a tar archive. Entries without a modification time get `now`. A name with a slash is an error.
+ * Streams a UnixFS DAG as a tar archive. Entries without a modification time get `now`, and only they have a ctime,
+ * which tells them from stored times. A name with a slash is an error.
  * With `allowsParentNames`, a file named `../a` goes into the parent directory instead, if that is part of the archive.
  */
 export async function* tarOf(
@@ -54,8 +55,9 @@ export async function* tarOf(
 async function* entryOf(get: GetBlock, node: UnixFsNode, path: Buffer, now: Date): AsyncGenerator<Uint8Array> {
   const { mode, mtime } = node.unixFs ?? {}
   const fields = (usual: number) => ({
-    mode: (mode ?? usual) & 0o777,
-    mtime: mtime ? new Date(Number(mtime.secs) * 1000) : now,
+    // UnixFS stores no owners, so setuid and setgid would grant the rights of whoever extracts the archive.
+    mode: (mode ?? usual) & 0o1777,
+    ...(mtime ? { mtime: new Date(Number(mtime.secs) * 1000) } : { mtime: now, ctime: now }),
   })
   if (node.type === 'other') throw new Error(`${node.cid} is not UnixFS: download it as a CAR`)
   if (node.type === 'symlink') {

@@ -22,6 +22,11 @@ If --output is an existing directory, a file is saved in it, and the entries of
 a directory are added to it, as with "ipfs get". Nothing appears before the
 download is complete, and nothing is replaced unless you use --force.
 
+Content added with --preserve-mode and --preserve-mtime gets its permissions
+and times back. As with tar, the umask applies: run "umask 0" first to restore
+write access for others. Setuid and setgid are never restored. Directories that
+already exist keep their permissions.
+
 "--format car" exports the DAG, which "add --format car" imports again.`
   static override argsUsage = '<CID|Path|Name>'
   static override args = { path: Args.string() }

@@ -1,5 +1,6 @@
-import { accessSync, constants, lstatSync, mkdtempSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs'
+import { accessSync, constants, lstatSync, mkdtempSync, readdirSync, statSync } from 'node:fs'
 import { basename, dirname, sep } from 'node:path'
+import { childOf, discard, move, unlock } from './staged.ts'
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
@@ -38,9 +39,9 @@ function* mergeOf(from: Buffer, to: Buffer, isForced: boolean): Generator<readon
   if (statSync(to).dev !== statSync(from).dev)
     throw new Error(`${to} is on another file system: download its part of the content separately`)
   accessSync(to, constants.W_OK)
+  unlock(from)
   for (const name of readdirSync(from, 'buffer')) {
-    const below = (parent: Buffer) => Buffer.concat([parent, Buffer.from(sep), name])
-    const [source, target] = [below(from), below(to)]
+    const [source, target] = [childOf(from, name), childOf(to, name)]
     const isFile = !lstatSync(source).isDirectory()
     if (!isFile && lstatSync(target, { throwIfNoEntry: false })?.isDirectory()) yield* mergeOf(source, target, isForced)
     else {
@@ -75,10 +76,8 @@ export async function save(
   if (!isInside) check()
   // An existing directory may be a mount point, into which nothing can be renamed from outside.
   const folder = mkdtempSync(`${dirname(path)}${sep}.ipfs-cluster-partial-`)
-  // The retries are for a write that is still running in the thread pool when a signal arrives.
-  const discard = () => rmSync(folder, { recursive: true, force: true, maxRetries: 3 })
   const stop = (signal: NodeJS.Signals) => {
-    discard()
+    discard(folder)
     process.kill(process.pid, signal)
   }
   for (const signal of SIGNALS) process.once(signal, stop)
@@ -87,15 +86,15 @@ export async function save(
     await write(staged, () => (isInside ? check() : checkFileName(target)))
     if (isInside && lstatSync(staged).isDirectory()) {
       // Find every conflict before the first rename, so that a refusal changes nothing.
-      for (const [from, to] of [...mergeOf(Buffer.from(staged), Buffer.from(target), isForced)]) renameSync(from, to)
+      for (const [from, to] of [...mergeOf(Buffer.from(staged), Buffer.from(target), isForced)]) move(from, to)
       return target
     }
     // Check again, because the download may have taken hours.
     check()
-    renameSync(staged, path)
+    move(staged, path)
     return path
   } finally {
     for (const signal of SIGNALS) process.off(signal, stop)
-    discard()
+    discard(folder)
   }
 }

@@ -1,4 +1,4 @@
-import { mkdir, symlink, writeFile } from 'node:fs/promises'
+import { chmod, lstat, lutimes, mkdir, symlink, writeFile } from 'node:fs/promises'
 import { Header } from 'tar'
 
 const RECORD = 512
@@ -79,28 +79,46 @@ export async function untar(
     const top = await nextEntry(reader)
     if (top === undefined) throw new Error('the archive is empty')
     if (top.header.type !== 'Directory') onFile()
-    await create(reader, top, Buffer.from(destination), true)
-    // The archive is in depth-first order, so only the ancestors of the last entry can get more entries.
-    const parents = top.header.type === 'Directory' ? [top.path] : []
+    const pathOf = ({ path }: Entry) =>
+      Buffer.concat([Buffer.from(destination), Buffer.from(path.slice(top.path.length), 'latin1')])
+    // The archive is in depth-first order, so only the last entry and its ancestors are unfinished.
+    const open = [top]
+    const finishFrom = async (depth: number) => {
+      for (const entry of open.splice(depth).reverse()) await finish(entry, pathOf(entry))
+    }
+    await create(reader, top, pathOf(top), true)
     for (let entry = await nextEntry(reader); entry !== undefined; entry = await nextEntry(reader)) {
-      const { path, header } = entry
+      const { path } = entry
       const slash = path.lastIndexOf('/')
-      parents.length = parents.lastIndexOf(path.slice(0, slash)) + 1
-      if (slash < 0 || parents.length === 0 || /^\.{0,2}$/.test(path.slice(slash + 1)))
+      const parent = open.findLastIndex(
+        (each) => each.header.type === 'Directory' && each.path === path.slice(0, slash),
+      )
+      if (slash < 0 || parent < 0 || /^\.{0,2}$/.test(path.slice(slash + 1)))
         throw new Error(`the name ${JSON.stringify(Buffer.from(path, 'latin1').toString())} is unsafe`)
-      const below = Buffer.from(path.slice(top.path.length), 'latin1')
-      await create(reader, entry, Buffer.concat([Buffer.from(destination), below]), false)
-      if (header.type === 'Directory') parents.push(path)
+      await finishFrom(parent + 1)
+      await create(reader, entry, pathOf(entry), false)
+      open.push(entry)
     }
     await reader.bytes(RECORD)
+    await finishFrom(0)
   } finally {
     await chunks.return?.()
   }
 }
 
+/** Applies what has to wait until an entry has all its content: its time, and the owner's permissions on a directory. */
+async function finish({ header }: Entry, path: Buffer): Promise<void> {
+  const { type, mode = 0o700, mtime, ctime } = header
+  // An entry with a ctime has no stored time: see `tarOf` in @cluster/exporter.
+  if (mtime !== undefined && ctime === undefined) await lutimes(path, new Date(), mtime)
+  const denied = ~mode & 0o700
+  if (type === 'Directory' && denied !== 0) await chmod(path, (await lstat(path)).mode & 0o7777 & ~denied)
+}
+
+/** Creates an entry with its mode less the umask, so that other users never have more access than at the end. */
 async function create(reader: Reader, { header, target }: Entry, path: Buffer, flush: boolean): Promise<void> {
   const { type, size = 0, mode = 0o644 } = header
-  if (type === 'Directory') return void (await mkdir(path, { mode: (mode & 0o777) | 0o700 }))
+  if (type === 'Directory') return void (await mkdir(path, { mode: (mode & 0o1777) | 0o700 }))
   if (type === 'SymbolicLink') return symlink(target, path)
   if (type !== 'File') throw new Error(`the archive has an entry of the unsupported type ${type}`)
   await writeFile(path, reader.stream(size), { flag: 'wx', mode: mode & 0o777, flush })
