@@ -133,3 +133,16 @@ it('passwords, tokens and header values appear in no reload result, listing, log
       (err: Error) => /otlp_endpoint|api\.restapi/.test(err.message) && !err.message.includes('wonder'),
     )
 })
+
+it('a reload warns if it leaves the peer without a tag that allocation needs', async () => {
+  const spreadBy = (tag: string, tags: Json) =>
+    configOf({ 'allocator.balanced.allocate_by': [`tag:${tag}`], 'informer.tags.tags': tags })
+  const { reload } = running(spreadBy('rack', { rack: '1' }))
+  expect((await reload(() => spreadBy('rack', { region: 'eu' }))).warnings).toEqual([
+    expect.stringMatching(/"tag:rack".*Fix: add "rack"/),
+  ])
+  expect((await reload(() => spreadBy('region', { region: 'eu' }))).warnings).toEqual([
+    expect.stringMatching(/"tag:rack".*Fix: restart/),
+  ])
+  expect((await running(configOf()).reload(() => spreadBy('region', { region: 'eu' }))).warnings).toBeUndefined()
+})

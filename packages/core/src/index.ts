@@ -85,6 +85,7 @@ export {
   type TagsConfig,
   tagsConfig,
 } from './monitor/informer/config.ts'
+export { publishedTags } from './monitor/informer/tags.ts'
 export type { MetricCodec } from './monitor/monitor.ts'
 export { monitorInit, monitorSection } from './monitor/section.ts'
 export { type ComposedPeer, composePeer, type PeerAdapters, type PeerSettings } from './node/compose.ts'

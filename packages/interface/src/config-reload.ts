@@ -24,4 +24,6 @@ export interface ConfigReload {
   readonly changed: readonly ConfigChange[]
   /** The changes that need a restart. */
   readonly restart: readonly ConfigChange[]
+  /** Problems of the configuration that is in effect now, each with its fix. Missing if there are none. */
+  readonly warnings?: readonly string[]
 }

@@ -1,3 +1,4 @@
+import { publishedTags } from '@cluster/core'
 import type { ServiceConfig } from './schema.ts'
 import type { ConfigWarning } from './warning.ts'
 
@@ -8,7 +9,7 @@ import type { ConfigWarning } from './warning.ts'
 const published = ({ informer: { disk, pinqueue, tags } }: ServiceConfig): readonly string[] => [
   ...(disk === undefined ? [] : [disk.metric_type]),
   ...(pinqueue === undefined ? [] : ['pinqueue']),
-  ...Object.keys(tags?.tags ?? {}).map((name) => `tag:${name}`),
+  ...Object.keys(publishedTags(tags?.tags ?? {})).map((name) => `tag:${name}`),
 ]
 
 /**

@@ -115,9 +115,10 @@ function followLogLevels(live: LiveConfig, { setLogLevels }: Session): void {
 
 async function reloadAndLog(live: LiveConfig, logger: Logger): Promise<void> {
   try {
-    const { changed, restart } = await live.reload()
+    const { changed, restart, warnings = [] } = await live.reload()
     logger.info('service.json reloaded', { changed })
     if (restart.length > 0) logger.warn('these changes need a restart', { restart })
+    for (const warning of warnings) logger.warn(warning)
   } catch (err) {
     logger.error('cannot reload service.json, keeping the current configuration', { err })
   }

@@ -1,10 +1,12 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { ConfigChange, ConfigReload } from '@cluster/interface'
+import { allocationWarnings } from '../config/allocation-metrics.ts'
 import { publicJson } from '../config/redact.ts'
 import { type ServiceConfig, serviceSchema } from '../config/schema.ts'
 import type { Settings } from '../config/show.ts'
 import { type Json, type JsonObject, leaves, setAt, valueAt } from '../config/walk.ts'
 import { fileOf } from '../config/write.ts'
+import { warningLine } from '../daemon/start-warnings.ts'
 import { isLive } from './live-keys.ts'
 
 /**
@@ -73,7 +75,12 @@ export class LiveConfig {
     }
     for (const apply of this.#listeners) reload.changed.push(...(await apply(next)))
     this.#settings = { config: next, origins }
-    return reload
+    // Tags apply at once, but `allocate_by` does not, so even a correct file can leave this peer ineligible.
+    const isFileCorrect = allocationWarnings(fresh).length === 0
+    const warnings = allocationWarnings(next).map(({ text, fix }) =>
+      warningLine({ text, fix: isFileCorrect ? 'restart the peer' : fix }),
+    )
+    return warnings.length === 0 ? reload : { ...reload, warnings }
   }
 }
 

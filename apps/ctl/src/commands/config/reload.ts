@@ -1,5 +1,6 @@
 import type { ConfigReload } from '@cluster/interface'
 import { ROUTES } from '@cluster/rest-api/contract'
+import { escapeError } from '../../format/escape.ts'
 import { BaseCommand } from '../base-command.ts'
 
 export class ConfigReloadCommand extends BaseCommand {
@@ -16,7 +17,9 @@ file first.`
   async run(): Promise<void> {
     const { flags } = await this.parse(ConfigReloadCommand)
     const { client, out } = await this.session(flags)
-    out.value(await client.reloadConfig(), ROUTES.reloadConfig.answer.codec, reloadText)
+    const reload = await client.reloadConfig()
+    out.value(reload, ROUTES.reloadConfig.answer.codec, reloadText)
+    for (const warning of reload.warnings ?? []) process.stderr.write(`warning: ${escapeError(warning)}\n`)
   }
 }
 

@@ -47,7 +47,7 @@ export const tagsConfig = z
       .prefault({})
       .describe(
         'Tag names and values, such as `{"region": "eu"}`. With `tag:region` in `allocate_by`, the replicas of a pin are ' +
-          'spread across the regions.',
+          'spread across the regions. A peer that has tags, but no `group`, is in the group `default`.',
       ),
   })
   .describe('Publishes the tags of this peer, such as its region, as metrics named `tag:NAME`.')

@@ -1,6 +1,13 @@
 import type { Informer, Metric } from '@cluster/interface'
-import type { TagsConfig } from './config.ts'
+import { informersInit, type TagsConfig } from './config.ts'
 import { type InformerDeps, metricOf } from './metric.ts'
+
+/**
+ * The default `allocate_by` needs the tag `group`, on Go peers too, and it is easily lost when other tags are set. A peer
+ * without any tag stays ineligible, which is a way to keep pins off it.
+ */
+export const publishedTags = (tags: TagsConfig['tags']): TagsConfig['tags'] =>
+  Object.keys(tags).length === 0 ? tags : { ...informersInit.tags.tags, ...tags }
 
 /** Reports this peer's tags, which the allocator uses to spread pins across groups of peers. */
 export class TagsInformer implements Informer {
@@ -10,7 +17,7 @@ export class TagsInformer implements Informer {
 
   constructor(config: TagsConfig, deps: InformerDeps) {
     this.ttlMs = config.metric_ttl
-    this.#tags = config.tags
+    this.#tags = publishedTags(config.tags)
     this.#deps = deps
   }
 
@@ -21,7 +28,7 @@ export class TagsInformer implements Informer {
 
   /** Replaces the tags. The change takes effect the next time metrics are published. */
   configure({ tags }: Pick<TagsConfig, 'tags'>): void {
-    this.#tags = tags
+    this.#tags = publishedTags(tags)
   }
 
   async metrics(): Promise<readonly Metric[]> {

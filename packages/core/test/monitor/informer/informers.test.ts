@@ -82,6 +82,14 @@ describe('tags', () => {
     ])
   })
 
+  it('keeps a peer whose tags lack `group` in the default group, also after a reload', async () => {
+    const informer = new TagsInformer({ metric_ttl: 30_000, tags: { region: 'eu' } }, setup())
+    const group = { name: 'tag:group', value: 'default', valid: true }
+    expect(await informer.metrics()).toMatchObject([group, { name: 'tag:region' }])
+    informer.configure({ tags: { rack: '1' } })
+    expect(await informer.metrics()).toMatchObject([group, { name: 'tag:rack' }])
+  })
+
   it('publishes no valid metric without tags', async () => {
     const informer = new TagsInformer({ metric_ttl: 30_000, tags: {} }, setup())
     expect(await informer.metrics()).toMatchObject([{ name: 'tag:none', valid: false }])

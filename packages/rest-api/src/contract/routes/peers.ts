@@ -75,7 +75,7 @@ const configValue = s.object<ConfigValue>({
 const configValues = s.named('ConfigValues', () => s.list(configValue))
 const configChanges = s.list(s.object<ConfigChange>({ key: s.string, what: s.string }))
 const configReload = s.named('ConfigReload', () =>
-  s.object<ConfigReload>({ changed: configChanges, restart: configChanges }),
+  s.object<ConfigReload>({ changed: configChanges, restart: configChanges, warnings: s.optional(s.list(s.string)) }),
 )
 
 const invitationFields: s.Fields<Invitation> = {
