@@ -9,7 +9,7 @@ import {
 
 interface Alert extends Pick<ConditionRule, 'meaning' | 'fix' | 'delayMinutes'> {
   readonly name: string
-  readonly severity: ConditionRule['severity'] | 'info'
+  readonly severity: ConditionRule['severity']
   readonly expr: string
   /** The label that says what the alert is about. */
   readonly about: string

@@ -11,6 +11,7 @@ import { runProgram } from '../../ctl/test/run-program.ts'
 import { startCluster } from '../../ctl/test/server.ts'
 import { findingLine } from '../src/doctor/finding.ts'
 import { checkRunningPeer } from '../src/doctor/running-peer.ts'
+import { checkScrubInterval } from '../src/doctor/scrub.ts'
 import { registerConditionGauge } from '../src/metrics/condition-gauge.ts'
 import { clientOf } from '../src/status/own-client.ts'
 import { changed, read } from './config/golden-file.ts'
@@ -80,6 +81,10 @@ const FAULTS: Record<ConditionName, Fault> = {
   ClusterStateDiskFull: facts({ stateShortage: 'its state disk is full' }),
   ClusterBlocksCorrupt: alert('corrupt_blocks'),
   ClusterScrubBehind: alert('scrub_behind'),
+  ClusterScrubsOff(world) {
+    const { cluster, deps } = world.peer(1)
+    cluster.configure({ ...deps.settings, scrubIntervalMs: 0 })
+  },
   ClusterBackupFailing: (world) =>
     facts({ backup: { intervalMs: 3_600_000, lastSuccessMs: world.clock.now(), error: 'ENOSPC' } })(world),
   ClusterBackupTooOld: (world) => facts({ backup: { intervalMs: 1_000, lastSuccessMs: world.clock.now() } })(world),
@@ -101,7 +106,7 @@ async function verdictsAfter(fault: Fault) {
     replicaHealth: () => world.run(world.first.cluster.replicaHealth()),
   })
   const config = read(changed({ 'api.restapi.http_listen_multiaddress': host }))
-  const { code, stdout } = await runProgram(['--host', host, 'health', '--json'])
+  const { code, stdout, stderr } = await runProgram(['--host', host, 'health', '--json'])
   const { findings } = await checkRunningPeer(config, undefined, {})
   const [webhooks, gauges] = [new Set<string>(), new Set<string>()]
   for (const { cluster } of [world.first, world.peer(1)]) {
@@ -112,7 +117,7 @@ async function verdictsAfter(fault: Fault) {
     for (const name of (await world.run(registry.metrics())).match(/\w+(?="} 1$)/gm) ?? []) gauges.add(name)
   }
   return {
-    health: { ...JSON.parse(stdout || '{}'), code },
+    health: { ...JSON.parse(stdout || '{}'), code, stderr },
     dashboard: verdictOf(await clientOf(config).client.overview(), world.clock.now()),
     doctor: findings.filter(({ level }) => level !== 'PASS').map(findingLine),
     webhooks: [...webhooks],
@@ -130,7 +135,25 @@ it('a healthy cluster is healthy on every surface', async () => {
   })
 })
 
-it.each(CONDITION_NAMES)('%s has the same verdict on every surface', async (name) => {
+it('a cluster without scrubs is told so, but stays healthy and sends no webhook', async () => {
+  const text = expect.stringMatching(/Scrubs are off on peer1, so .*cluster.scrub_interval/)
+  expect(await verdictsAfter(FAULTS.ClusterScrubsOff)).toMatchObject({
+    health: { code: 0, status: 'healthy', issues: [], stderr: text },
+    dashboard: { level: 'ok' },
+    doctor: [text],
+    webhooks: [],
+    gauges: ['ClusterScrubsOff'],
+  })
+})
+
+it("Go's configuration is known to lack scrubs before a peer runs with it", () => {
+  expect(checkScrubInterval(read(changed({})))).toMatchObject([{ level: 'WARN', subject: 'scrub interval' }])
+  expect(checkScrubInterval(read(changed({ 'cluster.scrub_interval': '720h' })))).toEqual([])
+})
+
+const ISSUES = CONDITION_NAMES.filter((name) => CONDITIONS[name].severity !== 'info')
+
+it.each(ISSUES)('%s has the same verdict on every surface', async (name) => {
   const { severity } = CONDITIONS[name]
   const isCritical = severity === 'critical'
   const verdicts = await verdictsAfter(FAULTS[name])

@@ -61,7 +61,8 @@ export interface PeerOverview {
 export interface Condition {
   /** A section of docs/operations/runbook.md. Later releases may add names. */
   readonly name: string
-  readonly severity: 'critical' | 'warning'
+  /** A cluster with only `info` conditions is healthy, and sends no webhook for them. */
+  readonly severity: 'critical' | 'warning' | 'info'
   readonly summary: string
   readonly fix: string
   /** The peer that has the condition, unless it concerns the whole cluster. */

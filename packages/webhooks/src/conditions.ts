@@ -1,6 +1,6 @@
 import type { Peer, PeerFacts } from '@cluster/core'
 import { type AbortOptions, millisOf } from '@cluster/interface'
-import { CONDITIONS, type PeerHealthFacts } from '@cluster/interface/health'
+import { CONDITIONS, isIssue, type PeerHealthFacts } from '@cluster/interface/health'
 import type { Conditions } from './alerts.ts'
 
 /** What a program knows about its peer. Only one that makes backups or serves TLS has the optional methods. */
@@ -39,7 +39,7 @@ export async function conditionsOf({ cluster, startedAt }: ConditionsDeps, optio
   // Failures are counted in memory, so a pin from before the start may be about to fail again.
   if (work?.oldest !== undefined && millisOf(work.oldest) < startedAt) open.add('ClusterPinsFail')
   return {
-    present: present.map((condition) => {
+    present: present.filter(isIssue).map((condition) => {
       const { scope, delayMinutes = 0 } = CONDITIONS[condition.name]
       const runbook = `docs/operations/runbook.md#${condition.name.toLowerCase()}`
       return { ...condition, runbook, isShared: scope === 'cluster', forMs: delayMinutes * 60_000 }

@@ -1,7 +1,7 @@
 import type { Condition, ConditionName } from '@cluster/interface/health'
 import { type Finding, fail, printable, warn } from './finding.ts'
 
-/** The subjects under which release 1.1 printed these conditions. The others have the subject `health`. */
+/** The subjects of `doctor`'s lines, which scripts match. Other conditions have the subject `health`. */
 const SUBJECTS: ReadonlyMap<string, string> = new Map<ConditionName, string>([
   ['ClusterNoFailureTolerated', 'voters'],
   ['ClusterPinsetDiverged', 'history'],
@@ -12,6 +12,7 @@ const SUBJECTS: ReadonlyMap<string, string> = new Map<ConditionName, string>([
   ['ClusterStateDiskFull', 'state disk'],
   ['ClusterBlocksCorrupt', 'scrub'],
   ['ClusterScrubBehind', 'scrub'],
+  ['ClusterScrubsOff', 'scrub interval'],
   ['ClusterBackupFailing', 'backup'],
   ['ClusterBackupTooOld', 'backup'],
   ['ClusterCertificateExpiring', 'certificate'],

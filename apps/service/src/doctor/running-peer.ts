@@ -1,5 +1,5 @@
 import { type ClusterOverview, errorText, type PeerStatus } from '@cluster/interface'
-import { conditionsIn, emptyOverview, healthVerdictOf, withReplicaCount } from '@cluster/interface/health'
+import { conditionsIn, emptyOverview, healthVerdictOf, isIssue, withReplicaCount } from '@cluster/interface/health'
 import { systemClock } from '@cluster/runtime'
 import type { Environment } from '../config/environment.ts'
 import type { ServiceConfig } from '../config/schema.ts'
@@ -80,7 +80,7 @@ async function overviewOf(
     if (!ready || overview.conditions === undefined) return overview
     const replicas = await client.replicaHealth().catch((err: unknown) => {
       // A condition can explain a failed count. Without one, the cluster must not pass as healthy.
-      if (overview.conditions?.length === 0) throw err
+      if (!overview.conditions?.some(isIssue)) throw err
     })
     return replicas ? withReplicaCount(overview, replicas, systemClock.now()) : overview
   } catch (err) {

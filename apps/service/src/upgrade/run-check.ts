@@ -10,6 +10,7 @@ import type { LoadedConfig } from '../config/load.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import { checkConfig, checkState, checkTls } from '../doctor/files.ts'
 import { type Finding, fail, failed, pass, warn } from '../doctor/finding.ts'
+import { checkScrubInterval } from '../doctor/scrub.ts'
 import { readIdentityFile } from '../identity.ts'
 import { clientOf, credentialsProblem } from '../status/own-client.ts'
 import { hasAccounts } from './accounts-marker.ts'
@@ -24,6 +25,7 @@ export async function* upgradeFindings(session: Session): AsyncGenerator<Finding
   yield* findings
   if (value === undefined) return
   yield* await checkTls(value, systemClock.now())
+  yield* checkScrubInterval(value.config)
   yield await dataFinding(session, value)
   if (holderOfFolder(session.folder) !== undefined) yield await peersFinding(value.config, session.env)
 }

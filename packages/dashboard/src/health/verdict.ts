@@ -1,5 +1,5 @@
 import type { ClusterOverview } from '@cluster/interface'
-import { type Condition, type ConditionName, healthVerdictOf } from '@cluster/interface/health'
+import { type Condition, type ConditionName, type HealthVerdict, healthVerdictOf } from '@cluster/interface/health'
 
 /** Something that needs attention, and what to do about it. */
 export interface Finding {
@@ -38,7 +38,7 @@ export function verdictOf(overview: ClusterOverview, now: number): Verdict {
   return { level: LEVELS[status], title: summary, detail, findings: issues.map(findingOf) }
 }
 
-function findingOf(condition: Condition): Finding {
+function findingOf(condition: HealthVerdict['issues'][number]): Finding {
   const { severity, summary, fix } = condition
   return { level: LEVELS[severity], title: summary, fix, ...linkOf(condition) }
 }

@@ -2,7 +2,7 @@ import { divergedError } from '../divergence.ts'
 import { ClusterError } from '../errors.ts'
 import { millisOf } from '../time.ts'
 import { differingSettings, noFailureTolerated, noLeader, peersDown } from './cluster-tests.ts'
-import { count, isNearlyFull } from './facts.ts'
+import { count, isNearlyFull, listOf } from './facts.ts'
 import { type ConditionRule, onAlert, onEachPeer } from './rule.ts'
 
 const HOUR_MS = 3_600_000
@@ -232,6 +232,18 @@ const TABLE = {
     meaning: 'A peer cannot read all its content within `scrub_interval`, or IPFS failed to read some pins.',
     fix: 'Raise `scrub_bytes_per_second` or `scrub_interval`, and reload the configuration. The log names any unreadable pins.',
     ...onAlert('scrub_behind', (name) => `The scrub of ${name} is behind`),
+  },
+  ClusterScrubsOff: {
+    severity: 'info',
+    scope: 'cluster',
+    meaning: 'A peer verifies only samples of its blocks.',
+    fix: 'Set `cluster.scrub_interval` to `"720h"`, and reload the configuration.',
+    test({ peers }) {
+      const names = peers.flatMap(({ peer, peername, scrub }) => (scrub?.intervalMs === 0 ? peername || peer : []))
+      return names.length === 0
+        ? []
+        : [{ summary: `Scrubs are off on ${listOf(names)}, so corrupt blocks can go unnoticed` }]
+    },
   },
   ClusterBackupFailing: {
     severity: 'warning',

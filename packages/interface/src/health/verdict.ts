@@ -4,15 +4,20 @@ import type { ConditionName } from './conditions.ts'
 import { evaluate } from './evaluate.ts'
 import { count, listOf, nameIn } from './facts.ts'
 
+type Issue = Condition & { readonly severity: 'critical' | 'warning' }
+
+/** Whether a condition needs attention, as opposed to being only worth knowing. */
+export const isIssue = <T extends Condition>(condition: T): condition is T & Issue => condition.severity !== 'info'
+
 /** Whether a cluster needs attention, in words for people. */
 export interface HealthVerdict {
   /** That of the most severe issue. Without issues, it is `unknown` until the replicas have been counted. */
-  readonly status: Condition['severity'] | 'healthy' | 'unknown'
+  readonly status: Issue['severity'] | 'healthy' | 'unknown'
   readonly summary: string
   /** Empty if there are issues. */
   readonly detail: string
   /** Most severe first. */
-  readonly issues: readonly Condition[]
+  readonly issues: readonly Issue[]
 }
 
 /** A condition that more peers have is shown as one issue. */
@@ -34,6 +39,7 @@ export function withReplicaCount(overview: ClusterOverview, replicas: ReplicaHea
 export function healthVerdictOf(overview: ClusterOverview, now: number): HealthVerdict {
   const issues = [...Map.groupBy(conditionsIn(overview, now), ({ name }) => name).values()]
     .flatMap((same) => merged(same, overview))
+    .filter(isIssue)
     .sort((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical'))
   const [worst] = issues
   if (worst !== undefined) {

@@ -1,4 +1,4 @@
-import { type HealthVerdict, healthVerdictOf, withReplicaCount } from '@cluster/interface/health'
+import { conditionsIn, type HealthVerdict, healthVerdictOf, isIssue, withReplicaCount } from '@cluster/interface/health'
 import { EXIT, SilentExit } from '../../client-error.ts'
 import { escapeStrings } from '../../format/escape.ts'
 import { humanBytes } from '../../format/human.ts'
@@ -31,6 +31,8 @@ Exit codes 1 and 2 mean that the check itself failed.`
     const { usableBytes } = overview
     if (out.isJson) out.json(verdictJson(verdict, usableBytes))
     else out.line(verdictText(escapeStrings(verdict), usableBytes))
+    const notes = conditionsIn(overview, now).filter((condition) => !isIssue(condition))
+    for (const { summary, fix } of escapeStrings(notes)) process.stderr.write(`note: ${summary}. ${fix}\n`)
     const code = CODES[verdict.status]
     if (code !== EXIT.ok) throw new SilentExit(code)
   }

@@ -130,7 +130,7 @@ const peerOverview = s.named('PeerOverview', () =>
 
 const condition = s.object<Condition>({
   name: s.doc(s.string, 'a section of the runbook'),
-  severity: s.withDefault(s.oneOf(['critical', 'warning'] as const), 'warning'),
+  severity: s.withDefault(s.oneOf(['critical', 'warning', 'info'] as const), 'warning'),
   summary: s.string,
   fix: s.string,
   peer: s.optional(s.string, 'absent if the condition concerns the whole cluster'),
