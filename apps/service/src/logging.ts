@@ -1,4 +1,14 @@
-import { type Clock, errorText, escapeControls, type LogFields, type Logger, type LogLevels } from '@cluster/interface'
+import {
+  type Clock,
+  errorText,
+  escapeControls,
+  type LogFields,
+  type Logger,
+  type LogLevels,
+  type NamedPeer,
+  peerIdsIn,
+  peerLabels,
+} from '@cluster/interface'
 import type { Bursts } from './bursts.ts'
 
 export const LEVELS = ['debug', 'info', 'warn', 'error', 'fatal'] as const
@@ -134,6 +144,7 @@ export interface LogSink {
   write(line: string): void
   /** Changes the text of each line before it is written. */
   reword?: ((text: string) => string) | undefined
+  peers?: () => readonly NamedPeer[]
 }
 
 /** Writes lines in Go's format: time, level, facility and message separated by tabs, then the fields as JSON. */
@@ -152,6 +163,11 @@ export class LineLogger implements Logger {
 
   child(component: string): Logger {
     return new LineLogger(this.#sink, component)
+  }
+
+  /** Adds the field `peernames` to each line that mentions one of these peers, in all loggers of the sink. */
+  namePeers(peers: () => readonly NamedPeer[]): void {
+    this.#sink.peers = peers
   }
 
   debugEnabled(): boolean {
@@ -179,7 +195,14 @@ export class LineLogger implements Logger {
     const { bursts } = this.#sink
     const summarize = (more: number) => this.#write(level, `${text}: similar lines suppressed`, { more })
     const isWritten = this.debugEnabled() || bursts?.admits(`${level} ${this.#facility} ${text}`, summarize) !== false
-    if (isWritten) this.#write(level, text, fields)
+    if (isWritten) this.#write(level, text, level === 'debug' ? fields : this.#withPeerNames(text, fields))
+  }
+
+  #withPeerNames(text: string, fields: LogFields | undefined): LogFields | undefined {
+    // A CID can look like a peer ID, and would make the line of every pin look up the peers.
+    const ids = peerIdsIn(`${text} ${JSON.stringify({ ...fields, cid: undefined }, plainValue)}`)
+    const peernames = ids.size === 0 ? [] : peerLabels(ids, this.#sink.peers?.() ?? [])
+    return peernames.length === 0 ? fields : { ...fields, peernames }
   }
 
   #write(level: Level, original: string, fields: LogFields | undefined): void {

@@ -106,3 +106,17 @@ it.each(['plain', 'json'] as const)('control and bidirectional characters are es
   logger.info(`pinned ${name}`, { name })
   expect(lines[0]?.split('invoice\\u202egpj\\u009b\\u200f\\u001b.exe')).toHaveLength(3)
 })
+
+it('a line that mentions a peer by ID also has its name', () => {
+  const id = '12D3KooWPwrYNj7VficHw5qYidepMGA85756kYgMdNmRM9A1ZHjN'
+  const { logger, lines } = logged('info', 'json')
+  const raft = logger.child('raft')
+  logger.namePeers(() => [{ id, peername: 'garage', isRemoved: false }])
+  raft.info('new leader', { leader: id })
+  raft.warn(`${id}: connection refused`)
+  raft.error('failed', { err: new Error(`no reply from ${id}`) })
+  raft.info(`listening on: /ip4/127.0.0.1/tcp/1/p2p/${id}`)
+  raft.info('a stranger', { peer: id.replace('ZH', 'ZZ') })
+  const named = ['garage (…A1ZHjN)']
+  expect(lines.map((line) => JSON.parse(line).peernames)).toEqual([named, named, named, undefined, undefined])
+})

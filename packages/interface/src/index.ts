@@ -161,7 +161,7 @@ export {
   type RepoGc,
   type RepoStat,
 } from './peer.ts'
-export { findPeer, hasPeerIdForm, type NamedPeer, namedPeerText } from './peer-names.ts'
+export { findPeer, hasPeerIdForm, type NamedPeer, namedPeerText, peerIdsIn, peerLabels } from './peer-names.ts'
 export type { PeerNetwork } from './peer-network.ts'
 export {
   type PeerStatus,

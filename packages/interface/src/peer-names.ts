@@ -29,6 +29,19 @@ const quoted = (text: string): string => escapeControls(JSON.stringify(text.slic
 export const namedPeerText = ({ id, peername, isRemoved }: NamedPeer): string =>
   `${escapeControls(id)} (${peername === undefined ? 'name unknown' : quoted(peername)}${isRemoved ? ', removed' : ''})`
 
+/** The words of a message that may be peer IDs. Those in addresses and paths are left out. */
+export const peerIdsIn = (text: string): ReadonlySet<PeerId> =>
+  new Set(text.match(/(?<![\w/])(12D3KooW|16Uiu2HA|Qm)\w{44,45}\b/g))
+
+/**
+ * Labels those of `ids` that have a name, such as `garage (…A1ZHjN)`. The labels go next to a message, not into it,
+ * because its IDs may be part of a command to copy.
+ */
+export const peerLabels = (ids: ReadonlySet<PeerId>, known: readonly NamedPeer[]): readonly string[] =>
+  known
+    .flatMap(({ id, peername }) => (peername && ids.has(id) ? `${peername.slice(0, ECHO_MAX)} (…${id.slice(-6)})` : []))
+    .slice(0, LISTED_MAX)
+
 /**
  * Finds the one peer that has `text` as its name, or as a prefix of its ID. Throws PEER_AMBIGUOUS, or BAD_REQUEST if
  * there is none. Removed peers count only for a removal, so that repeating one cannot hit a successor of the same name.

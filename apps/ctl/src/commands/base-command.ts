@@ -1,5 +1,5 @@
 import { Flags, GoCommand } from '@cluster/cli'
-import { ERRORS, type ErrorCode, errorText, publicUrl, TOKEN_PREFIX } from '@cluster/interface'
+import { ERRORS, type ErrorCode, errorText, peerIdsIn, peerLabels, publicUrl, TOKEN_PREFIX } from '@cluster/interface'
 import {
   createClient,
   createNodeTransport,
@@ -13,7 +13,7 @@ import { ClientError, DownloadError, EXIT, SilentExit } from '../client-error.ts
 import { Contexts, DEFAULT_CONTEXT } from '../contexts.ts'
 import { CREDENTIAL_VARIABLES, type CredentialFlags, credentialsOf } from '../credentials.ts'
 import { debugTransport } from '../debug-transport.ts'
-import { escapeError } from '../format/escape.ts'
+import { escapeError, escapeForTerminal } from '../format/escape.ts'
 import { isLibp2p, resolveHosts } from '../hosts.ts'
 import { Libp2pConnections, parseSecret, secretOf } from '../libp2p/connections.ts'
 import { Output } from '../output.ts'
@@ -47,6 +47,7 @@ type Parsed = Record<string, unknown>
 
 export const DEFAULT_HOST = '/ip4/127.0.0.1/tcp/9094'
 const MAX_TIMEOUT_S = 86_400
+const NAMES_TIMEOUT_MS = 1_000
 const NO_CREDENTIALS = { 'basic-auth': undefined, token: undefined }
 /** The API sends only the message of an error. For these errors, the fix is not obvious from it. */
 const EXPLAINED: ReadonlySet<ErrorCode> = new Set([
@@ -116,6 +117,7 @@ export abstract class BaseCommand extends GoCommand {
   /** Set by a command whose output scripts capture as a value. Its API errors go to stderr. */
   protected readonly printsValue: boolean = false
   #out: Output | undefined
+  #client: RestClient | undefined
   #host = ''
   #libp2p: Libp2pConnections | undefined
   /** True if https is in use only because credentials were given, and not because of the --https flag. */
@@ -153,6 +155,7 @@ export abstract class BaseCommand extends GoCommand {
     const host = await resolveHosts(hosts, options.tls)
     try {
       const client = createClient({ ...options, host })
+      this.#client = client
       const mayBeAccount = flags.account !== undefined || flags.token?.trim().startsWith(TOKEN_PREFIX)
       return { client, out, caller: async () => (mayBeAccount ? client.whoAmI() : undefined) }
     } catch (err) {
@@ -214,6 +217,7 @@ export abstract class BaseCommand extends GoCommand {
       } catch (err) {
         if (items.length === 1 || !(err instanceof RestError) || err.status === 0) throw err
         this.#out?.apiError({ status: err.status, message: `${item}: ${err.message}` })
+        await this.#namePeersIn(err)
         hasFailed = true
       }
     }
@@ -238,6 +242,7 @@ export abstract class BaseCommand extends GoCommand {
     if (thrown instanceof DownloadError) process.stderr.write(`error ${thrown.doing}: ${message}\n`)
     else if (this.printsValue && !this.#out.isJson) process.stderr.write(`error: ${escapeError(message)}\n`)
     else this.#out.apiError({ status: err.status, message })
+    await this.#namePeersIn(err)
     if (err.status === 0 && /connection refused|ECONNREFUSED/.test(err.message))
       process.stderr.write(
         `No peer is listening at ${this.#host}. Start one with "ipfs-cluster-service daemon", or select another with --host or --context.\n`,
@@ -249,6 +254,16 @@ export abstract class BaseCommand extends GoCommand {
     if (err.code !== undefined && EXPLAINED.has(err.code)) process.stderr.write(`Fix: ${ERRORS[err.code].fix}\n`)
     if (isUntrusted) process.stderr.write(`The peer's certificate is not trusted. ${CA_HINT}\n`)
     throw new SilentExit(err.status === 0 ? EXIT.client : EXIT.api)
+  }
+
+  /** On a terminal, prints the names of the peers that an API error mentions by ID. */
+  async #namePeersIn({ status, message }: RestError): Promise<void> {
+    const ids = peerIdsIn(message)
+    if (!process.stderr.isTTY || status === 0 || ids.size === 0) return
+    // Go peers have no such route, and accounts may not use it.
+    const known = await this.#client?.peerNames({ signal: AbortSignal.timeout(NAMES_TIMEOUT_MS) }).catch(() => [])
+    const labels = peerLabels(ids, known ?? [])
+    if (labels.length > 0) process.stderr.write(`  Peers: ${escapeForTerminal(labels.join(', '))}\n`)
   }
 
   /** Milliseconds since the unix epoch. */

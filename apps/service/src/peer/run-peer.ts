@@ -16,6 +16,7 @@ import { shownValues } from '../config/show.ts'
 import { warningLine } from '../daemon/start-warnings.ts'
 import type { Identity } from '../identity.ts'
 import { Inviter, type InvitingPeer } from '../invitations/inviter.ts'
+import { LineLogger } from '../logging.ts'
 import { DaemonFacts } from '../metrics/facts.ts'
 import type { LiveConfig } from '../reload/live-config.ts'
 import { ACCOUNTS_V2_FORMAT, holdsUpgrade, markData } from '../upgrade/format-marker.ts'
@@ -169,6 +170,7 @@ async function startDaemonPeer(
       },
     },
   })
+  if (logger instanceof LineLogger) logger.namePeers(() => peer.cluster.peerNames())
   const webhooks = await webhooksOf(options, peer)
   metrics?.followWebhooks(() => webhooks.counts())
   // The file is in the data directory, so that the invitations end when this peer leaves its cluster.
