@@ -230,3 +230,17 @@ export interface AccountRemoval {
   readonly requests: number
   readonly tokens: number
 }
+
+type Factors = Pick<PinOptions, 'replicationFactorMin' | 'replicationFactorMax'>
+
+/** The factors that a version takes from the one before it. None if it has its own, or the quota was lowered since. */
+export function inheritedFactors(
+  given: Partial<Factors>,
+  previous: Factors | undefined,
+  { replication }: Quota = {},
+): Factors | undefined {
+  if (previous === undefined || given.replicationFactorMin || given.replicationFactorMax) return undefined
+  const { replicationFactorMin, replicationFactorMax } = previous
+  const isAllowed = replication === undefined || (replicationFactorMax > 0 && replicationFactorMax <= replication)
+  return isAllowed ? { replicationFactorMin, replicationFactorMax } : undefined
+}

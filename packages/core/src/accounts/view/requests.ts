@@ -14,11 +14,13 @@ import {
   type ChangeOptions,
   type CidText,
   ClusterError,
+  inheritedFactors,
   type MultiaddrText,
   type PeerId,
   type Pin,
   type PinMode,
   type PinRequest,
+  PinType,
   type RequestApi,
   type RequestPage,
   type RequestQuery,
@@ -124,7 +126,10 @@ export class AccountRequests implements RequestApi {
     const current = newest === undefined ? undefined : tables.requestAt(this.name, newest)
     // The version that lowered `keep` may have been removed since, for example by a restore.
     const keep = checkKeep(options.keep ?? Math.max(named.keep, current?.keep ?? 0))
-    const put = await this.#plan(versionId(this.name, wanted), wanted, 'update', options, current)
+    // Sharded content has the factors of its shards.
+    const isSharded = (await this.deps.state.get(wanted.cid))?.type === PinType.meta
+    const factors = isSharded ? {} : inheritedFactors(wanted, current, this.deps.store.account(this.name).quota)
+    const put = await this.#plan(versionId(this.name, wanted), { ...wanted, ...factors }, 'update', options, current)
     const upload = this.inMode(wanted.cid, 'recursive')?.id
     return this.#write({ ...put, upload, request: { ...put.request, keep } }, options)
   }
