@@ -137,7 +137,7 @@ async function rejectTruncated(list: AsyncIterable<Listed>): Promise<void> {
 
 const NOT_PINNED = { error: 'pin is not part of the pinset', code: 'PIN_NOT_FOUND' } as const
 const ONLY_NAMED = {
-  error: 'it is a version of a named pin: remove it with "requests rm"',
+  error: 'it is a version of a named pin: remove it with "pin rm NAME --cid CID"',
   code: 'BAD_REQUEST',
 } as const
 

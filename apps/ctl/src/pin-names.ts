@@ -2,15 +2,21 @@
 
 import {
   ADMIN_ACCOUNT,
+  type BulkChange,
   type CidText,
   cidTypoHint,
   contentPath,
+  isUnsetTime,
+  millisOf,
   type PinRequest,
   PinType,
-  withoutNamedPins,
+  pinViews,
+  replicasIn,
+  replicationOf,
+  type SizedPin,
 } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
-import { cidArgument, eachArgument, filePathArgument } from './arguments.ts'
+import { cidArgument, eachArgument, filePathArgument, pathArgument } from './arguments.ts'
 import { isCompleteCid } from './cid-syntax.ts'
 import { ClientError } from './client-error.ts'
 import type { Session } from './commands/base-command.ts'
@@ -21,72 +27,106 @@ import { isUnknownRoute } from './unknown-route.ts'
 
 type Connection = Pick<Session, 'client' | 'caller'>
 
-/** The pins that have one name. */
+/** Versions and the pins of accounts are requests. An administrator's other pins are in the pinset. */
+export type NamedPin = { readonly cid: CidText; readonly addedAt: number } & (
+  | { readonly request: PinRequest; readonly pin?: undefined }
+  | { readonly pin: SizedPin; readonly request?: undefined }
+)
+
+/** All that has one name. */
 export interface Named {
   readonly name: string
-  /** The versions of the named pin, newest first. */
-  readonly versions: readonly PinRequest[]
-  /** The pins that got the name from `--name`, and are not among the versions. */
-  readonly others: readonly CidText[]
-  /** The IDs of the requests behind `others`. Empty for an administrator, whose pins are no requests. */
-  readonly requestIds: readonly string[]
+  /** Newest first, and never empty. A CID occurs twice if it is a version, and also has a pin with the name. */
+  readonly pins: readonly NamedPin[]
 }
 
 const CANDIDATES_MAX = 10
-/** More than a name can have versions, so that these cannot hide another pin. */
-const OTHERS_MAX = 500
+/** The pins of a name are sorted in memory. */
+const PINS_MAX = 10_000
 /** Each part of a path that may be a name takes a lookup. */
 const SLASHES_MAX = 8
 
 export const quoted = (name: string): string => escapeForTerminal(JSON.stringify(name))
 
-/** The caller's requests with a name: the versions of the named pin, newest first, and the CIDs and IDs of some others. */
+export const isVersion = ({ request }: NamedPin): boolean => request?.keep !== undefined
+
+const tooMany = (name: string): ClientError =>
+  new ClientError(
+    '',
+    `more than ${PINS_MAX} pins are named ${quoted(name)}. Fix: use CIDs from "pin ls --name ${shellWord(name)}"`,
+  )
+
+/** The caller's requests with a name, and the versions among them, newest first. */
 export async function requestsNamed({ client, caller }: Connection, name: string) {
   // An administrator's search covers all accounts.
   const account = (await caller())?.account?.name ?? ADMIN_ACCOUNT
-  const versions: PinRequest[] = []
-  const others: PinRequest[] = []
-  for await (const request of allRequests(client, { name })) {
-    if (request.account !== account) continue
-    if (request.keep !== undefined) versions.push(request)
-    else if (others.length < OTHERS_MAX) others.push(request)
-  }
-  return { account, versions, cids: new Set(others.map(({ cid }) => cid)), ids: others.map(({ id }) => id) }
+  const requests: PinRequest[] = []
+  for await (const request of allRequests(client, { name }))
+    if (request.account === account && requests.push(request) > PINS_MAX) throw tooMany(name)
+  return { account, requests, versions: requests.filter(({ keep }) => keep !== undefined) }
 }
 
-/** The newest version that has not failed. Throws ClientError if there is none. */
-export function currentVersion(name: string, versions: readonly PinRequest[]): PinRequest {
-  const current = versions.find(({ status }) => status !== 'failed')
-  if (current !== undefined) return current
-  throw new ClientError('', `no version of ${quoted(name)} is pinned: "pin versions" shows why`)
-}
-
-async function lookUp(session: Connection, name: string): Promise<Named | undefined> {
-  const found = await requestsNamed(session, name).catch((err: unknown) => {
-    const lacksNamedPins = (err instanceof RestError && err.code === 'ACCOUNTS_UNSUPPORTED') || isUnknownRoute(err)
-    if (!lacksNamedPins) throw err
+/** Like `requestsNamed`, but undefined in crdt mode and for a Go peer. */
+export const requestsIfAny = (session: Connection, name: string) =>
+  requestsNamed(session, name).catch((err: unknown): undefined => {
+    if (!(err instanceof RestError && err.code === 'ACCOUNTS_UNSUPPORTED') && !isUnknownRoute(err)) throw err
   })
-  const { account = ADMIN_ACCOUNT, versions = [], cids = new Set<CidText>(), ids = [] } = found ?? {}
-  // An account's pins are all requests, but an administrator's are in the pinset.
+
+export const pinOfRequest = (request: PinRequest): NamedPin => ({
+  cid: request.cid,
+  addedAt: request.createdAt,
+  request,
+})
+
+export async function lookUp(session: Connection, name: string): Promise<Named | undefined> {
+  const { account = ADMIN_ACCOUNT, requests = [] } = (await requestsIfAny(session, name)) ?? {}
+  const pins = requests.map(pinOfRequest)
   if (account === ADMIN_ACCOUNT)
-    for await (const pin of session.client.allocations(PinType.data | PinType.meta, { name, limit: OTHERS_MAX }))
-      if (withoutNamedPins(pin).name === name) cids.add(pin.cid)
-  for (const { cid } of versions) cids.delete(cid)
-  return versions.length + cids.size === 0 ? undefined : { name, versions, others: [...cids], requestIds: ids }
+    for await (const listed of session.client.allocations(PinType.data | PinType.meta, { name })) {
+      const pin = pinViews(listed).own
+      if (pin?.name !== name) continue
+      const addedAt = isUnsetTime(pin.timestamp) ? 0 : millisOf(pin.timestamp)
+      if (pins.push({ cid: pin.cid, addedAt, pin }) > PINS_MAX) throw tooMany(name)
+    }
+  return pins.length === 0 ? undefined : { name, pins: pins.sort((a, b) => b.addedAt - a.addedAt) }
 }
 
-/** Throws ClientError, with the candidates, unless the name stands for one named pin or one other pin. */
-function assertUnambiguous({ name, versions, others }: Named): void {
-  const version = versions.find(({ status }) => status !== 'failed') ?? versions[0]
-  const candidates = [...(version ? [`${version.cid} (the named pin)`] : []), ...others]
-  if (candidates.length === 1) return
-  const lines = candidates.slice(0, CANDIDATES_MAX).map(escapeForTerminal)
-  if (candidates.length > CANDIDATES_MAX) lines.push(`and more: see "pin ls --name ${shellWord(name)}"`)
-  throw new ClientError(
-    '',
-    [`several pins are named ${quoted(name)}. Fix: use one of their CIDs:`, ...lines].join('\n  '),
-  )
+/** The newest pin of each CID, newest first. */
+export const distinctPins = ({ pins }: Named): readonly NamedPin[] =>
+  [...Map.groupBy(pins, ({ cid }) => cid).values()].flatMap((same) => same.slice(0, 1))
+
+export const nonePinned = (name: string): ClientError =>
+  new ClientError('', `no version of ${quoted(name)} is pinned: "pin versions" shows why`)
+
+/** What a name stands for: its newest pin, except for failed versions. Throws ClientError if there is none. */
+export function currentPin({ name, pins }: Named): NamedPin {
+  const current = pins.find(({ request }) => request?.keep === undefined || request.status !== 'failed')
+  if (current === undefined) throw nonePinned(name)
+  // The pinset stores whole seconds, and a guess could return outdated content.
+  const tied = pins.filter(({ pin, addedAt }) => pin && current.pin && addedAt === current.addedAt)
+  if (tied.length <= 1) return current
+  const lines = tied.slice(0, CANDIDATES_MAX).map(({ cid }) => escapeForTerminal(cid))
+  const why = `the ${tied.length} newest pins named ${quoted(name)} were added in the same second`
+  throw new ClientError('', [`${why}. Fix: use one of their CIDs:`, ...lines].join('\n  '))
 }
+
+/** Any pin of a name, with its status, in the form of a version. One from the pinset has no ID and no account. */
+export async function asVersion({ client }: Connection, { request, pin, addedAt }: NamedPin): Promise<PinRequest> {
+  if (request !== undefined) return request
+  const { cid, name, metadata, origins, mode, replicationFactorMin, replicationFactorMax, expireAt } = pin
+  const info = await client.status(cid)
+  const { status } = info.replication ?? replicationOf(replicationFactorMin, replicasIn(info))
+  const options = { name, metadata, origins, mode, replicationFactorMin, replicationFactorMax }
+  const expiresAt = isUnsetTime(expireAt) ? undefined : millisOf(expireAt)
+  return { id: '', account: '', cid, ...options, createdAt: addedAt, expiresAt, status, size: pin.size }
+}
+
+/** The change that removes this pin, and no other of its CID. */
+export const removalOf = ({ cid, request }: NamedPin): BulkChange => ({
+  type: 'unpin',
+  cid,
+  ...(request && { request: request.id }),
+})
 
 /** The beginnings of a path that may be names, the longest first, since a name can contain slashes. */
 function namesIn(text: string): readonly string[] {
@@ -113,8 +153,7 @@ export async function resolveName(
     for (const name of names) {
       const named = await lookUp(session, name)
       if (named === undefined) continue
-      assertUnambiguous(named)
-      return { path: isWhole ? '' : `/ipfs/${cidOf(named)}${text.slice(name.length)}`, named }
+      return { path: isWhole ? '' : `/ipfs/${currentPin(named).cid}${text.slice(name.length)}`, named }
     }
   } catch (err) {
     if (!(err instanceof RestError)) throw err
@@ -128,8 +167,6 @@ export async function resolveName(
   }
 }
 
-const cidOf = ({ name, versions, others }: Named): CidText => others[0] ?? currentVersion(name, versions).cid
-
 /** Returns the IPFS path for a CID, a path, a gateway URL, or the name of a pin with an optional path after it. */
 export const resolvePath = async (session: Connection, text: string): Promise<string> =>
   (await resolveName(session, text, filePathArgument)).path
@@ -137,7 +174,7 @@ export const resolvePath = async (session: Connection, text: string): Promise<st
 /** Returns the CID for a CID or the name of a pin. `doing` is as for `cidArgument`. */
 export async function resolveCid(session: Connection, text: string, doing?: string): Promise<CidText> {
   const { path, named } = await resolveName(session, text, (each) => cidArgument(each, doing), { isWhole: true })
-  return named === undefined ? path : cidOf(named)
+  return named === undefined ? path : currentPin(named).cid
 }
 
 /** Like `eachArgument`: all arguments are checked before the command acts on the first. */
@@ -152,3 +189,16 @@ export async function resolveEach(
 
 export const resolveCids = (session: Connection, args: readonly unknown[]): Promise<readonly CidText[]> =>
   resolveEach(args, (text) => resolveCid(session, text))
+
+/**
+ * Returns the path that `pin add` or `pin update` is to pin. Throws ClientError for the name of a pin, since pinning
+ * its CID again would replace that name, and all other options.
+ */
+export async function pathToPin(session: Connection, text: string): Promise<string> {
+  const { path, named } = await resolveName(session, text, pathArgument)
+  if (named === undefined || text.slice(named.name.length).replaceAll('/', '') !== '') return path
+  throw new ClientError('', `${quoted(named.name)} is pinned already. Fix: change its options with "pin edit"`)
+}
+
+export const useSet = ({ name }: Named): ClientError =>
+  new ClientError('', `${quoted(name)} has versions. Fix: add one with "pin set"`)

@@ -54,6 +54,10 @@ export class UploadProgress {
     this.#update()
   }
 
+  get bytesRead(): number {
+    return this.#read
+  }
+
   /** Whether the cluster has blocks of this upload that another attempt would not send. */
   get isResumable(): boolean {
     return this.#blocks.sentBytes + this.#blocks.skippedBytes > 0

@@ -11,6 +11,7 @@ import { resolvePath } from '../src/pin-names.ts'
 import { checkSearch } from '../src/pin-search.ts'
 import { runProgram } from './run-program.ts'
 import { startCluster } from './server.ts'
+import { fakeTerminal } from './terminal.ts'
 
 const A = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 const B = 'QmbFMke1KXqnYyBBWxB74N4c5SBnJMVAiMNRcGu6x1AwQH'
@@ -49,29 +50,53 @@ describe('a name in place of a CID', () => {
     expect(await ctl(`${command} site`)).toMatchObject({ code: 0, stdout: expect.stringContaining(A) })
   })
 
-  it.each(['get', 'cat', 'pin rm', 'pin explain', 'verify', 'history'])(
-    'is refused by %s if ambiguous',
-    async (command) => {
-      const { code, stderr } = await (await setUp('site', 'site')).ctl(`${command} site`)
-      expect([code, stderr.includes(A), stderr.includes(B)]).toEqual([1, true, true])
-    },
-  )
-
-  it('makes pin rm remove nothing, and print the command for the same cluster', async () => {
-    const { api, host, ctl } = await setUp('site', '')
-    expect((await ctl(`pin rm ${B} site`)).stderr).toContain(`\n  ipfs-cluster-ctl --host ${host} pin rm ${A}\n`)
-    expect(api.pinset.size).toBe(2)
+  it.each(['status', 'pin ls', 'pin get'])('means its newest pin in %s', async (command) => {
+    const { ctl } = await setUp('site', 'site')
+    expect((await ctl(`${command} site`)).stdout.match(/^Qm\w+/gm)).toEqual([B])
   })
 
-  it('keeps a host from the environment in that command', async () => {
-    const { host } = await setUp('site', '')
-    const { stderr } = await runProgram(['pin', 'rm', 'site'], { IPFS_CLUSTER_HOST: host })
-    expect(stderr).toContain(`ipfs-cluster-ctl --host ${host} pin rm ${A}`)
+  it('lists all its pins as versions, with dates', async () => {
+    const { ctl } = await setUp('site', 'site')
+    expect((await ctl('pin versions site')).stdout.match(/Qm\w+|2026-12-\d+/g)).toEqual([
+      B,
+      '2026-12-02',
+      A,
+      '2026-12-01',
+    ])
+    expect(JSON.parse((await ctl('pin get --json site')).stdout)).toMatchObject({ cid: B })
+  })
+
+  it('is refused if no pin is the newest', async () => {
+    const { api, ctl } = await setUp('site', 'site')
+    for (const [cid, pin] of api.pinset) api.pinset.set(cid, { ...pin, timestamp: nanosOf(1e12) })
+    expect(await ctl('cat site')).toMatchObject({ code: 1, stderr: expect.stringContaining('same second') })
+  })
+
+  it.each([
+    ['pin rm site', 'other', 0, [B]],
+    ['pin rm site', 'site', 1, [A, B]],
+    ['pin rm --yes site', 'site', 0, []],
+    ['pin rm --dry-run site', 'site', 0, [A, B]],
+    [`pin rm site --cid ${B}`, 'site', 0, [A]],
+    [`pin rm site --cid ${B}`, 'other', 1, [A, B]],
+    ['pin rm site typo', 'other', 1, [A, B]],
+  ])('%s, beside a pin named %s, exits with %i', async (line, second, code, left) => {
+    const { api, ctl } = await setUp('site', second)
+    expect([(await ctl(line)).code, [...api.pinset.keys()]]).toEqual([code, left])
+  })
+
+  it('is removed with several pins only once the user agrees', async () => {
+    const { api, ctl } = await setUp('site', 'site')
+    fakeTerminal('n', 'y')
+    expect((await ctl('pin rm site')).stderr).toContain('Remove 2 versions of "site"?')
+    expect(api.pinset.size).toBe(2)
+    await ctl('pin rm site')
+    expect(api.pinset.size).toBe(0)
   })
 
   it.each(['pin add --rmin 2 site', 'pin add site/', `pin update ${B} site`])('is not lost to %s', async (line) => {
     const { api, ctl } = await setUp('site', '')
-    expect(await ctl(line)).toMatchObject({ code: 1, stderr: expect.stringContaining(`pin add --name site ${A}`) })
+    expect(await ctl(line)).toMatchObject({ code: 1, stderr: expect.stringContaining('pin edit') })
     expect(api.pinset.get(A)?.name).toBe('site')
   })
 

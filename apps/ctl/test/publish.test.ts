@@ -19,6 +19,7 @@ import {
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { runProgram } from './run-program.ts'
 import { OTHER, startCluster } from './server.ts'
+import { fakeTerminalOutput } from './terminal.ts'
 
 const [A, B, C] = ['354', '35a', '35e'].map(
   (end) => `bafybeiczsscdsbs7ffqz55asqdf3smv6klcw3gofszvwlyarci47bgf${end}`,
@@ -307,7 +308,7 @@ describe('sites', () => {
   it.each([
     ['blog', 'no earlier version'],
     [`blog --to ${B}`, 'is not a version'],
-    ['other', 'no named pin "other"'],
+    ['other', '"other" has no versions'],
   ])('a rollback of %s changes nothing', async (words, why) => {
     const { state, ctl } = await withVersions(versionOf(A))
     expect(await ctl(`sites rollback ${words}`)).toEqual({ code: 1, stdout: '', stderr: expect.stringContaining(why) })
@@ -333,4 +334,55 @@ describe('sites', () => {
     expect((await ctl('sites rm Example.org. http://blog.localhost:8080/a')).code).toBe(0)
     expect(state.sites).toEqual([])
   })
+})
+
+describe('add --keep', () => {
+  it('leaves no second pin, even that of an interrupted run', async () => {
+    const { api, state, folder, ctl } = await start()
+    state.setError = new Error('interrupted')
+    expect((await ctl(`add -r --name blog --keep 7 ${folder}`)).code).not.toBe(0)
+    expect(api.pinset.get(A)?.expireAt).toBeDefined()
+    state.setError = undefined
+    expect((await ctl(`add -r --name blog --keep 7 ${folder}`)).code).toBe(0)
+    expect([state.sets, api.pinset.size]).toEqual([[{ keep: 7, wasPinned: true }], 0])
+  })
+
+  it('releases no earlier pin while the version is not replicated', async () => {
+    const { api, state, folder, ctl } = await start()
+    await api.pin(pinOf(B, { name: 'blog' }))
+    for (const status of ['pinning', 'pinned'] as const) {
+      state.newVersion = { status, createdAt: 4e12 }
+      const { stderr } = await ctl(`add -r --name blog --keep 1 ${folder}`)
+      expect([api.pinset.has(B), stderr.includes(`released ${B}`)]).toEqual([status === 'pinning', status === 'pinned'])
+    }
+  })
+
+  it.each([
+    ['', 'needs --name'],
+    ['--name blog ', 'is a website'],
+    ['--name docs --no-pin ', 'cannot be combined'],
+    ['--name docs --ignore * ', 'is empty'],
+  ])('refuses %j before the upload', async (flags, why) => {
+    const { state, folder, ctl } = await start()
+    state.sites.push({ subdomain: 'blog', account: ADMIN_ACCOUNT, name: 'blog' })
+    expect(await ctl(`add -r --keep 2 ${flags}${folder}`)).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining(why),
+    })
+    expect(state.uploads).toEqual([])
+  })
+})
+
+it('add names a pin after its file, but only on a terminal, and never at the cost of another name', async () => {
+  const { api, state, folder, ctl } = await start()
+  const add = () => ctl(`add ${folder}/index.html`).then(() => api.pinset.get(A)?.name)
+  expect(await add()).toBe('')
+  fakeTerminalOutput()
+  expect(await add()).toBe('index.html')
+  await api.pin(pinOf(A, { name: 'mine' }))
+  expect(await add()).toBe('mine')
+  state.versions = [versionOf(B, { name: 'index.html' })]
+  expect(await add()).toBe('mine')
+  api.pinset.clear()
+  expect(await add()).toBe('')
 })

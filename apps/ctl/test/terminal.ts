@@ -24,3 +24,12 @@ export function fakeTerminal(...answers: string[]): void {
     process.stderr.isTTY = isTTY
   })
 }
+
+/** Makes standard output a terminal for the current test. */
+export function fakeTerminalOutput(): void {
+  const { isTTY } = process.stdout
+  process.stdout.isTTY = true
+  onTestFinished(() => {
+    process.stdout.isTTY = isTTY
+  })
+}

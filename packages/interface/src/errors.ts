@@ -1,4 +1,5 @@
 import type * as z from 'zod'
+import { ADMIN_ACCOUNT } from './accounts.ts'
 import type { ERROR_DATA } from './error-data.ts'
 
 export type ErrorCode = keyof typeof ERROR_DATA
@@ -200,8 +201,11 @@ export const ERRORS: ErrorTable = {
     fix: 'list the requests with `ipfs-cluster-ctl requests ls`',
   },
   PIN_REQUESTED: {
-    text: ({ cid, accounts }) => `${cid} stays pinned for the requests of accounts (${accounts.join(', ')})`,
-    fix: 'list them with `ipfs-cluster-ctl requests ls --cid CID`, and remove them with `ipfs-cluster-ctl --account NAME requests rm ID`',
+    text: ({ cid, accounts }) =>
+      accounts.every((account) => account === ADMIN_ACCOUNT)
+        ? `${cid} stays pinned as a version of a name`
+        : `${cid} stays pinned for the requests of accounts (${accounts.join(', ')})`,
+    fix: '`ipfs-cluster-ctl pin ls CID` shows what holds it. Remove a version with `pin rm NAME --cid CID`, and add `--account` to remove the pin of an account',
   },
   UNAUTHORIZED: {
     text: () => 'unauthorized', // wire

@@ -189,33 +189,21 @@ it('removing an upload leaves the named pin that it was deployed as, and says so
   expect(await deployer('pin get site')).toBe(cid)
 })
 
-it.each(['', '--account deployer '])('"%spin set" prints how to leave an upload to its name', async (account) => {
-  const ctl = (line: string) => admin(`${account}${line}`)
-  /** Runs the commands that a command prints on stderr, and returns how many there were. */
-  const follow = async (line: string) => {
-    const commands = (await admin.run(`${account}${line}`)).stderr.match(/(?<=ipfs-cluster-ctl )[^&\n]+/g) ?? []
-    for (const command of commands) await admin(command.trim())
-    return commands.length
-  }
-  const cid = await upload(admin, `blog ${account}`, `--wait ${account}`.trim())
-  expect(await follow(`pin set blog ${cid}`)).toBeGreaterThan(0)
-  expect(await follow(`pin set blog ${cid}`)).toBe(0)
-  expect(await ctl('cat blog')).toBe(`blog ${account}`.trim())
-  expect(await ctl('pin ls --name blog')).toMatch(new RegExp(`^${cid} \\| blog \\| PIN`))
-  expect(await follow('pin rm blog')).toBe(1)
-  expect(await ctl('pin ls')).not.toContain(cid)
-})
-
-it('no advice removes a pin that has another name, and a named pin is only changed by "pin set"', async () => {
-  const cid = await upload(admin, 'release', '--wait --name release-1.0')
-  expect((await admin.run('pin set stable release-1.0 --wait')).stderr).toBe(
-    'This CID is also pinned as "release-1.0", which --keep does not release.\n',
-  )
-  expect((await admin.run('pin rm stable')).stderr).not.toContain('pin rm')
-  for (const line of ['pin add stable', `pin update stable ${cid}`])
-    expect(await admin.run(line)).toMatchObject({ code: 1, stderr: expect.stringContaining('pin set stable CID') })
-
-  // An account's `pin rm CID` would remove all its requests for the CID.
-  await admin(`--account deployer pin add --name scratch ${cid}`)
-  expect((await admin.run('--account deployer pin rm scratch')).stderr).toMatch(/ requests rm \S+\n$/)
-})
+it.each(['', '--account deployer '])(
+  '"%sadd --keep" makes versions, which "pin rm" removes as one',
+  async (account) => {
+    const ctl = (line: string) => admin(`${account}${line}`)
+    const add = (text: string, flags: string) => upload(admin, `${text} ${account}`, `${account}--wait ${flags}`)
+    const plain = await add('first', '--name diary')
+    const shared = await add('second', '--name mine')
+    await add('second', '--name diary --keep 2')
+    expect(await ctl('pin versions -q diary')).toBe(`${shared}\n${plain}`)
+    const newest = await add('third', '--name diary --keep 2')
+    expect(await ctl('pin versions -q diary')).toBe(`${newest}\n${shared}`)
+    const removal = await ctl('pin rm --yes diary')
+    const left = await ctl('pin ls')
+    expect([plain, `${shared} | mine`, newest].map((text) => left.includes(text))).toEqual([false, true, false])
+    await ctl(undoIn(removal))
+    expect(await ctl('pin versions -q diary')).toBe(`${newest}\n${shared}`)
+  },
+)

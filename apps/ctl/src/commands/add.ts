@@ -2,8 +2,10 @@ import { Flags } from '@cluster/cli'
 import type { AddedOutput, AddOptions, CidText } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { ROUTES } from '@cluster/rest-api/contract'
+import { planVersion, versionSize } from '../add-version.ts'
 import { expireArgument, metadataArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
+import { defaultName, pinKeepingName } from '../default-name.ts'
 import { addWaitFlags, pinOptionFlags } from '../flags.ts'
 import { addedText } from '../format/text.ts'
 import { ignoresOf } from '../ignore-rules.ts'
@@ -40,6 +42,12 @@ a Cluster Pin operation on success. It takes elements from local paths as
 well as from web URLs (accessed with a GET request), pipes and standard input
 ("-"). Several arguments are wrapped in a directory, as with --wrap-with-directory.
 
+Other commands take --name in place of the CID, and use the newest pin with that
+name. With --keep, older ones are released once that many newer ones are
+replicated, and "pin versions" lists the rest. A backup is one command:
+
+$ ipfs-cluster-ctl add -r --hidden --preserve-mode --preserve-mtime --name docs --keep 7 --wait ~/Documents
+
 Hidden entries of directories are skipped unless you use --hidden; their number
 is printed on standard error. A socket, pipe or device in a directory is an
 error.
@@ -73,6 +81,12 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
     }),
     ...replicationFlag,
     ...pinOptionFlags,
+    name: Flags.string({
+      char: 'n',
+      default: '',
+      description: "Sets a name for this pin. On a terminal, the default is the file's name",
+    }),
+    keep: Flags.integer({ min: 1, max: 100, description: 'Make a version of --name, and keep this many. Needs raft' }),
     'no-pin': Flags.boolean({ description: 'Do not pin after adding' }),
     'keep-existing': Flags.boolean({
       description:
@@ -140,7 +154,19 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
     if (options.format !== 'car') for (const warning of linkWarnings(paths)) process.stderr.write(`${warning}\n`)
     if (flags.wait) await requireReadScope(session, '--wait')
     const userAllocations = await allocationsArgument(client, flags.allocations)
-    const hinted = { ...options, userAllocations, ...(await sizeHintsOf(paths, { ...flags, ignores }, options)) }
+    const wanted = { ...options, userAllocations }
+    const { keep } = flags
+    const version =
+      keep === undefined
+        ? undefined
+        : await planVersion(session, wanted, {
+            keep,
+            bytes: await versionSize(paths, { ...flags, ignores }),
+            nowMs: this.now(),
+          })
+    const name = this.isGiven('name') || options.noPin ? undefined : await defaultName(session, paths)
+    const naming = name === undefined ? version?.upload : { name, keepExisting: true }
+    const hinted = { ...wanted, ...naming, ...(await sizeHintsOf(paths, { ...flags, ignores }, options)) }
     const line = new StatusLine()
     const progress = new UploadProgress(line)
     const ended = new AbortController()
@@ -164,8 +190,11 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
       if (line.isVisible && !flags.quiet && !flags.quieter && progress.summary !== '')
         process.stderr.write(`${progress.summary}\n`)
       if (skipped > 0) process.stderr.write(`${skippedText(skipped)}\n`)
-      if (flags.wait && !flags['no-pin'] && last?.cid !== undefined)
-        await this.#wait(client, last.cid, options.replicationFactorMin, flags['wait-timeout'])
+      if (options.noPin || last?.cid === undefined) return
+      const timeoutMs = flags.wait ? flags['wait-timeout'] : undefined
+      if (version !== undefined) return await version.finish(last.cid, progress.bytesRead, timeoutMs)
+      if (last.existed && !options.keepExisting) await pinKeepingName(session, last.cid, hinted)
+      if (timeoutMs !== undefined) await this.#wait(client, last.cid, options.replicationFactorMin, timeoutMs)
     } finally {
       ended.abort()
       line.clear()
@@ -261,9 +290,13 @@ async function printAdded(
   const text = (item: AddedOutput) => (quiet || quieter ? (item.cid ?? '') : addedText(item))
   const buffered: AddedOutput[] = []
   let last: AddedOutput | undefined
+  let kept: AddedOutput | undefined
   for await (const item of added) {
     // This extra item only repeats the root.
-    if (item.existed) continue
+    if (item.existed) {
+      kept = item
+      continue
+    }
     last = item
     if (noStream && !quieter) buffered.push(item)
     else if (!quieter) {
@@ -275,5 +308,5 @@ async function printAdded(
   if (quieter && last !== undefined) buffered.push(last)
   if (noStream && out.isJson) out.json(`[${buffered.map((item) => codec.encode(item)).join()}]`)
   else for (const item of buffered) await out.item(item, codec, text)
-  return last
+  return kept ?? last
 }

@@ -1,14 +1,5 @@
 import { Args, Flags } from '@cluster/cli'
-import {
-  type AddOptions,
-  type CidText,
-  errorText,
-  type GatewayInfo,
-  type PinOptions,
-  type PinRequest,
-  type Scope,
-  type WantedSite,
-} from '@cluster/interface'
+import type { AddOptions, CidText, GatewayInfo, PinOptions, PinRequest, WantedSite } from '@cluster/interface'
 import { cidUrl, RestError } from '@cluster/rest-api/client'
 import { requiredArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
@@ -35,14 +26,21 @@ import {
   waitUntilServed,
   wantedSite,
 } from '../publish/sites.ts'
-import { temporaryPin, unlessGone, uploadPinOf } from '../publish/upload-pin.ts'
+import {
+  discardIfRefused,
+  removeTemporaryPin,
+  requireScopes,
+  type Uploader,
+  uploadOptions,
+  uploadPinOf,
+  VERSION_SCOPES,
+} from '../publish/upload-pin.ts'
 import { sourcesOf } from '../sources.ts'
 import { StatusLine } from '../status-line.ts'
 import { requireGateway } from '../unknown-route.ts'
 import { UploadProgress } from '../upload-progress.ts'
 import { totalSizeOf } from '../upload-size.ts'
 import type { Session } from './base-command.ts'
-import { commandPrefix, otherPinHint } from './pin/advice.ts'
 import { waitWithProgress } from './pin/status-after.ts'
 import { ignoreFlags, replicationFlag, skippedText, UploadCommand } from './upload-command.ts'
 
@@ -54,9 +52,7 @@ const PUBLISHED = 'published'
 type Replication = Pick<PinOptions, 'replicationFactorMin' | 'replicationFactorMax'>
 
 /** What every step of a publication needs. */
-interface Job extends Session {
-  /** Undefined for an administrator. */
-  readonly account: string | undefined
+interface Job extends Uploader {
   readonly gateway: GatewayInfo
   readonly files: SiteFiles
   readonly replication: Replication
@@ -143,7 +139,7 @@ $ ipfs-cluster-ctl sites rollback blog`
     if (gateway.url === undefined) throw new ClientError('', `${NO_GATEWAY}. Fix: ${GATEWAY_FIX}`)
     const job: Job = {
       ...session,
-      account: await requireScopes(session, wanted ? ['read', 'add', 'pin', 'unpin'] : ['read', 'add']),
+      account: await requireScopes(session, 'publish', wanted ? VERSION_SCOPES : ['read', 'add']),
       gateway,
       files,
       replication: {
@@ -162,9 +158,8 @@ $ ipfs-cluster-ctl sites rollback blog`
       if (!isUnsupported(err) || hasAddress(wanted) || (await isMemberDown(job))) throw err
       return this.#asOrdinaryPin(job, wanted.name, err.message)
     }
-    const ctl = commandPrefix(flags, (flag) => this.isGiven(flag))
     try {
-      await this.#asVersion(job, plan, ctl)
+      await this.#asVersion(job, plan)
     } catch (err) {
       const keep = plan.previous === undefined ? 1 : (plan.keep ?? plan.previous.keep ?? 1)
       if (keep > 1 && err instanceof RestError && err.code === 'QUOTA_EXCEEDED')
@@ -176,15 +171,15 @@ $ ipfs-cluster-ctl sites rollback blog`
   }
 
   async #asOrdinaryPin(job: Job, name: string, why: string): Promise<void> {
-    const upload = await this.#upload(job, () => ({ name }))
+    const upload = await this.#upload(job, async () => ({ name }))
     await finishOrdinaryPin(job, upload, name, why)
   }
 
-  async #asVersion(job: Job, plan: Plan, ctl: string): Promise<void> {
+  async #asVersion(job: Job, plan: Plan): Promise<void> {
     const { name, keep, site, previous } = plan
-    const userAllocations = await preferredPeers(job, previous)
-    const upload = await this.#upload({ ...job, userAllocations }, (bytes) =>
-      temporaryPin(name, keep, bytes, this.now()),
+    const given = { ...job.replication, userAllocations: job.userAllocations }
+    const upload = await this.#upload(job, (bytes) =>
+      uploadOptions(job, given, { name, keep, previous, bytes, nowMs: this.now() }),
     )
     let version: PinRequest
     try {
@@ -194,9 +189,7 @@ $ ipfs-cluster-ctl sites rollback blog`
       // Only the first use of named pins finds out whether every member has them.
       if (isUnsupported(err) && !hasAddress(site) && !(await isMemberDown(job)))
         return finishOrdinaryPin(job, { ...upload, existed: true }, name, err.message)
-      // After a refusal, the pin would only take up the quota. After another failure, it saves the next upload.
-      if (!upload.existed && err instanceof RestError && err.status >= 400 && err.status < 500)
-        await removeTemporaryPin(job, upload.cid)
+      if (!upload.existed) await discardIfRefused(job, upload.cid, err)
       throw err
     }
     // The version holds the same CID, so the content stays pinned throughout.
@@ -206,15 +199,13 @@ $ ipfs-cluster-ctl sites rollback blog`
     if (site !== undefined) await job.client.setSite(site)
     const sites = plan.hasSite ? await within('waiting for the site', (ms) => waitUntilServed(job, pinned, ms)) : []
     note(`${quoted(name)} is ${previous?.cid === pinned.cid ? 'unchanged at' : 'now'} ${pinned.cid}`)
-    const hint = await otherPinHint(job, pinned, ctl)
-    if (hint !== undefined) note(hint)
     const urls = urlsOf(job.gateway, sites)
     if (urls.length === 0)
       note(`This URL is that of one version, because ${NO_SUBDOMAINS}. For a URL that stays, ${SUBDOMAINS_FIX}.`)
     printPublished(job, urls.length > 0 ? urls : cidUrls(job, pinned.cid), pinned)
   }
 
-  async #upload(job: Job, pinFor: (bytes: number) => Partial<AddOptions>): Promise<Upload> {
+  async #upload(job: Job, pinFor: (bytes: number) => Promise<Partial<AddOptions>>): Promise<Upload> {
     const { client, files, replication, userAllocations } = job
     const line = new StatusLine()
     const progress = new UploadProgress(line)
@@ -229,8 +220,8 @@ $ ipfs-cluster-ctl sites rollback blog`
     )
     const options: Partial<AddOptions> = {
       ...replication,
-      ...pinFor(bytes ?? 0),
       userAllocations,
+      ...(await pinFor(bytes ?? 0)),
       cidVersion: 1,
       rawLeaves: true,
       recursive: true,
@@ -269,17 +260,6 @@ function siteArgument(
   return wantedSite(name, flags)
 }
 
-/** Returns the account of the credentials, or undefined for an administrator. */
-async function requireScopes({ caller }: Session, scopes: readonly Scope[]): Promise<string | undefined> {
-  const who = await caller()
-  const missing = who === undefined || who.isAdministrator ? [] : scopes.filter((each) => !who.scopes.includes(each))
-  if (missing.length === 0) return who?.account?.name
-  throw new ClientError(
-    '',
-    `publish needs a token with the scopes ${scopes.join()}, and this one lacks ${missing.join()}, so nothing was changed`,
-  )
-}
-
 /** Checks all that can be checked before the upload. */
 async function planOf(job: Job, wanted: WantedSite, keep: number | undefined): Promise<Plan> {
   const { name, label, host } = wanted
@@ -298,28 +278,11 @@ async function planOf(job: Job, wanted: WantedSite, keep: number | undefined): P
   return { name, keep: keep ?? (previous ? undefined : DEFAULT_KEEP), site, hasSite: isPublished || !!site, previous }
 }
 
-/** The peers of the previous version have most blocks of the new one. An account cannot choose peers. */
-async function preferredPeers({ client, account, userAllocations }: Job, previous: PinRequest | undefined) {
-  if (userAllocations.length > 0 || account !== undefined || previous === undefined) return userAllocations
-  return (await client.allocation(previous.cid).catch(unlessGone))?.allocations ?? []
-}
-
-/** A failure is no reason to give up, since the pin expires. */
-async function removeTemporaryPin(job: Job, cid: CidText): Promise<void> {
-  try {
-    const pin = await uploadPinOf(job, job.account, cid)
-    if (pin?.isTemporary) await pin.remove()
-  } catch (err) {
-    if (!(err instanceof RestError)) throw err
-    note(`warning: the pin of the upload stays until it expires: ${escapeError(errorText(err))}`)
-  }
-}
-
 const cidUrls = ({ gateway }: Job, cid: CidText): readonly string[] => [cidUrl(gateway, cid) ?? []].flat()
 
 async function finishOrdinaryPin(job: Job, { cid, existed }: Upload, name: string, why: string): Promise<void> {
   const { client, replication, userAllocations, timeoutMs } = job
-  const kept = existed ? await uploadPinOf(job, job.account, cid) : undefined
+  const kept = existed ? await uploadPinOf(job, cid) : undefined
   // In crdt mode, a pin that was just made may not be visible yet.
   if (existed && (kept === undefined || kept.isTemporary))
     await client.pin(cid, { ...replication, userAllocations, name })

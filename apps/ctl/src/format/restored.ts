@@ -99,13 +99,13 @@ export function unheldWarning(pins: number, isAccount = false): string {
 export const REQUESTED = 'requested by accounts'
 
 export const stillRequestedWarning = (pins: number): string =>
-  `warning: accounts request the content of ${countOf(pins, 'removed pin')}, so it stays pinned: see \`ipfs-cluster-ctl requests ls\``
+  `warning: versions or accounts hold the content of ${countOf(pins, 'removed pin')}, so it stays pinned: see \`ipfs-cluster-ctl pin ls CID\``
 
 /** The `what` of an unpin that leaves a version of a named pin. */
 export const NAMED = 'version of a named pin'
 
 export const stillNamedWarning = (pins: number): string =>
-  `warning: named pins have the content of ${countOf(pins, 'removed pin')}, so it stays pinned: see \`ipfs-cluster-ctl requests ls\``
+  `warning: named pins have the content of ${countOf(pins, 'removed pin')}, so it stays pinned: see \`ipfs-cluster-ctl pin ls CID\``
 
 export const undoHint = (operation: string): string =>
   `To restore the removed and changed pins: ipfs-cluster-ctl undo ${escapeForTerminal(operation)}`

@@ -2,6 +2,7 @@ import { type GatewayInfo, nanosOf, type Site, type SiteAddress, type Takedown }
 import { siteUrl } from '@cluster/rest-api/client'
 import { escapeForTerminal } from './escape.ts'
 import { countOf } from './human.ts'
+import { isShownAccount } from './owner.ts'
 import { localTime } from './time.ts'
 
 export const addressText = (address: SiteAddress): string => address.host ?? address.subdomain
@@ -10,7 +11,13 @@ export function siteText(site: Site, gateway?: GatewayInfo): string {
   const { account, name, cid = 'no version is pinned' } = site
   if (name === undefined) return `${addressText(site)} | ${account} | granted, not in use`
   const url = gateway && siteUrl(gateway, site)
-  return [addressText(site), account, name, cid, ...(url === undefined ? [] : [escapeForTerminal(url)])].join(' | ')
+  return [
+    addressText(site),
+    ...[account].filter(isShownAccount),
+    name,
+    cid,
+    ...(url === undefined ? [] : [escapeForTerminal(url)]),
+  ].join(' | ')
 }
 
 export const takedownText = (takedown: Takedown): string =>

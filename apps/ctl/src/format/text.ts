@@ -20,6 +20,7 @@ import {
   type SyncStatus,
 } from '@cluster/interface'
 import { humanBytes, relativeTime } from './human.ts'
+import { isShownAccount } from './owner.ts'
 import { sizeAndReplicasText, sizeText } from './replicas.ts'
 import { statusLabel } from './status-label.ts'
 import { localTime, rfc3339 } from './time.ts'
@@ -79,8 +80,10 @@ const depthLabel = (depth: number): string => {
 }
 
 /** "Also" means that the administrator has pinned the CID too. */
-const requestersText = ({ own, requesters }: PinViews): string =>
-  requesters.length === 0 ? '' : ` | ${own === undefined ? 'Requested' : 'Also requested'} by: ${requesters.join(', ')}`
+function requestersText({ own, requesters }: PinViews): string {
+  const shown = requesters.filter(isShownAccount)
+  return shown.length === 0 ? '' : ` | ${own === undefined ? 'Requested' : 'Also requested'} by: ${shown.join(', ')}`
+}
 
 export function pinText(pin: SizedPin): string {
   const { replicationFactorMin: min, replicationFactorMax: max } = pin

@@ -6,6 +6,7 @@ import { RestError, siteUrl } from '@cluster/rest-api/client'
 import { ClientError, EXIT } from '../client-error.ts'
 import type { Session } from '../commands/base-command.ts'
 import { escapeForTerminal } from '../format/escape.ts'
+import { shellWord } from '../format/shell.ts'
 import { addressText } from '../format/sites.ts'
 import { quoted, requestsNamed } from '../pin-names.ts'
 import { StatusLine } from '../status-line.ts'
@@ -80,12 +81,12 @@ export async function waitForVersion({ client }: Session, version: PinRequest, t
   try {
     return await waitForRequest(client, version, timeoutMs)
   } catch (err) {
-    const { name, cid, id } = version
+    const { name, cid } = version
     const doing = 'waiting for the replicas'
     if (err instanceof RestError && err.code === 'REQUEST_NOT_FOUND')
       throw new ClientError(doing, `${quoted(name)} has been changed by another command in the meantime`)
     if (!(err instanceof ClientError && err.exitCode === EXIT.waitTimeout)) throw err
-    const fate = `The version will be served once it is replicated. "status ${cid}" shows the peers that lack it, and "requests rm ${id}" cancels it`
+    const fate = `The version will be served once it is replicated. "status ${cid}" shows the peers that lack it, and "pin rm ${shellWord(name)} --cid ${cid}" cancels it`
     throw new ClientError(doing, `${err.message}. ${fate}`, err.exitCode)
   }
 }

@@ -4,28 +4,80 @@
  */
 
 import {
+  type AddOptions,
   type CidText,
+  errorText,
+  inheritedFactors,
   isUnsetTime,
   nanosOf,
   type PinOptions,
+  type PinRequest,
   pinViews,
+  type Scope,
   UPLOAD_FOR,
   UPLOAD_KEEP,
 } from '@cluster/interface'
-import { RestError } from '@cluster/rest-api/client'
+import { RestError, type WhoAmI } from '@cluster/rest-api/client'
+import { ClientError } from '../client-error.ts'
 import type { Session } from '../commands/base-command.ts'
+import { escapeError } from '../format/escape.ts'
 import { allRequests } from '../request-pages.ts'
+import { note } from './sites.ts'
 
 const LIFETIME_MS = 3_600_000
 /** The expiry is set before the upload starts, so it has to outlast an upload at this rate (100 kB/s). */
 const SLOW_BYTES_PER_MS = 100
+/** The time allowed for a stream, whose size is unknown. */
+const STREAM_MS = 2 * 86_400_000
 
-export const temporaryPin = (name: string, keep: number | undefined, bytes: number, nowMs: number) =>
-  ({
+export const VERSION_SCOPES: readonly Scope[] = ['read', 'add', 'pin', 'unpin']
+
+export interface Uploader extends Session {
+  /** Undefined for an administrator, whose uploads are no requests. */
+  readonly account: string | undefined
+}
+
+export const missingScopes = (who: WhoAmI | undefined, scopes: readonly Scope[]): readonly Scope[] =>
+  who === undefined || who.isAdministrator ? [] : scopes.filter((each) => !who.scopes.includes(each))
+
+/** Returns the account of the credentials, or undefined for an administrator. `what` needs the scopes. */
+export async function requireScopes({ caller }: Session, what: string, scopes: readonly Scope[]) {
+  const who = await caller()
+  const missing = missingScopes(who, scopes)
+  if (missing.length === 0) return who?.account?.name
+  throw new ClientError(
+    '',
+    `${what} needs a token with the scopes ${scopes.join()}, and this one lacks ${missing.join()}, so nothing was changed`,
+  )
+}
+
+interface NextVersion {
+  readonly name: string
+  readonly keep: number | undefined
+  readonly previous: PinRequest | undefined
+  readonly bytes: number | undefined
+  readonly nowMs: number
+}
+
+/** The options that give an upload its temporary pin, on the peers that will hold the version. */
+export async function uploadOptions(
+  { client, caller }: Session,
+  given: Pick<PinOptions, 'replicationFactorMin' | 'replicationFactorMax' | 'userAllocations'>,
+  { name, keep, previous, bytes, nowMs }: NextVersion,
+): Promise<Partial<AddOptions>> {
+  const account = (await caller())?.account
+  // The peers of the previous version have most blocks of the new one. An account cannot choose peers.
+  const followsPrevious = given.userAllocations.length === 0 && account === undefined && previous !== undefined
+  const held = followsPrevious ? await client.allocation(previous.cid).catch(unlessGone) : undefined
+  return {
+    ...inheritedFactors(given, previous, account?.quota),
+    userAllocations: held?.allocations ?? given.userAllocations,
+    keepExisting: true,
     name: `upload for ${name}`,
     metadata: { [UPLOAD_FOR]: name, ...(keep !== undefined && { [UPLOAD_KEEP]: `${keep}` }) },
-    expireAt: nanosOf(nowMs + LIFETIME_MS + Math.ceil(bytes / SLOW_BYTES_PER_MS)),
-  }) satisfies Partial<PinOptions>
+    expireAt: nanosOf(nowMs + LIFETIME_MS + (bytes === undefined ? STREAM_MS : Math.ceil(bytes / SLOW_BYTES_PER_MS))),
+  }
+}
 
 /** The pin that an upload makes or keeps. */
 interface UploadPin {
@@ -40,12 +92,7 @@ export function unlessGone(err: unknown): undefined {
   if (!(err instanceof RestError && codes.includes(err.code))) throw err
 }
 
-/** `account` is undefined for an administrator, whose uploads are no requests. */
-export async function uploadPinOf(
-  { client }: Session,
-  account: string | undefined,
-  cid: CidText,
-): Promise<UploadPin | undefined> {
+export async function uploadPinOf({ client, account }: Uploader, cid: CidText): Promise<UploadPin | undefined> {
   if (account === undefined) {
     const pin = await client.allocation(cid).catch(unlessGone)
     const own = pin && pinViews(pin).own
@@ -65,4 +112,20 @@ export async function uploadPinOf(
       remove: () => client.removeRequest(request.id).catch(unlessGone),
     }
   )
+}
+
+/** A failure is no reason to give up, since the pin expires. */
+export async function removeTemporaryPin(uploader: Uploader, cid: CidText): Promise<void> {
+  try {
+    const pin = await uploadPinOf(uploader, cid)
+    if (pin?.isTemporary) await pin.remove()
+  } catch (err) {
+    if (!(err instanceof RestError)) throw err
+    note(`warning: the pin of the upload stays until it expires: ${escapeError(errorText(err))}`)
+  }
+}
+
+/** After a refused version, the pin would only take up the quota. After another failure, it saves the next upload. */
+export async function discardIfRefused(uploader: Uploader, cid: CidText, err: unknown): Promise<void> {
+  if (err instanceof RestError && err.status >= 400 && err.status < 500) await removeTemporaryPin(uploader, cid)
 }

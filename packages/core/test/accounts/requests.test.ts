@@ -123,7 +123,7 @@ it('unpinning an upload leaves the named pin that it was deployed as', async () 
   expect((await alice.unpin(a)).metadata[VERSION_OF]).toBe('site')
   await alice.pin(pinOf(a))
   expect(await inBulk()).toMatchObject([{ change: 'remove', what: 'version of a named pin', error: '' }])
-  await expect(alice.unpin(a)).rejects.toThrow(`requests rm ${id}`)
+  await expect(alice.unpin(a)).rejects.toThrow(`pin rm NAME --cid ${a}`)
   expect(await inBulk()).toMatchObject([{ change: 'keep', what: 'version of a named pin' }])
   expect((await alice.requests.list({})).requests).toMatchObject([{ id }])
 })
@@ -183,4 +183,14 @@ describe('a new version', () => {
     ipfs.release(c)
     await eventually(async () => expect(await cidsOf(cluster)).toEqual([c]))
   })
+})
+
+it('a version has the replication of the one before it, unless it asks for another', async () => {
+  const { cluster } = await onePeer()
+  const { requests } = await account(cluster, 'alice')
+  const maxOf = async (cid: string, factors = {}) =>
+    (await requests.set({ cid, name: 'site', ...factors })).replicationFactorMax
+  await maxOf(a, { replicationFactorMin: 1, replicationFactorMax: 4 })
+  expect(await maxOf(b)).toBe(4)
+  expect(await maxOf(c, { replicationFactorMin: -1, replicationFactorMax: -1 })).toBe(-1)
 })

@@ -4,9 +4,8 @@ import { pinOptionsArgument, readsList } from '../../arguments.ts'
 import { pinByCidFlags, pinOptionFlags, statusFlags } from '../../flags.ts'
 import { pinText } from '../../format/text.ts'
 import { allocationsArgument, PEER_HELP } from '../../peer-arguments.ts'
-import { resolveEach } from '../../pin-names.ts'
+import { pathToPin, resolveEach } from '../../pin-names.ts'
 import { BaseCommand } from '../base-command.ts'
-import { pathToPin } from './advice.ts'
 import { printAfter, requireReadScope } from './status-after.ts'
 
 export class PinAdd extends BaseCommand {

@@ -1,36 +1,62 @@
 import { Args, Flags } from '@cluster/cli'
-import type { PinRequest } from '@cluster/interface'
+import { nanosOf, type PinRequest } from '@cluster/interface'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { pathArgument, pinOptionsArgument, requiredArgument } from '../../arguments.ts'
 import { ClientError } from '../../client-error.ts'
 import { addWaitFlags, pinByCidFlags, pinOptionFlags } from '../../flags.ts'
 import { requestText } from '../../format/accounts.ts'
-import { currentVersion, requestsNamed, resolveName } from '../../pin-names.ts'
+import { humanBytes } from '../../format/human.ts'
+import { type Column, printList } from '../../format/table.ts'
+import { localTime } from '../../format/time.ts'
+import {
+  asVersion,
+  currentPin,
+  distinctPins,
+  lookUp,
+  type Named,
+  nonePinned,
+  quoted,
+  requestsNamed,
+  resolveName,
+} from '../../pin-names.ts'
 import { requireAccounts } from '../../unknown-route.ts'
 import { waitForRequest } from '../../wait.ts'
 import { BaseCommand, type Session } from '../base-command.ts'
-import { commandPrefix, otherPinHint } from './advice.ts'
-import { requireReadScope } from './status-after.ts'
+import { requireReadScope, waitWithProgress } from './status-after.ts'
 
 const { codec } = ROUTES.request.answer
 export const nameOf = (name: string | undefined): string => requiredArgument(name, 'a name')
 const { name: _, allocations: __, ...versionFlags } = pinOptionFlags
+
+const COLUMNS: readonly Column<PinRequest>[] = [
+  { header: 'CID', cell: ({ cid }) => cid },
+  { header: 'ADDED (UTC)', cell: ({ createdAt }) => (createdAt === 0 ? '' : localTime(nanosOf(createdAt))) },
+  { header: 'SIZE', cell: ({ size }) => (size === undefined ? '' : humanBytes(BigInt(size))) },
+  {
+    header: 'STATUS',
+    cell: ({ status, error }) => `${status.toUpperCase()}${error ? `: ${error}` : ''}`,
+    isText: true,
+  },
+]
+
+/** A table on a terminal. Scripts get the lines of `requests ls`. */
+const versionFormat = ({ out }: Session) => ({
+  codec,
+  text: requestText,
+  columns: process.stdout.isTTY && !out.isJson ? COLUMNS : undefined,
+})
 
 export class PinSet extends BaseCommand {
   static override summary = 'Make a CID the current version of a named pin'
   static override description = `
 This command pins a new version under a name, for example for each deployment of
 a data set. An older version is released only once --keep newer ones are pinned.
-To roll back, set the name to an older CID. Each account has its own names, and
-the administrators share theirs. Named pins need raft.
+To roll back, set the name to an older CID. --keep and the replication stay as
+they were, unless you give them. Other pins of the CID are left alone. Versions
+need raft.
 
-For a website, use "publish", which uploads a directory, sets the name and
-prints the URL.
+To upload a version, use "add --name NAME --keep N", or "publish" for a website.
 
-An upload has a pin of its own, which --keep does not release. Let that pin
-expire, so that only the name holds the content:
-
-$ CID=$(ipfs-cluster-ctl add -r -Q --keep-existing --expire-in 1h data)
 $ ipfs-cluster-ctl pin set dataset $CID --keep 3 --wait
 $ ipfs-cluster-ctl cat dataset/README.md
 $ ipfs-cluster-ctl pin versions dataset`
@@ -55,24 +81,37 @@ $ ipfs-cluster-ctl pin versions dataset`
     if (flags.wait) await requireReadScope(session, '--wait')
     const version = await requireAccounts(client.setNamedPin(name, path, options, { keep: flags.keep }))
     const latest = flags.wait ? await waitForRequest(client, version, flags['wait-timeout']) : version
-    out.value(latest, codec, requestText)
-    const hint = await otherPinHint(
-      session,
-      latest,
-      commandPrefix(flags, (flag) => this.isGiven(flag)),
-    )
-    if (hint !== undefined) process.stderr.write(`${hint}\n`)
+    await printList(out, versionFormat(session), (print) => print(latest))
   }
 }
 
 /** The versions of a named pin, newest first. Throws ClientError if there are none. */
 export async function requireVersions(session: Session, name: string): Promise<readonly PinRequest[]> {
-  const { account, versions } = await requestsNamed(session, name)
+  const { versions } = await requestsNamed(session, name)
   if (versions.length > 0) return versions
-  throw new ClientError(
-    '',
-    `account "${account}" has no named pin ${JSON.stringify(name)}. Fix: create it with "pin set"`,
-  )
+  throw new ClientError('', `${quoted(name)} has no versions. Fix: create one with "publish" or "pin set"`)
+}
+
+async function requireNamed(session: Session, name: string): Promise<Named> {
+  const named = await lookUp(session, name)
+  if (named !== undefined) return named
+  throw new ClientError('', `no pin is named ${quoted(name)}. Fix: find it with "pin ls --search"`)
+}
+
+async function newestPinned(session: Session, { name, pins }: Named): Promise<PinRequest> {
+  for (const [i, pin] of pins.entries())
+    if ((await asVersion(session, pin)).status === 'pinned')
+      return asVersion(session, currentPin({ name, pins: pins.slice(i) }))
+  throw nonePinned(name)
+}
+
+async function newestOncePinned(session: Session, named: Named, timeoutMs: number): Promise<PinRequest> {
+  const request = named.pins[0]?.request
+  if (request !== undefined) return waitForRequest(session.client, request, timeoutMs)
+  const version = await asVersion(session, currentPin(named))
+  const { cid, mode, replicationFactorMin: minimum } = version
+  await waitWithProgress(session.client, { cid, mode, target: 'pinned', minimum, timeoutMs })
+  return { ...version, status: 'pinned' }
 }
 
 abstract class NameCommand extends BaseCommand {
@@ -82,7 +121,7 @@ abstract class NameCommand extends BaseCommand {
 }
 
 export class PinGet extends NameCommand {
-  static override summary = 'Print the current CID of a named pin'
+  static override summary = 'Print the CID of the newest pin with a name'
   static override description = `
 This command prints the CID of the newest version that has not failed. With
 --enc=json it prints the whole version. Errors go to standard error.
@@ -103,26 +142,29 @@ $ CID=$(ipfs-cluster-ctl pin get --pinned website)`
     const { args, flags } = await this.parse(PinGet)
     const name = nameOf(args.name)
     const session = await this.session(flags)
-    const versions = await requireVersions(session, name)
-    const [newest] = versions
-    const version =
-      flags.wait && newest !== undefined
-        ? await waitForRequest(session.client, newest, flags['wait-timeout'])
-        : currentVersion(name, flags.pinned ? versions.filter(({ status }) => status === 'pinned') : versions)
+    const named = await requireNamed(session, name)
+    const version = flags.wait
+      ? await newestOncePinned(session, named, flags['wait-timeout'])
+      : await (flags.pinned ? newestPinned(session, named) : asVersion(session, currentPin(named)))
     session.out.value(version, codec, ({ cid }) => cid)
   }
 }
 
 export class PinVersions extends NameCommand {
-  static override summary = 'List the versions of a named pin, newest first'
-  static override description = 'To remove a version, pass the ID in its first column to "requests rm".'
+  static override summary = 'List all pins with a name, newest first'
+  static override description = '"get CID" downloads a version, and "pin rm NAME --cid CID" removes it.'
   static override flags = { quiet: Flags.boolean({ char: 'q', description: 'Print only the CIDs' }) }
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(PinVersions)
     const name = nameOf(args.name)
     const session = await this.session(flags)
-    for (const version of await requireVersions(session, name))
-      await session.out.item(version, codec, flags.quiet ? ({ cid }) => cid : requestText)
+    const pins = distinctPins(await requireNamed(session, name))
+    const format = flags.quiet
+      ? { codec, text: ({ cid }: PinRequest) => cid, columns: undefined }
+      : versionFormat(session)
+    await printList(session.out, format, async (print) => {
+      for (const pin of pins) await print(await asVersion(session, pin))
+    })
   }
 }

@@ -1,20 +1,22 @@
 import { Args, Flags } from '@cluster/cli'
-import { type Pin, pinViews, VERSION_OF } from '@cluster/interface'
+import { ADMIN_ACCOUNT, type Pin, pinViews, VERSION_OF } from '@cluster/interface'
 import { ROUTES } from '@cluster/rest-api/contract'
-import { pathArgument, readsList } from '../../arguments.ts'
+import { cidArgument, eachArgument, readsList } from '../../arguments.ts'
 import { ClientError } from '../../client-error.ts'
-import { statusFlags } from '../../flags.ts'
+import { filterFlag, statusFlags } from '../../flags.ts'
 import { escapeStrings } from '../../format/escape.ts'
-import { resolveEach, resolveName } from '../../pin-names.ts'
+import { removeTargets, type Target, targetOf } from '../../name-removal.ts'
+import { unlessGone } from '../../publish/upload-pin.ts'
 import { BaseCommand } from '../base-command.ts'
-import { commandPrefix, removalAdvice } from './advice.ts'
-import { printAfter, requireReadScope } from './status-after.ts'
+import { printAfter, requireReadScope, waitWithProgress } from './status-after.ts'
 
 function stillPinnedNote(pin: Pin): string | undefined {
-  const [accounts, name] = [pinViews(pin).requesters, pin.metadata[VERSION_OF]]
+  const [{ requesters }, name] = [pinViews(pin), pin.metadata[VERSION_OF]]
+  const accounts = requesters.filter((account) => account !== ADMIN_ACCOUNT)
   if (accounts.length > 0)
-    return `The administrator's pin is removed, but the content stays pinned for the requests of accounts (${accounts.join(', ')})`
-  return name && `The pin is removed, but the content stays pinned as a version of the named pin "${name}"`
+    return `The administrator's pin is removed, but the content stays pinned for the requests of accounts (${accounts.join(', ')}): see \`ipfs-cluster-ctl requests ls --cid ${pin.cid}\``
+  if (requesters.length === 0 && name === undefined) return undefined
+  return `The pin is removed, but the content stays pinned as a version of ${name ? `"${name}"` : 'a name'}`
 }
 
 export class PinRm extends BaseCommand {
@@ -25,51 +27,70 @@ unpinning operations in all the IPFS nodes holding the content.
 
 When the request has succeeded, the command returns the status of the CID in the
 cluster. The CID should disappear from the list offered by "pin ls", although
-unpinning operations in the cluster may take longer or fail. A CID that accounts
-request stays pinned for them, and so does a version of a named pin: "requests
-rm" removes those. Given the name of a pin, this command removes nothing, and
-prints the commands that do.
+unpinning operations in the cluster may take longer or fail.
+
+Given a name, the command removes all pins and versions with that name, as one
+operation that "undo" can revert. If that is several pins or a website, it asks
+for confirmation, and a script needs --yes. --cid selects one version.
 
 With - as the only argument, the command reads CIDs or paths from the standard
 input, one per line, and unpins them as one operation, which "undo" can revert.
 Their content is kept for a grace period. Nothing is unpinned if a line is
 invalid. On a terminal, the command asks for confirmation. It exits with 0 only
 if every line was unpinned, now or earlier according to "history".`
-  static override argsUsage = '<CID|Path> [CID2|Path2]...'
+  static override argsUsage = '<name|CID|Path>...'
   static override args = { path: Args.string() }
   static override flags = {
     ...statusFlags,
-    'dry-run': Flags.boolean({ description: 'With -: print what would be unpinned, without unpinning anything' }),
-    yes: Flags.boolean({ char: 'y', description: 'With -: unpin without asking' }),
+    cid: filterFlag({ helpValue: 'CID', description: 'With a name: remove only this version' }),
+    'dry-run': Flags.boolean({
+      description: 'With a name or -: print what would be unpinned, without unpinning anything',
+    }),
+    yes: Flags.boolean({ char: 'y', description: 'With a name or -: unpin without asking' }),
     purge: Flags.boolean({
-      description: 'With -: allow garbage collection of the unpinned content now, without a grace period',
+      description: 'With a name or -: allow garbage collection of the unpinned content now, without a grace period',
     }),
   }
 
   async run(): Promise<void> {
     const { argv, flags } = await this.parse(PinRm)
+    const options = { isDryRun: flags['dry-run'], purges: flags.purge, isConfirmed: flags.yes }
+    const only = flags.cid === undefined ? undefined : cidArgument(flags.cid)
     if (readsList(argv, flags)) {
+      if (only !== undefined) throw new ClientError('', '--cid needs a name as the argument')
       const { unpinList } = await import('../../pin-list.ts')
-      const options = { isDryRun: flags['dry-run'], purges: flags.purge, isConfirmed: flags.yes }
       return unpinList(await this.session(flags), options)
+    }
+    const session = await this.session(flags)
+    const { client } = session
+    const targets: Target[] = []
+    for (const text of eachArgument(argv, String)) targets.push(await targetOf(session, text, only))
+    if (flags.wait) await requireReadScope(session, '--wait')
+    const paths = targets.filter((target) => typeof target === 'string')
+    if (paths.length < targets.length) {
+      const removed = await removeTargets(session, targets, options)
+      const wait = {
+        mode: 'recursive',
+        target: 'unpinned',
+        minimum: -1,
+        limit: flags['wait-limit'],
+        timeoutMs: flags['wait-timeout'],
+      } as const
+      for (const cid of flags.wait ? removed : [])
+        if ((await client.allocation(cid).catch(unlessGone)) === undefined)
+          await waitWithProgress(client, { cid, ...wait })
+      return
     }
     const listFlag = (['dry-run', 'purge'] as const).find((name) => flags[name])
     if (listFlag !== undefined)
-      throw new ClientError('', `--${listFlag} needs - as the argument, and the CIDs on the standard input`)
-    const session = await this.session(flags)
-    const ctl = commandPrefix(flags, (flag) => this.isGiven(flag))
-    const paths = await resolveEach(argv, async (text) => {
-      const { path, named } = await resolveName(session, text, pathArgument, { isWhole: true })
-      if (named === undefined) return path
-      throw new ClientError('', await removalAdvice(session, named, ctl))
-    })
-    if (flags.wait) await requireReadScope(session, '--wait')
+      throw new ClientError('', `--${listFlag} needs - as the argument, and the CIDs on the standard input, or a name`)
+    const asOne = paths.length > 1 ? { group: crypto.randomUUID() } : {}
     const { codec } = ROUTES.unpinPath.answer
     await this.forEach(paths, async (path) => {
-      const pin = await session.client.unpinPath(path)
+      const pin = await client.unpinPath(path, asOne)
       const note = stillPinnedNote(escapeStrings(pin))
       if (note === undefined) return printAfter(session, pin, { codec, target: 'unpinned', flags })
-      process.stderr.write(`${note}: see \`ipfs-cluster-ctl requests ls --cid ${pin.cid}\`\n`)
+      process.stderr.write(`${note}\n`)
       await printAfter(session, pin, { codec, target: 'pinned', flags: { ...flags, wait: false } })
     })
   }

@@ -2,9 +2,8 @@ import { Args } from '@cluster/cli'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { cidArgument, expireArgument } from '../../arguments.ts'
 import { pinOptionFlags, statusFlags } from '../../flags.ts'
-import { resolveName } from '../../pin-names.ts'
+import { currentPin, isVersion, pathToPin, resolveName, useSet } from '../../pin-names.ts'
 import { BaseCommand } from '../base-command.ts'
-import { pathToPin, useSet } from './advice.ts'
 import { printAfter, requireReadScope } from './status-after.ts'
 
 export class PinUpdate extends BaseCommand {
@@ -32,8 +31,8 @@ depth, the later expiry and the higher replication factors of the two pins.
     const session = await this.session(flags)
     const parse = (text: string) => cidArgument(text, 'parsing from Cid')
     const { path: cid, named } = await resolveName(session, args.from ?? '', parse, { isWhole: true })
-    if (named?.versions.length) throw useSet(named)
-    const pinUpdate = named?.others[0] ?? cid
+    if (named?.pins.some(isVersion)) throw useSet(named)
+    const pinUpdate = named === undefined ? cid : currentPin(named).cid
     const path = await pathToPin(session, args.to ?? '')
     if (flags.wait) await requireReadScope(session, '--wait')
     const pin = await session.client.pinPath(path, { pinUpdate, name: flags.name, expireAt })

@@ -196,7 +196,7 @@ function writes(requests: AccountRequests): Writes {
     const { removed, version } = await requests.toUnpin(cid, options)
     if (removed.length === 0 && version !== undefined)
       throw new ClusterError('BAD_REQUEST', {
-        why: `${cid} is a version of the named pin ${JSON.stringify(version.name)}: remove it with \`ipfs-cluster-ctl requests rm ${version.id}\``,
+        why: `${cid} is a version of the named pin ${JSON.stringify(version.name)}: remove it with \`ipfs-cluster-ctl pin rm NAME --cid ${cid}\``,
       })
     await requests.removeAll(removed, options)
     return pinOfRequest(version ?? shown)

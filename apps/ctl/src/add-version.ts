@@ -1,0 +1,111 @@
+/** `add --name N --keep K`, whose upload becomes a version of the name. */
+
+import { lstatSync } from 'node:fs'
+import { resolve } from 'node:path'
+import type { AddOptions, CidText } from '@cluster/interface'
+import { ClientError } from './client-error.ts'
+import type { Session } from './commands/base-command.ts'
+import { escapeForTerminal } from './format/escape.ts'
+import { undoHint } from './format/restored.ts'
+import { asVersion, distinctPins, isVersion, lookUp, quoted, removalOf, requestsNamed } from './pin-names.ts'
+import { note, sitesOf } from './publish/sites.ts'
+import {
+  discardIfRefused,
+  removeTemporaryPin,
+  requireScopes,
+  uploadOptions,
+  VERSION_SCOPES,
+} from './publish/upload-pin.ts'
+import { isStream, type SourceOptions } from './sources.ts'
+import { totalSizeOf } from './upload-size.ts'
+import { waitForRequest } from './wait.ts'
+
+type Wanted = Pick<
+  AddOptions,
+  'name' | 'metadata' | 'expireAt' | 'replicationFactorMin' | 'replicationFactorMax' | 'userAllocations' | 'noPin'
+>
+
+export interface VersionPlan {
+  /** The options that the upload gets in place of the user's. */
+  readonly upload: Partial<AddOptions>
+  /** Makes the version. Waits for its replicas if `timeoutMs` is set. */
+  finish(cid: CidText, bytesRead: number, timeoutMs: number | undefined): Promise<void>
+}
+
+const emptyError = (what: string): ClientError =>
+  new ClientError(
+    '',
+    `${what} is empty, and would displace a good version. Fix: check the path, and that its disk is mounted`,
+  )
+
+/** Undefined if there is a stream or a URL. Throws ClientError for a folder without data, such as a bare mount point. */
+export async function versionSize(paths: readonly string[], options: SourceOptions): Promise<number | undefined> {
+  let total: number | undefined = 0
+  for (const path of paths) {
+    const bytes = await totalSizeOf([path], options)
+    const found = bytes === 0 && !isStream(path) ? lstatSync(resolve(path)) : undefined
+    if (found?.isDirectory()) throw emptyError(quoted(path))
+    if (found?.isSymbolicLink())
+      throw new ClientError('', `${quoted(path)} is a symbolic link, and has no content. Fix: add its target`)
+    total = total === undefined || bytes === undefined ? undefined : total + bytes
+  }
+  return total
+}
+
+/** Checks all that can be checked before the upload. Throws ClientError. */
+export async function planVersion(
+  session: Session,
+  wanted: Wanted,
+  { keep, bytes, nowMs }: { readonly keep: number; readonly bytes: number | undefined; readonly nowMs: number },
+): Promise<VersionPlan> {
+  const { name, metadata, expireAt, replicationFactorMin, replicationFactorMax } = wanted
+  if (name === '') throw new ClientError('', '--keep needs --name')
+  if (wanted.noPin) throw new ClientError('', '--keep and --no-pin cannot be combined')
+  const uploader = { ...session, account: await requireScopes(session, '--keep', VERSION_SCOPES) }
+  const { account, versions } = await requestsNamed(session, name)
+  if ((await sitesOf(session, { account, name })).length > 0)
+    throw new ClientError(
+      '',
+      `${quoted(name)} is a website, which would serve this content. Fix: choose another --name, or use "publish"`,
+    )
+  return {
+    upload: await uploadOptions(session, wanted, { name, keep, previous: versions[0], bytes, nowMs }),
+    async finish(cid, bytesRead, timeoutMs) {
+      if (bytesRead === 0) {
+        await removeTemporaryPin(uploader, cid)
+        throw emptyError('the input')
+      }
+      const options = { metadata, expireAt, replicationFactorMin, replicationFactorMax }
+      const version = await session.client.setNamedPin(name, cid, options, { keep }).catch(async (err: unknown) => {
+        await discardIfRefused(uploader, cid, err)
+        throw err
+      })
+      await removeTemporaryPin(uploader, cid)
+      if (timeoutMs !== undefined) await waitForRequest(session.client, version, timeoutMs)
+      await releaseOlderPins(session, name, keep)
+    },
+  }
+}
+
+/** The cluster releases only versions. This applies its rule to the pins that got the name without --keep. */
+async function releaseOlderPins(session: Session, name: string, keep: number): Promise<void> {
+  const named = await lookUp(session, name)
+  if (named === undefined || named.pins.every(isVersion)) return
+  const kept = new Set<CidText>()
+  let [replicated, oldestKept] = [0, 0]
+  for (const pin of distinctPins(named)) {
+    if (replicated >= keep && pin.addedAt < oldestKept) break
+    kept.add(pin.cid)
+    oldestKept = pin.addedAt
+    if ((await asVersion(session, pin)).status === 'pinned') replicated++
+  }
+  const older = named.pins.filter((pin) => !isVersion(pin) && !kept.has(pin.cid))
+  if (older.length === 0) return
+  let operation: string | undefined
+  for await (const step of session.client.bulk(older.map(removalOf), { command: 'unpin' })) {
+    const what = `${step.cid}, an older pin of ${quoted(name)}`
+    note(escapeForTerminal(step.error === '' ? `released ${what}` : `warning: cannot release ${what}: ${step.error}`))
+    operation ??= step.operation
+  }
+  if (operation !== undefined) note(undoHint(operation))
+}
