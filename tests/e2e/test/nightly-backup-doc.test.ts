@@ -1,7 +1,5 @@
-import { mkdtemp, readFile, symlink, writeFile } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
-import { CID } from 'multiformats/cid'
-import * as raw from 'multiformats/codecs/raw'
+import { mkdtemp, symlink, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { TestCluster } from '../src/cluster.ts'
 import { CTL, runCommand } from '../src/command.ts'
@@ -21,21 +19,21 @@ const commandsUnder = (heading: string): string[] =>
     .map(({ command }) => command)
 
 async function run(...commands: string[]): Promise<string> {
-  const { code, stdout, stderr } = await inTerminal(home, commands)
+  const { code, stdout, stderr } = await inTerminal(home, ['export IPFS_CLUSTER_CONTEXT=backup', ...commands])
   expect(code, `${commands.join('\n')}\n${stdout}${stderr}`).toBe(0)
   return stdout
 }
 
-/** Runs a line of the crontab with cron's shell and environment, and returns what cron would mail. */
-async function cron(job: 'nightly-backup' | 'ipfs gc'): Promise<string> {
-  const lines = blocksIn(page, 'crontab').join('').split('\n')
-  const command = lines.find((line) => line.includes(job))?.replace(/^(\S+ ){5}/, '') ?? 'echo no such job'
-  const words = ['-i', `HOME=${home}`, 'PATH=/usr/bin:/bin', '/bin/sh', '-c', command]
+/** Runs the crontab's job, or a script in its place, in cron's environment. Returns what cron would mail. */
+async function cron(script?: string): Promise<string> {
+  const lines = blocksIn(page, 'crontab').join('').trim().split('\n')
+  const job = lines.pop()?.replace(/^(\S+ ){5}/, '') ?? 'echo no job'
+  const words = ['-i', `HOME=${home}`, ...lines, '/bin/sh', '-c', script ? job.replace(/^.*? >/, `${script} >`) : job]
   const { stdout, stderr } = await runCommand('env', words, { cwd: home })
   return stdout + stderr
 }
 
-const versions = async () => (await peer.ctlOk('pin', 'versions', '-q', 'documents')).trim().split('\n')
+const versions = async (name = 'documents') => (await peer.ctlOk('pin', 'versions', '-q', name)).trim().split('\n')
 
 /** Runs the commands of a restore in a new directory, and returns the restored folder. */
 async function restore(commands: readonly string[]): Promise<string> {
@@ -53,74 +51,64 @@ beforeAll(async () => {
   await symlink(CTL, join(home, 'ipfs-cluster-ctl'))
   // With two versions instead of seven, the third night already releases one.
   page = (await pageText('nightly-backup'))
-    .replace('--keep 7', '--keep 2')
+    .replaceAll('--keep 7', '--keep 2')
     .replaceAll('http://127.0.0.1:9094', peer.restUrl)
     .replaceAll('/usr/local/bin', home)
-  await writeFile(join(home, 'nightly-backup'), blocksIn(page, 'bash')[0] ?? '')
-  await run('mkdir Documents', 'echo hidden > Documents/.hidden', 'echo Monday > Documents/diary')
-  await run(...commandsUnder('1. Prepare'), ...commandsUnder('2. Write'))
+  await writeFile(join(home, 'nightly-backup'), blocksIn(page, 'bash')[0] ?? '', { mode: 0o700 })
+  await run(
+    'mkdir Documents',
+    'echo hidden > Documents/.hidden',
+    'echo Monday > Documents/diary',
+    'chmod 600 Documents/diary',
+  )
+  await run(...commandsUnder('1. Prepare'), ...commandsUnder('2. Back up'))
 })
 afterAll(async () => {
   await inTerminal(home, ['gpgconf --kill gpg-agent'])
   await cluster[Symbol.asyncDispose]()
 })
 
-it('good nights send no mail, and the oldest version is deleted from the disk', async () => {
+it('good nights send no mail, and nothing holds the oldest version', async () => {
   const [oldest = ''] = await versions()
   for (const day of ['Tuesday', 'Wednesday']) {
-    await run(`echo ${day} > Documents/diary`)
-    expect(await cron('nightly-backup')).toBe('')
+    await run(`echo ${day} > Documents/diary`, 'touch -d @1000000000 Documents/diary')
+    expect(await cron()).toBe('')
   }
-  // Only the upload's pin is left. Removing it stands in for the two days until it expires.
-  await expect.poll(() => peer.ctlOk('pin', 'ls', oldest), { timeout: 20_000 }).toMatch(/Exp: \d/)
-  await peer.ctlOk('pin', 'rm', '--no-status', oldest)
-  await expect.poll(() => peer.ctlOk('status'), { timeout: 20_000 }).not.toContain(oldest)
-  expect(await cron('ipfs gc')).toBe('')
-  // A collection lists the blocks that it has deleted by their raw CIDs.
-  const block = CID.createV1(raw.code, CID.parse(oldest).multihash)
-  expect(await readFile(join(home, 'gc.log'), 'utf8')).toContain(block.toString())
+  await expect.poll(() => peer.ctlOk('pin', 'ls'), { timeout: 20_000 }).not.toContain(oldest)
 })
 
 it.each([
-  ['an empty folder', 'mv Documents away; mkdir Documents', 'rmdir Documents; mv away Documents', 'is empty'],
-  ['a failure before the end of the pipeline', 'mv .backup-key away', 'mv away .backup-key', 'upload failed'],
-])('%s is mailed, and displaces no version', async (_, damage, repair, mail) => {
+  ['an unchanged folder', 'true', 'true', /^$/],
+  ['an empty folder', 'mv Documents away; mkdir Documents', 'rmdir Documents; mv away Documents', /is empty/],
+  ['a link', 'mv Documents away; ln -s away Documents', 'rm Documents; mv away Documents', /has no content/],
+])('%s displaces no version', async (_, damage, repair, mail) => {
   const before = await versions()
   await run(damage)
-  expect(await cron('nightly-backup')).toContain(mail)
+  expect(await cron()).toMatch(mail)
   await run(repair)
   expect(await versions()).toEqual(before)
 })
 
-it('the latest and an older version are restored with their hidden files, but only with the key', async () => {
-  const commands = commandsUnder('4. Restore')
-  const folder = await restore(commands)
+it('a restore has the hidden files, modes and times, and an older version its content', async () => {
+  const folder = await restore(commandsUnder('4. Restore'))
   await run(`diff -r Documents ${folder}`)
-  const [, older] = await versions()
-  // The downloads of the first restore are still there.
-  await run(
-    `cd ${dirname(folder)}`,
-    'mv restored latest',
-    ...commands.map((command) => command.replace(/^CID=.*/, `CID=${older}`)),
-  )
-  expect(await run(`cat ${folder}/diary ${folder}/.hidden`)).toBe('Tuesday\nhidden\n')
-  const guess = await inTerminal(home, [`gpg --batch --passphrase wrong --decrypt ${folder}/../${older}.gpg`])
-  expect(guess.stderr).toContain('decryption failed')
+  expect(await run(`stat -c '%a %Y' ${folder}/../diary`)).toBe('600 1000000000\n')
+  expect(await peer.ctlOk('cat', `${(await versions())[1]}/diary`)).toContain('Tuesday')
 })
 
-it('the variant without encryption includes hidden files, accepts a linked folder, and keeps a pin of it', async () => {
-  await run('mv Documents disk', 'ln -s disk Documents')
-  const [script = '', variant = ''] = blocksIn(page, 'bash')
-  const changed = script.replace(/^upload\(\).*?^\}\n/ms, () => variant)
-  await writeFile(join(home, 'nightly-backup'), changed)
-  const cid = (await peer.ctlOk('add', '-r', '-Q', '--hidden', '--name', 'mine', join(home, 'disk'))).trim()
-  expect([await cron('nightly-backup'), await cron('nightly-backup')]).toEqual(['', ''])
-  expect(await peer.ctlOk('pin', 'ls', cid)).toMatch(/\| mine \|.*Exp: ∞/)
-  const [, get = ''] = /Restore with `(.*?)`/.exec(page) ?? []
-  await run(`diff -r Documents ${await restore([...commandsUnder('4. Restore').slice(0, 2), get])}`)
+it('the encrypted backup is restored only with the key, and a failed night makes no version', async () => {
+  const [createKey = '', ...commands] = commandsUnder('Encrypting')
+  expect(await cron('~/nightly-backup')).toContain('.backup-key')
+  await run(createKey)
+  expect(await cron('~/nightly-backup')).toBe('')
+  expect(await versions('documents.gpg')).toHaveLength(1)
+  const folder = await restore(commands)
+  await run(`diff -r Documents ${folder}`)
+  const guess = await inTerminal(home, [`gpg --batch --passphrase wrong --decrypt ${folder}/../documents.gpg`])
+  expect(guess.stderr).toContain('decryption failed')
 })
 
 it('an unreachable cluster is mailed, with the cause', async () => {
   await peer.stop()
-  expect(await cron('nightly-backup')).toContain('ECONNREFUSED')
+  expect(await cron()).toContain('ECONNREFUSED')
 })
