@@ -188,10 +188,14 @@ export interface RepoGc {
   error: string
   /** Set if the collection was forced. Go peers and earlier releases run an ordinary one instead. */
   isForced?: true
+  /** By how much the repository has shrunk. Go peers and earlier releases do not report it. */
+  freedBytes?: number | undefined
+  /** The approximate size of the removed content that stays pinned for its grace period, if there is any. */
+  heldBytes?: number | undefined
 }
 
 /** Reported when a peer starts its garbage collection, and again when it is done. */
-export interface GcProgress {
+export interface GcProgress extends Readonly<Pick<RepoGc, 'freedBytes' | 'heldBytes'>> {
   readonly peer: PeerId
   readonly peername: string
   readonly isDone: boolean

@@ -234,6 +234,11 @@ export interface GcOptions extends BlockPutOptions {
   /** Stored blocks to keep although they are not pinned. Their links are not followed. */
   readonly keep?: readonly CidText[]
   /**
+   * Lists roots below which all stored blocks are kept. Call it after reading the pins, so that it includes those that
+   * were removed meanwhile.
+   */
+  readonly spare?: (() => AsyncIterable<CidText>) | undefined
+  /**
    * Gives up the blocks below an unreadable block of a pin, which cannot be told from garbage, and ends only when the
    * removed blocks are gone from the disk. Without it, such a pin makes the collection fail before it deletes anything.
    */
@@ -334,6 +339,8 @@ export interface IpfsConnector extends Startable {
   repoGc(options?: GcOptions): AsyncIterable<GcKey>
   /** True if `repoGc` supports `keep`. If not, the peer skips a collection that would have to keep blocks. */
   readonly canKeepBlocks?: boolean
+  /** True if `repoGc` supports `spare`. If not, `auto_gc` has no effect. */
+  readonly canSpareRoots?: boolean
   /** True if `repoGc` blocks until all running pin requests have finished. */
   readonly pinsHoldUpGc: boolean
   /** True if the node runs in this process, and so pins all content that the cluster can decode. */

@@ -39,6 +39,21 @@ it('frees the space of removed blocks that lie between pinned ones', async () =>
   for (const { key } of live) expect(await repo.get(key)).toBeDefined()
 })
 
+it('spares what is stored below a root, and deletes nothing if that root is corrupt', async () => {
+  const folder = await tempFolder()
+  const ipfs = await startNode(folder)
+  const [leaf, garbage] = [rawBlock('leaf'), rawBlock('garbage')]
+  const root = node({ leaf, missing: node({ other: rawBlock('other') }) })
+  const spare = async function* () {
+    yield root.cid
+  }
+  await ipfs.blockPut(stream([leaf, garbage, root]))
+  expect(await Array.fromAsync(ipfs.repoGc({ spare }))).toEqual([{ key: garbage.cid, error: '' }])
+  vi.spyOn(Repo.prototype, 'get').mockResolvedValueOnce(undefined)
+  await expect(Array.fromAsync(ipfs.repoGc({ spare }))).rejects.toMatchObject({ code: 'GC_MUST_WAIT' })
+  expect(await Array.fromAsync(ipfs.repoGc())).toHaveLength(2)
+})
+
 it('does not rewrite a pack for a few bytes while there is space', async () => {
   const folder = await tempFolder()
   const { repo } = await open(folder)

@@ -27,6 +27,7 @@ import {
   int,
   int64,
   mapped,
+  nullable,
   optional,
   record,
   struct,
@@ -198,8 +199,10 @@ const repoGcFields: FieldsFor<Omit<RepoGc, 'isForced'>> = {
   peer: optional('p', peerId()),
   peername: optional('pn', text()),
   keys: field('k', array(struct('ugorji', gcKeyFields), { maxLength: 10_000_000 })),
-  // Go peers do not know this field, and skip it.
+  // Go peers do not know the next three fields, and skip them.
   more: optional('more', uint()),
+  freedBytes: optional('freed', nullable(uint())),
+  heldBytes: optional('held', nullable(uint())),
   error: optional('e', text()),
 }
 export const repoGcCodec: Codec<RepoGc> = struct('ugorji', repoGcFields)

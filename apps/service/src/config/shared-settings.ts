@@ -28,6 +28,8 @@ export const SHARED_SETTINGS: Readonly<Record<string, SharedSetting>> = {
   'cluster.repin_grace_period': {},
   'cluster.history_retention': {},
   'cluster.removal_grace_period': {},
+  // It has no effect with Kubo, so the peers of a mixed cluster may differ.
+  'cluster.auto_gc': COPIED_ONLY,
   'cluster.require_credentials': { meaning: requiresCredentials },
   'cluster.webhooks': {
     meaning: ({ cluster }) =>

@@ -318,6 +318,8 @@ async function configOf(
   const file = structuredClone(initFile(ipfs, consensus)) as unknown as JsonObject
   addAbsentObjects(file, serviceSchema)
   setAt(file, ['cluster', 'secret'], seeded?.secret ?? randomBytes(32).toString('hex'))
+  // A joining peer follows its cluster, and an earlier release offers no value.
+  if (ipfs === 'embedded' && offer === undefined) setAt(file, ['cluster', 'auto_gc'], true)
   if (randomPorts) await withRandomPorts(file)
   const warnings = offer === undefined ? [] : copySettings(file, offer, session)
   const { setBy, problems, ignored } = applyEnvironment(file, session.env)

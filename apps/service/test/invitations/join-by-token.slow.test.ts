@@ -312,6 +312,13 @@ it('`daemon --join` continues an interrupted first run, and needs its token only
   expect(await machine().join(spare.token)).toBe('ok')
 })
 
+it.each([true, false])('a joining peer takes auto_gc from its cluster: %s', async (isOn) => {
+  const { token } = await clientOf(await member({ 'cluster.auto_gc': isOn })).invite()
+  const joiner = machine()
+  expect(await joiner.init(token, { ipfs: 'embedded' })).toBe('ok')
+  expect(joiner.config().cluster.auto_gc).toBe(isOn || undefined)
+})
+
 it('`daemon --join` after `init` keeps the local settings, and a new identity brings a new node key', async () => {
   const client = clientOf(await member({ 'cluster.history_retention': '1h' }))
   const joiner = machine()

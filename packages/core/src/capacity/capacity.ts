@@ -11,7 +11,7 @@ import type {
 } from '@cluster/interface'
 import { Garbage } from './garbage.ts'
 import { MemberSpace } from './member-space.ts'
-import { OwnSpace } from './own-space.ts'
+import { OwnSpace, type OwnSpaceDeps } from './own-space.ts'
 import { RoomGauge } from './room-gauge.ts'
 import { SizeService, type SizeServiceDeps } from './size-service.ts'
 import { MemorySizeStore, type SizeStore } from './size-store.ts'
@@ -33,6 +33,7 @@ export interface CapacityDeps extends Omit<SizeServiceDeps, 'store' | 'livePeers
   /** Whether a peer is a member with a valid ping. This is called for every ping. */
   isLive: (peer: PeerId) => boolean
   random: Random
+  trash?: OwnSpaceDeps['trash']
   stateDisk?: StateDisk | undefined
 }
 

@@ -1,5 +1,5 @@
 /**
- * Decides when a peer collects garbage by itself. `Reclaimer` runs the collections.
+ * Decides when a peer collects garbage for lack of room. `Reclaimer` runs the collections.
  *
  * Invariant: a collection also deletes the unpinned blocks of users, so being full is no reason for one. The peer must
  * have refused something for lack of space, or have left garbage itself.

@@ -39,9 +39,7 @@ export class MemberSpace {
     this.#setCondition('ipfs_read_only', peer, readOnly && `${readOnly.message}. To fix: ${readOnly.fix}`)
     this.#setCondition('state_disk_low', peer, report.state_shortage)
     if (report.is_full && report.read_only === undefined && report.held && !(before?.is_full && before.held))
-      this.#alerts.add(
-        alertOf({ name: 'no_space', peer, value: `the peer is full${heldNote(report.held)}` }, this.#clock),
-      )
+      this.#alerts.add(alertOf({ name: 'no_space', peer, value: `the peer is full${heldNote(report)}` }, this.#clock))
     for (const { at, text } of report.no_space ?? []) {
       if (seen.some((old) => old.at === at && old.text === text)) continue
       this.#alerts.add(alertOf({ name: 'no_space', peer, value: text }, this.#clock))
@@ -75,7 +73,7 @@ export class MemberSpace {
   }
 
   heldNote(peer: PeerId): string {
-    return heldNote(this.#reports.get(peer)?.held)
+    return heldNote(this.#reports.get(peer))
   }
 
   /**

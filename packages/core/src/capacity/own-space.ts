@@ -16,10 +16,17 @@ const WARN_INTERVAL_MS = 10_000
  */
 const WHY_MAX = 400
 
+export interface OwnSpaceDeps {
+  clock: Clock
+  logger: Logger
+  trash?: { readonly sparesContent: boolean } | undefined
+}
+
 /** The space report that this peer publishes to the other peers. */
 export class OwnSpace {
   readonly #clock: Clock
   readonly #logger: Logger
+  readonly #trash: OwnSpaceDeps['trash']
   readonly #listeners = new Set<() => void>()
   #space: Space | undefined
   #noSpace: NonNullable<SpaceReport['no_space']> = []
@@ -29,7 +36,8 @@ export class OwnSpace {
   #timer: Timer | undefined
   #warnedAt = Number.NEGATIVE_INFINITY
 
-  constructor({ clock, logger }: { clock: Clock; logger: Logger }) {
+  constructor({ clock, logger, trash }: OwnSpaceDeps) {
+    this.#trash = trash
     this.#clock = clock
     this.#logger = logger
   }
@@ -52,6 +60,7 @@ export class OwnSpace {
       ...(this.isReadOnly && { is_full: true, read_only: this.#whyReadOnly }),
       ...(this.#stateShortage !== undefined && { state_shortage: this.#stateShortage }),
       ...(this.#held && { held: this.#held }),
+      ...(this.#trash?.sparesContent && { spares: true }),
       ...(recent.length > 0 && { no_space: recent }),
     }
   }
@@ -92,8 +101,12 @@ export class OwnSpace {
     this.changed()
   }
 
+  get heldBytes(): number | undefined {
+    return this.#held?.bytes
+  }
+
   get heldNote(): string {
-    return heldNote(this.#held)
+    return heldNote({ held: this.#held, spares: this.#trash?.sparesContent })
   }
 
   #fullChanged(): void {

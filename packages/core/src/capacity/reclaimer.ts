@@ -16,23 +16,28 @@ export interface ReclaimerDeps {
   capacity: Pick<Capacity, 'garbage' | 'own'>
   content: {
     /** Collects garbage, and returns the pins whose blocks had to stay. Throws if collecting is not safe now. */
-    collectUnattended(options: AbortOptions): Promise<readonly CidText[]>
+    collectUnattended(options: { readonly isFull: boolean } & AbortOptions): Promise<readonly CidText[]>
     isAnyCollectable(kept: readonly CidText[], options: AbortOptions): Promise<boolean>
   }
+  /** Set with `auto_gc`. */
+  trash?: { readonly checkIntervalMs: number; isDue(options: AbortOptions): Promise<boolean> } | undefined
   pending?: PendingCollection | undefined
   clock: Clock
   logger: Logger
 }
 
 /**
- * Runs the collections that `Garbage` wants, and retries them until they succeed. A collection keeps the blocks of a pin
- * without a confirmed replica, such as one that is just being reallocated, so it is repeated once those blocks can go.
+ * Runs the collections that `Garbage` wants or the trash is due for, and retries them until they succeed. A collection
+ * keeps the blocks of a pin without a confirmed replica, such as one that is just being reallocated, so a full peer
+ * repeats it once those blocks can go.
  */
 export class Reclaimer implements Startable {
   readonly #deps: ReclaimerDeps
   readonly #control = new AbortController()
   #kept: readonly CidText[] = []
   #notBefore = Number.NEGATIVE_INFINITY
+  /** Separate from `#notBefore`, so that a routine collection never delays one that a full disk needs. */
+  #trashNotBefore = Number.NEGATIVE_INFINITY
   #timer: Timer | undefined
   #running: Promise<void> | undefined
   #isFailing = false
@@ -47,6 +52,7 @@ export class Reclaimer implements Startable {
   }
 
   async start(): Promise<void> {
+    if (this.#deps.trash) this.#schedule(DEBOUNCE_MS)
     if (this.#deps.pending?.read()) this.#deps.capacity.garbage.roomNeeded()
   }
 
@@ -76,26 +82,48 @@ export class Reclaimer implements Startable {
   }
 
   async #run(): Promise<void> {
-    const { capacity, content, logger } = this.#deps
+    const { capacity, content, trash, logger } = this.#deps
     const { garbage } = capacity
     const { signal } = this.#control
     try {
-      if (garbage.isWanted || (await content.isAnyCollectable(this.#kept, { signal }))) await this.#collect(signal)
-      this.#isFailing = false
+      // This comes first, since it also saves the age of the trash. A full disk is collected even if it fails.
+      const isDue = await trash?.isDue({ signal }).catch((err: unknown) => garbage.isWanted || Promise.reject(err))
+      if (garbage.isWanted || (this.#kept.length > 0 && (await content.isAnyCollectable(this.#kept, { signal }))))
+        await this.#collect(signal)
+      else if (isDue) await this.#collectTrash(signal)
+      else this.#isFailing = false
     } catch (err) {
       if (!signal.aborted && !this.#isFailing)
-        logger.warn('cannot collect garbage after running out of disk space; will retry', { err })
+        logger.warn(`cannot collect garbage${garbage.isWanted ? ' after running out of disk space' : ''}; will retry`, {
+          err,
+        })
       this.#isFailing = true
     }
     this.#running = undefined
     if (garbage.isBeingFreed) this.#schedule(DEBOUNCE_MS)
     else if (garbage.isWanted || this.#kept.length > 0) this.#schedule(RETRY_MS)
+    else if (trash) this.#schedule(trash.checkIntervalMs)
+  }
+
+  async #collectTrash(signal: AbortSignal): Promise<void> {
+    const { capacity, content, clock, logger } = this.#deps
+    const startedAt = clock.monotonic()
+    if (startedAt < this.#trashNotBefore) return
+    try {
+      await content.collectUnattended({ signal, isFull: false })
+    } finally {
+      this.#trashNotBefore = clock.monotonic() + PAUSE_FACTOR * (clock.monotonic() - startedAt)
+    }
+    this.#isFailing = false
+    capacity.own.changed()
+    logger.info('ran garbage collection for removed content whose grace period has ended')
   }
 
   async #collect(signal: AbortSignal): Promise<void> {
     const { capacity, content, clock, logger } = this.#deps
     const startedAt = clock.monotonic()
-    this.#kept = await capacity.garbage.collect(() => content.collectUnattended({ signal }))
+    this.#kept = await capacity.garbage.collect(() => content.collectUnattended({ signal, isFull: true }))
+    this.#isFailing = false
     this.#notBefore = clock.monotonic() + PAUSE_FACTOR * (clock.monotonic() - startedAt)
     this.#save(capacity.garbage.isWanted || this.#kept.length > 0)
     capacity.own.changed()

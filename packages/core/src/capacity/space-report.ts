@@ -15,6 +15,8 @@ const reportSchema = z.object({
   state_shortage: z.string().max(1_000).optional(),
   /** The content that was unpinned in bulk, and that IPFS still stores so that the unpins can be undone. */
   held: z.object({ pins: z.int().nonnegative(), bytes: z.number().nonnegative() }).optional(),
+  /** Set on a peer whose automatic collections spare unpinned content. */
+  spares: z.boolean().optional(),
   /** Pins that recently failed for lack of space. `at` is in Unix milliseconds. */
   no_space: z
     .array(z.object({ at: z.number(), text: z.string().max(1_000) }))
@@ -39,8 +41,9 @@ export function spaceReportOf({ value }: Metric): SpaceReport {
  * Returns a suffix for out-of-space messages that states how much removed content is kept so that the removal can be
  * undone. Empty if there is no such content.
  */
-export const heldNote = (held: SpaceReport['held']): string =>
-  held === undefined
-    ? ''
-    : `; about ${formatBytes(held.bytes)} in ${held.pins} removed ${held.pins === 1 ? 'pin' : 'pins'} is held for undo,` +
-      ' which `ipfs-cluster-ctl history --purge` frees'
+export function heldNote({ held, spares }: Pick<SpaceReport, 'held' | 'spares'> = {}): string {
+  const spared = spares ? '; recently removed content is kept for undo, which `ipfs-cluster-ctl ipfs gc` frees' : ''
+  if (held === undefined) return spared
+  const pins = `${held.pins} removed ${held.pins === 1 ? 'pin' : 'pins'}`
+  return `; about ${formatBytes(held.bytes)} in ${pins} is held for undo, which \`ipfs-cluster-ctl history --purge\` frees${spared}`
+}

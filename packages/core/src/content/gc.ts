@@ -10,7 +10,7 @@ import {
   type RepoGc,
 } from '@cluster/interface'
 import type { OwnIdentity, PeerNames } from '../peers/index.ts'
-import { type CollectDeps, type CollectOptions, collectBlocks } from '../retention/index.ts'
+import { type CollectDeps, type CollectOptions, collectBlocks, type Trash } from '../retention/index.ts'
 import { lacksMethod } from '../rpc/lacks-method.ts'
 import type { LocalOption, RemotePeers } from '../rpc/remote-peers.ts'
 import { callWhileResponsive } from '../rpc/responsive.ts'
@@ -21,6 +21,8 @@ export interface GcDeps extends CollectDeps {
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly remote: Pick<RemotePeers, 'repoGcLocal' | 'repoGcForced' | 'version'>
   readonly peerNames: Pick<PeerNames, 'nameOf'>
+  readonly capacity: CollectDeps['capacity'] & { readonly own: { readonly heldBytes: number | undefined } }
+  readonly trash?: Pick<Trash, 'beginCollection'> | undefined
 }
 
 /**
@@ -45,10 +47,21 @@ export async function* collectWithProgress(deps: GcDeps, options: AbortOptions):
   let left = peers.length
   for (const peer of peers) {
     yield [{ peer, peername: nameOf(deps, peer), isDone: false, removed: 0, error: '', left }]
-    const { peername, keys, more, error } = await collectOn(deps, peer, options)
+    const { peername, keys, more, error, freedBytes, heldBytes } = await collectOn(deps, peer, options)
     const failed = keys.filter((key) => key.error !== '')
     const removed = keys.length - failed.length + more
-    yield [{ peer, peername, isDone: true, removed, error: error || (failed[0]?.error ?? ''), left: --left }]
+    yield [
+      {
+        peer,
+        peername,
+        isDone: true,
+        removed,
+        error: error || (failed[0]?.error ?? ''),
+        left: --left,
+        freedBytes,
+        heldBytes,
+      },
+    ]
   }
 }
 
@@ -72,20 +85,29 @@ async function collectOn(deps: GcDeps, peer: PeerId, options: CollectOptions): P
 }
 
 /** Collects garbage on this peer. A failure is reported in the result. */
-export async function collectLocalGarbage(deps: GcDeps, options: CollectOptions = {}): Promise<RepoGc> {
+export async function collectLocalGarbage(
+  deps: GcDeps,
+  { isAutomatic = false, ...options }: { readonly isAutomatic?: boolean } & CollectOptions = {},
+): Promise<RepoGc> {
   const { self, identity } = deps
   assertNotDiverged(deps.consensus.divergence())
   const keys: GcKey[] = []
   let more = 0
   let error = ''
+  const bytes: Pick<RepoGc, 'freedBytes' | 'heldBytes'> = {}
+  const onFreed = isAutomatic ? undefined : (freedBytes: number) => void Object.assign(bytes, { freedBytes })
   try {
-    for await (const key of collectBlocks(deps, options)) {
+    const emptying = deps.trash?.beginCollection({ ...options, isAutomatic })
+    for await (const key of collectBlocks(deps, { ...options, spare: emptying?.spare, onFreed })) {
       if (keys.length < KEYS_MAX) keys.push(key)
       else {
         more++
         error ||= key.error
       }
     }
+    await emptying?.end()
+    const { heldBytes } = deps.capacity.own
+    if (heldBytes !== undefined && (await hasGracePeriods(deps, options))) bytes.heldBytes = Math.round(heldBytes)
   } catch (err) {
     options.signal?.throwIfAborted()
     error = errorText(err)
@@ -96,6 +118,13 @@ export async function collectLocalGarbage(deps: GcDeps, options: CollectOptions 
     keys,
     more,
     error,
+    ...bytes,
     ...(options.isForced && { isForced: true }),
   }
+}
+
+/** The size of the held content is measured in the background, and may be from before a purge. */
+async function hasGracePeriods({ history }: GcDeps, options: AbortOptions): Promise<boolean> {
+  for await (const _ of history.gracePeriods.list(options)) return true
+  return false
 }

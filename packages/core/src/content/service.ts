@@ -102,14 +102,15 @@ export class ContentService {
   }
 
   /**
-   * Collects garbage on this peer after its disk has filled up. Returns the pins whose blocks a later collection may
+   * Collects garbage on this peer, except for what its trash spares. Returns the pins whose blocks a later collection may
    * free. Throws if the collection fails.
    */
-  async collectUnattended(options: AbortOptions): Promise<readonly CidText[]> {
+  async collectUnattended(options: { readonly isFull?: boolean } & AbortOptions): Promise<readonly CidText[]> {
     const kept: CidText[] = []
     const { error } = await collectLocalGarbage(this.#deps, {
-      ...options,
       isFull: true,
+      ...options,
+      isAutomatic: true,
       onKept: (cid) => kept.push(cid),
     })
     if (error !== '') throw new Error(error)

@@ -25,6 +25,7 @@ import type { AdminStateStore } from '../peers/admin-states.ts'
 import type { HostInfo } from '../peers/deps.ts'
 import type { PeerNameStore } from '../peers/peer-names.ts'
 import type { TrustedTimeStore } from '../pins/expiry/steady-clock.ts'
+import type { TrashStore } from '../retention/index.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { SuppliedRemotePeers } from '../rpc/supplied.ts'
 import type { ClusterSettings } from '../settings/cluster.ts'
@@ -70,6 +71,8 @@ export interface PeerAdapters extends RaftAdapters {
   verified?: VerifiedStore
   /** If this store is omitted, a restart forgets that the peer was about to collect garbage. */
   pendingCollection?: PendingCollection
+  /** If this store is omitted, `autoGc` frees nothing for a grace period after each restart. */
+  trash?: TrashStore
   /** Caches the content sizes of pins. If this store is omitted, a restart forgets the sizes. */
   sizes?: SizeStore
   /** Where to cache which pins a block belongs to, once a gateway has asked. If this is omitted, that is kept in memory. */

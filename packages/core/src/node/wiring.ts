@@ -14,6 +14,7 @@ import { TakedownService } from '../gateway/takedowns/service.ts'
 import type { History } from '../history/history.ts'
 import { removedCids } from '../history/removed-cids.ts'
 import { HistoryService } from '../history/service.ts'
+import { memoryHistoryStores } from '../history/stores.ts'
 import { MonitorService } from '../monitor/index.ts'
 import { informersOf, ttlsOf } from '../monitor/informer/informers.ts'
 import type { MetricStore } from '../monitor/metric-store.ts'
@@ -42,8 +43,9 @@ import { ReplicaGuard } from '../replicas/guard.ts'
 import { ReplicaObserver } from '../replicas/observer.ts'
 import { RemoteReplicas } from '../replicas/remote-replicas.ts'
 import { LatestReports } from '../replicas/report.ts'
-import { ReplicaRetention } from '../retention/index.ts'
+import { ReplicaRetention, Trash } from '../retention/index.ts'
 import { FailureLog } from '../rpc/failure-log.ts'
+import { defaultHistorySettings } from '../settings/history.ts'
 import { StatusService } from '../status/index.ts'
 import { SlowPeers } from '../status/slow-peers.ts'
 import { Ledger } from '../tracker/ledger.ts'
@@ -71,6 +73,19 @@ export interface Opened {
   readonly credentials: CredentialPolicy
   /** Whether the pinset had been written before this start. */
   readonly isRestart: boolean
+}
+
+/** Returns undefined unless this peer frees space by itself. */
+async function openTrash({ ipfs, trash, clock, logger }: PeerPorts, { cluster }: PeerSettings) {
+  if (!cluster.autoGc || !ipfs.canSpareRoots || ipfs.keepsPins) return void (await trash?.destroy())
+  const { gracePeriodMs } = cluster.history ?? defaultHistorySettings
+  return Trash.open({
+    store: trash ?? memoryHistoryStores(),
+    gracePeriodMs,
+    ipfs,
+    clock,
+    logger: logger.child('diskinfo'),
+  })
 }
 
 /**
@@ -124,8 +139,10 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     clock,
     logger: trackerLogger,
   })
+  const trash = await openTrash(ports, config)
   const capacity = new Capacity({
     self,
+    trash,
     state: pinset,
     ipfs: ports.ipfs,
     sizes: ports.sizes,
@@ -200,6 +217,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
   const verified = new VerifiedBlocks({ ipfs: ports.ipfs, store: ports.verified, clock, logger })
   const store = new BlockStore({
     self,
+    trash,
     verified,
     ipfs: withMethods(ports.ipfs, { blockPut: ipfs.blockPut }),
     capacity,
@@ -239,6 +257,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
   })
   const retention = new ReplicaRetention({
     self,
+    trash,
     state: pinset,
     ipfs,
     ledger,
@@ -336,7 +355,12 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
   const connectivity = new Connectivity({ self, settings, peerSet, consensus, monitor, replicas, host, clock })
   history.onEntersOrLeaves((cid, pin) => replicas.lastSeen.changed(cid, pin))
 
-  for (const part of [adminStates, peerNames, steadyClock, verified, checker]) await part.load()
+  try {
+    for (const part of [adminStates, peerNames, steadyClock, verified, checker]) await part.load()
+  } catch (err) {
+    await trash?.stop()
+    throw err
+  }
 
   // The services.
   const peers = new PeerService({
@@ -484,6 +508,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
   const sender = new BlockSender({ self, store, remote, policy, peerSet, monitor, failureLog, clock })
   const content = new ContentService({
     self,
+    trash,
     policy,
     consensus,
     peerSet,
@@ -601,7 +626,14 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
   }
 
   // What drives them: background tasks, users and other peers.
-  const reclaimer = new Reclaimer({ capacity, content, pending: ports.pendingCollection, clock, logger: diskLogger })
+  const reclaimer = new Reclaimer({
+    capacity,
+    content,
+    trash,
+    pending: ports.pendingCollection,
+    clock,
+    logger: diskLogger,
+  })
   const tasks = new Tasks(
     {
       self,
@@ -664,7 +696,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     /** What serves streams that must end before the session does. */
     streams: [changes, accounts],
     /** What works even if the tasks never start, in the order in which it stops. */
-    rest: [takedowns, blocks, checker, verified, reclaimer, capacity, monitor, adminStates],
+    rest: [takedowns, blocks, checker, verified, reclaimer, trash ?? [], capacity, monitor, adminStates].flat(),
     internals: { components: Object.assign({ ungatedTracker, operations }, placementDeps), services },
   }
 }

@@ -26,6 +26,8 @@ import {
 
 /** How long a collection waits for the running unpins, whose blocks it is expected to free. */
 const UNPINS_WAIT_MS = 10_000
+/** Kubo may have to list all its blocks to tell their size, and uploads wait meanwhile. */
+const SIZE_WAIT_MS = 5_000
 const LOGGED_CIDS_MAX = 100
 
 export interface CollectDeps extends UnconfirmedDeps, LostPinsDeps {
@@ -41,11 +43,13 @@ export interface CollectDeps extends UnconfirmedDeps, LostPinsDeps {
   readonly logger: Logger
 }
 
-export interface CollectOptions extends AbortOptions, Pick<UnconfirmedOptions, 'onKept'> {
+export interface CollectOptions extends AbortOptions, Pick<UnconfirmedOptions, 'onKept'>, Pick<GcOptions, 'spare'> {
   /** Set if the disk is full, probably with the blocks of a pin that was too large for it. Those are then deleted, as are interrupted uploads. */
   readonly isFull?: boolean
   /** Also deletes the blocks of pins that have no confirmed replica, and of interrupted uploads. */
   readonly isForced?: boolean
+  /** Called at the end with the number of bytes by which the repository has shrunk, if IPFS tells its size. */
+  readonly onFreed?: ((bytes: number) => void) | undefined
 }
 
 /**
@@ -54,7 +58,7 @@ export interface CollectOptions extends AbortOptions, Pick<UnconfirmedOptions, '
  */
 export async function* collectBlocks(
   deps: CollectDeps,
-  { isFull = false, isForced, ...options }: CollectOptions,
+  { isFull = false, isForced, spare, onFreed, ...options }: CollectOptions,
 ): AsyncIterable<GcKey> {
   const { tracker, store, ipfs, policy, clock } = deps
   // While IPFS rebuilds its index, the steps below would take stored content for missing, and leave it unprotected.
@@ -93,17 +97,39 @@ export async function* collectBlocks(
       ended,
     )
   const recover = recovery(deps)
-  const onSwept = () => held.dispose()
-  const gcOptions = { ...options, onHold, onSwept, indexVersion, isForced, recover }
+  const before = onFreed && (await repoSize(deps, options))
+  let after: Promise<number | undefined> | undefined
+  const onSwept = () => {
+    // Measured before writes resume.
+    if (before !== undefined) after ??= repoSize(deps, options)
+    held.dispose()
+  }
+  const gcOptions = { ...options, onHold, onSwept, indexVersion, isForced, recover, spare }
+  yield* sweep(deps, { keep, leased, unpinned: paused.unpinned }, gcOptions)
+  if (before === undefined) return
+  const left = await (after ?? repoSize(deps, options))
+  if (left !== undefined) onFreed?.(Math.max(before - left, 0))
+}
+
+const repoSize = ({ ipfs, clock }: CollectDeps, options: AbortOptions): Promise<number | undefined> =>
+  within(clock, SIZE_WAIT_MS, options, (to) => ipfs.repoStat(to)).then(
+    (stat) => Number(stat.repoSize),
+    () => undefined,
+  )
+
+async function* sweep(
+  { ipfs, logger }: CollectDeps,
+  { keep, leased, unpinned }: Readonly<Record<'keep' | 'leased' | 'unpinned', readonly CidText[]>>,
+  gcOptions: GcOptions,
+): AsyncIterable<GcKey> {
   try {
     yield* ipfs.repoGc({ ...gcOptions, keep: [...keep, ...leased] })
   } catch (cause) {
     if (keep.length === 0 || !isClusterError(cause, 'IPFS_NO_SPACE')) throw cause
-    if (isForced) {
-      deps.logger.warn(
-        'IPFS has no space to protect the shards that it has yet to pin, so `ipfs gc --force` deletes them',
-        { unpinned: paused.unpinned.slice(0, LOGGED_CIDS_MAX) },
-      )
+    if (gcOptions.isForced) {
+      logger.warn('IPFS has no space to protect the shards that it has yet to pin, so `ipfs gc --force` deletes them', {
+        unpinned: unpinned.slice(0, LOGGED_CIDS_MAX),
+      })
       return yield* ipfs.repoGc({ ...gcOptions, keep: leased })
     }
     const why =

@@ -8,10 +8,11 @@
  * 3. `Leases.release` in `blocks/store` ends the protection of an upload: once its pin has taken over, when it has failed,
  *    or after a day if it can be resumed. A forced collection and a full disk end the leases of interrupted uploads.
  *    The nodes with which Kubo protects blocks during 2 and 4 have leases too.
- * 4. `collectBlocks` deletes unpinned blocks, for `ipfs gc`, the proxy's `repo/gc` and a full disk. It keeps those of pins
+ * 4. `collectBlocks` deletes unpinned blocks, for `ipfs gc`, the proxy's `repo/gc` and the `Reclaimer`. It keeps those of pins
  *    without a confirmed replica, unless it is forced, or the disk is full with a download that was never complete.
  *    It also keeps those of orphans and of content in its grace period, if IPFS has lost their pins.
  *    Even a forced one keeps a whole shard that is allocated here, which Kubo may be unable to pin yet.
+ *    With `auto_gc`, paths 1 to 3 put what they give up in the `Trash`, which the reclaimer's collections spare.
  *
  * A crdt follower confirms no other replicas in 1 and 4 (`confirmsBeforeDeleting`). Paths 1 and 2 touch only pins that
  * the `Ledger` owns. Besides the tracker, `adoption/` records pins there: those of Go peers and of an earlier membership.
@@ -29,4 +30,5 @@
 
 export { type CollectDeps, type CollectOptions, collectBlocks } from './collect.ts'
 export { hasContentToHandOver, ReplicaRetention, type ReplicaRetentionDeps } from './replicas.ts'
+export { Trash, type TrashStore } from './trash.ts'
 export { isAnyCollectable } from './unconfirmed-blocks.ts'

@@ -15,11 +15,13 @@ import { isPinned, isPinnedDirectly, isPinnedRecursively, isRootPinned } from '.
 import { confirms, hadReplica, isDamaged } from '../tracker/ledger.ts'
 import { pinnedHere } from '../tracker/pinned-here.ts'
 import type { Outcome } from '../tracker/run.ts'
+import type { Trash } from './trash.ts'
 
 export interface ReplicaRetentionDeps extends Pick<TrackerDeps, 'self' | 'state' | 'ledger' | 'grace' | 'needs'> {
   readonly policy: Pick<ConsensusPolicy, 'sync' | 'catchUp' | 'confirmsBeforeDeleting'>
   readonly ipfs: Pick<IpfsConnector, 'unpin' | 'keepsPins' | 'ownerOf' | 'pinLsCid'>
   readonly store: Pick<BlockStore, 'hold'>
+  readonly trash?: Pick<Trash, 'add' | 'whenSaved'> | undefined
   /** Counts the other peers that hold a pin, or its root block, and how many must before this peer drops its replica. */
   readonly handover: (pin: Pin, options: { isRootOnly: boolean } & AbortOptions) => Promise<Cover>
 }
@@ -111,12 +113,14 @@ export class ReplicaRetention implements Retention {
   }
 
   async unpin(cid: CidText, { signal, mayReappear, onUnpin }: UnpinOptions): Promise<Outcome> {
-    const { ledger, ipfs, grace, store } = this.#deps
+    const { ledger, ipfs, grace, store, trash } = this.#deps
     const pin = await this.#syncedPin(cid, signal)
     const reason = await this.whyRetained(cid, pin, signal)
     if (reason === 'allocated') return { type: 'outdated', pin }
     if (typeof reason === 'object')
       throw new ClusterError('COPIES_PENDING', { cid, held: reason.handover.held, needed: reason.handover.needed })
+    // If IPFS has lost the pin, its blocks may still be there.
+    if (trash && (reason === undefined || reason === 'not-owned')) await putIn(trash, cid, signal)
     if (reason === undefined) {
       await ledger.unpinning(cid)
       // The reasons that can have arisen during that write. A change of the pinset aborts the signal.
@@ -134,9 +138,10 @@ export class ReplicaRetention implements Retention {
    * before the tracker has carried out the unpin.
    */
   async dropRecursive(cid: CidText, signal: AbortSignal): Promise<boolean> {
-    const { ledger, ipfs, policy, store } = this.#deps
+    const { ledger, ipfs, policy, store, trash } = this.#deps
     if (!(await isPinnedRecursively(ipfs, cid, { signal }))) return true
     if (!(await ledger.ownsPin(ipfs, cid, { signal }))) throw new ClusterError('PINNED_BY_USER', { cid })
+    if (trash) await putIn(trash, cid, signal)
     // A write that makes the pin recursive again aborts this attempt.
     if (!policy.sync.isSynced) await policy.catchUp({ signal }).then(() => signal.throwIfAborted())
     if (this.keepsWhole(cid)) return false
@@ -159,6 +164,12 @@ export class ReplicaRetention implements Retention {
       if (wasSynced && sync.isSynced) return pin
     }
   }
+}
+
+async function putIn(trash: Pick<Trash, 'add' | 'whenSaved'>, cid: CidText, signal: AbortSignal): Promise<void> {
+  trash.add(cid)
+  await trash.whenSaved(cid)
+  signal.throwIfAborted()
 }
 
 /** Whether a departing peer has anything to hand over: all blocks, or the root of a direct pin that became recursive. */

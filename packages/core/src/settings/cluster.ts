@@ -18,6 +18,8 @@ export interface ClusterSettings {
   followerMode: boolean
   /** Defaults to a retention of 7 days and 1 GiB, with a grace period of 24 hours. */
   history?: HistorySettings
+  /** Whether an embedded node deletes unpinned content by itself, after the grace period. Off by default. */
+  autoGc?: boolean
   /** How often every block is verified. With 0 or without it, only samples are, until a block is lost. */
   scrubIntervalMs?: number
   scrubBytesPerSecond?: number

@@ -92,7 +92,12 @@ export const clusterKeys = z.object({
   ),
   removal_grace_period: about(
     durationAtLeast(0, 'must not be negative').meta({ hidden: true }).prefault(formatGoDuration(history.gracePeriodMs)),
-    'How long this peer protects the content of a bulk removal from garbage collection. `0s` turns this protection off.',
+    'How long this peer protects the content of a bulk removal from garbage collection, and all unpinned content from `auto_gc`. `0s` turns this protection off.',
+  ),
+  auto_gc: about(
+    z.boolean().meta({ hidden: true }).prefault(false),
+    'Whether an embedded node frees space by itself. It keeps unpinned content for `removal_grace_period`, even on a full disk, unless you run `ipfs gc`.',
+    '`init --ipfs embedded` turns this on for a new cluster. It has no effect with Kubo.',
   ),
   scrub_interval: about(
     durationAtLeast(0, 'must not be negative').meta({ hidden: true }).prefault('0s'),
@@ -138,6 +143,7 @@ export const clusterSettingsOf = (keys: ClusterKeys): ClusterSettings => ({
   disableRepinning: keys.disable_repinning,
   repinGraceMs: keys.repin_grace_period,
   followerMode: keys.follower_mode,
+  ...(keys.auto_gc && { autoGc: true }),
   scrubIntervalMs: keys.scrub_interval,
   scrubBytesPerSecond: keys.scrub_bytes_per_second,
   history: {

@@ -51,6 +51,15 @@ describe('garbage collection', () => {
       expect([keys.length, more, error]).toEqual([50_000, 3, fault.error])
   })
 
+  it('reports by how much each repository has shrunk', async () => {
+    world = await World.start(2)
+    world.peer(1).ipfs.repoGc = async function* () {
+      this.repo = { ...this.repo, repoSize: this.repo.repoSize - 300n }
+      yield { key: a, error: '' }
+    }
+    expect(await world.first.cluster.repoGc()).toMatchObject([{ freedBytes: 0 }, { freedBytes: 300 }])
+  })
+
   it('blocks pinning while it runs', async () => {
     world = await World.start(1)
     const { cluster, ipfs } = world.first

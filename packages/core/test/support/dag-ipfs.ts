@@ -65,8 +65,8 @@ export class DagIpfs {
         }
         fake.pinned.set(cid, IpfsPinStatus.recursive)
       },
-      async *repoGc() {
-        store.collect()
+      async *repoGc({ spare } = {}) {
+        store.collect(spare && (await Array.fromAsync(spare())))
         yield* []
       },
     } satisfies Partial<IpfsConnector>)
@@ -87,8 +87,10 @@ export class DagIpfs {
   }
 
   /** Collects garbage as Kubo does on its own, without asking the peer. */
-  collect(): void {
-    const pinned = new Set(this.fake.pinned.keys().flatMap((root) => this.#walk(root).map(keyOf)))
+  collect(spared: readonly string[] = []): void {
+    const pinned = new Set(
+      [...this.fake.pinned.keys(), ...spared].values().flatMap((root) => this.#walk(root).map(keyOf)),
+    )
     for (const key of this.stored.keys()) if (!pinned.has(key)) this.stored.delete(key)
   }
 

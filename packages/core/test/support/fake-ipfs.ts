@@ -24,6 +24,7 @@ export class FakeIpfs implements IpfsConnector {
   pinsHoldUpGc = true
   keepsPins = false
   canKeepBlocks = true
+  canSpareRoots = true
   /** The blocks that the last garbage collection was told to keep. */
   kept: readonly CidText[] = []
   readonly pinned = new Map<CidText, IpfsPinStatus>()

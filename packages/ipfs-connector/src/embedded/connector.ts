@@ -82,6 +82,7 @@ interface Running {
 export class EmbeddedConnector implements IpfsConnector {
   readonly pinsHoldUpGc = false
   readonly canKeepBlocks = true
+  readonly canSpareRoots = true
   readonly isEmbedded = true
   readonly listsAtOnce = true
   readonly keepsPins: boolean

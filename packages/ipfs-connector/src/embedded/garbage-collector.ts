@@ -45,14 +45,11 @@ export class GarbageCollector {
    * Removes the blocks that are neither pinned nor in use by a running operation, and yields their keys. Only one
    * collection may run at a time.
    */
-  async *collect(
-    signal: AbortSignal,
-    { indexVersion, isForced = false, recover }: GcOptions = {},
-  ): AsyncGenerator<BlockKey> {
+  async *collect(signal: AbortSignal, { indexVersion, ...options }: GcOptions = {}): AsyncGenerator<BlockKey> {
     this.#collecting = true
     try {
       using sweep = await this.#repo.sweeper.begin(signal)
-      const pinned = await this.#pinned(signal, isForced, recover)
+      const pinned = await this.#pinned(signal, options)
       // Rebuilding the index brings back the blocks, but not their pins.
       if (indexVersion !== undefined && indexVersion !== (await this.#repo.sweeper.indexVersion())) {
         const why = 'garbage collection aborted: the index of the repository was damaged, and may lack pins. Try again'
@@ -82,7 +79,7 @@ export class GarbageCollector {
    * Finds all pinned blocks by walking the DAG of every pin. Keeping a reference count per block would avoid the walk,
    * but would make pinning slower.
    */
-  async #pinned(signal: AbortSignal, isForced: boolean, recover: GcOptions['recover']): Promise<KeySet> {
+  async #pinned(signal: AbortSignal, { isForced, recover, spare }: GcOptions): Promise<KeySet> {
     const marked = new KeySet()
     const walked = new Set<string>()
     for await (const pins of this.#repo.pins()) {
@@ -92,7 +89,7 @@ export class GarbageCollector {
           { root: parseCid(cid), depth, signal },
           marked,
           depth < 0 ? walked : new Set(),
-          isForced ? recover : undefined,
+          { recover: isForced ? recover : undefined },
         )
         // Only a forced collection may delete the blocks below an unreadable one, and any unmarked block may be one.
         if (unreadable === undefined || isForced) continue
@@ -100,19 +97,27 @@ export class GarbageCollector {
         throw new ClusterError('GC_MUST_WAIT', { why })
       }
     }
+    for await (const cid of spare?.() ?? []) {
+      const unreadable = await this.#mark({ root: parseCid(cid), depth: -1, signal }, marked, walked, {
+        mayBePartial: true,
+      })
+      if (unreadable === undefined) continue
+      const why = `block ${unreadable} of the removed ${cid} is corrupt, so the blocks below it would be deleted within their grace period. \`ipfs gc\` deletes them`
+      throw new ClusterError('GC_MUST_WAIT', { why })
+    }
     return marked
   }
 
   /**
    * Marks the blocks of a pin as reachable. `walked` has the blocks whose descendants are marked, with their codec,
    * because the same bytes have different links under different codecs. Returns a block whose links cannot be read, if
-   * there is one.
+   * there is one. With `mayBePartial`, the DAG may never have been pinned, so only a corrupt block counts.
    */
   async #mark(
     pin: Pick<Walk, 'root' | 'depth' | 'signal'>,
     marked: KeySet,
     walked: Set<string>,
-    recover: GcOptions['recover'],
+    { recover, mayBePartial }: { readonly recover?: GcOptions['recover']; readonly mayBePartial?: boolean },
   ): Promise<CID | undefined> {
     let unreadable: CID | undefined
     const remember = (cid: CID, key: BlockKey, hasLinks: boolean): void => {
@@ -123,7 +128,11 @@ export class GarbageCollector {
       if (isLeaf || walked.has(`${cid.code} ${key}`)) return undefined
       if (cid.code === DAG_PB && (await this.#repo.isLeaf(key))) return void remember(cid, key, false)
       const data = isIdentity(cid) ? cid.multihash.digest : await this.#repo.get(key)
-      if (data !== undefined) return data
+      if (data !== undefined) return mayBePartial && !isDecodable(cid, data) ? undefined : data
+      if (mayBePartial) {
+        if (await this.#repo.isIndexed(key)) unreadable ??= cid
+        return undefined
+      }
       this.#repo.reportDamage(`the pin of ${pin.root} lacks block ${cid}`, cid)
       const copy = await recover?.({ cid: cid.toString(), pin: pin.root.toString() }, { signal })
       if (copy !== undefined && isDataOf(cid, copy)) return copy
@@ -137,6 +146,15 @@ export class GarbageCollector {
     }
     await walkDag({ ...pin, visit, links })
     return unreadable
+  }
+}
+
+function isDecodable(cid: CID, data: Uint8Array): boolean {
+  try {
+    linksOf(cid, data)
+    return true
+  } catch {
+    return false
   }
 }
 

@@ -192,6 +192,12 @@ export class Repo {
     return (await this.sizes([key]))[0] !== undefined
   }
 
+  /** Unlike `has`, this is also true for a corrupt block. */
+  async isIndexed(key: BlockKey): Promise<boolean> {
+    this.#assertOpen()
+    return (await this.#store.locate([key]))[0] !== undefined
+  }
+
   /** The size of each block, or undefined if it is missing or known to be corrupt. */
   async sizes(keys: readonly BlockKey[]): Promise<(number | undefined)[]> {
     this.#assertOpen()

@@ -40,6 +40,7 @@ const keys = z.strictObject({
   history_retention: peer.history_retention,
   history_max_bytes: peer.history_max_bytes,
   removal_grace_period: peer.removal_grace_period,
+  auto_gc: peer.auto_gc,
   scrub_interval: peer.scrub_interval,
   scrub_bytes_per_second: peer.scrub_bytes_per_second,
   follower_mode: peer.follower_mode,

@@ -22,6 +22,8 @@ export interface Lease extends BeginUpload {
   roots?: Set<Root>
   /** Whether the pinset has caught up since then. Before, it may have an earlier pin of a root, and lack its removal. */
   isCaughtUp?: boolean
+  /** Whether a root was removed before its pin took over. */
+  hasRemovedRoot?: boolean
   /** The last blocks of a stream, among which there may be further roots. */
   tail: readonly CidText[]
   readonly nodes: LeaseNode[]
@@ -44,6 +46,7 @@ export interface LeasesDeps extends RootDeps {
     on(event: 'done', listener: (cid: CidText) => void): unknown
   }
   readonly capacity: { readonly uploads: { end(lease: Lease): void } }
+  readonly trash?: { add(cid: CidText): void; addLeftovers(): void; whenSaved(cid: CidText): Promise<void> } | undefined
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -165,6 +168,8 @@ export class Leases {
     if (this.#leases.get(lease.upload) !== lease) return
     this.#leases.delete(lease.upload)
     this.#deps.capacity.uploads.end(lease)
+    if (mayBeWanted(lease)) for (const { cid } of lease.nodes) this.#deps.trash?.add(cid)
+    else if (lease.roots === undefined && lease.bytes > 0) this.#deps.trash?.addLeftovers()
     for (const root of lease.roots ?? []) this.#forget(lease, root)
     for (const node of lease.nodes) this.#nodes.release(node)
   }
@@ -279,6 +284,7 @@ export class Leases {
       for (const root of roots) {
         const { isCaughtUp } = lease
         if (!(await isSettled(this.#deps, root)) || !isCaughtUp) continue
+        if (root.isRemoved) lease.hasRemovedRoot = true
         this.#forget(lease, root)
         if (lease.roots?.size === 0) this.release(lease)
       }
@@ -300,5 +306,12 @@ export class Leases {
     }
   }
 }
+
+/**
+ * Whether an upload may have succeeded, and no pin has taken over here, as with `no-pin`. After a restart its outcome is
+ * unknown, but one with a key always ends in a pin.
+ */
+const mayBeWanted = ({ roots, hasRemovedRoot = false, isRecovered, key }: Lease): boolean =>
+  roots === undefined ? isRecovered && key === '' : roots.size > 0 || hasRemovedRoot
 
 const isCommitted = ({ roots }: Lease): boolean => roots?.values().every(({ commit }) => commit === 'seen') === true

@@ -14,6 +14,8 @@ export interface Root {
    * `reported`: the sender has committed it. `seen`: it has reached the local pinset.
    */
   commit: 'expected' | 'reported' | 'seen'
+  /** Whether its pin had been removed again when it was last looked up. IPFS may then never have pinned it. */
+  isRemoved?: boolean
 }
 
 export interface RootDeps {
@@ -44,6 +46,7 @@ export async function isSettled(deps: RootDeps, root: Root): Promise<boolean> {
   const wasSeen = root.commit === 'seen'
   const pins = (await Promise.all(root.cids.map((cid) => deps.state.get(cid)))).filter((pin) => pin !== undefined)
   let isOver = wasSeen && pins.length === 0
+  root.isRemoved = isOver
   for (const pin of pins.filter(coversUpload)) {
     root.commit = 'seen'
     isOver ||= pinnedHere(pin, deps.self) && confirms(await deps.ledger.get(pin.cid), pin)

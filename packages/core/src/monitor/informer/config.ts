@@ -31,7 +31,7 @@ export const diskConfig = z
       .optional()
       .describe(
         'Run garbage collection when the peer lacks the room for a pin, an add or a download, or is full after an unpin. ' +
-          'Like `ipfs gc`, this removes all unpinned blocks. Default: true.',
+          'Like `ipfs gc`, this removes all unpinned blocks, except those that `cluster.auto_gc` keeps. Default: true.',
       ),
   })
   .describe('Publishes the free or used space of the IPFS repository. A full peer gets no new pins.')

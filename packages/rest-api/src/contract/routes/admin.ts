@@ -140,6 +140,11 @@ const moves = s.named('Moves', () =>
   }),
 )
 
+const gcBytes = {
+  freedBytes: s.optional(s.count, 'by how much the repository has shrunk; absent if the peer cannot tell'),
+  heldBytes: s.optional(s.count, 'approximate size of the removed content that stays pinned for its grace period'),
+}
+
 const repoGc = s.named('RepoGC', () =>
   s.object<RepoGc>({
     peer: s.peerId,
@@ -147,6 +152,7 @@ const repoGc = s.named('RepoGC', () =>
     keys: s.mayBeNull(s.list(s.object<GcKey>({ key: s.nullable(s.nonEmpty(s.cid)), error: s.omitEmpty(s.string) }))),
     isForced: s.optional(s.onlyTrue, 'the peer has applied `force`'),
     more: s.omitEmpty(s.count, 'number of removed blocks omitted from `keys`, which is capped at 50,000'),
+    ...gcBytes,
     error: s.omitEmpty(s.string),
   }),
 )
@@ -164,6 +170,7 @@ const gcProgress = s.named('GCProgress', () =>
     peername: s.string,
     isDone: s.boolean,
     removed: s.doc(s.count, 'number of blocks removed on this peer; 0 until it is done'),
+    ...gcBytes,
     error: s.string,
     left: s.doc(s.count, 'number of peers that are not done'),
   }),

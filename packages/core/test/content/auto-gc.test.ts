@@ -1,0 +1,70 @@
+import { pinOf } from '@cluster/interface'
+import { afterEach, expect, it, vi } from 'vitest'
+import { defaultHistorySettings } from '../../src/settings/history.ts'
+import { DagIpfs } from '../support/dag-ipfs.ts'
+import { addOptions, collect, file, upload } from '../support/uploads.ts'
+import { World } from '../support/world.ts'
+
+const GRACE_MS = 240_000
+let world: World
+afterEach(() => world.stop())
+
+async function start(autoGc = true) {
+  world = await World.start(1, { autoGc, history: { ...defaultHistorySettings, gracePeriodMs: GRACE_MS } })
+  const { cluster, ipfs, deps } = world.first
+  const node = new DagIpfs(ipfs)
+  // The node reports blocks of unknown age at the start.
+  await world.run(cluster.repoGc())
+  const add = async (text: string, options = {}) => {
+    const outputs = await world.run(
+      collect(cluster.add(upload(file(text, text)), addOptions({ wrap: true, ...options }))),
+    )
+    await world.clock.advance(1_000)
+    return outputs.at(-1)?.cid ?? ''
+  }
+  const runOutOfRoom = () => {
+    deps.capacity.garbage.overflowed()
+    return world.clock.advance(1_000)
+  }
+  return { cluster, ipfs, deps, node, add, runOutOfRoom, sweeps: vi.spyOn(ipfs, 'repoGc') }
+}
+
+it.each(['a removed pin', 'a removed pin that IPFS had lost', 'an upload without a pin'])(
+  'keeps %s for the grace period, even on a full disk, and then frees it',
+  async (kind) => {
+    const { cluster, ipfs, deps, node, add, runOutOfRoom, sweeps } = await start()
+    const noPin = kind.includes('upload')
+    const [kept, cid] = [await add('kept'), await add('removed', { noPin })]
+    if (kind.includes('lost')) ipfs.pinned.delete(cid)
+    if (!noPin) await cluster.unpin(cid)
+    await world.clock.advance(GRACE_MS - 5_000)
+    await runOutOfRoom()
+    expect([sweeps.mock.calls.length, node.has(cid)]).toEqual([1, true])
+    expect(deps.capacity.own.heldNote).toContain('`ipfs-cluster-ctl ipfs gc` frees')
+    await world.clock.advance(GRACE_MS)
+    expect([sweeps.mock.calls.length, node.has(cid), node.has(kept)]).toEqual([2, false, true])
+    expect(deps.capacity.own.heldNote).toBe('')
+  },
+)
+
+it('does not sweep after an add, an undone removal, or an explicit collection', async () => {
+  const { cluster, node, add, sweeps } = await start()
+  const [undone, freed] = [await add('undone'), await add('freed')]
+  for (const cid of [undone, freed]) await cluster.unpin(cid)
+  await world.clock.advance(1_000)
+  await cluster.pin(pinOf(undone))
+  await world.run(cluster.repoGc())
+  expect(node.has(freed)).toBe(false)
+  await world.clock.advance(2 * GRACE_MS)
+  expect(sweeps).toHaveBeenCalledOnce()
+})
+
+it('without the setting, collects only on a full disk, and spares nothing', async () => {
+  const { cluster, node, add, runOutOfRoom, sweeps } = await start(false)
+  await cluster.unpin(await add('old'))
+  await world.clock.advance(2 * GRACE_MS)
+  expect(sweeps).not.toHaveBeenCalled()
+  await cluster.unpin(await add('recent'))
+  await runOutOfRoom()
+  expect(node.bytes).toBe(0)
+})
