@@ -3,7 +3,8 @@ import type { PeerId, RepoGc } from '@cluster/interface'
 import type { RestClient } from '@cluster/rest-api/client'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { ClientError } from '../../client-error.ts'
-import { escapeForTerminal } from '../../format/escape.ts'
+import { escapeForTerminal, escapeStrings } from '../../format/escape.ts'
+import { freedText } from '../../format/freed.ts'
 import { countOf } from '../../format/human.ts'
 import { gcText } from '../../format/text.ts'
 import { BaseCommand } from '../base-command.ts'
@@ -12,7 +13,14 @@ export class IpfsGc extends BaseCommand {
   static override summary = 'run garbage collection on IPFS repos of cluster peers'
   static override description = `
 This command will instruct current Cluster peers to run "repo gc" on their
-respective IPFS daemons, one after the other.
+respective IPFS daemons, one after the other, and prints the bytes that each
+has freed. If stdout is not a terminal, it gets the removed blocks, and the
+bytes go to stderr.
+
+Removed content is deleted at once, and "undo" cannot bring it back. Only that
+of a bulk removal stays for its grace period, or until "history --purge".
+With cluster.auto_gc, embedded nodes free space without this command, after
+the grace period.
 
 The blocks of a pin that has no confirmed replica are kept, since they may be
 all that is left of it. --force deletes them too. In an embedded node, it also
@@ -31,12 +39,16 @@ no peer reports an error. A peer that is down for maintenance is skipped.`
     const { flags } = await this.parse(IpfsGc)
     const { client, out } = await this.session(flags)
     const all = await client.repoGc({ local: flags.local, isForced: flags.force })
-    out.value(all, ROUTES.repoGc.answer.codec, gcText)
+    const showsSummary = process.stdout.isTTY && !out.isJson
+    if (!showsSummary) out.value(all, ROUTES.repoGc.answer.codec, gcText)
     const excused = !flags.local && all.some(({ error }) => error !== '') ? await downForMaintenance(client) : []
     const skipped = all.filter(({ peer, error }) => error !== '' && excused.includes(peer))
     if (skipped.length > 0)
       process.stderr.write(`warning: skipped peers that are down for maintenance: ${namesOf(skipped)}\n`)
     const results = skipped.length === all.length ? all : all.filter((result) => !skipped.includes(result))
+    const measured = results.filter(({ freedBytes }) => freedBytes !== undefined)
+    if (showsSummary) out.value(results, ROUTES.repoGc.answer.codec, freedText)
+    else if (!out.isJson && measured.length > 0) process.stderr.write(`${freedText(escapeStrings(measured))}\n`)
     const failed = results.filter(({ error, keys }) => error !== '' || keys.some((key) => key.error !== ''))
     if (failed.length > 0) {
       throw new ClientError(

@@ -1,0 +1,31 @@
+import { expect, it, onTestFinished } from 'vitest'
+import { runProgram } from './run-program.ts'
+import { OTHER, startCluster } from './server.ts'
+
+async function gc(...flags: string[]) {
+  const { api, host } = await startCluster()
+  const measured = { freedBytes: 30_000_000, heldBytes: 20_000 }
+  api.garbage = (await api.repoGc()).map((each) => ({ ...each, more: 2, ...(each.peer !== OTHER && measured) }))
+  return runProgram(['-l', host, ...flags, 'ipfs', 'gc'])
+}
+
+const LINE = 'one: freed 30 MB (2 blocks), keeps about 20 kB for undo'
+
+it('prints one line per peer on a terminal, and how to free the rest', async () => {
+  const { isTTY } = process.stdout
+  onTestFinished(() => void Object.assign(process.stdout, { isTTY }))
+  process.stdout.isTTY = true
+  const lines = (await gc()).stdout.trimEnd().split('\n')
+  expect(lines).toEqual([LINE, 'two: removed 2 blocks', expect.stringContaining('history --purge')])
+})
+
+it('gives scripts the bytes on stderr, or in JSON', async () => {
+  expect(await gc()).toMatchObject({
+    stdout: expect.not.stringContaining('freed'),
+    stderr: expect.stringContaining(LINE),
+  })
+  expect(await gc('--enc=json')).toMatchObject({
+    stdout: expect.stringContaining('"freed_bytes": 30000000'),
+    stderr: '',
+  })
+})
