@@ -1,5 +1,6 @@
 import type { BulkOptions, RestoredPin } from './backup.ts'
 import type { CidText, PeerId, Pin } from './pin.ts'
+import type { PinEdit, PinSelection } from './pin-edit.ts'
 import type { AbortOptions, ChangeOptions } from './runtime.ts'
 
 /** One request that unpinned or overwrote pins. */
@@ -73,6 +74,12 @@ export interface HistoryApi {
   bulk?(
     changes: AsyncIterable<BulkLine>,
     options?: { readonly command?: string } & BulkOptions & ChangeOptions,
+  ): AsyncIterable<readonly RestoredPin[]>
+  /** Changes only the given options of the selected pins, as one operation, and yields one result for each pin. */
+  editPins?(
+    selection: PinSelection,
+    edit: PinEdit,
+    options?: { readonly isDryRun?: boolean } & ChangeOptions,
   ): AsyncIterable<readonly RestoredPin[]>
   /** Streams the pins that were unpinned or overwritten, newest first. */
   history?(options?: HistoryFilter & AbortOptions): AsyncIterable<readonly HistoryEntry[]>

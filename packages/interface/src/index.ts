@@ -197,6 +197,7 @@ export {
   type StringifiedPin,
   type UnixNanos,
 } from './pin.ts'
+export type { PinEdit, PinSelection } from './pin-edit.ts'
 export { pinHasName, pinHasText, pinNamesOf, withNamedPins, withoutNamedPins } from './pin-names.ts'
 export { type PinTexts, pinReader } from './pin-reader.ts'
 export { storedPinJson, submittedPinJson } from './pin-writer.ts'

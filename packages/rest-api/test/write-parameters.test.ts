@@ -55,8 +55,9 @@ async function serve({ method, path, body: kind }: Route) {
     .replace(':namespace', 'ipfs')
     .replace(/:hash|\*/, CID)
     .replace(/:\w+/, '1')
+  const json = path === ROUTES.editPins.path ? '{"filter":{},"set":{"name":"a"}}' : undefined
   /** Sends a request. Returns the calls that reached the cluster, or the response status and body if no call did. */
-  return async (query: string, body = kind === 'multipart' ? FILE : undefined): Promise<string> => {
+  return async (query: string, body = kind === 'multipart' ? FILE : json): Promise<string> => {
     calls = []
     const headers = kind === 'multipart' ? MULTIPART : kind === 'frames' ? FRAMES : body === undefined ? [] : FORM
     const response = await rawRequest(port, { method, path: `${target}?${required}${query}`, body, headers })

@@ -97,6 +97,7 @@ function restAttempt(
   }
   const json: Readonly<Record<string, object>> = {
     blocks: { blocks: [{ cid, size: 1 }] },
+    bulk: { cids: [cid], set: { metadata: { edited: 'yes' } } },
     tokens: { account: 'victim', max_bytes: 100 },
   }
   const bodies = {

@@ -4,12 +4,15 @@ import type {
   AccountsApi,
   AccountView,
   OperationSummary,
+  PinEdit,
   Scope,
   Startable,
 } from '@cluster/interface'
-import type { AccountRestore, AccountUndo } from '../pins/index.ts'
+import { ADMIN_ACCOUNT } from '@cluster/interface'
+import type { AccountEdit, AccountRestore, AccountUndo } from '../pins/index.ts'
 import { Accounts } from './admin.ts'
 import type { AccountDeps, AccountServiceDeps } from './deps.ts'
+import { accountEdit } from './edit.ts'
 import { requestCleanup } from './leader/cleanup.ts'
 import { usageRecount } from './leader/recount.ts'
 import { RequestWatcher } from './leader/watcher.ts'
@@ -64,6 +67,11 @@ export class AccountService {
     const view = accountView(requests, { feed: this.#feed, running: this.#running })
     this.#views.set(key, view)
     return view
+  }
+
+  /** Edits the administrators' versions together with their own pins. */
+  edit(edit: PinEdit): AccountEdit {
+    return { ...accountEdit(this.#deps, ADMIN_ACCOUNT, edit), isExclusive: false }
   }
 
   uploadViewOf(token: AccessToken): AccountView {

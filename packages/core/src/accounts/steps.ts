@@ -13,6 +13,7 @@ import { ADMIN_ACCOUNT, type ChangeOptions, type CidText, ClusterError, pinOf, Q
 import { type AccountSteps, orWithOneReplica, type Step } from '../pins/index.ts'
 import type { AccountDeps } from './deps.ts'
 import { place } from './plan.ts'
+import { finishRename, renamedVersion } from './rename.ts'
 import { pinOfRequest } from './shapes.ts'
 import { errorOf } from './store.ts'
 
@@ -107,6 +108,8 @@ export function restoreSteps(deps: AccountDeps, { isAdmin }: { readonly isAdmin:
         assertMayEnable(deps.store.tables, options)
         return { commands: [{ type: 'account', account: line.account, isRestore: true, operation }] }
       }
+      const renamed = await renamedVersion(deps, line.request, options)
+      if (ifMissing && renamed !== undefined) return { commands: [], result: { change: 'keep' } }
       const pin = pinOfRequest(line.request)
       // The former peers may still have the content.
       const placing = { ...options, preferred: line.allocations, isWrapped: line.request.isWrapped }
@@ -122,7 +125,13 @@ export function restoreSteps(deps: AccountDeps, { isAdmin }: { readonly isAdmin:
         ignoresQuota: isAdmin,
         operation,
       }
-      return { commands: [put], result: isUnderReplicated ? { isUnderReplicated } : {} }
+      const result = isUnderReplicated ? { isUnderReplicated } : {}
+      if (renamed === undefined) return { commands: [put], result }
+      return {
+        commands: [put],
+        followUp: finishRename(renamed, put, operation),
+        result: { ...result, change: 'change' },
+      }
     },
   }
 }

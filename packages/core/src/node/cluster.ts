@@ -304,6 +304,8 @@ export class Cluster implements ClusterApi, Startable {
     this.#services.accounts.withOperations(await this.#services.undo.operations(options), options)
   readonly undo: Api['undo'] = (operation, options) =>
     this.#services.pins.undo(operation, options, this.#services.accounts.undo)
+  readonly editPins: Api['editPins'] = (selection, edit, options) =>
+    this.#services.pins.edit(selection, edit, options, this.#services.accounts.edit(edit))
   readonly purge: Api['purge'] = (options) => this.#services.undo.purge(options)
 
   status(cid: CidText, options?: LocalOption): Promise<GlobalPinInfo> {

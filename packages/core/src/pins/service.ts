@@ -7,7 +7,9 @@ import {
   type ClusterApi,
   ClusterError,
   type Pin,
+  type PinEdit,
   type PinListOptions,
+  type PinSelection,
   type RestoredPin,
   type RestoreOptions,
   type SizedPin,
@@ -18,8 +20,9 @@ import { mayBeTopOnly } from '../common/cluster-dag.ts'
 import { untilKnown } from '../common/first-sync.ts'
 import { listWithVersions, showAllNames, showNames } from '../common/named-pins.ts'
 import { conditionAskedBy, type StatusService } from '../status/index.ts'
-import type { AccountRestore, AccountSteps, AccountUndo } from './bulk/account-steps.ts'
+import type { AccountEdit, AccountRestore, AccountSteps, AccountUndo } from './bulk/account-steps.ts'
 import { applyChanges } from './bulk/changes.ts'
+import { editPins } from './bulk/edit.ts'
 import { backupOf, restorePins } from './bulk/restore.ts'
 import { undoOperation } from './bulk/undo.ts'
 import type { BulkDeps, ExpiryDeps } from './deps.ts'
@@ -137,6 +140,15 @@ export class PinService {
     accounts?: AccountSteps,
   ): AsyncIterable<readonly RestoredPin[]> {
     return applyChanges(this.#deps, changes, options, accounts)
+  }
+
+  edit(
+    selection: PinSelection,
+    edit: PinEdit,
+    options: Parameters<Api['editPins']>[2],
+    accounts: AccountEdit,
+  ): AsyncIterable<readonly RestoredPin[]> {
+    return editPins(this.#deps, { selection, edit }, options, accounts)
   }
 
   undo(

@@ -1,9 +1,27 @@
-import type { HistoryEntry, HistoryFilter, OperationSummary, Purged, RestoredPin } from '@cluster/interface'
+import type {
+  HistoryEntry,
+  HistoryFilter,
+  OperationSummary,
+  PinEdit,
+  PinSelection,
+  Purged,
+  RestoredPin,
+} from '@cluster/interface'
+import { editJson } from '../contract/edit-json.ts'
 import type { CallOptions } from './exchange.ts'
 import type { RouteCalls } from './route-calls.ts'
 
 /** Methods for the history of unpinned and overwritten pins. Go peers and older releases respond with 404. */
 export interface HistoryCalls {
+  /**
+   * Changes only the given options of the selected pins, as one operation. Yields a result for each pin. A pin that fails
+   * does not throw, but is yielded with an `error`.
+   */
+  editPins(
+    selection: PinSelection,
+    edit: PinEdit,
+    options?: { readonly isDryRun?: boolean } & CallOptions,
+  ): AsyncIterable<RestoredPin>
   /** The previous versions of unpinned and overwritten pins, newest first. */
   history(options?: HistoryFilter & CallOptions): AsyncIterable<HistoryEntry>
   /**
@@ -26,7 +44,8 @@ export interface HistoryCalls {
   purge(options?: { readonly operation?: string | undefined } & CallOptions): Promise<readonly Purged[]>
 }
 
-export const historyCalls = (calls: RouteCalls): Pick<HistoryCalls, 'purge'> => ({
+export const historyCalls = (calls: RouteCalls): Pick<HistoryCalls, 'editPins' | 'purge'> => ({
+  editPins: (selection, edit, options) => calls.editPins(editJson(selection, edit), options),
   purge: async ({ operation, signal } = {}) => {
     const results = operation === undefined ? calls.purgeAll({ signal }) : calls.purge(operation, { signal })
     const peers: Purged[] = []

@@ -11,6 +11,7 @@ import { ROUTES } from '../contract/routes.ts'
 import { parseCidText } from '../http/ids.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import { bulkLinesOf } from './bulk-body.ts'
+import { editPins } from './edit.ts'
 import type { Handlers } from './handler-types.ts'
 import { withHeldResults } from './held-results.ts'
 import { optionsOf } from './options.ts'
@@ -96,6 +97,7 @@ export function historyHandlers(api: ClusterApi, clock: Clock) {
       const options = { ...optionsOf(ROUTES.undo, query), signal, by: request }
       return supported(api.undo?.bind(api))(params.operation ?? '', options)
     },
+    editPins: (request) => editPins(api, clock, request),
     purge: (request) => purge(request, request.params.operation ?? ''),
     purgeAll: (request) => purge(request, undefined),
   } satisfies Partial<Handlers>

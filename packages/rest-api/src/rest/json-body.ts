@@ -9,12 +9,12 @@ const badRequest = (why: string, cause?: unknown): ClusterError => new ClusterEr
 
 /** Reads a JSON body. Unknown keys and query parameters are rejected: an ignored expiry or limit would grant too much. */
 export async function bodyOf<Body extends z.ZodType>(
-  { bodySchema }: { readonly bodySchema?: BodySchema<Body> },
+  { bodySchema, query }: { readonly query: readonly unknown[]; readonly bodySchema?: BodySchema<Body> },
   request: RestRequest,
   limit = BODY_LIMIT,
 ): Promise<z.output<Body>> {
   if (bodySchema === undefined) throw new TypeError('the route has no schema for its body')
-  const [parameter] = request.query.keys()
+  const [parameter] = query.length > 0 ? [] : request.query.keys()
   if (parameter !== undefined) throw badRequest(`unknown parameter ${parameter}: this route takes a JSON body`)
   const text = new TextDecoder().decode(await request.body(limit))
   let json: unknown

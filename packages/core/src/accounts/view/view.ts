@@ -16,6 +16,7 @@ import {
 import { parseCid } from '@cluster/interface/forms'
 import { RPC_PROTOCOL } from '../../peers/index.ts'
 import { conditionAskedBy } from '../../status/index.ts'
+import { accountEdit } from '../edit.ts'
 import { accountUndo } from '../restore.ts'
 import { PEER_NAME, pinOfRequest, statusOfRequest, TRACKER_STATUSES } from '../shapes.ts'
 import { bulkSteps } from './bulk.ts'
@@ -104,6 +105,11 @@ export function accountView(
     async *undo(operation, options = {}) {
       await requests.begin(['pin', 'unpin'], options)
       yield* pins.undo(operation, options, { ...accountUndo(deps, name), isExclusive: true })
+    },
+    async *editPins(selection, edit, options = {}) {
+      // The results list pins, and an expiry removes them.
+      await requests.begin(['pin', 'unpin', 'read'], options)
+      yield* pins.edit(selection, edit, options, { ...accountEdit(deps, name, edit), isExclusive: true })
     },
     async *bulk(changes, options = {}) {
       await requests.begin(requests.has('unpin') ? [] : ['pin'], options)

@@ -1,5 +1,6 @@
 import { type CidText, type Clock, type Pin, PinType, type StateReader } from '@cluster/interface'
 import { CID } from 'multiformats/cid'
+import { isBackupName } from '../../common/backup-pins.ts'
 import { isOnlyRequested } from '../../common/own-pins.ts'
 import { isRecord } from '../../common/record-pins.ts'
 import { isPast } from '../../common/time.ts'
@@ -10,9 +11,6 @@ const DAG_PB = 0x70
 /** The codecs under which the pinset is searched for a raw CID: also dag-cbor and dag-json. The index finds the rest. */
 const COMMON_CODECS = [RAW, DAG_PB, 0x71, 0x0129]
 const SHA2_256 = 0x12
-
-/** The name that `backup_pin` gives a backup. */
-const BACKUP_NAME = /^pins-\d{8}T\d{6}Z\.backup$/
 
 /** Whether the blocks below the root belong to a pin. Those of sharded content are held by its shards. */
 export const isRecursive = ({ type, maxDepth }: Pin): boolean => type === PinType.meta || maxDepth !== 0
@@ -57,7 +55,7 @@ export class ServedPins {
 }
 
 /** A backup names the pins of every account. An account cannot hide a pin by giving it such a name. */
-const isBackup = (pin: Pin): boolean => BACKUP_NAME.test(pin.name) && !isOnlyRequested(pin)
+const isBackup = (pin: Pin): boolean => isBackupName(pin.name) && !isOnlyRequested(pin)
 
 function* rootOwnersOf({ code, multihash }: CID): Generator<BlockOwner> {
   const owner = (pin: CidText, codec: number) => ({ pin, codec, isRoot: true })

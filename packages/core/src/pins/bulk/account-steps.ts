@@ -1,7 +1,7 @@
 /** How accounts take part in bulk changes. `../../accounts` implements these ports. */
 
 import type { BackupLine, Command } from '@cluster/accounts'
-import type { AbortOptions, ChangeOptions, RestoredPin, RestoreOptions, Rows } from '@cluster/interface'
+import type { AbortOptions, ChangeOptions, Pin, RestoredPin, RestoreOptions, Rows } from '@cluster/interface'
 import type { Plan, Step } from './plan.ts'
 
 export interface StepOptions extends ChangeOptions {
@@ -12,8 +12,11 @@ export interface StepOptions extends ChangeOptions {
 /** Carries out the steps that are about accounts rather than the administrator's pins. */
 export interface AccountSteps {
   handles(step: Step): boolean
-  /** Changes nothing. `result` corrects what is reported for the step. */
-  prepare(step: Step, options: StepOptions): Promise<{ commands: readonly Command[]; result?: Partial<RestoredPin> }>
+  /** Changes nothing. `result` corrects what is reported for the step. `followUp` is committed if `commands` succeed. */
+  prepare(
+    step: Step,
+    options: StepOptions,
+  ): Promise<{ commands: readonly Command[]; followUp?: readonly Command[] | undefined; result?: Partial<RestoredPin> }>
   commit(
     commands: readonly Command[],
     options: AbortOptions,
@@ -37,4 +40,11 @@ export interface AccountUndo {
   readonly isExclusive?: boolean
   /** Resolves to whether the operation was found. */
   plan(plan: Plan, operation: string, options: AbortOptions): Promise<boolean>
+}
+
+export interface AccountEdit {
+  readonly steps: AccountSteps
+  /** Leaves out the administrator's own pins. */
+  readonly isExclusive: boolean
+  plan(plan: Plan, selects: (pin: Pin) => boolean, options: AbortOptions): Promise<void>
 }

@@ -11,6 +11,7 @@ import {
   isOneOf,
   type PeerId,
   type Pin,
+  type PinEdit,
   PinType,
   type RestoredPin,
   type WriteOptions,
@@ -27,6 +28,7 @@ import type { BulkDeps } from '../deps.ts'
 import { type PlanOptions, planPin, refuse } from '../pin.ts'
 import { assertRemovable, unpinRoot } from '../unpin.ts'
 import type { AccountSteps } from './account-steps.ts'
+import { prepareEdit } from './edit-pin.ts'
 import { BATCH_WEIGHT_MAX, PHASES, Plan, type Step, weightOf } from './plan.ts'
 import { planRestoredPin, restorePin } from './restore-pin.ts'
 import { ShardCheck } from './shard-check.ts'
@@ -76,6 +78,7 @@ interface Task {
   write?: BatchedWrite
   /** The step's commands for accounts. */
   commands?: readonly Command[] | undefined
+  followUp?: readonly Command[] | undefined
   /** Carries out the step on its own. Undefined if there is nothing to write. */
   run?: () => Promise<void>
 }
@@ -166,9 +169,10 @@ export class BulkOperation implements Disposable {
 
   #sizeOf(step: Step): Promise<number | undefined> | undefined {
     if (this.#accounts?.handles(step)) return undefined
-    const { change, pin } = step
+    const { change, pin, edit } = step
     const { settings, capacity } = this.#deps
-    const isAllocated = (pin.replicationFactorMin || settings.replicationFactorMin) > 0 && pin.type === PinType.data
+    const min = edit === undefined ? pin.replicationFactorMin : (edit.replicationFactorMin ?? -1)
+    const isAllocated = (min || settings.replicationFactorMin) > 0 && pin.type === PinType.data
     return isAllocated && (change === 'add' || change === 'change') ? capacity.sizes.peek(pin, this.#writes) : undefined
   }
 
@@ -197,14 +201,16 @@ export class BulkOperation implements Disposable {
     if (step.ifMissing && (await ownPin(this.#deps.state, step.pin.cid)) !== undefined)
       return void Object.assign(task.result, { change: 'keep' })
     const options = { ...this.#writes, size }
+    if (step.edit !== undefined) return this.#prepareEdit(task, step.edit, options)
     return step.isRequest ? this.#preparePin(task, step.pin, options) : this.#prepareRestore(task, step.pin, options)
   }
 
   async #prepareCommands(task: Task, step: Step, accounts: AccountSteps): Promise<void> {
-    const { commands, result } = await accounts.prepare(step, { ...this.#options, ...this.#writes })
+    const { commands, followUp, result } = await accounts.prepare(step, { ...this.#options, ...this.#writes })
     Object.assign(task.result, result)
     if (task.result.change === 'remove') this.#assertMayRemove()
     task.commands = commands
+    task.followUp = followUp
   }
 
   async #preparePin(task: Task, request: Pin, options: PlanOptions): Promise<void> {
@@ -218,6 +224,13 @@ export class BulkOperation implements Disposable {
       task.result.what = differingKeys(stored, pin).join(', ') || (gained.length > 0 ? 'allocations' : '')
     if (!this.#options.isDryRun) deps.placement.reserve(gained, size)
     this.#setWrite(task, { type: 'pin', pin })
+  }
+
+  async #prepareEdit(task: Task, edit: PinEdit, options: PlanOptions): Promise<void> {
+    const report = (result: Partial<RestoredPin>) => Object.assign(task.result, result)
+    const { isDryRun } = this.#options
+    const write = await prepareEdit(this.#deps, { cid: task.result.cid, edit }, report, { ...options, isDryRun })
+    if (write !== undefined) task.run = () => this.#whileBusy(() => write(this.#writes))
   }
 
   async #prepareRestore(task: Task, former: Pin, options: PlanOptions): Promise<void> {
@@ -281,6 +294,9 @@ export class BulkOperation implements Disposable {
       ({ result }) => (result.change === 'remove' ? 'remove' : 'other'),
     )
     await this.#commitCommands(other)
+    await this.#commitCommands(
+      other.flatMap(({ result, followUp }) => (followUp && result.error === '' ? { result, commands: followUp } : [])),
+    )
     for (const task of remove) await this.#attempt(task, async () => this.#assertMayRemove())
     await this.#commitCommands(remove.filter(({ result }) => result.error === ''))
     const failedBefore = this.#failed

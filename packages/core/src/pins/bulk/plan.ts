@@ -1,6 +1,14 @@
 import { deserialize, serialize } from 'node:v8'
 import type { BackupLine, Command } from '@cluster/accounts'
-import { type AbortOptions, type CidText, ClusterError, errorText, type Pin, PinType } from '@cluster/interface'
+import {
+  type AbortOptions,
+  type CidText,
+  ClusterError,
+  errorText,
+  type Pin,
+  type PinEdit,
+  PinType,
+} from '@cluster/interface'
 import { isPart, LevelBatch } from '@cluster/pinset'
 import type { HistoryStores, TemporaryStore } from '../../history/stores.ts'
 
@@ -17,6 +25,8 @@ export interface Step {
   readonly ifMissing?: boolean
   /** For a client's unpin: the one request of the client to remove. */
   readonly requestId?: string | undefined
+  /** Changes these options of the pin, as it is when the step is committed. */
+  readonly edit?: PinEdit
   /** Why the client's line is invalid. */
   readonly error?: string
   /** Set for an account, a token or a request. `pin` then only has the CID and name to report. */

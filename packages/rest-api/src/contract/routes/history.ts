@@ -2,6 +2,7 @@
 
 import type { ErrorCode, HistoryEntry, OperationInfo, OperationSummary, Purged, RestoredPin } from '@cluster/interface'
 import { anyJson } from '../codec.ts'
+import { editBody } from '../edit-json.ts'
 import { asObject } from '../json-values.ts'
 import { DRY_RUN, option } from '../parameters.ts'
 import { storedPin } from '../pin-json.ts'
@@ -186,6 +187,13 @@ export const HISTORY_ROUTES = {
     'Apply a stream of pins and unpins in order, as one operation that can be undone. Each line is answered once it is committed. Nothing is unpinned unless the whole body is valid.',
     { ...stream(bulkResult), isAlwaysNdjson: true },
     { query: [DRY_RUN, PURGE, MAX_REMOVALS, COMMAND], body: 'changes' },
+  ),
+  editPins: route(
+    'POST /bulk/edit',
+    'pin and unpin',
+    'Change only the given options of the selected pins and versions, as one operation that can be undone. Streams one result for each. A token also needs the scope `read`.',
+    stream(restoredPin),
+    { query: [DRY_RUN], body: 'json', bodySchema: editBody },
   ),
   history: route(
     'GET /history',

@@ -1,0 +1,80 @@
+/** The part of an edit that concerns requests: an account's pins, and the versions of named pins. */
+
+import { differingOptions, type RequestRecord, scanRequests, targetOf } from '@cluster/accounts'
+import { type AbortOptions, ClusterError, type Pin, type PinEdit, PinType } from '@cluster/interface'
+import { type AccountEdit, type AccountSteps, type StepOptions, shardedError, withEdit } from '../pins/index.ts'
+import type { AccountDeps } from './deps.ts'
+import { checkedPin, type Put, place, recordOfPin, versionId } from './plan.ts'
+import { finishRename, siteServing } from './rename.ts'
+import { pinOfRequest } from './shapes.ts'
+import { committer, requestStep } from './steps.ts'
+
+const unmarkedPin = (request: RequestRecord): Pin => ({ ...pinOfRequest(request), metadata: request.metadata })
+
+const renamesVersion = ({ name }: PinEdit, request: RequestRecord): boolean =>
+  request.keep !== undefined && name !== undefined && name !== request.name
+
+const refusal = (from: string, why: string): ClusterError =>
+  new ClusterError('BAD_REQUEST', { why: `cannot rename the versions of ${JSON.stringify(from)}: ${why}` })
+
+export const accountEdit = (deps: AccountDeps, account: string, edit: PinEdit): Omit<AccountEdit, 'isExclusive'> => ({
+  steps: {
+    ...committer(deps),
+    handles: (step) => step.account !== undefined,
+    async prepare(step, options) {
+      const stored = deps.store.tables.request(account, step.account?.request?.id ?? '')
+      if (stored !== undefined && stored.state === undefined) return prepareEdit(deps, stored, edit, options)
+      return { commands: [], result: { change: 'keep', what: 'not pinned' } }
+    },
+  },
+  async plan(plan, selects, options) {
+    const renamed: RequestRecord[] = []
+    for await (const chunk of scanRequests(deps.store.rows, account, options)) {
+      const requests = chunk.filter((request) => request.state === undefined && selects(unmarkedPin(request)))
+      renamed.push(...requests.filter((request) => renamesVersion(edit, request)))
+      const other = renamed.find(({ name }) => name !== renamed[0]?.name)
+      if (other !== undefined)
+        throw refusal(other.name, 'versions of another name are selected too. Rename one name at a time')
+      await plan.add(requests.map((request) => ({ ...requestStep('change', request), what: '' })))
+    }
+    await checkRename(deps, renamed, edit.name ?? '', options)
+  },
+})
+
+async function checkRename(deps: AccountDeps, versions: readonly RequestRecord[], to: string, options: AbortOptions) {
+  if (versions[0] === undefined) return
+  const { account, name: from } = versions[0]
+  const { tables } = deps.store
+  if (to === '') throw refusal(from, 'a version needs a name')
+  const site = await siteServing(deps, account, [from, to], options)
+  if (site !== undefined)
+    throw refusal(from, `that would change what the site ${site} serves. First run \`ipfs-cluster-ctl sites rm\``)
+  // An interrupted rename leaves copies under the new name, and can be repeated.
+  const isCopy = (taken: RequestRecord | undefined) =>
+    versions.some(({ cid, keep }) => cid === taken?.cid && keep === taken.keep)
+  if (!tables.named(account, to).versions.every((at) => isCopy(tables.requestAt(account, at))))
+    throw refusal(from, `${JSON.stringify(to)} has versions too, which --keep would then remove. Choose another name`)
+}
+
+async function prepareEdit(
+  deps: AccountDeps,
+  stored: RequestRecord,
+  edit: PinEdit,
+  options: StepOptions,
+): ReturnType<AccountSteps['prepare']> {
+  const { account, createdAt, keep, size, isSizeFinal, isWrapped } = stored
+  const { operation } = options
+  const pin = checkedPin(deps, account, withEdit(unmarkedPin(stored), edit))
+  const id = renamesVersion(edit, stored) ? versionId(account, pin) : stored.id
+  const request = { ...recordOfPin(deps, account, id, pin), createdAt, keep, size, isSizeFinal, isWrapped }
+  const keys = differingOptions(stored, request)
+  if (keys.length === 0) return { commands: [], result: { change: 'keep' } }
+  const needsPeers = keys.includes('replication')
+  const held = await deps.state.get(targetOf(stored).cid)
+  if (needsPeers && held?.type === PinType.meta) throw shardedError('replication')
+  const allocations = needsPeers ? await place(deps, account, pin, { ...options, isWrapped }) : []
+  // `update` would make an older version the newest.
+  const put: Put = { type: 'put', how: 'restore', request, allocations, operation }
+  const followUp = id === stored.id ? undefined : finishRename(stored, put, operation)
+  return { commands: [put], followUp, result: { what: keys.join(', ') } }
+}

@@ -1,0 +1,38 @@
+/** Renames versions. The ID of a version derives from its name, so another request takes its place. */
+
+import type { Command, RequestRecord } from '@cluster/accounts'
+import type { AbortOptions } from '@cluster/interface'
+import type { AccountDeps } from './deps.ts'
+import type { Put } from './plan.ts'
+
+/**
+ * The commands that complete a rename once `put` holds the content under the new name. Creation times are unique, so the
+ * new version gets that of the old one, and with it its place in the order, only after the old one is gone.
+ */
+export const finishRename = ({ account, id }: RequestRecord, put: Put, operation: string): readonly Command[] => [
+  { type: 'remove', account, id, operation },
+  { ...put, operation: undefined },
+]
+
+/** The address of a site that serves one of the names. */
+export async function siteServing(
+  { sites }: AccountDeps,
+  account: string,
+  names: readonly string[],
+  options: AbortOptions,
+): Promise<string | undefined> {
+  const site = (await sites.of(account).list(options)).find(({ name }) => name !== undefined && names.includes(name))
+  return site?.host ?? site?.subdomain
+}
+
+/** The version that `former` has become by a rename, unless a site now depends on it. */
+export async function renamedVersion(
+  deps: AccountDeps,
+  former: RequestRecord,
+  options: AbortOptions,
+): Promise<RequestRecord | undefined> {
+  const now = former.keep === undefined ? undefined : deps.store.tables.requestAt(former.account, former.createdAt)
+  if (now?.keep === undefined || now.id === former.id || now.cid !== former.cid || now.mode !== former.mode)
+    return undefined
+  return (await siteServing(deps, now.account, [now.name], options)) === undefined ? now : undefined
+}

@@ -1,0 +1,50 @@
+import { formatTime, type PinEdit, type PinSelection, type UnixNanos } from '@cluster/interface'
+import type * as z from 'zod'
+import type { ZOD } from './body-schema.ts'
+
+/** The body of `POST /bulk/edit`. */
+export function editBody(z: typeof ZOD) {
+  const time = z.datetime({ offset: true })
+  const factor = z.int().min(-1).max(1_000_000).optional()
+  return z.strictObject({
+    cids: z.array(z.string()).max(100_000).optional(),
+    names: z.array(z.string().min(1)).max(1_000).optional(),
+    filter: z
+      .strictObject({
+        search: z.string().min(1).optional(),
+        metadata: z.record(z.string(), z.string()).optional(),
+        after: time.optional(),
+        before: time.optional(),
+      })
+      .optional()
+      .describe('in place of `cids` and `names`; an empty object selects all pins'),
+    set: z.strictObject({
+      name: z.string().optional(),
+      replication_factor_min: factor,
+      replication_factor_max: factor,
+      expire_at: time.nullable().optional().describe('null removes the expiry'),
+      metadata: z.record(z.string(), z.string().nullable()).optional().describe('null removes a key; others are kept'),
+      origins: z.array(z.string()).optional(),
+    }),
+  })
+}
+
+const timeJson = (time: UnixNanos | undefined) => (time === undefined ? undefined : formatTime(time))
+
+/** Unknown keys are passed on, so that the peer refuses them. */
+export const editJson = (
+  { cids, names, filter, ...unknown }: PinSelection,
+  { replicationFactorMin, replicationFactorMax, expireAt, origins, ...others }: PinEdit,
+): z.input<ReturnType<typeof editBody>> => ({
+  ...unknown,
+  cids: cids?.slice(),
+  names: names?.slice(),
+  filter: filter && { ...filter, after: timeJson(filter.after), before: timeJson(filter.before) },
+  set: {
+    replication_factor_min: replicationFactorMin,
+    replication_factor_max: replicationFactorMax,
+    expire_at: expireAt === null ? null : timeJson(expireAt),
+    origins: origins?.slice(),
+    ...others,
+  },
+})

@@ -1,0 +1,48 @@
+import { setImmediate } from 'node:timers/promises'
+import { type CidText, type Clock, type ClusterApi, ClusterError, nanosOf } from '@cluster/interface'
+import { ROUTES } from '../contract/routes.ts'
+import { parseCidText } from '../http/ids.ts'
+import { optionsOfJson } from '../http/parameter-names.ts'
+import { parsePinOptions } from '../http/pin-options.ts'
+import type { RestRequest } from '../http/rest-request.ts'
+import { bodyOf } from './json-body.ts'
+import { optionsOf } from './options.ts'
+
+/** Has room for the longest list of CIDs. */
+const BODY_LIMIT = 8 << 20
+const OPTIONS_LIMIT = 64 * 1024
+
+const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
+
+const timeOf = (text: string | undefined) => (text === undefined ? undefined : nanosOf(Date.parse(text)))
+
+/** Yields to the event loop, since a long list would delay raft's heartbeats. */
+async function parseCids(texts: readonly string[]): Promise<readonly CidText[]> {
+  const cids: CidText[] = []
+  for (const text of texts) if (cids.push(parseCidText(text)) % 1_000 === 0) await setImmediate()
+  return cids
+}
+
+/** Handles `POST /bulk/edit`. */
+export async function* editPins(api: ClusterApi, clock: Clock, request: RestRequest) {
+  if (api.editPins === undefined) throw badRequest('this peer cannot edit pins')
+  const options = { ...optionsOf(ROUTES.editPins, request.query), signal: request.signal, by: request }
+  const { cids, names, filter, set } = await bodyOf(ROUTES.editPins, request, BODY_LIMIT)
+  if ((filter === undefined) === ((cids ?? names) === undefined))
+    throw badRequest('select the pins either with "cids" and "names", or with "filter"')
+  if (JSON.stringify([set, filter]).length > OPTIONS_LIMIT)
+    throw badRequest(`"set" and "filter" exceed ${OPTIONS_LIMIT} characters`)
+  const selection = filter
+    ? { filter: { ...filter, after: timeOf(filter.after), before: timeOf(filter.before) } }
+    : { cids: await parseCids(cids ?? []), names }
+  const { name, metadata, origins } = set
+  const edit = {
+    name,
+    metadata,
+    replicationFactorMin: set.replication_factor_min,
+    replicationFactorMax: set.replication_factor_max,
+    expireAt: set.expire_at === null ? null : timeOf(set.expire_at),
+    origins: origins && parsePinOptions(optionsOfJson({ origins }), clock).origins,
+  }
+  yield* api.editPins(selection, edit, options)
+}
