@@ -76,7 +76,10 @@ describe('undo', () => {
     async (more) => {
       const { api, run } = await start()
       Object.assign(api, { undo: streamOf(step({}), step(more)) })
-      expect(await run('undo', 'op1')).toMatchObject({ code: 1, stdout: expect.stringContaining('1 pin restored') })
+      expect(await run('undo', '0123456789ab')).toMatchObject({
+        code: 1,
+        stdout: expect.stringContaining('1 pin restored'),
+      })
     },
   )
 
@@ -87,7 +90,7 @@ describe('undo', () => {
       throw new ClusterError('HISTORY_INCOMPLETE', { why: 'entries were dropped' })
     }
     Object.assign(api, { undo })
-    const { code, stdout, stderr } = await run('undo', 'op1')
+    const { code, stdout, stderr } = await run('undo', '0123456789ab')
     expect([code, stdout]).toEqual([2, expect.stringContaining('entries were dropped')])
     expect(stderr).not.toContain('run the command again')
   })

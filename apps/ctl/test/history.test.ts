@@ -139,6 +139,32 @@ it('a purge needs an unambiguous request and a confirmation from every peer', as
   expect(await run('history', '--purge', '--yes')).toMatchObject({ code: 1, stdout: `${OTHER} | ERROR: no answer\n` })
 })
 
+it('history and undo find a removed pin by its name', async () => {
+  const { run, history, undo } = await peer([step('add', { what: 'request of admin' })])
+  const pins = [pinOf(A, { name: 'tax' })]
+  history.mockImplementation(async function* () {
+    yield pins.map((pin) => ({ ...INFO, heldUntil: undefined, change: 'unpin', pin }))
+  })
+  expect((await run('history', 'tax')).stdout).toContain(`unpinned ${A} | tax\n`)
+  expect(await run('undo', 'tax')).toMatchObject({ code: 0, stdout: '1 pin restored, 0 reverted\n' })
+  pins.push(pinOf('bafkqaaa', { name: 'other' }))
+  expect(await run('undo', 'tax')).toMatchObject({ code: 1, stderr: expect.stringMatching(/1 other pin.*undo op1/) })
+  expect(undo.mock.calls).toMatchObject([['op1', { checksContent: true }]])
+})
+
+it.each([
+  ['gone', 1],
+  ['unknown', 1],
+  ['unchecked', 0],
+] as const)('undo reports content that is %s, and exits with %i', async (content, code) => {
+  const { run } = await peer([step('add', { content, contentNote: 'why' })])
+  expect(await run('undo', 'op1')).toEqual({
+    code,
+    stdout: expect.stringContaining(code === 0 ? '1 pin restored' : `${A} | a: ERROR: why\n0 pins restored`),
+    stderr: expect.stringContaining('The content of 1 pin'),
+  })
+})
+
 it('undo lists its plan in a dry run, and fails if a pin does', async () => {
   const { run, undo } = await peer([step('add'), step('add', { error: 'no' })])
   expect((await run('undo', 'op1', '--dry-run')).stdout).toContain(`add    ${A} | a\n`)

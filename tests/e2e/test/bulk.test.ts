@@ -33,7 +33,14 @@ it('pins and unpins lists through a follower, and undoes the unpins', async () =
     stderr: '',
   })
   await expectPins(follower, [])
-  await follower.ctlOk('undo', removal.stdout.trim().split(' ').at(-1) ?? '')
+  // No peer has ever had the content of these CIDs.
+  const undone = await runCommand(CTL, [
+    '--host',
+    follower.restUrl,
+    'undo',
+    removal.stdout.trim().split(' ').at(-1) ?? '',
+  ])
+  expect(undone).toMatchObject({ code: 1, stderr: expect.stringContaining('The content of 600 pins is gone') })
   for (const peer of peers) await expectPins(peer, cids)
 
   // Both directions exceed the buffers of the sockets.

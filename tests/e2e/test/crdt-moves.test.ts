@@ -70,6 +70,7 @@ it('undo restores every pin, also on a peer that was down while they were pinned
   b.start()
   await b.ready()
   await agree([a, b], [])
-  await b.ctlOk('undo', operation)
+  // The command would also check the content, which these IPFS nodes only pretend to have.
+  await (await fetch(`${b.restUrl}/history/${operation}/undo`, { method: 'POST' })).text()
   await agree([a, b], [...old, ...recent])
 })

@@ -1,20 +1,21 @@
 import { Args, Flags } from '@cluster/cli'
-import type { HistoryFilter } from '@cluster/interface'
+import type { HistoryEntry } from '@cluster/interface'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { ClientError, EXIT, SilentExit } from '../client-error.ts'
 import { terminalConfirm } from '../confirm.ts'
 import { entryText, operationText, purgedText } from '../format/history.ts'
 import { countOf } from '../format/human.ts'
-import { resolveCid } from '../pin-names.ts'
+import { entriesOf } from '../history-names.ts'
 import { NO_HISTORY, requireRoute } from '../unknown-route.ts'
 import { BaseCommand, type Session } from './base-command.ts'
 
 export class History extends BaseCommand {
   static override summary = 'List operations that unpinned or overwrote pins'
   static override description = `
-Without a CID, this command lists the operations that unpinned pins or overwrote their
-options, newest first. With a CID or --operation it lists the affected pins, and with
---enc=json also their previous options. "ipfs-cluster-ctl undo OPERATION" restores them.
+This command lists the operations that removed pins or overwrote their options, newest
+first; on a terminal, with the names of the pins. With a CID, a name or --operation it
+lists the pins, also if they are gone, and with --enc=json their previous options.
+"ipfs-cluster-ctl undo" restores them.
 
 Content that is unpinned in bulk is protected from garbage collection for a grace period.
 --purge ends the grace period now, for one operation or for all. On a terminal it asks
@@ -41,15 +42,16 @@ for confirmation. Its exit code is 0 only if every peer has confirmed the purge.
         '',
         '--purge takes no argument: select an operation with --operation, or omit --operation to purge all operations',
       )
-    if (argv.length > 1) throw new ClientError('', 'need at most one CID')
-    const doing = 'parsing cid (for an operation, use --operation)'
+    if (argv.length > 1) throw new ClientError('', 'need at most one CID or name')
     const session = await this.session(flags)
-    const cid = args.cid === undefined ? undefined : await resolveCid(session, args.cid, doing)
     if (flags.purge) return requireRoute(NO_HISTORY, purge(session, operation, flags.yes))
-    const isFiltered = cid !== undefined || operation !== undefined
+    if (args.cid !== undefined)
+      return listPins(session, await requireRoute(NO_HISTORY, entriesOf(session, args.cid, operation)))
     await requireRoute(
       NO_HISTORY,
-      isFiltered ? listPins(session, { cid, operation }) : listOperations(session, flags.limit),
+      operation === undefined
+        ? listOperations(session, flags.limit)
+        : listPins(session, session.client.history({ operation })),
     )
   }
 }
@@ -57,16 +59,19 @@ for confirmation. Its exit code is 0 only if every peer has confirmed the purge.
 async function listOperations({ client, out }: Session, limit: number): Promise<void> {
   let count = 0
   for await (const summary of client.operations({ limit })) {
-    await out.item(summary, ROUTES.operations.answer.codec, operationText)
+    await out.item(summary, ROUTES.operations.answer.codec, (each) => operationText(each, process.stdout.isTTY))
     count++
   }
   if (count === 0) process.stderr.write('The history is empty.\n')
   if (count === limit) process.stderr.write('There may be older operations: increase --limit to list them.\n')
 }
 
-async function listPins({ client, out }: Session, filter: HistoryFilter): Promise<void> {
+async function listPins(
+  { out }: Session,
+  entries: Iterable<HistoryEntry> | AsyncIterable<HistoryEntry>,
+): Promise<void> {
   let isEmpty = true
-  for await (const entry of client.history(filter)) {
+  for await (const entry of entries) {
     await out.item(entry, ROUTES.history.answer.codec, entryText)
     isEmpty = false
   }

@@ -102,8 +102,9 @@ lists the removal, and "undo" reverts it.`
     const { argv, flags } = await this.parse(RequestsRm)
     const ids = eachArgument(argv, (id) => requiredArgument(id, 'the ID of a request: "requests ls" lists them'))
     const { client, out } = await this.session(flags)
+    const group = crypto.randomUUID()
     await this.forEach(ids, async (id) =>
-      out.value(await requireAccounts(client.removeRequest(id)), codec, ({ cid, name }) =>
+      out.value(await requireAccounts(client.removeRequest(id, { group })), codec, ({ cid, name }) =>
         `removed ${id} ${cid} ${name}`.trimEnd(),
       ),
     )

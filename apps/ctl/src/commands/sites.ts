@@ -156,10 +156,10 @@ function siteAt(text: string, sites: readonly Site[], gateway: GatewayInfo): Sit
 }
 
 /** The site of a removed account is not listed, but its record stays until an administrator removes it. */
-async function removeStopped(client: Session['client'], text: string): Promise<Site | undefined> {
+async function removeStopped(client: Session['client'], text: string, group: string): Promise<Site | undefined> {
   for (const address of [{ subdomain: text }, { host: text }])
     try {
-      return await client.removeSite(address)
+      return await client.removeSite(address, { group })
     } catch (err) {
       if (!(err instanceof RestError && (err.code === 'SITE_NOT_FOUND' || err.code === 'BAD_REQUEST'))) throw err
     }
@@ -182,16 +182,17 @@ content stays pinned, and the gateway still serves it by its CID.`
     const removed = (site: Site) => out.value(site, codec, () => `Removed ${addressText(site)}`)
     // All arguments are checked before the first site that is served is removed.
     const listed: string[] = []
+    const group = crypto.randomUUID()
     for (const text of texts)
       try {
         siteAt(text, all, gateway)
         listed.push(text)
       } catch (err) {
-        const stopped = await removeStopped(client, text)
+        const stopped = await removeStopped(client, text, group)
         if (stopped === undefined) throw err
         removed(stopped)
       }
-    await this.forEach(listed, async (text) => removed(await client.removeSite(siteAt(text, all, gateway))))
+    await this.forEach(listed, async (text) => removed(await client.removeSite(siteAt(text, all, gateway), { group })))
   }
 }
 

@@ -1,23 +1,35 @@
 import { Args, Flags } from '@cluster/cli'
+import { ADMIN_ACCOUNT, PinType, type RestoredPin } from '@cluster/interface'
+import { isCompleteCid } from '../cid-syntax.ts'
 import { ClientError } from '../client-error.ts'
+import { terminalConfirm } from '../confirm.ts'
+import { escapeForTerminal, escapeStrings } from '../format/escape.ts'
+import { entryText } from '../format/history.ts'
+import { countOf } from '../format/human.ts'
 import { type StepCounts, undoSummary } from '../format/restored.ts'
+import { entriesOf } from '../history-names.ts'
+import { quoted } from '../pin-names.ts'
 import { printSteps } from '../steps.ts'
 import { NO_HISTORY, requireRoute } from '../unknown-route.ts'
-import { BaseCommand } from './base-command.ts'
+import { BaseCommand, type Session } from './base-command.ts'
+
+const OPERATION_ID = /^[0-9a-f]{12}$/
 
 export class Undo extends BaseCommand {
   static override summary = 'Restore the pins that an operation unpinned or overwrote'
   static override description = `
 This command restores the pins of one operation from "ipfs-cluster-ctl history", with
 all their options and shards. It removes nothing: pins that the operation added are kept.
+A name or a CID stands for the latest operation that removed or changed that pin.
 
-Content that was unpinned in bulk is protected from garbage collection for a grace period.
-After that period, or after a single "pin rm", the content may have been deleted, and IPFS
-must then fetch it from other nodes. "status" shows whether the content is pinned again.
+Garbage collection may have deleted the content since. The command asks the peers, and
+lists each pin whose content is gone, or can only be on a peer that does not respond.
 
-The exit code is 0 only if every pin of the operation is back: none has failed, has expired
-or is missing from the history.`
-  static override argsUsage = '<operation>'
+The exit code is 0 only if every pin of the operation is back: none has failed, has expired,
+is missing from the history or is listed for its content.
+
+$ ipfs-cluster-ctl undo photos`
+  static override argsUsage = '<operation|Name|CID>'
   static override args = { operation: Args.string() }
   static override flags = {
     'dry-run': Flags.boolean({ description: 'List the pins that would be restored, without changing them' }),
@@ -25,13 +37,58 @@ or is missing from the history.`
 
   async run(): Promise<void> {
     const { args, argv, flags } = await this.parse(Undo)
-    const { operation } = args
-    if (!operation || argv.length > 1)
-      throw new ClientError('', 'need one operation: "ipfs-cluster-ctl history" lists them')
-    const { client, out } = await this.session(flags)
-    const isDryRun = flags['dry-run']
-    const steps = client.undo(operation, { isDryRun })
-    const summary = (counts: StepCounts) => undoSummary(counts, isDryRun)
-    await requireRoute(NO_HISTORY, printSteps(steps, out, { isDryRun, summary, needsAll: true }))
+    if (!args.operation || argv.length > 1)
+      throw new ClientError('', 'need one operation or name: "ipfs-cluster-ctl history" lists them')
+    await requireRoute(NO_HISTORY, undo(await this.session(flags), args.operation, flags['dry-run']))
   }
+}
+
+async function undo(session: Session, text: string, isDryRun: boolean): Promise<void> {
+  const { client, out } = session
+  const operation = OPERATION_ID.test(text) ? text : await latestOperation(session, text, isDryRun)
+  const found = { gone: 0, unknown: 0, unchecked: 0 }
+  async function* steps(): AsyncGenerator<RestoredPin> {
+    for await (const step of client.undo(operation, { isDryRun, checksContent: true })) {
+      const { content, contentNote = '' } = step
+      if (content !== undefined) found[content]++
+      const error = content === 'gone' || content === 'unknown' ? contentNote || content : step.error
+      const isVersion = !out.isJson && step.what === `request of ${ADMIN_ACCOUNT}`
+      yield { ...step, error, ...(isVersion && { what: '' }) }
+    }
+  }
+  const summary = (counts: StepCounts) => undoSummary(counts, isDryRun)
+  const note = (count: number, rest: string) =>
+    count > 0 && process.stderr.write(`The content of ${countOf(count, 'pin')} ${rest}\n`)
+  try {
+    await printSteps(steps(), out, { isDryRun, summary, needsAll: true })
+  } finally {
+    const waiting =
+      ' Such a pin is listed again, and waits for its content: add the same files again, or remove it with "pin rm".'
+    note(found.gone, `is gone from the cluster.${isDryRun ? '' : waiting}`)
+    note(found.unknown, 'was not found. Run the command again when all peers and their IPFS nodes are up.')
+    note(found.unchecked, 'could not be checked. "status" shows whether it is pinned again.')
+  }
+}
+
+/** Text that matches no entry is returned as it is, so that the peer reports an unknown operation. */
+async function latestOperation(session: Session, text: string, isDryRun: boolean): Promise<string> {
+  const entries = await entriesOf(session, text).catch((err: unknown) => {
+    if (err instanceof ClientError) return []
+    throw err
+  })
+  // The removal of a pin with the same content and another name is not what the user means.
+  const latest = entries.find(({ change, pin }) => isCompleteCid(text) || pin.name === text || change === 'overwrite')
+  if (latest === undefined) return text
+  const { operation, pin: wanted } = latest
+  process.stderr.write(`Latest change: ${entryText(escapeStrings(latest))}\n`)
+  if (isDryRun) return operation
+  let others = 0
+  for await (const { pin } of session.client.history({ operation }))
+    if (pin.type & (PinType.data | PinType.meta) && pin.cid !== wanted.cid && pin.name !== text) others++
+  const also = `the operation on ${quoted(text)} also changed ${countOf(others, 'other pin')}`
+  if (others === 0 || (await terminalConfirm()?.(`Undo all of it, although ${also}?`))) return operation
+  throw new ClientError(
+    '',
+    `nothing was changed: ${also}. To restore them all, use "undo ${escapeForTerminal(operation)}"`,
+  )
 }

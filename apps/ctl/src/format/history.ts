@@ -13,8 +13,12 @@ const operationLine = ({ operation, time, command, user, heldUntil }: OperationI
     ...(heldUntil === undefined ? [] : [`content held until ${timeText(heldUntil)}`]),
   ].join(' | ')
 
-export const operationText = (summary: OperationSummary): string =>
-  operationLine(summary, [`${summary.unpinned} unpinned, ${summary.overwritten} overwritten`])
+/** The names are left out for scripts, which rely on the position of each column. */
+export function operationText(summary: OperationSummary, withNames: boolean): string {
+  const { unpinned, overwritten, names = [], hasMoreNames } = summary
+  const shown = withNames && names.length > 0 ? [`${names.join(', ')}${hasMoreNames ? ' and more' : ''}`] : []
+  return operationLine(summary, [`${unpinned} unpinned, ${overwritten} overwritten`, ...shown])
+}
 
 export const entryText = (entry: HistoryEntry): string => {
   const { change, pin } = entry

@@ -69,8 +69,13 @@ export const accountRestore = (deps: AccountDeps): AccountRestore => ({
 /** With `account`, only that account's own requests count, and not its quota. */
 export const accountUndo = (deps: AccountDeps, account?: string): AccountUndo => ({
   steps: restoreSteps(deps, { isAdmin: account === undefined }),
-  async plan(plan, operation, options) {
+  async plan(plan, operation, { checksContent, ...options }) {
     let isFound = false
+    const stepsOf = (former: Former): readonly Step[] => {
+      const steps = stepsFor(deps, lineOf(former), former.generation)
+      if (steps.length > 0 || !checksContent || former.request === undefined) return steps
+      return [{ ...requestStep('keep', former.request, lineOf(former)), isRestored: true }]
+    }
     // The newest entry comes first, and a later step overwrites it, so each request gets its oldest version.
     for await (const chunk of scanHistory(deps.store.rows, { account, operation }, options)) {
       const entries = chunk.filter(
@@ -78,7 +83,7 @@ export const accountUndo = (deps: AccountDeps, account?: string): AccountUndo =>
           account === undefined || (former.request !== undefined && !isOther(deps, owner, former.generation)),
       )
       isFound ||= entries.length > 0
-      await plan.add(entries.flatMap(({ former }) => stepsFor(deps, lineOf(former), former.generation)))
+      await plan.add(entries.flatMap(({ former }) => stepsOf(former)))
     }
     return isFound
   },

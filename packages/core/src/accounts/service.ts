@@ -1,22 +1,13 @@
-import type {
-  AbortOptions,
-  AccessToken,
-  AccountsApi,
-  AccountView,
-  OperationSummary,
-  PinEdit,
-  Scope,
-  Startable,
-} from '@cluster/interface'
+import type { AccessToken, AccountsApi, AccountView, PinEdit, Scope, Startable } from '@cluster/interface'
 import { ADMIN_ACCOUNT } from '@cluster/interface'
 import type { AccountEdit, AccountRestore, AccountUndo } from '../pins/index.ts'
 import { Accounts } from './admin.ts'
 import type { AccountDeps, AccountServiceDeps } from './deps.ts'
 import { accountEdit } from './edit.ts'
+import { adminHistory, type HistoryView } from './history.ts'
 import { requestCleanup } from './leader/cleanup.ts'
 import { usageRecount } from './leader/recount.ts'
 import { RequestWatcher } from './leader/watcher.ts'
-import { withAccountOperations } from './operations.ts'
 import { ProgressReporter } from './progress.ts'
 import { accountRestore, accountUndo } from './restore.ts'
 import { AccountStore } from './store.ts'
@@ -35,6 +26,7 @@ export class AccountService {
   readonly api: Required<AccountsApi>
   readonly progress: ProgressReporter
   readonly restore: AccountRestore
+  readonly history: HistoryView
   readonly undo: AccountUndo
   /** The background tasks. There are none if the consensus provider has no accounts. */
   readonly tasks: readonly Startable[]
@@ -51,6 +43,7 @@ export class AccountService {
     this.api = new Accounts(deps, uses, upgrade)
     this.progress = new ProgressReporter(deps)
     this.restore = accountRestore(deps)
+    this.history = adminHistory(deps)
     this.undo = accountUndo(deps)
     this.#feed = new RequestFeed(deps)
     this.tasks = deps.consensus.accountLog
@@ -76,13 +69,6 @@ export class AccountService {
 
   uploadViewOf(token: AccessToken): AccountView {
     return { ...this.viewOf(token.account, []), add: addWithToken(this.#deps, this.#running, token) }
-  }
-
-  withOperations(
-    ofPinset: readonly OperationSummary[],
-    options?: { readonly limit?: number } & AbortOptions,
-  ): Promise<readonly OperationSummary[]> {
-    return withAccountOperations(this.#deps, ofPinset, options)
   }
 
   /** Ends the event streams. */

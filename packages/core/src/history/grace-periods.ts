@@ -23,8 +23,10 @@ export interface GracePeriod {
   readonly maxDepth: number
 }
 
-export const isStartedBy = ({ operations }: GracePeriod, { change, operation }: StoredEntry): boolean =>
-  change === 'unpin' && operations.includes(operation.id)
+export const isStartedBy = (
+  { operations }: GracePeriod,
+  { change, operation }: Pick<StoredEntry, 'change' | 'operation'>,
+): boolean => change === 'unpin' && operations.includes(operation.id)
 
 const RANGE = { gt: Buffer.from('h'), lt: Buffer.from('i') }
 const CHUNK = 500

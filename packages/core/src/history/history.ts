@@ -307,14 +307,17 @@ export class History implements StateJournal {
     const { retentionMs, gracePeriodMs, maxBytes } = this.#deps.settings
     const meta = this.#meta
     let early = 0
+    let dropped: string | undefined
     for await (const chunk of this.entries(options)) {
       for (const entry of chunk) {
         const isOld = entry.recordedAt + Math.max(retentionMs, gracePeriodMs) <= now
-        if (!isOld && meta.bytes <= maxBytes) return this.flush().then(() => early)
-        early += Number(!isOld)
+        // A group of single commands is never marked as truncated, so its entries are dropped together.
+        if (!isOld && meta.bytes <= maxBytes && entry.operation.id !== dropped) return this.flush().then(() => early)
+        early += Number(!isOld && meta.bytes > maxBytes)
         this.#unwritten.set(entry.index, undefined)
         meta.bytes = Math.max(meta.bytes - encodeEntry(entry).length, 0)
-        if (!SINGLE_COMMANDS.has(entry.operation.command)) this.#truncate(entry.operation.id)
+        if (SINGLE_COMMANDS.has(entry.operation.command)) dropped = entry.operation.id
+        else this.#truncate(entry.operation.id)
       }
       await this.flush()
     }

@@ -1,3 +1,4 @@
+import { scanHistory } from '@cluster/accounts'
 import {
   type AbortOptions,
   type ChangeOptions,
@@ -12,7 +13,7 @@ import { logPurge } from '../common/log-lines.ts'
 import { lacksMethod } from '../rpc/lacks-method.ts'
 import { callWhileResponsive } from '../rpc/responsive.ts'
 import type { UndoDeps } from './deps.ts'
-import { completeHistory, listHistory } from './queries.ts'
+import { completeHistory, formerPins } from './queries.ts'
 
 /** The timeout is this long because IPFS may have to unpin a million CIDs. */
 const PURGE_TIMEOUT_MS = 3_600_000
@@ -45,7 +46,9 @@ export async function purgeAll(
 }
 
 async function assertExists(deps: UndoDeps, operation: string, options: AbortOptions): Promise<void> {
-  for await (const _ of listHistory(deps, { ...options, operation })) return
+  for await (const _ of formerPins(deps, { ...options, operation })) return
+  const rows = deps.consensus.accountLog?.rows
+  for await (const chunk of rows ? scanHistory(rows, { operation }, options) : []) if (chunk.length > 0) return
   throw new ClusterError('OPERATION_NOT_FOUND', { operation })
 }
 

@@ -1,21 +1,7 @@
-import {
-  type AbortOptions,
-  assertNotDiverged,
-  ClusterError,
-  type HistoryEntry,
-  type HistoryFilter,
-  type OperationInfo,
-  type OperationSummary,
-  type Pin,
-} from '@cluster/interface'
-import { cidToBytes } from '@cluster/interface/forms'
-import { isPart, keyOfRecord } from '@cluster/pinset'
+import { type AbortOptions, assertNotDiverged, ClusterError, type HistoryEntry } from '@cluster/interface'
 import type { UndoDeps } from './deps.ts'
-import { formerPin, type StoredEntry } from './entry.ts'
-import { isStartedBy } from './grace-periods.ts'
+import { formerPin } from './entry.ts'
 import { fillGap } from './sync.ts'
-
-export const OPERATIONS_LIMIT = 100
 
 /** Resolves when the history includes every write acknowledged before the call. Throws HISTORY_INCOMPLETE. */
 export async function completeHistory(deps: UndoDeps, options: AbortOptions): Promise<void> {
@@ -25,59 +11,14 @@ export async function completeHistory(deps: UndoDeps, options: AbortOptions): Pr
   throw new ClusterError('HISTORY_INCOMPLETE', { why: 'this peer is still fetching the history from other peers' })
 }
 
-export async function* listHistory(
+/** The former pins of the pinset, newest first. `../accounts/history.ts` has the history as users see it. */
+export async function* formerPins(
   deps: UndoDeps,
-  { cid, operation, ...options }: HistoryFilter & AbortOptions = {},
-): AsyncGenerator<readonly HistoryEntry[]> {
+  { operation, ...options }: { readonly operation?: string } & AbortOptions = {},
+): AsyncGenerator<readonly Pick<HistoryEntry, 'pin'>[]> {
   await completeHistory(deps, options)
-  const key = cid === undefined ? undefined : cidToBytes(cid)
-  const matches = (entry: StoredEntry) =>
-    (operation === undefined || entry.operation.id === operation) &&
-    (key === undefined || Buffer.compare(keyOfRecord(entry.record), key) === 0)
   for await (const chunk of deps.history.entries({ ...options, isNewestFirst: true })) {
-    const found = chunk.filter(matches).map((entry) => {
-      const pin = formerPin(entry)
-      return { ...infoOf(deps, entry, pin), change: entry.change, pin }
-    })
-    if (found.length > 0) yield found
-  }
-}
-
-export async function listOperations(
-  deps: UndoDeps,
-  { limit = OPERATIONS_LIMIT, ...options }: { limit?: number } & AbortOptions = {},
-): Promise<readonly OperationSummary[]> {
-  await completeHistory(deps, options)
-  const found = new Map<string, OperationSummary>()
-  for await (const chunk of deps.history.entries({ ...options, isNewestFirst: true })) {
-    for (const entry of chunk) {
-      const later = found.get(entry.operation.id)
-      if (later === undefined && found.size >= limit) continue
-      const pin = formerPin(entry)
-      // Skip the entries for shards and cluster DAG nodes, unless they belong to a bulk removal. An interrupted bulk
-      // removal may have unpinned only shards. It must still be listed, so that it can be undone.
-      if (isPart(pin) && !entry.operation.hasGrace) continue
-      const change = isPart(pin) ? undefined : entry.change
-      const info = infoOf(deps, entry, pin)
-      found.set(info.operation, {
-        ...info,
-        heldUntil: later?.heldUntil ?? info.heldUntil,
-        unpinned: (later?.unpinned ?? 0) + Number(change === 'unpin'),
-        overwritten: (later?.overwritten ?? 0) + Number(change === 'overwrite'),
-      })
-    }
-  }
-  return [...found.values()]
-}
-
-function infoOf({ history }: UndoDeps, entry: StoredEntry, { cid }: Pin): OperationInfo {
-  const period = history.gracePeriods.get(cid)
-  const { id, command, user, time } = entry.operation
-  return {
-    operation: id,
-    command,
-    user,
-    time,
-    heldUntil: period !== undefined && isStartedBy(period, entry) && period.until > 0 ? period.until : undefined,
+    const found = chunk.filter((entry) => operation === undefined || entry.operation.id === operation)
+    if (found.length > 0) yield found.map((entry) => ({ pin: formerPin(entry) }))
   }
 }

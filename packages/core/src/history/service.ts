@@ -1,18 +1,10 @@
-import type {
-  AbortOptions,
-  ChangeOptions,
-  HistoryEntry,
-  HistoryFilter,
-  OperationSummary,
-  PeerId,
-  Purged,
-  Startable,
-} from '@cluster/interface'
+import type { AbortOptions, ChangeOptions, PeerId, Purged, Startable } from '@cluster/interface'
 import type { HistoryPage, HistoryRequest } from '../rpc/history.ts'
+import { type Content, ContentCheck, hasContent } from './content-check.ts'
 import type { UndoDeps } from './deps.ts'
 import { HistoryMaintenance } from './maintenance.ts'
 import { purgeAll, purgeHere } from './purge.ts'
-import { listHistory, listOperations } from './queries.ts'
+import { completeHistory, formerPins } from './queries.ts'
 import { historyPage, peersWithoutHistory } from './sync.ts'
 
 /** Reads the undo history, keeps it complete, and ends grace periods (docs/operations/undo.md). */
@@ -25,12 +17,21 @@ export class HistoryService {
     this.maintenance = new HistoryMaintenance(deps)
   }
 
-  list(options?: HistoryFilter & AbortOptions): AsyncIterable<readonly HistoryEntry[]> {
-    return listHistory(this.#deps, options)
+  list(options?: Parameters<typeof formerPins>[1]): ReturnType<typeof formerPins> {
+    return formerPins(this.#deps, options)
   }
 
-  operations(options?: { limit?: number } & AbortOptions): Promise<readonly OperationSummary[]> {
-    return listOperations(this.#deps, options)
+  /** Resolves when the history includes every write acknowledged before the call. Throws HISTORY_INCOMPLETE. */
+  complete(options: AbortOptions): Promise<void> {
+    return completeHistory(this.#deps, options)
+  }
+
+  contentCheck(options: { readonly namesPeers: boolean } & AbortOptions): ContentCheck {
+    return new ContentCheck(this.#deps, options)
+  }
+
+  hasContent(content: Content, options: AbortOptions): Promise<boolean> {
+    return hasContent(this.#deps, content, options)
   }
 
   purge(options?: { operation?: string | undefined } & ChangeOptions): Promise<readonly Purged[]> {

@@ -299,9 +299,8 @@ export class Cluster implements ClusterApi, Startable {
 
   readonly bulk: Api['bulk'] = (changes, options) =>
     this.#services.pins.bulk(changes, options, this.#services.accounts.restore.steps)
-  readonly history: Api['history'] = (options) => this.#services.undo.list(options)
-  readonly operations: Api['operations'] = async (options) =>
-    this.#services.accounts.withOperations(await this.#services.undo.operations(options), options)
+  readonly history: Api['history'] = (options) => this.#services.accounts.history.entries(options)
+  readonly operations: Api['operations'] = (options) => this.#services.accounts.history.operations(options)
   readonly undo: Api['undo'] = (operation, options) =>
     this.#services.pins.undo(operation, options, this.#services.accounts.undo)
   readonly editPins: Api['editPins'] = (selection, edit, options) =>

@@ -115,6 +115,7 @@ export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer 
     },
     orphans: (options) => firstOrphans(deps.orphans, options),
     verifyLocal: (wanted, options) => content.verifyHere(wanted, options),
+    hasContent: (wanted, options) => undo.hasContent(wanted, options),
     readReplica: (request, options) => deps.replicas.readHere(request, options),
     repoGcLocal: collect,
     repoGcForced: (options) => collect({ ...options, isForced: true }),

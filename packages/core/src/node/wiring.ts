@@ -412,6 +412,8 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     policy,
     consensus,
     peerSet,
+    peerNames,
+    checker,
     history,
     remote,
     tracker,

@@ -47,7 +47,7 @@ export interface ExpiryDeps extends WriteDeps {
 /** For backups, restores and undo. */
 export interface BulkDeps extends WriteDeps {
   readonly consensus: Reads & Writes & Pick<ConsensusSession, 'divergence' | 'stateAge' | 'status' | 'formerPins'>
-  readonly undo: Pick<HistoryService, 'list' | 'peersWithoutHistory'>
+  readonly undo: Pick<HistoryService, 'complete' | 'contentCheck' | 'list' | 'peersWithoutHistory'>
   /** Opens a point-in-time view of the whole pinset. The caller must close it. */
   readonly view: (options: AbortOptions) => Promise<PinsetView>
 }

@@ -35,7 +35,7 @@ import { decodePeerOverview, encodePeerOverview } from './peer-overview.ts'
 import { decodeLocalExplanation, encodeLocalExplanation } from './pin-explanation.ts'
 import { decodePinsetCheck, decodeVerifyOptions, encodePinsetCheck, encodeVerifyOptions } from './pinset-check.ts'
 import { progressReply, progressRequest } from './progress.ts'
-import { readRequest, readResult } from './replica-read.ts'
+import { contentRequest, readRequest, readResult } from './replica-read.ts'
 import { decodeReportChunk, decodeReportRequest } from './replica-report.ts'
 import {
   BATCH_BLOCKS,
@@ -313,6 +313,15 @@ export const peerMethods = defineMethods({
     ...small,
     as: 'storesWhole',
     arg: requiredCid(),
+    reply: bool(),
+    access: 'trusted',
+    replyBytesMax: 1_024,
+  }),
+  /** Like `PinTracker.StoresWhole`, for a pin that the peer's pinset may lack. */
+  'PinTracker.HasContent': unary({
+    ...small,
+    as: 'hasContent',
+    arg: json((text) => contentRequest.parse(JSON.parse(text)), JSON.stringify),
     reply: bool(),
     access: 'trusted',
     replyBytesMax: 1_024,

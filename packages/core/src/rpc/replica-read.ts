@@ -4,6 +4,8 @@ import * as z from 'zod'
 export const readRequest = z.object({ cid: z.string(), maxDepth: z.int(), isWhole: z.boolean() })
 export type ReadRequest = z.infer<typeof readRequest>
 
+export const contentRequest = readRequest.omit({ isWhole: true })
+
 /** `damaged`: the peer has begun a repair. `unknown`: it could not read, or does not have that pin. */
 export const readResult = z.enum(['intact', 'reading', 'damaged', 'unknown']).catch('unknown')
 export type ReadResult = z.infer<typeof readResult>

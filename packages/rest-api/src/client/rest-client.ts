@@ -34,7 +34,7 @@ import { type AdminCalls, adminCalls } from './admin-calls.ts'
 import { AllocationNames } from './allocation-names.ts'
 import { type BulkCalls, bulkCalls } from './bulk-calls.ts'
 import { type ContentCalls, contentCalls, pathParams } from './content-calls.ts'
-import { type CallOptions, Exchange, type ReadOptions } from './exchange.ts'
+import { type CallOptions, Exchange, type ReadOptions, type RemovalOptions } from './exchange.ts'
 import { type GatewayCalls, gatewayCalls } from './gateway-calls.ts'
 import { type HistoryCalls, historyCalls } from './history-calls.ts'
 import { type Endpoint, parseHost } from './host.ts'
@@ -188,8 +188,8 @@ interface DeclaredCalls
    * peers. Yields each peer's result as soon as that peer has finished.
    */
   verify(options?: VerifyOptions & CallOptions): AsyncIterable<PinsetCheck>
-  unpin(cid: CidText, options?: CallOptions): Promise<Pin>
-  unpinPath(path: string, options?: CallOptions): Promise<Pin>
+  unpin(cid: CidText, options?: RemovalOptions): Promise<Pin>
+  unpinPath(path: string, options?: RemovalOptions): Promise<Pin>
   /** Lists the directory at an IPFS path. For a file, yields just that file. Go peers respond with 404. */
   folder(path: string, options?: CallOptions): AsyncIterable<ContentEntry>
   /** `isForced` also deletes the blocks of pins without a confirmed replica. A peer's result says whether it did. */

@@ -17,11 +17,11 @@ import { parseCid } from '@cluster/interface/forms'
 import { RPC_PROTOCOL } from '../../peers/index.ts'
 import { conditionAskedBy } from '../../status/index.ts'
 import { accountEdit } from '../edit.ts'
+import { accountHistory } from '../history.ts'
 import { accountUndo } from '../restore.ts'
 import { PEER_NAME, pinOfRequest, statusOfRequest, TRACKER_STATUSES } from '../shapes.ts'
 import { bulkSteps } from './bulk.ts'
 import type { RequestFeed } from './events.ts'
-import { accountHistory, accountOperations } from './history.ts'
 import type { AccountRequests } from './requests.ts'
 import { accountSites } from './sites.ts'
 import { decodableOnly, prompt, promptSources, type RunningBytes, upload } from './uploads.ts'
@@ -100,8 +100,8 @@ export function accountView(
       upload(requests, running, { addOptions, options }, (own, owner) =>
         content.addBlocks(prompt(parts, deps.clock), own, { ...options, owner: decodableOnly(owner, 'the upload') }),
       ),
-    history: (options) => accountHistory(requests, options),
-    operations: (options) => accountOperations(requests, options),
+    history: (options) => accountHistory(requests).entries(options),
+    operations: (options) => accountHistory(requests).operations(options),
     async *undo(operation, options = {}) {
       await requests.begin(['pin', 'unpin'], options)
       yield* pins.undo(operation, options, { ...accountUndo(deps, name), isExclusive: true })

@@ -39,7 +39,7 @@ export interface AccountUndo {
   /** Leaves out the pinset's history, which only administrators may use. */
   readonly isExclusive?: boolean
   /** Resolves to whether the operation was found. */
-  plan(plan: Plan, operation: string, options: AbortOptions): Promise<boolean>
+  plan(plan: Plan, operation: string, options: { readonly checksContent: boolean } & AbortOptions): Promise<boolean>
 }
 
 export interface AccountEdit {

@@ -49,6 +49,10 @@ export interface BulkRequest {
   /** Whether the input may contain the root of sharded content without all of that root's shards. */
   readonly mayLackShards?: boolean
   readonly accounts?: AccountSteps | undefined
+  /** Amends the results of steps that have been committed. */
+  readonly review?:
+    | ((steps: readonly Step[], results: readonly RestoredPin[]) => Promise<readonly RestoredPin[]>)
+    | undefined
 }
 
 /**
@@ -57,7 +61,7 @@ export interface BulkRequest {
  */
 export async function* applyBulkChange(
   deps: BulkDeps,
-  { command, plan: fill, mayLackShards, accounts }: BulkRequest,
+  { command, plan: fill, mayLackShards, review, accounts }: BulkRequest,
   options: BulkOptions & ChangeOptions = {},
 ): AsyncGenerator<readonly RestoredPin[]> {
   assertWritable(deps)
@@ -68,7 +72,9 @@ export async function* applyBulkChange(
   const removals = (await plan.count('removals')) + (await plan.count('sharded removals'))
   using operation = new BulkOperation(deps, command, options, { shards, accounts })
   await operation.allowRemovals({ removals, invalid: 0 })
-  for (const phase of PHASES) for await (const steps of plan.steps(phase, options)) yield* operation.apply(steps)
+  for (const phase of PHASES)
+    for await (const steps of plan.steps(phase, options))
+      for await (const results of operation.apply(steps)) yield (await review?.(steps, results)) ?? results
 }
 
 /** A step on its way to the log. */

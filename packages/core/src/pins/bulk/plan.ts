@@ -27,6 +27,8 @@ export interface Step {
   readonly requestId?: string | undefined
   /** Changes these options of the pin, as it is when the step is committed. */
   readonly edit?: PinEdit
+  /** For an undo: the pin is back already, so it is reported only if its content is not. */
+  readonly isRestored?: true
   /** Why the client's line is invalid. */
   readonly error?: string
   /** Set for an account, a token or a request. `pin` then only has the CID and name to report. */

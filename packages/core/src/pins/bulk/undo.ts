@@ -1,27 +1,35 @@
-import { type ChangeOptions, ClusterError, type Pin, type RestoredPin } from '@cluster/interface'
+import { type ChangeOptions, ClusterError, type Pin, PinType, type RestoredPin } from '@cluster/interface'
 import { isPart, withNeeds } from '@cluster/pinset'
 import { ownPin, ownPins } from '../../common/own-pins.ts'
+import { isInlineRecord } from '../../common/record-pins.ts'
+import type { Content, ContentCheck } from '../../history/content-check.ts'
 import type { BulkDeps } from '../deps.ts'
 import type { AccountUndo } from './account-steps.ts'
 import { applyBulkChange } from './apply.ts'
 import { stepsToRestore } from './former-pin.ts'
-import type { Plan } from './plan.ts'
+import type { Plan, Step } from './plan.ts'
 
 /** Restores the pins that an operation unpinned or overwrote. Throws OPERATION_NOT_FOUND, HISTORY_INCOMPLETE. */
 export async function* undoOperation(
   deps: BulkDeps,
   operation: string,
-  options: { readonly isDryRun?: boolean } & ChangeOptions = {},
+  {
+    checksContent = false,
+    ...options
+  }: { readonly isDryRun?: boolean; readonly checksContent?: boolean } & ChangeOptions = {},
   accounts?: AccountUndo,
 ): AsyncGenerator<readonly RestoredPin[]> {
   const { state, history, consensus, clock } = deps
   let lost = 0
-  const stepsOf = async (pin: Pin) => {
+  const stepsOf = async (pin: Pin): Promise<readonly Step[]> => {
     const former = isPart(pin) ? withNeeds(pin, undefined, { isRooted: true, adds: [] }) : pin
-    return stepsToRestore(former, await ownPin(state, pin.cid), clock)
+    const steps = stepsToRestore(former, await ownPin(state, pin.cid), clock)
+    return steps.length === 0 && checksContent ? [{ change: 'keep', pin, what: '', isRestored: true }] : steps
   }
   const plan = async (steps: Plan): Promise<void> => {
-    let isFound = (await accounts?.plan(steps, operation, options.signal ? { signal: options.signal } : {})) ?? false
+    let isFound =
+      (await accounts?.plan(steps, operation, { checksContent, ...(options.signal && { signal: options.signal }) })) ??
+      false
     // Later steps overwrite earlier ones, so the plan ends up with each pin's oldest version.
     for await (const pins of accounts?.isExclusive ? [] : formerPins(deps, operation, options)) {
       isFound = true
@@ -31,7 +39,13 @@ export async function* undoOperation(
     }
     if (!isFound) throw new ClusterError('OPERATION_NOT_FOUND', { operation })
   }
-  yield* applyBulkChange(deps, { command: 'undo', plan, mayLackShards: true, accounts: accounts?.steps }, options)
+  const check = deps.undo.contentCheck({ ...options, namesPeers: !accounts?.isExclusive })
+  const review = checksContent ? withFindings(deps, check) : undefined
+  yield* applyBulkChange(
+    deps,
+    { command: 'undo', plan, review, mayLackShards: true, accounts: accounts?.steps },
+    options,
+  )
   if (lost > 0)
     throw new ClusterError('HISTORY_INCOMPLETE', {
       why: `this peer lacks the records of ${lost} of the pins of operation ${operation}, so those were not restored`,
@@ -40,6 +54,29 @@ export async function* undoOperation(
     throw new ClusterError('HISTORY_INCOMPLETE', {
       why: `the oldest entries of operation ${operation} were dropped, so not all of its pins were restored`,
     })
+}
+
+const withFindings =
+  (deps: BulkDeps, check: ContentCheck) =>
+  async (steps: readonly Step[], results: readonly RestoredPin[]): Promise<readonly RestoredPin[]> => {
+    const contents = await Promise.all(steps.map((step, i) => (results[i]?.error ? undefined : contentOf(deps, step))))
+    const findings = (await check.of(contents.filter((content) => content !== undefined))).values()
+    return results
+      .map((result, i) => ({ ...result, ...(contents[i] && findings.next().value) }))
+      .filter(({ content }, i) => content !== undefined || !steps[i]?.isRestored)
+  }
+
+/** The content that a step brings back. No peer has all of sharded content, whose shards have steps of their own. */
+async function contentOf(
+  { state }: BulkDeps,
+  { change, isRestored, pin, account }: Step,
+): Promise<Content | undefined> {
+  if ((change !== 'add' && !isRestored) || isInlineRecord(pin)) return undefined
+  const { cid, type, maxDepth } = pin
+  if (account === undefined) return { cid, maxDepth: type === PinType.meta ? 0 : maxDepth }
+  if (account.line === undefined || !('request' in account.line)) return undefined
+  const isRootOnly = account.line.request.mode === 'direct' || (await state.get(cid))?.type === PinType.meta
+  return { cid, maxDepth: isRootOnly ? 0 : -1 }
 }
 
 /**

@@ -1,0 +1,38 @@
+/** Finds the entries of the history that a CID or a name stands for, whether or not the pin still exists. */
+
+import type { HistoryEntry, HistoryFilter } from '@cluster/interface'
+import { RestError } from '@cluster/rest-api/client'
+import { isCompleteCid } from './cid-syntax.ts'
+import { ClientError } from './client-error.ts'
+import type { Session } from './commands/base-command.ts'
+import { resolveCid } from './pin-names.ts'
+
+async function entriesNamed({ client }: Session, name: string, operation?: string): Promise<readonly HistoryEntry[]> {
+  const read = async (filter: HistoryFilter) => {
+    const found: HistoryEntry[] = []
+    for await (const entry of client.history(filter)) if (entry.pin.name === name) found.push(entry)
+    return found
+  }
+  // Release 1.1.0 cannot filter by name.
+  return read({ name, operation }).catch((err: unknown) => {
+    if (err instanceof RestError && err.status === 400) return read({ operation })
+    throw err
+  })
+}
+
+/**
+ * Returns the entries of the pins that had the name and, since that one may have been renamed, of the pin that has it
+ * now. The newest comes first. Throws ClientError if the text is neither a CID nor a known name.
+ */
+export async function entriesOf(session: Session, text: string, operation?: string): Promise<readonly HistoryEntry[]> {
+  const named = text === '' || isCompleteCid(text) ? [] : await entriesNamed(session, text, operation)
+  const cid = await resolveCid(session, text, 'parsing cid (for an operation, use --operation)').catch(
+    (err: unknown): undefined => {
+      if (named.length === 0 || !(err instanceof ClientError)) throw err
+    },
+  )
+  const ofCid = cid === undefined ? [] : await Array.fromAsync(session.client.history({ cid, operation }))
+  if (named.length === 0) return ofCid
+  const renamed = ofCid.filter(({ pin }) => pin.name !== text)
+  return renamed.length === 0 ? named : [...named, ...renamed].sort((a, b) => b.time - a.time)
+}

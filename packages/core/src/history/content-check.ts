@@ -1,0 +1,127 @@
+import type { AbortOptions, PeerId, Pin, RestoredPin } from '@cluster/interface'
+import { PEER_TIMEOUT_MS, within } from '@cluster/runtime'
+import { lacksMethod } from '../rpc/lacks-method.ts'
+import { HOLDINGS, type Holding } from '../tracker/deps.ts'
+import { HOLDINGS_MAX } from '../tracker/holders.ts'
+import type { UndoDeps } from './deps.ts'
+
+export type Content = Pick<Pin, 'cid' | 'maxDepth'>
+type Finding = Pick<RestoredPin, 'content' | 'contentNote'>
+/** `silent`: the call has failed. `unread`: there was no time left, or the peer lacks the method. */
+type NoAnswer = 'silent' | 'unread'
+/** What each peer has of one pin. */
+type Answers = Map<PeerId, Holding | NoAnswer>
+
+/** The time that one undo spends on reading blocks. Roots are looked up without this limit. */
+const READ_BUDGET_MS = 30_000
+const NAMED_PEERS_MAX = 3
+
+/** Whether this peer's IPFS node has all blocks of the content, in the pinset or not. */
+export async function hasContent({ checker }: UndoDeps, content: Content, options: AbortOptions): Promise<boolean> {
+  const { verdict } = await checker.check(content, { ...options, depth: 'whole', priority: 'verify', client: 'undo' })
+  return verdict === 'intact'
+}
+
+/**
+ * Finds out whether the peers still have the content that one undo restores. A pin in IPFS is believed. Otherwise the
+ * blocks are read, because a collection leaves those that other pins share, which may include the root.
+ */
+export class ContentCheck {
+  readonly #deps: UndoDeps
+  readonly #options: AbortOptions
+  readonly #namesPeers: boolean
+  /** These peers are not asked again, so that each costs one timeout at most. */
+  readonly #failed = new Map<PeerId, NoAnswer>()
+  #readMsLeft = READ_BUDGET_MS
+
+  constructor(deps: UndoDeps, { namesPeers, signal }: { readonly namesPeers: boolean } & AbortOptions) {
+    this.#deps = deps
+    this.#options = signal ? { signal } : {}
+    this.#namesPeers = namesPeers
+  }
+
+  /** Returns one finding for each item. It is empty if a peer has the content. */
+  async of(contents: readonly Content[]): Promise<readonly Finding[]> {
+    const { self, peerSet, policy } = this.#deps
+    const others = new Set([...peerSet.storagePeers(), ...(policy.sync.offlinePeers?.() ?? [])])
+    others.delete(self)
+    const all = contents.map((content): [Content, Answers] => [content, new Map()])
+    await this.#lookUp(self, all)
+    const elsewhere = all.filter(([, answers]) => answers.get(self) !== 'pin')
+    await Promise.all([...others].map((peer) => this.#lookUp(peer, elsewhere)))
+    const findings: Finding[] = []
+    for (const [content, answers] of all)
+      findings.push((await this.#isStored(content, answers)) ? {} : this.#explain(answers))
+    return findings
+  }
+
+  async #lookUp(peer: PeerId, items: readonly (readonly [Content, Answers])[]): Promise<void> {
+    const { self, tracker, remote, clock } = this.#deps
+    for (let at = 0; at < items.length; at += HOLDINGS_MAX) {
+      const batch = items.slice(at, at + HOLDINGS_MAX)
+      const cids = batch.map(([{ cid }]) => cid)
+      const ask = async (to: AbortOptions): Promise<readonly (Holding | undefined)[]> =>
+        peer === self
+          ? Promise.all(cids.map((cid) => tracker.holding(cid, to)))
+          : Array.from(await remote.holdings(peer, cids, to), (byte) => HOLDINGS[byte])
+      const holdings = this.#failed.has(peer)
+        ? undefined
+        : await within(clock, PEER_TIMEOUT_MS, this.#options, ask).catch(
+            (err: unknown) => void this.#failed.set(peer, this.#noAnswer(err)),
+          )
+      for (const [i, [, answers]] of batch.entries())
+        answers.set(peer, holdings?.[i] ?? this.#failed.get(peer) ?? 'silent')
+    }
+  }
+
+  /** Reads the content where its root is. Afterwards, `root` in `answers` means that the copy is incomplete. */
+  async #isStored(content: Content, answers: Answers): Promise<boolean> {
+    if (answers.values().some((answer) => answer === 'pin')) return true
+    for (const [peer, answer] of answers) {
+      const isWhole = answer === 'root' && (await this.#read(peer, content))
+      if (isWhole === true) return true
+      if (isWhole !== false) answers.set(peer, isWhole)
+    }
+    return false
+  }
+
+  async #read(peer: PeerId, content: Content): Promise<boolean | NoAnswer> {
+    const { self, remote, clock } = this.#deps
+    if (this.#readMsLeft <= 0) return 'unread'
+    const end = clock.monotonic() + this.#readMsLeft
+    let deadline: AbortSignal | undefined
+    try {
+      return await within(clock, this.#readMsLeft, this.#options, (to) => {
+        deadline = to.signal
+        return peer === self ? hasContent(this.#deps, content, to) : remote.hasContent(peer, content, to)
+      })
+    } catch (err) {
+      const answer = this.#noAnswer(err)
+      return deadline?.aborted ? 'unread' : answer
+    } finally {
+      this.#readMsLeft = end - clock.monotonic()
+    }
+  }
+
+  #noAnswer(err: unknown): NoAnswer {
+    this.#options.signal?.throwIfAborted()
+    this.#deps.logger.debug('cannot ask a peer for restored content', { err })
+    return lacksMethod(err) ? 'unread' : 'silent'
+  }
+
+  #explain(answers: Answers): Finding {
+    const { unread, silent, root } = Object.groupBy(answers, ([, answer]) => answer)
+    if (unread)
+      return {
+        content: 'unchecked',
+        contentNote: 'the content was not checked: reading it takes too long, or a peer does not support the check',
+      }
+    if (!silent) return { content: 'gone', contentNote: root ? 'part of the content is gone' : 'the content is gone' }
+    const names = silent.map(([peer]) => this.#deps.peerNames.nameOf(peer) || peer)
+    const who = this.#namesPeers && names.length <= NAMED_PEERS_MAX ? names.join(', ') : 'some peers'
+    return {
+      content: 'unknown',
+      contentNote: `the content may be gone: ${who} cannot be asked, and no other peer has it`,
+    }
+  }
+}
