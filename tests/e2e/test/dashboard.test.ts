@@ -131,10 +131,9 @@ describe('the dashboard', NEEDS_CHROMIUM, () => {
     expect(await (await api(`/allocations/${cid}`)).json()).toMatchObject({ name: 'mine', metadata: { html: XSS } })
   })
 
-  it('pins a new version with the options of the old one', async () => {
-    await press('New version')
-    await page.getByRole('dialog').getByLabel('Content').fill(`/ipfs/${cid}/a file.txt`)
-    await page.getByRole('dialog').getByRole('button', { name: 'Pin' }).click()
+  it('restores an unpinned pin with all its options', async () => {
+    const updated = await api(`/pins/ipfs/${cid}/a%20file.txt?pin-update=${cid}`, 'POST')
+    await open(`pins/${((await updated.json()) as { cid: string }).cid}`)
     await see('Update of')
     await page.getByRole('heading', { name: 'mine' }).waitFor()
     await press('Unpin')

@@ -31,7 +31,6 @@ import { ReplicaBadge } from './replicas.tsx'
 import { to } from './route.ts'
 import { longRunningClient, server } from './server.ts'
 import { texts } from './texts.ts'
-import { VersionForm } from './version-form.tsx'
 
 const t = texts.pin
 const EXPLAIN_MS = 3_000
@@ -111,7 +110,7 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
   const { value, error, refresh } = usePolled(request, EXPLAIN_MS, cid)
   const views = value?.[0].pin && pinViews(value[0].pin)
   const named = useNamedPins(views)
-  const [dialog, setDialog] = useState<'change' | 'version' | 'unpin' | undefined>(undefined)
+  const [dialog, setDialog] = useState<'change' | 'unpin' | undefined>(undefined)
   const [verified, setVerified] = useState<{ cid: string; checks: readonly PinsetCheck[] } | undefined>(undefined)
   const verify = async () => {
     setVerified(undefined)
@@ -165,9 +164,6 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
                   {t.edit}
                 </button>
               )}
-              <button type="button" class="button" onClick={() => setDialog('version')}>
-                {texts.version.open}
-              </button>
               <button type="button" class="button danger" onClick={() => setDialog('unpin')}>
                 {texts.pins.unpin}
               </button>
@@ -192,7 +188,6 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
         <PinHistory cid={cid} pin={pin} />
       </div>
       {dialog === 'change' && own && <PinForm pin={own} overview={overview} onClose={() => setDialog(undefined)} />}
-      {dialog === 'version' && <VersionForm cid={cid} onClose={() => setDialog(undefined)} />}
       {dialog === 'unpin' && views && <UnpinDialog {...views} onClose={() => setDialog(undefined)} />}
     </>
   )

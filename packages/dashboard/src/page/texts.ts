@@ -158,12 +158,6 @@ export const texts = {
     never: 'never',
     updateOf: 'Update of',
   },
-  version: {
-    open: 'New version',
-    title: 'Pin a new version',
-    text: 'The new version gets the same options and peers as this pin, so IPFS fetches only the blocks that differ. This pin stays until you unpin it.',
-    done: 'Pinned the new version. Unpin the old one once the new content has been fetched.',
-  },
   content: {
     title: 'Content',
     path: 'Path',
