@@ -19,3 +19,7 @@ test('a formatted time is read back to the minute', () => {
     }),
   )
 })
+
+test('a time that does not exist is refused', () => {
+  expect(() => parseLocalTime('2099-02-30T03:04')).toThrow('2099-02-30 03:04 is not a valid time')
+})
