@@ -16,7 +16,12 @@ test.each([
   [`${PEER} sent nothing for 120000 ms; pass --origins`, '12D3KooW…AJU5SA sent nothing for 2 minutes.'],
   ['timeout after 1500 ms\n  at dial', 'Timeout after 1.5 s.'],
   [`cannot dial: all addresses failed: ${'/ip4/192.0.2.1 '.repeat(20)}x`, 'Cannot dial: all addresses failed.'],
-  ['x'.repeat(500), `${'x'.repeat(240)}…`],
+  ['x'.repeat(500), `X${'x'.repeat(239)}…`],
 ])('error %# is summarized, and kept as the details', (raw, summary) => {
   expect(summarize(raw)).toEqual({ summary, details: raw })
+})
+
+test('a peer is called by its name, and the details keep its ID', () => {
+  const raw = `${PEER} is unreachable`
+  expect(summarize(raw, new Map([[PEER, 'garage']]))).toEqual({ summary: 'garage is unreachable.', details: raw })
 })

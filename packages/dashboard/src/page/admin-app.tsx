@@ -5,6 +5,7 @@ import { AccountPage } from './accounts/account.tsx'
 import { AccountsPage } from './accounts/accounts.tsx'
 import { AddPage } from './add.tsx'
 import { followChanges } from './changes.ts'
+import { PeerNames } from './error-message.tsx'
 import { Failover } from './failover.tsx'
 import { HistoryPage } from './history.tsx'
 import { OverviewPage } from './overview.tsx'
@@ -64,13 +65,15 @@ export const AdminApp = () => {
   const { value: self } = usePolled((signal) => server.id({ signal }), 60_000)
   useEffect(() => void followChanges(), [])
   return (
-    <Shell
-      pages={PAGES}
-      current={PAGES.find(({ path }) => path[0] === route.value.path[0])}
-      note={self && texts.connection.servedBy(peerName(self.id, self.peername))}
-      failover={overview && <Failover overview={overview} self={self?.id} />}
-    >
-      {overview === undefined ? <Pending error={error} /> : <Page overview={overview} self={self} />}
-    </Shell>
+    <PeerNames.Provider value={new Map(overview?.peers.map(({ peer, peername }) => [peer, peername]))}>
+      <Shell
+        pages={PAGES}
+        current={PAGES.find(({ path }) => path[0] === route.value.path[0])}
+        note={self && texts.connection.servedBy(peerName(self.id, self.peername))}
+        failover={overview && <Failover overview={overview} self={self?.id} />}
+      >
+        {overview === undefined ? <Pending error={error} /> : <Page overview={overview} self={self} />}
+      </Shell>
+    </PeerNames.Provider>
   )
 }

@@ -1,13 +1,21 @@
 import { errorText } from '@cluster/interface'
+import { createContext } from 'preact'
+import { useContext } from 'preact/hooks'
 import { summarize } from './error-summary.ts'
+
+/** The names of the peers, by ID. An account knows none. */
+export const PeerNames = createContext<ReadonlyMap<string, string>>(new Map())
 
 /**
  * An error as one sentence, with its raw text folded away. The sentence is `summary`, or else is derived from `error`,
  * which may be a string. `class` styles the box: `banner`, `empty` or `plan bad`. It cannot be a child of a `<p>`.
  */
 export const ErrorMessage = (props: { error: unknown; summary?: string; class?: string; role?: 'alert' }) => {
+  const names = useContext(PeerNames)
   const { summary, details } =
-    props.summary === undefined ? summarize(props.error) : { summary: props.summary, details: errorText(props.error) }
+    props.summary === undefined
+      ? summarize(props.error, names)
+      : { summary: props.summary, details: errorText(props.error) }
   return (
     <div class={`error-message ${props.class ?? ''}`} role={props.role}>
       {summary}

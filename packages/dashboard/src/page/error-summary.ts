@@ -8,15 +8,24 @@ const ID = /\b(?:12D3Koo|Qm|ba)[A-Za-z0-9]{40,}/g
 
 const readable = (ms: number): string => (ms < 60_000 ? `${ms / 1000} s` : span(ms))
 
-/** Reduces a long error to its first sentence. `details` is the raw text, or empty if the summary omits nothing. */
-export function summarize(error: unknown): { readonly summary: string; readonly details: string } {
+/**
+ * Reduces a long error to its first sentence, with names in place of peer IDs. `details` is the raw text, or empty if
+ * the summary omits nothing.
+ */
+export function summarize(
+  error: unknown,
+  peerNames: ReadonlyMap<string, string> = new Map(),
+): { readonly summary: string; readonly details: string } {
   const raw = errorText(error).trim()
   // A short message without IDs is shown whole, because its end usually says what to do.
   const isPlain = raw.length <= SUMMARY_MAX && raw.search(ID) < 0
   const [first = ''] = raw.split(isPlain ? '\n' : /\n|[.;] /)
-  let text = first.replace(ID, (id) => short(id)).replace(/\b(\d{4,}) ms\b/g, (_, ms) => readable(Number(ms)))
+  // Capitalize first, so that a name keeps its case.
+  let text = sentence(first)
+    .replace(ID, (id) => peerNames.get(id) || short(id))
+    .replace(/\b(\d{4,}) ms\b/g, (_, ms) => readable(Number(ms)))
   // Each colon introduces a deeper cause, so drop the deepest first.
   const colon = text.lastIndexOf(': ', SUMMARY_MAX)
-  if (text.length > SUMMARY_MAX) text = colon > 0 ? text.slice(0, colon) : `${text.slice(0, SUMMARY_MAX)}…`
-  return { summary: text.endsWith('…') ? text : sentence(text), details: text === raw ? '' : raw }
+  if (text.length > SUMMARY_MAX) text = colon > 0 ? `${text.slice(0, colon)}.` : `${text.slice(0, SUMMARY_MAX)}…`
+  return { summary: text, details: text === sentence(raw) ? '' : raw }
 }

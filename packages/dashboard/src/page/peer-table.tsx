@@ -16,7 +16,7 @@ export const SpaceBar = ({ used, free }: { used: bigint; free: bigint }) => {
       <span class={`bar ${isNearlyFull(used, free) ? 'warn' : ''}`}>
         <i style={{ width: `${Math.max(1, part * 100)}%` }} />
       </span>
-      {t.free(bytes(free), bytes(all))}
+      {t.usage(bytes(used), bytes(free))}
     </span>
   )
 }

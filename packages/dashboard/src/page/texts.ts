@@ -4,9 +4,9 @@ import { millisOf, type ScrubStatus } from '@cluster/interface'
 import { CONDITIONS } from '@cluster/interface/health'
 import { count, dateTime, number } from '../format.ts'
 
-/** Capitalizes a message from the API and ends it with a period. */
+/** Capitalizes a message from the API, unless it starts with a URL or a CID, and ends it with a period. */
 export const sentence = (text: string): string =>
-  text.replace(/^(?![a-z]+:\/\/)./, (first) => first.toUpperCase()).replace(/(?<=[^.])$/, '.')
+  text.replace(/^(?![a-z]+:\/\/|ba\w{40})./, (first) => first.toUpperCase()).replace(/(?<=[^.])$/, '.')
 
 export const texts = {
   product: 'IPFS Cluster',
@@ -420,7 +420,7 @@ export const texts = {
     queueEmpty: 'Empty',
     ipfsOnline: 'Online',
     ipfsUnreachable: 'Unreachable',
-    free: (free: string, all: string) => `${free} of ${all} free`,
+    usage: (used: string, free: string) => `${used} used, ${free} free`,
     /** The words of `peers ls`. Raft's followers and candidates are voters; a follower is `ipfs-cluster-follow`. */
     roles: {
       leader: 'Leader',
