@@ -1,11 +1,11 @@
-import { type PeerPinStatus, pinOf, TrackerStatus } from '@cluster/interface'
+import { type PeerPinStatus, pinOf, RECORD, TrackerStatus } from '@cluster/interface'
 import { createRestServer, restApiConfig } from '@cluster/rest-api'
 import { createClient } from '@cluster/rest-api/client'
 import { eventually, FAKE_PEER_ID, FakeClusterApi, MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { expect, onTestFinished, test } from 'vitest'
 import { type PinFilter, PinSource } from '../src/page/pin-source.ts'
 
-const ALL: PinFilter = { search: '', holder: '', state: '', isNewestFirst: false }
+const ALL: PinFilter = { search: '', holder: '', state: '', order: 'cid' }
 /** The CIDs of the test's pins, in the order in which the API lists them. */
 const cids = Array.from({ length: 350 }, (_, i) => {
   const digits = [i % 32, Math.floor(i / 32)].map((digit) => 'abcdefghijklmnopqrstuvwxyz234567'[digit] ?? 'a')
@@ -110,4 +110,26 @@ test.each([
   source.start()
   await eventually(() => expect(source.hasMore).toBe(false))
   expect(source.loaded.map(({ name }) => name)).toEqual(names)
+})
+
+test.each(['', 'pin'])('pages through the pins that match %j by size, without records', async (search) => {
+  const { api, source } = await open({ ...ALL, search, order: 'largest' })
+  api.pins = async function* () {
+    yield cids.map((cid, i) => ({
+      ...pinOf(cid, { metadata: i < 290 ? {} : { [RECORD]: cid }, name: 'pin' }),
+      ...(i > 0 && { size: i }),
+    }))
+  }
+  source.show(0, 349)
+  await eventually(() => expect(source.isLoading).toBe(false))
+  expect(source.loaded.map(({ cid }) => cid)).toEqual(cids.slice(0, 290).reverse())
+  expect([source.count(350), source.unknownSizes]).toEqual([290, 1])
+})
+
+test('a list by size ends where the peer stops sorting', async () => {
+  const { source } = await open({ ...ALL, order: 'largest' })
+  expect(source.count(50_000)).toBe(10_000)
+  source.show(9_990, 10_005)
+  await eventually(() => expect(source.isLoading).toBe(false))
+  expect(source.error).toBeUndefined()
 })

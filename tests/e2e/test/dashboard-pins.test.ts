@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
@@ -260,6 +260,22 @@ describe('the pin pages of the dashboard', NEEDS_CHROMIUM, () => {
     await expectAccessible()
     await page.getByRole('link', { name: 'website' }).click()
     await page.getByRole('button', { name: 'Remove website' }).waitFor()
+  })
+
+  it('sorts by size, and lists a site without its record', async () => {
+    const folder = join(cluster.folder, 'blog')
+    mkdirSync(folder)
+    writeFileSync(join(folder, 'index.html'), 'x'.repeat(50_000))
+    await first.ctlOk('publish', '--name', 'blog', folder)
+    await addText(first, 'draft', 'a draft', '&name=blog-draft')
+    expect((await allocations(first, '?search=blog')).size).toBe(3)
+    const names = () => page.locator('.pins .what a').allTextContents()
+    await open('pins?search=blog')
+    await see(/^2 pins$/)
+    await open('pins')
+    await press('Size')
+    await expect.poll(async () => (await names())[0]).toBe('blog')
+    await expectAccessible()
   })
 
   it('shows the attempts and the next retry of a failed pin', async () => {

@@ -1,4 +1,4 @@
-import { millisOf, PinType, type StateChange } from '@cluster/interface'
+import { isRecord, millisOf, PinType, type StateChange } from '@cluster/interface'
 import { effect, signal } from '@preact/signals'
 import { SORTED_MAX } from './pin-source.ts'
 import { needsLogin, server } from './server.ts'
@@ -63,6 +63,7 @@ export async function followChanges(): Promise<never> {
 
 /** `seenAt` is undefined for a change from before the page was opened. */
 function show(change: StateChange, seenAt: number | undefined): void {
+  if (change.type === 'pin' && isRecord(change.pin)) return
   // Hide an old `replaced` event. It only means that the peer has discarded its older pinset changes.
   if (change.type !== 'replaced' || seenAt !== undefined)
     changes.value = [{ change, seenAt }, ...changes.value].slice(0, MAX_CHANGES)
@@ -72,7 +73,9 @@ function show(change: StateChange, seenAt: number | undefined): void {
 /** The newest pins, or undefined if the pinset is too large to sort quickly. */
 async function latestPins(signal: AbortSignal): Promise<readonly SeenChange[] | undefined> {
   if ((await server.overview({ signal })).pins > SORTED_MAX) return undefined
-  const pins = await Array.fromAsync(server.allocations(PinType.all, { limit: BACKFILL, isNewestFirst: true, signal }))
+  const pins = await Array.fromAsync(
+    server.allocations(PinType.all, { limit: BACKFILL, isNewestFirst: true, hidesRecords: true, signal }),
+  )
   return pins.map((pin) => ({ change: { type: 'pin', index: 0, pin }, seenAt: undefined }))
 }
 

@@ -15,12 +15,14 @@ export const PIN_STATES = [
 ] as const
 export type PinState = (typeof PIN_STATES)[number]
 
+export const PIN_ORDERS = ['cid', 'newest', 'largest'] as const
+export type PinOrder = (typeof PIN_ORDERS)[number]
+
 export interface PinFilter {
   readonly search: string
   readonly holder: string
   readonly state: PinState
-  /** If false, pins are ordered by CID, which allows random access. */
-  readonly isNewestFirst: boolean
+  readonly order: PinOrder
 }
 
 export interface PinRow {
@@ -39,7 +41,7 @@ const PAGE = 100
  * slow on the peer.
  */
 export const SORTED_MAX = 20_000
-/** The peer's maximum number of rows per request. */
+/** The peer's maximum number of rows per request, and in a list by size. */
 const ROWS_MAX = 10_000
 const RENDER_DELAY_MS = 200
 /** Maximum number of cached pages. */
@@ -47,10 +49,12 @@ const MAX_CACHED_PAGES = 200
 const EXPIRING_MS = 7 * 86_400_000
 const WAITING = TrackerStatus.pinning | TrackerStatus.pinQueued
 
-const isByStatus = ({ state }: PinFilter): boolean => state !== '' && state !== 'expiring'
+const isByStatus = ({ state }: Pick<PinFilter, 'state'>): boolean => state !== '' && state !== 'expiring'
 
 /** The request options that select the pins of a filter, except by their status. */
 const criteriaOf = ({ search, holder, state }: PinFilter) => ({
+  // A record that the overview counts as a problem must be found by its status.
+  hidesRecords: !isByStatus({ state }),
   ...(search !== '' && { search }),
   ...(holder !== '' && { holder }),
   ...(state === 'expiring' && { expiresBefore: nanosOf(Date.now() + EXPIRING_MS) }),
@@ -85,6 +89,8 @@ export class PinSource {
   readonly statuses = new Map<string, GlobalPinInfo>()
   error: unknown
   isLoading = false
+  /** In a list by size, the number of pins that come last because the peer does not know their size. */
+  unknownSizes = 0
   readonly #server: PinLists
   readonly #filter: PinFilter
   /**
@@ -117,14 +123,27 @@ export class PinSource {
     return isByStatus(this.#filter)
   }
 
+  /** The API always returns statuses in CID order. */
+  get order(): PinOrder {
+    return this.isByStatus ? 'cid' : this.#filter.order
+  }
+
+  /** The number of rows after which the list ends, even if more pins match. */
+  get maxRows(): number {
+    return this.order === 'largest' ? ROWS_MAX : Number.POSITIVE_INFINITY
+  }
+
   /** The number of rows known so far. `inPinset` is the size of the pinset. */
   count(inPinset: number): number {
-    return this.#total ?? (this.isUnfiltered ? inPinset : this.#pages.size * PAGE + this.#found.length)
+    return (
+      this.#total ??
+      (this.isUnfiltered ? Math.min(inPinset, this.maxRows) : this.#pages.size * PAGE + this.#found.length)
+    )
   }
 
   /** Whether a page can be loaded without loading the preceding pages. */
   get #isRandomAccess(): boolean {
-    return this.isUnfiltered && !this.#filter.isNewestFirst
+    return this.isUnfiltered && this.order !== 'newest'
   }
 
   /** Whether there may be more rows than `count` returns. */
@@ -228,7 +247,8 @@ export class PinSource {
       if (pages !== this.#pages) return true
       this.error = undefined
       pages.set(page, rows)
-      if (rows.length < PAGE) this.#total = page * PAGE + rows.length
+      // The pinset's size includes hidden records, so a page may lie beyond the end.
+      if (rows.length < PAGE) this.#total = Math.min(this.#total ?? this.maxRows, page * PAGE + rows.length)
       const [oldest] = pages.keys()
       if (this.#isRandomAccess && pages.size > MAX_CACHED_PAGES && oldest !== undefined) pages.delete(oldest)
     } catch (err) {
@@ -243,21 +263,29 @@ export class PinSource {
 
   /** Yields rows starting at `page`. `last` is the preceding row, if known. */
   async *#rows(page: number, last: PinRow | undefined, limit: number): AsyncIterable<PinRow> {
-    const cursor = last?.cid
+    const { order } = this
+    const cursor = order === 'largest' ? undefined : last?.cid
     const options = {
-      limit,
+      limit: Math.min(limit, this.maxRows - page * PAGE),
       signal: this.#control.signal,
       ...(cursor !== undefined && { cursor }),
       ...criteriaOf(this.#filter),
     }
+    if (options.limit <= 0) return
     if (!this.isByStatus) {
       const skip = cursor === undefined ? page * PAGE : 0
-      const isNewestFirst = this.#filter.isNewestFirst
+      const isNewestFirst = order === 'newest'
       const before = isNewestFirst && last !== undefined ? { before: last.created ?? 0n } : {}
       const selection = {
         ...options,
         ...before,
         isNewestFirst,
+        isLargestFirst: order === 'largest',
+        onUnknownSizes: (count: number) => {
+          this.unknownSizes = count
+        },
+        // An offset in CID order counts records, so pages would overlap without them.
+        ...(order === 'cid' && this.isUnfiltered && { hidesRecords: false }),
         ...(skip > 0 && { skip }),
       }
       for await (const pin of this.#server.allocations(PinType.all, selection)) yield rowOf(pin)

@@ -12,6 +12,8 @@ export const pinTexts = {
     copy: (name: string) => `Copy CID of ${name}`,
     export: 'Export CSV',
     exported: (n: number) => `Exported ${pins(n)}.`,
+    largest: (n: number) => `The largest ${pins(n)}`,
+    unknownSizes: (n: number) => `${count(n, 'pin is', 'pins are')} listed last, because this peer knows no size yet.`,
     selectAll: 'Select all that match',
     tooMany: (max: number) => `More than ${pins(max)} match: narrow the search, or use "ipfs-cluster-ctl pin rm -"`,
   },

@@ -10,7 +10,15 @@ import { ErrorMessage } from './error-message.tsx'
 import { FormDialog } from './form-dialog.tsx'
 import { exportMatching, recover, selectMatching, unpinSelection } from './pin-actions.ts'
 import { PinForm } from './pin-form.tsx'
-import { PIN_STATES, type PinFilter, type PinRow, PinSource, SORTED_MAX } from './pin-source.ts'
+import {
+  PIN_ORDERS,
+  PIN_STATES,
+  type PinFilter,
+  type PinOrder,
+  type PinRow,
+  PinSource,
+  SORTED_MAX,
+} from './pin-source.ts'
 import { pinTexts } from './pin-texts.ts'
 import { peersInMaintenance, replicaStatusOf } from './replica-status.ts'
 import { ReplicaBadge } from './replicas.tsx'
@@ -33,7 +41,7 @@ const FULL_POLL_EVERY = 5
 const MAX_LISTED = 8
 
 const filterIn = (query: URLSearchParams, pins: number): PinFilter => ({
-  isNewestFirst: (query.get('order') ?? (pins > SORTED_MAX ? 'cid' : 'newest')) === 'newest',
+  order: PIN_ORDERS.find((order) => order === query.get('order')) ?? (pins > SORTED_MAX ? 'cid' : 'newest'),
   search: query.get('search') ?? '',
   holder: query.get('peer') ?? '',
   // Accept `scarce`, the former name of the `under-replicated` filter, because bookmarks may still use it.
@@ -83,6 +91,24 @@ const Toolbar = ({ filter, overview, onPin }: { filter: PinFilter; overview: Clu
         {t.pin}
       </button>
     </div>
+  )
+}
+
+/** A column header that sorts the list. A second click returns to the default order. */
+const SortHeader = (props: { source: PinSource; order: PinOrder; name: string; class?: string }) => {
+  const isSorted = props.source.order === props.order
+  const query = { ...Object.fromEntries(route.value.query), order: isSorted ? undefined : props.order }
+  return (
+    <span role="columnheader" class={props.class} aria-sort={isSorted ? 'descending' : 'none'}>
+      {props.source.isByStatus ? (
+        props.name
+      ) : (
+        <button type="button" class="sort" onClick={() => go(to(['pins'], query), { replace: true })}>
+          {props.name}
+          {isSorted && <span aria-hidden="true"> ↓</span>}
+        </button>
+      )}
+    </span>
   )
 }
 
@@ -152,7 +178,8 @@ const useLiveRows = (source: PinSource, overview: ClusterOverview): void => {
       const isChanged = seenCounts !== counts.current
       seenCounts = counts.current
       // After an error, retry in case the peer is back.
-      if (source.error !== undefined || (isChanged && source.isByStatus)) await source.reload()
+      if (source.error !== undefined || (isChanged && (source.isByStatus || source.unknownSizes > 0)))
+        await source.reload()
       // Ignore errors: the page's banner already shows that the peer is unreachable.
       await source.pollStatuses(round++ % FULL_POLL_EVERY === 0 || isChanged).catch(() => undefined)
       isPolling = false
@@ -259,20 +286,21 @@ export const PinsPage = ({ overview }: { overview: ClusterOverview }) => {
       isAllSelected ? [] : [...selected.value, ...loaded.map(({ cid, name }) => [cid, name] as const)],
     )
   }
-  // A list filtered by status cannot be sorted, because the API always returns statuses in CID order.
-  const canSort = !source.isByStatus
-  const sort = () => {
-    const { search, holder: peer, state, isNewestFirst } = filter
-    go(to(['pins'], { search, peer, state, order: isNewestFirst ? 'cid' : 'newest' }), { replace: true })
-  }
-  const isComplete = selected.value.size >= count && (!source.hasMore || selected.value.size > loaded.length)
+  const isCut = count >= source.maxRows
+  const isComplete = !isCut && selected.value.size >= count && (!source.hasMore || selected.value.size > loaded.length)
 
   return (
     <>
       <div class="heading">
         <h1>{t.title}</h1>
         <small role="status">
-          {!source.hasMore ? texts.counts.pins(count) : count === 0 ? texts.loading : t.soFar(count)}
+          {isCut
+            ? pinTexts.list.largest(count)
+            : !source.hasMore
+              ? texts.counts.pins(count)
+              : count === 0
+                ? texts.loading
+                : t.soFar(count)}
         </small>
       </div>
       <Toolbar filter={filter} overview={overview} onPin={() => setPinning(true)} />
@@ -287,6 +315,7 @@ export const PinsPage = ({ overview }: { overview: ClusterOverview }) => {
           .
         </p>
       )}
+      {source.unknownSizes > 0 && <p class="note">{pinTexts.list.unknownSizes(source.unknownSizes)}</p>}
       <div class="panel pins" role="table" aria-label={t.title} aria-rowcount={source.hasMore ? -1 : count + 1}>
         <div role="rowgroup">
           <div role="row" class="virtual-row head" aria-rowindex={1}>
@@ -306,19 +335,8 @@ export const PinsPage = ({ overview }: { overview: ClusterOverview }) => {
             <span role="columnheader" class="wide">
               {t.replicas}
             </span>
-            <span role="columnheader" class="wide">
-              {t.size}
-            </span>
-            <span role="columnheader" class="wide" aria-sort={canSort && filter.isNewestFirst ? 'descending' : 'none'}>
-              {canSort ? (
-                <button type="button" class="sort" onClick={sort}>
-                  {t.created}
-                  {filter.isNewestFirst && <span aria-hidden="true"> ↓</span>}
-                </button>
-              ) : (
-                t.created
-              )}
-            </span>
+            <SortHeader source={source} order="largest" name={t.size} />
+            <SortHeader source={source} order="newest" name={t.created} class="wide" />
             <span role="columnheader" class="wide">
               {t.expires}
             </span>
