@@ -1,6 +1,6 @@
 import { nanosOf, pinOf } from '@cluster/interface'
 import { expect, test } from 'vitest'
-import { NO_VALUES, optionsIn, type PinValues, valuesOf } from '../src/page/pin-values.ts'
+import { editIn, NO_VALUES, optionsIn, type PinValues, valuesOf } from '../src/page/pin-values.ts'
 import { DEFAULT_UPLOAD, uploadQuery } from '../src/page/upload-options.ts'
 
 const OPTIONS = {
@@ -13,16 +13,22 @@ const PIN = { ...pinOf('cid', OPTIONS), allocations: ['b', 'a'] }
 test.each<[Partial<PinValues>, object]>([
   [{}, {}],
   [{ name: ' new ' }, { name: 'new' }],
-  [{ min: '3' }, { replicationFactorMin: 3 }],
+  [{ min: '3' }, { replicationFactorMin: 3, replicationFactorMax: 2 }],
   [{ replication: 'all' }, { replicationFactorMin: -1, replicationFactorMax: -1 }],
-  [{ expires: '' }, { expireAt: undefined }],
+  [{ expires: '' }, { expireAt: null }],
   [{ expires: '2099-01-02T03:04' }, { expireAt: nanosOf(new Date(2099, 0, 2, 3, 4).getTime()) }],
   [{ expires: '2099-01-02' }, { expireAt: nanosOf(new Date(2099, 0, 2).getTime()) }],
-  [{ expires: 'T03:04' }, { expireAt: undefined }],
+  [{ expires: 'T03:04' }, { expireAt: null }],
   [{ origins: '' }, { origins: [] }],
-  [{ metadata: [['', '']] }, { metadata: {} }],
+  [{ metadata: [['', '']] }, { metadata: { 'a=b': null, ' k': null } }],
+  [{ metadata: [...Object.entries(OPTIONS.metadata), ['new', '']] }, { metadata: { new: '' } }],
 ])('the edit %j changes nothing else', (edit, changed) => {
-  expect(optionsIn({ ...valuesOf(PIN), ...edit }, PIN)).toEqual({ ...OPTIONS, ...changed })
+  expect(editIn({ ...valuesOf(PIN), ...edit }, valuesOf(PIN))).toStrictEqual(changed)
+})
+
+test('factors that were typed and then set back to "Unchanged" are not sent', () => {
+  const shown: PinValues = { ...NO_VALUES, replication: 'keep' }
+  expect(editIn({ ...shown, min: '1' }, shown)).toStrictEqual({})
 })
 
 test('ambiguous metadata is refused rather than dropped', () => {

@@ -251,8 +251,9 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
     await admin.confirm('Cancel')
     expect(await admin.page.content()).not.toContain('pin-requested-by')
     await admin.press('Unpin')
+    await admin.see('The content stays pinned for alice.')
     await admin.confirm('Unpin')
-    await admin.see(/Removed your pin of .* It stays pinned for alice\./)
+    await admin.see('1 CID stays pinned for accounts.')
 
     await admin.press('Undo')
     await admin.see('Restored 1 pin.')

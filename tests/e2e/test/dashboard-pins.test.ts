@@ -125,11 +125,10 @@ describe('the pin pages of the dashboard', NEEDS_CHROMIUM, () => {
     await open(`pins/${report}`)
     await press('Edit')
     await type('Name', 'Quarterly report 2026, audited.pdf')
-    await see('Will be allocated to')
     await expectAccessible()
     await page.keyboard.press('Enter')
     await see('Options changed')
-    const changed = { name: 'Quarterly report 2026, audited.pdf', timestamp: expect.any(String) }
+    const changed = { name: 'Quarterly report 2026, audited.pdf' }
     expect(await json(`/allocations/${report}`)).toEqual({ ...before, ...changed })
     await press('Verify')
     await see('Intact on 3 peers')
@@ -244,22 +243,70 @@ describe('the pin pages of the dashboard', NEEDS_CHROMIUM, () => {
     expect(await last.ctlOk('cat', cid)).toBe('exported')
   })
 
-  it('names the named pins that a CID is a version of, without accounts, and keeps them out of its own name', async () => {
-    const cid = await addText(first, '', 'home page', '&cid-version=1')
-    for (const name of ['website', 'mirror']) await first.ctlOk('pin', 'set', name, cid)
-    await open(`pins/${cid}`)
-    await see('A version of the named pins mirror, website')
+  it('edits a selection as one operation, and keeps the other options', async () => {
+    const options = '&replication=3&expire-in=99h&meta-team=web&meta-old=1'
+    const cids = await Promise.all(
+      ['scan-a', 'scan-b'].map((name) => addText(first, name, name, `&name=${name}${options}`)),
+    )
+    const stored = () => Promise.all(cids.map((cid) => json(`/allocations/${cid}`)))
+    const before = await stored()
+    await open('pins?search=scan-')
+    await see(/^2 pins$/)
+    await field('Select all loaded pins').check()
     await press('Edit')
-    expect(await page.getByRole('dialog').getByLabel('Name').inputValue()).toBe('')
     await page.getByLabel('Replication factor').selectOption('Custom')
-    const [saved] = await Promise.all([page.waitForResponse(new RegExp(`/pins/${cid}\\?`)), press('Save')])
-    expect(saved.ok()).toBe(true)
-    expect(saved.url()).not.toMatch(/website|mirror/)
-    await unpin(first, cid)
-    await see('Only a named pin keeps this CID pinned.')
+    await type('Maximum', '1')
+    await press('Save')
+    await page.getByRole('dialog').getByRole('alert').waitFor()
+    await type('Maximum', '2')
+    await field('Remove the expiry').check()
+    await page.getByText('Set or remove metadata').click()
+    await type('Keys to remove', 'old')
+    await expectAccessible()
+    await press('Save')
+    await see('Changed 2 pins.')
+    const changed = {
+      replication_factor_min: 2,
+      replication_factor_max: 2,
+      allocations: expect.any(Array),
+      expire_at: '0001-01-01T00:00:00Z',
+      metadata: { team: 'web' },
+    }
+    expect(await stored()).toEqual(before.map((pin) => ({ ...pin, ...changed })))
+    await open('history')
+    await type('Search history', 'scan-b')
+    await page.waitForURL(/search=scan-b/)
+    await see(/^Changed 2 pins: scan-., scan-.$/)
+    await page.getByRole('button', { name: /^Undo operation/ }).click()
+    await page.getByRole('dialog').getByRole('button', { name: 'Undo' }).click()
+    await see('Restored 2 pins.')
+    expect(await stored()).toMatchObject(before.map(({ metadata, expire_at }) => ({ metadata, expire_at })))
+  })
+
+  it('edits, removes and restores versions without mentioning accounts', async () => {
+    const [older, newer] = await Promise.all([addText(first, '', 'home 1'), addText(first, '', 'home 2')])
+    for (const cid of [older, newer]) await first.ctlOk('pin', 'set', '--keep=2', 'website', cid)
+    await unpin(first, newer)
+    await open(`pins/${newer}`)
+    await page.reload()
+    await see('A version of website')
+    await press('Edit')
+    await page.getByLabel('Replication factor').selectOption('Custom')
+    await press('Save')
+    await see('Changed 1 pin.')
+    expect(await json(`/allocations/${newer}`)).toMatchObject({ name: 'website', replication_factor_max: 1 })
+    expect(await page.locator('main').textContent()).not.toMatch(/request|admin|account/i)
     await expectAccessible()
     await page.getByRole('link', { name: 'website' }).click()
-    await page.getByRole('button', { name: 'Remove website' }).waitFor()
+    await see(/^2 pins$/)
+    await field('Select all loaded pins').check()
+    await press('Unpin')
+    await page.getByRole('dialog').getByRole('button', { name: 'Unpin' }).click()
+    await see('Unpinned 2 pins.')
+    for (const cid of [older, newer]) expect(await allocations(first)).not.toContain(cid)
+    await press('Undo')
+    await see(/^Restored/)
+    expect(await first.ctlOk('pin', 'versions', '-q', 'website')).toBe(`${newer}\n${older}\n`)
   })
 
   it('sorts by size, and lists a site without its record', async () => {
@@ -308,13 +355,30 @@ describe('the pin pages of the dashboard', NEEDS_CHROMIUM, () => {
     await type('Name', 'renamed')
     await press('Save')
     await see('Options changed')
-    await unpin(lone, cidOf('crdt'))
+    await press('Unpin')
+    await page.getByRole('dialog').getByRole('button', { name: 'Unpin' }).click()
+    await see('Unpinned renamed.')
     await open('history', lone)
     await page.getByRole('listitem').filter({ hasText: 'Unpinned 1 pin' }).getByRole('button').click()
     await see('1 pin will be pinned again.')
-    await press('Undo')
+    await page.getByRole('dialog').getByRole('button', { name: 'Undo' }).click()
     await see('Restored 1 pin.')
     expect(await allocations(lone, '?name=renamed')).toEqual(new Set([cidOf('crdt')]))
+  })
+
+  it('says which content an undo cannot bring back', async () => {
+    const cid = cidOf('collected')
+    await pin(lone, cid, '?name=tax')
+    await unpin(lone, cid)
+    await open('history?search=tax', lone)
+    await page.reload()
+    await page.getByRole('button', { name: /^Undo operation/ }).click()
+    const gone = 'The content of 1 pin is gone: tax.'
+    await see(gone)
+    await expectAccessible()
+    await press('Undo')
+    await page.locator('.notice.bad', { hasText: gone }).waitFor()
+    expect(await page.getByText('Restored').count()).toBe(0)
   })
 
   it('lists a change of a pin that has the same timestamp as the version before', async () => {

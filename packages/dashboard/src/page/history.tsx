@@ -1,4 +1,4 @@
-import { millisOf, type OperationSummary, type Pin, type RestoredPin } from '@cluster/interface'
+import { ADMIN_ACCOUNT, millisOf, type OperationSummary, type Pin } from '@cluster/interface'
 import { useState } from 'preact/hooks'
 import { ago, dateTime } from '../format.ts'
 import { Empty, Panel } from './components.tsx'
@@ -11,28 +11,26 @@ import { nameOf, undo } from './pin-actions.ts'
 import { pinTexts } from './pin-texts.ts'
 import { valuesOf } from './pin-values.ts'
 import { usePolled } from './poll.ts'
-import { to } from './route.ts'
+import { go, route, to } from './route.ts'
+import { SearchField } from './search-field.tsx'
 import { longRunningClient, server } from './server.ts'
 import { texts } from './texts.ts'
+import { UndoTally } from './undo-tally.ts'
 
 const t = pinTexts.history
 const POLL_MS = 5_000
 const PAGE = 100
 const OPERATIONS_MAX = 1_000
-/** Maximum number of pins in a preview, and of entries in the history of one pin. */
+/** Maximum number of entries in the history of one pin. */
 const MAX_LISTED = 8
+/** How the API describes the step of a version. */
+const VERSION_STEP = `request of ${ADMIN_ACCOUNT}`
 
-/** Counts the steps of an undo without making them, and keeps only the first few. */
-async function previewOf(operation: string, signal: AbortSignal) {
-  const counts = { add: 0, change: 0, remove: 0, keep: 0, failing: 0 }
-  const examples: RestoredPin[] = []
-  let error = ''
-  for await (const step of longRunningClient.undo(operation, { isDryRun: true, signal })) {
-    counts[step.error === '' ? step.change : 'failing']++
-    error ||= step.error
-    if (step.error === '' && step.change !== 'keep' && examples.length < MAX_LISTED) examples.push(step)
-  }
-  return { ...counts, examples, error }
+async function previewOf(operation: string, signal: AbortSignal): Promise<UndoTally> {
+  const tally = new UndoTally()
+  for await (const step of longRunningClient.undo(operation, { isDryRun: true, checksContent: true, signal }))
+    tally.count(step)
+  return tally
 }
 
 const isHeld = ({ heldUntil = 0 }: OperationSummary): boolean => heldUntil > Date.now()
@@ -41,7 +39,7 @@ const UndoDialog = ({ summary, onClose }: { summary: OperationSummary; onClose: 
   const { operation } = summary
   const { value: plan, error } = useOnce((signal) => previewOf(operation, signal), operation)
   const [isBusy, setBusy] = useState(false)
-  const total = plan === undefined ? 0 : plan.add + plan.change
+  const total = plan === undefined ? 0 : plan.changes.add + plan.changes.change
   const run = async () => {
     setBusy(true)
     await attempt(() => undo(operation, texts.pinActions.restored))
@@ -54,16 +52,20 @@ const UndoDialog = ({ summary, onClose }: { summary: OperationSummary; onClose: 
       ) : (
         <div class="preview">
           {plan.failing > 0 && <ErrorMessage class="plan bad" summary={t.failing(plan.failing)} error={plan.error} />}
-          <p>{total + plan.failing === 0 ? t.nothing : t.plan(plan.add, plan.change)}</p>
+          <p>{total + plan.failing === 0 ? t.nothing : t.plan(plan.changes.add, plan.changes.change)}</p>
           <ul class="plain-list">
-            {plan.examples.map((step) => (
-              <li key={step.cid}>
-                {nameOf(step)} {step.change === 'change' && <small>{step.what}</small>}
+            {plan.examples.map((step, i) => (
+              <li key={i}>
+                {nameOf(step)} {step.change === 'change' && step.what !== VERSION_STEP && <small>{step.what}</small>}
               </li>
             ))}
-            {total > MAX_LISTED && <li>{texts.pins.andMore(total - MAX_LISTED)}</li>}
+            {total > plan.examples.length && <li>{texts.pins.andMore(total - plan.examples.length)}</li>}
           </ul>
-          {plan.add > 0 && !isHeld(summary) && <p>{t.notHeld}</p>}
+          {plan.warnings.map((text) => (
+            <p key={text} class="plan bad">
+              {text}
+            </p>
+          ))}
         </div>
       )}
       <footer>
@@ -94,8 +96,10 @@ const detailsOf = (summary: OperationSummary): string =>
 /** The operations that unpinned or overwrote pins, as in `ipfs-cluster-ctl history`. */
 export const HistoryPage = () => {
   const [limit, setLimit] = useState(PAGE)
-  const request = (signal: AbortSignal) => Array.fromAsync(server.operations({ limit, signal }))
-  const { value, error, refresh } = usePolled(request, POLL_MS, String(limit))
+  const search = route.value.query.get('search') ?? ''
+  const request = (signal: AbortSignal) =>
+    Array.fromAsync(server.operations({ limit, search: search.trim() || undefined, signal }))
+  const { value, error, refresh } = usePolled(request, POLL_MS, `${limit} ${search}`)
   const [chosen, setChosen] = useState<OperationSummary | undefined>(undefined)
   const close = () => {
     setChosen(undefined)
@@ -104,14 +108,24 @@ export const HistoryPage = () => {
   return (
     <>
       <h1>{t.title}</h1>
+      <div class="toolbar">
+        <SearchField
+          value={search}
+          name={t.search}
+          hint={t.searchHint}
+          onSearch={(text) => go(to(['history'], { search: text }), { replace: true })}
+        />
+      </div>
       <Panel title={t.operations}>
         {value === undefined && <Pending error={error} />}
-        {value?.length === 0 && <Empty>{t.none}</Empty>}
+        {value?.length === 0 && <Empty>{search === '' ? t.none : t.noMatch}</Empty>}
         <ul class="feed operations">
           {value?.map((summary) => (
             <li key={summary.operation}>
               <div>
-                <b>{effectOf(summary)}</b>
+                <b>
+                  {[effectOf(summary), t.names(summary.names ?? [], summary.hasMoreNames)].filter(Boolean).join(': ')}
+                </b>
                 <small>{detailsOf(summary)}</small>
               </div>
               <small class="mono wide">{summary.operation}</small>

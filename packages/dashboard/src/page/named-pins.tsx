@@ -1,7 +1,8 @@
-import { ADMIN_ACCOUNT, type PinRequest, type PinViews } from '@cluster/interface'
+import { ADMIN_ACCOUNT, nanosOf, type PinRequest, type PinViews } from '@cluster/interface'
 import { Fragment } from 'preact'
 import { ErrorMessage } from './error-message.tsx'
 import { pinTexts } from './pin-texts.ts'
+import type { EditableOptions } from './pin-values.ts'
 import { type Polled, usePolled } from './poll.ts'
 import { to } from './route.ts'
 import { isUnreachable, server } from './server.ts'
@@ -14,6 +15,8 @@ const REQUESTS_MAX = 1_000
 interface Names {
   readonly names: readonly Pick<PinRequest, 'account' | 'name'>[]
   readonly isComplete: boolean
+  /** The options of the administrators' newest version with this CID. */
+  readonly version?: EditableOptions | undefined
 }
 
 /** The named pins that a pin is a version of. They are in the requests for its CID, not in the pin. */
@@ -24,7 +27,9 @@ export function useNamedPins(views: PinViews | undefined): Polled<Names> {
     const { requests, next } = await server.requests({ cids: [pin.cid], limit: REQUESTS_MAX }, { signal })
     const versions = requests.filter(({ keep }) => keep !== undefined)
     const byName = new Map(versions.map((version) => [`${version.account}/${version.name}`, version]))
-    return { names: [...byName.values()], isComplete: next === undefined }
+    const own = requests.find(({ account }) => account === ADMIN_ACCOUNT)
+    const version = own && { ...own, expireAt: own.expiresAt === undefined ? undefined : nanosOf(own.expiresAt) }
+    return { names: [...byName.values()], isComplete: next === undefined, version }
   }
   return usePolled(request, POLL_MS, [pin?.cid, ...requesters].join())
 }
@@ -36,11 +41,11 @@ export const NamedPins = ({ value, error }: Polled<Names>) => {
   if (value.names.length === 0 && value.isComplete) return null
   return (
     <p>
-      {value.names.length > 0 && `${t.versionOf(value.names.length)} `}
+      {value.names.length > 0 && `${t.versionOf} `}
       {value.names.map(({ account, name }, i) => (
         <Fragment key={`${account}/${name}`}>
           {i > 0 && ', '}
-          <a href={to(['accounts', account], { search: name })}>{name}</a>
+          <a href={to(account === ADMIN_ACCOUNT ? ['pins'] : ['accounts', account], { search: name })}>{name}</a>
           {account !== ADMIN_ACCOUNT && ` (${account})`}
         </Fragment>
       ))}{' '}

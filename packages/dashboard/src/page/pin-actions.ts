@@ -1,4 +1,12 @@
-import { errorText, type Pin, PinType, pinViews, type RestoredPin } from '@cluster/interface'
+import {
+  ADMIN_ACCOUNT,
+  type BulkChange,
+  errorText,
+  type Pin,
+  type PinEdit,
+  PinType,
+  type RestoredPin,
+} from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import { short } from '../format.ts'
 import { accountTexts } from './accounts/texts.ts'
@@ -8,14 +16,16 @@ import { matchingPins, type PinFilter } from './pin-source.ts'
 import { pinTexts } from './pin-texts.ts'
 import { csvOf } from './pins-csv.ts'
 import { saveFile } from './save-file.ts'
-import { longRunningClient, server } from './server.ts'
+import { longRunningClient, server, serverAs } from './server.ts'
 import { texts } from './texts.ts'
+import { UndoTally } from './undo-tally.ts'
 
 const t = texts.pinActions
 /** Maximum number of concurrent requests. */
 const CONCURRENCY = 8
 /** Maximum size of a selection, which the browser keeps in memory and sends as one request. */
 const SELECTED_MAX = 100_000
+const VERSIONS_PAGE = 1_000
 
 /** Runs a request for each item. Returns the successful results and shows a notice about any failures. */
 async function forEach<T, R>(items: readonly T[], run: (item: T) => Promise<R>): Promise<readonly R[]> {
@@ -37,25 +47,45 @@ async function forEach<T, R>(items: readonly T[], run: (item: T) => Promise<R>):
 }
 
 /**
- * Reads the results of a bulk request. Calls `onDone` for each step that succeeded, and shows a notice about any
- * failures.
+ * Runs an operation, and passes the steps that succeeded to `onDone`, even if it fails midway. Throws if any step has
+ * failed.
  */
-async function applySteps(steps: AsyncIterable<RestoredPin>, onDone: (step: RestoredPin) => void): Promise<void> {
+async function applySteps(
+  steps: AsyncIterable<RestoredPin>,
+  onDone: (steps: readonly RestoredPin[]) => void,
+): Promise<void> {
+  const done: RestoredPin[] = []
   const errors: string[] = []
-  for await (const step of steps) {
-    if (step.error !== '') errors.push(step.error)
-    else onDone(step)
+  try {
+    for await (const step of steps) {
+      if (step.error === '') done.push(step)
+      else errors.push(step.error)
+    }
+  } catch (err) {
+    // The peer may have applied more steps than it could report.
+    if (!(err instanceof RestError && err.status >= 400 && err.status < 500))
+      notify({ text: t.interrupted, isError: true })
+    throw err
+  } finally {
+    if (done.length > 0) onDone(done)
   }
-  if (errors[0] !== undefined) notify({ text: t.failed(errors.length, errors[0]), isError: true })
+  if (errors[0] !== undefined) throw new Error(t.failed(errors.length, errors[0]))
 }
 
-/** Undoes an operation and shows the result. `describe` gets the number of restored items. */
+const isChange = ({ change }: RestoredPin): boolean => change !== 'keep'
+
+/** The list shows a CID as one pin, although its pin and each of its versions have a step. */
+const countPins = (steps: readonly RestoredPin[]): number => new Set(steps.map(({ cid }) => cid)).size
+
+/** Undoes an operation and shows the result. `describe` gets the number of restored items that have their content. */
 export async function undo(operation: string, describe: (count: number) => string): Promise<void> {
-  let count = 0
-  await applySteps(longRunningClient.undo(operation), ({ change }) => {
-    if (change !== 'keep') count++
-  })
-  notify({ text: count === 0 ? t.nothingRestored : describe(count) })
+  const tally = new UndoTally()
+  for await (const step of longRunningClient.undo(operation, { checksContent: true })) tally.count(step)
+  const { restored, warnings, failing, error } = tally
+  if (restored > 0) notify({ text: describe(restored) })
+  else if (warnings.length + failing === 0) notify({ text: t.nothingRestored })
+  for (const text of warnings) notify({ text, isError: true })
+  if (failing > 0) throw new Error(t.failed(failing, error))
 }
 
 /** Unlike History, a notice has no preview, so it refuses to overwrite a pin that was created since. */
@@ -77,47 +107,46 @@ export function undoAction(operation: string | undefined, describe: (count: numb
 
 export const nameOf = ({ name, cid }: Pick<Pin, 'cid' | 'name'>): string => name || short(cid)
 
-/** Unpins one pin and offers an undo. Its content becomes eligible for garbage collection. */
-export async function unpin(cid: string): Promise<void> {
-  const pin = await server.unpin(cid)
-  let operation: string | undefined
-  try {
-    for await (const entry of server.history({ cid })) {
-      if (entry.change !== 'unpin') continue
-      operation = entry.operation
-      break
-    }
-  } finally {
-    const accounts = pinViews(pin).requesters.join(', ')
-    const text = accounts === '' ? t.unpinnedOne(nameOf(pin)) : accountTexts.pin.stays(nameOf(pin), accounts)
-    notify({ text, ...undoUnpin(operation) })
-  }
+/** Changes the given options of pins and their versions, as one operation. */
+export async function editPins(cids: readonly string[], edit: PinEdit): Promise<void> {
+  const show = (steps: readonly RestoredPin[]) =>
+    notify({ text: pinTexts.edit.done(countPins(steps.filter(isChange))) })
+  if (Object.values(edit).every((value) => value === undefined)) return show([])
+  await applySteps(longRunningClient.editPins({ cids }, edit), show)
 }
 
-/** Describes what a bulk unpin has done. */
-function selectionText(steps: readonly RestoredPin[]): string {
-  const removed = steps.filter(({ change }) => change !== 'keep')
-  const staying = steps.filter(({ what }) => what === 'requested by accounts').length
-  if (staying > 0) return accountTexts.pin.someStay(removed.length, staying)
-  const [first] = removed
-  return first !== undefined && removed.length === 1 ? t.unpinnedOne(nameOf(first)) : t.unpinned(removed.length)
+function unpinnedText(steps: readonly RestoredPin[]): string {
+  const removed = steps.filter(isChange)
+  const count = countPins(removed)
+  const staying = countPins(steps.filter(({ what }) => what === 'requested by accounts'))
+  if (staying > 0) return accountTexts.pin.someStay(count, staying)
+  return removed[0] !== undefined && count === 1 ? t.unpinnedOne(nameOf(removed[0])) : t.unpinned(count)
 }
 
-/** Unpins a selection as one operation and offers an undo, even if the operation fails midway. */
-export async function unpinSelection(cids: readonly string[]): Promise<void> {
-  const changes = cids.map((cid) => ({ type: 'unpin', cid }) as const)
-  const steps: RestoredPin[] = []
-  try {
-    await applySteps(longRunningClient.bulk(changes, { command: 'dashboard' }), (step) => steps.push(step))
-  } catch (err) {
-    // The peer may have applied more steps than it could report.
-    if (!(err instanceof RestError && err.status >= 400 && err.status < 500))
-      notify({ text: t.interrupted, isError: true })
-    throw err
-  } finally {
-    const operation = steps.find(({ change }) => change !== 'keep')?.operation
-    if (steps.length > 0) notify({ text: selectionText(steps), ...undoUnpin(operation) })
-  }
+/** The removals of the administrators' versions that have one of the CIDs. */
+async function* versionRemovals(cids: readonly string[]): AsyncIterable<BulkChange> {
+  const wanted = new Set(cids)
+  const client = serverAs(ADMIN_ACCOUNT)
+  let cursor: string | undefined
+  do {
+    // A selection does not fit in a URL.
+    const { requests, next } = await client.requests({
+      cursor,
+      limit: VERSIONS_PAGE,
+      ...(cids.length === 1 && { cids }),
+    })
+    for (const { cid, id } of requests) if (wanted.has(cid)) yield { type: 'unpin', cid, request: id }
+    cursor = next
+  } while (cursor !== undefined)
+}
+
+/** Removes pins and their versions as one operation, and offers an undo. */
+export async function unpin(cids: readonly string[]): Promise<void> {
+  const versions = await Array.fromAsync(versionRemovals(cids))
+  const changes = [...versions, ...cids.map((cid) => ({ type: 'unpin', cid }) as const)]
+  await applySteps(longRunningClient.bulk(changes, { command: 'dashboard' }), (steps) =>
+    notify({ text: unpinnedText(steps), ...undoUnpin(steps.find(isChange)?.operation) }),
+  )
 }
 
 /** The names of all matching pins, by CID. Actions apply to exactly these pins, never to any that match later. */

@@ -1,3 +1,4 @@
+import { useState } from 'preact/hooks'
 import { Icon } from './components.tsx'
 import { Field } from './controls.tsx'
 import { pinTexts } from './pin-texts.ts'
@@ -19,13 +20,15 @@ export const entering =
   (event: { currentTarget: { value: string } }) =>
     onChange({ [key]: event.currentTarget.value } as Partial<T>)
 
-export const ReplicationAndExpiry = ({ values, onChange }: Props) => {
+/** With `canKeep`, the fields can leave the options of several pins as they are. */
+export const ReplicationAndExpiry = ({ values, onChange, canKeep }: Props & { canKeep?: boolean }) => {
   const enter = entering(onChange)
   return (
     <>
       <div class="row replication">
         <Field name={t.replicationFactor}>
           <select value={values.replication} onChange={enter('replication')}>
+            {canKeep && <option value="keep">{pinTexts.edit.keep}</option>}
             <option value="default">{t.replicationDefault}</option>
             <option value="all">{t.replicationAll}</option>
             <option value="some">{t.replicationCustom}</option>
@@ -40,7 +43,7 @@ export const ReplicationAndExpiry = ({ values, onChange }: Props) => {
       </div>
       <TimeField
         label={t.expires}
-        hint={t.expiresHint}
+        hint={canKeep ? pinTexts.edit.keepHint : t.expiresHint}
         value={values.expires}
         onChange={(expires) => onChange({ expires })}
       />
@@ -81,5 +84,26 @@ export const Metadata = ({ values: { metadata }, onChange }: Props) => {
         </div>
       ))}
     </fieldset>
+  )
+}
+
+/** All options of one pin. */
+export const PinFields = ({ values, onChange }: Props) => {
+  const [hasMore] = useState(values.metadata.length > 0 || values.origins !== '')
+  const enter = entering(onChange)
+  return (
+    <>
+      <Field name={t.name}>
+        <input value={values.name} onInput={enter('name')} autocomplete="off" />
+      </Field>
+      <ReplicationAndExpiry values={values} onChange={onChange} />
+      <details open={hasMore}>
+        <summary>{t.more}</summary>
+        <Metadata values={values} onChange={onChange} />
+        <Field name={t.origins} hint={t.originsHint}>
+          <textarea rows={2} value={values.origins} onInput={enter('origins')} spellcheck={false} />
+        </Field>
+      </details>
+    </>
   )
 }

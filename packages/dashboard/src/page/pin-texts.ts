@@ -30,11 +30,11 @@ export const pinTexts = {
     recover: 'press Recover',
   },
   named: {
-    versionOf: (names: number) => `A version of the named ${names === 1 ? 'pin' : 'pins'}`,
-    incomplete: (n: number) =>
-      `Only the first ${count(n, 'request', 'requests')} for this CID were searched for names.`,
+    versionOf: 'A version of',
+    incomplete: (n: number) => `Only the first ${pins(n)} of this CID were searched for names.`,
     failed: 'Cannot tell whether this is a version of a named pin.',
-    only: 'Only a named pin keeps this CID pinned. Follow its name to see or remove its versions.',
+    unpin:
+      'Versions with this content are removed too. Their names and sites then refer to an earlier version, if there is one.',
   },
   gateway: {
     title: 'Gateway',
@@ -67,7 +67,6 @@ export const pinTexts = {
   form: {
     exists: (name: string, expireAt?: bigint) =>
       `This CID is already pinned as ${name}. That pin keeps its options. ${expiry(expireAt)}`.trim(),
-    unchanged: 'Nothing was changed.',
     key: 'Key',
     value: 'Value',
     keyOf: (n: number) => `Metadata key ${n}`,
@@ -75,6 +74,17 @@ export const pinTexts = {
     remove: (n: number) => `Remove metadata ${n}`,
     noKey: 'A metadata value has no key: enter one, or remove the row',
     repeatedKey: (key: string) => `The metadata key "${key}" is repeated: rename or remove one`,
+  },
+  edit: {
+    title: 'Edit pin',
+    titleOf: (n: number) => `Edit ${pins(n)}`,
+    keep: 'Unchanged',
+    keepHint: 'Leave empty for no change',
+    removeExpiry: 'Remove the expiry',
+    metadata: 'Set or remove metadata',
+    removeKeys: 'Keys to remove',
+    removeKeysHint: 'One per line. Other keys stay',
+    done: (n: number) => (n === 0 ? 'Nothing was changed.' : `Changed ${pins(n)}. You can undo this in History.`),
   },
   add: {
     options: 'Options (set them before you choose files)',
@@ -98,7 +108,7 @@ export const pinTexts = {
     older: 'Show older operations',
     unpinned: (n: number) => `Unpinned ${pins(n)}`,
     overwritten: (n: number) => `Changed ${pins(n)}`,
-    other: 'Changed pin requests or accounts',
+    other: 'Other changes',
     by: (user: string) => `by ${user}`,
     held: (until: string) => `content kept until ${until}`,
     undo: 'Undo…',
@@ -113,7 +123,17 @@ export const pinTexts = {
         .join(' '),
     nothing: 'There is nothing to undo: the pins are as they were before, or have expired.',
     failing: (n: number) => `${pins(n)} cannot be restored.`,
-    notHeld: 'If IPFS has already deleted the content, it must fetch it again.',
+    content: {
+      gone: (n: number, names: string) => `The content of ${pins(n)} is gone: ${names}. Add it again from a copy.`,
+      unknown: (n: number, names: string) =>
+        `The content of ${pins(n)} may be gone: ${names}. Only a peer that cannot be asked may have it.`,
+      unchecked: (n: number, names: string) =>
+        `The content of ${pins(n)} was not fully checked: ${names}. Watch for pin errors.`,
+    },
+    names: (names: readonly string[], hasMore = false) => `${names.join(', ')}${hasMore ? ' and more' : ''}`,
+    search: 'Search history',
+    searchHint: 'Name or CID',
+    noMatch: 'No matching operations.',
     changes: { unpin: 'Unpinned', overwrite: 'Options changed' },
     current: 'Pinned with the current options',
     all: 'All history',

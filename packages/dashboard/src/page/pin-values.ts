@@ -1,11 +1,11 @@
-import { millisOf, nanosOf, type Pin, type PinOptions } from '@cluster/interface'
+import { millisOf, nanosOf, type PinEdit, type PinOptions } from '@cluster/interface'
 import { formatLocalTime, parseLocalTime } from './local-time.ts'
 import { pinTexts } from './pin-texts.ts'
 
 /** The options of a pin as a form shows them. */
 export interface PinValues {
   readonly name: string
-  readonly replication: 'default' | 'all' | 'some'
+  readonly replication: 'keep' | 'default' | 'all' | 'some'
   readonly min: string
   readonly max: string
   readonly expires: string
@@ -18,7 +18,9 @@ export const NO_VALUES: PinValues = {
   ...{ expires: '', metadata: [], origins: '' },
 }
 
-export const valuesOf = (pin: Pin): PinValues => ({
+export type EditableOptions = Pick<PinOptions, keyof PinEdit>
+
+export const valuesOf = (pin: EditableOptions): PinValues => ({
   name: pin.name,
   replication: pin.replicationFactorMin < 0 ? 'all' : 'some',
   min: String(Math.max(1, pin.replicationFactorMin)),
@@ -27,8 +29,6 @@ export const valuesOf = (pin: Pin): PinValues => ({
   metadata: Object.entries(pin.metadata),
   origins: pin.origins.join('\n'),
 })
-
-export const isSame = (a: PinValues, b: PinValues): boolean => JSON.stringify(a) === JSON.stringify(b)
 
 function metadataIn(rows: PinValues['metadata']): Record<string, string> {
   const metadata = new Map<string, string>()
@@ -40,26 +40,37 @@ function metadataIn(rows: PinValues['metadata']): Record<string, string> {
   return Object.fromEntries(metadata)
 }
 
-const FACTORS = { default: 0, all: -1 } as const
+const FACTORS = { keep: 0, default: 0, all: -1 } as const
 
-/**
- * The request for a form's values. A field cannot show every value exactly, such as the seconds of an expiry, so a field
- * that still shows what `before` has takes its value from that pin. Throws if the metadata is ambiguous.
- */
-export function optionsIn(values: PinValues, before?: Pin): Partial<PinOptions> {
-  const { name, replication, min, max, expires, origins } = values
-  const shown = before && valuesOf(before)
-  const keptIn = (...keys: (keyof PinValues)[]) =>
-    keys.every((key) => values[key] === shown?.[key]) ? before : undefined
+/** The options of a new pin. Throws if the metadata is ambiguous, or the expiry is invalid. */
+export function optionsIn({ name, replication, min, max, expires, metadata, origins }: PinValues): EditableOptions {
   const expiry = parseLocalTime(expires)
   const factor = (text: string) => (replication === 'some' ? Number(text) : FACTORS[replication])
   return {
-    ...(before && { mode: before.mode, shardSize: before.shardSize, userAllocations: before.allocations }),
-    name: keptIn('name')?.name ?? name.trim(),
-    replicationFactorMin: keptIn('replication', 'min')?.replicationFactorMin ?? factor(min),
-    replicationFactorMax: keptIn('replication', 'max')?.replicationFactorMax ?? factor(max),
-    expireAt: keptIn('expires')?.expireAt ?? (expiry === undefined ? undefined : nanosOf(expiry)),
-    metadata: metadataIn(values.metadata),
-    origins: keptIn('origins')?.origins ?? origins.split(/\s+/).filter(Boolean),
+    name: name.trim(),
+    replicationFactorMin: factor(min),
+    replicationFactorMax: factor(max),
+    expireAt: expiry === undefined ? undefined : nanosOf(expiry),
+    metadata: metadataIn(metadata),
+    origins: origins.split(/\s+/).filter(Boolean),
+  }
+}
+
+/** Only what the user has changed in a form that opened with `shown`. Throws like `optionsIn`. */
+export function editIn(values: PinValues, shown: PinValues): PinEdit {
+  const { name, replicationFactorMin, replicationFactorMax, expireAt = null, metadata, origins } = optionsIn(values)
+  const differs = (key: keyof PinValues) => values[key] !== shown[key]
+  const hasNewFactors = differs('replication') || (values.replication === 'some' && (differs('min') || differs('max')))
+  const before = new Map(shown.metadata)
+  const keys = [
+    ...[...before.keys()].filter((key) => !Object.hasOwn(metadata, key)).map((key) => [key, null] as const),
+    ...Object.entries(metadata).filter(([key, value]) => before.get(key) !== value),
+  ]
+  return {
+    ...(differs('name') && { name }),
+    ...(hasNewFactors && { replicationFactorMin, replicationFactorMax }),
+    ...(differs('expires') && { expireAt }),
+    ...(keys.length > 0 && { metadata: Object.fromEntries<string | null>(keys) }),
+    ...(differs('origins') && { origins }),
   }
 }

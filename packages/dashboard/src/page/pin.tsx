@@ -16,13 +16,13 @@ import { onChange } from './changes.ts'
 import { Icon, Panel } from './components.tsx'
 import { Content } from './content.tsx'
 import { ActionButton, CopyButton } from './controls.tsx'
+import { EditPin } from './edit-forms.tsx'
 import { FormDialog } from './form-dialog.tsx'
 import { Gateway } from './gateway.tsx'
 import { PinHistory } from './history.tsx'
 import { NamedPins, useNamedPins } from './named-pins.tsx'
 import { Pending } from './pending.tsx'
 import { recover, unpin } from './pin-actions.ts'
-import { PinForm } from './pin-form.tsx'
 import { PinPeers, Verification } from './pin-peers.tsx'
 import { pinTexts } from './pin-texts.ts'
 import { usePolled } from './poll.ts'
@@ -38,13 +38,16 @@ const EXPLAIN_MS = 3_000
 const replicationText = ({ replicationFactorMin: min, replicationFactorMax: max }: Pin): string =>
   min < 0 ? t.everywhere : min === max ? texts.counts.replicas(min) : t.between(min, max)
 
+/** The built-in account only stores the administrators' versions, and is not shown. */
+const accountsIn = (requesters: readonly string[]) => requesters.filter((name) => name !== ADMIN_ACCOUNT)
+
 const Options = ({ effective: pin, requesters, size }: PinViews & { size: number | undefined }) => (
   <dl class="facts options">
-    {requesters.length > 0 && (
+    {accountsIn(requesters).length > 0 && (
       <>
         <dt>{accountTexts.pin.requestedBy}</dt>
         <dd>
-          <Requesters cid={pin.cid} accounts={requesters} />
+          <Requesters cid={pin.cid} accounts={accountsIn(requesters)} />
         </dd>
       </>
     )}
@@ -85,21 +88,18 @@ const Options = ({ effective: pin, requesters, size }: PinViews & { size: number
   </dl>
 )
 
-/** Why a CID without an administrator's pin is pinned. The built-in account has only named pins. */
-const whyPinned = ({ requesters }: PinViews): string =>
-  requesters.every((account) => account === ADMIN_ACCOUNT) ? pinTexts.named.only : accountTexts.pin.onlyRequests
-
 const UnpinDialog = ({ effective: pin, requesters, onClose }: PinViews & { onClose: () => void }) => {
-  const accounts = requesters.join(', ')
+  const accounts = accountsIn(requesters).join(', ')
   return (
     <FormDialog
       title={texts.pins.unpinTitle(1)}
       action={texts.pins.unpin}
       kind="danger"
-      run={() => unpin(pin.cid)}
+      run={() => unpin([pin.cid])}
       onClose={onClose}
     >
       <p>{accounts === '' ? texts.pins.unpinText : accountTexts.pin.unpinText(accounts)}</p>
+      {requesters.includes(ADMIN_ACCOUNT) && <p>{pinTexts.named.unpin}</p>}
     </FormDialog>
   )
 }
@@ -141,7 +141,12 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
   const [{ pin, peers }, status] = value
   const inMaintenance = peersInMaintenance(overview)
   const summary = replicaStatusOf(status, inMaintenance)
-  const own = views?.own
+  const own = views?.own ?? named.value?.version
+  const close = () => {
+    setDialog(undefined)
+    refresh()
+    named.refresh()
+  }
   const name = pin?.name || named.value?.names[0]?.name || ''
   return (
     <>
@@ -159,7 +164,7 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
           {pin && <ActionButton run={verify}>{pinTexts.verify.run}</ActionButton>}
           {own && (
             <>
-              {own.type === PinType.data && (
+              {pin?.type === PinType.data && (
                 <button type="button" class="button" onClick={() => setDialog('change')}>
                   {t.edit}
                 </button>
@@ -172,7 +177,9 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
         </div>
       </div>
       {pin === undefined && <p class="banner">{t.notPinned}</p>}
-      {views && !own && <p class="banner calm">{whyPinned(views)}</p>}
+      {views && !own && !views.requesters.includes(ADMIN_ACCOUNT) && (
+        <p class="banner calm">{accountTexts.pin.onlyRequests}</p>
+      )}
       {verified?.cid === cid && <Verification checks={verified.checks} />}
       <Panel title={t.statusByPeer} more={pin && <ReplicaBadge {...summary} />}>
         <PinPeers pin={pin} peers={peers} inMaintenance={inMaintenance} />
@@ -187,8 +194,8 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
         )}
         <PinHistory cid={cid} pin={pin} />
       </div>
-      {dialog === 'change' && own && <PinForm pin={own} overview={overview} onClose={() => setDialog(undefined)} />}
-      {dialog === 'unpin' && views && <UnpinDialog {...views} onClose={() => setDialog(undefined)} />}
+      {dialog === 'change' && own && <EditPin cid={cid} options={own} onClose={close} />}
+      {dialog === 'unpin' && views && <UnpinDialog {...views} onClose={close} />}
     </>
   )
 }

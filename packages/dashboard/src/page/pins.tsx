@@ -6,9 +6,10 @@ import { workOf } from '../health/peers.ts'
 import { onChange } from './changes.ts'
 import { Icon } from './components.tsx'
 import { ActionButton, CopyButton } from './controls.tsx'
+import { EditSelection } from './edit-forms.tsx'
 import { ErrorMessage } from './error-message.tsx'
 import { FormDialog } from './form-dialog.tsx'
-import { exportMatching, recover, selectMatching, unpinSelection } from './pin-actions.ts'
+import { exportMatching, recover, selectMatching, unpin } from './pin-actions.ts'
 import { PinForm } from './pin-form.tsx'
 import {
   PIN_ORDERS,
@@ -214,6 +215,7 @@ type Selected = Signal<ReadonlyMap<string, string>>
 
 const Selection = ({ selected, filter, hasMore }: { selected: Selected; filter: PinFilter; hasMore: boolean }) => {
   const [isConfirming, setConfirming] = useState(false)
+  const [isEditing, setEditing] = useState(false)
   const { size } = selected.value
   const clear = () => {
     selected.value = new Map()
@@ -232,18 +234,23 @@ const Selection = ({ selected, filter, hasMore }: { selected: Selected; filter: 
       <b>{t.selected(size)}</b>
       {hasMore && <ActionButton run={selectAll}>{pinTexts.list.selectAll}</ActionButton>}
       <ActionButton run={() => recover([...selected.value.keys()])}>{t.recover}</ActionButton>
+      <button type="button" class="button" onClick={() => setEditing(true)}>
+        {texts.pin.edit}
+      </button>
       <button type="button" class="button danger" onClick={() => setConfirming(true)}>
         {t.unpin}
       </button>
+      {isEditing && <EditSelection cids={[...selected.value.keys()]} onClose={() => setEditing(false)} />}
       {isConfirming && (
         <FormDialog
           title={t.unpinTitle(size)}
           action={t.unpin}
           kind="danger"
-          run={() => unpinSelection([...selected.value.keys()]).then(clear)}
+          run={() => unpin([...selected.value.keys()]).then(clear)}
           onClose={() => setConfirming(false)}
         >
-          <p>{t.unpinSelectionText}</p>
+          <p>{t.unpinText}</p>
+          <p>{pinTexts.named.unpin}</p>
           <ul class="plain-list">
             {[...selected.value].slice(0, MAX_LISTED).map(([cid, name]) => (
               <li key={cid}>{name || short(cid, 14, 8)}</li>

@@ -119,9 +119,7 @@ export const texts = {
     noMatch: 'No matching pins.',
     retrying: 'While a failed pin is being retried, it still counts as an error, but is listed under',
     unpinTitle: (n: number) => (n === 1 ? 'Unpin this CID?' : `Unpin ${n.toLocaleString('en')} pins?`),
-    unpinText:
-      'The content will be unpinned on all peers and deleted by the next IPFS garbage collection. Until then, you can undo this.',
-    unpinSelectionText: 'You can undo this. The content is kept for a grace period, 24 hours by default.',
+    unpinText: 'You can undo this. The content is kept for a grace period, 24 hours by default.',
     andMore: (n: number) => `and ${n.toLocaleString('en')} more`,
   },
   pinActions: {
@@ -132,7 +130,7 @@ export const texts = {
     restored: (n: number) => `Restored ${count(n, 'pin', 'pins')}.`,
     pinnedAgain: (name: string) =>
       `${name} has been pinned again, so nothing was undone. To overwrite that pin, undo the operation in History.`,
-    interrupted: 'The unpin was interrupted. History shows which pins were removed, and can undo that.',
+    interrupted: 'The operation was interrupted. History shows which pins it has changed, and can undo that.',
     nothingRestored: 'Nothing was restored.',
     recovering: (n: number) => `Retrying ${count(n, 'pin', 'pins')}.`,
   },
@@ -177,7 +175,6 @@ export const texts = {
   },
   form: {
     title: 'Pin a CID',
-    titleEdit: 'Edit pin',
     content: 'Content',
     contentHint: 'A CID, a path such as /ipfs/CID/dir, or a gateway URL',
     noContent: 'Enter a CID or path to pin.',
@@ -201,11 +198,9 @@ export const texts = {
     planPending: 'Computing allocations…',
     planAll: 'Will be allocated to all peers.',
     plan: (peers: string) => `Will be allocated to ${peers}.`,
-    changed: 'This pin was changed while you were editing it. The form now shows the current values.',
     pin: 'Pin',
     save: 'Save',
     pinned: (name: string) => `Pinned ${name}.`,
-    saved: (name: string) => `Saved ${name}.`,
   },
   add: {
     title: 'Add',

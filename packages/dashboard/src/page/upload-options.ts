@@ -17,7 +17,7 @@ export const DEFAULT_UPLOAD: UploadValues = {
 
 /** The query of `POST /add`. Several files or directories at the top are wrapped, since a pin has one root. */
 export function uploadQuery(values: UploadValues, defaultName: string, roots: number): URLSearchParams {
-  const { name, replicationFactorMin, replicationFactorMax, expireAt, metadata = {} } = optionsIn(values)
+  const { name, replicationFactorMin, replicationFactorMax, expireAt, metadata } = optionsIn(values)
   const set = Object.entries({
     name: name || defaultName,
     'replication-min': replicationFactorMin,
