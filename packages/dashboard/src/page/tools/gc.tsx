@@ -30,8 +30,15 @@ function summaryOf(reports: readonly GcProgress[], nameOf: (report: GcProgress) 
   const all = done.length + latest.left
   if (latest.left > 0) return { text: t.progress(nameOf(latest), done.length, all, removed), part: done.length / all }
   const failed = done.filter(({ error }) => error !== '').length
-  const ran = done.filter((report) => report.error === '' || report.removed > 0).length
-  return { text: `${t.done(removed, ran)} ${failed === 0 ? '' : t.incomplete(failed)}`, isFaulty: failed > 0 }
+  const ran = done.filter((report) => report.error === '' || report.removed > 0)
+  // Go peers and earlier releases report no bytes, and a sum without them would be wrong.
+  const freed = ran.every(({ freedBytes }) => freedBytes !== undefined)
+    ? ran.reduce((sum, { freedBytes = 0 }) => sum + freedBytes, 0)
+    : undefined
+  return {
+    text: `${t.done(removed, ran.length, freed)} ${failed === 0 ? '' : t.incomplete(failed)}`,
+    isFaulty: failed > 0,
+  }
 }
 
 export const GarbageCollection = ({ overview }: { overview: ClusterOverview }) => {
@@ -45,7 +52,7 @@ export const GarbageCollection = ({ overview }: { overview: ClusterOverview }) =
         peer: report.peer,
         name: nameOf(report),
         outcome: report.error === '' ? 'ok' : 'error',
-        detail: report.error === '' ? t.removed(report.removed) : <PeerError error={report.error} />,
+        detail: report.error === '' ? t.removed(report) : <PeerError error={report.error} />,
       }),
     )
   return (

@@ -1,7 +1,9 @@
-import { count } from '../../format.ts'
+import type { GcProgress } from '@cluster/interface'
+import { bytes, count } from '../../format.ts'
 
 const pins = (n: number) => count(n, 'pin', 'pins')
 const peers = (n: number) => count(n, 'peer', 'peers')
+const freed = (size: number | undefined) => (size === undefined ? '' : `, which freed ${bytes(size)}`)
 
 export const toolTexts = {
   title: 'Tools',
@@ -37,14 +39,16 @@ export const toolTexts = {
     text: 'Deletes unpinned content from IPFS, on one peer after the other. Each peer pauses pinning and uploads meanwhile.',
     start: 'Collect garbage',
     confirmTitle: 'Collect garbage on all peers?',
-    confirm: 'Content that is neither pinned nor within its grace period is deleted. This cannot be undone.',
+    confirm: 'Unpinned content is deleted, unless History shows it as kept. This cannot be undone.',
     starting: 'Starting…',
     progress: (name: string, done: number, all: number, blocks: number) =>
       `Running on ${name}. ${done} of ${peers(all)} finished, ${count(blocks, 'block', 'blocks')} removed.`,
     interrupted: 'the response ended before the last peer had finished',
-    done: (blocks: number, n: number) => `Removed ${count(blocks, 'block', 'blocks')} on ${peers(n)}.`,
+    done: (blocks: number, n: number, size?: number) =>
+      `Removed ${count(blocks, 'block', 'blocks')} on ${peers(n)}${freed(size)}.`,
     incomplete: (n: number) => `It failed on ${peers(n)}.`,
-    removed: (blocks: number) => `${count(blocks, 'block', 'blocks')} removed.`,
+    removed: ({ removed, freedBytes, heldBytes }: GcProgress) =>
+      `${count(removed, 'block', 'blocks')} removed${freed(freedBytes)}.${heldBytes ? ` About ${bytes(heldBytes)} stay for the grace period.` : ''}`,
     failed: 'The garbage collection did not finish. Some peers may have run it.',
     cancelled: 'Cancelled. Some peers may have collected their garbage already.',
   },
