@@ -75,7 +75,9 @@ export async function removeTargets(
     for await (const step of client.bulk(changes, { command: 'unpin', isDryRun, purges })) {
       // As in `pin rm CID`, it is an error if there is nothing to remove.
       const isMissed = step.change === 'keep' && step.error === '' && !removed.has(step.cid)
-      yield isMissed ? { ...step, error: 'there is no pin to remove' } : step
+      if (isMissed) yield { ...step, error: 'there is no pin to remove' }
+      // A dry run would say that the CID stays pinned for a version that an earlier step removes.
+      else yield isDryRun && removed.has(step.cid) ? { ...step, what: '' } : step
       removed.add(step.cid)
     }
   }
