@@ -92,7 +92,7 @@ class SmallIpfs extends FakeIpfs {
 function setup(
   change: (
     ipfs: SmallIpfs,
-  ) => Partial<CapacityDeps & Pick<ReclaimerDeps, 'pending'> & { collect(): Promise<void> }> = () => ({}),
+  ) => Partial<CapacityDeps & Pick<ReclaimerDeps, 'pending' | 'trash'> & { collect(): Promise<void> }> = () => ({}),
 ) {
   const ipfs = new SmallIpfs()
   const { clock } = ipfs
