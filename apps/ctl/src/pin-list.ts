@@ -9,6 +9,7 @@ import { type Confirm, terminalConfirm } from './confirm.ts'
 import { escapeError, escapeStrings } from './format/escape.ts'
 import { countOf } from './format/human.ts'
 import { NAMED, NOT_RECORDED, REQUESTED, restoredText } from './format/restored.ts'
+import { withOverwriteWarning } from './overwrites.ts'
 import { printSteps } from './steps.ts'
 
 /** No path is longer, so the input is not a list. */
@@ -66,6 +67,16 @@ function pathOf(text: string, number: number): string | undefined {
   }
 }
 
+/** Reads the whole list on stdin. Throws ClientError if a line is invalid, or there are more than `max`. */
+export async function readPaths(max: number): Promise<readonly string[]> {
+  const paths: string[] = []
+  let invalid = 0
+  for await (const { path } of pathsOf(process.stdin, () => invalid++))
+    if (paths.push(path) > max) throw unreadable(`the list has more than ${max} lines: split it, or use a filter`)
+  if (invalid > 0) throw unreadable(`nothing was changed, because of ${countOf(invalid, 'invalid line')}`)
+  return paths
+}
+
 /** Pins the CIDs and paths on stdin as they arrive. */
 export async function pinList(
   { client, out }: Session,
@@ -79,7 +90,8 @@ export async function pinList(
   async function* changes(): AsyncGenerator<BulkPathChange> {
     for await (const { path } of pathsOf(stdin, () => invalid++)) yield { type: 'pin', path, options }
   }
-  await printSteps(client.bulk(changes(), { command: 'pin', isDryRun }), out, {
+  const steps = client.bulk(changes(), { command: 'pin', isDryRun })
+  await printSteps(isDryRun ? steps : withOverwriteWarning(steps), out, {
     isDryRun,
     otherFailures: () => invalid,
     summary: ({ add, change, keep, failed }) =>

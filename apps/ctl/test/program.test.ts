@@ -648,7 +648,7 @@ it('commands lists all commands', async () => {
       'pin rm',
       'pin update',
       'pin ls',
-      ...['pin set', 'pin get', 'pin versions'],
+      ...['pin edit', 'pin set', 'pin get', 'pin versions'],
       'pin explain',
       'pin import',
       'status',

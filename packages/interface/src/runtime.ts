@@ -10,6 +10,8 @@ export interface Requester {
   readonly user: string | undefined
   /** The IP address from which the request came, or the id of a peer. */
   readonly address: string | undefined
+  /** Called when pinning a CID again has replaced options of its pin. `operation` is set if that can be undone. */
+  readonly onOverwrite?: ((cid: string, options: readonly string[], operation?: string) => void) | undefined
   /** A user's changes with the same group are one operation in the history. */
   readonly group?: string | undefined
 }

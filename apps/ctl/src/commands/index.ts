@@ -48,6 +48,7 @@ export const COMMANDS: Readonly<Record<string, () => Promise<Program['commands']
   'pin:rm': async () => (await import('./pin/rm.ts')).PinRm,
   'pin:update': async () => (await import('./pin/update.ts')).PinUpdate,
   'pin:ls': async () => (await import('./pin/ls.ts')).PinLs,
+  'pin:edit': async () => (await import('./pin/edit.ts')).PinEditCommand,
   'pin:set': async () => (await import('./pin/named.ts')).PinSet,
   'pin:get': async () => (await import('./pin/named.ts')).PinGet,
   'pin:versions': async () => (await import('./pin/named.ts')).PinVersions,

@@ -16,10 +16,11 @@ import {
 import { cidToBytes, LIBP2P_KEY } from '@cluster/interface/forms'
 import { assertWritable } from '../common/consensus.ts'
 import { logPinned } from '../common/log-lines.ts'
+import { overwrittenOptions } from '../common/overwrites.ts'
 import { asOwnPin, isRequested, ownPin, readPin, requestedError } from '../common/own-pins.ts'
 import { assertNoRecord, assertSameOwner } from '../common/record-pins.ts'
 import { isPast, now } from '../common/time.ts'
-import { asOperation } from '../history/operation.ts'
+import { asOperation, parseOperation } from '../history/operation.ts'
 import { replicationFault } from '../settings/cluster.ts'
 import type { WriteDeps } from './deps.ts'
 
@@ -28,9 +29,15 @@ export const refuse = (why: string): ClusterError<'PIN_INVALID'> => new ClusterE
 /** Pins a CID, or updates its options (docs/internals/go/cluster.md#pinning). Returns the pin as submitted. */
 export async function pinCid(deps: WriteDeps, request: Pin, options: ChangeOptions = {}): Promise<Pin> {
   const { consensus, placement, capacity } = deps
-  const { pin, gained, size } = await planPin(deps, request, options)
+  const { pin, gained, size, existing } = await planPin(deps, request, options)
   placement.reserve(gained, size)
-  await consensus.logPin(pin, asPinOperation(deps, options))
+  const replaced = overwrittenOptions(existing, pin, options)
+  const write = replaced.length > 0 ? asOperation(deps, 'pin', options) : asPinOperation(deps, options)
+  await consensus.logPin(pin, write)
+  if (replaced.length > 0) {
+    const { id = '' } = parseOperation(write.operation ?? '') ?? {}
+    options.by?.onOverwrite?.(pin.cid, replaced, deps.history.hasRecorded(id) ? id : undefined)
+  }
   if (size !== undefined) capacity.sizes.known.record(pin, size)
   logPinned(deps, pin, options)
   return pin
@@ -59,7 +66,7 @@ export async function planPin(
   deps: WriteDeps,
   request: Pin,
   options: PlanOptions = {},
-): Promise<{ pin: Pin; gained: readonly PeerId[]; size?: number | undefined }> {
+): Promise<{ pin: Pin; gained: readonly PeerId[]; size?: number | undefined; existing: Pin | undefined }> {
   assertWritable(deps)
   if (request.cid === '') throw refuse('bad pin object')
   const from = request.pinUpdate === request.cid ? undefined : request.pinUpdate
@@ -78,21 +85,22 @@ export async function planPin(
   const pin = checkPin(deps, withFactors(deps, wanted), existing)
   const isRepeated = existing?.maxDepth === pin.maxDepth && successorOf(existing) === undefined
   const timestamp = options.keepsTimestamp && isRepeated ? existing.timestamp : now(deps.clock)
+  const asGiven = { pin: { ...pin, timestamp }, gained: [], existing }
   const everywhere = pin.replicationFactorMin < 0
-  if (everywhere || pin.type === PinType.meta) return { pin: { ...pin, timestamp }, gained: [] }
+  if (everywhere || pin.type === PinType.meta) return asGiven
   // The pin of an upload arrives with the allocations chosen when the upload started. Drop any of those peers that has
   // left the cluster since.
   const members = new Set(deps.peerSet.storagePeers())
   const preset = pin.allocations.filter((peer) => members.has(peer))
-  if (preset.length > 0 && preset.length === pin.allocations.length) return { pin: { ...pin, timestamp }, gained: [] }
+  if (preset.length > 0 && preset.length === pin.allocations.length) return asGiven
   const before = preset.length > 0 ? preset : (effective?.allocations ?? [])
   try {
     const { allocations, gained, size } = await planAllocation(deps, pin, before, options)
-    return { pin: { ...pin, allocations, timestamp }, gained, size }
+    return { pin: { ...pin, allocations, timestamp }, gained, size, existing }
   } catch (err) {
     // A peer that received the upload has left the cluster, and no other peer can replace it. Keep the original
     // allocations rather than fail, because the content is already stored.
-    if (preset.length > 0 && isClusterError(err, 'NOT_ENOUGH_PEERS')) return { pin: { ...pin, timestamp }, gained: [] }
+    if (preset.length > 0 && isClusterError(err, 'NOT_ENOUGH_PEERS')) return asGiven
     throw err
   }
 }

@@ -15,7 +15,10 @@ allocation process and will be allocated to the same peers as the existing one.
 The existing pin is kept. If the new item is already pinned, it keeps the greater
 depth, the later expiry and the higher replication factors of the two pins.
 
---name and --expire-in override the options of the existing pin.`
+--name and --expire-in override the options of the existing pin.
+
+To rename or change a pin, use "pin edit". With the same CID twice, this command
+acts like "pin add": it resets all options that are not given.`
   static override argsUsage = '<existing-CID> <new-CID|Path>'
   static override args = { from: Args.string(), to: Args.string() }
   static override flags = {

@@ -28,7 +28,8 @@ import {
   type WantedPin,
 } from '@cluster/interface'
 import { logPinned, logUnpinned } from '../../common/log-lines.ts'
-import { asOperation } from '../../history/operation.ts'
+import { overwrittenOptions } from '../../common/overwrites.ts'
+import { asOperation, parseOperation } from '../../history/operation.ts'
 import { decodePing } from '../../peers/index.ts'
 import { accountOf } from '../admin.ts'
 import type { AccountDeps } from '../deps.ts'
@@ -157,9 +158,14 @@ export class AccountRequests implements RequestApi {
   }
 
   async commit(put: Put, options: ChangeOptions): Promise<StoredRequest> {
+    // Setting a version again is a rollback, which the user has asked for.
+    const before = options.by?.onOverwrite && put.request.keep === undefined ? this.#listed(put.request.id) : undefined
     const { request } = await this.deps.store.commit(put, options)
     if (request === undefined) throw new ClusterError('INTERNAL', { why: 'a request was committed without a result' })
-    logPinned(this.deps, pinOfRequest(request), options)
+    const pin = pinOfRequest(request)
+    logPinned(this.deps, pin, options)
+    const replaced = overwrittenOptions(before && pinOfRequest(before), pin, options)
+    if (replaced.length > 0) options.by?.onOverwrite?.(pin.cid, replaced, parseOperation(put.operation ?? '')?.id)
     return request
   }
 

@@ -1,0 +1,11 @@
+import { type ChangeOptions, type Pin, UPLOAD_FOR } from '@cluster/interface'
+import { differingKeys } from '@cluster/pinset'
+
+/**
+ * The options that a write replaces, if the requester wants to know. Neither a greater depth nor the end of an upload's
+ * temporary pin takes anything from the user.
+ */
+export const overwrittenOptions = (before: Pin | undefined, after: Pin, { by }: ChangeOptions): readonly string[] =>
+  before === undefined || by?.onOverwrite === undefined || before.metadata[UPLOAD_FOR] !== undefined
+    ? []
+    : differingKeys(before, after).filter((key) => key !== 'mode')
