@@ -347,7 +347,7 @@ describe('the same request works', () => {
     const target = route.isRead ? victim : await newTarget()
     const owner = adminOf(peer, 'victim')
     const owned = async () => [
-      (await owner.requests({ limit: 1_000 })).requests.map(({ id }) => id),
+      (await owner.requests({ limit: 1_000 })).requests.map(({ id, metadata }) => [id, metadata]),
       (await owner.sites()).map(({ host, name }) => [host, name]),
     ]
     const before = await owned()

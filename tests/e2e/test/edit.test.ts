@@ -17,7 +17,7 @@ it('edits pins, and warns when a command overwrites their options', async () => 
   const cid = added.stdout.trim()
   for (const words of [
     'tax --name taxes',
-    '--all -r 1',
+    '--all -r 1 --expire-in 2d',
     '--no-expiry --metadata b=2 -',
     '--with-metadata b=2 --remove-metadata a',
   ])

@@ -4,7 +4,7 @@ import type { ZOD } from './body-schema.ts'
 
 /** The body of `POST /bulk/edit`. */
 export function editBody(z: typeof ZOD) {
-  const time = z.datetime({ offset: true })
+  const time = z.string().max(100).describe('an RFC 3339 time, or a date in UTC')
   const factor = z.int().min(-1).max(1_000_000).optional()
   return z.strictObject({
     cids: z.array(z.string()).max(100_000).optional(),

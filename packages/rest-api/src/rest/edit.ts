@@ -1,5 +1,12 @@
 import { setImmediate } from 'node:timers/promises'
-import { type CidText, type Clock, type ClusterApi, ClusterError, nanosOf } from '@cluster/interface'
+import {
+  type CidText,
+  type Clock,
+  type ClusterApi,
+  ClusterError,
+  parseTypedTime,
+  type UnixNanos,
+} from '@cluster/interface'
 import { ROUTES } from '../contract/routes.ts'
 import { parseCidText } from '../http/ids.ts'
 import { optionsOfJson } from '../http/parameter-names.ts'
@@ -14,7 +21,12 @@ const OPTIONS_LIMIT = 64 * 1024
 
 const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
-const timeOf = (text: string | undefined) => (text === undefined ? undefined : nanosOf(Date.parse(text)))
+function timeOf(text: string | undefined): UnixNanos | undefined {
+  if (text === undefined) return undefined
+  const time = parseTypedTime(text, 'utc')
+  if (typeof time === 'bigint') return time
+  throw badRequest(`invalid time ${JSON.stringify(text)}: use RFC 3339, or a date such as 2026-12-01`)
+}
 
 /** Yields to the event loop, since a long list would delay raft's heartbeats. */
 async function parseCids(texts: readonly string[]): Promise<readonly CidText[]> {
