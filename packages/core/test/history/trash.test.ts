@@ -85,6 +85,12 @@ describe('the content check of undo', () => {
     expect(await undo(false)).toMatchObject([{ change: 'keep', content: 'gone' }])
   })
 
+  it('covers a pin that has become direct since', async () => {
+    const { peers, undo } = await removed()
+    await peers.run(peers.at(0).cluster.pin(pinOf(a, { mode: 'direct' })))
+    expect(await undo()).toMatchObject([{ change: 'change', content: 'gone' }])
+  })
+
   it('accepts a whole copy on another peer, but not its root alone', async () => {
     const { peers, undo } = await removed()
     peers.ipfs(2).blocks.set(a, Uint8Array.of(1))

@@ -201,6 +201,10 @@ class RecordingPeer implements LocalPeer {
     this.#take('pinSizes', cids)
     return [{ depth: -1, bytes: 2 ** 40 }, null]
   }
+  async hasContent({ maxDepth }: { maxDepth: number }) {
+    return maxDepth === 1
+  }
+
   async readReplica({ isWhole }: { isWhole: boolean }) {
     return isWhole ? ('reading' as const) : ('intact' as const)
   }
@@ -469,6 +473,7 @@ describe('peer RPC', () => {
     const owners = [{ pin: cidOf(1), codec: 0x0129, isRoot: true }]
     expect(await remote.blockOwners(to, cidOf(1))).toEqual({ owners, isIndexing: true, isRuledOut: true })
     expect([await remote.storesWhole(to, cidOf(1)), await remote.storesWhole(to, cidOf(2))]).toEqual([true, false])
+    expect(await remote.hasContent(to, { cid: cidOf(1), maxDepth: 1 })).toBe(true)
     expect(await remote.readReplica(to, { cid: cidOf(1), maxDepth: -1, isWhole: true })).toBe('reading')
     expect(await remote.repoGcForced(to)).toEqual(await remote.repoGcLocal(to))
     expect(await remote.orphans(to)).toEqual([cidOf(1)])

@@ -69,9 +69,11 @@ const withFindings =
 /** The content that a step brings back. No peer has all of sharded content, whose shards have steps of their own. */
 async function contentOf(
   { state }: BulkDeps,
-  { change, isRestored, pin, account }: Step,
+  { change, what, isRestored, pin, account }: Step,
 ): Promise<Content | undefined> {
-  if ((change !== 'add' && !isRestored) || isInlineRecord(pin)) return undefined
+  // A direct pin has protected only the root in the meantime.
+  const isDeeper = what.split(', ').includes('mode')
+  if (!(change === 'add' || isDeeper || isRestored) || isInlineRecord(pin)) return undefined
   const { cid, type, maxDepth } = pin
   if (account === undefined) return { cid, maxDepth: type === PinType.meta ? 0 : maxDepth }
   if (account.line === undefined || !('request' in account.line)) return undefined
