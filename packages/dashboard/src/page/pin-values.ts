@@ -30,6 +30,8 @@ export const valuesOf = (pin: EditableOptions): PinValues => ({
   origins: pin.origins.join('\n'),
 })
 
+export const isSame = (a: PinValues, b: PinValues): boolean => JSON.stringify(a) === JSON.stringify(b)
+
 function metadataIn(rows: PinValues['metadata']): Record<string, string> {
   const metadata = new Map<string, string>()
   for (const [key, value] of rows) {
