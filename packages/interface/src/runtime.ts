@@ -4,7 +4,7 @@ export interface AbortOptions {
   signal?: AbortSignal
 }
 
-/** Who requested a change. Used only for the log and the history. */
+/** Who requested a change. */
 export interface Requester {
   /** Undefined if the API has no authentication. */
   readonly user: string | undefined

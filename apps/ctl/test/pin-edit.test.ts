@@ -1,0 +1,32 @@
+import type { ClusterApi } from '@cluster/interface'
+import { expect, it } from 'vitest'
+import { runProgram } from './run-program.ts'
+import { startCluster } from './server.ts'
+import { fakeTerminal } from './terminal.ts'
+
+it.each([
+  ['--replication 2', 'say which pins'],
+  ['--replication 2 --all photos', '--all cannot be combined'],
+  ['--name photos --all', 'all these pins one name'],
+  ['--no-expiry --expire-in 1d photos', '--no-expiry cannot be combined'],
+])('pin edit refuses %s', async (words, message) => {
+  const { host } = await startCluster()
+  const result = await runProgram(['-l', host, 'pin', 'edit', ...words.split(' ')])
+  expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining(message) })
+})
+
+it.each([
+  [['a'], ['a']],
+  [['a', 'b'], []],
+])('pin edit asks only about several pins, and takes no for an answer: %j', async (given, expected) => {
+  const { api, host } = await startCluster()
+  const edited: string[] = []
+  const editPins: ClusterApi['editPins'] = async function* ({ names = [] }, _edit, options) {
+    if (!options?.isDryRun) edited.push(...names)
+    yield names.map((name) => ({ cid: '', name, change: 'change' as const, what: 'expiry', error: '' }))
+  }
+  Object.assign(api, { editPins })
+  fakeTerminal('n')
+  await runProgram(['-l', host, 'pin', 'edit', '--expire-in', '1d', ...given])
+  expect(edited).toEqual(expected)
+})
