@@ -71,6 +71,7 @@ const BODIES: Readonly<Record<NonNullable<Route['body']>, string | Uint8Array>> 
 
 const JSON_BODIES: Readonly<Record<string, string>> = {
   '/blocks/missing': MISSING,
+  '/bulk/edit': '{"filter":{},"set":{"name":"a"}}',
   '/tokens/upload': '{"account":"acme","max_bytes":1}',
 }
 
@@ -212,6 +213,9 @@ export const busyCluster = async (): Promise<BusyCluster> => {
       ]
     },
     operations: async () => [{ ...OPERATION, unpinned: 2 ** 40, overwritten: 1 }],
+    async *editPins() {
+      yield [STEP]
+    },
     async *undo() {
       yield [STEP]
     },
