@@ -22,9 +22,11 @@ export interface HistoryStores {
 const BYTES = { keyEncoding: 'view', valueEncoding: 'view' } as const
 const ALL = { recursive: true, force: true } as const
 
+export const plansIn = (folder: string): string => join(folder, 'plans')
+
 export function levelHistoryStores(folder: string): HistoryStores {
   const entries = join(folder, 'entries')
-  const plans = join(folder, 'plans')
+  const plans = plansIn(folder)
   const open = async (path: string): Promise<Level> => {
     const level = new ClassicLevel<Uint8Array, Uint8Array>(path, BYTES)
     try {

@@ -1,4 +1,3 @@
-import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Clock, DataFolder, Logger } from '@cluster/interface'
 import { adoptionStore } from '../adoption/folder-store.ts'
@@ -9,7 +8,7 @@ import { levelHistoryStores } from '../history/stores.ts'
 import { adminStateFile } from '../peers/admin-state-file.ts'
 import { peerNamesFile } from '../peers/peer-names-file.ts'
 import { trustedTimeFile } from '../pins/expiry/trusted-time-file.ts'
-import type { TrashStore } from '../retention/index.ts'
+import { trashFolder } from '../retention/index.ts'
 import { LevelLedger } from '../tracker/level-ledger.ts'
 import { MemoryLedger } from '../tracker/memory-ledger.ts'
 import type { PeerAdapters } from './peer-adapters.ts'
@@ -30,11 +29,6 @@ type Stores = Pick<
   | 'blockIndexFolder'
 >
 
-const trashFolder = (folder: string): TrashStore => ({
-  open: levelHistoryStores(folder).open,
-  destroy: () => rm(folder, { recursive: true, force: true }),
-})
-
 /** The stores that belong to one pinset. They are in the provider's directory, so that they are replaced with it. */
 export function storesIn(folder: DataFolder | undefined, { clock, logger }: { clock: Clock; logger: Logger }): Stores {
   if (folder === undefined) return { ledger: new MemoryLedger() }
@@ -50,7 +44,7 @@ export function storesIn(folder: DataFolder | undefined, { clock, logger }: { cl
     scrub: scrubFile(folder.path),
     verified: verifiedFile(folder.path),
     pendingCollection: pendingCollectionFile(folder.path),
-    trash: trashFolder(join(folder.path, 'trash')),
+    trash: trashFolder(folder),
     blockIndexFolder: join(folder.path, 'block-index'),
   }
 }

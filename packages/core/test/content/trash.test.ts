@@ -1,7 +1,10 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { MemoryLogger } from '@cluster/testkit'
-import { expect, it, vi } from 'vitest'
-import { memoryHistoryStores } from '../../src/history/stores.ts'
-import { Trash } from '../../src/retention/index.ts'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { levelHistoryStores, memoryHistoryStores } from '../../src/history/stores.ts'
+import { Trash, trashFolder } from '../../src/retention/index.ts'
 import { cidOf } from '../support/cids.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
 
@@ -14,7 +17,8 @@ function setup(repoSize = 0n) {
   return {
     clock,
     store,
-    open: () => Trash.open({ store, ipfs, clock, gracePeriodMs: 800, logger: new MemoryLogger() }),
+    open: (opened: Pick<typeof store, 'open'> = store) =>
+      Trash.open({ store: opened, ipfs, clock, gracePeriodMs: 800, logger: new MemoryLogger() }),
   }
 }
 
@@ -70,4 +74,25 @@ it('reports a failed write, and makes up for it', async () => {
   await expect(trash.whenSaved(a)).rejects.toMatchObject({ code: 'DISK_FAILED' })
   await trash.whenSaved(a)
   expect(await spared(await open())).toEqual([a])
+})
+
+it('survives a restart, but spares everything after a run of a release without a trash', async () => {
+  const path = await mkdtemp(join(tmpdir(), 'trash-'))
+  onTestFinished(() => rm(path, { recursive: true }))
+  const historyPath = join(path, 'history')
+  const { open } = setup(1n)
+  const openHistory = async () => (await levelHistoryStores(historyPath).open(() => {})).close()
+  const run = async <T>(work: (trash: Trash) => Promise<T>) => {
+    const store = trashFolder({ path, historyPath })
+    await openHistory()
+    const trash = await open(store)
+    return work(trash).finally(() => trash.stop())
+  }
+  await run(async (trash) => {
+    await trash.beginCollection({ isAutomatic: false }).end()
+    trash.add(a)
+  })
+  expect(await run(spared)).toEqual([a])
+  await openHistory()
+  await expect(run(spared)).rejects.toMatchObject({ code: 'GC_MUST_WAIT' })
 })
