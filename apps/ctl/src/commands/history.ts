@@ -26,7 +26,7 @@ for confirmation. Its exit code is 0 only if every peer has confirmed the purge.
     operation: Flags.string({ description: 'List only the pins of this operation' }),
     limit: Flags.integer({ default: 100, description: 'Maximum number of operations to list' }),
     purge: Flags.boolean({
-      description: 'End the grace period now, so that garbage collection can delete the unpinned content',
+      description: 'End the grace period now, so that "ipfs gc" can delete the unpinned content',
     }),
     yes: Flags.boolean({ char: 'y', description: 'Purge without asking' }),
   }

@@ -51,7 +51,7 @@ override the replication factors.`
     merge: Flags.boolean({ description: 'Only add what is missing, and carry over revocations' }),
     remove: Flags.boolean({ description: 'Unpin the pins that are not in the backup' }),
     purge: Flags.boolean({
-      description: 'Allow garbage collection of the content of removed pins now, without a grace period',
+      description: 'Let "ipfs gc" delete the content of removed pins now, without a grace period',
     }),
     yes: Flags.boolean({ char: 'y', description: 'Remove pins without asking' }),
     'replication-min': Flags.integer({

@@ -45,5 +45,5 @@ export function heldNote({ held, spares }: Pick<SpaceReport, 'held' | 'spares'> 
   const spared = spares ? '; recently removed content is kept for undo, which `ipfs-cluster-ctl ipfs gc` frees' : ''
   if (held === undefined) return spared
   const pins = `${held.pins} removed ${held.pins === 1 ? 'pin' : 'pins'}`
-  return `; about ${formatBytes(held.bytes)} in ${pins} is held for undo, which \`ipfs-cluster-ctl history --purge\` frees${spared}`
+  return `; about ${formatBytes(held.bytes)} in ${pins} is held for undo, which \`ipfs-cluster-ctl history --purge\` and then \`ipfs gc\` free${spared}`
 }

@@ -69,7 +69,7 @@ is safe to interrupt: run it again to resume.`
     mirror: Flags.boolean({ description: 'Make the pinset equal to the source, overwriting and unpinning as needed' }),
     yes: Flags.boolean({ char: 'y', description: 'With --mirror: unpin without asking' }),
     purge: Flags.boolean({
-      description: 'With --mirror: allow garbage collection of the unpinned content now, without a grace period',
+      description: 'With --mirror: let "ipfs gc" delete the unpinned content now, without a grace period',
     }),
     adopt: Flags.boolean({
       description:

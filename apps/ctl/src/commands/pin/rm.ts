@@ -48,7 +48,7 @@ if every line was unpinned, now or earlier according to "history".`
     }),
     yes: Flags.boolean({ char: 'y', description: 'With a name or -: unpin without asking' }),
     purge: Flags.boolean({
-      description: 'With a name or -: allow garbage collection of the unpinned content now, without a grace period',
+      description: 'With a name or -: let "ipfs gc" delete the unpinned content now, without a grace period',
     }),
   }
 
