@@ -50,6 +50,7 @@ describe('the pin pages of the dashboard', NEEDS_CHROMIUM, () => {
     const peers = await cluster.addPeers(3)
     ;[first, , last] = peers as [Peer, Peer, Peer]
     for (const peer of peers) await peer.configure({ 'ipfs_connector.embedded.pin_timeout': '2s' })
+    await first.configure({ 'api.gateway.http_listen_multiaddress': '/ip4/127.0.0.1/tcp/0' })
     lone = await crdt.addPeer({ consensus: 'crdt' })
     lone.start()
     ;[browser] = await Promise.all([openBrowser(), cluster.startFixed(), lone.ready()])

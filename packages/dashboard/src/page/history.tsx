@@ -1,4 +1,4 @@
-import { ADMIN_ACCOUNT, millisOf, type OperationSummary, type Pin } from '@cluster/interface'
+import { ADMIN_ACCOUNT, type OperationSummary, type Pin } from '@cluster/interface'
 import { useState } from 'preact/hooks'
 import { ago, dateTime } from '../format.ts'
 import { Empty, Panel } from './components.tsx'
@@ -161,17 +161,11 @@ export const PinHistory = ({ cid, pin }: { cid: string; pin: Pin | undefined }) 
     return entries
   }
   // Every new entry comes with a new version of the pin, so there is no need to poll. The timestamp alone does not
-  // identify a version, because it is stored in whole seconds.
+  // identify a version, because an edit keeps it.
   const { value, error } = useOnce(request, `${cid} ${pin?.timestamp} ${pin && JSON.stringify(valuesOf(pin))}`)
   return (
     <Panel title={t.title} more={<a href={to(['history'])}>{t.all}</a>}>
       <ul class="feed">
-        {pin?.timestamp !== undefined && (
-          <li>
-            {t.current}
-            <time>{ago(millisOf(pin.timestamp))}</time>
-          </li>
-        )}
         {value?.map(({ operation, change, user, time }) => (
           <li key={`${operation} ${change}`}>
             {t.changes[change]} {user && t.by(user)}
@@ -180,7 +174,7 @@ export const PinHistory = ({ cid, pin }: { cid: string; pin: Pin | undefined }) 
         ))}
       </ul>
       {value === undefined && <Pending error={error} />}
-      {value?.length === 0 && pin === undefined && <Empty>{texts.overview.noChanges}</Empty>}
+      {value?.length === 0 && <Empty>{texts.overview.noChanges}</Empty>}
     </Panel>
   )
 }

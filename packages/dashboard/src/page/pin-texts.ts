@@ -135,7 +135,6 @@ export const pinTexts = {
     searchHint: 'Name or CID',
     noMatch: 'No matching operations.',
     changes: { unpin: 'Unpinned', overwrite: 'Options changed' },
-    current: 'Pinned with the current options',
     all: 'All history',
   },
 } as const
