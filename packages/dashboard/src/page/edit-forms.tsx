@@ -37,6 +37,8 @@ export const EditSelection = ({ cids, onClose }: { cids: readonly string[]; onCl
       .map((key) => [key, null] as const)
     await editPins(cids, {
       ...changes,
+      // A stray space must not erase every name.
+      name: changes.name || undefined,
       expireAt: entered.has('permanent') ? null : (changes.expireAt ?? undefined),
       ...(removed.length > 0 && { metadata: { ...Object.fromEntries(removed), ...changes.metadata } }),
     })

@@ -62,9 +62,10 @@ async function applySteps(
       else errors.push(step.error)
     }
   } catch (err) {
+    // Like Go's, the API refuses some invalid options with status 500. The error of a proxy has no code.
+    const isRefusal = err instanceof RestError && err.status >= 400 && (err.status < 500 || err.code !== undefined)
     // The peer may have applied more steps than it could report.
-    if (!(err instanceof RestError && err.status >= 400 && err.status < 500))
-      notify({ text: t.interrupted, isError: true })
+    if (!isRefusal || done.length > 0) notify({ text: t.interrupted, isError: true })
     throw err
   } finally {
     if (done.length > 0) onDone(done)
