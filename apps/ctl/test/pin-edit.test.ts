@@ -8,6 +8,7 @@ it.each([
   ['--replication 2', 'say which pins'],
   ['--replication 2 --all photos', '--all cannot be combined'],
   ['--name photos --all', 'all these pins one name'],
+  ['--name  photos', '--name is empty'],
   ['--no-expiry --expire-in 1d photos', '--no-expiry cannot be combined'],
 ])('pin edit refuses %s', async (words, message) => {
   const { host } = await startCluster()

@@ -23,7 +23,8 @@ const repeated = (helpValue: string, description: string) =>
   Flags.string({ multiple: true, default: [], helpValue, description: `${description}. Can be repeated` })
 
 const FLAGS = {
-  name: Flags.string({ char: 'n', description: 'Rename the pins. "" removes the name' }),
+  name: Flags.string({ char: 'n', description: 'Rename the pins' }),
+  'remove-name': Flags.boolean({ description: 'Remove the name' }),
   replication: Flags.integer({
     char: 'r',
     description: 'Set both replication factors: -1 is every peer, and 0 the cluster default',
@@ -85,11 +86,14 @@ function editOf(flags: Values, nowMs: number): PinEdit {
   const { name, replication, 'replication-min': min, 'replication-max': max, 'remove-metadata': removed } = flags
   if (replication !== undefined && (min ?? max) !== undefined) throw conflict('--replication', '--rmin or --rmax')
   if (flags['no-expiry'] && flags['expire-in']) throw conflict('--no-expiry', '--expire-in')
+  // An unset shell variable must not erase names.
+  if (name === '') throw new ClientError('', '--name is empty: give a name, or use --remove-name')
+  if (flags['remove-name'] && name) throw conflict('--remove-name', '--name')
   const set = metadataArgument(flags.metadata)
   const both = removed.find((key) => Object.hasOwn(set, key))
   if (both !== undefined) throw conflict(`--remove-metadata ${both}`, 'a value for that key')
   return {
-    name,
+    name: flags['remove-name'] ? '' : name,
     replicationFactorMin: replication ?? min,
     replicationFactorMax: replication ?? max,
     expireAt: flags['no-expiry'] ? null : expireArgument(flags['expire-in'] ?? '', nowMs),
