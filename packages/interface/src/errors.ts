@@ -339,7 +339,7 @@ export const ERRORS: ErrorTable = {
   },
   SHARDS_UNKNOWN: {
     text: ({ root, why }) =>
-      `nothing was unpinned: other sharded content (${root}) may share these shards, and its Cluster DAG cannot be read: ${why}`,
+      `nothing was unpinned or moved: sharded content (${root}) may need these shards, and its Cluster DAG cannot be read: ${why}`,
     fix: 'check that IPFS is running, then retry. If the Cluster DAG is permanently lost, first unpin the sharded content that the error names, or add that content again',
   },
   CONTENT_NOT_HERE: {

@@ -2,7 +2,7 @@
 
 import { differingOptions, type RequestRecord, scanRequests, targetOf } from '@cluster/accounts'
 import { type AbortOptions, ClusterError, type Pin, type PinEdit, PinType } from '@cluster/interface'
-import { type AccountEdit, type AccountSteps, type StepOptions, shardedError, withEdit } from '../pins/index.ts'
+import { type AccountEdit, type AccountSteps, type StepOptions, withEdit } from '../pins/index.ts'
 import type { AccountDeps } from './deps.ts'
 import { checkedPin, type Put, place, recordOfPin, versionId } from './plan.ts'
 import { finishRename, siteServing } from './rename.ts'
@@ -71,8 +71,14 @@ async function prepareEdit(
   if (keys.length === 0) return { commands: [], result: { change: 'keep' } }
   const needsPeers = keys.includes('replication')
   const held = await deps.state.get(targetOf(stored).cid)
-  if (needsPeers && held?.type === PinType.meta) throw shardedError('replication')
-  const allocations = needsPeers ? await place(deps, account, pin, { ...options, isWrapped }) : []
+  const isSharded = held?.type === PinType.meta
+  // The root has been edited first, if it is selected. In a dry run, it still has its former factors.
+  if (needsPeers && isSharded && !options.isDryRun && held.replicationFactorMin !== pin.replicationFactorMin)
+    throw new ClusterError('BAD_REQUEST', {
+      why: `this version has the replication of the sharded pin ${held.cid}: edit that CID`,
+    })
+  const hasPeers = isSharded || (held && deps.placement.holdersToKeep(held, pin.replicationFactorMin))
+  const allocations = needsPeers && !hasPeers ? await place(deps, account, pin, { ...options, isWrapped }) : []
   // `update` would make an older version the newest.
   const put: Put = { type: 'put', how: 'restore', request, allocations, operation }
   const followUp = id === stored.id ? undefined : finishRename(stored, put, operation)

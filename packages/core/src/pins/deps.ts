@@ -27,7 +27,7 @@ export interface WriteDeps {
   readonly state: StateReader
   readonly consensus: Reads & Writes & Pick<ConsensusSession, 'divergence' | 'accountLog'>
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
-  readonly placement: Pick<Placement, 'allocate' | 'asRequested' | 'reserve'>
+  readonly placement: Pick<Placement, 'allocate' | 'asRequested' | 'holdersToKeep' | 'reserve'>
   readonly history: History
   readonly capacity: Pick<Capacity, 'sizes' | 'assertStateRoom'>
   readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'id'>

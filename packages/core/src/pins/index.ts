@@ -1,7 +1,7 @@
 /** Reads and changes of the pinset. */
 
 export type { AccountEdit, AccountRestore, AccountSteps, AccountUndo, StepOptions } from './bulk/account-steps.ts'
-export { shardedError, withEdit } from './bulk/edit-pin.ts'
+export { withEdit } from './bulk/edit-pin.ts'
 export { expiryConflict, REMOVED_HERE } from './bulk/merge.ts'
 export type { Plan, Step } from './bulk/plan.ts'
 export { orWithOneReplica } from './bulk/restore-pin.ts'

@@ -115,6 +115,13 @@ export async function planAllocation(deps: WriteDeps, pin: Pin, current: readonl
   return { allocations, gained: allocations.filter((peer) => !current.includes(peer)), size }
 }
 
+/** Like `planAllocation`, for `stored` with the bounded replication factors of `pin`. */
+export async function planReallocation(deps: WriteDeps, stored: Pin, pin: Pin, options: PlanOptions) {
+  const allocations = deps.placement.holdersToKeep(stored, pin.replicationFactorMin)
+  if (allocations !== undefined) return { allocations, gained: [], size: undefined }
+  return planAllocation(deps, pin, stored.allocations, options)
+}
+
 /** Replaces a replication factor of 0 with the cluster default, not with the pin's previous factor. */
 export function withFactors({ settings }: WriteDeps, pin: Pin): Pin {
   const min = pin.replicationFactorMin === 0 ? settings.replicationFactorMin : pin.replicationFactorMin

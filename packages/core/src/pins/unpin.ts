@@ -3,7 +3,6 @@ import {
   type ChangeOptions,
   type CidText,
   ClusterError,
-  errorText,
   type Pin,
   PinType,
   type WriteOptions,
@@ -12,7 +11,6 @@ import { isPart, type Needs, needsOf, versionOf, withNeeds } from '@cluster/pins
 import { within } from '@cluster/runtime'
 import { DAG_READ_TIMEOUT_MS, mayBeTopOnly, partsOf } from '../common/cluster-dag.ts'
 import { assertWritable, missingCapability, readModifyWrite } from '../common/consensus.ts'
-import { isIpfsUnreachable } from '../common/ipfs-unreachable.ts'
 import { logUnpinned } from '../common/log-lines.ts'
 import { alsoRequestedBy, isRequested, removablePinOf, requestedError } from '../common/own-pins.ts'
 import { assertNoRecord } from '../common/record-pins.ts'
@@ -20,6 +18,7 @@ import { asOperation, formatOperation, newOperation } from '../history/operation
 import type { WriteDeps } from './deps.ts'
 import { pinAllNodes } from './shards/dag-nodes.ts'
 import { assertCanShard, changePart, hasKilledAdd, liveAddsOf, type PartChange } from './shards/part-changes.ts'
+import { partsOfRoot, shardedRoots } from './shards/roots.ts'
 import { assertWrappersPinned, hasRequests, wrapperOwners } from './shards/wrappers.ts'
 
 /** Timeout for reading a cluster DAG, after which it is considered lost. */
@@ -216,18 +215,9 @@ async function ownParts(deps: WriteDeps, meta: Pin, options: AbortOptions): Prom
  */
 async function partsOfRoots(deps: WriteDeps, options: AbortOptions, except?: Pin): Promise<ReadonlySet<CidText>> {
   const found = new Set<CidText>()
-  await deps.policy.catchUp(options)
-  for await (const chunk of deps.state.list(options)) {
-    for (const pin of chunk) {
-      if (pin.type !== PinType.meta || (pin.cid === except?.cid && pin.reference === except.reference)) continue
-      const read = within(deps.clock, DAG_READ_TIMEOUT_MS, options, (to) => partsOf(deps, pin, to))
-      const cids = await read.catch((err: unknown) => {
-        options.signal?.throwIfAborted()
-        if (isIpfsUnreachable(err)) throw err
-        throw new ClusterError('SHARDS_UNKNOWN', { root: pin.cid, why: errorText(err) }, { cause: err })
-      })
-      for (const cid of cids) found.add(cid)
-    }
+  for await (const root of shardedRoots(deps, options)) {
+    if (root.cid === except?.cid && root.reference === except.reference) continue
+    for (const cid of await partsOfRoot(deps, root, options)) found.add(cid)
   }
   return found
 }

@@ -10,6 +10,7 @@ import type {
   Pin,
   Rebalance,
 } from '@cluster/interface'
+import { isEverywhere } from '@cluster/interface'
 import { assertWritable } from '../common/consensus.ts'
 import { logPeerRequest } from '../common/log-lines.ts'
 import { WHOLE_CLUSTER } from '../peers/index.ts'
@@ -51,6 +52,18 @@ export class Placement {
   /** Chooses the peers for a pin, and keeps those of `current` that are still eligible. Throws NOT_ENOUGH_PEERS. */
   allocate(pin: Pin, current: readonly PeerId[], options: AllocationHints & AbortOptions): Promise<readonly PeerId[]> {
     return allocatePin(this.#deps, pin, current, options)
+  }
+
+  /**
+   * The holders of a pin, best first, if there are at least `min` and one is unreachable or full. `allocate` could then
+   * keep only the unreachable one, or refuse the full ones. The reconciler drops the surplus once the others confirm.
+   */
+  holdersToKeep(pin: Pin, min: number): readonly PeerId[] | undefined {
+    const { self, peerSet, isConnected, capacity } = this.#deps
+    const holders = peerSet.storagePeers().filter((peer) => isEverywhere(pin) || pin.allocations.includes(peer))
+    const rank = (peer: PeerId) => (peer !== self && !isConnected(peer) ? 2 : Number(capacity.isFull(peer)))
+    if (holders.length < min || holders.every((peer) => rank(peer) === 0)) return undefined
+    return holders.sort((a, b) => rank(a) - rank(b))
   }
 
   /** Chooses the peers for a new pin from the metrics that are already known. Throws NOT_ENOUGH_PEERS. */

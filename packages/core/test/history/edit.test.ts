@@ -87,7 +87,7 @@ describe('an edit', () => {
     await cluster.pin({ ...pinOf(b), type: PinType.meta, reference: c })
     const errorOf = async (cid: string, change: PinEdit) => (await edit(cluster, { cids: [cid] }, change))[0]?.error
     expect(await errorOf(a, { name: 'public' })).toContain('serving a backup')
-    expect(await errorOf(b, ONE)).toContain('sharded')
+    expect(await errorOf(b, { expireAt: OPTIONS.expireAt })).toContain('sharded')
     expect(await errorOf(b, { name: 'large' })).toBe('')
     expect(await errorOf(c, ONE)).toContain('none of your pins')
     await expect(errorOf(a, { metadata: { 'pin-record': a } })).rejects.toThrow('reserved')
@@ -105,6 +105,16 @@ describe('an edit', () => {
       expect(await edit(bob, all, change)).toMatchObject([{ code: 'QUOTA_EXCEEDED' }])
     expect(await bob.pinGet(b)).toMatchObject({ name: 'old' })
     await expect(edit(cluster.viewOf('bob', ['read', 'pin']), all, ONE)).rejects.toThrow('unpin')
+  })
+
+  it.each([0, 1, 2])('lowers the replication to a peer that is up, while peer %i is down', async (down) => {
+    const peers = await Peers.start(3)
+    const { cluster } = peers.at((down + 1) % 3)
+    await peers.run(cluster.pin(pinOf(a)))
+    await peers.run(cluster.pin(pinOf(b, { replicationFactorMin: 3, replicationFactorMax: 3 })))
+    await peers.stop(down)
+    expect(await peers.run(edit(cluster, { filter: {} }, ONE))).toMatchObject([{ error: '' }, { error: '' }])
+    for (const cid of [a, b]) expect((await cluster.pinGet(cid)).allocations[0]).not.toBe(peers.ids[down])
   })
 
   it('does not overwrite a concurrent edit or unpin', async () => {

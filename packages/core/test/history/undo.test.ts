@@ -288,6 +288,34 @@ describe('undo', () => {
     expect(await undo(peers, operation)).toEqual([])
   })
 
+  it('gives shards the highest replication of their roots, as an edit does', async () => {
+    const peers = await Peers.start(1)
+    const first = await addSharded(peers, 6)
+    const second = await addSharded(peers, 9)
+    const edit = (cids: CidText[], n: number) =>
+      peers.all(peers.at(0).cluster.editPins({ cids }, { replicationFactorMin: n, replicationFactorMax: n }))
+    const replicas = async () =>
+      (await pinset(peers))
+        .filter(({ name }) => name.includes('-shard-'))
+        .map((pin) => pin.allocations.length || pin.replicationFactorMax)
+        .sort()
+    const before = await replicas()
+    expect(await edit([first], 2)).toMatchObject([{ code: 'NOT_ENOUGH_PEERS' }])
+    const [lowered] = await edit([first, second], 1)
+    expect(await replicas()).toEqual(before.map(() => 1))
+    await undo(peers, lowered?.operation ?? '')
+    expect(await replicas()).toEqual(before)
+
+    await edit([first], 1)
+    const mixed = [...before.slice(1), 1]
+    expect(await replicas()).toEqual(mixed)
+    const removal = await removeInBulk(peers, [second])
+    await edit([first], 1)
+    expect(await replicas()).toEqual([1, 1])
+    await undo(peers, removal)
+    expect(await replicas()).toEqual(mixed)
+  })
+
   it('restores shared shards that were unpinned later, with another root', async () => {
     const peers = await Peers.start(1)
     const first = await addSharded(peers, 6)

@@ -26,6 +26,7 @@ import { isRecord, recordNote } from '../../common/record-pins.ts'
 import { formatOperation, newOperation } from '../../history/operation.ts'
 import type { BulkDeps } from '../deps.ts'
 import { type PlanOptions, planPin, refuse } from '../pin.ts'
+import { alignShards } from '../shards/replication.ts'
 import { assertRemovable, unpinRoot } from '../unpin.ts'
 import type { AccountSteps } from './account-steps.ts'
 import { prepareEdit } from './edit-pin.ts'
@@ -161,7 +162,10 @@ export class BulkOperation implements Disposable {
       // A real run reports a change, because it commits even an unchanged pin.
       if (this.#options.isDryRun && step.isRequest && isUnchanged(task.result)) task.result.change = 'keep'
     }
-    if (!this.#options.isDryRun) await this.#commit(tasks)
+    if (!this.#options.isDryRun) {
+      await this.#commit(tasks)
+      await this.#alignShards(steps, tasks)
+    }
     // Report the operation ID only once the undo history has recorded the operation. A Go leader strips the ID from the
     // log entries, and in that case the operation cannot be undone.
     this.#isRecorded ||= this.#deps.history.hasRecorded(this.#id)
@@ -171,6 +175,21 @@ export class BulkOperation implements Disposable {
       return result
     })
     if (this.#fatal !== undefined) throw this.#fatal
+  }
+
+  /** Includes roots that are unchanged, so that repeating an interrupted edit or undo completes it. */
+  async #alignShards(steps: readonly Step[], tasks: readonly Task[]): Promise<void> {
+    const { signal } = this.#options
+    const mayLower = steps.some((step) => step.pin.type === PinType.meta && setsReplication(step))
+    if (!mayLower && this.#command !== 'undo') return
+    const roots = tasks.filter(({ result }, i) => steps[i]?.pin.type === PinType.meta && result.error === '')
+    const cids = roots.map(({ result }) => result.cid)
+    let aligned: Promise<void> | undefined
+    for (const task of roots)
+      await this.#attempt(task, () => {
+        aligned ??= alignShards(this.#deps, cids, { mayLower, ...(signal && { signal }) })
+        return aligned
+      })
   }
 
   #sizeOf(step: Step): Promise<number | undefined> | undefined {
@@ -363,6 +382,10 @@ export class BulkOperation implements Disposable {
     }
   }
 }
+
+const setsReplication = ({ change, what, edit }: Step): boolean =>
+  change === 'change' &&
+  (what.includes('replication') || (edit?.replicationFactorMin ?? edit?.replicationFactorMax) !== undefined)
 
 const isUnchanged = ({ change, what, error }: RestoredPin): boolean =>
   change === 'change' && what === '' && error === ''

@@ -16,7 +16,7 @@ import { readModifyWrite } from '../../common/consensus.ts'
 import { ownPin } from '../../common/own-pins.ts'
 import { assertNoRecord } from '../../common/record-pins.ts'
 import type { WriteDeps } from '../deps.ts'
-import { type PlanOptions, planAllocation, refuse, withFactors } from '../pin.ts'
+import { type PlanOptions, planReallocation, refuse, withFactors } from '../pin.ts'
 import { weightOf } from './plan.ts'
 
 /** The limit of a request that creates a pin. Repeated edits must not get around it. */
@@ -35,22 +35,24 @@ export function withEdit(pin: Pin, edit: PinEdit): Pin {
   }
 }
 
-/** Each shard has its own replication and expiry, and may belong to several roots. */
-export const shardedError = (option: string): Error =>
-  refuse(`the ${option} of sharded content cannot be edited: add the content again with the new options`)
-
 async function planEdit(deps: WriteDeps, stored: Pin, edit: PinEdit, options: PlanOptions) {
   assertNoRecord(stored)
   const pin = withFactors(deps, withEdit(stored, edit))
   const keys = differingKeys(stored, pin)
-  const ofShards = keys.find((key) => key === 'replication' || key === 'expiry')
-  if (pin.type !== PinType.data && ofShards !== undefined) throw shardedError(ofShards)
+  if (pin.type !== PinType.data && keys.includes('expiry'))
+    throw refuse('the expiry of sharded content cannot be edited: add the content again with the new expiry')
   if (isBackupName(stored.name) !== isBackupName(pin.name))
     throw refuse('a name like pins-TIME.backup keeps gateways from serving a backup, so it cannot be given or removed')
   if (weightOf(pin) > Math.max(WEIGHT_MAX, weightOf(stored)))
     throw refuse(`the name, metadata and origins would have ${weightOf(pin)} characters: the maximum is ${WEIGHT_MAX}`)
-  if (!keys.includes('replication') || pin.replicationFactorMax < 0) return { pin, keys, gained: [], size: undefined }
-  const { allocations, gained, size } = await planAllocation(deps, pin, stored.allocations, options)
+  const unmoved = { pin, keys, gained: [], size: undefined }
+  if (!keys.includes('replication') || pin.replicationFactorMax < 0) return unmoved
+  if (pin.type === PinType.meta) {
+    // Only the shards have allocations. This refuses factors for which there are too few peers.
+    await planReallocation(deps, { ...stored, allocations: deps.peerSet.storagePeers() }, pin, options)
+    return unmoved
+  }
+  const { allocations, gained, size } = await planReallocation(deps, stored, pin, options)
   return { pin: { ...pin, allocations }, keys, gained, size }
 }
 
