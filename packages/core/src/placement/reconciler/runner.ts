@@ -59,8 +59,9 @@ export async function reconcilePin(
     !dropsReplica || isCovered(await deps.replicas.guard.confirm(next, { ...options, dropping: move.removed }))
   if (!mayRemove && move.added.length === 0) return false
   const allocations = mayRemove ? move.allocations : [...move.allocations, ...move.removed]
-  // Refresh the timestamp: trackers fetch recent pins first, and a repair is urgent.
-  const timestamp = move.added.length > 0 ? now(deps.clock) : pin.timestamp
+  // Refresh the timestamp: trackers fetch recent pins first, and a repair is urgent. A pin with a name keeps its own,
+  // because a name stands for its newest pin.
+  const timestamp = move.added.length > 0 && pin.name === '' ? now(deps.clock) : pin.timestamp
   const isWritten = await writeAllocations(deps, pin, { allocations, timestamp }, options)
   if (!isWritten) gate?.refund(copyOf(move))
   return isWritten

@@ -387,3 +387,16 @@ it.each([
   vi.spyOn(consensus, 'readBarrier').mockImplementation(() => consensus.peers.remove(PEERS[2], {}))
   await expect(world.run<unknown>(command())).rejects.toMatchObject({ code: 'NOT_A_MEMBER' })
 })
+
+it('a reallocation does not make an old pin the newest of its name', async () => {
+  world = await World.start(3)
+  await world.first.cluster.pin(pinOf(a, { ...on(third), name: 'photos' }))
+  await world.clock.advance(5_000)
+  await world.first.cluster.pin(pinOf(b, { ...on(first), name: 'photos' }))
+  await world.clock.advance(5_000)
+  const removal = remove(third)
+  await world.clock.advance(60_000)
+  const timeOf = (cid: string) => world.first.state.pins.get(cid)?.timestamp ?? 0n
+  expect(removal.outcome).toBe('done')
+  expect(timeOf(a)).toBeLessThan(timeOf(b))
+})
