@@ -115,6 +115,8 @@ it('get saves a directory with symlinks and any names', async () => {
   expect(await get()).toMatchObject({ code: 0, stdout: `saved ${target}\n` })
   expect(readFileSync(Buffer.from(`${target}/${odd}`, 'latin1'), 'utf8')).toBe('a')
   expect([readlinkSync(`${target}/l`), readdirSync(folder)]).toEqual(['../x', ['out']])
+  rmSync(`${target}/l`)
+  symlinkSync('elsewhere', `${target}/l`)
   expect(await get('--force')).toMatchObject({ code: 1, stderr: expect.stringContaining('already exists') })
 })
 
@@ -205,6 +207,16 @@ it.each(['a new', 'an existing'])('get restores modes and times, but not setuid,
   for (const name of ['', 'd']) chmodSync(join(target, name), 0o700)
   const top = kind === 'a new' ? stored(0o500, 1) : { mode: 0o700 }
   expect(found).toMatchObject([top, stored(0o500, 2), stored(0o700, -3), { mtime: new Date(4000) }])
+})
+
+it('get --force restores over an earlier restore, whose directories stay read-only', async () => {
+  const { target, get } = await serve(...READ_ONLY, END)
+  await get()
+  writeFileSync(join(target, 'd/tool'), 'damaged')
+  const codes = [(await get()).code, (await get('--force')).code]
+  const modes = ['', 'd'].map((name) => metadataAt(join(target, name)).mode)
+  for (const name of ['', 'd']) chmodSync(join(target, name), 0o700)
+  expect([codes, modes, readFileSync(join(target, 'link'), 'utf8')]).toEqual([[1, 0], [0o500, 0o500], 'a'])
 })
 
 it('get removes the read-only directories of a failed download', async () => {

@@ -1,4 +1,4 @@
-import { accessSync, constants, lstatSync, mkdtempSync, readdirSync, statSync } from 'node:fs'
+import { accessSync, chmodSync, constants, lstatSync, mkdtempSync, readdirSync, readlinkSync, statSync } from 'node:fs'
 import { basename, dirname, sep } from 'node:path'
 import { childOf, discard, move, unlock } from './staged.ts'
 
@@ -34,17 +34,28 @@ function checkTarget(target: string, isForced: boolean, subject = 'it'): void {
   checkFree(`${parent}${sep}${basename(target)}`, subject, { isForced, isFile: true })
 }
 
+const isSameLink = (a: Buffer, b: Buffer): boolean =>
+  [a, b].every((path) => lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink()) &&
+  readlinkSync(a, 'buffer').equals(readlinkSync(b, 'buffer'))
+
 /** Yields the renames that merge the directory `from` into `to`. It follows no symlink. Names need not be UTF-8. */
-function* mergeOf(from: Buffer, to: Buffer, isForced: boolean): Generator<readonly [from: Buffer, to: Buffer]> {
+function* mergeOf(
+  from: Buffer,
+  to: Buffer,
+  isForced: boolean,
+  enter: (directory: Buffer) => void,
+): Generator<readonly [from: Buffer, to: Buffer]> {
   if (statSync(to).dev !== statSync(from).dev)
     throw new Error(`${to} is on another file system: download its part of the content separately`)
+  enter(to)
   accessSync(to, constants.W_OK)
   unlock(from)
   for (const name of readdirSync(from, 'buffer')) {
     const [source, target] = [childOf(from, name), childOf(to, name)]
     const isFile = !lstatSync(source).isDirectory()
-    if (!isFile && lstatSync(target, { throwIfNoEntry: false })?.isDirectory()) yield* mergeOf(source, target, isForced)
-    else {
+    if (!isFile && lstatSync(target, { throwIfNoEntry: false })?.isDirectory())
+      yield* mergeOf(source, target, isForced, enter)
+    else if (!isForced || !isSameLink(source, target)) {
       checkFree(target, target.toString(), { isForced, isFile })
       yield [source, target]
     }
@@ -74,10 +85,21 @@ export async function save(
   const path = isInside ? `${target}${target.endsWith(sep) ? '' : sep}${name}` : target
   const check = () => checkTarget(path, isForced, isInside ? path : undefined)
   if (!isInside) check()
+  // An earlier download may have restored read-only directories. They are writable only until the end of this call.
+  const modes = new Map<Buffer | string, number>()
+  const relock = () => {
+    for (const [directory, mode] of [...modes].reverse()) chmodSync(directory, mode)
+  }
+  const enter = (directory: Buffer | string) => {
+    const mode = isForced ? unlock(directory) : undefined
+    if (mode !== undefined) modes.set(directory, mode)
+  }
+  if (isInside) enter(target)
   // An existing directory may be a mount point, into which nothing can be renamed from outside.
   const folder = mkdtempSync(`${dirname(path)}${sep}.ipfs-cluster-partial-`)
   const stop = (signal: NodeJS.Signals) => {
     discard(folder)
+    relock()
     process.kill(process.pid, signal)
   }
   for (const signal of SIGNALS) process.once(signal, stop)
@@ -86,7 +108,7 @@ export async function save(
     await write(staged, () => (isInside ? check() : checkFileName(target)))
     if (isInside && lstatSync(staged).isDirectory()) {
       // Find every conflict before the first rename, so that a refusal changes nothing.
-      for (const [from, to] of [...mergeOf(Buffer.from(staged), Buffer.from(target), isForced)]) move(from, to)
+      for (const [from, to] of [...mergeOf(Buffer.from(staged), Buffer.from(target), isForced, enter)]) move(from, to)
       return target
     }
     // Check again, because the download may have taken hours.
@@ -96,5 +118,6 @@ export async function save(
   } finally {
     for (const signal of SIGNALS) process.off(signal, stop)
     discard(folder)
+    relock()
   }
 }
