@@ -148,6 +148,10 @@ async function rejectTruncated(list: AsyncIterable<Listed>): Promise<void> {
 }
 
 const NOT_PINNED = { error: 'pin is not part of the pinset', code: 'PIN_NOT_FOUND' } as const
+const onlyHeldText = (): string =>
+  process.stdout.isTTY
+    ? 'it has no pin of its own: remove a version with "pin rm NAME --cid CID"'
+    : "there is no administrator's pin to remove"
 const ONLY_NAMED = {
   error: 'it is a version of a named pin: remove it with "pin rm NAME --cid CID"',
   code: 'BAD_REQUEST',
@@ -167,7 +171,7 @@ async function* failingIfNeverPinned(
   for await (const step of steps) {
     if (step.what === 'no undo' && step.error === '') unrecorded.add(step.cid)
     if (step.change === 'keep' && step.what === REQUESTED)
-      yield { ...step, error: "there is no administrator's pin to remove", code: 'PIN_REQUESTED' }
+      yield { ...step, error: onlyHeldText(), code: 'PIN_REQUESTED' }
     else if (step.change === 'keep' && step.what === NAMED) missing.set(step.cid, ONLY_NAMED)
     else if (step.what !== 'not pinned') yield step
     else if (unrecorded.has(step.cid)) yield { ...already, cid: step.cid }

@@ -16,6 +16,7 @@ import {
   stillRequestedWarning,
   undoHint,
   unheldWarning,
+  VERSION,
 } from './format/restored.ts'
 import type { Output } from './output.ts'
 
@@ -26,6 +27,8 @@ export class Tally {
   readonly counts: StepCounts = { add: 0, change: 0, remove: 0, keep: 0, failed: 0, expired: 0, under_replicated: 0 }
   /** The successful steps for accounts, tokens and pin requests, which are not in `counts`. */
   readonly records: RecordCounts = {}
+  /** Whether any request is not a version of the administrators. */
+  hasAccountRequests = false
   operation: string | undefined
   /** Whether any pin was changed or removed. An operation that only adds pins is not recorded, and cannot be undone. */
   isUndoable = false
@@ -46,6 +49,7 @@ export class Tally {
     const { change, what, error, operation, isUnderReplicated } = step
     const kind = recordKindOf(step)
     this.hasSteps = true
+    this.hasAccountRequests ||= kind === 'requests' && what !== VERSION
     this.unheld += Number(change === 'remove' && what === 'no grace period')
     this.stillRequested += Number(change === 'remove' && what === REQUESTED && error === '')
     this.stillNamed += Number(change === 'remove' && what === NAMED && error === '')
@@ -139,7 +143,7 @@ export async function printSteps(
         ...(Object.keys(records).length > 0 && Object.values(counts).every((count) => count === 0)
           ? []
           : [summary(counts)]),
-        ...recordLines(records, isDryRun),
+        ...recordLines(tally, isDryRun),
         ...adviceLines(counts),
         ...(operation ? [undoHint(operation)] : []),
       ].join('\n'),

@@ -158,11 +158,7 @@ async function confirmRemovals(
   const hasHistory = await keepsHistory(client)
   if (removals > 0) {
     if (removals > MAX_LISTED) lines.push(`and ${removals - MAX_LISTED} more: --dry-run lists all`)
-    lines.push(
-      restoreSummary(trailer, tally.counts, true),
-      ...recordLines(tally.records, true),
-      ...adviceLines(tally.counts),
-    )
+    lines.push(restoreSummary(trailer, tally.counts, true), ...recordLines(tally, true), ...adviceLines(tally.counts))
     if (!hasHistory) lines.push('The contacted peer keeps no history: this cannot be undone.')
     else if (tally.lacksUndo) lines.push('The leader keeps no history: this cannot be undone.')
     else if (options.purges)

@@ -1,4 +1,4 @@
-import type { BackupTrailer, RestoredPin } from '@cluster/interface'
+import { ADMIN_ACCOUNT, type BackupTrailer, type RestoredPin } from '@cluster/interface'
 import { escapeForTerminal } from './escape.ts'
 import { countOf } from './human.ts'
 
@@ -12,12 +12,22 @@ export function recordKindOf({ what }: RestoredPin): RecordKind | undefined {
   return what.startsWith('request of ') ? 'requests' : undefined
 }
 
+/** The `what` of a step for one of the administrators' versions. */
+export const VERSION = `request of ${ADMIN_ACCOUNT}`
+
+/** The API speaks of requests and accounts even where there are only versions. Scripts keep its words. */
+function shownWhat(what: string): string {
+  if (!process.stdout.isTTY) return what
+  if (what === VERSION) return 'version'
+  return what === REQUESTED ? 'held by a version or an account' : what
+}
+
 export function restoredText({ cid, name, change, what, error }: RestoredPin): string {
   const [kind, note] = what.split(', ')
   const subject =
     kind === 'account' || kind === 'token'
       ? `${kind} ${name}${note === undefined ? '' : ` (${note})`}`
-      : `${cid}${name === '' ? '' : ` | ${name}`}${what === '' ? '' : ` (${what})`}`
+      : `${cid}${name === '' ? '' : ` | ${name}`}${what === '' ? '' : ` (${shownWhat(what)})`}`
   return `${change.padEnd(6)} ${subject}${error === '' ? '' : `: ERROR: ${error}`}`
 }
 
@@ -68,12 +78,16 @@ const RECORD_TITLES = [
   ['requests', 'Pin requests'],
 ] as const
 
-export const recordLines = (records: RecordCounts, isDryRun: boolean): readonly string[] =>
+export const recordLines = (
+  { records, hasAccountRequests }: { readonly records: RecordCounts; readonly hasAccountRequests: boolean },
+  isDryRun: boolean,
+): readonly string[] =>
   RECORD_TITLES.flatMap(([kind, title]) => {
     const { add = 0, change = 0, remove = 0, keep = 0 } = records[kind] ?? {}
     const done = (count: number, verb: string) => ifAny(count, `${count} ${isDryRun ? 'to be ' : ''}${verb}`)
     const parts = [...done(add, 'added'), ...done(change, 'changed'), ...done(remove, 'removed'), ...done(keep, 'kept')]
-    return ifAny(parts.length, `${title}: ${parts.join(', ')}`)
+    const isVersions = kind === 'requests' && !hasAccountRequests && process.stdout.isTTY
+    return ifAny(parts.length, `${isVersions ? 'Versions' : title}: ${parts.join(', ')}`)
   })
 
 export const adviceLines = ({ expired, under_replicated: underReplicated }: StepCounts): readonly string[] => [
