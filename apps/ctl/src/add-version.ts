@@ -7,7 +7,17 @@ import { ClientError } from './client-error.ts'
 import type { Session } from './commands/base-command.ts'
 import { escapeForTerminal } from './format/escape.ts'
 import { undoHint } from './format/restored.ts'
-import { asVersion, distinctPins, isVersion, lookUp, quoted, removalOf, requestsNamed } from './pin-names.ts'
+import { shellWord } from './format/shell.ts'
+import {
+  asVersion,
+  distinctPins,
+  isVersion,
+  lookUp,
+  type Named,
+  quoted,
+  removalOf,
+  requestsNamed,
+} from './pin-names.ts'
 import { note, sitesOf } from './publish/sites.ts'
 import {
   discardIfRefused,
@@ -82,15 +92,26 @@ export async function planVersion(
       })
       await removeTemporaryPin(uploader, cid)
       if (timeoutMs !== undefined) await waitForRequest(session.client, version, timeoutMs)
-      await releaseOlderPins(session, name, keep)
+      const named = await lookUp(session, name)
+      if (named === undefined || named.pins.every(isVersion)) return
+      requireNewest(named, cid)
+      await releaseOlderPins(session, named, keep)
     },
   }
 }
 
+/** A version that is repeated keeps its time, so it stays behind a pin that has got the name since. */
+function requireNewest({ name, pins: [newest] }: Named, cid: CidText): void {
+  if (newest === undefined || isVersion(newest) || newest.cid === cid) return
+  const other = escapeForTerminal(newest.cid)
+  throw new ClientError(
+    '',
+    `the version is stored, but ${quoted(name)} still stands for ${other}, a newer pin that was added without --keep. Fix: rename that pin with "pin edit", or remove it with "pin rm ${shellWord(name)} --cid ${other}"`,
+  )
+}
+
 /** The cluster releases only versions. This applies its rule to the pins that got the name without --keep. */
-async function releaseOlderPins(session: Session, name: string, keep: number): Promise<void> {
-  const named = await lookUp(session, name)
-  if (named === undefined || named.pins.every(isVersion)) return
+async function releaseOlderPins(session: Session, named: Named, keep: number): Promise<void> {
   const kept = new Set<CidText>()
   let [replicated, oldestKept] = [0, 0]
   for (const pin of distinctPins(named)) {
@@ -103,7 +124,7 @@ async function releaseOlderPins(session: Session, name: string, keep: number): P
   if (older.length === 0) return
   let operation: string | undefined
   for await (const step of session.client.bulk(older.map(removalOf), { command: 'unpin' })) {
-    const what = `${step.cid}, an older pin of ${quoted(name)}`
+    const what = `${step.cid}, an older pin of ${quoted(named.name)}`
     note(escapeForTerminal(step.error === '' ? `released ${what}` : `warning: cannot release ${what}: ${step.error}`))
     operation ??= step.operation
   }

@@ -1,10 +1,13 @@
-/** The name that `add` gives a pin on a terminal. */
+/** The name that `add` gives a pin. */
 
-import { type CidText, type PinOptions, pinViews, UPLOAD_FOR } from '@cluster/interface'
+import { type CidText, isUnsetTime, type PinOptions, pinViews, UPLOAD_FOR } from '@cluster/interface'
+import { RestError } from '@cluster/rest-api/client'
 import type { Session } from './commands/base-command.ts'
+import { escapeForTerminal } from './format/escape.ts'
 import { quoted, requestsIfAny } from './pin-names.ts'
 import { note } from './publish/sites.ts'
 import { missingScopes, unlessGone } from './publish/upload-pin.ts'
+import { allRequests } from './request-pages.ts'
 import { isStream, isUrl, nameOf } from './sources.ts'
 
 /**
@@ -36,5 +39,28 @@ export async function pinKeepingName({ client }: Session, cid: CidText, upload: 
   const options = { name, metadata, expireAt, replicationFactorMin, replicationFactorMax, userAllocations }
   const pin = await client.allocation(cid).catch(unlessGone)
   const own = pin && pinViews(pin).own
-  await client.pin(cid, own?.name && !(UPLOAD_FOR in own.metadata) ? { ...options, name: own.name } : options)
+  const kept = own?.name && !(UPLOAD_FOR in own.metadata) ? own.name : name
+  if (kept === name) return void (await client.pin(cid, options))
+  note(`This content is already pinned as ${quoted(kept)}, and keeps that name.`)
+  // Pinning it again would make it the newest pin of a name that the user has not mentioned.
+  const hasOptions =
+    !isUnsetTime(expireAt) ||
+    [replicationFactorMin, replicationFactorMax, userAllocations.length, Object.keys(metadata).length].some(Boolean)
+  if (hasOptions || !isUnsetTime(own?.expireAt)) await client.pin(cid, { ...options, name: kept })
+}
+
+/** An account's pin keeps its time when its content is added again, so that the name does not return to it. */
+export async function warnIfNotNewest(session: Session, name: string, cid: CidText): Promise<void> {
+  try {
+    const who = name === '' ? undefined : await session.caller()
+    if (who?.account === undefined || missingScopes(who, ['read']).length > 0) return
+    const [newest] = await Array.fromAsync(allRequests(session.client, { name, limit: 1 }))
+    if (newest !== undefined && newest.cid !== cid)
+      note(
+        `warning: ${quoted(name)} still stands for ${escapeForTerminal(newest.cid)}, whose pin is newer. Fix: add with --name and --keep`,
+      )
+  } catch (err) {
+    // The upload has succeeded regardless.
+    if (!(err instanceof RestError)) throw err
+  }
 }

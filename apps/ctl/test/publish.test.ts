@@ -347,6 +347,13 @@ describe('add --keep', () => {
     expect([state.sets, api.pinset.size]).toEqual([[{ keep: 7, wasPinned: true }], 0])
   })
 
+  it('fails if the name still stands for other content', async () => {
+    const { api, folder, ctl } = await start()
+    await api.pin(pinOf(B, { name: 'blog' }))
+    const { code, stderr } = await ctl(`add -r --name blog --keep 1 ${folder}`)
+    expect([code, stderr, api.pinset.has(B)]).toEqual([1, expect.stringContaining(`still stands for ${B}`), true])
+  })
+
   it('releases no earlier pin while the version is not replicated', async () => {
     const { api, state, folder, ctl } = await start()
     await api.pin(pinOf(B, { name: 'blog' }))
@@ -385,4 +392,13 @@ it('add names a pin after its file, but only on a terminal, and never at the cos
   expect(await add()).toBe('mine')
   api.pinset.clear()
   expect(await add()).toBe('')
+})
+
+it('adding a copy of an old pin does not make that the newest of its name', async () => {
+  const { api, folder, ctl } = await start()
+  const old = { ...(await api.pin(pinOf(A, { name: 'mine' }))), timestamp: 1_000_000_000n }
+  api.pinset.set(A, old)
+  fakeTerminalOutput()
+  expect((await ctl(`add ${folder}/index.html`)).stderr).toContain('already pinned as "mine"')
+  expect(api.pinset.get(A)).toEqual(old)
 })

@@ -207,3 +207,11 @@ it.each(['', '--account deployer '])(
     expect(await ctl('pin versions -q diary')).toBe(`${newest}\n${shared}`)
   },
 )
+
+it("add warns if an account's name does not return to earlier content", async () => {
+  const add = (text: string) => admin.run('--account deployer add -Q --name draft -', text)
+  await add('draft 1')
+  const second = await add('draft 2')
+  expect(second.stderr).not.toContain('still stands for')
+  expect((await add('draft 1')).stderr).toContain(`still stands for ${second.stdout.trim()}`)
+})

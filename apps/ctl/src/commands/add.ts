@@ -5,7 +5,7 @@ import { ROUTES } from '@cluster/rest-api/contract'
 import { planVersion, versionSize } from '../add-version.ts'
 import { expireArgument, metadataArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
-import { defaultName, pinKeepingName } from '../default-name.ts'
+import { defaultName, pinKeepingName, warnIfNotNewest } from '../default-name.ts'
 import { addWaitFlags, pinOptionFlags } from '../flags.ts'
 import { addedText } from '../format/text.ts'
 import { ignoresOf } from '../ignore-rules.ts'
@@ -194,6 +194,7 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
       const timeoutMs = flags.wait ? flags['wait-timeout'] : undefined
       if (version !== undefined) return await version.finish(last.cid, progress.bytesRead, timeoutMs)
       if (last.existed && !options.keepExisting) await pinKeepingName(session, last.cid, hinted)
+      await warnIfNotNewest(session, hinted.name, last.cid)
       if (timeoutMs !== undefined) await this.#wait(client, last.cid, options.replicationFactorMin, timeoutMs)
     } finally {
       ended.abort()
