@@ -243,6 +243,15 @@ groups:
           summary: "{{ $labels.instance }}: A peer cannot read all its content within `scrub_interval`, or IPFS failed to read some pins."
           description: "Raise `scrub_bytes_per_second` or `scrub_interval`, and reload the configuration. The log names any unreadable pins."
           runbook_url: docs/operations/runbook.md#clusterscrubbehind
+      - alert: ClusterScrubsOff
+        expr: |-
+          max by (cluster, namespace, service, job) (ipfscluster_condition{name="ClusterScrubsOff"}) == 1
+        for: 5m
+        labels: { severity: info }
+        annotations:
+          summary: "{{ $labels.job }}: A peer verifies only samples of its blocks."
+          description: "Set `cluster.scrub_interval` to `\"720h\"`, and reload the configuration."
+          runbook_url: docs/operations/runbook.md#clusterscrubsoff
       - alert: ClusterBackupFailing
         expr: |-
           ipfscluster_condition{name="ClusterBackupFailing"} == 1
