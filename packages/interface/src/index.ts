@@ -198,6 +198,7 @@ export {
   type UnixNanos,
 } from './pin.ts'
 export type { PinEdit, PinSelection } from './pin-edit.ts'
+export { isPublished, isReservedKey, kindOf, PinKey, type PinKind, type PinRules, rulesOf } from './pin-kinds.ts'
 export { pinHasName, pinHasText, pinNamesOf, withNamedPins, withoutNamedPins } from './pin-names.ts'
 export { type PinTexts, pinReader } from './pin-reader.ts'
 export { storedPinJson, submittedPinJson } from './pin-writer.ts'

@@ -1,0 +1,100 @@
+/**
+ * The metadata keys in which the cluster keeps its own facts about a pin, the kinds of pin that they mark, and what
+ * each kind allows. The keys are stored formats, which Go peers preserve without interpreting them. Many values start
+ * with the pin's CID, because `pin update` copies metadata to another CID.
+ */
+
+import { type Pin, PinType } from './pin.ts'
+
+export const PinKey = {
+  /** `CID`: the pin stores a site, a takedown or a denylist. */
+  record: 'pin-record',
+  recordKind: 'pin-record-kind',
+  recordKey: 'pin-record-key',
+  /** `CID`: the content was published without a site. On a version of a named pin, or on the administrator's pin. */
+  published: 'pin-published',
+  /** `CID ACCOUNT...`: some of the accounts that request the CID. */
+  requestedBy: 'pin-requested-by',
+  /** `CID OPTION...`: the administrator's own pin of a CID that accounts request. */
+  ownOptions: 'pin-own-options',
+  /** `CID NEW_CID`: the pin is removed once enough peers hold the new one. */
+  replacedBy: 'pin-replaced-by',
+  /** `CID`: the pin was taken over from a Go cluster. */
+  adopted: 'pin-adopted',
+  /** `manual`: a user has put the pin into fewer failure domains than possible. */
+  placement: 'pin-placement',
+  /** The roots and unfinished adds that need a shard or a cluster DAG. */
+  neededBy: 'shard-needed-by',
+  /** The named pin of which a temporary upload is about to become a version. */
+  uploadFor: 'publish-upload',
+  /** The `keep` that this version will have. The default is that of the name. */
+  uploadKeep: 'publish-keep',
+  /** Only in API responses: the names of the named pins that have the CID as a version, as JSON. */
+  namedPins: 'pin-named-pins',
+  /** Only in API responses: the name that an unnamed pin has borrowed from a named pin. */
+  borrowedName: 'pin-borrowed-name',
+  /** Only in an account's view: the pin is just a version of this named pin, and a later one will release it. */
+  versionOf: 'pin-version-of',
+} as const
+
+const USER_CHOICES: readonly string[] = [PinKey.placement, PinKey.published]
+
+/** Whether an edit must leave the key alone. Users may revise the keys that only store a choice of theirs. */
+export const isReservedKey = (key: string): boolean =>
+  Object.values<string>(PinKey).includes(key) && !USER_CHOICES.includes(key)
+
+/** A pin, a status or a pin request. */
+type Marked = Pick<Pin, 'cid' | 'metadata'> & Partial<Pick<Pin, 'type' | 'expireAt'>>
+
+/** The words after the CID in the value of a key. Undefined if the key is missing, or was copied from another CID. */
+export function wordsOf({ cid, metadata }: Marked, key: string): readonly string[] | undefined {
+  const words = metadata[key]?.split(' ')
+  return words?.[0] === cid ? words.slice(1) : undefined
+}
+
+export const isPublished = ({ cid, metadata }: Marked): boolean => metadata[PinKey.published] === cid
+
+/** Whether the pin stores a site, a takedown or a denylist. A pin that only accounts request never does. */
+export const isRecord = (pin: Pick<Pin, 'cid' | 'metadata'>): boolean =>
+  pin.metadata[PinKey.record] === pin.cid &&
+  (!wordsOf(pin, PinKey.requestedBy)?.length || wordsOf(pin, PinKey.ownOptions) !== undefined)
+
+/** A backup is no kind of pin: pinning a CID again drops every mark, so gateways recognize backups by their content. */
+export type PinKind = 'content' | 'upload' | 'part' | 'site' | 'takedown' | 'denylist'
+
+export function kindOf(pin: Marked): PinKind {
+  const { type, metadata, expireAt } = pin
+  if (isRecord(pin)) {
+    const stored = metadata[PinKey.recordKind]
+    if (stored === 'site') return 'site'
+    return stored === 'list' ? 'denylist' : 'takedown'
+  }
+  if (type === PinType.shard || type === PinType.clusterDag) return 'part'
+  return metadata[PinKey.uploadFor] !== undefined && expireAt !== undefined ? 'upload' : 'content'
+}
+
+export interface PinRules {
+  /** Whether a gateway may serve it. Parts are served through their meta pin, which an interrupted upload lacks. */
+  readonly isServed: boolean
+  /** Whether the filter of an edit can select it. */
+  readonly matchesFilters: boolean
+  /** Overrides the minimum replication factor. It is 0 if the pin has no blocks. */
+  readonly minReplicas?: number
+  /** If set, only this command changes or removes it: a script that unpins what it does not know must not. */
+  readonly managed?: { readonly what: string; readonly command: string }
+}
+
+const SITE = { what: 'a site', command: 'sites' }
+const TAKEDOWN = { what: 'a takedown', command: 'denylist' }
+
+const RULES: Readonly<Record<PinKind, PinRules>> = {
+  content: { isServed: true, matchesFilters: true },
+  upload: { isServed: true, matchesFilters: false },
+  part: { isServed: false, matchesFilters: false },
+  site: { isServed: false, matchesFilters: false, minReplicas: 0, managed: SITE },
+  takedown: { isServed: false, matchesFilters: false, minReplicas: 0, managed: TAKEDOWN },
+  // A denylist is pinned on all peers only so that gateways need not fetch it. One replica serves them all.
+  denylist: { isServed: false, matchesFilters: false, minReplicas: 1, managed: TAKEDOWN },
+}
+
+export const rulesOf = (pin: Marked): PinRules => RULES[kindOf(pin)]
