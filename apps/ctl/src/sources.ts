@@ -118,7 +118,7 @@ async function* walk(path: string, name: string, below: string, options: SourceO
     yield {
       type: 'file',
       path: name,
-      content: found.size <= READ_BYTES ? readWhole(path) : readLarge(path),
+      content: fileContent(path, found.size),
       ...metadata,
     }
   else {
@@ -139,6 +139,9 @@ function metadataOf(path: string, found: Stats, options: SourceOptions): FileMet
   const nsecs = ((mtimeNs % SECOND_NS) + SECOND_NS) % SECOND_NS
   return { mode, mtime: { secs: Number((mtimeNs - nsecs) / SECOND_NS), nsecs: Number(nsecs) } }
 }
+
+export const fileContent = (path: string, size: number): AsyncIterable<Uint8Array> =>
+  size <= READ_BYTES ? readWhole(path) : readLarge(path)
 
 /** Reads a file, a stream or a URL. */
 export function contentOf(path: string): AsyncIterable<Uint8Array> {

@@ -1,10 +1,10 @@
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { execFileSync } from 'node:child_process'
+import { truncateSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { ignoresOf } from '../src/ignore-rules.ts'
-import { siteFiles } from '../src/publish/site-files.ts'
-import { sourcesOf } from '../src/sources.ts'
+import { type SiteFiles, siteFiles } from '../src/publish/site-files.ts'
 
 const PLAIN = { hidden: false, ignores: ignoresOf(undefined, []) }
 
@@ -18,15 +18,24 @@ function folderWith(...files: string[]): string {
   return root
 }
 
+function linked(root: string, links: Record<string, string>): string {
+  for (const [path, target] of Object.entries(links)) symlinkSync(target, join(root, path))
+  return root
+}
+
+const ignoring = (...rules: string[]) => ({ ...PLAIN, ignores: ignoresOf(undefined, rules) })
+
+async function contentsOf(site: SiteFiles) {
+  const contents: Record<string, string> = {}
+  for await (const source of site.sources())
+    if (source.type === 'file')
+      contents[source.path.replace(/^.*?\//, '')] = Buffer.concat(await Array.fromAsync(source.content)).toString()
+  return contents
+}
+
 async function published(given: string, options = PLAIN) {
-  const { path, options: optionsOf } = siteFiles(given, options)
-  const skipped: string[] = []
-  const sources = sourcesOf(
-    [path],
-    optionsOf((why) => skipped.push(why)),
-  )
-  const files = (await Array.fromAsync(sources)).filter(({ type }) => type === 'file')
-  return { files: files.map((file) => file.path.replace(/^.*?\//, '')), skipped: skipped.sort() }
+  const site = siteFiles(given, options)
+  return { files: Object.keys(await contentsOf(site)), notes: site.notes }
 }
 
 const FILES = ['.git/config', '.env', 'a/.env.local', 'a/.ENV', '.htaccess', '.well-known/security.txt', 'index.html']
@@ -34,7 +43,7 @@ const FILES = ['.git/config', '.env', 'a/.env.local', 'a/.ENV', '.htaccess', '.w
 it('of the hidden entries, only .well-known is published by default', async () => {
   expect(await published(folderWith(...FILES))).toEqual({
     files: ['.well-known/security.txt', 'index.html'],
-    skipped: ['hidden', 'private', 'private', 'private', 'private'],
+    notes: [expect.stringContaining('--hidden to publish ".htaccess"'), expect.stringContaining('secrets: ".env", ".git", "a/.ENV", "a/.env.local"')],
   })
 })
 
@@ -52,9 +61,9 @@ it.each(['.output', '.output/', '.output/.', 'link', 'link/'])('%s stands for th
 })
 
 it('only a directory can lack an index.html, also because of a rule', () => {
-  const root = folderWith('site/index.html', 'a.pdf')
+  const root = folderWith('site/index.html', 'site/a.css', 'a.pdf')
   const lacks = (path: string, ...rules: string[]) =>
-    siteFiles(join(root, path), { ...PLAIN, ignores: ignoresOf(undefined, rules) }).lacksIndex
+    siteFiles(join(root, path), ignoring(...rules)).notes.join().includes('no index.html')
   expect([lacks('site'), lacks('a.pdf'), lacks('.'), lacks('site', '*.html')]).toEqual([false, false, true, true])
 })
 
@@ -65,4 +74,73 @@ it('a _redirects file that the gateway would reject is refused, unless it is ign
   writeFileSync(join(root, '_redirects'), '/* /index.html 200\n/api/* https://example.org/:splat 200\n')
   expect(() => siteFiles(root, PLAIN)).toThrow('is invalid: line 2')
   expect(() => siteFiles(root, { ...PLAIN, ignores: ignoresOf(undefined, ['/_redirects']) })).not.toThrow()
+})
+
+it('links inside the directory become copies of their targets', async () => {
+  const root = folderWith('v2/a.html')
+  linked(root, { latest: 'v2', stable: 'latest', 'index.html': 'stable/a.html', absolute: join(root, 'v2/a.html') })
+  const site = siteFiles(root, PLAIN)
+  const paths = ['absolute', 'index.html', 'latest/a.html', 'stable/a.html', 'v2/a.html']
+  expect(Object.entries(await contentsOf(site))).toEqual(paths.map((path) => [path, 'v2/a.html']))
+  expect(site).toMatchObject({ bytes: 45, notes: [] })
+})
+
+it('a linked directory omits what is left out under either of its names', async () => {
+  const root = linked(folderWith('v2/a', 'v2/b', 'v2/draft', 'v2/.env', 'v2/.notes'), { latest: 'v2' })
+  expect((await published(root, ignoring('/v2/draft', '/latest/b'))).files).toEqual(['latest/a', 'v2/a', 'v2/b'])
+})
+
+it.each([
+  ['../site-2/secret', 'outside the directory'],
+  ['..', 'outside the directory'],
+  ['.env', 'not published'],
+  ['.git/config', 'not published'],
+  ['.htaccess', 'not published'],
+  ['drafts/a', 'not published'],
+  ['missing', 'does not exist'],
+  ['link', 'it loops'],
+  ['.', 'leads back'],
+])('a link to %s is refused by name, unless it is ignored', (target, why) => {
+  const parent = folderWith('site-2/secret', 'site/drafts/a', ...FILES.map((file) => `site/${file}`))
+  const root = linked(join(parent, 'site'), { link: target })
+  expect(() => siteFiles(root, ignoring('drafts/'))).toThrow(new RegExp(`"link" .*${why}`))
+  expect(() => siteFiles(root, ignoring('/link'))).not.toThrow()
+})
+
+it('one error names all entries that cannot be published', () => {
+  const root = linked(folderWith('a/file', 'b/file'), { 'a/next': '../b', 'b/next': '../a' })
+  execFileSync('mkfifo', [join(root, 'pipe')])
+  expect(() => siteFiles(root, PLAIN)).toThrow(/"pipe" is a pipe.*"b\/next" links.*"a\/next" links/)
+})
+
+it.each([
+  [30, 1],
+  [8, 2 ** 24],
+])('links that double %i times a file of %i bytes are refused', (levels, size) => {
+  const root = folderWith('0/file')
+  truncateSync(join(root, '0/file'), size)
+  for (let level = 1; level <= levels; level++) {
+    mkdirSync(join(root, `${level}`))
+    linked(join(root, `${level}`), { a: `../${level - 1}`, b: `../${level - 1}` })
+  }
+  expect(() => siteFiles(root, PLAIN)).toThrow('times as large')
+})
+
+it('a path that is too deep for the gateway is refused', () => {
+  expect(() => siteFiles(folderWith(`${'a/'.repeat(255)}file`), PLAIN)).not.toThrow()
+  expect(() => siteFiles(folderWith(`${'a/'.repeat(256)}file`), PLAIN)).toThrow('256 levels')
+})
+
+it.runIf(process.platform === 'linux')('a name that is not UTF-8 gets a warning', async () => {
+  const root = folderWith('index.html')
+  writeFileSync(Buffer.from(`${root}/caf\xe9`, 'latin1'), 'menu')
+  expect((await published(root)).notes).toEqual([expect.stringMatching(/not UTF-8.*"caf/)])
+})
+
+it('a link that appears after the check is not followed', async () => {
+  const root = folderWith('a/config', '.git/config')
+  const site = siteFiles(root, PLAIN)
+  rmSync(join(root, 'a'), { recursive: true })
+  linked(root, { a: '.git' })
+  await expect(contentsOf(site)).rejects.toThrow('was replaced')
 })

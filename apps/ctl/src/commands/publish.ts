@@ -5,7 +5,6 @@ import { requiredArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
 import { pinOptionFlags, waitTimeoutFlag } from '../flags.ts'
 import { escapeError } from '../format/escape.ts'
-import { countOf } from '../format/human.ts'
 import { ignoresOf } from '../ignore-rules.ts'
 import { allocationsArgument } from '../peer-arguments.ts'
 import { quoted, requestsNamed } from '../pin-names.ts'
@@ -35,14 +34,12 @@ import {
   uploadPinOf,
   VERSION_SCOPES,
 } from '../publish/upload-pin.ts'
-import { sourcesOf } from '../sources.ts'
 import { StatusLine } from '../status-line.ts'
 import { requireGateway } from '../unknown-route.ts'
 import { UploadProgress } from '../upload-progress.ts'
-import { totalSizeOf } from '../upload-size.ts'
 import type { Session } from './base-command.ts'
 import { waitWithProgress } from './pin/status-after.ts'
-import { ignoreFlags, replicationFlag, skippedText, UploadCommand } from './upload-command.ts'
+import { ignoreFlags, replicationFlag, UploadCommand } from './upload-command.ts'
 
 /** Enough for a rollback, even after a second bad version. */
 const DEFAULT_KEEP = 3
@@ -104,7 +101,9 @@ Without --name, or if the cluster has no named pins, as in crdt mode, the conten
 gets an ordinary pin and the URL of its CID, and nothing is released.
 
 Hidden entries are skipped unless you use --hidden, except for .well-known.
-.git, .env, .env.* and .envrc are never published.
+.git, .env, .env.* and .envrc are never published. A symbolic link becomes a copy
+of its target, which must itself be a published entry of the directory. Any other
+link, and a pipe, socket or device, is an error unless you --ignore it.
 
 $ ipfs-cluster-ctl publish ./site --name blog
 $ ipfs-cluster-ctl publish ./site --name blog --domain www.example.org
@@ -149,7 +148,7 @@ $ ipfs-cluster-ctl sites rollback blog`
       userAllocations: await allocationsArgument(session.client, flags.allocations),
       timeoutMs: flags['wait-timeout'],
     }
-    if (files.lacksIndex) note('warning: the directory has no index.html, so browsers get a list of its files')
+    for (const text of files.notes) note(text)
     if (wanted === undefined) return this.#asOrdinaryPin(job, '', 'there is no --name')
     let plan: Plan
     try {
@@ -209,27 +208,20 @@ $ ipfs-cluster-ctl sites rollback blog`
     const { client, files, replication, userAllocations } = job
     const line = new StatusLine()
     const progress = new UploadProgress(line)
-    const bytes = await totalSizeOf([files.path], files.options())
+    const { bytes } = files
     progress.total = bytes
-    // With --keep 1, the output of a failed build would release the only good version.
-    if (bytes === 0) throw new ClientError('', `${quoted(files.path)} has no content to publish`)
-    const skipped = { hidden: 0, private: 0 }
-    const sources = sourcesOf(
-      [files.path],
-      files.options((why) => skipped[why]++),
-    )
     const options: Partial<AddOptions> = {
       ...replication,
       userAllocations,
-      ...(await pinFor(bytes ?? 0)),
+      ...(await pinFor(bytes)),
       cidVersion: 1,
       rawLeaves: true,
       recursive: true,
       hidden: true,
       keepExisting: true,
-      sizeHint: bytes || undefined,
+      sizeHint: bytes,
     }
-    const added = client.add(progress.sources(sources), options, { onProgress: progress.onBlocks })
+    const added = client.add(progress.sources(files.sources()), options, { onProgress: progress.onBlocks })
     const root = async () => {
       let last: Upload | undefined
       for await (const { cid, existed = false } of added) if (cid !== undefined) last = { cid, existed }
@@ -238,9 +230,6 @@ $ ipfs-cluster-ctl sites rollback blog`
     }
     const upload = await this.resumable(progress, line, root()).finally(() => line.clear())
     if (progress.summary !== '') note(progress.summary)
-    if (skipped.hidden > 0) note(skippedText(skipped.hidden))
-    if (skipped.private > 0)
-      note(`skipped ${countOf(skipped.private, 'path')} named .git or .env, which may hold secrets`)
     return upload
   }
 }
