@@ -15,6 +15,8 @@ export interface Answer {
   readonly status: number
   readonly headers: Readonly<Record<string, string>>
   readonly body: Content | string
+  /** Whether the body is another file than the one that the URL names. */
+  readonly isFallback?: boolean
 }
 
 export const IMMUTABLE = 'public, max-age=29030400, immutable'

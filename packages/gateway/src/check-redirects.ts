@@ -1,5 +1,22 @@
-import { parseRedirects, REDIRECTS_BYTES_MAX, TOO_LARGE } from './redirects.ts'
+import { parseRedirects, REDIRECTS_BYTES_MAX, type Redirects, TOO_LARGE } from './redirects.ts'
 
-/** Returns why the gateway would reject a `_redirects` file, or undefined. `read` is not called for an oversized file. */
-export const redirectsProblem = (size: number, read: () => string): string | undefined =>
-  (size > REDIRECTS_BYTES_MAX ? TOO_LARGE : parseRedirects(read())).problem
+const parsed = (size: number, read: () => string): Redirects =>
+  size > REDIRECTS_BYTES_MAX ? TOO_LARGE : parseRedirects(read())
+
+/**
+ * Checks the `_redirects` file of a site. With a `problem`, none of its rules applies. Each warning names a line that
+ * is not supported. `read` is not called for an oversized file.
+ */
+export function checkRedirects(
+  size: number,
+  read: () => string,
+): { readonly problem: string | undefined; readonly warnings: readonly string[] } {
+  const { rules, problem, warnings = [] } = parsed(size, read)
+  return { problem: rules === undefined ? problem : undefined, warnings }
+}
+
+/** Returns the first thing that is wrong with a `_redirects` file, or undefined. `read` is not called for an oversized file. */
+export function redirectsProblem(size: number, read: () => string): string | undefined {
+  const { problem, warnings } = checkRedirects(size, read)
+  return problem ?? warnings[0]
+}

@@ -1,12 +1,13 @@
-// Decides what answers a path: the entity itself, an index.html, a listing or a rule of `_redirects`.
+// Decides what answers a path below a CID: the entity itself, an index.html, a listing or a rule of `_redirects`.
 import { fileContent } from '@cluster/exporter'
 import { ClusterError } from '@cluster/interface'
 import { LRUCache } from 'lru-cache'
-import { type Answer, IMMUTABLE, redirect, refusal, withHeaders } from './answer.ts'
+import { type Answer, IMMUTABLE, redirect, refusal } from './answer.ts'
 import type { DagReader, Entity } from './dag-reader.ts'
 import { listingPage } from './pages.ts'
 import {
   applyRules,
+  destinationOf,
   isRedirect,
   parseRedirects,
   REDIRECTS_BYTES_MAX,
@@ -16,17 +17,17 @@ import {
 } from './redirects.ts'
 import { type Context, codecAnswer, dagAnswer, fileAnswer, notAcceptable } from './representations.ts'
 import { isDagFormat } from './request.ts'
-import { encodePath, joinPath, namesOf } from './url-path.ts'
+import { encodePath, joinPath } from './url-path.ts'
 
 /** Parsed `_redirects` files by CID. The size is that of the files; their rules take about 30 times as much. */
 export const createRedirectsCache = () =>
   new LRUCache<string, Redirects>({ maxSize: 8 * REDIRECTS_BYTES_MAX, max: 1000 })
-type RedirectsCache = ReturnType<typeof createRedirectsCache>
+export type RedirectsCache = ReturnType<typeof createRedirectsCache>
 
-const notFound = ({ target }: Context, names: readonly string[]) =>
+export const notFound = ({ target }: Context, names: readonly string[]) =>
   new ClusterError('PATH_NOT_FOUND', { path: target.rootPath + joinPath(names) })
 
-async function findFile(dag: DagReader, names: readonly string[]) {
+export async function findFile(dag: DagReader, names: readonly string[]) {
   const entity = await dag.find(names)
   const file = entity && dag.nodeUnlessDirectory(entity)
   return entity && file?.type === 'file' ? { entity, file } : undefined
@@ -38,7 +39,7 @@ async function directoryAnswer(context: Context, directory: Entity): Promise<Ans
   return fileAnswer(context, index.entity, index.file, directory.cid)
 }
 
-async function entityAnswer(context: Context, entity: Entity, isRewrite: boolean): Promise<Answer> {
+export async function entityAnswer(context: Context, entity: Entity, isRewrite: boolean): Promise<Answer> {
   const { request, target, dag } = context
   const { formats } = request
   if (entity.isInside)
@@ -56,23 +57,25 @@ async function entityAnswer(context: Context, entity: Entity, isRewrite: boolean
 }
 
 /** Adds the headers that say which content this is, and how long it may be cached. */
-function described({ request, target }: Context, entity: Entity, answer: Answer): Answer {
+export function described({ request, target }: Context, entity: Entity, answer: Answer): Answer {
   if (typeof answer.body === 'string') return answer
   const { query, search, formats } = request
   const path = encodePath(target.names) + (request.hasFinalSlash ? '/' : '')
   const headers: Record<string, string> = {
     'Cache-Control': IMMUTABLE,
     'X-Ipfs-Path': target.rootPath + path,
-    'X-Ipfs-Roots': entity.steps.map(({ cid }) => cid.toString()).join(','),
     ...answer.headers,
   }
+  // With the CID of a directory, a visitor could list it through another host.
+  if (target.site?.hasListings !== false)
+    headers['X-Ipfs-Roots'] = entity.steps.map(({ cid }) => cid.toString()).join(',')
   // Lets a cache that ignores `Vary` keep the formats apart.
   if (isDagFormat(formats[0]) && !query.has('format'))
     headers['Content-Location'] = `${target.base}${path}${search.length > 1 ? `${search}&` : '?'}format=${formats[0]}`
   return { ...answer, headers }
 }
 
-async function redirectsOf(dag: DagReader, cache: RedirectsCache): Promise<Redirects> {
+export async function redirectsOf(dag: DagReader, cache: RedirectsCache): Promise<Redirects> {
   const { file } = (await findFile(dag, ['_redirects'])) ?? {}
   if (file === undefined) return { rules: [] }
   if (file.size > REDIRECTS_BYTES_MAX) return TOO_LARGE
@@ -89,12 +92,13 @@ async function missingAnswer(context: Context, cache: RedirectsCache): Promise<A
   const { request, target, dag } = context
   // The rules need an origin of their own, and a client that verifies blocks must get the path that it asked for.
   if (target.origin === 'path' || isDagFormat(request.formats[0])) throw notFound(context, target.names)
-  const redirects = await redirectsOf(dag, cache)
-  if (redirects.problem !== undefined) return refusal(500, `could not parse _redirects: ${redirects.problem}`)
-  const rule = applyRules(redirects.rules, target.names)
+  const { rules = [], problem } = await redirectsOf(dag, cache)
+  if (problem !== undefined) return refusal(500, `could not parse _redirects: ${problem}`)
+  const rule = applyRules(rules, target.names)
   if (rule === undefined) throw notFound(context, target.names)
+  if (rule.unsupported !== undefined) return refusal(rule.status, rule.unsupported)
   if (isRedirect(rule.status)) return redirect(rule.status, withQuery(rule.to, request.search))
-  const names = namesOf(rule.to.replace(/[?#].*/, ''))
+  const names = destinationOf(rule)
   const entity = await dag.find(names)
   if (entity === undefined) throw notFound(context, names)
   const answer = described(context, entity, await entityAnswer(context, entity, true))
@@ -104,10 +108,5 @@ async function missingAnswer(context: Context, cache: RedirectsCache): Promise<A
 export async function contentAnswer(context: Context, cache: RedirectsCache): Promise<Answer> {
   const { target, dag } = context
   const entity = await dag.find(target.names)
-  const answer = entity
-    ? described(context, entity, await entityAnswer(context, entity, false))
-    : await missingAnswer(context, cache)
-  if (target.origin !== 'site') return answer
-  // The next version of a site may change any response, even a permanent redirect.
-  return withHeaders(answer, { 'Cache-Control': answer.status === 200 ? 'public, no-cache' : 'no-store' })
+  return entity ? described(context, entity, await entityAnswer(context, entity, false)) : missingAnswer(context, cache)
 }

@@ -1,6 +1,6 @@
 import { type GetBlock, nodeOf, resolvePath, type UnixFsNode } from '@cluster/exporter'
 import { type BlockReader, ClusterError, type Denylist, type GatewaySource, isClusterError } from '@cluster/interface'
-import { isIdentity } from '@cluster/interface/forms'
+import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { yieldFairly } from '@cluster/rest-api/serving'
 import type { ReadBudget } from '@cluster/runtime/read-budget'
 import { LRUCache } from 'lru-cache'
@@ -8,7 +8,7 @@ import type { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import { identity } from 'multiformats/hashes/identity'
 import type { Target } from './routing.ts'
-import { joinPath } from './url-path.ts'
+import { joinPath, urlPathsOf } from './url-path.ts'
 
 /** The empty block, which clients request to learn whether a server is a gateway. */
 const PROBE = 'bafkqaaa'
@@ -55,6 +55,11 @@ interface Reading {
   readonly budgetBytes: number
 }
 
+interface ReadOptions {
+  readonly isLocal: boolean
+  readonly signal: AbortSignal
+}
+
 /** Reads the DAG of one request. Nothing that the denylist blocks comes out of it. */
 export class DagReader {
   /** Reads a block that will be sent. */
@@ -65,14 +70,19 @@ export class DagReader {
   readonly #signal: AbortSignal
   #read: BlockReader | undefined
   #reads = 0
+  readonly #openVersion: (root: string) => Promise<DagReader>
+  /** The reader whose blocks are sent, which is another for a file of an earlier version. */
+  #sender: DagReader = this
   /** The paths of the entity that was found last. A takedown of one of them also ends a running download. */
   #sentPaths: () => readonly string[] = () => []
 
-  private constructor(target: Target, denylist: Denylist, { cache }: Reading, signal: AbortSignal) {
+  private constructor(target: Target, denylist: Denylist, reading: Reading, options: ReadOptions) {
     this.#target = target
     this.#denylist = denylist
-    this.#cache = cache
-    this.#signal = signal
+    this.#cache = reading.cache
+    this.#signal = options.signal
+    this.#openVersion = (root) =>
+      DagReader.open(reading, { ...target, root: parseCid(root) }, { ...options, isCar: false })
     const get = async (cid: CID) => {
       this.#refuse(() => [...this.#sentPaths(), `/ipfs/${cid}`])
       return this.#getAny(cid)
@@ -91,11 +101,11 @@ export class DagReader {
   static async open(
     reading: Reading,
     target: Target,
-    { isCar, ...options }: { readonly isCar: boolean; readonly isLocal: boolean; readonly signal: AbortSignal },
+    { isCar, ...options }: { readonly isCar: boolean } & ReadOptions,
   ): Promise<DagReader> {
     const { source, budget, budgetBytes } = reading
     const { signal } = options
-    const reader = new DagReader(target, await source.denylist({ signal }), reading, signal)
+    const reader = new DagReader(target, await source.denylist({ signal }), reading, options)
     // A takedown also answers for content that is no longer pinned.
     reader.#refuse(() => reader.#pathsOf(target.names))
     const root = target.root.toString()
@@ -109,7 +119,7 @@ export class DagReader {
 
   /** Reserves the memory of a long response. Throws BUSY. */
   reserve(copies: number): void {
-    this.#read?.reserve?.(copies)
+    this.#sender.#read?.reserve?.(copies)
   }
 
   /** Returns what is at a path, or undefined if it does not exist. Throws CONTENT_BLOCKED. */
@@ -119,6 +129,28 @@ export class DagReader {
     this.#sentPaths = () => this.#pathsOf(names, found)
     this.#refuse(this.#sentPaths)
     return { ...found, names, bytes: await this.#getAny(found.cid) }
+  }
+
+  /** Whether a path exists, blocked or not. */
+  async has(names: readonly string[]): Promise<boolean> {
+    return (await this.#resolve(names)) !== 'missing'
+  }
+
+  /** Finds a file in the first of these versions of the site that has it. Throws CONTENT_BLOCKED. */
+  async findInVersions(roots: readonly string[], names: readonly string[]) {
+    for (const root of roots)
+      try {
+        const dag = await this.#openVersion(root)
+        const entity = await dag.find(names)
+        const file = entity && dag.nodeUnlessDirectory(entity)
+        if (entity === undefined || file?.type !== 'file') continue
+        this.#sender = dag
+        return { dag, entity, file }
+      } catch (err) {
+        // The version has expired, or has just been released.
+        if (!isClusterError(err, 'CONTENT_NOT_FOUND')) throw err
+      }
+    return undefined
   }
 
   /** Decodes an entity, unless it is a directory. */
@@ -172,7 +204,7 @@ export class DagReader {
     const { root, siteHosts } = this.#target
     const steps = found?.steps ?? [{ cid: root, depth: 0 }]
     return [
-      ...siteHosts.map((host) => `/ipns/${host}${joinPath(names)}`),
+      ...siteHosts.flatMap((host) => urlPathsOf(names).map((path) => `/ipns/${host}${path}`)),
       ...steps.map(({ cid, depth }) => `/ipfs/${cid}${joinPath(names.slice(depth))}`),
     ]
   }

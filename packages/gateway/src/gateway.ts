@@ -13,6 +13,7 @@ import { isOnlyIfCached, parseRequest } from './request.ts'
 import { createRouter } from './routing.ts'
 import { type GatewayConfig, gatewaySection } from './section.ts'
 import { CORS_HEADERS, METHODS, type SendDeps, send } from './send.ts'
+import { siteAnswer } from './site.ts'
 import { completeSource, type Source } from './source.ts'
 
 /** A response that has ended, completely or not. */
@@ -105,7 +106,11 @@ function createHandler(deps: GatewayDeps & SendDeps, config: GatewayConfig) {
       // Each block that is read ahead may listen.
       setMaxListeners(0, signal)
       const dag = await DagReader.open(reading, target, { isCar: request.formats[0] === 'car', isLocal, signal })
-      await respond(await contentAnswer({ request, target, dag, clock }, redirects), target.origin !== 'path', dag)
+      await respond(
+        await (target.origin === 'site' ? siteAnswer : contentAnswer)({ request, target, dag, clock }, redirects),
+        target.origin !== 'path',
+        dag,
+      )
     } catch (err) {
       if (signal.aborted) return
       const answer = refusalOf(err, isLocal)

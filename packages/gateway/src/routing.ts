@@ -1,7 +1,7 @@
 // Decides from the host and the path of a request which DAG it is about.
 import { isIP } from 'node:net'
 import { domainToASCII } from 'node:url'
-import { ClusterError, errorText, type GatewaySource } from '@cluster/interface'
+import { ClusterError, errorText, type GatewaySource, type SiteDetails } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { base36 } from 'multiformats/bases/base36'
 import type { CID } from 'multiformats/cid'
@@ -24,6 +24,8 @@ export interface Target {
   readonly gatewayUrl: string | undefined
   /** All hosts that are known to serve the site. */
   readonly siteHosts: readonly string[]
+  /** Undefined unless this is a site, and the source knows more about it than its root. */
+  readonly site?: SiteDetails | undefined
 }
 
 const LABEL_MAX = 63
@@ -96,9 +98,14 @@ function onSubdomain({ names, port }: GatewayRequest, label: string, domain: str
   }
 }
 
-function onSite({ names, host }: GatewayRequest, cid: string, siteHosts: readonly string[]): Target {
+function onSite(
+  { names, host }: GatewayRequest,
+  cid: string,
+  siteHosts: readonly string[],
+  site?: SiteDetails,
+): Target {
   const rootPath = `/ipns/${host}`
-  return { origin: 'site', root: parseCid(cid), names, rootPath, base: '', gatewayUrl: undefined, siteHosts }
+  return { origin: 'site', root: parseCid(cid), names, rootPath, base: '', gatewayUrl: undefined, siteHosts, site }
 }
 
 /** Returns what a request is about, or the answer if that needs no content. */
@@ -118,15 +125,20 @@ export function createRouter(source: GatewaySource, config: GatewayConfig): Rout
     if (domain !== undefined && subdomain.endsWith('.ipfs'))
       return onSubdomain(request, subdomain.slice(0, -'.ipfs'.length), domain)
     if (subdomain.endsWith('.ipns')) return noIpns()
-    const ofHost = await source.resolveSite({ host }, { signal })
-    if (ofHost !== undefined) return onSite(request, ofHost, [host])
+    let site: SiteDetails | undefined
+    const onDetails = (details: SiteDetails) => {
+      site = details
+    }
+    const ofHost = await source.resolveSite({ host }, { signal, onDetails })
+    if (ofHost !== undefined) return onSite(request, ofHost, [host], site)
     if (domain === undefined) return onPathGateway(request, false)
-    const ofSubdomain = await source.resolveSite({ subdomain }, { signal })
+    const ofSubdomain = await source.resolveSite({ subdomain }, { signal, onDetails })
     if (ofSubdomain === undefined) throw new ClusterError('SITE_NOT_FOUND', { host })
     return onSite(
       request,
       ofSubdomain,
       domains.map((one) => `${subdomain}.${one}`),
+      site,
     )
   }
 }

@@ -33,3 +33,14 @@ export const encodePath = (names: readonly string[]): string => names.map((name)
 
 /** Like `encodePath`, but leaves the names as they are. */
 export const joinPath = (names: readonly string[]): string => (names.length > 0 ? `/${names.join('/')}` : '')
+
+/** The paths under which a site serves a file: its own, and for a page, those without `.html` and `/index.html`. */
+export function urlPathsOf(names: readonly string[]): readonly string[] {
+  const path = joinPath(names)
+  if (!/[^/]\.html$/.test(path)) return [path]
+  return [
+    path,
+    path.slice(0, -'.html'.length),
+    ...(names.at(-1) === 'index.html' ? [joinPath(names.slice(0, -1))] : []),
+  ]
+}

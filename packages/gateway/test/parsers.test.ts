@@ -48,7 +48,7 @@ describe('a request', () => {
 describe('_redirects', () => {
   const apply = (text: string, names: readonly string[]) => {
     const parsed = parseRedirects(text)
-    return parsed.problem === undefined ? applyRules(parsed.rules, names)?.to : parsed.problem
+    return parsed.warnings?.[0] ?? applyRules(parsed.rules ?? [], names)?.to
   }
 
   it.each([
@@ -75,7 +75,7 @@ describe('_redirects', () => {
       fc.property(fc.constantFrom('/*', '/:a/*'), field, fc.array(name, { minLength: 1 }), (from, to, names) => {
         const parsed = parseRedirects(`${from} /${to}`)
         if (parsed.problem === undefined)
-          validateHeaderValue('location', withQuery(applyRules(parsed.rules, names)?.to ?? '\n', '?a'))
+          validateHeaderValue('location', withQuery(applyRules(parsed.rules ?? [], names)?.to ?? '\n', '?a'))
         parseRedirects(`${to} ${from}`)
       }),
     )

@@ -29,6 +29,17 @@ export interface Denylist {
   blocksBelow(path: string): boolean
 }
 
+/** What a source knows about a site besides its root. `account` and `name` are the same for all hosts and versions. */
+export interface SiteDetails {
+  readonly account: string
+  /** The named pin. */
+  readonly name: string
+  /** Whether directory listings and archives are served even if the site has an index page. */
+  readonly hasListings: boolean
+  /** The versions that were published before the current one, newest first. Open pages get their scripts from them. */
+  earlierVersions(): readonly CidText[]
+}
+
 /** What a gateway reads. No method needs a quorum. Each may throw STARTING, or BUSY. */
 export interface GatewaySource {
   /**
@@ -43,8 +54,14 @@ export interface GatewaySource {
     root: CidText,
     options?: { readonly isLocal?: boolean; readonly budgetBytes?: number } & AbortOptions,
   ): Promise<BlockReader>
-  /** Returns the newest replicated version of a site, or undefined if nothing is published at the address. */
-  resolveSite(address: SiteAddress, options?: AbortOptions): Promise<CidText | undefined>
+  /**
+   * Returns the newest replicated version of a site, or undefined if nothing is published at the address. It may call
+   * `onDetails` before it returns a version. Otherwise the site has listings, and no earlier versions.
+   */
+  resolveSite(
+    address: SiteAddress,
+    options?: { readonly onDetails?: (details: SiteDetails) => void } & AbortOptions,
+  ): Promise<CidText | undefined>
   /** Returns the current takedowns. Throws CONTENT_UNAVAILABLE if a list cannot be read, so that nothing is served. */
   denylist(options?: AbortOptions): Promise<Denylist>
 }
@@ -56,6 +73,8 @@ export type Site = SiteAddress & {
   readonly name?: string | undefined
   /** The version that is served. Undefined until one is replicated. */
   readonly cid?: CidText | undefined
+  /** Whether it serves listings and archives despite an index page. Undefined from a peer that always does. */
+  readonly hasListings?: boolean | undefined
 }
 
 /** Without `host`, the site gets a subdomain: `label`, or else `name`, followed by the account unless that is `admin`. */
@@ -63,6 +82,8 @@ export interface WantedSite {
   readonly name: string
   readonly label?: string | undefined
   readonly host?: string | undefined
+  /** Serves directory listings and archives even if there is an index page. Default: as before, or false. */
+  readonly hasListings?: boolean | undefined
 }
 
 /** How browsers reach the gateway of a peer. */

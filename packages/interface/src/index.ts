@@ -110,6 +110,7 @@ export type {
   Site,
   SiteAddress,
   SiteApi,
+  SiteDetails,
   Takedown,
   TakedownApi,
   WantedSite,

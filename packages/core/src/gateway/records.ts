@@ -34,6 +34,7 @@ export interface GatewayRecord {
   readonly kind: Kind
   readonly key: string
   readonly fields: Fields
+  readonly timestamp?: Pin['timestamp']
 }
 
 /** What to store. `title` is the name of the pin. */
@@ -67,10 +68,10 @@ export function recordCid(kind: Kind, key: string): CidText {
 
 export function recordOf(pin: Pin | undefined): GatewayRecord | undefined {
   if (pin === undefined || !isRecord(pin)) return undefined
-  const { cid, metadata: fields } = pin
+  const { cid, metadata: fields, timestamp } = pin
   const kind = KINDS.find((each) => each === fields[RECORD_KIND])
   const key = fields[RECORD_KEY]
-  return kind === undefined || key === undefined ? undefined : { cid, kind, key, fields }
+  return kind === undefined || key === undefined ? undefined : { cid, kind, key, fields, timestamp }
 }
 
 export async function readRecord(state: StateReader, cid: CidText): Promise<GatewayRecord | undefined> {

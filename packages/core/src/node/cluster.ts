@@ -88,7 +88,7 @@ export class Cluster implements ClusterApi, Startable {
       // The options are copied, so that no caller can open the records.
       open: (root, { isLocal = false, budgetBytes, signal } = {}) =>
         services.blocks.open(root, { isLocal, budgetBytes, ...(signal && { signal }) }),
-      resolveSite: (address) => services.sites.resolve(address),
+      resolveSite: (address, options) => services.sites.resolve(address, options),
       denylist: (options) => services.takedowns.denylist(options),
     }
     this.sites = services.sites.api

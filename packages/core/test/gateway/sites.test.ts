@@ -32,7 +32,12 @@ async function setUp() {
 describe('a site', () => {
   it('serves only what was published, and its newest version that is replicated', async () => {
     const { cluster, ipfs, served, deploy, admin } = await setUp()
-    expect(await cluster.sites.set({ name: 'blog', host })).toEqual({ host, account: 'admin', name: 'blog' })
+    expect(await cluster.sites.set({ name: 'blog', host })).toEqual({
+      host,
+      account: 'admin',
+      name: 'blog',
+      hasListings: false,
+    })
     expect(await served({ host })).toBeUndefined()
     await deploy(a)
     expect([await served({ host }), await served(BLOG), await served({ subdomain: host })]).toEqual([
@@ -47,7 +52,7 @@ describe('a site', () => {
     ipfs.release(b)
     await eventually(async () => expect(await served({ host })).toBe(b))
     await admin.requests.set({ cid: a, name: 'blog' })
-    expect(await cluster.sites.list()).toEqual([{ host, account: 'admin', name: 'blog', cid: a }])
+    expect(await cluster.sites.list()).toEqual([{ host, account: 'admin', name: 'blog', hasListings: false, cid: a }])
 
     await cluster.sites.remove({ host: 'WWW.example.org.' })
     expect(await served({ host })).toBeUndefined()
@@ -126,7 +131,7 @@ describe('an account', () => {
     const [alice, bob] = [sitesOf(await account(cluster, 'alice')), sitesOf(await account(cluster, 'bob'))]
     await deploy(a, 'alice')
     const site = await alice.set({ name: 'blog' })
-    expect(site).toEqual({ subdomain: 'blog.alice', account: 'alice', name: 'blog', cid: a })
+    expect(site).toEqual({ subdomain: 'blog.alice', account: 'alice', name: 'blog', hasListings: false, cid: a })
     await cluster.sites.grant(host, 'alice')
     expect(await bob.list()).toEqual([])
     const whyNot = (host: string) =>

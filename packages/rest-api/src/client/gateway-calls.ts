@@ -28,7 +28,7 @@ export interface GatewayCalls {
 
 export const gatewayCalls = (exchange: Exchange, calls: RouteCalls) =>
   ({
-    setSite: ({ name, label, host }, o) => calls.setSite({ ...o, name, label, host }),
+    setSite: ({ name, label, host, hasListings }, o) => calls.setSite({ ...o, name, label, host, hasListings }),
     removeSite: ({ host, subdomain }, o) => calls.removeSite({ ...o, host, subdomain }),
     grantHost: (host, account, o) => calls.grantHost({ ...o, host, account }),
     blockPath: (path, o) => calls.blockPath({ ...o, path }),

@@ -16,7 +16,8 @@ export const queryText = (entries: readonly Entry[]): string => {
 }
 
 function optionText(parameter: Option, value: unknown): string | undefined {
-  if (value === undefined || (!value && (parameter.type === 'boolean' || parameter.type === 'list'))) return undefined
+  const omitsFalse = parameter.type === 'list' || (parameter.type === 'boolean' && parameter.format === undefined)
+  if (value === undefined || (!value && omitsFalse)) return undefined
   return parameter.format?.(value) ?? String(value)
 }
 

@@ -4,6 +4,7 @@ import {
   type ChangeOptions,
   type CidText,
   ClusterError,
+  type GatewaySource,
   type Site,
   type SiteAddress,
   type SiteApi,
@@ -22,7 +23,18 @@ import {
   writeRecord,
 } from '../records.ts'
 import { addressFor, normalized, parseHost, textOf } from './addresses.ts'
-import { addressOf, type Claim, claimOf, currentClaim, entryOf, keyOf, servedVersion, siteOf } from './site-records.ts'
+import {
+  addressOf,
+  type Claim,
+  claimOf,
+  currentClaim,
+  entryOf,
+  firstVersionAt,
+  keyOf,
+  publicVersions,
+  servedVersion,
+  siteOf,
+} from './site-records.ts'
 
 /** Every peer stores each record, and no quota counts it. Hosts need no limit, since administrators grant them. */
 const SUBDOMAINS_MAX = 100
@@ -64,10 +76,18 @@ export class SiteService {
   }
 
   /** Reads only this peer's state. */
-  async resolve(address: SiteAddress): Promise<CidText | undefined> {
+  async resolve(
+    address: SiteAddress,
+    options?: Parameters<GatewaySource['resolveSite']>[1],
+  ): Promise<CidText | undefined> {
     assertRecordsKnown(this.#deps)
     const claim = currentClaim(this.#store, await readRecord(this.#deps.consensus.pinset, cidOf(address)))
-    return claim && servedVersion(this.#store.tables, claim)
+    if (claim?.name === undefined) return undefined
+    const { account, name, hasListings = true } = claim
+    const cid = servedVersion(this.#store.tables, claim)
+    const earlierVersions = () => publicVersions(this.#store.tables, claim).filter((other) => other !== cid)
+    if (cid !== undefined) options?.onDetails?.({ account, name, hasListings, earlierVersions })
+    return cid
   }
 
   async #list(account: string | undefined, options: AbortOptions = {}): Promise<readonly Site[]> {
@@ -90,11 +110,15 @@ export class SiteService {
         why: `a site needs a named pin with a name of 1 to ${NAME_BYTES_MAX} bytes`,
       })
     const address = addressFor(account, wanted)
-    const claim = { account, generation: this.#generationOf(account), name }
+    const owner = { account, generation: this.#generationOf(account), name }
+    let claim: Claim = owner
     const decide = (stored: GatewayRecord | undefined) => {
       const before = currentClaim(this.#store, stored)
       assertMayPublish(address, claim, before)
-      return before?.name === name ? undefined : entryOf(address, claim)
+      const existing = before?.name === name ? before : undefined
+      const hasListings = wanted.hasListings ?? existing?.hasListings ?? false
+      claim = { ...owner, hasListings, since: existing?.since ?? firstVersionAt(this.#store.tables, owner) }
+      return existing?.hasListings === hasListings ? undefined : entryOf(address, claim)
     }
     await this.#inTurn(account, async () => {
       if (decide(await readRecord(this.#deps.state, cidOf(address))) === undefined) return
@@ -164,7 +188,10 @@ export class SiteService {
   async #assertRoom(account: string, address: SiteAddress, options: AbortOptions): Promise<void> {
     if (account === ADMIN_ACCOUNT || address.host !== undefined) return
     const sites = await this.#list(account, options)
-    if (sites.filter(({ host }) => host === undefined).length >= SUBDOMAINS_MAX)
+    if (
+      sites.filter(({ host, subdomain }) => host === undefined && subdomain !== address.subdomain).length >=
+      SUBDOMAINS_MAX
+    )
       throw refused(address, `an account can have ${SUBDOMAINS_MAX} subdomains: remove a site first`)
   }
 

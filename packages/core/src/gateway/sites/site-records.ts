@@ -1,10 +1,13 @@
 /** What the record of a site holds, and which version it serves. */
 
 import { isHolding, type StoredRequest, type Tables } from '@cluster/accounts'
-import type { CidText, Site, SiteAddress } from '@cluster/interface'
+import { type CidText, millisOf, type Site, type SiteAddress } from '@cluster/interface'
 import type { AccountStore } from '../../accounts/index.ts'
 import type { Entry, GatewayRecord } from '../records.ts'
 import { textOf } from './addresses.ts'
+
+/** A request for a missing script searches each of them. */
+const EARLIER_VERSIONS_MAX = 10
 
 /** Who has an address. Without a `name`, the account has been given the host, but does not use it. */
 export interface Claim {
@@ -12,6 +15,9 @@ export interface Claim {
   /** The `createdAt` of the account, which tells it from a later one with the same name. */
   readonly generation: number
   readonly name?: string | undefined
+  readonly hasListings?: boolean
+  /** The `createdAt` of the first version that was published here. Older versions of the named pin may be private. */
+  readonly since?: number
 }
 
 export const keyOf = (address: SiteAddress): string =>
@@ -22,15 +28,26 @@ export function addressOf({ key }: GatewayRecord): SiteAddress {
   return type === 'host' ? { host: text } : { subdomain: text }
 }
 
-export const entryOf = (address: SiteAddress, { account, generation, name }: Claim): Entry => ({
+export const entryOf = (address: SiteAddress, { account, generation, name, hasListings, since }: Claim): Entry => ({
   title: `site ${textOf(address)}`,
-  fields: { account, generation: String(generation), ...(name !== undefined && { name }) },
+  fields: {
+    account,
+    generation: String(generation),
+    ...(name !== undefined && { name, listings: String(hasListings), since: String(since) }),
+  },
 })
 
-export const claimOf = ({ fields: { account = '', generation, name } }: GatewayRecord): Claim => ({
+/** A record of release 1.1 has neither `listings` nor `since`. */
+export const claimOf = ({
+  fields: { account = '', generation, name, listings, since },
+  timestamp,
+}: GatewayRecord): Claim => ({
   account,
   generation: Number(generation),
   name,
+  hasListings: listings !== 'false',
+  // The timestamp of a pin is rounded down to a second.
+  since: since !== undefined ? Number(since) : timestamp ? millisOf(timestamp) + 1000 : Number.POSITIVE_INFINITY,
 })
 
 /** The record of a removed account claims nothing. It stays, so that an undo of the removal brings the site back. */
@@ -41,26 +58,52 @@ export function currentClaim(store: AccountStore, record: GatewayRecord | undefi
   return account?.createdAt === claim.generation && !account.isClosed ? claim : undefined
 }
 
+const isReplicated = (version: StoredRequest): boolean =>
+  isHolding(version) && (version.status === 'pinned' || version.isSizeFinal === true)
+const isLost = ({ isRestored, status }: StoredRequest): boolean => isRestored === true && status === 'failed'
+
 /**
  * The newest version that has been replicated. Its status is not enough: a restore, an undo or a higher replication
  * factor resets that, which must neither take the site down nor roll it back. But only a version that has been `pinned`
  * has a final size. If the cluster cannot fetch such a version after a restore, an older one is better.
  * A suspended account serves nothing, but keeps its addresses.
  */
-export function servedVersion(tables: Tables, { account, name }: Claim): CidText | undefined {
+function servedRequest(tables: Tables, { account, name }: Claim): StoredRequest | undefined {
   if (tables.account(account)?.suspendedAt !== undefined) return undefined
   let fallback: StoredRequest | undefined
   for (const createdAt of name === undefined ? [] : tables.named(account, name).versions) {
     const version = tables.requestAt(account, createdAt)
-    if (version === undefined || !isHolding(version) || !(version.status === 'pinned' || version.isSizeFinal)) continue
-    if (!(version.isRestored && version.status === 'failed')) return version.cid
+    if (version === undefined || !isReplicated(version)) continue
+    if (!isLost(version)) return version
     fallback ??= version
   }
-  return fallback?.cid
+  return fallback
+}
+
+export const servedVersion = (tables: Tables, claim: Claim): CidText | undefined => servedRequest(tables, claim)?.cid
+
+/** The `since` of a site that is added now. */
+export const firstVersionAt = (tables: Tables, claim: Claim & { readonly name: string }): number =>
+  servedRequest(tables, claim)?.createdAt ??
+  tables.named(claim.account, claim.name).versions[0] ??
+  tables.usage(claim.account).latest + 1
+
+/** The version that is served, and then the most recent ones that were published at this address before it. */
+export function publicVersions(tables: Tables, claim: Claim): readonly CidText[] {
+  const { account, since = Number.POSITIVE_INFINITY } = claim
+  const served = servedRequest(tables, claim)
+  if (served === undefined) return []
+  const earlier = tables
+    .named(account, served.name)
+    .versions.filter((createdAt) => createdAt >= since && createdAt < served.createdAt)
+    .slice(0, EARLIER_VERSIONS_MAX)
+    .flatMap((createdAt) => tables.requestAt(account, createdAt) ?? [])
+    .filter((version) => isReplicated(version) && !isLost(version))
+  return [served, ...earlier].map(({ cid }) => cid)
 }
 
 export function siteOf(store: AccountStore, address: SiteAddress, claim: Claim): Site {
-  const { account, name } = claim
+  const { account, name, hasListings } = claim
   const cid = servedVersion(store.tables, claim)
-  return { ...address, account, ...(name !== undefined && { name }), ...(cid !== undefined && { cid }) }
+  return { ...address, account, ...(name !== undefined && { name, hasListings }), ...(cid !== undefined && { cid }) }
 }

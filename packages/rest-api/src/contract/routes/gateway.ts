@@ -1,6 +1,7 @@
 /** The gateway, the sites that it serves, and takedowns. */
 
 import type { GatewayInfo, Site, Takedown } from '@cluster/interface'
+import { parseBooleanText } from '../../http/booleans.ts'
 import { DRY_RUN, option } from '../parameters.ts'
 import { one, route } from '../route.ts'
 import * as s from '../schema.ts'
@@ -24,8 +25,19 @@ const site = s.named('Site', () =>
       account: string,
       name: s.optional(string, 'the named pin; absent for a host that the account has been given, but does not use'),
       cid: s.optional(s.cid, 'the version that is served; absent until one is replicated'),
+      hasListings: s.keyed(
+        'listing',
+        s.optional(s.boolean, 'whether it serves listings and archives despite an index page'),
+      ),
     }),
-    ({ host, subdomain, account, name, cid }: Site) => ({ host, subdomain, account, name, cid }),
+    ({ host, subdomain, account, name, cid, hasListings }: Site) => ({
+      host,
+      subdomain,
+      account,
+      name,
+      cid,
+      hasListings,
+    }),
     ({ host, subdomain = '', ...others }): Site => ({ ...(host === undefined ? { subdomain } : { host }), ...others }),
   ),
 )
@@ -53,6 +65,14 @@ const takedownList = s.named('TakedownList', () => s.list(takedown))
 const NAME = option.string('name', 'name', 'the named pin, which need not exist yet; required')
 const LABEL = option.string('label', 'label', 'the first label of the subdomain; the default is the name')
 const HOST = option.string('host', 'host', 'a host name of its own, such as www.example.org')
+const LISTING = option.custom(
+  option.boolean(
+    'listing',
+    'hasListings',
+    'serve directory listings and archives even if there is an index page; the default is as before, or false',
+  ),
+  { expected: 'true or false', parse: parseBooleanText, format: (isOn: boolean) => String(isOn) },
+)
 const SUBDOMAIN = option.string('subdomain', 'subdomain', 'the subdomain, such as blog or blog.alice')
 const ACCOUNT = option.string('account', 'account', 'the account that may use the host; required')
 const PATH = option.string('path', 'path', 'a CID, /ipfs/CID/path or /ipns/HOST/path; required')
@@ -72,7 +92,7 @@ export const GATEWAY_ROUTES = {
     'pin and unpin',
     'Publish a named pin under a subdomain of the gateway, or under a host name.',
     one(site),
-    { query: [NAME, LABEL, HOST, DRY_RUN] },
+    { query: [NAME, LABEL, HOST, LISTING, DRY_RUN] },
   ),
   removeSite: route(
     'DELETE /sites',
