@@ -3,18 +3,20 @@ import { join } from 'node:path'
 import { expect, it } from 'vitest'
 
 const ROOT = join(import.meta.dirname, '..')
-const FORMAT = /\b(ownPinOf|requestersOf|withRequesters|withoutRequesters|REQUESTED_BY)\b/
+const FORMAT = /\b(ownPinOf|requestersOf|withRequesters|withoutRequesters|REQUESTED_BY|PinKey\.requestedBy)\b/
 
 /** The source files that may know how a pin combines requests with the administrator's own pin. */
 const ALLOWED = [
   // The format, and the views for clients.
-  /^packages\/interface\/src\/(requested-pin|adopted-pin|index)\.ts$/,
+  /^packages\/interface\/src\/(requested-pin|adopted-pin|pin-kinds|deprecated|index)\.ts$/,
   // The state machine, which combines them.
   /^packages\/accounts\/src\/(combine|versions)\.ts$/,
   // The views for a peer's services, and for its tracker.
   /^packages\/core\/src\/(common\/own-pins|accounts\/pin-needs)\.ts$/,
   // Recognizes the effect of an unpin in the pin store.
   /^packages\/consensus-raft\/src\/session\/read-your-writes\.ts$/,
+  // Leaves the keys out of the index.
+  /^packages\/pinset\/src\/index-keys\.ts$/,
   // Readers of exports, backups and printed pins.
   /^packages\/(pinset\/src\/pin-text|consensus-raft\/src\/log\/import-records)\.ts$/,
   /^apps\/(service\/src\/state\/run-restore|ctl\/src\/import\/line-pins)\.ts$/,

@@ -8,13 +8,13 @@ import {
   ClusterError,
   type GatewayInfo,
   millisOf,
+  PinKey,
   type PinRequest,
   pinOf,
   type RequestApi,
   type RequestQuery,
   type Site,
   type SiteApi,
-  UPLOAD_KEEP,
 } from '@cluster/interface'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { runProgram } from './run-program.ts'
@@ -112,7 +112,7 @@ describe('publish', () => {
     state.setError = new ClusterError('QUOTA_EXCEEDED', { quota: 'bytes', limit: 1, needed: 2 })
     expect((await publish()).stderr).toContain('--keep 1')
     expect((await publish('--name blog --keep 1')).stderr).not.toContain('--keep')
-    expect(state.uploads.map(({ metadata }) => metadata[UPLOAD_KEEP])).toEqual(['3', undefined, '1'])
+    expect(state.uploads.map(({ metadata }) => metadata[PinKey.uploadKeep])).toEqual(['3', undefined, '1'])
   })
 
   it('keeps the number of versions and the address of a name, unless it is told otherwise', async () => {

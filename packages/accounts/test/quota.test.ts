@@ -1,4 +1,4 @@
-import { type Quota, type RequestStatus, UPLOAD_FOR, UPLOAD_KEEP } from '@cluster/interface'
+import { PinKey, type Quota, type RequestStatus } from '@cluster/interface'
 import { expect, it } from 'vitest'
 import type { CommandOf, RequestRecord } from '../src/index.ts'
 import { State } from './state.ts'
@@ -112,7 +112,7 @@ it.each([
 
 it('a temporary upload is judged like the version that it becomes, and cannot be made permanent', () => {
   const { put, report, remove, bytes } = accountWith({ pins: 1, bytes: 1_000 })
-  const upload = { size: 600, metadata: { [UPLOAD_FOR]: 'site' }, expiresAt: 1_000 }
+  const upload = { size: 600, metadata: { [PinKey.uploadFor]: 'site' }, expiresAt: 1_000 }
   for (const n of [1, 3]) {
     expect(put(n, upload)).toBe('ok')
     if (n > 1) expect(put(n, { size: 600 })).toBe('bytes')
@@ -130,7 +130,7 @@ it.each([
 ])('an upload that lowers keep from 3 to %s is judged by that if it is valid: %s', (keep, verdict) => {
   const { pin, put } = accountWith({ bytes: 1_000 })
   pin(1, 600, { ...SITE, keep: 3 })
-  const metadata = { [UPLOAD_FOR]: 'site', [UPLOAD_KEEP]: keep }
+  const metadata = { [PinKey.uploadFor]: 'site', [PinKey.uploadKeep]: keep }
   expect(put(2, { size: 600, metadata, expiresAt: 1_000 })).toBe(verdict)
 })
 
@@ -142,6 +142,6 @@ it('bytes that were only accepted for a while do not justify a replacement beyon
   expect([chain.replace(3, 4), chain.report(4, 500)]).toEqual(['ok', 'failed'])
   const site = accountWith({ bytes: 1_000 })
   site.pin(1, 600, SITE)
-  expect(site.put(2, { size: 600, metadata: { [UPLOAD_FOR]: 'site' }, expiresAt: 1_000 })).toBe('ok')
+  expect(site.put(2, { size: 600, metadata: { [PinKey.uploadFor]: 'site' }, expiresAt: 1_000 })).toBe('ok')
   expect([site.replace(2, 3), site.report(3, 600)]).toEqual(['ok', 'failed'])
 })

@@ -1,4 +1,4 @@
-import { type PeerPinStatus, pinOf, RECORD, TrackerStatus } from '@cluster/interface'
+import { type PeerPinStatus, PinKey, pinOf, TrackerStatus } from '@cluster/interface'
 import { createRestServer, restApiConfig } from '@cluster/rest-api'
 import { createClient } from '@cluster/rest-api/client'
 import { eventually, FAKE_PEER_ID, FakeClusterApi, MemoryLogger, VirtualClock } from '@cluster/testkit'
@@ -116,7 +116,7 @@ test.each(['', 'pin'])('pages through the pins that match %j by size, without re
   const { api, source } = await open({ ...ALL, search, order: 'largest' })
   api.pins = async function* () {
     yield cids.map((cid, i) => ({
-      ...pinOf(cid, { metadata: i < 290 ? {} : { [RECORD]: cid }, name: 'pin' }),
+      ...pinOf(cid, { metadata: i < 290 ? {} : { [PinKey.record]: cid }, name: 'pin' }),
       ...(i > 0 && { size: i }),
     }))
   }

@@ -74,14 +74,6 @@ export interface TokenApi {
 /** Tells access tokens from the JSON Web Tokens of `basic_auth_credentials` users, and lets secret scanners find them. */
 export const TOKEN_PREFIX = 'ipfsc_'
 
-/**
- * The metadata key of a temporary upload that is about to become a version of a named pin. Its value is the name. The
- * quota judges such an upload like that version, provided that it expires within a week.
- */
-export const UPLOAD_FOR = 'publish-upload'
-/** The metadata key for the `keep` that the version of such an upload will have. The default is that of the name. */
-export const UPLOAD_KEEP = 'publish-keep'
-
 /** An account's request to keep a CID pinned. */
 export interface PinRequest {
   readonly id: string

@@ -1,5 +1,7 @@
 /** Deprecated aliases of released names. */
 
+import { PinKey } from './pin-kinds.ts'
+
 export {
   /** @deprecated Use `addressTypoHint`. */
   addressTypoHint as slipInAddress,
@@ -52,3 +54,12 @@ export {
   /** @deprecated Use `decodeLossy`. */
   decodeLossy as decodeLoosely,
 } from './text.ts'
+
+/** @deprecated Use `PinKey.uploadFor`. */
+export const UPLOAD_FOR = PinKey.uploadFor
+/** @deprecated Use `PinKey.uploadKeep`. */
+export const UPLOAD_KEEP = PinKey.uploadKeep
+/** @deprecated Use `PinKey.requestedBy`. */
+export const REQUESTED_BY = PinKey.requestedBy
+/** @deprecated Use `PinKey.versionOf`. */
+export const VERSION_OF = PinKey.versionOf

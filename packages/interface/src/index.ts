@@ -38,8 +38,6 @@ export {
   TOKEN_PREFIX,
   type TokenApi,
   type TokenOptions,
-  UPLOAD_FOR,
-  UPLOAD_KEEP,
   type UploadTokenOptions,
   type Usage,
   type WantedPin,
@@ -199,7 +197,16 @@ export {
   type UnixNanos,
 } from './pin.ts'
 export type { PinEdit, PinSelection } from './pin-edit.ts'
-export { isPublished, isReservedKey, kindOf, PinKey, type PinKind, type PinRules, rulesOf } from './pin-kinds.ts'
+export {
+  isPublished,
+  isRecord,
+  isReservedKey,
+  kindOf,
+  PinKey,
+  type PinKind,
+  type PinRules,
+  rulesOf,
+} from './pin-kinds.ts'
 export { pinHasName, pinHasText, pinNamesOf, withNamedPins, withoutNamedPins } from './pin-names.ts'
 export { type PinTexts, pinReader } from './pin-reader.ts'
 export { storedPinJson, submittedPinJson } from './pin-writer.ts'
@@ -244,7 +251,6 @@ export type {
   WriteOptions,
 } from './ports.ts'
 export { HIDDEN_VALUE, publicUrl } from './public-url.ts'
-export { isRecord, RECORD } from './record-pin.ts'
 export { replicationStatusOf, successorOf, withSuccessor } from './replacement.ts'
 export {
   type BlockedPins,
@@ -263,9 +269,7 @@ export {
   ownPinOf,
   type PinViews,
   pinViews,
-  REQUESTED_BY,
   requestersOf,
-  VERSION_OF,
   withoutRequesters,
   withRequesters,
 } from './requested-pin.ts'

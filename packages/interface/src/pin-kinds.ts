@@ -5,6 +5,7 @@
  */
 
 import { type Pin, PinType } from './pin.ts'
+import { isUnsetTime } from './time.ts'
 
 export const PinKey = {
   /** `CID`: the pin stores a site, a takedown or a denylist. */
@@ -25,7 +26,7 @@ export const PinKey = {
   placement: 'pin-placement',
   /** The roots and unfinished adds that need a shard or a cluster DAG. */
   neededBy: 'shard-needed-by',
-  /** The named pin of which a temporary upload is about to become a version. */
+  /** The named pin that a temporary upload is for. If it expires within a week, the quota judges it like a version. */
   uploadFor: 'publish-upload',
   /** The `keep` that this version will have. The default is that of the name. */
   uploadKeep: 'publish-keep',
@@ -70,7 +71,7 @@ export function kindOf(pin: Marked): PinKind {
     return stored === 'list' ? 'denylist' : 'takedown'
   }
   if (type === PinType.shard || type === PinType.clusterDag) return 'part'
-  return metadata[PinKey.uploadFor] !== undefined && expireAt !== undefined ? 'upload' : 'content'
+  return metadata[PinKey.uploadFor] !== undefined && !isUnsetTime(expireAt) ? 'upload' : 'content'
 }
 
 export interface PinRules {
@@ -78,8 +79,10 @@ export interface PinRules {
   readonly isServed: boolean
   /** Whether the filter of an edit can select it. */
   readonly matchesFilters: boolean
-  /** Overrides the minimum replication factor. It is 0 if the pin has no blocks. */
+  /** Overrides the minimum replication factor. */
   readonly minReplicas?: number
+  /** Set if it is complete in the pinset, and has no blocks to replicate. */
+  readonly isInline?: true
   /** If set, only this command changes or removes it: a script that unpins what it does not know must not. */
   readonly managed?: { readonly what: string; readonly command: string }
 }
@@ -91,8 +94,8 @@ const RULES: Readonly<Record<PinKind, PinRules>> = {
   content: { isServed: true, matchesFilters: true },
   upload: { isServed: true, matchesFilters: false },
   part: { isServed: false, matchesFilters: false },
-  site: { isServed: false, matchesFilters: false, minReplicas: 0, managed: SITE },
-  takedown: { isServed: false, matchesFilters: false, minReplicas: 0, managed: TAKEDOWN },
+  site: { isServed: false, matchesFilters: false, minReplicas: 1, isInline: true, managed: SITE },
+  takedown: { isServed: false, matchesFilters: false, minReplicas: 1, isInline: true, managed: TAKEDOWN },
   // A denylist is pinned on all peers only so that gateways need not fetch it. One replica serves them all.
   denylist: { isServed: false, matchesFilters: false, minReplicas: 1, managed: TAKEDOWN },
 }

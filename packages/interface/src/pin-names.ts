@@ -1,11 +1,7 @@
-import type { Pin } from './pin.ts'
+/** The names of named pins are not in the pinset, so the APIs add them to the pins and statuses that they return. */
 
-/**
- * The names of named pins are not in the pinset, so the APIs add them to the pins and statuses that they return, in
- * these metadata keys. The first lists the names, as JSON. The second repeats the name that an unnamed pin has borrowed.
- */
-const NAMED_PINS = 'pin-named-pins'
-const BORROWED_NAME = 'pin-borrowed-name'
+import type { Pin } from './pin.ts'
+import { PinKey } from './pin-kinds.ts'
 
 type Named = Pick<Pin, 'name' | 'metadata'>
 
@@ -13,20 +9,20 @@ type Named = Pick<Pin, 'name' | 'metadata'>
 export function withNamedPins<T extends Named>(pin: T, names: readonly string[]): T {
   const [first] = names
   if (first === undefined || names.every((name) => name === pin.name)) return pin
-  const metadata = { ...pin.metadata, [NAMED_PINS]: JSON.stringify(names) }
+  const metadata = { ...pin.metadata, [PinKey.namedPins]: JSON.stringify(names) }
   if (pin.name !== '') return { ...pin, metadata }
-  return { ...pin, name: first, metadata: { ...metadata, [BORROWED_NAME]: first } }
+  return { ...pin, name: first, metadata: { ...metadata, [PinKey.borrowedName]: first } }
 }
 
 /** Reverts `withNamedPins`. Call it before storing a pin that an API has returned. A name that was changed since stays. */
 export function withoutNamedPins<T extends Named>(pin: T): T {
-  if (pin.metadata[NAMED_PINS] === undefined) return pin
-  const { [NAMED_PINS]: _, [BORROWED_NAME]: borrowed, ...metadata } = pin.metadata
+  if (pin.metadata[PinKey.namedPins] === undefined) return pin
+  const { [PinKey.namedPins]: _, [PinKey.borrowedName]: borrowed, ...metadata } = pin.metadata
   return { ...pin, name: pin.name === borrowed ? '' : pin.name, metadata }
 }
 
 function namedPinsOf({ metadata }: Named): readonly string[] {
-  const text = metadata[NAMED_PINS]
+  const text = metadata[PinKey.namedPins]
   if (text === undefined) return []
   try {
     const names: unknown = JSON.parse(text)

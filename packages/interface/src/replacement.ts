@@ -1,25 +1,17 @@
 import { type CidText, isEverywhere, type Pin } from './pin.ts'
+import { PinKey, wordsOf } from './pin-kinds.ts'
 import { replicasIn, replicationOf } from './replication.ts'
 import { type GlobalPinInfo, TrackerStatus } from './status.ts'
 
-/**
- * The metadata key that marks a pin for replacement; its value is `OLD_CID NEW_CID`. The old pin is removed once enough
- * peers hold the new one. Go peers preserve the metadata without interpreting it.
- */
-const KEY = 'pin-replaced-by'
-
 /** The CID that will replace this pin, or undefined if it is not being replaced. */
-export function successorOf({ cid, metadata }: Pick<Pin, 'cid' | 'metadata'>): CidText | undefined {
-  // Check that the marker names this pin's own CID. `pin update` copies metadata to the pin of another CID, and that
-  // new pin must not be replaced too.
-  const [replaced, by] = (metadata[KEY] ?? '').split(' ')
-  return replaced === cid ? by : undefined
+export function successorOf(pin: Pick<Pin, 'cid' | 'metadata'>): CidText | undefined {
+  return wordsOf(pin, PinKey.replacedBy)?.[0]
 }
 
 /** Marks a pin for replacement by the CID `by`. Undefined removes the mark. */
 export function withSuccessor(pin: Pin, by: CidText | undefined): Pin {
-  const { [KEY]: _, ...metadata } = pin.metadata
-  return { ...pin, metadata: by === undefined ? metadata : { ...metadata, [KEY]: `${pin.cid} ${by}` } }
+  const { [PinKey.replacedBy]: _, ...metadata } = pin.metadata
+  return { ...pin, metadata: by === undefined ? metadata : { ...metadata, [PinKey.replacedBy]: `${pin.cid} ${by}` } }
 }
 
 /**

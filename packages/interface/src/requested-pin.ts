@@ -1,39 +1,27 @@
+/** While accounts request a CID, its pin combines their needs with the administrator's own pin, if there is one. */
+
 import { modeOfDepth, type Pin } from './pin.ts'
+import { PinKey, wordsOf } from './pin-kinds.ts'
 import { withoutNamedPins } from './pin-names.ts'
-
-/**
- * While accounts request a CID, its pin combines their needs with the administrator's own pin, if there is one. These
- * metadata keys record how. Each value starts with the CID, because `pin update` copies metadata to another CID.
- */
-export const REQUESTED_BY = 'pin-requested-by'
-const OWN_OPTIONS = 'pin-own-options'
-
-/** In an account's view, marks a pin that is only a version of a named pin, and will be released by a later one. */
-export const VERSION_OF = 'pin-version-of'
 
 type Marked = Pick<Pin, 'cid' | 'metadata'>
 
 const SECOND = 1_000_000_000n
 
-const wordsOf = ({ cid, metadata }: Marked, key: string): readonly string[] | undefined => {
-  const [subject, ...words] = metadata[key]?.split(' ') ?? []
-  return subject === cid ? words : undefined
-}
-
 /** Some of the accounts that request a pin, the latest first. Empty if no account does. */
-export const requestersOf = (pin: Marked): readonly string[] => wordsOf(pin, REQUESTED_BY) ?? []
+export const requestersOf = (pin: Marked): readonly string[] => wordsOf(pin, PinKey.requestedBy) ?? []
 
 /** Removes the record of requests, so that the pin with all its options is the administrator's own. */
 export function withoutRequesters<T extends Marked>(pin: T): T {
-  if (pin.metadata[REQUESTED_BY] === undefined) return pin
-  const { [REQUESTED_BY]: _, [OWN_OPTIONS]: __, ...metadata } = pin.metadata
+  if (pin.metadata[PinKey.requestedBy] === undefined) return pin
+  const { [PinKey.requestedBy]: _, [PinKey.ownOptions]: __, ...metadata } = pin.metadata
   return { ...pin, metadata }
 }
 
 /** The pin as it would be without requests. Undefined if only requests need the CID. */
 export function ownPinOf(pin: Pin): Pin | undefined {
   if (requestersOf(pin).length === 0) return pin
-  const own = wordsOf(pin, OWN_OPTIONS)?.map(Number)
+  const own = wordsOf(pin, PinKey.ownOptions)?.map(Number)
   if (own === undefined) return undefined
   if (!own.every(Number.isSafeInteger)) return withoutRequesters(pin)
   const [replicationFactorMin = 0, replicationFactorMax = 0, maxDepth = -1, expiry = 0, origins = 0] = own
@@ -66,9 +54,9 @@ export function pinViews(listed: Pin): PinViews {
 /** Records in `combined` who requests it, and how to get `own` back. Its origins must start with those of `own`. */
 export function withRequesters(combined: Pin, requesters: readonly string[], own: Pin | undefined): Pin {
   const { cid } = combined
-  const metadata = { ...combined.metadata, [REQUESTED_BY]: `${cid} ${requesters.join(' ')}` }
+  const metadata = { ...combined.metadata, [PinKey.requestedBy]: `${cid} ${requesters.join(' ')}` }
   if (own === undefined) return { ...combined, metadata }
   const { replicationFactorMin: min, replicationFactorMax: max, maxDepth, expireAt = 0n, origins } = own
   const options = `${cid} ${min} ${max} ${maxDepth} ${expireAt / SECOND} ${origins.length}`
-  return { ...combined, metadata: { ...metadata, [OWN_OPTIONS]: options } }
+  return { ...combined, metadata: { ...metadata, [PinKey.ownOptions]: options } }
 }

@@ -1,3 +1,4 @@
+import { PinKey } from '@cluster/interface'
 import { mixBits } from './mix-bits.ts'
 import { searchableOf } from './pin-record.ts'
 
@@ -24,7 +25,7 @@ export const EMPTY = new Uint8Array(0)
 export const LAST_KEY = Uint8Array.of(0xff)
 
 /** The cluster's own metadata changes often, and is not worth indexing. Changing this set changes the format. */
-const MARKERS = new Set(['pin-replaced-by', 'pin-requested-by', 'pin-own-options', 'shard-needed-by'])
+const MARKERS = new Set<string>([PinKey.replacedBy, PinKey.requestedBy, PinKey.ownOptions, PinKey.neededBy])
 export const isIndexed = (metadataKey: string): boolean => !MARKERS.has(metadataKey)
 
 function entryKey(kind: number, prefixBytes: number, cid: Uint8Array): Buffer {

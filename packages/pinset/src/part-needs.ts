@@ -1,11 +1,6 @@
 import { randomUUID } from 'node:crypto'
-import { type Pin, PinType } from '@cluster/interface'
+import { type Pin, PinKey, PinType } from '@cluster/interface'
 
-/**
- * A metadata key on the pins of shards and cluster DAG nodes. Its value says which roots and unfinished adds need the
- * pin. Go peers preserve the key, but do not interpret it.
- */
-const KEY = 'shard-needed-by'
 const VERSION = 'version='
 const FORMER = 'former='
 const ROOTED = 'roots'
@@ -39,7 +34,7 @@ export const withNeeds = (part: Pin, stored: Pin | undefined, { isRooted, adds }
   const versions = [`${VERSION}${randomUUID()}`, `${FORMER}${versionOf(stored)}`]
   return {
     ...part,
-    metadata: { ...part.metadata, [KEY]: [...versions, ...(isRooted ? [ROOTED] : []), ...adds].join(' ') },
+    metadata: { ...part.metadata, [PinKey.neededBy]: [...versions, ...(isRooted ? [ROOTED] : []), ...adds].join(' ') },
   }
 }
 
@@ -76,7 +71,7 @@ export const hasNeeds = (pin: Pin): boolean => tokensOf(pin) !== undefined
  * its value.
  */
 function tokensOf({ type, metadata }: Pin): readonly string[] | undefined {
-  const text = metadata[KEY]
+  const text = metadata[PinKey.neededBy]
   return isPart({ type }) && text?.startsWith(VERSION) ? text.split(' ') : undefined
 }
 

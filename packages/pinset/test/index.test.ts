@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type Pin, type PinCriteria, pinOf, REQUESTED_BY } from '@cluster/interface'
+import { type Pin, type PinCriteria, PinKey, pinOf } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
 import { silentLogger, systemClock, yieldToEventLoop } from '@cluster/runtime'
 import fc from 'fast-check'
@@ -47,9 +47,13 @@ async function expectExactIndex(level: Level) {
 
 describe('a search', () => {
   const names = fc.constantFrom('', 'site', 'Site', 'ΟΔΟΣ', 'İx', 'a\ud800')
-  const metadata = fc.dictionary(fc.constantFrom('a', '', '__proto__', REQUESTED_BY), fc.constantFrom('', 'x', 'X'), {
-    maxKeys: 2,
-  })
+  const metadata = fc.dictionary(
+    fc.constantFrom('a', '', '__proto__', PinKey.requestedBy),
+    fc.constantFrom('', 'x', 'X'),
+    {
+      maxKeys: 2,
+    },
+  )
   const times = fc.bigInt(-4n, 6n).map((halves) => (halves * SECOND) / 2n)
   const optional = <T>(arbitrary: fc.Arbitrary<T>) =>
     fc.oneof(fc.constant(undefined), fc.constant(undefined), arbitrary)

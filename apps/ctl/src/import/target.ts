@@ -1,4 +1,4 @@
-import { type CidText, type Pin, type PinOptions, PinType, pinOf, pinViews, VERSION_OF } from '@cluster/interface'
+import { type CidText, type Pin, PinKey, type PinOptions, PinType, pinOf, pinViews } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { PinBatcher } from './pin-batcher.ts'
 
@@ -41,7 +41,7 @@ export class Target {
       throw err
     })
     this.#isCaughtUp = true
-    return pin?.metadata[VERSION_OF] === undefined ? pin : undefined
+    return pin?.metadata[PinKey.versionOf] === undefined ? pin : undefined
   }
 
   /** Resolves to the resulting pin in a dry run, and otherwise to the requested pin once it is committed. */
@@ -74,7 +74,7 @@ export class Target {
     for await (const pin of this.#client.allocations(PinType.data | PinType.meta)) {
       const own = known.has(pin.cid) ? undefined : pinViews(pin).own
       // The listed name may be that of a named pin, by which the user knows the content.
-      if (own !== undefined && own.metadata[VERSION_OF] === undefined) yield { ...own, name: pin.name }
+      if (own !== undefined && own.metadata[PinKey.versionOf] === undefined) yield { ...own, name: pin.name }
     }
   }
 

@@ -10,12 +10,11 @@ import {
   inheritedFactors,
   isUnsetTime,
   nanosOf,
+  PinKey,
   type PinOptions,
   type PinRequest,
   pinViews,
   type Scope,
-  UPLOAD_FOR,
-  UPLOAD_KEEP,
 } from '@cluster/interface'
 import { RestError, type WhoAmI } from '@cluster/rest-api/client'
 import { ClientError } from '../client-error.ts'
@@ -74,7 +73,7 @@ export async function uploadOptions(
     userAllocations: held?.allocations ?? given.userAllocations,
     keepExisting: true,
     name: `upload for ${name}`,
-    metadata: { [UPLOAD_FOR]: name, ...(keep !== undefined && { [UPLOAD_KEEP]: `${keep}` }) },
+    metadata: { [PinKey.uploadFor]: name, ...(keep !== undefined && { [PinKey.uploadKeep]: `${keep}` }) },
     expireAt: nanosOf(nowMs + LIFETIME_MS + (bytes === undefined ? STREAM_MS : Math.ceil(bytes / SLOW_BYTES_PER_MS))),
   }
 }
@@ -97,12 +96,12 @@ export async function uploadPinOf({ client, account }: Uploader, cid: CidText): 
     const pin = await client.allocation(cid).catch(unlessGone)
     const own = pin && pinViews(pin).own
     const remove = () => client.unpin(cid).catch(unlessGone)
-    return own && { isTemporary: UPLOAD_FOR in own.metadata, expires: !isUnsetTime(own.expireAt), remove }
+    return own && { isTemporary: PinKey.uploadFor in own.metadata, expires: !isUnsetTime(own.expireAt), remove }
   }
   const requests = (await Array.fromAsync(allRequests(client, { cids: [cid] }))).filter(
     (request) => request.account === account && request.keep === undefined && request.mode === 'recursive',
   )
-  const temporary = requests.find(({ metadata }) => UPLOAD_FOR in metadata)
+  const temporary = requests.find(({ metadata }) => PinKey.uploadFor in metadata)
   const request = temporary ?? requests.find(({ expiresAt }) => expiresAt === undefined) ?? requests[0]
   return (
     request && {

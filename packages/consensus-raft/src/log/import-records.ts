@@ -1,5 +1,5 @@
 import { ACCOUNTS_VERSION, parseBackupLine, restoreCommandOf, versionOf } from '@cluster/accounts'
-import { ClusterError, errorText, ownPinOf, type Pin, REQUESTED_BY, withoutRequesters } from '@cluster/interface'
+import { ClusterError, errorText, ownPinOf, type Pin, PinKey, withoutRequesters } from '@cluster/interface'
 import { accountLineOf, decodePinRecord, encodePinRecord, pinWrite } from '@cluster/pinset'
 import type { Index } from '@cluster/raft'
 import type { PinState } from './pin-state.ts'
@@ -49,7 +49,7 @@ export async function* withoutAccounts(records: AsyncIterable<Records>, why: str
   for await (const chunk of records)
     yield chunk.map((record) => {
       if (accountLineOf(record) !== undefined) throw badInput(why)
-      const isMarked = Buffer.from(record.buffer, record.byteOffset, record.length).includes(REQUESTED_BY)
+      const isMarked = Buffer.from(record.buffer, record.byteOffset, record.length).includes(PinKey.requestedBy)
       return isMarked ? encodePinRecord(withoutRequesters(decodePinRecord(record))) : record
     })
 }

@@ -7,12 +7,11 @@ import {
   type CidText,
   type HistoryEntry,
   type HistoryFilter,
-  isUnsetTime,
+  kindOf,
   type OperationInfo,
   type OperationSummary,
   type Pin,
   pinOf,
-  UPLOAD_FOR,
 } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
 import { isPart, keyOfRecord } from '@cluster/pinset'
@@ -107,8 +106,7 @@ export class HistoryView {
 }
 
 /** The pin that protects an upload until it is a version. It is listed if a user's bulk change has removed it. */
-const isTemporary = ({ pin, operation }: Change): boolean =>
-  UPLOAD_FOR in pin.metadata && !isUnsetTime(pin.expireAt) && !operation.hasGrace
+const isTemporary = ({ pin, operation }: Change): boolean => kindOf(pin) === 'upload' && !operation.hasGrace
 
 const infoOf = ({ operation: { id, command, user, time }, heldUntil }: Change): OperationInfo => ({
   operation: id,

@@ -6,13 +6,13 @@ import {
   type GlobalPinInfo,
   nanosOf,
   type PeerId,
+  PinKey,
   type PinRequest,
   pinOf,
   type RequestPage,
   type RequestStatus,
   type SizedPin,
   TrackerStatus,
-  VERSION_OF,
 } from '@cluster/interface'
 
 export function publicRequest(request: StoredRequest): PinRequest {
@@ -26,7 +26,7 @@ export const publicPage = (page: StoredPage): RequestPage => ({ ...page, request
 export function pinOfRequest(request: RequestRecord): SizedPin {
   const { cid, name, metadata, origins, mode, replicationFactorMin, replicationFactorMax, expiresAt, size } = request
   const expireAt = expiresAt === undefined ? undefined : nanosOf(expiresAt)
-  const marked = request.keep === undefined ? metadata : { ...metadata, [VERSION_OF]: name }
+  const marked = request.keep === undefined ? metadata : { ...metadata, [PinKey.versionOf]: name }
   const pin = pinOf(cid, {
     name,
     metadata: marked,

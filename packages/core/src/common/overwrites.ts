@@ -1,4 +1,4 @@
-import { type ChangeOptions, type Pin, UPLOAD_FOR } from '@cluster/interface'
+import { type ChangeOptions, type Pin, PinKey } from '@cluster/interface'
 import { differingKeys } from '@cluster/pinset'
 
 /**
@@ -6,6 +6,6 @@ import { differingKeys } from '@cluster/pinset'
  * temporary pin takes anything from the user.
  */
 export const overwrittenOptions = (before: Pin | undefined, after: Pin, { by }: ChangeOptions): readonly string[] =>
-  before === undefined || by?.onOverwrite === undefined || before.metadata[UPLOAD_FOR] !== undefined
+  before === undefined || by?.onOverwrite === undefined || before.metadata[PinKey.uploadFor] !== undefined
     ? []
     : differingKeys(before, after).filter((key) => key !== 'mode')

@@ -12,8 +12,10 @@ import {
   type Clock,
   ClusterError,
   type ConsensusSession,
+  isRecord,
   type Logger,
   type Pin,
+  PinKey,
   pinOf,
   type StateReader,
 } from '@cluster/interface'
@@ -21,7 +23,6 @@ import { cidFromBytes } from '@cluster/interface/forms'
 import { assertWritable, readModifyWrite, type Writes } from '../common/consensus.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import { logPinned, logUnpinned } from '../common/log-lines.ts'
-import { isRecord, RECORD, RECORD_KEY, RECORD_KIND } from '../common/record-pins.ts'
 import { now } from '../common/time.ts'
 import { formatOperation, newOperation, type OperationDeps } from '../history/operation.ts'
 
@@ -69,8 +70,8 @@ export function recordCid(kind: Kind, key: string): CidText {
 export function recordOf(pin: Pin | undefined): GatewayRecord | undefined {
   if (pin === undefined || !isRecord(pin)) return undefined
   const { cid, metadata: fields, timestamp } = pin
-  const kind = KINDS.find((each) => each === fields[RECORD_KIND])
-  const key = fields[RECORD_KEY]
+  const kind = KINDS.find((each) => each === fields[PinKey.recordKind])
+  const key = fields[PinKey.recordKey]
   return kind === undefined || key === undefined ? undefined : { cid, kind, key, fields, timestamp }
 }
 
@@ -84,7 +85,7 @@ export async function listRecords(
   kind: Kind,
   { signal, fields = {} }: { readonly fields?: Fields } & AbortOptions,
 ): Promise<GatewayRecord[]> {
-  const metadata = Object.entries({ [RECORD_KIND]: kind, ...fields })
+  const metadata = Object.entries({ [PinKey.recordKind]: kind, ...fields })
   const found: GatewayRecord[] = []
   for await (const chunk of state.list({ criteria: { metadata }, ...(signal && { signal }) }))
     for (const record of chunk.map(recordOf))
@@ -114,7 +115,7 @@ export async function writeRecord(
   const pin = await change(deps, 'pin', options, async () => {
     const entry = decide(await readRecord(deps.consensus.pinset, cid))
     if (entry === undefined) return undefined
-    const metadata = { ...entry.fields, [RECORD]: cid, [RECORD_KIND]: kind, [RECORD_KEY]: key }
+    const metadata = { ...entry.fields, [PinKey.record]: cid, [PinKey.recordKind]: kind, [PinKey.recordKey]: key }
     const pin = pinOf(cid, { name: entry.title, metadata, replicationFactorMin: -1, replicationFactorMax: -1 })
     return { ...pin, timestamp: now(deps.clock) }
   })

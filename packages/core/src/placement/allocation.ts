@@ -1,6 +1,14 @@
-import { type AbortOptions, type Allocator, isClusterError, type PeerId, type Pin, pinOf } from '@cluster/interface'
+import {
+  type AbortOptions,
+  type Allocator,
+  isClusterError,
+  type PeerId,
+  type Pin,
+  PinKey,
+  pinOf,
+} from '@cluster/interface'
 import { formatBytes } from '../capacity/space.ts'
-import { domainsOf, PLACEMENT_KEY } from '../replicas/domains.ts'
+import { domainsOf } from '../replicas/domains.ts'
 import { allocate } from './allocator/allocate.ts'
 import { avoidingSharedNodes } from './allocator/shared-nodes.ts'
 import type { AllocationDeps } from './deps.ts'
@@ -126,7 +134,7 @@ function preferring(allocator: Allocator, preferred: readonly PeerId[]): Allocat
 export function withPlacement(deps: AllocationDeps, pin: Pin): Pin {
   if (pin.userAllocations.length < 2 || pin.replicationFactorMax < 0) return pin
   const isManual = domainsOf(deps).areConcentrated([...new Set(pin.userAllocations)])
-  return isManual ? { ...pin, metadata: { ...pin.metadata, [PLACEMENT_KEY]: 'manual' } } : pin
+  return isManual ? { ...pin, metadata: { ...pin.metadata, [PinKey.placement]: 'manual' } } : pin
 }
 
 export interface CandidateRequest {

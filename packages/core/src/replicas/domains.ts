@@ -1,10 +1,8 @@
-import type { Allocator, Monitor, PeerId, PeerSet, Pin } from '@cluster/interface'
+import { type Allocator, type Monitor, type PeerId, type PeerSet, type Pin, PinKey } from '@cluster/interface'
 import type { AdminStates } from '../peers/index.ts'
 import type { ClusterSettings } from '../settings/cluster.ts'
 
-/** The metadata key of a pin that a user has put into fewer failure domains than possible. */
-export const PLACEMENT_KEY = 'pin-placement'
-export const isPlacedByUser = ({ metadata }: Pin): boolean => metadata[PLACEMENT_KEY] === 'manual'
+export const isPlacedByUser = ({ metadata }: Pin): boolean => metadata[PinKey.placement] === 'manual'
 
 /** More than a cluster has peers, so that one more region outweighs any number of racks. */
 const LEVEL_WEIGHT = 1_024

@@ -7,9 +7,9 @@ import {
   type ReplicaCount,
   type Replication,
   replicationOf,
+  rulesOf,
 } from '@cluster/interface'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
-import { isRecord } from '../common/record-pins.ts'
 import { cannotStore } from '../tracker/cannot-store.ts'
 import type { Deviation } from '../tracker/deviations.ts'
 
@@ -68,8 +68,7 @@ const MAY_COMPLETE: ReadonlySet<ReplicaState> = new Set(['unknown', 'unchecked',
 export const isAwaited = ({ pin, replicas }: ObservedPin, except: PeerId): boolean =>
   [...replicas].some(([peer, state]) => peer !== except && isAllocatedTo(pin, peer) && MAY_COMPLETE.has(state))
 
-/** A denylist is pinned on all peers only so that gateways need not fetch it. One replica serves them all. */
-export const minimumOf = (pin: Pin): number => (isRecord(pin) ? 1 : pin.replicationFactorMin)
+export const minimumOf = (pin: Pin): number => rulesOf(pin).minReplicas ?? pin.replicationFactorMin
 
 /** Judges a pin by the members' reports. The peers in `excused` need no replica while they are unreachable. */
 export function observedReplication(

@@ -5,10 +5,10 @@ import {
   type PeerId,
   type Pin,
   PinType,
+  rulesOf,
   type StateChange,
   type StateReader,
 } from '@cluster/interface'
-import { isInlineRecord } from '../common/record-pins.ts'
 import { type FailureDomains, isPlacedByUser } from './domains.ts'
 
 /** The healthy members. */
@@ -21,7 +21,7 @@ export interface HealthyPeers {
 }
 
 /** The root of sharded content has no replicas of its own, and a site or a blocked path is complete in the pinset. */
-export const needsReplicas = (pin: Pin): boolean => pin.type !== PinType.meta && !isInlineRecord(pin)
+export const needsReplicas = (pin: Pin): boolean => pin.type !== PinType.meta && !rulesOf(pin).isInline
 
 /** Maximum number of CIDs to track. Beyond it, scanning the pinset is cheaper than storing and looking up each CID. */
 export const listedMaxOf = ({ count }: Pick<StateReader, 'count'>): number => Math.max(10_000, count / 10)

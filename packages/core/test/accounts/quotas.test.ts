@@ -3,9 +3,9 @@ import {
   type AddOptions,
   type GlobalPinInfo,
   nanosOf,
+  PinKey,
   pinOf,
   TrackerStatus,
-  UPLOAD_FOR,
 } from '@cluster/interface'
 import { eventually, VirtualClock } from '@cluster/testkit'
 import { expect, it, vi } from 'vitest'
@@ -156,7 +156,7 @@ it('a bulk change removes nothing after a pin has exceeded the quota', async () 
 it('an upload for a named pin may use the room of the version that it displaces', async () => {
   const { cluster } = await onePeer()
   const alice = await account(cluster, 'alice', { pins: 1, bytes: 20 * KIB })
-  const temporary = { metadata: { [UPLOAD_FOR]: 'site' }, expireAt: nanosOf(Date.now() + 60_000) }
+  const temporary = { metadata: { [PinKey.uploadFor]: 'site' }, expireAt: nanosOf(Date.now() + 60_000) }
   await reaches(alice, (await alice.requests.set({ name: 'site', cid: a })).id, 'pinned')
   await expect(upload(alice, 15, 'next')).rejects.toMatchObject({ code: 'QUOTA_EXCEEDED' })
   const [{ cid = '' } = {}] = await upload(alice, 15, 'next', temporary)

@@ -3,11 +3,11 @@ import {
   ADMIN_ACCOUNT,
   type BulkChange,
   nanosOf,
+  PinKey,
   pinOf,
   requestersOf,
   SCOPES,
   TrackerStatus,
-  VERSION_OF,
 } from '@cluster/interface'
 import { eventually } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
@@ -120,7 +120,7 @@ it('unpinning an upload leaves the named pin that it was deployed as', async () 
   const { id } = await alice.requests.set({ cid: a, name: 'site' })
   const inBulk = () => flat(alice.bulk?.(each<BulkChange>([{ type: 'unpin', cid: a }])))
   await alice.pin(pinOf(a))
-  expect((await alice.unpin(a)).metadata[VERSION_OF]).toBe('site')
+  expect((await alice.unpin(a)).metadata[PinKey.versionOf]).toBe('site')
   await alice.pin(pinOf(a))
   expect(await inBulk()).toMatchObject([{ change: 'remove', what: 'version of a named pin', error: '' }])
   await expect(alice.unpin(a)).rejects.toThrow(`pin rm NAME --cid ${a}`)

@@ -1,4 +1,4 @@
-import { ADMIN_ACCOUNT, type BulkChange, nanosOf, pinOf, UPLOAD_FOR } from '@cluster/interface'
+import { ADMIN_ACCOUNT, type BulkChange, nanosOf, PinKey, pinOf } from '@cluster/interface'
 import { describe, expect, it, vi } from 'vitest'
 import { ALL, account, flat, onePeer, ROOT } from '../accounts/support.ts'
 import { cidOf } from '../support/cids.ts'
@@ -48,7 +48,7 @@ describe("the administrator's history", () => {
 
   it('leaves out the temporary pin of an upload', async () => {
     const { cluster } = await onePeer()
-    await cluster.pin(pinOf(a, { metadata: { [UPLOAD_FOR]: 'docs' }, expireAt: nanosOf(Date.now() + 3_600_000) }))
+    await cluster.pin(pinOf(a, { metadata: { [PinKey.uploadFor]: 'docs' }, expireAt: nanosOf(Date.now() + 3_600_000) }))
     await cluster.unpin(a)
     expect([await cluster.operations(), await flat(cluster.history())]).toEqual([[], []])
   })

@@ -6,7 +6,7 @@ import {
   type AddSource,
   type ClusterApi,
   ClusterError,
-  UPLOAD_FOR,
+  PinKey,
 } from '@cluster/interface'
 import type { UploadOwner } from '../../content/index.ts'
 import type { AccountDeps } from '../deps.ts'
@@ -33,9 +33,9 @@ class SeparateRequests extends AccountRequests {
 }
 
 function checkOptions({ replicationFactorMin, replicationFactorMax, origins, metadata }: AddOptions): void {
-  if (replicationFactorMin || replicationFactorMax || origins.length > 0 || UPLOAD_FOR in metadata)
+  if (replicationFactorMin || replicationFactorMax || origins.length > 0 || PinKey.uploadFor in metadata)
     throw new ClusterError('BAD_REQUEST', {
-      why: `an upload token cannot set the replication, origins or the metadata key ${UPLOAD_FOR}: omit them`,
+      why: `an upload token cannot set the replication, origins or the metadata key ${PinKey.uploadFor}: omit them`,
     })
 }
 

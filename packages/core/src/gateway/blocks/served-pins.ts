@@ -1,8 +1,7 @@
-import { type CidText, type Clock, type Pin, PinType, type StateReader } from '@cluster/interface'
+import { type CidText, type Clock, isRecord, type Pin, PinType, type StateReader } from '@cluster/interface'
 import { CID } from 'multiformats/cid'
 import { isBackupName } from '../../common/backup-pins.ts'
 import { isOnlyRequested } from '../../common/own-pins.ts'
-import { isRecord } from '../../common/record-pins.ts'
 import { isPast } from '../../common/time.ts'
 import type { BlockOwner } from '../../rpc/block-owners.ts'
 

@@ -14,6 +14,7 @@ import {
   type PinEdit,
   PinType,
   type RestoredPin,
+  rulesOf,
   type WriteOptions,
 } from '@cluster/interface'
 import { differingKeys, isPart } from '@cluster/pinset'
@@ -22,7 +23,6 @@ import { spoolGuard } from '../../capacity/state-disk.ts'
 import { assertWritable } from '../../common/consensus.ts'
 import { logBulkChange } from '../../common/log-lines.ts'
 import { isOnlyRequested, isRequested, ownPin } from '../../common/own-pins.ts'
-import { isRecord, recordNote } from '../../common/record-pins.ts'
 import { formatOperation, newOperation } from '../../history/operation.ts'
 import type { BulkDeps } from '../deps.ts'
 import { type PlanOptions, planPin, refuse } from '../pin.ts'
@@ -279,7 +279,8 @@ export class BulkOperation implements Disposable {
     if (pin === undefined) return void (isRequest && Object.assign(result, { change: 'keep', what: 'not pinned' }))
     if (isOnlyRequested(pin)) return void Object.assign(result, { change: 'keep', what: 'requested by accounts' })
     result.name = pin.name
-    if (isRecord(pin)) return void Object.assign(result, { change: 'keep', what: recordNote(pin) })
+    const { managed } = rulesOf(pin)
+    if (managed) return void Object.assign(result, { change: 'keep', what: managed.what })
     result.what = isRequested(pin) ? 'requested by accounts' : removalNote(this.#deps, pin, this.#withoutHistory)
     this.#assertMayRemove()
     assertRemovable(pin)

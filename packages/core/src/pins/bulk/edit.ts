@@ -2,17 +2,17 @@ import {
   type AbortOptions,
   type ChangeOptions,
   ClusterError,
+  isReservedKey,
   type Pin,
   type PinEdit,
   type PinSelection,
   pinHasText,
   pinOf,
   type RestoredPin,
-  UPLOAD_FOR,
+  rulesOf,
 } from '@cluster/interface'
 import { isPart } from '@cluster/pinset'
 import { ownPins } from '../../common/own-pins.ts'
-import { isRecord } from '../../common/record-pins.ts'
 import { isPast } from '../../common/time.ts'
 import type { BulkDeps } from '../deps.ts'
 import { withFactors } from '../pin.ts'
@@ -20,10 +20,6 @@ import type { AccountEdit } from './account-steps.ts'
 import { applyBulkChange } from './apply.ts'
 import { withEdit } from './edit-pin.ts'
 import { BATCH_MAX, type Plan, type Step } from './plan.ts'
-
-/** The metadata keys in which the cluster keeps its own facts about a pin. */
-const RESERVED_KEY =
-  /^(pin-(record(-kind|-key)?|requested-by|own-options|named-pins|borrowed-name|replaced-by|version-of|adopted)|shard-needed-by|publish-(upload|keep))$/
 
 const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
@@ -56,7 +52,7 @@ function checkEdit(deps: BulkDeps, edit: PinEdit): void {
   const keys = Object.keys(metadata)
   if (keys.length === 0 && Object.values(others).every((value) => value === undefined))
     throw badRequest('nothing to change: give a name, replication factors, an expiry or metadata')
-  const reserved = keys.find((key) => key === '' || RESERVED_KEY.test(key))
+  const reserved = keys.find((key) => key === '' || isReservedKey(key))
   if (reserved !== undefined) throw badRequest(`the metadata key "${reserved}" is reserved: use another key`)
   if (isPast(edit.expireAt ?? undefined, deps.clock)) throw badRequest('the expiry of a pin must be in the future')
   if (edit.replicationFactorMin !== undefined && edit.replicationFactorMax !== undefined)
@@ -85,10 +81,9 @@ function selectorOf({ cids = [], names = [], filter }: PinSelection) {
   }
 }
 
-/** A filter leaves out the records of sites and takedowns, and the temporary pins of uploads. */
 function matches({ search, metadata = {}, after, before }: NonNullable<PinSelection['filter']>, pin: Pin): boolean {
   const { timestamp } = pin
-  if (isRecord(pin) || (pin.metadata[UPLOAD_FOR] !== undefined && pin.expireAt !== undefined)) return false
+  if (!rulesOf(pin).matchesFilters) return false
   return (
     (search === undefined || pinHasText(pin, search)) &&
     Object.entries(metadata).every(([key, value]) => pin.metadata[key] === value) &&

@@ -1,9 +1,8 @@
 /** What a merge does with the administrator's pins (docs/reference/backups.md#merging). */
 
-import type { AbortOptions, Pin } from '@cluster/interface'
+import { type AbortOptions, kindOf, type Pin, PinKey } from '@cluster/interface'
 import { isPart } from '@cluster/pinset'
 import { ownPin, ownPins } from '../../common/own-pins.ts'
-import { isRecord, RECORD_KEY, RECORD_KIND } from '../../common/record-pins.ts'
 import type { TemporaryStore } from '../../history/stores.ts'
 import type { BulkDeps } from '../deps.ts'
 import type { Step } from './plan.ts'
@@ -29,7 +28,7 @@ function conflictOf(ours: Pin | undefined, theirs: Pin): string | undefined {
 const keyOf = ({ cid, timestamp, expireAt }: Pin): Uint8Array => Buffer.from(`${cid} ${timestamp} ${expireAt}`)
 
 const listNameOf = (pin: Pin): string | undefined =>
-  isRecord(pin) && pin.metadata[RECORD_KIND] === 'list' ? pin.metadata[RECORD_KEY] : undefined
+  kindOf(pin) === 'denylist' ? pin.metadata[PinKey.recordKey] : undefined
 
 /** Returns a function that turns the steps of a restore into those of a merge. It indexes the history in `level`. */
 export async function pinMerger(
@@ -43,7 +42,7 @@ export async function pinMerger(
     await level.batch(pins.map((pin) => ({ type: 'put', key: keyOf(pin), value: new Uint8Array() })))
   }
   const lists = new Set<string | undefined>()
-  for await (const pins of state.list({ criteria: { metadata: [[RECORD_KIND, 'list']] }, ...options }))
+  for await (const pins of state.list({ criteria: { metadata: [[PinKey.recordKind, 'list']] }, ...options }))
     for (const pin of pins) lists.add(listNameOf(pin))
   return async (steps) => {
     const superseded = await level.getMany(steps.map(({ pin }) => keyOf(pin)))
@@ -64,5 +63,5 @@ function beside(lists: ReadonlySet<string | undefined>, pin: Pin): Pin {
   const taken = listNameOf(pin)
   if (taken === undefined || !lists.has(taken)) return pin
   const name = `${taken.slice(0, 48)}-merged-${pin.cid.slice(-8)}`
-  return { ...pin, name: `denylist ${name}`, metadata: { ...pin.metadata, [RECORD_KEY]: name } }
+  return { ...pin, name: `denylist ${name}`, metadata: { ...pin.metadata, [PinKey.recordKey]: name } }
 }

@@ -1,14 +1,15 @@
 import { accountLines, type BackupLine, parseBackupLine } from '@cluster/accounts'
-import type { PinsetView } from '@cluster/interface'
 import {
   type AbortOptions,
   type ChangeOptions,
   type CidText,
   ClusterError,
   type Pin,
+  type PinsetView,
   PinType,
   type RestoredPin,
   type RestoreOptions,
+  rulesOf,
 } from '@cluster/interface'
 import {
   backupText,
@@ -21,7 +22,6 @@ import {
   withNeeds,
 } from '@cluster/pinset'
 import { ownPins } from '../../common/own-pins.ts'
-import { isRecord, recordNote } from '../../common/record-pins.ts'
 import type { BulkDeps } from '../deps.ts'
 import type { AccountRestore } from './account-steps.ts'
 import { applyBulkChange } from './apply.ts'
@@ -122,7 +122,8 @@ function stepsOf({ clock }: BulkDeps, { stored, wanted }: Difference, options: R
   if (wanted !== undefined) return isUnrooted(wanted) ? [] : stepsToRestore(wanted, stored, clock)
   // Shards and cluster DAG nodes are removed together with their root.
   if (stored === undefined || isPart(stored) || options.merges) return []
-  if (isRecord(stored)) return [{ change: 'keep', pin: stored, what: recordNote(stored) }]
+  const { managed } = rulesOf(stored)
+  if (managed) return [{ change: 'keep', pin: stored, what: managed.what }]
   return [{ change: options.removesOthers ? 'remove' : 'keep', pin: stored, what: '' }]
 }
 

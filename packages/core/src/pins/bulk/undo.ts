@@ -1,7 +1,6 @@
-import { type ChangeOptions, ClusterError, type Pin, PinType, type RestoredPin } from '@cluster/interface'
+import { type ChangeOptions, ClusterError, type Pin, PinType, type RestoredPin, rulesOf } from '@cluster/interface'
 import { isPart, withNeeds } from '@cluster/pinset'
 import { ownPin, ownPins } from '../../common/own-pins.ts'
-import { isInlineRecord } from '../../common/record-pins.ts'
 import type { Content, ContentCheck } from '../../history/content-check.ts'
 import type { BulkDeps } from '../deps.ts'
 import type { AccountUndo } from './account-steps.ts'
@@ -73,7 +72,7 @@ async function contentOf(
 ): Promise<Content | undefined> {
   // A direct pin has protected only the root in the meantime.
   const isDeeper = what.split(', ').includes('mode')
-  if (!(change === 'add' || isDeeper || isRestored) || isInlineRecord(pin)) return undefined
+  if (!(change === 'add' || isDeeper || isRestored) || rulesOf(pin).isInline) return undefined
   const { cid, type, maxDepth } = pin
   if (account === undefined) return { cid, maxDepth: type === PinType.meta ? 0 : maxDepth }
   if (account.line === undefined || !('request' in account.line)) return undefined
