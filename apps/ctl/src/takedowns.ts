@@ -1,10 +1,9 @@
 /** The arguments of the `denylist` commands. */
 
 import { pipeline } from 'node:stream'
-import { contentPath, errorText, publicUrl, type Site } from '@cluster/interface'
+import { contentPath, errorText, publicUrl } from '@cluster/interface'
 import { filePathArgument, requiredArgument } from './arguments.ts'
 import { ClientError } from './client-error.ts'
-import type { Session } from './commands/base-command.ts'
 import { quoted } from './pin-names.ts'
 import { contentOf } from './sources.ts'
 
@@ -26,22 +25,6 @@ export function takedownPath(text: string): string {
   }
   // The peer takes a final * for a wildcard.
   return filePathArgument(/%2a\/*$/i.test(url.pathname) ? decoded.replace(/\*\/*$/, '%2A') : decoded)
-}
-
-/**
- * For a path of a site, returns that path under each address of its named pin, and in the version that it serves, which
- * anyone can open by its CID. Returns undefined if no site has the host.
- */
-export async function pathsOfSite({ client }: Session, path: string): Promise<readonly string[] | undefined> {
-  const [, namespace, host = '', ...names] = path.split('/')
-  if (namespace !== 'ipns') return [path]
-  const [sites, { domains = [] }] = await Promise.all([client.sites(), client.gateway()])
-  const hostsOf = (site: Site) => (site.host ? [site.host] : domains.map((domain) => `${site.subdomain}.${domain}`))
-  const site = sites.find((each) => hostsOf(each).includes(host.toLowerCase().replace(/\.$/, '')))
-  if (site?.name === undefined) return undefined
-  const hosts = sites.filter(({ account, name }) => account === site.account && name === site.name).flatMap(hostsOf)
-  const roots = [...hosts.map((each) => `/ipns/${each}`), ...(site.cid ? [`/ipfs/${site.cid}`] : [])]
-  return roots.map((root) => [root, ...names].join('/'))
 }
 
 /** Reads a file, a URL or the standard input, and decompresses it if it is in the gzip format. Throws ClientError. */

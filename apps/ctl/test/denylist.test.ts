@@ -30,13 +30,7 @@ async function start() {
     importList: async (list, body) => done(['import', list, await text(body)], { list, cid: CID, rules: 1 }),
     removeList: async (list) => done(['remove', list], { list, cid: CID, rules: 1 }),
   }
-  const sites = [
-    { subdomain: 'blog', account: 'admin', name: 'blog', cid: CID },
-    { host: 'www.example.com', account: 'admin', name: 'blog', cid: CID },
-    { subdomain: 'blog.alice', account: 'alice', name: 'blog' },
-  ]
-  const gateway = () => ({ url: 'https://example.net', hasSubdomains: true, domains: ['example.net'] })
-  Object.assign(api, { takedowns, gateway, sites: { list: async () => sites } })
+  Object.assign(api, { takedowns })
   const folder = mkdtempSync(join(tmpdir(), 'ctl-denylist-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const ctl = (...words: string[]) => runProgram(['--host', host, 'denylist', ...words])
@@ -44,7 +38,7 @@ async function start() {
     if (content !== undefined) writeFileSync(join(folder, 'list'), content)
     return ctl('import', join(folder, 'list'), '--name', 'bad')
   }
-  return { calls, ctl, importOf }
+  return { calls, ctl, importOf, takedowns }
 }
 
 it.each([
@@ -59,14 +53,16 @@ it.each([
   expect(takedownPath(given)).toBe(path)
 })
 
-it('a path of a site is blocked and unblocked under all of its addresses, and in its version', async () => {
-  const { ctl, calls } = await start()
-  const all = ['/ipns/blog.example.net/a', '/ipns/www.example.com/a', `/ipfs/${CID}/a`]
-  for (const command of ['add', 'rm']) {
-    expect(await ctl(command, 'https://blog.example.net/a')).toMatchObject({ code: 0, stderr: '' })
-    expect(new Set(calls.splice(0).map(([, path]) => path))).toEqual(new Set(all))
-  }
-  expect((await ctl('add', 'https://typo.example.net/a')).stderr).toContain('no site has the host')
+it('a URL is one takedown, with a warning if the peer finds no site or no file', async () => {
+  const { ctl, takedowns } = await start()
+  const add = () => ctl('add', 'https://blog.example.net/a')
+  const found = { path: '/ipns/blog.example.net/a', reason: '', createdAt: 1, site: { account: 'admin', name: 'blog' } }
+  const block = vi.spyOn(takedowns, 'block').mockResolvedValueOnce({ ...found, files: [CID] })
+  expect(await add()).toMatchObject({ code: 0, stderr: '' })
+  expect(block.mock.calls.map(([path]) => path)).toEqual([found.path])
+  expect((await add()).stderr).toContain('found no site')
+  block.mockResolvedValueOnce({ ...found, files: [] })
+  expect((await add()).stderr).toContain('no content at this path')
 })
 
 it('paths are blocked and unblocked, and none if one is invalid', async () => {

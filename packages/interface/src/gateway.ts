@@ -108,7 +108,14 @@ export interface SiteApi {
 }
 
 /** A blocked path and everything below it, or an imported list. */
-export type Takedown = { readonly reason: string; readonly createdAt: number } & (
+export type Takedown = {
+  readonly reason: string
+  readonly createdAt: number
+  /** The named pin under whose addresses and versions the path is blocked. */
+  readonly site?: { readonly account: string; readonly name: string } | undefined
+  /** The CIDs that the site had at the path, which are blocked wherever they appear. */
+  readonly files?: readonly CidText[] | undefined
+} & (
   | { readonly path: string; readonly list?: undefined }
   | { readonly list: string; readonly cid: CidText; readonly rules: number; readonly path?: undefined }
 )
@@ -116,6 +123,7 @@ export type Takedown = { readonly reason: string; readonly createdAt: number } &
 /** Blocks content on the gateways of all peers. Only for administrators. */
 export interface TakedownApi {
   list(options?: AbortOptions): Promise<readonly Takedown[]>
+  /** If the file of a site cannot be read, this blocks its path and then throws CONTENT_UNAVAILABLE. */
   block(path: string, options?: { readonly reason?: string } & ChangeOptions): Promise<Takedown>
   /** Throws TAKEDOWN_NOT_FOUND. */
   unblock(path: string, options?: ChangeOptions): Promise<Takedown>

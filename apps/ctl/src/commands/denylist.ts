@@ -1,12 +1,12 @@
 import { Args, Flags } from '@cluster/cli'
-import { RestError } from '@cluster/rest-api/client'
+import type { Takedown } from '@cluster/interface'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { eachArgument, requiredArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
 import { takedownText } from '../format/sites.ts'
 import { quoted } from '../pin-names.ts'
 import { note } from '../publish/sites.ts'
-import { denylistText, pathsOfSite, takedownPath } from '../takedowns.ts'
+import { denylistText, takedownPath } from '../takedowns.ts'
 import { requireGateway } from '../unknown-route.ts'
 import { BaseCommand } from './base-command.ts'
 
@@ -29,8 +29,9 @@ export class DenylistAdd extends BaseCommand {
   static override description = `
 The gateways answer 410 for the path and for everything below it. A path is a
 CID, /ipfs/CID/PATH, /ipns/HOST/PATH for a site, or a URL of the gateway or of a
-site. A path of a site is blocked under all of its present addresses, and in its
-current version. The content stays pinned, and the IPFS nodes still provide it.
+site. A path of a site is blocked under all of its addresses and versions, also
+later ones, and its file wherever that CID appears. The content stays pinned,
+and the IPFS nodes still provide it.
 
 $ ipfs-cluster-ctl denylist add https://blog.example.net/leak.pdf --reason "ticket 4711"`
   static override argsUsage = '<CID|Path|URL>...'
@@ -39,13 +40,12 @@ $ ipfs-cluster-ctl denylist add https://blog.example.net/leak.pdf --reason "tick
   async run(): Promise<void> {
     const { argv, flags } = await this.parse(DenylistAdd)
     const paths = eachArgument(argv, takedownPath)
-    const session = await this.session(flags)
-    const { client, out } = session
+    const { client, out } = await this.session(flags)
     await this.forEach(paths, async (path) => {
-      const all = await requireGateway(pathsOfSite(session, path))
-      if (all === undefined) note(`warning: no site has the host of ${quoted(path)}, so this blocks nothing yet`)
-      for (const each of all ?? [path])
-        out.value(await requireGateway(client.blockPath(each, { reason: flags.reason })), codec, takedownText)
+      const takedown = await requireGateway(client.blockPath(path, { reason: flags.reason }))
+      const warning = path.startsWith('/ipns/') ? shortfallOf(takedown) : undefined
+      if (warning !== undefined) note(`warning: ${quoted(path)}: ${warning}`)
+      out.value(takedown, codec, takedownText)
     })
   }
 }
@@ -87,21 +87,16 @@ $ ipfs-cluster-ctl denylist rm --list badbits`
     const list = flags.list === undefined ? undefined : requiredArgument(flags.list, 'the name of a list')
     if (list !== undefined && argv.length > 0) throw new ClientError('', '--list cannot be combined with paths')
     const paths = list === undefined ? eachArgument(argv, takedownPath) : []
-    const session = await this.session(flags)
-    const { client, out } = session
+    const { client, out } = await this.session(flags)
     if (list !== undefined) out.value(await requireGateway(client.removeDenylist(list)), codec, takedownText)
     await this.forEach(paths, async (path) => {
-      const all = (await requireGateway(pathsOfSite(session, path))) ?? []
-      // The given path goes last, so that an interrupted command can be repeated.
-      for (const other of all.filter((each) => each.toLowerCase() !== path.toLowerCase())) {
-        const lifted = await client.unblockPath(other).catch(unlessAbsent)
-        if (lifted !== undefined) out.value(lifted, codec, takedownText)
-      }
       out.value(await requireGateway(client.unblockPath(path)), codec, takedownText)
     })
   }
 }
 
-function unlessAbsent(err: unknown): undefined {
-  if (!(err instanceof RestError && err.code === 'TAKEDOWN_NOT_FOUND')) throw err
+function shortfallOf({ site, files = [] }: Takedown): string | undefined {
+  if (site === undefined)
+    return "the peer found no site at this host, so no other host and no CID is blocked. Fix: check the host, and use a peer that runs the site's gateway and is newer than 1.1.0"
+  return files.length === 0 ? 'the site has no content at this path, so only the path is blocked' : undefined
 }

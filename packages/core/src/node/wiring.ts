@@ -578,6 +578,10 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     clock,
     logger,
     content,
+    peerSet,
+    capacity,
+    domains: () => host.gateway?.().domains ?? [],
+    open: (cid, options) => blocks.open(cid, options),
     openRecord: (cid, options) => blocks.open(cid, { ...options, includesRecords: true }),
   })
   const accounts = new AccountService({

@@ -32,6 +32,30 @@ async function listOf(text: string | Iterable<Uint8Array>): Promise<RuleList> {
 const blocked = (lists: RuleList[], paths: readonly string[]) =>
   paths.filter((path) => listsBlock(lists, splitPath(path)))
 
+it.each([
+  'QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn',
+  'QmbFMke1KXqnYyBBWxB74N4c5SBnJMVAiMNRcGu6x1AwQH',
+  'bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku',
+  'bafyreigbtj4x7ip5legnfznufuopl4sg4knzc2cof6duas4b3q2fy6swua',
+  'baguqeeraiqjw7i2vwntyuekgvulpp2det2kpwt6cd7tx5ayqybqpmhfk76fa',
+  'bafyaabakaieac',
+  'bafkqaaa',
+  `${CID.createV1(0x55, Digest.create(0x1e, blake3(new Uint8Array())))}`,
+])('no rule blocks the empty %s', async (text) => {
+  const cid = CID.parse(text).toV1()
+  const paths = [`/ipfs/${text}`, `/ipfs/${cid.toString(base36)}`]
+  for (const rule of [
+    ...paths,
+    `/ipfs/${cid}/*`,
+    legacy(`${cid}/`),
+    modern(base58btc.baseEncode(cid.multihash.bytes)),
+  ]) {
+    const lists = [await listOf(`${rule}\n${A}`)]
+    expect(blocked(lists, [...paths, A])).toEqual([A])
+    expect(listsBlockBelow(lists, splitPath(`/ipfs/${text}`))).toBe(false)
+  }
+})
+
 describe('a list', () => {
   const withBlake3 = `//${base58btc.baseEncode(Digest.create(0x1e, blake3(Buffer.from(`${v0}/x`))).bytes)}`
   it.each<[string, string[], string[], string[]]>([

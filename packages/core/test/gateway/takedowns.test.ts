@@ -5,6 +5,7 @@ import { CID } from 'multiformats/cid'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { recordCid } from '../../src/gateway/records.ts'
 import { LiveDenylist } from '../../src/gateway/takedowns/live-denylist.ts'
+import { SiteRoots } from '../../src/gateway/takedowns/site-roots.ts'
 import { account, backupOf, cidsOf, flat, once, onePeer, ROOT } from '../accounts/support.ts'
 import { cidOf } from '../support/cids.ts'
 import { MemoryState } from '../support/memory-state.ts'
@@ -58,7 +59,7 @@ describe('a blocked path', () => {
     expect(await blocked(cluster, [...paths, '/ipns/localhost'])).toEqual(paths)
   })
 
-  it.each(['', 'nonsense', '/ipns/a b', 'https://example.org/x', `${A}/x*`, `${A}/x/../y`])(
+  it.each(['', 'nonsense', '/ipns/a b', 'ftp://example.org/x', 'https://example.org/100%', `${A}/x*`, `${A}/x/../y`])(
     'cannot be %j',
     async (path) => {
       const { cluster } = await onePeer()
@@ -160,7 +161,13 @@ describe('a gateway', () => {
     )
     const synced = Promise.withResolvers<void>()
     const sync = { isSynced: true, whenSynced: () => synced.promise }
-    const live = new LiveDenylist({ openRecord: async () => read, clock, logger: new MemoryLogger() }, state, sync)
+    const sites = new SiteRoots({ domains: () => [], versionsOf: () => [] })
+    const live = new LiveDenylist(
+      { openRecord: async () => read, clock, logger: new MemoryLogger() },
+      state,
+      sync,
+      sites,
+    )
     onTestFinished(() => live.stop())
     const record = (cid: string, kind: string, fields: Record<string, string>) =>
       pinOf(cid, { metadata: { 'pin-record': cid, 'pin-record-kind': kind, 'pin-record-key': 'abuse', ...fields } })

@@ -11,10 +11,18 @@ export interface BlockedPath extends ContentPath {
   readonly text: string
 }
 
-/** Parses a CID, a path, or the URL of a path on a gateway. Throws BAD_REQUEST. */
+function sitePathOf(text: string): string | undefined {
+  const url = URL.parse(text)
+  if (url === null || !/^https?:$/.test(url.protocol)) return undefined
+  // A final %2A stays encoded, or it would be read as a wildcard.
+  const rest = percentDecoded(url.pathname.replace(/%2a\/*$/i, '%252A'))
+  return rest === undefined ? undefined : `/ipns/${url.hostname}/${rest}`
+}
+
+/** Parses a CID, a path, or a URL of a gateway or a site. Throws BAD_REQUEST. */
 export function parseBlockedPath(input: string): BlockedPath {
   if (input.length > PATH_MAX) throw badRequest(`the path has ${input.length} characters: the maximum is ${PATH_MAX}`)
-  const path = contentPath(input.toWellFormed())?.replace(/(?:\/+\*)+\/*$/, '')
+  const path = (contentPath(input.toWellFormed()) ?? sitePathOf(input))?.replace(/(?:\/+\*)+\/*$/, '')
   if (path === undefined) throw badRequest(`${quoted(input)} is not an IPFS path: for a site, write /ipns/HOST/path`)
   const { root, rest } = splitPath(path)
   if (rest.endsWith('*'))
@@ -29,7 +37,10 @@ export function parseBlockedPath(input: string): BlockedPath {
 }
 
 /** A path may have been copied from a listing or from a URL, so `a%20b` blocks the file of that name and `a b`. */
-const readingsOf = ({ rest }: ContentPath): ReadonlySet<string> => new Set([rest, percentDecoded(rest) ?? rest])
+export const readingsOf = ({ rest }: ContentPath): ReadonlySet<string> => new Set([rest, percentDecoded(rest) ?? rest])
+
+/** A site also serves `a.html` at `/a`. */
+export const pagesOf = (rest: string): string[] => (rest === '' ? [rest] : [rest, `${rest}.html`])
 
 export class BlockedPaths {
   /** For each root, its blocked paths, each with the number of takedowns that block it. */

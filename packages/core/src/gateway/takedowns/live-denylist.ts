@@ -3,17 +3,18 @@ import {
   type CidText,
   ClusterError,
   type Denylist,
-  isClusterError,
   type Pinset,
   type PinsetSync,
   type StateChange,
 } from '@cluster/interface'
 import { Deadline, unlessAborted } from '@cluster/runtime'
 import { type GatewayRecord, listRecords, recordOf } from '../records.ts'
-import { BlockedPaths } from './blocked-paths.ts'
+import { blockOf } from './block-records.ts'
+import { BlockedPaths, pagesOf } from './blocked-paths.ts'
 import { ListLoader, type LoaderDeps } from './list-loader.ts'
-import { type ContentPath, splitPath } from './paths.ts'
+import { type ContentPath, pathOf } from './paths.ts'
 import { listsBlock, listsBlockBelow, type RuleList } from './rule-list.ts'
+import { type SiteRoots, siteRoot } from './site-roots.ts'
 import { currentLists } from './stored-lists.ts'
 
 type Sync = Pick<PinsetSync, 'isSynced' | 'whenSynced'>
@@ -21,14 +22,15 @@ type Sync = Pick<PinsetSync, 'isSynced' | 'whenSynced'>
 /** How long a request waits for a list of which no version has been read yet. */
 const WAIT_MS = 10_000
 
-/** Undefined for a path that is invalid, and so cannot be served either. */
-function pathOf(text: string): ContentPath | undefined {
-  try {
-    return splitPath(text)
-  } catch (err) {
-    if (isClusterError(err, 'BAD_REQUEST')) return undefined
-    throw err
-  }
+/** Every path that a record blocks. */
+function pathsOf(record: GatewayRecord): ContentPath[] {
+  const { path: text, site, files, versions } = blockOf(record)
+  const path = pathOf(text)
+  if (path === undefined) return []
+  if (site === undefined) return [path]
+  const parsed = (cids: readonly CidText[]) => cids.flatMap((cid) => pathOf(`/ipfs/${cid}`) ?? [])
+  const roots = [path.root, siteRoot(site), ...parsed(versions).map(({ root }) => root)]
+  return [...parsed(files), ...roots.flatMap((root) => pagesOf(path.rest).map((rest) => ({ root, rest })))]
 }
 
 /** The takedowns of the pinset, in memory. It follows the pinset, so a long download meets later takedowns too. */
@@ -38,7 +40,8 @@ export class LiveDenylist implements Denylist {
   readonly #sync: Sync
   readonly #unsubscribe: () => void
   readonly #paths = new BlockedPaths()
-  readonly #blocks = new Map<CidText, ContentPath>()
+  readonly #blocks = new Map<CidText, readonly ContentPath[]>()
+  readonly #sites: SiteRoots
   readonly #versions = new Map<CidText, GatewayRecord>()
   /** In the order of their names. */
   #loaders = new Map<string, ListLoader>()
@@ -49,7 +52,8 @@ export class LiveDenylist implements Denylist {
   #isAwaitingSync = false
   readonly #stopping = new AbortController()
 
-  constructor(deps: LoaderDeps, pinset: Pinset, sync: Sync) {
+  constructor(deps: LoaderDeps, pinset: Pinset, sync: Sync, sites: SiteRoots) {
+    this.#sites = sites
     this.#sync = sync
     this.#deps = deps
     this.#pinset = pinset
@@ -63,12 +67,12 @@ export class LiveDenylist implements Denylist {
   // Lists come second, so that their negations cannot lift what an administrator has blocked.
   blocks(text: string): boolean {
     const path = this.isEmpty ? undefined : pathOf(text)
-    return path !== undefined && (this.#paths.blocks(path) || listsBlock(this.#lists(), path))
+    return path !== undefined && (this.#isTakenDown(path, 'blocks') || listsBlock(this.#lists(), path))
   }
 
   blocksBelow(text: string): boolean {
     const path = this.isEmpty ? undefined : pathOf(text)
-    return path !== undefined && (this.#paths.blocksBelow(path) || listsBlockBelow(this.#lists(), path))
+    return path !== undefined && (this.#isTakenDown(path, 'blocksBelow') || listsBlockBelow(this.#lists(), path))
   }
 
   /** Resolves when every takedown is in force. Throws CONTENT_UNAVAILABLE. */
@@ -91,6 +95,11 @@ export class LiveDenylist implements Denylist {
     this.#unsubscribe()
     this.#stopping.abort(new ClusterError('STOPPED', {}))
     for (const loader of this.#loaders.values()) loader.stop()
+  }
+
+  #isTakenDown(path: ContentPath, test: 'blocks' | 'blocksBelow'): boolean {
+    if (this.#paths.isEmpty) return false
+    return this.#paths[test](path) || this.#sites.of(path.root).some((root) => this.#paths[test]({ ...path, root }))
   }
 
   #lists(): readonly RuleList[] {
@@ -125,10 +134,12 @@ export class LiveDenylist implements Denylist {
     const run = async () => {
       const blocks = await listRecords(this.#pinset, 'block', { signal })
       const lists = await listRecords(this.#pinset, 'list', { signal })
+      const sites = await listRecords(this.#pinset, 'site', { signal })
       signal.throwIfAborted()
       if (this.#isStale) return
-      for (const cid of [...this.#blocks.keys(), ...this.#versions.keys()]) this.#set(cid, undefined)
-      for (const record of [...blocks, ...lists]) this.#set(record.cid, record)
+      for (const cid of [...this.#blocks.keys(), ...this.#versions.keys(), ...this.#sites.records])
+        this.#set(cid, undefined)
+      for (const record of [...blocks, ...lists, ...sites]) this.#set(record.cid, record)
       for (const [cid, record] of missed) this.#set(cid, record)
       this.#listing = undefined
       this.#loadLists()
@@ -147,15 +158,15 @@ export class LiveDenylist implements Denylist {
   }
 
   #set(cid: CidText, record: GatewayRecord | undefined): void {
-    const before = this.#blocks.get(cid)
-    if (before !== undefined) this.#paths.count(before, -1)
+    this.#sites.set(cid, record)
+    for (const path of this.#blocks.get(cid) ?? []) this.#paths.count(path, -1)
     this.#blocks.delete(cid)
     this.#versions.delete(cid)
     if (record?.kind === 'list') this.#versions.set(cid, record)
-    const path = record?.kind === 'block' ? pathOf(record.fields.path ?? '') : undefined
-    if (path === undefined) return
-    this.#blocks.set(cid, path)
-    this.#paths.count(path, 1)
+    if (record?.kind !== 'block') return
+    const paths = pathsOf(record)
+    this.#blocks.set(cid, paths)
+    for (const path of paths) this.#paths.count(path, 1)
   }
 
   #loadLists(): void {

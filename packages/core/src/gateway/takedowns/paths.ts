@@ -1,6 +1,6 @@
 /** Content paths in the form in which takedowns compare them. */
 
-import { ClusterError } from '@cluster/interface'
+import { ClusterError, isClusterError } from '@cluster/interface'
 import { cidFromBytes, cidToBytes, LIBP2P_KEY, parsePeerId, peerToBytes } from '@cluster/interface/forms'
 import { varint } from 'multiformats'
 import { base58btc } from 'multiformats/bases/base58'
@@ -34,7 +34,7 @@ const hashRoot = (namespace: string, codec: number, multihash: Uint8Array): Root
 })
 
 /** Throws BAD_REQUEST. */
-function cidRoot(text: string): Root {
+export function cidRoot(text: string): Root {
   const bytes = cidToBytes(text)
   if (bytes[0] !== 1) return hashRoot('ipfs', DAG_PB, bytes)
   const [codec, length] = varint.decode(bytes, 1)
@@ -69,6 +69,16 @@ export function splitPath(path: string): ContentPath {
   if (start !== '' || root === '' || (namespace !== 'ipfs' && namespace !== 'ipld' && namespace !== 'ipns'))
     throw badRequest(`${quoted(path)} does not start with /ipfs/CID or /ipns/HOST`)
   return { root: namespace === 'ipns' ? ipnsRoot(root) : cidRoot(root), rest: joined(names) }
+}
+
+/** Undefined for a path that is invalid, and so cannot be served either. */
+export function pathOf(text: string): ContentPath | undefined {
+  try {
+    return splitPath(text)
+  } catch (err) {
+    if (isClusterError(err, 'BAD_REQUEST')) return undefined
+    throw err
+  }
 }
 
 /** Undefined if the percent-encoding is invalid. */

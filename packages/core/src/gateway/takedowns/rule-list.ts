@@ -3,6 +3,7 @@
 import { hash } from 'node:crypto'
 import { multihashOf } from '@cluster/connector-kit'
 import { DigestTable } from './digest-table.ts'
+import { isEmptyBlock } from './empty-blocks.ts'
 import { type DoubleHash, functionOf, type Rule } from './list-parser.ts'
 import { type ContentPath, legacyText, modernText } from './paths.ts'
 
@@ -84,7 +85,9 @@ function verdictOf(lists: readonly RuleList[], path: ContentPath): Verdict {
 /** The last rule that matches decides. A blocked root cannot be resolved, so it blocks all but its later exceptions. */
 export function listsBlock(lists: readonly RuleList[], path: ContentPath): boolean {
   const verdict = verdictOf(lists, path)
-  return verdict > 0 || (path.rest !== '' && verdictOf(lists, { root: path.root, rest: '' }) > -verdict)
+  const isListed = verdict > 0 || (path.rest !== '' && verdictOf(lists, { root: path.root, rest: '' }) > -verdict)
+  // The exemption looks at the request, because a double-hashed rule does not say what it names.
+  return isListed && !isEmptyBlock(path.root)
 }
 
 /** A double-hashed rule does not say what it is below. */

@@ -4,6 +4,7 @@ import {
   type ChangeOptions,
   ClusterError,
   type Denylist,
+  errorText,
   type StateReader,
   type Takedown,
   type TakedownApi,
@@ -14,58 +15,86 @@ import {
   assertRecordsKnown,
   type GatewayRecord,
   listRecords,
-  type RecordDeps,
+  readRecord,
   recordCid,
   removeRecord,
   writeRecord,
 } from '../records.ts'
-import { parseBlockedPath } from './blocked-paths.ts'
+import { type Block, blockEntry, blockOf } from './block-records.ts'
+import { type BlockedPath, parseBlockedPath } from './blocked-paths.ts'
 import type { LoaderDeps } from './list-loader.ts'
 import { LIST_BYTES_MAX, parseList } from './list-parser.ts'
 import { LiveDenylist } from './live-denylist.ts'
-import { badRequest, quoted } from './paths.ts'
+import { badRequest, pathOf, quoted } from './paths.ts'
+import { type Found, SiteLookup, type SiteLookupDeps } from './site-lookup.ts'
+import { SiteRoots } from './site-roots.ts'
 import { createdAtOf, currentLists, listAddOptions, oldestFirst } from './stored-lists.ts'
 
 const REASON_MAX = 1_000
 /** Each list costs a lookup for every block that a gateway serves. */
 const LISTS_MAX = 32
+/** The files, and the versions, that a repeated takedown accumulates. A site keeps at most half as many versions. */
+const CIDS_MAX = 200
 const LIST_NAME = /^[A-Za-z0-9][\w.-]{0,63}$/
 
-export interface TakedownDeps extends RecordDeps, LoaderDeps {
+export interface TakedownDeps extends SiteLookupDeps, LoaderDeps {
   readonly state: StateReader
   readonly content: Pick<ContentService, 'add'>
 }
 
+const shown = ({ path, reason, createdAt, site, files }: Block): Takedown => ({
+  path,
+  ...(site && { site: { account: site.account, name: site.name }, files }),
+  reason,
+  createdAt,
+})
+
 function takedownOf(record: GatewayRecord): Takedown {
   const { kind, key, cid, fields } = record
-  const common = { reason: fields.reason ?? '', createdAt: createdAtOf(record) }
-  return kind === 'list'
-    ? { list: key, cid, rules: Number(fields.rules) || 0, ...common }
-    : { path: fields.path ?? '', ...common }
+  if (kind !== 'list') return shown(blockOf(record))
+  return {
+    list: key,
+    cid,
+    rules: Number(fields.rules) || 0,
+    reason: fields.reason ?? '',
+    createdAt: createdAtOf(record),
+  }
 }
+
+const merged = (cids: readonly string[], before: readonly string[] = []) =>
+  [...new Set([...cids, ...before])].slice(0, CIDS_MAX)
 
 /** Blocks content on the gateways of all peers. */
 export class TakedownService implements TakedownApi {
   readonly #deps: TakedownDeps
   /** Created by the first request, so that a peer without a gateway reads no list. */
   #live: LiveDenylist | undefined
+  readonly #sites: SiteLookup
+  #unsubscribe: (() => void) | undefined
   #isStopped = false
 
   constructor(deps: TakedownDeps) {
     this.#deps = deps
+    this.#sites = new SiteLookup(deps)
   }
 
   /** Reads only this peer's state, and the blocks of the lists. */
   async denylist(options: AbortOptions = {}): Promise<Denylist> {
     if (this.#isStopped) throw new ClusterError('STOPPED', {})
     assertRecordsKnown(this.#deps)
-    this.#live ??= new LiveDenylist(this.#deps, this.#deps.consensus.pinset, this.#deps.policy.sync)
+    if (this.#live === undefined) {
+      const { consensus, policy } = this.#deps
+      const roots = new SiteRoots(this.#sites)
+      this.#unsubscribe = consensus.accountLog?.onRows(() => roots.forgetVersions())
+      this.#live = new LiveDenylist(this.#deps, consensus.pinset, policy.sync, roots)
+    }
     await this.#live.whenComplete(options)
     return this.#live
   }
 
   async stop(): Promise<void> {
     this.#isStopped = true
+    this.#unsubscribe?.()
     this.#live?.stop()
   }
 
@@ -77,26 +106,45 @@ export class TakedownService implements TakedownApi {
   }
 
   async block(input: string, options: { readonly reason?: string } & ChangeOptions = {}): Promise<Takedown> {
-    const { key, text: path } = parseBlockedPath(input)
+    const path = parseBlockedPath(input)
     const given = options.reason?.toWellFormed()
     if (given !== undefined && given.length > REASON_MAX)
       throw badRequest(`the reason has ${given.length} characters: the maximum is ${REASON_MAX}`)
-    let [reason, createdAt] = ['', 0]
+    const { site, found, failure } = await this.#lookUp(path, options)
+    const createdAt = Math.round(this.#deps.clock.now())
+    const first: Block = { path: path.text, reason: '', createdAt, files: [], versions: [], isExpanded: false }
+    let block = first
     // It is written even if it exists, so it does not depend on this peer being in sync.
     const decide = (stored: GatewayRecord | undefined) => {
-      reason = given ?? stored?.fields.reason ?? ''
-      createdAt = stored === undefined ? Math.round(this.#deps.clock.now()) : createdAtOf(stored)
-      return { title: `takedown ${path}`, fields: { path, reason, 'created-at': String(createdAt) } }
+      const before = stored === undefined ? first : blockOf(stored)
+      block = {
+        ...before,
+        path: path.text,
+        reason: given ?? before.reason,
+        site: site ?? before.site,
+        files: merged(
+          found.map(({ cid }) => cid),
+          before.files,
+        ),
+        versions: merged(site === undefined ? [] : this.#sites.versionsOf(site), before.versions),
+      }
+      return blockEntry(block, found[0]?.isFile === true, stored)
     }
-    await writeRecord(this.#deps, { kind: 'block', key }, decide, options)
-    return { path, reason, createdAt }
+    await writeRecord(this.#deps, { kind: 'block', key: path.key }, decide, options)
+    if (failure === undefined) return shown(block)
+    const why = `the path is now blocked on the site, but the file's own CID is not, so repeat the takedown (${failure})`
+    throw new ClusterError('CONTENT_UNAVAILABLE', { cid: path.text, why })
   }
 
   async unblock(input: string, options: ChangeOptions = {}): Promise<Takedown> {
-    const { key, text } = parseBlockedPath(input)
+    const path = parseBlockedPath(input)
     await this.#begin(options)
-    const removed = await removeRecord(this.#deps, recordCid('block', key), options)
-    if (removed === undefined) throw new ClusterError('TAKEDOWN_NOT_FOUND', { what: text })
+    const cid = recordCid('block', path.key)
+    const stored = await readRecord(this.#deps.consensus.pinset, cid)
+    // The record of the path itself goes last, so that an interrupted call can be repeated.
+    if (stored !== undefined && blockOf(stored).isExpanded) await this.#removeExpansion(path, options)
+    const removed = await removeRecord(this.#deps, cid, options)
+    if (removed === undefined) throw new ClusterError('TAKEDOWN_NOT_FOUND', { what: path.text })
     return takedownOf(removed)
   }
 
@@ -125,6 +173,34 @@ export class TakedownService implements TakedownApi {
     // brings back without it would stop the gateways.
     for (const { cid } of versions) await removeRecord(this.#deps, cid, { ...options, hasGrace: cid === newest.cid })
     return takedownOf(newest)
+  }
+
+  /** Content that cannot be read must not prevent a takedown, so that failure is returned. */
+  async #lookUp(
+    path: BlockedPath,
+    options: AbortOptions,
+  ): Promise<Pick<Block, 'site'> & { found: Found[]; failure?: string }> {
+    if (path.root.host === undefined || this.#deps.consensus.accountLog === undefined) return { found: [] }
+    await this.#begin(options)
+    const site = await this.#sites.siteAt(path.root)
+    try {
+      return { site, found: site === undefined ? [] : await this.#sites.filesAt(site, path, options) }
+    } catch (err) {
+      options.signal?.throwIfAborted()
+      return { site, found: [], failure: errorText(err) }
+    }
+  }
+
+  /** Removes the records that release 1.1.0 has stored for the path under the site's other hosts and its versions. */
+  async #removeExpansion({ root, rest, key }: BlockedPath, options: ChangeOptions): Promise<void> {
+    const site = await this.#sites.siteAt(root)
+    if (site === undefined) return
+    for (const record of await listRecords(this.#deps.state, 'block', options)) {
+      const block = blockOf(record)
+      const path = pathOf(block.path)
+      if (record.key === key || block.site !== undefined || path?.rest !== rest) continue
+      if (await this.#sites.includes(site, path.root)) await removeRecord(this.#deps, record.cid, options)
+    }
   }
 
   async #begin(options: AbortOptions): Promise<void> {

@@ -47,13 +47,23 @@ const takedown = s.named('Takedown', () =>
   s.convert(
     s.object({
       path: s.optional(string, 'the blocked path, unless this is a list'),
+      site: s.optional(s.object({ account: string, name: string }), 'the named pin, for a path of a site'),
+      files: s.optional(s.strings(string), 'the CIDs that the site had at the path, which are blocked everywhere'),
       list: s.optional(string, 'the name of an imported list'),
       cid: s.optional(s.cid, 'the content of the list'),
       rules: s.optional(s.count, 'the number of rules in the list'),
       reason: string,
       createdAt: s.withDefault(s.doc(s.timeMs, 'when the path was blocked, or the list was imported'), 0),
     }),
-    (value: Takedown) => ({ path: undefined, list: undefined, cid: undefined, rules: undefined, ...value }),
+    (value: Takedown) => ({
+      path: undefined,
+      list: undefined,
+      cid: undefined,
+      rules: undefined,
+      site: undefined,
+      files: undefined,
+      ...value,
+    }),
     ({ path = '', list, cid = '', rules = 0, ...others }): Takedown => ({
       ...(list === undefined ? { path } : { list, cid, rules }),
       ...others,
@@ -75,7 +85,7 @@ const LISTING = option.custom(
 )
 const SUBDOMAIN = option.string('subdomain', 'subdomain', 'the subdomain, such as blog or blog.alice')
 const ACCOUNT = option.string('account', 'account', 'the account that may use the host; required')
-const PATH = option.string('path', 'path', 'a CID, /ipfs/CID/path or /ipns/HOST/path; required')
+const PATH = option.string('path', 'path', 'a CID, /ipfs/CID/path, /ipns/HOST/path or a URL; required')
 const REASON = option.string('reason', 'reason', 'a note that only administrators see')
 
 export const GATEWAY_ROUTES = {

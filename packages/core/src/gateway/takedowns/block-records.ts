@@ -1,0 +1,59 @@
+/** What the record of a blocked path holds. */
+
+import type { CidText } from '@cluster/interface'
+import type { Entry, GatewayRecord } from '../records.ts'
+import { type Claim, claimOf } from '../sites/site-records.ts'
+import { createdAtOf } from './stored-lists.ts'
+
+/** A site is its named pin, whichever addresses it has. */
+export type SiteId = Claim & { readonly name: string }
+
+export interface Block {
+  readonly path: string
+  readonly reason: string
+  readonly createdAt: number
+  /** The site that had the host of `path`. */
+  readonly site?: SiteId | undefined
+  /** The CIDs that were at the path, newest first. They are blocked wherever they appear. */
+  readonly files: readonly CidText[]
+  /** The versions that the site had. The path is blocked below each. */
+  readonly versions: readonly CidText[]
+  /** Whether release 1.1.0 may have stored further records for this takedown: one per host, and one for the version. */
+  readonly isExpanded: boolean
+}
+
+export const siteIdOf = (claim: Claim | undefined): SiteId | undefined =>
+  claim?.name === undefined ? undefined : { ...claim, name: claim.name }
+
+export function blockOf(record: GatewayRecord): Block {
+  const { fields } = record
+  const site = siteIdOf(claimOf(record))
+  return {
+    path: fields['site-path'] ?? fields.path ?? '',
+    reason: fields.reason ?? '',
+    createdAt: createdAtOf(record),
+    site,
+    files: fields.files?.split(' ') ?? [],
+    versions: fields.versions?.split(' ') ?? [],
+    isExpanded: site === undefined || fields.expanded !== undefined,
+  }
+}
+
+/**
+ * Release 1.1.0 applies only the field `path`. The CID of a file covers all hosts and versions there. That of a
+ * directory would stop matching with the first change in it, so a directory keeps its host. A repeated takedown keeps
+ * the field, so that it lifts nothing there.
+ */
+export function blockEntry(block: Block, isFile: boolean, stored: GatewayRecord | undefined): Entry {
+  const { path, reason, createdAt, site, files, versions, isExpanded } = block
+  const fields = {
+    path: (site && stored?.fields.path) ?? (isFile ? `/ipfs/${files[0]}` : path),
+    reason,
+    'created-at': String(createdAt),
+    ...(site && { 'site-path': path, account: site.account, generation: String(site.generation), name: site.name }),
+    ...(files.length > 0 && { files: files.join(' ') }),
+    ...(versions.length > 0 && { versions: versions.join(' ') }),
+    ...(site && isExpanded && { expanded: 'true' }),
+  }
+  return { title: `takedown ${path}`, fields }
+}
