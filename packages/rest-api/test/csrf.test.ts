@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { CID } from './busy-cluster.ts'
-import { rawRequest } from './raw-request.ts'
+import { headerOf, rawRequest } from './raw-request.ts'
 import { fakeApi, startServer } from './server-for-test.ts'
 
 type Headers = readonly (readonly [string, string])[]
@@ -78,5 +78,36 @@ describe('CSRF protection', () => {
     ],
   ])('accepts a write %s', async (_, headers, config) => {
     expect(await pinFrom(headers, config)).toMatchObject({ status: 200, isDone: true })
+  })
+})
+
+describe('the pins of a peer that has a gateway', () => {
+  const page: Headers = [['Origin', 'https://app.example']]
+  const get = async (path: string, headers: Headers, config: Record<string, unknown> = {}) => {
+    const { port } = await startServer(Object.assign(fakeApi(), { gateway: () => GATEWAY }), config)
+    const response = await rawRequest(port, { path, headers })
+    return [response.status, headerOf(response, 'access-control-allow-origin')]
+  }
+
+  test.each(['/allocations', '/pins'])('are hidden at %s from a page that is not listed', async (path) => {
+    expect((await get(path, page))[1]).toBeUndefined()
+    const cors_allowed_origins = ['*', 'https://*.example']
+    expect((await get(path, [['Origin', 'https://blog.pages.example']], { cors_allowed_origins }))[1]).toBeUndefined()
+    expect((await get(path, page, { cors_allowed_origins }))[1]).toBe('https://app.example')
+  })
+
+  test('are refused to a browser under a domain that is not listed', async () => {
+    const browser: Headers = [
+      ['Host', 'other.example'],
+      ['Accept-Language', 'en'],
+    ]
+    expect((await get('/allocations', browser))[0]).toBe(403)
+    expect((await get('/health', browser))[0]).toBe(204)
+  })
+
+  test('are shown to any page that has a password, which also learns of a wrong one', async () => {
+    const config = { basic_auth_credentials: { a: 'b' } }
+    expect(await get(`/pins/${CID}`, [...page, ['Authorization', `Basic ${btoa('a:b')}`]], config)).toEqual([200, '*'])
+    expect(await get('/pins', page, config)).toEqual([401, '*'])
   })
 })

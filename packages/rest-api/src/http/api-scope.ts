@@ -1,5 +1,5 @@
 import { type Clock, type ClusterApi, ClusterError, errorText, isClusterError, type Logger } from '@cluster/interface'
-import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
+import type { FastifyContextConfig, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { Access } from '../contract/access.ts'
 import type { Credentials } from './authentication.ts'
 import {
@@ -12,7 +12,7 @@ import {
 } from './authorization.ts'
 import type { RestApiConfig } from './config.ts'
 import { type Cors, createCors, UPLOAD_CORS } from './cors.ts'
-import { isCrossSiteWrite, isGatewayPage, rebindableOrigin } from './csrf.ts'
+import { hasGateway, isCrossSiteWrite, isGatewayPage, rebindableOrigin } from './csrf.ts'
 import { errorStatus, isUnexpected } from './error-status.ts'
 import { disableBodyParsing } from './raw-bodies.ts'
 import { ERROR_CODE } from './raw-response.ts'
@@ -97,6 +97,7 @@ export const sendNothing = (reply: FastifyReply, status = 204): FastifyReply =>
 
 /** The CORS rules and fixed headers derived from one configuration. */
 const rulesOf = (config: RequestConfig, api: ClusterApi) => ({
+  api,
   config,
   cors: createCors(config, (origin) => isGatewayPage(origin, api.gateway?.())),
   fixed: Object.entries(config.headers).map(([name, values]): [string, unknown] =>
@@ -106,15 +107,26 @@ const rulesOf = (config: RequestConfig, api: ClusterApi) => ({
 
 const ALLOW_ORIGIN = 'access-control-allow-origin'
 
+/**
+ * A gateway lets every page read content by its CID. So on a peer that has one, whatever names CIDs to a client without
+ * credentials is as private as the content.
+ */
+const isPrivateRoute = (api: ClusterApi, request: FastifyRequest, config: FastifyContextConfig): boolean =>
+  config.isPrivate ??
+  (config.access !== 'open' &&
+    request.clusterCaller !== undefined &&
+    request.clusterUser === undefined &&
+    hasGateway(api.gateway?.()))
+
 /** Adds the fixed headers. On a private route or in an account, withdraws the CORS wildcard, which may be one of them. */
 const setHeaders = (
   reply: FastifyReply,
-  { fixed, cors }: ReturnType<typeof rulesOf>,
+  { api, fixed, cors }: ReturnType<typeof rulesOf>,
   { config }: FastifyRequest['routeOptions'],
 ): void => {
   for (const [name, values] of fixed) reply.header(name, values)
   if (config.access === 'upload') return void reply.headers(UPLOAD_CORS.response)
-  const isPrivate = config.isPrivate || reply.request.clusterCaller?.view !== undefined
+  const isPrivate = isPrivateRoute(api, reply.request, config) || reply.request.clusterCaller?.view !== undefined
   if (!isPrivate || reply.getHeader(ALLOW_ORIGIN) !== '*') return
   const { origin } = reply.request.headers
   if (origin !== undefined && cors.lists(origin)) reply.header(ALLOW_ORIGIN, origin)
@@ -207,7 +219,7 @@ export const prepareScope = (app: FastifyInstance, deps: ScopeDeps): Credentials
     if (target.kind === 'malformed') return reject(reply, 400, 'malformed path')
     if (target.kind === 'redirect') return redirect(reply, target)
     setHeaders(reply, rules(), routeOptions)
-    const denied = routeOptions.config.isPrivate && rebindingError(request, cors)
+    const denied = isPrivateRoute(deps.api, request, routeOptions.config) && rebindingError(request, cors)
     return denied ? fail(reply, denied) : undefined
   }
 
