@@ -19,6 +19,8 @@ x-environment: &environment
   CLUSTER_IDENTITYSEED: ${CLUSTER_IDENTITYSEED:?generate one with openssl rand -hex 32 and keep it}
   CLUSTER_BOOTSTRAPEXPECT: "3"
   IPFS_CLUSTER_PEERS: /dns4/cluster0/tcp/9096,/dns4/cluster1/tcp/9096,/dns4/cluster2/tcp/9096
+  # Docker may give containers an HTTP proxy, which cannot reach these hosts.
+  NO_PROXY: ipfs0,ipfs1,ipfs2,${NO_PROXY:-}
 
 services:
   cluster0:
@@ -32,6 +34,7 @@ services:
       # A published port cannot reach the loopback address of the container.
       CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS: /ip4/0.0.0.0/tcp/9094
       CLUSTER_GATEWAY_HTTPLISTENMULTIADDRESS: /ip4/0.0.0.0/tcp/8090
+      CLUSTER_GATEWAY_SERVE: published
     # To serve other machines, publish the gateway as "8090:8090". The API has no users: keep it on loopback.
     ports: ["127.0.0.1:9094:9094", "127.0.0.1:8090:8090"]
     volumes: ["cluster0:/data/ipfs-cluster"]

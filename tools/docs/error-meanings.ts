@@ -77,7 +77,7 @@ export const MEANINGS: Readonly<Record<ErrorCode, string>> = {
   CONTENT_NOT_HERE: "this peer's IPFS node is missing blocks of the content",
   CONTENT_DAMAGED: 'the IPFS node lost blocks of a pin and could not refetch them',
   PATH_NOT_FOUND: 'An IPFS path names an entry that its directory does not have',
-  CONTENT_NOT_FOUND: 'The gateway was asked for a CID that is not part of any pin',
+  CONTENT_NOT_FOUND: 'The gateway was asked for a CID that is not part of any pin, or not published',
   CONTENT_UNAVAILABLE: 'No reachable peer returned a block of a pin to the gateway',
   CONTENT_BLOCKED: 'An administrator has taken the content down',
   SITE_NOT_FOUND: 'No named pin is published under the host name',

@@ -139,7 +139,7 @@ async function main(): Promise<void> {
   const host = portOffset === 0 ? '' : ` --host /ip4/127.0.0.1/tcp/${9094 + portOffset}`
   console.log(`
 Dashboard: http://127.0.0.1:${9094 + portOffset}/ui/
-Gateway:   http://localhost:${8090 + portOffset}/ipfs/CID
+Gateway:   http://SITE.localhost:${8090 + portOffset}/
 
 Try these in another terminal:
   export PATH=${shellWord(join(ROOT, 'node_modules/.bin'))}:"$PATH"

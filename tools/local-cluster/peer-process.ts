@@ -60,7 +60,10 @@ export class PeerProcess {
     this.#log = createWriteStream(this.logFile, { flags: 'a' })
     this.#child = spawn(SERVICE, ['daemon', ...(bootstrap ? ['--bootstrap', bootstrap] : [])], {
       // Set at each start, so that a cluster from an earlier release gets a gateway too.
-      env: environment(plan, { CLUSTER_GATEWAY_HTTPLISTENMULTIADDRESS: `/ip4/127.0.0.1/tcp/${plan.gateway}` }),
+      env: environment(plan, {
+        CLUSTER_GATEWAY_HTTPLISTENMULTIADDRESS: `/ip4/127.0.0.1/tcp/${plan.gateway}`,
+        CLUSTER_GATEWAY_SERVE: 'published',
+      }),
       stdio: ['ignore', 'pipe', 'pipe'],
       // Use a separate process group, so Ctrl-C only reaches this program, which then stops the peers gracefully.
       detached: true,

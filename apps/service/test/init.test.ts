@@ -43,6 +43,20 @@ it('init keeps the identity from a legacy service.json', async () => {
   expect(readFileSync(join(folder, 'identity.json'), 'utf8')).toBe(goldenText('identity.json'))
 })
 
+it('only a gateway that init has added serves just published content by default', async () => {
+  const env = { CLUSTER_GATEWAY_DOMAINS: 'example.net' }
+  const served = async (atInit: Environment) => {
+    const folder = temporaryFolder()
+    await init(folder, false, false, atInit)
+    const text = readFileSync(join(folder, 'service.json'), 'utf8')
+    return readConfig(text, 'service.json', folder, env).config.api.gateway?.serve
+  }
+  expect(await served(env)).toBe('published')
+  expect(await served({ ...env, CLUSTER_GATEWAY_SERVE: '' })).toBe('published')
+  expect(await served({ ...env, CLUSTER_GATEWAY_SERVE: 'all' })).toBe('all')
+  expect(await served({})).toBe('all')
+})
+
 it('init writes nothing if the secret prompt is left empty', async () => {
   const folder = join(temporaryFolder(), 'conf')
   await expect(init(folder, false, true)).rejects.toThrow('error parsing user-provided secret: the secret is empty')

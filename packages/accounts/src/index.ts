@@ -36,6 +36,7 @@ export {
   isHolding,
   isListed,
   isPending,
+  isReadable,
   KEEP_MAX,
   type RequestRecord,
   type StoredAccount,

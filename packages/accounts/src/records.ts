@@ -106,6 +106,9 @@ export interface StoredRequest extends RequestRecord {
 
 export const isListed = ({ state }: StoredRequest): boolean => state === undefined || state === 'released'
 export const isHolding = ({ state }: StoredRequest): boolean => state !== 'released'
+/** Whether the account may read the content. IPFS stores what it fetches, so the quota must have admitted it. */
+export const isReadable = ({ mode, status, isSizeFinal }: StoredRequest): boolean =>
+  mode === 'recursive' && (status === 'pinned' || isSizeFinal === true)
 /** Whether the leader has something to do for a request: to watch it until it is pinned, or to remove it. */
 export const isPending = ({ state, status }: StoredRequest): boolean =>
   state === 'retired' || (state !== 'released' && status !== 'pinned')

@@ -1,5 +1,5 @@
 import { type GetBlock, nodeOf, resolvePath, type UnixFsNode } from '@cluster/exporter'
-import { type BlockReader, ClusterError, type Denylist, type GatewaySource, isClusterError } from '@cluster/interface'
+import { type BlockReader, ClusterError, type Denylist, isClusterError } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { yieldFairly } from '@cluster/rest-api/serving'
 import type { ReadBudget } from '@cluster/runtime/read-budget'
@@ -8,6 +8,7 @@ import type { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import { identity } from 'multiformats/hashes/identity'
 import type { Target } from './routing.ts'
+import type { CompleteSource } from './source.ts'
 import { joinPath, urlPathsOf } from './url-path.ts'
 
 /** The empty block, which clients request to learn whether a server is a gateway. */
@@ -48,7 +49,7 @@ export class DagCache {
 
 /** What all requests share. */
 interface Reading {
-  readonly source: GatewaySource
+  readonly source: CompleteSource
   readonly cache: DagCache
   /** For a source that has no budget of its own. */
   readonly budget: ReadBudget
@@ -112,7 +113,7 @@ export class DagReader {
     // An inline CID must be pinned like any other, or a link could put any page on this domain. Its CAR has no block.
     const isEmptyCar = isCar && target.root.code === raw.code && target.root.multihash.code === identity.code
     if (root === PROBE || isEmptyCar) return reader
-    const read = await source.open(root, { ...options, budgetBytes })
+    const read = await source.open(root, { ...options, budgetBytes, site: target.address })
     reader.#read = read.reserve ? read : budget.open(async (cid) => read(cid, { signal }), { signal, budgetBytes })
     return reader
   }

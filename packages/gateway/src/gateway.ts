@@ -132,7 +132,7 @@ export function createGateway(
     const ending = new AbortController()
     setMaxListeners(0, ending.signal)
     const handle = createHandler(
-      { ...deps, source: completeSource(deps.source), logger, clock, ended: ending.signal },
+      { ...deps, source: completeSource(deps.source, config), logger, clock, ended: ending.signal },
       config,
     )
     app.addHook('preClose', async () => ending.abort())

@@ -39,12 +39,13 @@ function headOf(title: string, { rootPath, gatewayUrl }: Target, names: readonly
   )
 }
 
-function rowOf({ gatewayUrl }: Target, directory: string, entry: DirectoryLink): string {
+function rowOf({ gatewayUrl, isRootOnly }: Target, directory: string, entry: DirectoryLink): string {
   const [name, cid] = [entry.name.toString(), entry.cid.toString()]
   // The gateway conformance suite requires that other characters than ASCII are encoded twice here, as Kubo does.
   const filename = encodeURIComponent(name.replace(/\P{ASCII}+/gu, encodeURIComponent))
   const href = escaped(`${gatewayUrl}/ipfs/${cid}?filename=${filename}`)
-  const hash = gatewayUrl === undefined ? cid : `<a class="ipfs-hash" translate="no" href="${href}">${cid}</a>`
+  const hash =
+    gatewayUrl === undefined || isRootOnly ? cid : `<a class="ipfs-hash" translate="no" href="${href}">${cid}</a>`
   return `<tr><td>${link(`${directory}/${encodeName(name)}`, name)}<td>${hash}<td>${entry.size}\n`
 }
 

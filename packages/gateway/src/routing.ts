@@ -1,7 +1,7 @@
 // Decides from the host and the path of a request which DAG it is about.
 import { isIP } from 'node:net'
 import { domainToASCII } from 'node:url'
-import { ClusterError, errorText, type GatewaySource, type SiteDetails } from '@cluster/interface'
+import { ClusterError, errorText, type GatewaySource, type SiteAddress, type SiteDetails } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { base36 } from 'multiformats/bases/base36'
 import type { CID } from 'multiformats/cid'
@@ -26,6 +26,10 @@ export interface Target {
   readonly siteHosts: readonly string[]
   /** Undefined unless this is a site, and the source knows more about it than its root. */
   readonly site?: SiteDetails | undefined
+  /** Where the site is published. */
+  readonly address?: SiteAddress
+  /** Whether the CIDs below the root are served only by their paths. */
+  readonly isRootOnly?: boolean
 }
 
 const LABEL_MAX = 63
@@ -101,11 +105,22 @@ function onSubdomain({ names, port }: GatewayRequest, label: string, domain: str
 function onSite(
   { names, host }: GatewayRequest,
   cid: string,
+  address: SiteAddress,
   siteHosts: readonly string[],
   site?: SiteDetails,
 ): Target {
   const rootPath = `/ipns/${host}`
-  return { origin: 'site', root: parseCid(cid), names, rootPath, base: '', gatewayUrl: undefined, siteHosts, site }
+  return {
+    origin: 'site',
+    root: parseCid(cid),
+    names,
+    rootPath,
+    base: '',
+    gatewayUrl: undefined,
+    siteHosts,
+    site,
+    address,
+  }
 }
 
 /** Returns what a request is about, or the answer if that needs no content. */
@@ -115,28 +130,38 @@ export function createRouter(source: GatewaySource, config: GatewayConfig): Rout
   // If one domain is below another, the longer one wins.
   const domains = config.domains.map((domain) => domainToASCII(domain)).sort((a, b) => b.length - a.length)
   const publicHost = URL.parse(config.public_url)?.hostname
+  const isPublishedOnly = config.serve === 'published'
+  const byCid = (found: Target | Answer) =>
+    isPublishedOnly && 'root' in found ? { ...found, isRootOnly: true } : found
+  const onOtherHost = (request: GatewayRequest) => {
+    const { host } = request
+    if (isPublishedOnly && host !== publicHost && host !== 'localhost')
+      throw new ClusterError('SITE_NOT_FOUND', { host })
+    return byCid(onPathGateway(request, false))
+  }
   return async (request, signal) => {
     const { host } = request
-    if (host === '' || host.startsWith('[') || isIP(host) !== 0) return onPathGateway(request, false)
+    if (host === '' || host.startsWith('[') || isIP(host) !== 0) return byCid(onPathGateway(request, false))
     if (domains.includes(host)) return onPathGateway(request, true)
     // No account may take over the advertised URL by publishing under its label.
     const domain = host === publicHost ? undefined : domains.find((one) => host.endsWith(`.${one}`))
     const subdomain = domain === undefined ? '' : host.slice(0, -domain.length - 1)
     if (domain !== undefined && subdomain.endsWith('.ipfs'))
-      return onSubdomain(request, subdomain.slice(0, -'.ipfs'.length), domain)
+      return byCid(onSubdomain(request, subdomain.slice(0, -'.ipfs'.length), domain))
     if (subdomain.endsWith('.ipns')) return noIpns()
     let site: SiteDetails | undefined
     const onDetails = (details: SiteDetails) => {
       site = details
     }
     const ofHost = await source.resolveSite({ host }, { signal, onDetails })
-    if (ofHost !== undefined) return onSite(request, ofHost, [host], site)
-    if (domain === undefined) return onPathGateway(request, false)
+    if (ofHost !== undefined) return onSite(request, ofHost, { host }, [host], site)
+    if (domain === undefined) return onOtherHost(request)
     const ofSubdomain = await source.resolveSite({ subdomain }, { signal, onDetails })
     if (ofSubdomain === undefined) throw new ClusterError('SITE_NOT_FOUND', { host })
     return onSite(
       request,
       ofSubdomain,
+      { subdomain },
       domains.map((one) => `${subdomain}.${one}`),
       site,
     )

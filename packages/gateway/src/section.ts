@@ -24,6 +24,13 @@ export const gatewaySection = z.strictObject({
       'One or more listen addresses of the gateway: `/ip4`, `/ip6` or `/dns` with `/tcp`, or `/unix/PATH`. ' +
         'With an empty list, the peer serves nothing, and only advertises `public_url`.',
     ),
+  serve: z
+    .enum(['published', 'all'])
+    .prefault('all')
+    .describe(
+      '`published` serves only sites, and the CIDs for which `publish` has printed a URL. ' +
+        '`all` serves every pin to anyone who knows its CID. `init` writes `published`.',
+    ),
   public_url: z
     .string()
     .refine((text) => text === '' || isOrigin(text), {
@@ -83,5 +90,9 @@ function listenerUrlOf(config: GatewayConfig, addresses: readonly string[]): str
 /** How browsers reach a gateway that listens on `addresses`. Without `public_url`, a Unix socket has no URL. */
 export function gatewayInfoOf(config: GatewayConfig, addresses: readonly string[]): GatewayInfo {
   const url = URL.parse(config.public_url || listenerUrlOf(config, addresses))
-  return { url: url?.origin, hasSubdomains: config.domains.some((domain) => domainToASCII(domain) === url?.hostname) }
+  return {
+    url: url?.origin,
+    hasSubdomains: config.domains.some((domain) => domainToASCII(domain) === url?.hostname),
+    ...(config.serve === 'published' && { isPublishedOnly: true }),
+  }
 }

@@ -7,6 +7,7 @@ import {
   type GatewaySource,
 } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
+import type { GatewayConfig } from './section.ts'
 
 /** Blocks that a gateway may serve to anyone, such as a `Map` from CIDs to bytes. */
 interface BlockLookup {
@@ -48,9 +49,18 @@ async function open(source: Source, ...args: Parameters<GatewaySource['open']>):
   return read
 }
 
-/** Fills in what a source lacks. */
-export const completeSource = (source: Source): GatewaySource => ({
-  open: (root, options) => open(source, root, options),
+/** A source whose `open` also learns the site that the root was found at. */
+export type CompleteSource = Omit<GatewaySource, 'open'> & { readonly open: Required<GatewaySource>['openPublished'] }
+
+async function openPublished(source: Source, ...[root, options]: Parameters<CompleteSource['open']>) {
+  if (source.openPublished !== undefined) return source.openPublished(root, options)
+  if (options?.site !== undefined) return open(source, root, options)
+  throw new ClusterError('CONTENT_NOT_FOUND', { cid: root, isPublishedOnly: true })
+}
+
+/** Fills in what a source lacks. Every read starts with `open`, so that is where `serve` applies. */
+export const completeSource = (source: Source, { serve }: Pick<GatewayConfig, 'serve'>): CompleteSource => ({
+  open: (root, options) => (serve === 'published' ? openPublished : open)(source, root, options),
   resolveSite: async (address, options) => source.resolveSite?.(address, options),
   denylist: async (options) => (source.denylist === undefined ? NO_TAKEDOWNS : source.denylist(options)),
 })

@@ -102,7 +102,7 @@ export const ERROR_DATA = {
   CONTENT_NOT_HERE: z.object({ cid: z.string(), unreadable: z.string().optional() }),
   CONTENT_DAMAGED: z.object({ cid: z.string(), blocks: z.number(), why: z.string() }),
   PATH_NOT_FOUND: z.object({ path: z.string() }),
-  CONTENT_NOT_FOUND: z.object({ cid: z.string() }),
+  CONTENT_NOT_FOUND: z.object({ cid: z.string(), isPublishedOnly: z.boolean().optional() }),
   CONTENT_UNAVAILABLE: z.object({ cid: z.string(), why: z.string() }),
   CONTENT_BLOCKED: z.object({ path: z.string() }),
   SITE_NOT_FOUND: z.object({ host: z.string() }),

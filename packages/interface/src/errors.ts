@@ -359,8 +359,11 @@ export const ERRORS: ErrorTable = {
     fix: 'check the names in the path, which are case-sensitive',
   },
   CONTENT_NOT_FOUND: {
-    text: ({ cid }) => `${cid} is not part of a pin on any reachable peer of this cluster`,
-    fix: 'pin it, or use a gateway that searches the IPFS network',
+    text: ({ cid, isPublishedOnly }) =>
+      isPublishedOnly
+        ? `${cid} is not published, and this gateway serves only published content`
+        : `${cid} is not part of a pin on any reachable peer of this cluster`,
+    fix: 'pin or publish it, or use a gateway that searches the IPFS network',
   },
   CONTENT_UNAVAILABLE: {
     text: ({ cid, why }) => `cannot read ${cid}: ${why}`,

@@ -55,6 +55,15 @@ export interface GatewaySource {
     options?: { readonly isLocal?: boolean; readonly budgetBytes?: number } & AbortOptions,
   ): Promise<BlockReader>
   /**
+   * Replaces `open` on a gateway that serves only what is published. `root` must be a version of the site at `site` or,
+   * without that, published by its CID. Once it no longer is, the reader also throws CONTENT_NOT_FOUND. Without this
+   * method, such a gateway serves only sites.
+   */
+  openPublished?(
+    root: CidText,
+    options?: { readonly site?: SiteAddress | undefined } & Parameters<GatewaySource['open']>[1],
+  ): Promise<BlockReader>
+  /**
    * Returns the newest replicated version of a site, or undefined if nothing is published at the address. It may call
    * `onDetails` before it returns a version. Otherwise the site has listings, and no earlier versions.
    */
@@ -94,6 +103,8 @@ export interface GatewayInfo {
   readonly hasSubdomains: boolean
   /** All domains whose subdomains it serves. */
   readonly domains?: readonly string[] | undefined
+  /** Whether it serves only sites and the CIDs that were published without one. */
+  readonly isPublishedOnly?: boolean | undefined
 }
 
 /** Publishes named pins under host names. An account sees only its own sites. Writes may throw ACCOUNTS_UNSUPPORTED. */

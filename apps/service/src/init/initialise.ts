@@ -20,7 +20,7 @@ import { addAbsentObjects, CONFIG_FILE, legacyIdentityOf } from '../config/load.
 import { problemTexts } from '../config/problems.ts'
 import { type ConsensusName, initFile, type ServiceConfig, serviceSchema } from '../config/schema.ts'
 import { ignoredWarnings, variableWarnings } from '../config/variable-names.ts'
-import { type JsonObject, setAt } from '../config/walk.ts'
+import { isObject, type JsonObject, setAt, valueAt } from '../config/walk.ts'
 import { formatConfig } from '../config/write.ts'
 import { isContainer } from '../container.ts'
 import { warningLine } from '../daemon/start-warnings.ts'
@@ -323,6 +323,9 @@ async function configOf(
   if (randomPorts) await withRandomPorts(file)
   const warnings = offer === undefined ? [] : copySettings(file, offer, session)
   const { setBy, problems, ignored } = applyEnvironment(file, session.env)
+  const gateway = valueAt(file, ['api', 'gateway'])
+  // The schema's default is for the files that predate this setting.
+  if (isObject(gateway)) gateway.serve ??= 'published'
   const ofOtherMode = new Map([...ignored].filter(([, section]) => section.startsWith('consensus.')))
   // A join comes here twice.
   if (offer?.secret === undefined)

@@ -53,6 +53,9 @@ function lateSource(api: ClusterApi): GatewaySource {
   }
   return {
     open: async (root, options) => source().open(root, options),
+    openPublished: async (root, options) =>
+      source().openPublished?.(root, options) ??
+      Promise.reject(new ClusterError('CONTENT_NOT_FOUND', { cid: root, isPublishedOnly: true })),
     resolveSite: async (address, options) => source().resolveSite(address, options),
     denylist: async (options) => source().denylist(options),
   }

@@ -58,6 +58,7 @@ describe('the Helm chart', needs('helm', hasHelm), () => {
     const { config } = readConfig(JSON.parse(JSON.stringify(initFile())), 'service.json', '/', variables)
     expect(config.api.gateway).toMatchObject({
       http_listen_multiaddress: ['/ip4/0.0.0.0/tcp/8090'],
+      serve: 'published',
       public_url: 'https://example.net',
       domains: ['example.net'],
     })

@@ -7,6 +7,7 @@ import {
   type Pin,
   type PinsetDivergence,
   type BlockReader as ReadBlock,
+  type SiteAddress,
   type StateChange,
 } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
@@ -20,6 +21,7 @@ import type { BlockOwner, BlockOwners } from '../rpc/block-owners.ts'
 import { BlockCache } from './blocks/cache.ts'
 import { Locator, type LocatorDeps } from './blocks/locator.ts'
 import { OwnerLookup, type OwnerLookupDeps } from './blocks/owner-lookup.ts'
+import { type PublicationDeps, Publications } from './blocks/publications.ts'
 import { isRecursive, ServedPins, type ServedPinsDeps } from './blocks/served-pins.ts'
 
 const ROOTS_CACHED = 8_192
@@ -27,6 +29,7 @@ const ROOTS_CACHED = 8_192
 const LINKS_TTL_MS = 60_000
 
 export type BlockSourceDeps = ServedPinsDeps &
+  PublicationDeps &
   OwnerLookupDeps &
   LocatorDeps & { readonly reader: BlockReader; readonly divergence: () => PinsetDivergence | undefined }
 
@@ -45,9 +48,10 @@ interface Root {
 }
 
 /** The blocks of the cluster's pins, wherever they are held. It needs no quorum, and works before the peer is ready. */
-export class BlockSource implements Pick<GatewaySource, 'open'> {
+export class BlockSource implements Pick<GatewaySource, 'open' | 'openPublished'> {
   readonly #deps: BlockSourceDeps
   readonly #served: ServedPins
+  readonly #published: Publications
   readonly #lookup: OwnerLookup
   readonly #locator: Locator
   readonly #cache = new BlockCache()
@@ -56,6 +60,7 @@ export class BlockSource implements Pick<GatewaySource, 'open'> {
   constructor(deps: BlockSourceDeps) {
     this.#deps = deps
     this.#served = new ServedPins(deps)
+    this.#published = new Publications(deps)
     this.#lookup = new OwnerLookup(deps, this.#served)
     this.#locator = new Locator(deps, this.#served, this.#lookup)
   }
@@ -65,7 +70,7 @@ export class BlockSource implements Pick<GatewaySource, 'open'> {
    * for CIDs that it has found in the blocks that it has read.
    */
   async open(root: CidText, options: OpenOptions = {}): Promise<ReadBlock> {
-    const { isLocal = false, includesRecords = false, budgetBytes } = options
+    const { isLocal = false, includesRecords = false } = options
     assertNotDiverged(this.#deps.divergence())
     let [opened] = await this.#resolve(root, includesRecords, options.signal)
     const read = async (cid: CidText, demand: Demand = {}) => {
@@ -78,7 +83,33 @@ export class BlockSource implements Pick<GatewaySource, 'open'> {
       if (isRecursive(pin) && opened.owner.codec === opened.cid.code) return this.#read(cid, pin, isLocal, demand)
       return this.#readRoot(cid, ...(await this.#resolve(cid, false, signal)), isLocal, demand)
     }
-    const { signal } = options
+    return this.#withinBudget(read, options)
+  }
+
+  /** Only the roots of recursive pins are published, so this never asks for an index of blocks. */
+  async openPublished(
+    root: CidText,
+    options: { readonly site?: SiteAddress | undefined } & OpenOptions = {},
+  ): Promise<ReadBlock> {
+    const { isLocal = false, site } = options
+    assertNotDiverged(this.#deps.divergence())
+    const publishedPin = async () => {
+      const owner = await this.#published.ownerOf(root, site)
+      const pin = owner && (await this.#served.pinOf(owner))
+      if (pin === undefined) throw new ClusterError('CONTENT_NOT_FOUND', { cid: root, isPublishedOnly: true })
+      return pin
+    }
+    await publishedPin()
+    return this.#withinBudget(async (cid, demand = {}) => {
+      demand.signal?.throwIfAborted()
+      return this.#read(cid, await publishedPin(), isLocal, demand)
+    }, options)
+  }
+
+  #withinBudget(
+    read: (cid: CidText, demand?: Demand) => Promise<Uint8Array>,
+    { signal, budgetBytes }: OpenOptions,
+  ): ReadBlock {
     return signal && budgetBytes ? this.#deps.reader.budget.open(read, { signal, budgetBytes }) : read
   }
 
@@ -88,6 +119,7 @@ export class BlockSource implements Pick<GatewaySource, 'open'> {
   }
 
   apply(changes: readonly StateChange[]): void {
+    this.#published.forget()
     this.#locator.apply(changes)
     this.#lookup.apply(changes)
   }

@@ -88,6 +88,7 @@ export class Cluster implements ClusterApi, Startable {
       // The options are copied, so that no caller can open the records.
       open: (root, { isLocal = false, budgetBytes, signal } = {}) =>
         services.blocks.open(root, { isLocal, budgetBytes, ...(signal && { signal }) }),
+      openPublished: (root, options) => services.blocks.openPublished(root, options),
       resolveSite: (address, options) => services.sites.resolve(address, options),
       denylist: (options) => services.takedowns.denylist(options),
     }

@@ -542,6 +542,9 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
   })
   const blocks = new BlockSource({
     self,
+    consensus,
+    peerSet,
+    capacity,
     members,
     policy,
     readiness: consensus.readiness,

@@ -15,6 +15,7 @@ import {
   type CidText,
   ClusterError,
   inheritedFactors,
+  isPublished,
   type MultiaddrText,
   type PeerId,
   type Pin,
@@ -248,6 +249,8 @@ export class AccountRequests implements RequestApi {
   ): Promise<Put> {
     const { deps, name } = this
     const pin: Pin = checkedPin(deps, name, await withShardFactors(deps, name, wanted))
+    // Whoever publishes a CID can read it from a gateway.
+    if (isPublished(pin)) this.need('read')
     const preferred = former && (await deps.state.get(targetOf(former).cid))?.allocations
     const isWrapped = deps.store.tables.request(name, id)?.isWrapped
     const allocations = options.allocations ?? (await place(deps, name, pin, { ...options, preferred, isWrapped }))

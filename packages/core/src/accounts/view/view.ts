@@ -1,4 +1,4 @@
-import { requestsByCid, type StoredRequest } from '@cluster/accounts'
+import { isReadable, requestsByCid, type StoredRequest } from '@cluster/accounts'
 import {
   type AbortOptions,
   type AccountView,
@@ -220,14 +220,12 @@ function writes(requests: AccountRequests): Writes {
 
 function downloads(requests: AccountRequests): Required<Pick<ClusterApi, 'fileAt' | 'dagAt' | 'entriesAt'>> {
   const { content } = requests.deps
-  /** IPFS stores what it fetches, so only content that the quota has admitted can be read. */
   const ownPath = async (path: string, options: AbortOptions = {}): Promise<string> => {
     await requests.begin(['read'], options)
     const [, namespace, root = '', ...rest] = path.split('/')
     const cid = namespace === 'ipns' ? await content.resolve(`/ipns/${root}`, options) : parseCid(root).toString()
     const found = await requests.allFor(cid, options)
-    if (found.some(({ mode, status, isSizeFinal }) => mode === 'recursive' && (status === 'pinned' || isSizeFinal)))
-      return ['', namespace === 'ipns' ? 'ipfs' : namespace, cid, ...rest].join('/')
+    if (found.some(isReadable)) return ['', namespace === 'ipns' ? 'ipfs' : namespace, cid, ...rest].join('/')
     if (found.length === 0) throw new ClusterError('PIN_NOT_FOUND', { cid })
     throw new ClusterError('BAD_REQUEST', { why: `${cid} can be downloaded once it is pinned recursively` })
   }

@@ -56,7 +56,7 @@ export class ServedPins {
 /** A backup names the pins of every account. An account cannot hide a pin by giving it such a name. */
 const isBackup = (pin: Pin): boolean => isBackupName(pin.name) && !isOnlyRequested(pin)
 
-function* rootOwnersOf({ code, multihash }: CID): Generator<BlockOwner> {
+export function* rootOwnersOf({ code, multihash }: CID): Generator<BlockOwner> {
   const owner = (pin: CidText, codec: number) => ({ pin, codec, isRoot: true })
   for (const codec of code === RAW ? COMMON_CODECS : [code]) {
     const v1 = CID.createV1(codec, multihash)

@@ -14,6 +14,7 @@ const gatewayInfo = s.named('GatewayInfo', () =>
     url: s.nullable(string, 'where browsers reach the gateway; null if the peer has none'),
     hasSubdomains: s.keyed('subdomains', s.doc(s.boolean, "whether it serves subdomains of the URL's host")),
     domains: s.optional(s.strings(string), 'all domains whose subdomains it serves'),
+    isPublishedOnly: s.keyed('published_only', s.optional(s.boolean, 'true if it serves only what was published')),
   }),
 )
 

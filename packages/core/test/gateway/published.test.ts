@@ -1,0 +1,97 @@
+import { keyOf } from '@cluster/connector-kit'
+import { type AccountView, PinKey, pinOf, type SiteAddress, type WantedPin } from '@cluster/interface'
+import type { CID } from 'multiformats/cid'
+import { describe, expect, it } from 'vitest'
+import { account, onePeer, ROOT, reaches } from '../accounts/support.ts'
+import { DagIpfs } from '../support/dag-ipfs.ts'
+import { blocks, directory, leaf } from '../support/dags.ts'
+
+const page = leaf('page')
+const root = directory(['index.html', page])
+const cid = `${root}`
+const metadata = { [PinKey.published]: cid }
+const NOT_FOUND = { code: 'CONTENT_NOT_FOUND' }
+
+async function setUp() {
+  const { cluster, ipfs } = await onePeer()
+  const node = new DagIpfs(ipfs)
+  for (const each of [root, page]) node.stored.set(keyOf(each), blocks.get(`${each}`) as Uint8Array)
+  const open = async (what: CID, site?: SiteAddress) => cluster.gatewaySource.openPublished?.(`${what}`, { site })
+  /** Starts a download, and returns a function that continues it. */
+  const download = async (what: CID, site?: SiteAddress) => {
+    const read = await open(what, site)
+    const next = async () => expect(Buffer.from((await read?.(`${page}`)) ?? []).toString()).toBe('page')
+    await read?.(`${what}`)
+    await next()
+    return next
+  }
+  const suspend = (name: string, isSuspended = true) => cluster.accounts.setSuspended?.(name, isSuspended, ROOT)
+  return { cluster, ipfs, open, download, suspend }
+}
+
+const request = async (view: AccountView, wanted: Partial<WantedPin> = {}) =>
+  reaches(view, (await view.requests.create({ cid, ...wanted })).id, 'pinned')
+
+describe('a CID', () => {
+  it('is served only while its pin is marked, and only from its root', async () => {
+    const { cluster, open, download } = await setUp()
+    await cluster.pin(pinOf(cid))
+    await expect(open(root)).rejects.toMatchObject(NOT_FOUND)
+    await cluster.pin(pinOf(cid, { metadata }))
+    await download(root.toV0())
+    const next = await download(root.toV1())
+    await expect(open(page)).rejects.toMatchObject(NOT_FOUND)
+    await cluster.pin(pinOf(cid, { metadata: { [PinKey.published]: `${page}` } }))
+    await expect(next()).rejects.toMatchObject(NOT_FOUND)
+  })
+
+  it('is served while an owner that has published it is not suspended', async () => {
+    const { cluster, download, suspend } = await setUp()
+    await request(await account(cluster, 'alice'), { metadata })
+    await request(await account(cluster, 'bob'), { metadata })
+    await request(await account(cluster, 'carol'))
+    const next = await download(root)
+    await suspend('bob')
+    await next()
+    await suspend('alice')
+    await expect(next()).rejects.toMatchObject(NOT_FOUND)
+    await suspend('bob', false)
+    await download(root)
+  })
+
+  it('is not published by an account that cannot download it', async () => {
+    const { cluster, ipfs, open } = await setUp()
+    const alice = await account(cluster, 'alice')
+    await cluster.pin(pinOf(cid))
+    await request(alice, { metadata, mode: 'direct' })
+    await expect(open(root)).rejects.toMatchObject(NOT_FOUND)
+
+    const writer = cluster.viewOf('alice', ['pin', 'unpin'])
+    await expect(writer.pin(pinOf(cid, { metadata }))).rejects.toMatchObject({ code: 'SCOPE_MISSING' })
+
+    ipfs.stuck.add(`${page}`)
+    await alice.requests.create({ cid: `${page}`, metadata: { [PinKey.published]: `${page}` } })
+    await expect(open(page)).rejects.toMatchObject(NOT_FOUND)
+  })
+})
+
+it('serves a site only at its address: through a redeploy, until a suspension or its removal', async () => {
+  const { cluster, open, download, suspend } = await setUp()
+  const alice = await account(cluster, 'alice')
+  const site = { subdomain: 'blog.alice' }
+  const deploy = async (version: CID) =>
+    reaches(alice, (await alice.requests.set({ cid: `${version}`, name: 'blog' }, { keep: 2 })).id, 'pinned')
+  await deploy(root)
+  await expect(open(root, site)).rejects.toMatchObject(NOT_FOUND)
+  await alice.sites?.set({ name: 'blog' })
+  const next = await download(root, site)
+  await expect(open(root)).rejects.toMatchObject(NOT_FOUND)
+  await deploy(page)
+  await next()
+  await suspend('alice')
+  await expect(next()).rejects.toMatchObject(NOT_FOUND)
+  await suspend('alice', false)
+  await next()
+  await cluster.sites.remove(site)
+  await expect(next()).rejects.toMatchObject(NOT_FOUND)
+})

@@ -1,0 +1,33 @@
+import type { GatewaySource } from '@cluster/interface'
+import { describe, expect, it, vi } from 'vitest'
+import { startGateway } from './support.ts'
+
+describe('a gateway that serves only what is published', () => {
+  it('has no path gateway on an unknown host, and tells the source where a root was asked for', async () => {
+    const { source, get } = await startGateway({ serve: 'published', public_url: 'https://files.example.org' })
+    const openPublished = vi.fn<Required<GatewaySource>['openPublished']>(source.open)
+    Object.assign(source, { openPublished })
+    const root = source.directory({ 'a.txt': 'a' })
+    source.sites.set('blog.', root)
+    const statusAt = async (host: string) => (await get(`/ipfs/${root}/a.txt`, { host })).status
+    expect(await Promise.all(['www.example.org', 'files.example.org', '127.0.0.1'].map(statusAt))).toEqual([
+      404, 200, 200,
+    ])
+    expect(openPublished.mock.calls.map(([, options]) => options?.site)).toEqual([undefined, undefined])
+    expect((await get('/a.txt', { host: 'blog.example.net' })).text).toBe('a')
+    expect(openPublished.mock.lastCall?.[1]?.site).toEqual({ subdomain: 'blog' })
+
+    const { text } = await get(`/ipfs/${root}/`)
+    expect(text).toContain('a.txt')
+    expect(text).not.toContain(`/ipfs/${source.leaf('a')}`)
+  })
+
+  it('serves only the sites of a source that does not say what is published', async () => {
+    const { source, get } = await startGateway({ serve: 'published' })
+    const root = source.directory({ 'index.html': 'home' })
+    source.sites.set('www.example.org', root)
+    expect((await get('/', { host: 'www.example.org' })).text).toBe('home')
+    expect((await get(`/ipfs/${root}/`)).status).toBe(404)
+    expect((await get('/', { host: `${root}.ipfs.example.net` })).status).toBe(404)
+  })
+})
