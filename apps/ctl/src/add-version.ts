@@ -22,6 +22,7 @@ import { note, sitesOf } from './publish/sites.ts'
 import {
   discardIfRefused,
   removeTemporaryPin,
+  requireRaft,
   requireScopes,
   uploadOptions,
   VERSION_SCOPES,
@@ -78,6 +79,7 @@ export async function planVersion(
       '',
       `${quoted(name)} is a website, which would serve this content. Fix: choose another --name, or use "publish"`,
     )
+  await requireRaft(session, '--keep', 'omit --keep, and remove older pins with "pin rm"')
   return {
     upload: await uploadOptions(session, wanted, { name, keep, previous: versions[0], bytes, nowMs }),
     async finish(cid, bytesRead, timeoutMs) {

@@ -7,6 +7,7 @@ import {
   type AddSource,
   ClusterError,
   type GatewayInfo,
+  isPublished,
   millisOf,
   PinKey,
   type PinRequest,
@@ -216,6 +217,38 @@ describe('publish', () => {
     state.siteError = new ClusterError('HOST_REFUSED', { host: 'taken.example', why: 'it is taken' })
     expect(await publish(flags)).toMatchObject({ stdout: '', stderr: expect.stringContaining(why) })
     expect(state.uploads).toEqual([])
+  })
+
+  it.each(['', '--name blog'])('refuses %j if a site has the host that would serve the CID', async (flags) => {
+    const { api, state, publish } = await start({ url: 'https://www.example.org', hasSubdomains: false })
+    const resolveSite = async ({ host }: Site) => (host === 'www.example.org' ? B : undefined)
+    Object.assign(api, { gatewaySource: { resolveSite } })
+    expect(await publish(flags)).toEqual({ code: 1, stdout: '', stderr: expect.stringContaining('only its own site') })
+    expect(state.uploads).toEqual([])
+    expect((await publish('--name blog --domain blog.example.org')).stdout).toBe('https://blog.example.org/\n')
+  })
+
+  it.each(['--domain example.net', '--domain a.ipfs.example.net', '--subdomain cdn', '--subdomain taken'])(
+    'refuses %s, which the gateway routes elsewhere, and so does "sites add"',
+    async (flags) => {
+      const domains = ['example.net', 'cdn.example.net']
+      const { state, ctl, publish } = await start({ url: 'https://example.net', hasSubdomains: true, domains })
+      state.versions = [versionOf(B)]
+      state.sites = [{ host: 'taken.example.net', account: ADMIN_ACCOUNT, name: 'other' }]
+      const refusal = { code: 1, stdout: '', stderr: expect.stringContaining('has no URL') }
+      expect([await publish(`--name blog ${flags}`), await ctl(`sites add blog ${flags}`)]).toEqual([refusal, refusal])
+      expect([state.uploads.length, state.sites.length]).toEqual([0, 1])
+    },
+  )
+
+  it('publishes the CID of a version only if it has no site', async () => {
+    const { state, publish } = await start({ url: 'http://10.0.0.1', hasSubdomains: false, isPublishedOnly: true })
+    await publish()
+    expect(state.versions.map(isPublished)).toEqual([true])
+    await publish('--name blog --domain example.org')
+    expect(state.versions.map(isPublished)).toEqual([false])
+    state.sites = [{ subdomain: 'blog', account: ADMIN_ACCOUNT, name: 'blog' }]
+    expect(await publish()).toMatchObject({ code: 1, stdout: '' })
   })
 
   it('prints the URL of the version if the gateway has no subdomains, and says so', async () => {

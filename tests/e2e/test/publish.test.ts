@@ -72,6 +72,13 @@ it('in crdt mode, a site gets a lasting pin and the URL of its CID', async () =>
   expect(await ctl(`pin ls ${cid}`)).toMatch(/\| blog \|.*Exp: ∞/)
 })
 
+it.each(['add -r --keep 2', 'publish --subdomain a'])('in crdt mode, %s is refused before the upload', async (line) => {
+  const words = ['--host', lone.restUrl, ...line.split(' '), '--name', 'docs', site('refused', 'refused')]
+  const { code, stdout, stderr } = await runCommand(CTL, words, { cwd: cluster.folder })
+  expect([code, stdout, stderr]).toEqual([2, '', expect.stringContaining('needs raft')])
+  expect(stderr).not.toMatch(/account/i)
+})
+
 describe('the dashboard', NEEDS_CHROMIUM, () => {
   it('links to a site, and previews it on request, apart from its own origin', async () => {
     const html = `<h1></h1><script>

@@ -1,5 +1,5 @@
 import { Args, Flags } from '@cluster/cli'
-import type { AddOptions, CidText, GatewayInfo, PinOptions, PinRequest, WantedSite } from '@cluster/interface'
+import { type AddOptions, type CidText, type GatewayInfo, PinKey, type PinOptions, type PinRequest, type WantedSite } from '@cluster/interface'
 import { cidUrl, RestError } from '@cluster/rest-api/client'
 import { requiredArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
@@ -11,16 +11,11 @@ import { quoted, requestsNamed } from '../pin-names.ts'
 import { type SiteFiles, siteFiles } from '../publish/site-files.ts'
 import {
   addressFlags,
-  GATEWAY_FIX,
-  NO_GATEWAY,
-  NO_SUBDOMAINS,
   note,
   printPublished,
-  SUBDOMAINS_FIX,
   setSite,
   sharedTimeout,
   sitesOf,
-  urlsOf,
   waitForVersion,
   waitUntilServed,
   wantedSite,
@@ -28,12 +23,14 @@ import {
 import {
   discardIfRefused,
   removeTemporaryPin,
+  requireRaft,
   requireScopes,
   type Uploader,
   uploadOptions,
   uploadPinOf,
   VERSION_SCOPES,
 } from '../publish/upload-pin.ts'
+import { NO_GATEWAY, NO_SUBDOMAINS, requireCidUrls, requireSiteUrl, SUBDOMAINS_FIX, urlsOf } from '../publish/urls.ts'
 import { StatusLine } from '../status-line.ts'
 import { requireGateway } from '../unknown-route.ts'
 import { UploadProgress } from '../upload-progress.ts'
@@ -77,13 +74,16 @@ interface Plan {
 const isUnsupported = (err: unknown): err is RestError =>
   err instanceof RestError && err.code === 'ACCOUNTS_UNSUPPORTED'
 
-/** An ordinary pin is no substitute for an address that the user has asked for. */
 const hasAddress = (site: WantedSite | undefined): boolean => (site?.host ?? site?.label) !== undefined
+
+/** Otherwise an ordinary pin may stand in for the site, which scripts for gateways that serve all pins rely on. */
+const needsSite = ({ gateway }: Job, site: WantedSite | undefined): boolean =>
+  hasAddress(site) || gateway.isPublishedOnly === true
 
 /** A raft cluster also refuses its first named pin while a member is down, which is no reason to do without the site. */
 async function isMemberDown({ client }: Session): Promise<boolean> {
   const peers = await Array.fromAsync(client.peers())
-  return peers.some(({ error }) => error !== '') && (await client.ready()).sync === undefined
+  return peers.some(({ error }) => error !== '')
 }
 
 export class Publish extends UploadCommand {
@@ -97,8 +97,9 @@ beyond --keep are released. It is safe to run again, also after an interruption.
 The URL is a subdomain of the gateway, or the host name given with --domain.
 A name that is published already keeps its addresses.
 
-Without --name, or if the cluster has no named pins, as in crdt mode, the content
-gets an ordinary pin and the URL of its CID, and nothing is released.
+Without --name, the content gets an ordinary pin and the URL of its CID, and
+nothing is released. Sites need raft and no Go peers. In other clusters, --name
+only names that pin, and is refused if the gateway serves only published content.
 
 Hidden entries are skipped unless you use --hidden, except for .well-known.
 .git, .env, .env.* and .envrc are never published. A symbolic link becomes a copy
@@ -135,10 +136,10 @@ $ ipfs-cluster-ctl sites rollback blog`
     const files = siteFiles(requiredArgument(args.path, 'a file or directory'), { hidden: flags.hidden, ignores })
     const session = await this.session(flags)
     const gateway = await requireGateway(session.client.gateway())
-    if (gateway.url === undefined) throw new ClientError('', `${NO_GATEWAY}. Fix: ${GATEWAY_FIX}`)
+    if (gateway.url === undefined) throw new ClientError('', NO_GATEWAY)
     const job: Job = {
       ...session,
-      account: await requireScopes(session, 'publish', wanted ? VERSION_SCOPES : ['read', 'add']),
+      account: await requireScopes(session, 'publish', wanted || gateway.isPublishedOnly ? VERSION_SCOPES : ['read', 'add']),
       gateway,
       files,
       replication: {
@@ -150,11 +151,14 @@ $ ipfs-cluster-ctl sites rollback blog`
     }
     for (const text of files.notes) note(text)
     if (wanted === undefined) return this.#asOrdinaryPin(job, '', 'there is no --name')
+    if (needsSite(job, wanted)) await requireRaft(job, 'a site', 'omit --name and its flags, to get the URL of the CID')
+    else if ((await job.client.ready()).sync !== undefined)
+      return this.#asOrdinaryPin(job, wanted.name, 'a site needs raft, but this cluster is in crdt mode')
     let plan: Plan
     try {
       plan = await planOf(job, wanted, flags.keep)
     } catch (err) {
-      if (!isUnsupported(err) || hasAddress(wanted) || (await isMemberDown(job))) throw err
+      if (!isUnsupported(err) || needsSite(job, wanted) || (await isMemberDown(job))) throw err
       return this.#asOrdinaryPin(job, wanted.name, err.message)
     }
     try {
@@ -170,6 +174,7 @@ $ ipfs-cluster-ctl sites rollback blog`
   }
 
   async #asOrdinaryPin(job: Job, name: string, why: string): Promise<void> {
+    requireCidUrls(job.gateway)
     const upload = await this.#upload(job, async () => ({ name }))
     await finishOrdinaryPin(job, upload, name, why)
   }
@@ -182,11 +187,12 @@ $ ipfs-cluster-ctl sites rollback blog`
     )
     let version: PinRequest
     try {
-      const options = { ...job.replication, metadata: { [PUBLISHED]: 'true' } }
+      const byCid = !plan.hasSite && job.gateway.isPublishedOnly && { [PinKey.published]: upload.cid }
+      const options = { ...job.replication, metadata: { [PUBLISHED]: 'true', ...byCid } }
       version = await job.client.setNamedPin(name, upload.cid, options, { keep })
     } catch (err) {
       // Only the first use of named pins finds out whether every member has them.
-      if (isUnsupported(err) && !hasAddress(site) && !(await isMemberDown(job)))
+      if (isUnsupported(err) && !needsSite(job, site) && !(await isMemberDown(job)))
         return finishOrdinaryPin(job, { ...upload, existed: true }, name, err.message)
       if (!upload.existed) await discardIfRefused(job, upload.cid, err)
       throw err
@@ -198,7 +204,7 @@ $ ipfs-cluster-ctl sites rollback blog`
     if (site !== undefined) await job.client.setSite(site)
     const sites = plan.hasSite ? await within('waiting for the site', (ms) => waitUntilServed(job, pinned, ms)) : []
     note(`${quoted(name)} is ${previous?.cid === pinned.cid ? 'unchanged at' : 'now'} ${pinned.cid}`)
-    const urls = urlsOf(job.gateway, sites)
+    const urls = await urlsOf(job, job.gateway, sites)
     if (urls.length === 0)
       note(`This URL is that of one version, because ${NO_SUBDOMAINS}. For a URL that stays, ${SUBDOMAINS_FIX}.`)
     printPublished(job, urls.length > 0 ? urls : cidUrls(job, pinned.cid), pinned)
@@ -252,9 +258,11 @@ function siteArgument(
 /** Checks all that can be checked before the upload. */
 async function planOf(job: Job, wanted: WantedSite, keep: number | undefined): Promise<Plan> {
   const { name, label, host } = wanted
-  const { hasSubdomains } = job.gateway
+  const { gateway } = job
+  const { hasSubdomains } = gateway
   const { account, versions } = await requestsNamed(job, name)
-  const isPublished = (await sitesOf(job, { account, name })).length > 0
+  const sites = await sitesOf(job, { account, name })
+  const isPublished = sites.length > 0
   if (label !== undefined && !hasSubdomains) throw new ClientError('', `${NO_SUBDOMAINS}. Fix: ${SUBDOMAINS_FIX}`)
   const site = label !== undefined || host !== undefined || (hasSubdomains && !isPublished) ? wanted : undefined
   if (!isPublished && !hasAddress(wanted) && versions.some(({ metadata }) => !(PUBLISHED in metadata)))
@@ -262,12 +270,21 @@ async function planOf(job: Job, wanted: WantedSite, keep: number | undefined): P
       '',
       `the named pin ${quoted(name)} holds other content and is not a site. Publishing would displace its versions, and make future ones public. Fix: choose another --name, or confirm with ${hasSubdomains ? '--subdomain or ' : ''}--domain`,
     )
-  if (site !== undefined) await setSite(job, site, { isDryRun: true })
+  if (site !== undefined) await requireSiteUrl(job, gateway, [await setSite(job, site, { isDryRun: true })])
+  else if (!isPublished) requireCidUrls(gateway)
+  // Any other gateway makes up for its lack of subdomains with the URL of the version's CID.
+  else if (hasSubdomains || gateway.isPublishedOnly || gateway.isSiteHost) await requireSiteUrl(job, gateway, sites)
   const [previous] = versions
   return { name, keep: keep ?? (previous ? undefined : DEFAULT_KEEP), site, hasSite: isPublished || !!site, previous }
 }
 
 const cidUrls = ({ gateway }: Job, cid: CidText): readonly string[] => [cidUrl(gateway, cid) ?? []].flat()
+
+/** An edit keeps the other options of a pin that the content had before. */
+async function markPublished({ client }: Job, cid: CidText): Promise<void> {
+  for await (const { error } of client.editPins({ cids: [cid] }, { metadata: { [PinKey.published]: cid } }))
+    if (error !== '') throw new ClientError('', `${cid} is pinned, but not published: ${escapeError(error)}`)
+}
 
 async function finishOrdinaryPin(job: Job, { cid, existed }: Upload, name: string, why: string): Promise<void> {
   const { client, replication, userAllocations, timeoutMs } = job
@@ -282,6 +299,7 @@ async function finishOrdinaryPin(job: Job, { cid, existed }: Upload, name: strin
     () => replication.replicationFactorMin,
   )
   await waitWithProgress(client, { cid, mode: 'recursive', target: 'pinned', minimum, timeoutMs })
+  if (job.gateway.isPublishedOnly) await markPublished(job, cid)
   note(`This is an ordinary pin with the URL of its CID: ${escapeError(why)}.`)
   note('Each version has another URL, and older versions are not freed: remove them with "pin rm".')
   printPublished(job, cidUrls(job, cid), { cid })

@@ -16,11 +16,11 @@ import {
   setSite,
   sharedTimeout,
   sitesOf,
-  urlsOf,
   waitForVersion,
   waitUntilServed,
   wantedSite,
 } from '../publish/sites.ts'
+import { requireSiteUrl, urlsOf } from '../publish/urls.ts'
 import { requireGateway } from '../unknown-route.ts'
 import { BaseCommand, type Session } from './base-command.ts'
 import { nameOf, requireVersions } from './pin/named.ts'
@@ -39,7 +39,7 @@ sites.`
     const { flags } = await this.parse(SitesLs)
     const { client, out } = await this.session(flags)
     const [gateway, sites] = await requireGateway(Promise.all([client.gateway(), client.sites()]))
-    for (const site of sites) await out.item(site, codec, (shown) => siteText(shown, gateway))
+    for (const site of sites) await out.item(site, codec, (shown) => siteText(shown, siteUrl(gateway, site, sites)))
   }
 }
 
@@ -64,9 +64,12 @@ $ ipfs-cluster-ctl sites add blog --domain www.example.org`
     const session = await this.session(flags)
     const gateway = await requireGateway(session.client.gateway())
     await requireVersions(session, wanted.name)
+    // Without a gateway or subdomains here, the site may be meant for another peer's gateway.
+    if (wanted.host === undefined ? gateway.hasSubdomains : gateway.url !== undefined)
+      await requireSiteUrl(session, gateway, [await setSite(session, wanted, { isDryRun: true })])
     const site = await setSite(session, wanted)
-    const hasUrl = urlsOf(gateway, [site]).length > 0
-    session.out.value(site, codec, (shown) => siteText(shown, hasUrl ? gateway : undefined))
+    const [url] = await urlsOf(session, gateway, [site])
+    session.out.value(site, codec, (shown) => siteText(shown, url))
   }
 }
 
@@ -136,7 +139,7 @@ $ ipfs-cluster-ctl sites rollback blog`
     const sites = hasSite ? await within('waiting for the site', (ms) => waitUntilServed(session, version, ms)) : []
     note(`${quoted(name)} is now ${cid}`)
     if (!hasSite) note(`warning: ${quoted(name)} has no site. Fix: run "sites add ${shellWord(name)}"`)
-    printPublished(session, urlsOf(gateway, sites), version)
+    printPublished(session, await urlsOf(session, gateway, sites), version)
   }
 }
 
@@ -171,7 +174,7 @@ export class SitesRm extends BaseCommand {
   static override description = `
 An address is a subdomain or a host name from the first column of "sites ls", or
 the URL of a site. An administrator also takes back a granted host this way. The
-content stays pinned, and the gateway still serves it by its CID.`
+content stays pinned, and a gateway that serves all pins still serves its CID.`
   static override argsUsage = '<address>...'
 
   async run(): Promise<void> {

@@ -1,5 +1,4 @@
-import { type GatewayInfo, nanosOf, type Site, type SiteAddress, type Takedown } from '@cluster/interface'
-import { siteUrl } from '@cluster/rest-api/client'
+import { nanosOf, type Site, type SiteAddress, type Takedown } from '@cluster/interface'
 import { escapeForTerminal } from './escape.ts'
 import { countOf } from './human.ts'
 import { isShownAccount } from './owner.ts'
@@ -7,10 +6,9 @@ import { localTime } from './time.ts'
 
 export const addressText = (address: SiteAddress): string => address.host ?? address.subdomain
 
-export function siteText(site: Site, gateway?: GatewayInfo): string {
+export function siteText(site: Site, url?: string): string {
   const { account, name, cid = 'no version is pinned' } = site
   if (name === undefined) return `${addressText(site)} | ${account} | granted, not in use`
-  const url = gateway && siteUrl(gateway, site)
   return [
     addressText(site),
     ...[account].filter(isShownAccount),

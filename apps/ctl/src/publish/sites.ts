@@ -1,13 +1,12 @@
 /** What `publish` and the `sites` commands share. */
 
 import { Flags } from '@cluster/cli'
-import type { GatewayInfo, PinRequest, Site, WantedSite } from '@cluster/interface'
-import { RestError, siteUrl } from '@cluster/rest-api/client'
+import type { PinRequest, Site, WantedSite } from '@cluster/interface'
+import { RestError } from '@cluster/rest-api/client'
 import { ClientError, EXIT } from '../client-error.ts'
 import type { Session } from '../commands/base-command.ts'
 import { escapeForTerminal } from '../format/escape.ts'
 import { shellWord } from '../format/shell.ts'
-import { addressText } from '../format/sites.ts'
 import { quoted, requestsNamed } from '../pin-names.ts'
 import { StatusLine } from '../status-line.ts'
 import { requireGateway } from '../unknown-route.ts'
@@ -25,11 +24,6 @@ export const addressFlags = {
     description: 'Publish under this host name, such as www.example.org, whose DNS record points to the gateway',
   }),
 }
-
-export const NO_GATEWAY = 'the contacted peer has no gateway'
-export const GATEWAY_FIX = 'add the section api.gateway to its service.json, or select another peer with --host'
-export const NO_SUBDOMAINS = 'the gateway of the contacted peer serves no subdomains'
-export const SUBDOMAINS_FIX = 'choose a host name with --domain, or give the gateway a URL with a domain name'
 
 export const note = (text: string): void => void process.stderr.write(`${text}\n`)
 
@@ -102,17 +96,6 @@ export const waitUntilServed = (session: Session, version: PinRequest, timeoutMs
     const newest = (await requestsNamed(session, name)).versions.find(({ status }) => status === 'pinned')
     if (newest?.cid !== cid) throw failed(newest === undefined ? 'has been removed' : `has been set to ${newest.cid}`)
     return undefined
-  })
-
-/** The URLs of sites. Says on standard error which sites have none. */
-export const urlsOf = (gateway: GatewayInfo, sites: readonly Site[]): readonly string[] =>
-  sites.flatMap((site) => {
-    const url = siteUrl(gateway, site)
-    if (url === undefined)
-      note(
-        `warning: ${escapeForTerminal(addressText(site))} has no URL here: ${gateway.url ? NO_SUBDOMAINS : NO_GATEWAY}`,
-      )
-    return url ?? []
   })
 
 /** Prints the first URL, which is all that a script gets from standard output. */

@@ -50,6 +50,12 @@ export async function requireScopes({ caller }: Session, what: string, scopes: r
   )
 }
 
+/** Throws the refusal that would otherwise come only after the upload. */
+export async function requireRaft({ client }: Session, what: string, fix: string): Promise<void> {
+  if ((await client.ready()).sync !== undefined)
+    throw new RestError(409, `${what} needs raft, but this cluster is in crdt mode. Fix: ${fix}`)
+}
+
 interface NextVersion {
   readonly name: string
   readonly keep: number | undefined

@@ -1,4 +1,4 @@
-import type { GatewayInfo, Site } from '@cluster/interface'
+import { type GatewayInfo, isPublished, type Pin } from '@cluster/interface'
 import { cidUrl, siteUrl } from '@cluster/rest-api/client'
 import { useState } from 'preact/hooks'
 import { Empty, Icon, Panel } from './components.tsx'
@@ -28,18 +28,18 @@ const Link = ({ name, url }: { name: string; url: string }) => (
   </>
 )
 
-const SiteLink = ({ gateway, site }: { gateway: GatewayInfo; site: Site }) => {
-  const url = siteUrl(gateway, site)
-  return url === undefined ? null : <Link name={t.site(site.name ?? '')} url={url} />
-}
-
-const Links = ({ cid, gateway, canFrame }: { cid: string; gateway: GatewayInfo; canFrame: boolean }) => {
+const Links = ({ pin, gateway, canFrame }: { pin: Pin; gateway: GatewayInfo; canFrame: boolean }) => {
   const sites = usePolled((signal) => server.sites({ signal }), POLL_MS)
   const [isPreviewed, setPreviewed] = useState(false)
-  const url = cidUrl(gateway, cid) ?? ''
-  const actions = (
+  const byCid = !gateway.isPublishedOnly || isPublished(pin) ? cidUrl(gateway, pin.cid) : undefined
+  const siteLinks = (sites.value ?? []).flatMap((site, _, all) => {
+    const url = site.cid === pin.cid ? siteUrl(gateway, site, all) : undefined
+    return url === undefined ? [] : { name: t.site(site.name ?? ''), url }
+  })
+  const url = byCid ?? siteLinks[0]?.url
+  const actions = url !== undefined && (
     <div class="actions">
-      {canFrame && (
+      {canFrame && byCid !== undefined && (
         <button type="button" class="button" aria-expanded={isPreviewed} onClick={() => setPreviewed(!isPreviewed)}>
           <Icon name="eye" />
           {t.preview}
@@ -53,23 +53,20 @@ const Links = ({ cid, gateway, canFrame }: { cid: string; gateway: GatewayInfo; 
   )
   return (
     <Panel title={t.title} more={actions}>
+      {url === undefined ? sites.value && <Empty>{t.noUrl}</Empty> : (
       <dl class="facts">
-        {sites.value
-          ?.filter((site) => site.cid === cid)
-          .map((site) => (
-            <SiteLink key={`${site.host}/${site.subdomain}`} gateway={gateway} site={site} />
-          ))}
-        <Link name={t.cid} url={url} />
-      </dl>
+        {siteLinks.map((link) => <Link key={link.url} name={link.name} url={link.url} />)}
+        {byCid !== undefined && <Link name={t.cid} url={byCid} />}
+      </dl>)}
       {sites.error !== undefined && !isUnreachable.value && (
         <ErrorMessage class="empty" summary={t.sitesFailed} error={sites.error} />
       )}
-      {isPreviewed && (
+      {isPreviewed && byCid !== undefined && (
         // Without allow-same-origin, the content has an origin of its own, wherever it redirects to.
         <iframe
           class="gateway-preview"
           title={t.frame}
-          src={url}
+          src={byCid}
           sandbox="allow-scripts"
           referrerpolicy="no-referrer"
         />
@@ -79,7 +76,7 @@ const Links = ({ cid, gateway, canFrame }: { cid: string; gateway: GatewayInfo; 
 }
 
 /** The URLs of a pin on this peer's gateway, and a preview. */
-export const Gateway = ({ cid }: { cid: string }) => {
+export const Gateway = ({ pin }: { pin: Pin }) => {
   const { value: gateway, error } = useOnce((signal) => server.gateway({ signal }), '')
   if (gateway === undefined)
     return error === undefined ? null : (
@@ -89,7 +86,7 @@ export const Gateway = ({ cid }: { cid: string }) => {
     )
   const use = gatewayUse(gateway, new URL(location.href))
   if (use === 'link' || use === 'frame')
-    return <Links key={cid} cid={cid} gateway={gateway} canFrame={use === 'frame'} />
+    return <Links key={pin.cid} pin={pin} gateway={gateway} canFrame={use === 'frame'} />
   return (
     <Panel title={t.title}>
       <Empty>{t.unusable[use](gateway.url ?? '')}</Empty>

@@ -184,7 +184,7 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
       <Panel title={t.statusByPeer} more={pin && <ReplicaBadge {...summary} />}>
         <PinPeers pin={pin} peers={peers} inMaintenance={inMaintenance} />
       </Panel>
-      {summary.isAvailable && pin && <Gateway cid={cid} />}
+      {summary.isAvailable && pin && <Gateway pin={pin} />}
       {summary.isAvailable && pin && <Content key={cid} cid={cid} name={name} />}
       <div class="columns">
         {views && (

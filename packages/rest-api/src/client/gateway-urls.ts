@@ -1,25 +1,42 @@
-import type { CidText, GatewayInfo, SiteAddress } from '@cluster/interface'
+/** The URLs of content on a gateway. Each is checked with the rules by which the gateway routes it. */
+
+import { type CidText, type GatewayInfo, hostRouter, type Site, type SiteAddress } from '@cluster/interface'
 
 /** A CIDv1 in base32 or base36 that fits into a DNS label. */
 const DNS_LABEL_CID = /^[bk][a-z0-9]{1,62}$/
 
-/** The scheme and the port are those of the gateway. */
-function urlAt(gatewayUrl: string, host: string): string {
-  const { protocol, port } = new URL(gatewayUrl)
-  return `${protocol}//${host}${port && `:${port}`}/`
+function routesOf(url: string, { hasSubdomains, domains }: GatewayInfo) {
+  const { protocol, hostname, port } = new URL(url)
+  return {
+    hostname,
+    routeOf: hostRouter(domains ?? (hasSubdomains ? [hostname] : []), hostname),
+    urlAt: (host: string) => `${protocol}//${host}${port && `:${port}`}/`,
+  }
 }
 
-/** The URL of a CID on a gateway. Undefined if the peer has no gateway. */
-export function cidUrl({ url, hasSubdomains }: GatewayInfo, cid: CidText): string | undefined {
-  if (url === undefined) return undefined
-  const { origin, hostname } = new URL(url)
+/**
+ * The URL of a CID on a gateway. Undefined if the peer has no gateway, or if a site has taken its host. With
+ * `isPublishedOnly`, the URL works only if the CID has been published.
+ */
+export function cidUrl(gateway: GatewayInfo, cid: CidText): string | undefined {
+  if (gateway.url === undefined || gateway.isSiteHost) return undefined
+  const { hostname, routeOf, urlAt } = routesOf(gateway.url, gateway)
+  const host = `${cid}.ipfs.${hostname}`
   // A gateway with subdomains converts any other CID, and redirects.
-  return hasSubdomains && DNS_LABEL_CID.test(cid) ? urlAt(url, `${cid}.ipfs.${hostname}`) : `${origin}/ipfs/${cid}/`
+  return DNS_LABEL_CID.test(cid) && routeOf(host).kind === 'cid' ? urlAt(host) : `${urlAt(hostname)}ipfs/${cid}/`
 }
 
-/** The URL of a site. Undefined if the peer has no gateway, or if the site needs subdomains that the gateway lacks. */
-export function siteUrl({ url, hasSubdomains }: GatewayInfo, { host, subdomain }: SiteAddress): string | undefined {
-  if (url === undefined) return undefined
-  if (host !== undefined) return urlAt(url, host)
-  return hasSubdomains ? urlAt(url, `${subdomain}.${new URL(url).hostname}`) : undefined
+/**
+ * The URL of a site. Undefined if the peer has no gateway, or if that would not route the URL to the site. One of the
+ * `others` can hide a subdomain by having its full host name.
+ */
+export function siteUrl(gateway: GatewayInfo, site: SiteAddress, others: readonly Site[] = []): string | undefined {
+  if (gateway.url === undefined) return undefined
+  const { hostname, routeOf, urlAt } = routesOf(gateway.url, gateway)
+  const host = site.host ?? `${site.subdomain}.${hostname}`
+  const route = routeOf(host)
+  if (route.kind !== 'site') return undefined
+  if (site.host !== undefined) return urlAt(host)
+  const isHidden = others.some((other) => other.host === host && other.cid !== undefined)
+  return route.subdomain === site.subdomain && !isHidden ? urlAt(host) : undefined
 }

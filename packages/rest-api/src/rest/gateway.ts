@@ -1,4 +1,4 @@
-import { type Clock, type ClusterApi, ClusterError, type SiteAddress } from '@cluster/interface'
+import { type AbortOptions, type GatewayInfo, hostRouter, type Clock, type ClusterApi, ClusterError, type SiteAddress } from '@cluster/interface'
 import { ROUTES } from '../contract/routes.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import type { Handlers } from './handler-types.ts'
@@ -22,6 +22,14 @@ function addressOf({ query }: RestRequest): SiteAddress {
   if (host !== undefined && subdomain === undefined) return { host }
   if (subdomain !== undefined && host === undefined) return { subdomain }
   throw badRequest('a site is selected by either the parameter host or subdomain')
+}
+
+/** Only the peer can tell whether a site has the gateway's own host, since accounts do not see each other's sites. */
+export async function gatewayInfo(api: ClusterApi, options: AbortOptions): Promise<GatewayInfo> {
+  const info = api.gateway?.() ?? { url: undefined, hasSubdomains: false }
+  const host = URL.parse(info.url ?? '')?.hostname ?? ''
+  if (hostRouter(info.domains ?? [], host)(host).kind !== 'site') return info
+  return (await api.gatewaySource?.resolveSite({ host }, options)) === undefined ? info : { ...info, isSiteHost: true }
 }
 
 /** Handlers for sites and takedowns. */

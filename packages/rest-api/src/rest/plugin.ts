@@ -5,6 +5,7 @@ import { prepareScope } from '../http/api-scope.ts'
 import { type ApiOptions, withDefaults } from '../http/plugin-options.ts'
 import { errorBody } from '../http/raw-response.ts'
 import { unmatchedStatus } from '../http/unmatched.ts'
+import { gatewayInfo } from './gateway.ts'
 import { createHandlers } from './handlers.ts'
 import { logLevelHandlers } from './log-levels.ts'
 import { type AllHandlers, addRoutes } from './router.ts'
@@ -26,7 +27,7 @@ export const restApi: FastifyPluginAsync<ApiOptions> = async (app, options) => {
     ...logLevelHandlers(view === undefined ? logger.levels : undefined),
     ...tokenHandlers(api),
     // Accounts get the same URL as administrators.
-    gateway: () => api.gateway?.() ?? { url: undefined, hasSubdomains: false },
+    gateway: ({ signal }) => gatewayInfo(api, { signal }),
     ...uploadHandlers({ api: view ?? api, clock }),
   })
   const ofCluster = create()
