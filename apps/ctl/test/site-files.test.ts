@@ -71,9 +71,16 @@ it('a _redirects file that the gateway would reject is refused, unless it is ign
   const root = folderWith('index.html')
   writeFileSync(join(root, '_redirects'), '/* /index.html 200\n')
   expect(() => siteFiles(root, PLAIN)).not.toThrow()
-  writeFileSync(join(root, '_redirects'), '/* /index.html 200\n/api/* https://example.org/:splat 200\n')
-  expect(() => siteFiles(root, PLAIN)).toThrow('is invalid: line 2')
+  truncateSync(join(root, '_redirects'), 1_000_000)
+  expect(() => siteFiles(root, PLAIN)).toThrow('"_redirects" is invalid')
   expect(() => siteFiles(root, { ...PLAIN, ignores: ignoresOf(undefined, ['/_redirects']) })).not.toThrow()
+})
+
+it('unsupported rules are named, also behind a link', () => {
+  const root = linked(folderWith('index.html'), { _redirects: 'rules' })
+  writeFileSync(join(root, 'rules'), '/a /b\n/api/* https://example.org/:splat 200\n')
+  writeFileSync(join(root, '_headers'), '/*\n  Content-Length: 1\n')
+  expect(siteFiles(root, PLAIN).notes.join()).toMatch(/_redirects: line 2.*_headers: line 2/)
 })
 
 it('links inside the directory become copies of their targets', async () => {

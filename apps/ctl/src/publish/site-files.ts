@@ -1,11 +1,13 @@
 /** The files that `publish` uploads, and what it says about the others. */
 
-import { lstatSync, readFileSync } from 'node:fs'
+import { closeSync, lstatSync, openSync, readSync } from 'node:fs'
 import { basename, posix } from 'node:path'
-import { redirectsProblem } from '@cluster/gateway/redirects'
+import { checkHeaders, HEADERS_BYTES_MAX } from '@cluster/gateway/headers'
+import { checkRedirects } from '@cluster/gateway/redirects'
 import { type AddSource, errorText } from '@cluster/interface'
 import { ClientError } from '../client-error.ts'
 import { skippedText } from '../commands/upload-command.ts'
+import { escapeForTerminal } from '../format/escape.ts'
 import { countOf } from '../format/human.ts'
 import { quoted } from '../pin-names.ts'
 import { fileContent, nativePath } from '../sources.ts'
@@ -13,6 +15,7 @@ import { PRIVATE, realPathOf, type Selection, type SiteEntries, type SiteEntry, 
 
 const INDEX = 'index.html'
 const REDIRECTS = '_redirects'
+const HEADERS = '_headers'
 const LISTED_MAX = 20
 
 export interface SiteFiles {
@@ -37,10 +40,27 @@ function resolved(given: string): string {
   }
 }
 
-function checkRedirects({ entries, problems }: SiteEntries): void {
-  const file = fileAt(entries, REDIRECTS)
-  const problem = file && redirectsProblem(file.size, () => readFileSync(nativePath(file.source), 'utf8'))
-  if (problem !== undefined) problems.set(REDIRECTS, `is invalid: ${problem}`)
+function readStart(source: string, length: number): Buffer {
+  const buffer = Buffer.alloc(length)
+  const descriptor = openSync(nativePath(source), 'r')
+  try {
+    return buffer.subarray(0, readSync(descriptor, buffer))
+  } finally {
+    closeSync(descriptor)
+  }
+}
+
+/** Returns warnings about rules that the gateway does not support. Adds a problem if it would apply no redirect at all. */
+function checkRules({ entries, problems }: SiteEntries): readonly string[] {
+  const [redirects, headers] = [fileAt(entries, REDIRECTS), fileAt(entries, HEADERS)]
+  const checked = redirects && checkRedirects(redirects.size, () => readStart(redirects.source, redirects.size).toString())
+  if (checked?.problem !== undefined) problems.set(REDIRECTS, `is invalid: ${checked.problem}`)
+  const about = (name: string, texts: readonly string[] = []) =>
+    texts.map((text) => `warning: ${name}: ${escapeForTerminal(text)}`)
+  return [
+    ...about(REDIRECTS, checked?.warnings),
+    ...about(HEADERS, headers && checkHeaders(readStart(headers.source, HEADERS_BYTES_MAX + 1))),
+  ]
 }
 
 function* notesOf({ entries, skipped }: SiteEntries): Iterable<string> {
@@ -51,7 +71,7 @@ function* notesOf({ entries, skipped }: SiteEntries): Iterable<string> {
   const unreachable = entries.map(({ path }) => path).filter((path) => !posix.basename(path).isWellFormed())
   if (unreachable.length > 0) yield `warning: no URL reaches a name that is not UTF-8. Fix: rename ${names(unreachable)}`
   if (!fileAt(entries, '') && !fileAt(entries, INDEX))
-    yield `warning: the directory has no ${INDEX}, so browsers get a list of its files`
+    yield `warning: the directory has no ${INDEX}, so its home page is a list of its files, or an error`
 }
 
 /** A build that is still running may have put a link in the place of a file, or of one of its directories. */
@@ -72,7 +92,7 @@ export function siteFiles(given: string, selection: Selection): SiteFiles {
     throw new ClientError('', `${quoted(given)} may hold secrets, and is never published`)
   const site = siteEntries(root, selection)
   const { entries, problems } = site
-  checkRedirects(site)
+  const warnings = checkRules(site)
   if (problems.has('')) throw new ClientError('', `${quoted(given)} ${problems.get('')}`)
   if (problems.size > 0) {
     const texts = Array.from(problems, ([path, why]) => `${quoted(path)} ${why}`)
@@ -86,7 +106,7 @@ export function siteFiles(given: string, selection: Selection): SiteFiles {
   if (bytes === 0) throw new ClientError('', `${quoted(root)} has no content to publish`)
   return {
     bytes,
-    notes: [...notesOf(site)],
+    notes: [...notesOf(site), ...warnings],
     async *sources() {
       for (const { path: inSite, file } of entries) {
         const path = posix.join(basename(root), inSite)
