@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { truncateSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
@@ -43,7 +43,10 @@ const FILES = ['.git/config', '.env', 'a/.env.local', 'a/.ENV', '.htaccess', '.w
 it('of the hidden entries, only .well-known is published by default', async () => {
   expect(await published(folderWith(...FILES))).toEqual({
     files: ['.well-known/security.txt', 'index.html'],
-    notes: [expect.stringContaining('--hidden to publish ".htaccess"'), expect.stringContaining('secrets: ".env", ".git", "a/.ENV", "a/.env.local"')],
+    notes: [
+      expect.stringContaining('--hidden to publish ".htaccess"'),
+      expect.stringContaining('secrets: ".env", ".git", "a/.ENV", "a/.env.local"'),
+    ],
   })
 })
 
@@ -63,7 +66,9 @@ it.each(['.output', '.output/', '.output/.', 'link', 'link/'])('%s stands for th
 it('only a directory can lack an index.html, also because of a rule', () => {
   const root = folderWith('site/index.html', 'site/a.css', 'a.pdf')
   const lacks = (path: string, ...rules: string[]) =>
-    siteFiles(join(root, path), ignoring(...rules)).notes.join().includes('no index.html')
+    siteFiles(join(root, path), ignoring(...rules))
+      .notes.join()
+      .includes('no index.html')
   expect([lacks('site'), lacks('a.pdf'), lacks('.'), lacks('site', '*.html')]).toEqual([false, false, true, true])
 })
 

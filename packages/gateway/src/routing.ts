@@ -1,7 +1,13 @@
 // Decides from the host and the path of a request which DAG it is about.
-import { isIP } from 'node:net'
 import { domainToASCII } from 'node:url'
-import { ClusterError, errorText, type GatewaySource, type SiteAddress, type SiteDetails } from '@cluster/interface'
+import {
+  ClusterError,
+  errorText,
+  type GatewaySource,
+  hostRouter,
+  type SiteAddress,
+  type SiteDetails,
+} from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { base36 } from 'multiformats/bases/base36'
 import type { CID } from 'multiformats/cid'
@@ -127,9 +133,9 @@ function onSite(
 export type Router = (request: GatewayRequest, signal: AbortSignal) => Promise<Target | Answer>
 
 export function createRouter(source: GatewaySource, config: GatewayConfig): Router {
-  // If one domain is below another, the longer one wins.
-  const domains = config.domains.map((domain) => domainToASCII(domain)).sort((a, b) => b.length - a.length)
+  const domains = config.domains.map((domain) => domainToASCII(domain))
   const publicHost = URL.parse(config.public_url)?.hostname
+  const routeOf = hostRouter(domains, publicHost)
   const isPublishedOnly = config.serve === 'published'
   const byCid = (found: Target | Answer) =>
     isPublishedOnly && 'root' in found ? { ...found, isRootOnly: true } : found
@@ -141,21 +147,19 @@ export function createRouter(source: GatewaySource, config: GatewayConfig): Rout
   }
   return async (request, signal) => {
     const { host } = request
-    if (host === '' || host.startsWith('[') || isIP(host) !== 0) return byCid(onPathGateway(request, false))
-    if (domains.includes(host)) return onPathGateway(request, true)
-    // No account may take over the advertised URL by publishing under its label.
-    const domain = host === publicHost ? undefined : domains.find((one) => host.endsWith(`.${one}`))
-    const subdomain = domain === undefined ? '' : host.slice(0, -domain.length - 1)
-    if (domain !== undefined && subdomain.endsWith('.ipfs'))
-      return byCid(onSubdomain(request, subdomain.slice(0, -'.ipfs'.length), domain))
-    if (subdomain.endsWith('.ipns')) return noIpns()
+    const route = routeOf(host)
+    if (route.kind === 'address') return byCid(onPathGateway(request, false))
+    if (route.kind === 'domain') return byCid(onPathGateway(request, true))
+    if (route.kind === 'cid') return byCid(onSubdomain(request, route.label, route.domain))
+    if (route.kind === 'ipns') return noIpns()
+    const { subdomain } = route
     let site: SiteDetails | undefined
     const onDetails = (details: SiteDetails) => {
       site = details
     }
     const ofHost = await source.resolveSite({ host }, { signal, onDetails })
     if (ofHost !== undefined) return onSite(request, ofHost, { host }, [host], site)
-    if (domain === undefined) return onOtherHost(request)
+    if (subdomain === undefined) return onOtherHost(request)
     const ofSubdomain = await source.resolveSite({ subdomain }, { signal, onDetails })
     if (ofSubdomain === undefined) throw new ClusterError('SITE_NOT_FOUND', { host })
     return onSite(

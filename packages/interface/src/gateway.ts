@@ -99,6 +99,8 @@ export interface WantedSite {
 export interface GatewayInfo {
   /** Such as `https://example.net` or `http://localhost:8080`. Undefined if the peer has no gateway. */
   readonly url: string | undefined
+  /** Whether a site has the URL's host, which then serves no CIDs. */
+  readonly isSiteHost?: boolean | undefined
   /** Whether the gateway serves subdomains of the URL's host. */
   readonly hasSubdomains: boolean
   /** All domains whose subdomains it serves. */

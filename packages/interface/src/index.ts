@@ -113,6 +113,7 @@ export type {
   TakedownApi,
   WantedSite,
 } from './gateway.ts'
+export { type HostRoute, hostRouter } from './gateway-hosts.ts'
 export { parseGoBool } from './go-bool.ts'
 export { escapeAsGo, jsonFloat, jsonIdList, jsonList, jsonMap, jsonString, jsonStrings } from './go-json.ts'
 export type {

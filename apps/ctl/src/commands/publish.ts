@@ -1,5 +1,13 @@
 import { Args, Flags } from '@cluster/cli'
-import { type AddOptions, type CidText, type GatewayInfo, PinKey, type PinOptions, type PinRequest, type WantedSite } from '@cluster/interface'
+import {
+  type AddOptions,
+  type CidText,
+  type GatewayInfo,
+  PinKey,
+  type PinOptions,
+  type PinRequest,
+  type WantedSite,
+} from '@cluster/interface'
 import { cidUrl, RestError } from '@cluster/rest-api/client'
 import { requiredArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
@@ -139,7 +147,11 @@ $ ipfs-cluster-ctl sites rollback blog`
     if (gateway.url === undefined) throw new ClientError('', NO_GATEWAY)
     const job: Job = {
       ...session,
-      account: await requireScopes(session, 'publish', wanted || gateway.isPublishedOnly ? VERSION_SCOPES : ['read', 'add']),
+      account: await requireScopes(
+        session,
+        'publish',
+        wanted || gateway.isPublishedOnly ? VERSION_SCOPES : ['read', 'add'],
+      ),
       gateway,
       files,
       replication: {

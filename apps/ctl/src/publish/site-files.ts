@@ -53,7 +53,8 @@ function readStart(source: string, length: number): Buffer {
 /** Returns warnings about rules that the gateway does not support. Adds a problem if it would apply no redirect at all. */
 function checkRules({ entries, problems }: SiteEntries): readonly string[] {
   const [redirects, headers] = [fileAt(entries, REDIRECTS), fileAt(entries, HEADERS)]
-  const checked = redirects && checkRedirects(redirects.size, () => readStart(redirects.source, redirects.size).toString())
+  const checked =
+    redirects && checkRedirects(redirects.size, () => readStart(redirects.source, redirects.size).toString())
   if (checked?.problem !== undefined) problems.set(REDIRECTS, `is invalid: ${checked.problem}`)
   const about = (name: string, texts: readonly string[] = []) =>
     texts.map((text) => `warning: ${name}: ${escapeForTerminal(text)}`)
@@ -69,7 +70,8 @@ function* notesOf({ entries, skipped }: SiteEntries): Iterable<string> {
   if (skipped.private.length > 0)
     yield `skipped ${countOf(skipped.private.length, 'path')} named .git or .env, which may hold secrets: ${names(skipped.private)}`
   const unreachable = entries.map(({ path }) => path).filter((path) => !posix.basename(path).isWellFormed())
-  if (unreachable.length > 0) yield `warning: no URL reaches a name that is not UTF-8. Fix: rename ${names(unreachable)}`
+  if (unreachable.length > 0)
+    yield `warning: no URL reaches a name that is not UTF-8. Fix: rename ${names(unreachable)}`
   if (!fileAt(entries, '') && !fileAt(entries, INDEX))
     yield `warning: the directory has no ${INDEX}, so its home page is a list of its files, or an error`
 }

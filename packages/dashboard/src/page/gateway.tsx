@@ -53,11 +53,16 @@ const Links = ({ pin, gateway, canFrame }: { pin: Pin; gateway: GatewayInfo; can
   )
   return (
     <Panel title={t.title} more={actions}>
-      {url === undefined ? sites.value && <Empty>{t.noUrl}</Empty> : (
-      <dl class="facts">
-        {siteLinks.map((link) => <Link key={link.url} name={link.name} url={link.url} />)}
-        {byCid !== undefined && <Link name={t.cid} url={byCid} />}
-      </dl>)}
+      {url === undefined ? (
+        sites.value && <Empty>{t.noUrl}</Empty>
+      ) : (
+        <dl class="facts">
+          {siteLinks.map((link) => (
+            <Link key={link.url} name={link.name} url={link.url} />
+          ))}
+          {byCid !== undefined && <Link name={t.cid} url={byCid} />}
+        </dl>
+      )}
       {sites.error !== undefined && !isUnreachable.value && (
         <ErrorMessage class="empty" summary={t.sitesFailed} error={sites.error} />
       )}

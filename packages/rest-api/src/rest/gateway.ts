@@ -1,4 +1,12 @@
-import { type AbortOptions, type GatewayInfo, hostRouter, type Clock, type ClusterApi, ClusterError, type SiteAddress } from '@cluster/interface'
+import {
+  type AbortOptions,
+  type Clock,
+  type ClusterApi,
+  ClusterError,
+  type GatewayInfo,
+  hostRouter,
+  type SiteAddress,
+} from '@cluster/interface'
 import { ROUTES } from '../contract/routes.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import type { Handlers } from './handler-types.ts'

@@ -12,6 +12,10 @@ const string = s.plainString
 const gatewayInfo = s.named('GatewayInfo', () =>
   s.object<GatewayInfo>({
     url: s.nullable(string, 'where browsers reach the gateway; null if the peer has none'),
+    isSiteHost: s.keyed(
+      'site_host',
+      s.optional(s.boolean, "whether a site has the URL's host, which then serves no CIDs"),
+    ),
     hasSubdomains: s.keyed('subdomains', s.doc(s.boolean, "whether it serves subdomains of the URL's host")),
     domains: s.optional(s.strings(string), 'all domains whose subdomains it serves'),
     isPublishedOnly: s.keyed('published_only', s.optional(s.boolean, 'true if it serves only what was published')),
