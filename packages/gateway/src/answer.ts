@@ -1,11 +1,29 @@
 import { type ErrorCode, isClusterError } from '@cluster/interface'
 import { type Download, errorStatus } from '@cluster/rest-api/serving'
+import type { CID } from 'multiformats/cid'
+import type { SiteHeaders } from './headers/policy.ts'
 
 export type ResponseKind = 'file' | 'listing' | 'raw' | 'car' | 'tar' | 'codec' | 'redirect' | 'error'
 
 export interface Content extends Pick<Download, 'name' | 'type' | 'etag' | 'size' | 'read'> {
   /** The whole content, if it is in memory. */
   readonly bytes?: Uint8Array | undefined
+  /** Set if the content is a UnixFS file. */
+  readonly cid?: CID
+  readonly encoding?: 'gzip'
+}
+
+/** Returns the first `end` bytes of a file, or all if it is shorter. */
+export async function bytesOf(file: Pick<Content, 'bytes' | 'read' | 'size'>, end: number): Promise<Uint8Array> {
+  if (file.bytes !== undefined) return file.bytes.subarray(0, end)
+  // Copies as it reads, because a tiny chunk may keep a large block in memory.
+  const bytes = new Uint8Array(Math.min(end, file.size ?? end))
+  let length = 0
+  for await (const chunk of file.read({ start: 0, end: bytes.length })) {
+    bytes.set(chunk, length)
+    length += chunk.length
+  }
+  return bytes.subarray(0, length)
 }
 
 /** A response that has not been sent yet. */
@@ -14,6 +32,8 @@ export interface Answer {
   /** Conditional and range headers apply only to 200. */
   readonly status: number
   readonly headers: Readonly<Record<string, string>>
+  /** From `_headers`. They override `headers`. */
+  readonly siteHeaders?: SiteHeaders
   readonly body: Content | string
   /** Whether the body is another file than the one that the URL names. */
   readonly isFallback?: boolean

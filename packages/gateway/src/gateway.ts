@@ -9,11 +9,13 @@ import type { FastifyPluginAsync } from 'fastify'
 import { type Answer, type ResponseKind, refusal, refusalOf, withHeaders } from './answer.ts'
 import { contentAnswer, createRedirectsCache } from './content.ts'
 import { DagCache, DagReader } from './dag-reader.ts'
+import { isProbe, READY } from './probe.ts'
 import { isOnlyIfCached, parseRequest } from './request.ts'
 import { createRouter } from './routing.ts'
 import { type GatewayConfig, gatewaySection } from './section.ts'
 import { CORS_HEADERS, METHODS, type SendDeps, send } from './send.ts'
 import { siteAnswer } from './site.ts'
+import { SiteDelivery } from './site-delivery.ts'
 import { completeSource, type Source } from './source.ts'
 
 /** A response that has ended, completely or not. */
@@ -66,6 +68,7 @@ function createHandler(deps: GatewayDeps & SendDeps, config: GatewayConfig) {
   const budgetBytes = config.max_concurrent_requests * REQUEST_BYTES
   const reading = { source, cache: new DagCache(), budget: new ReadBudget(clock), budgetBytes }
   const redirects = createRedirectsCache()
+  const delivery = new SiteDelivery()
   const wroteAt = new Map<ServerResponse, number>()
 
   return async (url: string, res: ServerResponse): Promise<void> => {
@@ -100,17 +103,20 @@ function createHandler(deps: GatewayDeps & SendDeps, config: GatewayConfig) {
     try {
       if (!METHODS.includes(method))
         return await respond(withHeaders(refusal(405, 'the gateway is read-only'), { Allow: METHODS.join(', ') }))
+      // Without its denylist, the gateway serves nothing.
+      if (isProbe(url, headers)) return await source.denylist({ signal }).then(() => respond(READY))
       const request = parseRequest(url, headers, config.ssl_cert_file !== '')
       const target = await route(request, signal)
       if ('status' in target) return await respond(target)
       // Each block that is read ahead may listen.
       setMaxListeners(0, signal)
       const dag = await DagReader.open(reading, target, { isCar: request.formats[0] === 'car', isLocal, signal })
-      await respond(
-        await (target.origin === 'site' ? siteAnswer : contentAnswer)({ request, target, dag, clock }, redirects),
-        target.origin !== 'path',
-        dag,
-      )
+      const context = { request, target, dag, clock }
+      const answer =
+        target.origin === 'site'
+          ? delivery.answer(context, () => siteAnswer(context, redirects))
+          : contentAnswer(context, redirects)
+      await respond(await answer, target.origin !== 'path', dag)
     } catch (err) {
       if (signal.aborted) return
       const answer = refusalOf(err, isLocal)

@@ -70,6 +70,7 @@ export async function fileAnswer(
     name: entity.names.at(-1) ?? entity.cid.toString(),
     type: await typeOf(context, entity, file),
     etag: `"${tag}"`,
+    cid: entity.cid,
     size: file.size,
     bytes: file.links.length === 0 && file.data.length === file.size ? file.data : undefined,
     read: (range) => fileContent(context.dag.get, file, range),

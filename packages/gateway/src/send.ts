@@ -1,7 +1,8 @@
-import type { IncomingHttpHeaders, ServerResponse } from 'node:http'
+import type { IncomingHttpHeaders, OutgoingHttpHeaders, ServerResponse } from 'node:http'
 import type { Clock, Logger } from '@cluster/interface'
 import { selectRange, sendBody } from '@cluster/rest-api/serving'
 import type { Answer } from './answer.ts'
+import { type SiteHeaders, withoutFileHeaders } from './headers/policy.ts'
 
 export const METHODS = ['GET', 'HEAD', 'OPTIONS']
 
@@ -41,9 +42,9 @@ const SANDBOX =
 const BUFFER_BYTES = 256 * 1024
 /**
  * The measured memory of a response that waits for its client, in blocks. Suspended generators retain an earlier block
- * besides the current one, and an archive also has framed copies.
+ * besides the current one, gzip adds a compressed one, and an archive has framed copies.
  */
-const COPIES = { file: 2, archive: 5 }
+const COPIES = { file: 2, gzip: 3, archive: 5 }
 
 export interface SendDeps {
   readonly clock: Clock
@@ -65,14 +66,28 @@ export interface SendOptions {
 const varyOf = (request: IncomingHttpHeaders): string =>
   ['Accept', ...['x-forwarded-host', 'x-forwarded-proto'].filter((name) => name in request)].join(', ')
 
+function withSiteHeaders(headers: Answer['headers'], site: SiteHeaders): OutgoingHttpHeaders {
+  const merged: OutgoingHttpHeaders = {}
+  for (const [name, value] of Object.entries(headers))
+    if (name === 'Content-Type' || !site.has(name.toLowerCase())) merged[name] = value
+  for (const [name, values] of site) {
+    // The body's type already follows `_headers`.
+    if (name === 'content-type' || values.length === 0) continue
+    merged[name] =
+      name === 'set-cookie' ? [...values] : (name === 'vary' ? [headers.Vary, ...values] : values).join(', ')
+  }
+  return merged
+}
+
 /** Throws only before the response has started. */
 export async function send(deps: SendDeps, res: ServerResponse, answer: Answer, options: SendOptions): Promise<void> {
   const { isIsolated, onWrite, reserve } = options
   const { headers: request, method } = res.req
-  const { body } = answer
+  const { body, siteHeaders } = answer
   const start = (status: number, described: Answer['headers']): ServerResponse => {
     const common = { 'X-Content-Type-Options': 'nosniff', Vary: varyOf(request) }
     const headers: Record<string, string> = { ...CORS_HEADERS, ...common, ...answer.headers, ...described }
+    if (answer.headers.Vary !== undefined) headers.Vary = `${common.Vary}, ${answer.headers.Vary}`
     const policy = answer.headers['Content-Security-Policy']
     // Browsers may refuse to show a sandboxed PDF, and its scripts have no access to the origin anyway.
     const isPdf = typeof body !== 'string' && body.type === 'application/pdf'
@@ -80,7 +95,11 @@ export async function send(deps: SendDeps, res: ServerResponse, answer: Answer, 
       headers['Content-Security-Policy'] = policy === undefined ? SANDBOX : `${SANDBOX}; ${policy}`
     if (status === 416) headers['Cache-Control'] = 'no-store'
     onWrite(0)
-    return res.writeHead(status, headers)
+    if (!siteHeaders?.size) return res.writeHead(status, headers)
+    return res.writeHead(
+      status,
+      withSiteHeaders(headers, status === 416 ? withoutFileHeaders(siteHeaders) : siteHeaders),
+    )
   }
   const end = (bytes: Uint8Array | undefined): void => {
     if (bytes === undefined || method === 'HEAD') return void res.end()
@@ -93,7 +112,8 @@ export async function send(deps: SendDeps, res: ServerResponse, answer: Answer, 
     return end(text)
   }
   const isOk = answer.status === 200
-  const selected = selectRange(body, isOk ? request : {}, { 'Content-Type': body.type }, { servesFirstRange: true })
+  const description = { 'Content-Type': body.type, ...(body.encoding && { 'Content-Encoding': body.encoding }) }
+  const selected = selectRange(body, isOk ? request : {}, description, { servesFirstRange: true })
   const { range } = selected
   const startContent = () => start(isOk ? selected.status : answer.status, { ...selected.headers, ETag: body.etag })
   const hasBody = selected.status < 300 && method !== 'HEAD'
@@ -107,7 +127,7 @@ export async function send(deps: SendDeps, res: ServerResponse, answer: Answer, 
   const length = range === undefined ? body.size : range.end - range.start
   return sendBody(deps, { ...stream, bufferBytes: BUFFER_BYTES, onWrite }, (isWhole) => {
     if (length === undefined ? !isWhole : length > BUFFER_BYTES)
-      reserve(length === undefined ? COPIES.archive : COPIES.file)
+      reserve(length === undefined ? COPIES[body.encoding ?? 'archive'] : COPIES.file)
     return startContent()
   })
 }

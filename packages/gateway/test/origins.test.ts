@@ -46,8 +46,8 @@ it('finds a site by its host, and then by its subdomain', async () => {
   expect((await get('/', { host: 'blog.alice.example.net' })).text).toBe('blog.alice.')
   expect((await get('/', { host: 'blog.alice.localhost' })).text).toBe('blog.alice.localhost')
   expect((await get('/?format=rss', { host: 'own.example' })).text).toBe('own.example')
-  expect((await get('/ipfs/bafkqaaa', { host: 'unknown.example.net' })).status).toBe(404)
-  expect((await get('/ipfs/bafkqaaa', { host: 'files.example.net' })).status).toBe(200)
+  expect((await get('/ipfs/bafkqaaa?format=raw', { host: 'unknown.example.net' })).status).toBe(404)
+  expect((await get('/ipfs/bafkqaaa?format=raw', { host: 'files.example.net' })).status).toBe(200)
   expect((await get('/', { host: 'x.ipns.example.net' })).status).toBe(501)
 })
 

@@ -1,5 +1,8 @@
 // Which headers a site may set. Sites share a parent domain, a reverse proxy and its connections.
 
+/** The values of each header, by its name in lower case. A header without values is removed. */
+export type SiteHeaders = ReadonlyMap<string, readonly string[]>
+
 /** Takes names in lower case, separated by spaces. An asterisk stands for any text. */
 const anyOf = (...names: string[]) => new RegExp(`^(${names.join(' ').replaceAll(' ', '|').replaceAll('*', '.*')})$`)
 
@@ -59,6 +62,6 @@ export function confined(name: string, value: string): { value: string; dropped:
 
 const ABOUT_FILE = anyOf('*cache-control expires content-type content-disposition')
 
-/** Whether a header is meant for the requested file, and would be wrong for what is sent in its place. */
-export const isAboutFile = (name: string, values: readonly string[]): boolean =>
-  ABOUT_FILE.test(name) && !values.some((value) => /\bno-store\b/i.test(value))
+/** Drops the headers that are meant for the requested file, and would be wrong for what is sent in its place. */
+export const withoutFileHeaders = (headers: SiteHeaders): SiteHeaders =>
+  new Map(headers.entries().filter(([name, values]) => !ABOUT_FILE.test(name) || /\bno-store\b/i.test(values.join())))

@@ -1,7 +1,7 @@
 // The `_headers` file of a site: docs/reference/site-headers.md#the-_headers-file
 import { domainToASCII } from 'node:url'
 import { capturesOf, type Pattern, PLACEHOLDER, patternOf } from './pattern.ts'
-import { confined, takesPlaceholders, whyReserved } from './policy.ts'
+import { confined, type SiteHeaders, takesPlaceholders, whyReserved } from './policy.ts'
 
 /** The gateway ignores the lines of `_headers` that end after this many bytes. */
 export const HEADERS_BYTES_MAX = 64 * 1024
@@ -23,9 +23,6 @@ export interface HeaderRule {
   readonly path: Pattern
   readonly headers: Header[]
 }
-
-/** The values of each header, by its name in lower case. A header without values is removed. */
-export type SiteHeaders = ReadonlyMap<string, readonly string[]>
 
 const lineBytes = (name: string, value = ''): number => name.length + value.length + ': \r\n'.length
 
@@ -97,7 +94,11 @@ export function parseHeaders(bytes: Uint8Array): { rules: HeaderRule[]; problems
 }
 
 /** Combines all rules that match. Returns undefined if the result is too large, since any header may be essential. */
-export function headersFor(rules: readonly HeaderRule[], host: string, names: readonly string[]): SiteHeaders | undefined {
+export function headersFor(
+  rules: readonly HeaderRule[],
+  host: string,
+  names: readonly string[],
+): SiteHeaders | undefined {
   const result = new Map<string, string[]>()
   const labels = host.split('.')
   let [bytes, placeholders] = [0, 0]

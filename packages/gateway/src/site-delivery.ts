@@ -1,0 +1,66 @@
+// What a site's host adds to a response: a charset, `_headers` and compression. See docs/reference/site-headers.md.
+import { crc32 } from 'node:zlib'
+import { fileContent } from '@cluster/exporter'
+import { isClusterError } from '@cluster/interface'
+import { LRUCache } from 'lru-cache'
+import { type Answer, bytesOf, refusal } from './answer.ts'
+import { withDefaultCharset } from './charset.ts'
+import { acceptsGzip, Compressor, isCompressible } from './compression.ts'
+import { withoutFileHeaders } from './headers/policy.ts'
+import { HEADERS_BYTES_MAX, type HeaderRule, headersFor, parseHeaders, RESPONSE_BYTES_MAX } from './headers/rules.ts'
+import type { Context } from './representations.ts'
+
+export class SiteDelivery {
+  /** By the root of the site. The size is that of the files; their rules take about 30 times as much. */
+  readonly #rules = new LRUCache<string, readonly HeaderRule[]>({ maxSize: 8 * HEADERS_BYTES_MAX, max: 10_000 })
+  readonly #compressor = new Compressor()
+
+  /** Calls `resolve` after it has read `_headers`, because a reader watches only its last file for a takedown. */
+  async answer(context: Context, resolve: () => Promise<Answer>): Promise<Answer> {
+    const { request, target } = context
+    const matched = headersFor(await this.#rulesOf(context), request.host, target.names)
+    if (matched === undefined)
+      return refusal(500, `_headers gives this path too many placeholders, or more than ${RESPONSE_BYTES_MAX} bytes`)
+    const answer = await resolve()
+    const { body } = answer
+    if (typeof body === 'string' || body.cid === undefined)
+      return { ...answer, siteHeaders: withoutFileHeaders(matched) }
+
+    // A single-page app answers for any missing path with its page, which must not be cached as that path.
+    const isSubstitute = answer.status !== 200 || (answer.isFallback && body.type.startsWith('text/html'))
+    const siteHeaders = isSubstitute ? withoutFileHeaders(matched) : matched
+    const type = siteHeaders.get('content-type')?.at(-1) ?? body.type.replace(/;.*/, '')
+    // A 304 cannot remove a header from a browser's copy, so other headers need another ETag.
+    const etag =
+      siteHeaders.size === 0 ? body.etag : `${body.etag.slice(0, -1)}.${crc32(JSON.stringify([...siteHeaders]))}"`
+    const file = { ...body, etag, type: await withDefaultCharset(type, body.cid, body) }
+    if (!isCompressible(file) || siteHeaders.get('cache-control')?.some((value) => /no-transform/i.test(value)))
+      return { ...answer, siteHeaders, body: file }
+
+    const isGzip = request.headers.range === undefined && acceptsGzip(request.headers['accept-encoding'])
+    const sent = isGzip ? await this.#compressor.compress(body.cid.toString(), file) : file
+    return { ...answer, headers: { ...answer.headers, Vary: 'Accept-Encoding' }, siteHeaders, body: sent }
+  }
+
+  async #rulesOf({ target, dag }: Context): Promise<readonly HeaderRule[]> {
+    const root = target.root.toString()
+    const known = this.#rules.get(root)
+    if (known?.length === 0) return known
+    try {
+      const entity = await dag.find(['_headers'])
+      if (known !== undefined) return known
+      const file = entity && dag.nodeUnlessDirectory(entity)
+      const bytes =
+        file?.type === 'file'
+          ? await bytesOf({ read: (range) => fileContent(dag.get, file, range) }, HEADERS_BYTES_MAX + 1)
+          : new Uint8Array()
+      const { rules } = parseHeaders(bytes)
+      this.#rules.set(root, rules, { size: bytes.length + 1 })
+      return rules
+    } catch (err) {
+      // A takedown of `_headers` is not one of the whole site.
+      if (isClusterError(err, 'CONTENT_BLOCKED')) return []
+      throw err
+    }
+  }
+}
