@@ -94,7 +94,8 @@ async function missingAnswer(context: Context, cache: RedirectsCache): Promise<A
   if (rules === undefined) return refusal(500, `could not parse _redirects: ${problem}`)
   const rule = applyRules(rules, names)
   const asset = rule !== undefined && isForAssets(rule) ? undefined : await earlierAsset(context, names)
-  return asset ?? (rule && (await ruleAnswer(context, rule))) ?? fallback(context, ['404.html'], 404)
+  const status = rule !== undefined && rule.status >= 400 ? rule.status : 404
+  return asset ?? (rule && (await ruleAnswer(context, rule))) ?? fallback(context, ['404.html'], status)
 }
 
 async function archiveAnswer(context: Context): Promise<Answer | undefined> {

@@ -1,7 +1,16 @@
-import { ADMIN_ACCOUNT, type ClusterApi, type ClusterError, pinOf, type SiteAddress } from '@cluster/interface'
+import {
+  ADMIN_ACCOUNT,
+  type ClusterApi,
+  type ClusterError,
+  nanosOf,
+  pinOf,
+  type SiteAddress,
+  type SiteDetails,
+} from '@cluster/interface'
 import { eventually } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { recordCid } from '../../src/gateway/records.ts'
+import { claimOf } from '../../src/gateway/sites/site-records.ts'
 import { ALL, account, backupOf, flat, once, onePeer, ROOT, reaches } from '../accounts/support.ts'
 import { cidOf } from '../support/cids.ts'
 import { LibraryPeer } from '../support/library-peer.ts'
@@ -26,7 +35,12 @@ async function setUp() {
     const view = cluster.viewOf(owner, ALL)
     await reaches(view, (await view.requests.set({ cid, name: 'blog' }, { keep: 3 })).id, 'pinned')
   }
-  return { ...peer, served, deploy, admin: cluster.viewOf(ADMIN_ACCOUNT, ALL) }
+  const details = async (address: SiteAddress) => {
+    const found: SiteDetails[] = []
+    await cluster.gatewaySource.resolveSite(address, { onDetails: (site) => found.push(site) })
+    return found[0]
+  }
+  return { ...peer, served, details, deploy, admin: cluster.viewOf(ADMIN_ACCOUNT, ALL) }
 }
 
 describe('a site', () => {
@@ -58,6 +72,41 @@ describe('a site', () => {
     expect(await served({ host })).toBeUndefined()
     expect((await admin.requests.list({})).requests).toHaveLength(2)
     await expect(cluster.sites.remove({ host })).rejects.toEqual(refusal('SITE_NOT_FOUND'))
+  })
+
+  it('offers the versions that it has served, also after a rollback, but none from before it was added', async () => {
+    const { cluster, ipfs, admin, deploy, details } = await setUp()
+    const earlier = async () => (await details(BLOG))?.earlierVersions()
+    for (const cid of [a, b]) await deploy(cid)
+    await cluster.sites.set({ name: 'blog' })
+    expect(await earlier()).toEqual([])
+    ipfs.stuck.add(cidOf('stuck'))
+    await admin.requests.set({ cid: cidOf('stuck'), name: 'blog' })
+    await deploy(c)
+    await cluster.sites.set({ name: 'blog', hasListings: true })
+    expect(await earlier()).toEqual([b])
+    await deploy(b)
+    expect(await earlier()).toEqual([c])
+    await cluster.sites.remove(BLOG)
+    await cluster.sites.set({ name: 'blog' })
+    expect(await earlier()).toEqual([])
+  })
+
+  it('has listings only on request, and keeps the choice', async () => {
+    const { cluster, deploy, details } = await setUp()
+    await deploy(a)
+    const seen = []
+    for (const hasListings of [undefined, true, undefined, false]) {
+      await cluster.sites.set({ name: 'blog', hasListings })
+      seen.push((await details(BLOG))?.hasListings)
+    }
+    expect(seen).toEqual([false, true, true, false])
+  })
+
+  it('of release 1.1 has listings, and offers only versions that are newer than its record', () => {
+    const fields = { account: 'admin', generation: '0', name: 'blog' }
+    const claim = claimOf({ cid: a, kind: 'site', key: 'subdomain blog', fields, timestamp: nanosOf(5000) })
+    expect(claim).toMatchObject({ hasListings: true, since: 6000 })
   })
 
   it('keeps its version while that waits for more replicas', async () => {
@@ -166,7 +215,7 @@ describe('an account', () => {
     await Promise.allSettled(Array.from({ length: 105 }, (_, i) => alice.set({ name: `site-${i}` })))
     expect(await alice.list()).toHaveLength(100)
     await expect(alice.set({ name: 'more' }, { isDryRun: true })).rejects.toThrow('100 subdomains')
-    await alice.set({ name: 'site-0' })
+    await alice.set({ name: 'site-0', hasListings: true })
   })
 
   it('loses its sites when it is removed, gets them back by an undo, and leaves none to its successor', async () => {
