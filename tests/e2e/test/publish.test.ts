@@ -65,6 +65,25 @@ it.each(['admin', 'alice'])('%s frees old versions, but keeps the pins that were
   expect(await ctl('pin versions -q blog')).toBe(`${previous.cid}\n${current.cid}`)
 })
 
+it('a redeploy keeps the scripts of open pages, and the choice of listings at every address', async () => {
+  const ctl = clientOf(peer, ROOT)
+  const get = (path: string, host = 'app.localhost') =>
+    fetch(`http://127.0.0.1:${port}${path}`, { headers: { 'x-forwarded-host': host } })
+  const publish = async (version: string, flags = '') => {
+    const assets = join(cluster.folder, site(version, version), 'assets')
+    mkdirSync(assets, { recursive: true })
+    for (const type of ['js', 'pdf']) writeFileSync(join(assets, `${version}.${type}`), version)
+    await ctl(`publish ${version} --name app ${flags}`.trim())
+    return (await get('/assets/')).status
+  }
+  expect([await publish('v1'), await publish('v2', '--listing'), await publish('v3')]).toEqual([404, 200, 200])
+  expect([await (await get('/assets/v1.js')).text(), (await get('/assets/v1.pdf')).status]).toEqual(['v1', 404])
+  await ctl('sites add app --domain app.example --listing')
+  expect((await get('/assets/', 'app.example')).status).toBe(200)
+  expect([await publish('v3', '--no-listing'), (await get('/assets/', 'app.example')).status]).toEqual([404, 404])
+  await ctl('sites rm app app.example')
+})
+
 it('in crdt mode, a site gets a lasting pin and the URL of its CID', async () => {
   const ctl = clientOf(lone, {})
   const { url, cid } = JSON.parse(await ctl(`publish ${site('crdt', 'crdt')} --name blog --json`))

@@ -6,6 +6,7 @@ import {
   PinKey,
   type PinOptions,
   type PinRequest,
+  type Site,
   type WantedSite,
 } from '@cluster/interface'
 import { cidUrl, RestError } from '@cluster/rest-api/client'
@@ -19,8 +20,10 @@ import { quoted, requestsNamed } from '../pin-names.ts'
 import { type SiteFiles, siteFiles } from '../publish/site-files.ts'
 import {
   addressFlags,
+  listingFlag,
   note,
   printPublished,
+  setListings,
   setSite,
   sharedTimeout,
   sitesOf,
@@ -76,6 +79,9 @@ interface Plan {
   /** The address to add. */
   readonly site: WantedSite | undefined
   readonly hasSite: boolean
+  /** The addresses that it has. */
+  readonly existing: readonly Site[]
+  readonly hasListings: boolean | undefined
   readonly previous: PinRequest | undefined
 }
 
@@ -86,7 +92,7 @@ const hasAddress = (site: WantedSite | undefined): boolean => (site?.host ?? sit
 
 /** Otherwise an ordinary pin may stand in for the site, which scripts for gateways that serve all pins rely on. */
 const needsSite = ({ gateway }: Job, site: WantedSite | undefined): boolean =>
-  hasAddress(site) || gateway.isPublishedOnly === true
+  hasAddress(site) || site?.hasListings === false || gateway.isPublishedOnly === true
 
 /** A raft cluster also refuses its first named pin while a member is down, which is no reason to do without the site. */
 async function isMemberDown({ client }: Session): Promise<boolean> {
@@ -127,6 +133,7 @@ $ ipfs-cluster-ctl sites rollback blog`
       description: `Number of pinned versions to keep. Default: as before, or ${DEFAULT_KEEP}`,
     }),
     ...addressFlags,
+    ...listingFlag,
     ...replicationFlag,
     'replication-min': pinOptionFlags['replication-min'],
     'replication-max': pinOptionFlags['replication-max'],
@@ -197,6 +204,8 @@ $ ipfs-cluster-ctl sites rollback blog`
     const upload = await this.#upload(job, (bytes) =>
       uploadOptions(job, given, { name, keep, previous, bytes, nowMs: this.now() }),
     )
+    // Listings end before the new version is served, and start after it, so that they show no other version.
+    if (plan.hasListings === false) await setListings(job, name, plan.existing, false)
     let version: PinRequest
     try {
       const byCid = !plan.hasSite && job.gateway.isPublishedOnly && { [PinKey.published]: upload.cid }
@@ -215,6 +224,7 @@ $ ipfs-cluster-ctl sites rollback blog`
     const pinned = await within('waiting for the replicas', (ms) => waitForVersion(job, version, ms))
     if (site !== undefined) await job.client.setSite(site)
     const sites = plan.hasSite ? await within('waiting for the site', (ms) => waitUntilServed(job, pinned, ms)) : []
+    if (plan.hasListings) await setListings(job, name, sites, true)
     note(`${quoted(name)} is ${previous?.cid === pinned.cid ? 'unchanged at' : 'now'} ${pinned.cid}`)
     const urls = await urlsOf(job, job.gateway, sites)
     if (urls.length === 0)
@@ -254,11 +264,14 @@ $ ipfs-cluster-ctl sites rollback blog`
 
 /** Undefined without --name. */
 function siteArgument(
-  flags: Record<'name' | 'subdomain' | 'domain', string | undefined> & { keep: number | undefined },
+  flags: Record<'name' | 'subdomain' | 'domain', string | undefined> & {
+    keep: number | undefined
+    listing: boolean | undefined
+  },
 ): WantedSite | undefined {
   const { name } = flags
   if (name === undefined) {
-    const flag = (['keep', 'subdomain', 'domain'] as const).find((each) => flags[each] !== undefined)
+    const flag = (['keep', 'subdomain', 'domain', 'listing'] as const).find((each) => flags[each] !== undefined)
     if (flag !== undefined) throw new ClientError('', `--${flag} needs --name`)
     return undefined
   }
@@ -269,7 +282,7 @@ function siteArgument(
 
 /** Checks all that can be checked before the upload. */
 async function planOf(job: Job, wanted: WantedSite, keep: number | undefined): Promise<Plan> {
-  const { name, label, host } = wanted
+  const { name, label, host, hasListings } = wanted
   const { gateway } = job
   const { hasSubdomains } = gateway
   const { account, versions } = await requestsNamed(job, name)
@@ -283,11 +296,21 @@ async function planOf(job: Job, wanted: WantedSite, keep: number | undefined): P
       `the named pin ${quoted(name)} holds other content and is not a site. Publishing would displace its versions, and make future ones public. Fix: choose another --name, or confirm with ${hasSubdomains ? '--subdomain or ' : ''}--domain`,
     )
   if (site !== undefined) await requireSiteUrl(job, gateway, [await setSite(job, site, { isDryRun: true })])
+  else if (!isPublished && hasListings === false)
+    throw new ClientError('', `--no-listing needs a site, but ${NO_SUBDOMAINS}. Fix: ${SUBDOMAINS_FIX}`)
   else if (!isPublished) requireCidUrls(gateway)
   // Any other gateway makes up for its lack of subdomains with the URL of the version's CID.
   else if (hasSubdomains || gateway.isPublishedOnly || gateway.isSiteHost) await requireSiteUrl(job, gateway, sites)
   const [previous] = versions
-  return { name, keep: keep ?? (previous ? undefined : DEFAULT_KEEP), site, hasSite: isPublished || !!site, previous }
+  return {
+    name,
+    keep: keep ?? (previous ? undefined : DEFAULT_KEEP),
+    site,
+    hasSite: isPublished || !!site,
+    existing: sites,
+    hasListings,
+    previous,
+  }
 }
 
 const cidUrls = ({ gateway }: Job, cid: CidText): readonly string[] => [cidUrl(gateway, cid) ?? []].flat()

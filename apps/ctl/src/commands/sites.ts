@@ -11,6 +11,7 @@ import { addressText, siteText } from '../format/sites.ts'
 import { quoted } from '../pin-names.ts'
 import {
   addressFlags,
+  listingFlag,
   note,
   printPublished,
   setSite,
@@ -56,7 +57,7 @@ $ ipfs-cluster-ctl sites add blog --domain www.example.org`
   static override argsUsage = '<name>'
   static override args = { name: Args.string() }
   static override strict = true
-  static override flags = addressFlags
+  static override flags = { ...addressFlags, ...listingFlag }
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(SitesAdd)

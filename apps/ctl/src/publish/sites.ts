@@ -25,21 +25,30 @@ export const addressFlags = {
   }),
 }
 
+export const listingFlag = {
+  listing: Flags.boolean({
+    allowNo: true,
+    description: 'Serve directory listings and archives even if the site has an index.html. Default: as before, or no',
+  }),
+}
+
 export const note = (text: string): void => void process.stderr.write(`${text}\n`)
 
 export function wantedSite(
   name: string,
-  flags: Partial<Record<'subdomain' | 'domain', string | undefined>>,
+  flags: Partial<Record<'subdomain' | 'domain', string | undefined>> & { readonly listing?: boolean | undefined },
 ): WantedSite {
   // With an unset shell variable, the site would otherwise appear at the default address.
   for (const flag of ['subdomain', 'domain'] as const)
     if (flags[flag] === '') throw new ClientError('', `--${flag} is empty`)
-  return { name, label: flags.subdomain, host: flags.domain }
+  return { name, label: flags.subdomain, host: flags.domain, hasListings: flags.listing }
 }
 
 /** If the name is no valid subdomain, the error names the flags that choose another address. */
 export async function setSite({ client }: Session, site: WantedSite, options: { isDryRun?: boolean } = {}) {
   try {
+    if (site.hasListings === false && (await client.setSite(site, { isDryRun: true })).hasListings !== false)
+      throw new ClientError('', 'the contacted peer always serves listings. Fix: upgrade it, or omit --no-listing')
     return await client.setSite(site, options)
   } catch (err) {
     if (!(err instanceof RestError && err.code === 'BAD_REQUEST') || (site.label ?? site.host) !== undefined) throw err
@@ -54,6 +63,12 @@ export async function sitesOf({ client }: Session, { account, name }: NamedPin, 
   const all = await requireGateway(client.sites({ signal }))
   const own = all.filter((site) => site.account === account && site.name === name)
   return [...own.filter(({ host }) => host !== undefined), ...own.filter(({ host }) => host === undefined)]
+}
+
+/** Turns listings on or off at these addresses of a named pin. */
+export async function setListings(session: Session, name: string, sites: readonly Site[], hasListings: boolean) {
+  for (const { host, subdomain } of sites.filter((site) => (site.hasListings ?? true) !== hasListings))
+    await setSite(session, { name, host, label: subdomain?.split('.', 1)[0], hasListings })
 }
 
 /** Calls `wait` with what is left of `timeoutMs`, of which 0 means no limit. */

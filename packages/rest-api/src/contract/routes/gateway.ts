@@ -1,7 +1,6 @@
 /** The gateway, the sites that it serves, and takedowns. */
 
 import type { GatewayInfo, Site, Takedown } from '@cluster/interface'
-import { parseBooleanText } from '../../http/booleans.ts'
 import { DRY_RUN, option } from '../parameters.ts'
 import { one, route } from '../route.ts'
 import * as s from '../schema.ts'
@@ -86,7 +85,11 @@ const LISTING = option.custom(
     'hasListings',
     'serve directory listings and archives even if there is an index page; the default is as before, or false',
   ),
-  { expected: 'true or false', parse: parseBooleanText, format: (isOn: boolean) => String(isOn) },
+  {
+    expected: 'true or false',
+    parse: (text) => [true, false].find((value) => String(value) === text),
+    format: (isOn: boolean) => String(isOn),
+  },
 )
 const SUBDOMAIN = option.string('subdomain', 'subdomain', 'the subdomain, such as blog or blog.alice')
 const ACCOUNT = option.string('account', 'account', 'the account that may use the host; required')
