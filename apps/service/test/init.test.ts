@@ -49,7 +49,7 @@ it('only a gateway that init has added serves just published content by default'
     const folder = temporaryFolder()
     await init(folder, false, false, atInit)
     const text = readFileSync(join(folder, 'service.json'), 'utf8')
-    return readConfig(text, 'service.json', folder, env).config.api.gateway?.serve
+    return readConfig(JSON.parse(text), 'service.json', folder, env).config.api.gateway?.serve
   }
   expect(await served(env)).toBe('published')
   expect(await served({ ...env, CLUSTER_GATEWAY_SERVE: '' })).toBe('published')

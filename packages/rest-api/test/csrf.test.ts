@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { CID } from './busy-cluster.ts'
-import { headerOf, rawRequest } from './raw-request.ts'
+import { rawRequest } from './raw-request.ts'
 import { fakeApi, startServer } from './server-for-test.ts'
 
 type Headers = readonly (readonly [string, string])[]
@@ -86,7 +86,10 @@ describe('the pins of a peer that has a gateway', () => {
   const get = async (path: string, headers: Headers, config: Record<string, unknown> = {}) => {
     const { port } = await startServer(Object.assign(fakeApi(), { gateway: () => GATEWAY }), config)
     const response = await rawRequest(port, { path, headers })
-    return [response.status, headerOf(response, 'access-control-allow-origin')]
+    return [
+      response.status,
+      response.headers.find(([name]) => name.toLowerCase() === 'access-control-allow-origin')?.[1],
+    ]
   }
 
   test.each(['/allocations', '/pins'])('are hidden at %s from a page that is not listed', async (path) => {
