@@ -94,8 +94,8 @@ it('in crdt mode, a site gets a lasting pin and the URL of its CID', async () =>
 it.each(['add -r --keep 2', 'publish --subdomain a'])('in crdt mode, %s is refused before the upload', async (line) => {
   const words = ['--host', lone.restUrl, ...line.split(' '), '--name', 'docs', site('refused', 'refused')]
   const { code, stdout, stderr } = await runCommand(CTL, words, { cwd: cluster.folder })
-  expect([code, stdout, stderr]).toEqual([2, '', expect.stringContaining('needs raft')])
-  expect(stderr).not.toMatch(/account/i)
+  expect([code, stdout + stderr]).toEqual([2, expect.stringContaining('needs raft')])
+  expect(stdout + stderr).not.toMatch(/account|added/i)
 })
 
 describe('the dashboard', NEEDS_CHROMIUM, () => {
