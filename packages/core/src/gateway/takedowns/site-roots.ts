@@ -1,6 +1,6 @@
 /** Tells which site a host or a CID belongs to, so that one takedown covers all hosts and versions. */
 
-import { ADMIN_ACCOUNT, type CidText } from '@cluster/interface'
+import { ADMIN_ACCOUNT, type CidText, hostRouter } from '@cluster/interface'
 import type { GatewayRecord } from '../records.ts'
 import { claimOf, keyOf } from '../sites/site-records.ts'
 import { type SiteId, siteIdOf } from './block-records.ts'
@@ -20,8 +20,9 @@ export const siteRoot = ({ account, generation, name }: SiteId): Root => ({
 
 /** The keys of the site records that can serve a host, in the order in which a gateway tries them. */
 export function siteKeysOf(host: string, domains: readonly string[]): string[] {
-  const [domain] = domains.filter((one) => host.endsWith(`.${one}`)).sort((a, b) => b.length - a.length)
-  return [keyOf({ host }), ...(domain === undefined ? [] : [keyOf({ subdomain: host.slice(0, -domain.length - 1) })])]
+  const route = hostRouter(domains, undefined)(host)
+  if (route.kind !== 'site') return []
+  return [keyOf({ host }), ...(route.subdomain === undefined ? [] : [keyOf({ subdomain: route.subdomain })])]
 }
 
 export class SiteRoots {
