@@ -4,6 +4,7 @@ import {
   type CidText,
   ClusterError,
   type GatewaySource,
+  isClusterError,
   type Pin,
   type PinsetDivergence,
   type BlockReader as ReadBlock,
@@ -18,6 +19,7 @@ import type { BlockReader } from '../blocks/index.ts'
 import { linkChunks } from '../common/links.ts'
 import { lru } from '../common/lru.ts'
 import type { BlockOwner, BlockOwners } from '../rpc/block-owners.ts'
+import { firstPartOf, isBackupChunk } from './blocks/backups.ts'
 import { BlockCache } from './blocks/cache.ts'
 import { Locator, type LocatorDeps } from './blocks/locator.ts'
 import { OwnerLookup, type OwnerLookupDeps } from './blocks/owner-lookup.ts'
@@ -27,6 +29,8 @@ import { isRecursive, ServedPins, type ServedPinsDeps } from './blocks/served-pi
 const ROOTS_CACHED = 8_192
 /** The links of a root are decoded again after this long, since the locator may have forgotten them. */
 const LINKS_TTL_MS = 60_000
+/** Limits the search for a file's first chunk. With 174 links per node, this depth holds over 200 TB. */
+const FILE_DEPTH_MAX = 4
 
 export type BlockSourceDeps = ServedPinsDeps &
   PublicationDeps &
@@ -158,7 +162,7 @@ export class BlockSource implements Pick<GatewaySource, 'open' | 'openPublished'
     return data
   }
 
-  #read(text: CidText, pin: Pin, isLocal: boolean, demand: Demand): Uint8Array | Promise<Uint8Array> {
+  #read(text: CidText, pin: Pin, isLocal: boolean, demand: Demand, depth = 0): Uint8Array | Promise<Uint8Array> {
     // The cache also has the blocks of other peers.
     const cached = isLocal ? undefined : this.#cache.get(text)
     if (cached !== undefined) return cached
@@ -166,10 +170,29 @@ export class BlockSource implements Pick<GatewaySource, 'open' | 'openPublished'
     if (isIdentity(cid)) return cid.multihash.digest
     const load = async (shared: Demand) => {
       const data = await this.#deps.reader.open(isLocal ? 'local' : 'cluster', pin)(cid, shared)
-      if (data !== undefined) return data
-      const why = isLocal ? 'this peer does not have the block' : 'no peer has the block'
-      throw new ClusterError('CONTENT_UNAVAILABLE', { cid: text, why })
+      if (data === undefined) {
+        const why = isLocal ? 'this peer does not have the block' : 'no peer has the block'
+        throw new ClusterError('CONTENT_UNAVAILABLE', { cid: text, why })
+      }
+      // No backup enters the cache, so a cached block needs no check.
+      if (await this.#isBackup(data, pin, isLocal, shared, depth))
+        throw new ClusterError('CONTENT_NOT_FOUND', { cid: text })
+      return data
     }
     return isLocal ? load(demand) : this.#cache.load(text, load, demand)
+  }
+
+  /** A file's node goes by its first chunk, so that a backup is refused before the response starts. */
+  async #isBackup(block: Uint8Array, pin: Pin, isLocal: boolean, demand: Demand, depth: number): Promise<boolean> {
+    const first = depth < FILE_DEPTH_MAX ? firstPartOf(block) : undefined
+    if (first === undefined) return isBackupChunk(block)
+    try {
+      await this.#read(first, pin, isLocal, demand, depth + 1)
+      return false
+    } catch (err) {
+      demand.signal?.throwIfAborted()
+      // A file that lacks its first chunk stays readable. The other chunks are checked when they are read.
+      return isClusterError(err, 'CONTENT_NOT_FOUND')
+    }
   }
 }

@@ -1,5 +1,14 @@
 import { keyOf } from '@cluster/connector-kit'
-import { type AddOptions, ClusterError, nanosOf, type Pin, PinType, pinOf, withRequesters } from '@cluster/interface'
+import {
+  type AddOptions,
+  ClusterError,
+  nanosOf,
+  type Pin,
+  PinType,
+  pinOf,
+  storedPinJson,
+  withRequesters,
+} from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { NOT_FOUND } from '@cluster/rpc'
 import { pause } from '@cluster/runtime'
@@ -12,7 +21,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { BlockIndex } from '../../src/gateway/blocks/block-index.ts'
 import type { PeerClient } from '../../src/rpc/rpc-remote-peers.ts'
 import { DagIpfs } from '../support/dag-ipfs.ts'
-import { blocks, directory, leaf, put } from '../support/dags.ts'
+import { blocks, directory, file as fileOf, leaf, put } from '../support/dags.ts'
 import { addOptions, collect, file, upload } from '../support/uploads.ts'
 import { World } from '../support/world.ts'
 
@@ -97,6 +106,13 @@ describe.each([
       expect(await get(root.toV0(), a)).toEqual(bytesOf(a))
       expect(node(0).stored.size).toBe(0)
       expect(new Set(calls)).toEqual(new Set(['IPFSConnector.BlockGet 1']))
+    })
+
+    it('a file that only has the name of a backup, even without its first chunk', async () => {
+      const { pin, get } = await setUp(isLeaderless)
+      const partial = fileOf(1, a, b)
+      await pin([1], { name: 'pins-20260101T000000Z.backup' }, [partial, b])
+      for (const cid of [partial, b]) expect(await get(partial, cid)).toEqual(bytesOf(cid))
     })
 
     it('a block inside a pin whose root it has never read, also of a later pin', async () => {
@@ -213,12 +229,21 @@ describe.each([
       await expect(get(folder, a)).rejects.toMatchObject(notFound)
     })
 
-    it("a backup, unlike an account's pin of the same name", async () => {
-      const { pin, get, write, world } = await setUp(isLeaderless)
-      await pin([1], { name: 'pins-20260101T000000Z.backup' })
-      for (const cid of [root, a]) await expect(get(cid)).rejects.toMatchObject(notFound)
-      await write(withRequesters(world.first.state.pins.get(`${root}`) as Pin, ['alice'], undefined))
-      expect(await get(a)).toEqual(bytesOf(a))
+    it('a backup, however it or its chunks are pinned', async () => {
+      const { pin, unpin, get, write, world } = await setUp(isLeaderless)
+      const text = `${storedPinJson(pinOf(`${a}`))}\n`.repeat(10)
+      const chunks = [leaf(text.slice(0, 1000)), leaf(text.slice(1000, 2000))]
+      const backup = fileOf(1000, ...chunks)
+      const wrapper = directory(['a', a], ['backup', backup])
+      for (const cid of [backup, backup.toV0(), put(0x55, bytesOf(backup)), wrapper, ...chunks]) {
+        await pin([1], { name: 'before-upgrade' }, [cid, backup, ...chunks, a])
+        for (const each of [backup, asRaw(backup), ...chunks]) await expect(get(each)).rejects.toMatchObject(notFound)
+        await unpin(cid)
+      }
+      await pin([1], {}, [wrapper])
+      await write(withRequesters(world.first.state.pins.get(`${wrapper}`) as Pin, ['alice'], undefined))
+      for (const chunk of chunks) await expect(get(wrapper, chunk)).rejects.toMatchObject(notFound)
+      expect(await get(wrapper, a)).toEqual(bytesOf(a))
     })
   })
 

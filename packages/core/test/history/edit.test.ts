@@ -83,10 +83,8 @@ describe('an edit', () => {
 
   it('names the pins that it cannot change', async () => {
     const { cluster } = await start()
-    await cluster.pin(pinOf(a, { name: 'pins-20260101T000000Z.backup' }))
     await cluster.pin({ ...pinOf(b), type: PinType.meta, reference: c })
     const errorOf = async (cid: string, change: PinEdit) => (await edit(cluster, { cids: [cid] }, change))[0]?.error
-    expect(await errorOf(a, { name: 'public' })).toContain('serving a backup')
     expect(await errorOf(b, { expireAt: OPTIONS.expireAt })).toContain('sharded')
     expect(await errorOf(b, { name: 'large' })).toBe('')
     expect(await errorOf(c, ONE)).toContain('none of your pins')

@@ -1,7 +1,5 @@
-import { type CidText, type Clock, isRecord, type Pin, PinType, type StateReader } from '@cluster/interface'
+import { type CidText, type Clock, isRecord, type Pin, PinType, rulesOf, type StateReader } from '@cluster/interface'
 import { CID } from 'multiformats/cid'
-import { isBackupName } from '../../common/backup-pins.ts'
-import { isOnlyRequested } from '../../common/own-pins.ts'
 import { isPast } from '../../common/time.ts'
 import type { BlockOwner } from '../../rpc/block-owners.ts'
 
@@ -35,9 +33,8 @@ export class ServedPins {
   ): Promise<Pin | undefined> {
     const { state, steadyClock } = this.#deps
     const pin = await state.get(cid)
-    // Shards are served only through their meta pin, which an interrupted upload lacks.
-    if (pin === undefined || (pin.type !== PinType.data && pin.type !== PinType.meta)) return undefined
-    if (isPast(pin.expireAt, steadyClock) || isBackup(pin) || (!includesRecords && isRecord(pin))) return undefined
+    if (pin === undefined || isPast(pin.expireAt, steadyClock)) return undefined
+    if (!rulesOf(pin).isServed && !(includesRecords && isRecord(pin))) return undefined
     return isRoot || isRecursive(pin) ? pin : undefined
   }
 
@@ -52,9 +49,6 @@ export class ServedPins {
     return direct
   }
 }
-
-/** A backup names the pins of every account. An account cannot hide a pin by giving it such a name. */
-const isBackup = (pin: Pin): boolean => isBackupName(pin.name) && !isOnlyRequested(pin)
 
 export function* rootOwnersOf({ code, multihash }: CID): Generator<BlockOwner> {
   const owner = (pin: CidText, codec: number) => ({ pin, codec, isRoot: true })

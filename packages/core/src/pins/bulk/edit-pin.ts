@@ -11,7 +11,6 @@ import {
   type WriteOptions,
 } from '@cluster/interface'
 import { differingKeys } from '@cluster/pinset'
-import { isBackupName } from '../../common/backup-pins.ts'
 import { readModifyWrite } from '../../common/consensus.ts'
 import { ownPin } from '../../common/own-pins.ts'
 import { assertNoRecord } from '../../common/record-pins.ts'
@@ -41,8 +40,6 @@ async function planEdit(deps: WriteDeps, stored: Pin, edit: PinEdit, options: Pl
   const keys = differingKeys(stored, pin)
   if (pin.type !== PinType.data && keys.includes('expiry'))
     throw refuse('the expiry of sharded content cannot be edited: add the content again with the new expiry')
-  if (isBackupName(stored.name) !== isBackupName(pin.name))
-    throw refuse('a name like pins-TIME.backup keeps gateways from serving a backup, so it cannot be given or removed')
   if (weightOf(pin) > Math.max(WEIGHT_MAX, weightOf(stored)))
     throw refuse(`the name, metadata and origins would have ${weightOf(pin)} characters: the maximum is ${WEIGHT_MAX}`)
   const unmoved = { pin, keys, gained: [], size: undefined }

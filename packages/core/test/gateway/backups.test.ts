@@ -1,0 +1,37 @@
+import { pinOf, storedPinJson } from '@cluster/interface'
+import fc from 'fast-check'
+import { expect, it } from 'vitest'
+import { isBackupChunk } from '../../src/gateway/blocks/backups.ts'
+import { ALL, account, backupOf, onePeer } from '../accounts/support.ts'
+import { blocks, leaf, node } from '../support/dags.ts'
+
+it('recognizes each line of a backup, and a chunk at any offset, also in a UnixFS leaf', async () => {
+  const { cluster } = await onePeer()
+  await (await account(cluster, 'alice')).pin(pinOf(`${leaf('a')}`))
+  await cluster.accounts.createToken({ account: 'alice', scopes: ALL })
+  await cluster.pin(pinOf(`${leaf('b')}`))
+  const backup = await backupOf(cluster)
+  const lines = backup.trimEnd().split('\n')
+  expect(new Set(lines.map((line) => line.split('"')[1])).size).toBe(5)
+  expect(lines.filter((line) => !isBackupChunk(Buffer.from(`${line}\n`)))).toEqual([])
+  for (let offset = 0; offset <= backup.indexOf('{"backup"'); offset++) {
+    const data = Buffer.from(backup.slice(offset, offset + 2048))
+    const wrapped = blocks.get(`${node({ type: 'file', data })}`) ?? Buffer.of()
+    expect([data, wrapped].map(isBackupChunk), `${offset}`).toEqual([true, true])
+  }
+})
+
+it.each([
+  '{"request":{"method":"GET"}}\n{"account":{"name":"alice"}}\n',
+  '{"backup":{"format":1,"files":3}}\n',
+  `A pin looks like this:\n${storedPinJson(pinOf('cid'))}\n`,
+])('does not take similar text for a backup: %j', (text) => {
+  expect(isBackupChunk(Buffer.from(text))).toBe(false)
+})
+
+it('does not take arbitrary bytes for a backup', () => {
+  const start = fc.constantFrom('', '\n', '}\n', '}\n{"token":{')
+  fc.assert(
+    fc.property(start, fc.uint8Array(), (text, rest) => !isBackupChunk(Buffer.concat([Buffer.from(text), rest]))),
+  )
+})
