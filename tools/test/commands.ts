@@ -34,7 +34,7 @@ export const QUICK_FILES: readonly string[] = [
   'tests/e2e/test/starting-doc.test.ts',
 ]
 
-/** The files of `pnpm test:long`. They check at scale (many rounds, injected bugs, pins, peers or networks), or build releases. */
+/** The files of `pnpm test:long`. They check at scale (many rounds, injected bugs, pins, peers or networks), or build releases or sites. */
 export const LONG_FILES: readonly string[] = [
   'apps/service/test/kubernetes/controller.slow.test.ts',
   'apps/service/test/kubernetes/operations.slow.test.ts',
@@ -58,6 +58,8 @@ export const LONG_FILES: readonly string[] = [
   'tests/e2e/test/networks.test.ts',
   'tests/e2e/test/own-work.timed.test.ts',
   'tests/e2e/test/rounds.test.ts',
+  'tests/e2e/test/site-generators.test.ts',
+  'tests/e2e/test/slow-downloads.timed.test.ts',
   'tests/e2e/test/soak-mutants.kubo.test.ts',
   'tests/e2e/test/soak.kubo.test.ts',
   'tests/interop/test/nat.test.ts',
