@@ -8,10 +8,10 @@ import { levelHistoryStores } from '../history/stores.ts'
 import { adminStateFile } from '../peers/admin-state-file.ts'
 import { peerNamesFile } from '../peers/peer-names-file.ts'
 import { trustedTimeFile } from '../pins/expiry/trusted-time-file.ts'
-import { trashFolder } from '../retention/index.ts'
 import { LevelLedger } from '../tracker/level-ledger.ts'
 import { MemoryLedger } from '../tracker/memory-ledger.ts'
 import type { PeerAdapters } from './peer-adapters.ts'
+import { trashFolder } from './trash-folder.ts'
 
 type Stores = Pick<
   PeerAdapters,

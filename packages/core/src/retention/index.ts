@@ -31,5 +31,4 @@
 export { type CollectDeps, type CollectOptions, collectBlocks } from './collect.ts'
 export { hasContentToHandOver, ReplicaRetention, type ReplicaRetentionDeps } from './replicas.ts'
 export { Trash, type TrashStore } from './trash.ts'
-export { trashFolder } from './trash-folder.ts'
 export { isAnyCollectable } from './unconfirmed-blocks.ts'

@@ -3,7 +3,7 @@ import { mkdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { DataFolder } from '@cluster/interface'
 import { levelHistoryStores, plansIn } from '../history/stores.ts'
-import type { TrashStore } from './trash.ts'
+import type { TrashStore } from '../retention/index.ts'
 
 /**
  * The trash in a data directory. Call this before the history is opened, and `open` afterwards.
