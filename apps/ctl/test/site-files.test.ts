@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { needs } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
 import { ignoresOf } from '../src/ignore-rules.ts'
 import { type SiteFiles, siteFiles } from '../src/publish/site-files.ts'
@@ -88,6 +89,27 @@ it('unsupported rules are named, also behind a link', () => {
   expect(siteFiles(root, PLAIN).notes.join()).toMatch(/_redirects: line 2.*_headers: line 2/)
 })
 
+it.each(['/*', 'misspelled/*'])('a password for %s is refused, unless it is in a comment', (path) => {
+  const root = folderWith('index.html')
+  writeFileSync(join(root, '_headers'), `${path}\n  Basic-Auth: user:secret\n`)
+  expect(() => siteFiles(root, PLAIN)).toThrow('without a password')
+  writeFileSync(join(root, '_headers'), `${path}\n  # Basic-Auth: user:secret\n`)
+  expect(() => siteFiles(root, PLAIN)).not.toThrow()
+})
+
+it.each([
+  ['/old /new 301!', 'old.html'],
+  ['/old/ /new 301!', 'old/index.html'],
+  ['/ /en/ 302!', 'index.html'],
+  ['/drafts/* /404.html 404!', 'drafts/a.pdf'],
+  ['/admin/* 200 Role=admin', 'admin/a.pdf'],
+])('the rule %s is refused while %s would be served instead', (rule, file) => {
+  const root = folderWith('new.html', file)
+  writeFileSync(join(root, '_redirects'), `/new /other 301\n${rule}\n`)
+  expect(() => siteFiles(root, PLAIN)).toThrow(`"${file}" would be served despite line 2`)
+  expect(siteFiles(root, ignoring(`/${file}`)).notes.join()).toContain('_redirects: line 2')
+})
+
 it('links inside the directory become copies of their targets', async () => {
   const root = folderWith('v2/a.html')
   linked(root, { latest: 'v2', stable: 'latest', 'index.html': 'stable/a.html', absolute: join(root, 'v2/a.html') })
@@ -143,7 +165,7 @@ it('a path that is too deep for the gateway is refused', () => {
   expect(() => siteFiles(folderWith(`${'a/'.repeat(256)}file`), PLAIN)).toThrow('256 levels')
 })
 
-it.runIf(process.platform === 'linux')('a name that is not UTF-8 gets a warning', async () => {
+it('a name that is not UTF-8 gets a warning', needs('Linux', process.platform === 'linux'), async () => {
   const root = folderWith('index.html')
   writeFileSync(Buffer.from(`${root}/caf\xe9`, 'latin1'), 'menu')
   expect((await published(root)).notes).toEqual([expect.stringMatching(/not UTF-8.*"caf/)])

@@ -1,6 +1,6 @@
 import { parseHeaders } from './headers/rules.ts'
 
-export { HEADERS_BYTES_MAX } from './headers/rules.ts'
+export { asksForPassword, HEADERS_BYTES_MAX } from './headers/rules.ts'
 
 /**
  * Returns a message for each line of a `_headers` file that the gateway ignores, wholly or in part. The first

@@ -24,6 +24,8 @@ export interface Match {
   readonly status: number
   /** The error for the request, if the rule cannot be applied. */
   readonly unsupported?: string
+  /** The line of an unsupported rule that is meant to apply even where a file exists. */
+  readonly forcedAt?: number
 }
 
 type Rule = Pattern & Match
@@ -95,7 +97,13 @@ export function parseRedirects(text: string): Redirects {
       const warning = `line ${index + 1}: ${why}`
       warnings.push(warning)
       if (why !== NO_PROXY) problem ??= warning
-      return { to: '/', status: 501, unsupported: `_redirects has an unsupported rule for this path: ${warning}` }
+      const isForced = fields.some((field) => /^(\d+!$|role=)/i.test(field))
+      return {
+        ...(isForced && { forcedAt: index + 1 }),
+        to: '/',
+        status: 501,
+        unsupported: `_redirects has an unsupported rule for this path: ${warning}`,
+      }
     }
     const [pattern, action] = [patternOf(from), actionOf(fields)]
     if (typeof pattern === 'string') reject(pattern)

@@ -2,8 +2,8 @@
 
 import { closeSync, lstatSync, openSync, readSync } from 'node:fs'
 import { basename, posix } from 'node:path'
-import { checkHeaders, HEADERS_BYTES_MAX } from '@cluster/gateway/headers'
-import { checkRedirects } from '@cluster/gateway/redirects'
+import { asksForPassword, checkHeaders, HEADERS_BYTES_MAX } from '@cluster/gateway/headers'
+import { checkRedirects, filesDespiteRules } from '@cluster/gateway/redirects'
 import { type AddSource, errorText } from '@cluster/interface'
 import { ClientError } from '../client-error.ts'
 import { skippedText } from '../commands/upload-command.ts'
@@ -50,18 +50,34 @@ function readStart(source: string, length: number): Buffer {
   }
 }
 
-/** Returns warnings about rules that the gateway does not support. Adds a problem if it would apply no redirect at all. */
-function checkRules({ entries, problems }: SiteEntries): readonly string[] {
-  const [redirects, headers] = [fileAt(entries, REDIRECTS), fileAt(entries, HEADERS)]
-  const checked =
-    redirects && checkRedirects(redirects.size, () => readStart(redirects.source, redirects.size).toString())
-  if (checked?.problem !== undefined) problems.set(REDIRECTS, `is invalid: ${checked.problem}`)
-  const about = (name: string, texts: readonly string[] = []) =>
-    texts.map((text) => `warning: ${name}: ${escapeForTerminal(text)}`)
-  return [
-    ...about(REDIRECTS, checked?.warnings),
-    ...about(HEADERS, headers && checkHeaders(readStart(headers.source, HEADERS_BYTES_MAX + 1))),
-  ]
+const warningsAbout = (name: string, texts: readonly string[]): string[] =>
+  texts.map((text) => `warning: ${name}: ${escapeForTerminal(text)}`)
+
+/** Returns warnings. Adds a problem if no rule would apply, and for each file that a rule would fail to hide. */
+function checkRedirectsFile({ entries, problems }: SiteEntries): string[] {
+  const redirects = fileAt(entries, REDIRECTS)
+  if (redirects === undefined) return []
+  const read = () => readStart(redirects.source, redirects.size).toString()
+  const { problem, warnings } = checkRedirects(redirects.size, read)
+  const served = entries.flatMap(({ path, file }) => (file && path !== REDIRECTS && path !== HEADERS ? path : []))
+  if (problem !== undefined) problems.set(REDIRECTS, `is invalid: ${problem}`)
+  else
+    for (const [path, line] of filesDespiteRules(read(), served))
+      problems.set(path, `would be served despite line ${line} of ${REDIRECTS}, as "!" and "Role=" are not supported`)
+  return warningsAbout(REDIRECTS, warnings)
+}
+
+/** Returns warnings. Throws ClientError for a password, where the usual advice to ignore the file would be harmful. */
+function checkHeadersFile({ entries }: SiteEntries): string[] {
+  const headers = fileAt(entries, HEADERS)
+  if (headers === undefined) return []
+  const bytes = readStart(headers.source, HEADERS_BYTES_MAX + 1)
+  if (asksForPassword(bytes))
+    throw new ClientError(
+      '',
+      `nothing was published: ${HEADERS} has Basic-Auth, but the gateway would serve the site without a password. Fix: remove that line, and leave out private files with --ignore /PATH`,
+    )
+  return warningsAbout(HEADERS, checkHeaders(bytes))
 }
 
 function* notesOf({ entries, skipped }: SiteEntries): Iterable<string> {
@@ -94,7 +110,7 @@ export function siteFiles(given: string, selection: Selection): SiteFiles {
     throw new ClientError('', `${quoted(given)} may hold secrets, and is never published`)
   const site = siteEntries(root, selection)
   const { entries, problems } = site
-  const warnings = checkRules(site)
+  const warnings = [...checkRedirectsFile(site), ...checkHeadersFile(site)]
   if (problems.has('')) throw new ClientError('', `${quoted(given)} ${problems.get('')}`)
   if (problems.size > 0) {
     const texts = Array.from(problems, ([path, why]) => `${quoted(path)} ${why}`)

@@ -64,6 +64,10 @@ function linesOf(bytes: Uint8Array): string[] {
   return new TextDecoder(encoding).decode(bytes.subarray(0, HEADERS_BYTES_MAX)).split(/\r\n?|\n/)
 }
 
+/** Whether a `_headers` file has Netlify's `Basic-Auth`, even below an invalid path. */
+export const asksForPassword = (bytes: Uint8Array): boolean =>
+  linesOf(bytes).some((line) => /^\s*basic[-_]auth\b/i.test(line))
+
 /** Never fails: a line that cannot apply is ignored, and named in `problems`. */
 export function parseHeaders(bytes: Uint8Array): { rules: HeaderRule[]; problems: string[] } {
   const rules: HeaderRule[] = []
