@@ -251,6 +251,13 @@ describe('publish', () => {
     expect(await publish()).toMatchObject({ code: 1, stdout: '' })
   })
 
+  it.each(['_headers', '404.html'])('says that %s does not apply at the URL of a CID', async (name) => {
+    const { folder, publish } = await start()
+    writeFileSync(join(folder, name), '')
+    expect((await publish('')).stderr).toContain(`${name} applies only to a site`)
+    expect((await publish()).stderr).not.toContain(name)
+  })
+
   it('prints the URL of the version if the gateway has no subdomains, and says so', async () => {
     const { state, publish } = await start({ url: 'http://10.0.0.1', hasSubdomains: false })
     const stderr = expect.stringContaining('serves no subdomains')

@@ -313,7 +313,11 @@ async function planOf(job: Job, wanted: WantedSite, keep: number | undefined): P
   }
 }
 
-const cidUrls = ({ gateway }: Job, cid: CidText): readonly string[] => [cidUrl(gateway, cid) ?? []].flat()
+/** Also warns of the files that need a site. */
+function cidUrls({ gateway, files }: Job, cid: CidText): readonly string[] {
+  for (const path of files.siteOnly) note(`warning: ${path} applies only to a site, and not at the URL of a CID`)
+  return [cidUrl(gateway, cid) ?? []].flat()
+}
 
 /** An edit keeps the other options of a pin that the content had before. */
 async function markPublished({ client }: Job, cid: CidText): Promise<void> {

@@ -22,6 +22,8 @@ export interface SiteFiles {
   readonly bytes: number
   /** Lines about the entries that are left out, or that will not work. */
   readonly notes: readonly string[]
+  /** The files that have their effect on the host of a site, but not at the URL of a CID. */
+  readonly siteOnly: readonly string[]
   sources(): AsyncIterable<AddSource>
 }
 
@@ -125,6 +127,7 @@ export function siteFiles(given: string, selection: Selection): SiteFiles {
   return {
     bytes,
     notes: [...notesOf(site), ...warnings],
+    siteOnly: [HEADERS, '404.html'].filter((path) => fileAt(entries, path)),
     async *sources() {
       for (const { path: inSite, file } of entries) {
         const path = posix.join(basename(root), inSite)
