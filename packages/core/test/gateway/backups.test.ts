@@ -5,7 +5,9 @@ import { isBackupChunk } from '../../src/gateway/blocks/backups.ts'
 import { ALL, account, backupOf, onePeer } from '../accounts/support.ts'
 import { blocks, leaf, node } from '../support/dags.ts'
 
-it('recognizes each line of a backup, and a chunk at any offset, also in a UnixFS leaf', async () => {
+const PINS = `${storedPinJson(pinOf('cid'))}\n`.repeat(3)
+
+it('recognizes the last chunk of a backup at any offset, also in a UnixFS leaf', async () => {
   const { cluster } = await onePeer()
   await (await account(cluster, 'alice')).pin(pinOf(`${leaf('a')}`))
   await cluster.accounts.createToken({ account: 'alice', scopes: ALL })
@@ -13,15 +15,26 @@ it('recognizes each line of a backup, and a chunk at any offset, also in a UnixF
   const backup = await backupOf(cluster)
   const lines = backup.trimEnd().split('\n')
   expect(new Set(lines.map((line) => line.split('"')[1])).size).toBe(5)
-  expect(lines.filter((line) => !isBackupChunk(Buffer.from(`${line}\n`)))).toEqual([])
+  for (const text of [`${backup}</pre>`, `{"msg":"saved"}\n${backup}`])
+    expect(isBackupChunk(Buffer.from(text))).toBe(false)
   for (let offset = 0; offset <= backup.indexOf('{"backup"'); offset++) {
-    const data = Buffer.from(backup.slice(offset, offset + 2048))
+    const data = Buffer.from(backup.slice(offset))
     const wrapped = blocks.get(`${node({ type: 'file', data })}`) ?? Buffer.of()
     expect([data, wrapped].map(isBackupChunk), `${offset}`).toEqual([true, true])
   }
 })
 
+it('recognizes a full chunk of pins at any offset', () => {
+  const text = Buffer.from(PINS.repeat(200))
+  for (let offset = 0; offset <= PINS.length / 3; offset++)
+    expect(isBackupChunk(text.subarray(offset, offset + 65_536)), `${offset}`).toBe(true)
+})
+
 it.each([
+  PINS,
+  `${PINS}These are pins.\n`,
+  `\n${PINS}</pre>`,
+  `{"msg":"listing"}\n${PINS}`,
   '{"request":{"method":"GET"}}\n{"account":{"name":"alice"}}\n',
   '{"backup":{"format":1,"files":3}}\n',
   `A pin looks like this:\n${storedPinJson(pinOf('cid'))}\n`,

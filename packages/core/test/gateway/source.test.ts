@@ -231,9 +231,9 @@ describe.each([
 
     it('a backup, however it or its chunks are pinned', async () => {
       const { pin, unpin, get, write, world } = await setUp(isLeaderless)
-      const text = `${storedPinJson(pinOf(`${a}`))}\n`.repeat(10)
-      const chunks = [leaf(text.slice(0, 1000)), leaf(text.slice(1000, 2000))]
-      const backup = fileOf(1000, ...chunks)
+      const text = `${storedPinJson(pinOf(`${a}`))}\n`.repeat(1000)
+      const chunks = [leaf(text.slice(0, 70_000)), leaf(text.slice(70_000, 140_000))]
+      const backup = fileOf(70_000, ...chunks)
       const wrapper = directory(['a', a], ['backup', backup])
       for (const cid of [backup, backup.toV0(), put(0x55, bytesOf(backup)), wrapper, ...chunks]) {
         await pin([1], { name: 'before-upgrade' }, [cid, backup, ...chunks, a])

@@ -19,29 +19,53 @@ const HEAD_BYTES = 512
 const PIN = /^\{"replication_factor_min":-?\d+,"replication_factor_max":-?\d+,"name":"/
 const TRAILER = /^\{"backup":\{"format":\d+,.*"pins":\d+,"sha256":"/
 const ACCOUNT = /^\{"(account|token|request)":\{/
+const LINE_STARTS = ['replication_factor_min', 'backup', 'account', 'token', 'request'].map((key) => `{"${key}":`)
 
-/** Whether a block starts within the lines of a backup. It ignores the codec, since any block can be read as raw. */
+type LineKind = 'pin' | 'account' | 'trailer'
+
+/** This much of nothing but pins is no quotation. Chunkers cut larger chunks by default. */
+const PINS_BYTES_MIN = 64 << 10
+
+/** Whether a block is part of a backup and nothing else. It ignores the codec, since any block can be read as raw. */
 export function isBackupChunk(block: Uint8Array): boolean {
   const { buffer, byteOffset, length } = fileNodeOf(block, LEAF_TAG)?.data ?? block
   const text = Buffer.from(buffer, byteOffset, length)
-  const end = text.indexOf(NEWLINE)
-  if (end < 0 || (end > 0 && text[end - 1] !== CLOSING_BRACE)) return false
-  // Only the first chunk is sure to start with a whole line.
-  return startsWithBackupLine(text) || startsWithBackupLine(text.subarray(end + 1))
+  const kinds = new Set<LineKind>()
+  let start = 0
+  for (let end = text.indexOf(NEWLINE); end >= 0; end = text.indexOf(NEWLINE, start)) {
+    const line = text.subarray(start, end)
+    const kind = kindOfLine(line)
+    if (kind !== undefined) kinds.add(kind)
+    else if (start > 0 || !isEndOfLine(line)) return false
+    start = end + 1
+  }
+  if (kinds.has('trailer')) return start === length
+  const rest = text.toString('latin1', start, start + HEAD_BYTES)
+  if (!LINE_STARTS.some((each) => each.startsWith(rest.slice(0, each.length)))) return false
+  return kinds.has('account') || (kinds.has('pin') && length >= PINS_BYTES_MIN)
 }
 
 /** The first child of a file's node. Undefined for any other block. */
 export const firstPartOf = (block: Uint8Array): CidText | undefined => fileNodeOf(block, PARENT_TAG)?.first?.toString()
 
-function startsWithBackupLine(text: Buffer): boolean {
-  const head = text.toString('latin1', 0, HEAD_BYTES)
-  if (!ACCOUNT.test(head)) return PIN.test(head) || TRAILER.test(head)
-  const end = text.indexOf(NEWLINE)
+/** A chunk may start within a line. What is left of that line is never valid JSON, unlike the line of a log. */
+const isEndOfLine = (line: Buffer): boolean =>
+  line.length === 0 || (line.at(-1) === CLOSING_BRACE && !succeeds(() => JSON.parse(line.toString())))
+
+function kindOfLine(line: Buffer): LineKind | undefined {
+  const head = line.toString('latin1', 0, HEAD_BYTES)
+  if (PIN.test(head)) return 'pin'
+  if (TRAILER.test(head)) return 'trailer'
+  // Other JSON lines, such as access logs, start with the same keys.
+  return ACCOUNT.test(head) && succeeds(() => parseBackupLine(JSON.parse(line.toString()))) ? 'account' : undefined
+}
+
+function succeeds(parse: () => unknown): boolean {
   try {
-    parseBackupLine(JSON.parse(text.toString('utf8', 0, end < 0 ? text.length : end)))
+    parse()
     return true
   } catch {
-    // Other JSON lines, such as access logs, start with the same keys.
+    // The caller does not need the reason.
     return false
   }
 }
