@@ -5,6 +5,7 @@ import { describe, expect, it } from 'vitest'
 import { account, onePeer, ROOT, reaches } from '../accounts/support.ts'
 import { DagIpfs } from '../support/dag-ipfs.ts'
 import { blocks, directory, leaf } from '../support/dags.ts'
+import { addOptions, collect, file, upload } from '../support/uploads.ts'
 
 const page = leaf('page')
 const root = directory(['index.html', page])
@@ -57,6 +58,16 @@ describe('a CID', () => {
     await expect(next()).rejects.toMatchObject(NOT_FOUND)
     await suspend('bob', false)
     await download(root)
+  })
+
+  it.each(['the administrator', 'an account'])('stays published when %s adds it again', async (who) => {
+    const { cluster, open } = await setUp()
+    const api = who === 'an account' ? await account(cluster, 'alice') : cluster
+    const add = (metadata = {}) =>
+      collect(api.add(upload(file('a', 'page')), addOptions({ cidVersion: 1, rawLeaves: true, metadata })))
+    await add({ [PinKey.published]: `${page}` })
+    await add()
+    await expect(open(page)).resolves.toBeDefined()
   })
 
   it('is not published by an account that cannot download it', async () => {

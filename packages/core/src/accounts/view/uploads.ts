@@ -13,6 +13,7 @@ import { isIdentity } from '@cluster/interface/forms'
 import { Deadline, unlessAborted } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { sizeFromRoot } from '../../capacity/root-size.ts'
+import { keepPublished } from '../../common/published.ts'
 import type { UploadOwner } from '../../content/index.ts'
 import { checkedPin, recordOfPin, withoutPeers } from '../plan.ts'
 import { pinOfRequest } from '../shapes.ts'
@@ -121,7 +122,10 @@ export async function* upload(
           : { size, isSizeFinal: true as const }
       // From here on, the state machine counts these bytes.
       count(-Math.min(own, sized.size))
-      const put = await requests.planPlain(pin, { ...options, allocations: pin.allocations })
+      // Only a token that can read may publish.
+      const existing = requests.has('read') ? await owner.existing?.(pin.cid) : undefined
+      const kept = keepPublished(pin, existing, requests.deps.clock.now())
+      const put = await requests.planPlain(kept, { ...options, allocations: pin.allocations })
       await requests.commit({ ...put, request: { ...put.request, ...sized } }, options)
     },
   }
