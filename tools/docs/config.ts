@@ -76,5 +76,5 @@ function defaultOf({ default: absent }: EditorSchema, written: unknown, isRequir
 const valueAt = (value: unknown, key: string): unknown =>
   typeof value === 'object' && value !== null && key in value ? Reflect.get(value, key) : undefined
 
-const shown = (value: unknown): string => `\`${JSON.stringify(value)}\``
+const shown = (value: unknown): string => (value === undefined ? 'unset' : `\`${JSON.stringify(value)}\``)
 const cell = (text: string): string => text.replaceAll('|', '\\|')

@@ -54,7 +54,7 @@ it('only a gateway that init has added serves just published content by default'
   expect(await served(env)).toBe('published')
   expect(await served({ ...env, CLUSTER_GATEWAY_SERVE: '' })).toBe('published')
   expect(await served({ ...env, CLUSTER_GATEWAY_SERVE: 'all' })).toBe('all')
-  expect(await served({})).toBe('all')
+  expect(await served({})).toBeUndefined()
 })
 
 it('init writes nothing if the secret prompt is left empty', async () => {

@@ -79,8 +79,9 @@ exec ipfs-cluster-service daemon $join
 {{- end }}
 {{- if include "cluster.gateway" . }}
 - { name: CLUSTER_GATEWAY_HTTPLISTENMULTIADDRESS, value: "{{ $any }}/tcp/8090" }
-{{- /* With `--reuse-values` from a chart without this value, new pods must serve what the others do. */}}
-- { name: CLUSTER_GATEWAY_SERVE, value: {{ .Values.gateway.serve | default "all" | quote }} }
+{{- with .Values.gateway.serve }}
+- { name: CLUSTER_GATEWAY_SERVE, value: {{ quote . }} }
+{{- end }}
 {{- with .Values.gateway.publicUrl }}
 - { name: CLUSTER_GATEWAY_PUBLICURL, value: {{ quote . }} }
 {{- end }}

@@ -26,10 +26,11 @@ export const gatewaySection = z.strictObject({
     ),
   serve: z
     .enum(['published', 'all'])
-    .prefault('all')
+    .optional()
     .describe(
       '`published` serves only sites, and the CIDs for which `publish` has printed a URL. ' +
-        '`all` serves every pin to anyone who knows its CID. `init` writes `published`.',
+        '`all` serves every pin to anyone who knows its CID. Both hide the pins from other websites. ' +
+        'If unset, every pin is served, and the CORS settings alone decide who can list them. `init` writes `published`.',
     ),
   public_url: z
     .string()
@@ -93,6 +94,7 @@ export function gatewayInfoOf(config: GatewayConfig, addresses: readonly string[
   return {
     url: url?.origin,
     hasSubdomains: config.domains.some((domain) => domainToASCII(domain) === url?.hostname),
+    ...(config.serve !== undefined && { hidesPins: true }),
     ...(config.serve === 'published' && { isPublishedOnly: true }),
   }
 }

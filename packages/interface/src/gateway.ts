@@ -107,6 +107,8 @@ export interface GatewayInfo {
   readonly domains?: readonly string[] | undefined
   /** Whether it serves only sites and the CIDs that were published without one. */
   readonly isPublishedOnly?: boolean | undefined
+  /** Whether the peer's APIs without users hide the pins from other websites. It is not sent to clients. */
+  readonly hidesPins?: boolean | undefined
 }
 
 /** Publishes named pins under host names. An account sees only its own sites. Writes may throw ACCOUNTS_UNSUPPORTED. */

@@ -83,8 +83,8 @@ describe('CSRF protection', () => {
 
 describe('the pins of a peer that has a gateway', () => {
   const page: Headers = [['Origin', 'https://app.example']]
-  const get = async (path: string, headers: Headers, config: Record<string, unknown> = {}) => {
-    const { port } = await startServer(Object.assign(fakeApi(), { gateway: () => GATEWAY }), config)
+  const get = async (path: string, headers: Headers, config: Record<string, unknown> = {}, hidesPins = true) => {
+    const { port } = await startServer(Object.assign(fakeApi(), { gateway: () => ({ ...GATEWAY, hidesPins }) }), config)
     const response = await rawRequest(port, { path, headers })
     return [
       response.status,
@@ -97,6 +97,11 @@ describe('the pins of a peer that has a gateway', () => {
     const cors_allowed_origins = ['*', 'https://*.example']
     expect((await get(path, [['Origin', 'https://blog.pages.example']], { cors_allowed_origins }))[1]).toBeUndefined()
     expect((await get(path, page, { cors_allowed_origins }))[1]).toBe('https://app.example')
+  })
+
+  test('stay readable for web apps if the configuration does not set `serve`', async () => {
+    const browser: Headers = [...page, ['Host', 'api.example'], ['Accept-Language', 'en']]
+    expect(await get(`/pins/${CID}`, browser, {}, false)).toEqual([200, '*'])
   })
 
   test('are refused to a browser under a domain that is not listed', async () => {

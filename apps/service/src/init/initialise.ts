@@ -324,7 +324,7 @@ async function configOf(
   const warnings = offer === undefined ? [] : copySettings(file, offer, session)
   const { setBy, problems, ignored } = applyEnvironment(file, session.env)
   const gateway = valueAt(file, ['api', 'gateway'])
-  // The schema's default is for the files that predate this setting.
+  // The schema has no default, so that files that predate this setting keep their behaviour.
   if (isObject(gateway)) gateway.serve ??= 'published'
   const ofOtherMode = new Map([...ignored].filter(([, section]) => section.startsWith('consensus.')))
   // A join comes here twice.

@@ -12,7 +12,7 @@ import {
 } from './authorization.ts'
 import type { RestApiConfig } from './config.ts'
 import { type Cors, createCors, UPLOAD_CORS } from './cors.ts'
-import { hasGateway, isCrossSiteWrite, isGatewayPage, rebindableOrigin } from './csrf.ts'
+import { isCrossSiteWrite, isGatewayPage, rebindableOrigin } from './csrf.ts'
 import { errorStatus, isUnexpected } from './error-status.ts'
 import { disableBodyParsing } from './raw-bodies.ts'
 import { ERROR_CODE } from './raw-response.ts'
@@ -109,14 +109,14 @@ const ALLOW_ORIGIN = 'access-control-allow-origin'
 
 /**
  * A gateway lets every page read content by its CID. So on a peer that has one, whatever names CIDs to a client without
- * credentials is as private as the content.
+ * credentials is as private as the content. Configurations without `serve` are exempt, since web apps rely on them.
  */
 const isPrivateRoute = (api: ClusterApi, request: FastifyRequest, config: FastifyContextConfig): boolean =>
   config.isPrivate ??
   (config.access !== 'open' &&
     request.clusterCaller !== undefined &&
     request.clusterUser === undefined &&
-    hasGateway(api.gateway?.()))
+    api.gateway?.().hidesPins === true)
 
 /** Adds the fixed headers. On a private route or in an account, withdraws the CORS wildcard, which may be one of them. */
 const setHeaders = (

@@ -74,17 +74,14 @@ export function isFromThisMachine({ headers, socket }: IncomingMessage): boolean
 export const isCrossSiteWrite = (req: IncomingMessage): boolean =>
   !SAFE_METHODS.has(req.method ?? '') && isCrossSite(req)
 
-/** A gateway on a Unix socket may have no URL. */
-export const hasGateway = (gateway: GatewayInfo | undefined): gateway is GatewayInfo =>
-  (gateway?.url ?? gateway?.domains) !== undefined
-
 /**
  * Whether a page may have come from the gateway, and so from any user of the cluster. Browsers may take such a page for
  * the same site as the API, or for a local one, and then send cookies or skip their checks of private networks. The
  * pages of the path gateway are sandboxed, so their origin is `null`.
  */
 export function isGatewayPage(origin: string, gateway: GatewayInfo | undefined): boolean {
-  if (!hasGateway(gateway)) return false
+  // A gateway on a Unix socket may have no URL.
+  if (gateway === undefined || (gateway.url === undefined && !gateway.hidesPins)) return false
   const name = urlOf(origin)?.hostname.replace(/\.$/, '')
   return name === undefined || (gateway.domains ?? []).some((domain) => name.endsWith(`.${domain}`))
 }
