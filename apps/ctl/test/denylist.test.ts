@@ -53,7 +53,7 @@ it.each([
   expect(takedownPath(given)).toBe(path)
 })
 
-it('a URL is one takedown, with a warning if the peer finds no site or no file', async () => {
+it('a URL is one takedown, with a warning if the peer finds no site, no file or an outdated member', async () => {
   const { ctl, takedowns } = await start()
   const add = () => ctl('add', 'https://blog.example.net/a')
   const found = { path: '/ipns/blog.example.net/a', reason: '', createdAt: 1, site: { account: 'admin', name: 'blog' } }
@@ -63,6 +63,8 @@ it('a URL is one takedown, with a warning if the peer finds no site or no file',
   expect((await add()).stderr).toContain('found no site')
   block.mockResolvedValueOnce({ ...found, files: [] })
   expect((await add()).stderr).toContain('no content at this path')
+  block.mockResolvedValueOnce({ ...found, files: [CID], outdatedPeers: ['peer1', 'peer2'] })
+  expect((await add()).stderr).toContain('a gateway on peer1, peer2 may still serve')
 })
 
 it('paths are blocked and unblocked, and none if one is invalid', async () => {

@@ -130,6 +130,8 @@ export type Takedown = {
   readonly site?: { readonly account: string; readonly name: string } | undefined
   /** The CIDs that the site had at the path, which are blocked wherever they appear. */
   readonly files?: readonly CidText[] | undefined
+  /** Only from `block`: the IDs of the members whose release applies just a part of this takedown. */
+  readonly outdatedPeers?: readonly string[] | undefined
 } & (
   | { readonly path: string; readonly list?: undefined }
   | { readonly list: string; readonly cid: CidText; readonly rules: number; readonly path?: undefined }

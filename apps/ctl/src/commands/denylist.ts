@@ -43,8 +43,8 @@ $ ipfs-cluster-ctl denylist add https://blog.example.net/leak.pdf --reason "tick
     const { client, out } = await this.session(flags)
     await this.forEach(paths, async (path) => {
       const takedown = await requireGateway(client.blockPath(path, { reason: flags.reason }))
-      const warning = path.startsWith('/ipns/') ? shortfallOf(takedown) : undefined
-      if (warning !== undefined) note(`warning: ${quoted(path)}: ${warning}`)
+      for (const warning of path.startsWith('/ipns/') ? shortfallsOf(takedown) : [])
+        note(`warning: ${quoted(path)}: ${warning}`)
       out.value(takedown, codec, takedownText)
     })
   }
@@ -95,8 +95,10 @@ $ ipfs-cluster-ctl denylist rm --list badbits`
   }
 }
 
-function shortfallOf({ site, files = [] }: Takedown): string | undefined {
+function* shortfallsOf({ site, files = [], outdatedPeers = [] }: Takedown): Iterable<string> {
   if (site === undefined)
-    return "the peer found no site at this host, so no other host and no CID is blocked. Fix: check the host, and use a peer that runs the site's gateway and is newer than 1.1.0"
-  return files.length === 0 ? 'the site has no content at this path, so only the path is blocked' : undefined
+    yield "the peer found no site at this host, so no other host and no CID is blocked. Fix: check the host, and use a peer that runs the site's gateway and is newer than 1.1.0"
+  else if (files.length === 0) yield 'the site has no content at this path, so only the path is blocked'
+  if (outdatedPeers.length > 0)
+    yield `a gateway on ${outdatedPeers.join(', ')} may still serve this path at another address or in another version, because release 1.1.0 blocks only one CID or URL. Fix: upgrade those peers, or turn their gateways off`
 }

@@ -583,6 +583,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     content,
     peerSet,
     capacity,
+    remote,
     domains: () => host.gateway?.().domains ?? [],
     open: (cid, options) => blocks.open(cid, options),
     openRecord: (cid, options) => blocks.open(cid, { ...options, includesRecords: true }),

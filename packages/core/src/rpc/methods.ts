@@ -423,7 +423,7 @@ export const peerMethods = defineMethods({
     argBytesMax: ENTRIES_BYTES_MAX,
     replyBytesMax: LIST_BYTES_MAX,
   }),
-  /** Names the optional log commands that the peer can apply. It is served even while the peer is starting. */
+  /** Names the optional log commands and records that the peer can apply. It is served even while the peer is starting. */
   'Consensus.Features': unary({
     ...small,
     arg: empty(),

@@ -27,6 +27,8 @@ export interface RemotePeers extends Callers<PeerMethods> {
   /** Resolves to undefined if the peer lacks the method. */
   logEntries(peer: PeerId, entries: readonly Uint8Array[], options?: AbortOptions): Promise<number | undefined>
   logCommands(peer: PeerId, commands: readonly string[], options?: AbortOptions): Promise<Committed>
+  /** The optional log commands and records that the peer can apply. */
+  features(peer: PeerId, options?: AbortOptions): Promise<readonly string[]>
   accountSupport(peer: PeerId, options?: AbortOptions): Promise<'supported' | 'earlier' | 'go'>
   /** The latest version of the accounts that the peer supports, or 0. */
   accountsVersion(peer: PeerId, options?: AbortOptions): Promise<number>

@@ -77,7 +77,11 @@ export function peerHandlers(
       throw new ClusterError('CONSENSUS_UNSUPPORTED', { what: 'change accounts', capability: 'accounts' })
     },
     // A leader of 1.1.0 switches by itself as soon as all members list `accounts-v2`.
-    'Consensus.Features': async () => ['accounts', holdsUpgrade?.() ? 'accounts-v2-held' : 'accounts-v2'],
+    'Consensus.Features': async () => [
+      'accounts',
+      holdsUpgrade?.() ? 'accounts-v2-held' : 'accounts-v2',
+      'site-takedowns',
+    ],
     'Consensus.Standing': async (theirs, { from }) => handshake(from, theirs),
   }
 }

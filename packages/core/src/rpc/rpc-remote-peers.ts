@@ -43,6 +43,7 @@ export function createRemotePeers(client: PeerClient): RemotePeers {
         const why = `the leader ${peer} ${client.isOurs(peer) ? 'runs an earlier release' : 'is a Go peer'}`
         throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why: `cannot use accounts or named pins: ${why}` })
       }),
+    features: (peer, options) => client.call(peer, 'Consensus.Features', undefined, options),
     async accountSupport(peer, options) {
       return (await accountsVersion(client, peer, options)) > 0 ? 'supported' : client.isOurs(peer) ? 'earlier' : 'go'
     },

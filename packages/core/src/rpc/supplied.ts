@@ -47,6 +47,7 @@ export const completeRemotePeers = (remote: SuppliedRemotePeers): RemotePeers =>
     info: (peer, options) => remote.id(peer, options),
     logEntries: async () => undefined,
     logCommands: () => Promise.reject(lacking('Consensus.LogCommands')),
+    features: () => Promise.reject(lacking('Consensus.Features')),
     accountSupport: async () => 'earlier',
     accountsVersion: async () => 0,
   })

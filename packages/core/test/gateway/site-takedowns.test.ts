@@ -1,5 +1,7 @@
 import { ADMIN_ACCOUNT, addOptionsOf, PinType } from '@cluster/interface'
+import { VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
+import { outdatedPeers } from '../../src/gateway/takedowns/outdated-peers.ts'
 import { siteKeysOf } from '../../src/gateway/takedowns/site-roots.ts'
 import { ALL, account, flat, once, onePeer, reaches } from '../accounts/support.ts'
 
@@ -98,6 +100,16 @@ it.each([false, true])('the records of release 1.1.0 are removed together; repea
   expect(blocked(...paths)).toEqual(paths)
   await takedowns.unblock(`${WWW}/leak`)
   expect(blocked(...paths)).toEqual(unrelated)
+})
+
+it('names the members that apply only a part of a takedown, even if another is down', async () => {
+  const features = async (peer: string) => {
+    if (peer === 'down') throw new Error('unreachable')
+    return peer === 'new' ? ['accounts', 'site-takedowns'] : ['accounts']
+  }
+  const peerSet = { storagePeers: () => ['self', 'down', 'new', 'old'] }
+  const deps = { self: 'self', peerSet, remote: { features }, clock: new VirtualClock() }
+  expect(await outdatedPeers(deps, {})).toEqual(['old'])
 })
 
 it('a host is also a subdomain of the longest domain', () =>

@@ -455,6 +455,7 @@ describe('peer RPC', () => {
     await expect(remote.requireCredentials(to)).resolves.toBeUndefined()
     await expect(remote.prepareAccountsUpgrade(to)).resolves.toBeUndefined()
     expect(await remote.accountsVersion(to)).toBe(2)
+    expect(await remote.features(to)).toContain('site-takedowns')
     expect(await remote.webhooks(to, 'events')).toBe('about events')
     expect(await remote.overview(to)).toEqual(OVERVIEW)
     expect(local.calls).toEqual([['explain', cidOf(1)], ['overview']])

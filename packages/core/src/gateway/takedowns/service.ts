@@ -25,6 +25,7 @@ import { type BlockedPath, parseBlockedPath } from './blocked-paths.ts'
 import type { LoaderDeps } from './list-loader.ts'
 import { LIST_BYTES_MAX, parseList } from './list-parser.ts'
 import { LiveDenylist } from './live-denylist.ts'
+import { type OutdatedPeersDeps, outdatedPeers } from './outdated-peers.ts'
 import { badRequest, pathOf, quoted } from './paths.ts'
 import { type Found, SiteLookup, type SiteLookupDeps } from './site-lookup.ts'
 import { SiteRoots } from './site-roots.ts'
@@ -37,7 +38,7 @@ const LISTS_MAX = 32
 const CIDS_MAX = 200
 const LIST_NAME = /^[A-Za-z0-9][\w.-]{0,63}$/
 
-export interface TakedownDeps extends SiteLookupDeps, LoaderDeps {
+export interface TakedownDeps extends SiteLookupDeps, LoaderDeps, OutdatedPeersDeps {
   readonly state: StateReader
   readonly content: Pick<ContentService, 'add'>
 }
@@ -131,9 +132,12 @@ export class TakedownService implements TakedownApi {
       return blockEntry(block, found[0]?.isFile === true, stored)
     }
     await writeRecord(this.#deps, { kind: 'block', key: path.key }, decide, options)
-    if (failure === undefined) return shown(block)
-    const why = `the path is now blocked on the site, but the file's own CID is not, so repeat the takedown (${failure})`
-    throw new ClusterError('CONTENT_UNAVAILABLE', { cid: path.text, why })
+    if (failure !== undefined) {
+      const why = `the path is now blocked on the site, but the file's own CID is not, so repeat the takedown (${failure})`
+      throw new ClusterError('CONTENT_UNAVAILABLE', { cid: path.text, why })
+    }
+    const outdated = block.site === undefined ? [] : await outdatedPeers(this.#deps, options)
+    return { ...shown(block), ...(outdated.length > 0 && { outdatedPeers: outdated }) }
   }
 
   async unblock(input: string, options: ChangeOptions = {}): Promise<Takedown> {

@@ -53,6 +53,10 @@ const takedown = s.named('Takedown', () =>
       path: s.optional(string, 'the blocked path, unless this is a list'),
       site: s.optional(s.object({ account: string, name: string }), 'the named pin, for a path of a site'),
       files: s.optional(s.strings(string), 'the CIDs that the site had at the path, which are blocked everywhere'),
+      outdatedPeers: s.keyed(
+        'outdated_peers',
+        s.optional(s.strings(string), 'when blocking: the members whose release applies just a part of the takedown'),
+      ),
       list: s.optional(string, 'the name of an imported list'),
       cid: s.optional(s.cid, 'the content of the list'),
       rules: s.optional(s.count, 'the number of rules in the list'),
@@ -66,6 +70,7 @@ const takedown = s.named('Takedown', () =>
       rules: undefined,
       site: undefined,
       files: undefined,
+      outdatedPeers: undefined,
       ...value,
     }),
     ({ path = '', list, cid = '', rules = 0, ...others }): Takedown => ({
