@@ -53,6 +53,12 @@ export interface RecordDeps extends OperationDeps {
   readonly logger: Logger
 }
 
+export interface RemoveOptions extends ChangeOptions {
+  readonly hasGrace?: boolean
+  /** From `asOperation`, so that one undo brings several records back. */
+  readonly operation?: string
+}
+
 const KINDS: readonly Kind[] = ['site', 'block', 'list']
 
 /** CID version 1, the raw codec, and the identity hash of 48 bytes. */
@@ -126,7 +132,7 @@ export async function writeRecord(
 export async function removeRecord(
   deps: RecordDeps,
   cid: CidText,
-  options: { readonly hasGrace?: boolean } & ChangeOptions,
+  options: RemoveOptions,
   isWanted: (stored: GatewayRecord) => boolean = () => true,
 ): Promise<GatewayRecord | undefined> {
   const pin = await change(deps, 'unpin', options, async () => {
@@ -142,12 +148,12 @@ export async function removeRecord(
 async function change(
   deps: RecordDeps,
   command: 'pin' | 'unpin',
-  options: { readonly hasGrace?: boolean } & ChangeOptions,
+  options: RemoveOptions,
   decide: () => Promise<Pin | undefined>,
 ): Promise<Pin | undefined> {
   assertWritable(deps)
   const { signal } = options
-  const operation = formatOperation(newOperation(deps, command, options))
+  const operation = options.operation ?? formatOperation(newOperation(deps, command, options))
   let submitted: Pin | undefined
   const remembered = async () => {
     const pin = await decide()

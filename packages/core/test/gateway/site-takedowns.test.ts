@@ -87,8 +87,8 @@ it('blocks the path of a site that cannot be read, and fails until it has the fi
   expect(blocked(...paths)).toEqual(paths)
 })
 
-it.each([false, true])('the records of release 1.1.0 are removed together; repeated since: %s', async (isRepeated) => {
-  const { takedowns, serve, deploy, blocked } = await setUp()
+it.each([false, true])('the records of release 1.1.0 go and return together; repeated: %s', async (isRepeated) => {
+  const { cluster, takedowns, serve, deploy, blocked } = await setUp()
   const { root } = await deploy({ leak: 'secret' })
   // Without a site, each record has only the fields of that release.
   const unrelated = [`${root}/other`, '/ipns/example.com/leak']
@@ -100,6 +100,9 @@ it.each([false, true])('the records of release 1.1.0 are removed together; repea
   expect(blocked(...paths)).toEqual(paths)
   await takedowns.unblock(`${WWW}/leak`)
   expect(blocked(...paths)).toEqual(unrelated)
+  const [{ operation = '' } = {}] = await cluster.operations({ limit: 1 })
+  await flat(cluster.undo(operation))
+  expect(blocked(...paths)).toEqual(paths)
 })
 
 it('names the members that apply only a part of a takedown, even if another is down', async () => {

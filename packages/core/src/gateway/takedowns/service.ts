@@ -11,10 +11,12 @@ import {
 } from '@cluster/interface'
 import { assertWritable } from '../../common/consensus.ts'
 import type { ContentService } from '../../content/index.ts'
+import { asOperation } from '../../history/operation.ts'
 import {
   assertRecordsKnown,
   type GatewayRecord,
   listRecords,
+  type RemoveOptions,
   readRecord,
   recordCid,
   removeRecord,
@@ -145,9 +147,10 @@ export class TakedownService implements TakedownApi {
     await this.#begin(options)
     const cid = recordCid('block', path.key)
     const stored = await readRecord(this.#deps.consensus.pinset, cid)
+    const removal = asOperation(this.#deps, 'unpin', options)
     // The record of the path itself goes last, so that an interrupted call can be repeated.
-    if (stored !== undefined && blockOf(stored).isExpanded) await this.#removeExpansion(path, options)
-    const removed = await removeRecord(this.#deps, cid, options)
+    if (stored !== undefined && blockOf(stored).isExpanded) await this.#removeExpansion(path, removal)
+    const removed = await removeRecord(this.#deps, cid, removal)
     if (removed === undefined) throw new ClusterError('TAKEDOWN_NOT_FOUND', { what: path.text })
     return takedownOf(removed)
   }
@@ -196,7 +199,7 @@ export class TakedownService implements TakedownApi {
   }
 
   /** Removes the records that release 1.1.0 has stored for the path under the site's other hosts and its versions. */
-  async #removeExpansion({ root, rest, key }: BlockedPath, options: ChangeOptions): Promise<void> {
+  async #removeExpansion({ root, rest, key }: BlockedPath, options: RemoveOptions): Promise<void> {
     const site = await this.#sites.siteAt(root)
     if (site === undefined) return
     for (const record of await listRecords(this.#deps.state, 'block', options)) {
