@@ -107,7 +107,7 @@ export interface GatewayInfo {
   readonly domains?: readonly string[] | undefined
   /** Whether it serves only sites and the CIDs that were published without one. */
   readonly isPublishedOnly?: boolean | undefined
-  /** Whether the peer's APIs without users hide the pins from other websites. It is not sent to clients. */
+  /** Whether the peer's APIs without users hide the pins from other websites. */
   readonly hidesPins?: boolean | undefined
 }
 

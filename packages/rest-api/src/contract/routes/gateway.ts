@@ -18,6 +18,7 @@ const gatewayInfo = s.named('GatewayInfo', () =>
     hasSubdomains: s.keyed('subdomains', s.doc(s.boolean, "whether it serves subdomains of the URL's host")),
     domains: s.optional(s.strings(string), 'all domains whose subdomains it serves'),
     isPublishedOnly: s.keyed('published_only', s.optional(s.boolean, 'true if it serves only what was published')),
+    hidesPins: s.keyed('hides_pins', s.optional(s.boolean, 'true if other websites cannot list the pins by default')),
   }),
 )
 
