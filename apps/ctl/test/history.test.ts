@@ -150,6 +150,7 @@ it('history and undo find a removed pin by its name', async () => {
   pins.push(pinOf('bafkqaaa', { name: 'other' }))
   expect(await run('undo', 'tax')).toMatchObject({ code: 1, stderr: expect.stringMatching(/1 other pin.*undo op1/) })
   expect(undo.mock.calls).toMatchObject([['op1', { checksContent: true }]])
+  expect((await run('undo', '0123456789ab')).stdout).toContain('Pin requests: 1 added')
 })
 
 it.each([

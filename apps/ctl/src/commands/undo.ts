@@ -1,12 +1,12 @@
 import { Args, Flags } from '@cluster/cli'
-import { ADMIN_ACCOUNT, PinType, type RestoredPin } from '@cluster/interface'
+import { PinType, type RestoredPin } from '@cluster/interface'
 import { isCompleteCid } from '../cid-syntax.ts'
 import { ClientError } from '../client-error.ts'
 import { terminalConfirm } from '../confirm.ts'
 import { escapeForTerminal, escapeStrings } from '../format/escape.ts'
 import { entryText } from '../format/history.ts'
 import { countOf } from '../format/human.ts'
-import { type StepCounts, undoSummary } from '../format/restored.ts'
+import { type StepCounts, undoSummary, VERSION } from '../format/restored.ts'
 import { entriesOf } from '../history-names.ts'
 import { quoted } from '../pin-names.ts'
 import { printSteps } from '../steps.ts'
@@ -46,13 +46,15 @@ $ ipfs-cluster-ctl undo photos`
 async function undo(session: Session, text: string, isDryRun: boolean): Promise<void> {
   const { client, out } = session
   const operation = OPERATION_ID.test(text) ? text : await latestOperation(session, text, isDryRun)
+  // A script that names an operation keeps the output of release 1.1.
+  const countsVersionsAsPins = !out.isJson && (process.stdout.isTTY || operation !== text)
   const found = { gone: 0, unknown: 0, unchecked: 0 }
   async function* steps(): AsyncGenerator<RestoredPin> {
     for await (const step of client.undo(operation, { isDryRun, checksContent: true })) {
       const { content, contentNote = '' } = step
       if (content !== undefined) found[content]++
       const error = content === 'gone' || content === 'unknown' ? contentNote || content : step.error
-      const isVersion = !out.isJson && step.what === `request of ${ADMIN_ACCOUNT}`
+      const isVersion = countsVersionsAsPins && step.what === VERSION
       yield { ...step, error, ...(isVersion && { what: '' }) }
     }
   }
