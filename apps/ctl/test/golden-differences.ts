@@ -32,10 +32,7 @@ const gcFailed = (where: string): Difference => ({
  */
 export const DIFFERENCES: ReadonlyMap<string, Difference> = new Map<string, Difference>([
   ['ctl-bad-host', { row: 'More accepted input', stdout: noResponse, stderr: '' }],
-  [
-    'ctl-global-flag-after-command',
-    { row: 'More accepted input', stdout: '{\n    "code": 0,\n    "message": …\n}\n' },
-  ],
+  ['ctl-global-flag-after-command', { row: 'More accepted input', stdout: '{\n    "code": 0,\n    "message": …\n}\n' }],
   [
     'ctl-add-bad-expire',
     withHint('error parsing expire-in: time: invalid duration "soon": write it as 30m, 12h or 90d\n'),

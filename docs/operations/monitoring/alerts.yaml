@@ -250,7 +250,7 @@ groups:
         labels: { severity: info }
         annotations:
           summary: "{{ $labels.job }}: A peer verifies only samples of its blocks."
-          description: "Set `cluster.scrub_interval` to `\"720h\"`, and reload the configuration."
+          description: "Set `cluster.scrub_interval` to `720h`, and reload the configuration."
           runbook_url: docs/operations/runbook.md#clusterscrubsoff
       - alert: ClusterBackupFailing
         expr: |-

@@ -117,6 +117,7 @@ export function siteEntries(root: string, selection: Selection): SiteEntries {
   let entriesLeft = Math.max(GROWTH.entries, GROWTH.factor * found.size)
   let bytesLeft = Math.max(GROWTH.bytes, GROWTH.factor * bytes)
   const ancestors = new Set<string>()
+  const isIgnored = (path: string, type: string) => selection.ignores(type === 'file' ? path : `${path}/`)
   /** Puts the entry `own` of the directory at `path` in the site. `via` is the last link on the way there. */
   const place = (path: string, own: string, via: string | undefined): void => {
     const link = targets.has(own) ? own : via
@@ -128,7 +129,7 @@ export function siteEntries(root: string, selection: Selection): SiteEntries {
     const real = targets.get(own) ?? own
     const entry = found.get(real)
     if (entry === undefined || entry.type === 'link') return
-    if (path !== own && selection.ignores(entry.type === 'file' ? path : `${path}/`)) return
+    if (path !== own && isIgnored(path, entry.type)) return
     if (ancestors.has(real)) site.problems.set(link ?? own, 'links to a directory that leads back to this link')
     else if (ancestors.size > DEPTH_MAX) site.problems.set(path, `is more than ${DEPTH_MAX} levels deep`)
     else if (entry.type === 'file') {

@@ -237,7 +237,7 @@ const TABLE = {
     severity: 'info',
     scope: 'cluster',
     meaning: 'A peer verifies only samples of its blocks.',
-    fix: 'Set `cluster.scrub_interval` to `"720h"`, and reload the configuration.',
+    fix: 'Set `cluster.scrub_interval` to `720h`, and reload the configuration.',
     test({ peers }) {
       const names = peers.flatMap(({ peer, peername, scrub }) => (scrub?.intervalMs === 0 ? peername || peer : []))
       return names.length === 0
