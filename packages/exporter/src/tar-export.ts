@@ -55,7 +55,7 @@ export async function* tarOf(
 async function* entryOf(get: GetBlock, node: UnixFsNode, path: Buffer, now: Date): AsyncGenerator<Uint8Array> {
   const { mode, mtime } = node.unixFs ?? {}
   const fields = (usual: number) => ({
-    // UnixFS stores no owners, so setuid and setgid would grant the rights of whoever extracts the archive.
+    // UnixFS stores no owners, so setuid and setgid would grant the rights of the user who extracts the archive.
     mode: (mode ?? usual) & 0o1777,
     ...(mtime ? { mtime: new Date(Number(mtime.secs) * 1000) } : { mtime: now, ctime: now }),
   })

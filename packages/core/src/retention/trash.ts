@@ -78,6 +78,7 @@ export class Trash {
   async #load(level: Level): Promise<void> {
     const { ipfs, clock } = this.#deps
     const stored = metaOf(await level.get(META_KEY))
+    // A repository of unknown size counts as used, which only delays the first automatic collection.
     const isEmpty = async () => (await ipfs.repoStat().catch(() => undefined))?.repoSize === 0n
     const { now, ...marks } = stored ?? { now: 0, unknownAt: (await isEmpty()) ? undefined : 0 }
     this.#offset = now - clock.monotonic()

@@ -249,7 +249,7 @@ export class AccountRequests implements RequestApi {
   ): Promise<Put> {
     const { deps, name } = this
     const pin: Pin = checkedPin(deps, name, await withShardFactors(deps, name, wanted))
-    // Whoever publishes a CID can read it from a gateway.
+    // A token that publishes a CID can then read it from a gateway.
     if (isPublished(pin)) this.need('read')
     const preferred = former && (await deps.state.get(targetOf(former).cid))?.allocations
     const isWrapped = deps.store.tables.request(name, id)?.isWrapped
