@@ -37,7 +37,9 @@ const INPUTS = new Map<Route, { query?: string; body?: string }>([
 /** Sends a write to a peer that has not caught up, and lets the peer learn of accounts while the write is pending. */
 async function expectCancelled(start: (api: FakeClusterApi) => Promise<number>, line: string, body?: string) {
   const call = Promise.withResolvers<AbortOptions | undefined>()
-  const never = () => new Promise<never>(() => {})
+  const pending = Promise.withResolvers<never>()
+  pending.promise.catch(() => undefined)
+  const never = () => pending.promise
   const hang = (...args: (AbortOptions | undefined)[]) => {
     call.resolve(args.at(-1))
     return Object.assign(never(), { [Symbol.asyncIterator]: () => ({ next: never }) })
@@ -53,10 +55,12 @@ async function expectCancelled(start: (api: FakeClusterApi) => Promise<number>, 
     onChange,
     tokensFor: () => hanging({}, {}),
   }
-  const reads = { version: () => '1', resolve: async () => CID, pinGet: async () => undefined }
+  const reads = { gateway: undefined, version: () => '1', resolve: async () => CID, pinGet: async () => undefined }
   const viewOf = () => ({ requests: hanging({}, {}) })
   const ports = { sites: hanging({}, {}), takedowns: hanging({}, {}) }
   const port = await start(hanging(fakeApi(), { ...reads, ...ports, viewOf, accounts: hanging({}, state) }))
+  // The server cannot stop while a call hangs, so a failed test would also wait for the timeout of its hook.
+  onTestFinished(() => pending.reject(new Error('the test has ended')))
   const [method = '', path = ''] = line.split(' ')
   const headers: [string, string][] = body === FILE ? [['Content-Type', 'multipart/form-data; boundary=b']] : []
   if (path.startsWith(ROUTES.addBlocks.path)) headers.push(['Content-Type', UPLOAD_TYPE])
