@@ -357,6 +357,9 @@ importers:
       '@noble/hashes':
         specifier: ^2.4.0
         version: 2.4.0
+      ipns:
+        specifier: ^11.0.1
+        version: 11.0.1
       multiformats:
         specifier: ^14.0.5
         version: 14.0.5
@@ -873,12 +876,24 @@ importers:
       '@libp2p/interface':
         specifier: ^3.3.0
         version: 3.3.0
+      '@libp2p/kad-dht':
+        specifier: ^16.4.5
+        version: 16.4.5
       '@libp2p/peer-id':
         specifier: ^6.0.15
         version: 6.0.15
+      '@libp2p/ping':
+        specifier: ^3.1.13
+        version: 3.1.13
       '@libp2p/tcp':
         specifier: ^11.0.28
         version: 11.0.28
+      '@libp2p/utils':
+        specifier: ^7.4.1
+        version: 7.4.1
+      '@multiformats/dns':
+        specifier: ^1.0.15
+        version: 1.0.15
       '@multiformats/multiaddr':
         specifier: ^13.0.3
         version: 13.0.3
@@ -888,9 +903,15 @@ importers:
       ipfs-unixfs-exporter:
         specifier: ^16.2.2
         version: 16.2.2
+      ipns:
+        specifier: ^11.0.1
+        version: 11.0.1
       libp2p:
         specifier: ^3.3.11
         version: 3.3.11
+      lru-cache:
+        specifier: ^11.6.8
+        version: 11.6.8
       multiformats:
         specifier: ^14.0.5
         version: 14.0.5
@@ -1263,9 +1284,15 @@ importers:
       '@ipld/dag-cbor':
         specifier: 10.0.2
         version: 10.0.2
+      '@types/dns-packet':
+        specifier: 5.6.5
+        version: 5.6.5
       axe-core:
         specifier: 4.14.1
         version: 4.14.1
+      dns-packet:
+        specifier: 5.6.1
+        version: 5.6.1
       multiformats:
         specifier: 14.0.5
         version: 14.0.5
@@ -3120,6 +3147,9 @@ packages:
   ipfs-unixfs@13.1.1:
     resolution: {integrity: sha512-aw8MWhtXv2b/bPCeLGz5r6RwQqboVYdqLkwmlgOYQIFqbQ5uN0IWX9ytcxvsLD4zhJTc8jyLIaciaCzzONWQsQ==}
 
+  ipns@11.0.1:
+    resolution: {integrity: sha512-e6moct6UhKSFIIPbBZnCQDZFDajRbL2yzV4V+hJaLZsb8q+QAkM5NveXN8qyZsRspFWg2vTPfkRe+N+nns8B/g==}
+
   is-buffer@2.0.5:
     resolution: {integrity: sha512-i2R6zNFDwgEHJyQUtJEk0XFi1i0dPFn/oqjK3/vPCcDeJvW5NQ83V8QbicfF1SupOaB0h8ntgBC2YiE7dfyctQ==}
     engines: {node: '>=4'}
@@ -3838,6 +3868,10 @@ packages:
 
   thunky@1.1.0:
     resolution: {integrity: sha512-eHY7nBftgThBqOyHGVN+l8gF0BucP09fMo0oO/Lb0w1OF80dJv+lDVpXG60WMQvkcxAkNybKsrEIE3ZtKGmPrA==}
+
+  timestamp-nano@1.0.1:
+    resolution: {integrity: sha512-4oGOVZWTu5sl89PtCDnhQBSt7/vL1zVEwAfxH1p49JhTosxzVQWYBYFRFZ8nJmo0G6f824iyP/44BFAwIoKvIA==}
+    engines: {node: '>= 4.5.0'}
 
   tinybench@6.2.3:
     resolution: {integrity: sha512-Al01C2JIBnO2CXCAPbpAl6sUiOZHeThGtHYNTa51JRw9PyWOCdr+9Ong05R4qg/Sk3+H645E8ov1h2c58ityNw==}
@@ -6017,6 +6051,19 @@ snapshots:
       uint8arraylist: 3.0.2
       uint8arrays: 6.1.1
 
+  ipns@11.0.1:
+    dependencies:
+      '@libp2p/crypto': 5.1.23
+      '@libp2p/interface': 3.3.0
+      '@libp2p/logger': 6.2.13
+      cborg: 6.1.5
+      interface-datastore: 10.0.1
+      multiformats: 14.0.5
+      protons-runtime: 7.1.2
+      timestamp-nano: 1.0.1
+      uint8arraylist: 3.0.2
+      uint8arrays: 6.1.1
+
   is-buffer@2.0.5: {}
 
   is-docker@3.0.0: {}
@@ -6789,6 +6836,8 @@ snapshots:
       real-require: 1.0.0
 
   thunky@1.1.0: {}
+
+  timestamp-nano@1.0.1: {}
 
   tinybench@6.2.3: {}
 
