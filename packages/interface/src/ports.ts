@@ -146,6 +146,11 @@ export interface PinCallOptions extends PinLocalOptions {
   readonly onProgress?: (progress: PinProgress) => void
   /** Pins only content that is stored locally. Throws CONTENT_NOT_HERE immediately if any block is missing. */
   readonly isOffline?: boolean
+  /**
+   * Decides whether the node may reveal the CIDs of this pin to the IPFS network, in order to find providers. The node
+   * calls it when a want has had no answer for about a second. Without it, the node does not search.
+   */
+  readonly maySearch?: () => Promise<boolean>
 }
 
 export interface PinLocalOptions extends AbortOptions {
