@@ -288,6 +288,7 @@ export type {
   Timer,
   Tracing,
 } from './runtime.ts'
+export type { DialFailure, ProviderSearch, SearchReport } from './search.ts'
 export {
   COMPOSITE_STATUSES,
   type GlobalPinInfo,

@@ -25,6 +25,7 @@ import type { PeerStatus, StateAge } from './peer-status.ts'
 import type { CidText, MultiaddrText, PeerId, Pin, PinOptions, SizedPin, UnixNanos } from './pin.ts'
 import type { ReplicaApi } from './replicas.ts'
 import type { AbortOptions, ChangeOptions, Startable } from './runtime.ts'
+import type { SearchReport } from './search.ts'
 import type { GlobalPinInfo, IpfsPinStatus, PinInfo, StatusFilter } from './status.ts'
 import type { PinsetCheck, VerifyOptions } from './verify.ts'
 
@@ -143,6 +144,8 @@ export interface Block {
 }
 
 export interface PinCallOptions extends PinLocalOptions {
+  /** Receives what explains a stalled pin. The receiver bounds and escapes the texts. */
+  readonly onSearch?: (report: SearchReport) => void
   readonly onProgress?: (progress: PinProgress) => void
   /** Pins only content that is stored locally. Throws CONTENT_NOT_HERE immediately if any block is missing. */
   readonly isOffline?: boolean
