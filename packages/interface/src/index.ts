@@ -244,6 +244,7 @@ export type {
   ReadBack,
   ReadBackOptions,
   ReplicaSource,
+  ResolvedName,
   ResumableRead,
   StateChange,
   StateReader,

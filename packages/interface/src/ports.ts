@@ -268,6 +268,13 @@ export interface ConnectOptions extends AbortOptions {
   readonly isLasting?: boolean
 }
 
+/** What an IPNS name or a DNSLink points to. */
+export interface ResolvedName {
+  readonly cid: CidText
+  /** The verified IPNS records that led to `cid`, in order. A key is in base 36. A DNSLink has no record of its own. */
+  readonly records: readonly { readonly key: string; readonly sequence: bigint }[]
+}
+
 export interface UnpinOptions extends BlockPutOptions {
   /** Keeps the root block from being garbage-collected, because the caller will pin it directly next. */
   readonly keepsBlock?: boolean
@@ -361,6 +368,11 @@ export interface IpfsConnector extends Startable {
   readonly pinTimeoutMs?: number
   /** The CID that a path (`/ipfs/…`, `/ipns/…`, `/ipld/…`) points to. */
   resolve(path: string, options?: AbortOptions): Promise<CidText>
+  /**
+   * Looks up `/ipns/KEY` or `/ipns/DOMAIN`, with an optional sub-path, bypassing the node's cache of names. Throws
+   * BAD_REQUEST if the name is invalid or this node is configured not to look up names.
+   */
+  resolveName?(path: string, options?: AbortOptions): Promise<ResolvedName>
   /** Stores a stream of blocks, with backpressure. An empty stream is an error. */
   blockPut(blocks: AsyncIterable<Block>, options?: BlockPutOptions): Promise<void>
   /**
