@@ -1,5 +1,6 @@
 import { ipfsHttpConfig } from '@cluster/kubo-connector'
 import * as z from 'zod'
+import { DEFAULT_ROUTERS } from './network-defaults.ts'
 
 const UNITS: Readonly<Record<string, number>> = {
   '': 1,
@@ -25,6 +26,16 @@ export const bytesOf = (text: string): number | undefined => {
 
 const common = ipfsHttpConfig.shape
 const addresses = z.union([z.array(z.string()), z.string().transform((text) => (text === '' ? [] : [text]))])
+const nodeAddresses = addresses.refine(
+  (list) => list.every((address) => /^\s*\/.+\/(p2p|ipfs)\/\w+\s*$/.test(address)),
+  { error: 'each address must be a multiaddress that ends in /p2p/ID' },
+)
+
+/** Every search asks all routers. */
+const ROUTERS_MAX = 16
+
+/** A router's URL appears in statuses and logs, so it must hold no secret. */
+const isRouterUrl = (text: string): boolean => /^https?:\/\/[^\s@?#]+$/.test(text) && URL.canParse(text)
 
 /** The `ipfs_connector.embedded` section of service.json: an IPFS node that runs inside the cluster peer. */
 export const embeddedSection = z.strictObject({
@@ -49,14 +60,39 @@ export const embeddedSection = z.strictObject({
       'Multiaddresses to announce if they differ from the listen addresses, for example behind port forwarding. ' +
         'Empty: announce all addresses of this machine.',
     ),
-  peering: addresses
-    .refine((list) => list.every((address) => /^\s*\/.+\/(p2p|ipfs)\/\w+\s*$/.test(address)), {
-      error: 'each address must be a multiaddress that ends in /p2p/ID',
-    })
+  peering: nodeAddresses
     .optional()
     .describe(
-      'TCP or WebSocket multiaddresses of IPFS nodes to stay connected to, each ending in `/p2p/ID`. The node has no content ' +
-        'routing, so it only fetches from these nodes, the nodes of other peers, and the origins of a pin.',
+      'TCP or WebSocket multiaddresses of IPFS nodes to stay connected to, each ending in `/p2p/ID`. Like the nodes of ' +
+        'other peers, they are asked for blocks and may fetch any block.',
+    ),
+  // The next four keys have no default in the schema, because `init` would write it, and 1.1.0 does not know them.
+  network: z
+    .enum(['private', 'fetching', 'public'])
+    .optional()
+    .describe(
+      '`private`: exchange blocks only within the cluster and with `peering`. `fetching`: also search the IPFS network for ' +
+        'pinned content that no peer has. `public`: also announce pins, and serve anyone. Absent: never search or announce, but serve anyone.',
+    ),
+  routers: z
+    .array(
+      z.string().refine(isRouterUrl, { error: 'must be an http or https URL without credentials, query or fragment' }),
+    )
+    .max(ROUTERS_MAX)
+    .optional()
+    .describe(
+      `URLs of delegated routers, without \`/routing/v1\`. Absent: ${DEFAULT_ROUTERS.join(', ')}. Empty: none.`,
+    ),
+  bootstrap: nodeAddresses
+    .optional()
+    .describe(
+      'Multiaddresses through which the node joins a DHT, each ending in `/p2p/ID`. Absent: those of the public IPFS DHT. Empty: no DHT.',
+    ),
+  allow_private_addresses: z
+    .boolean()
+    .optional()
+    .describe(
+      'Whether the node may call loopback and private addresses that it learns from the network. Absent: false.',
     ),
   storage_max: z
     .string()

@@ -34,6 +34,9 @@ export const WHOLE_DISK = 1e15
 export const embeddedInit = { storage_max: bytes.encode(WHOLE_DISK) }
 
 const node = embeddedSection.shape
+const nodeAddresses = multiaddresses.refine((list) => node.peering.safeParse(list).success, {
+  error: 'each address must end in /p2p/ID',
+})
 
 export const embedded = about(
   embeddedSection.extend({
@@ -44,13 +47,11 @@ export const embedded = about(
       multiaddresses.prefault(defaultOf(node.listen_multiaddress)),
     ),
     announce_multiaddress: describedAs(node.announce_multiaddress, multiaddresses.meta({ hidden: true }).prefault('')),
-    peering: describedAs(
-      node.peering,
-      multiaddresses
-        .refine((list) => node.peering.safeParse(list).success, { error: 'each address must end in /p2p/ID' })
-        .meta({ hidden: true })
-        .prefault(''),
-    ),
+    peering: describedAs(node.peering, nodeAddresses.meta({ hidden: true }).prefault('')),
+    network: node.network.meta({ unsetByEmpty: true }),
+    routers: node.routers.meta({ hidden: true }),
+    bootstrap: describedAs(node.bootstrap, nodeAddresses.meta({ hidden: true }).optional()),
+    allow_private_addresses: node.allow_private_addresses.meta({ hidden: true }),
     storage_max: describedAs(node.storage_max, bytes.prefault(defaultOf(node.storage_max))),
     informer_trigger_interval: node.informer_trigger_interval.meta({ hidden: true }),
     unpin_disable: node.unpin_disable.meta({ hidden: true }),
