@@ -1,7 +1,11 @@
+import { createRequire } from 'node:module'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { defineConfig } from 'vitest/config'
 import { LongestFirst } from './tools/test/longest-first.ts'
+
+// The workers inherit this guard against contacting other machines.
+createRequire(import.meta.url)('./tools/test/offline.cjs')
 
 /** This export condition resolves workspace packages to their sources, so that tests never use a stale build. */
 const conditions = ['@cluster/source']

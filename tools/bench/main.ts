@@ -1,5 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
+import '../test/offline.cjs'
 
 /**
  * `pnpm bench [NAME] [ARGUMENTS]`. Without a name, prints the tables in docs/reference/performance.md. The other benchmarks report

@@ -24,6 +24,12 @@ export const kuboMissing = async (): Promise<string | undefined> => {
 const flipMiddleBit = (bytes: Buffer): Uint8Array =>
   bytes.map((byte, at) => (at === bytes.length >> 1 ? byte ^ 1 : byte))
 
+/** Kubo has no allowlist of addresses, so these ranges surround 127.0.0.0/8 and ::1. */
+const ALL_BUT_LOOPBACK = [
+  ...[128, 0, 64, 96, 112, 120, 124, 126].map((first, i) => `/ip4/${first}.0.0.0/ipcidr/${i + 1}`),
+  ...['8000', '4000', '2000'].map((first, i) => `/ip6/${first}::/ipcidr/${i + 1}`),
+]
+
 export interface KuboOptions {
   /**
    * A command prefix that runs Kubo on another host, where it uses its default addresses and ports. Without it, Kubo
@@ -168,6 +174,10 @@ export class Kubo {
       config.Ipns = { ...Object(config.Ipns), DelegatedPublishers: [] }
       if (this.#announce) config.Addresses = { ...Object(config.Addresses), Announce: [this.#announce] }
       if (this.#hasHost) return
+      // Outside a network namespace, only these settings stop Kubo from following a name or an address to another machine.
+      config.DNS = { Resolvers: { '.': 'https://127.0.0.1:1/dns-query' } }
+      config.Swarm = { ...Object(config.Swarm), AddrFilters: ALL_BUT_LOOPBACK }
+      config.HTTPRetrieval = { Enabled: false }
       config.Addresses = {
         ...Object(config.Addresses),
         API: `/ip4/127.0.0.1/tcp/${apiPort}`,

@@ -1,6 +1,10 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { createRequire } from 'node:module'
 import { fileURLToPath } from 'node:url'
+
+// Soaks, rounds and benchmarks run without Vitest, and must not contact other machines either.
+createRequire(import.meta.url)('../../../tools/test/offline.cjs')
 
 /** The programs' launchers, as installed. */
 export const SERVICE = fileURLToPath(new URL('../../../apps/service/bin/ipfs-cluster-service', import.meta.url))
