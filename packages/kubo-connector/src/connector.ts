@@ -1,5 +1,5 @@
 import { statfs } from 'node:fs/promises'
-import { configValue, isIntact, plainPath, readBack, rootOf } from '@cluster/connector-kit'
+import { configValue, dialOrigins, isIntact, plainPath, readBack, rootOf } from '@cluster/connector-kit'
 import {
   type AbortOptions,
   type Block,
@@ -28,7 +28,7 @@ import {
   type UnpinOptions,
 } from '@cluster/interface'
 import { canonicalCid, parseCid } from '@cluster/interface/forms'
-import { type Batches, silentLogger, systemClock } from '@cluster/runtime'
+import { type Batches, type Deadline, silentLogger, systemClock } from '@cluster/runtime'
 import { multiaddr } from '@multiformats/multiaddr'
 import * as z from 'zod'
 import { type BlockLocation, hasUnflushedBlocks, locateBlocks } from './block-location.ts'
@@ -44,7 +44,6 @@ import { PinNames } from './pin-names.ts'
 import { Release } from './release.ts'
 import { KuboRpc } from './rpc.ts'
 
-const MAX_ORIGINS = 10
 /**
  * An offline pin fails after this long without progress. The timeout is needed even with `offline=true`: Kubo then
  * fails immediately only if the root block is missing, and still waits for any other missing block.
@@ -182,8 +181,7 @@ export class KuboConnector implements IpfsConnector {
     if (pin.maxDepth !== 0 && this.#blocks.held.takePinned(cid)) return
     if (await this.#isPinned(cid, pin.maxDepth, options)) return
     this.#changed()
-    if (pin.origins.length > 0 && !options.isOffline)
-      void this.connectSwarms(pin.origins.slice(0, MAX_ORIGINS), options)
+    void dialOrigins(pin, (address) => this.#dialOrigin(address, options), this.#clock, options)
     const call = { rpc: this.#rpc, clock: this.#clock, pinTimeoutMs: this.#config.pin_timeout }
     if (options.isOffline && !this.#blocks.held.take(cid))
       await expectLocal(call, cid, { ...options, depth: pin.maxDepth })
@@ -323,15 +321,31 @@ export class KuboConnector implements IpfsConnector {
     const dial = async (): Promise<void> => {
       for (let address = waiting.shift(); address !== undefined; address = waiting.shift()) {
         if (deadline.signal.aborted) return
-        try {
-          await this.#rpc.bytes({ path: `swarm/connect?arg=${encodeURIComponent(address)}`, deadline, kind: 'long' })
-          this.#log.debug('IPFS connected to a peer', { address })
-        } catch (err) {
-          this.#log.debug('IPFS could not connect to a peer', { address, err })
-        }
+        await this.#dial(address, deadline)
       }
     }
     await Promise.all(Array.from({ length: Math.min(PARALLEL_DIALS, waiting.length) }, dial))
+  }
+
+  /** Resolves to the error, if there is one. */
+  async #dial(address: MultiaddrText, deadline: Deadline): Promise<unknown> {
+    try {
+      await this.#rpc.bytes({ path: `swarm/connect?arg=${encodeURIComponent(address)}`, deadline, kind: 'long' })
+      this.#log.debug('IPFS connected to a peer', { address })
+      return undefined
+    } catch (err) {
+      this.#log.debug('IPFS could not connect to a peer', { address, err })
+      return err
+    }
+  }
+
+  async #dialOrigin(address: MultiaddrText, { signal }: AbortOptions) {
+    using deadline = this.#rpc.deadline('swarm/connect', this.#config.ipfs_request_timeout, signal)
+    const err = await this.#dial(address, deadline)
+    // Only Kubo's own verdict says something about the origin: a request that does not reach Kubo says nothing.
+    const verdict = isClusterError(err, 'IPFS_FAILED') ? err.data.why.split('Code: 500. Message: ')[1] : undefined
+    if (verdict === undefined || verdict.includes('dial to self')) return undefined
+    return { reason: 'failed', detail: verdict.replace(/^.*all dials failed\s+\* /s, '') } as const
   }
 
   async releaseSwarms(nodes: readonly PeerId[], options: AbortOptions = {}): Promise<void> {
