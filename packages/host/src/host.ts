@@ -1,11 +1,4 @@
-import {
-  announceListenAddresses,
-  ClusterError,
-  errorText,
-  isLoopback,
-  type Logger,
-  selfDialGater,
-} from '@cluster/interface'
+import { ClusterError, errorText, isLoopback, type Logger } from '@cluster/interface'
 import {
   AddressBook,
   observedAddresses,
@@ -21,27 +14,24 @@ import type { IdentifyResult, PrivateKey } from '@libp2p/interface'
 import { kadDHT } from '@libp2p/kad-dht'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { ping } from '@libp2p/ping'
-import { tcp } from '@libp2p/tcp'
 import type { DNS } from '@multiformats/dns'
 import { multiaddr } from '@multiformats/multiaddr'
-import { createLibp2p } from 'libp2p'
 import { ownAddresses, watchAddressChanges } from './address-changes.ts'
 import { listenersAmong } from './addresses.ts'
 import { announceFilter } from './announced.ts'
 import type { BandwidthCounter } from './bandwidth.ts'
+import { buildLibp2p } from './build-libp2p.ts'
 import { defaultHostConfig, type HostConfig } from './config.ts'
 import { lanAddresses, publicAddresses } from './dht-addresses.ts'
 import { gossipOptions } from './gossip.ts'
 import { watchInstances } from './instances.ts'
 import { type JoinListener, joinNoise, joinServer } from './join-exchange.ts'
 import { libp2pLogger } from './libp2p-logger.ts'
-import { fastNoise } from './noise-crypto.ts'
 import { privateNetwork } from './private-network.ts'
 import type { Relays } from './relay/relays.ts'
 import { renewGossip } from './renew-gossip.ts'
 import { secretMismatchReporter } from './secret-mismatch.ts'
 import type { Host } from './services.ts'
-import { lazyWebSockets } from './web-sockets.ts'
 import { pacedYamux } from './yamux/index.ts'
 import { KeepAlive } from './yamux/keep-alive.ts'
 
@@ -78,29 +68,20 @@ export async function createHost(deps: HostDeps, settings: Partial<HostConfig> =
   const config = { ...defaultHostConfig, ...settings }
   const { privateKey, logger = silentLogger, agentVersion = 'ipfs-cluster-typescript' } = deps
   const book = deps.book ?? new AddressBook({ self: peerIdFromPrivateKey(privateKey).toString(), logger })
-  const webSockets = await lazyWebSockets(config.listen, logger.child('cluster'))
-  const host: Host = await createLibp2p({
-    start: false,
+  const transports = { listen: config.listen, relays: deps.relays, logger: logger.child('cluster') }
+  const host: Host = await buildLibp2p(transports, {
     privateKey,
     nodeInfo: { userAgent: agentVersion },
     addresses: {
-      listen: listenersAmong(config.listen).required,
       ...(config.announce.length > 0 ? { announce: [...config.announce] } : {}),
       announceFilter: announceFilter(config.noAnnounce),
     },
-    transports: [tcp(), webSockets.transport, ...(deps.relays ? [deps.relays.transport] : [])],
     ...withMetrics(deps.bandwidth),
     ...(config.secret ? { connectionProtector: protectorOf(config.secret, logger, deps.joins) } : {}),
-    connectionEncrypters: [fastNoise()],
     streamMuxers: [pacedYamux({ maxEarlyStreams: EARLY_STREAMS_MAX }, new KeepAlive(systemClock))],
     connectionMonitor: { enabled: false },
     ...(deps.dns ? { dns: deps.dns } : {}),
-    connectionGater: selfDialGater(() => host.getMultiaddrs()),
     connectionManager: {
-      // Raise libp2p's limits on inbound connections. Many peers on one machine or behind one NAT may connect at the
-      // same moment, and a connection that sends nothing counts as pending for ten seconds.
-      inboundConnectionThreshold: 1_000,
-      maxIncomingPendingConnections: 1_000,
       maxConnections: config.connectionsMax,
       dialTimeout: config.dialTimeoutMs,
       addressDialTimeout: config.dialTimeoutMs,
@@ -109,8 +90,6 @@ export async function createHost(deps: HostDeps, settings: Partial<HostConfig> =
     },
     logger: libp2pLogger(logger.child('libp2p')),
     services: {
-      announceListenAddresses,
-      optionalListeners: webSockets.listeners,
       identify: identify({ maxInboundStreams: 8, maxOutboundStreams: 8 }),
       identifyPush: identifyPush({ maxInboundStreams: 8, maxOutboundStreams: 8 }),
       ping: ping({ maxInboundStreams: 8, maxOutboundStreams: 8 }),

@@ -2,6 +2,7 @@
 
 export { listenersAmong } from './addresses.ts'
 export { batchedWrites } from './batched-connection.ts'
+export { buildLibp2p } from './build-libp2p.ts'
 export { fastNoise } from './noise-crypto.ts'
 export { type RelayOptions, Relays } from './relay/relays.ts'
 export { lazyWebSockets } from './web-sockets.ts'
