@@ -4,6 +4,7 @@ import type { Connection, Libp2p, PeerId, Stream } from '@libp2p/interface'
 import type { CID } from 'multiformats/cid'
 import { Fetcher } from './fetcher.ts'
 import type { Message } from './message.ts'
+import { PartialMessages } from './partial-messages.ts'
 import { type BlockSource, Responder } from './responder.ts'
 import { Source } from './source.ts'
 import { PROTOCOL, receive, type StreamDeps, sender } from './streams.ts'
@@ -13,13 +14,18 @@ const INBOUND_STREAMS = 128
 
 export interface BitswapOptions {
   repo: BlockSource
-  /** Called when a block is served to another node. */
+  /** Whether a node gets blocks and all wants. Call `refresh` when the answer changes. Default: every node does. */
+  isTrusted?: (node: string) => boolean
+  /** Whether untrusted nodes get blocks too. Default: false. */
+  servesStrangers?: boolean
+  /** Called when a block is served to a trusted node. */
   onServe?: () => void
   clock: Clock
   logger: Logger
 }
 
 interface Partner {
+  isTrusted: boolean
   source: Source
   responder: Responder
   deps: StreamDeps
@@ -32,6 +38,7 @@ export class Bitswap {
   readonly #fetcher: Fetcher
   readonly #stop = new AbortController()
   readonly #partners = new Map<string, Partner>()
+  readonly #fromStrangers = new PartialMessages()
 
   constructor(libp2p: Libp2p, options: BitswapOptions) {
     this.#libp2p = libp2p
@@ -69,10 +76,25 @@ export class Bitswap {
   /**
    * Like `fetch`, but passes the block to `use` and resolves with its result. Prefer it for many large blocks. A promise
    * that has waited for the network is in V8's old generation, so a block that it resolves with is freed only by a
-   * major garbage collection.
+   * major garbage collection. `asks` selects the untrusted nodes that get the want too.
    */
-  fetchWith<T>(cid: CID, signal: AbortSignal, use: (data: Uint8Array) => Promise<T>): Promise<T> {
-    return this.#fetcher.fetch(cid, signal, use)
+  fetchWith<T>(
+    cid: CID,
+    signal: AbortSignal,
+    use: (data: Uint8Array) => Promise<T>,
+    asks?: (node: string) => boolean,
+  ): Promise<T> {
+    return this.#fetcher.fetch(cid, signal, use, asks)
+  }
+
+  /** Call this when `isTrusted` or an `asks` has a new answer for a node. Pending wants are sent and answered at once. */
+  refresh(node: string): void {
+    const partner = this.#partners.get(node)
+    if (partner === undefined) return
+    partner.isTrusted = this.#options.isTrusted?.(node) ?? true
+    partner.responder.setTrusted(partner.isTrusted)
+    partner.source.setTrusted(partner.isTrusted)
+    this.#fetcher.catchUp(partner.source)
   }
 
   /** Delivers a newly stored block to everything that is waiting for it: local `fetch` calls and remote nodes. */
@@ -97,13 +119,16 @@ export class Bitswap {
   }
 
   #newPartner(peer: PeerId): Partner {
-    const { repo, onServe = () => {}, clock, logger } = this.#options
+    const { repo, servesStrangers = false, onServe = () => {}, clock, logger } = this.#options
     const onError = (err: unknown) => logger.debug('block exchange failed', { peer: String(peer), err })
     const deps = { clock, onError }
     // Send wantlist messages and blocks on separate streams, to avoid head-of-line blocking.
     const newSender = () => sender(() => this.#newestConnection(peer), deps)
-    const responder = new Responder({ repo, send: newSender(), onServe, onError })
-    return { source: new Source(newSender(), clock), responder, deps }
+    const responder = new Responder({ repo, send: newSender(), servesStrangers, onServe, onError })
+    const id = String(peer)
+    const isTrusted = this.#options.isTrusted?.(id) ?? true
+    responder.setTrusted(isTrusted)
+    return { isTrusted, source: new Source(newSender(), clock, { id, isTrusted }), responder, deps }
   }
 
   #newestConnection(peer: PeerId): Connection | undefined {
@@ -114,14 +139,21 @@ export class Bitswap {
   async #read(stream: Stream, connection: Connection): Promise<void> {
     if (connection.status !== 'open') return
     const peer = connection.remotePeer
-    const { source, responder, deps } = this.#partners.get(String(peer)) ?? this.#connected(peer)
+    const partner = this.#partners.get(String(peer)) ?? this.#connected(peer)
+    const { source, responder, deps } = partner
     const onMessage = (message: Message) => {
+      this.#fromStrangers.end(stream)
       // Ignore a message that arrives after its connection has closed, so that no block is requested from a
       // disconnected node.
       if (connection.status !== 'open') return
       this.#fetcher.receive(source, message)
       responder.receive(message)
     }
-    await receive(stream, { onMessage, onPartialData: () => source.onData() }, deps)
+    const onPartialData = (bytes: number) => {
+      source.onData()
+      if (!partner.isTrusted) this.#fromStrangers.add(stream, bytes)
+    }
+    await receive(stream, { onMessage, onPartialData }, deps)
+    this.#fromStrangers.end(stream)
   }
 }

@@ -16,7 +16,11 @@ const MAX_RETRY_MS = 30_000
  */
 const TRANSFER_TIMEOUT_MS = 30_000
 
+/** Whether a want may go to an untrusted node. */
+type AsksStranger = (node: string) => boolean
+
 interface PendingFetch extends Wanted {
+  readonly mayAsk: (source: Source) => boolean
   /** The nodes that reported having the block. */
   readonly holders: Set<Source>
   readonly found: (data: Uint8Array) => void
@@ -42,7 +46,7 @@ export class Fetcher {
   }
 
   /** Waits until a node sends the block. Only one call per block may be in flight. */
-  fetch<T>(cid: CID, signal: AbortSignal, use: (data: Uint8Array) => Promise<T>): Promise<T> {
+  fetch<T>(cid: CID, signal: AbortSignal, use: (data: Uint8Array) => Promise<T>, asks?: AsksStranger): Promise<T> {
     signal.throwIfAborted()
     const { promise, resolve, reject } = Promise.withResolvers<T>()
     const abort = () => {
@@ -55,11 +59,13 @@ export class Fetcher {
       resolve(Promise.resolve(data).then(use))
     }
     signal.addEventListener('abort', abort, { once: true })
+    const mayAsk = (source: Source) => source.getsAllWants || asks?.(source.id) === true
+    const sources = [...this.#sources].filter(mayAsk)
     // Request the block directly from the fastest node that probably has it. This saves a want-have round trip.
-    const chosen = fastest(this.#sources.values().filter((source) => source.isPromising))
-    const pending: PendingFetch = { cid, key: keyOf(cid), holders: new Set(), found, chosen }
+    const chosen = fastest(sources.filter((source) => source.isPromising))
+    const pending: PendingFetch = { cid, key: keyOf(cid), holders: new Set(), found, chosen, mayAsk }
     this.#fetches.set(pending.key, pending)
-    for (const source of this.#sources) source.ask(pending, source === chosen ? 'block' : 'have')
+    for (const source of sources) source.ask(pending, source === chosen ? 'block' : 'have')
     this.#repeatAfter(MIN_RETRY_MS, pending)
     return promise
   }
@@ -71,6 +77,11 @@ export class Fetcher {
   add(source: Source): void {
     this.#sources.add(source)
     for (const pending of this.#fetches.values()) resend(source, pending)
+  }
+
+  /** Sends a node the pending wants that it may get by now, and has not got yet. */
+  catchUp(source: Source): void {
+    for (const pending of this.#fetches.values()) if (!source.wasAsked(pending.key)) resend(source, pending)
   }
 
   remove(source: Source): void {
@@ -95,7 +106,8 @@ export class Fetcher {
       source.answered(key, has)
       const pending = this.#fetches.get(key)
       if (pending === undefined) continue
-      if (has) pending.holders.add(source)
+      // A stranger must not learn what is wanted by claiming to have it.
+      if (has && pending.mayAsk(source)) pending.holders.add(source)
       else pending.holders.delete(source)
       if (!pending.chosen?.expects(key)) choose(fastest(pending.holders), pending)
     }
@@ -132,6 +144,7 @@ function choose(source: Source | undefined, pending: PendingFetch): void {
 }
 
 function resend(source: Source, pending: PendingFetch): void {
+  if (!pending.mayAsk(source)) return
   if (source.expects(pending.key)) {
     // Do not resend the want while the block is in transit, because the node would send the block twice.
     if (!isInTransit(source, pending.key)) source.ask(pending, 'block')

@@ -10,6 +10,9 @@ export const WANTS_MAX = 4_096
  * one remote node, even if that node receives the blocks very slowly.
  */
 const READ_BATCH = 16
+/** The same two limits for an untrusted node. */
+export const STRANGER_WANTS_MAX = 1_024
+const STRANGER_READ_BATCH = 2
 /** Maximum block bytes batched into one message. Kept small, since no block is usable until its message is complete. */
 const BATCH_BYTES = 64 * 1024
 /** Maximum block size that fits in a message along with its CID and other responses. */
@@ -24,7 +27,8 @@ export interface BlockSource {
 export interface ResponderOptions {
   repo: BlockSource
   send: Send
-  /** Called when the remote node is sent a block, or is told that the local node has a block. */
+  servesStrangers?: boolean
+  /** Called when a trusted node is sent a block, or is told that the local node has a block. */
   onServe: () => void
   onError: (err: unknown) => void
 }
@@ -47,6 +51,7 @@ export class Responder {
    */
   readonly #due = new Map<BlockKey, Want>()
   #isResponding = false
+  #isTrusted = true
 
   constructor(options: ResponderOptions) {
     this.#options = options
@@ -65,9 +70,23 @@ export class Responder {
   /** Call this when a block is stored, so that a pending want for it gets a response. */
   offer(key: BlockKey): void {
     const want = this.#wants.get(key)
-    if (want === undefined) return
+    // Even a repeated DONT_HAVE would tell a node that is not served when the block has arrived.
+    if (want === undefined || !this.#isServed) return
     this.#due.set(key, want)
     void this.#respondToAll()
+  }
+
+  /** A node that is not served hears that no block is here. Its wants are kept, and answered if it becomes trusted. */
+  setTrusted(isTrusted: boolean): void {
+    const wasServed = this.#isServed
+    this.#isTrusted = isTrusted
+    if (wasServed || !isTrusted) return
+    for (const [key, want] of this.#wants) this.#due.set(key, want)
+    void this.#respondToAll()
+  }
+
+  get #isServed(): boolean {
+    return this.#isTrusted || this.#options.servesStrangers === true
   }
 
   forgetAll(): void {
@@ -81,7 +100,7 @@ export class Responder {
     const latest: Want = this.#wants.get(key)?.kind === 'block' ? { ...want, kind: 'block' } : want
     this.#wants.set(key, latest)
     this.#due.set(key, latest)
-    if (this.#wants.size <= WANTS_MAX) return
+    if (this.#wants.size <= (this.#isTrusted ? WANTS_MAX : STRANGER_WANTS_MAX)) return
     const [oldest = key] = this.#wants.keys()
     this.#forget(oldest)
   }
@@ -95,7 +114,8 @@ export class Responder {
     if (this.#isResponding) return
     this.#isResponding = true
     while (this.#due.size > 0) {
-      const next = [...this.#due.entries().take(READ_BATCH)]
+      const batch = this.#isServed && !this.#isTrusted ? STRANGER_READ_BATCH : READ_BATCH
+      const next = [...this.#due.entries().take(batch)]
       for (const [key] of next) this.#due.delete(key)
       const responses = await Promise.all(
         next.map(async ([key, want]) => ({ key, want, ...(await this.#find(key, want)) })),
@@ -106,6 +126,7 @@ export class Responder {
   }
 
   async #find(key: BlockKey, { cid, kind }: Want): Promise<Pick<WantResponse, 'has' | 'data'>> {
+    if (!this.#isServed) return { has: false }
     if (isIdentity(cid)) return { has: true, data: cid.multihash.digest }
     const { repo, onError } = this.#options
     try {
@@ -122,7 +143,7 @@ export class Responder {
     const isWanted = ({ key, want }: WantResponse) => this.#wants.get(key)?.kind === want.kind
     const responses = found.filter((response) => isWanted(response) && (response.has || response.want.sendDontHave))
     if (responses.length === 0) return
-    if (responses.some(({ has }) => has)) this.#options.onServe()
+    if (this.#isTrusted && responses.some(({ has }) => has)) this.#options.onServe()
     await this.#options.send({
       blocks: responses.flatMap(({ want: { cid }, data }) => (data === undefined ? [] : { cid, data })),
       presences: responses.flatMap(({ want: { cid }, data, has }) => (data === undefined ? { cid, has } : [])),

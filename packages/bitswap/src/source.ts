@@ -9,6 +9,11 @@ import type { Send } from './streams.ts'
 const WANTS_PER_MESSAGE = 1_024
 /** If no block data has arrived from a remote node for this long, the node is considered to have stopped sending. */
 const IDLE_MS = 1_000
+/**
+ * A node that has lost its trust is still asked until it has sent no block for this long. The node of a removed member
+ * may hold the only replica of content that has just been reallocated.
+ */
+export const HANDOVER_MS = 600_000
 
 export interface Wanted {
   readonly key: BlockKey
@@ -21,6 +26,7 @@ export class Source {
    * Whether the remote node had the block that was last requested from it. If so, it probably has the next block too.
    */
   isPromising = true
+  readonly id: string
   readonly #send: Send
   readonly #clock: Clock
   readonly #unsent = new Map<BlockKey, Want>()
@@ -34,8 +40,11 @@ export class Source {
   #lastLatencyMs = 0
   #lastDataAt = Number.NEGATIVE_INFINITY
   #isFlushing = false
+  #getsAllWantsUntil: number
 
-  constructor(send: Send, clock: Clock) {
+  constructor(send: Send, clock: Clock, { id = '', isTrusted = true } = {}) {
+    this.id = id
+    this.#getsAllWantsUntil = isTrusted ? Infinity : -Infinity
     this.#send = send
     this.#clock = clock
   }
@@ -53,6 +62,16 @@ export class Source {
     return this.#expected.keys().next().value
   }
 
+  get getsAllWants(): boolean {
+    return this.#getsAllWantsUntil === Infinity || this.#clock.monotonic() < this.#getsAllWantsUntil
+  }
+
+  setTrusted(isTrusted: boolean): void {
+    this.#getsAllWantsUntil = isTrusted
+      ? Infinity
+      : Math.min(this.#getsAllWantsUntil, this.#clock.monotonic() + HANDOVER_MS)
+  }
+
   get isSending(): boolean {
     return this.#clock.monotonic() - this.#lastDataAt < IDLE_MS
   }
@@ -60,6 +79,11 @@ export class Source {
   waitedMs(key: BlockKey): number {
     const now = this.#clock.monotonic()
     return now - (this.#expected.get(key) ?? now)
+  }
+
+  wasAsked(key: BlockKey): boolean {
+    const queued = this.#unsent.get(key)
+    return queued === undefined ? this.#sent.has(key) : queued.kind !== 'cancel'
   }
 
   expects(key: BlockKey): boolean {
@@ -93,6 +117,7 @@ export class Source {
 
   delivered(key: BlockKey): void {
     this.onData()
+    if (this.getsAllWants) this.#getsAllWantsUntil = Math.max(this.#getsAllWantsUntil, this.#lastDataAt + HANDOVER_MS)
     this.isPromising = true
     if (this.expects(key)) this.#lastLatencyMs = this.waitedMs(key)
     this.#expected.delete(key)

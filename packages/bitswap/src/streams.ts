@@ -59,7 +59,7 @@ export interface Receiver {
   /**
    * Called when only part of a message has arrived. On a slow link, this is the only sign that a block is on its way.
    */
-  onPartialData: () => void
+  onPartialData: (bytes: number) => void
 }
 
 /** Reads a stream to its end. Resets the stream on malformed data. */
@@ -74,7 +74,7 @@ export async function receive(stream: Stream, receiver: Receiver, { clock, onErr
     for await (const [{ data }] of on(stream, 'message', { signal, close: ['end', 'close'] })) {
       const before = messages
       yield data
-      if (messages === before) receiver.onPartialData()
+      if (messages === before) receiver.onPartialData(data.byteLength)
     }
   }
   try {

@@ -1,34 +1,27 @@
 import { Bitswap, type BitswapOptions } from '@cluster/bitswap'
 import { type BlockKey, keyOf, linksOf } from '@cluster/connector-kit'
-import {
-  batchedWrites,
-  fastNoise,
-  lazyWebSockets,
-  listenersAmong,
-  type RelayOptions,
-  Relays,
-} from '@cluster/host/transport'
+import { batchedWrites, buildLibp2p, listenersAmong, type RelayOptions, Relays } from '@cluster/host/transport'
 import { pacedYamux } from '@cluster/host/yamux'
-import {
-  announceListenAddresses,
-  ClusterError,
-  errorText,
-  type MultiaddrText,
-  type PeerId,
-  selfDialGater,
-} from '@cluster/interface'
+import { ClusterError, errorText, type MultiaddrText, type PeerId } from '@cluster/interface'
 import { pause, unlessAborted } from '@cluster/runtime'
 import { identify } from '@libp2p/identify'
 import { KEEP_ALIVE, type Libp2p, type PrivateKey } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
-import { tcp } from '@libp2p/tcp'
 import { multiaddr } from '@multiformats/multiaddr'
-import { createLibp2p } from 'libp2p'
+import type { ServiceFactoryMap } from 'libp2p'
 import type { CID } from 'multiformats/cid'
 import type { Repo } from './repo.ts'
 import type { StoredBlock } from './store/stored-block.ts'
+import { limitStrangers, STRANGER_CONNECTIONS_MAX } from './strangers.ts'
 
-export interface ExchangeOptions extends BitswapOptions {
+type Components = Parameters<ServiceFactoryMap[string]>[0]
+type Host = Libp2p<{ internals: { components: Components } }>
+
+export interface ExchangeOptions extends Omit<BitswapOptions, 'isTrusted' | 'servesStrangers'> {
+  /** Default: every node is trusted. */
+  network?: 'private' | 'fetching' | 'public' | undefined
+  /** The addresses of nodes that are always trusted. */
+  peering?: readonly MultiaddrText[] | undefined
   repo: Pick<Repo, 'has' | 'get' | 'put'>
   privateKey: PrivateKey
   listen: readonly MultiaddrText[]
@@ -44,6 +37,9 @@ export interface WalkedBlock {
 /** How long direct dials may take before relays are tried too. Behind NAT, they end only at their timeout. */
 const RELAY_AFTER_MS = 2_000
 
+/** The connections that are left for trusted nodes, however many strangers connect. */
+const TRUSTED_CONNECTIONS = 300
+
 const NO_DATA = new Uint8Array()
 
 interface Want {
@@ -51,47 +47,61 @@ interface Want {
   /** The block, from when it is stored until the last waiter has it. */
   data: Uint8Array
   waiters: number
+  /** The strangers that get the want: one set for each waiter that has any. */
+  strangers: ReadonlySet<PeerId>[]
   controller: AbortController
 }
 
 /** Exchanges blocks with other IPFS nodes over a dedicated libp2p host. */
 export class Exchange {
-  readonly #libp2p: Libp2p
+  readonly #libp2p: Host
   readonly #bitswap: Bitswap
   readonly #options: ExchangeOptions
   readonly #relays: Relays | undefined
   readonly #wants = new Map<BlockKey, Want>()
+  readonly #listed: ReadonlySet<PeerId>
+  #members: ReadonlySet<PeerId> = new Set()
 
-  private constructor(libp2p: Libp2p, bitswap: Bitswap, relays: Relays | undefined, options: ExchangeOptions) {
+  private constructor(libp2p: Host, relays: Relays | undefined, options: ExchangeOptions) {
     this.#relays = relays
     this.#libp2p = libp2p
-    this.#bitswap = bitswap
     this.#options = options
+    this.#listed = new Set(options.peering?.flatMap((address) => nodeAt(address) ?? []))
+    const isTrusted = (node: PeerId) => this.isTrusted(node)
+    this.#bitswap = new Bitswap(libp2p, { ...options, isTrusted, servesStrangers: options.network === 'public' })
+    const sets = () => new Set(this.#wants.values().flatMap((want) => want.strangers))
+    limitStrangers(libp2p, {
+      isTrusted,
+      sources: () =>
+        new Set(
+          sets()
+            .values()
+            .flatMap((set) => set),
+        ),
+    })
   }
 
   /** Throws PORT_IN_USE, or BAD_REQUEST if it cannot listen on an address. */
   static async start(options: ExchangeOptions): Promise<Exchange> {
     const { relay, clock, logger } = options
     const relays = relay && new Relays({ ...relay, clock, logger })
-    const webSockets = await lazyWebSockets(options.listen, logger)
     const { required } = listenersAmong(options.listen)
-    const libp2p = await createLibp2p({
-      start: false,
+    const transports = { listen: options.listen, relays, logger }
+    const libp2p = await buildLibp2p(transports, {
       privateKey: options.privateKey,
       addresses: {
         // Without any usable address, libp2p refuses to start and names them.
         listen: required.length > 0 ? required : [...options.listen],
         announce: [...options.announce],
       },
-      transports: [tcp(), webSockets.transport, ...(relays ? [relays.transport] : [])],
       connectionProtector: batchedWrites(),
-      connectionEncrypters: [fastNoise()],
       streamMuxers: [pacedYamux()],
-      connectionGater: selfDialGater((): readonly object[] => libp2p.getMultiaddrs()),
-      services: { identify: identify(), announceListenAddresses, optionalListeners: webSockets.listeners },
+      connectionManager: { maxConnections: TRUSTED_CONNECTIONS + (options.network ? STRANGER_CONNECTIONS_MAX : 0) },
+      // libp2p would start and stop the components a second time if they were a service themselves.
+      services: { identify: identify(), internals: (components: Components) => ({ components }) },
     })
-    const bitswap = new Bitswap(libp2p, options)
-    await bitswap.start()
+    const exchange = new Exchange(libp2p, relays, options)
+    await exchange.#bitswap.start()
     try {
       await libp2p.start()
       await libp2p.services.optionalListeners.listen()
@@ -103,7 +113,7 @@ export class Exchange {
       }
       throw new ClusterError('BAD_REQUEST', { why: `cannot listen on ${address}: ${errorText(cause)}` }, { cause })
     }
-    return new Exchange(libp2p, bitswap, relays, options)
+    return exchange
   }
 
   async stop(): Promise<void> {
@@ -123,6 +133,55 @@ export class Exchange {
   get peers(): readonly PeerId[] {
     const usable = this.#libp2p.getConnections().filter(({ limits }) => limits === undefined)
     return [...new Set(usable.map(({ remotePeer }) => `${remotePeer}`))]
+  }
+
+  get trustedPeers(): readonly PeerId[] {
+    return this.peers.filter((node) => this.isTrusted(node))
+  }
+
+  get libp2p(): Libp2p {
+    return this.#libp2p
+  }
+
+  /** What a libp2p service needs in order to start on the running host. */
+  get components(): Components {
+    return this.#libp2p.services.internals.components
+  }
+
+  isTrusted(node: PeerId): boolean {
+    return this.#options.network === undefined || this.#members.has(node) || this.#listed.has(node)
+  }
+
+  /** Replaces the set of the members' nodes. */
+  trust(nodes: readonly PeerId[]): void {
+    const before = this.#members
+    this.#members = new Set(nodes)
+    for (const node of before.symmetricDifference(this.#members)) {
+      this.#bitswap.refresh(node)
+      if (!this.isTrusted(node))
+        this.release(node).catch((err: unknown) => this.#options.logger.debug('cannot release a node', { node, err }))
+    }
+  }
+
+  /** Adds a node to the strangers of a pin. It gets the pin's wants, pending ones too, whenever it is connected. */
+  ask(strangers: Set<PeerId>, node: PeerId): void {
+    if (this.#options.network === 'private' || strangers.has(node)) return
+    strangers.add(node)
+    this.#bitswap.refresh(node)
+  }
+
+  /**
+   * Dials an origin or a provider once, and adds it to the strangers of a pin. It is added even if the dial fails,
+   * because a node behind NAT may connect by itself, as the clients of a pinning service do.
+   */
+  async dialSource(address: MultiaddrText, strangers: Set<PeerId>, signal: AbortSignal): Promise<void> {
+    const node = nodeAt(address)
+    if (node === this.id) return
+    if (this.#options.network === 'private' && !this.isTrusted(node ?? ''))
+      throw new Error('the node is private, and ipfs_connector.embedded.peering does not list this origin')
+    if (node !== undefined) this.ask(strangers, node)
+    const { remotePeer } = await this.#libp2p.dial(multiaddr(address), { signal })
+    this.ask(strangers, `${remotePeer}`)
   }
 
   /** Connects to a node. libp2p reconnects if the connection is lost. */
@@ -168,30 +227,41 @@ export class Exchange {
     for (const block of blocks) this.#bitswap.announce(block)
   }
 
-  /** Fetches a block from any node that has it, and stores it. Waits until such a node is found. */
+  /** Fetches a block from any trusted node that has it, and stores it. Waits until such a node is found. */
   fetch(cid: CID, signal: AbortSignal): Promise<Uint8Array> {
-    return this.#whenStored(cid, signal, (data) => data)
+    return this.#whenStored(cid, signal, undefined, (data) => data)
   }
 
   /**
    * Like `fetch`, but returns the bytes only if they have links to follow, so that a leaf's memory is freed sooner (see
-   * `Bitswap.fetchWith`). Throws IPFS_REJECTED if the links cannot be read.
+   * `Bitswap.fetchWith`). Throws IPFS_REJECTED if the links cannot be read. `strangers` are asked too (see `ask`).
    */
-  fetchForWalk(cid: CID, isLeaf: boolean, signal: AbortSignal): Promise<WalkedBlock> {
-    return this.#whenStored(cid, signal, (data) =>
+  fetchForWalk(cid: CID, isLeaf: boolean, signal: AbortSignal, strangers?: ReadonlySet<PeerId>): Promise<WalkedBlock> {
+    return this.#whenStored(cid, signal, strangers, (data) =>
       isLeaf || linksOf(cid, data).length === 0 ? { size: data.length } : { size: data.length, data },
     )
   }
 
-  async #whenStored<T>(cid: CID, signal: AbortSignal, resultOf: (data: Uint8Array) => T): Promise<T> {
+  async #whenStored<T>(
+    cid: CID,
+    signal: AbortSignal,
+    strangers: ReadonlySet<PeerId> | undefined,
+    resultOf: (data: Uint8Array) => T,
+  ): Promise<T> {
     signal.throwIfAborted()
     const key = keyOf(cid)
-    const want = this.#wants.get(key) ?? this.#want(cid, key)
+    const shared = this.#wants.get(key)
+    const want = shared ?? this.#want(cid, key, strangers ? [strangers] : [])
+    if (shared && strangers) {
+      shared.strangers.push(strangers)
+      for (const node of strangers) this.#bitswap.refresh(node)
+    }
     want.waiters++
     try {
       await unlessAborted(want.stored, signal)
       return resultOf(want.data)
     } finally {
+      if (strangers) want.strangers.splice(want.strangers.indexOf(strangers), 1)
       if (--want.waiters === 0) {
         this.#wants.delete(key)
         want.data = NO_DATA
@@ -200,19 +270,31 @@ export class Exchange {
     }
   }
 
-  #want(cid: CID, key: BlockKey): Want {
+  #want(cid: CID, key: BlockKey, strangers: Want['strangers']): Want {
     const controller = new AbortController()
-    const stored = this.#bitswap.fetchWith(cid, controller.signal, async (data) => {
+    const store = async (data: Uint8Array) => {
       await this.#options.repo.put([{ key, data }])
       this.#bitswap.announce({ key, data })
       want.data = data
-    })
+    }
+    const asks = (node: PeerId) => strangers.some((set) => set.has(node))
+    const stored = this.#bitswap.fetchWith(cid, controller.signal, store, asks)
     // Callers that wait for the block receive any error themselves. This handler only prevents an unhandled rejection
     // when no caller is waiting any more.
     stored.catch(() => {})
-    const want: Want = { stored, data: NO_DATA, waiters: 0, controller }
+    const want: Want = { stored, data: NO_DATA, waiters: 0, strangers, controller }
     this.#wants.set(key, want)
     return want
+  }
+}
+
+/** The node at the end of an address, in the notation of libp2p's connections. Undefined if there is no valid one. */
+function nodeAt(address: MultiaddrText): PeerId | undefined {
+  const [, id = ''] = /\/(?:p2p|ipfs)\/(\w+)\s*$/.exec(address) ?? []
+  try {
+    return peerIdFromString(id).toString()
+  } catch {
+    return undefined
   }
 }
 
