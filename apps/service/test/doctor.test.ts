@@ -426,6 +426,15 @@ describe('doctor', () => {
     expect((await doctor(folderWith(large))).about('IPFS')[0]).toMatch(/^WARN .*storage_max/)
   })
 
+  it.each([
+    [{}, /^PASS .*is unset.*serves anyone/],
+    [{ network: 'private' }, /^PASS .*is private/],
+    [{ network: 'public', bootstrap: [] }, /^WARN .*announces nothing/],
+  ])('says what an embedded node with %j shares', async (settings, line) => {
+    const ipfs_connector = { embedded: { ...quiet.ipfs_connector.embedded, ...settings } }
+    expect((await doctor(folderWith({ ipfs_connector }))).about('sharing')[0]).toMatch(line)
+  })
+
   it('finds a clock that was set back', async () => {
     const folder = folderWith()
     mkdirSync(join(folder, 'raft'))

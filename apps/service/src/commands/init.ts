@@ -59,6 +59,11 @@ is kept: to get a new one, run "reset".`
       description:
         "IPFS node of this peer: 'kubo' (a separate daemon) or 'embedded' (in-process) (default: kubo; with --join, the same as the inviting peer)",
     }),
+    network: Flags.string({
+      helpValue: ['private', 'fetching', 'public'],
+      description:
+        "use an embedded node that is 'private' (keeps to the cluster), 'fetching' (also pins from the IPFS network) or 'public' (also announces and serves its pins) (default with --ipfs embedded: fetching; with --join, the same as the inviting peer)",
+    }),
     'custom-secret': Flags.boolean({
       char: 's',
       description: 'prompt for the cluster secret (when no source specified)',
@@ -99,6 +104,7 @@ is kept: to get a new one, run "reset".`
       consensus: flags.consensus,
       datastore: flags.datastore,
       ipfs: flags.ipfs,
+      network: flags.network,
       customSecret: flags['custom-secret'],
       join: flags.join,
       peers: flags.peers,

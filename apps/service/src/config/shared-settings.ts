@@ -7,12 +7,22 @@ import type { ServiceConfig } from './schema.ts'
 interface SharedSetting {
   /** Returns what peers compare, if that is not the parsed value. Undefined is not compared. */
   readonly meaning?: (config: ServiceConfig) => unknown
+  /** Whether a join also copies an empty list, and the absence of the key. */
+  readonly isExact?: true
 }
 
 const COPIED_ONLY: SharedSetting = { meaning: () => undefined }
 
 const usersOf = (api: 'restapi' | 'pinsvcapi'): SharedSetting => ({
   meaning: (config) => hashingOf(config).result?.api[api]?.basic_auth_credentials,
+})
+
+/** An absent key has a meaning of its own, so it is compared too. A peer with Kubo has no such setting. */
+const ofEmbedded = (
+  meaning: (node: NonNullable<ServiceConfig['ipfs_connector']['embedded']>) => unknown,
+): SharedSetting => ({
+  meaning: ({ ipfs_connector: { embedded } }) => embedded && (meaning(embedded) ?? null),
+  isExact: true,
 })
 
 /**
@@ -48,6 +58,10 @@ export const SHARED_SETTINGS: Readonly<Record<string, SharedSetting>> = {
   // The default origins let every website read an API without users, but a peer may add its own hostname.
   'api.restapi.cors_allowed_origins': COPIED_ONLY,
   'api.pinsvcapi.cors_allowed_origins': COPIED_ONLY,
+  'ipfs_connector.embedded.network': ofEmbedded((node) => node.network),
+  'ipfs_connector.embedded.routers': ofEmbedded((node) => node.routers?.toSorted()),
+  'ipfs_connector.embedded.bootstrap': ofEmbedded((node) => node.bootstrap?.toSorted()),
+  'ipfs_connector.embedded.allow_private_addresses': ofEmbedded((node) => node.allow_private_addresses ?? false),
   'allocator.balanced.allocate_by': {},
   'informer.disk.metric_type': {},
 }

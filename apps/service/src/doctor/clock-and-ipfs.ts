@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path'
 import { errorText, isClusterError, type Logger } from '@cluster/interface'
 import { KuboConnector } from '@cluster/ipfs-connector'
 import { systemClock } from '@cluster/runtime'
+import { describeNetwork } from '../config/ipfs-network.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import { WHOLE_DISK } from '../config/sections/ipfs.ts'
 import { assertOwnRepository } from '../peer/ipfs.ts'
@@ -51,7 +52,7 @@ export async function checkIpfs(
   const { ipfshttp, embedded } = config.ipfs_connector
   if (embedded !== undefined)
     return assertOwnRepository(config, configFolder).then(
-      () => checkEmbedded(embedded),
+      async () => [...(await checkEmbedded(embedded)), checkNetwork(embedded)],
       (err: unknown) => [failed('IPFS', err)],
     )
   if (ipfshttp === undefined) return []
@@ -72,6 +73,16 @@ export async function checkIpfs(
   } finally {
     await connector.stop()
   }
+}
+
+/** Contacts nobody, since a node that has never searched must stay unknown to the routers. */
+function checkNetwork({ network, bootstrap }: NonNullable<ServiceConfig['ipfs_connector']['embedded']>): Finding {
+  if (network !== 'public' || bootstrap?.length !== 0) return pass('sharing', describeNetwork(network))
+  return warn(
+    'sharing',
+    'ipfs_connector.embedded.network is public, but the node announces nothing, because it has no DHT',
+    'remove the empty ipfs_connector.embedded.bootstrap, or list DHT nodes in it',
+  )
 }
 
 async function checkEmbedded({

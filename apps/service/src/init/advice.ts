@@ -2,6 +2,7 @@ import { join } from 'node:path'
 import type { PeerId } from '@cluster/interface'
 import { DEFAULT_HOST } from '@cluster/rest-api/client'
 import { defaultFolder } from '../commands/base-command.ts'
+import { describeNetwork } from '../config/ipfs-network.ts'
 import { CONFIG_FILE } from '../config/load.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import { WHOLE_DISK } from '../config/sections/ipfs.ts'
@@ -20,7 +21,7 @@ const shellWord = (text: string): string => (/^[\w@+=:,./-]+$/.test(text) ? text
 export const daemonCommand = (folder: string): string =>
   `ipfs-cluster-service ${folder === defaultFolder() ? '' : `--config ${shellWord(folder)} `}daemon`
 
-/** Says how much an embedded node may store. */
+/** Says how much an embedded node may store, and with whom it shares that. */
 export function storageAdvice({ ipfs_connector: { embedded } }: ServiceConfig, folder: string): readonly string[] {
   if (embedded === undefined) return []
   const gigabytes = Number((embedded.storage_max / 1e9).toPrecision(4))
@@ -28,6 +29,7 @@ export function storageAdvice({ ipfs_connector: { embedded } }: ServiceConfig, f
     embedded.storage_max < WHOLE_DISK ? `stores at most ${gigabytes} GB` : 'may fill its disk, except for a reserve'
   return [
     `the embedded IPFS node ${limit}. To change that, set ipfs_connector.embedded.storage_max in ${join(folder, CONFIG_FILE)}`,
+    describeNetwork(embedded.network),
   ]
 }
 

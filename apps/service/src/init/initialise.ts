@@ -13,8 +13,9 @@ import { lockFolder } from '@cluster/runtime/lock'
 import type { Session } from '../commands/base-command.ts'
 import { allocationWarnings } from '../config/allocation-metrics.ts'
 import { editorSchema, SCHEMA_FILE } from '../config/editor-schema.ts'
-import { applyEnvironment, plainValue } from '../config/environment.ts'
+import { applyEnvironment, plainValue, variableOf } from '../config/environment.ts'
 import { GO_DATASTORES, isGoDatastore } from '../config/go-datastore.ts'
+import { NETWORK_PATH, NETWORKS } from '../config/ipfs-network.ts'
 import { formatJson, parseJsonObject } from '../config/json.ts'
 import { addAbsentObjects, CONFIG_FILE, legacyIdentityOf } from '../config/load.ts'
 import { problemTexts } from '../config/problems.ts'
@@ -66,6 +67,7 @@ export interface InitOptions {
   datastore: string
   /** Undefined unless the user has chosen. */
   ipfs: string | undefined
+  network?: string | undefined
   customSecret: boolean
   peers: string | undefined
   /** The value of `--join`: a token, or `-` for stdin. */
@@ -227,7 +229,8 @@ async function promptForToken({ input, output }: InitOptions): Promise<string> {
 const raftFolderOf = (folder: string, { consensus }: ServiceConfig): RaftFolder =>
   new RaftFolder(resolve(folder, consensus.raft?.data_folder || 'raft'))
 
-function checkChoices({ consensus, datastore, ipfs, source }: InitOptions): Kinds {
+function checkChoices(options: InitOptions): Kinds {
+  const { consensus, datastore, ipfs, source } = options
   if (consensus !== 'raft' && consensus !== 'crdt')
     throw new UsageError(`error choosing consensus: "${consensus}": flag value must be set to 'raft' or 'crdt'`)
   if (!isGoDatastore(datastore)) {
@@ -242,7 +245,23 @@ function checkChoices({ consensus, datastore, ipfs, source }: InitOptions): Kind
   if (source !== undefined && !/^https?:\/\//.test(source)) {
     throw new UsageError(`error in the source URL "${source}": it must start with http:// or https://`)
   }
-  return { ipfs, consensus }
+  checkNetwork(options)
+  return { ipfs: options.network === undefined ? ipfs : 'embedded', consensus }
+}
+
+/** Throws unless the peer would run with the value of `--network`. */
+function checkNetwork({ network, ipfs, source, session }: InitOptions): void {
+  if (network === undefined) return
+  if (!NETWORKS.some((each) => each === network))
+    throw new UsageError(`error choosing network: "${network}": flag value must be one of ${NETWORKS.join(', ')}`)
+  if (ipfs === 'kubo')
+    throw new UsageError('--network has no effect on Kubo. Fix: omit --ipfs kubo, or configure Kubo itself')
+  const variable = variableOf(NETWORK_PATH)
+  if (source !== undefined)
+    throw new UsageError(`--network cannot change a remote configuration. Fix: set ${variable} for the daemon`)
+  const override = plainValue(session.env[variable] ?? '')
+  if (override !== '' && override !== network)
+    throw new UsageError(`${variable}=${override} would override --network ${network}. Fix: unset the variable`)
 }
 
 async function checkSeeded({ session, source }: InitOptions, { identity, initialPeers }: Seeded): Promise<void> {
@@ -311,7 +330,7 @@ interface Choices extends Kinds {
 }
 
 async function configOf(
-  { session, randomPorts }: InitOptions,
+  { session, randomPorts, network }: InitOptions,
   { ipfs, consensus, peers, seeded, secret, offer }: Choices,
 ): Promise<Pick<JoiningConfig, 'config' | 'warnings'>> {
   // The cast is safe: `initFile` returns plain JSON, but its type lacks the index signature that `JsonObject` requires.
@@ -322,6 +341,7 @@ async function configOf(
   if (ipfs === 'embedded' && offer === undefined) setAt(file, ['cluster', 'auto_gc'], true)
   if (randomPorts) await withRandomPorts(file)
   const warnings = offer === undefined ? [] : copySettings(file, offer, session)
+  if (network !== undefined) setAt(file, NETWORK_PATH, network)
   const { setBy, problems, ignored } = applyEnvironment(file, session.env)
   const gateway = valueAt(file, ['api', 'gateway'])
   // The schema has no default, so that files that predate this setting keep their behaviour.

@@ -65,16 +65,23 @@ const onlyRemoves = (key: string, value: Json): boolean =>
   (Array.isArray(value) && (value.length === 0 || value.includes('*'))) ||
   (key === REQUIRE_CREDENTIALS.join('.') && value === false)
 
+/** An inviting peer with Kubo has no network settings. `private` is never a default, so the operator has chosen it. */
+const keepsOwnNetwork = ({ ipfs }: Pick<Offer, 'ipfs'>, own: Json | undefined): boolean =>
+  ipfs === 'kubo' || own === 'private'
+
 /** Copies the offer into `file`, a service.json in `folder`. Returns what the operator should know about the result. */
 export function copySettings(
   file: JsonObject,
-  offer: OfferedSettings & Pick<Offer, 'secret'>,
+  offer: OfferedSettings & Pick<Offer, 'secret' | 'ipfs'>,
   machine: { readonly folder: string; readonly env: Environment },
 ): readonly ConfigWarning[] {
   for (const { key, path } of FIELDS) {
     const value: Json = JSON.parse(offer.settings[key] ?? 'null')
-    if (onlyRemoves(key, value) || isReference(value) || isReference(valueAt(file, path))) continue
-    if (isObject(valueAt(file, path.slice(0, -1)))) setAt(file, path, value)
+    const [section, own] = [valueAt(file, path.slice(0, -1)), valueAt(file, path)]
+    if (!isObject(section) || isReference(value) || isReference(own)) continue
+    if (SHARED_SETTINGS[key]?.isExact ? keepsOwnNetwork(offer, own) : onlyRemoves(key, value)) continue
+    if (value === null) delete section[path.at(-1) ?? '']
+    else setAt(file, path, value)
   }
   if (mustRequireCredentials(offer)) setAt(file, REQUIRE_CREDENTIALS, true)
   // Which APIs have users is only known once the token is redeemed.

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest'
 import { readConfig } from '../../src/config/load.ts'
 import { type ServiceConfig, serviceSchema } from '../../src/config/schema.ts'
 import { SHARED_SETTINGS, sharedSettingDigests, withHashedPasswords } from '../../src/config/shared-settings.ts'
-import { leaves } from '../../src/config/walk.ts'
+import { type JsonObject, leaves } from '../../src/config/walk.ts'
 import { updatedConfig } from '../../src/init/by-token.ts'
 import { copySettings, offeredSettings } from '../../src/invitations/settings.ts'
 import { temporaryFolder } from '../folder.ts'
@@ -126,5 +126,51 @@ describe('a token join', () => {
       const { settings } = await offer
       expect([settings['cluster.require_credentials'], settings[USERS]]).toEqual(['true', undefined])
     }
+  })
+})
+
+describe('the network settings of an embedded node', () => {
+  const node = (embedded: JsonObject): Keys => ({ ipfs_connector: { embedded } })
+  const offerOf = async (keys: Keys) => offeredSettings(peer(keys), REDEEM)
+  const networkOf = (config: ServiceConfig) => config.ipfs_connector.embedded?.network
+
+  it.each<JsonObject>([
+    {},
+    { network: 'private' },
+    { network: 'fetching', routers: [], bootstrap: [] },
+    { network: 'public', routers: ['http://127.0.0.1:1'], allow_private_addresses: true },
+  ])('are copied exactly: %j', async (settings) => {
+    const joiner = joined(await offerOf(node(settings)), node({ network: 'fetching', routers: ['http://127.0.0.1:2'] }))
+    expect(joiner.ipfs_connector).toEqual(peer(node(settings)).ipfs_connector)
+  })
+
+  it('are absent after an invitation from an earlier release', () => {
+    expect(networkOf(joined({ settings: {}, hasUsers: false }, node({ network: 'fetching' })))).toBeUndefined()
+  })
+
+  it('stay if the node is private, or the inviting peer has Kubo', async () => {
+    expect(networkOf(joined(await offerOf(node({ network: 'public' })), node({ network: 'private' })))).toBe('private')
+    expect(networkOf(joined({ ...(await offerOf({})), ipfs: 'kubo' }, node({ network: 'fetching' })))).toBe('fetching')
+  })
+
+  it('differ from absent ones, but not from a peer with Kubo', async () => {
+    const closed = peer(node({ network: 'private', allow_private_addresses: false }))
+    expect(await differences(closed, peer(node({})))).toEqual(['ipfs_connector.embedded.network'])
+    expect(await differences(closed, peer())).toEqual([])
+  })
+
+  it('come from variables, where only an empty list is a value', () => {
+    const env = { CLUSTER_EMBEDDED_NETWORK: '', CLUSTER_EMBEDDED_ROUTERS: '', CLUSTER_EMBEDDED_BOOTSTRAP: '[]' }
+    const { embedded } = read(changed(node({ network: 'private' })), env).ipfs_connector
+    expect(embedded).toMatchObject({ network: 'private', routers: [], bootstrap: [] })
+  })
+
+  it.each<JsonObject>([
+    { network: 'open' },
+    { routers: ['localhost:1'] },
+    { routers: ['http://ada:password@127.0.0.1:1'] },
+    { bootstrap: ['/ip4/127.0.0.1/tcp/1'] },
+  ])('cannot be %j', (settings) => {
+    expect(() => peer(node(settings))).toThrow(`ipfs_connector.embedded.${Object.keys(settings)}`)
   })
 })

@@ -1,0 +1,17 @@
+import { embeddedSection } from '@cluster/ipfs-connector'
+
+export const NETWORKS = embeddedSection.shape.network.unwrap().options
+export type Network = (typeof NETWORKS)[number]
+
+export const NETWORK_PATH = ['ipfs_connector', 'embedded', 'network'] as const
+
+const EFFECTS: Readonly<Record<Network | 'unset', string>> = {
+  private: 'exchanges blocks only within the cluster and with the nodes in `peering`',
+  fetching: 'searches the IPFS network for pinned content that no peer has, and serves no strangers',
+  public: 'searches the IPFS network, announces its pins there, and serves anyone',
+  unset: 'does not search the IPFS network, but serves anyone who connects',
+}
+
+/** Says what the setting means, for `init` and `doctor`. */
+export const describeNetwork = (network: Network | undefined): string =>
+  `${NETWORK_PATH.join('.')} is ${network ?? 'unset'}: the node ${EFFECTS[network ?? 'unset']}`
