@@ -1,5 +1,5 @@
 import { statfs } from 'node:fs/promises'
-import { configValue, dialOrigins, isIntact, plainPath, readBack, rootOf } from '@cluster/connector-kit'
+import { configValue, dialOrigins, isIntact, plainPath, readBack, resolveName, rootOf } from '@cluster/connector-kit'
 import {
   type AbortOptions,
   type Block,
@@ -25,6 +25,7 @@ import {
   type ReadBack,
   type ReadBackOptions,
   type RepoStat,
+  type ResolvedName,
   type UnpinOptions,
 } from '@cluster/interface'
 import { canonicalCid, parseCid } from '@cluster/interface/forms'
@@ -36,6 +37,7 @@ import { BlockWriter, holdBlock, holdBlocks } from './blocks.ts'
 import type { IpfsHttpConfig } from './config.ts'
 import { diskOf, expectPinnableRoot, type KuboDisk } from './disk.ts'
 import { endpointOf } from './endpoint.ts'
+import { nameSourceOf, resolved } from './name-source.ts'
 import { NAME, nameOver } from './names.ts'
 import { expectLocal, hasUndecodableBlock, type PinCall, pinAdd, pinUpdate } from './pin.ts'
 import { PinList } from './pin-list.ts'
@@ -68,7 +70,6 @@ const system = z.object({
 })
 const peerList = z.object({ Peers: z.array(z.object({ Peer: z.string() })).nullish() })
 const peeringList = z.object({ Peers: z.array(z.object({ ID: z.string() })).nullish() })
-const resolved = z.object({ Path: z.string() })
 const collected = z.object({ Key: z.object({ '/': z.string() }).nullish(), Error: z.string().optional() })
 
 export interface KuboConnectorOptions {
@@ -448,6 +449,11 @@ export class KuboConnector implements IpfsConnector {
     if (known.cid !== undefined) return known.cid
     const { Path } = await this.#json(`resolve?arg=${encodeURIComponent(known.path)}`, resolved, options)
     return rootOf(Path)
+  }
+
+  async resolveName(path: string, { signal }: AbortOptions = {}): Promise<ResolvedName> {
+    using deadline = this.#rpc.deadline(`resolve ${path}`, this.#config.ipfs_request_timeout, signal)
+    return await resolveName(path, nameSourceOf(this.#rpc, deadline), deadline.signal)
   }
 
   async blockPut(blocks: AsyncIterable<Block>, options: BlockPutOptions = {}): Promise<void> {

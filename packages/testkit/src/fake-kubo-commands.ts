@@ -66,6 +66,8 @@ export class FakeKuboCommands {
         return this.#connect(arg)
       case 'resolve':
         return this.#resolve(arg)
+      case 'name/resolve':
+        return this.#nameResolve(arg)
       case 'pin/ls':
         return this.#pinLs(args)
       case 'pin/add':
@@ -99,6 +101,12 @@ export class FakeKuboCommands {
     this.#kubo.repo.peers.add(other)
     other.peers.add(this.#kubo.repo)
     yield { Strings: [`connect ${id} success`] }
+  }
+
+  *#nameResolve(path: string): Generator<unknown> {
+    const cid = this.#kubo.repo.names.get(path.replace('/ipns/', ''))
+    if (cid === undefined) throw new Error(`could not resolve name: ${path}`)
+    yield { Path: `/ipfs/${cid}` }
   }
 
   *#resolve(path: string): Generator<unknown> {
