@@ -92,7 +92,12 @@ export const ERROR_DATA = {
   RPC_FAILED: z.object({ why: z.string() }),
   IPFS_UNREACHABLE: z.object({ address: z.string(), why: z.string() }),
   IPFS_FAILED: z.object({ why: z.string() }),
-  IPFS_NO_PROGRESS: z.object({ cid: z.string(), afterMs: z.number(), asked: z.number().optional() }),
+  IPFS_NO_PROGRESS: z.object({
+    cid: z.string(),
+    afterMs: z.number(),
+    asked: z.number().optional(),
+    why: z.string().optional(),
+  }),
   /** `cid` is empty if the write was not for a particular pin. */
   IPFS_NO_SPACE: z.object({ cid: z.string(), why: z.string() }),
   IPFS_READ_ONLY: z.object({ why: z.string() }),

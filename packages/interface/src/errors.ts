@@ -317,7 +317,8 @@ export const ERRORS: ErrorTable = {
     fix: 'fix the problem that IPFS reports and try again',
   },
   IPFS_NO_PROGRESS: {
-    text: ({ cid, afterMs, asked }) => `no block of ${cid} arrived for ${afterMs} ms: ${missingContentText(asked)}`,
+    text: ({ cid, afterMs, asked, why }) =>
+      `no block of ${cid} arrived for ${afterMs} ms: ${why ?? missingContentText(asked)}`,
     fix: 'connect the IPFS daemon to a node that has the content (see --origins), or raise pin_timeout',
   },
   IPFS_NO_SPACE: {

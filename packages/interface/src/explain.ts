@@ -32,8 +32,10 @@ export interface OperationExplanation {
    */
   blockRate: number | undefined
   lastProgressAt: number | undefined
-  /** True if no block has arrived recently, which means that no IPFS node with the content was found. */
+  /** True if no block has arrived recently. */
   stalled: boolean
+  /** Why no block arrives, if IPFS has reported that. The REST API has it only as the peer's `cause` and `fix`. */
+  stall?: { cause: string; fix: string } | undefined
   lastError: string
   lastErrorCode: ErrorCode | undefined
   /** When the next automatic attempt starts. */

@@ -54,6 +54,7 @@ export interface PeerPinStatus {
   ipfsPeerAddresses: readonly MultiaddrText[]
   status: TrackerStatus
   timestamp: UnixNanos | undefined
+  /** Why the pin has failed, or why it stalls. Only `status` says whether it has failed. */
   error: string
   attemptCount: number
   priorityPin: boolean

@@ -536,3 +536,12 @@ it.each([
     listed.map((cid) => ({ cid, status: IpfsPinStatus.recursive })),
   )
 })
+
+it('reports an origin that Kubo cannot dial, and nothing about a search', async () => {
+  const { kubo } = await open()
+  const node = '/ip4/127.0.0.1/tcp/1/p2p/QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
+  const report = Promise.withResolvers<unknown>()
+  await kubo.pin(pinOf(cid, { origins: [node] }), { onSearch: report.resolve })
+  const detail = expect.stringMatching(/^connect .* all dials failed/)
+  expect(await report.promise).toEqual({ origins: [{ node, reason: 'failed', detail }] })
+})

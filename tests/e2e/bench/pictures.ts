@@ -125,7 +125,7 @@ async function photographCluster(browser: Browser): Promise<void> {
   await fetch(`${own.restUrl}/pins/${NOBODY_HAS}?name=film`, { method: 'POST' })
   await take('stuck', `pins/${NOBODY_HAS}`, async (page) => {
     await page
-      .getByText(/seems to have/)
+      .getByText(/seems to have|not searched|no router/i)
       .first()
       .waitFor({ timeout: 90_000 })
   })

@@ -62,7 +62,7 @@ async function untilClassified(sites: Sites, queued: readonly string[]): Promise
   for (const cid of queued.filter((_, i) => i % Math.ceil(queued.length / SAMPLES) === 0)) {
     const isClassified = async () => {
       const { peers } = JSON.parse(await (await fetch(`${sites[0].peer.restUrl}/pins/${cid}/explain`)).text())
-      const searching = /a search slot|(no provider|no reachable IPFS node) seems to have/
+      const searching = /a search slot|seems to have|not searched|no router/
       return peers.filter(({ cause }: { cause: string }) => searching.test(cause)).length === sites.length
     }
     await eventually(isClassified, { timeoutMs: LIMIT_MS, intervalMs: 200 })

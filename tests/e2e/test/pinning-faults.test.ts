@@ -95,7 +95,7 @@ describe('pinning under faults', () => {
     // Poll, because a pin is only reported as stuck after 5 s without a new block, and the other pins may finish sooner
     // than that.
     await within(20_000, [peer], async () => {
-      expect(await explanation(peer, stuck)).toMatch(/no (new )?block|no provider seems to have|no peer/i)
+      expect(await explanation(peer, stuck)).toMatch(/no (new )?block|seems to have|not searched|no router|no peer/i)
     })
     for (const cid of missing) kubo.contents.delete(cid)
     await auditor.converged(30_000)

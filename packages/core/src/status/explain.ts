@@ -178,7 +178,7 @@ function causeOf(deps: ExplainDeps, { status, error }: Status, tracked: TrackerE
  * gives the reason.
  */
 function waitingFor(
-  { clock, monitor, self }: ExplainDeps,
+  { clock, monitor, peerSet, self }: ExplainDeps,
   { ipfsAway, paused, operation }: TrackerExplanation,
   status: TrackerStatus,
 ): Cause | undefined {
@@ -187,24 +187,32 @@ function waitingFor(
     return { cause: `IPFS on this peer is unreachable: ${ipfsAway.error}`, fix: ERRORS.IPFS_UNREACHABLE.fix }
   if (paused && status === TrackerStatus.pinQueued)
     return { cause: 'IPFS on this peer is collecting garbage', fix: 'no action needed: pinning resumes afterwards' }
-  // Without progress reports from IPFS, there is no way to tell whether the pin is waiting for content.
-  if (operation.stalled && operation.blocks !== undefined) {
-    const seconds = Math.round((clock.now() - (operation.lastProgressAt ?? 0)) / 1000)
-    const found = `${operation.blocks} blocks so far, none for ${seconds} s: no provider seems to have the content`
-    const alone = monitor.latest('ping').filter(({ peer }) => peer !== self).length === 0
-    return {
-      cause: alone ? `${found}, and no other cluster peer is up` : found,
-      fix: 'connect the IPFS daemon to an IPFS node that has the content, or name such a node with --origins',
-    }
+  const stall = operation.stall ?? unexplainedStall(operation, clock.now())
+  if (stall !== undefined) {
+    const alone = peerSet.storagePeers().length > 1 && monitor.latest('ping').every(({ peer }) => peer === self)
+    return alone ? { ...stall, cause: `${stall.cause}, and no other cluster peer is up` } : stall
   }
   return byPhase(operation)
+}
+
+/** Describes a stall for which IPFS gives no reason. Kubo does not report whether it has searched, or what it found. */
+function unexplainedStall(operation: OperationExplanation, now: number): Cause | undefined {
+  const { status, stalled, blocks, lastProgressAt = 0, lastErrorCode } = operation
+  const isStuckRetry = status === TrackerStatus.pinning && lastErrorCode === 'IPFS_NO_PROGRESS' && blocks === 0
+  // Without progress reports from IPFS, there is no way to tell whether the pin is waiting for content.
+  if (blocks === undefined || !(stalled || isStuckRetry)) return undefined
+  const seconds = Math.round((now - lastProgressAt) / 1000)
+  return {
+    cause: `${blocks} blocks so far, none for ${seconds} s: no reachable IPFS node seems to have the content`,
+    fix: 'connect the IPFS daemon to an IPFS node that has the content, or name such a node with --origins',
+  }
 }
 
 const WAITS_FOR = {
   local: 'a pinning slot for content that is already stored locally',
   check: 'a check of whether its content is already stored locally',
   member: 'a download slot for content that another cluster peer holds',
-  search: 'a search slot: no cluster peer is known to hold the content, so IPFS must search the network for it',
+  search: 'a search slot: no cluster peer is known to hold the content',
 } as const
 
 function byPhase({

@@ -2,11 +2,13 @@ import type { EventEmitter } from 'node:events'
 import {
   type CidText,
   ClusterError,
+  type ErrorData,
   isClusterError,
   isOneOf,
   type Pin,
   type PinProgress,
   pinOf,
+  type SearchReport,
 } from '@cluster/interface'
 import type { TrackerDeps, TrackerEvents } from './deps.ts'
 import { hasRoot, isPinned, isRootPinned } from './ipfs-pins.ts'
@@ -15,6 +17,7 @@ import { isUpdate, type Operation } from './operation.ts'
 import { pinnedHere } from './pinned-here.ts'
 import type { IpfsRequest } from './request.ts'
 import { type Outcome, type Run, recordProgress } from './run.ts'
+import { recordSearch, stallReasonOf } from './stall.ts'
 
 /** Timeout for a batched request, so that one large pin does not block the others in its batch. */
 const BATCH_MAX_MS = 10_000
@@ -52,14 +55,22 @@ export async function attempt(
     }
     return await deps.retention.unpin(cid, { signal, mayReappear, onUnpin })
   } catch (err) {
-    if (run.hasTimedOut) {
-      const data = { cid, afterMs: deps.ipfs.pinTimeoutMs ?? 0, asked: deps.ipfs.sourceCount?.() }
-      return { type: 'failed', err: new ClusterError('IPFS_NO_PROGRESS', data) }
-    }
+    if (run.hasTimedOut)
+      return timedOut(operation, { cid, afterMs: deps.ipfs.pinTimeoutMs ?? 0, asked: deps.ipfs.sourceCount?.() })
     if (run.request.isAborted) return { type: 'aborted' }
     if (isForGc) return { type: 'aborted', why: err }
+    if (!run.isOffline && isClusterError(err, 'IPFS_NO_PROGRESS')) {
+      run.hasTimedOut = true
+      return timedOut(operation, err.data)
+    }
     return run.isOffline && isClusterError(err, 'CONTENT_NOT_HERE') ? { type: 'missing' } : { type: 'failed', err }
   }
+}
+
+function timedOut(operation: Operation, data: ErrorData<'IPFS_NO_PROGRESS'>): Outcome {
+  const reason = stallReasonOf(operation)
+  const why = reason && { why: `${reason.cause}. Fix: ${reason.fix}` }
+  return { type: 'failed', err: new ClusterError('IPFS_NO_PROGRESS', { ...data, ...why }) }
 }
 
 /**
@@ -149,6 +160,7 @@ async function makePin(deps: AttemptDeps, pin: Pin, run: Run, signal: AbortSigna
     signal,
     isOffline: run.isOffline,
     onProgress,
+    onSearch: (report: SearchReport) => recordSearch(run, report),
     wantedAt: run.queuedAt,
     waiting: deps.operations.queue.pins,
   }

@@ -2,6 +2,7 @@ import type { Clock, OperationExplanation } from '@cluster/interface'
 import { createsPin, type Operation, runOf, statusOf } from './operation.ts'
 import type { OperationQueue } from './queue.ts'
 import type { Reached } from './run.ts'
+import { stallReasonOf } from './stall.ts'
 
 /** Describes an operation for `pin explain`. */
 export function explain(operation: Operation, queue: OperationQueue, clock: Clock): OperationExplanation {
@@ -9,6 +10,7 @@ export function explain(operation: Operation, queue: OperationQueue, clock: Cloc
   const queued = queue.whereIs(operation)
   const run = runOf(operation)
   const progress = run ?? operation.progress.last
+  const stall = stallReasonOf(operation)
   return {
     kind: target.kind === 'protect' ? 'pin' : target.kind,
     status: statusOf(operation),
@@ -23,6 +25,7 @@ export function explain(operation: Operation, queue: OperationQueue, clock: Cloc
     blockRate: progress && rateOf(progress, run === undefined ? progress.lastProgressAt : clock.now()),
     lastProgressAt: progress?.blocks === undefined ? undefined : progress.lastProgressAt,
     stalled: run?.stalled === true && !run.isOffline,
+    ...(stall && { stall }),
     lastError: state.error?.text ?? '',
     lastErrorCode: state.error?.code,
     nextTryAt: state.phase === 'backoff' ? state.retryAt : undefined,

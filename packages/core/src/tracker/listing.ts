@@ -18,6 +18,7 @@ import { isDamaged } from './ledger.ts'
 import { hasFailed, OPERATION_STATUSES, type Operation, statusOf } from './operation.ts'
 import type { Operations } from './operations.ts'
 import { pinnedHere } from './pinned-here.ts'
+import { stallReasonOf } from './stall.ts'
 
 /**
  * When listing statuses, query IPFS individually for this many pins before requesting its full pin list. An individual
@@ -238,7 +239,7 @@ async function statusFromIpfs(deps: ListingDeps, pin: Pin, options: AbortOptions
 const ofOperation = (deps: ListingDeps, operation: Operation, pin: Pin | undefined): PinInfo => ({
   ...pinInfo(deps, operation.cid, pin, {
     status: statusOf(operation),
-    error: hasFailed(operation.state) ? operation.state.error.text : '',
+    error: hasFailed(operation.state) ? operation.state.error.text : (stallReasonOf(operation)?.cause ?? ''),
   }),
   timestamp: nanosOf(operation.state.since),
   attemptCount: operation.attempts,

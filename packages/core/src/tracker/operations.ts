@@ -231,7 +231,10 @@ export class Operations extends EventEmitter<Events> {
     // the disk would fill it again after every collection.
     const scheduled = outcome.type === 'aborted' && outcome.why !== undefined && this.#retries.stateOf(cid)
     if (state.phase === 'superseded')
-      this.#carryOut(operation, { changes: { progress: { ...progress, last: undefined } }, move: 'queue' })
+      this.#carryOut(operation, {
+        changes: { progress: { ...progress, last: undefined, stall: undefined } },
+        move: 'queue',
+      })
     else if (scheduled) change(operation, { state: scheduled, attempts: attempts - 1 })
     else if (outcome.type === 'outdated') {
       // `protect` is attempted only once.

@@ -1,5 +1,6 @@
 import type { Clock, Pin, PinProgress } from '@cluster/interface'
 import type { RequestShare } from './request.ts'
+import type { Reason } from './search-text.ts'
 
 /**
  * A pin that receives no block for this long counts as stalled. It keeps running, but no longer counts against the
@@ -10,6 +11,16 @@ const STALL_AFTER_MS = 5_000
  * Replaces `STALL_AFTER_MS` if IPFS does not report progress. It is longer, since the pin is most likely progressing.
  */
 const UNREPORTED_STALL_AFTER_MS = 120_000
+
+/** What is known about the sources of a pin. It explains something only if the pin stalls. */
+export interface SourceReasons {
+  readonly origins?: Reason | undefined
+  readonly refusal?: Reason | undefined
+  /** The last result of a search. */
+  readonly search?: Reason
+  /** A search has started. */
+  readonly pending?: Reason
+}
 
 /** One attempt to carry out an operation. */
 export interface Run {
@@ -27,9 +38,12 @@ export interface Run {
   lastProgress: number
   lastProgressAt: number
   stalled: boolean
+  sources?: SourceReasons
+  /** Why the cluster does not let IPFS search for the pin. */
+  searchRefusal?: Reason | undefined
   /** An unpin request was sent. An abort might not stop it, so the next attempt for the CID waits for its end. */
   isUnpinning: boolean
-  /** The attempt was aborted because the pin has made no progress for `pin_timeout`, summed over all its attempts. */
+  /** The attempt ends because the pin has made no progress for `pin_timeout`, summed over all its attempts. */
   hasTimedOut: boolean
 }
 
@@ -42,6 +56,8 @@ export interface Progress {
   /** The total time without progress, in milliseconds. */
   readonly stalledMs: number
   readonly mostBlocks: number
+  /** Set if the last online attempt has stalled. */
+  readonly stall?: SourceReasons | undefined
 }
 
 /** How an attempt to pin or unpin ended. */
@@ -116,11 +132,25 @@ export const stalledMsOf = ({ stalledMs, mostBlocks }: Progress, run: Run, clock
   return clock.monotonic() - run.lastProgress + (run.blocks > mostBlocks ? 0 : stalledMs)
 }
 
+/**
+ * What is known about a pin's stall, or undefined if there is none. The stall of an earlier attempt lasts until a retry
+ * gets further, and its reasons last until the retry has its own.
+ */
+export function stallOf({ stall, mostBlocks }: Progress, run: Run): SourceReasons | undefined {
+  if (run.isOffline) return stall
+  if (run.blocks === undefined) return undefined
+  const earlier = run.blocks > mostBlocks ? undefined : stall
+  if (earlier === undefined && !run.stalled && !run.hasTimedOut) return undefined
+  const hasSearched = run.sources?.search ?? run.sources?.pending
+  return { ...earlier, ...run.sources, refusal: run.searchRefusal ?? (hasSearched ? undefined : earlier?.refusal) }
+}
+
 /** Adds an attempt that has ended. */
 export function progressAfter(before: Progress, run: Run, clock: Clock): Progress {
   const { startedAt, blocks, bytes, lastProgressAt, isOffline } = run
   return {
     last: blocks ? { startedAt, blocks, bytes, lastProgressAt } : undefined,
+    stall: stallOf(before, run),
     stalledMs: stalledMsOf(before, run, clock),
     mostBlocks: isOffline ? before.mostBlocks : Math.max(before.mostBlocks, blocks ?? 0),
   }

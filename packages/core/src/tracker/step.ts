@@ -121,7 +121,7 @@ function replaced(operation: Operation, target: Target): Step['changes'] {
     ...restarted(operation, target),
     attempts: continues ? attempts : 0,
     fault: continues || isDamaged ? fault : undefined,
-    progress: { ...progress, last: undefined },
+    progress: { ...progress, last: undefined, stall: isSameWork(before, target) ? progress.stall : undefined },
   }
 }
 

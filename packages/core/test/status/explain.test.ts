@@ -114,7 +114,7 @@ describe('explaining a pin', () => {
     expect(world.first.state.pins.get(a)?.allocations).toEqual([PEERS[0]])
   })
 
-  it('reports content that has no provider', async () => {
+  it('claims nothing about providers if IPFS reports no search', async () => {
     world = await World.start(2)
     world.first.ipfs.stuck.add(a)
     await world.first.cluster.pin(pinOf(a))
@@ -122,7 +122,7 @@ describe('explaining a pin', () => {
     world.first.ipfs.progress.get(a)?.({ blocks: 3, bytes: undefined })
     await world.clock.advance(60_000)
     expect(await explained()).toMatchObject({
-      cause: '3 blocks so far, none for 60 s: no provider seems to have the content',
+      cause: '3 blocks so far, none for 60 s: no reachable IPFS node seems to have the content',
       fix: expect.stringContaining('--origins'),
       tracker: { operation: { stalled: true, attempts: 1 } },
     })
@@ -168,8 +168,7 @@ describe('explaining a pin', () => {
       await world.first.cluster.pin(pinOf(cid))
       await settle()
     }
-    const slot =
-      'for a search slot: no cluster peer is known to hold the content, so IPFS must search the network for it'
+    const slot = 'for a search slot: no cluster peer is known to hold the content'
     expect((await explained()).cause).toBe(`it is queued behind 5 others ${slot}`)
     for (const cid of others.slice(10)) await world.first.cluster.unpin(cid)
     await settle()

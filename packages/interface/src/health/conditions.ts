@@ -145,7 +145,7 @@ const TABLE = {
     delayMinutes: 15,
     alert: 'pins_unavailable',
     meaning: 'Some pins have no confirmed replica.',
-    fix: 'No reachable peer holds the pins that `ipfs-cluster-ctl status --unavailable` lists. If they are still being fetched, wait. Otherwise start a peer that had them, or add the content again.',
+    fix: 'No reachable peer holds the pins that `ipfs-cluster-ctl status --unavailable` lists. Start a peer that had them, or see why they stall: `ipfs-cluster-ctl pin explain CID`.',
     test: ({ replicas }) => pinsThatAre('unavailable', replicas?.unavailable),
   },
   ClusterPinsScarce: {
@@ -176,7 +176,7 @@ const TABLE = {
     delayMinutes: 60,
     meaning:
       'A peer has pending pins that are over six hours old. This is normal for a new peer, and during a rebalance.',
-    fix: 'If the list of `ipfs-cluster-ctl status --filter queued,pinning` shrinks, wait. Otherwise bring a node with the content online, or unpin it.',
+    fix: 'If the list of `ipfs-cluster-ctl status --filter queued,pinning` shrinks, wait. Otherwise `ipfs-cluster-ctl pin explain CID` gives the cause and fix.',
     ...onEachPeer(({ name, work }, now) => {
       const hours = work?.oldest === undefined ? 0 : Math.floor((now - millisOf(work.oldest)) / HOUR_MS)
       return work && hours >= 6 && `A pin that is ${hours} hours old is pending on ${name}`

@@ -146,7 +146,7 @@ const PEER_STATUS = s.shape({
   ipfsPeerAddresses: s.optional(s.list(s.multiaddr)),
   status: trackerStatus,
   timestamp: s.time,
-  error: s.string,
+  error: s.doc(s.string, 'why the pin has failed or, with the status pinning or pin_queued, what it is waiting for'),
   attemptCount: s.count,
   priorityPin: s.boolean,
 })

@@ -41,7 +41,7 @@ import { GROUP } from './history.ts'
 const time = s.convert(s.withDefault(s.time, 0n), (ms: number) => BigInt(Math.trunc(ms)) * 1_000_000n, millisOf)
 
 const operationExplanation = s.named('OperationExplanation', () =>
-  s.object<Omit<OperationExplanation, 'slot'>>({
+  s.object<Omit<OperationExplanation, 'slot' | 'stall'>>({
     kind: s.withDefault(s.oneOf(['pin', 'unpin', 'remote']), 'pin'),
     status: trackerStatus,
     attempts: s.count,
