@@ -119,6 +119,11 @@ export class LabCluster implements AsyncDisposable {
     return this.#peerOn(this.lab.addBehindNat(address, ports))
   }
 
+  /** Runs `init` on a host that already runs Kubo. */
+  addBesideKubo(host: Host): Promise<LabPeer> {
+    return this.#init(`peer${++this.#count}`, host, KUBO)
+  }
+
   /** Runs `init` of Go's service on a host, and starts a Kubo there. */
   async addGo(service: string, adding: Promise<Host>): Promise<LabPeer> {
     const name = `go${++this.#count}`
@@ -144,13 +149,16 @@ export class LabCluster implements AsyncDisposable {
   async #peerOn(adding: Promise<Host>, advertised: { announced?: number; swarm?: string } = {}): Promise<LabPeer> {
     const name = `peer${++this.#count}`
     const host = await adding
+    if (this.#hasKubo) this.#kubos.push(await Kubo.start({ enter: host.namespace.enter, announce: advertised.swarm }))
+    return this.#init(name, host, this.#hasKubo ? KUBO : 'embedded', advertised.announced)
+  }
+
+  async #init(name: string, host: Host, ipfs: PeerSetup['ipfs'], announced = CLUSTER): Promise<LabPeer> {
     const rest = await host.namespace.expose(REST)
-    const ports = { cluster: CLUSTER, rest, proxy: 0, pinsvc: 0, swarm: 0, announced: advertised.announced ?? CLUSTER }
+    const ports = { cluster: CLUSTER, rest, proxy: 0, pinsvc: 0, swarm: 0, announced }
     const folder = join(this.#folder, name)
     const { enter } = host.namespace
-    if (this.#hasKubo) this.#kubos.push(await Kubo.start({ enter, announce: advertised.swarm }))
     const env = { ...BASE_ENV, ...this.#options.env }
-    const ipfs = this.#hasKubo ? KUBO : 'embedded'
     const { consensus } = this.#options
     const setup = { name, folder, ports, secret: this.secret, env, enter, ...(consensus && { consensus }) }
     const peer = new LabPeer(host, { ...setup, ipfs })

@@ -160,7 +160,7 @@ export class Lab implements AsyncDisposable {
     if (started === undefined) throw new Error('the link emulator exited')
   }
 
-  /** Sets DNS names, each with one IPv4 address, on all hosts. */
+  /** Sets DNS names, each with one IPv4 address or TXT record, on all hosts. */
   async setNames(names: Readonly<Record<string, string>>): Promise<void> {
     await Promise.all(this.#hosts.map(({ namespace }) => namespace.setNames(names)))
   }

@@ -1,0 +1,87 @@
+import { randomBytes } from 'node:crypto'
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { eventually, Kubo } from '@cluster/testkit'
+import type { Host, Lab } from './hosts.ts'
+
+export interface KuboHost {
+  readonly kubo: Kubo
+  readonly host: Host
+  readonly ip: string
+  readonly id: string
+}
+
+const addressOf = ({ ip, id }: KuboHost): string => `/ip4/${ip}/tcp/4001/p2p/${id}`
+
+/** A small IPFS network of real Kubo nodes, in a lab. */
+export class IpfsNetwork implements AsyncDisposable {
+  /** The bootstrap peer and the delegated router. They have names, as the default ones do. */
+  static readonly BOOTSTRAP = '/dnsaddr/bootstrap.example.org'
+  static readonly ROUTER = 'http://router.example.org:8080'
+
+  readonly #lab: Lab
+  readonly #servers: KuboHost[] = []
+  readonly #kubos: Kubo[] = []
+  readonly #names: Record<string, string> = {}
+  #count = 0
+
+  constructor(lab: Lab) {
+    this.#lab = lab
+  }
+
+  /** An address for a new host. Kubo's DHT accepts only public addresses, and only a few from each /16. */
+  nextAddress(): string {
+    return `11.${++this.#count}.0.1/8`
+  }
+
+  /** Adds DNS records, and serves all records on the hosts that exist by now. */
+  serveNames(names: Readonly<Record<string, string>> = {}): Promise<void> {
+    return this.#lab.setNames(Object.assign(this.#names, names))
+  }
+
+  /** Starts a node. The first is the bootstrap peer and the router. A walk of the DHT never connects to a client. */
+  async addKubo(role: 'dhtserver' | 'dhtclient'): Promise<KuboHost> {
+    const address = this.nextAddress()
+    const host = await this.#lab.addHost(address)
+    await this.serveNames()
+    const kubo = await Kubo.start({
+      enter: host.namespace.enter,
+      config: {
+        Routing: { Type: role },
+        Addresses: { Gateway: '/ip4/0.0.0.0/tcp/8080' },
+        Gateway: { ExposeRoutingAPI: true },
+        // Without the sweep, `routing provide` returns only when the record is stored.
+        Provide: { Strategy: 'roots', DHT: { SweepEnabled: false } },
+      },
+    })
+    this.#kubos.push(kubo)
+    const node = { kubo, host, ip: address.replace(/\/.*/, ''), id: await kubo.ipfs('id', '--format=<id>') }
+    if (this.#servers.length === 0) {
+      const bootstrap = `dnsaddr=${addressOf(node)}`
+      await this.serveNames({ '_dnsaddr.bootstrap.example.org': bootstrap, 'router.example.org': node.ip })
+    } else {
+      await kubo.ipfs('swarm', 'connect', ...this.#servers.map(addressOf))
+      const knowsServers = async () => {
+        const table = await kubo.ipfs('stats', 'dht', 'wan')
+        return this.#servers.every(({ id }) => table.includes(id))
+      }
+      await eventually(knowsServers, { timeoutMs: 60_000 })
+    }
+    if (role === 'dhtserver') this.#servers.push(node)
+    return node
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.#kubos.map((kubo) => kubo[Symbol.asyncDispose]()))
+  }
+}
+
+/** Adds a new file of several blocks to a node, and announces only its root. */
+export async function provideFile(kubo: Kubo): Promise<{ cid: string; text: string }> {
+  const text = randomBytes(2000).toString('hex')
+  const file = join(kubo.folder, text.slice(0, 16))
+  await writeFile(file, text)
+  const cid = await kubo.ipfs('add', '--quieter', '--cid-version=1', '--chunker=size-1000', file)
+  await kubo.ipfs('routing', 'provide', cid)
+  return { cid, text }
+}
