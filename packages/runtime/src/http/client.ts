@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { Agent, type AgentOptions, type ClientRequest, type OutgoingHttpHeaders, request } from 'node:http'
-import { connect, isIP, type Socket } from 'node:net'
+import { connect, isIP, type LookupFunction, type Socket } from 'node:net'
 import { addAbortSignal } from 'node:stream'
 import type { ConnectionOptions } from 'node:tls'
 import { errorText } from '@cluster/interface'
@@ -16,6 +16,8 @@ export interface HttpClientOptions {
   readonly socketPath?: string | undefined
   /** The zone of a link-local IPv6 address, which a URL cannot hold. Such an address is never reached through a proxy. */
   readonly zone?: string | undefined
+  /** Resolves the origin's name for a direct connection. A proxy resolves it itself. */
+  readonly lookup?: LookupFunction
   /** How connections are reused. By default, they are not. */
   readonly pool?: Pick<AgentOptions, 'keepAlive' | 'keepAliveMsecs' | 'maxFreeSockets' | 'timeout'>
   /** `ca` replaces the trusted authorities. */
@@ -139,8 +141,9 @@ export class HttpClient {
   }
 
   #connectDirectly(): Socket {
-    const { socketPath, zone, tls } = this.#options
+    const { socketPath, zone, tls, lookup } = this.#options
     const over = {
+      ...(lookup && { lookup }),
       ...(socketPath !== undefined && { path: socketPath }),
       ...(zone && { host: `${hostOf(this.#origin)}%${zone}` }),
     }

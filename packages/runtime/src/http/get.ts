@@ -5,11 +5,21 @@ import { HttpClient } from './client.ts'
 
 const REDIRECTS = new Set([301, 302, 303, 307, 308])
 const REDIRECTS_MAX = 20
+/** Each content encoding costs a decoder's memory. */
+const ENCODINGS_MAX = 5
 /** How long the server may send nothing while the caller waits. */
 const SILENCE_MS = 300_000
 
+interface GetOptions {
+  readonly signal?: AbortSignal
+  readonly accept?: string
+  /** Supplies the client for the URL and for each redirect, or throws to refuse it. The caller closes these clients. */
+  readonly clientFor?: (url: URL) => Promise<HttpClient>
+}
+
 export interface GetResponse {
   readonly status: number
+  readonly contentType?: string | undefined
   /** See `HttpClient.via`. */
   readonly via: string
   /** The decompressed body. Throws if it is truncated. */
@@ -22,20 +32,35 @@ export interface GetResponse {
  * Gets a URL, following redirects. Use it instead of `fetch`, which knows nothing of `HttpClient`'s proxies. Credentials
  * in the URL are sent to its origin only.
  */
-export async function get(address: string, { signal }: { readonly signal?: AbortSignal } = {}): Promise<GetResponse> {
+export async function get(
+  address: string,
+  { signal, accept = '*/*', clientFor }: GetOptions = {},
+): Promise<GetResponse> {
   let url = new URL(address)
   for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects++) {
     if (!/^https?:$/.test(url.protocol)) throw new Error(`unsupported protocol scheme "${url.protocol.slice(0, -1)}"`)
-    const client = new HttpClient(url.origin)
-    const request = client.request({ method: 'GET', path: url.pathname + url.search, headers: headersFor(url), signal })
+    const client = (await clientFor?.(url)) ?? new HttpClient(url.origin)
+    const request = client.request({
+      method: 'GET',
+      path: url.pathname + url.search,
+      headers: headersFor(url, accept),
+      signal,
+    })
+    const close = () => void (clientFor ? request.destroy() : client.close())
     const started = new Promise<IncomingMessage>((resolve, reject) =>
       request.on('response', resolve).on('error', reject),
     )
     const response = await unlessSilent(started, request.end())
     const { statusCode: status = 0, headers } = response
     if (headers.location === undefined || !REDIRECTS.has(status))
-      return { status, via: client.via, body: chunksOf(decoded(response)), [Symbol.dispose]: () => client.close() }
-    client.close()
+      return {
+        status,
+        contentType: headers['content-type'],
+        via: client.via,
+        body: chunksOf(decoded(response)),
+        [Symbol.dispose]: close,
+      }
+    close()
     // Node reads headers as Latin-1, but servers send UTF-8.
     const next = new URL(Buffer.from(headers.location, 'latin1').toString(), url)
     if (next.origin === url.origin && next.username === '')
@@ -45,8 +70,8 @@ export async function get(address: string, { signal }: { readonly signal?: Abort
   throw new Error(`stopped after ${REDIRECTS_MAX} redirects`)
 }
 
-function headersFor({ username, password }: URL): Record<string, string> {
-  const headers = { accept: '*/*', 'accept-encoding': 'gzip', 'user-agent': 'ipfs-cluster-typescript' }
+function headersFor({ username, password }: URL, accept: string): Record<string, string> {
+  const headers = { accept, 'accept-encoding': 'gzip', 'user-agent': 'ipfs-cluster-typescript' }
   if (username === '' && password === '') return headers
   const user = `${querystring.unescape(username)}:${querystring.unescape(password)}`
   return { ...headers, authorization: `Basic ${Buffer.from(user).toString('base64')}` }
@@ -55,6 +80,10 @@ function headersFor({ username, password }: URL): Record<string, string> {
 /** Object stores send the encoding that a file was stored with, whatever the request accepts. */
 function decoded(response: IncomingMessage): Readable {
   const encodings = response.headers['content-encoding']?.toLowerCase().split(',') ?? []
+  if (encodings.length > ENCODINGS_MAX) {
+    response.destroy()
+    throw new Error(`the response has more than ${ENCODINGS_MAX} content encodings`)
+  }
   return encodings.reduceRight<Readable>((source, encoding) => {
     const zlib = process.getBuiltinModule('node:zlib')
     const decoder = new Map<string, () => Transform>([
