@@ -207,6 +207,7 @@ export {
   type PinKind,
   type PinRules,
   rulesOf,
+  withoutSearchMark,
 } from './pin-kinds.ts'
 export { pinHasName, pinHasText, pinNamesOf, withNamedPins, withoutNamedPins } from './pin-names.ts'
 export { type PinTexts, pinReader } from './pin-reader.ts'

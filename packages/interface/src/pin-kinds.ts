@@ -24,6 +24,8 @@ export const PinKey = {
   adopted: 'pin-adopted',
   /** `manual`: a user has put the pin into fewer failure domains than possible. */
   placement: 'pin-placement',
+  /** `auto`, or a user's `always`: an embedded node may search the IPFS network for the content. */
+  search: 'pin-search',
   /** The roots and unfinished adds that need a shard or a cluster DAG. */
   neededBy: 'shard-needed-by',
   /** The named pin that a temporary upload is for. If it expires within a week, the quota judges it like a version. */
@@ -38,11 +40,18 @@ export const PinKey = {
   versionOf: 'pin-version-of',
 } as const
 
-const USER_CHOICES: readonly string[] = [PinKey.placement, PinKey.published]
+const USER_CHOICES: readonly string[] = [PinKey.placement, PinKey.published, PinKey.search]
 
 /** Whether an edit must leave the key alone. Users may revise the keys that only store a choice of theirs. */
 export const isReservedKey = (key: string): boolean =>
   Object.values<string>(PinKey).includes(key) && !USER_CHOICES.includes(key)
+
+/** Removes the mark that the cluster adds to a pin by CID, for clients that compare metadata with what they have sent. */
+export function withoutSearchMark(metadata: Pin['metadata']): Pin['metadata'] {
+  if (metadata[PinKey.search] !== 'auto') return metadata
+  const { [PinKey.search]: _, ...others } = metadata
+  return others
+}
 
 /** A pin, a status or a pin request. */
 type Marked = Pick<Pin, 'cid' | 'metadata'> & Partial<Pick<Pin, 'type' | 'expireAt'>>

@@ -151,9 +151,10 @@ export interface PinCallOptions extends PinLocalOptions {
   readonly isOffline?: boolean
   /**
    * Decides whether the node may reveal the CIDs of this pin to the IPFS network, in order to find providers. The node
-   * calls it when a want has had no answer for about a second. Without it, the node does not search.
+   * calls it when a want has had no answer for about a second. Without it, the node does not search. `block` is the
+   * CID of that want. A refusal is not final, so the node asks again while the pin is stalled.
    */
-  readonly maySearch?: () => Promise<boolean>
+  readonly maySearch?: (block?: CidText) => Promise<boolean>
 }
 
 export interface PinLocalOptions extends AbortOptions {
@@ -360,6 +361,8 @@ export interface IpfsConnector extends Startable {
   readonly pinsHoldUpGc: boolean
   /** True if the node runs in this process, and so pins all content that the cluster can decode. */
   readonly isEmbedded?: boolean
+  /** True if the node searches the IPFS network for the pins that `maySearch` allows, and for no others. */
+  readonly canSearch?: boolean
   /** True if `pinLs` is fast enough to run at every startup. If not, the tracker uses its own record of pins. */
   readonly listsAtOnce?: boolean
   /** True if `unpin_disable` is set in the configuration. Then `unpin` always throws. */

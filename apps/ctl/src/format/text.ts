@@ -18,6 +18,7 @@ import {
   type RepoGc,
   type SizedPin,
   type SyncStatus,
+  withoutSearchMark,
 } from '@cluster/interface'
 import { humanBytes, relativeTime } from './human.ts'
 import { isShownAccount } from './owner.ts'
@@ -96,7 +97,7 @@ export function pinText(pin: SizedPin): string {
   const views = pinViews(pin)
   return (
     `${pin.cid} | ${pin.name} | ${type} | Repl. Factor: ${factor} | Allocations: ${allocations} | ` +
-    `${depthLabel(pin.maxDepth)} | Metadata: ${Object.keys(views.effective.metadata).length > 0 ? 'yes' : 'no'} | ` +
+    `${depthLabel(pin.maxDepth)} | Metadata: ${Object.keys(withoutSearchMark(views.effective.metadata)).length > 0 ? 'yes' : 'no'} | ` +
     `Exp: ${expires} | Added: ${added}${pin.size === undefined ? '' : ` | ${sizeText(pin.size)}`}${requestersText(views)}`
   )
 }

@@ -1,5 +1,13 @@
 import { isDeepStrictEqual } from 'node:util'
-import { isUnsetTime, modeOfDepth, type Pin, type PinOptions, PinType, type UnixNanos } from '@cluster/interface'
+import {
+  isUnsetTime,
+  modeOfDepth,
+  type Pin,
+  type PinOptions,
+  PinType,
+  type UnixNanos,
+  withoutSearchMark,
+} from '@cluster/interface'
 import { escapeForTerminal } from '../format/escape.ts'
 
 /** The pinset stores times in whole seconds. */
@@ -25,7 +33,7 @@ export const optionsOf = (pin: Pin): PinOptions => ({
   shardSize: pin.shardSize,
   userAllocations: pin.userAllocations.length > 0 ? pin.userAllocations : pin.allocations,
   expireAt: isUnsetTime(pin.expireAt) ? undefined : wholeSeconds(pin.expireAt),
-  metadata: { ...pin.metadata },
+  metadata: { ...withoutSearchMark(pin.metadata) },
   // Clear `pinUpdate`. If it were set, the cluster would copy the options of the pin that it names.
   pinUpdate: undefined,
   // Drop origins without a peer ID. They cannot be dialed, and the API rejects them.

@@ -1,4 +1,7 @@
-/** A stored request in the shapes that the APIs show. Nothing here depends on other accounts' requests. */
+/**
+ * A stored request in the shapes that the APIs show. Nothing here depends on other accounts' requests. The search mark
+ * does, so it is left out.
+ */
 
 import type { RequestRecord, StoredPage, StoredRequest } from '@cluster/accounts'
 import {
@@ -13,18 +16,20 @@ import {
   type RequestStatus,
   type SizedPin,
   TrackerStatus,
+  withoutSearchMark,
 } from '@cluster/interface'
 
 export function publicRequest(request: StoredRequest): PinRequest {
   const { state, replaces, replacedBy, retiredIn, isSizeFinal, isWrapped, isRestored, sharesCharge, credit, ...rest } =
     request
-  return state === 'released' ? { ...rest, isFinal: true } : rest
+  return { ...rest, metadata: withoutSearchMark(rest.metadata), ...(state === 'released' && { isFinal: true }) }
 }
 
 export const publicPage = (page: StoredPage): RequestPage => ({ ...page, requests: page.requests.map(publicRequest) })
 
 export function pinOfRequest(request: RequestRecord): SizedPin {
-  const { cid, name, metadata, origins, mode, replicationFactorMin, replicationFactorMax, expiresAt, size } = request
+  const { cid, name, origins, mode, replicationFactorMin, replicationFactorMax, expiresAt, size } = request
+  const metadata = withoutSearchMark(request.metadata)
   const expireAt = expiresAt === undefined ? undefined : nanosOf(expiresAt)
   const marked = request.keep === undefined ? metadata : { ...metadata, [PinKey.versionOf]: name }
   const pin = pinOf(cid, {
@@ -50,7 +55,8 @@ export const TRACKER_STATUSES: Readonly<Record<RequestStatus, TrackerStatus>> = 
 export const PEER_NAME = 'cluster'
 
 export function statusOfRequest(self: PeerId, cid: CidText, request: StoredRequest | undefined): GlobalPinInfo {
-  const { name = '', origins = [], metadata = {}, error = '', size } = request ?? {}
+  const { name = '', origins = [], error = '', size } = request ?? {}
+  const metadata = withoutSearchMark(request?.metadata ?? {})
   const created = request && nanosOf(request.createdAt)
   const status = request === undefined ? TrackerStatus.unpinned : TRACKER_STATUSES[request.status]
   const peer = {

@@ -1,5 +1,7 @@
-import { type ChangeOptions, type Pin, PinKey } from '@cluster/interface'
+import { type ChangeOptions, type Pin, PinKey, withoutSearchMark } from '@cluster/interface'
 import { differingKeys } from '@cluster/pinset'
+
+const asGiven = (pin: Pin): Pin => ({ ...pin, metadata: withoutSearchMark(pin.metadata) })
 
 /**
  * The options that a write replaces, if the requester wants to know. Neither a greater depth nor the end of an upload's
@@ -8,4 +10,4 @@ import { differingKeys } from '@cluster/pinset'
 export const overwrittenOptions = (before: Pin | undefined, after: Pin, { by }: ChangeOptions): readonly string[] =>
   before === undefined || by?.onOverwrite === undefined || before.metadata[PinKey.uploadFor] !== undefined
     ? []
-    : differingKeys(before, after).filter((key) => key !== 'mode')
+    : differingKeys(asGiven(before), asGiven(after)).filter((key) => key !== 'mode')

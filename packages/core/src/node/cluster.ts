@@ -256,11 +256,11 @@ export class Cluster implements ClusterApi, Startable {
   }
 
   async pinPathDryRun(path: string, pinOptions: PinOptions, options?: AbortOptions): Promise<Pin> {
-    return this.pinDryRun(pinOf(await this.resolve(path, options), pinOptions), options)
+    return this.#services.pins.plan(pinOf(await this.resolve(path, options), pinOptions), { ...options, path })
   }
 
   async pinPath(path: string, pinOptions: PinOptions, options?: ChangeOptions): Promise<Pin> {
-    return this.pin(pinOf(await this.resolve(path, options), pinOptions), options)
+    return this.#services.pins.pin(pinOf(await this.resolve(path, options), pinOptions), { ...options, path })
   }
 
   replace(from: CidText, pin: Pin, options?: ChangeOptions): Promise<Pin> {

@@ -45,6 +45,7 @@ import { RemoteReplicas } from '../replicas/remote-replicas.ts'
 import { LatestReports } from '../replicas/report.ts'
 import { ReplicaRetention, Trash } from '../retention/index.ts'
 import { FailureLog } from '../rpc/failure-log.ts'
+import { SearchPolicy } from '../search/policy.ts'
 import { defaultHistorySettings } from '../settings/history.ts'
 import { StatusService } from '../status/index.ts'
 import { SlowPeers } from '../status/slow-peers.ts'
@@ -270,6 +271,8 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
   // Without a log, the other peers are unknown at the start.
   const isOnlyMember = () => !policy.startsUnsynced && others().length === 0
   const holders = sourcesOf({ self, members, remote, clock })
+  const isWorthAsking = (peer: PeerId) => isConnected(peer) && !policy.distrusts(peer)
+  const search = new SearchPolicy({ state: pinset, consensus, ipfs, history, holders, isWorthAsking, clock })
   const ungatedTracker = new StatePinTracker(operations, {
     self,
     identity,
@@ -281,6 +284,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     removedCids: async (options) => (isOnlyMember() ? removedCids({ history, view }, options) : undefined),
     needs,
     policy,
+    search,
     sources: {
       members: holders.members,
       holdings: holders.holdings,

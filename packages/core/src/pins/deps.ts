@@ -30,7 +30,7 @@ export interface WriteDeps {
   readonly placement: Pick<Placement, 'allocate' | 'asRequested' | 'holdersToKeep' | 'reserve'>
   readonly history: History
   readonly capacity: Pick<Capacity, 'sizes' | 'assertStateRoom'>
-  readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'id'>
+  readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'id' | 'canSearch'>
   readonly clock: Clock
   readonly logger: Logger
 }

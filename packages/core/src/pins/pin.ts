@@ -21,13 +21,14 @@ import { asOwnPin, isRequested, ownPin, readPin, requestedError } from '../commo
 import { assertNoRecord, assertSameOwner } from '../common/record-pins.ts'
 import { isPast, now } from '../common/time.ts'
 import { asOperation, parseOperation } from '../history/operation.ts'
+import { markedMetadata, ownMark, type Provenance } from '../search/mark.ts'
 import { replicationFault } from '../settings/cluster.ts'
 import type { WriteDeps } from './deps.ts'
 
 export const refuse = (why: string): ClusterError<'PIN_INVALID'> => new ClusterError('PIN_INVALID', { why })
 
 /** Pins a CID, or updates its options (docs/internals/go/cluster.md#pinning). Returns the pin as submitted. */
-export async function pinCid(deps: WriteDeps, request: Pin, options: ChangeOptions = {}): Promise<Pin> {
+export async function pinCid(deps: WriteDeps, request: Pin, options: ChangeOptions & Provenance = {}): Promise<Pin> {
   const { consensus, placement, capacity } = deps
   const { pin, gained, size, existing } = await planPin(deps, request, options)
   placement.reserve(gained, size)
@@ -50,7 +51,7 @@ export async function pinCid(deps: WriteDeps, request: Pin, options: ChangeOptio
 const asPinOperation = (deps: WriteDeps, options: ChangeOptions): WriteOptions =>
   options.by?.user === undefined && !options.keepsTimestamp ? options : asOperation(deps, 'pin', options)
 
-export interface PlanOptions extends ChangeOptions {
+export interface PlanOptions extends ChangeOptions, Provenance {
   /** The size of the content, if the caller has already started to look it up. */
   readonly size?: Promise<number | undefined> | undefined
   /** The pin comes from a backup or the history, so it may replace a site or a takedown. */
@@ -82,7 +83,10 @@ export async function planPin(
     throw requestedError(effective)
   const given = asOwnPin(request)
   const wanted = from === undefined ? given : await updatedPin(deps, from, given, existing)
-  const pin = checkPin(deps, withFactors(deps, wanted), existing)
+  const metadata = options.isRestore
+    ? wanted.metadata
+    : await markedMetadata(deps, wanted, { stored: effective, asked: ownMark(given) }, options)
+  const pin = checkPin(deps, withFactors(deps, { ...wanted, metadata }), existing)
   const isRepeated = existing?.maxDepth === pin.maxDepth && successorOf(existing) === undefined
   const timestamp = options.keepsTimestamp && isRepeated ? existing.timestamp : now(deps.clock)
   const asGiven = { pin: { ...pin, timestamp }, gained: [], existing }

@@ -19,6 +19,7 @@ import type { ChangeFeed } from '@cluster/pinset'
 import { mayBeTopOnly } from '../common/cluster-dag.ts'
 import { untilKnown } from '../common/first-sync.ts'
 import { listWithVersions, showAllNames, showNames } from '../common/named-pins.ts'
+import type { Provenance } from '../search/mark.ts'
 import { conditionAskedBy, type StatusService } from '../status/index.ts'
 import type { AccountEdit, AccountRestore, AccountSteps, AccountUndo } from './bulk/account-steps.ts'
 import { applyChanges } from './bulk/changes.ts'
@@ -81,12 +82,12 @@ export class PinService {
     await consensus.readBarrier(options)
   }
 
-  pin(pin: Pin, options?: ChangeOptions): Promise<Pin> {
+  pin(pin: Pin, options?: ChangeOptions & Provenance): Promise<Pin> {
     return pinCid(this.#deps, this.#deps.placement.asRequested(pin), options)
   }
 
   /** Returns the pin that `pin` would write. */
-  async plan(pin: Pin, options?: AbortOptions): Promise<Pin> {
+  async plan(pin: Pin, options?: AbortOptions & Provenance): Promise<Pin> {
     return (await planPin(this.#deps, pin, options)).pin
   }
 

@@ -3,6 +3,7 @@ import {
   type CidText,
   ClusterError,
   type ErrorData,
+  errorText,
   isClusterError,
   isOneOf,
   type Pin,
@@ -10,7 +11,7 @@ import {
   pinOf,
   type SearchReport,
 } from '@cluster/interface'
-import type { TrackerDeps, TrackerEvents } from './deps.ts'
+import type { SearchQuestion, TrackerDeps, TrackerEvents } from './deps.ts'
 import { hasRoot, isPinned, isRootPinned } from './ipfs-pins.ts'
 import { confirms } from './ledger.ts'
 import { isUpdate, type Operation } from './operation.ts'
@@ -163,11 +164,24 @@ async function makePin(deps: AttemptDeps, pin: Pin, run: Run, signal: AbortSigna
     onSearch: (report: SearchReport) => recordSearch(run, report),
     wantedAt: run.queuedAt,
     waiting: deps.operations.queue.pins,
+    maySearch: (block?: CidText) => maySearch(deps, run, { cid, block, queuedAt: run.queuedAt, signal }),
   }
   if (needs.needsRoot(pin) && !(await isRootPinned(ipfs, cid, { signal })))
     await ipfs.pin(pinOf(cid, { mode: 'direct', origins: pin.origins }), options)
   await ipfs.pin(pin, options)
   await ledger.pinned(pin)
+}
+
+async function maySearch({ search }: AttemptDeps, run: Run, question: SearchQuestion): Promise<boolean> {
+  if (search === undefined) return false
+  try {
+    run.searchRefusal = await search.refusal(question)
+  } catch (err) {
+    if (question.signal.aborted) return false
+    const cause = `this peer cannot tell whether the content is an upload: ${errorText(err)}`
+    run.searchRefusal = { cause, fix: 'run `ipfs-cluster-service doctor` on this peer' }
+  }
+  return run.searchRefusal === undefined
 }
 
 /**

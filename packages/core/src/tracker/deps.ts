@@ -15,7 +15,7 @@ import type {
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { TrackerConfig } from './config.ts'
 import type { Ledger } from './ledger.ts'
-import type { Outcome } from './run.ts'
+import type { Outcome, Run } from './run.ts'
 
 export interface TrackerDeps {
   readonly self: PeerId
@@ -30,10 +30,21 @@ export interface TrackerDeps {
   readonly removedCids?: (options: AbortOptions) => Promise<{ has(cid: CidText): boolean } | undefined>
   readonly needs: PinNeeds
   readonly sources: Sources
+  /** Says why IPFS must not search the network for a pin. Without it, no search is allowed. */
+  readonly search?: { refusal(question: SearchQuestion): Promise<Run['searchRefusal']> }
   readonly policy: Pick<ConsensusPolicy, 'sync' | 'startsUnsynced'>
   readonly clock: Clock
   readonly logger: Logger
   readonly config: TrackerConfig
+}
+
+export interface SearchQuestion {
+  readonly cid: CidText
+  /** The block that no connected node has sent. The default is the root. */
+  readonly block?: CidText | undefined
+  /** When the pin was queued, in monotonic milliseconds. */
+  readonly queuedAt: number
+  readonly signal: AbortSignal
 }
 
 /** This peer's names and addresses, which are included in every status. */

@@ -81,6 +81,7 @@ interface Running {
 /** An in-process IPFS node. It stores blocks and pins in a directory and exchanges blocks with the other peers. */
 export class EmbeddedConnector implements IpfsConnector {
   readonly pinsHoldUpGc = false
+  readonly canSearch: boolean
   readonly canKeepBlocks = true
   readonly canSpareRoots = true
   readonly isEmbedded = true
@@ -112,6 +113,7 @@ export class EmbeddedConnector implements IpfsConnector {
     const { config, clock = systemClock, log = silentLogger, onManyChanges, onDoubt } = options
     this.#relay = options.relay
     this.#config = config
+    this.canSearch = config.network === 'fetching' || config.network === 'public'
     this.keepsPins = config.unpin_disable
     this.pinTimeoutMs = config.pin_timeout
     this.#clock = clock

@@ -14,6 +14,7 @@ import {
   successorOf,
   TrackerStatus,
   type UnixNanos,
+  withoutSearchMark,
 } from '@cluster/interface'
 import { delegatesAmong } from './delegates.ts'
 
@@ -73,7 +74,8 @@ export const pinStatusOf = (info: GlobalPinInfo): PinStatus | undefined => {
   if (successorOf(info) !== undefined) return undefined
   const status = serviceStatusOf(info)
   if (status === undefined) return undefined
-  const { cid, name, origins, metadata: meta } = info
+  const { cid, name, origins } = info
+  const meta = withoutSearchMark(info.metadata)
   const delegates = delegatesAmong([...info.peerMap.values()].flatMap((peer) => peer.ipfsPeerAddresses))
   return { status, created: createdOf(cid, info.created), cid, name, origins, meta, delegates }
 }

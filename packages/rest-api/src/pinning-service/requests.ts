@@ -10,6 +10,7 @@ import {
   type Pin,
   pinOf,
   successorOf,
+  withoutSearchMark,
 } from '@cluster/interface'
 import { asObject, asStrings } from '../contract/json-values.ts'
 import { parseCidText } from '../http/ids.ts'
@@ -82,7 +83,7 @@ const accepted = (api: ClusterApi, pin: Pin): ServiceResponse => ({
     cid: pin.cid,
     name: pin.name,
     origins: pin.origins,
-    meta: pin.metadata,
+    meta: withoutSearchMark(pin.metadata),
     delegates: delegatesOf(api, pin),
   }),
 })

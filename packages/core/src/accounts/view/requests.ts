@@ -32,6 +32,7 @@ import { logPinned, logUnpinned } from '../../common/log-lines.ts'
 import { overwrittenOptions } from '../../common/overwrites.ts'
 import { asOperation, parseOperation } from '../../history/operation.ts'
 import { decodePing } from '../../peers/index.ts'
+import { markedMetadata, ownMark, type Provenance } from '../../search/mark.ts'
 import { accountOf } from '../admin.ts'
 import type { AccountDeps } from '../deps.ts'
 import {
@@ -49,6 +50,8 @@ import { pinOfRequest, publicPage, publicRequest } from '../shapes.ts'
 
 const ID = /^[0-9a-f]{32}$/
 const PAGE = 1_000
+
+type PlanOptions = { isDryRun?: boolean | undefined; allocations?: readonly PeerId[] } & ChangeOptions & Provenance
 
 /** The requests of one account, within the scopes of one token. */
 export class AccountRequests implements RequestApi {
@@ -151,10 +154,7 @@ export class AccountRequests implements RequestApi {
   }
 
   /** Plans the request that `ClusterApi.pin` maintains. `allocations` are those of an upload. */
-  async planPlain(
-    wanted: WantedPin,
-    options: { isDryRun?: boolean | undefined; allocations?: readonly PeerId[] } & ChangeOptions,
-  ): Promise<Put> {
+  async planPlain(wanted: WantedPin, options: PlanOptions): Promise<Put> {
     return this.#plan(plainId(this.name, wanted), wanted, this.has('unpin') ? 'update' : 'extend', options)
   }
 
@@ -244,7 +244,7 @@ export class AccountRequests implements RequestApi {
     id: string,
     wanted: WantedPin,
     how: Put['how'],
-    options: { isDryRun?: boolean | undefined; allocations?: readonly PeerId[] } & ChangeOptions,
+    options: PlanOptions,
     former?: RequestRecord,
   ): Promise<Put> {
     const { deps, name } = this
@@ -252,10 +252,22 @@ export class AccountRequests implements RequestApi {
     // A token that publishes a CID can then read it from a gateway.
     if (isPublished(pin)) this.need('read')
     const preferred = former && (await deps.state.get(targetOf(former).cid))?.allocations
-    const isWrapped = deps.store.tables.request(name, id)?.isWrapped
+    const before = deps.store.tables.request(name, id)
+    const isWrapped = before?.isWrapped
+    // An extension keeps the former metadata only if it brings none.
+    const keepsMetadata = how === 'extend' && before !== undefined && Object.keys(pin.metadata).length === 0
+    const metadata = keepsMetadata
+      ? pin.metadata
+      : await markedMetadata(deps, pin, { stored: await deps.state.get(pin.cid), asked: ownMark(pin) }, options)
     const allocations = options.allocations ?? (await place(deps, name, pin, { ...options, preferred, isWrapped }))
     const operation = how === 'create' ? undefined : asOperation(deps, 'pin', options).operation
-    return { type: 'put', how, request: { ...recordOfPin(deps, name, id, pin), isWrapped }, allocations, operation }
+    return {
+      type: 'put',
+      how,
+      request: { ...recordOfPin(deps, name, id, pin), metadata, isWrapped },
+      allocations,
+      operation,
+    }
   }
 
   async #write(put: Put, options: ChangeOptions): Promise<PinRequest> {

@@ -125,7 +125,7 @@ export async function* upload(
       // Only a token that can read may publish.
       const existing = requests.has('read') ? await owner.existing?.(pin.cid) : undefined
       const kept = keepPublished(pin, existing, requests.deps.clock.now())
-      const put = await requests.planPlain(kept, { ...options, allocations: pin.allocations })
+      const put = await requests.planPlain(kept, { ...options, allocations: pin.allocations, isUpload: true })
       await requests.commit({ ...put, request: { ...put.request, ...sized } }, options)
     },
   }

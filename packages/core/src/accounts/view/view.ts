@@ -15,6 +15,7 @@ import {
 } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { RPC_PROTOCOL } from '../../peers/index.ts'
+import type { Provenance } from '../../search/mark.ts'
 import { conditionAskedBy } from '../../status/index.ts'
 import { accountEdit } from '../edit.ts'
 import { accountHistory } from '../history.ts'
@@ -187,7 +188,7 @@ function writes(requests: AccountRequests): Writes {
     requests.need(scope)
     return deps.content.resolve(path, options)
   }
-  const pin = async (wanted: Pin, options: ChangeOptions = {}) => {
+  const pin = async (wanted: Pin, options: ChangeOptions & Provenance = {}) => {
     await requests.begin(['pin'], options)
     return pinOfRequest(await requests.commit(await requests.planPlain(wanted, options), options))
   }
@@ -211,7 +212,8 @@ function writes(requests: AccountRequests): Writes {
     pin,
     pinDryRun,
     unpin,
-    pinPath: async (path, wanted, options) => pin(pinOf(await resolve('pin', path, options), wanted), options),
+    pinPath: async (path, wanted, options) =>
+      pin(pinOf(await resolve('pin', path, options), wanted), { ...options, path }),
     pinPathDryRun: async (path, wanted, options) =>
       pinDryRun(pinOf(await resolve('pin', path, options), wanted), options),
     unpinPath: async (path, options) => unpin(await resolve('unpin', path, options), options),

@@ -9,7 +9,7 @@ const RECURSIVE = { mode: 'recursive', maxDepth: -1, pinUpdate: undefined } as c
 /** Pins one root of an upload as `wanted`, unless `keepExisting` applies. Returns the pin that is in effect. */
 export async function commitRoot(job: Job, wanted: Pin, { cid, ...sized }: Root): Promise<Pin> {
   const { deps, addOptions, owner, outputs, signal, by } = job
-  const options = { signal, ...(by && { by }) }
+  const options = { signal, isUpload: true, ...(by && { by }) }
   const existing = await (owner ? owner.existing?.(cid) : ownPin(deps.state, cid))
   // An expired pin is only waiting to be removed.
   if (

@@ -1,0 +1,119 @@
+import { scanHistory } from '@cluster/accounts'
+import {
+  type AbortOptions,
+  type CidText,
+  type Clock,
+  kindOf,
+  ownPinOf,
+  type PeerId,
+  type Pin,
+  PinKey,
+} from '@cluster/interface'
+import { parseCid } from '@cluster/interface/forms'
+import { CidSet } from '@cluster/pinset'
+import { unlessAborted, within } from '@cluster/runtime'
+import { isDagPb } from '../capacity/root-size.ts'
+import { formerPin } from '../history/entry.ts'
+import type { History } from '../history/history.ts'
+import type { SearchQuestion, Sources } from '../tracker/deps.ts'
+import type { Run } from '../tracker/run.ts'
+import { type MarkDeps, markOf, ownMark } from './mark.ts'
+
+/** A silent member delays a search only this long. It is the mark that protects uploads, not the members' replies. */
+const ASK_MS = 2_000
+const SHA2_256 = 0x12
+
+export interface SearchDeps extends MarkDeps {
+  readonly history: Pick<History, 'entries'>
+  readonly holders: Pick<Sources, 'members' | 'holdings'>
+  /** Whether a member can answer now, and is believed. */
+  readonly isWorthAsking: (peer: PeerId) => boolean
+  readonly clock: Clock
+}
+
+/** Decides whether IPFS may search the network for a pin, which reveals its CIDs. */
+export class SearchPolicy {
+  readonly #deps: SearchDeps
+  #scan: { readonly startedAt: number; readonly cids: Promise<CidSet> } | undefined
+
+  constructor(deps: SearchDeps) {
+    this.#deps = deps
+  }
+
+  /** Returns why IPFS must not search, or undefined if it may. */
+  async refusal({ cid, block = cid, queuedAt, signal }: SearchQuestion): Promise<Run['searchRefusal']> {
+    // The pin may have changed since the attempt began.
+    const pin = await this.#deps.state.get(cid)
+    const restore = 'start a peer that has the content, or add it again'
+    if (pin === undefined || kindOf(pin) !== 'content')
+      return { cause: 'the content was created in this cluster', fix: restore }
+    const mark = await markOf(this.#deps, pin)
+    if (mark === 'always') return undefined
+    const override = `If the CID is public, run \`ipfs-cluster-ctl pin edit ${cid} --metadata ${PinKey.search}=always\``
+    if (mark === undefined || (await unlessAborted(this.#isKnownUnmarked(cid, queuedAt), signal)))
+      return {
+        cause: 'the content may be an upload, whose CID must not leave the cluster',
+        fix: `${restore}. ${override}`,
+      }
+    const holder = await this.#holderOf(block, { signal })
+    if (holder === undefined) return undefined
+    return { cause: `peer ${holder} has block ${block}`, fix: `check the connection to its IPFS node. ${override}` }
+  }
+
+  /**
+   * Whether the CID only seemed new when it got its mark: an upload had been unpinned, had not reached the writing peer
+   * yet, or has the other CID version. Finding that out at the write would slow down every pin.
+   */
+  async #isKnownUnmarked(cid: CidText, queuedAt: number): Promise<boolean> {
+    const twin = otherVersionOf(cid)
+    const pin = twin === undefined ? undefined : await this.#deps.state.get(twin)
+    if (pin !== undefined && (await markOf(this.#deps, pin)) === undefined) return true
+    const former = await this.#formerUnmarked(queuedAt)
+    return former.has(cid) || (twin !== undefined && former.has(twin))
+  }
+
+  /** Scans run one at a time, and each serves all pins that were queued before it. */
+  async #formerUnmarked(queuedAt: number): Promise<CidSet> {
+    const last = this.#scan
+    if (last !== undefined && last.startedAt > queuedAt) return last.cids
+    await last?.cids
+    if (this.#scan === undefined || this.#scan === last) {
+      const cids = unmarkedInHistory(this.#deps).catch((err: unknown) => {
+        this.#scan = undefined
+        throw err
+      })
+      this.#scan = { startedAt: this.#deps.clock.monotonic(), cids }
+    }
+    return this.#scan.cids
+  }
+
+  /** Asks for the missing block, not the root, which members also have after an attempt that fetched only a part. */
+  async #holderOf(block: CidText, options: AbortOptions): Promise<PeerId | undefined> {
+    const { holders, isWorthAsking, clock } = this.#deps
+    const peers = holders.members().filter(isWorthAsking)
+    const replies = await Promise.allSettled(
+      peers.map((peer) => within(clock, ASK_MS, options, (to) => holders.holdings(peer, [block], to))),
+    )
+    options.signal?.throwIfAborted()
+    return peers[
+      replies.findIndex((reply) => reply.status === 'fulfilled' && reply.value.some((has) => has !== 'none'))
+    ]
+  }
+}
+
+async function unmarkedInHistory({ history, consensus }: SearchDeps): Promise<CidSet> {
+  const cids = new CidSet()
+  const note = (former: Pick<Pin, 'cid' | 'metadata'> | undefined) => {
+    if (former !== undefined && ownMark(former) === undefined) cids.add(former.cid)
+  }
+  for await (const chunk of history.entries()) for (const entry of chunk) note(ownPinOf(formerPin(entry)))
+  for await (const chunk of consensus.accountLog ? scanHistory(consensus.accountLog.rows, {}, {}) : [])
+    for (const { former } of chunk) note(former.request)
+  return cids
+}
+
+function otherVersionOf(text: CidText): CidText | undefined {
+  const cid = parseCid(text)
+  if (!isDagPb(text) || cid.multihash.code !== SHA2_256 || cid.multihash.size !== 32) return undefined
+  return (cid.version === 0 ? cid.toV1() : cid.toV0()).toString()
+}
