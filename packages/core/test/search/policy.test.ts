@@ -1,0 +1,166 @@
+import { type ClusterApi, defaultPinOptions, type Pin, type PinCallOptions, PinKey, pinOf } from '@cluster/interface'
+import { parseCid } from '@cluster/interface/forms'
+import { unlessAborted } from '@cluster/runtime'
+import { eventually, VirtualClock } from '@cluster/testkit'
+import { describe, expect, it } from 'vitest'
+import { SearchPolicy } from '../../src/search/policy.ts'
+import { resolveWithoutSearch } from '../../src/search/resolve.ts'
+import { ALL, account, backupOf, flat, once, onePeer, ROOT, reaches } from '../accounts/support.ts'
+import { cidOf } from '../support/cids.ts'
+import { FakeIpfs } from '../support/fake-ipfs.ts'
+import { addOptions } from '../support/uploads.ts'
+
+const [a, b] = [cidOf('a'), cidOf('b')]
+const never = (signal: AbortSignal | undefined) => unlessAborted(new Promise<never>(() => {}), signal)
+
+/** A node that has lost all content, so that every pin stalls. */
+class EmptyIpfs extends FakeIpfs {
+  canSearch = true
+  readonly calls = new Map<string, PinCallOptions>()
+
+  override pin(pin: Pin, options: PinCallOptions = {}): Promise<void> {
+    if (options.maySearch) this.stuck.add(pin.cid)
+    if (!options.isOffline) this.calls.set(pin.cid, options)
+    return super.pin(pin, options)
+  }
+}
+
+async function setUp() {
+  const ipfs = Object.assign(new EmptyIpfs(), { pinLocal: undefined })
+  const { cluster } = await onePeer({ ipfs })
+  const maySearch = async (cid: string) => {
+    await eventually(() => ipfs.calls.get(cid)?.signal?.aborted === false)
+    return ipfs.calls.get(cid)?.maySearch?.()
+  }
+  return { cluster, ipfs, maySearch, alice: await account(cluster, 'alice') }
+}
+
+async function upload(api: ClusterApi): Promise<string> {
+  const sources = ReadableStream.from([{ type: 'file', path: 'file', content: once('secret') } as const])
+  const [added] = await Array.fromAsync(api.add(sources, addOptions({ metadata: { [PinKey.search]: 'auto' } })))
+  return added?.cid ?? ''
+}
+
+describe.each(['cluster', 'alice'] as const)('through %s', (who) => {
+  it('a pin by CID is searched for, also when it is repeated, or removed and made again', async () => {
+    const { [who]: api, maySearch } = await setUp()
+    await api.pin(pinOf(a))
+    expect(await maySearch(a)).toBe(true)
+    await api.pin(pinOf(a, { name: 'again' }))
+    expect(await maySearch(a)).toBe(true)
+    await api.unpin(a)
+    await api.pin(pinOf(a))
+    expect(await maySearch(a)).toBe(true)
+  })
+
+  it('an upload is not searched for, whoever pins or edits it, until its owner says so', async () => {
+    const peer = await setUp()
+    const { [who]: api, cluster, alice, maySearch } = peer
+    const cid = await upload(api)
+    expect(await maySearch(cid)).toBe(false)
+    await cluster.pin(pinOf(a))
+    await cluster.pin(pinOf(cid, { pinUpdate: a }))
+    await alice.pin(pinOf(cid))
+    await flat(api.editPins?.({ cids: [cid] }, { name: 'edited' }))
+    expect(await maySearch(cid)).toBe(false)
+    await flat(api.editPins?.({ cids: [cid] }, { metadata: { [PinKey.search]: 'always' } }))
+    expect(await maySearch(cid)).toBe(true)
+  })
+
+  it('an upload is not searched for after its removal, or by its other CID version', async () => {
+    const { [who]: api, maySearch } = await setUp()
+    const cid = await upload(api)
+    const twin = parseCid(cid).toV1().toString()
+    await api.pin(pinOf(twin))
+    expect([twin === cid, await maySearch(twin)]).toEqual([false, false])
+    await api.unpin(cid)
+    await api.pin(pinOf(cid))
+    expect(await maySearch(cid)).toBe(false)
+  })
+})
+
+it('a restore without the history still tells versions of uploads from versions by CID', async () => {
+  const [old, fresh] = [await setUp(), await setUp()]
+  const { requests } = old.cluster.viewOf('admin', ALL)
+  const cid = await upload(old.cluster)
+  await requests.set({ cid, name: 'ours' })
+  await requests.set({ cid: a, name: 'theirs' })
+  await old.cluster.unpin(cid)
+  await old.cluster.pin(pinOf(b))
+  await flat(fresh.cluster.restore(once(await backupOf(old.cluster)), ROOT))
+  expect(await Promise.all([cid, a, b].map(fresh.maySearch))).toEqual([false, true, true])
+})
+
+it('an undo does not make an upload a pin by CID', async () => {
+  const { cluster } = await setUp()
+  const cid = await upload(cluster)
+  await cluster.unpin(cid)
+  const [entry] = await flat(cluster.history())
+  await flat(cluster.undo(entry?.operation ?? '', ROOT))
+  expect((await cluster.pinGet(cid)).metadata).toEqual({})
+})
+
+it('a path into an upload is not searched for', async () => {
+  const { cluster, ipfs, maySearch } = await setUp()
+  const path = `/ipfs/${await upload(cluster)}/file`
+  ipfs.paths.set(path, a)
+  await cluster.pinPath(path, defaultPinOptions())
+  await cluster.pinPath(`/ipfs/${b}`, defaultPinOptions())
+  expect([await maySearch(a), await maySearch(b)]).toEqual([false, true])
+})
+
+it('a path that no peer can resolve fails with a way out', async () => {
+  const clock = new VirtualClock()
+  const path = `/ipfs/${a}/file`
+  const resolved = resolveWithoutSearch(
+    { ipfs: { canSearch: true, resolve: (_, to) => never(to?.signal) }, clock },
+    path,
+  )
+  await Promise.all([expect(resolved).rejects.toThrow(`Pin ${a} first`), clock.advance(15_000)])
+})
+
+it('a node that cannot search stores no mark, and an account sees none', async () => {
+  const { cluster, alice, ipfs } = await setUp()
+  expect((await alice.requests.create({ cid: b })).metadata).toEqual({})
+  await alice.pin(pinOf(b, { metadata: { k: 'v' } }))
+  expect((await cluster.viewOf('alice', ['pin']).pin(pinOf(b))).metadata).toEqual({ k: 'v' })
+  ipfs.canSearch = false
+  expect((await cluster.pin(pinOf(a))).metadata).toEqual({})
+})
+
+it('a quota stops a download of unknown size', async () => {
+  const { cluster, ipfs, maySearch } = await setUp()
+  const bob = await account(cluster, 'bob', { bytes: 1_000 })
+  const { id } = await bob.requests.create({ cid: a })
+  expect(await maySearch(a)).toBe(true)
+  ipfs.calls.get(a)?.onProgress?.({ blocks: 2, bytes: 2_000 })
+  await reaches(bob, id, 'failed')
+  await eventually(() => ipfs.calls.get(a)?.signal?.aborted === true)
+})
+
+it.each([
+  ['waits for a member that has the missing block', a, `peer partial has block ${a}`],
+  ['begins although one member is silent and another has a part', b, undefined],
+])('a search %s', async (_, block, cause) => {
+  const clock = new VirtualClock()
+  const asked = Promise.withResolvers<void>()
+  const policy = new SearchPolicy({
+    state: { get: async (cid) => pinOf(cid, { metadata: { [PinKey.search]: 'auto' } }) },
+    consensus: {},
+    ipfs: {},
+    history: { async *entries() {} },
+    holders: {
+      members: () => ['silent', 'partial'],
+      async holdings(peer, [cid], { signal }) {
+        asked.resolve()
+        return peer === 'silent' ? never(signal) : [cid === a ? 'root' : 'none']
+      },
+    },
+    isWorthAsking: () => true,
+    clock,
+  })
+  const refusal = policy.refusal({ cid: a, block, queuedAt: 0, signal: new AbortController().signal })
+  await asked.promise
+  await clock.advance(2_000)
+  expect((await refusal)?.cause).toBe(cause)
+})
