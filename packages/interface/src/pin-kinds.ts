@@ -86,6 +86,8 @@ export function kindOf(pin: Marked): PinKind {
 export interface PinRules {
   /** Whether a gateway may serve it. Parts are served through their meta pin, which an interrupted upload lacks. */
   readonly isServed: boolean
+  /** Whether a public node announces its root on the IPFS network, unless the content is a backup. */
+  readonly isAnnounced: boolean
   /** Whether the filter of an edit can select it. */
   readonly matchesFilters: boolean
   /** Overrides the minimum replication factor. */
@@ -100,13 +102,20 @@ const SITE = { what: 'a site', command: 'sites' }
 const TAKEDOWN = { what: 'a takedown', command: 'denylist' }
 
 const RULES: Readonly<Record<PinKind, PinRules>> = {
-  content: { isServed: true, matchesFilters: true },
-  upload: { isServed: true, matchesFilters: false },
-  part: { isServed: false, matchesFilters: false },
-  site: { isServed: false, matchesFilters: false, minReplicas: 1, isInline: true, managed: SITE },
-  takedown: { isServed: false, matchesFilters: false, minReplicas: 1, isInline: true, managed: TAKEDOWN },
+  content: { isServed: true, isAnnounced: true, matchesFilters: true },
+  upload: { isServed: true, isAnnounced: false, matchesFilters: false },
+  part: { isServed: false, isAnnounced: false, matchesFilters: false },
+  site: { isServed: false, isAnnounced: false, matchesFilters: false, minReplicas: 1, isInline: true, managed: SITE },
+  takedown: {
+    isServed: false,
+    isAnnounced: false,
+    matchesFilters: false,
+    minReplicas: 1,
+    isInline: true,
+    managed: TAKEDOWN,
+  },
   // A denylist is pinned on all peers only so that gateways need not fetch it. One replica serves them all.
-  denylist: { isServed: false, matchesFilters: false, minReplicas: 1, managed: TAKEDOWN },
+  denylist: { isServed: false, isAnnounced: false, matchesFilters: false, minReplicas: 1, managed: TAKEDOWN },
 }
 
 export const rulesOf = (pin: Marked): PinRules => RULES[kindOf(pin)]

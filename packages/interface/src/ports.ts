@@ -376,6 +376,10 @@ export interface IpfsConnector extends Startable {
    * BAD_REQUEST if the name is invalid or this node is configured not to look up names.
    */
   resolveName?(path: string, options?: AbortOptions): Promise<ResolvedName>
+  /** True if the peer is to call `provide` for the roots of its pins. Kubo announces content by itself. */
+  readonly canProvide?: boolean
+  /** Tells the IPFS network once that this node has the CID, and never renews that. Throws if nobody took the record. */
+  provide?(cid: CidText, options: { readonly signal: AbortSignal }): Promise<void>
   /** Stores a stream of blocks, with backpressure. An empty stream is an error. */
   blockPut(blocks: AsyncIterable<Block>, options?: BlockPutOptions): Promise<void>
   /**

@@ -19,7 +19,7 @@ import type { BlockReader } from '../blocks/index.ts'
 import { linkChunks } from '../common/links.ts'
 import { lru } from '../common/lru.ts'
 import type { BlockOwner, BlockOwners } from '../rpc/block-owners.ts'
-import { firstPartOf, isBackupChunk } from './blocks/backups.ts'
+import { FILE_DEPTH_MAX, firstPartOf, isBackupChunk } from './blocks/backups.ts'
 import { BlockCache } from './blocks/cache.ts'
 import { Locator, type LocatorDeps } from './blocks/locator.ts'
 import { OwnerLookup, type OwnerLookupDeps } from './blocks/owner-lookup.ts'
@@ -29,8 +29,6 @@ import { isRecursive, ServedPins, type ServedPinsDeps } from './blocks/served-pi
 const ROOTS_CACHED = 8_192
 /** The links of a root are decoded again after this long, since the locator may have forgotten them. */
 const LINKS_TTL_MS = 60_000
-/** Limits the search for a file's first chunk. With 174 links per node, this depth holds over 200 TB. */
-const FILE_DEPTH_MAX = 4
 
 export type BlockSourceDeps = ServedPinsDeps &
   PublicationDeps &

@@ -1,4 +1,5 @@
 import type { AbortOptions, ConsensusSession, PeerId, StateChange } from '@cluster/interface'
+import { parseCid } from '@cluster/interface/forms'
 import { ChangeFeed } from '@cluster/pinset'
 import { withMethods } from '@cluster/runtime'
 import { AccountService, type CredentialPolicy, mayLearnOfAccounts, pinNeedsOf } from '../accounts/index.ts'
@@ -39,6 +40,7 @@ import { InFlight } from '../placement/allocator/in-flight.ts'
 import type { PlacementDeps } from '../placement/deps.ts'
 import { Placement } from '../placement/index.ts'
 import { appointeeOf } from '../placement/reconciler/coordinator.ts'
+import { RootProvider } from '../providing/root-provider.ts'
 import { ReplicaGuard } from '../replicas/guard.ts'
 import { ReplicaObserver } from '../replicas/observer.ts'
 import { RemoteReplicas } from '../replicas/remote-replicas.ts'
@@ -648,6 +650,17 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     clock,
     logger: diskLogger,
   })
+  const provider = ports.ipfs.canProvide
+    ? new RootProvider({
+        self,
+        state: pinset,
+        ipfs: ports.ipfs,
+        readBlock: async (pin, cid, signal) => reader.open('cluster', pin)(parseCid(cid), { signal }),
+        clock,
+        logger,
+      })
+    : undefined
+  operations.on('pinned', (cid) => provider?.consider(cid))
   const tasks = new Tasks(
     {
       self,
@@ -696,6 +709,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     blocks.apply(applied)
     ungatedTracker.apply(applied)
     store.apply(applied)
+    provider?.apply(applied)
   })
   return {
     cluster,
@@ -706,7 +720,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     adminStates,
     unsubscribe,
     /** The background tasks, in the order in which they start. */
-    background: [steadyClock, adoption ?? [], ungatedTracker, store, links, cluster].flat(),
+    background: [steadyClock, adoption ?? [], ungatedTracker, store, links, provider ?? [], cluster].flat(),
     /** What serves streams that must end before the session does. */
     streams: [changes, accounts],
     /** What works even if the tasks never start, in the order in which it stops. */

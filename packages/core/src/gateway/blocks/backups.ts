@@ -48,6 +48,21 @@ export function isBackupChunk(block: Uint8Array): boolean {
 /** The first child of a file's node. Undefined for any other block. */
 export const firstPartOf = (block: Uint8Array): CidText | undefined => fileNodeOf(block, PARENT_TAG)?.first?.toString()
 
+/** Limits the search for a file's first chunk. With 174 links per node, this depth holds over 200 TB. */
+export const FILE_DEPTH_MAX = 4
+
+/** Whether the content starts like a backup, or its start cannot be read. */
+export async function mayBeBackup(
+  cid: CidText,
+  read: (cid: CidText) => Promise<Uint8Array | undefined>,
+  depth = 0,
+): Promise<boolean> {
+  const block = await read(cid)
+  if (block === undefined) return true
+  const first = depth < FILE_DEPTH_MAX ? firstPartOf(block) : undefined
+  return first === undefined ? isBackupChunk(block) : mayBeBackup(first, read, depth + 1)
+}
+
 /** A chunk may start within a line. What is left of that line is never valid JSON, unlike the line of a log. */
 const isEndOfLine = (line: Buffer): boolean =>
   line.length === 0 || (line.at(-1) === CLOSING_BRACE && !succeeds(() => JSON.parse(line.toString())))
