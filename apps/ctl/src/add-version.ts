@@ -5,6 +5,7 @@ import { resolve } from 'node:path'
 import type { AddOptions, CidText } from '@cluster/interface'
 import { ClientError } from './client-error.ts'
 import type { Session } from './commands/base-command.ts'
+import { noteFollowing } from './following.ts'
 import { escapeForTerminal } from './format/escape.ts'
 import { undoHint } from './format/restored.ts'
 import { shellWord } from './format/shell.ts'
@@ -92,6 +93,7 @@ export async function planVersion(
         await discardIfRefused(uploader, cid, err)
         throw err
       })
+      noteFollowing(versions[0], 'no longer follows')
       await removeTemporaryPin(uploader, cid)
       if (timeoutMs !== undefined) await waitForRequest(session.client, version, timeoutMs)
       const named = await lookUp(session, name)

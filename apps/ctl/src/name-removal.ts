@@ -1,14 +1,24 @@
 /** `pin rm` with names. */
 
-import { ADMIN_ACCOUNT, type CidText, PinKey, pinViews } from '@cluster/interface'
+import { ADMIN_ACCOUNT, type CidText, followedPath, PinKey, pinViews } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import { pathArgument } from './arguments.ts'
 import { isCompleteCid } from './cid-syntax.ts'
 import { ClientError } from './client-error.ts'
 import type { Session } from './commands/base-command.ts'
 import { terminalConfirm } from './confirm.ts'
+import { noteFollowing } from './following.ts'
 import { countOf } from './format/human.ts'
-import { distinctPins, isVersion, type NamedPin, pinOfRequest, quoted, removalOf, resolveName } from './pin-names.ts'
+import {
+  distinctPins,
+  isVersion,
+  type NamedPin,
+  pinOfRequest,
+  quoted,
+  removalOf,
+  requestsNamed,
+  resolveName,
+} from './pin-names.ts'
 import { sitesOf } from './publish/sites.ts'
 import { allRequests } from './request-pages.ts'
 import { printSteps } from './steps.ts'
@@ -86,5 +96,23 @@ export async function removeTargets(
     isAccount: (await caller())?.account !== undefined,
     summary: ({ remove, failed }) => `${remove} ${isDryRun ? 'to be ' : ''}unpinned, ${failed} failed`,
   })
+  if (!isDryRun) await confirmUnfollowed({ client, caller }, pins)
   return removed
+}
+
+/** The leader may have added a version since `removed` was listed, for example during the confirmation. */
+async function confirmUnfollowed(
+  session: Pick<Session, 'client' | 'caller'>,
+  removed: readonly NamedPin[],
+): Promise<void> {
+  for (const { request } of removed) {
+    if (request === undefined || followedPath(request) === undefined) continue
+    const [newest] = (await requestsNamed(session, request.name)).versions
+    if (followedPath(newest) !== undefined)
+      throw new ClientError(
+        '',
+        `${quoted(request.name)} got a new version meanwhile, and still follows its path. Fix: run "pin rm" again`,
+      )
+    noteFollowing(request, 'no longer follows')
+  }
 }

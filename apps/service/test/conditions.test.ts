@@ -90,6 +90,9 @@ const FAULTS: Record<ConditionName, Fault> = {
   ClusterBackupTooOld: (world) => facts({ backup: { intervalMs: 1_000, lastSuccessMs: world.clock.now() } })(world),
   ClusterCertificateExpiring: (world) =>
     facts({ certificates: [{ api: 'restapi', expiresMs: world.clock.now() + 2 * 86_400_000 }] })(world),
+  ClusterFollowFailing: facts({
+    following: { isInUse: true, failures: [{ name: 'docs', path: '/ipns/docs.example', error: 'no record' }] },
+  }),
   ClusterWebhookDisabled: facts({ disabledWebhooks: ['hooks.example.org#1a2b3c'] }),
 }
 

@@ -1,4 +1,5 @@
 import type { CidText, MultiaddrText, PinMode, PinOptions } from './pin.ts'
+import { PinKey } from './pin-kinds.ts'
 import type { AbortOptions, ChangeOptions } from './runtime.ts'
 
 /** What a token may do. `admin` makes it an administrator of the cluster, and includes all other scopes. */
@@ -146,6 +147,15 @@ export interface RequestApi {
    * are pinned. `keep` defaults to that of the previous version, or 1.
    */
   set(wanted: WantedPin, options?: { readonly keep?: number | undefined } & ChangeOptions): Promise<PinRequest>
+  /**
+   * Like `set`, with the CID that an `/ipns/` path points to. Each later change of the path becomes a version too, until
+   * the name is set, or its newest version is removed. Throws BAD_REQUEST for any account but the administrators'.
+   */
+  follow?(
+    path: string,
+    wanted: Omit<WantedPin, 'cid'>,
+    options?: { readonly keep?: number | undefined } & ChangeOptions,
+  ): Promise<PinRequest>
   remove(id: string, options?: ChangeOptions): Promise<PinRequest>
   /** The addresses of up to `max` IPFS nodes, by node: all, or those that a new request is most likely to be allocated to. */
   delegates(max: number): readonly (readonly MultiaddrText[])[]
@@ -236,3 +246,9 @@ export function inheritedFactors(
   const isAllowed = replication === undefined || (replicationFactorMax > 0 && replicationFactorMax <= replication)
   return isAllowed ? { replicationFactorMin, replicationFactorMax } : undefined
 }
+
+/** The `/ipns/` path that a named pin follows, given its newest version. */
+export const followedPath = (version: Pick<PinRequest, 'account' | 'metadata'> | undefined): string | undefined =>
+  version?.account === ADMIN_ACCOUNT && version.metadata[PinKey.following] === 'true'
+    ? version.metadata[PinKey.resolvedFrom]
+    : undefined

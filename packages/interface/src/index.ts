@@ -19,6 +19,7 @@ export {
   type AccountsApi,
   ADMIN_ACCOUNT,
   type FinalizedUpgrade,
+  followedPath,
   inheritedFactors,
   NAME_MATCHES,
   type NameMatch,

@@ -32,6 +32,12 @@ export const PinKey = {
   uploadFor: 'publish-upload',
   /** The `keep` that this version will have. The default is that of the name. */
   uploadKeep: 'publish-keep',
+  /** The `/ipns/` path whose lookup has made this version of a named pin. */
+  resolvedFrom: 'pin-resolved-from',
+  /** `KEY:NUMBER...`: the highest sequence numbers of the IPNS records that those lookups have found. */
+  sequences: 'pin-ipns-sequences',
+  /** `true`, on the newest version: the leader keeps looking up its path. */
+  following: 'pin-following',
   /** Only in API responses: the names of the named pins that have the CID as a version, as JSON. */
   namedPins: 'pin-named-pins',
   /** Only in API responses: the name that an unnamed pin has borrowed from a named pin. */

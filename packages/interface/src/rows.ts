@@ -35,4 +35,13 @@ export interface AccountLog {
    * twice. Throws like `logPin`, and ACCOUNTS_UNSUPPORTED if a member would not understand them.
    */
   commit(commands: readonly string[], options?: AbortOptions): Promise<readonly string[]>
+  /**
+   * Like `commit`, but only on the leader, and only if `condition` holds for the rows that the commands will be applied
+   * to. Otherwise it resolves to undefined. It never retries. Throws NOT_LEADER.
+   */
+  commitIf?(
+    condition: () => boolean,
+    commands: readonly string[],
+    options?: AbortOptions,
+  ): Promise<readonly string[] | undefined>
 }

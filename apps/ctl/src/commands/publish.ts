@@ -13,6 +13,7 @@ import { cidUrl, RestError } from '@cluster/rest-api/client'
 import { requiredArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
 import { pinOptionFlags, waitTimeoutFlag } from '../flags.ts'
+import { noteFollowing } from '../following.ts'
 import { escapeError } from '../format/escape.ts'
 import { ignoresOf } from '../ignore-rules.ts'
 import { allocationsArgument } from '../peer-arguments.ts'
@@ -218,6 +219,7 @@ $ ipfs-cluster-ctl sites rollback blog`
       if (!upload.existed) await discardIfRefused(job, upload.cid, err)
       throw err
     }
+    noteFollowing(previous, 'no longer follows')
     // The version holds the same CID, so the content stays pinned throughout.
     await removeTemporaryPin(job, upload.cid)
     const within = sharedTimeout(job.timeoutMs)

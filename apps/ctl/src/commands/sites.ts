@@ -5,6 +5,7 @@ import { ROUTES } from '@cluster/rest-api/contract'
 import { cidArgument, eachArgument, requiredArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
 import { waitTimeoutFlag } from '../flags.ts'
+import { noteFollowing } from '../following.ts'
 import { escapeForTerminal } from '../format/escape.ts'
 import { shellWord } from '../format/shell.ts'
 import { addressText, siteText } from '../format/sites.ts'
@@ -127,7 +128,8 @@ $ ipfs-cluster-ctl sites rollback blog`
     const session = await this.session(flags)
     const { client } = session
     const gateway = await requireGateway(client.gateway())
-    const target = rollbackTarget(name, await requireVersions(session, name), to)
+    const versions = await requireVersions(session, name)
+    const target = rollbackTarget(name, versions, to)
     await requireReplica(session, target)
     const hasSite = (await sitesOf(session, target)).length > 0
     // With other options, the version could lose replicas or its expiry.
@@ -135,6 +137,7 @@ $ ipfs-cluster-ctl sites rollback blog`
     const expireAt = expiresAt === undefined ? undefined : nanosOf(expiresAt)
     const options = { mode, metadata, origins, replicationFactorMin, replicationFactorMax, expireAt }
     const version = await client.setNamedPin(name, cid, options)
+    noteFollowing(versions[0], 'no longer follows')
     const within = sharedTimeout(flags['wait-timeout'])
     await within('waiting for the replicas', (ms) => waitForVersion(session, version, ms))
     const sites = hasSite ? await within('waiting for the site', (ms) => waitUntilServed(session, version, ms)) : []

@@ -28,6 +28,7 @@ import type { ApplyOutcome, PinState } from '../log/pin-state.ts'
 import type { RaftRemote } from '../remote.ts'
 import { AccountSupport, type AccountSupportDeps } from './account-support.ts'
 import { Autopilot, type AutopilotDeps } from './autopilot.ts'
+import { CommandGate } from './command-gate.ts'
 import { ownReadIndex, readBarrier } from './consistent-read.ts'
 import { LatestWrites } from './latest-writes.ts'
 import type { Membership } from './membership.ts'
@@ -82,6 +83,8 @@ const LEADER_STOPPING = ['STOPPED', 'DISK_FAILED'] as const
 
 /** Maximum size of a batch. It is below the limits of the RPC and of a single raft entry. */
 const BATCH_BYTES_MAX = 4 << 20
+/** A conditional commit holds back other account commands, so it must end even without a quorum. */
+const CONDITIONAL_TIMEOUT_MS = 5_000
 
 /**
  * Writes pins and peerset changes through raft: directly on the leader, and by forwarding on a follower. If the leader
@@ -92,6 +95,7 @@ export class RaftConsensus implements Consensus {
   readonly #autopilot: Autopilot
   readonly #partWrites: PartWrites
   readonly #accountSupport: AccountSupport
+  readonly #commandGate: CommandGate
   readonly #latest: LatestWrites
   readonly #readYourWrites: ReadYourWrites
   readonly asLeader: LeaderService
@@ -101,6 +105,7 @@ export class RaftConsensus implements Consensus {
     this.#autopilot = new Autopilot(deps)
     this.#partWrites = new PartWrites(deps.raft, deps.state)
     this.#accountSupport = new AccountSupport(deps)
+    this.#commandGate = new CommandGate(deps.raft)
     this.#latest = new LatestWrites(deps.raft)
     this.#readYourWrites = new ReadYourWrites(deps.state, deps.clock)
     this.asLeader = {
@@ -112,7 +117,7 @@ export class RaftConsensus implements Consensus {
         return index
       },
       logCommands: async (commands, options = {}) => {
-        const committed = await this.#proposeCommands(commands, options)
+        const committed = await this.#commandGate.pass(() => this.#proposeCommands(commands, options))
         deps.raft.announceCommit(options.from)
         return committed
       },
@@ -168,7 +173,7 @@ export class RaftConsensus implements Consensus {
     const write: Write = {
       retriable: ['BUSY'],
       local: async (call) => {
-        committed = await this.#proposeCommands(commands, call)
+        committed = await this.#commandGate.pass(() => this.#proposeCommands(commands, call))
       },
       forward: async (leader, call) => {
         if (remote.logCommands === undefined)
@@ -179,6 +184,17 @@ export class RaftConsensus implements Consensus {
     await this.#step('raft: accounts', undefined, () => this.#write(write, options))
     await this.#whenApplied(committed.index, options)
     return committed.outcomes
+  }
+
+  /** Implements `AccountLog.commitIf`. */
+  async logCommandsIf(
+    condition: () => boolean,
+    commands: readonly string[],
+    options: AbortOptions = {},
+  ): Promise<readonly string[] | undefined> {
+    using deadline = new Deadline(this.#deps.clock, CONDITIONAL_TIMEOUT_MS, options)
+    const call = { signal: deadline.signal }
+    return (await this.#commandGate.passIf(condition, () => this.#proposeCommands(commands, call), call))?.outcomes
   }
 
   addPeer(peer: PeerId, options?: AbortOptions): Promise<void> {

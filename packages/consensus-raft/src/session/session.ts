@@ -182,6 +182,7 @@ function sessionOf(
       rows: state.rows,
       onRows: (listener) => state.onRows(listener),
       commit: (commands, options) => consensus.logCommands(commands, options),
+      commitIf: (condition, commands, options) => consensus.logCommandsIf(condition, commands, options),
     },
     readBarrier: (options) => consensus.readBarrier(options),
     status: () => ({

@@ -20,8 +20,8 @@ export type AccountServiceDeps = PinsDeps & {
   readonly status: Pick<StatusService, 'ofPin'>
   readonly checker: Pick<ReplicaChecker, 'check' | 'poll'>
   readonly tracker: Pick<ControlledTracker, 'status' | 'explain' | 'isRepairing'>
-  readonly ipfs: Pick<IpfsConnector, 'readBack' | 'pinLsCid' | 'isEmbedded' | 'pinTimeoutMs'>
-  readonly remote: Pick<RemotePeers, 'progress'>
+  readonly ipfs: Pick<IpfsConnector, 'readBack' | 'pinLsCid' | 'isEmbedded' | 'pinTimeoutMs' | 'resolveName'>
+  readonly remote: Pick<RemotePeers, 'progress' | 'overview'>
   readonly sites: { of(account: string): Omit<SiteApi, 'grant'> }
   readonly credentials: CredentialPolicy
   readonly isConnected: (peer: PeerId) => boolean

@@ -6,6 +6,7 @@ import type { AccountDeps, AccountServiceDeps } from './deps.ts'
 import { accountEdit } from './edit.ts'
 import { adminHistory, type HistoryView } from './history.ts'
 import { requestCleanup } from './leader/cleanup.ts'
+import { NameFollower } from './leader/name-follower.ts'
 import { usageRecount } from './leader/recount.ts'
 import { RequestWatcher } from './leader/watcher.ts'
 import { ProgressReporter } from './progress.ts'
@@ -25,6 +26,7 @@ const VIEWS_MAX = 10_000
 export class AccountService {
   readonly api: Required<AccountsApi>
   readonly progress: ProgressReporter
+  readonly nameFollower: NameFollower
   readonly restore: AccountRestore
   readonly history: HistoryView
   readonly undo: AccountUndo
@@ -42,12 +44,19 @@ export class AccountService {
     const uses = new TokenUses(deps)
     this.api = new Accounts(deps, uses, upgrade)
     this.progress = new ProgressReporter(deps)
+    this.nameFollower = new NameFollower(deps)
     this.restore = accountRestore(deps)
     this.history = adminHistory(deps)
     this.undo = accountUndo(deps)
     this.#feed = new RequestFeed(deps)
     this.tasks = deps.consensus.accountLog
-      ? [new RequestWatcher(deps, this.progress), requestCleanup(deps), usageRecount(deps), uses.task]
+      ? [
+          new RequestWatcher(deps, this.progress),
+          requestCleanup(deps),
+          usageRecount(deps),
+          uses.task,
+          this.nameFollower.task,
+        ]
       : []
   }
 

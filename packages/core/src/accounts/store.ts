@@ -68,9 +68,9 @@ export class AccountStore {
     if (!this.tables.isInUse) await log.commit([], signal && { signal })
   }
 
-  /** Commits one command, and throws its refusal. */
-  async commit(command: Command, options: AbortOptions): Promise<Outcome> {
-    const [outcome = {}] = await this.commitAll([command], options)
+  /** Commits one command, and throws its refusal. `followUp` is proposed together with it. */
+  async commit(command: Command, options: AbortOptions, followUp: readonly Command[] = []): Promise<Outcome> {
+    const [outcome = {}] = await this.commitAll([command, ...followUp], options)
     if (outcome.refusal !== undefined) throw errorOf(outcome.refusal)
     return outcome
   }
@@ -80,13 +80,29 @@ export class AccountStore {
     const log = this.writableLog()
     await this.#beforeCommit?.(commands, signal ? { signal } : {})
     if (commands.some(({ type }) => type === 'put')) this.#deps.capacity.assertStateRoom()
-    const members = this.#deps.peerSet.storagePeers()
-    const update: readonly Command[] =
-      members.join() === this.tables.members.join() ? [] : [{ type: 'members', members }]
+    const update = this.#membersUpdate()
     const outcomes: Outcome[] = []
     for (const batch of batchesOf([...update, ...commands]))
       for (const text of await log.commit(batch, signal && { signal })) outcomes.push(JSON.parse(text))
     return outcomes.slice(update.length)
+  }
+
+  /** On the leader, commits a few commands if `condition` holds for the state that they apply to. Throws a refusal. */
+  async commitIf(condition: () => boolean, commands: readonly Command[], options: AbortOptions): Promise<boolean> {
+    const log = this.writableLog()
+    if (log.commitIf === undefined)
+      throw new ClusterError('CONSENSUS_UNSUPPORTED', { what: 'follow names', capability: 'conditional commands' })
+    this.#deps.capacity.assertStateRoom()
+    const texts = [...this.#membersUpdate(), ...commands].map((command) => JSON.stringify(command))
+    const outcomes = await log.commitIf(condition, texts, options)
+    for (const { refusal } of outcomes?.map((text): Outcome => JSON.parse(text)) ?? [])
+      if (refusal !== undefined) throw errorOf(refusal)
+    return outcomes !== undefined
+  }
+
+  #membersUpdate(): readonly Command[] {
+    const members = this.#deps.peerSet.storagePeers()
+    return members.join() === this.tables.members.join() ? [] : [{ type: 'members', members }]
   }
 }
 

@@ -487,6 +487,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     remote,
     host,
     healthFacts: ports.healthFacts,
+    following: () => accounts.nameFollower.facts,
     isConnected,
     slowPeers: new SlowPeers(clock),
     failureLog,
@@ -594,7 +595,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     open: (cid, options) => blocks.open(cid, options),
     openRecord: (cid, options) => blocks.open(cid, { ...options, includesRecords: true }),
   })
-  const accounts = new AccountService({
+  const accounts: AccountService = new AccountService({
     self,
     settings,
     policy,

@@ -95,6 +95,12 @@ const overview = z.object({
   certificates: z.array(z.object({ api: z.string(), expiresMs: time })).optional(),
   disabledWebhooks: z.array(z.string()).optional(),
   settings: z.record(z.string(), z.string()).optional(),
+  following: z
+    .object({
+      isInUse: z.boolean(),
+      failures: z.array(z.object({ name: z.string(), path: z.string(), error: z.string() })),
+    })
+    .optional(),
   stateShortage: z.string().optional(),
   isLagging: z.boolean().optional(),
 })

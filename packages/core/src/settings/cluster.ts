@@ -23,10 +23,15 @@ export interface ClusterSettings {
   /** How often every block is verified. With 0 or without it, only samples are, until a block is lost. */
   scrubIntervalMs?: number
   scrubBytesPerSecond?: number
+  /** How often the leader looks up the paths that named pins follow. */
+  ipnsFollowIntervalMs?: number
 }
 
 const SECOND_MS = 1_000
 const MINUTE_MS = 60 * SECOND_MS
+
+/** The default TTL of Kubo's IPNS records. */
+export const IPNS_FOLLOW_INTERVAL_MS = 5 * MINUTE_MS
 
 /** Enough for 25 TB in 30 days, and a small part of what a hard disk can read. */
 export const SCRUB_BYTES_PER_SECOND = 10_000_000
@@ -53,6 +58,7 @@ export const defaultClusterSettings: ClusterSettings = {
   followerMode: false,
   scrubIntervalMs: 30 * 24 * 60 * MINUTE_MS,
   scrubBytesPerSecond: SCRUB_BYTES_PER_SECOND,
+  ipnsFollowIntervalMs: IPNS_FOLLOW_INTERVAL_MS,
 }
 
 /** Settings that can change while a peer runs. */

@@ -5,6 +5,7 @@ import * as z from 'zod'
 import {
   type ClusterSettings,
   defaultClusterSettings as defaults,
+  IPNS_FOLLOW_INTERVAL_MS,
   replicationFault,
   SCRUB_BYTES_PER_SECOND,
 } from './cluster.ts'
@@ -108,6 +109,10 @@ export const clusterKeys = z.object({
     z.int().positive().meta({ hidden: true }).prefault(SCRUB_BYTES_PER_SECOND),
     'Limit on the reads of scrubs and samples. If it is too low for `scrub_interval`, the peer raises the alert `scrub_behind`.',
   ),
+  ipns_follow_interval: about(
+    positiveDuration.meta({ hidden: true }).prefault(formatGoDuration(IPNS_FOLLOW_INTERVAL_MS)),
+    'How often the leader looks up the IPNS names and DNSLinks of `pin set --follow`.',
+  ),
   follower_mode: about(
     z.boolean().meta({ hidden: true }).prefault(defaults.followerMode),
     'Reject all requests that would change the cluster, and leave pin expiry and reallocation to other peers.',
@@ -146,6 +151,7 @@ export const clusterSettingsOf = (keys: ClusterKeys): ClusterSettings => ({
   ...(keys.auto_gc && { autoGc: true }),
   scrubIntervalMs: keys.scrub_interval,
   scrubBytesPerSecond: keys.scrub_bytes_per_second,
+  ipnsFollowIntervalMs: keys.ipns_follow_interval,
   history: {
     retentionMs: keys.history_retention,
     maxBytes: keys.history_max_bytes,

@@ -82,7 +82,7 @@ export class Overview {
       ...(replicas && { replicas }),
       scarcePins,
       ...(usableBytes !== undefined && { usableBytes }),
-      peers: peers.map(({ settings: _, ...overview }) => overview),
+      peers: peers.map(({ settings: _, following: __, ...overview }) => overview),
       conditions: evaluate({ peers: facts, replicas, allocationError }, clock.now()).present,
     }
   }

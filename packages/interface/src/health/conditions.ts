@@ -182,6 +182,23 @@ const TABLE = {
       return work && hours >= 6 && `A pin that is ${hours} hours old is pending on ${name}`
     }),
   },
+  ClusterFollowFailing: {
+    severity: 'warning',
+    scope: 'peer',
+    meaning: 'A named pin keeps failing to follow its IPNS name or DNSLink.',
+    fix: 'Check that the name is published, and that the leader can resolve it. To stop following, run `ipfs-cluster-ctl pin set NAME CID`.',
+    test(facts, now) {
+      const isInUse = facts.peers.some(({ following }) => following?.isInUse)
+      return onEachPeer(({ name: peer, status, following }) => {
+        if (isInUse && following === undefined && status?.role === 'leader')
+          return [{ summary: `The leader ${peer} runs an earlier release, which follows no names`, fix: 'Upgrade it.' }]
+        return (following?.failures ?? []).map(({ name, path, error }) => ({
+          summary: `${JSON.stringify(name)} cannot follow ${path}: ${error}`,
+          instance: name,
+        }))
+      }).test(facts, now)
+    },
+  },
   ClusterRepairsHeld: {
     severity: 'critical',
     scope: 'cluster',

@@ -14,6 +14,10 @@ export interface PeerHealthFacts extends PeerOverview {
   readonly disabledWebhooks?: readonly string[] | undefined
   /** A digest of each setting that all peers should share, by key. */
   readonly settings?: Readonly<Record<string, string>> | undefined
+  /** About named pins that follow a path. Earlier releases lack it, and only the leader has failures. */
+  readonly following?:
+    | { readonly isInUse: boolean; readonly failures: readonly Readonly<Record<'name' | 'path' | 'error', string>>[] }
+    | undefined
   /** Set while the state disk is below its reserve. */
   readonly stateShortage?: string | undefined
   /** Whether a crdt peer stayed unsynced for a second. Every write makes it unsynced for a moment. */

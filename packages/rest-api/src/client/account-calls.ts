@@ -55,13 +55,14 @@ export interface AccountCalls {
   removeRequest(id: string, options?: RemovalOptions): Promise<PinRequest>
   /**
    * Makes `target`, a CID or an IPFS path, the current version of a named pin. An older version is released once `keep`
-   * newer ones are pinned. `keep` defaults to that of the previous version, or 1.
+   * newer ones are pinned. `keep` defaults to that of the previous version, or 1. With `follows`, each later change of an
+   * `/ipns/` path becomes a version too.
    */
   setNamedPin(
     name: string,
     target: string,
     pin?: Partial<PinOptions>,
-    options?: { readonly keep?: number | undefined } & CallOptions,
+    options?: { readonly keep?: number | undefined; readonly follows?: boolean | undefined } & CallOptions,
   ): Promise<PinRequest>
 }
 
@@ -102,10 +103,14 @@ export const accountCalls = (exchange: Exchange, calls: RouteCalls) =>
     },
     request: async (id, o) => calls.request(segment(id), o),
     removeRequest: async (id, o) => calls.removeRequest(segment(id), o),
-    setNamedPin: async (name, target, pin = {}, { keep, signal } = {}) =>
+    setNamedPin: async (name, target, pin = {}, { keep, follows, signal } = {}) =>
       exchange.one('setNamedPin', {
         signal,
         params: { name: segment(name) },
-        query: queryText([[target.includes('/') ? 'path' : 'cid', target], ['keep', keep], ...pinOptionEntries(pin)]),
+        query: queryText([
+          [follows ? 'follow' : target.includes('/') ? 'path' : 'cid', target],
+          ['keep', keep],
+          ...pinOptionEntries(pin),
+        ]),
       }),
   }) satisfies Partial<AccountCalls>

@@ -69,10 +69,14 @@ export function accountHandlers(api: ClusterApi) {
 async function targetOf(api: ClusterApi, { cid, path }: { cid?: string; path?: string }, signal: AbortSignal) {
   if (cid && !path) return parseCidText(cid)
   if (cid || !path) throw badRequest('a named pin needs either the parameter cid or path')
+  return api.resolve(pathOf('path', path), { signal })
+}
+
+function pathOf(parameter: string, path: string): string {
   const [, namespace = '', ...rest] = (contentPath(path) ?? '').split('/')
   if (!isPathNamespace(namespace))
-    throw badRequest(`parameter path invalid: ${JSON.stringify(path)} is not a path such as /ipfs/CID/a`)
-  return api.resolve(parseIpfsPath(namespace, rest.join('/')), { signal })
+    throw badRequest(`parameter ${parameter} invalid: ${JSON.stringify(path)} is not a path such as /ipfs/CID/a`)
+  return parseIpfsPath(namespace, rest.join('/'))
 }
 
 /** Handlers for the pin requests of `view`. Without a view, they serve an administrator, who sees all accounts. */
@@ -118,9 +122,15 @@ export function requestHandlers(
       const options = await requestedPinOptions(request, clock)
       if (options.name !== '' && options.name !== name)
         throw badRequest(`parameter name differs from the name in the path: ${JSON.stringify(options.name)}`)
-      const { keep, ...target } = optionsOf(ROUTES.setNamedPin, request.query)
+      const { keep, follow, ...target } = optionsOf(ROUTES.setNamedPin, request.query)
+      const requests = view?.requests ?? requestsOf(ADMIN_ACCOUNT)
+      if (follow !== undefined) {
+        if (target.cid || target.path) throw badRequest('parameter follow takes the path itself: omit cid and path')
+        if (requests.follow === undefined) throw badRequest('this peer cannot follow names')
+        return requests.follow(pathOf('follow', follow), { ...options, name }, { keep, ...request.write })
+      }
       const cid = await targetOf(api, target, request.signal)
-      return (view?.requests ?? requestsOf(ADMIN_ACCOUNT)).set({ ...options, name, cid }, { keep, ...request.write })
+      return requests.set({ ...options, name, cid }, { keep, ...request.write })
     },
   } satisfies Partial<Handlers>
 }

@@ -1,9 +1,11 @@
 import { Args, Flags } from '@cluster/cli'
 import { nanosOf, type PinRequest } from '@cluster/interface'
+import { RestError } from '@cluster/rest-api/client'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { pathArgument, pinOptionsArgument, requiredArgument } from '../../arguments.ts'
 import { ClientError } from '../../client-error.ts'
 import { addWaitFlags, pinByCidFlags, pinOptionFlags } from '../../flags.ts'
+import { newestVersion, noteFollowing } from '../../following.ts'
 import { requestText } from '../../format/accounts.ts'
 import { humanBytes } from '../../format/human.ts'
 import { type Column, printList } from '../../format/table.ts'
@@ -12,6 +14,7 @@ import {
   asVersion,
   currentPin,
   distinctPins,
+  isVersion,
   lookUp,
   type Named,
   nonePinned,
@@ -55,9 +58,13 @@ To roll back, set the name to an older CID. --keep and the replication stay as
 they were, unless you give them. Other pins of the CID are left alone. Versions
 need raft.
 
+With --follow, each later change of an IPNS name or a DNSLink becomes a version
+too, until you set the name without --follow, or remove its newest version.
+
 To upload a version, use "add --name NAME --keep N", or "publish" for a website.
 
 $ ipfs-cluster-ctl pin set dataset $CID --keep 3 --wait
+$ ipfs-cluster-ctl pin set mirror /ipns/docs.example.org --follow
 $ ipfs-cluster-ctl cat dataset/README.md
 $ ipfs-cluster-ctl pin versions dataset`
   static override argsUsage = '<name> <CID|Path>'
@@ -65,6 +72,7 @@ $ ipfs-cluster-ctl pin versions dataset`
   static override strict = true
   static override flags = {
     keep: Flags.integer({ min: 1, description: 'Number of pinned versions to keep. Default: as before, or 1' }),
+    follow: Flags.boolean({ description: 'Also pin the future versions of /ipns/KEY or /ipns/DOMAIN' }),
     ...pinByCidFlags,
     ...versionFlags,
     ...addWaitFlags,
@@ -79,10 +87,23 @@ $ ipfs-cluster-ctl pin versions dataset`
     const { client, out } = session
     const { path } = await resolveName(session, args.path ?? '', pathArgument)
     if (flags.wait) await requireReadScope(session, '--wait')
-    const version = await requireAccounts(client.setNamedPin(name, path, options, { keep: flags.keep }))
+    const { keep, follow: follows } = flags
+    const previous = follows ? undefined : await newestVersion(session, name)
+    const call = requireAccounts(client.setNamedPin(name, path, options, { keep, follows }))
+    const version = await (follows ? call.catch(explainEarlierRelease) : call)
+    noteFollowing(previous, 'no longer follows')
+    noteFollowing(version, 'follows')
     const latest = flags.wait ? await waitForRequest(client, version, flags['wait-timeout']) : version
     await printList(out, versionFormat(session), (print) => print(latest))
   }
+}
+
+/** An earlier release does not know the parameter `follow`, and has no error code of its own for that. */
+function explainEarlierRelease(err: unknown): never {
+  if (!(err instanceof RestError && /either the parameter cid or path|unknown .*\bfollow\b/.test(err.message)))
+    throw err
+  const why = 'the contacted peer cannot follow names: it runs an older release. Upgrade all peers'
+  throw new RestError(err.status, why, err.code, { cause: err })
 }
 
 /** The versions of a named pin, newest first. Throws ClientError if there are none. */
@@ -159,12 +180,14 @@ export class PinVersions extends NameCommand {
     const { args, flags } = await this.parse(PinVersions)
     const name = nameOf(args.name)
     const session = await this.session(flags)
-    const pins = distinctPins(await requireNamed(session, name))
+    const named = await requireNamed(session, name)
+    const pins = distinctPins(named)
     const format = flags.quiet
       ? { codec, text: ({ cid }: PinRequest) => cid, columns: undefined }
       : versionFormat(session)
     await printList(session.out, format, async (print) => {
       for (const pin of pins) await print(await asVersion(session, pin))
     })
+    if (!flags.quiet) noteFollowing(named.pins.find(isVersion)?.request, 'follows')
   }
 }

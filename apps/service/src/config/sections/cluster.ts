@@ -43,6 +43,7 @@ const keys = z.strictObject({
   auto_gc: peer.auto_gc,
   scrub_interval: peer.scrub_interval,
   scrub_bytes_per_second: peer.scrub_bytes_per_second,
+  ipns_follow_interval: peer.ipns_follow_interval,
   follower_mode: peer.follower_mode,
   require_credentials: about(
     z.boolean().meta({ hidden: true }).prefault(false),

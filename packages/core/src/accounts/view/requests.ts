@@ -35,6 +35,7 @@ import { decodePing } from '../../peers/index.ts'
 import { markedMetadata, ownMark, type Provenance } from '../../search/mark.ts'
 import { accountOf } from '../admin.ts'
 import type { AccountDeps } from '../deps.ts'
+import { assertCanFollow, followingVersion, lookUp, marksOf, unmarkOthers, withoutFollowing } from '../following.ts'
 import {
   checkedPin,
   checkKeep,
@@ -50,6 +51,8 @@ import { pinOfRequest, publicPage, publicRequest } from '../shapes.ts'
 
 const ID = /^[0-9a-f]{32}$/
 const PAGE = 1_000
+
+type VersionOptions = { readonly keep?: number | undefined } & ChangeOptions
 
 type PlanOptions = { isDryRun?: boolean | undefined; allocations?: readonly PeerId[] } & ChangeOptions & Provenance
 
@@ -116,13 +119,26 @@ export class AccountRequests implements RequestApi {
     return this.#write({ ...put, replaces: id }, options)
   }
 
-  async set(
-    wanted: WantedPin,
-    options: { readonly keep?: number | undefined } & ChangeOptions = {},
-  ): Promise<PinRequest> {
+  async set(wanted: WantedPin, options: VersionOptions = {}): Promise<PinRequest> {
+    await this.begin(['pin', 'unpin'], options)
+    return this.#write(await this.planVersion(withoutFollowing(wanted), options), options)
+  }
+
+  async follow(path: string, wanted: Omit<WantedPin, 'cid'>, options: VersionOptions = {}): Promise<PinRequest> {
+    const { deps } = this
+    const { name = '' } = wanted
+    await this.begin(['pin', 'unpin'], options)
+    await assertCanFollow(deps, { account: this.name, name, path }, options)
+    const resolved = await lookUp(deps, path, options)
+    await deps.policy.catchUp(options)
+    const version = withoutFollowing({ ...wanted, cid: resolved.cid })
+    const metadata = { ...version.metadata, ...marksOf(path, resolved, followingVersion(deps, name)) }
+    return this.#write(await this.planVersion({ ...version, metadata }, options), options)
+  }
+
+  async planVersion(wanted: WantedPin, options: VersionOptions): Promise<Put> {
     const { tables } = this.deps.store
     const { name } = wanted
-    await this.begin(['pin', 'unpin'], options)
     if (!name) throw new ClusterError('BAD_REQUEST', { why: 'a named pin needs a name' })
     // An outdated `keep` could release versions.
     await this.deps.policy.catchUp(options)
@@ -136,7 +152,7 @@ export class AccountRequests implements RequestApi {
     const factors = isSharded ? {} : inheritedFactors(wanted, current, this.deps.store.account(this.name).quota)
     const put = await this.#plan(versionId(this.name, wanted), { ...wanted, ...factors }, 'update', options, current)
     const upload = this.inMode(wanted.cid, 'recursive')?.id
-    return this.#write({ ...put, upload, request: { ...put.request, keep } }, options)
+    return { ...put, upload, request: { ...put.request, keep } }
   }
 
   async remove(id: string, options: ChangeOptions = {}): Promise<PinRequest> {
@@ -161,7 +177,7 @@ export class AccountRequests implements RequestApi {
   async commit(put: Put, options: ChangeOptions): Promise<StoredRequest> {
     // Setting a version again is a rollback, which the user has asked for.
     const before = options.by?.onOverwrite && put.request.keep === undefined ? this.#listed(put.request.id) : undefined
-    const { request } = await this.deps.store.commit(put, options)
+    const { request } = await this.deps.store.commit(put, options, unmarkOthers(this.deps, put))
     if (request === undefined) throw new ClusterError('INTERNAL', { why: 'a request was committed without a result' })
     const pin = pinOfRequest(request)
     logPinned(this.deps, pin, options)

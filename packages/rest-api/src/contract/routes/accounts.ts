@@ -194,6 +194,12 @@ const REMOVE_REQUESTS = option.boolean('force', 'isForced', "also remove the acc
 const TOKENS_ACCOUNT = option.string('account', 'account', 'only tokens of this account')
 const NAMED_CID = option.string('cid', 'cid', 'the CID of the new version')
 const NAMED_PATH = option.string('path', 'path', 'an IPFS path to resolve, in place of `cid`')
+/** It replaces `path`, so that earlier releases refuse the request instead of setting the name only once. */
+const FOLLOW = option.string(
+  'follow',
+  'follow',
+  'an `/ipns/` path, in place of `cid`, whose later changes become versions too; only for administrators',
+)
 const KEEP = option.integer(
   'keep',
   'keep',
@@ -344,6 +350,6 @@ export const ACCOUNT_ROUTES = {
     'pin and unpin',
     'Make a CID the current version of a named pin. Older versions are released once newer ones are pinned.',
     one(pinRequest),
-    { query: [NAMED_CID, NAMED_PATH, KEEP, ...PIN_OPTIONS], hasOptionsInBody: true },
+    { query: [NAMED_CID, NAMED_PATH, FOLLOW, KEEP, ...PIN_OPTIONS], hasOptionsInBody: true },
   ),
 } as const

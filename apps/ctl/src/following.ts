@@ -1,0 +1,22 @@
+/** What commands say about a named pin that follows an IPNS name or a DNSLink. */
+
+import { followedPath, type PinRequest } from '@cluster/interface'
+import { RestError } from '@cluster/rest-api/client'
+import type { Session } from './commands/base-command.ts'
+import { escapeForTerminal } from './format/escape.ts'
+import { quoted, requestsNamed } from './pin-names.ts'
+
+/** Prints nothing unless the version follows a path. */
+export function noteFollowing(version: PinRequest | undefined, verb: 'follows' | 'no longer follows'): void {
+  const path = followedPath(version)
+  if (version && path) process.stderr.write(`${quoted(version.name)} ${verb} ${escapeForTerminal(path)}\n`)
+}
+
+/** Undefined if the peer refuses, since setting a name needs no permission to read, and reports its own errors. */
+export const newestVersion = (session: Session, name: string): Promise<PinRequest | undefined> =>
+  requestsNamed(session, name).then(
+    ({ versions }) => versions[0],
+    (err: unknown): undefined => {
+      if (!(err instanceof RestError)) throw err
+    },
+  )
