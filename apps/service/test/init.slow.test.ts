@@ -199,6 +199,7 @@ it('init --ipfs embedded writes that section instead of ipfshttp', async () => {
     embedded: {
       folder: 'ipfs',
       peering: [],
+      network: 'fetching',
       listen_multiaddress: ['/ip4/0.0.0.0/tcp/4001', '/ip6/::/tcp/4001'],
       announce_multiaddress: [],
       storage_max: '1PB',

@@ -10,11 +10,17 @@ import { readConfig } from '../src/config/load.ts'
 import { fileOf } from '../src/config/write.ts'
 import { loadPeer } from '../src/daemon/load-peer.ts'
 import { initFollower } from '../src/follow/init.ts'
-import { initialise } from '../src/init/initialise.ts'
+import { type InitOptions, initialise } from '../src/init/initialise.ts'
 import { goldenText } from './config/golden-file.ts'
 import { temporaryFolder } from './folder.ts'
 
-function init(folder: string, force = false, customSecret = false, env: Environment = {}): Promise<string> {
+function init(
+  folder: string,
+  force = false,
+  customSecret = false,
+  env: Environment = {},
+  flags: Partial<InitOptions> = {},
+): Promise<string> {
   const logged: string[] = []
   const input = new PassThrough()
   input.end()
@@ -31,6 +37,7 @@ function init(folder: string, force = false, customSecret = false, env: Environm
     say: (text) => logged.push(text),
     input,
     output: { write: () => true },
+    ...flags,
   }).then(() => logged.join('\n'))
 }
 
@@ -133,5 +140,34 @@ describe('secrets from _FILE variables', () => {
     const { folder, json } = await setUp()
     expect(z.fromJSONSchema(json('service.schema.json')).safeParse(json('service.json')).error).toBeUndefined()
     expect(() => readConfig(json('service.json'), 'http://source.test/', folder, {})).toThrow('cluster.secret')
+  })
+})
+
+describe('the network of an embedded node', () => {
+  const PUBLIC = { CLUSTER_EMBEDDED_NETWORK: 'public' }
+
+  it.each([
+    [{ ipfs: 'embedded' }, {}, 'fetching'],
+    [{ ipfs: 'embedded' }, PUBLIC, 'public'],
+    [{ ipfs: undefined, network: 'private' }, {}, 'private'],
+  ])('with %j and %j is %s', async (flags, env, network) => {
+    const folder = temporaryFolder()
+    expect(await init(folder, false, false, env, flags)).toContain(`network is ${network}`)
+    const { embedded } = JSON.parse(readFileSync(join(folder, 'service.json'), 'utf8')).ipfs_connector
+    expect(embedded.network).toBe(network)
+    expect(embedded).not.toHaveProperty('routers')
+  })
+
+  it.each([
+    [{ network: 'open' }, {}, 'one of private, fetching, public'],
+    [{ ipfs: 'kubo' }, {}, 'no effect on Kubo'],
+    [{ source: 'http://127.0.0.1:1' }, {}, 'remote configuration'],
+    [{}, PUBLIC, 'would override'],
+  ])('is refused with %j and %j', async (flags, env, why) => {
+    const folder = temporaryFolder()
+    await expect(init(folder, false, false, env, { ipfs: undefined, network: 'private', ...flags })).rejects.toThrow(
+      why,
+    )
+    expect(readdirSync(folder)).toEqual([])
   })
 })

@@ -338,7 +338,10 @@ async function configOf(
   addAbsentObjects(file, serviceSchema)
   setAt(file, ['cluster', 'secret'], seeded?.secret ?? randomBytes(32).toString('hex'))
   // A joining peer follows its cluster, and an earlier release offers no value.
-  if (ipfs === 'embedded' && offer === undefined) setAt(file, ['cluster', 'auto_gc'], true)
+  if (ipfs === 'embedded' && offer === undefined) {
+    setAt(file, ['cluster', 'auto_gc'], true)
+    setAt(file, NETWORK_PATH, 'fetching')
+  }
   if (randomPorts) await withRandomPorts(file)
   const warnings = offer === undefined ? [] : copySettings(file, offer, session)
   if (network !== undefined) setAt(file, NETWORK_PATH, network)
