@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { ClusterError, parseDuration } from '@cluster/interface'
 import * as z from 'zod'
+import { NETWORK_PATH } from '../config/ipfs-network.ts'
 import { initFile, type ServiceConfig, serviceSchema } from '../config/schema.ts'
 import { isObject, type Json, type JsonObject, leaves, setAt, valueAt } from '../config/walk.ts'
 
@@ -73,6 +74,8 @@ export function usablePart(template: JsonObject, url: string): JsonObject {
   }
   if (problems.length > 0) throw new ClusterError('CONFIG_INVALID', { file: url, problems })
   addLighterLoad(part, template)
+  // The other values would let the operator make a volunteer's machine contact strangers.
+  if (valueAt(template, NETWORK_PATH) === 'private') setAt(part, NETWORK_PATH, 'private')
   return part
 }
 

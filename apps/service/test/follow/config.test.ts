@@ -60,6 +60,15 @@ describe("a follower's configuration", () => {
     expect((await load(template)).config).toEqual((await load()).config)
   })
 
+  it.each([
+    ['private', 'private'],
+    ['public', undefined],
+  ])("takes the template's network %s as %s", async (network, taken) => {
+    const { load } = await follower({ ipfs_connector: { embedded: {} } })
+    const { config } = await load({ ...TEMPLATE, ipfs_connector: { embedded: { network } } })
+    expect(config.ipfs_connector.embedded?.network).toBe(taken)
+  })
+
   it('takes exactly the keys that the reference lists, and none names a path, a listener or an API', () => {
     const page = readFileSync(new URL('../../../../docs/reference/follower.md', import.meta.url), 'utf8')
     const listed = [...page.matchAll(/^\| `([\w.]+)` \| (`.*`) \|$/gm)].flatMap(([, section, keys = '']) =>
