@@ -13,7 +13,7 @@ const IDLE_MS = 1_000
  * A node that has lost its trust is still asked until it has sent no block for this long. The node of a removed member
  * may hold the only replica of content that has just been reallocated.
  */
-export const HANDOVER_MS = 600_000
+const HANDOVER_MS = 600_000
 
 export interface Wanted {
   readonly key: BlockKey

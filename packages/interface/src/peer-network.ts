@@ -16,6 +16,8 @@ export interface PeerNetwork {
     /** Whether the peer is among those given to `keep`. */
     isKept?(peer: PeerId): boolean
     isConnected(peer: PeerId): boolean
+    /** All connected peers, whether or not they are members. */
+    connected?(): readonly PeerId[]
     /** Calls `listener` for each new connection, with the peer if known. Returns a function that removes it. */
     onConnect(listener: (peer?: PeerId) => void): () => void
     /** The error for each address in the last failed dial, or undefined if no dial has failed. */

@@ -322,6 +322,17 @@ export interface IpfsConnector extends Startable {
    * Logs failures instead of throwing.
    */
   releaseSwarms?(nodes: readonly PeerId[], options?: AbortOptions): Promise<void>
+  /** Defined after `start` if the node exchanges blocks freely only with the nodes of members. */
+  readonly access?:
+    | {
+        /** Replaces the set of the members' nodes. */
+        trust(nodes: readonly PeerId[]): void
+        /** Whether an untrusted node is connected. */
+        readonly hasStrangers: boolean
+        /** Calls `listener` for each new connection to an untrusted node. Returns a function that unsubscribes. */
+        onStranger(listener: () => void): () => void
+      }
+    | undefined
   swarmPeers(options?: AbortOptions): Promise<readonly PeerId[]>
   /**
    * The connected IPFS peers to which the local IPFS node sends all of its block requests. A connector omits this

@@ -164,6 +164,10 @@ export class PeerConnections implements Startable {
     return this.#connection(peer) !== undefined
   }
 
+  connected(): readonly PeerId[] {
+    return this.#deps.libp2p.getPeers().map(String)
+  }
+
   /** Calls `listener` for each new connection. Returns a function that removes the listener. */
   onConnect(listener: (peer: PeerId) => void): () => void {
     const { libp2p } = this.#deps

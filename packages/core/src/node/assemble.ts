@@ -108,6 +108,7 @@ export async function assemblePeer<Session extends ConsensusSession>(
       cluster.configure(next)
     },
     async start() {
+      await wired.trustedNodes.start()
       await wired.monitor.start()
       await session.start()
     },

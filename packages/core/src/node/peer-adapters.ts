@@ -24,6 +24,7 @@ import type { PubSub } from '../monitor/pubsub.ts'
 import type { AdminStateStore } from '../peers/admin-states.ts'
 import type { HostInfo } from '../peers/deps.ts'
 import type { PeerNameStore } from '../peers/peer-names.ts'
+import type { PeerConnections } from '../peers/trusted-nodes.ts'
 import type { TrustedTimeStore } from '../pins/expiry/steady-clock.ts'
 import type { TrashStore } from '../retention/index.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
@@ -52,6 +53,8 @@ export interface PeerAdapters extends RaftAdapters {
   addresses: PeerAddresses
   host: HostInfo
   isConnected: (peer: PeerId) => boolean
+  /** If this is omitted, the IPFS node of a follower, or a replaced one, is trusted only after its next ping. */
+  connections?: PeerConnections
   /** The tracing backend. If it is omitted, nothing is traced. */
   tracing?: Tracing | undefined
   /** Persists which peers are drained or in maintenance. If this store is omitted, a restart forgets those states. */

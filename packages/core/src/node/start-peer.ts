@@ -194,6 +194,7 @@ async function open<Session extends ConsensusSession>(
     addresses: network.book,
     host: { addresses: () => network.addresses(), bandwidth: () => new Map() },
     isConnected,
+    connections: network.connections,
     ...storesIn(folder, context),
     ...options,
     ...context,

@@ -33,6 +33,7 @@ import {
 import { skippedTasksOf } from '../peers/liveness.ts'
 import { PeerNames } from '../peers/peer-names.ts'
 import { SwarmLinks } from '../peers/swarms.ts'
+import { TrustedNodes } from '../peers/trusted-nodes.ts'
 import { SteadyClock } from '../pins/expiry/steady-clock.ts'
 import { PinService } from '../pins/index.ts'
 import { BalancedAllocator } from '../placement/allocator/balanced.ts'
@@ -216,6 +217,18 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     hasStalledPins: () => operations.hasStalledPins,
     clock,
     logger: ports.logger.child('ipfshttp'),
+  })
+  const trustedNodes = new TrustedNodes({
+    self,
+    ipfs: ports.ipfs,
+    peerSet,
+    policy,
+    monitor,
+    remote,
+    connections: ports.connections,
+    isConnected,
+    clock,
+    logger,
   })
   const verified = new VerifiedBlocks({ ipfs: ports.ipfs, store: ports.verified, clock, logger })
   const store = new BlockStore({
@@ -718,6 +731,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     policy,
     informers,
     monitor,
+    trustedNodes,
     adminStates,
     unsubscribe,
     /** The background tasks, in the order in which they start. */
@@ -725,7 +739,18 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     /** What serves streams that must end before the session does. */
     streams: [changes, accounts],
     /** What works even if the tasks never start, in the order in which it stops. */
-    rest: [takedowns, blocks, checker, verified, reclaimer, trash ?? [], capacity, monitor, adminStates].flat(),
+    rest: [
+      trustedNodes,
+      takedowns,
+      blocks,
+      checker,
+      verified,
+      reclaimer,
+      trash ?? [],
+      capacity,
+      monitor,
+      adminStates,
+    ].flat(),
     internals: { components: Object.assign({ ungatedTracker, operations }, placementDeps), services },
   }
 }

@@ -151,7 +151,8 @@ export class EmbeddedConnector implements IpfsConnector {
         this.#lastServedAt = this.#clock.monotonic()
       }
       const deps = { onServe, relay: this.#relay, clock: this.#clock, logger: this.#logger }
-      const exchange = await Exchange.start({ privateKey, listen, announce, repo, ...deps })
+      const { network, peering } = this.#config
+      const exchange = await Exchange.start({ privateKey, listen, announce, network, peering, repo, ...deps })
       this.#node = { repo, repositoryId, gc: new GarbageCollector(repo), exchange }
       this.#logger.info('embedded IPFS started', { id: exchange.id, addresses: exchange.addresses })
       this.#keepPeering()
@@ -175,7 +176,7 @@ export class EmbeddedConnector implements IpfsConnector {
    * its pins have been reallocated, and it may hold the only replica of their content.
    */
   async whenUnneeded({ signal }: { readonly signal: AbortSignal }): Promise<void> {
-    if (this.#running.exchange.peers.length === 0 || !(await this.#hasPins())) return
+    if (this.#running.exchange.trustedPeers.length === 0 || !(await this.#hasPins())) return
     const clock = this.#clock
     const startedAt = clock.monotonic()
     for (;;) {
@@ -277,12 +278,16 @@ export class EmbeddedConnector implements IpfsConnector {
       await exchange.release(node).catch((err: unknown) => this.#logger.debug('cannot release a node', { node, err }))
   }
 
+  get access(): IpfsConnector['access'] {
+    return this.#config.network === undefined ? undefined : this.#node?.exchange
+  }
+
   async swarmPeers(): Promise<readonly PeerId[]> {
     return this.#running.exchange.peers
   }
 
   sourceCount(): number {
-    return this.#node?.exchange.peers.length ?? 0
+    return this.#node?.exchange.trustedPeers.length ?? 0
   }
 
   /** Supports the few keys of Kubo's configuration that make sense here. */

@@ -5,7 +5,7 @@ import { pacedYamux } from '@cluster/host/yamux'
 import { ClusterError, errorText, type MultiaddrText, type PeerId } from '@cluster/interface'
 import { pause, unlessAborted } from '@cluster/runtime'
 import { identify } from '@libp2p/identify'
-import { KEEP_ALIVE, type Libp2p, type PrivateKey } from '@libp2p/interface'
+import { type Connection, KEEP_ALIVE, type Libp2p, type PrivateKey } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { ServiceFactoryMap } from 'libp2p'
@@ -69,16 +69,11 @@ export class Exchange {
     this.#listed = new Set(options.peering?.flatMap((address) => nodeAt(address) ?? []))
     const isTrusted = (node: PeerId) => this.isTrusted(node)
     this.#bitswap = new Bitswap(libp2p, { ...options, isTrusted, servesStrangers: options.network === 'public' })
-    const sets = () => new Set(this.#wants.values().flatMap((want) => want.strangers))
-    limitStrangers(libp2p, {
-      isTrusted,
-      sources: () =>
-        new Set(
-          sets()
-            .values()
-            .flatMap((set) => set),
-        ),
-    })
+    const sources = () => {
+      const sets = new Set(this.#wants.values().flatMap((want) => want.strangers))
+      return new Set(sets.values().flatMap((set) => set.values()))
+    }
+    limitStrangers(libp2p, { isTrusted, sources })
   }
 
   /** Throws PORT_IN_USE, or BAD_REQUEST if it cannot listen on an address. */
@@ -152,11 +147,22 @@ export class Exchange {
     return this.#options.network === undefined || this.#members.has(node) || this.#listed.has(node)
   }
 
+  get hasStrangers(): boolean {
+    return this.#libp2p.getPeers().some((node) => !this.isTrusted(`${node}`))
+  }
+
+  onStranger(listener: () => void): () => void {
+    const notify = ({ detail }: CustomEvent<Connection>) => this.isTrusted(`${detail.remotePeer}`) || listener()
+    this.#libp2p.addEventListener('connection:open', notify)
+    return () => this.#libp2p.removeEventListener('connection:open', notify)
+  }
+
   /** Replaces the set of the members' nodes. */
   trust(nodes: readonly PeerId[]): void {
     const before = this.#members
     this.#members = new Set(nodes)
-    for (const node of before.symmetricDifference(this.#members)) {
+    for (const node of [...before, ...nodes]) {
+      if (before.has(node) === this.#members.has(node)) continue
       this.#bitswap.refresh(node)
       if (!this.isTrusted(node))
         this.release(node).catch((err: unknown) => this.#options.logger.debug('cannot release a node', { node, err }))
