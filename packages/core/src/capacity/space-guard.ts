@@ -226,18 +226,26 @@ export class SpaceGuard {
     const control = new AbortController()
     const signal = options.signal === undefined ? control.signal : AbortSignal.any([options.signal, control.signal])
     let stop: Stop | undefined
-    let checkAt = clock.monotonic() + CHECK_INTERVAL_MS
-    const check = async () => {
-      checkAt = Number.POSITIVE_INFINITY
-      // Ignore a failed check: the pin request itself will report any problem with IPFS.
-      stop = await this.#checkRunning(fetch, { signal }).catch(() => undefined)
-      if (stop !== undefined) control.abort()
-      else checkAt = clock.monotonic() + CHECK_INTERVAL_MS
+    const throttled = (check: () => Promise<Stop | undefined>) => {
+      let checkAt = clock.monotonic() + CHECK_INTERVAL_MS
+      return async () => {
+        if (clock.monotonic() < checkAt) return
+        checkAt = Number.POSITIVE_INFINITY
+        // Ignore a failed check: the pin request itself will report any problem with IPFS.
+        const found = await check().catch(() => undefined)
+        stop ??= found
+        if (stop !== undefined) control.abort()
+        else checkAt = clock.monotonic() + CHECK_INTERVAL_MS
+      }
     }
+    // The size check can wait seconds for blocks that only the pin's providers have, while the download goes on.
+    const checkRoom = throttled(() => this.#checkRoom(fetch, { signal }))
+    const checkSize = throttled(() => this.#checkSize(fetch, { signal }))
     const onProgress: PinCallOptions['onProgress'] = (progress) => {
       options.onProgress?.(progress)
       fetch.hasProgress = true
-      if (clock.monotonic() >= checkAt) void check()
+      void checkRoom()
+      if (fetch.size === undefined) void checkSize()
     }
     try {
       await ipfs.pin(fetch.pin, { ...options, signal, onProgress })
@@ -249,14 +257,14 @@ export class SpaceGuard {
     }
   }
 
-  async #checkRunning(fetch: Fetch, options: AbortOptions): Promise<Stop | undefined> {
+  async #checkRoom(fetch: Fetch, options: AbortOptions): Promise<Stop | undefined> {
     if ((await this.#deps.gauge.recent(options)) <= 0)
       return {
         needs: needsAfterFilling(fetch),
         hasFilledDisk: true,
         why: 'the free space of the peer dropped to reserve_bytes',
       }
-    return fetch.size === undefined ? this.#checkSize(fetch, options) : undefined
+    return undefined
   }
 
   /**

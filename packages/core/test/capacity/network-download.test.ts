@@ -1,0 +1,35 @@
+import { type AbortOptions, pinOf } from '@cluster/interface'
+import { unlessAborted } from '@cluster/runtime'
+import { VirtualClock } from '@cluster/testkit'
+import { expect, it, vi } from 'vitest'
+import { SpaceGuard } from '../../src/capacity/space-guard.ts'
+import { FakeIpfs } from '../support/fake-ipfs.ts'
+import { file } from '../support/uploads.ts'
+import { dagOf, noise } from './dags.ts'
+
+it('stops a download at the reserve while its size check waits for a block', async () => {
+  const { cid } = await dagOf(file('a', noise('a', 5_000)))
+  const [clock, ipfs, onNoSpace] = [new VirtualClock(), new FakeIpfs(), vi.fn()]
+  ipfs.stuck.add(cid)
+  const blockGet = vi
+    .spyOn(ipfs, 'blockGet')
+    .mockImplementation((_, options?: AbortOptions) => unlessAborted(new Promise<never>(() => {}), options?.signal))
+  let room = 2e9
+  const guard = new SpaceGuard({
+    ...{ self: 'self', ipfs, clock, onNoSpace, note: () => '', random: { next: () => 0 } },
+    gauge: { recent: async () => room, now: async () => room, last: room, capacity: room, text: '' },
+    garbage: { mayExist() {}, abandoned() {}, roomNeeded() {} },
+    sizes: { cached: async () => [1e12], record() {} },
+  })
+  const failed = vi.fn()
+  guard.connector().pin(pinOf(cid)).catch(failed)
+  await clock.advance(0)
+  for (const left of [2e9, 0]) {
+    await clock.advance(300)
+    room = left
+    ipfs.progress.get(cid)?.({ blocks: 1, bytes: 1 })
+    await clock.advance(0)
+  }
+  expect(blockGet).toHaveBeenCalled()
+  expect(failed).toHaveBeenCalledWith(expect.objectContaining({ code: 'IPFS_NO_SPACE' }))
+})
