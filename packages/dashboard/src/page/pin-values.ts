@@ -1,4 +1,4 @@
-import { millisOf, nanosOf, type PinEdit, type PinOptions } from '@cluster/interface'
+import { millisOf, nanosOf, type PinEdit, type PinOptions, withoutSearchMark } from '@cluster/interface'
 import { formatLocalTime, parseLocalTime } from './local-time.ts'
 import { pinTexts } from './pin-texts.ts'
 
@@ -26,7 +26,7 @@ export const valuesOf = (pin: EditableOptions): PinValues => ({
   min: String(Math.max(1, pin.replicationFactorMin)),
   max: String(Math.max(1, pin.replicationFactorMax)),
   expires: pin.expireAt === undefined ? '' : formatLocalTime(millisOf(pin.expireAt)),
-  metadata: Object.entries(pin.metadata),
+  metadata: Object.entries(withoutSearchMark(pin.metadata)),
   origins: pin.origins.join('\n'),
 })
 
