@@ -10,10 +10,10 @@ import {
   type Pin,
   PinKey,
   PinType,
-  requestersOf,
   type StateReader,
 } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
+import { isRequested } from '../common/own-pins.ts'
 
 /** The cluster sets `auto`. Only a user sets `always`. */
 type Mark = 'auto' | 'always'
@@ -39,7 +39,7 @@ export function ownMark({ metadata }: Pick<Pin, 'metadata'>): Mark | undefined {
 /** The strongest mark of an effective pin and the requests behind it. */
 export async function markOf({ consensus }: MarkDeps, pin: Pin): Promise<Mark | undefined> {
   const rows = consensus.accountLog?.rows
-  if (rows === undefined || requestersOf(pin).length === 0) return ownMark(pin)
+  if (rows === undefined || !isRequested(pin)) return ownMark(pin)
   const accounts = new Set(new Tables(rows).needs(pin.cid).map(([account]) => account))
   const { requests } = await queryRequests(rows, [...accounts].sort(), { cids: [pin.cid] })
   const marks = [pin, ...requests].map(ownMark)

@@ -1,18 +1,10 @@
 import { scanHistory } from '@cluster/accounts'
-import {
-  type AbortOptions,
-  type CidText,
-  type Clock,
-  kindOf,
-  ownPinOf,
-  type PeerId,
-  type Pin,
-  PinKey,
-} from '@cluster/interface'
+import { type AbortOptions, type CidText, type Clock, kindOf, type PeerId, type Pin, PinKey } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { CidSet } from '@cluster/pinset'
 import { unlessAborted, within } from '@cluster/runtime'
 import { isDagPb } from '../capacity/root-size.ts'
+import { ownPins } from '../common/own-pins.ts'
 import { formerPin } from '../history/entry.ts'
 import type { History } from '../history/history.ts'
 import type { SearchQuestion, Sources } from '../tracker/deps.ts'
@@ -106,7 +98,7 @@ async function unmarkedInHistory({ history, consensus }: SearchDeps): Promise<Ci
   const note = (former: Pick<Pin, 'cid' | 'metadata'> | undefined) => {
     if (former !== undefined && ownMark(former) === undefined) cids.add(former.cid)
   }
-  for await (const chunk of history.entries()) for (const entry of chunk) note(ownPinOf(formerPin(entry)))
+  for await (const chunk of history.entries()) for (const pin of ownPins(chunk.map(formerPin))) note(pin)
   for await (const chunk of consensus.accountLog ? scanHistory(consensus.accountLog.rows, {}, {}) : [])
     for (const { former } of chunk) note(former.request)
   return cids
