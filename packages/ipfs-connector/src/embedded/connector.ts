@@ -32,6 +32,8 @@ import { Exchange, type WalkedBlock } from './exchange.ts'
 import { GarbageCollector } from './garbage-collector.ts'
 import { expectRepository, identify } from './identity.ts'
 import { loadKey } from './key.ts'
+import type { Network } from './network/network.ts'
+import { PinFetcher } from './pin-fetcher.ts'
 import { DAG_PB, Repo } from './repo.ts'
 import { resolvePath } from './resolve.ts'
 import { freeBytesIn } from './store/space.ts'
@@ -76,6 +78,7 @@ interface Running {
   repositoryId: string
   gc: GarbageCollector
   exchange: Exchange
+  network?: Promise<Network>
 }
 
 /** An in-process IPFS node. It stores blocks and pins in a directory and exchanges blocks with the other peers. */
@@ -167,6 +170,8 @@ export class EmbeddedConnector implements IpfsConnector {
     this.#peeringTimer?.cancel()
     const node = this.#node
     this.#node = undefined
+    // Whoever needed the network has been told if it failed to start.
+    await (await node?.network?.catch(() => undefined))?.stop()
     await node?.exchange.stop()
     await node?.repo.close()
   }
@@ -205,6 +210,7 @@ export class EmbeddedConnector implements IpfsConnector {
       throw new ClusterError('IPFS_FAILED', { why: `pin: ${cid} already pinned recursively` })
     }
     this.#changed()
+    using fetcher = this.#fetcherOf(root, options)
     if (pin.origins.length > 0 && !options.isOffline)
       void this.connectSwarms(pin.origins.slice(0, MAX_ORIGINS), options)
     const stuck = () =>
@@ -212,7 +218,8 @@ export class EmbeddedConnector implements IpfsConnector {
     using deadline = this.#deadline(this.#config.pin_timeout, stuck, options)
     using work = gc.begin()
     const progress = { blocks: 0, bytes: 0 }
-    const get = (cid: CID, isLeaf: boolean, signal: AbortSignal) => this.#getForWalk(cid, isLeaf, signal, options)
+    const get = (cid: CID, isLeaf: boolean, signal: AbortSignal) =>
+      this.#getForWalk(cid, isLeaf, signal, options, fetcher)
     const visit: Walk['visit'] = async (cid, key, isLeaf, signal) => {
       await work.hold(key)
       // If the pin may be corrupt (`isSuspect`), read even its leaf blocks, since only reading reveals corruption.
@@ -409,6 +416,22 @@ export class EmbeddedConnector implements IpfsConnector {
     return () => void this.#badBlockListeners.delete(listener)
   }
 
+  /** Loads and starts the routing code on first use. Undefined if this node does not use the IPFS network. */
+  async #network(): Promise<Network | undefined> {
+    if (!this.canSearch) return undefined
+    const node = this.#running
+    node.network ??= import('./network/network.ts').then(({ Network }) =>
+      Network.start(this.#config, node.exchange, this.#clock),
+    )
+    return await node.network
+  }
+
+  #fetcherOf(root: CID, options: PinCallOptions): PinFetcher {
+    const { exchange } = this.#running
+    const network = this.canSearch ? () => this.#network() : undefined
+    return new PinFetcher(root, options, { exchange, network, clock: this.#clock, logger: this.#logger })
+  }
+
   #keepPeering(): void {
     const { peering = [] } = this.#config
     if (peering.length === 0 || this.#node === undefined) return
@@ -508,10 +531,11 @@ export class EmbeddedConnector implements IpfsConnector {
     isLeaf: boolean,
     signal: AbortSignal,
     options: { isOffline?: boolean },
+    fetcher: PinFetcher,
   ): Promise<WalkedBlock> {
     signal.throwIfAborted()
     const data = await (options.isOffline ? this.#getOffline(cid, signal) : this.#readLocal(cid))
-    return data === undefined ? this.#running.exchange.fetchForWalk(cid, isLeaf, signal) : { size: data.length, data }
+    return data === undefined ? fetcher.fetch(cid, isLeaf, signal) : { size: data.length, data }
   }
 
   async #readLocal(cid: CID): Promise<Uint8Array | undefined> {

@@ -1,0 +1,81 @@
+import { buffer } from 'node:stream/consumers'
+import { base36 } from 'multiformats/bases/base36'
+import type { CID } from 'multiformats/cid'
+import * as z from 'zod'
+import { atMost, type GuardedHttp } from './guarded-http.ts'
+import { boundAddresses, type Provider, type Router } from './router.ts'
+
+const MAX_RESPONSE_BYTES = 1024 * 1024
+const MAX_RECORDS = 200
+/** The limit of the IPNS specification. */
+const MAX_IPNS_BYTES = 10 * 1024
+const NDJSON = 'application/x-ndjson'
+const IPNS_RECORD = 'application/vnd.ipfs.ipns-record'
+
+const recordSchema = z.object({ ID: z.string().regex(/^\w{1,128}$/), Addrs: z.array(z.string()).nullish() })
+const listSchema = z.object({ Providers: z.array(z.unknown()).nullish() })
+
+/** A client of https://specs.ipfs.tech/routing/http-routing-v1/. */
+export class DelegatedRouter implements Router {
+  /** The origin, which has no credentials. */
+  readonly name: string
+  readonly #base: string
+  readonly #http: GuardedHttp
+
+  constructor(url: string, http: GuardedHttp) {
+    this.name = new URL(url).origin
+    this.#base = `${url.replace(/(\/routing\/v1)?\/*$/, '')}/routing/v1`
+    this.#http = http
+  }
+
+  async *findProviders(cid: CID, signal: AbortSignal): AsyncGenerator<Provider> {
+    const url = `${this.#base}/providers/${cid.toV1()}`
+    using response = await this.#http.get(url, `${NDJSON}, application/json`, signal, this.name)
+    if (response !== undefined) yield* parseProviders(response.body, response.contentType)
+  }
+
+  async *ipnsRecords(name: CID, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+    using response = await this.#http.get(`${this.#base}/ipns/${name.toString(base36)}`, IPNS_RECORD, signal, this.name)
+    // Any other content type means that there is no record.
+    if (response?.contentType?.startsWith(IPNS_RECORD)) yield await buffer(atMost(MAX_IPNS_BYTES, response.body))
+  }
+}
+
+/** Yields NDJSON records as they arrive, and skips records of unknown schemas. */
+export async function* parseProviders(body: AsyncIterable<Uint8Array>, contentType = ''): AsyncGenerator<Provider> {
+  const chunks = atMost(MAX_RESPONSE_BYTES, body)
+  let count = 0
+  for await (const record of contentType.startsWith(NDJSON) ? streamedRecords(chunks) : listedRecords(chunks)) {
+    const { data } = recordSchema.safeParse(record)
+    if (data !== undefined) yield { id: data.ID, addresses: boundAddresses(data.Addrs ?? []) }
+    if (++count === MAX_RECORDS) return
+  }
+}
+
+async function* listedRecords(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<unknown> {
+  const { data } = listSchema.safeParse(jsonOf((await buffer(chunks)).toString()))
+  if (data === undefined) throw new Error('the response is not a list of providers')
+  yield* data.Providers ?? []
+}
+
+async function* streamedRecords(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<unknown> {
+  const decoder = new TextDecoder()
+  let line = ''
+  for await (const chunk of chunks) {
+    const [rest, ...starts] = decoder.decode(chunk, { stream: true }).split('\n')
+    line += rest
+    for (const start of starts) {
+      yield jsonOf(line)
+      line = start
+    }
+  }
+  yield jsonOf(line)
+}
+
+function jsonOf(text: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return undefined
+  }
+}

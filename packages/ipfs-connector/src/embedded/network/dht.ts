@@ -1,0 +1,161 @@
+import { errorText } from '@cluster/interface'
+import { unlessAborted, withMethods } from '@cluster/runtime'
+import { type AbortOptions, type Connection, isPeerId, type PeerId, start, stop } from '@libp2p/interface'
+import { type KadDHT, type KadDHTComponents, kadDHT, type QueryEvent } from '@libp2p/kad-dht'
+import { ipnsSelector } from 'ipns/selector'
+import { ipnsValidator } from 'ipns/validator'
+import { LRUCache } from 'lru-cache'
+import type { CID } from 'multiformats/cid'
+import type { Dialer } from './dialer.ts'
+import { boundAddresses, type Provider, type Router, Undialable } from './router.ts'
+
+/** A query has this many paths, and each path this many requests in flight. */
+const ALPHA = 3
+const MAX_KNOWN_NODES = 4_096
+const MAX_KNOWN_BYTES = 2 * 1024 * 1024
+
+/** kad-dht's types omit the method that adds a node and waits for it. */
+type Kad = KadDHT & { routingTable: { add(id: PeerId): Promise<void> } }
+
+export interface DhtOptions {
+  readonly name: string
+  readonly protocol: string
+  readonly bootstrap: readonly string[]
+  readonly components: KadDHTComponents
+  readonly dialer: Dialer
+}
+
+/**
+ * A DHT client on the node's running host. kad-dht dials only through `Dialer` and cannot write to the host's peer
+ * store, so a stranger can neither replace a member's address nor make libp2p reconnect to one of its own.
+ */
+export class Dht implements Router {
+  readonly name: string
+  readonly #options: DhtOptions
+  readonly #kad: Kad
+  readonly #bootstrapAddresses = new Map<string, string>()
+  readonly #heard = new LRUCache<string, string[]>({
+    max: MAX_KNOWN_NODES,
+    maxSize: MAX_KNOWN_BYTES,
+    sizeCalculation: (addresses) => addresses.join().length + 1,
+  })
+  #joined: Promise<void> | undefined
+
+  constructor(options: DhtOptions) {
+    this.name = options.name
+    this.#options = options
+    this.#kad = kadDHT({
+      protocol: options.protocol,
+      clientMode: true,
+      alpha: ALPHA,
+      allowQueryWithZeroPeers: true,
+      validators: { ipns: ipnsValidator },
+      selectors: { ipns: ipnsSelector },
+      // Given no addresses, kad-dht does not dial every node that it hears of. It still keeps those that answer a query.
+      peerInfoMapper: ({ id, multiaddrs }) => {
+        this.#heard.set(`${id}`, boundAddresses([...multiaddrs.map(String), ...(this.#heard.get(`${id}`) ?? [])]))
+        return { id, multiaddrs: [] }
+      },
+    })(this.#confined(options.components)) as Kad
+  }
+
+  async start(): Promise<void> {
+    await start(this.#kad)
+  }
+
+  async stop(): Promise<void> {
+    await stop(this.#kad)
+  }
+
+  async *findProviders(cid: CID, signal: AbortSignal): AsyncGenerator<Provider> {
+    // PROVIDER events have only the first claim about each node, which may be a lie.
+    for await (const event of this.#query(this.#kad.findProviders(cid, { signal }), signal))
+      if (event.name === 'PEER_RESPONSE')
+        for (const { id, multiaddrs } of event.providers)
+          yield { id: `${id}`, addresses: boundAddresses(multiaddrs.map(String).sort()) }
+  }
+
+  /** A provider record outlives the addresses that came with it. */
+  async addressesOf(id: PeerId, signal: AbortSignal): Promise<string[]> {
+    for await (const _ of this.#query(this.#kad.getClosestPeers(id.toMultihash().bytes, { signal }), signal)) {
+      const addresses = this.#heard.get(`${id}`) ?? []
+      if (addresses.length > 0) return addresses
+    }
+    throw new Undialable('no-address')
+  }
+
+  async *ipnsRecords(name: CID, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+    const key = Buffer.concat([Buffer.from('/ipns/'), name.multihash.bytes])
+    for await (const event of this.#query(this.#kad.get(key, { signal }), signal))
+      if (event.name === 'PEER_RESPONSE' && event.record !== undefined) yield event.record.value
+  }
+
+  async provide(cid: CID, signal: AbortSignal): Promise<void> {
+    let isSent = false
+    try {
+      for await (const event of this.#query(this.#kad.provide(cid, { signal }), signal))
+        isSent ||= event.name === 'PEER_RESPONSE' && event.messageName === 'ADD_PROVIDER'
+    } finally {
+      // Otherwise kad-dht would renew the record even after an unpin.
+      await this.#kad.cancelReprovide(cid)
+    }
+    if (!isSent) throw new Error('no DHT node took the provider record')
+  }
+
+  /** A query that has had answers ends without an error at its deadline: on a large DHT, some nodes are always dead. */
+  async *#query(events: AsyncIterable<QueryEvent>, signal: AbortSignal): AsyncGenerator<QueryEvent> {
+    let isAnswered = false
+    try {
+      this.#joined ??= this.#join()
+      await unlessAborted(this.#joined, signal)
+      for await (const event of events) {
+        isAnswered ||= event.name === 'PEER_RESPONSE' && !event.from.equals(this.#options.components.peerId)
+        yield event
+      }
+      if (!isAnswered) throw new Error('no DHT node answered')
+    } catch (err) {
+      if (isAnswered) return
+      this.#joined = undefined
+      throw err
+    }
+  }
+
+  async #join(): Promise<void> {
+    const { bootstrap, dialer } = this.#options
+    const add = async (address: string) => {
+      const { remotePeer } = await dialer.dialConfigured(address)
+      this.#bootstrapAddresses.set(`${remotePeer}`, address)
+      await this.#kad.routingTable.add(remotePeer)
+    }
+    await Promise.any(bootstrap.map(add)).catch(({ errors }: AggregateError) => {
+      // The nodes of an earlier join may still answer.
+      if (this.#bootstrapAddresses.size === 0)
+        throw new Error(`cannot dial any bootstrap peer: ${errorText(errors[0])}`)
+    })
+  }
+
+  async #connect(id: unknown, { signal }: AbortOptions = {}): Promise<Connection> {
+    if (!isPeerId(id)) throw new Error('the DHT may dial only by peer ID')
+    const { dialer } = this.#options
+    const configured = this.#bootstrapAddresses.get(`${id}`)
+    if (configured !== undefined) return await dialer.dialConfigured(configured, signal)
+    return await dialer.dialStranger(id, this.#heard.get(`${id}`) ?? [], signal)
+  }
+
+  #confined(host: KadDHTComponents): KadDHTComponents {
+    const { peerId, privateKey, registrar, addressManager, datastore, events, logger } = host
+    return {
+      ...{ peerId, privateKey, registrar, addressManager, datastore, events, logger },
+      peerStore: withMethods(host.peerStore, {
+        merge: async (id) => ({ id, addresses: [], protocols: [], metadata: new Map(), tags: new Map() }),
+      }),
+      connectionManager: withMethods(host.connectionManager, {
+        // libp2p would resolve the names. `Dialer` decides instead.
+        isDialable: async () => true,
+        openStream: async (id, protocol, options) => (await this.#connect(id, options)).newStream(protocol, options),
+      }),
+      // The host's connection monitor already pings every connection.
+      ping: { ping: async (id, options) => (await this.#connect(id, options)).rtt ?? 0 },
+    }
+  }
+}

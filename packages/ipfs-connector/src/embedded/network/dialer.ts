@@ -1,0 +1,39 @@
+import type { Clock } from '@cluster/interface'
+import { within } from '@cluster/runtime'
+import type { Connection, Libp2p, PeerId } from '@libp2p/interface'
+import { Queue } from '@libp2p/utils'
+import { multiaddr } from '@multiformats/multiaddr'
+import type { AddressGuard } from './address-guard.ts'
+
+const DIAL_TIMEOUT_MS = 15_000
+/** Fewer than libp2p runs at once, so that dials of members never wait for strangers. */
+const MAX_DIALS = 48
+
+/** Dials by address only. A dial by peer ID would use whatever addresses the node has claimed through identify. */
+export class Dialer {
+  readonly #libp2p: Libp2p
+  readonly #guard: AddressGuard
+  readonly #clock: Clock
+  readonly #dials = new Queue<Connection>({ concurrency: MAX_DIALS })
+
+  constructor(libp2p: Libp2p, guard: AddressGuard, clock: Clock) {
+    this.#libp2p = libp2p
+    this.#guard = guard
+    this.#clock = clock
+  }
+
+  dialConfigured(address: string, signal?: AbortSignal): Promise<Connection> {
+    const dial = (options: { signal: AbortSignal }) => this.#libp2p.dial(multiaddr(address.trim()), options)
+    return within(this.#clock, DIAL_TIMEOUT_MS, { signal }, dial)
+  }
+
+  async dialStranger(id: PeerId, addresses: readonly string[], signal?: AbortSignal): Promise<Connection> {
+    const open = this.#libp2p.getConnections(id).find(({ status, limits }) => status === 'open' && !limits)
+    if (open !== undefined) return open
+    const dial = async (options: { signal: AbortSignal }) => {
+      const checked = (await this.#guard.dialable(`${id}`, addresses)).map((address) => multiaddr(address))
+      return await this.#libp2p.dial(checked, options)
+    }
+    return await this.#dials.add(() => within(this.#clock, DIAL_TIMEOUT_MS, { signal }, dial))
+  }
+}

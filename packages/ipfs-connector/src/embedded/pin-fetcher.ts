@@ -1,0 +1,97 @@
+import { setMaxListeners } from 'node:events'
+import { keyOf } from '@cluster/connector-kit'
+import type { Clock, Logger, PeerId, PinCallOptions } from '@cluster/interface'
+import { pause } from '@cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import type { Exchange, WalkedBlock } from './exchange.ts'
+import type { Network } from './network/network.ts'
+import type { Search } from './network/search.ts'
+
+/** A pin that has received no block for this long is stalled. */
+const STALL_MS = 1_000
+/** How long a refusal to search stands. */
+const REFUSAL_MS = 4_000
+
+export interface PinFetcherDeps {
+  readonly exchange: Exchange
+  readonly clock: Clock
+  readonly logger: Logger
+  /** Undefined if the node never searches. */
+  readonly network: (() => Promise<Network | undefined>) | undefined
+}
+
+/** Fetches the missing blocks of one pin, and searches for providers while it is stalled. Disposal ends the search. */
+export class PinFetcher implements Disposable {
+  /** The pin's providers and origins. */
+  readonly strangers = new Set<PeerId>()
+  readonly #root: CID
+  readonly #options: PinCallOptions
+  readonly #deps: PinFetcherDeps
+  readonly #wanted = new Set<CID>()
+  #watching: AbortController | undefined
+  #search: Search | undefined
+  #received = 0
+
+  constructor(root: CID, options: PinCallOptions, deps: PinFetcherDeps) {
+    this.#root = root
+    this.#options = options
+    this.#deps = deps
+  }
+
+  async fetch(cid: CID, isLeaf: boolean, signal: AbortSignal): Promise<WalkedBlock> {
+    signal.throwIfAborted()
+    if (this.#watching === undefined && this.#deps.network && this.#options.maySearch) {
+      this.#watching = new AbortController()
+      // The loop rejects when the pin ends.
+      this.#watch(this.#watching.signal).catch(() => {})
+    }
+    const block = this.#deps.exchange.fetchForWalk(cid, isLeaf, signal, this.strangers)
+    this.#wanted.add(cid)
+    this.#search?.onWant()
+    try {
+      return await block
+    } finally {
+      this.#wanted.delete(cid)
+      this.#received++
+      this.#search?.onBlock()
+    }
+  }
+
+  [Symbol.dispose](): void {
+    this.#watching?.abort()
+  }
+
+  async #watch(signal: AbortSignal): Promise<never> {
+    const { clock, logger } = this.#deps
+    setMaxListeners(0, signal)
+    for (;;) {
+      const received = this.#received
+      await pause(clock, STALL_MS, signal)
+      const [oldest] = this.#wanted
+      if (oldest === undefined || this.#received !== received || this.#search?.isDue === false) continue
+      try {
+        if (await this.#options.maySearch?.(oldest.toString())) await this.#find(oldest, signal)
+        else await pause(clock, REFUSAL_MS, signal)
+      } catch (err) {
+        signal.throwIfAborted()
+        logger.debug('cannot search for providers', { cid: this.#root.toString(), err })
+        await pause(clock, REFUSAL_MS, signal)
+      }
+    }
+  }
+
+  async #find(missing: CID, signal: AbortSignal): Promise<void> {
+    if (!this.#wanted.has(missing)) return
+    const { exchange, network } = this.#deps
+    this.#search ??= (await network?.())?.search({
+      blocks: this.#wanted,
+      signal,
+      // The pending want stores the block, as if Bitswap had brought it.
+      deliver: (cid, data) => exchange.announce([{ key: keyOf(cid), data }]),
+      ask: (node) => exchange.ask(this.strangers, node),
+      report: (search) => this.#options.onSearch?.({ search }),
+    })
+    // Many providers announce only roots.
+    this.#search?.find(missing.equals(this.#root) ? [missing] : [missing, this.#root])
+  }
+}
