@@ -28,6 +28,8 @@ function AddCrdtPeer({ self, onClose }: { self: PeerInfo; onClose: () => void })
   const { value: settings, error } = usePolled((signal) => server.peerConfig(self.id, { signal }), SETTINGS_MS)
   // There is no invitation that could carry the kind of IPFS node.
   const ipfs = settings?.some(({ key }) => key.startsWith('ipfs_connector.embedded.')) ? ' --ipfs embedded' : ''
+  const stored = settings?.find(({ key }) => key === 'ipfs_connector.embedded.network')?.value
+  const network = ['private', 'public'].find((each) => JSON.stringify(each) === stored)
   return (
     <Dialog title={t.add} onClose={onClose}>
       <p>{t.addCommand}</p>
@@ -35,7 +37,7 @@ function AddCrdtPeer({ self, onClose }: { self: PeerInfo; onClose: () => void })
         <Pending error={error} />
       ) : (
         <Command
-          text={`ipfs-cluster-service init --consensus crdt${ipfs} --custom-secret --peers ${reachable(self)}`}
+          text={`ipfs-cluster-service init --consensus crdt${network ? ` --network ${network}` : ipfs} --custom-secret --peers ${reachable(self)}`}
           copyName={t.copy}
         />
       )}
