@@ -85,6 +85,7 @@ interface Running {
 export class EmbeddedConnector implements IpfsConnector {
   readonly pinsHoldUpGc = false
   readonly canSearch: boolean
+  readonly canProvide: boolean
   readonly canKeepBlocks = true
   readonly canSpareRoots = true
   readonly isEmbedded = true
@@ -117,6 +118,7 @@ export class EmbeddedConnector implements IpfsConnector {
     this.#relay = options.relay
     this.#config = config
     this.canSearch = config.network === 'fetching' || config.network === 'public'
+    this.canProvide = config.network === 'public' && config.bootstrap?.length !== 0
     this.keepsPins = config.unpin_disable
     this.pinTimeoutMs = config.pin_timeout
     this.#clock = clock
@@ -262,6 +264,13 @@ export class EmbeddedConnector implements IpfsConnector {
       for (const { cid, depth, isSuspect } of pins)
         if (includesSuspect || !isSuspect) yield { cid, status: statusOf(depth) }
     }
+  }
+
+  async provide(cid: CidText, { signal }: { readonly signal: AbortSignal }): Promise<void> {
+    const network = this.canProvide ? await this.#network() : undefined
+    if (network === undefined)
+      throw new ClusterError('BAD_REQUEST', { why: `cannot announce ${cid}: that needs network "public" and a DHT` })
+    await network.provide(parseCid(cid), signal)
   }
 
   async connectSwarms(addresses: readonly MultiaddrText[], options: AbortOptions = {}): Promise<void> {
