@@ -1,7 +1,8 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { pinOf } from '@cluster/interface'
+import { Readable } from 'node:stream'
+import { pinOf, type SearchReport } from '@cluster/interface'
 import { EmbeddedConnector, embeddedConfig } from '@cluster/ipfs-connector/embedded'
 import { eventually, freePort, VirtualClock } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
@@ -37,6 +38,30 @@ it('connects to a node in `peering` that starts later', async () => {
 it('says that it had nobody to ask', async () => {
   const node = await start({ folder: await temporaryFolder(), pin_timeout: '10ms' })
   await expect(node.pin(pinOf(MISSING))).rejects.toThrow(/nobody to ask.*--origins.*peering/)
+})
+
+it.each([
+  [undefined, 'tcp/PORT', 'unconfigured', { reason: 'failed', detail: expect.stringContaining('ECONNREFUSED') }],
+  ['fetching', 'udp/PORT/quic-v1', undefined, { reason: 'transport' }],
+  ['private', 'tcp/PORT', 'private', { reason: 'untrusted' }],
+])('with the network %s, reports why an origin at %s is no source', async (network, transport, outcome, failure) => {
+  const node = await start({ folder: await temporaryFolder(), network, routers: [], bootstrap: [] })
+  const origin = `/ip4/127.0.0.1/${transport.replace('PORT', `${await freePort()}`)}/p2p/${MISSING}`
+  const reported: SearchReport = {}
+  const done = new AbortController()
+  const onSearch = (report: SearchReport) => Object.assign(reported, report).origins && done.abort()
+  await expect(node.pin(pinOf(MISSING, { origins: [origin] }), { onSearch, signal: done.signal })).rejects.toThrow()
+  expect(reported).toEqual({ search: outcome && { outcome }, origins: [{ node: origin, ...failure }] })
+})
+
+it('fetches from an origin that is a stranger, although its first address is QUIC', async () => {
+  const origin = await start({ folder: await temporaryFolder() })
+  const cid = 'bafkreibm6jg3ux5qumhcn2b3flc3tyu6dmlb4xa7u5bf44yegnrjhc4yeq'
+  await origin.blockPut(Readable.from([{ cid, data: Buffer.from('hello') }]))
+  const { id, addresses } = await origin.id()
+  const node = await start({ folder: await temporaryFolder(), network: 'fetching', routers: [], bootstrap: [] })
+  await node.pin(pinOf(cid, { origins: [`/ip4/127.0.0.1/udp/1/quic-v1/p2p/${id}`, ...addresses] }))
+  expect(Buffer.from(await node.blockGet(cid)).toString()).toBe('hello')
 })
 
 it('rejects a peering address without a peer ID', () => {

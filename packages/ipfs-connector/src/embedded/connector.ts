@@ -33,13 +33,13 @@ import { GarbageCollector } from './garbage-collector.ts'
 import { expectRepository, identify } from './identity.ts'
 import { loadKey } from './key.ts'
 import type { Network } from './network/network.ts'
+import { connectOrigins } from './origins.ts'
 import { PinFetcher } from './pin-fetcher.ts'
 import { DAG_PB, Repo } from './repo.ts'
 import { resolvePath } from './resolve.ts'
 import { freeBytesIn } from './store/space.ts'
 import type { StoredBlock } from './store/stored-block.ts'
 
-const MAX_ORIGINS = 10
 /** Blocks are buffered up to this size and then stored in one write. */
 const WRITE_BYTES = 1024 * 1024
 /** A pin does not read the leaves that were verified and stored this recently. */
@@ -213,8 +213,7 @@ export class EmbeddedConnector implements IpfsConnector {
     }
     this.#changed()
     using fetcher = this.#fetcherOf(root, options)
-    if (pin.origins.length > 0 && !options.isOffline)
-      void this.connectSwarms(pin.origins.slice(0, MAX_ORIGINS), options)
+    if (!options.isOffline) this.#openSources(pin, fetcher.strangers, options)
     const stuck = () =>
       new ClusterError('IPFS_NO_PROGRESS', { cid, afterMs: this.#config.pin_timeout, asked: this.sourceCount() })
     using deadline = this.#deadline(this.#config.pin_timeout, stuck, options)
@@ -236,6 +235,16 @@ export class EmbeddedConnector implements IpfsConnector {
     await walkDag({ root, depth: pin.maxDepth, signal: deadline.signal, visit, concurrency: PIN_CONCURRENCY })
     if (!isHeld) await repo.putPin(cid, pin.maxDepth, deadline.signal, outset)
     this.#changed()
+  }
+
+  /** Dials the origins of a pin in the background, and reports it if no search will add to them. */
+  #openSources(pin: Pin, strangers: Set<PeerId>, options: PinCallOptions): void {
+    const { network } = this.#config
+    if (network === undefined || network === 'private')
+      options.onSearch?.({ search: { outcome: network ?? 'unconfigured' } })
+    const deadline = () => this.#deadline(DIAL_TIMEOUT_MS, () => new Error('dial timed out'), options)
+    const { exchange } = this.#mounted
+    void connectOrigins(pin, { exchange, clock: this.#clock, network, strangers, deadline }, options)
   }
 
   async unpin(cid: CidText): Promise<void> {
