@@ -247,6 +247,7 @@ export type {
   ReadBackOptions,
   ReplicaSource,
   ResolvedName,
+  ResolveNameOptions,
   ResumableRead,
   StateChange,
   StateReader,

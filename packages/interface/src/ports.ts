@@ -269,6 +269,11 @@ export interface ConnectOptions extends AbortOptions {
   readonly isLasting?: boolean
 }
 
+export interface ResolveNameOptions extends AbortOptions {
+  /** Whether a node with `canSearch` may search for the directories of a sub-path below `root`. Default: no. */
+  readonly maySearch?: (root: CidText) => Promise<boolean>
+}
+
 /** What an IPNS name or a DNSLink points to. */
 export interface ResolvedName {
   readonly cid: CidText
@@ -384,9 +389,9 @@ export interface IpfsConnector extends Startable {
   resolve(path: string, options?: AbortOptions): Promise<CidText>
   /**
    * Looks up `/ipns/KEY` or `/ipns/DOMAIN`, with an optional sub-path, bypassing the node's cache of names. Throws
-   * BAD_REQUEST if the name is invalid or this node is configured not to look up names.
+   * BAD_REQUEST if the name is invalid.
    */
-  resolveName?(path: string, options?: AbortOptions): Promise<ResolvedName>
+  resolveName?(path: string, options?: ResolveNameOptions): Promise<ResolvedName>
   /** True if the peer is to call `provide` for the roots of its pins. Kubo announces content by itself. */
   readonly canProvide?: boolean
   /** Tells the IPFS network once that this node has the CID, and never renews that. Throws if nobody took the record. */

@@ -7,6 +7,7 @@ import { queryRequests, type StoredRequest } from '@cluster/accounts'
 import {
   type AbortOptions,
   ADMIN_ACCOUNT,
+  type CidText,
   ClusterError,
   followedPath,
   isClusterError,
@@ -15,6 +16,7 @@ import {
   type WantedPin,
 } from '@cluster/interface'
 import { callAll, within } from '@cluster/runtime'
+import { markOf } from '../search/mark.ts'
 import type { AccountDeps } from './deps.ts'
 import { type Put, recordOfPin } from './plan.ts'
 import { pinOfRequest } from './shapes.ts'
@@ -78,10 +80,16 @@ export async function assertCanFollow(
   }
 }
 
-export function lookUp({ ipfs, clock }: AccountDeps, path: string, options: AbortOptions): Promise<ResolvedName> {
+export function lookUp(deps: AccountDeps, path: string, options: AbortOptions): Promise<ResolvedName> {
+  const { ipfs, clock, state } = deps
+  // An internal DNSLink may point to an upload, whose CID must not leave the cluster.
+  const maySearch = async (root: CidText) => {
+    const pin = await state.get(root)
+    return pin === undefined || (await markOf(deps, pin)) !== undefined
+  }
   return within(clock, LOOKUP_TIMEOUT_MS, options, async (to) => {
     if (ipfs.resolveName === undefined) throw refusal(path, 'the IPFS connector has no method resolveName')
-    return ipfs.resolveName(path, to)
+    return ipfs.resolveName(path, { ...to, maySearch })
   })
 }
 

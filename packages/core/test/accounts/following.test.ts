@@ -1,4 +1,4 @@
-import { ADMIN_ACCOUNT, followedPath, type ResolvedName } from '@cluster/interface'
+import { ADMIN_ACCOUNT, followedPath, type ResolvedName, type ResolveNameOptions } from '@cluster/interface'
 import { eventually } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { cidOf } from '../support/cids.ts'
@@ -17,8 +17,10 @@ class NamingIpfs extends FakeIpfs {
   answer = async (): Promise<ResolvedName> => record(1)
   /** Lookups of another path, which tell that a round has passed. */
   rounds = 0
+  maySearch: ResolveNameOptions['maySearch']
 
-  async resolveName(path: string): Promise<ResolvedName> {
+  async resolveName(path: string, options?: ResolveNameOptions): Promise<ResolvedName> {
+    this.maySearch = options?.maySearch
     if (path === PATH) return this.answer()
     this.rounds++
     return record(0)
@@ -63,6 +65,11 @@ it('ignores an older record, even if the newer one had the same CID', async () =
   await expect(requests.follow?.(PATH, { name })).rejects.toThrow('9 was seen before')
   expect(await cids()).toEqual([cid(1)])
   expect(await failures()).toEqual([expect.stringContaining('sequence number 8')])
+})
+
+it('lets the node search for a sub-path, except below a pin that may be an upload', async () => {
+  const { ipfs } = await setUp()
+  expect([await ipfs.maySearch?.(cidOf('unknown')), await ipfs.maySearch?.(cid(1))]).toEqual([true, false])
 })
 
 it('reports failing lookups until one succeeds', async () => {

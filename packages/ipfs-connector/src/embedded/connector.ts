@@ -21,6 +21,8 @@ import {
   type ReadBack,
   type ReadBackOptions,
   type RepoStat,
+  type ResolvedName,
+  type ResolveNameOptions,
   type Timer,
 } from '@cluster/interface'
 import { canonicalCid, isIdentity, parseCid } from '@cluster/interface/forms'
@@ -32,6 +34,7 @@ import { Exchange, type WalkedBlock } from './exchange.ts'
 import { GarbageCollector } from './garbage-collector.ts'
 import { expectRepository, identify } from './identity.ts'
 import { loadKey } from './key.ts'
+import { lookUpName } from './name-lookup.ts'
 import type { Network } from './network/network.ts'
 import { connectOrigins } from './origins.ts'
 import { PinFetcher } from './pin-fetcher.ts'
@@ -368,8 +371,22 @@ export class EmbeddedConnector implements IpfsConnector {
   async resolve(path: string, options: AbortOptions = {}): Promise<CidText> {
     const known = plainPath(path)
     if (known.cid !== undefined) return known.cid
+    if (known.path.startsWith('/ipns/')) return (await this.resolveName(known.path, options)).cid
     using deadline = this.#requestDeadline(`resolve ${path}`, options)
     return await resolvePath(known.path, (cid) => this.#get(cid, deadline.signal))
+  }
+
+  async resolveName(path: string, options: ResolveNameOptions = {}): Promise<ResolvedName> {
+    using deadline = this.#requestDeadline(`resolve ${path}`, options)
+    return await lookUpName(path, {
+      clock: this.#clock,
+      signal: deadline.signal,
+      canSearch: this.canSearch,
+      maySearch: options.maySearch,
+      network: () => this.#network(),
+      readLocal: (cid) => this.#readLocal(cid),
+      fetcherOf: (root, search) => this.#fetcherOf(root, search),
+    })
   }
 
   async blockPut(blocks: AsyncIterable<Block>, options: BlockPutOptions = {}): Promise<void> {

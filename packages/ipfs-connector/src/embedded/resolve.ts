@@ -13,10 +13,7 @@ const SHARD_LEVELS_MAX = 64
  * IPFS_FAILED.
  */
 export const resolvePath = async (path: string, get: (cid: CID) => Promise<Uint8Array>): Promise<CidText> => {
-  const [, space, ...rest] = path.split('/')
-  if (space === 'ipns') {
-    throw new ClusterError('IPFS_FAILED', { why: `${path}: the embedded IPFS cannot look up /ipns names` })
-  }
+  const rest = path.split('/').slice(2)
   let readsInStep = 0
   const blocks = {
     async *get(cid: CID): AsyncGenerator<Uint8Array> {

@@ -1,0 +1,90 @@
+import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
+import { stream, tree } from '@cluster/connector-kit/testing'
+import { VirtualClock } from '@cluster/testkit'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { dnsAnswer, newName, serve } from './name-servers.ts'
+import { startNode, tempFolder } from './nodes.ts'
+
+const system = vi.hoisted(() => ({ dnsServers: [] as string[] }))
+vi.mock(import('node:dns/promises'), async (original) => {
+  const dns = await original()
+  class Resolver extends dns.Resolver {
+    constructor() {
+      super()
+      this.setServers(system.dnsServers)
+    }
+  }
+  return { ...dns, Resolver }
+})
+
+const [A, B] = [tree('a'), tree('b')]
+const FETCHING = { network: 'fetching', routers: [], bootstrap: [], allow_private_addresses: true }
+const start = async (config = {}, clock?: VirtualClock) =>
+  startNode(await tempFolder(), { ...FETCHING, ...config }, clock)
+
+async function serveDns(path: string) {
+  const links = new Map([['site.test', path]])
+  const socket = createSocket('udp4').bind(0, '127.0.0.1')
+  socket.on('message', (query, { port, address }) => socket.send(dnsAnswer(query, links), port, address))
+  onTestFinished(() => void socket.close())
+  await once(socket, 'listening')
+  system.dnsServers = [`127.0.0.1:${socket.address().port}`]
+  return { links, socket }
+}
+
+it('sees a changed or removed DNSLink at once', async () => {
+  const { links } = await serveDns(`/ipfs/${A.root}`)
+  const node = await start()
+  expect(await node.resolveName('/ipns/site.test')).toEqual({ cid: A.root, records: [] })
+  links.set('site.test', `/ipfs/${B.root}`)
+  expect(await node.resolve('/ipns/site.test')).toBe(B.root)
+  links.clear()
+  await expect(node.resolve('/ipns/site.test')).rejects.toThrow('_dnslink.site.test has no DNSLink')
+})
+
+it('cancels an unanswered DNS query when it stops', async () => {
+  const { socket } = await serveDns('')
+  const node = await start()
+  const stopped = once(socket.removeAllListeners('message'), 'message').then(() => node.stop())
+  await expect(node.resolve('/ipns/site.test')).rejects.toMatchObject({ code: 'STOPPED' })
+  await stopped
+})
+
+it('takes the newest record of all routers', async () => {
+  const { key, sign } = await newName()
+  await serveDns(`/ipns/${key}`)
+  const routerOf = (record: Uint8Array) =>
+    serve((_, response) => response.setHeader('content-type', 'application/vnd.ipfs.ipns-record').end(record))
+  const records = [await sign(`/ipfs/${A.root}`, 1n), await sign(`/ipfs/${B.root}`, 2n), Uint8Array.of(1)]
+  const node = await start({ routers: await Promise.all(records.map(routerOf)) })
+  expect(await node.resolveName('/ipns/site.test')).toEqual({ cid: B.root, records: [{ key, sequence: 2n }] })
+})
+
+it('finds the directories of a sub-path at a provider, if it may search', async () => {
+  await serveDns(`/ipfs/${A.root}`)
+  const provider = await start({ network: 'public' })
+  await provider.blockPut(stream(A.blocks))
+  const { id: ID, addresses: Addrs } = await provider.id()
+  const router = await serve((_, response) => response.end(JSON.stringify({ Providers: [{ ID, Addrs }] })))
+  const node = await start({ routers: [router] })
+  const { cid } = await node.resolveName('/ipns/site.test/leaf-00001', { maySearch: async (root) => root === A.root })
+  expect(cid).toBe(A.leaves[1]?.cid)
+})
+
+it('says what to pin if it may not search for a sub-path', async () => {
+  await serveDns(`/ipfs/${A.root}`)
+  const clock = new VirtualClock()
+  const node = await start({}, clock)
+  const maySearch = async () => {
+    setImmediate(() => clock.advance(15_000))
+    return false
+  }
+  await expect(node.resolveName('/ipns/site.test/leaf-00001', { maySearch })).rejects.toThrow(`Pin ${A.root} first`)
+})
+
+it.each(['private', undefined])('refuses names if network is %s', async (network) => {
+  await serveDns(`/ipfs/${A.root}`)
+  const node = await start({ network })
+  await expect(node.resolve('/ipns/site.test')).rejects.toThrow('set ipfs_connector.embedded.network to "fetching"')
+})
