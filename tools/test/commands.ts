@@ -48,6 +48,7 @@ export const LONG_FILES: readonly string[] = [
   'tests/e2e/test/chaos.timed.test.ts',
   'tests/e2e/test/dashboard-large.test.ts',
   'tests/e2e/test/downgrade-doc.test.ts',
+  'tests/e2e/test/follow-name.test.ts',
   'tests/e2e/test/hosts.test.ts',
   'tests/e2e/test/hosts.timed.test.ts',
   'tests/e2e/test/incremental-add.test.ts',
