@@ -14,8 +14,8 @@ const ALPHA = 3
 const MAX_KNOWN_NODES = 4_096
 const MAX_KNOWN_BYTES = 2 * 1024 * 1024
 
-/** kad-dht's types omit the method that adds a node and waits for it. */
-type Kad = KadDHT & { routingTable: { add(id: PeerId): Promise<void> } }
+/** kad-dht's types omit the methods of its routing table. */
+type Kad = KadDHT & { routingTable: Record<'add' | 'remove', (id: PeerId) => Promise<void>> }
 
 export interface DhtOptions {
   readonly name: string
@@ -39,6 +39,8 @@ export class Dht implements Router {
     maxSize: MAX_KNOWN_BYTES,
     sizeCalculation: (addresses) => addresses.join().length + 1,
   })
+  /** The address at which each node was last reached. No claim of another node displaces it. */
+  readonly #reached = new LRUCache<string, string>({ max: MAX_KNOWN_NODES })
   #joined: Promise<void> | undefined
 
   constructor(options: DhtOptions) {
@@ -139,7 +141,16 @@ export class Dht implements Router {
     const { dialer } = this.#options
     const configured = this.#bootstrapAddresses.get(`${id}`)
     if (configured !== undefined) return await dialer.dialConfigured(configured, signal)
-    return await dialer.dialStranger(id, this.#heard.get(`${id}`) ?? [], signal)
+    const addresses = [this.#reached.get(`${id}`) ?? [], this.#heard.get(`${id}`) ?? []].flat()
+    try {
+      const connection = await dialer.dialStranger(id, addresses, signal)
+      if (connection.direction === 'outbound') this.#reached.set(`${id}`, `${connection.remoteAddr}`)
+      return connection
+    } catch (err) {
+      // A query starts from the closest nodes in the table, so dead ones must make way.
+      if (!signal?.aborted) await this.#kad.routingTable.remove(id)
+      throw err
+    }
   }
 
   #confined(host: KadDHTComponents): KadDHTComponents {

@@ -92,7 +92,7 @@ export class Search {
     return found > PROVIDERS_PER_LOOKUP
   }
 
-  /** Prefers Bitswap, and falls back on HTTP if the dial fails or the pin stalls again. */
+  /** Prefers Bitswap, and falls back on HTTP if the dial fails or the provider is found again. */
   #use(provider: Provider): void {
     const { id, addresses } = provider
     const known = this.#providers.get(id)

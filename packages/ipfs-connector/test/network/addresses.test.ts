@@ -1,0 +1,84 @@
+import fc from 'fast-check'
+import { expect, it, vi } from 'vitest'
+import { AddressGuard, isPublicIp } from '../../src/embedded/network/address-guard.ts'
+import { parseProviders } from '../../src/embedded/network/delegated-router.ts'
+import { gatewayOf } from '../../src/embedded/network/gateways.ts'
+
+const PUBLIC = '11.0.0.1'
+const records: Record<string, string[]> = {
+  'inner.test': ['10.0.0.1'],
+  'mixed.test': ['10.0.0.1', PUBLIC],
+  '_dnsaddr.inner.test': ['dnsaddr=/dns4/inner.test/tcp/1/p2p/ID'],
+  '_dnsaddr.mixed.test': ['dnsaddr=/dns4/mixed.test/tcp/1/p2p/ID', `dnsaddr=/ip4/${PUBLIC}/tcp/2/p2p/OTHER`],
+  '_dnsaddr.loop.test': ['dnsaddr=/dnsaddr/loop.test', 'dnsaddr=/dnsaddr/loop.test'],
+}
+const dns = {
+  resolve4: async (name: string) => records[name] ?? [],
+  resolve6: async () => [],
+  resolveTxt: vi.fn(async (name: string) => (records[name] ?? []).map((text) => [text])),
+  cancel() {},
+}
+const dialable = (address: string, allowsPrivate = false) =>
+  new AddressGuard(allowsPrivate, dns).dialable('ID', [address])
+
+it.each([
+  ...['127.0.0.1', '0.0.0.0', '169.254.1.1', '100.64.0.1', '224.0.0.1'].map((ip) => `/ip4/${ip}/tcp/1`),
+  ...['::1', 'fe80::1', 'fd00::1', '0:0:0:0:0:FFFF:7f00:1', '2002:7f00:1::'].map((ip) => `/ip6/${ip}/tcp/1`),
+  ...['inner.test', 'localhost', '127.0.0.1'].map((name) => `/dns4/${name}/tcp/1/ws`),
+  '/dnsaddr/inner.test',
+])('accepts %s only if private addresses are allowed', async (address) => {
+  await expect(dialable(address)).rejects.toMatchObject({ failure: { reason: 'private-address' } })
+  expect(await dialable(address, true)).not.toEqual([])
+})
+
+it.each([`/ip4/${PUBLIC}/tcp/1/tls/sni/inner.test/ws`, `/ip4/${PUBLIC}/tcp/1/p2p/RELAY/p2p-circuit`, '/unix/socket'])(
+  'refuses %s, whose target it cannot check',
+  (address) => expect(dialable(address)).rejects.toMatchObject({ failure: { reason: 'transport' } }),
+)
+
+it('replaces a name with its public addresses', async () => {
+  expect(await dialable('/dnsaddr/mixed.test')).toEqual([`/ip4/${PUBLIC}/tcp/1/p2p/ID`])
+  expect(isPublicIp('2a00::1')).toBe(true)
+})
+
+it('ends a dnsaddr loop', async () => {
+  dns.resolveTxt.mockClear()
+  await expect(dialable('/dnsaddr/loop.test')).rejects.toThrow('cannot dial')
+  expect(dns.resolveTxt).toHaveBeenCalledTimes(8)
+})
+
+it('takes no embedded IPv4 address for public', () => {
+  const prefix = fc.constantFrom('::', '::ffff:', '0:0:0:0:0:ffff:', '64:ff9b::')
+  fc.assert(fc.property(prefix, fc.ipV4(), (start, ip) => !isPublicIp(start + ip)))
+})
+
+it('turns an HTTP multiaddress into an origin', () => {
+  fc.assert(
+    fc.property(fc.ipV6(), fc.nat(65_535), (ip, port) => {
+      expect(gatewayOf(`/ip6/${ip}/tcp/${port}/tls/http`)).toBe(new URL(`https://[${ip}]:${port}`).origin)
+      expect(gatewayOf(`/ip6/${ip}/tcp/${port}`)).toBeUndefined()
+    }),
+  )
+})
+
+async function* chunks(text: string, size: number) {
+  const bytes = Buffer.from(text)
+  for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size)
+}
+
+it('reads the same providers from JSON and NDJSON, among unknown records and in any chunks', async () => {
+  const record = fc.record({ ID: fc.stringMatching(/^\w{1,9}$/), Addrs: fc.uniqueArray(fc.string(), { maxLength: 3 }) })
+  await fc.assert(
+    fc.asyncProperty(fc.array(record), fc.jsonValue(), fc.integer({ min: 1, max: 99 }), async (list, other, size) => {
+      const Providers = [other, ...list]
+      const lines = Providers.map((one) => JSON.stringify(one)).join('\n')
+      const expected = list.map(({ ID, Addrs }) => ({ id: ID, addresses: Addrs }))
+      expect(await Array.fromAsync(parseProviders(chunks(lines, size), 'application/x-ndjson'))).toEqual(expected)
+      expect(await Array.fromAsync(parseProviders(chunks(JSON.stringify({ Providers }), size)))).toEqual(expected)
+    }),
+  )
+})
+
+it.each(['application/json', 'application/x-ndjson'])('refuses an oversized %s response', (type) =>
+  expect(Array.fromAsync(parseProviders(chunks(' '.repeat(2 ** 21), 2 ** 16), type))).rejects.toThrow('larger than'),
+)
