@@ -21,7 +21,7 @@ export interface DhtOptions {
   readonly name: string
   readonly protocol: string
   readonly bootstrap: readonly string[]
-  readonly components: KadDHTComponents
+  readonly components: Omit<KadDHTComponents, 'ping'>
   readonly dialer: Dialer
 }
 
@@ -153,7 +153,7 @@ export class Dht implements Router {
     }
   }
 
-  #confined(host: KadDHTComponents): KadDHTComponents {
+  #confined(host: DhtOptions['components']): KadDHTComponents {
     const { peerId, privateKey, registrar, addressManager, datastore, events, logger } = host
     return {
       ...{ peerId, privateKey, registrar, addressManager, datastore, events, logger },

@@ -24,7 +24,7 @@ export class Dialer {
 
   dialConfigured(address: string, signal?: AbortSignal): Promise<Connection> {
     const dial = (options: { signal: AbortSignal }) => this.#libp2p.dial(multiaddr(address.trim()), options)
-    return within(this.#clock, DIAL_TIMEOUT_MS, { signal }, dial)
+    return within(this.#clock, DIAL_TIMEOUT_MS, signal ? { signal } : {}, dial)
   }
 
   async dialStranger(id: PeerId, addresses: readonly string[], signal?: AbortSignal): Promise<Connection> {
@@ -34,6 +34,6 @@ export class Dialer {
       const checked = (await this.#guard.dialable(`${id}`, addresses)).map((address) => multiaddr(address))
       return await this.#libp2p.dial(checked, options)
     }
-    return await this.#dials.add(() => within(this.#clock, DIAL_TIMEOUT_MS, { signal }, dial))
+    return await this.#dials.add(() => within(this.#clock, DIAL_TIMEOUT_MS, signal ? { signal } : {}, dial))
   }
 }
