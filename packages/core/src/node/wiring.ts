@@ -721,6 +721,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     traced?.forgetFormer(applied)
     capacity.apply(applied)
     blocks.apply(applied)
+    search.apply(applied)
     ungatedTracker.apply(applied)
     store.apply(applied)
     provider?.apply(applied)

@@ -1,5 +1,14 @@
 import { scanHistory } from '@cluster/accounts'
-import { type AbortOptions, type CidText, type Clock, kindOf, type PeerId, type Pin, PinKey } from '@cluster/interface'
+import {
+  type AbortOptions,
+  type CidText,
+  type Clock,
+  kindOf,
+  type PeerId,
+  type Pin,
+  PinKey,
+  type StateChange,
+} from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { CidSet } from '@cluster/pinset'
 import { unlessAborted, within } from '@cluster/runtime'
@@ -13,6 +22,8 @@ import { type MarkDeps, markOf, ownMark } from './mark.ts'
 
 /** A silent member delays a search only this long. It is the mark that protects uploads, not the members' replies. */
 const ASK_MS = 2_000
+/** After this many changed pins, a scan of the history is dropped. */
+const CHANGED_MAX = 10_000
 const SHA2_256 = 0x12
 
 export interface SearchDeps extends MarkDeps {
@@ -26,14 +37,24 @@ export interface SearchDeps extends MarkDeps {
 /** Decides whether IPFS may search the network for a pin, which reveals its CIDs. */
 export class SearchPolicy {
   readonly #deps: SearchDeps
-  #scan: { readonly startedAt: number; readonly cids: Promise<CidSet> } | undefined
+  #scan: { readonly changed: Set<CidText>; readonly cids: Promise<CidSet> } | undefined
 
   constructor(deps: SearchDeps) {
     this.#deps = deps
   }
 
+  apply(changes: readonly StateChange[]): void {
+    const changed = this.#scan?.changed
+    if (changed === undefined) return
+    for (const change of changes)
+      if (change.type === 'pin') changed.add(change.pin.cid)
+      else if (change.type === 'unpin') changed.add(change.cid)
+      else this.#scan = undefined
+    if (changed.size > CHANGED_MAX) this.#scan = undefined
+  }
+
   /** Returns why IPFS must not search, or undefined if it may. */
-  async refusal({ cid, block = cid, queuedAt, signal }: SearchQuestion): Promise<Run['searchRefusal']> {
+  async refusal({ cid, block = cid, signal }: SearchQuestion): Promise<Run['searchRefusal']> {
     // The pin may have changed since the attempt began.
     const pin = await this.#deps.state.get(cid)
     const restore = 'start a peer that has the content, or add it again'
@@ -42,7 +63,7 @@ export class SearchPolicy {
     const mark = await markOf(this.#deps, pin)
     if (mark === 'always') return undefined
     const override = `If the CID is public, run \`ipfs-cluster-ctl pin edit ${cid} --metadata ${PinKey.search}=always\``
-    if (mark === undefined || (await unlessAborted(this.#isKnownUnmarked(cid, queuedAt), signal)))
+    if (mark === undefined || (await unlessAborted(this.#isKnownUnmarked(cid), signal)))
       return {
         cause: 'the content may be an upload, whose CID must not leave the cluster',
         fix: `${restore}. ${override}`,
@@ -56,25 +77,25 @@ export class SearchPolicy {
    * Whether the CID only seemed new when it got its mark: an upload had been unpinned, had not reached the writing peer
    * yet, or has the other CID version. Finding that out at the write would slow down every pin.
    */
-  async #isKnownUnmarked(cid: CidText, queuedAt: number): Promise<boolean> {
+  async #isKnownUnmarked(cid: CidText): Promise<boolean> {
     const twin = otherVersionOf(cid)
     const pin = twin === undefined ? undefined : await this.#deps.state.get(twin)
     if (pin !== undefined && (await markOf(this.#deps, pin)) === undefined) return true
-    const former = await this.#formerUnmarked(queuedAt)
+    const former = await this.#formerUnmarked([cid, twin ?? cid])
     return former.has(cid) || (twin !== undefined && former.has(twin))
   }
 
-  /** Scans run one at a time, and each serves all pins that were queued before it. */
-  async #formerUnmarked(queuedAt: number): Promise<CidSet> {
+  /** Scans run one at a time, and each serves all CIDs that have not changed since it began. */
+  async #formerUnmarked(asked: readonly CidText[]): Promise<CidSet> {
     const last = this.#scan
-    if (last !== undefined && last.startedAt > queuedAt) return last.cids
+    if (last !== undefined && !asked.some((cid) => last.changed.has(cid))) return last.cids
     await last?.cids
     if (this.#scan === undefined || this.#scan === last) {
       const cids = unmarkedInHistory(this.#deps).catch((err: unknown) => {
         this.#scan = undefined
         throw err
       })
-      this.#scan = { startedAt: this.#deps.clock.monotonic(), cids }
+      this.#scan = { changed: new Set(), cids }
     }
     return this.#scan.cids
   }
@@ -98,7 +119,8 @@ async function unmarkedInHistory({ history, consensus }: SearchDeps): Promise<Ci
   const note = (former: Pick<Pin, 'cid' | 'metadata'> | undefined) => {
     if (former !== undefined && ownMark(former) === undefined) cids.add(former.cid)
   }
-  for await (const chunk of history.entries()) for (const pin of ownPins(chunk.map(formerPin))) note(pin)
+  for await (const chunk of history.entries())
+    for (const pin of ownPins(chunk.map((entry) => formerPin(entry)))) note(pin)
   for await (const chunk of consensus.accountLog ? scanHistory(consensus.accountLog.rows, {}, {}) : [])
     for (const { former } of chunk) note(former.request)
   return cids

@@ -164,7 +164,7 @@ async function makePin(deps: AttemptDeps, pin: Pin, run: Run, signal: AbortSigna
     onSearch: (report: SearchReport) => recordSearch(run, report),
     wantedAt: run.queuedAt,
     waiting: deps.operations.queue.pins,
-    maySearch: (block?: CidText) => maySearch(deps, run, { cid, block, queuedAt: run.queuedAt, signal }),
+    maySearch: (block?: CidText) => maySearch(deps, run, { cid, block, signal }),
   }
   if (needs.needsRoot(pin) && !(await isRootPinned(ipfs, cid, { signal })))
     await ipfs.pin(pinOf(cid, { mode: 'direct', origins: pin.origins }), options)

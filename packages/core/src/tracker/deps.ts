@@ -42,8 +42,6 @@ export interface SearchQuestion {
   readonly cid: CidText
   /** The block that no connected node has sent. The default is the root. */
   readonly block?: CidText | undefined
-  /** When the pin was queued, in monotonic milliseconds. */
-  readonly queuedAt: number
   readonly signal: AbortSignal
 }
 

@@ -26,7 +26,8 @@ class EmptyIpfs extends FakeIpfs {
 }
 
 async function setUp() {
-  const ipfs = Object.assign(new EmptyIpfs(), { pinLocal: undefined })
+  const ipfs = new EmptyIpfs()
+  Object.assign(ipfs, { pinLocal: undefined })
   const { cluster } = await onePeer({ ipfs })
   const maySearch = async (cid: string) => {
     await eventually(() => ipfs.calls.get(cid)?.signal?.aborted === false)
@@ -73,6 +74,9 @@ describe.each(['cluster', 'alice'] as const)('through %s', (who) => {
     const twin = parseCid(cid).toV1().toString()
     await api.pin(pinOf(twin))
     expect([twin === cid, await maySearch(twin)]).toEqual([false, false])
+    // This scans the history before it has the upload.
+    await api.pin(pinOf(a))
+    expect(await maySearch(a)).toBe(true)
     await api.unpin(cid)
     await api.pin(pinOf(cid))
     expect(await maySearch(cid)).toBe(false)
@@ -159,7 +163,7 @@ it.each([
     isWorthAsking: () => true,
     clock,
   })
-  const refusal = policy.refusal({ cid: a, block, queuedAt: 0, signal: new AbortController().signal })
+  const refusal = policy.refusal({ cid: a, block, signal: new AbortController().signal })
   await asked.promise
   await clock.advance(2_000)
   expect((await refusal)?.cause).toBe(cause)
