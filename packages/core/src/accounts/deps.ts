@@ -1,4 +1,5 @@
 import type { AbortOptions, ConsensusSession, IpfsConnector, PeerId, Random, SiteApi } from '@cluster/interface'
+import type { PeerHealthFacts } from '@cluster/interface/health'
 import type { ReplicaChecker } from '../blocks/index.ts'
 import type { ContentService } from '../content/index.ts'
 import type { AdminStates, PeerService } from '../peers/index.ts'
@@ -23,6 +24,8 @@ export type AccountServiceDeps = PinsDeps & {
   readonly ipfs: Pick<IpfsConnector, 'readBack' | 'pinLsCid' | 'isEmbedded' | 'pinTimeoutMs' | 'resolveName'>
   readonly remote: Pick<RemotePeers, 'progress' | 'overview'>
   readonly sites: { of(account: string): Omit<SiteApi, 'grant'> }
+  /** Shared with the overview, which reports it. The name follower keeps it up to date. */
+  readonly following: NonNullable<PeerHealthFacts['following']>
   readonly credentials: CredentialPolicy
   readonly isConnected: (peer: PeerId) => boolean
   readonly random: Random

@@ -26,7 +26,6 @@ const VIEWS_MAX = 10_000
 export class AccountService {
   readonly api: Required<AccountsApi>
   readonly progress: ProgressReporter
-  readonly nameFollower: NameFollower
   readonly restore: AccountRestore
   readonly history: HistoryView
   readonly undo: AccountUndo
@@ -44,7 +43,6 @@ export class AccountService {
     const uses = new TokenUses(deps)
     this.api = new Accounts(deps, uses, upgrade)
     this.progress = new ProgressReporter(deps)
-    this.nameFollower = new NameFollower(deps)
     this.restore = accountRestore(deps)
     this.history = adminHistory(deps)
     this.undo = accountUndo(deps)
@@ -55,7 +53,7 @@ export class AccountService {
           requestCleanup(deps),
           usageRecount(deps),
           uses.task,
-          this.nameFollower.task,
+          new NameFollower(deps).task,
         ]
       : []
   }

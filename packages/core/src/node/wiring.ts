@@ -475,6 +475,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     logger,
   } satisfies PlacementDeps
   const placement = new Placement(placementDeps)
+  const following = { isInUse: false, failures: [] }
   const status = new StatusService({
     self,
     version,
@@ -500,7 +501,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     remote,
     host,
     healthFacts: ports.healthFacts,
-    following: () => accounts.nameFollower.facts,
+    following,
     isConnected,
     slowPeers: new SlowPeers(clock),
     failureLog,
@@ -608,8 +609,9 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     open: (cid, options) => blocks.open(cid, options),
     openRecord: (cid, options) => blocks.open(cid, { ...options, includesRecords: true }),
   })
-  const accounts: AccountService = new AccountService({
+  const accounts = new AccountService({
     self,
+    following,
     settings,
     policy,
     consensus,

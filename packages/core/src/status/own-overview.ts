@@ -29,7 +29,7 @@ export interface OwnOverviewDeps {
   readonly capacity: Pick<Capacity, 'own'>
   readonly host: Pick<HostInfo, 'dashboards'>
   readonly healthFacts?: (() => Promise<Partial<PeerHealthFacts>>) | undefined
-  readonly following?: () => PeerHealthFacts['following']
+  readonly following?: PeerHealthFacts['following']
   readonly checker: { readonly scrubStatus: ScrubStatus | undefined; readonly alerts: readonly Alert[] }
   readonly clock: Clock
 }
@@ -99,7 +99,7 @@ export class OwnOverview {
         .slice(0, OVERVIEW_ALERTS_MAX)
         .map(({ name, peer, value }) => ({ name, peer, value })),
       isLagging,
-      following: this.#deps.following?.(),
+      following: this.#deps.following,
       ...this.#facts,
     }
   }

@@ -65,6 +65,8 @@ it('ignores an older record, even if the newer one had the same CID', async () =
   await expect(requests.follow?.(PATH, { name })).rejects.toThrow('9 was seen before')
   expect(await cids()).toEqual([cid(1)])
   expect(await failures()).toEqual([expect.stringContaining('sequence number 8')])
+  await requests.set({ name, cid: cid(2) })
+  expect(await failures()).toEqual([])
 })
 
 it('lets the node search for a sub-path, except below a pin that may be an upload', async () => {

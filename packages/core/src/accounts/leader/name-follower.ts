@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { type StoredRequest, subjectOfKey } from '@cluster/accounts'
 import { type AbortOptions, ADMIN_ACCOUNT, errorText, followedPath, PinKey, SCOPES } from '@cluster/interface'
-import type { PeerHealthFacts } from '@cluster/interface/health'
 import { Loop } from '@cluster/runtime'
 import { formatOperation, newOperation } from '../../history/operation.ts'
 import { IPNS_FOLLOW_INTERVAL_MS } from '../../settings/cluster.ts'
@@ -41,14 +40,17 @@ export class NameFollower {
     consensus.accountLog?.onRows((writes) => {
       this.#isStale ||=
         writes?.some(({ key, value }) => subjectOfKey(key) === 'request' && value?.includes(PinKey.following)) ?? true
+      // A name that has stopped following must not stay a health condition until the next round.
+      if (this.#failures.size > 0 && writes?.some(({ before }) => before?.includes(PinKey.following))) this.#report()
     })
   }
 
-  get facts(): PeerHealthFacts['following'] {
+  #report(): void {
     const failures = [...this.#failures]
       .filter(([name, { path, attempts }]) => attempts >= LASTING_ATTEMPTS && this.#pathOf(name) === path)
       .map(([name, { path, error }]) => ({ name, path, error }))
-    return { isInUse: this.#names.some((name) => this.#pathOf(name) !== undefined), failures }
+    const isInUse = this.#names.some((name) => this.#pathOf(name) !== undefined)
+    Object.assign(this.#deps.following, { isInUse, failures })
   }
 
   #pathOf(name: string): string | undefined {
@@ -71,6 +73,7 @@ export class NameFollower {
       for (const name of queue) if (isLeader(deps) && !options.signal?.aborted) await this.#attempt(name, options)
     }
     await Promise.all(Array.from({ length: CONCURRENCY }, work))
+    this.#report()
   }
 
   async #attempt(name: string, options: AbortOptions): Promise<void> {
