@@ -1,10 +1,12 @@
 import { IpfsPinStatus, type Pin, PinKey, PinType, pinOf } from '@cluster/interface'
-import { MemoryLogger, VirtualClock } from '@cluster/testkit'
+import { eventually, MemoryLogger, VirtualClock } from '@cluster/testkit'
 import * as dagPb from '@ipld/dag-pb'
 import { UnixFS } from 'ipfs-unixfs'
 import { CID } from 'multiformats/cid'
 import { expect, it, onTestFinished } from 'vitest'
 import { RENEW_MS, ROOTS_MAX, RootProvider } from '../src/providing/root-provider.ts'
+import { account, backupOf, onePeer } from './accounts/support.ts'
+import { FakeIpfs } from './support/fake-ipfs.ts'
 
 const CHUNK = 'bafkqabtimvwgy3yk'
 const FILE = dagPb.encode({ Data: new UnixFS({ type: 'file' }).marshal(), Links: [{ Hash: CID.parse(CHUNK) }] })
@@ -114,4 +116,17 @@ it('renews a limited number of roots, and says so', async () => {
   const { node, logger } = await started(Array.from({ length: ROOTS_MAX + 1 }, (_, i) => own(`${i}`)))
   expect(node.announced).toHaveLength(ROOTS_MAX)
   expect(JSON.stringify(logger.lines)).toContain(`more than ${ROOTS_MAX} pins`)
+})
+
+it('a peer announces its uploads, but not its own backup', async () => {
+  const announced: string[] = []
+  const provide = async (cid: string) => void announced.push(cid)
+  const { cluster } = await onePeer({ ipfs: Object.assign(new FakeIpfs(), { canProvide: true, provide }) })
+  const add = async (content: string) => (await Array.fromAsync(cluster.add({ path: 'file', content }))).at(-1)?.cid
+  await account(cluster, 'alice')
+  const first = await add('first')
+  await add(await backupOf(cluster))
+  const last = await add('last')
+  await eventually(() => announced.at(-1) === last)
+  expect(announced).toEqual([first, last])
 })
