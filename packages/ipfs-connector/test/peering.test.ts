@@ -54,13 +54,21 @@ it.each([
   expect(reported).toEqual({ search: outcome && { outcome }, origins: [{ node: origin, ...failure }] })
 })
 
-it('fetches from an origin that is a stranger, although its first address is QUIC', async () => {
+it('fetches from an origin that is a stranger, although its first addresses are QUIC or closed', async () => {
   const origin = await start({ folder: await temporaryFolder() })
   const cid = 'bafkreibm6jg3ux5qumhcn2b3flc3tyu6dmlb4xa7u5bf44yegnrjhc4yeq'
   await origin.blockPut(Readable.from([{ cid, data: Buffer.from('hello') }]))
   const { id, addresses } = await origin.id()
   const node = await start({ folder: await temporaryFolder(), network: 'fetching', routers: [], bootstrap: [] })
-  await node.pin(pinOf(cid, { origins: [`/ip4/127.0.0.1/udp/1/quic-v1/p2p/${id}`, ...addresses] }))
+  await node.pin(
+    pinOf(cid, {
+      origins: [
+        `/ip4/127.0.0.1/udp/1/quic-v1/p2p/${id}`,
+        `/ip4/127.0.0.1/tcp/${await freePort()}/p2p/${id}`,
+        ...addresses,
+      ],
+    }),
+  )
   expect(Buffer.from(await node.blockGet(cid)).toString()).toBe('hello')
 })
 

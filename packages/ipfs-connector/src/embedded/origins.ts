@@ -1,6 +1,7 @@
 import { type DialOrigin, dialOrigins } from '@cluster/connector-kit'
 import { type Clock, errorText, type PeerId, type Pin, type PinCallOptions } from '@cluster/interface'
 import type { Deadline } from '@cluster/runtime'
+import { multiaddr } from '@multiformats/multiaddr'
 import type { EmbeddedConfig } from './config.ts'
 import type { Exchange } from './exchange.ts'
 
@@ -23,12 +24,19 @@ export function connectOrigins(pin: Pin, deps: OriginDeps, options: PinCallOptio
     try {
       using deadline = deps.deadline()
       const { signal } = deadline
+      // libp2p merges concurrent dials of one node, and fails them all if the first has no usable address.
+      if (!(await exchange.libp2p.isDialable(multiaddr(address), { signal }))) {
+        // The node may connect by itself.
+        exchange.ask(strangers, node)
+        if (exchange.peers.includes(node)) return undefined
+        return { reason: address.startsWith('/dnsaddr/') ? 'no-address' : 'transport' }
+      }
       const dialed = network ? exchange.dialSource(address, strangers, signal) : exchange.connect(address, signal)
       await exchange.relayUnlessDialed([address], Promise.allSettled([dialed]))
       if (!exchange.peers.includes(node)) await dialed
       return undefined
     } catch (err) {
-      return /\/(udp|webrtc)\//.test(address) ? { reason: 'transport' } : { reason: 'failed', detail: errorText(err) }
+      return { reason: 'failed', detail: errorText(err) }
     }
   }
   return dialOrigins(pin, dial, clock, options)
