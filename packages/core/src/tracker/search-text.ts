@@ -31,7 +31,7 @@ export const joinReasons = (reasons: readonly Reason[]): Reason => ({
 
 const DIAL_FAILURES: Record<DialFailure['reason'], Reason> = {
   transport: {
-    cause: 'it has no TCP or WebSocket address, and the embedded node has no QUIC, WebTransport or WebRTC',
+    cause: 'it has no direct TCP or WebSocket address, and the embedded node has no QUIC, WebTransport or WebRTC',
     fix: 'give a TCP or WebSocket address of that node with --origins, or run this peer with Kubo',
   },
   'private-address': {
@@ -78,6 +78,8 @@ const OUTCOMES = {
     fix: `wait. If this persists, check that the peer can reach ${EMBEDDED}.routers or ${EMBEDDED}.bootstrap`,
   },
 } satisfies Record<string, Reason>
+
+export const refusalReason = ({ cause, fix }: Reason): Reason => ({ cause: `${NOT_SEARCHED}: ${cause}`, fix })
 
 export function searchReason(search: ProviderSearch): Reason {
   if (search.outcome === 'answered') return providersReason(search.providers, search.unreachable)

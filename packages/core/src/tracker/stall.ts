@@ -3,7 +3,7 @@
 import type { SearchReport } from '@cluster/interface'
 import type { Operation } from './operation.ts'
 import { type Run, type SourceReasons, stallOf } from './run.ts'
-import { dialReason, joinReasons, type Reason, searchReason } from './search-text.ts'
+import { dialReason, joinReasons, type Reason, refusalReason, searchReason } from './search-text.ts'
 
 export function recordSearch(run: Run, { search, origins }: SearchReport): void {
   run.sources = {
@@ -26,10 +26,11 @@ function reasonOf(
   { findings: { holder }, state, progress }: Operation,
   sources: SourceReasons = {},
 ): Reason | undefined {
-  const reasons = [sources.origins, sources.refusal ?? sources.search ?? sources.pending].flatMap((each) => each ?? [])
+  const { origins, refusal, search, pending } = sources
+  const reasons = [origins, refusal ? refusalReason(refusal) : (search ?? pending)].flatMap((each) => each ?? [])
   if (reasons.length === 0) return undefined
   const hasRoot = progress.mostBlocks > 0 || (state.phase === 'running' && state.run.blocks !== 0)
-  if (holder !== undefined && !hasRoot)
+  if (holder !== undefined && !hasRoot && !refusal?.cause.includes(holder))
     reasons.unshift({
       cause: `the member ${holder} has the root block, but its IPFS node has not sent it`,
       fix: 'check with `ipfs-cluster-ctl health graph` that the IPFS nodes of both peers are connected',

@@ -78,6 +78,12 @@ it('keeps the reason through a timeout and its retry, until a new block arrives'
   expect(await seen()).toMatchObject({ error: '', fix: 'no action needed' })
 })
 
+it('says why the cluster allows no search', async () => {
+  await stall({})
+  expect(await call.maySearch?.()).toBe(false)
+  expect((await seen())?.error).toMatch(/^the IPFS network was not searched: the content may be an upload/)
+})
+
 it('does not hide another error behind the reason', async () => {
   await stall({ search: found(0) })
   call.fail(new ClusterError('IPFS_FAILED', { why: 'broken' }))
