@@ -15,10 +15,6 @@ const addressOf = ({ ip, id }: KuboHost): string => `/ip4/${ip}/tcp/4001/p2p/${i
 
 /** A small IPFS network of real Kubo nodes, in a lab. */
 export class IpfsNetwork implements AsyncDisposable {
-  /** The bootstrap peer and the delegated router. They have names, as the default ones do. */
-  static readonly BOOTSTRAP = '/dnsaddr/bootstrap.example.org'
-  static readonly ROUTER = 'http://router.example.org:8080'
-
   readonly #lab: Lab
   readonly #servers: KuboHost[] = []
   readonly #kubos: Kubo[] = []
@@ -27,6 +23,14 @@ export class IpfsNetwork implements AsyncDisposable {
 
   constructor(lab: Lab) {
     this.#lab = lab
+  }
+
+  /** The settings with which an embedded node uses this network. They have DNS names, as the defaults do. */
+  get settings(): { routers: string[]; bootstrap: string[] } {
+    return {
+      routers: ['http://router.example.org:8080'],
+      bootstrap: [`/dnsaddr/bootstrap.example.org/p2p/${this.#servers[0]?.id}`],
+    }
   }
 
   /** An address for a new host. Kubo's DHT accepts only public addresses, and only a few from each /16. */
@@ -50,6 +54,8 @@ export class IpfsNetwork implements AsyncDisposable {
         Routing: { Type: role },
         Addresses: { Gateway: '/ip4/0.0.0.0/tcp/8080' },
         Gateway: { ExposeRoutingAPI: true },
+        // Ask every connected node for blocks, so that a node which sends none has refused.
+        Internal: { Bitswap: { BroadcastControl: { Enable: false } } },
         // Without the sweep, `routing provide` returns only when the record is stored.
         Provide: { Strategy: 'roots', DHT: { SweepEnabled: false } },
       },
