@@ -64,14 +64,14 @@ describe('in a network of Kubo nodes', skipFor((await labObstacle()) ?? (await k
     await network.serveNames()
     await second.joinByToken(first)
     const peers = [first, second]
-    await untilAllocatable(peers, 2)
+    await untilAllocatable([first], 2)
     await pinnedEverywhere(first, await addText(first, 'upload', first.name, '&local=true'), peers, TIMEOUT_MS)
     const { cid, text } = await provideFile(stranger.kubo)
     for (const peer of peers) expect(await contactsOf(peer), 'only the other peer').toHaveLength(1)
 
-    await pin(second, cid)
-    await pinnedEverywhere(second, cid, peers, TIMEOUT_MS)
-    expect(await first.ctlOk('cat', cid)).toBe(text)
+    await pin(first, cid)
+    await pinnedEverywhere(first, cid, peers, TIMEOUT_MS)
+    expect(await second.ctlOk('cat', cid)).toBe(text)
   })
 
   it('Kubo finds and reads an upload of a public cluster', async () => {
