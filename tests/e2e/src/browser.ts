@@ -35,6 +35,9 @@ export const openBrowser = () => {
       '--disable-sync',
       '--disable-quic',
       '--no-first-run',
+      // Pages and Chromium's own services reach only this machine.
+      '--no-proxy-server',
+      '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE *.localhost, EXCLUDE 127.*',
     ],
   })
 }
