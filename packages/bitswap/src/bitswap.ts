@@ -15,7 +15,7 @@ const INBOUND_STREAMS = 128
 export interface BitswapOptions {
   repo: BlockSource
   /** Whether a node gets blocks and all wants. Call `refresh` when the answer changes. Default: every node does. */
-  isTrusted?: (node: string) => boolean
+  trustsNode?: (node: string) => boolean
   /** Whether untrusted nodes get blocks too. Default: false. */
   servesStrangers?: boolean
   /** Called when a block is served to a trusted node. */
@@ -87,11 +87,11 @@ export class Bitswap {
     return this.#fetcher.fetch(cid, signal, use, asks)
   }
 
-  /** Call this when `isTrusted` or an `asks` has a new answer for a node. Pending wants are sent and answered at once. */
+  /** Call this when `trustsNode` or an `asks` has a new answer for a node. Pending wants are sent and answered at once. */
   refresh(node: string): void {
     const partner = this.#partners.get(node)
     if (partner === undefined) return
-    partner.isTrusted = this.#options.isTrusted?.(node) ?? true
+    partner.isTrusted = this.#options.trustsNode?.(node) ?? true
     partner.responder.setTrusted(partner.isTrusted)
     partner.source.setTrusted(partner.isTrusted)
     this.#fetcher.catchUp(partner.source)
@@ -126,7 +126,7 @@ export class Bitswap {
     const newSender = () => sender(() => this.#newestConnection(peer), deps)
     const responder = new Responder({ repo, send: newSender(), servesStrangers, onServe, onError })
     const id = String(peer)
-    const isTrusted = this.#options.isTrusted?.(id) ?? true
+    const isTrusted = this.#options.trustsNode?.(id) ?? true
     responder.setTrusted(isTrusted)
     return { isTrusted, source: new Source(newSender(), clock, { id, isTrusted }), responder, deps }
   }

@@ -45,7 +45,7 @@ export class Libp2pTransport implements CrdtTransport {
       return block
     }
     const has = async (key: string) => (await read(key)) !== undefined
-    this.#bitswap = new Bitswap(deps.libp2p, { ...deps, repo: { get, has } })
+    this.#bitswap = new Bitswap(deps.libp2p, { clock: deps.clock, logger: deps.logger, repo: { get, has } })
   }
 
   /** Registers the protocols. */

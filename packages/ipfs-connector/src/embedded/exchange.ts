@@ -17,7 +17,7 @@ import { limitStrangers, STRANGER_CONNECTIONS_MAX } from './strangers.ts'
 type Components = Parameters<ServiceFactoryMap[string]>[0]
 type Host = Libp2p<{ internals: { components: Components } }>
 
-export interface ExchangeOptions extends Omit<BitswapOptions, 'isTrusted' | 'servesStrangers'> {
+export interface ExchangeOptions extends Omit<BitswapOptions, 'trustsNode' | 'servesStrangers'> {
   /** Default: every node is trusted. */
   network?: 'private' | 'fetching' | 'public' | undefined
   /** The addresses of nodes that are always trusted. */
@@ -68,7 +68,11 @@ export class Exchange {
     this.#options = options
     this.#listed = new Set(options.peering?.flatMap((address) => nodeAt(address) ?? []))
     const isTrusted = (node: PeerId) => this.isTrusted(node)
-    this.#bitswap = new Bitswap(libp2p, { ...options, isTrusted, servesStrangers: options.network === 'public' })
+    this.#bitswap = new Bitswap(libp2p, {
+      ...options,
+      trustsNode: isTrusted,
+      servesStrangers: options.network === 'public',
+    })
     const sources = () => {
       const sets = new Set(this.#wants.values().flatMap((want) => want.strangers))
       return new Set(sets.values().flatMap((set) => set.values()))
