@@ -160,7 +160,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.job }}: Some pins have no confirmed replica."
-          description: "No reachable peer holds the pins that `ipfs-cluster-ctl status --unavailable` lists. If they are still being fetched, wait. Otherwise start a peer that had them, or add the content again."
+          description: "No reachable peer holds the pins that `ipfs-cluster-ctl status --unavailable` lists. Start a peer that had them, or see why they stall: `ipfs-cluster-ctl pin explain CID`."
           runbook_url: docs/operations/runbook.md#clusterpinsunavailable
       - alert: ClusterPinsScarce
         expr: |-
@@ -187,8 +187,17 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }}: A peer has pending pins that are over six hours old. This is normal for a new peer, and during a rebalance."
-          description: "If the list of `ipfs-cluster-ctl status --filter queued,pinning` shrinks, wait. Otherwise bring a node with the content online, or unpin it."
+          description: "If the list of `ipfs-cluster-ctl status --filter queued,pinning` shrinks, wait. Otherwise `ipfs-cluster-ctl pin explain CID` gives the cause and fix."
           runbook_url: docs/operations/runbook.md#clusterpinswait
+      - alert: ClusterFollowFailing
+        expr: |-
+          ipfscluster_condition{name="ClusterFollowFailing"} == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }}: A named pin keeps failing to follow its IPNS name or DNSLink."
+          description: "Check that the name is published, and that the leader can resolve it. To stop following, run `ipfs-cluster-ctl pin set NAME CID`."
+          runbook_url: docs/operations/runbook.md#clusterfollowfailing
       - alert: ClusterRepairsHeld
         expr: |-
           max by (cluster, namespace, service, job) (ipfscluster_condition{name="ClusterRepairsHeld"}) == 1
