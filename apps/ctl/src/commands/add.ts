@@ -5,7 +5,7 @@ import { ROUTES } from '@cluster/rest-api/contract'
 import { planVersion, versionSize } from '../add-version.ts'
 import { expireArgument, metadataArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
-import { defaultName, pinKeepingName, warnIfNotNewest } from '../default-name.ts'
+import { awaitOwnSecond, defaultName, pinKeepingName, warnIfNotNewest } from '../default-name.ts'
 import { addWaitFlags, pinOptionFlags } from '../flags.ts'
 import { addedText } from '../format/text.ts'
 import { ignoresOf } from '../ignore-rules.ts'
@@ -167,6 +167,7 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
     const name = this.isGiven('name') || options.noPin ? undefined : await defaultName(session, paths)
     const naming = name === undefined ? version?.upload : { name, keepExisting: true }
     const hinted = { ...wanted, ...naming, ...(await sizeHintsOf(paths, { ...flags, ignores }, options)) }
+    await awaitOwnSecond(session, hinted)
     const line = new StatusLine()
     const progress = new UploadProgress(line)
     const ended = new AbortController()
