@@ -28,12 +28,22 @@ const open = async (filter: PinFilter) => {
 const nameAt = (source: PinSource, row: number) => source.row(row)?.name
 
 test('loads only the visible pages, at any offset', async () => {
-  const { api, source } = await open(ALL)
+  const { source } = await open(ALL)
   source.show(305, 320)
   await eventually(() => expect(nameAt(source, 310)).toBe('pin 310'))
   expect(nameAt(source, 0)).toBeUndefined()
   expect(source.count(350)).toBe(350)
-  expect(api.calls.filter((call) => call.startsWith('pins'))).toHaveLength(1)
+  expect(source.loaded).toHaveLength(50)
+})
+
+test('hides records in CID order', async () => {
+  const { api, source } = await open(ALL)
+  const [record = '', ...others] = cids
+  api.pinset.set(record, pinOf(record, { metadata: { [PinKey.record]: record, [PinKey.recordKind]: 'site' } }))
+  for (const row of [200, 0]) {
+    source.show(row, row + 10)
+    await eventually(() => expect(source.row(row)?.cid).toBe(others[row]))
+  }
 })
 
 test('loads search results page by page until the end', async () => {

@@ -207,6 +207,7 @@ export {
   PinKey,
   type PinKind,
   type PinRules,
+  RECORD_KINDS,
   rulesOf,
   withoutSearchMark,
 } from './pin-kinds.ts'

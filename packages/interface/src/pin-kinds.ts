@@ -46,6 +46,9 @@ export const PinKey = {
   versionOf: 'pin-version-of',
 } as const
 
+/** The values of `PinKey.recordKind`: a site, a takedown and a denylist. */
+export const RECORD_KINDS = ['site', 'block', 'list'] as const
+
 const USER_CHOICES: readonly string[] = [PinKey.placement, PinKey.published, PinKey.search]
 
 /** Whether an edit must leave the key alone. Users may revise the keys that only store a choice of theirs. */

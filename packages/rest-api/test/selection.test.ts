@@ -287,3 +287,16 @@ test('hides records before it applies the limit, but not a pin that has copied t
   }
   expect(await cidsOf(client.allocations(PinType.all))).toContain(record)
 })
+
+test('does not count hidden records in an offset', async () => {
+  const { api, client } = await setUp()
+  const all = ordered(api.pinset.values())
+  const records = all.filter((_, i) => [0, 4, 5, 19].includes(i))
+  for (const pin of api.pinset.values())
+    if (records.includes(pin.cid)) pin.metadata = { 'pin-record': pin.cid, 'pin-record-kind': 'site' }
+  const others = all.filter((cid) => !records.includes(cid))
+  for (const skip of all.keys()) {
+    const page = client.allocations(PinType.all, { skip, limit: 3, hidesRecords: true })
+    expect(await Array.fromAsync(page, ({ cid }) => cid)).toEqual(others.slice(skip, skip + 3))
+  }
+})

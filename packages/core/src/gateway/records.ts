@@ -17,6 +17,7 @@ import {
   type Pin,
   PinKey,
   pinOf,
+  RECORD_KINDS,
   type StateReader,
 } from '@cluster/interface'
 import { cidFromBytes } from '@cluster/interface/forms'
@@ -59,8 +60,6 @@ export interface RemoveOptions extends ChangeOptions {
   readonly operation?: string
 }
 
-const KINDS: readonly Kind[] = ['site', 'block', 'list']
-
 /** CID version 1, the raw codec, and the identity hash of 48 bytes. */
 const CID_HEADER = Uint8Array.of(1, 0x55, 0, 48)
 
@@ -76,7 +75,7 @@ export function recordCid(kind: Kind, key: string): CidText {
 export function recordOf(pin: Pin | undefined): GatewayRecord | undefined {
   if (pin === undefined || !isRecord(pin)) return undefined
   const { cid, metadata: fields, timestamp } = pin
-  const kind = KINDS.find((each) => each === fields[PinKey.recordKind])
+  const kind = RECORD_KINDS.find((each) => each === fields[PinKey.recordKind])
   const key = fields[PinKey.recordKey]
   return kind === undefined || key === undefined ? undefined : { cid, kind, key, fields, timestamp }
 }

@@ -284,8 +284,6 @@ export class PinSource {
         onUnknownSizes: (count: number) => {
           this.unknownSizes = count
         },
-        // An offset in CID order counts records, so pages would overlap without them.
-        ...(order === 'cid' && this.isUnfiltered && { hidesRecords: false }),
         ...(skip > 0 && { skip }),
       }
       for await (const pin of this.#server.allocations(PinType.all, selection)) yield rowOf(pin)

@@ -122,7 +122,7 @@ export interface SelectionOptions {
 }
 
 export interface PinSelection extends ReadOptions, SelectionOptions {
-  /** Number of pins to skip. They are counted before any filter is applied. Skipping is cheap. */
+  /** Number of pins to skip. They are counted before any filter but `hidesRecords` is applied. Skipping is cheap. */
   readonly skip?: number
   /**
    * Sorts pins newest first. Requires `limit`. For the next page, set `cursor` and `before` to the CID and timestamp of

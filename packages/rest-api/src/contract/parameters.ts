@@ -103,7 +103,10 @@ export const SELECTION: readonly Parameter[] = [
   RECORDS,
 ]
 
-export const SKIP = integer('skip', 'number of pins to skip before filters apply; skipping is cheap')
+export const SKIP = integer(
+  'skip',
+  'number of pins to skip before filters other than `records` apply; skipping is cheap',
+)
 export const NEWEST = boolean(
   'newest',
   'sort newest first; for the next page, set `cursor` and `before` to the CID and time of the last pin',

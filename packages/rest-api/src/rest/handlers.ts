@@ -1,3 +1,4 @@
+import type { PinListOptions } from '@cluster/interface'
 import {
   type AccountView,
   type ChangeOptions,
@@ -43,6 +44,7 @@ import { requestedPinOptions } from './requested-pin-options.ts'
 import { parseSelection, selected, skipOf } from './selection.ts'
 import { createStateReads } from './state-reads.ts'
 import { replicaFilterOf, STATUS_PARALLEL, selectablePin, selectedStatuses } from './status-pages.ts'
+import { withoutRecords } from './without-records.ts'
 
 const badRequest = (why: string, cause?: unknown): ClusterError => new ClusterError('BAD_REQUEST', { why }, { cause })
 
@@ -209,8 +211,10 @@ export const createHandlers = (
       if (request.query.get(NEWEST.name) === 'true') return reads.list(request, () => newestFirst(all, selection))
       const { cursor, criteria } = selection
       const skip = skipOf(request.query)
-      const options = { signal: request.signal, skip, criteria, ...(cursor === undefined ? {} : { after: cursor }) }
-      return reads.list(request, () => selected(api.pins(filter, options), selection, selectablePin))
+      const options = { skip, criteria, ...(cursor === undefined ? {} : { after: cursor }) }
+      const list = (page: PinListOptions) => api.pins(filter, { ...page, signal: request.signal })
+      const pins = () => (skip > 0 && selection.hidesRecords ? withoutRecords(list, options) : list(options))
+      return reads.list(request, () => selected(pins(), selection, selectablePin))
     },
     allocation: (request) => {
       const cid = checkedCid(request)
