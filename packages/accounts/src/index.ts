@@ -27,6 +27,7 @@ export {
 } from './commands.ts'
 export { outdatedByUpload } from './displaced.ts'
 export { subjectOfKey } from './keys.ts'
+export { ifUnchanged, preconditionOf } from './preconditions.ts'
 export { matchesQuery, queryRequests, type StoredPage } from './query.ts'
 export { bytesFreedBy } from './quota.ts'
 export {

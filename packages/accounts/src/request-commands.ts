@@ -118,6 +118,8 @@ const OPTIONS: readonly (readonly [string, (request: RequestRecord) => unknown])
   ['version', ({ keep, createdAt }) => keep && [keep, createdAt]],
 ]
 
+export const optionsOf = (request: RequestRecord): readonly unknown[] => OPTIONS.map(([, of]) => of(request))
+
 export const differingOptions = (a: RequestRecord, b: RequestRecord): readonly string[] =>
   OPTIONS.filter(([, of]) => !isDeepStrictEqual(of(a), of(b))).map(([name]) => name)
 

@@ -1,4 +1,4 @@
-import type { Outcome } from '@cluster/accounts'
+import { type Outcome, preconditionOf, Tables } from '@cluster/accounts'
 import type { LogOptions } from '@cluster/interface'
 import {
   type AbortOptions,
@@ -117,7 +117,7 @@ export class RaftConsensus implements Consensus {
         return index
       },
       logCommands: async (commands, options = {}) => {
-        const committed = await this.#commandGate.pass(() => this.#proposeCommands(commands, options))
+        const committed = await this.#commitCommands(commands, options)
         deps.raft.announceCommit(options.from)
         return committed
       },
@@ -173,7 +173,7 @@ export class RaftConsensus implements Consensus {
     const write: Write = {
       retriable: ['BUSY'],
       local: async (call) => {
-        committed = await this.#commandGate.pass(() => this.#proposeCommands(commands, call))
+        committed = await this.#commitCommands(commands, call)
       },
       forward: async (leader, call) => {
         if (remote.logCommands === undefined)
@@ -429,6 +429,28 @@ export class RaftConsensus implements Consensus {
     })
     onCommit?.(clock.monotonic() - from)
     return index
+  }
+
+  /** Refuses the commands whose precondition does not hold before the first of them, and proposes the others. */
+  async #commitCommands(commands: readonly string[], options: AbortOptions): Promise<Committed> {
+    const { raft, state, clock } = this.#deps
+    const checks = commands.map(preconditionOf)
+    if (!checks.some(Boolean)) return this.#commandGate.pass(() => this.#proposeCommands(commands, options))
+    using deadline = new Deadline(clock, CONDITIONAL_TIMEOUT_MS, options)
+    const call = { signal: deadline.signal }
+    const propose = async (): Promise<Committed> => {
+      const refusals = checks.map((check) => check?.(new Tables(state.rows)))
+      const passed = commands.filter((_, i) => refusals[i] === undefined)
+      const done = passed.length > 0 ? await this.#proposeCommands(passed, call) : undefined
+      let next = 0
+      const outcomes = refusals.map((refusal) =>
+        refusal ? JSON.stringify({ refusal }) : (done?.outcomes[next++] ?? '{}'),
+      )
+      return { index: done?.index ?? raft.appliedIndex, outcomes }
+    }
+    const committed = await this.#commandGate.passIf(() => true, propose, call)
+    if (committed === undefined) throw new ClusterError('PROPOSAL_DROPPED', {})
+    return committed
   }
 
   async #proposeCommands(commands: readonly string[], options: AbortOptions): Promise<Committed> {

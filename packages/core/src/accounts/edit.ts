@@ -1,6 +1,6 @@
 /** The part of an edit that concerns requests: an account's pins, and the versions of named pins. */
 
-import { differingOptions, type RequestRecord, scanRequests, targetOf } from '@cluster/accounts'
+import { differingOptions, ifUnchanged, type RequestRecord, scanRequests, targetOf } from '@cluster/accounts'
 import { type AbortOptions, ClusterError, type Pin, type PinEdit, PinType } from '@cluster/interface'
 import { type AccountEdit, type AccountSteps, type StepOptions, withEdit } from '../pins/index.ts'
 import type { AccountDeps } from './deps.ts'
@@ -48,7 +48,10 @@ async function checkRename(deps: AccountDeps, versions: readonly RequestRecord[]
   if (to === '') throw refusal(from, 'a version needs a name')
   const site = await siteServing(deps, account, [from, to], options)
   if (site !== undefined)
-    throw refusal(from, `that would change what the site ${site} serves. First run \`ipfs-cluster-ctl sites rm\``)
+    throw refusal(
+      from,
+      `that would change what the site ${site} serves. Run "sites rm ${site}", rename, and then serve the new name with "sites add"`,
+    )
   // An interrupted rename leaves copies under the new name, and can be repeated.
   const isCopy = (taken: RequestRecord | undefined) =>
     versions.some(({ cid, keep }) => cid === taken?.cid && keep === taken.keep)
@@ -82,5 +85,5 @@ async function prepareEdit(
   // `update` would make an older version the newest.
   const put: Put = { type: 'put', how: 'restore', request, allocations, operation }
   const followUp = id === stored.id ? undefined : finishRename(stored, put, operation)
-  return { commands: [put], followUp, result: { what: keys.join(', ') } }
+  return { commands: [ifUnchanged(stored, put)], followUp, result: { what: keys.join(', ') } }
 }

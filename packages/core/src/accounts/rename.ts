@@ -1,6 +1,6 @@
 /** Renames versions. The ID of a version derives from its name, so another request takes its place. */
 
-import type { Command, RequestRecord } from '@cluster/accounts'
+import { type Command, ifUnchanged, type RequestRecord } from '@cluster/accounts'
 import type { AbortOptions } from '@cluster/interface'
 import type { AccountDeps } from './deps.ts'
 import type { Put } from './plan.ts'
@@ -9,9 +9,9 @@ import type { Put } from './plan.ts'
  * The commands that complete a rename once `put` holds the content under the new name. Creation times are unique, so the
  * new version gets that of the old one, and with it its place in the order, only after the old one is gone.
  */
-export const finishRename = ({ account, id }: RequestRecord, put: Put, operation: string): readonly Command[] => [
-  { type: 'remove', account, id, operation },
-  { ...put, operation: undefined },
+export const finishRename = (old: RequestRecord, put: Put, operation: string): readonly Command[] => [
+  ifUnchanged(old, { type: 'remove', account: old.account, id: old.id, operation }),
+  ifUnchanged(put.request, { ...put, operation: undefined }, { ignoresTime: true }),
 ]
 
 /** The address of a site that serves one of the names. */

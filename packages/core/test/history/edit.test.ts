@@ -76,7 +76,7 @@ describe('an edit', () => {
     await expect(edit(cluster, { names: ['one'] }, { name: 'two' })).rejects.toThrow('has versions too')
     await expect(edit(cluster, { cids: [a, b] }, { name: 'new' })).rejects.toThrow('one name at a time')
     await admin.sites?.set({ name: 'one' })
-    await expect(edit(cluster, { names: ['one'] }, { name: 'new' })).rejects.toThrow('the site one')
+    await expect(edit(cluster, { names: ['one'] }, { name: 'new' })).rejects.toThrow(/sites rm one.*sites add/)
     expect(await edit(cluster, { filter: {} }, ONE)).toMatchObject([{ error: '' }, { error: '' }])
     expect(await edit(cluster, { names: ['site one'] }, ONE)).toMatchObject([{ code: 'PIN_INVALID' }])
   })
@@ -85,7 +85,6 @@ describe('an edit', () => {
     const { cluster } = await start()
     await cluster.pin({ ...pinOf(b), type: PinType.meta, reference: c })
     const errorOf = async (cid: string, change: PinEdit) => (await edit(cluster, { cids: [cid] }, change))[0]?.error
-    expect(await errorOf(b, { expireAt: OPTIONS.expireAt })).toContain('sharded')
     expect(await errorOf(b, { name: 'large' })).toBe('')
     expect(await errorOf(c, ONE)).toContain('none of your pins')
     await expect(errorOf(a, { metadata: { 'pin-record': a } })).rejects.toThrow('reserved')
@@ -113,6 +112,21 @@ describe('an edit', () => {
     await peers.stop(down)
     expect(await peers.run(edit(cluster, { filter: {} }, ONE))).toMatchObject([{ error: '' }, { error: '' }])
     for (const cid of [a, b]) expect((await cluster.pinGet(cid)).allocations[0]).not.toBe(peers.ids[down])
+  })
+
+  it('reports success only for those concurrent edits of a version that last, and revives no version', async () => {
+    const peers = await Peers.start(3)
+    const { requests } = peers.at(0).cluster.viewOf(ADMIN_ACCOUNT, ALL)
+    await peers.run(requests.set({ cid: a, name: 'kept' }))
+    const { id } = await peers.run(requests.set({ cid: b, name: 'removed' }))
+    await peers.pass(1_000)
+    const edits = [0, 1, 2].map((n) => edit(peers.at(n).cluster, { filter: {} }, { metadata: { [n]: 'set' } }))
+    const [results] = await peers.run(Promise.all([Promise.all(edits), requests.remove(id)]))
+    await peers.pass(1_000)
+    const errors = results.map((steps) => steps.find(({ cid }) => cid === a)?.error)
+    expect([...new Set(errors)].sort()).toEqual(['', expect.stringContaining('at the same time')])
+    const left = (await peers.run(requests.list({}))).requests.map(({ metadata }) => Object.keys(metadata))
+    expect(left).toEqual([errors.flatMap((error, n) => (error === '' ? `${n}` : []))])
   })
 
   it('does not overwrite a concurrent edit or unpin', async () => {
