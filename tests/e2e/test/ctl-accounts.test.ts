@@ -208,10 +208,9 @@ it.each(['', '--account deployer '])(
   },
 )
 
-it("add warns if an account's name does not return to earlier content", async () => {
+it("an account's name returns to content that is added again", async () => {
   const add = (text: string) => admin.run('--account deployer add -Q --name draft -', text)
-  await add('draft 1')
-  const second = await add('draft 2')
-  expect(second.stderr).not.toContain('still stands for')
-  expect((await add('draft 1')).stderr).toContain(`still stands for ${second.stdout.trim()}`)
+  for (const text of ['draft 1', 'draft 2', 'draft 1'])
+    expect((await add(text)).stderr).not.toContain('still stands for')
+  expect((await admin.run('--account deployer cat draft')).stdout).toBe('draft 1')
 })

@@ -3,7 +3,7 @@ import { eventually } from '@cluster/testkit'
 import { expect, it, vi } from 'vitest'
 import { PinService } from '../../src/pins/index.ts'
 import { addOptions } from '../support/uploads.ts'
-import { account, cidsOf, onePeer } from './support.ts'
+import { ALL, account, cidsOf, onePeer } from './support.ts'
 
 const KIB = 1_024
 
@@ -77,3 +77,20 @@ it('an account sees one peer, so a deploy script can list the peers and add with
   await upload(alice, { a: 1 }, { local: true })
   expect(await cidsOf(alice)).toHaveLength(1)
 })
+
+it.each([[ALL], [['add'] as const]])(
+  'content that is added again is the newest of its name, with scopes %j',
+  async (scopes) => {
+    const { cluster } = await onePeer()
+    const alice = await account(cluster, 'alice')
+    const add = async (file: string) => {
+      expect((await upload(cluster.viewOf('alice', scopes), { [file]: 1 }, { name: 'notes' })).error).toBeUndefined()
+      return (await alice.requests.list({ name: 'notes' })).requests.map(({ cid, createdAt }) => ({ cid, createdAt }))
+    }
+    await add('a')
+    const [b, a] = await add('b')
+    const renewed = await add('a')
+    expect(renewed).toMatchObject([{ cid: a?.cid }, b])
+    expect(await add('a')).toEqual(renewed)
+  },
+)

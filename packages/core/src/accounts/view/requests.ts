@@ -36,6 +36,7 @@ import { markedMetadata, ownMark, type Provenance } from '../../search/mark.ts'
 import { accountOf } from '../admin.ts'
 import type { AccountDeps } from '../deps.ts'
 import { assertCanFollow, followingVersion, lookUp, marksOf, unmarkOthers, withoutFollowing } from '../following.ts'
+import { makeNewest } from '../newest.ts'
 import {
   checkedPin,
   checkKeep,
@@ -176,14 +177,14 @@ export class AccountRequests implements RequestApi {
 
   async commit(put: Put, options: ChangeOptions): Promise<StoredRequest> {
     // Setting a version again is a rollback, which the user has asked for.
-    const before = options.by?.onOverwrite && put.request.keep === undefined ? this.#listed(put.request.id) : undefined
+    const before = put.request.keep === undefined ? this.#listed(put.request.id) : undefined
     const { request } = await this.deps.store.commit(put, options, unmarkOthers(this.deps, put))
     if (request === undefined) throw new ClusterError('INTERNAL', { why: 'a request was committed without a result' })
     const pin = pinOfRequest(request)
     logPinned(this.deps, pin, options)
     const replaced = overwrittenOptions(before && pinOfRequest(before), pin, options)
     if (replaced.length > 0) options.by?.onOverwrite?.(pin.cid, replaced, parseOperation(put.operation ?? '')?.id)
-    return request
+    return before === undefined ? request : makeNewest(this.deps, put, request, options)
   }
 
   async removeAll(requests: readonly StoredRequest[], options: ChangeOptions): Promise<void> {
