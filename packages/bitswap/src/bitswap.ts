@@ -3,6 +3,7 @@ import type { Clock, Logger } from '@cluster/interface'
 import type { Connection, Libp2p, PeerId, Stream } from '@libp2p/interface'
 import type { CID } from 'multiformats/cid'
 import { Fetcher } from './fetcher.ts'
+import { Handovers } from './handovers.ts'
 import type { Message } from './message.ts'
 import { PartialMessages } from './partial-messages.ts'
 import { type BlockSource, Responder } from './responder.ts'
@@ -36,6 +37,7 @@ export class Bitswap {
   readonly #libp2p: Libp2p
   readonly #options: BitswapOptions
   readonly #fetcher: Fetcher
+  readonly #handovers: Handovers
   readonly #stop = new AbortController()
   readonly #partners = new Map<string, Partner>()
   readonly #fromStrangers = new PartialMessages()
@@ -44,6 +46,7 @@ export class Bitswap {
     this.#libp2p = libp2p
     this.#options = options
     this.#fetcher = new Fetcher(options.clock)
+    this.#handovers = new Handovers(options.clock)
   }
 
   async start(): Promise<void> {
@@ -93,8 +96,12 @@ export class Bitswap {
     if (partner === undefined) return
     partner.isTrusted = this.#options.trustsNode?.(node) ?? true
     partner.responder.setTrusted(partner.isTrusted)
-    partner.source.setTrusted(partner.isTrusted)
     this.#fetcher.catchUp(partner.source)
+  }
+
+  /** Keeps sending all wants to a node that has lost its trust, until it has sent no block for 10 minutes. */
+  beginHandover(node: string): void {
+    this.#handovers.begin(node)
   }
 
   /** Delivers a newly stored block to everything that is waiting for it: local `fetch` calls and remote nodes. */
@@ -128,7 +135,13 @@ export class Bitswap {
     const id = String(peer)
     const isTrusted = this.#options.trustsNode?.(id) ?? true
     responder.setTrusted(isTrusted)
-    return { isTrusted, source: new Source(newSender(), clock, { id, isTrusted }), responder, deps }
+    const source = new Source(newSender(), clock, {
+      id,
+      getsAllWants: (): boolean => partner.isTrusted || this.#handovers.has(id),
+      onDelivered: () => this.#handovers.extend(id),
+    })
+    const partner: Partner = { isTrusted, source, responder, deps }
+    return partner
   }
 
   #newestConnection(peer: PeerId): Connection | undefined {

@@ -9,11 +9,13 @@ import type { Send } from './streams.ts'
 const WANTS_PER_MESSAGE = 1_024
 /** If no block data has arrived from a remote node for this long, the node is considered to have stopped sending. */
 const IDLE_MS = 1_000
-/**
- * A node that has lost its trust is still asked until it has sent no block for this long. The node of a removed member
- * may hold the only replica of content that has just been reallocated.
- */
-const HANDOVER_MS = 600_000
+
+interface SourceOptions {
+  readonly id?: string
+  readonly getsAllWants?: () => boolean
+  /** Called when the node has sent a wanted block. */
+  readonly onDelivered?: () => void
+}
 
 export interface Wanted {
   readonly key: BlockKey
@@ -27,6 +29,7 @@ export class Source {
    */
   isPromising = true
   readonly id: string
+  readonly #options: SourceOptions
   readonly #send: Send
   readonly #clock: Clock
   readonly #unsent = new Map<BlockKey, Want>()
@@ -40,11 +43,10 @@ export class Source {
   #lastLatencyMs = 0
   #lastDataAt = Number.NEGATIVE_INFINITY
   #isFlushing = false
-  #getsAllWantsUntil: number
 
-  constructor(send: Send, clock: Clock, { id = '', isTrusted = true } = {}) {
-    this.id = id
-    this.#getsAllWantsUntil = isTrusted ? Infinity : -Infinity
+  constructor(send: Send, clock: Clock, options: SourceOptions = {}) {
+    this.id = options.id ?? ''
+    this.#options = options
     this.#send = send
     this.#clock = clock
   }
@@ -63,13 +65,7 @@ export class Source {
   }
 
   get getsAllWants(): boolean {
-    return this.#getsAllWantsUntil === Infinity || this.#clock.monotonic() < this.#getsAllWantsUntil
-  }
-
-  setTrusted(isTrusted: boolean): void {
-    this.#getsAllWantsUntil = isTrusted
-      ? Infinity
-      : Math.min(this.#getsAllWantsUntil, this.#clock.monotonic() + HANDOVER_MS)
+    return this.#options.getsAllWants?.() ?? true
   }
 
   get isSending(): boolean {
@@ -117,7 +113,7 @@ export class Source {
 
   delivered(key: BlockKey): void {
     this.onData()
-    if (this.getsAllWants) this.#getsAllWantsUntil = Math.max(this.#getsAllWantsUntil, this.#lastDataAt + HANDOVER_MS)
+    this.#options.onDelivered?.()
     this.isPromising = true
     if (this.expects(key)) this.#lastLatencyMs = this.waitedMs(key)
     this.#expected.delete(key)

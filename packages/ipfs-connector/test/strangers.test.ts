@@ -114,6 +114,17 @@ it('a removed member gets no more blocks, and wants only while it hands its cont
   expect(removed.lookups).not.toContain('later')
 })
 
+it('a handover continues on a new connection, for as long as blocks arrive', async () => {
+  const [node, removed] = await Promise.all([start([], { network: 'fetching' }), start(['one', 'two'])])
+  node.trust([removed.id])
+  node.trust([])
+  await removed.connect(node.address, signal)
+  for (const text of ['one', 'two']) {
+    await node.clock.advance(599_000)
+    expect(await node.want(text)).toEqual({ size: 3 })
+  }
+})
+
 it('a new stranger displaces the oldest idle one, and neither a member nor a source', async () => {
   const [node, member, source, idle, fresh] = await Promise.all([start([]), start([]), start([]), start([]), start([])])
   limitStrangers(node.libp2p, { isTrusted: (id) => id === member.id, sources: () => new Set([source.id]) }, 2)

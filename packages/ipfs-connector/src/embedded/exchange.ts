@@ -168,8 +168,9 @@ export class Exchange {
     for (const node of [...before, ...nodes]) {
       if (before.has(node) === this.#members.has(node)) continue
       this.#bitswap.refresh(node)
-      if (!this.isTrusted(node))
-        this.release(node).catch((err: unknown) => this.#options.logger.debug('cannot release a node', { node, err }))
+      if (this.isTrusted(node)) continue
+      this.#bitswap.beginHandover(node)
+      this.release(node).catch((err: unknown) => this.#options.logger.debug('cannot release a node', { node, err }))
     }
   }
 
