@@ -9,6 +9,7 @@ import type {
   PeerInfo,
   PeerNetwork,
   PeerSet,
+  PinsetSync,
   Startable,
 } from '@cluster/interface'
 import { Loop, within } from '@cluster/runtime'
@@ -29,7 +30,7 @@ interface TrustedNodesDeps {
   self: PeerId
   ipfs: Pick<IpfsConnector, 'access'>
   peerSet: Pick<PeerSet, 'storagePeers'>
-  policy: Pick<ConsensusPolicy, 'findsPeersByMetrics'>
+  policy: Pick<ConsensusPolicy, 'findsPeersByMetrics'> & { readonly sync: Pick<PinsetSync, 'offlinePeers'> }
   monitor: Pick<Monitor, 'onMetric' | 'latestOf'>
   remote: { id(peer: PeerId, options: AbortOptions): Promise<Pick<PeerInfo, 'ipfs'>> }
   connections: PeerConnections | undefined
@@ -97,7 +98,9 @@ export class TrustedNodes implements Startable {
     const { self, ipfs, peerSet, policy, monitor, connections, isConnected, clock } = this.#deps
     // Without a membership, a connected peer has the secret, and so becomes a member by its next ping.
     const connected = policy.findsPeersByMetrics ? (connections?.connected?.() ?? []) : []
-    const peers = new Set([...peerSet.storagePeers(), ...connected])
+    // The Kubo of an offline peer may be running, and be the only source when its pins are reallocated.
+    const offline = policy.sync.offlinePeers?.() ?? []
+    const peers = new Set([...peerSet.storagePeers(), ...connected, ...offline])
     peers.delete(self)
     // A ping may arrive before the log entry that adds its peer.
     for (const map of [this.#nodes, this.#retries])

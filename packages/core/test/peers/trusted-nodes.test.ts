@@ -18,6 +18,7 @@ async function start({ findsPeersByMetrics = false } = {}) {
     members: ['self', 'a'],
     /** The node that each connected peer names when it is called. */
     replies: new Map<PeerId, PeerId | undefined>(),
+    offline: [] as PeerId[],
     calls: [] as PeerId[],
     trusted: [] as readonly PeerId[],
     ping(peer: PeerId, node?: PeerId) {
@@ -55,7 +56,7 @@ async function start({ findsPeersByMetrics = false } = {}) {
     self: 'self',
     ipfs: { access },
     peerSet: { storagePeers: () => world.members },
-    policy: { findsPeersByMetrics },
+    policy: { findsPeersByMetrics, sync: { offlinePeers: () => world.offline } },
     monitor: { onMetric: subscribe('metric'), latestOf: (_, peer) => pings.get(peer) },
     remote: {
       async id(peer) {
@@ -82,6 +83,14 @@ it('trusts the node in a ping for as long as its peer is a member', async () => 
   world.members = ['self', 'b']
   await world.clock.advance(1_000)
   expect(world.trusted).toEqual(['node b'])
+})
+
+it('keeps trusting the node of a crdt peer that is only offline', async () => {
+  const world = await start({ findsPeersByMetrics: true })
+  await world.ping('a', 'kubo')
+  Object.assign(world, { members: ['self'], offline: ['a'] })
+  await world.clock.advance(1_000)
+  expect(world.trusted).toEqual(['kubo'])
 })
 
 it('learns of a replaced repository without waiting for a ping', async () => {
