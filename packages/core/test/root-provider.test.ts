@@ -35,6 +35,7 @@ async function started(initial: readonly Pin[] = [], blocks: Record<string, Uint
         node.announced.push(cid)
       },
     },
+    isTakenDown: async () => false,
     readBlock: async (_, cid) => (cid in blocks ? blocks[cid] : Buffer.from('content')),
     clock,
     logger,
@@ -118,7 +119,7 @@ it('renews a limited number of roots, and says so', async () => {
   expect(JSON.stringify(logger.lines)).toContain(`more than ${ROOTS_MAX} pins`)
 })
 
-it('a peer announces its uploads, but not its own backup', async () => {
+it('a peer announces its uploads, but neither its own backup nor what is taken down', async () => {
   const announced: string[] = []
   const provide = async (cid: string) => void announced.push(cid)
   const { cluster } = await onePeer({ ipfs: Object.assign(new FakeIpfs(), { canProvide: true, provide }) })
@@ -126,6 +127,8 @@ it('a peer announces its uploads, but not its own backup', async () => {
   await account(cluster, 'alice')
   const first = await add('first')
   await add(await backupOf(cluster))
+  await cluster.takedowns.block('QmT78zSuBmuS4z925WZfrqQ1qHaJ56DQaTfyMUF7F8ff5o')
+  await add('hello world\n')
   const last = await add('last')
   await eventually(() => announced.at(-1) === last)
   expect(announced).toEqual([first, last])

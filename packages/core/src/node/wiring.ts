@@ -671,6 +671,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
         self,
         state: pinset,
         ipfs: ports.ipfs,
+        isTakenDown: async (cid, signal) => (await takedowns.denylist({ signal })).blocks(`/ipfs/${cid}`),
         readBlock: async (pin, cid, signal) => reader.open('cluster', pin)(parseCid(cid), { signal }),
         clock,
         logger,
