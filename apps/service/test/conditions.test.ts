@@ -138,6 +138,13 @@ it('a healthy cluster is healthy on every surface', async () => {
   })
 })
 
+it('doctor names the peers that serve strangers while another refuses them', async () => {
+  expect(await verdictsAfter(facts({ refusesStrangers: true }))).toMatchObject({
+    health: { code: 0, status: 'healthy' },
+    doctor: [expect.stringMatching(/^WARN {2}sharing: .* from peer0, peer2/)],
+  })
+})
+
 it('a cluster without scrubs is told so, but stays healthy and sends no webhook', async () => {
   const text = expect.stringMatching(/Scrubs are off on peer1, so .*cluster.scrub_interval/)
   expect(await verdictsAfter(FAULTS.ClusterScrubsOff)).toMatchObject({

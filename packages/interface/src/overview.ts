@@ -48,6 +48,8 @@ export interface PeerOverview {
   readonly dashboards: readonly string[]
   /** Missing for an unreachable peer, a Go peer or an earlier release, as is `alerts`. */
   readonly scrub?: ScrubStatus
+  /** True if the peer has an embedded node that is `private` or `fetching`. */
+  readonly refusesStrangers?: boolean
   /** The peer's current alerts, except those about expired metrics. `peer` is the peer that an alert is about. */
   readonly alerts?: readonly { readonly name: string; readonly peer: PeerId; readonly value: string }[]
   /**

@@ -8,6 +8,7 @@ import { syncText } from '../status/sync-text.ts'
 import { findingOf } from './conditions.ts'
 import { type Finding, pass, warn } from './finding.ts'
 import { scrubFindings } from './scrub.ts'
+import { sharingFindings } from './sharing.ts'
 import { voterFindings } from './voters.ts'
 
 /** Queries the running peer. Returns a warning if that fails, or if another peer has the address of its API. */
@@ -64,6 +65,7 @@ export async function checkRunningPeer(
     ...(status.sync?.state === 'synced' ? [pass('sync', syncText(status.sync))] : []),
     ...(raft ? voterFindings(status, raft) : []),
     ...overview.peers.flatMap(scrubFindings),
+    ...sharingFindings(overview.peers),
   ].filter(({ level, subject }) => level !== 'PASS' || !problems.some((problem) => problem.subject === subject))
   const verdict = 'level' in reply ? [reply] : verdictFindings(reply)
   return { findings: [...verdict, ...problems, ...details], isComplete: overview.conditions !== undefined }

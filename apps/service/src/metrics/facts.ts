@@ -54,7 +54,9 @@ export class DaemonFacts extends PeerFacts {
   }
 
   async health(): Promise<Partial<PeerHealthFacts>> {
+    const network = this.#deps.config().ipfs_connector.embedded?.network
     return {
+      ...((network === 'private' || network === 'fetching') && { refusesStrangers: true }),
       backup: await this.backup(),
       certificates: this.certificates().map(({ api, expiresMs }) => ({ api, expiresMs })),
       settings: sharedSettingDigests(this.#deps.config()),

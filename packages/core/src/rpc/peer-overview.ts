@@ -90,6 +90,7 @@ const overview = z.object({
   /** Restricted to HTTP(S), because the dashboard renders these as links. */
   dashboards: z.array(z.string().regex(/^https?:\/\//)).max(100),
   scrub: scrub.exactOptional(),
+  refusesStrangers: z.boolean().exactOptional(),
   alerts: z.array(alert).max(OVERVIEW_ALERTS_MAX).exactOptional(),
   backup: z.object({ intervalMs: z.number(), lastSuccessMs: time.optional(), error: z.string().optional() }).optional(),
   certificates: z.array(z.object({ api: z.string(), expiresMs: time })).optional(),

@@ -124,6 +124,7 @@ const peerOverview = s.named('PeerOverview', () =>
     dashboards: s.doc(s.strings(), 'dashboard URLs of the peer; some may only work on its own machine'),
     state: s.optional(s.oneOf(PEER_STATES)),
     scrub: s.optional(scrub),
+    refusesStrangers: s.optional(s.boolean, 'true if the peer has an embedded node that is `private` or `fetching`'),
     alerts: s.optional(s.list(peerAlert), 'current alerts of the peer, except those about expired metrics'),
   }),
 )
