@@ -170,6 +170,7 @@ export class Kubo {
       config.Discovery = { MDNS: { Enabled: false } }
       config.AutoConf = { Enabled: false }
       config.AutoTLS = { Enabled: false }
+      config.Swarm = { ...Object(config.Swarm), DisableNatPortMap: true }
       config.DNS = { Resolvers: {} }
       config.Ipns = { ...Object(config.Ipns), DelegatedPublishers: [] }
       if (this.#announce) config.Addresses = { ...Object(config.Addresses), Announce: [this.#announce] }
@@ -177,7 +178,7 @@ export class Kubo {
       // Outside a network namespace, only these settings stop Kubo from following a name or an address to another machine.
       config.DNS = { Resolvers: { '.': 'https://127.0.0.1:1/dns-query' } }
       config.Swarm = { ...Object(config.Swarm), AddrFilters: ALL_BUT_LOOPBACK }
-      config.HTTPRetrieval = { Enabled: false }
+      config.HTTPRetrieval = { Allowlist: ['127.0.0.1'] }
       config.Addresses = {
         ...Object(config.Addresses),
         API: `/ip4/127.0.0.1/tcp/${apiPort}`,
