@@ -30,13 +30,13 @@ const LOADED = `
   }
   process.exit()`
 
-it('a peer that uses Kubo loads only the configuration module of the embedded node', async () => {
+it('a peer that uses Kubo loads only the configuration of the embedded node', async () => {
   const sections = [{ ipfshttp: { node_multiaddress: '/ip4/127.0.0.1/tcp/1' } }, { embedded: { folder: 'blocks' } }]
   const configs = sections.map((section) => JSON.stringify(changed({ ipfs_connector: section })))
   const source = join(import.meta.dirname, '../src')
   const args = ['--conditions=@cluster/source', '--input-type=module', '-e', LOADED, source, temporaryFolder()]
   const { stdout } = await promisify(execFile)(process.execPath, [...args, ...configs])
   const [withKubo, embedded] = stdout.split('\n')
-  expect(withKubo).toBe('config.ts')
+  expect(withKubo).toBe('config.ts,network-defaults.ts')
   expect(embedded).toContain('connector.ts')
 })
