@@ -5,6 +5,7 @@ import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
+import { NO_ROUTERS } from '../../packages/testkit/src/offline.ts'
 import { planPeers, takenPort } from './plan.ts'
 
 const MAIN = join(import.meta.dirname, 'main.ts')
@@ -36,7 +37,8 @@ class Program {
   readonly #child: ChildProcess
 
   constructor(command: readonly string[]) {
-    const child = spawn(process.execPath, command, { stdio: ['ignore', 'pipe', 'pipe'], detached: true })
+    const env = { ...process.env, ...NO_ROUTERS }
+    const child = spawn(process.execPath, command, { env, stdio: ['ignore', 'pipe', 'pipe'], detached: true })
     this.#child = child
     running.add(child)
     for (const stream of [child.stdout, child.stderr])

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { afterAll, expect, onTestFinished } from 'vitest'
+import { NO_ROUTERS } from '../../packages/testkit/src/offline.ts'
 
 export const ROOT = join(import.meta.dirname, '../..')
 export const LOOPBACK = '/ip4/127.0.0.1/tcp/0'
@@ -36,6 +37,7 @@ export async function sandbox(variables: Readonly<Record<string, string>> = {}) 
     CLUSTER_PINSVCAPI_HTTPLISTENMULTIADDRESS: LOOPBACK,
     CLUSTER_EMBEDDED_LISTENMULTIADDRESS: LOOPBACK,
     CLUSTER_MDNSINTERVAL: '0s',
+    ...NO_ROUTERS,
     ...variables,
   }
   const runIn = (cwd: string, program: string, ...args: readonly string[]): Promise<string> =>

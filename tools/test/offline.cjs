@@ -1,35 +1,48 @@
 'use strict'
 /*
- * Keeps this process, and every Node.js process below it, from contacting other machines:
+ * Keeps this process, and every Node.js process that inherits its NODE_OPTIONS, from contacting other machines:
  * docs/internals/testing.md#no-outside-network. It is CommonJS, because loading TypeScript or ES modules would change
  * the start time and the memory of the programs that benchmarks measure.
  */
-const { ChildProcess } = require('node:child_process')
+const dgram = require('node:dgram')
 const dns = require('node:dns')
+const { existsSync, readlinkSync } = require('node:fs')
 const { syncBuiltinESMExports } = require('node:module')
-const { isIP } = require('node:net')
-const { constants, hostname, networkInterfaces } = require('node:os')
+const { isIP, Socket } = require('node:net')
+const { hostname, networkInterfaces } = require('node:os')
 
 const PRELOAD = `--require ${JSON.stringify(__filename)}`
 const PACKAGE_MANAGER = /\/(np[mx](-cli)?|pnp[mx]|corepack)(\.[cm]?js)?$/
-const ENTERS_NAMESPACE = /^(unshare|nsenter)( -\S+| \d+)* --net\b/
 const LOOPBACK = /^((::ffff:)?127\.|(::1?|0\.0\.0\.0)$)/
 const MDNS_GROUP = /^(224\.0\.0\.251|ff02::fb)(%|$)/
+const NAMESPACE = existsSync('/proc/self/ns/net') ? readlinkSync('/proc/self/ns/net') : ''
 
-/** Local ports that lead outside: a DNS forwarder, and the proxies that were set when the first process started. */
-const { TEST_FORWARDING_PORTS = ['53', ...proxyPorts()].join() } = process.env
+const { env } = process
+if (!env.NODE_OPTIONS?.includes(PRELOAD)) env.NODE_OPTIONS = `${env.NODE_OPTIONS ?? ''} ${PRELOAD}`.trim()
+// The first process describes the machine. Any other namespace or proxy belongs to a test, and leads nowhere.
+env.TEST_MACHINE ||= JSON.stringify({ namespace: NAMESPACE, forwardingPorts: [53, ...proxyPorts()] })
+const machine = JSON.parse(env.TEST_MACHINE)
 
 function proxyPorts() {
-  return Object.entries(process.env)
+  return Object.entries(env)
     .filter(([name]) => /^(https?|all)_proxy$/i.test(name))
-    .map(([, url]) => /:(\d+)\/?$/.exec(url)?.[1] ?? '80,443')
+    .flatMap(([, url]) => Number(/:(\d+)\/?$/.exec(url)?.[1]) || [80, 443])
 }
 
 const isOwn = (ip) =>
   Object.values(networkInterfaces()).some((list) => list.some(({ address }) => address === ip.split('%')[0]))
 
 const isAllowed = (ip, port) =>
-  !TEST_FORWARDING_PORTS.split(',').includes(String(port)) && (LOOPBACK.test(ip) || MDNS_GROUP.test(ip) || isOwn(ip))
+  !machine.forwardingPorts.includes(Number(port)) && (LOOPBACK.test(ip) || MDNS_GROUP.test(ip) || isOwn(ip))
+
+const failure = (syscall, code, target, details) =>
+  Object.assign(new Error(`${syscall} ${code} ${target}`), { syscall, code }, details)
+
+const unreachable = (address, port) => failure('connect', 'ENETUNREACH', `${address}:${port}`, { address, port })
+
+const ofType = (type, args) => args.find((arg) => typeof arg === type)
+
+const failCallback = (err, args) => process.nextTick(() => ofType('function', args)?.(err))
 
 /** Replaces methods with `wrapper(original, args, receiver)`. A proxy keeps the properties that `promisify` reads. */
 function wrap(object, names, wrapper) {
@@ -37,59 +50,53 @@ function wrap(object, names, wrapper) {
     object[name] = new Proxy(object[name], { apply: (method, self, args) => wrapper(method.bind(self), args, self) })
 }
 
-/** Guards Node's bindings, which every client library passes through with the final IP address. */
-function guardSockets() {
-  const unreachable = -constants.errno.ENETUNREACH
-  const { TCP } = process.binding('tcp_wrap')
-  const { UDP } = process.binding('udp_wrap')
-  const guard = (socket, name, ipAt, portAt) =>
-    wrap(socket.prototype, [name, `${name}6`], (call, args) =>
-      // A connected UDP socket sends without an address.
-      args[ipAt] === undefined || isAllowed(args[ipAt], args[portAt]) ? call(...args) : unreachable,
-    )
-  guard(TCP, 'connect', 1, 2)
-  guard(UDP, 'connect', 0, 1)
-  guard(UDP, 'send', 4, 3)
-}
-
-function guardDns() {
-  const guardLookup = (api, fail) =>
-    wrap(api, ['lookup'], (lookup, [name, ...rest]) => {
-      if (!name || isIP(name)) return lookup(name, ...rest)
-      if (/(^|\.)localhost\.?$/i.test(name) || name === hostname()) return lookup('localhost', ...rest)
-      const details = { code: 'ENOTFOUND', syscall: 'getaddrinfo', hostname: name }
-      return fail(Object.assign(new Error(`getaddrinfo ENOTFOUND ${name}`), details), rest.at(-1))
+/** Refuses in the socket's `lookup`, which sees the final addresses, and whose error closes the socket as usual. */
+function connectTcp(connect, args) {
+  const [first, ...rest] = args.flat()
+  const options = typeof first === 'object' ? first : { port: first, host: ofType('string', rest) }
+  const { path, port } = options
+  const host = options.host || 'localhost'
+  if (path || Number.isNaN(Number(port)) || (isIP(host) && isAllowed(host, port))) return connect(...args)
+  const resolve = (!isIP(host) && options.lookup) || dns.lookup
+  const lookup = (_, hints, done) =>
+    resolve(host, hints, (err, found, family) => {
+      if (err) return done(err)
+      if (!Array.isArray(found)) return done(isAllowed(found, port) ? null : unreachable(found, port), found, family)
+      const allowed = found.filter(({ address }) => isAllowed(address, port))
+      done(allowed.length > 0 ? null : unreachable(found[0]?.address, port), allowed)
     })
-  guardLookup(dns, (err, callback) => process.nextTick(callback, err))
-  guardLookup(dns.promises, (err) => Promise.reject(err))
-  syncBuiltinESMExports()
+  // Node.js looks up only names.
+  return connect({ ...options, host: isIP(host) ? 'outside.invalid' : host, lookup }, ofType('function', rest))
+}
 
-  const { prototype } = process.binding('cares_wrap').ChannelWrap
-  const queries = Object.getOwnPropertyNames(prototype).filter((name) => /^(query|getHostByAddr)/.test(name))
-  wrap(prototype, queries, (query, [request, name], channel) => {
-    if (channel.getServers().every(([ip, port]) => isAllowed(ip, port || 53))) return query(request, name)
-    process.nextTick(() => request.oncomplete('ECONNREFUSED'))
-    return 0
+/** In every signature of `send` and `connect`, the address follows the port. A name is left to `dns.lookup`. */
+function callUdp(call, args) {
+  const at = args.findLastIndex((arg) => typeof arg === 'string' && isIP(arg))
+  if (at < 1 || isAllowed(args[at], args[at - 1])) return call(...args)
+  failCallback(unreachable(args[at], args[at - 1]), args)
+}
+
+function guardDns(api, fail) {
+  wrap(api, ['lookup'], (lookup, [name, ...rest]) => {
+    if (!name || isIP(name)) return lookup(name, ...rest)
+    if (/(^|\.)localhost\.?$/i.test(name) || name === hostname()) return lookup('localhost', ...rest)
+    return fail(failure('getaddrinfo', 'ENOTFOUND', name, { hostname: name }), rest)
   })
+  // `getServers` omits port 53.
+  const isTestServer = (server) => /^(127\.[\d.]+|\[::1\]):\d+$/.test(server)
+  const queries = Object.keys(api).filter((name) => /^(resolve|reverse)/.test(name))
+  for (const object of [api, api.Resolver.prototype])
+    wrap(object, queries, (query, args, resolver) =>
+      (object === api ? api : resolver).getServers().every(isTestServer)
+        ? query(...args)
+        : fail(failure('query', 'ECONNREFUSED', args[0], { hostname: args[0] }), args),
+    )
 }
 
-/** Passes the guard to a child, whatever its environment. A network namespace needs none, as it has no route out. */
-function spawnGuarded(spawn, [options]) {
-  const given = options.envPairs.find((pair) => pair.startsWith('NODE_OPTIONS=')) ?? 'NODE_OPTIONS='
-  const preload = ENTERS_NAMESPACE.test(options.args.join(' ')) ? '' : ` ${PRELOAD}`
-  const variables = [
-    given.replaceAll(PRELOAD, '').trimEnd() + preload,
-    `TEST_FORWARDING_PORTS=${TEST_FORWARDING_PORTS}`,
-  ]
-  const others = options.envPairs.filter((pair) => !/^(NODE_OPTIONS|TEST_FORWARDING_PORTS)=/.test(pair))
-  options.envPairs = [...others, ...variables]
-  if (options.file === 'env' && options.args[1] === '-i') options.args = options.args.toSpliced(2, 0, ...variables)
-  return spawn(options)
-}
-
-wrap(ChildProcess.prototype, ['spawn'], spawnGuarded)
-wrap(process.binding('spawn_sync'), ['spawn'], spawnGuarded)
-if (!PACKAGE_MANAGER.test(process.argv[1] ?? '')) {
-  guardSockets()
-  guardDns()
+if (machine.namespace === NAMESPACE && !PACKAGE_MANAGER.test(process.argv[1] ?? '')) {
+  wrap(Socket.prototype, ['connect'], connectTcp)
+  wrap(dgram.Socket.prototype, ['connect', 'send'], callUdp)
+  guardDns(dns, failCallback)
+  guardDns(dns.promises, (err) => Promise.reject(err))
+  syncBuiltinESMExports()
 }

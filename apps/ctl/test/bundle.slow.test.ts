@@ -4,6 +4,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pinOf } from '@cluster/interface'
+import { guardVariables } from '@cluster/testkit'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import pjson from '../package.json' with { type: 'json' }
 import { startCluster } from './server.ts'
@@ -20,7 +21,7 @@ beforeAll(() => {
 afterAll(() => rmSync(root, { recursive: true }))
 
 /** A minimal environment, so that this process's variables cannot affect the program. */
-const env = { PATH: process.env.PATH, HOME: root, XDG_CACHE_HOME: join(root, 'cache') }
+const env = { ...guardVariables(), PATH: process.env.PATH, HOME: root, XDG_CACHE_HOME: join(root, 'cache') }
 const start = (args: readonly string[]) => spawn(process.execPath, [bin, ...args], { cwd: root, env })
 
 const run = (...args: string[]) => written(start(args))

@@ -5,6 +5,7 @@ import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pinOf } from '@cluster/interface'
+import { guardVariables } from '@cluster/testkit'
 import { buildGeneratedPlugin, installGeneratedPlugin, linkOclif } from '@cluster/testkit/plugin'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { startCluster } from './server.ts'
@@ -22,6 +23,7 @@ beforeAll(() => {
 afterAll(() => rmSync(root, { recursive: true }))
 
 const env = {
+  ...guardVariables(),
   PATH: process.env.PATH,
   HOME: root,
   IPFS_CLUSTER_CTL_DATA_DIR: join(root, 'data'),

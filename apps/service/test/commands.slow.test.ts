@@ -13,7 +13,7 @@ import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { lockFolder } from '@cluster/runtime/lock'
-import { needsUnprivileged, UNPRIVILEGED } from '@cluster/testkit'
+import { NO_ROUTERS, needsUnprivileged, UNPRIVILEGED } from '@cluster/testkit'
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
 import type { Json } from '../src/config/walk.ts'
 import { changed, goldenRun, goldenText } from './config/golden-file.ts'
@@ -215,6 +215,7 @@ it('the commands of the README run as printed', async () => {
     CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS: `/unix${join(place, 'api')}`,
     CLUSTER_PINSVCAPI_HTTPLISTENMULTIADDRESS: '/ip4/127.0.0.1/tcp/0',
     CLUSTER_IPFSPROXY_LISTENMULTIADDRESS: '/ip4/127.0.0.1/tcp/0',
+    ...NO_ROUTERS,
     CLUSTER_EMBEDDED_LISTENMULTIADDRESS: '/ip4/127.0.0.1/tcp/0',
   }
   expect(lines).toHaveLength(4)

@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { guardVariables } from '@cluster/testkit'
 
 /** The launcher of the built program. Run `pnpm build` after a change. */
 export const SERVICE = join(import.meta.dirname, '../bin/ipfs-cluster-service')
@@ -28,7 +29,14 @@ export function startProgram({ home, args, env = {}, enter = [] }: Omit<RunOptio
   return spawn(program, rest, {
     cwd: home,
     // Do not inherit environment variables that would affect the program.
-    env: { PATH: process.env.PATH, HOME: home, XDG_CACHE_HOME: join(home, '..', 'cache'), TZ: 'UTC', ...env },
+    env: {
+      ...guardVariables(),
+      PATH: process.env.PATH,
+      HOME: home,
+      XDG_CACHE_HOME: join(home, '..', 'cache'),
+      TZ: 'UTC',
+      ...env,
+    },
   })
 }
 

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { Kubo } from '@cluster/testkit'
+import { Kubo, NO_ROUTERS } from '@cluster/testkit'
 import { CTL } from '../src/command.ts'
 import { Peer, type PeerSetup } from '../src/peer.ts'
 import { type Host, Lab } from './hosts.ts'
@@ -33,8 +33,8 @@ export class LabPeer extends Peer {
   }
 
   override get initEnv(): Record<string, string> {
-    const { secret = '', name } = this.setup
-    return { CLUSTER_SECRET: secret, CLUSTER_PEERNAME: name }
+    const { secret = '', name, ipfs } = this.setup
+    return { CLUSTER_SECRET: secret, CLUSTER_PEERNAME: name, ...(ipfs === 'embedded' && NO_ROUTERS) }
   }
 
   /** Replaces this peer's configuration with one from a join token, and starts it. */

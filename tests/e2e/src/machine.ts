@@ -17,7 +17,11 @@ export async function slowness(): Promise<number> {
   const times: number[] = []
   for (let i = 0; i < STARTS; i++) {
     const started = performance.now()
-    await once(spawn(process.execPath, ['-e', '0'], { stdio: 'ignore' }), 'close')
+    // A preload in NODE_OPTIONS would count as slowness, and loosen every limit.
+    await once(
+      spawn(process.execPath, ['-e', '0'], { env: { ...process.env, NODE_OPTIONS: '' }, stdio: 'ignore' }),
+      'close',
+    )
     times.push(performance.now() - started)
   }
   times.sort((a, b) => a - b)

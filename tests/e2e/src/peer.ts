@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { NO_ROUTERS } from '@cluster/testkit'
 import {
   type CommandResult,
   CTL,
@@ -119,7 +120,7 @@ export class Peer {
       CLUSTER_PINSVCAPI_HTTPLISTENMULTIADDRESS: `/ip4/127.0.0.1/tcp/${ports.pinsvc}`,
       CLUSTER_MDNSINTERVAL: '0s',
       ...(ipfs === 'embedded'
-        ? { CLUSTER_EMBEDDED_LISTENMULTIADDRESS: `/ip4/127.0.0.1/tcp/${ports.swarm}` }
+        ? { ...NO_ROUTERS, CLUSTER_EMBEDDED_LISTENMULTIADDRESS: `/ip4/127.0.0.1/tcp/${ports.swarm}` }
         : { CLUSTER_IPFSHTTP_NODEMULTIADDRESS: ipfs.kubo, CLUSTER_IPFSPROXY_NODEMULTIADDRESS: ipfs.kubo }),
     }
   }

@@ -50,7 +50,7 @@ it(
     await using cluster = await TestCluster.create()
     const env = {
       ...PLAIN.env,
-      NODE_OPTIONS: `--import=${pathToFileURL(join(import.meta.dirname, '../src/wall-clock.ts'))}`,
+      NODE_OPTIONS: `${process.env.NODE_OPTIONS} --import=${pathToFileURL(join(import.meta.dirname, '../src/wall-clock.ts'))}`,
       CLUSTER_STATESYNCINTERVAL: '1s',
     }
     const peers = await cluster.addPeers(3, { ...PLAIN, env })

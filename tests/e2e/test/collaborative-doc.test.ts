@@ -5,7 +5,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
-import { needs } from '@cluster/testkit'
+import { NO_ROUTERS, needs } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { CTL, runCommand, SERVICE, startCommand } from '../src/command.ts'
 import { pageText } from '../src/pages.ts'
@@ -46,6 +46,7 @@ async function machine() {
       CLUSTER_LISTENMULTIADDRESS: at(),
       CLUSTER_EMBEDDED_LISTENMULTIADDRESS: at(),
       ...(line.includes('ipfs-cluster-service') && {
+        ...NO_ROUTERS,
         CLUSTER_LISTENMULTIADDRESS: at(cluster),
         CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS: at(rest),
         CLUSTER_IPFSPROXY_LISTENMULTIADDRESS: at(),

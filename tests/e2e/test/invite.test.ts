@@ -21,8 +21,9 @@ it('a peer joins with the line that `peers invite` prints, has the same users, s
 
   const line = await inShell(first, 'ipfs-cluster-ctl peers invite')
   const [, token = ''] = /^ipfs-cluster-service init --join (\S+)\n$/.exec(line) ?? []
-  // The variable for the node's port would select the kind of node by itself.
-  const { CLUSTER_EMBEDDED_LISTENMULTIADDRESS: swarm, ...env } = second.initEnv
+  // The node's variables would select the kind of node by themselves.
+  const env = Object.fromEntries(Object.entries(second.initEnv).filter(([name]) => !name.includes('_EMBEDDED_')))
+  const swarm = second.initEnv.CLUSTER_EMBEDDED_LISTENMULTIADDRESS
   const { stderr } = await second.service(['init', '--join', token], env)
   expect(stderr).toMatch(/uses an embedded IPFS node, like the inviting peer.*\n.* may fill its disk/)
   await second.configure({ 'ipfs_connector.embedded.listen_multiaddress': swarm })

@@ -5,7 +5,7 @@ import { TestCluster } from '../src/cluster.ts'
 import { CTL, runCommand } from '../src/command.ts'
 import { pageText } from '../src/pages.ts'
 import type { Peer } from '../src/peer.ts'
-import { blocksIn, inTerminal, stepsIn } from '../src/terminal.ts'
+import { blocksIn, CLEARED, inTerminal, stepsIn } from '../src/terminal.ts'
 
 // The tests are consecutive nights of one user, and run in order.
 let cluster: TestCluster
@@ -28,7 +28,14 @@ async function run(...commands: string[]): Promise<string> {
 async function cron(script?: string): Promise<string> {
   const lines = blocksIn(page, 'crontab').join('').trim().split('\n')
   const job = lines.pop()?.replace(/^(\S+ ){5}/, '') ?? 'echo no job'
-  const words = ['-i', `HOME=${home}`, ...lines, '/bin/sh', '-c', script ? job.replace(/^.*? >/, `${script} >`) : job]
+  const words = [
+    ...CLEARED,
+    `HOME=${home}`,
+    ...lines,
+    '/bin/sh',
+    '-c',
+    script ? job.replace(/^.*? >/, `${script} >`) : job,
+  ]
   const { stdout, stderr } = await runCommand('env', words, { cwd: home })
   return stdout + stderr
 }

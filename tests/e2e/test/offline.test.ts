@@ -1,12 +1,13 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { skipFor } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
 import { Lab } from '../lab/hosts.ts'
 import { labObstacle } from '../lab/namespace.ts'
+import { TestCluster } from '../src/cluster.ts'
 
 /* Tests tools/test/offline.cjs. "Outside" is a second host of a lab, so even a broken guard reaches only mocks. */
 
@@ -15,21 +16,27 @@ const SERVER = `require('http').createServer((_, response) => response.end()).li
 /** Prints the ways of communicating that work. */
 const PROBE = `
   const dns = require('dns'), { promisify } = require('util')
+  const tcp = (...args) => require('events').once(new (require('net').Socket)().connect(...args), 'connect')
   const udp = require('dgram').createSocket('udp4')
   for (const port of [8000, 3128]) require('http').createServer((_, response) => response.end()).listen(port)
   const ways = {
     loopback: fetch('http://localhost:8000'),
     own: fetch('http://10.0.0.1:8000'),
     proxy: fetch('http://127.0.0.1:3128'),
+    namedProxy: tcp(3128),
     ip4: fetch('http://10.0.0.2:8000'),
     ip6: fetch('http://[fd00::2]:8000'),
+    socket: tcp(8000, '10.0.0.2'),
+    ownLookup: tcp({ port: 8000, host: 'localhost', family: 4, lookup: (_, ...rest) => dns.lookup('10.0.0.2', ...rest) }),
     udp: promisify(udp.send).call(udp, 'x', 8000, '10.0.0.2'),
     lookup: promisify(dns.lookup)('outside.test'),
     promisedLookup: dns.promises.lookup('outside.test'),
     query: new dns.promises.Resolver().resolve4('outside.test'),
+    defaultQuery: promisify(dns.resolve4)('outside.test'),
   }
   Promise.all(Object.entries(ways).map(([name, way]) => way.then(() => name, () => []))).then((names) =>
     process.stdout.write(names.flat().join(' '), () => process.exit()))`
+const ALL_WAYS = 'loopback own proxy namedProxy ip4 ip6 socket ownLookup udp lookup promisedLookup query defaultQuery'
 
 it('tests run under the guard', () => {
   expect(process.env).toHaveProperty('NODE_OPTIONS', expect.stringContaining(GUARD))
@@ -48,11 +55,17 @@ it('under the guard, only package managers reach another host', skipFor(await la
   const guarded = (...args: string[]) =>
     namespace.run('env', '-i', 'HTTPS_PROXY=http://127.0.0.1:3128', process.execPath, '-r', GUARD, ...args)
 
-  expect(await guarded(npm)).toBe('loopback own proxy ip4 ip6 udp lookup promisedLookup query')
+  expect(await guarded(npm)).toBe(ALL_WAYS)
   expect(await guarded(probe)).toBe('loopback own')
-  for (const scrubbed of [
-    `spawn('sh', ['-c', '"$0" "$1"', ...process.argv], { env: {}, stdio: 'inherit' })`,
-    `spawnSync('env', ['-i', ...process.argv], { stdio: 'inherit' })`,
-  ])
-    expect(await guarded('-e', `child_process.${scrubbed}`, probe), scrubbed).toBe('loopback own')
+  const child = `child_process.spawn('sh', ['-c', '"$0" "$1"', ...process.argv], { stdio: 'inherit' })`
+  expect(await guarded('-e', child, probe), 'a child').toBe('loopback own')
+  expect(await namespace.run(process.execPath, probe), "in a test's namespace").toBe(ALL_WAYS)
+})
+
+it('the peers of a test have no routers and no bootstrap peers', async () => {
+  await using cluster = await TestCluster.create()
+  for (const { setup } of await cluster.addPeers(2)) {
+    const { ipfs_connector } = JSON.parse(await readFile(join(setup.folder, 'service.json'), 'utf8'))
+    expect(ipfs_connector.embedded).toMatchObject({ network: 'fetching', routers: [], bootstrap: [] })
+  }
 })

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises'
 import type { Peer } from '@cluster/e2e/peer.ts'
 
 /** Environment that enables memory measurement in a TypeScript peer. */
-export const MEASURABLE = { NODE_OPTIONS: '--inspect=127.0.0.1:0' }
+export const MEASURABLE = { NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --inspect=127.0.0.1:0` }
 
 /** Memory usage in megabytes. */
 export interface Memory {
