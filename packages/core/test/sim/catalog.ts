@@ -38,6 +38,13 @@ export class Catalog {
     return [block, ...links.flatMap((link) => this.blocksUnder(link, depth - 1))]
   }
 
+  /** The blocks that a node can reach from a root, which excludes those below one that it lacks. */
+  storedUnder(cid: CidText, stored: ReadonlyMap<CidText, unknown>): readonly Block[] {
+    const [block] = this.blocksUnder(cid, 1)
+    if (block === undefined || !stored.has(block.cid)) return []
+    return [block, ...(this.#links.get(cid) ?? []).flatMap((link) => this.storedUnder(link, stored))]
+  }
+
   #lookUp(text: CidText): Block | undefined {
     const cid = parseCid(text)
     return isIdentity(cid) ? { cid: text, data: cid.multihash.digest } : this.#byKey.get(keyOf(cid))

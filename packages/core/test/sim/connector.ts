@@ -27,12 +27,14 @@ import type { IpfsNode } from './ipfs-node.ts'
 import type { MoveOracle } from './move-oracle.ts'
 import type { Network } from './network.ts'
 import type { Oracle } from './oracle.ts'
+import type { TrashOracle } from './trash-oracle.ts'
 
 export interface IpfsEnvironment extends Environment {
   readonly random: SeededRandom
   readonly network: Network
   readonly oracle: Oracle
   readonly moves: MoveOracle
+  readonly trash: TrashOracle | undefined
   readonly catalog: Catalog
   trace(line: string): void
 }
@@ -50,6 +52,7 @@ export class Connector implements IpfsConnector {
   readonly pinsHoldUpGc: boolean
   readonly canKeepBlocks: boolean
   readonly isEmbedded: boolean
+  readonly canSpareRoots: boolean
   readonly #world: IpfsEnvironment
   readonly #host: Machine
   readonly #node: IpfsNode
@@ -64,6 +67,7 @@ export class Connector implements IpfsConnector {
     this.#clock = clock
     this.pinsHoldUpGc = host.ipfs.spec.pinsHoldUpGc
     this.isEmbedded = host.ipfs.spec.isEmbedded === true
+    this.canSpareRoots = this.isEmbedded
     // Most nodes can, but a connector that a user supplies need not.
     this.canKeepBlocks = host.ipfs.spec.isDiskVisible || this.pinsHoldUpGc
   }
@@ -164,17 +168,24 @@ export class Connector implements IpfsConnector {
   async *repoGc(options: GcOptions = {}): AsyncIterable<GcKey> {
     await this.#wait(options)
     while (this.pinsHoldUpGc && this.#pinning.size > 0) await this.#wait(options, 1_000)
-    const garbage = this.sweep(this.canKeepBlocks ? options.keep : [])
+    // As in the embedded node, the pins are read before the roots to spare.
+    const spared = options.spare && [
+      ...this.#node.pins.keys(),
+      ...this.#node.leases,
+      ...(await Array.fromAsync(options.spare())),
+    ]
+    const garbage = this.sweep(this.canKeepBlocks ? options.keep : [], spared)
     if (this.isEmbedded) options.onSwept?.()
     for (const key of garbage) yield { key, error: '' }
   }
 
   /** Deletes and returns the blocks that nothing protects. */
-  sweep(keep: readonly CidText[] = []): readonly CidText[] {
+  sweep(keep: readonly CidText[] = [], spared: readonly CidText[] = []): readonly CidText[] {
     const { catalog } = this.#world
     const { pins, leases, depths } = this.#node
     const pinned = [...pins.keys(), ...leases].map((cid) => catalog.blocksUnder(cid, depths.get(cid)))
     const needed = [...pinned, ...this.#pinning, ...keep.map((cid) => catalog.blocksUnder(cid, 0))]
+    for (const cid of spared) needed.push(catalog.storedUnder(cid, this.#node.blocks))
     const kept = new Set(needed.flat().map(({ cid }) => cid))
     const garbage = [...this.#node.blocks.keys()].filter((cid) => !kept.has(cid))
     if (garbage.length > 0) this.#assertWritable()
@@ -182,6 +193,7 @@ export class Connector implements IpfsConnector {
     for (const cid of garbage) this.#node.remove(cid)
     if (garbage.length > 0) this.#world.note('collections', `${this.#host.name} collects ${garbage.length} blocks`)
     this.#world.oracle.afterCollection(this.#host)
+    this.#world.trash?.afterCollection(this.#host, new Set(garbage))
     return garbage
   }
 

@@ -24,7 +24,7 @@ export const COUNTERS = [
   ...(['checkedDrops', 'checkedHandovers', 'audits', 'auditedUnderReplicated', 'auditedUnavailable'] as const),
   ...(['convergedPins', 'badInputs', 'cutLists', 'foreignInputs', 'checkedUndos', 'sharedPins'] as const),
   ...(['settledUnderFaults', 'settledPartitions', 'repairsUnderFaults', 'checkedSpreads', 'checkedMoves'] as const),
-  'collectionsWithoutReplica',
+  ...(['collectionsWithoutReplica', 'sparedReplicas', 'freedReplicas'] as const),
 ] as const
 
 export type Counter = (typeof COUNTERS)[number]

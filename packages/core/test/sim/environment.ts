@@ -17,6 +17,7 @@ export type Invariant =
   | 'repair'
   | 'voluntary'
   | 'gc'
+  | 'trash'
   | 'bulk'
   | 'undo'
   | 'hold'

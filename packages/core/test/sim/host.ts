@@ -255,13 +255,15 @@ export class Host {
   }
 }
 
-function emptyStores(): Pick<PeerAdapters, 'ledger' | 'sizes' | 'history' | 'adminStates' | 'adoption'> {
+function emptyStores(): Pick<PeerAdapters, 'ledger' | 'sizes' | 'history' | 'trash' | 'adminStates' | 'adoption'> {
   let notes: readonly AdminRecord[] = []
   let stage: AdoptionStage | undefined
   return {
     ledger: new MemoryLedger(),
     sizes: new MemorySizeStore(),
     history: memoryHistoryStores(),
+    // No run turns `auto_gc` off after it was on, so there is never anything to destroy.
+    trash: { ...memoryHistoryStores(), destroy: async () => {} },
     adminStates: {
       read: async () => notes,
       async write(next) {

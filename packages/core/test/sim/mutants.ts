@@ -228,6 +228,12 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
       },
     ],
   },
+  'collects-trash': {
+    bug: 'an automatic collection ignores the grace period',
+    violates: ['trash'],
+    seed: 68,
+    edits: [{ file: 'content/gc.ts', right: 'spare: emptying?.spare', wrong: 'spare: undefined' }],
+  },
   'trusts-pin-list': {
     bug: 'a listed replica counts without being read',
     violates: ['durability'],

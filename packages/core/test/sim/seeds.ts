@@ -7,6 +7,9 @@ export const hasAccounts = (seed: number): boolean => seed % 10 === 7
 /** The runs whose seed ends in 8 consist of uploads and collections. */
 export const hasUploads = (seed: number): boolean => seed % 10 === 8
 
+/** In the runs of uploads whose seed ends in 68, 78 or 88, the peers collect garbage by themselves. */
+export const hasAutoGc = (seed: number): boolean => [68, 78, 88].includes(seed % 100)
+
 /** The runs whose seed ends in 3 use crdt instead of raft, and so does every fifth run of uploads. */
 export const usesCrdt = (seed: number): boolean => seed % 10 === 3 || seed % 50 === 38
 

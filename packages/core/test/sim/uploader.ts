@@ -84,7 +84,7 @@ export class Uploader {
     faults.areLasting = true
     faults.breakLink(leader, to)
     if (await add(fresh)) world.count('laggingAdd')
-    world.oracle.uploads.delete(repeated.dag)
+    this.#giveUp(repeated)
     if (await request(world, via, 'unpin', (api, options) => api.unpin(repeated.dag.cid, options))) await add(repeated)
     await world.sleep(2 * MINUTE)
     faults.endAll()
@@ -190,12 +190,16 @@ export class Uploader {
     const world = this.#world
     const { cid } = file.dag
     const via = world.random.pick(world.hosts)
-    world.oracle.uploads.delete(file.dag)
+    this.#giveUp(file)
     world.trace(`> unpin ${cid} through ${via.name}`)
     // A failed unpin may take effect at any later time, so the file is not used again.
     if (!(await request(world, via, `unpin ${cid}`, (api, options) => api.unpin(cid, options)))) return
     if (addsAgain) await this.#addAnyhow(file)
     else this.#idle.add(file)
+  }
+
+  #giveUp({ dag }: File): void {
+    if (this.#world.oracle.uploads.delete(dag)) this.#world.trash?.beforeRemoval(dag)
   }
 
   async #collectAll(collection: Collection): Promise<void> {
@@ -211,6 +215,7 @@ export class Uploader {
   /** Returns the error, or an empty string. */
   async #collect(host: Host, collection: Collection, limitMs?: number): Promise<string> {
     const world = this.#world
+    if (world.trash?.isWatching) return ''
     if (collection === 'ownGc') {
       if (host.ipfs.spec.isEmbedded || !host.ipfs.isUp) return ''
       world.count(collection, `> ${collection} on ${host.name}`)

@@ -4,6 +4,7 @@ import { pause } from '@cluster/runtime'
 import { SeededRandom } from '@cluster/testkit'
 import type { PeerSettings } from '../../src/node/compose.ts'
 import { defaultSettings } from '../../src/node/default-settings.ts'
+import { defaultHistorySettings } from '../../src/settings/history.ts'
 import { Catalog } from './catalog.ts'
 import type { Counter, Counts } from './counters.ts'
 import { CHUNK_BYTES, type Dag, dagOf, FILE_CHUNKS } from './dag.ts'
@@ -15,7 +16,8 @@ import { Network } from './network.ts'
 import { Oracle } from './oracle.ts'
 import { RequestOracle } from './request-oracle.ts'
 import { ProcessClock, Scheduler } from './scheduler.ts'
-import { hasLastingFaults, hasUploads, SCRIPTED_SEED, usesCrdt } from './seeds.ts'
+import { hasAutoGc, hasLastingFaults, hasUploads, SCRIPTED_SEED, usesCrdt } from './seeds.ts'
+import { GRACE_MS, TrashOracle } from './trash-oracle.ts'
 
 export const SECOND = 1_000
 export const MINUTE = 60 * SECOND
@@ -42,6 +44,8 @@ export class World {
   readonly oracle = new Oracle(this)
   readonly requests = new RequestOracle(this)
   readonly moves = new MoveOracle(this)
+  /** Set in a run with `auto_gc`. */
+  readonly trash: TrashOracle | undefined
   readonly isCrdt: boolean
   readonly isScripted: boolean
   readonly settings: PeerSettings
@@ -75,6 +79,7 @@ export class World {
     this.random = new Reseedable(seed)
     this.#onLine = onLine
     this.#hasUploads = hasUploads(seed)
+    this.trash = hasAutoGc(seed) ? new TrashOracle(this) : undefined
     this.isCrdt = usesCrdt(seed)
     this.isScripted = seed === SCRIPTED_SEED
     this.#domains = this.random.pick([[''], [''], ['eu', 'us'], ['eu', 'us'], ['eu', 'us', 'asia']])
@@ -101,7 +106,8 @@ export class World {
   }
 
   addHost(initialPeers?: () => readonly Host[]): Host {
-    const spec = this.isScripted ? SLOW_SPEC : (this.#hasUploads ? ampleSpecOf : specOf)(this.random)
+    const randomSpec = () => (this.#hasUploads ? ampleSpecOf(this.random, this.trash ? 1 : 0.4) : specOf(this.random))
+    const spec = this.isScripted ? SLOW_SPEC : randomSpec()
     const inTurn = this.#domains[this.hosts.length % this.#domains.length] ?? ''
     const host = new Host(this, spec, this.random.chance(0.8) ? inTurn : this.random.pick(this.#domains), initialPeers)
     this.hosts.push(host)
@@ -114,7 +120,8 @@ export class World {
   settingsOf({ name, domain }: Machine): PeerSettings {
     const { settings } = this
     const tags = { metric_ttl: 30 * SECOND, tags: { [this.#tag]: domain || 'default' } }
-    return { ...settings, tags, cluster: { ...settings.cluster, peername: name } }
+    const autoGc = this.trash && { autoGc: true, history: { ...defaultHistorySettings, gracePeriodMs: GRACE_MS } }
+    return { ...settings, tags, cluster: { ...settings.cluster, ...autoGc, peername: name } }
   }
 
   isMember(host: Host): boolean {
@@ -289,11 +296,11 @@ const specOf = (random: SeededRandom): IpfsSpec => ({
 })
 
 /** A node on which every upload fits, so that none has a reason to fail. */
-const ampleSpecOf = (random: SeededRandom): IpfsSpec => ({
+const ampleSpecOf = (random: SeededRandom, embeddedChance: number): IpfsSpec => ({
   ...specOf(random),
   capacity: 1e11,
   msPerBlock: random.pick([20, 300]),
-  ...(random.chance(0.4)
+  ...(random.chance(embeddedChance)
     ? { isEmbedded: true, isDiskVisible: true, pinsHoldUpGc: false }
     : { collectsAfterUnpin: random.chance(0.7) }),
 })
