@@ -10,7 +10,8 @@ const RECURSIVE = { mode: 'recursive', maxDepth: -1, pinUpdate: undefined } as c
 export async function commitRoot(job: Job, wanted: Pin, { cid, ...sized }: Root): Promise<Pin> {
   const { deps, addOptions, owner, outputs, signal, by } = job
   const options = { signal, isUpload: true, ...(by && { by }) }
-  const existing = await (owner ? owner.existing?.(cid) : ownPin(deps.state, cid))
+  const ofOwner = addOptions.keepExisting ? owner?.existing?.(cid) : undefined
+  const existing = await (owner ? ofOwner : ownPin(deps.state, cid))
   // An expired pin is only waiting to be removed.
   if (
     addOptions.keepExisting &&
