@@ -45,7 +45,7 @@ async function peer(steps: readonly RestoredPin[] = [], failure?: Error) {
     history: vi.fn(async function* () {
       yield [{ ...INFO, heldUntil: undefined, change: 'unpin', pin: pinOf(A, { name: 'a\n' }) }]
     }),
-    operations: async () => [{ ...INFO, unpinned: 12, overwritten: 1 }],
+    operations: async () => [{ ...INFO, unpinned: 12, overwritten: 1, names: ['tax'], hasMoreNames: true }],
     purge: vi.fn(async (): Promise<Purged[]> => [{ peer: OTHER, pins: 12, error: '' }]),
   }
   Object.assign(api, mocks)
@@ -125,6 +125,14 @@ it('history lists operations, or the pins of a CID or an operation', async () =>
   const { stdout } = await run('--enc=json', 'history', '--operation', 'op1')
   expect(JSON.parse(stdout)).toMatchObject({ operation: 'op1', pin: { cid: A } })
   expect(history.mock.calls).toMatchObject([[{ cid: A }], [{ operation: 'op1' }]])
+})
+
+it('history has the names of an operation in JSON, also without a terminal', async () => {
+  const { run } = await peer()
+  expect(JSON.parse((await run('--enc=json', 'history')).stdout)).toMatchObject({
+    names: ['tax'],
+    has_more_names: true,
+  })
 })
 
 it('a purge needs an unambiguous request and a confirmation from every peer', async () => {

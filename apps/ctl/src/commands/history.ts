@@ -13,8 +13,8 @@ export class History extends BaseCommand {
   static override summary = 'List operations that unpinned or overwrote pins'
   static override description = `
 This command lists the operations that removed pins or overwrote their options, newest
-first; on a terminal, with the names of the pins. With a CID, a name or --operation it
-lists the pins, also if they are gone, and with --enc=json their previous options.
+first; on a terminal and in JSON, with the names of the pins. With a CID, a name or
+--operation it lists the pins, also if they are gone, and in JSON their previous options.
 "ipfs-cluster-ctl undo" restores them.
 
 Content that is unpinned in bulk is protected from garbage collection for a grace period.
