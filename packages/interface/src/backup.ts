@@ -101,7 +101,7 @@ export interface RestoredPin {
   readonly isUnderReplicated?: true
   /**
    * Set by an undo with `checksContent`, unless a peer has the content. `gone`: no peer has all of it. `unknown`: only a
-   * peer that cannot be asked may have it. `unchecked`: it was not read in time, or a peer does not support the check.
+   * peer that cannot be asked may have it. `unchecked`: a peer that may have it does not support the check.
    */
   readonly content?: 'gone' | 'unknown' | 'unchecked'
   /** Explains `content` to the user. */

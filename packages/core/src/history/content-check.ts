@@ -1,24 +1,24 @@
 import type { AbortOptions, PeerId, Pin, RestoredPin } from '@cluster/interface'
 import { PEER_TIMEOUT_MS, within } from '@cluster/runtime'
 import { lacksMethod } from '../rpc/lacks-method.ts'
+import { callWhileResponsive } from '../rpc/responsive.ts'
 import { HOLDINGS, type Holding } from '../tracker/deps.ts'
 import { HOLDINGS_MAX } from '../tracker/holders.ts'
 import type { UndoDeps } from './deps.ts'
 
 export type Content = Pick<Pin, 'cid' | 'maxDepth'>
 type Finding = Pick<RestoredPin, 'content' | 'contentNote'>
-/** `silent`: the call has failed. `unread`: there was no time left, or the peer lacks the method. */
+/** `silent`: the call has failed. `unread`: the peer lacks the method. */
 type NoAnswer = 'silent' | 'unread'
 /** What each peer has of one pin. */
 type Answers = Map<PeerId, Holding | NoAnswer>
 
-/** The time that one undo spends on reading blocks. Roots are looked up without this limit. */
-const READ_BUDGET_MS = 30_000
 const NAMED_PEERS_MAX = 3
 
 /** Whether this peer's IPFS node has all blocks of the content, in the pinset or not. */
 export async function hasContent({ checker }: UndoDeps, content: Content, options: AbortOptions): Promise<boolean> {
-  const { verdict } = await checker.check(content, { ...options, depth: 'whole', priority: 'verify', client: 'undo' })
+  const how = { depth: 'whole', priority: 'verify', client: 'undo', failsIfIdle: true } as const
+  const { verdict } = await checker.check(content, { ...options, ...how })
   return verdict === 'intact'
 }
 
@@ -32,7 +32,6 @@ export class ContentCheck {
   readonly #namesPeers: boolean
   /** These peers are not asked again, so that each costs one timeout at most. */
   readonly #failed = new Map<PeerId, NoAnswer>()
-  #readMsLeft = READ_BUDGET_MS
 
   constructor(deps: UndoDeps, { namesPeers, signal }: { readonly namesPeers: boolean } & AbortOptions) {
     this.#deps = deps
@@ -85,21 +84,20 @@ export class ContentCheck {
     return false
   }
 
+  /** Takes as long as the content needs, unless the peer or its IPFS node stops responding. */
   async #read(peer: PeerId, content: Content): Promise<boolean | NoAnswer> {
     const { self, remote, clock } = this.#deps
-    if (this.#readMsLeft <= 0) return 'unread'
-    const end = clock.monotonic() + this.#readMsLeft
-    let deadline: AbortSignal | undefined
+    const failure = this.#failed.get(peer)
+    if (failure !== undefined) return failure
+    const startedAt = clock.monotonic()
     try {
-      return await within(clock, this.#readMsLeft, this.#options, (to) => {
-        deadline = to.signal
-        return peer === self ? hasContent(this.#deps, content, to) : remote.hasContent(peer, content, to)
-      })
+      if (peer === self) return await hasContent(this.#deps, content, this.#options)
+      return await callWhileResponsive(this.#deps, peer, this.#options, (to) => remote.hasContent(peer, content, to))
     } catch (err) {
       const answer = this.#noAnswer(err)
-      return deadline?.aborted ? 'unread' : answer
-    } finally {
-      this.#readMsLeft = end - clock.monotonic()
+      // A quick failure may concern only this content.
+      if (clock.monotonic() - startedAt >= PEER_TIMEOUT_MS) this.#failed.set(peer, answer)
+      return answer
     }
   }
 
@@ -114,7 +112,7 @@ export class ContentCheck {
     if (unread)
       return {
         content: 'unchecked',
-        contentNote: 'the content was not checked: reading it takes too long, or a peer does not support the check',
+        contentNote: 'the content was not checked: a peer that may have it does not support the check',
       }
     if (!silent) return { content: 'gone', contentNote: root ? 'part of the content is gone' : 'the content is gone' }
     const names = silent.map(([peer]) => this.#deps.peerNames.nameOf(peer) || peer)

@@ -1,5 +1,7 @@
-import { ADMIN_ACCOUNT, type BulkChange, nanosOf, PinKey, pinOf } from '@cluster/interface'
+import { ADMIN_ACCOUNT, type BulkChange, nanosOf, PinKey, PinType, pinOf } from '@cluster/interface'
+import { pause } from '@cluster/runtime'
 import { describe, expect, it, vi } from 'vitest'
+import { BATCH_MAX } from '../../src/pins/bulk/plan.ts'
 import { ALL, account, flat, onePeer, ROOT } from '../accounts/support.ts'
 import { cidOf } from '../support/cids.ts'
 import { each, Peers } from './peers.ts'
@@ -76,7 +78,13 @@ describe('the content check of undo', () => {
     const [latest] = await peers.run(cluster.operations())
     const undo = (isDryRun = true) =>
       peers.all(cluster.undo(latest?.operation ?? '', { isDryRun, checksContent: true }))
-    return { peers, undo }
+    return { peers, undo, operation: latest?.operation ?? '' }
+  }
+
+  async function slowUndo(peers: Peers, operation: string, { isDryRun = false } = {}) {
+    const steps = flat(peers.at(0).cluster.undo(operation, { isDryRun, checksContent: true }))
+    await peers.pass(145_000)
+    return (await peers.run(steps)).map(({ content }) => content)
   }
 
   it('reports content that is gone, also when the pin is back already', async () => {
@@ -99,7 +107,7 @@ describe('the content check of undo', () => {
     expect(await undo()).toMatchObject([{ content: 'gone', contentNote: 'part of the content is gone' }])
   })
 
-  it('tells a peer that cannot be asked from one that lacks the method, and from a read that is too long', async () => {
+  it('tells a peer that cannot be asked from one that lacks the method', async () => {
     const { peers, undo } = await removed()
     peers.ipfs(2).blocks.set(a, Uint8Array.of(1))
     for (const method of ['PinTracker.Holdings', 'PinTracker.HasContent']) {
@@ -110,10 +118,36 @@ describe('the content check of undo', () => {
       expect(await undo()).toMatchObject([{ content: 'unchecked' }])
       peers.unknown.clear()
     }
-    vi.spyOn(peers.ipfs(2), 'readBack').mockImplementation(
-      (_, { signal } = {}) =>
-        new Promise((_, reject) => signal?.addEventListener('abort', () => reject(signal.reason))),
-    )
-    expect(await undo()).toMatchObject([{ content: 'unchecked' }])
+  })
+
+  it.each([
+    { holder: 0, bad: 0, content: undefined },
+    { holder: 2, bad: 0, content: undefined },
+    { holder: 2, bad: 1, content: 'gone' },
+  ])('waits for a long read on peer $holder that finds $bad bad blocks', async ({ holder, bad, content }) => {
+    const { peers, operation } = await removed()
+    peers.ipfs(holder).blocks.set(a, Uint8Array.of(1))
+    vi.spyOn(peers.ipfs(holder), 'readBack').mockImplementation(async (_, { signal, onProgress } = {}) => {
+      for (const blocks of [1, 2]) await pause(peers.clock, 70_000, signal).then(() => onProgress?.({ blocks }))
+      return { blocks: 2, bytes: 2, mended: 0, bad, why: '' }
+    })
+    expect(await slowUndo(peers, operation, { isDryRun: true })).toEqual([content])
+  })
+
+  it('restores all pins before it reads, and gives up once on an IPFS node that hangs', async () => {
+    const peers = await Peers.start(1)
+    const [{ cluster }, ipfs] = [peers.at(0), peers.ipfs(0)]
+    const cids = Array.from({ length: BATCH_MAX + 1 }, (_, i) => cidOf(`${i}`))
+    for (const cid of cids) ipfs.stuck.add(cid)
+    await peers.run(Promise.all(cids.map((cid) => cluster.pin(pinOf(cid)))))
+    const [removal] = await peers.all(cluster.bulk(each<BulkChange>(cids.map((cid) => ({ type: 'unpin', cid })))))
+    for (const cid of cids) ipfs.blocks.set(cid, Uint8Array.of(1))
+    const pinsAtRead: number[] = []
+    vi.spyOn(ipfs, 'readBack').mockImplementation(async (_, { signal } = {}) => {
+      pinsAtRead.push((await flat(cluster.pins(PinType.data))).length)
+      return new Promise((_, reject) => signal?.addEventListener('abort', () => reject(signal.reason)))
+    })
+    expect(await slowUndo(peers, removal?.operation ?? '')).toEqual(cids.map(() => 'unknown'))
+    expect(pinsAtRead).toEqual([cids.length])
   })
 })

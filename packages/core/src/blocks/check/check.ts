@@ -17,6 +17,8 @@ export interface CheckOptions extends AbortOptions {
   readonly isSmall?: boolean
   /** Pinning has failed, so missing blocks are to be expected. */
   readonly hasFailed?: boolean
+  /** The check fails if IPFS stops delivering blocks, as that of a handover always does. */
+  readonly failsIfIdle?: boolean
 }
 
 export interface CheckResult extends Pick<ReadBack, 'blocks' | 'bytes' | 'why' | 'notChecked'> {

@@ -48,8 +48,8 @@ export interface BadBlock {
 
 /** A disk reads whole pages, so a smaller block counts as this many bytes against the budget. */
 const PAGE_BYTES = 4_096
-/** A handover's read fails if IPFS delivers no block for this long, so that another peer can stand in. */
-const HANDOVER_IDLE_MS = 120_000
+/** The read of a handover or an undo fails if IPFS delivers no block for this long, so that another peer can stand in. */
+const IDLE_MS = 120_000
 /** The most checks that one client can have in a lane without waiting for them. */
 const POLLED_MAX = 256
 /** Reports about the same pin or block are checked this often. */
@@ -222,7 +222,7 @@ export class ReplicaChecker implements Startable {
   async #read(pin: Replica, options: CheckOptions, resumable: ResumableRead | undefined) {
     const { ipfs, clock } = this.#deps
     const { depth, priority, signal } = options
-    const idleMs = priority === 'handover' ? HANDOVER_IDLE_MS : 0
+    const idleMs = priority === 'handover' || options.failsIfIdle ? IDLE_MS : 0
     using idle = new Deadline(clock, idleMs, { signal, expired: () => timedOutAfter(idleMs) })
     let counted = 0
     const onBlock: ResumableRead['onBlock'] = async (bytes, position) => {

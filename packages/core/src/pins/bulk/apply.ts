@@ -41,6 +41,8 @@ const FATAL: readonly ErrorCode[] = ['NO_LEADER', 'UNKNOWN_OUTCOME', 'STOPPED', 
 /** How long a write waits for room in a queue. A full raft log gets room only when a snapshot has been written. */
 const BUSY_WAIT_MS = 600_000
 const BUSY_RETRY_MS = 200
+/** A review can take hours, so it must not hold up the commits. This many batches can wait for it in memory. */
+const UNREVIEWED_MAX = 40
 
 export interface BulkRequest {
   /** Labels the operation in the history. */
@@ -73,9 +75,21 @@ export async function* applyBulkChange(
   const removals = (await plan.count('removals')) + (await plan.count('sharded removals'))
   using operation = new BulkOperation(deps, command, options, { shards, accounts })
   await operation.allowRemovals({ removals, invalid: 0 })
-  for (const phase of PHASES)
-    for await (const steps of plan.steps(phase, options))
-      for await (const results of operation.apply(steps)) yield (await review?.(steps, results)) ?? results
+  const unreviewed: (readonly [readonly Step[], readonly RestoredPin[]])[] = []
+  async function* reviewed() {
+    for (const [steps, results] of unreviewed.splice(0)) yield (await review?.(steps, results)) ?? results
+  }
+  try {
+    for (const phase of PHASES)
+      for await (const steps of plan.steps(phase, options))
+        for await (const results of operation.apply(steps)) {
+          unreviewed.push([steps, results])
+          if (review === undefined || unreviewed.length >= UNREVIEWED_MAX) yield* reviewed()
+        }
+  } finally {
+    // What was committed before a failure is reported too.
+    yield* reviewed()
+  }
 }
 
 /** A step on its way to the log. */

@@ -50,7 +50,7 @@ const restoredPin = s.named('RestoredPin', () =>
     ),
     content: s.optional(
       s.oneOf(['gone', 'unknown', 'unchecked']),
-      'set by an undo with `check-content` if no peer has all of the content, if only a peer that cannot be asked may have it, or if it was not read in time',
+      'set by an undo with `check-content` if no peer has all of the content, if only a peer that cannot be asked may have it, or if a peer that may have it does not support the check',
     ),
     contentNote: s.optional(s.nonEmpty(s.string), 'explains `content`'),
   }),
