@@ -128,7 +128,8 @@ describe('the content check of undo', () => {
     const { peers, operation } = await removed()
     peers.ipfs(holder).blocks.set(a, Uint8Array.of(1))
     vi.spyOn(peers.ipfs(holder), 'readBack').mockImplementation(async (_, { signal, onProgress } = {}) => {
-      for (const blocks of [1, 2]) await pause(peers.clock, 70_000, signal).then(() => onProgress?.({ blocks }))
+      for (const blocks of [1, 2])
+        await pause(peers.clock, 70_000, signal).then(() => onProgress?.({ blocks, bytes: blocks }))
       return { blocks: 2, bytes: 2, mended: 0, bad, why: '' }
     })
     expect(await slowUndo(peers, operation, { isDryRun: true })).toEqual([content])
