@@ -81,6 +81,14 @@ it('paths are blocked and unblocked, and none if one is invalid', async () => {
   ])
 })
 
+it('a removal warns if the content stays blocked', async () => {
+  const { ctl, takedowns } = await start()
+  expect(await ctl('rm', CID)).toMatchObject({ code: 0, stderr: '' })
+  const path = `/ipfs/${CID}`
+  vi.spyOn(takedowns, 'unblock').mockResolvedValue({ path, reason: '', createdAt: 1, stillBlocked: path })
+  expect(await ctl('rm', CID)).toMatchObject({ code: 0, stderr: expect.stringContaining(`still blocks "${path}"`) })
+})
+
 it('the listing has paths and lists, without control characters', async () => {
   const { stdout } = await (await start()).ctl('ls')
   expect(stdout).toContain(`List: bad | 2 rules | ${CID}`)

@@ -132,6 +132,8 @@ export type Takedown = {
   readonly files?: readonly CidText[] | undefined
   /** Only from `block`: the IDs of the members whose release applies just a part of this takedown. */
   readonly outdatedPeers?: readonly string[] | undefined
+  /** Only from `unblock`: a path of the same content that another takedown or a list blocks. */
+  readonly stillBlocked?: string | undefined
 } & (
   | { readonly path: string; readonly list?: undefined }
   | { readonly list: string; readonly cid: CidText; readonly rules: number; readonly path?: undefined }

@@ -90,7 +90,12 @@ $ ipfs-cluster-ctl denylist rm --list badbits`
     const { client, out } = await this.session(flags)
     if (list !== undefined) out.value(await requireGateway(client.removeDenylist(list)), codec, takedownText)
     await this.forEach(paths, async (path) => {
-      out.value(await requireGateway(client.unblockPath(path)), codec, takedownText)
+      const takedown = await requireGateway(client.unblockPath(path))
+      out.value(takedown, codec, takedownText)
+      if (takedown.stillBlocked !== undefined)
+        note(
+          `warning: another takedown or an imported list still blocks ${quoted(takedown.stillBlocked)}. Fix: find it with "denylist ls", and remove it too`,
+        )
     })
   }
 }

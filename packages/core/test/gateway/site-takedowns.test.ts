@@ -46,6 +46,20 @@ it.each(['leak', 'leak.html'])('one record for /%s follows the file through vers
   expect([denylist.isEmpty, await takedowns.list()]).toEqual([true, []])
 })
 
+it('a removal names what another takedown still blocks', async () => {
+  const { takedowns, serve, deploy } = await setUp()
+  for (const host of [WWW, OTHER]) await serve(host)
+  const { root, own } = await deploy({ leak: 'secret' })
+  const path = `${WWW}/leak`
+  const seen = []
+  for (const second of [`${OTHER}/leak`, WWW, own('leak'), root, `${WWW}/unrelated`]) {
+    for (const each of [path, second]) await takedowns.block(each)
+    seen.push((await takedowns.unblock(path)).stillBlocked)
+    expect(await takedowns.unblock(second)).not.toHaveProperty('stillBlocked')
+  }
+  expect(seen).toEqual([path, path, own('leak'), `${root}/leak`, undefined])
+})
+
 it('finds a file that a redeploy has removed, and stores its CID where release 1.1.0 reads it', async () => {
   const { cluster, takedowns, serve, deploy, blocked } = await setUp()
   await serve(WWW)

@@ -85,7 +85,7 @@ describe('a blocked path', () => {
     const world = await worldOf(2)
     world.lagging.set(world.peer(1).id, [])
     await world.first.cluster.takedowns.block(a)
-    await world.peer(1).cluster.takedowns.unblock(a)
+    expect(await world.peer(1).cluster.takedowns.unblock(a)).not.toHaveProperty('stillBlocked')
     expect(await world.first.cluster.takedowns.list()).toEqual([])
   })
 })
@@ -102,6 +102,13 @@ it.each([
 })
 
 describe('an imported list', () => {
+  it('is checked after the removal of a takedown, also on a peer without a gateway', async () => {
+    const { takedowns } = (await onePeer()).cluster
+    await takedowns.importList('abuse', once(A))
+    await takedowns.block(a)
+    expect(await takedowns.unblock(a)).toMatchObject({ stillBlocked: A })
+  })
+
   it('replaces its former version, and cannot lift what an administrator has blocked', async () => {
     const { cluster } = await onePeer()
     await cluster.takedowns.block(a)

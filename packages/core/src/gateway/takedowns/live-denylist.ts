@@ -75,6 +75,17 @@ export class LiveDenylist implements Denylist {
     return path !== undefined && (this.#isTakenDown(path, 'blocksBelow') || listsBlockBelow(this.#lists(), path))
   }
 
+  /** The first path that is blocked even without a record, whose removal this peer may not have applied yet. */
+  findBlockedWithout(record: CidText, paths: readonly string[]): string | undefined {
+    const own = this.#blocks.get(record) ?? []
+    for (const path of own) this.#paths.count(path, -1)
+    try {
+      return paths.find((path) => this.blocks(path))
+    } finally {
+      for (const path of own) this.#paths.count(path, 1)
+    }
+  }
+
   /** Resolves when every takedown is in force. Throws CONTENT_UNAVAILABLE. */
   async whenComplete({ signal }: AbortOptions): Promise<void> {
     while (this.#isStale || this.#listing !== undefined)

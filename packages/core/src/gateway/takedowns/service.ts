@@ -152,7 +152,8 @@ export class TakedownService implements TakedownApi {
     if (stored !== undefined && blockOf(stored).isExpanded) await this.#removeExpansion(path, removal)
     const removed = await removeRecord(this.#deps, cid, removal)
     if (removed === undefined) throw new ClusterError('TAKEDOWN_NOT_FOUND', { what: path.text })
-    return takedownOf(removed)
+    const stillBlocked = await this.#stillBlocked(removed, options)
+    return { ...takedownOf(removed), ...(stillBlocked !== undefined && { stillBlocked }) }
   }
 
   async importList(name: string, text: AsyncIterable<Uint8Array>, options: ChangeOptions = {}): Promise<Takedown> {
@@ -195,6 +196,27 @@ export class TakedownService implements TakedownApi {
     } catch (err) {
       options.signal?.throwIfAborted()
       return { site, found: [], failure: errorText(err) }
+    }
+  }
+
+  /** Returns a path of a removed takedown that the gateways go on refusing. */
+  async #stillBlocked(removed: GatewayRecord, options: AbortOptions): Promise<string | undefined> {
+    const { consensus, policy, logger } = this.#deps
+    const { path, files, versions } = blockOf(removed)
+    const inVersions = versions.map((cid) => path.replace(/^\/ipns\/[^/]+/, `/ipfs/${cid}`))
+    const paths = [path, ...files.map((cid) => `/ipfs/${cid}`), ...inVersions]
+    // A peer without a gateway does not keep the lists in memory.
+    const denylist =
+      this.#live ?? new LiveDenylist(this.#deps, consensus.pinset, policy.sync, new SiteRoots(this.#sites))
+    try {
+      await denylist.whenComplete(options)
+      return denylist.findBlockedWithout(removed.cid, paths)
+    } catch (err) {
+      // The removal has been committed, so it must not be reported as a failure.
+      logger.warn('cannot check whether an unblocked path has another takedown', { path, err })
+      return undefined
+    } finally {
+      if (denylist !== this.#live) denylist.stop()
     }
   }
 

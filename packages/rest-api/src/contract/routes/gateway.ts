@@ -58,6 +58,10 @@ const takedown = s.named('Takedown', () =>
         'outdated_peers',
         s.optional(s.strings(string), 'when blocking: the members whose release applies just a part of the takedown'),
       ),
+      stillBlocked: s.keyed(
+        'still_blocked',
+        s.optional(string, 'when unblocking: a path of the same content that another takedown or a list blocks'),
+      ),
       list: s.optional(string, 'the name of an imported list'),
       cid: s.optional(s.cid, 'the content of the list'),
       rules: s.optional(s.count, 'the number of rules in the list'),
@@ -72,6 +76,7 @@ const takedown = s.named('Takedown', () =>
       site: undefined,
       files: undefined,
       outdatedPeers: undefined,
+      stillBlocked: undefined,
       ...value,
     }),
     ({ path = '', list, cid = '', rules = 0, ...others }): Takedown => ({
