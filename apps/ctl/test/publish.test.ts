@@ -327,6 +327,13 @@ describe('sites', () => {
     expect(state.versions[0]?.cid).toBe(cid)
   })
 
+  it('"pin set" says that it changes a website', async () => {
+    const { state, ctl } = await withVersions(versionOf(A))
+    expect(await ctl(`pin set blog ${B}`)).toMatchObject({ code: 0, stderr: expect.stringContaining('public at blog') })
+    state.sites = [{ subdomain: 'blog.alice', account: 'alice', name: 'blog' }]
+    expect(await ctl(`pin set blog ${C}`)).toMatchObject({ code: 0, stderr: '' })
+  })
+
   it('a rollback to a version that no reachable peer has changes nothing', async () => {
     const { api, state, ctl } = await withVersions(versionOf(A), versionOf(B))
     await api.unpin(B)

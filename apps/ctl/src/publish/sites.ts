@@ -7,6 +7,7 @@ import { ClientError, EXIT } from '../client-error.ts'
 import type { Session } from '../commands/base-command.ts'
 import { escapeForTerminal } from '../format/escape.ts'
 import { shellWord } from '../format/shell.ts'
+import { addressText } from '../format/sites.ts'
 import { quoted, requestsNamed } from '../pin-names.ts'
 import { StatusLine } from '../status-line.ts'
 import { requireGateway } from '../unknown-route.ts'
@@ -63,6 +64,17 @@ export async function sitesOf({ client }: Session, { account, name }: NamedPin, 
   const all = await requireGateway(client.sites({ signal }))
   const own = all.filter((site) => site.account === account && site.name === name)
   return [...own.filter(({ host }) => host !== undefined), ...own.filter(({ host }) => host === undefined)]
+}
+
+/** Says where a new version becomes public. The version is set already, and its token may lack the scope to list sites. */
+export async function noteSites(session: Session, version: PinRequest): Promise<void> {
+  const sites = await sitesOf(session, version).catch((err: unknown) => {
+    if (err instanceof RestError) return []
+    throw err
+  })
+  const addresses = escapeForTerminal(sites.map(addressText).join(', '))
+  if (sites.length > 0)
+    note(`${quoted(version.name)} is a website: once replicated, this version is public at ${addresses}`)
 }
 
 /** Turns listings on or off at these addresses of a named pin. */

@@ -22,6 +22,7 @@ import {
   requestsNamed,
   resolveName,
 } from '../../pin-names.ts'
+import { noteSites } from '../../publish/sites.ts'
 import { requireAccounts } from '../../unknown-route.ts'
 import { waitForRequest } from '../../wait.ts'
 import { BaseCommand, type Session } from '../base-command.ts'
@@ -93,6 +94,7 @@ $ ipfs-cluster-ctl pin versions dataset`
     const version = await (follows ? call.catch(explainEarlierRelease) : call)
     noteFollowing(previous, 'no longer follows')
     noteFollowing(version, 'follows')
+    await noteSites(session, version)
     const latest = flags.wait ? await waitForRequest(client, version, flags['wait-timeout']) : version
     await printList(out, versionFormat(session), (print) => print(latest))
   }
