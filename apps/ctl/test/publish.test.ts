@@ -16,7 +16,9 @@ import {
   type RequestQuery,
   type Site,
   type SiteApi,
+  storedPinJson,
 } from '@cluster/interface'
+import { withTrailer } from '@cluster/runtime/backup'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { runProgram } from './run-program.ts'
 import { OTHER, startCluster } from './server.ts'
@@ -292,6 +294,21 @@ describe('publish', () => {
     state[step] = new ClusterError('ACCOUNTS_UNSUPPORTED', { why: 'a member cannot be asked' })
     expect(await publish()).toMatchObject({ code: 2, stdout: '', stderr: expect.stringContaining('cannot be asked') })
     expect(api.pinset.size).toBe(0)
+  })
+
+  it('refuses a backup or a long export before the upload, alone or in a directory, but not similar text', async () => {
+    const { state, folder, ctl, publish } = await start()
+    const lines = ['{"account":{"name":"alice"}}\n', `${storedPinJson(pinOf(B))}\n`] as const
+    const backup = await Array.fromAsync(withTrailer(ReadableStream.from(lines), { cluster: null, index: 1, time: '' }))
+    const file = join(folder, 'data')
+    const refusal = { code: 1, stdout: '', stderr: expect.stringContaining('data" is a backup') }
+    for (const text of [backup.join(''), lines[1].repeat(2_000)]) {
+      writeFileSync(file, text)
+      expect([await publish(), await ctl(`publish ${file}`)]).toEqual([refusal, refusal])
+    }
+    expect(state.uploads).toEqual([])
+    writeFileSync(file, lines.join(''))
+    expect((await publish()).code).toBe(0)
   })
 
   it('refuses a directory without content', async () => {

@@ -11,6 +11,8 @@ import {
 } from '@cluster/interface'
 import { writeStream } from './files.ts'
 
+export { isBackupText } from './backup-text.ts'
+
 /** Maximum line length in bytes, far more than any pin needs. */
 const LINE_MAX = 16 * 1024 * 1024
 /** Maximum bytes buffered for the trailer, the last line of a backup. Real trailers are much shorter. */

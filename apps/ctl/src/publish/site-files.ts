@@ -5,6 +5,7 @@ import { basename, posix } from 'node:path'
 import { asksForPassword, checkHeaders, HEADERS_BYTES_MAX } from '@cluster/gateway/headers'
 import { checkRedirects, filesDespiteRules } from '@cluster/gateway/redirects'
 import { type AddSource, errorText } from '@cluster/interface'
+import { isBackupText } from '@cluster/runtime/backup'
 import { ClientError } from '../client-error.ts'
 import { skippedText } from '../commands/upload-command.ts'
 import { escapeForTerminal } from '../format/escape.ts'
@@ -17,6 +18,9 @@ const INDEX = 'index.html'
 const REDIRECTS = '_redirects'
 const HEADERS = '_headers'
 const LISTED_MAX = 20
+/** The default size of a chunk, by which the gateway judges a file. */
+const CHUNK_BYTES = 256 << 10
+const TRAILER_BYTES_MAX = 1 << 10
 
 export interface SiteFiles {
   readonly bytes: number
@@ -42,13 +46,16 @@ function resolved(given: string): string {
   }
 }
 
-function readStart(source: string, length: number): Buffer {
+function readPart(source: string, length: number, position = 0): Buffer {
   const buffer = Buffer.alloc(length)
-  const descriptor = openSync(nativePath(source), 'r')
+  let descriptor: number | undefined
   try {
-    return buffer.subarray(0, readSync(descriptor, buffer))
+    descriptor = openSync(nativePath(source), 'r')
+    return buffer.subarray(0, readSync(descriptor, buffer, { position }))
+  } catch (err) {
+    throw new ClientError(`reading ${quoted(source)}`, errorText(err))
   } finally {
-    closeSync(descriptor)
+    if (descriptor !== undefined) closeSync(descriptor)
   }
 }
 
@@ -59,7 +66,7 @@ const warningsAbout = (name: string, texts: readonly string[]): string[] =>
 function checkRedirectsFile({ entries, problems }: SiteEntries): string[] {
   const redirects = fileAt(entries, REDIRECTS)
   if (redirects === undefined) return []
-  const read = () => readStart(redirects.source, redirects.size).toString()
+  const read = () => readPart(redirects.source, redirects.size).toString()
   const { problem, warnings } = checkRedirects(redirects.size, read)
   const served = entries.flatMap(({ path, file }) => (file && path !== REDIRECTS && path !== HEADERS ? path : []))
   if (problem !== undefined) problems.set(REDIRECTS, `is invalid: ${problem}`)
@@ -73,13 +80,20 @@ function checkRedirectsFile({ entries, problems }: SiteEntries): string[] {
 function checkHeadersFile({ entries }: SiteEntries): string[] {
   const headers = fileAt(entries, HEADERS)
   if (headers === undefined) return []
-  const bytes = readStart(headers.source, HEADERS_BYTES_MAX + 1)
+  const bytes = readPart(headers.source, HEADERS_BYTES_MAX + 1)
   if (asksForPassword(bytes))
     throw new ClientError(
       '',
       `nothing was published: ${HEADERS} has Basic-Auth, but the gateway would serve the site without a password. Fix: remove that line, and leave out private files with --ignore /PATH`,
     )
   return warningsAbout(HEADERS, checkHeaders(bytes))
+}
+
+function isBackup({ source, size }: NonNullable<SiteEntry['file']>): boolean {
+  if (readPart(source, 2).toString() !== '{"') return false
+  const end = readPart(source, TRAILER_BYTES_MAX, Math.max(size - TRAILER_BYTES_MAX, 0))
+  const lastLine = end.subarray(end.lastIndexOf('\n', -2) + 1)
+  return isBackupText(lastLine) || isBackupText(readPart(source, Math.min(size, CHUNK_BYTES)))
 }
 
 function* notesOf({ entries, skipped }: SiteEntries): Iterable<string> {
@@ -113,6 +127,9 @@ export function siteFiles(given: string, selection: Selection): SiteFiles {
   const site = siteEntries(root, selection)
   const { entries, problems } = site
   const warnings = [...checkRedirectsFile(site), ...checkHeadersFile(site)]
+  for (const { path, file } of problems.size === 0 ? entries : [])
+    if (file && isBackup(file))
+      problems.set(path, "is a backup or an export of a cluster's pins, which no gateway serves")
   if (problems.has('')) throw new ClientError('', `${quoted(given)} ${problems.get('')}`)
   if (problems.size > 0) {
     const texts = Array.from(problems, ([path, why]) => `${quoted(path)} ${why}`)
