@@ -260,6 +260,29 @@ describe('publish', () => {
     expect((await publish()).stderr).not.toContain(name)
   })
 
+  it.each([
+    ['"/caf%C3%A9#top"', true],
+    ['./café', true],
+    ['"/café.html"', false],
+    ['"https://example.org/café"', false],
+    ['"//café"', false],
+    ['"100%"', false],
+  ])('warns that the link %s does not work at the URL of a CID: %s', async (link, isBroken) => {
+    const { folder, publish } = await start()
+    writeFileSync(join(folder, 'café.html'), `<a href=${link}>`)
+    expect(await publish()).toMatchObject({ code: 0, stderr: expect.not.stringContaining('warning') })
+    expect((await publish('')).stderr.match(/warning: [^,]+/g)).toEqual(
+      isBroken ? ['warning: links without .html'] : null,
+    )
+  })
+
+  it('warns that redirects and absolute links do not work below /ipfs/CID', async () => {
+    const { folder, publish } = await start({ url: 'http://10.0.0.1', hasSubdomains: false })
+    writeFileSync(join(folder, 'index.html'), '<script src="/app.js"></script>')
+    writeFileSync(join(folder, '_redirects'), '/* /index.html 200')
+    expect((await publish()).stderr).toMatch(/_redirects applies only.*absolute links, such as "\/app.js"/s)
+  })
+
   it('prints the URL of the version if the gateway has no subdomains, and says so', async () => {
     const { state, publish } = await start({ url: 'http://10.0.0.1', hasSubdomains: false })
     const stderr = expect.stringContaining('serves no subdomains')

@@ -315,10 +315,12 @@ async function planOf(job: Job, wanted: WantedSite, keep: number | undefined): P
   }
 }
 
-/** Also warns of the files that need a site. */
+/** Also warns of the files and links that need a site. */
 function cidUrls({ gateway, files }: Job, cid: CidText): readonly string[] {
-  for (const path of files.siteOnly) note(`warning: ${path} applies only to a site, and not at the URL of a CID`)
-  return [cidUrl(gateway, cid) ?? []].flat()
+  const url = cidUrl(gateway, cid)
+  const isPath = url?.endsWith(`/ipfs/${cid}/`)
+  for (const text of [...files.siteOnly, ...(isPath ? files.hostOnly : [])]) note(`warning: ${text}`)
+  return [url ?? []].flat()
 }
 
 /** An edit keeps the other options of a pin that the content had before. */

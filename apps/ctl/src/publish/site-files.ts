@@ -12,12 +12,15 @@ import { escapeForTerminal } from '../format/escape.ts'
 import { countOf } from '../format/human.ts'
 import { quoted } from '../pin-names.ts'
 import { fileContent, nativePath } from '../sources.ts'
+import { isCleanUrl, type Link, linksOf } from './links.ts'
 import { PRIVATE, realPathOf, type Selection, type SiteEntries, type SiteEntry, siteEntries } from './site-entries.ts'
 
 const INDEX = 'index.html'
 const REDIRECTS = '_redirects'
 const HEADERS = '_headers'
 const LISTED_MAX = 20
+/** A generator writes all links in one style, so a sample of the pages shows it. */
+const PAGES_SAMPLED = 20
 /** The default size of a chunk, by which the gateway judges a file. */
 const CHUNK_BYTES = 256 << 10
 const TRAILER_BYTES_MAX = 1 << 10
@@ -26,8 +29,10 @@ export interface SiteFiles {
   readonly bytes: number
   /** Lines about the entries that are left out, or that will not work. */
   readonly notes: readonly string[]
-  /** The files that have their effect on the host of a site, but not at the URL of a CID. */
+  /** Warnings of what works on the host of a site, but not at the URL of a CID. */
   readonly siteOnly: readonly string[]
+  /** Further warnings for a URL of the form `/ipfs/CID/`. */
+  readonly hostOnly: readonly string[]
   sources(): AsyncIterable<AddSource>
 }
 
@@ -108,6 +113,25 @@ function* notesOf({ entries, skipped }: SiteEntries): Iterable<string> {
     yield `warning: the directory has no ${INDEX}, so its home page is a list of its files, or an error`
 }
 
+function cidWarnings(entries: readonly SiteEntry[]): Pick<SiteFiles, 'siteOnly' | 'hostOnly'> {
+  const files = new Set(entries.flatMap(({ path, file }) => (file ? path : [])))
+  const links = entries
+    .filter(({ path }) => path.endsWith('.html'))
+    .sort((a, b) => a.path.length - b.path.length)
+    .slice(0, PAGES_SAMPLED)
+    .flatMap(({ path, file }) => (file ? linksOf(path, readPart(file.source, CHUNK_BYTES).toString()) : []))
+  const ignored = (...paths: string[]) =>
+    paths.filter((path) => files.has(path)).map((path) => `${path} applies only to a site, and not at this URL`)
+  const broken = (kind: string, link: Link | undefined) =>
+    link ? [`${kind}, such as ${quoted(link.text)} in ${quoted(link.page)}, work on a site, but not at this URL`] : []
+  const clean = links.find((link) => isCleanUrl(link, files))
+  const absolute = links.find(({ text }) => text.startsWith('/') && !text.startsWith('/ipfs/'))
+  return {
+    siteOnly: [...ignored(HEADERS, '404.html'), ...broken('links without .html', clean)],
+    hostOnly: [...ignored(REDIRECTS), ...broken('absolute links', absolute)],
+  }
+}
+
 /** A build that is still running may have put a link in the place of a file, or of one of its directories. */
 async function* checkedContent(source: string): AsyncIterable<Uint8Array> {
   const stats = resolved(source) === source ? lstatSync(nativePath(source)) : undefined
@@ -144,7 +168,7 @@ export function siteFiles(given: string, selection: Selection): SiteFiles {
   return {
     bytes,
     notes: [...notesOf(site), ...warnings],
-    siteOnly: [HEADERS, '404.html'].filter((path) => fileAt(entries, path)),
+    ...cidWarnings(entries),
     async *sources() {
       for (const { path: inSite, file } of entries) {
         const path = posix.join(basename(root), inSite)
