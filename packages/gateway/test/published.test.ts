@@ -1,5 +1,6 @@
 import type { GatewaySource } from '@cluster/interface'
 import { describe, expect, it, vi } from 'vitest'
+import { gatewayInfoOf, gatewaySection } from '../src/section.ts'
 import { startGateway } from './support.ts'
 
 describe('a gateway that serves only what is published', () => {
@@ -30,4 +31,13 @@ describe('a gateway that serves only what is published', () => {
     expect((await get(`/ipfs/${root}/`)).status).toBe(404)
     expect((await get('/', { host: `${root}.ipfs.example.net` })).status).toBe(404)
   })
+})
+
+it.each([
+  [{ serve: 'published' }, true, true],
+  [{ serve: 'all' }, true, undefined],
+  [{}, undefined, undefined],
+])('%j tells the APIs to hide the pins: %s, and `publish` to mark its CIDs: %s', (config, ...expected) => {
+  const { hidesPins, isPublishedOnly } = gatewayInfoOf(gatewaySection.parse(config), ['/ip4/127.0.0.1/tcp/8090'])
+  expect([hidesPins, isPublishedOnly]).toEqual(expected)
 })
