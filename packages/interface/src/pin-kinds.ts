@@ -14,6 +14,8 @@ export const PinKey = {
   recordKey: 'pin-record-key',
   /** `CID`: the content was published without a site. On a version of a named pin, or on the administrator's pin. */
   published: 'pin-published',
+  /** `true`: `publish` has made this version, and not another job, such as a backup. It serves nothing by itself. */
+  fromPublish: 'published',
   /** `CID ACCOUNT...`: some of the accounts that request the CID. */
   requestedBy: 'pin-requested-by',
   /** `CID OPTION...`: the administrator's own pin of a CID that accounts request. */
@@ -49,7 +51,7 @@ export const PinKey = {
 /** The values of `PinKey.recordKind`: a site, a takedown and a denylist. */
 export const RECORD_KINDS = ['site', 'block', 'list'] as const
 
-const USER_CHOICES: readonly string[] = [PinKey.placement, PinKey.published, PinKey.search]
+const USER_CHOICES: readonly string[] = [PinKey.placement, PinKey.published, PinKey.fromPublish, PinKey.search]
 
 /** Whether an edit must leave the key alone. Users may revise the keys that only store a choice of theirs. */
 export const isReservedKey = (key: string): boolean =>

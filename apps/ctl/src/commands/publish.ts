@@ -52,8 +52,6 @@ import { ignoreFlags, replicationFlag, UploadCommand } from './upload-command.ts
 
 /** Enough for a rollback, even after a second bad version. */
 const DEFAULT_KEEP = 3
-/** The metadata key that marks the versions of this command, unlike those of another job, such as a backup. */
-const PUBLISHED = 'published'
 
 type Replication = Pick<PinOptions, 'replicationFactorMin' | 'replicationFactorMax'>
 
@@ -210,7 +208,7 @@ $ ipfs-cluster-ctl sites rollback blog`
     let version: PinRequest
     try {
       const byCid = !plan.hasSite && job.gateway.isPublishedOnly && { [PinKey.published]: upload.cid }
-      const options = { ...job.replication, metadata: { [PUBLISHED]: 'true', ...byCid } }
+      const options = { ...job.replication, metadata: { [PinKey.fromPublish]: 'true', ...byCid } }
       version = await job.client.setNamedPin(name, upload.cid, options, { keep })
     } catch (err) {
       // Only the first use of named pins finds out whether every member has them.
@@ -292,7 +290,7 @@ async function planOf(job: Job, wanted: WantedSite, keep: number | undefined): P
   const isPublished = sites.length > 0
   if (label !== undefined && !hasSubdomains) throw new ClientError('', `${NO_SUBDOMAINS}. Fix: ${SUBDOMAINS_FIX}`)
   const site = label !== undefined || host !== undefined || (hasSubdomains && !isPublished) ? wanted : undefined
-  if (!isPublished && !hasAddress(wanted) && versions.some(({ metadata }) => !(PUBLISHED in metadata)))
+  if (!isPublished && !hasAddress(wanted) && versions.some(({ metadata }) => !(PinKey.fromPublish in metadata)))
     throw new ClientError(
       '',
       `the named pin ${quoted(name)} holds other content and is not a site. Publishing would displace its versions, and make future ones public. Fix: choose another --name, or confirm with ${hasSubdomains ? '--subdomain or ' : ''}--domain`,

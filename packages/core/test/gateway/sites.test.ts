@@ -2,15 +2,15 @@ import {
   ADMIN_ACCOUNT,
   type ClusterApi,
   type ClusterError,
-  nanosOf,
   pinOf,
   type SiteAddress,
   type SiteDetails,
+  storedPinJson,
 } from '@cluster/interface'
+import { withTrailer } from '@cluster/runtime/backup'
 import { eventually } from '@cluster/testkit'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { recordCid } from '../../src/gateway/records.ts'
-import { claimOf } from '../../src/gateway/sites/site-records.ts'
 import { ALL, account, backupOf, flat, once, onePeer, ROOT, reaches } from '../accounts/support.ts'
 import { cidOf } from '../support/cids.ts'
 import { LibraryPeer } from '../support/library-peer.ts'
@@ -103,10 +103,29 @@ describe('a site', () => {
     expect(seen).toEqual([false, true, true, false])
   })
 
-  it('of release 1.1 has listings, and offers only versions that are newer than its record', () => {
-    const fields = { account: 'admin', generation: '0', name: 'blog' }
-    const claim = claimOf({ cid: a, kind: 'site', key: 'subdomain blog', fields, timestamp: nanosOf(5000) })
-    expect(claim).toMatchObject({ hasListings: true, since: 6000 })
+  it.each([
+    ['offers its first version if `publish` has made it', { published: 'true' }, [b]],
+    ['offers no other version from before its record', {}, []],
+  ])('of release 1.1 has listings, and %s', async (_, metadata, earlier) => {
+    let aheadMs = 0
+    const now = Date.now
+    const time = vi.spyOn(Date, 'now').mockImplementation(() => now() + aheadMs)
+    onTestFinished(() => time.mockRestore())
+    const { cluster, admin, deploy, details } = await setUp()
+    for (const cid of [a, b])
+      await reaches(admin, (await admin.requests.set({ cid, name: 'blog', metadata }, { keep: 3 })).id, 'pinned')
+    await cluster.sites.set({ name: 'blog' })
+    const record = await cluster.pinGet(recordCid('site', 'subdomain blog'))
+    const { listings, since, ...fields } = record.metadata
+    const line = `${storedPinJson({ ...record, metadata: fields })}\n`
+    const backup = withTrailer(ReadableStream.from([line]), { cluster: null, index: 1, time: new Date().toISOString() })
+    await flat(cluster.restore(once((await Array.fromAsync(backup)).join('')), ROOT))
+    aheadMs = 2_000
+    await deploy(c)
+    const site = await details(BLOG)
+    expect([site?.hasListings, site?.earlierVersions()]).toEqual([true, earlier])
+    await cluster.sites.set({ name: 'blog', hasListings: false })
+    expect((await details(BLOG))?.earlierVersions()).toEqual(earlier)
   })
 
   it('keeps its version while that waits for more replicas', async () => {

@@ -33,6 +33,7 @@ import {
   keyOf,
   publicVersions,
   servedVersion,
+  sinceOf,
   siteOf,
 } from './site-records.ts'
 
@@ -117,7 +118,8 @@ export class SiteService {
       assertMayPublish(address, claim, before)
       const existing = before?.name === name ? before : undefined
       const hasListings = wanted.hasListings ?? existing?.hasListings ?? false
-      claim = { ...owner, hasListings, since: existing?.since ?? firstVersionAt(this.#store.tables, owner) }
+      const { tables } = this.#store
+      claim = { ...owner, hasListings, since: existing ? sinceOf(tables, existing) : firstVersionAt(tables, owner) }
       return existing?.hasListings === hasListings ? undefined : entryOf(address, claim)
     }
     await this.#inTurn(account, async () => {

@@ -1,7 +1,7 @@
 /** What the record of a site holds, and which version it serves. */
 
 import { isHolding, type StoredRequest, type Tables } from '@cluster/accounts'
-import { type CidText, millisOf, type Site, type SiteAddress } from '@cluster/interface'
+import { type CidText, millisOf, PinKey, type Site, type SiteAddress } from '@cluster/interface'
 import type { AccountStore } from '../../accounts/index.ts'
 import type { Entry, GatewayRecord } from '../records.ts'
 import { textOf } from './addresses.ts'
@@ -18,6 +18,8 @@ export interface Claim {
   readonly hasListings?: boolean
   /** The `createdAt` of the first version that was published here. Older versions of the named pin may be private. */
   readonly since?: number
+  /** Set if `since` is only the time of the record, which was written after the first version. */
+  readonly isSinceLate?: boolean
 }
 
 export const keyOf = (address: SiteAddress): string =>
@@ -48,6 +50,7 @@ export const claimOf = ({
   hasListings: listings !== 'false',
   // The timestamp of a pin is rounded down to a second.
   since: since !== undefined ? Number(since) : timestamp ? millisOf(timestamp) + 1000 : Number.POSITIVE_INFINITY,
+  isSinceLate: since === undefined,
 })
 
 /** The record of a removed account claims nothing. It stays, so that an undo of the removal brings the site back. */
@@ -88,9 +91,20 @@ export const firstVersionAt = (tables: Tables, claim: Claim & { readonly name: s
   tables.named(claim.account, claim.name).versions[0] ??
   tables.usage(claim.account).latest + 1
 
+/**
+ * The `since` of an existing site. One of release 1.1 started with the last version before its record. That version may
+ * be gone, and a private one be in its place, so it counts only if `publish` has made it.
+ */
+export function sinceOf(tables: Tables, claim: Claim): number {
+  const { account, name = '', since = Number.POSITIVE_INFINITY, isSinceLate } = claim
+  const last = isSinceLate ? tables.named(account, name).versions.find((createdAt) => createdAt < since) : undefined
+  return last !== undefined && tables.requestAt(account, last)?.metadata[PinKey.fromPublish] === 'true' ? last : since
+}
+
 /** The version that is served, and then the most recent ones that were published at this address before it. */
 export function publicVersions(tables: Tables, claim: Claim): readonly CidText[] {
-  const { account, since = Number.POSITIVE_INFINITY } = claim
+  const { account } = claim
+  const since = sinceOf(tables, claim)
   const served = servedRequest(tables, claim)
   if (served === undefined) return []
   const earlier = tables
