@@ -1,8 +1,14 @@
 import { isPublished, nanosOf, type Pin, PinKey } from '@cluster/interface'
 
-/** An upload replaces the options of a pin before the user knows its CID, which must not take a URL offline. */
-export function keepPublished(wanted: Pin, existing: Pin | undefined, nowMs: number): Pin {
-  if (existing === undefined || !isPublished(existing) || (existing.expireAt ?? Infinity) <= nanosOf(nowMs))
-    return wanted
-  return { ...wanted, metadata: { [PinKey.published]: wanted.cid, ...wanted.metadata } }
+/**
+ * The metadata that a pin inherits from the one that it overwrites. Pinning or adding content again replaces all of its
+ * options, which must not take its URL offline, unless the request has its own value for the key.
+ */
+export function keptPublication(
+  asked: Pin['metadata'],
+  existing: Pin | undefined,
+  nowMs: number,
+): Pin['metadata'] | undefined {
+  if (existing === undefined || !isPublished(existing) || PinKey.published in asked) return undefined
+  return (existing.expireAt ?? Infinity) > nanosOf(nowMs) ? { [PinKey.published]: existing.cid } : undefined
 }

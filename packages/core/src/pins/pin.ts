@@ -18,6 +18,7 @@ import { assertWritable } from '../common/consensus.ts'
 import { logPinned } from '../common/log-lines.ts'
 import { overwrittenOptions } from '../common/overwrites.ts'
 import { asOwnPin, isRequested, ownPin, readPin, requestedError } from '../common/own-pins.ts'
+import { keptPublication } from '../common/published.ts'
 import { assertNoRecord, assertSameOwner } from '../common/record-pins.ts'
 import { isPast, now } from '../common/time.ts'
 import { asOperation, parseOperation } from '../history/operation.ts'
@@ -85,7 +86,10 @@ export async function planPin(
   const wanted = from === undefined ? given : await updatedPin(deps, from, given, existing)
   const metadata = options.isRestore
     ? wanted.metadata
-    : await markedMetadata(deps, wanted, { stored: effective, asked: ownMark(given) }, options)
+    : {
+        ...(await markedMetadata(deps, wanted, { stored: effective, asked: ownMark(given) }, options)),
+        ...keptPublication(given.metadata, existing, deps.clock.now()),
+      }
   const pin = checkPin(deps, withFactors(deps, { ...wanted, metadata }), existing)
   const isRepeated = existing?.maxDepth === pin.maxDepth && successorOf(existing) === undefined
   const timestamp = options.keepsTimestamp && isRepeated ? existing.timestamp : now(deps.clock)

@@ -2,7 +2,7 @@ import { keyOf } from '@cluster/connector-kit'
 import { type AccountView, PinKey, pinOf, type SiteAddress, type WantedPin } from '@cluster/interface'
 import type { CID } from 'multiformats/cid'
 import { describe, expect, it } from 'vitest'
-import { account, onePeer, ROOT, reaches } from '../accounts/support.ts'
+import { account, flat, onePeer, ROOT, reaches } from '../accounts/support.ts'
 import { DagIpfs } from '../support/dag-ipfs.ts'
 import { blocks, directory, leaf } from '../support/dags.ts'
 import { addOptions, collect, file, upload } from '../support/uploads.ts'
@@ -68,6 +68,30 @@ describe('a CID', () => {
     await add({ [PinKey.published]: `${page}` })
     await add()
     await expect(open(page)).resolves.toBeDefined()
+  })
+
+  it.each(['the administrator', 'an account'])('stays published when %s pins it again, until an edit', async (who) => {
+    const { cluster } = await setUp()
+    const api = who === 'an account' ? await account(cluster, 'alice') : cluster
+    await api.pin(pinOf(cid, { metadata }))
+    await api.pin(pinOf(cid, { name: 'renamed', metadata: { team: 'web' } }))
+    expect(await api.pinGet(cid)).toMatchObject({ name: 'renamed', metadata: { team: 'web', ...metadata } })
+    await flat(api.editPins?.({ cids: [cid] }, { metadata: { [PinKey.published]: null } }))
+    await api.pin(pinOf(cid))
+    expect((await api.pinGet(cid)).metadata).not.toHaveProperty(PinKey.published)
+  })
+
+  it('stays published as the target of a pin update, but not through the undo of its publication', async () => {
+    const { cluster, open, download } = await setUp()
+    await cluster.pin(pinOf(`${page}`, { metadata: { [PinKey.published]: `${page}` } }))
+    await cluster.pin(pinOf(cid))
+    await flat(cluster.editPins({ cids: [cid] }, { metadata }))
+    const [{ operation = '' } = {}] = await cluster.operations({ limit: 1 })
+    await flat(cluster.undo(operation))
+    await expect(open(root)).rejects.toMatchObject(NOT_FOUND)
+    await cluster.pin(pinOf(cid, { metadata }))
+    await cluster.pin(pinOf(cid, { pinUpdate: `${page}` }))
+    await download(root)
   })
 
   it('is not published by an account that cannot download it', async () => {

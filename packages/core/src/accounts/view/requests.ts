@@ -30,6 +30,7 @@ import {
 } from '@cluster/interface'
 import { logPinned, logUnpinned } from '../../common/log-lines.ts'
 import { overwrittenOptions } from '../../common/overwrites.ts'
+import { keptPublication } from '../../common/published.ts'
 import { asOperation, parseOperation } from '../../history/operation.ts'
 import { decodePing } from '../../peers/index.ts'
 import { markedMetadata, ownMark, type Provenance } from '../../search/mark.ts'
@@ -273,9 +274,14 @@ export class AccountRequests implements RequestApi {
     const isWrapped = before?.isWrapped
     // An extension keeps the former metadata only if it brings none.
     const keepsMetadata = how === 'extend' && before !== undefined && Object.keys(pin.metadata).length === 0
+    const plain = before && this.inMode(pin.cid, before.mode)
+    const overwritten = plain?.id === id && isHolding(plain) ? pinOfRequest(plain) : undefined
     const metadata = keepsMetadata
       ? pin.metadata
-      : await markedMetadata(deps, pin, { stored: await deps.state.get(pin.cid), asked: ownMark(pin) }, options)
+      : {
+          ...(await markedMetadata(deps, pin, { stored: await deps.state.get(pin.cid), asked: ownMark(pin) }, options)),
+          ...keptPublication(pin.metadata, overwritten, deps.clock.now()),
+        }
     const allocations = options.allocations ?? (await place(deps, name, pin, { ...options, preferred, isWrapped }))
     const operation = how === 'create' ? undefined : asOperation(deps, 'pin', options).operation
     return {

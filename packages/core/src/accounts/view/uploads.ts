@@ -13,7 +13,6 @@ import { isIdentity } from '@cluster/interface/forms'
 import { Deadline, unlessAborted } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { sizeFromRoot } from '../../capacity/root-size.ts'
-import { keepPublished } from '../../common/published.ts'
 import type { UploadOwner } from '../../content/index.ts'
 import { checkedPin, recordOfPin, withoutPeers } from '../plan.ts'
 import { pinOfRequest } from '../shapes.ts'
@@ -122,10 +121,7 @@ export async function* upload(
           : { size, isSizeFinal: true as const }
       // From here on, the state machine counts these bytes.
       count(-Math.min(own, sized.size))
-      // Only a token that can read may publish.
-      const existing = requests.has('read') ? await owner.existing?.(pin.cid) : undefined
-      const kept = keepPublished(pin, existing, requests.deps.clock.now())
-      const put = await requests.planPlain(kept, { ...options, allocations: pin.allocations, isUpload: true })
+      const put = await requests.planPlain(pin, { ...options, allocations: pin.allocations, isUpload: true })
       await requests.commit({ ...put, request: { ...put.request, ...sized } }, options)
     },
   }

@@ -1,6 +1,5 @@
 import { isAllocatedTo, nanosOf, type Pin, PinType } from '@cluster/interface'
 import { ownPin } from '../../common/own-pins.ts'
-import { keepPublished } from '../../common/published.ts'
 import type { Job, Root } from './job.ts'
 
 /** Without `pinUpdate`, which would copy the options of another pin. */
@@ -25,8 +24,7 @@ export async function commitRoot(job: Job, wanted: Pin, { cid, ...sized }: Root)
     await outputs.push({ name: '', cid, bytes: undefined, size: undefined, allocations, existed: true })
     return existing
   }
-  const pin = await (owner?.pin(wanted, sized).then(() => wanted) ??
-    deps.pins.pin(keepPublished(wanted, existing, deps.clock.now()), options))
+  const pin = await (owner?.pin(wanted, sized).then(() => wanted) ?? deps.pins.pin(wanted, options))
   // The other peers have the only copy, and protect it from garbage collection only briefly unless they see the pin.
   if (!isAllocatedTo(pin, deps.self)) deps.policy.sync.publish()
   if (sized.size !== undefined) deps.capacity.sizes.known.record(pin, sized.size)

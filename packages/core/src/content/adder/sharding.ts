@@ -9,8 +9,6 @@ import type { Transfer } from '../../blocks/index.ts'
 import { assertWritable } from '../../common/consensus.ts'
 import { linkChunks } from '../../common/links.ts'
 import { logPinned } from '../../common/log-lines.ts'
-import { ownPin } from '../../common/own-pins.ts'
-import { keepPublished } from '../../common/published.ts'
 import type { PartPins } from '../../pins/index.ts'
 import { awaitProtected } from './await-protected.ts'
 import { type Job, type Root, refuse, type Sink } from './job.ts'
@@ -118,8 +116,7 @@ export class Sharder implements Sink {
       await this.#pins.pin({ ...node, type: PinType.clusterDag, maxDepth: 0, reference: root }, { signal })
     }
     await transfer.confirm(blocks.map(({ cid }) => cid))
-    const wanted = keepPublished(pinOf(root, options), await ownPin(deps.state, root), deps.clock.now())
-    this.#root = { ...wanted, type: PinType.meta, maxDepth: 0, reference: dag.toString() }
+    this.#root = { ...pinOf(root, options), type: PinType.meta, maxDepth: 0, reference: dag.toString() }
     await this.#pins.finish(this.#root, { signal })
     await outputs.push({ name, cid: dag.toString(), bytes: undefined, size: this.#total, allocations: undefined })
     return this.#root
