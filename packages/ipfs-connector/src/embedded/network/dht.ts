@@ -1,7 +1,17 @@
 import { errorText } from '@cluster/interface'
 import { unlessAborted, withMethods } from '@cluster/runtime'
-import { type AbortOptions, type Connection, isPeerId, type PeerId, start, stop } from '@libp2p/interface'
+import {
+  type AbortOptions,
+  type Connection,
+  isPeerId,
+  type Peer,
+  type PeerId,
+  start,
+  stop,
+  type Topology,
+} from '@libp2p/interface'
 import { type KadDHT, type KadDHTComponents, kadDHT, type QueryEvent } from '@libp2p/kad-dht'
+import { multiaddr } from '@multiformats/multiaddr'
 import { ipnsSelector } from 'ipns/selector'
 import { ipnsValidator } from 'ipns/validator'
 import { LRUCache } from 'lru-cache'
@@ -14,8 +24,7 @@ const ALPHA = 3
 const MAX_KNOWN_NODES = 4_096
 const MAX_KNOWN_BYTES = 2 * 1024 * 1024
 
-/** kad-dht's types omit the methods of its routing table. */
-type Kad = KadDHT & { routingTable: Record<'add' | 'remove', (id: PeerId) => Promise<void>> }
+const blankRecord = (id: PeerId): Peer => ({ id, addresses: [], protocols: [], metadata: new Map(), tags: new Map() })
 
 export interface DhtOptions {
   readonly name: string
@@ -32,7 +41,7 @@ export interface DhtOptions {
 export class Dht implements Router {
   readonly name: string
   readonly #options: DhtOptions
-  readonly #kad: Kad
+  readonly #kad: KadDHT
   readonly #bootstrapAddresses = new Map<string, string>()
   readonly #heard = new LRUCache<string, string[]>({
     max: MAX_KNOWN_NODES,
@@ -41,6 +50,9 @@ export class Dht implements Router {
   })
   /** The address at which each node was last reached. No claim of another node displaces it. */
   readonly #reached = new LRUCache<string, string>({ max: MAX_KNOWN_NODES })
+  /** Resolves when kad-dht has a node from which to start a query. It then tags that node in the peer store. */
+  readonly #hasNode = Promise.withResolvers<void>()
+  #topology: Topology | undefined
   #joined: Promise<void> | undefined
 
   constructor(options: DhtOptions) {
@@ -56,9 +68,10 @@ export class Dht implements Router {
       // Given no addresses, kad-dht does not dial every node that it hears of. It still keeps those that answer a query.
       peerInfoMapper: ({ id, multiaddrs }) => {
         this.#heard.set(`${id}`, boundAddresses([...multiaddrs.map(String), ...(this.#heard.get(`${id}`) ?? [])]))
-        return { id, multiaddrs: [] }
+        const configured = this.#bootstrapAddresses.get(`${id}`)
+        return { id, multiaddrs: configured === undefined ? [] : [multiaddr(configured.trim())] }
       },
-    })(this.#confined(options.components)) as Kad
+    })(this.#confined(options.components))
   }
 
   async start(): Promise<void> {
@@ -125,15 +138,17 @@ export class Dht implements Router {
   async #join(): Promise<void> {
     const { bootstrap, dialer } = this.#options
     const add = async (address: string) => {
-      const { remotePeer } = await dialer.dialConfigured(address)
-      this.#bootstrapAddresses.set(`${remotePeer}`, address)
-      await this.#kad.routingTable.add(remotePeer)
+      const connection = await dialer.dialConfigured(address)
+      this.#bootstrapAddresses.set(`${connection.remotePeer}`, address)
+      // The host reports only new connections, and this one may be older than the DHT.
+      await this.#topology?.onConnect?.(connection.remotePeer, connection)
     }
     await Promise.any(bootstrap.map(add)).catch(({ errors }: AggregateError) => {
       // The nodes of an earlier join may still answer.
       if (this.#bootstrapAddresses.size === 0)
         throw new Error(`cannot dial any bootstrap peer: ${errorText(errors[0])}`)
     })
+    await this.#hasNode.promise
   }
 
   async #connect(id: unknown, { signal }: AbortOptions = {}): Promise<Connection> {
@@ -142,23 +157,27 @@ export class Dht implements Router {
     const configured = this.#bootstrapAddresses.get(`${id}`)
     if (configured !== undefined) return await dialer.dialConfigured(configured, signal)
     const addresses = [this.#reached.get(`${id}`) ?? [], this.#heard.get(`${id}`) ?? []].flat()
-    try {
-      const connection = await dialer.dialStranger(id, addresses, signal)
-      if (connection.direction === 'outbound') this.#reached.set(`${id}`, `${connection.remoteAddr}`)
-      return connection
-    } catch (err) {
-      // A query starts from the closest nodes in the table, so dead ones must make way.
-      if (!signal?.aborted) await this.#kad.routingTable.remove(id)
-      throw err
-    }
+    const connection = await dialer.dialStranger(id, addresses, signal)
+    if (connection.direction === 'outbound') this.#reached.set(`${id}`, `${connection.remoteAddr}`)
+    return connection
   }
 
   #confined(host: DhtOptions['components']): KadDHTComponents {
     const { peerId, privateKey, registrar, addressManager, datastore, events, logger } = host
     return {
-      ...{ peerId, privateKey, registrar, addressManager, datastore, events, logger },
+      ...{ peerId, privateKey, addressManager, datastore, events, logger },
+      registrar: withMethods(registrar, {
+        register: (protocol, topology, options) => {
+          this.#topology = topology
+          return registrar.register(protocol, topology, options)
+        },
+      }),
       peerStore: withMethods(host.peerStore, {
-        merge: async (id) => ({ id, addresses: [], protocols: [], metadata: new Map(), tags: new Map() }),
+        get: async (id) => blankRecord(id),
+        merge: async (id, { tags }) => {
+          if (tags !== undefined) this.#hasNode.resolve()
+          return blankRecord(id)
+        },
       }),
       connectionManager: withMethods(host.connectionManager, {
         // libp2p would resolve the names. `Dialer` decides instead.
