@@ -20,7 +20,6 @@ import type {
 import { assertWritable } from '../common/consensus.ts'
 import { isAnyCollectable } from '../retention/index.ts'
 import type { LocalOption } from '../rpc/remote-peers.ts'
-import { resolveWithoutSearch } from '../search/resolve.ts'
 import { add, addCar, type UploadOptions } from './adder/add.ts'
 import { addBlocks } from './adder/incremental.ts'
 import { addInput, type InputDeps } from './adder/input.ts'
@@ -64,7 +63,7 @@ export class ContentService {
   }
 
   resolve(path: string, options?: AbortOptions): Promise<CidText> {
-    return resolveWithoutSearch(this.#deps, path, options)
+    return this.#deps.ipfs.resolve(path, options)
   }
 
   async fileAt(path: string, options?: AbortOptions): Promise<ContentFile> {

@@ -1,14 +1,10 @@
 import { type NameSource, resolveName, rootOf } from '@cluster/connector-kit'
 import { type CidText, type Clock, ClusterError, type PinCallOptions, type ResolvedName } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
-import { Deadline } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Network } from './network/network.ts'
 import type { PinFetcher } from './pin-fetcher.ts'
-import { resolvePath } from './resolve.ts'
-
-/** How long members get to send the directories of a sub-path that is not searched for. */
-const UNSEARCHED_MS = 15_000
+import { resolvePath, unsearchedDeadline } from './resolve.ts'
 
 export interface NameLookup {
   readonly clock: Clock
@@ -23,17 +19,14 @@ export interface NameLookup {
 async function resolveSubPath(path: string, lookup: NameLookup): Promise<CidText> {
   const root = rootOf(path)
   const isSearched = (await lookup.maySearch?.(root)) ?? false
-  const why = `cannot resolve ${path}: no peer has sent its directories within ${UNSEARCHED_MS / 1_000} s, and the IPFS network was not searched. Pin ${root} first`
-  const expired = () => new ClusterError('IPFS_FAILED', { why })
-  using deadline = new Deadline(lookup.clock, isSearched ? 0 : UNSEARCHED_MS, { signal: lookup.signal, expired })
+  using deadline = isSearched ? undefined : unsearchedDeadline(path, lookup.clock, lookup.signal)
+  const { signal } = deadline ?? lookup
   using fetcher = lookup.fetcherOf(parseCid(root), { maySearch: async () => isSearched })
   return await resolvePath(path, async (cid) => {
-    deadline.signal.throwIfAborted()
+    signal.throwIfAborted()
     // A walk may leave out the data of a leaf, which it has stored.
     const data =
-      (await lookup.readLocal(cid)) ??
-      (await fetcher.fetch(cid, false, deadline.signal)).data ??
-      (await lookup.readLocal(cid))
+      (await lookup.readLocal(cid)) ?? (await fetcher.fetch(cid, false, signal)).data ?? (await lookup.readLocal(cid))
     if (data === undefined) throw new ClusterError('CONTENT_NOT_HERE', { cid: cid.toString() })
     return data
   })
