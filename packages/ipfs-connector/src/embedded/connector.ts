@@ -39,7 +39,7 @@ import type { Network } from './network/network.ts'
 import { connectOrigins } from './origins.ts'
 import { PinFetcher } from './pin-fetcher.ts'
 import { DAG_PB, Repo } from './repo.ts'
-import { resolvePath } from './resolve.ts'
+import { resolvePath, unsearchedDeadline } from './resolve.ts'
 import { freeBytesIn } from './store/space.ts'
 import type { StoredBlock } from './store/stored-block.ts'
 
@@ -247,7 +247,7 @@ export class EmbeddedConnector implements IpfsConnector {
       options.onSearch?.({ search: { outcome: network ?? 'unconfigured' } })
     const deadline = () => this.#deadline(DIAL_TIMEOUT_MS, () => new Error('dial timed out'), options)
     const { exchange } = this.#mounted
-    void connectOrigins(pin, { exchange, clock: this.#clock, network, strangers, deadline }, options)
+    void connectOrigins(pin, { exchange, clock: this.#clock, config: this.#config, strangers, deadline }, options)
   }
 
   async unpin(cid: CidText): Promise<void> {
@@ -373,7 +373,8 @@ export class EmbeddedConnector implements IpfsConnector {
     if (known.cid !== undefined) return known.cid
     if (known.path.startsWith('/ipns/')) return (await this.resolveName(known.path, options)).cid
     using deadline = this.#requestDeadline(`resolve ${path}`, options)
-    return await resolvePath(known.path, (cid) => this.#get(cid, deadline.signal))
+    using limit = this.canSearch ? unsearchedDeadline(known.path, this.#clock, deadline.signal) : undefined
+    return await resolvePath(known.path, (cid) => this.#get(cid, (limit ?? deadline).signal))
   }
 
   async resolveName(path: string, options: ResolveNameOptions = {}): Promise<ResolvedName> {

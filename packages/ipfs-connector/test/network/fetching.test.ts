@@ -3,9 +3,10 @@ import { createServer, type RequestListener, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net'
 import { noise } from '@chainsafe/libp2p-noise'
 import { yamux } from '@chainsafe/libp2p-yamux'
-import { type ProviderSearch, pinOf } from '@cluster/interface'
+import { type ProviderSearch, pinOf, type SearchReport, withRequesters } from '@cluster/interface'
 import { rawBlock, stream } from '@cluster/ipfs-connector/testing'
 import { silentLogger, systemClock } from '@cluster/runtime'
+import { VirtualClock } from '@cluster/testkit'
 import * as cbor from '@ipld/dag-cbor'
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { identify } from '@libp2p/identify'
@@ -175,4 +176,38 @@ it('follows no redirect to a private address', async () => {
   const router = await serve((_, res) => res.writeHead(302, { location: inner.url }).end())
   expect(await failureWith({ routers: [router.url] })).toMatchObject({ errors: [expect.stringContaining('private')] })
   expect(inner.connections).toBe(0)
+})
+
+it.each([
+  ['alice', false, 'private-address'],
+  ['alice', true, undefined],
+  ['admin', false, undefined],
+])('a private origin of %s, with allow_private_addresses %s, is refused as %s', async (account, allows, reason) => {
+  const origin = await startNode(await tempFolder())
+  const node = await fetching({ allow_private_addresses: allows })
+  const pin = withRequesters(pinOf(block.cid, { origins: (await origin.id()).addresses }), [account], undefined)
+  const report = Promise.withResolvers<SearchReport>()
+  const pinned = node.pin(pin, { onSearch: report.resolve })
+  expect((await report.promise).origins?.[0]?.reason).toBe(reason)
+  expect(await node.swarmPeers()).toHaveLength(reason ? 0 : 1)
+  // An origin that connects by itself delivers in any case.
+  await origin.blockPut(stream([block]))
+  await origin.connectSwarms((await node.id()).addresses)
+  await pinned
+})
+
+it('joins the DHT through a node that is connected already', async () => {
+  const bootstrap = await dhtServer()
+  await announce(bootstrap)
+  const node = await fetching({ bootstrap, allow_private_addresses: true })
+  await node.connectSwarms(bootstrap)
+  await expect(node.pin(pinOf(block.cid), { maySearch })).resolves.toBeUndefined()
+})
+
+it('fails with a way out if no peer can resolve a path', async () => {
+  const clock = new VirtualClock()
+  const node = await startNode(await tempFolder(), { network: 'fetching', routers: [], bootstrap: [] }, clock)
+  const root = CID.createV1(cbor.code, CID.parse(block.cid).multihash)
+  const resolved = node.resolve(`/ipfs/${root}/file`)
+  await Promise.all([expect(resolved).rejects.toThrow(`Pin ${root} first`), clock.advance(15_000)])
 })
