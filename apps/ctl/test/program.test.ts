@@ -220,6 +220,13 @@ it('pin explain shows the cause for each peer', async () => {
   ])
   const { stdout } = await runProgram(['-l', host, '--enc=json', 'pin', 'explain', A])
   expect(JSON.parse(stdout).peers[0].tracker.operation).toMatchObject({ position: 3, last_error: 'no luck' })
+
+  const lastError = `timed out: ${stuck.cause}. Fix: ${stuck.fix}`
+  for (const error of [stuck.cause, lastError]) {
+    const peer = { ...one, ...stuck, error, tracker: { ...tracker, operation: { ...operation, lastError } } }
+    api.explanations.set(A, { cid: A, pin, peers: [peer] } as PinExplanation)
+    expect((await explain()).stdout.match(/nobody has it|find a provider/g)).toHaveLength(2)
+  }
 })
 
 it('pin update keeps the options of the other pin', async () => {

@@ -1,4 +1,10 @@
-import type { OperationExplanation, PeerExplanation, PinExplanation, TrackerExplanation } from '@cluster/interface'
+import {
+  type OperationExplanation,
+  type PeerExplanation,
+  type PinExplanation,
+  type TrackerExplanation,
+  TrackerStatus,
+} from '@cluster/interface'
 import { humanBytes, relativeTime } from './human.ts'
 import { statusLabel } from './status-label.ts'
 import { pinText } from './text.ts'
@@ -10,15 +16,21 @@ export function explanationText({ cid, pin, peers }: PinExplanation, nowMs: numb
   return [head, ...sorted.flatMap((peer) => peerLines(peer, nowMs))].join('\n')
 }
 
+const withoutCause = (text: string, { cause, fix }: Pick<PeerExplanation, 'cause' | 'fix'>): string =>
+  text.replace(`: ${cause}. Fix: ${fix}`, '')
+
 function peerLines({ peer, peername, status, error, tracker, ...rest }: PeerExplanation, nowMs: number): string[] {
-  const lines = [`  > ${(peername || peer).padEnd(20)} : ${statusLabel(status)}${error === '' ? '' : `: ${error}`}`]
+  // While a pin stalls, its error and its last error repeat the cause.
+  const isStalled = status === TrackerStatus.pinning || status === TrackerStatus.pinQueued
+  const detail = isStalled && rest.cause.includes(error) ? '' : withoutCause(error, rest)
+  const lines = [`  > ${(peername || peer).padEnd(20)} : ${statusLabel(status)}${detail === '' ? '' : `: ${detail}`}`]
   const add = (name: string, text: string) => {
     if (text !== '') lines.push(`      ${`${name}:`.padEnd(11)} ${text}`)
   }
   add('Allocated', `${rest.allocated ? 'yes' : 'no'}, ${rest.allocation}`)
   if (rest.inPinset !== undefined) add('In pinset', rest.inPinset ? 'yes' : 'no')
   add('IPFS', rest.ipfs ?? '')
-  if (tracker !== undefined) add('Work', workText(tracker, nowMs))
+  if (tracker !== undefined) add('Work', withoutCause(workText(tracker, nowMs), rest))
   add('Cause', rest.cause)
   add('Fix', rest.cause === '' ? '' : rest.fix)
   return lines
