@@ -62,6 +62,13 @@ describe('pin import', () => {
     expect(pin.mock.calls.map(([{ cid, userAllocations }]) => [cid, userAllocations])).toContainEqual([A, [OTHER]])
   })
 
+  it('declines searches for the pins that the exporting cluster would not search for', async () => {
+    const marked = { timestamp: SECOND, metadata: { 'pin-search': 'auto' } }
+    const { api, run } = await importing([lineOf(A, { timestamp: SECOND }), lineOf(B, marked), lineOf(C)].join('\n'))
+    await run()
+    expect([A, B, C].map((cid) => api.pinset.get(cid)?.metadata)).toEqual([{ 'pin-search': 'never' }, {}, {}])
+  })
+
   it('is idempotent', async () => {
     const { api, run } = await importing(
       [

@@ -26,7 +26,7 @@ export const PinKey = {
   adopted: 'pin-adopted',
   /** `manual`: a user has put the pin into fewer failure domains than possible. */
   placement: 'pin-placement',
-  /** `auto`, or a user's `always`: an embedded node may search the IPFS network for the content. */
+  /** `auto`, or a user's `always`: an embedded node may search the IPFS network for the content. A client sends `never` to get no mark. */
   search: 'pin-search',
   /** The roots and unfinished adds that need a shard or a cluster DAG. */
   neededBy: 'shard-needed-by',
@@ -57,9 +57,9 @@ const USER_CHOICES: readonly string[] = [PinKey.placement, PinKey.published, Pin
 export const isReservedKey = (key: string): boolean =>
   Object.values<string>(PinKey).includes(key) && !USER_CHOICES.includes(key)
 
-/** Removes the mark that the cluster adds to a pin by CID, for clients that compare metadata with what they have sent. */
+/** Removes the search mark that the cluster or an import has added, for clients that compare metadata with what they have sent. */
 export function withoutSearchMark(metadata: Pin['metadata']): Pin['metadata'] {
-  if (metadata[PinKey.search] !== 'auto') return metadata
+  if (metadata[PinKey.search] !== 'auto' && metadata[PinKey.search] !== 'never') return metadata
   const { [PinKey.search]: _, ...others } = metadata
   return others
 }

@@ -1,7 +1,7 @@
 import { type CidText, type Pin, PinType } from '@cluster/interface'
 import { guarded, inParallel } from './calls.ts'
 import type { Read, ReadPin } from './exported-pins.ts'
-import { mergedOptions, optionsOf } from './merge.ts'
+import { mergedOptions, newOptionsOf } from './merge.ts'
 import { digestOf, type Progress, skipReason, THE_SOURCE, unsupportedReason } from './progress.ts'
 import { comparable } from './requested-pins.ts'
 import { Target, type TargetClient } from './target.ts'
@@ -85,7 +85,7 @@ export class Importer {
     const { cid, type } = pin
     const { theirs, ours: before } = comparable(pin, await this.#target.get(cid)) ?? {}
     const merge = keepsExisting ? () => undefined : mergedOptions
-    const options = theirs && (before === undefined ? optionsOf(theirs) : merge(before, theirs))
+    const options = theirs && (before === undefined ? newOptionsOf(theirs) : merge(before, theirs))
     if (options === undefined) progress.count('unchanged')
     else if (type !== PinType.data && before === undefined) return progress.fail(at, cid, unsupportedReason(pin))
     else {

@@ -3,6 +3,7 @@ import {
   isUnsetTime,
   modeOfDepth,
   type Pin,
+  PinKey,
   type PinOptions,
   PinType,
   type UnixNanos,
@@ -39,6 +40,16 @@ export const optionsOf = (pin: Pin): PinOptions => ({
   // Drop origins without a peer ID. They cannot be dialed, and the API rejects them.
   origins: pin.origins.filter((origin) => origin.includes('/p2p/')),
 })
+
+/**
+ * Like `optionsOf`, for a CID that is new to the target. Only a cluster's pin has a timestamp. If that cluster would not
+ * search for it, it may be an upload, so the target must not either.
+ */
+export function newOptionsOf(pin: Pin): PinOptions {
+  const options = optionsOf(pin)
+  const mark = pin.metadata[PinKey.search] ?? (isUnsetTime(pin.timestamp) ? 'auto' : 'never')
+  return mark === 'never' ? { ...options, metadata: { ...options.metadata, [PinKey.search]: mark } } : options
+}
 
 /**
  * Returns the options that make the cluster's pin (`known`) equal to the source's pin (`theirs`), or undefined if

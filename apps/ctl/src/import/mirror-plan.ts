@@ -1,6 +1,6 @@
 import { type BulkChange, type CidText, type Pin, type PinOptions, PinType, pinOf } from '@cluster/interface'
 import type { Read, ReadPin } from './exported-pins.ts'
-import { mergedOptions, optionsOf, replacement, unabridged } from './merge.ts'
+import { mergedOptions, newOptionsOf, replacement, unabridged } from './merge.ts'
 import { digestOf, type Progress, skipReason, THE_SOURCE, unsupportedReason } from './progress.ts'
 import { comparable } from './requested-pins.ts'
 
@@ -90,7 +90,7 @@ export async function planMirror(deps: PlanDeps): Promise<MirrorPlan> {
     // If the source lists a CID twice, merge the two entries.
     const merge = listed.has(pin.cid) ? mergedOptions : replacement
     const update = (ours: Pin) => (keepsExisting ? undefined : merge(ours, isPrinted ? unabridged(pin, ours) : pin))
-    const options = before === undefined ? optionsOf(pin) : update(before)
+    const options = before === undefined ? newOptionsOf(pin) : update(before)
     if (options === undefined) progress.count('unchanged')
     else pins.set(pin.cid, { at, options, isNew: known === undefined, merged: earlier ? earlier.merged + 1 : 0 })
     return true

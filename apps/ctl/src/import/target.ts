@@ -1,4 +1,13 @@
-import { type CidText, type Pin, PinKey, type PinOptions, PinType, pinOf, pinViews } from '@cluster/interface'
+import {
+  type CidText,
+  type Pin,
+  PinKey,
+  type PinOptions,
+  PinType,
+  pinOf,
+  pinViews,
+  withoutSearchMark,
+} from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { PinBatcher } from './pin-batcher.ts'
 
@@ -49,7 +58,7 @@ export class Target {
     try {
       const pin = await (this.#dryRun ? this.#client.pinDryRun(cid, options) : this.#batcher.pin(pinOf(cid, options)))
       this.remember(cid)
-      return pin
+      return { ...pin, metadata: withoutSearchMark(pin.metadata) }
     } catch (err) {
       if (!(err instanceof RestError) || err.status !== URL_TOO_LONG) throw err
       // The URL is too long. The preferred allocations are only a hint, so retry without them.

@@ -286,8 +286,9 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
   // Without a log, the other peers are unknown at the start.
   const isOnlyMember = () => !policy.startsUnsynced && others().length === 0
   const holders = sourcesOf({ self, members, remote, clock })
-  const isWorthAsking = (peer: PeerId) => isConnected(peer) && !policy.distrusts(peer)
-  const search = new SearchPolicy({ state: pinset, consensus, ipfs, history, holders, isWorthAsking, clock })
+  const mustAnswer = (peer: PeerId) =>
+    policy.membershipOf(peer) === 'member' || (isConnected(peer) && !policy.distrusts(peer))
+  const search = new SearchPolicy({ state: pinset, consensus, ipfs, history, holders, mustAnswer, clock })
   const ungatedTracker = new StatePinTracker(operations, {
     self,
     identity,

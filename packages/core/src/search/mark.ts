@@ -37,7 +37,7 @@ export function ownMark({ metadata }: Pick<Pin, 'metadata'>): Mark | undefined {
 }
 
 /** The strongest mark of an effective pin and the requests behind it. */
-export async function markOf({ consensus }: MarkDeps, pin: Pin): Promise<Mark | undefined> {
+export async function markOf({ consensus }: Pick<MarkDeps, 'consensus'>, pin: Pin): Promise<Mark | undefined> {
   const rows = consensus.accountLog?.rows
   if (rows === undefined || !isRequested(pin)) return ownMark(pin)
   const accounts = new Set(new Tables(rows).needs(pin.cid).map(([account]) => account))
@@ -47,7 +47,7 @@ export async function markOf({ consensus }: MarkDeps, pin: Pin): Promise<Mark | 
 }
 
 /** The CID in `/ipfs/CID/more`. Undefined for any other path. */
-export const parentIn = (path: string): string | undefined => /^(?:\/ip(?:fs|ld)\/)?([^/]+)\/+[^/]/.exec(path)?.[1]
+const parentIn = (path: string): string | undefined => /^(?:\/ip(?:fs|ld)\/)?([^/]+)\/+[^/]/.exec(path)?.[1]
 
 /**
  * Returns the metadata to store for a pin or a request. `stored` is the effective pin of its CID, and `asked` is the
@@ -59,7 +59,8 @@ export async function markedMetadata(
   { stored, asked }: { readonly stored: Pin | undefined; readonly asked: Mark | undefined },
   { isUpload, path = '' }: Provenance,
 ): Promise<Pin['metadata']> {
-  const { [PinKey.search]: _, ...others } = pin.metadata
+  const { [PinKey.search]: given, ...others } = pin.metadata
+  if (given === 'never') return others
   const plain = ownMark(pin) === undefined ? pin.metadata : others
   if (isUpload || pin.type !== PinType.data) return plain
   if (asked === 'always') return { ...plain, [PinKey.search]: asked }

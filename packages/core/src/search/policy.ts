@@ -20,7 +20,6 @@ import type { SearchQuestion, Sources } from '../tracker/deps.ts'
 import type { Run } from '../tracker/run.ts'
 import { type MarkDeps, markOf, ownMark } from './mark.ts'
 
-/** A silent member delays a search only this long. It is the mark that protects uploads, not the members' replies. */
 const ASK_MS = 2_000
 /** After this many changed pins, a scan of the history is dropped. */
 const CHANGED_MAX = 10_000
@@ -29,8 +28,8 @@ const SHA2_256 = 0x12
 export interface SearchDeps extends MarkDeps {
   readonly history: Pick<History, 'entries'>
   readonly holders: Pick<Sources, 'members' | 'holdings'>
-  /** Whether a member can answer now, and is believed. */
-  readonly isWorthAsking: (peer: PeerId) => boolean
+  /** Whether a search needs the answer of this member. */
+  readonly mustAnswer: (peer: PeerId) => boolean
   readonly clock: Clock
 }
 
@@ -68,9 +67,15 @@ export class SearchPolicy {
         cause: 'the content may be an upload, whose CID must not leave the cluster',
         fix: `${restore}. ${override}`,
       }
-    const holder = await this.#holderOf(block, { signal })
-    if (holder === undefined) return undefined
-    return { cause: `peer ${holder} has block ${block}`, fix: `check the connection to its IPFS node. ${override}` }
+    const { holder, silent } = await this.#askMembers(block, { signal })
+    if (holder !== undefined)
+      return { cause: `peer ${holder} has block ${block}`, fix: `check the connection to its IPFS node. ${override}` }
+    if (silent === undefined) return undefined
+    // No pin identifies a file inside an upload, or an upload without a pin. Only the member that stores it can.
+    return {
+      cause: `peer ${silent} does not answer, and may have the content as part of an upload`,
+      fix: `start that peer, or remove it. ${override}`,
+    }
   }
 
   /**
@@ -101,16 +106,17 @@ export class SearchPolicy {
   }
 
   /** Asks for the missing block, not the root, which members also have after an attempt that fetched only a part. */
-  async #holderOf(block: CidText, options: AbortOptions): Promise<PeerId | undefined> {
-    const { holders, isWorthAsking, clock } = this.#deps
-    const peers = holders.members().filter(isWorthAsking)
+  async #askMembers(block: CidText, options: AbortOptions): Promise<Record<'holder' | 'silent', PeerId | undefined>> {
+    const { holders, mustAnswer, clock } = this.#deps
+    const peers = holders.members().filter(mustAnswer)
     const replies = await Promise.allSettled(
       peers.map((peer) => within(clock, ASK_MS, options, (to) => holders.holdings(peer, [block], to))),
     )
     options.signal?.throwIfAborted()
-    return peers[
-      replies.findIndex((reply) => reply.status === 'fulfilled' && reply.value.some((has) => has !== 'none'))
-    ]
+    const holder = replies.findIndex(
+      (reply) => reply.status === 'fulfilled' && reply.value.some((has) => has !== 'none'),
+    )
+    return { holder: peers[holder], silent: peers[replies.findIndex(({ status }) => status === 'rejected')] }
   }
 }
 

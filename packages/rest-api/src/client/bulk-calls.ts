@@ -4,6 +4,7 @@ import {
   ClusterError,
   type RestoredPin,
   rejectUnknownPinOptions,
+  withoutSearchMark,
 } from '@cluster/interface'
 import { assertPlainPin, type BulkPathChange, encodeBulkChange, encodeBulkEnd } from '../contract/bulk-json.ts'
 import { NDJSON } from '../contract/in-band-error.ts'
@@ -198,7 +199,9 @@ function request(exchange: Exchange, change: Change, { isDryRun, signal }: Optio
     if (isPath) throw new RestError(501, 'the contacted peer cannot resolve a path in a dry run: use the CID')
     return exchange.one('allocation', call)
   }
-  const query = queryText(pinOptionEntries('path' in change ? (change.options ?? {}) : change.pin))
+  const options = 'path' in change ? (change.options ?? {}) : change.pin
+  // A peer without the bulk route knows no search marks, and would store one as a user's metadata.
+  const query = queryText(pinOptionEntries({ ...options, metadata: withoutSearchMark(options.metadata ?? {}) }))
   if (isDryRun) return exchange.one(isPath ? 'planPath' : 'plan', { ...call, query })
   return exchange.one(isPath ? 'pinPath' : 'pin', { ...call, query })
 }
