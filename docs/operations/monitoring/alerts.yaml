@@ -168,7 +168,7 @@ groups:
         for: 30m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.job }}: Some pins are available, but have fewer replicas than their minimum."
+          summary: "{{ $labels.job }}: Some pins have fewer replicas than their minimum."
           description: "The cluster repairs the pins that `ipfs-cluster-ctl status --under-replicated` lists. If this persists, start the missing peers, or add peers or space. With `disable_repinning`, run `ipfs-cluster-ctl recover`."
           runbook_url: docs/operations/runbook.md#clusterpinsscarce
       - alert: ClusterPinsFail

@@ -36,6 +36,8 @@ export interface ReplicaHealth {
   readonly underReplicated: number
   /** Pins without any confirmed replica. */
   readonly unavailable: number
+  /** The unavailable pins whose content has yet to come from the IPFS network. Missing if there are none. */
+  readonly unfetched?: number
   /** Pins that have their minimum, but fewer replicas than their maximum and than there are peers. Missing from earlier releases. */
   readonly degraded?: number
   /** Pins whose replicas could span more failure domains. Missing from earlier releases. */

@@ -275,7 +275,7 @@ describe('the dashboard', NEEDS_CHROMIUM, () => {
 
   it('counts, lists and colours a pin without any replica as unavailable, and shows sizes', async () => {
     await open('')
-    await page.getByRole('link', { name: 'Show: 1 pin is unavailable' }).click()
+    await page.getByRole('link', { name: 'Show: 1 pin is not fetched yet' }).click()
     await badgeOf('lost', 'bad', /^0 of 2 pinned/)
     expect(await page.getByRole('link', { name: 'mine' }).count()).toBe(0)
     await page.getByLabel('Status').selectOption('All pins')

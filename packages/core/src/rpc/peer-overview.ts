@@ -53,6 +53,7 @@ const status = z
       .object({
         underReplicated: count,
         unavailable: count,
+        unfetched: count.exactOptional(),
         degraded: count.exactOptional(),
         misplaced: count.exactOptional(),
       })

@@ -22,8 +22,9 @@ import type { Report } from '../replicas/report.ts'
 import type { ClusterSettings } from '../settings/cluster.ts'
 import { type FaultAlertsDeps, faultAlerts } from './fault-alerts.ts'
 import { type Condition, conditionsOf, type Tally, tallyOf } from './tally.ts'
+import type { UnfetchedDeps } from './unfetched.ts'
 
-export interface HealthDeps extends FaultAlertsDeps {
+export interface HealthDeps extends FaultAlertsDeps, UnfetchedDeps {
   readonly self: PeerId
   readonly settings: ClusterSettings
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
@@ -171,7 +172,7 @@ export class HealthMonitor implements Startable {
     const { replicas, adminStates, clock, settings, policy } = this.#deps
     using survey = await replicas.survey(options)
     const startedAt = clock.monotonic()
-    const tally = await tallyOf(survey, adminStates.peers('maintenance'), this.#latest)
+    const tally = await tallyOf(this.#deps, survey, adminStates.peers('maintenance'), this.#latest)
     const { counts, exceptions } = tally
     const now = clock.monotonic()
     const reports = [...survey.reports.values()]

@@ -10,11 +10,12 @@ import { CidSet } from '@cluster/pinset'
 import { type FailureDomains, isPlacedByUser } from '../replicas/domains.ts'
 import { countOf, isConfirmed, type ObservedPin } from '../replicas/observed.ts'
 import type { Survey } from '../replicas/survey.ts'
+import { countUnfetched, type UnfetchedDeps } from './unfetched.ts'
 
-export type Condition = keyof ReplicaHealth
+export type Condition = Exclude<keyof ReplicaHealth, 'unfetched'>
 
 export interface Tally {
-  readonly counts: Required<ReplicaHealth>
+  readonly counts: ReplicaHealth & Readonly<Record<Condition, number>>
   /** The under-replicated pins. */
   readonly cids: CidSet
   readonly example: Partial<Record<Condition, CidText>>
@@ -53,14 +54,24 @@ export function conditionsOf(
 }
 
 /** Counts the pins in each condition from the members' replica reports. Returns `last` if the inputs are unchanged. */
-export async function tallyOf(survey: Survey, inMaintenance: readonly PeerId[], last?: Tally): Promise<Tally> {
+export async function tallyOf(
+  deps: UnfetchedDeps,
+  survey: Survey,
+  inMaintenance: readonly PeerId[],
+  last?: Tally,
+): Promise<Tally> {
   const fingerprint = `${survey.fingerprint} ${inMaintenance}`
   if (last?.fingerprint === fingerprint) return last
   const counts = { underReplicated: 0, unavailable: 0, degraded: 0, misplaced: 0 }
   const example: Tally['example'] = {}
   const tally = { counts, cids: new CidSet(), example, exceptions: 0, fingerprint }
+  let unfetched = 0
   for await (const chunk of survey.exceptions()) {
     tally.exceptions += chunk.length
+    unfetched += await countUnfetched(
+      deps,
+      chunk.filter((observed) => isUnderReplicated(countOf(observed, inMaintenance))),
+    )
     for (const observed of chunk) {
       for (const condition of conditionsOf(observed, survey.domains, inMaintenance)) {
         if (condition === 'underReplicated') tally.cids.add(observed.pin.cid)
@@ -68,5 +79,5 @@ export async function tallyOf(survey: Survey, inMaintenance: readonly PeerId[], 
       }
     }
   }
-  return tally
+  return unfetched === 0 ? tally : { ...tally, counts: { ...counts, unfetched } }
 }

@@ -4,7 +4,6 @@ import { unlessAborted } from '@cluster/runtime'
 import { eventually, VirtualClock } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
 import { SearchPolicy } from '../../src/search/policy.ts'
-import { resolveWithoutSearch } from '../../src/search/resolve.ts'
 import { ALL, account, backupOf, flat, once, onePeer, ROOT, reaches } from '../accounts/support.ts'
 import { cidOf } from '../support/cids.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
@@ -113,14 +112,26 @@ it('a path into an upload is not searched for', async () => {
   expect([await maySearch(a), await maySearch(b)]).toEqual([false, true])
 })
 
-it('a path that no peer can resolve fails with a way out', async () => {
-  const clock = new VirtualClock()
-  const path = `/ipfs/${a}/file`
-  const resolved = resolveWithoutSearch(
-    { ipfs: { canSearch: true, resolve: (_, to) => never(to?.signal) }, clock },
-    path,
-  )
-  await Promise.all([expect(resolved).rejects.toThrow(`Pin ${a} first`), clock.advance(15_000)])
+it('a client declines the mark with `never`, which is not stored', async () => {
+  const { cluster, maySearch } = await setUp()
+  expect((await cluster.pin(pinOf(a, { metadata: { [PinKey.search]: 'never' } }))).metadata).toEqual({})
+  expect(await maySearch(a)).toBe(false)
+})
+
+it('content that was never fetched is a warning, and a lost upload is critical', async () => {
+  const { cluster, alice, maySearch } = await setUp()
+  const conditions = async () => {
+    await cluster.replicaHealth()
+    return (await cluster.overview()).conditions
+      ?.filter(({ name }) => name.startsWith('ClusterPins'))
+      .map(({ severity, summary }) => `${severity}: ${summary}`)
+  }
+  await cluster.pin(pinOf(a))
+  await alice.pin(pinOf(b))
+  await Promise.all([a, b].map(maySearch))
+  expect(await conditions()).toEqual(['warning: 2 pins are not fetched yet'])
+  await maySearch(await upload(cluster))
+  expect(await conditions()).toEqual(['critical: 1 pin is unavailable', 'warning: 2 pins are not fetched yet'])
 })
 
 it('a node that cannot search stores no mark, and an account sees none', async () => {
@@ -143,9 +154,10 @@ it('a quota stops a download of unknown size', async () => {
 })
 
 it.each([
-  ['waits for a member that has the missing block', a, `peer partial has block ${a}`],
-  ['begins although one member is silent and another has a part', b, undefined],
-])('a search %s', async (_, block, cause) => {
+  ['waits for a member that has the missing block', a, 'silent', `peer partial has block ${a}`],
+  ['waits for a silent member', b, 'silent', expect.stringContaining('peer silent does not answer')],
+  ['begins although members have a part', b, 'other', undefined],
+])('a search %s', async (_, block, first, cause) => {
   const clock = new VirtualClock()
   const asked = Promise.withResolvers<void>()
   const policy = new SearchPolicy({
@@ -154,17 +166,17 @@ it.each([
     ipfs: {},
     history: { async *entries() {} },
     holders: {
-      members: () => ['silent', 'partial'],
+      members: () => [first, 'partial'],
       async holdings(peer, [cid], { signal }) {
         asked.resolve()
         return peer === 'silent' ? never(signal) : [cid === a ? 'root' : 'none']
       },
     },
-    isWorthAsking: () => true,
+    mustAnswer: () => true,
     clock,
   })
   const refusal = policy.refusal({ cid: a, block, signal: new AbortController().signal })
   await asked.promise
   await clock.advance(2_000)
-  expect((await refusal)?.cause).toBe(cause)
+  expect((await refusal)?.cause).toEqual(cause)
 })

@@ -146,20 +146,24 @@ const TABLE = {
     alert: 'pins_unavailable',
     meaning: 'Some pins have no confirmed replica.',
     fix: 'No reachable peer holds the pins that `ipfs-cluster-ctl status --unavailable` lists. Start a peer that had them, or see why they stall: `ipfs-cluster-ctl pin explain CID`.',
-    test: ({ replicas }) => pinsThatAre('unavailable', replicas?.unavailable),
+    test: ({ replicas }) => pinsThatAre('unavailable', replicas && replicas.unavailable - (replicas.unfetched ?? 0)),
   },
   ClusterPinsScarce: {
     severity: 'warning',
     scope: 'cluster',
     delayMinutes: 30,
     alert: 'too_few_copies',
-    meaning: 'Some pins are available, but have fewer replicas than their minimum.',
+    meaning: 'Some pins have fewer replicas than their minimum.',
     fix: 'The cluster repairs the pins that `ipfs-cluster-ctl status --under-replicated` lists. If this persists, start the missing peers, or add peers or space. With `disable_repinning`, run `ipfs-cluster-ctl recover`.',
-    // The count includes the unavailable pins, which have their own condition.
-    test: ({ replicas }) =>
-      replicas && replicas.underReplicated <= replicas.unavailable
-        ? []
-        : pinsThatAre('under-replicated', replicas?.underReplicated),
+    test({ replicas }) {
+      if (replicas === undefined) return undefined
+      const { underReplicated, unavailable, unfetched } = replicas
+      // The count includes the unavailable pins, which have their own condition unless they were never fetched.
+      if (underReplicated > unavailable) return pinsThatAre('under-replicated', underReplicated)
+      const fix =
+        '`ipfs-cluster-ctl status --unavailable` lists the pins, and `ipfs-cluster-ctl pin explain CID` says why one stalls.'
+      return pinsThatAre('not fetched yet', unfetched ?? 0)?.map((each) => ({ ...each, fix }))
+    },
   },
   ClusterPinsFail: {
     severity: 'warning',

@@ -39,6 +39,7 @@ export const replicaHealth = s.named('ReplicaHealth', () =>
       'pins with fewer confirmed replicas than required; includes the pins counted in `unavailable`',
     ),
     unavailable: s.doc(s.count, 'pins without any confirmed replica'),
+    unfetched: s.optional(s.count, 'unavailable pins whose content has yet to come from the IPFS network'),
     degraded: s.optional(s.count, 'pins that have their minimum of replicas, but not their maximum'),
     misplaced: s.optional(s.count, 'pins whose replicas could span more failure domains'),
   }),
