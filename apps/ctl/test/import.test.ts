@@ -7,6 +7,7 @@ import { ClusterError, type Pin, PinType, pinOf } from '@cluster/interface'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { FAKE_PEER_ID } from '@cluster/testkit'
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { newOptionsOf } from '../src/import/merge.ts'
 import { runProgram } from './run-program.ts'
 import { OTHER, startCluster } from './server.ts'
 
@@ -64,9 +65,12 @@ describe('pin import', () => {
 
   it('declines searches for the pins that the exporting cluster would not search for', async () => {
     const marked = { timestamp: SECOND, metadata: { 'pin-search': 'auto' } }
-    const { api, run } = await importing([lineOf(A, { timestamp: SECOND }), lineOf(B, marked), lineOf(C)].join('\n'))
+    const sent = [{ timestamp: SECOND }, marked, {}].map((pin) => newOptionsOf({ ...pinOf(A), ...pin }).metadata)
+    expect(sent).toEqual([{ 'pin-search': 'never' }, {}, {}])
+    // Like earlier releases, this cluster has no bulk route, and would store the key.
+    const { api, run } = await importing(lineOf(A, { timestamp: SECOND }))
     await run()
-    expect([A, B, C].map((cid) => api.pinset.get(cid)?.metadata)).toEqual([{ 'pin-search': 'never' }, {}, {}])
+    expect(api.pinset.get(A)?.metadata).toEqual({})
   })
 
   it('is idempotent', async () => {
