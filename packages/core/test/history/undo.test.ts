@@ -316,6 +316,24 @@ describe('undo', () => {
     expect(await replicas()).toEqual(mixed)
   })
 
+  it('gives the parts of sharded content the latest expiry of their roots, as an edit does', async () => {
+    const peers = await Peers.start(1)
+    const first = await addSharded(peers, 6)
+    const second = await addSharded(peers, 9)
+    const soon = nanosOf(4e12)
+    const edit = (cids: CidText[], expireAt: bigint | null) =>
+      peers.all(peers.at(0).cluster.editPins({ cids }, { expireAt }))
+    const expiries = async () => (await pinset(peers)).flatMap(({ expireAt }) => expireAt ?? [])
+    expect(await edit([first], soon)).toMatchObject([{ what: 'expiry', error: '' }])
+    // The root, its cluster DAG, and the one shard that it does not share.
+    expect(await expiries()).toEqual([soon, soon, soon])
+    await edit([second], soon)
+    const [cleared] = await edit([first, second], null)
+    expect(await expiries()).toEqual([])
+    await undo(peers, cleared?.operation ?? '')
+    expect(await expiries()).toEqual((await pinset(peers)).map(() => soon))
+  })
+
   it('restores shared shards that were unpinned later, with another root', async () => {
     const peers = await Peers.start(1)
     const first = await addSharded(peers, 6)

@@ -194,7 +194,7 @@ export class BulkOperation implements Disposable {
   /** Includes roots that are unchanged, so that repeating an interrupted edit or undo completes it. */
   async #alignShards(steps: readonly Step[], tasks: readonly Task[]): Promise<void> {
     const { signal } = this.#options
-    const mayLower = steps.some((step) => step.pin.type === PinType.meta && setsReplication(step))
+    const mayLower = steps.some((step) => step.pin.type === PinType.meta && concernsShards(step))
     if (!mayLower && this.#command !== 'undo') return
     const roots = tasks.filter(({ result }, i) => steps[i]?.pin.type === PinType.meta && result.error === '')
     const cids = roots.map(({ result }) => result.cid)
@@ -398,9 +398,11 @@ export class BulkOperation implements Disposable {
   }
 }
 
-const setsReplication = ({ change, what, edit }: Step): boolean =>
+const concernsShards = ({ change, what, edit }: Step): boolean =>
   change === 'change' &&
-  (what.includes('replication') || (edit?.replicationFactorMin ?? edit?.replicationFactorMax) !== undefined)
+  (/replication|expiry/.test(what) ||
+    edit?.expireAt !== undefined ||
+    (edit?.replicationFactorMin ?? edit?.replicationFactorMax) !== undefined)
 
 const isUnchanged = ({ change, what, error }: RestoredPin): boolean =>
   change === 'change' && what === '' && error === ''

@@ -38,8 +38,6 @@ async function planEdit(deps: WriteDeps, stored: Pin, edit: PinEdit, options: Pl
   assertNoRecord(stored)
   const pin = withFactors(deps, withEdit(stored, edit))
   const keys = differingKeys(stored, pin)
-  if (pin.type !== PinType.data && keys.includes('expiry'))
-    throw refuse('the expiry of sharded content cannot be edited: add the content again with the new expiry')
   if (weightOf(pin) > Math.max(WEIGHT_MAX, weightOf(stored)))
     throw refuse(`the name, metadata and origins would have ${weightOf(pin)} characters: the maximum is ${WEIGHT_MAX}`)
   const unmoved = { pin, keys, gained: [], size: undefined }
