@@ -224,6 +224,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     peerSet,
     policy,
     monitor,
+    peerNames,
     remote,
     connections: ports.connections,
     isConnected,

@@ -5,7 +5,14 @@ import * as z from 'zod'
 import type { PeerNameStore } from './peer-names.ts'
 
 const content = z.object({
-  peers: z.array(z.object({ id: z.string(), peername: z.string().optional(), goneAt: z.number().optional() })),
+  peers: z.array(
+    z.object({
+      id: z.string(),
+      peername: z.string().optional(),
+      ipfsId: z.string().optional(),
+      goneAt: z.number().optional(),
+    }),
+  ),
 })
 
 /** Stores the names in `peer-names.json`, in the data directory of the cluster whose peers they are. */

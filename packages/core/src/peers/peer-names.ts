@@ -12,6 +12,7 @@ const NAME_MAX = 256
 export interface PeerNameRecord {
   readonly id: PeerId
   readonly peername?: string | undefined
+  readonly ipfsId?: PeerId | undefined
   /** When the peer was first missing from the members. */
   readonly goneAt?: number | undefined
 }
@@ -35,7 +36,7 @@ export interface PeerNamesDeps {
   readonly logger: Logger
 }
 
-/** The name in each peer's last ping. It is kept on disk, because a dead peer sends no ping after our restart. */
+/** The name and IPFS node in each peer's last ping. They are on disk, since a dead peer sends none after our restart. */
 export class PeerNames implements Startable {
   readonly #deps: PeerNamesDeps
   #records = new Map<PeerId, PeerNameRecord>()
@@ -59,9 +60,10 @@ export class PeerNames implements Startable {
     const { self, monitor, peerSet } = this.#deps
     this.#unsubscribe = monitor.onMetric(({ name, peer }) => {
       if (name !== 'ping') return
+      const known = this.#records.get(peer)
+      const hasChanged = () => this.#nameInPing(peer) !== known?.peername || this.nodeOf(peer) !== known?.ipfsId
       // This peer's own ping is the regular occasion to notice changes of the membership.
-      if (peer === self || (peerSet.isTrusted(peer) && this.#nameInPing(peer) !== this.#records.get(peer)?.peername))
-        this.#save()
+      if (peer === self || (peerSet.isTrusted(peer) && hasChanged())) this.#save()
     })
     this.#save()
   }
@@ -74,6 +76,11 @@ export class PeerNames implements Startable {
   nameOf(peer: PeerId): string | undefined {
     const { self, ownName } = this.#deps
     return peer === self ? ownName : (this.#nameInPing(peer) ?? this.#records.get(peer)?.peername)
+  }
+
+  nodeOf(peer: PeerId): PeerId | undefined {
+    const ping = this.#deps.monitor.latestOf('ping', peer)
+    return (ping && decodePing(ping.value).ipfsId?.slice(0, NAME_MAX)) ?? this.#records.get(peer)?.ipfsId
   }
 
   /** The members, and the peers that were members recently. Calls none of them. */
@@ -97,10 +104,11 @@ export class PeerNames implements Startable {
     const members = new Set(peerSet.storagePeers())
     const gone = [...this.#records.values()]
       .filter(({ id }) => !members.has(id) && this.#isRemembered(id))
-      .map(({ id, peername, goneAt = now }) => ({ id, peername, goneAt }))
+      .map(({ goneAt = now, ...record }) => ({ ...record, goneAt }))
       .filter(({ id, goneAt }) => goneAt + GONE_FOR_MS > now || adminStates.isExcused(id))
       .sort((a, b) => b.goneAt - a.goneAt)
-    const records = [...[...members].map((id) => ({ id, peername: this.nameOf(id) })), ...gone.slice(0, GONE_MAX)]
+    const present = [...members].map((id) => ({ id, peername: this.nameOf(id), ipfsId: this.nodeOf(id) }))
+    const records = [...present, ...gone.slice(0, GONE_MAX)]
     this.#records = new Map(records.map((record) => [record.id, record]))
     return records
   }

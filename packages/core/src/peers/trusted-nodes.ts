@@ -15,6 +15,7 @@ import type {
 import { Loop, within } from '@cluster/runtime'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import { decodePing } from './identity.ts'
+import type { PeerNames } from './peer-names.ts'
 
 /** How often the membership is read. It has no event. */
 const INTERVAL_MS = 1_000
@@ -32,6 +33,7 @@ interface TrustedNodesDeps {
   peerSet: Pick<PeerSet, 'storagePeers'>
   policy: Pick<ConsensusPolicy, 'findsPeersByMetrics'> & { readonly sync: Pick<PinsetSync, 'offlinePeers'> }
   monitor: Pick<Monitor, 'onMetric' | 'latestOf'>
+  peerNames: Pick<PeerNames, 'nodeOf'>
   remote: { id(peer: PeerId, options: AbortOptions): Promise<Pick<PeerInfo, 'ipfs'>> }
   connections: PeerConnections | undefined
   isConnected: (peer: PeerId) => boolean
@@ -95,7 +97,7 @@ export class TrustedNodes implements Startable {
   }
 
   #update(signal: AbortSignal): void {
-    const { self, ipfs, peerSet, policy, monitor, connections, isConnected, clock } = this.#deps
+    const { self, ipfs, peerSet, policy, monitor, peerNames, connections, isConnected, clock } = this.#deps
     // Without a membership, a connected peer has the secret, and so becomes a member by its next ping.
     const connected = policy.findsPeersByMetrics ? (connections?.connected?.() ?? []) : []
     // The Kubo of an offline peer may be running, and be the only source when its pins are reallocated.
@@ -105,7 +107,7 @@ export class TrustedNodes implements Startable {
     // A ping may arrive before the log entry that adds its peer.
     for (const map of [this.#nodes, this.#retries])
       for (const peer of map.keys()) if (!peers.has(peer) && !monitor.latestOf('ping', peer)) map.delete(peer)
-    const nodes = new Set([...peers].flatMap((peer) => this.#nodes.get(peer)?.node ?? []))
+    const nodes = new Set([...peers].flatMap((peer) => this.#nodes.get(peer)?.node ?? peerNames.nodeOf(peer) ?? []))
     if (nodes.size !== this.#trusted.size || nodes.values().some((node) => !this.#trusted.has(node))) {
       this.#trusted = nodes
       ipfs.access?.trust([...nodes])

@@ -83,3 +83,11 @@ it('without a membership, forgets an untrusted peer when it goes offline', async
   await run(withoutMembership())
   expect(await run({ ...withoutMembership(false), peerSet: ALONE })).toEqual([FIRST])
 })
+
+it('keeps the IPFS node of a dead peer across restarts', async () => {
+  const { world, run, folder } = await setUp()
+  await run()
+  await run({ monitor: NO_PINGS })
+  const { id } = await world.peer(1).deps.ipfs.id()
+  expect((await peerNamesFile(folder).read())[1]?.ipfsId).toBe(id)
+})

@@ -58,6 +58,7 @@ async function start({ findsPeersByMetrics = false } = {}) {
     peerSet: { storagePeers: () => world.members },
     policy: { findsPeersByMetrics, sync: { offlinePeers: () => world.offline } },
     monitor: { onMetric: subscribe('metric'), latestOf: (_, peer) => pings.get(peer) },
+    peerNames: { nodeOf: (peer) => (peer === 'dead' ? 'saved node' : undefined) },
     remote: {
       async id(peer) {
         world.calls.push(peer)
@@ -91,6 +92,13 @@ it('keeps trusting the node of a crdt peer that is only offline', async () => {
   Object.assign(world, { members: ['self'], offline: ['a'] })
   await world.clock.advance(1_000)
   expect(world.trusted).toEqual(['kubo'])
+})
+
+it('trusts the saved node of a member that has been down since before the start', async () => {
+  const world = await start()
+  world.members.push('dead')
+  await world.clock.advance(1_000)
+  expect(world.trusted).toEqual(['saved node'])
 })
 
 it('learns of a replaced repository without waiting for a ping', async () => {
