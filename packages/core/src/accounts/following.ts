@@ -117,15 +117,19 @@ export function marksOf(
   return { ...MARK, [PinKey.resolvedFrom]: path, ...(words.length > 0 && { [PinKey.sequences]: words.join(' ') }) }
 }
 
+/** The command that changes only the metadata of a version. */
+export function withMetadata(deps: AccountDeps, version: StoredRequest, metadata: StoredRequest['metadata']): Put {
+  const { account, id, createdAt, keep, isWrapped } = version
+  const request = { ...recordOfPin(deps, account, id, pinOfRequest(version)), metadata, createdAt, keep, isWrapped }
+  return { type: 'put', how: 'restore', request, allocations: [] }
+}
+
 /** The commands that take the mark from the other versions. They come after `put`, so that a crash cannot lose it. */
 export function unmarkOthers(deps: AccountDeps, put: Put): readonly Put[] {
   if (put.request.account !== ADMIN_ACCOUNT || put.request.keep === undefined) return []
   const puts = adminVersions(deps, put.request.name).flatMap((version): Put[] => {
-    const { account, id, createdAt, keep, isWrapped } = version
     const { [PinKey.following]: mark, ...metadata } = version.metadata
-    if (mark === undefined || id === put.request.id) return []
-    const request = { ...recordOfPin(deps, account, id, pinOfRequest(version)), metadata, createdAt, keep, isWrapped }
-    return [{ type: 'put', how: 'restore', request, allocations: [] }]
+    return mark === undefined || version.id === put.request.id ? [] : [withMetadata(deps, version, metadata)]
   })
   // Only `restore` leaves a version in its place, but it suspends `keep` until the newest version is written again.
   return puts.length === 0 ? [] : [...puts, { ...put, operation: undefined }]

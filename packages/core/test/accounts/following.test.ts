@@ -127,3 +127,14 @@ it('refuses an immutable path, and an account', async () => {
     'only administrators',
   )
 })
+
+it('keeps a version that undo has brought back when only the sequence number changes', async () => {
+  const { cluster, publish, pinned, cids, failures } = await setUp(1)
+  await publish(2).then(pinned)
+  await eventually(async () => expect(await cluster.operations()).toHaveLength(1))
+  await Array.fromAsync(cluster.undo((await cluster.operations())[0]?.operation ?? ''))
+  expect(await cids()).toEqual([2, 1].map(cid))
+  await publish(2, 9)
+  await publish(3, 8)
+  expect([await cids(), await failures()]).toEqual([[2, 1].map(cid), [expect.stringContaining('9 was seen before')]])
+})

@@ -5,7 +5,7 @@ import { Loop } from '@cluster/runtime'
 import { formatOperation, newOperation } from '../../history/operation.ts'
 import { IPNS_FOLLOW_INTERVAL_MS } from '../../settings/cluster.ts'
 import type { AccountDeps } from '../deps.ts'
-import { adminVersions, followingVersion, lookUp, markedNames, marksOf, unmarkOthers } from '../following.ts'
+import { adminVersions, followingVersion, lookUp, markedNames, marksOf, unmarkOthers, withMetadata } from '../following.ts'
 import { pinOfRequest } from '../shapes.ts'
 import { AccountRequests } from '../view/requests.ts'
 import { isLeader } from './watcher.ts'
@@ -105,8 +105,9 @@ export class NameFollower {
     if (!isNew && isDeepStrictEqual(metadata, current.metadata)) return
     const { mode, origins, expireAt } = pinOfRequest(current)
     const planned = await this.#requests.planVersion({ cid, name, mode, origins, expireAt, metadata }, options)
-    // A new sequence number is nothing to undo.
-    const put = { ...planned, operation: undefined }
+    // A new sequence number is nothing to undo, and no reason to apply `keep` to versions that a user has restored.
+    const staysFrozen = !isNew && deps.store.tables.named(ADMIN_ACCOUNT, name).isFrozen
+    const put = staysFrozen ? withMetadata(deps, current, metadata) : { ...planned, operation: undefined }
     const dropped = isNew ? superseded(versions).filter(({ id }) => id !== put.request.id) : []
     const removals = this.#requests.removals(dropped, formatOperation(newOperation(deps, 'replace')))
     const isUnchanged = () => isDeepStrictEqual(adminVersions(deps, name), versions)
