@@ -1,6 +1,7 @@
 import { ADMIN_ACCOUNT, followedPath, type ResolvedName, type ResolveNameOptions } from '@cluster/interface'
 import { eventually } from '@cluster/testkit'
-import { expect, it } from 'vitest'
+import { assert, expect, it } from 'vitest'
+import { AccountRequests } from '../../src/accounts/view/requests.ts'
 import { cidOf } from '../support/cids.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
 import { ALL, account, onePeer } from './support.ts'
@@ -118,6 +119,18 @@ it('stops for good when the name is set, even with copied metadata, and that ver
   await requests.remove(version.id)
   await publish(2)
   expect(await cids()).toEqual([cid(1)])
+})
+
+it('takes the mark from a version that is added while the name is being set', async () => {
+  const { requests, versions } = await setUp(3)
+  assert(requests instanceof AccountRequests)
+  const lookedUp = await requests.planVersion(
+    { name, cid: cid(2), metadata: (await versions())[0]?.metadata ?? {} },
+    {},
+  )
+  const set = await requests.planVersion({ name, cid: cid(7) }, {})
+  await Promise.all([requests.deps.store.commit(lookedUp, {}), requests.commit(set, {})])
+  expect((await versions()).map(followedPath)).toEqual([undefined, undefined, undefined])
 })
 
 it('refuses an immutable path, and an account', async () => {

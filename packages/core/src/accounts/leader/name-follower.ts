@@ -5,7 +5,15 @@ import { Loop } from '@cluster/runtime'
 import { formatOperation, newOperation } from '../../history/operation.ts'
 import { IPNS_FOLLOW_INTERVAL_MS } from '../../settings/cluster.ts'
 import type { AccountDeps } from '../deps.ts'
-import { adminVersions, followingVersion, lookUp, markedNames, marksOf, unmarkOthers, withMetadata } from '../following.ts'
+import {
+  adminVersions,
+  followingVersion,
+  lookUp,
+  markedNames,
+  marksOf,
+  unmarkOthers,
+  withMetadata,
+} from '../following.ts'
 import { pinOfRequest } from '../shapes.ts'
 import { AccountRequests } from '../view/requests.ts'
 import { isLeader } from './watcher.ts'

@@ -36,7 +36,15 @@ import { decodePing } from '../../peers/index.ts'
 import { markedMetadata, ownMark, type Provenance } from '../../search/mark.ts'
 import { accountOf } from '../admin.ts'
 import type { AccountDeps } from '../deps.ts'
-import { assertCanFollow, followingVersion, lookUp, marksOf, unmarkOthers, withoutFollowing } from '../following.ts'
+import {
+  adminVersions,
+  assertCanFollow,
+  followingVersion,
+  lookUp,
+  marksOf,
+  unmarkOthers,
+  withoutFollowing,
+} from '../following.ts'
 import { makeNewest } from '../newest.ts'
 import {
   checkedPin,
@@ -181,6 +189,10 @@ export class AccountRequests implements RequestApi {
     const before = put.request.keep === undefined ? this.#listed(put.request.id) : undefined
     const { request } = await this.deps.store.commit(put, options, unmarkOthers(this.deps, put))
     if (request === undefined) throw new ClusterError('INTERNAL', { why: 'a request was committed without a result' })
+    // The leader may have added a marked version while `put` was on its way. It adds none after `put`.
+    const late = unmarkOthers(this.deps, put)
+    if (late.length > 0 && adminVersions(this.deps, request.name)[0]?.id === request.id)
+      await this.deps.store.commitAll(late, options)
     const pin = pinOfRequest(request)
     logPinned(this.deps, pin, options)
     const replaced = overwrittenOptions(before && pinOfRequest(before), pin, options)
