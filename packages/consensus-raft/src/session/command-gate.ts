@@ -1,5 +1,6 @@
 import { type AbortOptions, ClusterError } from '@cluster/interface'
 import type { RaftNode } from '@cluster/raft'
+import { unlessAborted } from '@cluster/runtime'
 
 type Raft = Pick<RaftNode, 'status' | 'appliedIndex' | 'entriesAfter' | 'waitApplied'>
 
@@ -32,7 +33,7 @@ export class CommandGate {
     this.#held = promise
     try {
       const raft = this.#raft
-      await Promise.allSettled(this.#inFlight)
+      await unlessAborted(Promise.allSettled(this.#inFlight), options.signal)
       const term = this.#ownTerm()
       // The log may also end in cancelled proposals, and in those of an earlier leader.
       const last = raft.entriesAfter(raft.appliedIndex).at(-1)

@@ -38,3 +38,14 @@ it('proposes nothing after a loss of leadership, and lets later proposals pass',
   await expect(conditional).rejects.toMatchObject({ code: 'NOT_LEADER' })
   expect(await gate.pass(propose)).toBe('done')
 })
+
+it('holds later proposals back only until its deadline, even behind a slow proposal', async () => {
+  const { gate, applied, propose } = setUp()
+  const deadline = new AbortController()
+  void gate.pass(() => applied.promise)
+  const conditional = gate.passIf(() => true, propose, { signal: deadline.signal })
+  const later = gate.pass(async () => 'passed')
+  deadline.abort(new Error('too late'))
+  await expect(conditional).rejects.toThrow('too late')
+  expect(await later).toBe('passed')
+})
