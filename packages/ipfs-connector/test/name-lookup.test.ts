@@ -1,7 +1,7 @@
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { stream, tree } from '@cluster/connector-kit/testing'
-import { VirtualClock } from '@cluster/testkit'
+import { eventually, VirtualClock } from '@cluster/testkit'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { dnsAnswer, newName, serve } from './name-servers.ts'
 import { startNode, tempFolder } from './nodes.ts'
@@ -87,4 +87,25 @@ it.each(['private', undefined])('refuses names if network is %s', async (network
   await serveDns(`/ipfs/${A.root}`)
   const node = await start({ network })
   await expect(node.resolve('/ipns/site.test')).rejects.toThrow('set ipfs_connector.embedded.network to "fetching"')
+})
+
+it('looks up 16 names of clients at a time, and a followed name besides', async () => {
+  const { links, socket } = await serveDns(`/ipfs/${A.root}`)
+  links.set('slow.test', `/ipfs/${B.root}`)
+  const [released, held] = [Promise.withResolvers<void>(), new Set<number>()]
+  socket.removeAllListeners('message').on('message', async (query, { port, address }) => {
+    if (query.includes('slow')) {
+      held.add(port)
+      await released.promise
+    }
+    socket.send(dnsAnswer(query, links), port, address)
+  })
+  const node = await start()
+  await node.resolve('/ipns/site.test')
+  const lookups = Promise.all(Array.from({ length: 40 }, () => node.resolve('/ipns/slow.test')))
+  await eventually(() => held.size >= 16)
+  expect(await node.resolveName('/ipns/site.test')).toMatchObject({ cid: A.root })
+  expect(held.size).toBe(16)
+  released.resolve()
+  expect(new Set(await lookups)).toEqual(new Set([B.root]))
 })

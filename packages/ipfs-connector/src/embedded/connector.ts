@@ -27,6 +27,7 @@ import {
 } from '@cluster/interface'
 import { canonicalCid, isIdentity, parseCid } from '@cluster/interface/forms'
 import { Deadline, pause, silentLogger, systemClock, unlessAborted, untilAborted } from '@cluster/runtime'
+import { Queue } from '@libp2p/utils'
 import type { CID } from 'multiformats/cid'
 import { bytesOf, type EmbeddedConfig } from './config.ts'
 import { diskOf } from './disk.ts'
@@ -56,6 +57,8 @@ const PEERING_INTERVAL_MS = 15_000
 const QUIET_MS = 5_000
 /** Maximum corrupt blocks refetched concurrently. Any others are refetched when their pins are repaired. */
 const MAX_CONCURRENT_REFETCHES = 32
+/** Concurrent lookups of the names in clients' paths. Followed names have their own limit, and never wait for these. */
+const MAX_NAME_LOOKUPS = 16
 /** A collection that is not forced waits this long for its space. The rest is freed in the background. */
 const COMPACTION_WAIT_MS = 10_000
 /** Minimum interval between verifications of all pins, even if the database keeps failing. */
@@ -102,6 +105,7 @@ export class EmbeddedConnector implements IpfsConnector {
   readonly #onDoubt: () => void
   readonly #relay: RelayOptions | undefined
   readonly #refetching = new Set<CidText>()
+  readonly #nameLookups = new Queue<ResolvedName>({ concurrency: MAX_NAME_LOOKUPS })
   readonly #stopping = new AbortController()
   readonly #badBlockListeners = new Set<(block: BadBlock) => void>()
   /** The last bad block that was found while nobody listened. */
@@ -371,8 +375,11 @@ export class EmbeddedConnector implements IpfsConnector {
   async resolve(path: string, options: AbortOptions = {}): Promise<CidText> {
     const known = plainPath(path)
     if (known.cid !== undefined) return known.cid
-    if (known.path.startsWith('/ipns/')) return (await this.resolveName(known.path, options)).cid
     using deadline = this.#requestDeadline(`resolve ${path}`, options)
+    if (known.path.startsWith('/ipns/')) {
+      const lookup = this.#nameLookups.add(() => this.resolveName(known.path, { signal: deadline.signal }))
+      return (await unlessAborted(lookup, deadline.signal)).cid
+    }
     using limit = this.canSearch ? unsearchedDeadline(known.path, this.#clock, deadline.signal) : undefined
     return await resolvePath(known.path, (cid) => this.#get(cid, (limit ?? deadline).signal))
   }
