@@ -882,18 +882,12 @@ importers:
       '@libp2p/peer-id':
         specifier: ^6.0.15
         version: 6.0.15
-      '@libp2p/ping':
-        specifier: ^3.1.13
-        version: 3.1.13
       '@libp2p/tcp':
         specifier: ^11.0.28
         version: 11.0.28
       '@libp2p/utils':
         specifier: ^7.4.1
         version: 7.4.1
-      '@multiformats/dns':
-        specifier: ^1.0.15
-        version: 1.0.15
       '@multiformats/multiaddr':
         specifier: ^13.0.3
         version: 13.0.3
@@ -943,9 +937,18 @@ importers:
       '@ipld/dag-pb':
         specifier: ^4.2.0
         version: 4.2.0
+      '@libp2p/ping':
+        specifier: ^3.1.13
+        version: 3.1.13
       '@noble/hashes':
         specifier: ^2.4.0
         version: 2.4.0
+      '@types/dns-packet':
+        specifier: 5.6.5
+        version: 5.6.5
+      dns-packet:
+        specifier: 5.6.1
+        version: 5.6.1
 
   packages/kubo-connector:
     dependencies:
