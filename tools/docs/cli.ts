@@ -61,42 +61,6 @@ export function helpOf(program: string): ProgramTexts {
   return { root, commands }
 }
 
-const block = (text: string): string => `\`\`\`text\n${text}\n\`\`\``
-
-/** Renders the help of a command without what every help has: the command's name, the labels and `--help`. */
-function commandText(command: string, help: string): string {
-  const [name = '', ...paragraphs] = help
-    .replace(/\n {3}--help, -h +show help$/m, '')
-    .replace(/^(NAME|USAGE|DESCRIPTION|OPTIONS):$\n?/gm, '')
-    .split('\n\n')
-  const summary = name
-    .replace(/^.*? - /, '')
-    .trim()
-    .replace(/^./, (first) => first.toUpperCase())
-  const [usage = '', ...rest] = paragraphs
-  const call = usage.replace(' [command options]', '').trim()
-  const details = [...(call === command ? [] : [call]), ...rest].join('\n\n').trimEnd()
-  return details === '' ? `${summary}.` : `${summary}.\n\n${block(details)}`
-}
-
-/** Generates `docs/reference/cli.md` from the help of the built programs. */
-export function cliPage(): string {
-  const parts = Object.keys(PROGRAMS).map((name) => {
-    const { root, commands } = helpOf(name)
-    const sections = commands.map(({ words, text }) => {
-      const command = [name, ...words].join(' ')
-      return `### ${command}\n\n${commandText(command, text)}`
-    })
-    return `## ${name}\n\n${block(root)}\n\n${sections.join('\n\n')}`
-  })
-  return `# Command line
-
-This page has the help of the three programs. Every command also accepts \`--help\` or \`-h\`.
-
-${parts.join('\n\n')}
-`
-}
-
 /** Extracts the command names from the COMMANDS table of a help text. */
 function commandsOf(help: string): string[] {
   const [, table = ''] = help.split('\nCOMMANDS:\n')

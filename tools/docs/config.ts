@@ -6,6 +6,12 @@ import { initFile } from '../../apps/service/src/config/schema.ts'
 /** The sections that come first in their group, and so describe the keys that the group shares. */
 const MOST_USED = new Set(['restapi', 'ipfshttp', 'raft'])
 
+/** The section that describes a key, and the key's default there. */
+interface Home {
+  name: string
+  initial: string
+}
+
 /** Generates `docs/reference/config.md` from the schema of service.json. */
 export function configPage(): string {
   const { $schema: _schema, source: _source, datastore: _datastore, ...groups } = editorSchema().properties ?? {}
@@ -40,32 +46,39 @@ ${sections([], { properties: groups }, { ...initFile(), consensus }, new Map()).
  * Renders one table for each section that has keys of its own. `homes` maps each description to the first section that has it,
  * to which later sections refer.
  */
-function sections(path: readonly string[], node: EditorSchema, written: unknown, homes: Map<string, string>): string[] {
+function sections(path: readonly string[], node: EditorSchema, written: unknown, homes: Map<string, Home>): string[] {
   const name = path.join('.')
   const entries = Object.entries(node.properties ?? {})
   const keys = entries.filter(([, value]) => value.properties === undefined)
-  const rows = keys.map(([key, value]) => {
+  const inherited: { home: string; text: string }[] = []
+  const rows = keys.flatMap(([key, value]) => {
     const isRequired = node.required?.includes(key) ?? false
     const initial = defaultOf(value, valueAt(written, key), isRequired)
     const description = cell(value.description ?? '')
     const id = `${key} ${description}`
     const home = homes.get(id)
-    if (home === undefined) homes.set(id, name)
-    const text = home === undefined ? description : `See [\`${home}\`](#${home.replaceAll('.', '')}).`
-    return `| \`${key}\` | ${initial} | ${text} |`
+    if (home === undefined) {
+      homes.set(id, { name, initial })
+      return `| \`${key}\` | ${initial} | ${description} |`
+    }
+    inherited.push({ home: home.name, text: `\`${key}\`${initial === home.initial ? '' : ` (default: ${initial})`}` })
+    return []
   })
   const prefix = variableOf([...path, '']).replace(/_?$/, '_')
-  const own =
-    rows.length === 0
-      ? []
-      : [
-          `## ${name}\n\n${node.description ?? ''} Environment variable prefix: \`${prefix}\`.\n\n| key | default | description |\n| --- | --- | --- |\n${rows.join('\n')}`,
-        ]
+  const own = [
+    `## ${name}`,
+    `${node.description ?? ''} Environment variable prefix: \`${prefix}\`.`.trim(),
+    ...(rows.length === 0 ? [] : [`| key | default | description |\n| --- | --- | --- |\n${rows.join('\n')}`]),
+    ...[...Map.groupBy(inherited, ({ home }) => home)].map(
+      ([home, same]) =>
+        `As in [\`${home}\`](#${home.replaceAll('.', '')}): ${same.map(({ text }) => text).join(', ')}.`,
+    ),
+  ]
   const subsections = entries
     .filter(([, value]) => value.properties !== undefined)
     .toSorted(([a], [b]) => Number(MOST_USED.has(b)) - Number(MOST_USED.has(a)))
     .flatMap(([key, value]) => sections([...path, key], value, valueAt(written, key) ?? value.default, homes))
-  return [...own, ...subsections]
+  return keys.length === 0 ? subsections : [...own, ...subsections]
 }
 
 function defaultOf({ default: absent }: EditorSchema, written: unknown, isRequired: boolean): string {

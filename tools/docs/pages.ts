@@ -1,6 +1,6 @@
 import { editorSchema } from '../../apps/service/src/config/editor-schema.ts'
 import { alertRules, runbookPage } from './alerts.ts'
-import { cliPage } from './cli.ts'
+import { cliPage } from './cli-page.ts'
 import { configPage } from './config.ts'
 import { errorsPage } from './errors.ts'
 import { restPage } from './rest.ts'

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util'
 import { openApiDocument } from '../../packages/rest-api/src/contract/openapi.ts'
 import { ADD_OPTIONS, PIN_OPTIONS, SELECTION } from '../../packages/rest-api/src/contract/parameters.ts'
 
@@ -58,13 +59,21 @@ interface Shared {
 const PARAMETER_GROUPS = { 'Pin options': PIN_OPTIONS, 'Add options': ADD_OPTIONS, 'List filters': SELECTION }
 
 /** Query parameters that mean the same on every route that has them. */
-const COMMON_PARAMETERS = new Set(['consistent', 'dry-run'])
+const COMMON_PARAMETERS = new Set(['consistent', 'dry-run', 'group', 'purge', 'max-removals'])
 
 /** The end of the description of each parameter that takes a time. */
 const TIME_FORMAT = /: (RFC 3339, .*)/
 
 /** The response formats that several routes have, each with one such route. */
 const STREAMS = { 'List stream': 'GET /allocations', 'Upload stream': 'POST /add' }
+
+/** Types that have all fields of another type. The page lists only their further fields. */
+const BASE_TYPES: Readonly<Record<string, string>> = {
+  Alert: 'Metric',
+  NewAccessToken: 'AccessToken',
+  NewInvitation: 'Invitation',
+  PeerUpkeep: 'PeerAdminState',
+}
 
 /** Descriptions of responses that the page's introduction covers. */
 const IMPLIED = new Set(['Success.', 'Success, no content.'])
@@ -125,7 +134,7 @@ ${resources.map(([name]) => `[\`${name}\`](#${anchorOf(`Routes of ${name}`)})`).
 
 The parameters that a route lists go in the query. A time is ${timeFormat}.
 Bodies are \`application/json\`, unless a route names another type.
-An empty list stream has status 204. Every route can fail with an [Error](#error) as its body, and an [error code](errors.md) in the \`X-Cluster-Error\` header.
+A route returns status 200, unless it names another. An empty list stream has status 204. Every route can fail with an [Error](#error) as its body, and an [error code](errors.md) in the \`X-Cluster-Error\` header.
 
 An access token needs the route's scope, and then sees only its own account. \`any\` means any valid credentials, \`upload\` an upload token, and \`open\` none.
 Administrators can call every route. With the header \`X-Cluster-Account: NAME\`, they act in that account on every route
@@ -140,7 +149,9 @@ ${sections.join('\n\n')}
 A peer ID is a string in base58btc. A CID is a string in base58btc for version 0, and in base32 for version 1. A timestamp is an RFC 3339 string
 with up to nanosecond precision, in which year 1 means "never".
 
-${Object.entries(components.schemas).map(type).join('\n\n')}
+${Object.entries(components.schemas)
+  .map(([name, schema]) => type(name, schema, components.schemas))
+  .join('\n\n')}
 `
 }
 
@@ -178,15 +189,14 @@ const sharedSection = ({ title, lines, note }: Shared): string =>
 
 function section({ line, operation }: Route, groups: readonly Shared[], streams: readonly Shared[]): string {
   const { summary, description, parameters = [], requestBody, responses } = operation
-  const all = parameters
-    .filter((each) => each.in !== 'path')
-    .map((each) =>
-      COMMON_PARAMETERS.has(each.name) ? `- [\`${each.name}\`](#common-parameters)` : parameterLine(each),
-    )
+  const query = parameters.filter((each) => each.in !== 'path')
+  const common = query.filter(({ name }) => COMMON_PARAMETERS.has(name))
+  const all = query.filter((each) => !common.includes(each)).map(parameterLine)
   const used = groups.filter(({ lines }) => lines.every((each) => all.includes(each)))
+  const links = [...used.map(link), ...common.map(({ name }) => `[\`${name}\`](#common-parameters)`)]
   const inputs = [
     ...all.filter((each) => !used.some(({ lines }) => lines.includes(each))),
-    ...used.map((group) => `- the ${link(group)}`),
+    ...(links.length === 0 ? [] : [`- ${links.join(', ')}`]),
     ...(requestBody === undefined ? [] : [`- body: ${contentText(requestBody.content)}`]),
   ]
   const outputs = Object.entries(responses)
@@ -207,7 +217,7 @@ function responseText(
   const body = stream === undefined ? contentText(content) : `${link(stream)} of ${typeText(json.anyOf?.[0] ?? json)}`
   const names = Object.keys(headers).map((name) => `\`${name}\``)
   return [
-    `Response ${status}${body && `: ${body}`}.`,
+    `Response${status === '200' ? '' : ` ${status}`}${body && `: ${body}`}.`,
     ...(stream !== undefined || IMPLIED.has(description) ? [] : [description]),
     ...(names.length === 0 ? [] : [`[Headers](#response-headers): ${names.join(', ')}.`]),
   ].join(' ')
@@ -220,15 +230,29 @@ const contentText = (content: Content = {}): string =>
     )
     .join('; ')
 
-function type([name, schema]: readonly [string, Schema]): string {
-  const fields = Object.entries(schema.properties ?? {}).map(([field, value]) => {
-    const optional = schema.required?.includes(field) ? '' : ', optional'
+function type(name: string, schema: Schema, schemas: Document['components']['schemas']): string {
+  const base = BASE_TYPES[name]
+  const fields = fieldsOf(schema)
+  const inherited = base === undefined ? [] : fieldsOf(schemas[base] ?? {})
+  const own = fields.filter((field) => !inherited.some((other) => isDeepStrictEqual(field, other)))
+  if (own.length + inherited.length !== fields.length) throw new Error(`${name} lacks fields of ${base}`)
+  // Fields with the same type and description share a line.
+  const lines = [
+    ...(base === undefined ? [] : [`- the fields of ${typeText({ $ref: base })}`]),
+    ...[...Map.groupBy(own, ({ text }) => text)].map(
+      ([text, same]) => `- ${same.map((field) => `\`${field.name}\``).join(', ')} ${text}`,
+    ),
+  ]
+  return `### ${name}\n\n${lines.length === 0 ? `A ${typeText(schema)}.` : lines.join('\n')}`
+}
+
+function fieldsOf({ properties = {}, required }: Schema): { name: string; text: string }[] {
+  return Object.entries(properties).map(([name, value]) => {
+    const optional = required?.includes(name) ? '' : ', optional'
     const format = value.type === 'string' ? FORMATS.get(value.description ?? '') : undefined
-    return format === undefined
-      ? item(field, typeText(value) + optional, value.description)
-      : item(field, format + optional)
+    const description = format === undefined && value.description ? `: ${value.description}` : ''
+    return { name, text: `(${format ?? typeText(value)}${optional})${description}` }
   })
-  return `### ${name}\n\n${fields.length === 0 ? `A ${typeText(schema)}.` : fields.join('\n')}`
 }
 
 function typeText(schema: Schema): string {

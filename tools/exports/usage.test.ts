@@ -20,7 +20,7 @@ describe('each command of the first release has all its flags', () => {
   it.each(Object.entries(firstRelease.commands))('%s', (command, flags) => {
     expect(helps.has(command)).toBe(true)
     // The page mentions the help flag once for all commands.
-    const rows = ['--help, -h', ...(helps.get(command)?.match(/^ {3}--.*?(?= {2}|$)/gm) ?? [])]
+    const rows = ['--help, -h', ...(helps.get(command)?.match(/^ {3}--.*?(?= {2}|$)|^\[Shared flags\].*/gm) ?? [])]
     expect(rows.flatMap((row) => row.match(/(?<![\w-])--?[a-z][\w-]*/gi) ?? [])).toEqual(
       expect.arrayContaining([...wordsIn(flags)]),
     )
