@@ -37,7 +37,7 @@ import {
 } from '@cluster/msgpack'
 import { cid, maybeCid, maybePeerId, multiaddr, peerId, requiredCid, time } from './scalars.ts'
 
-/** Codecs for the types that peers exchange. Keys are in the order of docs/internals/go/rpc.md#types. */
+/** Codecs for the types that peers exchange. Keys are in Go's order (docs/internals/go/rpc.md#types). */
 
 /** One codec field for each property of `T`. */
 export type FieldsFor<T> = { readonly [K in keyof T]-?: Field<T[K]> }
