@@ -9,7 +9,7 @@ const files = [
   'packages/one/docs/format.md',
 ]
 const faultsOf = (file: string, text: string): string[] =>
-  brokenReferences(new Map([['docs/page.md', PAGE], ...[[file, text] as const]]), [...files, file])
+  brokenReferences(new Map([['docs/page.md', PAGE], [file, text] as const]), [...files, file])
 
 describe('a link in a document', () => {
   it.each([

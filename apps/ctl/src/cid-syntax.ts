@@ -13,9 +13,17 @@ const BASE36 = `0123456789${LOWER}`
 const BASE62 = `${LOWER.toUpperCase()}${LOWER}0123456789`
 /** The digits of the bases that the peer accepts, by multibase prefix. */
 const ALPHABETS: Readonly<Record<string, string>> = {
-  ...{ f: BASE36.slice(0, 16), F: BASE36.slice(0, 16), v: BASE36.slice(0, 32), k: BASE36 },
-  ...{ b: `${LOWER}234567`, B: `${LOWER}234567`, z: `123456789${BASE62.replace(/[IOl\d]/g, '')}` },
-  ...{ m: `${BASE62}+/`, M: `${BASE62}+/`, u: `${BASE62}-_`, U: `${BASE62}-_` },
+  f: BASE36.slice(0, 16),
+  F: BASE36.slice(0, 16),
+  v: BASE36.slice(0, 32),
+  k: BASE36,
+  b: `${LOWER}234567`,
+  B: `${LOWER}234567`,
+  z: `123456789${BASE62.replace(/[IOl\d]/g, '')}`,
+  m: `${BASE62}+/`,
+  M: `${BASE62}+/`,
+  u: `${BASE62}-_`,
+  U: `${BASE62}-_`,
 }
 
 /** Decodes multibase text to hexadecimal, without leading zeros. */

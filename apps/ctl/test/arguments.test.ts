@@ -85,7 +85,11 @@ it('an expiry is a duration from now', () => {
 
 it('rejects a misspelt "direct", which would otherwise pin recursively', () => {
   expect(['direct', ' Direct', 'recursive', 'bogus', ''].map(modeArgument)).toEqual([
-    ...['direct', 'direct', 'recursive', 'recursive', 'recursive'],
+    'direct',
+    'direct',
+    'recursive',
+    'recursive',
+    'recursive',
   ])
   expect(() => modeArgument('dirct')).toThrow('"dirct": did you mean direct?')
 })

@@ -67,7 +67,11 @@ describe('ipfs gc', () => {
 
 describe('undo', () => {
   const step = (more: Partial<RestoredPin>): RestoredPin => ({
-    ...{ cid: A, name: '', change: 'add', what: '', error: '' },
+    cid: A,
+    name: '',
+    change: 'add',
+    what: '',
+    error: '',
     ...more,
   })
 

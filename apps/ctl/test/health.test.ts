@@ -5,8 +5,16 @@ import { OTHER, startCluster } from './server.ts'
 
 const INTACT = { underReplicated: 0, unavailable: 0 }
 const PEER: PeerOverview = {
-  ...{ peer: OTHER, peername: 'garage', version: '1', error: '', ipfsError: '', dashboards: [] },
-  ...{ status: undefined, work: undefined, usedBytes: undefined, freeBytes: undefined },
+  peer: OTHER,
+  peername: 'garage',
+  version: '1',
+  error: '',
+  ipfsError: '',
+  dashboards: [],
+  status: undefined,
+  work: undefined,
+  usedBytes: undefined,
+  freeBytes: undefined,
 }
 
 /** Runs `health` against a peer with this overview, for which a new count of the replicas gives `counted`, or fails. */

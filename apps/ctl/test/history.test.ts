@@ -16,7 +16,12 @@ const TIME = Date.parse('2026-12-20T10:00:00Z')
 const INFO = { operation: 'op1', command: 'restore', user: 'alice', time: TIME, heldUntil: TIME + 86_400_000 }
 const HINT = 'ipfs-cluster-ctl undo op1\n'
 const step = (change: RestoredPin['change'], more: Partial<RestoredPin> = {}): RestoredPin => ({
-  ...{ cid: A, name: 'a', change, what: '', error: '', operation: 'op1' },
+  cid: A,
+  name: 'a',
+  change,
+  what: '',
+  error: '',
+  operation: 'op1',
   ...more,
 })
 
@@ -98,8 +103,14 @@ describe('restore', () => {
       /expired: 1 pin\..*\nUnder-replicated .*too few peers: 1 pin\. .*--rmin/,
     )
     expect(JSON.parse((await run('--enc=json', 'restore', file)).stdout)).toEqual({
-      ...{ add: 0, change: 1, remove: 0, keep: 0, failed: 0 },
-      ...{ expired: 1, under_replicated: 1, operation: 'op1' },
+      add: 0,
+      change: 1,
+      remove: 0,
+      keep: 0,
+      failed: 0,
+      expired: 1,
+      under_replicated: 1,
+      operation: 'op1',
     })
   })
 

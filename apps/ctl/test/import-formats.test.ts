@@ -79,7 +79,8 @@ describe('however it is saved', () => {
         const lines = table.map((row) => (flips ? row.toReversed() : row).map(cell).join(mark))
         expect(await read(save(lines))).toMatchObject({
           pins: rows.map((row) => ({ ...row, metadata: { 'cost-Centre': `x${row.name}` } })),
-          ...{ failures: [], warnings: [] },
+          failures: [],
+          warnings: [],
         })
       }),
     )

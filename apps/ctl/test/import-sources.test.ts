@@ -48,7 +48,11 @@ async function startTarget() {
 
 describe('pin import --from cluster', () => {
   const full: Partial<Pin> = {
-    ...{ name: 'films', metadata: { genre: 'noir' }, expireAt: SOON, replicationFactorMin: 1, replicationFactorMax: 2 },
+    name: 'films',
+    metadata: { genre: 'noir' },
+    expireAt: SOON,
+    replicationFactorMin: 1,
+    replicationFactorMax: 2,
     origins: [`/ip4/192.0.2.1/tcp/4001/p2p/${OTHER}`],
   }
 

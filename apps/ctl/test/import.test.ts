@@ -333,8 +333,17 @@ describe('pin import', () => {
   it('--enc=json prints the counts as an object', async () => {
     const { run } = await importing(lineOf(A), '--enc=json')
     expect(JSON.parse((await run()).stdout)).toEqual({
-      ...{ read: 1, pinned: 1, improved: 0, unchanged: 0, expired: 0, sharded: 0, failed: 0, unpinned: 0 },
-      ...{ indirect: 0, format: 'JSON', columns: expect.arrayContaining(['cid', 'name']) },
+      read: 1,
+      pinned: 1,
+      improved: 0,
+      unchanged: 0,
+      expired: 0,
+      sharded: 0,
+      failed: 0,
+      unpinned: 0,
+      indirect: 0,
+      format: 'JSON',
+      columns: expect.arrayContaining(['cid', 'name']),
     })
   })
 })

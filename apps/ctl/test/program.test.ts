@@ -181,16 +181,22 @@ it('pin explain shows the cause for each peer', async () => {
   const [one, two] = peers.map((peer) => ({ ...peer, status: TrackerStatus.pinning }))
   const now = Date.now()
   const operation: OperationExplanation = {
-    ...{ kind: 'pin', status: TrackerStatus.pinning, attempts: 2, since: now, queue: 'normal', position: 3 },
-    ...{
-      startedAt: now - 90_500,
-      blocks: 12,
-      bytes: 4096,
-      blockRate: 0.13,
-      lastProgressAt: now - 60_500,
-      stalled: true,
-    },
-    ...{ lastError: 'no luck', lastErrorCode: undefined, nextTryAt: now + 5_900 },
+    kind: 'pin',
+    status: TrackerStatus.pinning,
+    attempts: 2,
+    since: now,
+    queue: 'normal',
+    position: 3,
+
+    startedAt: now - 90_500,
+    blocks: 12,
+    bytes: 4096,
+    blockRate: 0.13,
+    lastProgressAt: now - 60_500,
+    stalled: true,
+    lastError: 'no luck',
+    lastErrorCode: undefined,
+    nextTryAt: now + 5_900,
   }
   const ipfsAway = { error: 'refused', sinceMs: now - 2_500 }
   const tracker = { cid: A, ledger: 'started', ipfsAway, paused: true, operation } as const
@@ -390,7 +396,14 @@ describe('add', () => {
     const result = await runProgram([...add, '--ignore', '!keep.log', '--ignore', 'src/docs', ...named])
     expect(result).toMatchObject({ code: 0, stderr: '' })
     expect(api.adds[0]?.entries.map(({ path }) => path)).toEqual([
-      ...['d', 'd/B.LOG', 'd/keep.log', 'd/src', 'd/src/build', 'd/src/build/y', 'd/src/notes', 'e.log'],
+      'd',
+      'd/B.LOG',
+      'd/keep.log',
+      'd/src',
+      'd/src/build',
+      'd/src/build/y',
+      'd/src/notes',
+      'e.log',
     ])
   })
 
@@ -655,7 +668,10 @@ it('commands lists all commands', async () => {
       'pin rm',
       'pin update',
       'pin ls',
-      ...['pin edit', 'pin set', 'pin get', 'pin versions'],
+      'pin edit',
+      'pin set',
+      'pin get',
+      'pin versions',
       'pin explain',
       'pin import',
       'status',
@@ -663,7 +679,10 @@ it('commands lists all commands', async () => {
       'verify',
       'dashboard',
       'rebalance',
-      ...['moves', 'moves pause', 'moves resume', 'moves limit'],
+      'moves',
+      'moves pause',
+      'moves resume',
+      'moves limit',
       'backup',
       'restore',
       'history',
@@ -676,7 +695,11 @@ it('commands lists all commands', async () => {
       ...['', ' ls', ' list', ' rm', ' remove'].map((word) => `requests${word}`),
       'config',
       'config reload',
-      ...['context', 'context ls', 'context set', 'context use', 'context rm'],
+      'context',
+      'context ls',
+      'context set',
+      'context use',
+      'context rm',
       'version',
       'health',
       'health graph',

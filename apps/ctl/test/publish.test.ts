@@ -30,8 +30,19 @@ const [A, B, C] = ['354', '35a', '35e'].map(
 const URL_OF_BLOG = 'http://blog.localhost:8080/\n'
 
 const versionOf = (cid: string, more: Partial<PinRequest> = {}): PinRequest => ({
-  ...{ id: cid, account: ADMIN_ACCOUNT, cid, name: 'blog', metadata: {}, origins: [], mode: 'recursive' },
-  ...{ replicationFactorMin: -1, replicationFactorMax: -1, createdAt: 1, status: 'pinned', keep: 5, ...more },
+  id: cid,
+  account: ADMIN_ACCOUNT,
+  cid,
+  name: 'blog',
+  metadata: {},
+  origins: [],
+  mode: 'recursive',
+  replicationFactorMin: -1,
+  replicationFactorMax: -1,
+  createdAt: 1,
+  status: 'pinned',
+  keep: 5,
+  ...more,
 })
 
 /** A cluster with one named pin, whose uploads all have the CID `A`. */
@@ -127,8 +138,10 @@ describe('publish', () => {
     })
     expect(state.sets.map(({ keep }) => keep)).toEqual([7, undefined])
     expect(JSON.parse((await publish('--name blog --domain example.org --json')).stdout)).toEqual({
-      ...{ url: 'http://example.org:8080/', urls: ['http://example.org:8080/', 'http://news.localhost:8080/'] },
-      ...{ cid: A, name: 'blog' },
+      url: 'http://example.org:8080/',
+      urls: ['http://example.org:8080/', 'http://news.localhost:8080/'],
+      cid: A,
+      name: 'blog',
     })
   })
 

@@ -19,7 +19,10 @@ describe('a command with several CIDs', () => {
     for (const command of [['pin', 'ls'], ['pin', 'explain'], ['recover'], ['status']]) {
       const { code, stdout } = await run(...command, A, B)
       expect({ command, code, a: stdout.includes(A), b: stdout.includes(B) }).toEqual({
-        ...{ command, code: 0, a: true, b: true },
+        command,
+        code: 0,
+        a: true,
+        b: true,
       })
     }
     expect(await run('pin', 'rm', A, B)).toMatchObject({ code: 0 })

@@ -7,7 +7,7 @@ const A = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 
 it('verify reports the faults of each peer and exits with an error', async () => {
   const { api, host } = await startCluster()
-  const intact = { ...{ peer: OTHER, peername: 'two', pins: 1_200, pending: 0, blocks: 1, bytes: 262_144 }, more: 0 }
+  const intact = { peer: OTHER, peername: 'two', pins: 1_200, pending: 0, blocks: 1, bytes: 262_144, more: 0 }
   const checks: PinsetCheck[] = [{ ...intact, faults: [], error: '' }]
   Object.assign(api, {
     async *verify() {
@@ -35,8 +35,15 @@ it('verify reports the faults of each peer and exits with an error', async () =>
 })
 
 const INTACT: PinsetCheck = {
-  ...{ peer: OTHER, peername: 'two', pins: 20, pending: 0, blocks: 1, bytes: 5 },
-  ...{ faults: [], more: 0, error: '' },
+  peer: OTHER,
+  peername: 'two',
+  pins: 20,
+  pending: 0,
+  blocks: 1,
+  bytes: 5,
+  faults: [],
+  more: 0,
+  error: '',
 }
 const OK_OUTPUT = 'two: 20 pins, 1 block read back (5 B): OK\n'
 

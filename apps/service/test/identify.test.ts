@@ -36,8 +36,14 @@ async function startedPeer(bootstrap: readonly string[] = []): Promise<string> {
   const { config } = readConfig(changed(QUIET), 'service.json', configFolder, {})
   const stopping = new AbortController()
   const started = runPeer({
-    ...{ configFolder, config, identity: await generateIdentity(), logger },
-    ...{ bootstrap, leaveOnShutdown: false, stop: stopping.signal, clock: systemClock },
+    configFolder,
+    config,
+    identity: await generateIdentity(),
+    logger,
+    bootstrap,
+    leaveOnShutdown: false,
+    stop: stopping.signal,
+    clock: systemClock,
   })
   if (bootstrap.length === 0) {
     const peer = await started
@@ -66,8 +72,14 @@ async function identified(address: string): Promise<IdentifyResult> {
   const { id, privateKey } = await generateIdentity()
   const logger = new MemoryLogger()
   const config = {
-    ...{ listen: [], announce: [], noAnnounce: [], mdns: false, dialTimeoutMs: 3_000, connectionsMax: 10 },
-    ...{ secret: hostConfigOf(read(changed(QUIET)).cluster).secret, pubsub: defaultPubSubConfig },
+    listen: [],
+    announce: [],
+    noAnnounce: [],
+    mdns: false,
+    dialTimeoutMs: 3_000,
+    connectionsMax: 10,
+    secret: hostConfigOf(read(changed(QUIET)).cluster).secret,
+    pubsub: defaultPubSubConfig,
   }
   const book = new AddressBook({ file: undefined, self: id, logger })
   const host = await createHost({ privateKey, book, logger, agentVersion: 'test' }, config)

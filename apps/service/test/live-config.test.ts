@@ -49,7 +49,8 @@ describe('reloading the configuration', () => {
     })
     expect(applied).toEqual([live.config])
     expect(live.config.cluster).toMatchObject({
-      ...{ replication_factor_min: 1, replication_factor_max: 2 },
+      replication_factor_min: 1,
+      replication_factor_max: 2,
       listen_multiaddress: configOf().cluster.listen_multiaddress,
     })
     expect(live.config.api.restapi?.basic_auth_credentials).toEqual({ alice: 'a password' })

@@ -109,8 +109,14 @@ export class TestPeer {
 
   async start(bootstrap: readonly string[] = []): Promise<RunningPeer> {
     this.running = await runPeer({
-      ...{ configFolder: this.folder, config: this.#config(), identity: this.#identity, logger: this.logger },
-      ...{ bootstrap, leaveOnShutdown: false, stop: new AbortController().signal, clock: systemClock },
+      configFolder: this.folder,
+      config: this.#config(),
+      identity: this.#identity,
+      logger: this.logger,
+      bootstrap,
+      leaveOnShutdown: false,
+      stop: new AbortController().signal,
+      clock: systemClock,
     })
     return this.running
   }

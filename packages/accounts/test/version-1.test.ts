@@ -18,7 +18,11 @@ function commandAt(index: number): Command {
   const known = { ...target, replicationFactorMin: -1, size: pick(undefined, below(12)) }
   const request = {
     ...known,
-    ...{ cid: `bafkqaal${'bcd'[slot % 3]}`, metadata: {}, origins: [], replicationFactorMax: -1, createdAt: index },
+    cid: `bafkqaal${'bcd'[slot % 3]}`,
+    metadata: {},
+    origins: [],
+    replicationFactorMax: -1,
+    createdAt: index,
     ...(slot < 3 ? { name: 'site', keep: pick(1, 2) } : { name: '' }),
     mode: 'recursive' as const,
   }

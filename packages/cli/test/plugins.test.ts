@@ -143,7 +143,9 @@ describe('plugin commands', () => {
 
   it('can exit with their own code', async () => {
     await expect(run(['two', 'words'], plainHost())).rejects.toMatchObject({
-      ...{ name: 'PluginExit', exitCode: 2, message: expect.stringContaining('Missing 1 required arg') },
+      name: 'PluginExit',
+      exitCode: 2,
+      message: expect.stringContaining('Missing 1 required arg'),
     })
     await expect(run(['two', 'end'], plainHost())).rejects.toMatchObject({ exitCode: 7, message: '' })
   })

@@ -47,7 +47,10 @@ class Peers {
 
   #transport(self: string, { knows, isGo }: Setup): ReturnType<CrdtAdapters['transport']> {
     return {
-      ...{ start: nothing, stop: nothing, handOver: nothing, raftPeers: new Set() },
+      start: nothing,
+      stop: nothing,
+      handOver: nothing,
+      raftPeers: new Set(),
       connectedPeers: () =>
         [...this.#setups].filter(([id, other]) => knows.includes(id) || other.knows.includes(self)).map(([id]) => id),
       attach: (replica, onBroadcast) => {
@@ -83,7 +86,9 @@ class Peers {
           if (this.#setups.get(peer)?.isGo) throw new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Standing' })
           return this.#providers.get(peer)?.handshake(self, message) ?? ''
         },
-        ...{ clock: this.#clock, random: systemRandom, logger: new MemoryLogger() },
+        clock: this.#clock,
+        random: systemRandom,
+        logger: new MemoryLogger(),
       },
       {
         transport: () => this.#transport(self, setup),

@@ -97,8 +97,14 @@ test('fetches statuses only for visible pins, and only once for settled pins', a
   const { api, source } = await open(ALL)
   const [done = '', failed = ''] = cids
   const status: PeerPinStatus = {
-    ...{ peername: 'one', ipfsPeerId: undefined, ipfsPeerAddresses: [], status: TrackerStatus.pinError },
-    ...{ timestamp: undefined, error: 'e', attemptCount: 1, priorityPin: false },
+    peername: 'one',
+    ipfsPeerId: undefined,
+    ipfsPeerAddresses: [],
+    status: TrackerStatus.pinError,
+    timestamp: undefined,
+    error: 'e',
+    attemptCount: 1,
+    priorityPin: false,
   }
   api.statuses.set(failed, new Map([[FAKE_PEER_ID, status]]))
   source.show(0, 1)

@@ -4,9 +4,15 @@ import { editIn, NO_VALUES, optionsIn, type PinValues, valuesOf } from '../src/p
 import { DEFAULT_UPLOAD, uploadQuery } from '../src/page/upload-options.ts'
 
 const OPTIONS = {
-  ...{ name: ' padded\n', mode: 'direct' as const, shardSize: 7n, replicationFactorMin: 1, replicationFactorMax: 2 },
-  ...{ expireAt: 4_000_000_012_345_678_901n, metadata: { 'a=b': 'one\r\ntwo ', ' k': '' } },
-  ...{ origins: ['/unix/a b/p2p/c'], userAllocations: ['b', 'a'] },
+  name: ' padded\n',
+  mode: 'direct' as const,
+  shardSize: 7n,
+  replicationFactorMin: 1,
+  replicationFactorMax: 2,
+  expireAt: 4_000_000_012_345_678_901n,
+  metadata: { 'a=b': 'one\r\ntwo ', ' k': '' },
+  origins: ['/unix/a b/p2p/c'],
+  userAllocations: ['b', 'a'],
 } as const
 const PIN = { ...pinOf('cid', OPTIONS), allocations: ['b', 'a'] }
 

@@ -7,10 +7,19 @@ import { verdictOf } from '../src/health/verdict.ts'
 const findingsOf = (overview: ClusterOverview, now: number) => verdictOf(overview, now).findings
 const NOW = Date.parse('2026-01-02T00:00:00Z')
 const peer = (name: string, changes: Partial<PeerOverview> = {}): PeerOverview => ({
-  ...{ peer: `id of ${name}`, peername: name, version: '1', error: '', ipfsError: '' },
+  peer: `id of ${name}`,
+  peername: name,
+  version: '1',
+  error: '',
+  ipfsError: '',
   status: {
-    ...{ ready: true, role: 'follower', leader: 'id of a', appliedIndex: 9, commitIndex: 9 },
-    ...{ leaderContactMs: 1, cluster: 'c' },
+    ready: true,
+    role: 'follower',
+    leader: 'id of a',
+    appliedIndex: 9,
+    commitIndex: 9,
+    leaderContactMs: 1,
+    cluster: 'c',
   },
   work: { queued: 0, pinning: 0, failed: 0, unpinning: 0, oldest: undefined },
   usedBytes: 10n,

@@ -17,8 +17,18 @@ async function start() {
 }
 
 const WAYS = [
-  ...['/d/index.html', '/%64/index%2Ehtml', '//d//index.html/', '/d/x/%2e%2e/./index.html', '/d%2Findex.html'],
-  ...['/d/', '/alias', '/missing', '/d/index.html?format=car', '/d?format=car', '/?format=car', '/?format=tar'],
+  '/d/index.html',
+  '/%64/index%2Ehtml',
+  '//d//index.html/',
+  '/d/x/%2e%2e/./index.html',
+  '/d%2Findex.html',
+  '/d/',
+  '/alias',
+  '/missing',
+  '/d/index.html?format=car',
+  '/d?format=car',
+  '/?format=car',
+  '/?format=tar',
 ]
 
 it.each(['site', 'site on another domain', 'root', 'folder', 'file', 'part'] as const)(

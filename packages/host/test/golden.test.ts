@@ -26,15 +26,19 @@ const isSigned = (message: RPC.Message): Promise<unknown> => validateToRawMessag
 
 it('gossipsub has the parameters of Go peers', () => {
   expect(gossipOptions(defaultPubSubConfig)).toMatchObject({
-    ...{ D: 24, Dlo: 20, Dhi: 48, Dscore: 16, Dout: 8, Dlazy: 24 },
-    ...{
-      heartbeatInterval: 10_000,
-      mcacheLength: 6,
-      mcacheGossip: 2,
-      seenTTL: 1_800_000,
-      floodPublish: false,
-      doPX: true,
-    },
+    D: 24,
+    Dlo: 20,
+    Dhi: 48,
+    Dscore: 16,
+    Dout: 8,
+    Dlazy: 24,
+
+    heartbeatInterval: 10_000,
+    mcacheLength: 6,
+    mcacheGossip: 2,
+    seenTTL: 1_800_000,
+    floodPublish: false,
+    doPX: true,
   })
 })
 

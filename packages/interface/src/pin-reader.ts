@@ -37,8 +37,21 @@ const timeOf = (text: string): UnixNanos | undefined => {
 type Fields = Readonly<Record<string, unknown>>
 
 const KEYS: ReadonlySet<string> = new Set([
-  ...['replication_factor_min', 'replication_factor_max', 'name', 'mode', 'shard_size', 'user_allocations'],
-  ...['expire_at', 'metadata', 'pin_update', 'origins', 'cid', 'type', 'allocations', 'max_depth', 'reference'],
+  'replication_factor_min',
+  'replication_factor_max',
+  'name',
+  'mode',
+  'shard_size',
+  'user_allocations',
+  'expire_at',
+  'metadata',
+  'pin_update',
+  'origins',
+  'cid',
+  'type',
+  'allocations',
+  'max_depth',
+  'reference',
   'timestamp',
   // The APIs add `size` to the pins that they return. It is not part of the stored pin, so it is accepted but ignored.
   'size',

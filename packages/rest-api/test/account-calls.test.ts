@@ -34,7 +34,12 @@ test('the cluster receives the arguments of the client', async () => {
     name: 'a&b',
     match: 'ipartial',
     statuses: ['queued', 'failed'],
-    ...{ metadata: { k: '' }, before: 2_001, after: 1_001, cursor: 'x', limit: 0, withCount: true },
+    metadata: { k: '' },
+    before: 2_001,
+    after: 1_001,
+    cursor: 'x',
+    limit: 0,
+    withCount: true,
   } as const
   api.paths.set('/ipns/docs.example', REQUEST.cid)
   await client.createAccount('acme', { pins: 0 })

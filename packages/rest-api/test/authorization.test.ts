@@ -65,8 +65,18 @@ async function setUp(section: object = { basic_auth_credentials: USERS }) {
     return { authorization: `Bearer ${text}` }
   }
   return {
-    ...{ api, view, viewOf, accounts, clock, logger, daemon, ports, issue },
-    ...{ rest: sender(ports.rest), service: sender(ports.service), proxy: sender(ports.proxy) },
+    api,
+    view,
+    viewOf,
+    accounts,
+    clock,
+    logger,
+    daemon,
+    ports,
+    issue,
+    rest: sender(ports.rest),
+    service: sender(ports.service),
+    proxy: sender(ports.proxy),
     end: (
       { authorization }: { authorization: string },
       error: ClusterError = new ClusterError('TOKEN_INVALID', { why: 'revoked' }),
@@ -98,8 +108,13 @@ test('a route that declares no scope does not start', async () => {
   const app = fastify().register(async (scope) => {
     const config = restApiConfig.parse({})
     prepareScope(scope, {
-      ...{ api: fakeApi(), config: () => config, clock: new VirtualClock(), logger: new MemoryLogger() },
-      ...{ errorBody: String, unmatchedStatus: () => 404 as const, answersAll: false },
+      api: fakeApi(),
+      config: () => config,
+      clock: new VirtualClock(),
+      logger: new MemoryLogger(),
+      errorBody: String,
+      unmatchedStatus: () => 404 as const,
+      answersAll: false,
     })
     scope.get('/new', async () => '')
   })
@@ -256,7 +271,9 @@ describe('a token', () => {
       JSON.stringify({ account: 'acme', scopes: [scope], expires_at: expiry })
     for (const headers of [admin, cookieOf(await rest('POST /login', admin))]) {
       const refused = [
-        ...[rest('POST /token', headers), service('POST /token', headers), rest('POST /invitations', headers)],
+        rest('POST /token', headers),
+        service('POST /token', headers),
+        rest('POST /invitations', headers),
         rest('POST /tokens', headers, create('admin', '2129-01-01T00:00:00Z')),
         rest('POST /tokens', headers, create('read', '2130-01-01T00:00:01Z')),
         rest('POST /tokens', headers, create('read', null)),
@@ -442,8 +459,14 @@ describe('the pinning service of an account', () => {
       issue(['read']),
     )
     expect(list.mock.calls[0]?.[0]).toEqual({
-      ...{ name: 'a', match: 'ipartial', metadata: { k: 'v' }, statuses: ['pinned'] },
-      ...{ before: 2_001, after: 1_000, limit: 10, withCount: true },
+      name: 'a',
+      match: 'ipartial',
+      metadata: { k: 'v' },
+      statuses: ['pinned'],
+      before: 2_001,
+      after: 1_000,
+      limit: 10,
+      withCount: true,
     })
     const result = {
       requestid: 'r1',

@@ -40,7 +40,8 @@ const resultOf = (line: BulkLine): RestoredPin => ({
   cid: line.type === 'pin' ? line.pin.cid : line.cid,
   change: ({ pin: 'add', unpin: 'remove', invalid: 'keep' } as const)[line.type],
   error: line.type === 'invalid' ? line.error : '',
-  ...{ name: '', what: '' },
+  name: '',
+  what: '',
 })
 
 /** Starts a fake peer that answers each line at once. `completed` has the inputs that ended without an error. */
@@ -134,7 +135,11 @@ describe('with a peer that has no bulk route, the client', () => {
     const { api, bulk } = await olderPeer()
     const results = await bulk([pin(OTHER_CID, 'first'), pin(OTHER_CID, 'second'), UNPIN, UNPIN, pin(CID, 'back')])
     expect(results.map(({ change, what, error }) => `${change} ${what}${error}`)).toEqual([
-      ...['add ', 'add ', 'remove no undo', 'keep not pinned', 'add '],
+      'add ',
+      'add ',
+      'remove no undo',
+      'keep not pinned',
+      'add ',
     ])
     expect([...api.pinset.values()].map(({ name }) => name).sort()).toEqual(['back', 'second'])
   })

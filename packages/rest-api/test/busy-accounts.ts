@@ -8,16 +8,31 @@ export const ACCOUNT: Account = {
 }
 
 export const TOKEN: AccessToken = {
-  ...{ id: 'fedcba9876543210', account: ACCOUNT.name, label: 'a "label" <&>', scopes: ['read', 'add'] },
-  ...{ createdAt: 1_767_225_600_002, expiresAt: Date.UTC(2130, 0) },
+  id: 'fedcba9876543210',
+  account: ACCOUNT.name,
+  label: 'a "label" <&>',
+  scopes: ['read', 'add'],
+  createdAt: 1_767_225_600_002,
+  expiresAt: Date.UTC(2130, 0),
 }
 
 export const UPLOAD_TOKEN = 'ipfsc_upload'
 
 export const REQUEST: PinRequest = {
-  ...{ id: 'r1', account: ACCOUNT.name, cid: 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6', name: 'ü "<a>"' },
-  ...{ metadata: { k: 'v' }, origins: [], mode: 'direct', replicationFactorMin: 1, replicationFactorMax: 2 },
-  ...{ createdAt: 1_767_225_600_003, status: 'failed', error: 'an <error>', size: 0, keep: 3 },
+  id: 'r1',
+  account: ACCOUNT.name,
+  cid: 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6',
+  name: 'ü "<a>"',
+  metadata: { k: 'v' },
+  origins: [],
+  mode: 'direct',
+  replicationFactorMin: 1,
+  replicationFactorMax: 2,
+  createdAt: 1_767_225_600_003,
+  status: 'failed',
+  error: 'an <error>',
+  size: 0,
+  keep: 3,
 }
 
 const PAGE = { requests: [REQUEST], next: 'cursor', count: 2 }
@@ -53,8 +68,14 @@ export function withAccounts<Api extends ClusterApi>(api: Api) {
   }
   const one = async () => REQUEST
   const requests: AccountView['requests'] = {
-    ...{ account: async () => ACCOUNT, list: async () => PAGE, delegates: () => [] },
-    ...{ get: one, create: one, replace: one, set: one, remove: one },
+    account: async () => ACCOUNT,
+    list: async () => PAGE,
+    delegates: () => [],
+    get: one,
+    create: one,
+    replace: one,
+    set: one,
+    remove: one,
   }
   const view: AccountView = Object.assign(Object.create(api), { requests })
   return Object.assign(api, { accounts, viewOf: () => view, uploadViewOf: () => Object.assign(api, { requests }) })

@@ -46,8 +46,12 @@ export const STEP: RestoredPin = {
 }
 
 export const INVITATION: Invitation = {
-  ...{ id: '0123456789abcdef', peer: OTHER, state: 'open' },
-  ...{ expiresAt: Date.UTC(2030, 0), uses: 2, usedBy: [OTHER] },
+  id: '0123456789abcdef',
+  peer: OTHER,
+  state: 'open',
+  expiresAt: Date.UTC(2030, 0),
+  uses: 2,
+  usedBy: [OTHER],
 }
 
 const FRAMES = Buffer.concat([
@@ -101,8 +105,15 @@ export const headersOf = ({ body }: Route, accept: string): [string, string][] =
 ]
 
 export const CHECK: PinsetCheck = {
-  ...{ peer: OTHER, peername: 'a "name" <&>', pins: 2 ** 30, pending: 3, blocks: 2 ** 40, bytes: 2 ** 50 },
-  ...{ faults: [{ cid: CID, name: 'ü', why: 'a block is missing' }], more: 7, error: 'an <error>' },
+  peer: OTHER,
+  peername: 'a "name" <&>',
+  pins: 2 ** 30,
+  pending: 3,
+  blocks: 2 ** 40,
+  bytes: 2 ** 50,
+  faults: [{ cid: CID, name: 'ü', why: 'a block is missing' }],
+  more: 7,
+  error: 'an <error>',
   notChecked: { count: 12, examples: [{ cid: CID, name: '"git"', why: 'codec 0x78 is not supported' }] },
 }
 
@@ -124,19 +135,38 @@ export const OVERVIEW: ClusterOverview = {
   usableBytes: 2n ** 60n + 1n,
   peers: [
     {
-      ...{ peer: FAKE_PEER_ID, peername: 'a "name" <&>', version: '1.1.6', error: '', status: fakeReadyStatus },
-      ...{ ipfsError: 'refused', usedBytes: 2n ** 60n, freeBytes: 1n },
+      peer: FAKE_PEER_ID,
+      peername: 'a "name" <&>',
+      version: '1.1.6',
+      error: '',
+      status: fakeReadyStatus,
+      ipfsError: 'refused',
+      usedBytes: 2n ** 60n,
+      freeBytes: 1n,
       dashboards: ['http://127.0.0.1:9094/ui/'],
       work: { queued: 1, pinning: 2, failed: 3, unpinning: 4, oldest: 1_767_225_600_000_000_000n },
       scrub: {
-        ...{ intervalMs: 2_592_000_000, completedAt: 1_767_225_600_000_000_000n, progress: 0.25 },
-        ...{ unverifiablePins: 1, corruptBlocks: 3, repairedBlocks: 2 },
+        intervalMs: 2_592_000_000,
+        completedAt: 1_767_225_600_000_000_000n,
+        progress: 0.25,
+        unverifiablePins: 1,
+        corruptBlocks: 3,
+        repairedBlocks: 2,
       },
       alerts: [{ name: 'corrupt_blocks', peer: FAKE_PEER_ID, value: 'Check the "disk"' }],
     },
     {
-      ...{ peer: OTHER, peername: '', version: '', error: 'no answer', status: undefined, ipfsError: '' },
-      ...{ work: undefined, usedBytes: undefined, freeBytes: undefined, dashboards: [], state: 'maintenance' },
+      peer: OTHER,
+      peername: '',
+      version: '',
+      error: 'no answer',
+      status: undefined,
+      ipfsError: '',
+      work: undefined,
+      usedBytes: undefined,
+      freeBytes: undefined,
+      dashboards: [],
+      state: 'maintenance',
     },
   ],
 }

@@ -10,7 +10,10 @@ const PATH = `/content/ipfs/${CID}/a`
 
 const serve = (chunks: readonly (Uint8Array | Error)[], config = {}, name = 'a.html') => {
   const file: ContentFile = {
-    ...{ name, cid: CID, isFolder: false, size: 8n },
+    name,
+    cid: CID,
+    isFolder: false,
+    size: 8n,
     async *read() {
       for (const chunk of chunks) {
         if (chunk instanceof Error) throw chunk
@@ -60,7 +63,10 @@ const serveDag = async (isFile = true) => {
   }
   const read: ContentFile['read'] = (range) => text(block.toString('utf8', range?.start, range?.end))
   const dag: ContentDag = {
-    ...{ name: 'a', cid: CID, block, size: 99n },
+    name: 'a',
+    cid: CID,
+    block,
+    size: 99n,
     file: isFile ? { name: 'a', cid: CID, size: 10n, isFolder: false, read } : undefined,
     car: (options) => text(JSON.stringify(options)),
     async *tar() {

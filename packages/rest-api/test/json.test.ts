@@ -112,8 +112,13 @@ test('a pin from an older or newer peer is decoded as far as possible', () => {
 test('any other response from an older or newer peer is decoded as far as possible', () => {
   const { decode } = ROUTES.ready.answer.codec
   expect(decode({ role: 'later', applied_index: 'x', quorum: null, replicas: {}, later: true })).toStrictEqual({
-    ...{ ready: false, role: 'outsider', appliedIndex: 0, commitIndex: 0 },
-    ...{ leader: undefined, leaderContactMs: undefined, cluster: undefined },
+    ready: false,
+    role: 'outsider',
+    appliedIndex: 0,
+    commitIndex: 0,
+    leader: undefined,
+    leaderContactMs: undefined,
+    cluster: undefined,
     replicas: { underReplicated: 0, unavailable: 0 },
   })
   expect(() => decode([])).toThrow(TypeError)

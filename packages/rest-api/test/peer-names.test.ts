@@ -34,8 +34,14 @@ it.each(PEER_ROUTES)('$method $path takes a name or a prefix, and refuses an amb
     yield []
   }
   const { send } = await setUp(KNOWN, {
-    ...{ peerRemove: record, peerUndrain: record, peerMaintenance: record, peerCheck: record },
-    ...{ peerLog: record, peerConfig: record, peerRemoval: stream, peerDrain: stream },
+    peerRemove: record,
+    peerUndrain: record,
+    peerMaintenance: record,
+    peerCheck: record,
+    peerLog: record,
+    peerConfig: record,
+    peerRemoval: stream,
+    peerDrain: stream,
   })
   const sendFor = (peer: string) => send(route.method, route.path.replace(':peer', peer))
   expect(await sendFor('12D3KooWPw')).toEqual({ status: 400, text: expect.stringMatching(`${GARAGE}.*${OTHER}`) })

@@ -245,8 +245,13 @@ describe('add', () => {
   })
 
   const PROFILE = {
-    ...{ CidVersion: 1, UnixFSRawLeaves: true, UnixFSChunker: 'size-1048576', HashFunction: null },
-    ...{ UnixFSFileMaxLinks: 1024, UnixFSHAMTDirectorySizeEstimation: 'block', UnixFSDAGLayout: 'trickle' },
+    CidVersion: 1,
+    UnixFSRawLeaves: true,
+    UnixFSChunker: 'size-1048576',
+    HashFunction: null,
+    UnixFSFileMaxLinks: 1024,
+    UnixFSHAMTDirectorySizeEstimation: 'block',
+    UnixFSDAGLayout: 'trickle',
   }
   test.each([
     ['', 200, PROFILE, { cidVersion: 1, chunker: 'size-1048576', maxFileLinks: 1024, hamtSizeEstimation: 'block' }],

@@ -71,8 +71,16 @@ describe('options in the body', () => {
 
   it('are applied like those in the query', async () => {
     const body = {
-      ...{ cid: CID, replication_factor_min: 2, replication_factor_max: 3, name: 'a', user_allocations: [PEER] },
-      ...{ metadata: { k: 'v' }, expire_at: null, origins: [], mode: 'direct', allocations: null },
+      cid: CID,
+      replication_factor_min: 2,
+      replication_factor_max: 3,
+      name: 'a',
+      user_allocations: [PEER],
+      metadata: { k: 'v' },
+      expire_at: null,
+      origins: [],
+      mode: 'direct',
+      allocations: null,
     }
     const options = { ...TWO_TO_THREE, name: 'a', userAllocations: [PEER], metadata: { k: 'v' }, mode: 'direct' }
     expect(await pinned('', json(body))).toMatchObject(options)

@@ -81,8 +81,13 @@ describe.each(BOOLEANS)('$name of $method $path', ({ parameter, name, ...route }
     const ask = await serve(route)
     const isHarmless = ['progress', 'stream-channels', 'hidden', 'recursive'].includes(name)
     const unclear = [
-      ...[`${name}=maybe`, `${name}=false&${name}=true`, `${name}=false&${nearMiss}=true`, `${name}=true;a=b`],
-      ...[`${name.slice(0, -1)}=true`, `${name}s=true`, ...(isHarmless ? [] : [name])],
+      `${name}=maybe`,
+      `${name}=false&${name}=true`,
+      `${name}=false&${nearMiss}=true`,
+      `${name}=true;a=b`,
+      `${name.slice(0, -1)}=true`,
+      `${name}s=true`,
+      ...(isHarmless ? [] : [name]),
     ]
     for (const query of unclear) expect(await ask(query), query).toMatch(/^400 .*parameter/)
     if (route.body === undefined) expect(await ask('', `${name}=true`)).toMatch(/^400 .*put it in the query/)

@@ -17,7 +17,10 @@ const clock: Clock = {
 }
 const quiet = (): void => {}
 const logger: Logger = {
-  ...{ debug: quiet, info: quiet, warn: quiet, error: quiet },
+  debug: quiet,
+  info: quiet,
+  warn: quiet,
+  error: quiet,
   debugEnabled: () => false,
   child: () => logger,
 }

@@ -120,7 +120,11 @@ export const echoes = async (
   const [, peer] = peers
   if (host === undefined || server === undefined || peer === undefined) throw new Error('two nodes are needed')
   return {
-    ...{ hosts, peers, servers, server, peer },
+    hosts,
+    peers,
+    servers,
+    server,
+    peer,
     client: new RpcClient({ ...common, openStream: streamOpener({ libp2p: host }), speaks: () => isKept }, timeouts),
     noStreams: () => eventually(() => expect(hosts.map((one) => streamsOf(one, PROTOCOL))).toEqual(hosts.map(() => 0))),
     noCalls: () => eventually(() => expect(servers.map(({ openCalls }) => openCalls)).toEqual(servers.map(() => 0))),

@@ -40,7 +40,8 @@ describe('fan-out', () => {
     const others = await collect(streamAll(client, peers.slice(1), 'Echo.Count', [3], { timeoutMs: 20_000 }))
     expect(others.filter((response) => 'value' in response).length).toBe(3)
     expect(others.find(({ error }) => error !== undefined)).toMatchObject({
-      ...{ peer: peers[2], error: { code: 'PEER_UNREACHABLE' } },
+      peer: peers[2],
+      error: { code: 'PEER_UNREACHABLE' },
     })
   })
 

@@ -179,7 +179,11 @@ describe('misbehaving servers', () => {
 
   test('the call fails if the server sends an error without a body', async () => {
     const error = responseCodec.encode({
-      ...{ service: { service: 'Echo', method: 'Upper' }, error: 'no luck', errorType: 0, code: '', data: '' },
+      service: { service: 'Echo', method: 'Upper' },
+      error: 'no luck',
+      errorType: 0,
+      code: '',
+      data: '',
     })
     const failure = await answering((stream) => {
       stream.send(error)
@@ -190,10 +194,15 @@ describe('misbehaving servers', () => {
 
   test('an unknown error code is ignored', async () => {
     const error = responseCodec.encode({
-      ...{ service: { service: 'Echo', method: 'Upper' }, error: 'odd', errorType: 0, code: 'toString', data: '{}' },
+      service: { service: 'Echo', method: 'Upper' },
+      error: 'odd',
+      errorType: 0,
+      code: 'toString',
+      data: '{}',
     })
     expect(await answering((stream) => void stream.send(Buffer.concat([error, Buffer.from([0xc0])])))).toMatchObject({
-      ...{ code: 'RPC_FAILED', message: 'odd' },
+      code: 'RPC_FAILED',
+      message: 'odd',
     })
   })
 })

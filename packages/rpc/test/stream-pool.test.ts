@@ -51,7 +51,11 @@ describe('pooled streams', () => {
     onTestFinished(other.stop)
     const { client, peer, hosts } = other
     const success = responseCodec.encode({
-      ...{ service: { service: 'Echo', method: 'Upper' }, error: '', errorType: 0, code: '', data: '' },
+      service: { service: 'Echo', method: 'Upper' },
+      error: '',
+      errorType: 0,
+      code: '',
+      data: '',
     })
     const reply = (response: string) => Buffer.concat([success, text().encode(response)])
     let served = 0

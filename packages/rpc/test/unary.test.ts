@@ -33,7 +33,8 @@ describe.each([
   test('a handler error is thrown with its message', async () => {
     const { client, peer } = echo
     await expect(client.call(peer, 'Echo.Fail', 'no such thing')).rejects.toMatchObject({
-      ...{ code: 'RPC_FAILED', message: 'no such thing' },
+      code: 'RPC_FAILED',
+      message: 'no such thing',
     })
   })
 

@@ -39,7 +39,10 @@ export function depsOf(peer: Peer, context: PeerContext): Omit<DispatcherDeps, '
   }
   const conditions: ConditionsDeps = { cluster, startedAt: clock.now() }
   return {
-    ...{ self, clock, logger, random },
+    self,
+    clock,
+    logger,
+    random,
     senders() {
       const { leader } = session.status()
       const rank = (member: PeerId) => Number(member !== leader)

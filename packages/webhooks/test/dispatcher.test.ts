@@ -59,7 +59,12 @@ class World {
     const store = this.#stores.get(self) ?? memoryStore()
     this.#stores.set(self, store)
     const dispatcher = await Dispatcher.open({
-      ...{ self, store, clock, logger, random: { next: () => 0 }, isReady: () => true },
+      self,
+      store,
+      clock,
+      logger,
+      random: { next: () => 0 },
+      isReady: () => true,
       senders: () => [...peers.keys()].sort(),
       call: async (peer, text) => peers.get(peer)?.answer(text) ?? '',
       conditions: async () => ({ present: this.conditions.get(self) ?? [], isUnknown: () => false }),

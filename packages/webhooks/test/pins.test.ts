@@ -21,7 +21,11 @@ async function outcomeOf(min: number, peers: string, stored: Partial<Pin> = {}):
     status: async () => ({ status: TrackerStatus.pinned, error: '' }),
   }
   const deps = {
-    ...{ remote, cluster: {}, clock: new VirtualClock(), logger: new MemoryLogger(), isTrusted: () => true },
+    remote,
+    cluster: {},
+    clock: new VirtualClock(),
+    logger: new MemoryLogger(),
+    isTrusted: () => true,
     pinset: { get: async () => ({ ...pin, ...stored }) },
     known: () => allocations,
     nodes: () => new Map(['pinned8', 'pinned9'].map((peer) => [peer, 'shared'])),

@@ -23,9 +23,11 @@ async function startPeers(cluster: TestCluster): Promise<readonly Peer[]> {
   for (const name of ['amsterdam', 'helsinki', 'lisbon']) await cluster.addPeer({ name })
   for (const peer of cluster.peers)
     await peer.configure({
-      ...{ 'cluster.replication_factor_min': 2, 'cluster.replication_factor_max': 2 },
+      'cluster.replication_factor_min': 2,
+      'cluster.replication_factor_max': 2,
       // Publish metrics often, so that the charts show a curve within seconds.
-      ...{ 'informer.disk.metric_ttl': '4s', 'informer.pinqueue.metric_ttl': '4s' },
+      'informer.disk.metric_ttl': '4s',
+      'informer.pinqueue.metric_ttl': '4s',
       'cluster.monitor_ping_interval': '3s',
     })
   await cluster.startFixed()

@@ -15,14 +15,18 @@ export async function showLargeCluster(page: Page, real: { peers: readonly Recor
     const isDown = i % 20 === 7
     return {
       ...real.peers[0],
-      ...{
-        peer: `12D3KooW${String(i).padStart(44, 'x')}`,
-        peername: `storage-${CITIES[i % CITIES.length]}-${i}.example.org`,
-      },
-      ...{ used_bytes: 4e12 - free, free_bytes: free, state: i === 50 ? 'draining' : 'active', dashboards: [] },
+
+      peer: `12D3KooW${String(i).padStart(44, 'x')}`,
+      peername: `storage-${CITIES[i % CITIES.length]}-${i}.example.org`,
+      used_bytes: 4e12 - free,
+      free_bytes: free,
+      state: i === 50 ? 'draining' : 'active',
+      dashboards: [],
       status: { ...(real.peers[0]?.status as object), role: i === 0 ? 'leader' : 'follower' },
       ...(isDown && { error: 'dial failed', status: null, work: null, used_bytes: null, free_bytes: null }),
-      ...{ fill, free, isDown },
+      fill,
+      free,
+      isDown,
     }
   })
   const now = Date.now()

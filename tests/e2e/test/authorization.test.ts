@@ -124,22 +124,19 @@ function restAttempt(
 
 function proxyAttempt(command: string, { cid }: Target): Attempt {
   const queries = {
-    ...{
-      'pin/add': `arg=${cid}`,
-      'pin/rm': `arg=${cid}`,
-      'pin/ls': `arg=${cid}&names=true`,
-      'pin/update': `arg=${cid}&arg=${cidOf('next')}`,
-    },
-    ...{
-      add: '',
-      'repo/stat': '',
-      'repo/gc': '',
-      'block/put': 'pin=true',
-      'dag/put': 'pin=true',
-      version: '',
-      cat: `arg=${cid}`,
-      'block/get': `arg=${cid}`,
-    },
+    'pin/add': `arg=${cid}`,
+    'pin/rm': `arg=${cid}`,
+    'pin/ls': `arg=${cid}&names=true`,
+    'pin/update': `arg=${cid}&arg=${cidOf('next')}`,
+
+    add: '',
+    'repo/stat': '',
+    'repo/gc': '',
+    'block/put': 'pin=true',
+    'dag/put': 'pin=true',
+    version: '',
+    cat: `arg=${cid}`,
+    'block/get': `arg=${cid}`,
   }
   return {
     method: 'POST',
@@ -151,18 +148,19 @@ function proxyAttempt(command: string, { cid }: Target): Attempt {
 const CASES: readonly Case[] = [
   ...Object.values(ROUTES).map(
     (route): Case => ({
-      ...{
-        title: `REST ${route.method} ${route.path}`,
-        port: 'rest',
-        access: route.access,
-        isRead: route.method === 'GET',
-      },
+      title: `REST ${route.method} ${route.path}`,
+      port: 'rest',
+      access: route.access,
+      isRead: route.method === 'GET',
       attempt: (target) => restAttempt(route, target),
     }),
   ),
   ...routesOf(() => Promise.reject()).map(
     ({ method, path, access }): Case => ({
-      ...{ title: `pinning service ${method} ${path}`, port: 'pinsvc', access, isRead: method === 'GET' },
+      title: `pinning service ${method} ${path}`,
+      port: 'pinsvc',
+      access,
+      isRead: method === 'GET',
       attempt: ({ cid, request }) => ({
         method,
         path: path.replace(/:\w+/g, (key) => known({ ':id': request }, key)),
@@ -173,7 +171,10 @@ const CASES: readonly Case[] = [
   // `block/get` stands for the commands that are passed through.
   ...[...INTERCEPTED, ['block/get', { access: 'admin', writes: 'reads' }] as const].map(
     ([command, { access, writes }]): Case => ({
-      ...{ title: `proxy ${command}`, port: 'proxy', access, isRead: writes === 'reads' },
+      title: `proxy ${command}`,
+      port: 'proxy',
+      access,
+      isRead: writes === 'reads',
       attempt: (target) => proxyAttempt(command, target),
     }),
   ),
@@ -242,8 +243,16 @@ const without = (...scopes: readonly string[]): readonly Scope[] =>
 
 /** For each kind of route, the scopes that a token may not lack. Each entry is tried with all other scopes. */
 const NEEDED: Readonly<Record<Access, readonly string[]>> = {
-  ...{ open: [], any: [], upload: [], read: ['read'], pin: ['pin'], unpin: ['unpin'], add: ['add'], admin: ['admin'] },
-  ...{ 'pin and unpin': ['pin', 'unpin'], 'pin or unpin': ['pin,unpin'] },
+  open: [],
+  any: [],
+  upload: [],
+  read: ['read'],
+  pin: ['pin'],
+  unpin: ['unpin'],
+  add: ['add'],
+  admin: ['admin'],
+  'pin and unpin': ['pin', 'unpin'],
+  'pin or unpin': ['pin,unpin'],
 }
 
 beforeAll(async () => {

@@ -58,7 +58,10 @@ describe('the pin pages of the dashboard', NEEDS_CHROMIUM, () => {
     page.setDefaultTimeout(20_000)
     page.on('pageerror', (err) => errors.push(err.message))
     const options = new URLSearchParams({
-      ...{ name: REPORT, 'meta-a=b': 'one\r\ntwo', 'expire-at': '2099-01-02T03:04:05Z', replication: '3' },
+      name: REPORT,
+      'meta-a=b': 'one\r\ntwo',
+      'expire-at': '2099-01-02T03:04:05Z',
+      replication: '3',
       origins: `/ip4/127.0.0.1/tcp/${last.setup.ports.swarm}/p2p/${last.id}`,
     })
     report = await addText(first, 'report', 'report', `&cid-version=1&${options}`)
@@ -199,12 +202,11 @@ describe('the pin pages of the dashboard', NEEDS_CHROMIUM, () => {
     await upload('site')
     await see(/^Pinned$/)
     expect(await json('/allocations?name=site')).toMatchObject({
-      ...{
-        cid: expect.stringMatching(/^Qm/),
-        expire_at: new Date(2099, 0, 2).toISOString().replace('.000', ''),
-        metadata: { team: 'web=1' },
-      },
-      ...{ replication_factor_min: 2, replication_factor_max: 2 },
+      cid: expect.stringMatching(/^Qm/),
+      expire_at: new Date(2099, 0, 2).toISOString().replace('.000', ''),
+      metadata: { team: 'web=1' },
+      replication_factor_min: 2,
+      replication_factor_max: 2,
     })
   })
 

@@ -69,8 +69,11 @@ describe('a fixed peerset', () => {
 
     await intact.stop()
     const { code, stderr } = await intact.service([
-      ...['state', 'recover', '--force'],
-      ...['--readmit', empty.map(({ id }) => id).join(',')],
+      'state',
+      'recover',
+      '--force',
+      '--readmit',
+      empty.map(({ id }) => id).join(','),
     ])
     expect(code, stderr).toBe(0)
     seeded.start(intact)

@@ -22,8 +22,10 @@ it('the guide leads from nothing to `ipfs pin remote add` with a token, behind T
   const [openssl = '', daemon, ...rest] = lines.slice(3)
   // The harness runs these four.
   expect([...lines.slice(0, 3), daemon]).toEqual([
-    ...['ipfs init', 'ipfs daemon'],
-    ...['ipfs-cluster-service init', 'ipfs-cluster-service daemon'],
+    'ipfs init',
+    'ipfs daemon',
+    'ipfs-cluster-service init',
+    'ipfs-cluster-service daemon',
   ])
 
   expect(await runCommand('sh', ['-c', openssl])).toMatchObject({ code: 0 })

@@ -33,12 +33,10 @@ async function pinMany(go: RestPeer): Promise<void> {
       const expiry = n % 10 === 0 ? { 'expire-at': '2096-10-02T07:06:40Z' } : {}
       const replication = n % 3 === 0 ? '-1' : '1'
       await pin(go, cidOf(`old ${n}`), {
-        ...{
-          name: `old ${n}`,
-          'meta-number': String(n),
-          'replication-min': replication,
-          'replication-max': replication,
-        },
+        name: `old ${n}`,
+        'meta-number': String(n),
+        'replication-min': replication,
+        'replication-max': replication,
         ...expiry,
       })
     }

@@ -73,7 +73,8 @@ $ ipfs-cluster-ctl --account alice requests ls --search photo`
     const { client, out } = session
     const query: RequestQuery = {
       ...(search === undefined ? { name, match } : { name: search, match: 'ipartial' }),
-      ...{ cursor, limit },
+      cursor,
+      limit,
       cids: cid.length === 0 ? undefined : await resolveCids(session, listArgument(cid.join())),
       statuses: status === undefined ? undefined : choicesArgument('status', status, REQUEST_STATUSES),
       metadata: metadataArgument(flags.metadata ?? []),

@@ -48,7 +48,10 @@ function tokenState({ maxBytes, lastUsedAt, revokedAt, expiresAt }: AccessToken,
 export function tokenText(token: AccessToken, nowMs: number): string {
   const { id, account, label, scopes, maxBytes, createdAt, expiresAt } = token
   return [
-    ...[id, account, label, tokenState(token, nowMs)],
+    id,
+    account,
+    label,
+    tokenState(token, nowMs),
     maxBytes === undefined ? `Scopes: ${scopes.join(',')}` : `Upload: up to ${bytesText(maxBytes)}`,
     `Exp: ${timeText(expiresAt)}`,
     `Created: ${timeText(createdAt)}`,
@@ -66,7 +69,10 @@ export const listedTokenText = (token: AccessToken, nowMs: number): string =>
 export function requestText(request: PinRequest): string {
   const { replicationFactorMin: min, replicationFactorMax: max, error, size, keep } = request
   return [
-    ...[request.id, request.account, request.cid, request.name],
+    request.id,
+    request.account,
+    request.cid,
+    request.name,
     `${request.status.toUpperCase()}${error ? `: ${error}` : ''}`,
     `Repl. Factor: ${min === -1 ? '-1' : `${min}--${max}`}`,
     `Exp: ${timeText(request.expiresAt)}`,

@@ -91,8 +91,14 @@ export const pinColumns = (names: PeerNames): readonly Column<SizedPin>[] => [
 
 /** From the status that least needs attention. Those that are missing are errors, and need it most. */
 const CALMEST: readonly TrackerStatus[] = [
-  ...[TrackerStatus.remote, TrackerStatus.sharded, TrackerStatus.pinned, TrackerStatus.unpinned],
-  ...[TrackerStatus.unpinQueued, TrackerStatus.unpinning, TrackerStatus.pinQueued, TrackerStatus.pinning],
+  TrackerStatus.remote,
+  TrackerStatus.sharded,
+  TrackerStatus.pinned,
+  TrackerStatus.unpinned,
+  TrackerStatus.unpinQueued,
+  TrackerStatus.unpinning,
+  TrackerStatus.pinQueued,
+  TrackerStatus.pinning,
 ]
 const urgencyOf = ({ status }: PeerPinStatus): number =>
   CALMEST.includes(status) ? CALMEST.indexOf(status) : CALMEST.length + status

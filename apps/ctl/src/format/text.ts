@@ -114,8 +114,18 @@ export function metricText({ peer, name, value, weight, expire }: Metric, nowMs:
  * `value` is only the last value of the metric, and is not printed.
  */
 const EXPLAINED: ReadonlySet<string> = new Set([
-  ...['too_few_copies', 'pins_unavailable', 'no_space', 'shared_ipfs', 'corrupt_blocks', 'scrub_behind'],
-  ...['repairs_held', 'partial_partition', 'ipfs_read_only', 'state_disk_low', 'moves_paused', 'pinset_lost'],
+  'too_few_copies',
+  'pins_unavailable',
+  'no_space',
+  'shared_ipfs',
+  'corrupt_blocks',
+  'scrub_behind',
+  'repairs_held',
+  'partial_partition',
+  'ipfs_read_only',
+  'state_disk_low',
+  'moves_paused',
+  'pinset_lost',
 ])
 
 export function alertText({ peer, name, value, expire, triggeredAt }: Alert, nowMs: number): string {

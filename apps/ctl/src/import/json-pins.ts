@@ -14,8 +14,22 @@ const DOCUMENT_MAX_MIB = 64
 const EXPORT_KEYS = ['max_depth', 'allocations', 'everywhere', 'replication_factor']
 const KNOWN_KEYS: ReadonlySet<string> = new Set([
   ...EXPORT_KEYS,
-  ...['cid', 'name', 'mode', 'replication_factor_min', 'replication_factor_max', 'expire_at', 'metadata', 'origins'],
-  ...['shard_size', 'user_allocations', 'pin_update', 'type', 'reference', 'timestamp', 'size', 'recursive'],
+  'cid',
+  'name',
+  'mode',
+  'replication_factor_min',
+  'replication_factor_max',
+  'expire_at',
+  'metadata',
+  'origins',
+  'shard_size',
+  'user_allocations',
+  'pin_update',
+  'type',
+  'reference',
+  'timestamp',
+  'size',
+  'recursive',
 ])
 /** The options that the summary names, if the pins of a cluster have them. */
 const OPTIONS = ['cid', 'name', 'mode', 'replication_factor_min', 'replication_factor_max', 'expire_at', 'metadata']

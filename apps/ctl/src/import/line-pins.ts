@@ -49,8 +49,11 @@ function ctlPin(at: string, fields: Readonly<Record<string, string | undefined>>
   // Windows saves the ∞ of a permanent pin in many ways, but never with a digit.
   const expiry = /Exp: (\d[^|]*)/.exec(rest)?.[1]?.trim()
   const pin = readPin(at, cid, {
-    ...{ name, type: type.replace('-DIRECT', '').toLowerCase(), mode: depth.toLowerCase() },
-    ...{ replication_factor_min: Number(min), replication_factor_max: Number(max) },
+    name,
+    type: type.replace('-DIRECT', '').toLowerCase(),
+    mode: depth.toLowerCase(),
+    replication_factor_min: Number(min),
+    replication_factor_max: Number(max),
     allocations: peers.split(' ').filter((peer) => peer !== '' && peer !== 'everywhere'),
     expire_at: expiry && `${expiry.replace(' ', 'T')}Z`,
   })

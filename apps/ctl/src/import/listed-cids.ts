@@ -155,15 +155,16 @@ function* tablePins(at: string, row: readonly string[], titles: readonly string[
 
 async function* csvPins(input: Readable, delimiter: Delimiter, hasStatus: boolean, layout: Layout) {
   const parser = parse({
-    ...{
-      bom: true,
-      trim: true,
-      delimiter,
-      info: true,
-      max_record_size: ROW_MAX,
-      record_delimiter: ['\r\n', '\n', '\r'],
-    },
-    ...{ relax_column_count: true, relax_quotes: true, skip_empty_lines: true, skip_records_with_empty_values: true },
+    bom: true,
+    trim: true,
+    delimiter,
+    info: true,
+    max_record_size: ROW_MAX,
+    record_delimiter: ['\r\n', '\n', '\r'],
+    relax_column_count: true,
+    relax_quotes: true,
+    skip_empty_lines: true,
+    skip_records_with_empty_values: true,
   })
   const separated = `separated by ${DELIMITERS[delimiter]}`
   let titles: readonly string[] = []

@@ -38,7 +38,15 @@ export interface Observer {
 /** Counts the outcomes of one pass over a source. */
 export class Progress {
   readonly tally: Tally = {
-    ...{ read: 0, pinned: 0, improved: 0, unchanged: 0, expired: 0, sharded: 0, indirect: 0, failed: 0, unpinned: 0 },
+    read: 0,
+    pinned: 0,
+    improved: 0,
+    unchanged: 0,
+    expired: 0,
+    sharded: 0,
+    indirect: 0,
+    failed: 0,
+    unpinned: 0,
   }
   readonly observer: Observer
   /** Whether a pin or the source as a whole has failed. The tally counts only the pins. */

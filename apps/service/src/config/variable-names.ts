@@ -3,8 +3,14 @@ import { type Environment, VARIABLES } from './environment.ts'
 
 /** Our environment variables that do not correspond to a key of service.json. */
 const OTHER_VARIABLES = [
-  ...['CLUSTER_ID', 'CLUSTER_PRIVATEKEY', 'CLUSTER_CREDENTIALS', 'CLUSTER_JOINTOKEN', 'CLUSTER_JOINTOKEN_FILE'],
-  ...['CLUSTER_IDENTITYSEED', 'CLUSTER_IDENTITYINDEX', 'CLUSTER_BOOTSTRAPEXPECT'],
+  'CLUSTER_ID',
+  'CLUSTER_PRIVATEKEY',
+  'CLUSTER_CREDENTIALS',
+  'CLUSTER_JOINTOKEN',
+  'CLUSTER_JOINTOKEN_FILE',
+  'CLUSTER_IDENTITYSEED',
+  'CLUSTER_IDENTITYINDEX',
+  'CLUSTER_BOOTSTRAPEXPECT',
 ]
 
 /** Variables that Kubernetes and Docker set for a service named `cluster` or `cluster-…`. */

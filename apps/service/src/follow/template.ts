@@ -11,8 +11,14 @@ import { isObject, type Json, type JsonObject, leaves, setAt, valueAt } from '..
  */
 export const TEMPLATE_KEYS: readonly string[] = Object.entries({
   cluster: [
-    ...['peername', 'secret', 'peer_addresses', 'mdns_interval', 'dial_peer_timeout', 'monitor_ping_interval'],
-    ...['state_sync_interval', 'pin_recover_interval'],
+    'peername',
+    'secret',
+    'peer_addresses',
+    'mdns_interval',
+    'dial_peer_timeout',
+    'monitor_ping_interval',
+    'state_sync_interval',
+    'pin_recover_interval',
   ],
   'consensus.crdt': ['cluster_name', 'trusted_peers', 'rebroadcast_interval', 'repair_interval', 'peerset_metric'],
   'ipfs_connector.embedded': ['peering', 'pin_timeout'],

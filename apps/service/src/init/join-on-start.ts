@@ -48,9 +48,19 @@ export async function joinOnStart(options: JoinOnStart): Promise<void> {
 function redeem({ session, token, say }: JoinOnStart): Promise<void> {
   const { CLUSTER_IDENTITYSEED: seed, CLUSTER_IDENTITYINDEX: index } = session.env
   return initialise({
-    ...{ session, say, join: token, isStarting: true, input: process.stdin, output: process.stdout },
-    ...{ consensus: 'raft', datastore: 'pebble', ipfs: undefined, source: undefined, peers: undefined },
-    ...{ customSecret: false, randomPorts: false },
+    session,
+    say,
+    join: token,
+    isStarting: true,
+    input: process.stdin,
+    output: process.stdout,
+    consensus: 'raft',
+    datastore: 'pebble',
+    ipfs: undefined,
+    source: undefined,
+    peers: undefined,
+    customSecret: false,
+    randomPorts: false,
     seed: { seed: seed || undefined, index: index || undefined, expect: undefined },
   })
 }

@@ -9,9 +9,16 @@ export const LIVE_KEYS: ReadonlySet<string> = new Set([
   ...['ssl_cert_file', 'ssl_key_file'].map((key) => `api.gateway.${key}`),
   ...['restapi', 'pinsvcapi'].flatMap((api) =>
     [
-      ...['basic_auth_credentials', 'headers', 'ssl_cert_file', 'ssl_key_file'],
-      ...['cors_allowed_origins', 'cors_allowed_methods', 'cors_allowed_headers', 'cors_exposed_headers'],
-      ...['cors_allow_credentials', 'cors_max_age'],
+      'basic_auth_credentials',
+      'headers',
+      'ssl_cert_file',
+      'ssl_key_file',
+      'cors_allowed_origins',
+      'cors_allowed_methods',
+      'cors_allowed_headers',
+      'cors_exposed_headers',
+      'cors_allow_credentials',
+      'cors_max_age',
     ].map((key) => `api.${api}.${key}`),
   ),
 ])

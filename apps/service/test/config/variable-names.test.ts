@@ -39,15 +39,20 @@ describe('an unknown CLUSTER_ variable', () => {
   })
 
   it.each([
-    ...['CLUSTER_SERVICE_HOST', 'CLUSTER_SERVICE_PORT_API', 'CLUSTER_PORT', 'CLUSTER_PORT_9094_TCP_ADDR'],
-    ...[
-      'CLUSTER_RESTAPI_SERVICE_PORT',
-      'CLUSTER_RESTAPI_PORT_9094_TCP',
-      'CLUSTER_NAME',
-      'CLUSTER_REGION',
-      'CLUSTER_USERNAME',
-    ],
-    ...['CLUSTER_ID', 'CLUSTER_CREDENTIALS', 'CLUSTER_CRDT_TRUSTEDPEERS', 'CLUSTERS'],
+    'CLUSTER_SERVICE_HOST',
+    'CLUSTER_SERVICE_PORT_API',
+    'CLUSTER_PORT',
+    'CLUSTER_PORT_9094_TCP_ADDR',
+
+    'CLUSTER_RESTAPI_SERVICE_PORT',
+    'CLUSTER_RESTAPI_PORT_9094_TCP',
+    'CLUSTER_NAME',
+    'CLUSTER_REGION',
+    'CLUSTER_USERNAME',
+    'CLUSTER_ID',
+    'CLUSTER_CREDENTIALS',
+    'CLUSTER_CRDT_TRUSTEDPEERS',
+    'CLUSTERS',
   ])('%s is assumed to belong to another program', (name) => {
     expect(meant(name)).toEqual([])
   })

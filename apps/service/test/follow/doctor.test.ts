@@ -50,8 +50,14 @@ async function cluster(cluster_name: string, folder = temporaryFolder()) {
     const lock = await lockFolder(folder)
     const { config } = await loadFollowerConfig(session)
     const peer = await runPeer({
-      ...{ configFolder: folder, config, identity, logger: session.logger, clock: systemClock },
-      ...{ bootstrap: [], leaveOnShutdown: false, stop: new AbortController().signal },
+      configFolder: folder,
+      config,
+      identity,
+      logger: session.logger,
+      clock: systemClock,
+      bootstrap: [],
+      leaveOnShutdown: false,
+      stop: new AbortController().signal,
     })
     onTestFinished(() => peer.stop().finally(() => lock.release()))
     return peer

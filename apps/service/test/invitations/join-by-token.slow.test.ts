@@ -59,8 +59,16 @@ function machine() {
     /** Resolves to `ok`, or to the line that the program would print. */
     init: (token: string | undefined, more: Partial<InitOptions> = {}) =>
       initialise({
-        ...{ session: session(), source: undefined, consensus: 'raft', datastore: 'pebble', ipfs: 'kubo' },
-        ...{ customSecret: false, peers: undefined, randomPorts: false, join: token, say: () => {} },
+        session: session(),
+        source: undefined,
+        consensus: 'raft',
+        datastore: 'pebble',
+        ipfs: 'kubo',
+        customSecret: false,
+        peers: undefined,
+        randomPorts: false,
+        join: token,
+        say: () => {},
         seed: { seed: undefined, index: undefined, expect: undefined },
         input: Readable.from([]),
         output: { write: () => true },
@@ -72,8 +80,13 @@ function machine() {
     async daemon(env = {}, logger = new MemoryLogger()) {
       const loaded = await loadPeer(session(env), () => {})
       const running = await runPeer({
-        ...{ ...loaded, configFolder: folder, bootstrap: [], leaveOnShutdown: false },
-        ...{ stop: new AbortController().signal, logger, clock: systemClock },
+        ...loaded,
+        configFolder: folder,
+        bootstrap: [],
+        leaveOnShutdown: false,
+        stop: new AbortController().signal,
+        logger,
+        clock: systemClock,
       })
       onTestFinished(() => running.stop())
       await running.ready

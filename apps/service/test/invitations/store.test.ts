@@ -89,7 +89,12 @@ it('an invitation is forgotten a day after its expiry, and a corrupt file voids 
 it('a full store drops a closed invitation for a new one, but never an open one', async () => {
   const { open, file } = storage()
   const invitations = Array.from({ length: INVITATIONS_MAX }, (_, n) => ({
-    ...{ hash: hashOf(String(n)), scope: 'scope', expiresAt: 10, uses: 1, usedBy: [], isRevoked: n === 7 },
+    hash: hashOf(String(n)),
+    scope: 'scope',
+    expiresAt: 10,
+    uses: 1,
+    usedBy: [],
+    isRevoked: n === 7,
   }))
   writeFileSync(file, JSON.stringify({ format: 1, invitations }))
   const store = await open()

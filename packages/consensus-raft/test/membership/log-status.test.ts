@@ -7,7 +7,9 @@ describe('a log status', () => {
   test('may have keys that this release does not know', () => {
     const encoded = text({ members: [{ id: 'a', suffrage: 'voter', since: 3 }], later: { of: 1 } })
     expect(decodeLogStatus(encoded)).toEqual({
-      ...{ log: 'none', group: undefined, isNew: false },
+      log: 'none',
+      group: undefined,
+      isNew: false,
       members: [{ id: 'a', suffrage: 'voter' }],
     })
   })

@@ -4,6 +4,8 @@ import type { LogStatus } from '@cluster/raft'
 export const idsOf = (peerset: string): string[] => [...peerset.toLowerCase()]
 
 export const statusOf = (peerset: string, log: LogStatus['log'] = 'member', group = 'one'): LogStatus => ({
-  ...{ log, group, isNew: false },
+  log,
+  group,
+  isNew: false,
   members: [...peerset].map((id) => ({ id: id.toLowerCase(), suffrage: /[A-Z]/.test(id) ? 'voter' : 'non-voter' })),
 })

@@ -3,7 +3,15 @@ import { expect, it } from 'vitest'
 import { CommitWatch } from '../../src/session/commit-watch.ts'
 
 const append = (from: string, commit: number): Request => ({
-  ...{ type: 'append', id: 1, from, to: 'a', term: 2, prevIndex: commit, prevTerm: 2, entries: [], commit },
+  type: 'append',
+  id: 1,
+  from,
+  to: 'a',
+  term: 2,
+  prevIndex: commit,
+  prevTerm: 2,
+  entries: [],
+  commit,
 })
 
 it('a rejected request does not reach raft and is not tracked', async () => {
@@ -13,8 +21,13 @@ it('a rejected request does not reach raft and is not tracked', async () => {
     onRequest: (handler) => {
       receive = handler
     },
-    ...{ onResponse: nothing, onUnreachable: nothing, onDisconnected: nothing, send: nothing },
-    ...{ start: async () => {}, stop: async () => {}, sendSnapshot: async () => {} },
+    onResponse: nothing,
+    onUnreachable: nothing,
+    onDisconnected: nothing,
+    send: nothing,
+    start: async () => {},
+    stop: async () => {},
+    sendSnapshot: async () => {},
   }
   const watch = new CommitWatch(transport, ({ from }) => from === 'b')
   const received: string[] = []

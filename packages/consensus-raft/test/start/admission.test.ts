@@ -34,7 +34,9 @@ function setUp({ members, supportsLogStatus, leader }: Cluster, isToldToJoin = t
     },
   }
   const status = (): LogStatus => ({
-    ...{ log: 'member', group: 'one', isNew: false },
+    log: 'member',
+    group: 'one',
+    isNew: false,
     members: listed.map((id) => ({ id, suffrage: 'voter' })),
   })
   const requestLogStatus = async () => {
@@ -57,7 +59,12 @@ function setUp({ members, supportsLogStatus, leader }: Cluster, isToldToJoin = t
 }
 
 const heartbeat = (from: PeerId, group?: string): Request => ({
-  ...{ type: 'heartbeat', id: 1, from, to: 'x', term: 3, group },
+  type: 'heartbeat',
+  id: 1,
+  from,
+  to: 'x',
+  term: 3,
+  group,
 })
 
 describe('a peer without a log', () => {

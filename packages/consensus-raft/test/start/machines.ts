@@ -154,7 +154,14 @@ export class Machine {
     const { id: self, folder, logger } = this
     const { clock } = world
     const provider = new RaftProvider({
-      ...{ self, folder, logger, clock, bootstrap, initPeerset, namedPeers, random: new SeededRandom(world.seed++) },
+      self,
+      folder,
+      logger,
+      clock,
+      bootstrap,
+      initPeerset,
+      namedPeers,
+      random: new SeededRandom(world.seed++),
       network: this.#network(),
       remote: this.#remote(),
       raftTransport: world.raftNetwork.transport(self),

@@ -10,7 +10,12 @@ const C = '12D3KooWHaCsu45XBNmuvLXWVTrLRWwPgkh6wKsHpvyuEEVgdEDS'
 const at = (peer: string) => `/ip4/127.0.0.1/tcp/9096/p2p/${peer}`
 
 const disk = (log: DiskFacts['log'], members: string[] = [], more: Partial<DiskFacts> = {}): DiskFacts => ({
-  ...{ log, members, hasTermOnly: false, folder: '/raft', isGo: false, group: undefined },
+  log,
+  members,
+  hasTermOnly: false,
+  folder: '/raft',
+  isGo: false,
+  group: undefined,
   wasAlwaysAlone: members.length === 1,
   ...more,
 })
@@ -18,7 +23,10 @@ const EMPTY = disk('none')
 const GO_DISK = disk('none', [], { isGo: true })
 
 const order = (peers: string[], more: Partial<JoinOrder> = {}): JoinOrder => ({
-  ...{ addresses: peers.map(at), isResumed: false, isRepeated: false, joinedThrough: [] },
+  addresses: peers.map(at),
+  isResumed: false,
+  isRepeated: false,
+  joinedThrough: [],
   ...more,
 })
 const resumed = (peers: string[]) => order(peers, { isResumed: true, isRepeated: true })

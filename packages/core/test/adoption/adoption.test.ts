@@ -112,12 +112,25 @@ async function machine<Ipfs extends FakeIpfs>(ipfs: Ipfs) {
     const ledger = new LevelLedger(folder.ledgerPath, adapters)
     await ledger.start()
     const tracker = trackerOf({
-      ...{ self: SELF, state, ipfs, ledger, config, policy, ...adapters },
+      self: SELF,
+      state,
+      ipfs,
+      ledger,
+      config,
+      policy,
+      ...adapters,
       handover: async () => ({ held: others.confirmed, needed: 1 }),
     })
     state.onChange((changes) => tracker.apply(changes))
     const adoption = new Adoption({
-      ...{ self: SELF, state, ipfs, ledger: new Ledger(ledger), tracker, policy, ...config, ...adapters },
+      self: SELF,
+      state,
+      ipfs,
+      ledger: new Ledger(ledger),
+      tracker,
+      policy,
+      ...config,
+      ...adapters,
       store: { ...store, ...options.store },
       others: () => [OTHER],
       clusterId: () => clusterId,
@@ -148,7 +161,15 @@ async function machine<Ipfs extends FakeIpfs>(ipfs: Ipfs) {
     return held()
   }
   return {
-    ...{ ipfs, folder, store, others, start, held, passed, settled, until },
+    ipfs,
+    folder,
+    store,
+    others,
+    start,
+    held,
+    passed,
+    settled,
+    until,
     alerts: () => alerts(),
     commit: (log: Log) => commit(log),
     stop: () => stop(),

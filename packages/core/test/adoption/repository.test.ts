@@ -34,7 +34,9 @@ async function machine() {
     return { cluster, stop, ipfs, add, read }
   }
   return {
-    ...{ at, node, start },
+    at,
+    node,
+    start,
     unmount: (disk = 'disk') => rename(at('ipfs'), at(disk)).then(() => mkdir(at('ipfs'))),
     mount: () => rm(at('ipfs'), { recursive: true }).then(() => rename(at('disk'), at('ipfs'))),
     asEarlierRelease: () =>

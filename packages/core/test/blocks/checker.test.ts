@@ -86,8 +86,14 @@ async function alone(count: number, settings = { scrubIntervalMs: DAY, scrubByte
   const start = async (store = memory) => {
     trackerEvents.removeAllListeners()
     const checker = new ReplicaChecker({
-      ...{ self: world.first.id, state: world.first.state, settings, store, clock },
-      ...{ logger: new MemoryLogger(), random: new SeededRandom(1), capacity: { own: { space: undefined } } },
+      self: world.first.id,
+      state: world.first.state,
+      settings,
+      store,
+      clock,
+      logger: new MemoryLogger(),
+      random: new SeededRandom(1),
+      capacity: { own: { space: undefined } },
       identity: { ipfsIdentity: async () => ({ id: undefined, addresses: [], error: disk.isAway ? 'refused' : '' }) },
       ipfs: {
         readBack,

@@ -16,7 +16,12 @@ it('stops a download at the reserve while its size check waits for a block', asy
     .mockImplementation((_, options?: AbortOptions) => unlessAborted(new Promise<never>(() => {}), options?.signal))
   let room = 2e9
   const guard = new SpaceGuard({
-    ...{ self: 'self', ipfs, clock, onNoSpace, note: () => '', random: { next: () => 0 } },
+    self: 'self',
+    ipfs,
+    clock,
+    onNoSpace,
+    note: () => '',
+    random: { next: () => 0 },
     gauge: { recent: async () => room, now: async () => room, last: room, capacity: room, text: '' },
     garbage: { mayExist() {}, abandoned() {}, roomNeeded() {} },
     sizes: { cached: async () => [1e12], record() {} },

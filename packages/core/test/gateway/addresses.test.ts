@@ -13,9 +13,27 @@ it.each([
 ])('the host %s is %s', (text, host) => expect(parseHost(text)).toBe(host))
 
 it.each([
-  ...['', '.', 'a..b', '-a.org', 'a_b.org', '*.org', 'a b.org', 'ex%61mple.org', `${'a'.repeat(64)}.org`],
-  ...['https://example.org', 'example.org/', 'example.org:80', 'example.org／a', `${'a.'.repeat(127)}org`],
-  ...['192.0.2.1', '１９２.0.2.1', '0x7f', '2130706433', '[::1]', 'localhost', 'blog.LOCALHOST.'],
+  '',
+  '.',
+  'a..b',
+  '-a.org',
+  'a_b.org',
+  '*.org',
+  'a b.org',
+  'ex%61mple.org',
+  `${'a'.repeat(64)}.org`,
+  'https://example.org',
+  'example.org/',
+  'example.org:80',
+  'example.org／a',
+  `${'a.'.repeat(127)}org`,
+  '192.0.2.1',
+  '１９２.0.2.1',
+  '0x7f',
+  '2130706433',
+  '[::1]',
+  'localhost',
+  'blog.LOCALHOST.',
 ])('%j is not a host', (text) =>
   expect(() => parseHost(text)).toThrow(expect.objectContaining({ code: 'BAD_REQUEST' })),
 )

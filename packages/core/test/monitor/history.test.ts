@@ -4,7 +4,13 @@ import { MetricHistories } from '../../src/monitor/history.ts'
 
 const MINUTE = 60_000
 const metric = (peer: string, time: number, value: string): Metric => ({
-  ...{ name: 'freespace', peer, value, valid: true, expire: 0n, weight: 0n, partitionable: false },
+  name: 'freespace',
+  peer,
+  value,
+  valid: true,
+  expire: 0n,
+  weight: 0n,
+  partitionable: false,
   receivedAt: BigInt(time) * 1_000_000n,
 })
 

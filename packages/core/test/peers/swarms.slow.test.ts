@@ -35,7 +35,11 @@ it('a real Kubo fetches from a member among a hundred that is not its neighbour'
   const logger = new MemoryLogger()
   const ipfs = new KuboConnector({ config: ipfsHttpConfig.parse({ node_multiaddress: own.api }), clock, log: logger })
   const links = new SwarmLinks({
-    ...{ self, ipfs, clock, logger, intervalMs: 3_600_000 },
+    self,
+    ipfs,
+    clock,
+    logger,
+    intervalMs: 3_600_000,
     monitor: { latest: () => [ping], onMetric: () => () => {} },
     members: () => members,
     addresses: { addressesOf: () => [`/ip4/127.0.0.1/tcp/9096/p2p/${holder}`] },
@@ -43,7 +47,13 @@ it('a real Kubo fetches from a member among a hundred that is not its neighbour'
   })
   const state = new MemoryState()
   const tracker = trackerOf({
-    ...{ self, state, ipfs, clock, logger, config: defaultTrackerConfig, ledger: new MemoryLedger() },
+    self,
+    state,
+    ipfs,
+    clock,
+    logger,
+    config: defaultTrackerConfig,
+    ledger: new MemoryLedger(),
     sources: {
       members: () => members.slice(1),
       holdings: async (peer, cids) => cids.map(() => (peer === holder ? 'pin' : 'none')),

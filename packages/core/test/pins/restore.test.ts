@@ -34,8 +34,12 @@ it('a backup contains all pins with their options, and its log index', async () 
   expect(lines).toHaveLength(3)
   expect(JSON.parse(lines.at(-1) ?? '')).toEqual({
     backup: {
-      ...{ format: 1, cluster: 'c1', index: state.appliedIndex(), pins: 2 },
-      ...{ time: new Date(world.clock.now()).toISOString(), sha256: expect.stringMatching(/^[0-9a-f]{64}$/) },
+      format: 1,
+      cluster: 'c1',
+      index: state.appliedIndex(),
+      pins: 2,
+      time: new Date(world.clock.now()).toISOString(),
+      sha256: expect.stringMatching(/^[0-9a-f]{64}$/),
     },
   })
   const before = await pinsOf(world.first)

@@ -92,7 +92,10 @@ export const PeerMap = ({ graph, overview }: { graph: ConnectGraph; overview: Cl
               <line
                 key={`${link.from} ${link.to}`}
                 class={`link ${stateOf(link)}`}
-                {...{ x1: a.x, y1: a.y, x2: b.x, y2: b.y }}
+                x1={a.x}
+                y1={a.y}
+                x2={b.x}
+                y2={b.y}
                 stroke-dasharray={stateOf(link) === 'good' ? undefined : isHalf ? '8 5' : '2 6'}
               />
             )

@@ -14,8 +14,13 @@ export interface PinValues {
 }
 
 export const NO_VALUES: PinValues = {
-  ...{ name: '', replication: 'default', min: '2', max: '3' },
-  ...{ expires: '', metadata: [], origins: '' },
+  name: '',
+  replication: 'default',
+  min: '2',
+  max: '3',
+  expires: '',
+  metadata: [],
+  origins: '',
 }
 
 export type EditableOptions = Pick<PinOptions, keyof PinEdit>

@@ -11,8 +11,13 @@ export interface UploadValues extends PinValues, Readonly<Record<(typeof UPLOAD_
 
 export const DEFAULT_UPLOAD: UploadValues = {
   ...NO_VALUES,
-  ...{ cidVersion: '1', hash: '', chunker: '' },
-  ...{ 'wrap-with-directory': false, trickle: false, car: false, local: false },
+  cidVersion: '1',
+  hash: '',
+  chunker: '',
+  'wrap-with-directory': false,
+  trickle: false,
+  car: false,
+  local: false,
 }
 
 /** The query of `POST /add`. Several files or directories at the top are wrapped, since a pin has one root. */

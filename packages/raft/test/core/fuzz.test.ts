@@ -51,28 +51,25 @@ function drawMessage(random: SeededRandom, server: TestServer): Message {
     configurationIndex: draw(random, 1),
   }
   const fields = {
-    ...{
-      type: random.pick(messageTypes),
-      id: draw(random, 20),
-      from: random.pick(ids),
-      to: 'a',
-      term: draw(random, term),
-    },
-    ...{
-      prevIndex,
-      prevTerm,
-      entries,
-      commit: draw(random, lastIndex),
-      lastIndex: draw(random, lastIndex),
-      lastTerm: draw(random, term),
-    },
-    ...{
-      success: random.chance(0.5),
-      granted: random.chance(0.7),
-      noRetryBackoff: random.chance(0.5),
-      leadershipTransfer: random.chance(0.2),
-    },
-    ...{ index: draw(random, lastIndex), meta },
+    type: random.pick(messageTypes),
+    id: draw(random, 20),
+    from: random.pick(ids),
+    to: 'a',
+    term: draw(random, term),
+
+    prevIndex,
+    prevTerm,
+    entries,
+    commit: draw(random, lastIndex),
+    lastIndex: draw(random, lastIndex),
+    lastTerm: draw(random, term),
+
+    success: random.chance(0.5),
+    granted: random.chance(0.7),
+    noRetryBackoff: random.chance(0.5),
+    leadershipTransfer: random.chance(0.2),
+    index: draw(random, lastIndex),
+    meta,
   }
   // The object has the fields of every message type at once. The surplus fields are intentional: the core must tolerate
   // them.

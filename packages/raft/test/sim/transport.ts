@@ -89,8 +89,10 @@ export class SimTransport {
     const slow = message.type === 'snapshot' ? 3 : 1
     for (const [copy, delay] of delays.entries())
       this.#deliver(from, to, {
-        ...{ message: arriving, incarnation: asked?.incarnation },
-        ...{ delay: delay * slow, isCopy: copy > 0 },
+        message: arriving,
+        incarnation: asked?.incarnation,
+        delay: delay * slow,
+        isCopy: copy > 0,
       })
     const isReported = delays.length === 0 || (!host.isCalm && this.#random.chance(host.swarm.falseReportRate))
     if (isReported) this.#report(id, isReply ? from.id : message.to)

@@ -4,15 +4,23 @@ import { decideStart, type LogStatus, logAvailabilityOf, newerLogStatus, type St
 import { voters } from '../core/cluster.ts'
 
 const reply = (log: LogStatus['log'], members: string, more: Partial<LogStatus> = {}): LogStatus => ({
-  ...{ log, group: undefined, members: voters(...members), isNew: false },
+  log,
+  group: undefined,
+  members: voters(...members),
+  isNew: false,
   ...more,
 })
 
 /** Returns the startup decision of server `a`, given the other servers' replies. */
 const decide = (list: string, replies: Record<NodeId, LogStatus>, more: Partial<StartInput> = {}) =>
   decideStart({
-    ...{ self: 'a', disk: 'none', list: [...list], known: [], isPatienceOver: false },
-    ...{ heard: new Map(Object.entries(replies)), ...more },
+    self: 'a',
+    disk: 'none',
+    list: [...list],
+    known: [],
+    isPatienceOver: false,
+    heard: new Map(Object.entries(replies)),
+    ...more,
   })
 
 const none = reply('none', 'abc')

@@ -50,11 +50,18 @@ const transport = async (i: number, limits: Partial<LaneLimits> = {}, handler: H
 const header = (from: number, to: number, id: number) => ({ id, from: host(from).id, to: host(to).id, term: 3 })
 const append = (from: number, to: number, id: number, entries: Entry[] = []) => ({
   ...header(from, to, id),
-  ...{ type: 'append' as const, prevIndex: 1, prevTerm: 1, commit: 1, entries },
+  type: 'append' as const,
+  prevIndex: 1,
+  prevTerm: 1,
+  commit: 1,
+  entries,
 })
 const heartbeat = (from: number, to: number, id: number) => ({ ...header(from, to, id), type: 'heartbeat' as const })
 const command = (index: number, bytes: number): Entry => ({
-  ...{ index, term: 3, type: EntryType.command, data: new Uint8Array(bytes).fill(index) },
+  index,
+  term: 3,
+  type: EntryType.command,
+  data: new Uint8Array(bytes).fill(index),
 })
 const frameOf = (request: Request, size = 0): Uint8Array => {
   const writer = new Writer()
@@ -63,7 +70,11 @@ const frameOf = (request: Request, size = 0): Uint8Array => {
 }
 
 const limits: LaneLimits = {
-  ...{ requestsMax: 4, bytesMax: 1_000, timeoutMs: 1_000, backoffMs: [50, 400], idleMs: 1_000 },
+  requestsMax: 4,
+  bytesMax: 1_000,
+  timeoutMs: 1_000,
+  backoffMs: [50, 400],
+  idleMs: 1_000,
   maxMessageBytes: 1_000,
 }
 
@@ -267,7 +278,8 @@ describe('sending', () => {
     const responses: Response[] = []
     const unreachable: number[] = []
     const lane = new Lane({
-      ...{ clock, limits: { ...limits, idleMs: 30_000 } },
+      clock,
+      limits: { ...limits, idleMs: 30_000 },
       open: (signal) => host(0).openStream(host(1).id, RAFT_PROTOCOL, { signal }),
       onResponse: (response) => responses.push(response),
       onUnreachable: ({ id }) => unreachable.push(id),
@@ -289,7 +301,8 @@ describe('sending', () => {
     const opened = Promise.withResolvers<void>()
     const unreachable: number[] = []
     const lane = new Lane({
-      ...{ clock, limits: { ...limits, idleMs: 30_000 } },
+      clock,
+      limits: { ...limits, idleMs: 30_000 },
       open: async (signal) => {
         const stream = await host(0).openStream(host(1).id, RAFT_PROTOCOL, { signal })
         Object.defineProperty(stream, 'writableNeedsDrain', { value: true })
@@ -315,7 +328,8 @@ describe('an unreachable peer', () => {
     const dials: number[] = []
     const unreachable: number[] = []
     const lane = new Lane({
-      ...{ clock, limits },
+      clock,
+      limits,
       open: () => {
         dials.push(clock.monotonic())
         return Promise.reject(new Error('nobody there'))

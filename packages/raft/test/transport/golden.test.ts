@@ -209,8 +209,18 @@ describe('converting Go responses', () => {
       const peer = claimed(vector)
       const meta = { index: 5, term: 1, configuration: { servers: [] }, configurationIndex: 1 }
       const request = {
-        ...{ id: 7, from: 'us', to: peer, term: 3, meta, entries: [], prevIndex: 0, prevTerm: 0, commit: 0 },
-        ...{ lastIndex: 0, lastTerm: 0, leadershipTransfer: false },
+        id: 7,
+        from: 'us',
+        to: peer,
+        term: 3,
+        meta,
+        entries: [],
+        prevIndex: 0,
+        prevTerm: 0,
+        commit: 0,
+        lastIndex: 0,
+        lastTerm: 0,
+        leadershipTransfer: false,
         type: types[vector.types[1] as keyof typeof types],
       }
       const response = responseReader(request).read(reader)
@@ -264,8 +274,16 @@ describe('rejects', () => {
   test('entries of a type that no cluster writes', () => {
     const log = { index: 1, term: 1, type: 2, data: undefined, extensions: undefined, appendedAt: undefined }
     const bytes = wire.appendRequestOf(wire.wireLog).encode({
-      ...{ addr: 'a', id: 'a', protocolVersion: 3, term: 1, leader: 'a', prevLogEntry: 0, prevLogTerm: 0 },
-      ...{ leaderCommitIndex: 0, entries: [log], ...none },
+      addr: 'a',
+      id: 'a',
+      protocolVersion: 3,
+      term: 1,
+      leader: 'a',
+      prevLogEntry: 0,
+      prevLogTerm: 0,
+      leaderCommitIndex: 0,
+      entries: [log],
+      ...none,
     })
     expect(() => requestReader(0, { from: 'a', to: 'b' }, 1)?.decode(bytes)).toThrow(MsgpackError)
   })

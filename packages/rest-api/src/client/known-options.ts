@@ -17,7 +17,9 @@ export function rejectUnknown(options: object, known: Readonly<Record<string, tr
 /** The client methods that accept `isDryRun` or always perform a dry run. */
 const DRY_RUNS: ReadonlySet<string> = new Set([
   ...Object.entries<Route>(ROUTES).flatMap(([name, { query }]) => (query.includes(DRY_RUN) ? [name] : [])),
-  ...['peerDrain', 'pinDryRun', 'pinPathDryRun'],
+  'peerDrain',
+  'pinDryRun',
+  'pinPathDryRun',
 ])
 
 function rejectUnknownDryRun(call: string, options: unknown): void {

@@ -23,8 +23,16 @@ export const isTransportError = (err: unknown): err is RestError => err instance
 
 /** The codes of errors that are not specific to one pin. */
 const FATAL_CODES: ReadonlySet<string | undefined> = new Set([
-  ...['UNAUTHORIZED', 'FOLLOWER_MODE', 'STARTING', 'STOPPED', 'NO_LEADER', 'CATCHING_UP', 'NOT_SYNCED'],
-  ...['TOKEN_INVALID', 'TOKENS_SUSPENDED', 'ACCOUNT_SUSPENDED'],
+  'UNAUTHORIZED',
+  'FOLLOWER_MODE',
+  'STARTING',
+  'STOPPED',
+  'NO_LEADER',
+  'CATCHING_UP',
+  'NOT_SYNCED',
+  'TOKEN_INVALID',
+  'TOKENS_SUSPENDED',
+  'ACCOUNT_SUSPENDED',
 ])
 
 /** Whether every later pin request would fail too: after a fatal code, no response, or an unknown route. */

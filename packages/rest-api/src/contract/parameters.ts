@@ -33,7 +33,11 @@ export const option = {
     { name, type, text, option }: Parameter & { readonly option: Name },
     how: { expected: string; parse(text: string): T | undefined; format?(value: T): string },
   ): Option<Name, T> => ({
-    ...{ name, type, text, option, ...how },
+    name,
+    type,
+    text,
+    option,
+    ...how,
     parse: (value) => (value === '' ? undefined : (how.parse(value) ?? invalid(name, value, how.expected))),
   }),
 }

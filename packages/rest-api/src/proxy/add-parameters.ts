@@ -38,7 +38,10 @@ const BOOLEANS = ADD_OPTIONS.filter(({ type }) => type === 'boolean').map(({ nam
 export const ADD_PARAMETERS: readonly string[] = [
   ...[...ADD_OPTIONS, ...PIN_OPTIONS].map(({ name }) => name),
   ...UNSUPPORTED,
-  ...['pin', 'pin-name', 'trickle', 'empty-dirs'],
+  'pin',
+  'pin-name',
+  'trickle',
+  'empty-dirs',
 ]
 
 /**

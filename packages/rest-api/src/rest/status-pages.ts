@@ -51,7 +51,12 @@ export const PAGE_MAX = 10_000
 export const STATUS_PARALLEL = 16
 
 export const selectablePin = ({ cid, name, metadata, timestamp: created, allocations, expireAt }: Pin) => ({
-  ...{ cid, name, metadata, created, allocations, expireAt },
+  cid,
+  name,
+  metadata,
+  created,
+  allocations,
+  expireAt,
 })
 
 /**

@@ -109,7 +109,10 @@ is safe to interrupt: run it again to resume.`
     const report = new Report(out, dryRun)
     const warnOnce = (text: string) => report.log(`warning: ${text}`)
     const deps = {
-      ...{ dryRun, isAccount, isFollowing: follow, now: () => this.now() },
+      dryRun,
+      isAccount,
+      isFollowing: follow,
+      now: () => this.now(),
       client: isAccount ? await hidingFailed(client) : client,
       source: {
         pins: () =>

@@ -16,14 +16,21 @@ const [LEFT, RIGHT, TOP, BOTTOM] = [60, 8, 26, 24]
 const FORECAST = 0.3
 const TIME_LABEL_WIDTH = 160
 const KEYS: Readonly<Record<string, number>> = {
-  ...{ ArrowLeft: -1, ArrowDown: -1, ArrowRight: 1, ArrowUp: 1, PageDown: -10, PageUp: 10 },
-  ...{ Home: Number.NEGATIVE_INFINITY, End: Number.POSITIVE_INFINITY },
+  ArrowLeft: -1,
+  ArrowDown: -1,
+  ArrowRight: 1,
+  ArrowUp: 1,
+  PageDown: -10,
+  PageUp: 10,
+  Home: Number.NEGATIVE_INFINITY,
+  End: Number.POSITIVE_INFINITY,
 }
 
 const timeText = (time: number, spanMs: number): string =>
   new Date(time).toLocaleString('en-GB', {
     ...(spanMs > 86_400_000 && { day: 'numeric', month: 'short' }),
-    ...{ hour: '2-digit', minute: '2-digit' },
+    hour: '2-digit',
+    minute: '2-digit',
     ...(spanMs < 600_000 && { second: '2-digit' }),
   })
 

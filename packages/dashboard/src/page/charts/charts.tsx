@@ -47,8 +47,11 @@ export const StorageChart = (props: Props) => {
     const left = fullIn([history], now)
     const isFilling = left !== undefined && left <= YEAR_MS
     return {
-      ...{ name: peerNameIn(props, history.peer), points: history.points, hasForecast: left !== undefined },
-      ...{ left: isFilling ? left : YEAR_MS, free: history.points.at(-1)?.[1] ?? 0 },
+      name: peerNameIn(props, history.peer),
+      points: history.points,
+      hasForecast: left !== undefined,
+      left: isFilling ? left : YEAR_MS,
+      free: history.points.at(-1)?.[1] ?? 0,
       ...(isFilling && { zeroAt: now + left, note: t.fullIn(span(left)) }),
     }
   })

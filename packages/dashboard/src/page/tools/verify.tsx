@@ -60,7 +60,8 @@ export const Verify = ({ overview }: { overview: ClusterOverview }) => {
   const state = job.state.value
   const [isFull, setFull] = useState(state?.value.isFull ?? false)
   const results = state?.value.checks.map((check) => ({
-    ...{ peer: check.peer, name: check.peername || peerNameIn(overview, check.peer) },
+    peer: check.peer,
+    name: check.peername || peerNameIn(overview, check.peer),
     outcome: outcomeOf(check),
     detail: <Detail {...check} />,
   }))

@@ -165,7 +165,12 @@ export class Dht implements Router {
   #confined(host: DhtOptions['components']): KadDHTComponents {
     const { peerId, privateKey, registrar, addressManager, datastore, events, logger } = host
     return {
-      ...{ peerId, privateKey, addressManager, datastore, events, logger },
+      peerId,
+      privateKey,
+      addressManager,
+      datastore,
+      events,
+      logger,
       registrar: withMethods(registrar, {
         register: (protocol, topology, options) => {
           this.#topology = topology
