@@ -84,7 +84,7 @@ export const MEANINGS: Readonly<Record<ErrorCode, string>> = {
   HOST_REFUSED: 'The host name is in use, or the account has not been given it',
   TAKEDOWN_NOT_FOUND: 'The path is not blocked, or no denylist has the name',
   PINNED_BY_USER: 'IPFS cannot create a direct pin, because a user has pinned the CID recursively',
-  GC_MUST_WAIT: 'garbage collection could delete content that is not pinned yet',
+  GC_MUST_WAIT: 'garbage collection could delete content that is still needed',
   COPIES_PENDING: 'this peer keeps its replica until enough of the newly allocated peers have pinned the content',
   CONFIG_INVALID: 'a configuration file or environment variable is invalid',
   CONFIG_MISSING: 'a configuration file does not exist',

@@ -27,6 +27,7 @@ it(
       runStatus({ folder, force: false, logger: deps.logger, env: { ...address, ...env } }, '0s', () => {})
 
     await expect(status()).rejects.toThrow(`another peer answers there: ${api.self.id}`)
+    await expect(status()).rejects.toMatchObject({ fix: expect.stringContaining('--config') })
     expect(await status({ CLUSTER_ID: api.self.id })).toBe(0)
     const lock = await lockFolder(folder)
     onTestFinished(() => lock.release())

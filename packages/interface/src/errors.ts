@@ -5,7 +5,7 @@ import type { ERROR_DATA } from './error-data.ts'
 export type ErrorCode = keyof typeof ERROR_DATA
 export type ErrorData<C extends ErrorCode> = z.infer<(typeof ERROR_DATA)[C]>
 
-/** For each error code, a suggested fix and a function that builds the message from the error's data. */
+/** For each error code, the fix for its usual cause, and a function that builds the message from the error's data. */
 type ErrorTable = {
   readonly [C in ErrorCode]: { readonly text: (data: ErrorData<C>) => string; readonly fix: string }
 }
@@ -217,7 +217,7 @@ export const ERRORS: ErrorTable = {
   },
   ACCESS_DENIED: {
     text: ({ why }) => why,
-    fix: 'configure the same users in basic_auth_credentials on every peer, and log in',
+    fix: 'use the credentials, or change the setting, that the message names',
   },
   BAD_REQUEST: {
     text: ({ why }) => why,
@@ -380,7 +380,7 @@ export const ERRORS: ErrorTable = {
   },
   HOST_REFUSED: {
     text: ({ host, why }) => `cannot publish at ${host}: ${why}`,
-    fix: 'choose another subdomain, or ask an administrator for the host',
+    fix: 'follow the advice in the message, which depends on why the host was refused',
   },
   TAKEDOWN_NOT_FOUND: {
     text: ({ what }) => `there is no takedown for ${what}`,
@@ -392,8 +392,8 @@ export const ERRORS: ErrorTable = {
     fix: 'no action needed: the content is pinned. To get a direct pin instead, remove the recursive pin with `ipfs pin rm`',
   },
   GC_MUST_WAIT: {
-    text: ({ why }) => `garbage collection was skipped because it would delete content that is not pinned yet: ${why}`,
-    fix: 'run `ipfs-cluster-ctl ipfs gc` again once the pending content has been pinned',
+    text: ({ why }) => `garbage collection was skipped because it could delete content that is still needed: ${why}`,
+    fix: 'follow the advice in the message, which depends on what would be deleted',
   },
   COPIES_PENDING: {
     text: ({ held, needed }) => `replica kept until the allocated peers hold the pin: pinned on ${held} of ${needed}`,
@@ -519,15 +519,21 @@ export class ClusterError<C extends ErrorCode = ErrorCode> extends Error {
   readonly code: C
   readonly data: ErrorData<C>
   override readonly name = 'ClusterError'
+  readonly #fix: string | undefined
 
-  constructor(code: C, data: ErrorData<C>, options?: ErrorOptions) {
+  /**
+   * `options.fix` replaces the code's usual fix, for a cause that needs another. It is not sent to peers or clients, so
+   * advice for them belongs in the message.
+   */
+  constructor(code: C, data: ErrorData<C>, options?: ErrorOptions & { readonly fix?: string | undefined }) {
     super(ERRORS[code].text(data), options)
     this.code = code
     this.data = data
+    this.#fix = options?.fix
   }
 
   get fix(): string {
-    return ERRORS[this.code].fix
+    return this.#fix ?? ERRORS[this.code].fix
   }
 }
 

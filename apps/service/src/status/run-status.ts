@@ -23,6 +23,10 @@ import { replicaProblems } from './replica-problems.ts'
 import { DISTRUSTED_TEXT, MINORITY_TEXT, peersText, syncText } from './sync-text.ts'
 
 const POLL_MS = 200
+const NO_ANSWER_FIX =
+  'start the peer with `ipfs-cluster-service daemon`. If it is running, see its log, and check api.restapi.http_listen_multiaddress'
+const OTHER_PEER_FIX =
+  'select the directory of that peer with --config, or give this peer its own api.restapi.http_listen_multiaddress and start it'
 
 /** Prints the status of the peer. The exit code indicates whether it is ready. */
 export async function runStatus(
@@ -40,7 +44,7 @@ export async function runStatus(
     const status = await client.ready().catch(asError)
     const isLast = systemClock.monotonic() >= end
     if (status instanceof Error) {
-      if (isLast) throw unreachableError(host, status)
+      if (isLast) throw unreachableError(host, errorText(status.cause ?? status), NO_ANSWER_FIX)
     } else if (status.ready || isLast) {
       const denied = await credentialsProblem(config, session.env)
       const facts = denied ? { status, self: undefined, peers: [], denied } : await factsOf(client, status)
@@ -57,14 +61,12 @@ async function rejectOtherPeer({ folder, env }: Session, host: string, self: Pee
   // A daemon that runs in this directory may have its identity from variables that this command lacks.
   if (self === undefined || holderOfFolder(folder) !== undefined) return
   const { id = self.id } = withEnvironment((await readIdentityFile(folder)) ?? {}, env)
-  if (id !== self.id) throw unreachableError(host, new Error(`another peer answers there: ${self.id} instead of ${id}`))
+  if (id !== self.id)
+    throw unreachableError(host, `another peer answers there: ${self.id} instead of ${id}`, OTHER_PEER_FIX)
 }
 
-const unreachableError = (host: string, err: Error): ClusterError =>
-  new ClusterError('PEER_UNREACHABLE', {
-    peer: 'the peer',
-    attempts: [{ address: host, error: errorText(err.cause ?? err) }],
-  })
+const unreachableError = (address: string, error: string, fix: string): ClusterError =>
+  new ClusterError('PEER_UNREACHABLE', { peer: 'the peer', attempts: [{ address, error }] }, { fix })
 
 /**
  * Completes the status. If the `id` or `peers` request fails, its information is omitted.

@@ -18,7 +18,8 @@ export const loadKey = async (folder: string): Promise<PrivateKey> => {
   try {
     return privateKeyFromProtobuf(Uint8Array.from(stored))
   } catch (cause) {
-    throw new ClusterError('DATA_DAMAGED', { file, offset: 0, why: errorText(cause) }, { cause })
+    const fix = 'restore that file from a backup, or delete it to give the IPFS node a new ID. Its blocks are kept'
+    throw new ClusterError('DATA_DAMAGED', { file, offset: 0, why: errorText(cause) }, { cause, fix })
   }
 }
 

@@ -73,8 +73,9 @@ export class BlockIndex {
     const [format = 1, size = Number(legacySize) || 0, reindexFrom = -1, hasLegacy = 0] =
       decode(STATE, state ?? '') ?? []
     if (format > FORMAT) {
-      const why = `it has format ${format}, and this version reads formats up to ${FORMAT}. Run \`ipfs-cluster-service state downgrade\` with the version that wrote it`
-      throw new ClusterError('DISK_FAILED', { file: folder, why })
+      const why = `it has format ${format}, and this version reads formats up to ${FORMAT}`
+      const fix = 'run `ipfs-cluster-service state downgrade` with the version that wrote it'
+      throw new ClusterError('DISK_FAILED', { file: folder, why }, { fix })
     }
     this.size = size
     this.hasLegacy = hasLegacy === 1
