@@ -71,7 +71,7 @@ it('a crdt peer is rejected as a target, with the protocol it lacks and the one 
   await serveId(target)
   const failure = await contact(target).catch((err: unknown) => err)
   expect(failure).toBeInstanceOf(ClusterError)
-  expect(failure).toMatchObject({ code: 'PEER_UNREACHABLE' })
+  expect(failure).toMatchObject({ code: 'PEER_UNREACHABLE', fix: expect.stringContaining('same consensus mode') })
   expect(String(failure)).toContain(`the peer does not support ${RAFT_PROTOCOL}`)
   expect(String(failure)).toContain('crdt')
 })

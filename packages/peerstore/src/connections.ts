@@ -210,7 +210,8 @@ export class PeerConnections implements Startable {
       if (!(err instanceof Error && err.name === 'UnsupportedProtocolError')) throw err
       const error = await this.#foreign.unsupported(peer, protocol)
       const attempts = [{ address: connection.remoteAddr.toString(), error }]
-      throw new ClusterError('PEER_UNREACHABLE', { peer, attempts }, { cause: err })
+      const fix = 'use a peer that has finished starting, and runs the same consensus mode as this one'
+      throw new ClusterError('PEER_UNREACHABLE', { peer, attempts }, { cause: err, fix })
     }
   }
 

@@ -111,7 +111,7 @@ async function assertNotRemoved(deps: StartDeps, session: RaftSession, found: Mi
   if (!isRemoved) return
   if (bootstrap.length === 0) throw new ClusterError('REMOVED', {})
   const why = 'it was removed from the cluster before this start; it will rejoin the cluster when it is started again'
-  throw new ClusterError('JOIN_REFUSED', { address, why })
+  throw new ClusterError('JOIN_REFUSED', { address, why }, { fix: 'start this peer again with --bootstrap' })
 }
 
 const addressOf = ({ network }: StartDeps, peer: PeerId): string => network.book.addressesOf(peer)[0] ?? `/p2p/${peer}`

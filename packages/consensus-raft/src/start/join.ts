@@ -2,8 +2,10 @@ import type { PeerNetwork } from '@cluster/interface'
 import {
   type Clock,
   ClusterError,
+  ERRORS,
   errorText,
   isClusterError,
+  isOneOf,
   type Logger,
   type MultiaddrText,
   type PeerId,
@@ -23,6 +25,15 @@ export const RETRY_MS = 500
 const MEMBERSHIP_POLL_MS = 2_000
 /** Timeout per call. `PeerAdd` can be slow if a follower forwards it during a membership change. */
 const RPC_TIMEOUT_MS = 30_000
+/** The round in which a join without a timeout logs its advice, since no error will carry it. */
+const ADVICE_ROUND = 30
+
+const STARTING_FIX = 'start this peer again when a peer that it joins through is ready'
+const NO_CLUSTER_FIX =
+  `${STARTING_FIX}. If all peers have --bootstrap and there is no cluster yet, they wait for each other: on one of them ` +
+  'only, delete the file raft.join next to the raft directory, and drop --bootstrap. Then start them all. New peers can ' +
+  'instead all take both steps, if consensus.raft.init_peerset and the peerstore file of each list the addresses of all'
+const OTHER_CLUSTER_FIX = 'to join the cluster that answers, run `init --force --join` with a new token from it'
 
 /** The RPCs needed to join. */
 export type JoinRemote = Pick<RaftRemote, 'id' | 'clusterId' | 'peerAdd' | 'rmPeer'>
@@ -72,8 +83,13 @@ export async function contactTarget(
   const learn = (found: readonly MultiaddrText[]) =>
     network.book.learn(found).catch((err: unknown) => logger.error(errorText(err)))
   await learn(addresses)
+  // The addresses that have answered STARTING in any round. Of peers that wait for each other, the last to give up
+  // finds the others gone, although nothing is wrong with their addresses.
+  const starting = new Set<MultiaddrText>()
+  // A join token proves that a cluster exists.
+  const startingFix = expected === undefined ? NO_CLUSTER_FIX : STARTING_FIX
   for (let round = 0; ; round++) {
-    const failures: { address: string; error: string }[] = []
+    const failures: Failure[] = []
     for (const address of addresses) {
       const { peer } = parsePeerAddress(address)
       try {
@@ -83,26 +99,61 @@ export async function contactTarget(
           network.connections.probe(peer, RAFT_PROTOCOL, call),
         )
         const clusterId = await clusterIdOf(deps, peer, signal)
-        if (!isSameClusterId(expected, clusterId))
-          throw new Error(`it belongs to cluster ${clusterId}, but the join token was for cluster ${expected}`)
+        if (!isSameClusterId(expected, clusterId)) {
+          const error = `it belongs to cluster ${clusterId}, but the join token was for cluster ${expected}`
+          failures.push({ address, error, fix: OTHER_CLUSTER_FIX })
+          continue
+        }
         await learn(usableFrom(info.clusterPeersAddresses.filter(hasPeer), remoteAddress))
         return { peer, address, info, clusterId, cluster: new Set([peer, ...info.clusterPeers]) }
       } catch (err) {
         signal.throwIfAborted()
-        failures.push({ address, error: causeOf(err, address) })
+        if (isClusterError(err, 'STARTING')) starting.add(address)
+        failures.push({ address, error: causeOf(err, address), fix: starting.has(address) ? startingFix : fixOf(err) })
       }
     }
     if (timeoutMs > 0 && clock.monotonic() - started >= timeoutMs) throw unreachable(failures)
-    if (round === 0) logger.warn(`bootstrap: ${failureText(failures)}; retrying`)
+    logRound(logger, failures, { round, timeoutMs })
     await pause(clock, RETRY_MS, signal)
   }
 }
 
-const failureText = (failures: readonly { address: string; error: string }[]): string =>
-  failures.map(({ address, error }) => `${address}: ${error}`).join('; ')
+/** Why this peer cannot join through one address, and what would change that. */
+interface Failure {
+  readonly address: MultiaddrText
+  readonly error: string
+  readonly fix: string
+}
 
-const unreachable = (attempts: { address: string; error: string }[]): ClusterError =>
-  new ClusterError('PEER_UNREACHABLE', { peer: 'a member of the cluster to join', attempts })
+function logRound(
+  logger: Logger,
+  failures: readonly Failure[],
+  { round, timeoutMs }: { round: number; timeoutMs: number },
+): void {
+  const text = `bootstrap: ${failures.map(({ address, error }) => `${address}: ${error}`).join('; ')}; retrying`
+  if (round === 0) logger.warn(text)
+  if (round === ADVICE_ROUND && timeoutMs === 0) logger.warn(`${text}. Fix: ${adviceFor(failures)}`)
+}
+
+function unreachable(failures: readonly Failure[]): ClusterError {
+  const attempts = failures.map(({ address, error }) => ({ address, error }))
+  const fix = adviceFor(failures)
+  return new ClusterError('PEER_UNREACHABLE', { peer: 'a member of the cluster to join', attempts }, { fix })
+}
+
+/** Lists each distinct fix once. If they differ, each names its addresses. */
+function adviceFor(failures: readonly Failure[]): string {
+  const byFix = Map.groupBy(failures, ({ fix }) => fix)
+  return [...byFix]
+    .map(([fix, same]) => (byFix.size === 1 ? fix : `for ${same.map(({ address }) => address).join(', ')}: ${fix}`))
+    .join('; ')
+}
+
+function fixOf(err: unknown): string {
+  if (isOneOf(err, ['STOPPED', 'RPC_LOST', 'RPC_FAILED', 'RPC_NOT_AUTHORIZED']))
+    return 'see the log of that peer, which accepted the connection, or join through another member'
+  return isClusterError(err) ? err.fix : ERRORS.PEER_UNREACHABLE.fix
+}
 
 /** Extracts the error message for one address. */
 function causeOf(err: unknown, address: MultiaddrText): string {
@@ -171,7 +222,11 @@ export async function expectMembership(
     // Give up only if this peer is missing from two consecutive replies, because a single reply may come from a
     // follower with a stale log.
     if (absences > 1 && !isMember())
-      throw new ClusterError('JOIN_REFUSED', { address, why: 'that member no longer lists this peer in its peerset' })
+      throw new ClusterError(
+        'JOIN_REFUSED',
+        { address, why: 'that member no longer lists this peer in its peerset' },
+        { fix: 'unless this peer was removed on purpose, start it again with --bootstrap' },
+      )
   }
 }
 

@@ -1,4 +1,4 @@
-import { ClusterError, isClusterError, type MultiaddrText, type PeerId } from '@cluster/interface'
+import { ClusterError, ERRORS, isClusterError, type MultiaddrText, type PeerId } from '@cluster/interface'
 import { parsePeerAddress } from '@cluster/peerstore'
 import { initialVoters } from '../config/init-peerset.ts'
 import { isSameClusterId } from '../membership/cluster-id.ts'
@@ -173,7 +173,8 @@ function withJoin(facts: StartInput, order: JoinOrder): StartQuery | Decision {
   // other members, resume as a member of that cluster. This is safe, because `--bootstrap` was not given this time,
   // and resuming creates no new cluster.
   if (isListedHere && members.length > 1) return { type: 'stay', unreachable: addresses }
-  return refuse(new ClusterError('JOIN_INTENT', { addresses: [...addresses] }, { cause: reply }))
+  const fix = `${reply.fix}. Otherwise, ${ERRORS.JOIN_INTENT.fix}`
+  return refuse(new ClusterError('JOIN_INTENT', { addresses: [...addresses] }, { cause: reply, fix }))
 }
 
 function withReply(facts: StartInput, order: JoinOrder, reply: Target): StartQuery | Decision {
@@ -185,7 +186,7 @@ function withReply(facts: StartInput, order: JoinOrder, reply: Target): StartQue
   if (listEachOther(members, reply, self)) {
     if (hasSameId) return STAY
     return awaitsEmpty(reply, self)
-      ? refuse(new ClusterError('JOIN_REFUSED', { address: reply.address, why: RECOVERED }))
+      ? refuse(new ClusterError('JOIN_REFUSED', { address: reply.address, why: RECOVERED }, { fix: RECOVERED_FIX }))
       : elsewhere
   }
   // Go peers report no ID, so a common member has to do.
@@ -267,9 +268,9 @@ const isFromEarlierJoin = (ours: readonly PeerId[], { peer, info }: Target, self
  * The reason given when a join is refused after a recovery. The other peers ran `state recover` on the assumption that
  * this peer had lost its log. But the log still exists, and it may have pins that the recovered cluster lacks.
  */
-const RECOVERED =
-  'its cluster was recovered and expects this peer to have no log, but the log still exists. Save its pins with `state export --backup`, then run ' +
-  '`state cleanup`: docs/operations/split-brain.md explains how to merge the saved pins back'
+const RECOVERED = 'its cluster was recovered and expects this peer to have no log, but the log still exists'
+const RECOVERED_FIX =
+  'save its pins with `state export --backup`, run `state cleanup`, and start it with --bootstrap. docs/operations/split-brain.md explains how to merge the saved pins back'
 
 const STAY: Decision = { type: 'stay', unreachable: [] }
 const refuse = (error: ClusterError): Decision => ({ type: 'refuse', error })

@@ -66,6 +66,44 @@ describe('a founder on a new volume', () => {
   })
 })
 
+describe('new peers that are told to join each other', () => {
+  const advice = { fix: expect.stringMatching(/^(?!.*secret).*delete the file raft\.join.*init_peerset/) }
+
+  async function afterFailure(others: readonly string[] = []) {
+    const world = new Machines()
+    onTestFinished(() => world.stop())
+    const [a, b] = [world.add(A), world.add(B)]
+    a.start({ bootstrap: [addressOf(B), ...others] })
+    await world.clock.advance(2_000)
+    b.start(SHARED_UNIT)
+    await world.until(() => a.error !== undefined && b.error !== undefined)
+    return { world, a, b }
+  }
+
+  it('all say how to start a cluster, even the one that outlives the others, or has lost the flag', async () => {
+    const { world, a, b } = await afterFailure()
+    for (const { error } of [a, b]) expect(error).toMatchObject({ code: 'PEER_UNREACHABLE', ...advice })
+    for (const machine of [a, b]) machine.start()
+    await world.until(() => a.error !== undefined)
+    expect(a.error).toMatchObject({ code: 'JOIN_INTENT', ...advice })
+  })
+
+  it('advise checking only the address that has not answered', async () => {
+    const { a } = await afterFailure([addressOf(C)])
+    expect(a.error).toMatchObject({ fix: expect.stringContaining(`; for ${addressOf(C)}: check that`) })
+  })
+
+  it.each(['one peer', 'init_peerset'])('form one cluster as advised, with %s', async (way) => {
+    const { world, a, b } = await afterFailure()
+    const founders = way === 'one peer' ? [a] : [a, b]
+    const initPeerset = way === 'one peer' ? [] : [A, B].map(addressOf)
+    for (const { folder } of founders) await folder.forgetJoin()
+    for (const machine of [a, b]) machine.start(founders.includes(machine) ? { initPeerset } : SHARED_UNIT)
+    expect(await world.until(() => a.isReady && b.isReady)).toBe(true)
+    expect(b.session?.membership.peers()).toHaveLength(2)
+  })
+})
+
 it('a member that is told to join another cluster stops, and resumes without the flag', async () => {
   const OTHER = '12D3KooWFjHyoJwExwWbdcrenpFxmqxurWAvWdKMQ5nwFTnzmg2m'
   const world = new Machines()
