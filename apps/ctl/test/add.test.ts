@@ -2,7 +2,9 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { RestError } from '@cluster/rest-api/client'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { isInterruption } from '../src/commands/upload-command.ts'
 import { runProgram } from './run-program.ts'
 import { startCluster } from './server.ts'
 
@@ -55,4 +57,16 @@ it('add --replication sets both factors and overrides them, as in pin add', asyn
   const { api, add } = await setUp('a')
   await add('--replication', '2', '--rmin', '1')
   expect(api.adds[0]?.options).toMatchObject({ replicationFactorMin: 2, replicationFactorMax: 2, recursive: true })
+})
+
+it.each([
+  [0, undefined, true],
+  [502, undefined, true],
+  [503, 'STOPPED', true],
+  [500, undefined, false],
+  [500, 'BAD_REQUEST', false],
+  [500, 'NOT_ENOUGH_PEERS', false],
+  [507, 'PEER_FULL', false],
+] as const)('an upload that fails with status %i and code %s is worth resuming: %s', (status, code, expected) => {
+  expect(isInterruption(new RestError(status, 'failed', code))).toBe(expected)
 })

@@ -1,4 +1,5 @@
 import { Flags } from '@cluster/cli'
+import type { ErrorCode } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import { pinByCidFlags } from '../flags.ts'
 import type { StatusLine } from '../status-line.ts'
@@ -9,9 +10,21 @@ const SIGNALS = ['SIGINT', 'SIGTERM'] as const
 const RESUME_HINT =
   'To resume the upload, run the same command again. The peers keep its blocks for 24 hours, unless they run out of space.\n'
 
-/** After a refusal, another attempt would fail in the same way. A full cluster does not keep the blocks. */
-const isInterruption = (err: unknown): boolean =>
-  err instanceof RestError && (err.status === 0 || err.status >= 500) && err.code !== 'PEER_FULL'
+/** The codes that mean that a peer or its IPFS node went away during the upload. */
+const OUTAGES: readonly ErrorCode[] = [
+  'STOPPED',
+  'NO_LEADER',
+  'UNKNOWN_OUTCOME',
+  'PEER_UNREACHABLE',
+  'RPC_LOST',
+  'IPFS_UNREACHABLE',
+]
+/** The statuses of a broken connection: no response, or that of a reverse proxy. */
+const DISCONNECTED = [0, 502, 503, 504]
+
+/** Whether an upload was cut off. After any other failure, another attempt may well fail in the same way. */
+export const isInterruption = (err: unknown): boolean =>
+  err instanceof RestError && (err.code === undefined ? DISCONNECTED.includes(err.status) : OUTAGES.includes(err.code))
 
 /** Without the short name that it has in `pin add`: for an upload, -r means --recursive. */
 export const replicationFlag = {

@@ -45,7 +45,7 @@ export async function* addCar(
 ): AsyncIterable<AddedOutput> {
   refuseUnsupported(addOptions)
   if (addOptions.wrap) refuse('cannot wrap a CAR file upload')
-  yield* run({ deps, options, addOptions }, openSink, async (sink, { signal }) => {
+  yield* run({ deps, options, addOptions }, openSink, async (sink, job) => {
     using dag = addOptions.noPin ? undefined : new DagCheck()
     const put = async (cid: CID, data: Uint8Array) => {
       await dag?.add(cid, data)
@@ -56,7 +56,7 @@ export async function* addCar(
     const root = parseCid(output.cid)
     if (dag?.isSelfContained(root) === false) {
       await sink.flush([output.cid])
-      await dag.assertStored(deps, root, { signal })
+      await dag.assertStored(job, root)
       // Shards protect only the blocks that were in the file.
       if (sink instanceof Upload) await sink.complete([output.cid])
     }

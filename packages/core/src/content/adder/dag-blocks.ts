@@ -7,14 +7,11 @@ import { decodableLinks } from '../../common/links.ts'
 import { blockReader } from './dag-check.ts'
 import type { Job } from './job.ts'
 
-export const lacksBlock = (cid: unknown, holders: string): string =>
-  `the upload is incomplete: it lacks block ${cid}, and ${holders}. Run the command again`
-
 /** Reads the DAGs of an upload from whichever peers have their blocks. Throws BAD_REQUEST if no peer has one of them. */
 export async function* dagBlocks(job: Job, roots: readonly CidText[]): AsyncGenerator<Block> {
   const ended = new AbortController()
   const signal = AbortSignal.any([job.signal, ended.signal])
-  const read = blockReader(job.deps, { signal }, lacksBlock)
+  const read = blockReader(job, signal)
   const blocks = new Channel<Block>(1)
   let bytes = 0
   let turn = Promise.resolve()

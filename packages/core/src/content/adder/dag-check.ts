@@ -1,11 +1,11 @@
 import { keyOf, splitForDecoding } from '@cluster/connector-kit'
-import { type AbortOptions, ClusterError, isClusterError } from '@cluster/interface'
+import { ClusterError, isClusterError } from '@cluster/interface'
 import { isIdentity } from '@cluster/interface/forms'
 import { CidSet } from '@cluster/pinset'
 import { yieldToEventLoop } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { decodableLinks } from '../../common/links.ts'
-import type { AddDeps } from './deps.ts'
+import type { Job } from './job.ts'
 
 /** Limits the memory of one check to about 80 MB. The blocks that it cannot remember are read back from IPFS. */
 const REMEMBERED_MAX = 4_000_000
@@ -50,8 +50,8 @@ export class DagCheck implements Disposable {
   }
 
   /** Call this once the blocks of the file are stored. Throws BAD_REQUEST if no peer has a block of the DAG. */
-  async assertStored(deps: AddDeps, root: CID, options: AbortOptions): Promise<void> {
-    const read = blockReader(deps, options, carLacksBlock)
+  async assertStored(job: Job, root: CID): Promise<void> {
+    const read = blockReader(job)
     // From here on, `#visited` has the room that this set took.
     this.#awaited.clear()
     const pending = [root]
@@ -91,25 +91,33 @@ async function forEachLink(cid: CID, data: Uint8Array, visit: (link: CID) => voi
   }
 }
 
-const carLacksBlock = (cid: CID, holders: string): string =>
-  `the CAR file is incomplete: it lacks block ${cid}, and ${holders}. Export the file again. To upload a DAG in parts, add all but the last with no-pin`
+/** What supplies a block that neither the upload nor the cluster has. It depends on the input, not on the route. */
+function missingBlockFix({ addOptions, owner }: Job): string {
+  // A DAG that is built from files is whole, so the cluster had the block and has lost it during the upload.
+  if (addOptions.format !== 'car') return 'repeat the upload, which then sends that block'
+  const whole = 'export the whole DAG into one file'
+  // An account may not use no-pin, and shards would protect only the last part.
+  if (owner !== undefined || addOptions.shard) return whole
+  return `${whole}. To upload a DAG in parts, add all but the last with no-pin`
+}
 
 /**
- * Returns a function that reads a block from whichever peer has it. It throws BAD_REQUEST with the text of `lacks`, or
+ * Returns a function that reads a block of an upload from whichever peer has it. It throws BAD_REQUEST if none has, or
  * CONTENT_UNAVAILABLE if a peer that may have the block has not answered.
  */
-export function blockReader(
-  { reader }: Pick<AddDeps, 'reader'>,
-  options: AbortOptions,
-  lacks: (cid: CID, holders: string) => string,
-): (cid: CID) => Promise<Uint8Array> {
-  const read = reader.open('cluster')
+export function blockReader(job: Job, signal = job.signal): (cid: CID) => Promise<Uint8Array> {
+  const read = job.deps.reader.open('cluster')
+  const input = job.addOptions.format === 'car' ? 'CAR file' : 'upload'
+  const lacks = (cid: CID) => `the ${input} is incomplete: it lacks block ${cid}`
+  const fix = missingBlockFix(job)
   return async (cid) => {
-    const data = await read(cid, options).catch((cause: unknown) => {
+    const data = await read(cid, { signal }).catch((cause: unknown) => {
       if (!isClusterError(cause, 'CONTENT_UNAVAILABLE')) throw cause
-      throw new ClusterError('CONTENT_UNAVAILABLE', { ...cause.data, why: lacks(cid, cause.data.why) }, { cause })
+      const why = `${lacks(cid)}, and ${cause.data.why}. Fix: if a peer has the block, try again when it answers. Otherwise, ${fix}`
+      throw new ClusterError('CONTENT_UNAVAILABLE', { ...cause.data, why }, { cause })
     })
-    if (data === undefined) throw new ClusterError('BAD_REQUEST', { why: lacks(cid, 'no peer has that block') })
+    if (data === undefined)
+      throw new ClusterError('BAD_REQUEST', { why: `${lacks(cid)}, and no peer has that block. Fix: ${fix}` })
     return data
   }
 }

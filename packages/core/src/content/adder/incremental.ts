@@ -4,7 +4,6 @@ import { parseCid } from '@cluster/interface/forms'
 import { Deadline, unlessAborted } from '@cluster/runtime'
 import { sizeFromRoot } from '../../capacity/root-size.ts'
 import { refuseUnsupported, run, type UploadOptions } from './add.ts'
-import { lacksBlock } from './dag-blocks.ts'
 import { blockReader, DagCheck } from './dag-check.ts'
 import type { AddDeps } from './deps.ts'
 import { type Job, type Root, refuse } from './job.ts'
@@ -42,7 +41,7 @@ export async function* addBlocks(
 
 /** Does with the parts what the client's importer would have done on this peer, and checks what it has left out. */
 async function replay(parts: AsyncIterable<UploadPart>, upload: Upload, job: Job): Promise<readonly Root[]> {
-  const { deps, owner, signal } = job
+  const { owner } = job
   using dag = new DagCheck()
   let last: { cid: CidText; data: Uint8Array } | undefined
   let roots: readonly CidText[] | undefined
@@ -70,7 +69,7 @@ async function replay(parts: AsyncIterable<UploadPart>, upload: Upload, job: Job
   const finish = async () => {
     const isWhole = all.every((cid) => dag.isSelfContained(parseCid(cid)))
     await upload.flush(all, { isWhole })
-    const read = blockReader(deps, { signal }, lacksBlock)
+    const read = blockReader(job)
     const sized: { cid: CidText; size?: number }[] = []
     for (const cid of all) {
       const size = sizeFromRoot(cid, -1, cid === last?.cid ? last.data : await read(parseCid(cid)))

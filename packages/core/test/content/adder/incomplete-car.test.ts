@@ -103,6 +103,11 @@ it('stores the parts of a DAG with no-pin, and pins it with the last one', async
   expect(isPinned(root)).toBe(true)
 })
 
+it('advises no-pin only if the pin would protect all parts', async () => {
+  await expect(add(root, [root])).rejects.toThrow(/with no-pin$/)
+  await expect(add(root, [root], { shard: true, shardSize: 1_000n })).rejects.toThrow(/into one file$/)
+})
+
 it('fails with a retryable error while the peer that has a missing block is down', async () => {
   store(2, y)
   world.crash(2)

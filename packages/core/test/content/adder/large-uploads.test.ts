@@ -246,6 +246,14 @@ describe('an incremental upload', () => {
     expect(world.first.state.count).toBe(0)
   })
 
+  it.each([
+    ['car', /the CAR file is incomplete: .* with no-pin$/],
+    ['unixfs', /Fix: repeat the upload/],
+  ] as const)('of format %s says what supplies a missing block', async (format, advice) => {
+    const sends = (block: Block) => block !== big.blocks[7]
+    await expect(world.run(incremental(big, { sends, options: { format } }))).rejects.toThrow(advice)
+  })
+
   it('is not pinned without its end, or with a block that does not match its CID', async () => {
     const [block] = big.blocks as [Block]
     const send = (...parts: UploadPart[]) =>
