@@ -188,7 +188,9 @@ async function catchUpOrThrow(deps: CollectDeps, options: AbortOptions): Promise
     options.signal?.throwIfAborted()
     throw new ClusterError(
       'GC_MUST_WAIT',
-      { why: `this peer cannot catch up with the latest pins: ${errorText(err)}` },
+      {
+        why: `this peer cannot catch up with the latest pins: ${errorText(err)}. Try again when it is in sync with the other peers`,
+      },
       { cause: err },
     )
   }

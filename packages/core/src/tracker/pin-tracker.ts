@@ -260,7 +260,7 @@ export class StatePinTracker implements PinTracker, Startable {
     await this.#comparison.complete(options).catch((err: unknown) => {
       options.signal?.throwIfAborted()
       this.#assertNoOverflow()
-      throw mustWait(`cannot list the pins in IPFS: ${errorText(err)}`, err)
+      throw mustWait(`cannot list the pins in IPFS: ${errorText(err)}. Check the IPFS node`, err)
     })
     // The concurrent `pinNext` loops below share this one iterator, so each operation is handled once.
     const operations = this.#operations.toTake()
@@ -277,20 +277,23 @@ export class StatePinTracker implements PinTracker, Startable {
           unpinned.push(operation.cid)
           // IPFS cannot pin these blocks. The collection keeps them if they may be the only copy.
           if (isUnpinnable(failure)) break
-          refusal ??= mustWait(`${operation.cid} is not pinned: ${errorText(failure)}`, failure)
+          refusal ??= mustWait(
+            `${operation.cid} is not pinned: ${errorText(failure)}. Try again when it is pinned, or unpin it`,
+            failure,
+          )
         }
       }
     }
     await Promise.all(Array.from({ length: this.#deps.config.concurrentPins }, pinNext))
     options.signal?.throwIfAborted()
     if (refusal !== undefined) throw refusal
-    if (this.#operations.isStopped) throw mustWait('this peer has stopped pinning')
+    if (this.#operations.isStopped) throw mustWait('this peer has stopped pinning. Try again after its restart')
     this.#assertNoOverflow()
     return unpinned
   }
 
   #assertNoOverflow(): void {
-    if (!this.#operations.overflow.isEmpty) throw mustWait(OVERFLOW_TEXT)
+    if (!this.#operations.overflow.isEmpty) throw mustWait(`${OVERFLOW_TEXT}. Try again when the queue has drained`)
   }
 
   /**

@@ -205,7 +205,7 @@ describe('an account', () => {
     const whyNot = (host: string) =>
       bob.set({ name: 'blog', host }).catch((err: ClusterError<'HOST_REFUSED'>) => err.data.why)
     expect([await whyNot(host), await whyNot('free.example')]).toEqual(
-      Array(2).fill('the account has not been given this host'),
+      Array(2).fill('the account has not been given this host: ask an administrator for it'),
     )
     for (const address of [site, { host }]) await expect(bob.remove(address)).rejects.toEqual(refusal('SITE_NOT_FOUND'))
     await expect(bob.grant(host, 'bob')).rejects.toEqual(refusal('SCOPE_MISSING'))

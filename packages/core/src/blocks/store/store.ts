@@ -272,7 +272,8 @@ export class BlockStore implements Startable {
       await gate.close(held, options)
       const { kept } = leases
       if (kept.length === 0 || ipfs.canKeepBlocks) return kept
-      const why = 'files are being added on this peer, and its connector can neither unpin nor keep blocks'
+      const why =
+        'files are being added on this peer, and its connector can neither unpin nor keep blocks. Try again when the uploads have ended'
       throw new ClusterError('GC_MUST_WAIT', { why })
     }
     return { endDueLeases, holdWrites, [Symbol.dispose]: () => held.dispose() }

@@ -67,7 +67,10 @@ export function addressFor(account: string, { name, label: given, host }: Wanted
     )
   const subdomain = account === ADMIN_ACCOUNT ? label : `${label}.${accountLabel(account)}`
   if (RESERVED.includes(label))
-    throw new ClusterError('HOST_REFUSED', { host: subdomain, why: `the label ${label} is reserved for the gateway` })
+    throw new ClusterError('HOST_REFUSED', {
+      host: subdomain,
+      why: `the label ${label} is reserved for the gateway: choose another subdomain`,
+    })
   return { subdomain }
 }
 

@@ -213,7 +213,7 @@ export class SiteService {
 function assertMayPublish(address: SiteAddress, { account, name }: Claim, before: Claim | undefined): void {
   const isGrantNeeded = address.host !== undefined || before !== undefined
   if (account !== ADMIN_ACCOUNT && isGrantNeeded && before?.account !== account)
-    throw refused(address, 'the account has not been given this host')
+    throw refused(address, 'the account has not been given this host: ask an administrator for it')
   if (before !== undefined && (before.account !== account || (before.name ?? name) !== name))
     throw refused(address, inUse(address, before))
 }
