@@ -408,8 +408,8 @@ export interface IpfsConnector extends Startable {
   /** With `isOffline`, returns only an intact, locally stored block, and throws CONTENT_NOT_HERE otherwise. */
   blockGet(cid: CidText, options?: { readonly isOffline?: boolean } & AbortOptions): Promise<Uint8Array>
   /**
-   * Reads a pin's blocks from disk and verifies their hashes. Throws only if nothing can be read. A connector omits
-   * this method if its IPFS node stores no blocks.
+   * Reads a pin's blocks from disk and verifies their hashes. Throws only if nothing can be read. Without this
+   * method, the peer does not scrub, and uses `blockGet` and `blockPut` when it has to verify or repair a replica.
    */
   readBack?(pin: Pick<Pin, 'cid' | 'maxDepth'>, options?: ReadBackOptions): Promise<ReadBack>
   /**

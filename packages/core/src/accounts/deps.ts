@@ -1,6 +1,7 @@
-import type { AbortOptions, ConsensusSession, IpfsConnector, PeerId, Random, SiteApi } from '@cluster/interface'
+import type { AbortOptions, ConsensusSession, PeerId, Random, SiteApi } from '@cluster/interface'
 import type { PeerHealthFacts } from '@cluster/interface/health'
 import type { ReplicaChecker } from '../blocks/index.ts'
+import type { CompleteConnector } from '../common/connector.ts'
 import type { ContentService } from '../content/index.ts'
 import type { AdminStates, PeerService } from '../peers/index.ts'
 import type { PinService, PinsDeps } from '../pins/index.ts'
@@ -21,7 +22,7 @@ export type AccountServiceDeps = PinsDeps & {
   readonly status: Pick<StatusService, 'ofPin'>
   readonly checker: Pick<ReplicaChecker, 'check' | 'poll'>
   readonly tracker: Pick<ControlledTracker, 'status' | 'explain' | 'isRepairing'>
-  readonly ipfs: Pick<IpfsConnector, 'readBack' | 'pinLsCid' | 'isEmbedded' | 'pinTimeoutMs' | 'resolveName'>
+  readonly ipfs: Pick<CompleteConnector, 'storesBlocks' | 'pinLsCid' | 'isEmbedded' | 'pinTimeoutMs' | 'resolveName'>
   readonly remote: Pick<RemotePeers, 'progress' | 'overview'>
   readonly sites: { of(account: string): Omit<SiteApi, 'grant'> }
   /** Shared with the overview, which reports it. The name follower keeps it up to date. */

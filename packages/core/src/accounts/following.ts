@@ -87,10 +87,7 @@ export function lookUp(deps: AccountDeps, path: string, options: AbortOptions): 
     const pin = await state.get(root)
     return pin === undefined || (await markOf(deps, pin)) !== undefined
   }
-  return within(clock, LOOKUP_TIMEOUT_MS, options, async (to) => {
-    if (ipfs.resolveName === undefined) throw refusal(path, 'the IPFS connector has no method resolveName')
-    return ipfs.resolveName(path, { ...to, maySearch })
-  })
+  return within(clock, LOOKUP_TIMEOUT_MS, options, (to) => ipfs.resolveName(path, { ...to, maySearch }))
 }
 
 /** The reserved metadata of a version that was looked up. Throws IPFS_FAILED if `current` has seen a newer record. */

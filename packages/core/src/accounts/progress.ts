@@ -60,7 +60,7 @@ export class ProgressReporter {
     const { ipfs, tracker } = this.#deps
     const { lastErrorCode, blocks, stalled } = (await tracker.explain(cid)).operation ?? {}
     if (lastErrorCode === 'IPFS_NO_PROGRESS' && (status === 'failed' || stalled || !blocks))
-      return { timeoutMs: ipfs.pinTimeoutMs ?? 0 }
+      return { timeoutMs: ipfs.pinTimeoutMs }
     const reason = status === 'failed' ? cannotStoreReason(lastErrorCode) : undefined
     if (reason === undefined) return {}
     if (reason !== 'rejected') return { timeoutMs: REPLACEMENT_MS }
@@ -75,7 +75,7 @@ export class ProgressReporter {
     // Reading a corrupt root would keep it in Kubo's cache, and Kubo does not overwrite a cached block.
     if (status !== 'pinned' && tracker.isRepairing(cid)) return { status }
     const isDeclared = question.mode === 'direct' || (size === 'declared' && isSizedByRoot(question.cid, -1))
-    if (status === 'pinned' && size !== 'bound' && (isDeclared || ipfs.readBack === undefined))
+    if (status === 'pinned' && size !== 'bound' && (isDeclared || !ipfs.storesBlocks))
       return { status, ...(await this.#sizeByRoot(question, options)) }
     const declared = await this.#declared(pinOf(question.cid, { mode: question.mode }), options)
     if (status !== 'pinned') {

@@ -1,14 +1,7 @@
-import {
-  type CidText,
-  type IpfsConnector,
-  IpfsPinStatus,
-  type PeerId,
-  type Pin,
-  PinType,
-  type StateReader,
-} from '@cluster/interface'
+import { type CidText, IpfsPinStatus, type PeerId, type Pin, PinType, type StateReader } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
 import { yieldToEventLoop } from '@cluster/runtime'
+import type { CompleteConnector } from '../common/connector.ts'
 import { type GoConfig, isGoPin } from '../tracker/go-pins.ts'
 import { hasPinRecord } from '../tracker/ipfs-pins.ts'
 import { isPin, Ledger } from '../tracker/ledger.ts'
@@ -21,7 +14,7 @@ export interface AdoptDeps extends GoConfig {
   readonly self: PeerId
   readonly state: Pick<StateReader, 'get'>
   readonly ledger: Ledger
-  readonly ipfs: Pick<IpfsConnector, 'ownerOf' | 'namedPins' | 'pinLs' | 'pinLsCid' | 'isEmbedded'>
+  readonly ipfs: Pick<CompleteConnector, 'isShared' | 'ownerOf' | 'namedPins' | 'pinLs' | 'pinLsCid' | 'isEmbedded'>
 }
 
 export interface AdoptOptions {
@@ -98,14 +91,12 @@ async function* candidates(deps: AdoptDeps, { former, isFirst, signal }: AdoptOp
   let seen = 0
   try {
     // Make no other IPFS request inside this loop: Kubo locks its pins while it lists them.
-    const list =
-      ipfs.ownerOf === undefined ? ipfs.pinLs({ signal, includesSuspect: true }) : (ipfs.namedPins?.({ signal }) ?? [])
-    for await (const { cid, status } of list) {
+    for await (const { cid, status } of ipfs.namedPins({ signal })) {
       named.add(cid)
       yield { cid, status, isAdopted: false }
       if (++seen % PINS_PER_YIELD === 0) await yieldToEventLoop()
     }
-    if (former !== undefined && ipfs.ownerOf !== undefined) yield* formerCandidates(deps, former, named, signal)
+    if (former !== undefined && ipfs.isShared) yield* formerCandidates(deps, former, named, signal)
     if (isFirst && deps.goStoppedAt !== undefined) yield* goCandidates(deps, named, signal)
   } finally {
     named.clear()

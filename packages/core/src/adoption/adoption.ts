@@ -2,7 +2,6 @@ import type {
   AbortOptions,
   Alert,
   CidText,
-  IpfsConnector,
   Logger,
   PeerId,
   Startable,
@@ -11,6 +10,7 @@ import type {
 } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
 import { alertOf, callAll, pause, unlessAborted } from '@cluster/runtime'
+import type { CompleteConnector } from '../common/connector.ts'
 import { isIpfsUnreachable } from '../common/ipfs-unreachable.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import { hasRoot, isRootPinned } from '../tracker/ipfs-pins.ts'
@@ -35,7 +35,7 @@ export interface AdoptionDeps extends AdoptDeps, HistoryDeps {
       onChange(listener: (changes: readonly StateChange[]) => void): () => void
     }
   readonly ipfs: AdoptDeps['ipfs'] &
-    Pick<IpfsConnector, 'blockGet' | 'isEmbedded' | 'indexVersion'> & {
+    Pick<CompleteConnector, 'blockGet' | 'isEmbedded' | 'indexVersion'> & {
       id(options?: AbortOptions): Promise<{ id: PeerId | undefined }>
     }
   readonly remote: HistoryDeps['remote'] & Pick<RemotePeers, 'id'>
@@ -222,7 +222,7 @@ export class Adoption implements Startable, Orphans {
   async *#withLostPin(options: AbortOptions): AsyncIterable<CidText> {
     const { ipfs, state } = this.#deps
     // This throws while IPFS cannot find its blocks, which leaves the saved list as it is.
-    await ipfs.indexVersion?.(options)
+    await ipfs.indexVersion(options)
     for await (const cid of this.list(options)) {
       if (this.#orphans.has(cid) || (await state.get(cid)) !== undefined) continue
       this.#orphans.add(cid)

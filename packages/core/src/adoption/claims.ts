@@ -1,5 +1,6 @@
-import type { AbortOptions, IpfsConnector } from '@cluster/interface'
+import type { AbortOptions } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
+import type { CompleteConnector } from '../common/connector.ts'
 import type { Ledger } from '../tracker/ledger.ts'
 
 /**
@@ -9,10 +10,10 @@ import type { Ledger } from '../tracker/ledger.ts'
  * mistaken for the cluster's.
  */
 export async function withdrawClaims(
-  { ledger, ipfs }: { ledger: Ledger; ipfs: Pick<IpfsConnector, 'pinLs' | 'namedPins'> },
+  { ledger, ipfs }: { ledger: Ledger; ipfs: Pick<CompleteConnector, 'pinLs' | 'namedPins' | 'hasPinNames'> },
   options: AbortOptions,
 ): Promise<void> {
-  if (ipfs.namedPins === undefined) return
+  if (!ipfs.hasPinNames) return
   const [pinned, named] = [new CidSet(), new CidSet()]
   let isListed = false
   try {

@@ -8,6 +8,7 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { DataFolder, IpfsConnector, Logger } from '@cluster/interface'
 import { makeFolder, onDisk, writeDurably } from '@cluster/runtime/files'
+import { type CompleteConnector, completeConnector } from '../common/connector.ts'
 import { hasPinRecord } from '../tracker/ipfs-pins.ts'
 import { hadReplica, Ledger } from '../tracker/ledger.ts'
 import type { PinLedger } from '../tracker/ledger-store.ts'
@@ -37,17 +38,17 @@ export async function checkRepository(ipfs: IpfsConnector, folder: DataFolder | 
   // A cleanup, a restore or a removal sets the ledger aside, but leaves the content where it is.
   const last = folder && [folder, ...folder.backups()].find(({ ledgerPath }) => existsSync(ledgerPath))
   const id = last === undefined ? NONE : await recordedIn(last)
-  return { id, isReplaced: id !== NONE && (await ipfs.expectRepository?.(id))?.isReplaced === true }
+  return { id, isReplaced: id !== NONE && (await completeConnector(ipfs).expectRepository(id)).isReplaced }
 }
 
 /** Ties the open ledger to the repository of the started node. Call this before the peer stores anything. */
 export async function recordRepository(
-  { ipfs, ledger, logger }: { readonly ipfs: IpfsConnector; readonly ledger: PinLedger; readonly logger: Logger },
+  { ipfs, ledger, logger }: { readonly ipfs: CompleteConnector; readonly ledger: PinLedger; readonly logger: Logger },
   folder: DataFolder | undefined,
   last: LastRepository,
 ): Promise<void> {
   if (folder === undefined) return
-  const id = ipfs.repositoryId?.() ?? last.id ?? NONE
+  const id = ipfs.repositoryId() ?? last.id ?? NONE
   if (last.isReplaced) {
     const lostReplicas = await giveUpLostReplicas(new Ledger(ledger), ipfs)
     const fields = { former: last.id, id, lostReplicas }
@@ -59,7 +60,7 @@ export async function recordRepository(
 }
 
 /** No part of a replica is left on another disk, so it must not hold up a collection or a drain. Returns their number. */
-async function giveUpLostReplicas(ledger: Ledger, ipfs: IpfsConnector): Promise<number> {
+async function giveUpLostReplicas(ledger: Ledger, ipfs: CompleteConnector): Promise<number> {
   let count = 0
   for await (const entries of ledger.list(hadReplica)) {
     await Promise.all(

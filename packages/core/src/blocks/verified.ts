@@ -1,7 +1,8 @@
 import { keyOf } from '@cluster/connector-kit'
-import type { CidText, Clock, IpfsConnector, Logger } from '@cluster/interface'
+import type { CidText, Clock, Logger } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { CidSet } from '@cluster/pinset'
+import type { CompleteConnector } from '../common/connector.ts'
 
 const WINDOW_MS = 7 * 24 * 3_600_000
 /** A million blocks take 17 MB, and are 256 GiB of default chunks. A scrub leaves half of the room to uploads. */
@@ -20,7 +21,7 @@ export interface VerifiedStore {
 }
 
 interface VerifiedDeps {
-  readonly ipfs: Pick<IpfsConnector, 'outageCount' | 'isEmbedded'>
+  readonly ipfs: Pick<CompleteConnector, 'outageCount' | 'isEmbedded'>
   readonly store?: VerifiedStore | undefined
   readonly clock: Clock
   readonly logger: Logger
@@ -93,7 +94,7 @@ export class VerifiedBlocks {
   }
 
   #current(): CidSet {
-    const outages = this.#deps.ipfs.outageCount?.() ?? 0
+    const outages = this.#deps.ipfs.outageCount()
     if (outages !== this.#outages || this.#deps.clock.monotonic() - this.#since >= WINDOW_MS) this.clear()
     this.#outages = outages
     return this.#keys

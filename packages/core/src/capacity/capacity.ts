@@ -1,14 +1,5 @@
-import type {
-  AbortOptions,
-  CidText,
-  IpfsConnector,
-  Monitor,
-  PeerId,
-  Pin,
-  Random,
-  Startable,
-  StateChange,
-} from '@cluster/interface'
+import type { AbortOptions, CidText, Monitor, PeerId, Pin, Random, Startable, StateChange } from '@cluster/interface'
+import type { CompleteConnector, GuardedConnector } from '../common/connector.ts'
 import { Garbage } from './garbage.ts'
 import { MemberSpace } from './member-space.ts'
 import { OwnSpace, type OwnSpaceDeps } from './own-space.ts'
@@ -25,7 +16,7 @@ const OTHER_DISK_NOTE =
   '; if Kubo keeps its blocks on another disk, name that in ipfs_connector.ipfshttp.blocks_disk, or set it to "none"'
 
 export interface CapacityDeps extends Omit<SizeServiceDeps, 'store' | 'livePeers'>, Pick<SpaceDeps, 'freeBytes'> {
-  ipfs: IpfsConnector
+  ipfs: CompleteConnector
   /** By default, sizes are kept in memory. */
   sizes?: SizeStore | undefined
   config: { readonly reserve_bytes?: number | undefined; readonly gc_when_full?: boolean | undefined } | undefined
@@ -39,8 +30,7 @@ export interface CapacityDeps extends Omit<SizeServiceDeps, 'store' | 'livePeers
 
 /** Tracks the sizes of pins and the free space of each member (docs/internals/capacity.md). */
 export class Capacity implements Startable {
-  /** The IPFS connector, wrapped so that a pin that does not fit on the disk fails with IPFS_NO_SPACE. */
-  readonly ipfs: IpfsConnector
+  readonly ipfs: GuardedConnector
   readonly sizes: SizeService
   readonly members: MemberSpace
   readonly own: OwnSpace
@@ -66,7 +56,7 @@ export class Capacity implements Startable {
     this.#writes = new WriteWatch({ ...deps, onChange: (why) => this.own.readOnly(why) })
     const note = () => {
       if (stateDisk?.shortage !== undefined) return `${this.own.heldNote}; ${stateDisk.shortage}`
-      return this.own.heldNote + (ipfs.freeBytes === undefined || ipfs.isEmbedded ? '' : OTHER_DISK_NOTE)
+      return this.own.heldNote + (ipfs.measuresDisk && !ipfs.isEmbedded ? OTHER_DISK_NOTE : '')
     }
     const shared = { ...deps, ipfs: this.#writes.connector(), gauge: this.#gauge, garbage: this.garbage, note }
     this.uploads = new UploadRoom(shared)

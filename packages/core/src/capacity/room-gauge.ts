@@ -1,5 +1,6 @@
-import type { AbortOptions, Clock, IpfsConnector, Logger } from '@cluster/interface'
+import type { AbortOptions, Clock, Logger } from '@cluster/interface'
 import { within } from '@cluster/runtime'
+import type { CompleteConnector } from '../common/connector.ts'
 import { formatBytes, measureSpace, type Space, type SpaceDeps } from './space.ts'
 
 /**
@@ -14,7 +15,7 @@ const WAIT_MS = 1_000
 const LIMIT_MS = 60_000
 
 export interface RoomGaugeDeps extends SpaceDeps {
-  ipfs: Pick<IpfsConnector, 'repoStat' | 'ownerOf' | 'isEmbedded'>
+  ipfs: Pick<CompleteConnector, 'repoStat' | 'isShared' | 'isEmbedded'>
   reserveBytes: number | undefined
   clock: Clock
   logger: Logger
@@ -43,9 +44,8 @@ export class RoomGauge {
   update({ used, free, freeOnDisk, reserve }: Space): void {
     const { ipfs, clock } = this.#deps
     // For an external IPFS daemon, use only the free disk space and ignore StorageMax. Kubo does not enforce that
-    // setting, and many repositories far exceed it. An external daemon is recognized by its connector's `ownerOf`
-    // method.
-    const limit = ipfs.ownerOf === undefined ? free : freeOnDisk
+    // setting, and many repositories far exceed it.
+    const limit = ipfs.isShared ? freeOnDisk : free
     const room = limit === undefined ? Number.POSITIVE_INFINITY : Number(limit - reserve)
     const written = room < this.#room && Number.isFinite(this.#room) ? this.#room - room : 0
     // The limit matters for blocks that IPFS already had, which never show in a measurement.

@@ -2,7 +2,6 @@ import {
   type AbortOptions,
   type CidText,
   type Clock,
-  type IpfsConnector,
   isClusterError,
   isOneOf,
   type Logger,
@@ -10,6 +9,7 @@ import {
   type Pin,
 } from '@cluster/interface'
 import { Batches, within } from '@cluster/runtime'
+import type { CompleteConnector } from '../common/connector.ts'
 import { SIZES_PER_CALL } from '../rpc/methods.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import { sizeFromRoot } from './root-size.ts'
@@ -25,7 +25,7 @@ const SKIP_REFUSING_MS = 600_000
 const ROOT_TIMEOUT_MS = 500
 
 export interface SizeSourcesDeps {
-  ipfs: Pick<IpfsConnector, 'blockGet' | 'readBack'>
+  ipfs: Pick<CompleteConnector, 'blockGet' | 'readBack'>
   remote: Pick<RemotePeers, 'pinSizes'>
   clock: Clock
   logger: Logger
@@ -55,8 +55,8 @@ export class SizeSources {
   /** Computes the size by reading all blocks of the local replica. */
   async fromReplica(pin: Pin, options: AbortOptions): Promise<number | undefined> {
     try {
-      const read = await this.#deps.ipfs.readBack?.(pin, { ...options, isWhole: true })
-      return read?.bad === 0 && read.notChecked === undefined ? read.bytes : undefined
+      const read = await this.#deps.ipfs.readBack(pin, { ...options, isWhole: true })
+      return read.bad === 0 && read.notChecked === undefined ? read.bytes : undefined
     } catch (err) {
       return this.#failed(err, pin.cid, options)
     }

@@ -3,7 +3,6 @@ import {
   type CidText,
   ClusterError,
   errorText,
-  type IpfsConnector,
   isClusterError,
   isOneOf,
   type PeerId,
@@ -12,6 +11,7 @@ import {
   type PinLocalOptions,
 } from '@cluster/interface'
 import { within, withMethods } from '@cluster/runtime'
+import type { CompleteConnector, GuardedConnector } from '../common/connector.ts'
 import type { Garbage } from './garbage.ts'
 import { estimateMissingBytes, type SamplerDeps } from './missing-bytes.ts'
 import type { PinSizes } from './pin-sizes.ts'
@@ -47,7 +47,7 @@ const REMEMBERED_MAX = 10_000
 
 export interface SpaceGuardDeps extends SamplerDeps {
   self: PeerId
-  ipfs: IpfsConnector
+  ipfs: CompleteConnector
   gauge: Pick<RoomGauge, 'recent' | 'now' | 'last' | 'capacity' | 'text'>
   garbage: Pick<Garbage, 'mayExist' | 'abandoned' | 'roomNeeded'>
   sizes: Pick<PinSizes, 'cached' | 'record'>
@@ -100,12 +100,13 @@ export class SpaceGuard {
   }
 
   /** Returns the connector, wrapped with this guard. */
-  connector(): IpfsConnector {
+  connector(): GuardedConnector {
     const { ipfs, garbage } = this.#deps
-    return withMethods(ipfs, {
+    return withMethods(ipfs as GuardedConnector, {
+      isSpaceGuarded: true,
       unpin: (cid, options) => ipfs.unpin(cid, options).then(() => garbage.abandoned()),
       pin: (pin, options = {}) => (options.isOffline ? ipfs.pin(pin, options) : this.#pin(pin, options)),
-      ...(ipfs.pinLocal && { pinLocal: (cids, options = {}) => this.#pinLocal(cids, options) }),
+      pinLocal: (cids, options = {}) => this.#pinLocal(cids, options),
     })
   }
 
@@ -143,7 +144,7 @@ export class SpaceGuard {
     if (cids.some((cid) => this.#refusals.has(cid)) || (await gauge.recent(options)) < AMPLE_ROOM)
       throw new ClusterError('CONTENT_NOT_HERE', { cid: cids.join(', ') })
     try {
-      await ipfs.pinLocal?.(cids, options)
+      await ipfs.pinLocal(cids, options)
     } catch (err) {
       if (isNoSpaceError(err)) garbage.abandoned()
       throw err

@@ -4,12 +4,12 @@ import {
   type Clock,
   ClusterError,
   errorText,
-  type IpfsConnector,
   isClusterError,
   type PeerId,
   type Timer,
 } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
+import type { CompleteConnector } from '../common/connector.ts'
 import type { Garbage } from './garbage.ts'
 import type { RoomGauge } from './room-gauge.ts'
 import { formatBytes } from './space.ts'
@@ -22,7 +22,7 @@ const IDLE_MS = 90_000
 
 export interface UploadRoomDeps {
   readonly self: PeerId
-  readonly ipfs: Pick<IpfsConnector, 'blockSizes'>
+  readonly ipfs: Pick<CompleteConnector, 'blockSizes'>
   readonly gauge: RoomGauge
   readonly garbage: Garbage
   /** Returns a suffix for out-of-space messages, with what else the operator should know to make room. */
@@ -132,8 +132,8 @@ export class UploadRoom {
     for (const since = clock.monotonic(); ; await pause(clock, POLL_MS, options.signal)) {
       // Read before the measurement, which does not show the work of a collection or write that ends meanwhile.
       const wasChanging = garbage.isBeingFreed || gauge.isWriting
-      const sizes = await ipfs.blockSizes?.(cids, options)
-      const needs = sizeOf(blocks.filter((_, i) => sizes?.[i] === undefined))
+      const sizes = await ipfs.blockSizes(cids, options)
+      const needs = sizeOf(blocks.filter((_, i) => sizes[i] === undefined))
       await gauge.now(options)
       const room = gauge.take(needs)
       if (room !== undefined) return room

@@ -4,7 +4,6 @@ import {
   type Block,
   type Clock,
   errorText,
-  type IpfsConnector,
   isClusterError,
   isOneOf,
   type Logger,
@@ -16,6 +15,7 @@ import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import { identity } from 'multiformats/hashes/identity'
 import { sha256 } from 'multiformats/hashes/sha2'
+import type { CompleteConnector } from '../common/connector.ts'
 
 /** The minimum time between two probes, and the timeout of each. */
 const PROBE_INTERVAL_MS = 10_000
@@ -26,7 +26,7 @@ const PROBE_CID = CID.createV1(raw.code, identity.digest(Buffer.from(PROBE_TEXT)
 const READ_ONLY_WHY_MAX = 400
 
 export interface WriteWatchDeps {
-  readonly ipfs: IpfsConnector
+  readonly ipfs: CompleteConnector
   readonly clock: Clock
   readonly logger: Logger
   /** Called when the repository stops or starts being writable. */
@@ -50,7 +50,7 @@ export class WriteWatch {
   }
 
   /** Returns the connector, with every call that may write watched. */
-  connector(): IpfsConnector {
+  connector(): CompleteConnector {
     const { ipfs } = this.#deps
     const failed = (err: unknown): never => {
       const typed = typedError(err)
@@ -59,7 +59,7 @@ export class WriteWatch {
     }
     return withMethods(ipfs, {
       pin: (pin, options) => ipfs.pin(pin, options).catch(failed),
-      ...(ipfs.pinLocal && { pinLocal: async (cids, options) => ipfs.pinLocal?.(cids, options).catch(failed) }),
+      pinLocal: (cids, options) => ipfs.pinLocal(cids, options).catch(failed),
       unpin: (cid, options) => ipfs.unpin(cid, options).catch(failed),
       blockPut: (blocks, options) => ipfs.blockPut(blocks, options).catch(failed),
       blockGet: (cid, options) => ipfs.blockGet(cid, options).catch(failed),

@@ -6,6 +6,7 @@ import {
   type RaftSession,
 } from '@cluster/consensus-raft'
 import type { Configuration, RaftNode } from '@cluster/raft'
+import { completeConnector } from '../common/connector.ts'
 import { completeRemotePeers } from '../rpc/supplied.ts'
 import { type AssembledPeer, assemblePeer } from './assemble.ts'
 import type { PeerAdapters, PeerSettings } from './peer-adapters.ts'
@@ -39,7 +40,12 @@ export async function composePeer(
   settings: PeerSettings,
   bootstrap: Configuration | undefined,
 ): Promise<ComposedPeer> {
-  const adapters = { ...supplied, remote: completeRemotePeers(supplied.remote), pubsubOf: () => supplied.pubsub }
+  const adapters = {
+    ...supplied,
+    ipfs: completeConnector(supplied.ipfs, supplied.clock),
+    remote: completeRemotePeers(supplied.remote),
+    pubsubOf: () => supplied.pubsub,
+  }
   const { peerWatchIntervalMs } = settings.cluster
   const assembled = await assemblePeer(adapters, settings, (hooks) =>
     openRaftSession(adapters, { ...settings, peerWatchIntervalMs }, hooks, bootstrap),

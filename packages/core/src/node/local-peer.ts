@@ -4,7 +4,6 @@ import {
   type Clock,
   ClusterError,
   type ConsensusSession,
-  type IpfsConnector,
   isClusterError,
   type PeerId,
   type StateReader,
@@ -14,6 +13,7 @@ import { firstOrphans } from '../adoption/first-orphans.ts'
 import type { Orphans } from '../adoption/store.ts'
 import type { BlockStore, ReplicaChecker } from '../blocks/index.ts'
 import type { Capacity } from '../capacity/capacity.ts'
+import type { CompleteConnector } from '../common/connector.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { HostInfo } from '../peers/index.ts'
 import { encodeHoldings } from '../peers/sources.ts'
@@ -38,7 +38,7 @@ export interface LocalPeerDeps {
   readonly replicas: Pick<ReplicaObserver, 'reporter' | 'readHere'>
   readonly checker: Pick<ReplicaChecker, 'hasAllBlocks' | 'reportBadBlock'>
   readonly capacity: Pick<Capacity, 'sizes'>
-  readonly ipfs: IpfsConnector
+  readonly ipfs: CompleteConnector
   readonly orphans: Orphans | undefined
   readonly store: BlockStore
   readonly links: Pick<SwarmLinks, 'connectTo'>

@@ -15,6 +15,7 @@ import type { ScrubStore, VerifiedStore } from '../blocks/index.ts'
 import type { PendingCollection } from '../capacity/pending-collection.ts'
 import type { SizeStore } from '../capacity/size-store.ts'
 import type { StateDisk } from '../capacity/state-disk.ts'
+import type { CompleteConnector } from '../common/connector.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { HistoryStores } from '../history/stores.ts'
 import type { DiskConfig, PinQueueConfig, TagsConfig } from '../monitor/informer/config.ts'
@@ -128,7 +129,8 @@ export interface PeerSettings extends ConsensusSettings {
 }
 
 /** The adapters that the use cases need. The consensus provider has its own. */
-export type PeerPorts = Omit<PeerAdapters, keyof RaftAdapters | 'remote' | 'pubsub'> & {
+export type PeerPorts = Omit<PeerAdapters, keyof RaftAdapters | 'ipfs' | 'remote' | 'pubsub'> & {
+  ipfs: CompleteConnector
   remote: RemotePeers
   /** Chooses how metrics travel, given the other members. */
   pubsubOf: (others: () => readonly PeerId[], policy: ConsensusPolicy) => PubSub

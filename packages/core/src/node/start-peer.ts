@@ -6,6 +6,7 @@ import { CredentialPolicy } from '../accounts/index.ts'
 import { checkRepository, recordRepository } from '../adoption/repository.ts'
 import { releaseBallastToOpen } from '../capacity/ballast.ts'
 import { FolderDisk, type StateDisk } from '../capacity/state-disk.ts'
+import { completeConnector } from '../common/connector.ts'
 import { peerHandlers } from '../rpc/rpc-handlers.ts'
 import { createRemotePeers } from '../rpc/rpc-remote-peers.ts'
 import { completeRemotePeers } from '../rpc/supplied.ts'
@@ -134,12 +135,13 @@ async function open<Session extends ConsensusSession>(
   { stops, signal }: { stops: Stops; signal: AbortSignal },
 ) {
   const { self, network, remote, settings, clock, logger } = context
-  const { ipfs, listeners } = options
+  const { listeners } = options
+  const ipfs = completeConnector(options.ipfs, clock)
   const webhooks = new WebhooksSlot()
   stops.add(() => webhooks.close())
   const provider = consensus(context)
   const { folder } = provider
-  const repository = await checkRepository(ipfs, folder)
+  const repository = await checkRepository(options.ipfs, folder)
   if (folder) await releaseBallastToOpen(folder.path)
   // The RPC server must listen while the provider prepares, and answers STARTING until there is a peer.
   let serving: AssembledPeer | undefined
@@ -186,7 +188,7 @@ async function open<Session extends ConsensusSession>(
       logger,
     })
   const disk = folder && new FolderDisk(folder.path, { clock, logger: logger.child('diskinfo') })
-  const { stateDisk = disk, freeBytes = async (call: AbortOptions) => ipfs.freeBytes?.(call) } = options
+  const { stateDisk = disk, freeBytes = ipfs.freeBytes } = options
   const ports = {
     version: 'library',
     pubsubOf,
@@ -198,6 +200,7 @@ async function open<Session extends ConsensusSession>(
     ...storesIn(folder, context),
     ...options,
     ...context,
+    ipfs,
     stateDisk,
     healthFacts: () => healthFactsOf(stateDisk, options, webhooks),
     // IPFS often shares the state disk, where it would use up the space of the released ballast.

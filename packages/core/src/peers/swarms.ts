@@ -1,21 +1,12 @@
-import type {
-  AbortOptions,
-  Clock,
-  IpfsConnector,
-  Logger,
-  Metric,
-  Monitor,
-  PeerAddresses,
-  PeerId,
-  Startable,
-} from '@cluster/interface'
+import type { AbortOptions, Clock, Logger, Metric, Monitor, PeerAddresses, PeerId, Startable } from '@cluster/interface'
 import { withoutLoopback, withPortMapping } from '@cluster/peerstore'
 import { inRotation, Loop, nearestFirst, within } from '@cluster/runtime'
+import type { CompleteConnector } from '../common/connector.ts'
 import { decodePing } from './identity.ts'
 
 export interface SwarmLinksDeps {
   self: PeerId
-  ipfs: Pick<IpfsConnector, 'connectSwarms' | 'releaseSwarms' | 'swarmPeers' | 'askedPeers'>
+  ipfs: Pick<CompleteConnector, 'connectSwarms' | 'releaseSwarms' | 'swarmPeers' | 'askedPeers'>
   monitor: Pick<Monitor, 'latest' | 'onMetric'>
   members: () => readonly PeerId[]
   /** By default all members are trusted. */
@@ -172,7 +163,7 @@ export class SwarmLinks implements Startable {
     if (nodes.length === 0) return false
     for (const { ipfsId, peer } of nodes) this.#touch(ipfsId, peer)
     await this.#releaseSurplus(signal)
-    const askedPeers = async () => new Set(await (ipfs.askedPeers?.({ signal }) ?? ipfs.swarmPeers({ signal })))
+    const askedPeers = async () => new Set(await ipfs.askedPeers({ signal }))
     const connected = await askedPeers()
     const missing = nodes.filter(({ ipfsId }) => !connected.has(ipfsId) && this.#linked.has(ipfsId))
     const found = missing.flatMap(({ peer, ipfsId, ipfsAddresses }) => {
@@ -204,7 +195,7 @@ export class SwarmLinks implements Startable {
       this.#linked.delete(node)
       this.#dials.delete(peer)
     }
-    await this.#deps.ipfs.releaseSwarms?.(
+    await this.#deps.ipfs.releaseSwarms(
       surplus.map(([node]) => node),
       { signal },
     )

@@ -2,7 +2,6 @@ import {
   type CidText,
   type Clock,
   errorText,
-  type IpfsConnector,
   IpfsPinStatus,
   isAllocatedTo,
   type Logger,
@@ -15,6 +14,7 @@ import {
   type StateReader,
 } from '@cluster/interface'
 import { Loop, pause } from '@cluster/runtime'
+import type { CompleteConnector } from '../common/connector.ts'
 import { mayBeBackup } from '../gateway/blocks/backups.ts'
 
 /** DHT nodes keep a record for 48 hours, so it outlasts one failed renewal. */
@@ -28,7 +28,7 @@ const RETRY_MAX_MS = 600_000
 export interface RootProviderDeps {
   readonly self: PeerId
   readonly state: Pick<StateReader, 'get' | 'list'>
-  readonly ipfs: Pick<IpfsConnector, 'provide' | 'pinLsCid'>
+  readonly ipfs: Pick<CompleteConnector, 'provide' | 'pinLsCid'>
   isTakenDown(cid: CidText, signal: AbortSignal): Promise<boolean>
   /** Reads a block of a pin from any replica, never from the IPFS network. */
   readBlock(pin: Pin, cid: CidText, signal: AbortSignal): Promise<Uint8Array | undefined>
@@ -143,7 +143,7 @@ export class RootProvider implements Startable {
     if (pin.type !== PinType.meta && (await ipfs.pinLsCid(pin, { signal })) === IpfsPinStatus.unpinned) return false
     // Unreadable content waits for the next round, because retrying it would hold up the other roots.
     if (await mayBeBackup(cid, (block) => readBlock(pin, block, signal).catch(() => undefined))) return false
-    await ipfs.provide?.(cid, { signal })
+    await ipfs.provide(cid, { signal })
     addBounded(this.#announced, cid)
     return true
   }

@@ -1,14 +1,7 @@
-import {
-  type AbortOptions,
-  type Clock,
-  errorText,
-  type IpfsConnector,
-  type IpfsId,
-  type PeerId,
-  type Startable,
-} from '@cluster/interface'
+import { type AbortOptions, type Clock, errorText, type IpfsId, type PeerId, type Startable } from '@cluster/interface'
 import { pause, unlessAborted, within } from '@cluster/runtime'
 import { Cached } from '../common/cached.ts'
+import type { CompleteConnector } from '../common/connector.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { AdminStates } from '../peers/index.ts'
 import type { ReconcilerRole, ReportChunk, ReportRequest } from '../rpc/replica-report.ts'
@@ -30,7 +23,7 @@ const COMPARE_AGAIN_MS = 60_000
 
 export interface ReporterDeps {
   readonly tracker: Pick<StatePinTracker, 'deviations' | 'hasCompared' | 'verify'>
-  readonly ipfs: Pick<IpfsConnector, 'id' | 'indexVersion'>
+  readonly ipfs: Pick<CompleteConnector, 'id' | 'indexVersion'>
   readonly adminStates: Pick<AdminStates, 'merge' | 'records'>
   readonly appliedIndex: () => number
   readonly policy: ConsensusPolicy
@@ -106,7 +99,7 @@ export class Reporter implements Startable {
     if (this.#control === undefined) throw new Error('it is starting')
     await this.#checkIpfs(options)
     // While IPFS rebuilds its index, intact replicas look missing, and this peer would seem to have nothing to lose.
-    if (isVerified) await within(clock, CATCH_UP_TIMEOUT_MS, options, async (to) => ipfs.indexVersion?.(to))
+    if (isVerified) await within(clock, CATCH_UP_TIMEOUT_MS, options, (to) => ipfs.indexVersion(to))
     const now = clock.monotonic()
     if (tracker.hasCompared) this.#comparedAt = now
     if (this.#isInDoubt || now - this.#comparedAt >= COMPARE_AGAIN_MS) this.#verifyOnce(this.#control.signal)

@@ -6,13 +6,13 @@ import {
   errorText,
   type GcKey,
   type GcOptions,
-  type IpfsConnector,
   isClusterError,
   type Logger,
   pinOf,
 } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import type { BlockReader, BlockStore, ReplicaChecker } from '../blocks/index.ts'
+import type { CompleteConnector } from '../common/connector.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { Survey } from '../replicas/survey.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
@@ -38,7 +38,7 @@ export interface CollectDeps extends UnconfirmedDeps, LostPinsDeps {
   readonly reader: Pick<BlockReader, 'copiesOf'>
   readonly checker: Pick<ReplicaChecker, 'hasAllBlocks' | 'repair'>
   readonly capacity: { room(options: AbortOptions): Promise<number> }
-  readonly ipfs: IpfsConnector
+  readonly ipfs: CompleteConnector
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -62,7 +62,7 @@ export async function* collectBlocks(
 ): AsyncIterable<GcKey> {
   const { tracker, store, ipfs, policy, clock } = deps
   // While IPFS rebuilds its index, the steps below would take stored content for missing, and leave it unprotected.
-  const indexVersion = await ipfs.indexVersion?.({ ...options, waits: isForced })
+  const indexVersion = await ipfs.indexVersion({ ...options, waits: isForced })
   // Some IPFS versions start collecting only when no pin is running.
   if (ipfs.pinsHoldUpGc) await tracker.awaitRunning('pins', options)
   using held = new DisposableStack()

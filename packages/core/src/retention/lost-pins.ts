@@ -1,6 +1,7 @@
-import { type AbortOptions, type CidText, type IpfsConnector, type Pin, pinOf } from '@cluster/interface'
+import { type AbortOptions, type CidText, type Pin, pinOf } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
 import type { Orphans } from '../adoption/store.ts'
+import type { CompleteConnector } from '../common/connector.ts'
 import { isPin, type Ledger } from '../tracker/ledger.ts'
 import { storedBlocks } from './unconfirmed-blocks.ts'
 
@@ -13,7 +14,7 @@ export interface LostPinsDeps {
   }
   readonly ledger: Pick<Ledger, 'get'>
   readonly orphans: Orphans | undefined
-  readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'readBack' | 'pinLs' | 'isEmbedded'>
+  readonly ipfs: Pick<CompleteConnector, 'blockGet' | 'readBack' | 'pinLs' | 'isEmbedded'>
 }
 
 /**

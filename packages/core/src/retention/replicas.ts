@@ -1,13 +1,7 @@
-import {
-  type AbortOptions,
-  type CidText,
-  ClusterError,
-  type IpfsConnector,
-  type Pin,
-  PinType,
-} from '@cluster/interface'
+import { type AbortOptions, type CidText, ClusterError, type Pin, PinType } from '@cluster/interface'
 import { unlessAborted } from '@cluster/runtime'
 import type { BlockStore, ReplicaChecker } from '../blocks/index.ts'
+import type { CompleteConnector } from '../common/connector.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { Cover } from '../replicas/guard.ts'
 import type { PinNeeds, Retention, TrackerDeps, UnpinOptions } from '../tracker/deps.ts'
@@ -19,7 +13,7 @@ import type { Trash } from './trash.ts'
 
 export interface ReplicaRetentionDeps extends Pick<TrackerDeps, 'self' | 'state' | 'ledger' | 'grace' | 'needs'> {
   readonly policy: Pick<ConsensusPolicy, 'sync' | 'catchUp' | 'confirmsBeforeDeleting'>
-  readonly ipfs: Pick<IpfsConnector, 'unpin' | 'keepsPins' | 'ownerOf' | 'pinLsCid'>
+  readonly ipfs: Pick<CompleteConnector, 'unpin' | 'keepsPins' | 'ownerOf' | 'pinLsCid'>
   readonly store: Pick<BlockStore, 'hold'>
   readonly trash?: Pick<Trash, 'add' | 'whenSaved'> | undefined
   /** Counts the other peers that hold a pin, or its root block, and how many must before this peer drops its replica. */
@@ -179,7 +173,7 @@ export async function hasContentToHandOver(
     checker,
     needs,
   }: {
-    readonly ipfs: Pick<IpfsConnector, 'pinLsCid'>
+    readonly ipfs: Pick<CompleteConnector, 'pinLsCid'>
     readonly checker: Pick<ReplicaChecker, 'hasAllBlocks'>
     readonly needs: PinNeeds
   },

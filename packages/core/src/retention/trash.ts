@@ -4,13 +4,13 @@ import {
   type Clock,
   ClusterError,
   errorText,
-  type IpfsConnector,
   IpfsPinStatus,
   type Logger,
 } from '@cluster/interface'
 import { type Level, LevelBatch } from '@cluster/pinset'
 import { flushDriveCache } from '@cluster/runtime/files'
 import * as z from 'zod'
+import type { CompleteConnector } from '../common/connector.ts'
 
 /** Sorts before every CID. */
 const META_KEY = Buffer.from('!')
@@ -40,7 +40,7 @@ export interface TrashStore {
 export interface TrashDeps {
   readonly store: Pick<TrashStore, 'open'>
   readonly gracePeriodMs: number
-  readonly ipfs: Pick<IpfsConnector, 'repoStat' | 'pinLsCid' | 'blockSizes'>
+  readonly ipfs: Pick<CompleteConnector, 'repoStat' | 'pinLsCid' | 'blockSizes'>
   readonly clock: Pick<Clock, 'monotonic'>
   readonly logger: Logger
 }
@@ -148,7 +148,7 @@ export class Trash {
     if (isAutomatic) this.#assertKnownAfter(cutoff)
     // A root that is still stored may have been unpinned during the collection, and then keeps its grace period.
     const isOver = async ({ cid, at }: Entry) =>
-      at <= cutoff || (!isAutomatic && (await ipfs.blockSizes?.([cid], options))?.includes(undefined) === true)
+      at <= cutoff || (!isAutomatic && (await ipfs.blockSizes([cid], options)).includes(undefined))
     const end = async () => {
       this.#marks = this.#marks.unknownAt === unknownAt ? {} : this.#marks
       await this.#drop(isOver, options).catch((err: unknown) => logger.warn('cannot update the trash', { err }))

@@ -3,7 +3,6 @@ import {
   type AbortOptions,
   type CidText,
   ClusterError,
-  type IpfsConnector,
   isClusterError,
   type PeerId,
   type Pin,
@@ -14,6 +13,7 @@ import { isIdentity, parseCid } from '@cluster/interface/forms'
 import type { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import type { ReplicaChecker } from '../blocks/index.ts'
+import type { CompleteConnector } from '../common/connector.ts'
 import { decodableLinks } from '../common/links.ts'
 import { confirmedOf, mayHold, type ObservedPin } from '../replicas/observed.ts'
 import type { ReplicaObserver } from '../replicas/observer.ts'
@@ -31,7 +31,7 @@ export interface UnconfirmedDeps {
   readonly ledger: Pick<Ledger, 'get'>
   readonly checker: Pick<ReplicaChecker, 'hasAllBlocks'>
   readonly needs: Pick<PinNeeds, 'needsRoot'>
-  readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'readBack' | 'pinLsCid' | 'isEmbedded'>
+  readonly ipfs: Pick<CompleteConnector, 'blockGet' | 'readBack' | 'pinLsCid' | 'isEmbedded'>
 }
 
 export interface UnconfirmedOptions extends AbortOptions {
@@ -124,7 +124,7 @@ function wasNeverComplete({ self, replicas }: UnconfirmedDeps, { reports }: Surv
  * block, or below a missing block of a replica that `wasWhole`. A download has nothing below its missing blocks.
  */
 export async function storedBlocks(
-  ipfs: Pick<IpfsConnector, 'blockGet' | 'readBack'>,
+  ipfs: Pick<CompleteConnector, 'blockGet' | 'readBack'>,
   { cid: root, maxDepth }: Pin,
   { signal = new AbortController().signal, wasWhole = false }: { readonly wasWhole?: boolean } & AbortOptions,
 ): Promise<readonly CidText[]> {
@@ -140,7 +140,7 @@ export async function storedBlocks(
     }
     if (isLeaf || cid.code === raw.code) return undefined
     // `blockGet` does not tell a corrupt block from a missing one.
-    const isCorrupt = (await ipfs.readBack?.({ cid: cid.toString(), maxDepth: 0 }, { signal }))?.hasCorruptBlock
+    const isCorrupt = (await ipfs.readBack({ cid: cid.toString(), maxDepth: 0 }, { signal })).hasCorruptBlock
     if (!isCorrupt && !wasWhole) return undefined
     const why = `block ${cid} of ${root} is ${isCorrupt ? 'corrupt' : 'missing'} and no peer has confirmed a replica, so the blocks below it would be deleted. Wait for the repair, add the content again or unpin it; \`ipfs gc --force\` deletes them`
     throw new ClusterError('GC_MUST_WAIT', { why })

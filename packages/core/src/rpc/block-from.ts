@@ -1,6 +1,7 @@
 import { hasKnownHash, isDataOf } from '@cluster/connector-kit'
-import { type AbortOptions, type IpfsConnector, isClusterError, type PeerId } from '@cluster/interface'
+import type { AbortOptions, IpfsConnector, PeerId } from '@cluster/interface'
 import type { CID } from 'multiformats/cid'
+import { storedBlock } from '../common/connector.ts'
 import type { RemotePeers } from './remote-peers.ts'
 
 export interface BlockFromDeps {
@@ -17,11 +18,7 @@ export async function blockFrom(
   options: AbortOptions,
 ): Promise<Uint8Array | undefined> {
   // The connector checks the hash of an offline read.
-  if (peer === self) return ipfs.blockGet(cid.toString(), { ...options, isOffline: true }).catch(unlessAbsent)
+  if (peer === self) return storedBlock(ipfs, cid.toString(), options)
   const data = await remote.blockGet(peer, cid.toString(), options)
   return (hasKnownHash(cid) ? isDataOf(cid, data) : data.length > 0) ? data : undefined
-}
-
-function unlessAbsent(err: unknown): undefined {
-  if (!isClusterError(err, 'CONTENT_NOT_HERE')) throw err
 }

@@ -3,7 +3,6 @@ import {
   type Alert,
   type Clock,
   errorText,
-  type IpfsConnector,
   type PeerId,
   type PeerStatus,
   type PeerWork,
@@ -14,6 +13,7 @@ import { within } from '@cluster/runtime'
 import type { Capacity } from '../capacity/capacity.ts'
 import { measureSpace, type Space } from '../capacity/space.ts'
 import { Cached } from '../common/cached.ts'
+import type { CompleteConnector } from '../common/connector.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { HostInfo, OwnIdentity } from '../peers/index.ts'
 import { OVERVIEW_ALERTS_MAX } from '../rpc/peer-overview.ts'
@@ -25,7 +25,7 @@ export interface OwnOverviewDeps {
   readonly policy: Pick<ConsensusPolicy, 'sync'>
   readonly identity: OwnIdentity
   readonly tracker: Pick<ControlledTracker, 'work'>
-  readonly ipfs: IpfsConnector
+  readonly ipfs: CompleteConnector
   readonly capacity: Pick<Capacity, 'own'>
   readonly host: Pick<HostInfo, 'dashboards'>
   readonly healthFacts?: (() => Promise<Partial<PeerHealthFacts>>) | undefined

@@ -57,7 +57,7 @@ export async function attempt(
     return await deps.retention.unpin(cid, { signal, mayReappear, onUnpin })
   } catch (err) {
     if (run.hasTimedOut)
-      return timedOut(operation, { cid, afterMs: deps.ipfs.pinTimeoutMs ?? 0, asked: deps.ipfs.sourceCount?.() })
+      return timedOut(operation, { cid, afterMs: deps.ipfs.pinTimeoutMs, asked: deps.ipfs.sourceCount() })
     if (run.request.isAborted) return { type: 'aborted' }
     if (isForGc) return { type: 'aborted', why: err }
     if (!run.isOffline && isClusterError(err, 'IPFS_NO_PROGRESS')) {
@@ -95,7 +95,7 @@ export async function attemptTogether(
       if (isWanted) wanted.push(pin.cid)
     }
     const wantedAt = Math.max(...runs.map(({ run }) => run.queuedAt))
-    const pinAll = () => ipfs.pinLocal?.(wanted, { signal: request.signal, wantedAt, waiting: waiting() })
+    const pinAll = () => ipfs.pinLocal(wanted, { signal: request.signal, wantedAt, waiting: waiting() })
     const damaged = wanted.length > 0 ? await ledger.whilePinning(wanted, pinAll) : []
     for (const cid of damaged) outcomes[runs.findIndex(({ operation }) => operation.cid === cid)] = { type: 'damaged' }
     return outcomes
@@ -208,8 +208,7 @@ async function repairBlocks(deps: AttemptDeps, pin: Pin, run: Run, signal: Abort
   const { cid } = pin
   if (run.isOffline) throw new ClusterError('CONTENT_NOT_HERE', { cid })
   const onProgress = (progress: PinProgress) => recordProgress(run, progress, clock)
-  const found = await ipfs.readBack?.(pin, { isWhole: true, copiesOf: sources.copiesOf(pin), onProgress, signal })
-  if (found === undefined) return
+  const found = await ipfs.readBack(pin, { isWhole: true, copiesOf: sources.copiesOf(pin), onProgress, signal })
   const { bad, repaired = found.mended, why } = found
   events.emit('repair', cid, { repaired, bad })
   if (repaired > 0) logger.info('refetched blocks that IPFS had lost', { cid, blocks: repaired })

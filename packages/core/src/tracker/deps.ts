@@ -4,7 +4,6 @@ import type {
   AbortOptions,
   CidText,
   Clock,
-  IpfsConnector,
   Logger,
   MultiaddrText,
   PeerId,
@@ -12,6 +11,7 @@ import type {
   ReplicaSource,
   StateReader,
 } from '@cluster/interface'
+import type { GuardedConnector } from '../common/connector.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { TrackerConfig } from './config.ts'
 import type { Ledger } from './ledger.ts'
@@ -22,7 +22,7 @@ export interface TrackerDeps {
   readonly identity: { readonly current: Identity }
   readonly state: StateReader
   /** Without the methods that remove content: see `Retention`. */
-  readonly ipfs: Omit<IpfsConnector, 'unpin' | 'repoGc'>
+  readonly ipfs: Omit<GuardedConnector, 'unpin' | 'repoGc'>
   readonly ledger: Ledger
   readonly retention: Retention
   readonly grace: GracePeriods

@@ -1,4 +1,5 @@
-import type { AbortOptions, CidText, IpfsConnector, Pin } from '@cluster/interface'
+import type { AbortOptions, CidText, Pin } from '@cluster/interface'
+import type { CompleteConnector } from '../common/connector.ts'
 import type { TrackerConfig } from './config.ts'
 import { ENTRIES, type LedgerEntry, type LedgerMark, markOf, type PinLedger } from './ledger-store.ts'
 
@@ -82,10 +83,10 @@ export class Ledger {
    * Whether IPFS has a pin of the CID that the cluster has created, and no user has taken over since. If IPFS cannot
    * report a pin's owner, an entry suffices.
    */
-  async ownsPin(ipfs: Pick<IpfsConnector, 'ownerOf'>, cid: CidText, options: AbortOptions): Promise<boolean> {
+  async ownsPin(ipfs: Pick<CompleteConnector, 'ownerOf'>, cid: CidText, options: AbortOptions): Promise<boolean> {
     const entry = await this.get(cid)
     if (entry === undefined || entry.state === 'unpinned') return false
-    const owner = ipfs.ownerOf === undefined ? 'cluster' : await ipfs.ownerOf(cid, options)
+    const owner = await ipfs.ownerOf(cid, options)
     return owner === 'cluster' || (owner === 'unnamed' && entry.isAdopted)
   }
 

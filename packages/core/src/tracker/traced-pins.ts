@@ -1,5 +1,6 @@
-import type { CidText, IpfsConnector, StateChange, Tracing } from '@cluster/interface'
+import type { CidText, StateChange, Tracing } from '@cluster/interface'
 import { withMethods } from '@cluster/runtime'
+import type { GuardedConnector } from '../common/connector.ts'
 
 /** Maximum traces kept for pins that are waiting for IPFS. */
 const TRACES_MAX = 10_000
@@ -32,18 +33,15 @@ export class TracedPins {
   }
 
   /** Wraps the connector to create a span for each pin. */
-  ipfs(ipfs: IpfsConnector): IpfsConnector {
-    const { pinLocal } = ipfs
+  ipfs(ipfs: GuardedConnector): GuardedConnector {
     return withMethods(ipfs, {
       pin: (pin, options) => this.#step(pin.cid, () => ipfs.pin(pin, options)),
-      ...(pinLocal && {
-        pinLocal: async (cids, options) => {
-          const work = pinLocal.call(ipfs, cids, options)
-          // Record a span for each traced CID. Errors are ignored here, since `await work` below throws the same error.
-          for (const cid of cids) if (this.#traces.has(cid)) this.#step(cid, () => work).catch(() => undefined)
-          await work
-        },
-      }),
+      pinLocal: async (cids, options) => {
+        const work = ipfs.pinLocal(cids, options)
+        // Record a span for each traced CID. Errors are ignored here, since `await work` below throws the same error.
+        for (const cid of cids) if (this.#traces.has(cid)) this.#step(cid, () => work).catch(() => undefined)
+        await work
+      },
     })
   }
 

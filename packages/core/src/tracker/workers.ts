@@ -208,7 +208,7 @@ export class Workers {
 
   #startLocal(): void {
     const { queue } = this.#deps.operations
-    const mayBatch = this.#deps.ipfs.pinLocal !== undefined
+    const mayBatch = this.#deps.ipfs.canBatchPins
     const batchable = () => queue.batchable - (this.#skipsBulk ? queue.batchableInBulk : 0)
     const isDue = this.#gatherTimer === undefined || batchable() >= ENOUGH_GATHERED
     while (this.#startsLeft > 0 && queue.isWaiting('local') && !this.#slots.local.isCrowded) {

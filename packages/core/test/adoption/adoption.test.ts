@@ -26,6 +26,7 @@ import type { AdoptionStore } from '../../src/adoption/store.ts'
 import { defaultTrackerConfig } from '../../src/tracker/config.ts'
 import { Ledger } from '../../src/tracker/ledger.ts'
 import { LevelLedger } from '../../src/tracker/level-ledger.ts'
+import { completeFake } from '../support/connector.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
 import { trackerPolicy } from '../support/policy.ts'
 import { trackerOf } from '../support/tracker.ts'
@@ -125,7 +126,7 @@ async function machine<Ipfs extends FakeIpfs>(ipfs: Ipfs) {
     const adoption = new Adoption({
       self: SELF,
       state,
-      ipfs,
+      ipfs: completeFake(ipfs),
       ledger: new Ledger(ledger),
       tracker,
       policy,

@@ -13,6 +13,7 @@ import { VerifiedBlocks } from '../../src/blocks/verified.ts'
 import { decodePeerOverview, encodePeerOverview } from '../../src/rpc/peer-overview.ts'
 import type { TrackerEvents } from '../../src/tracker/deps.ts'
 import { cidOf } from '../support/cids.ts'
+import { completeFake } from '../support/connector.ts'
 import { World } from '../support/world.ts'
 
 const MINUTE = 60_000
@@ -95,7 +96,7 @@ async function alone(count: number, settings = { scrubIntervalMs: DAY, scrubByte
       random: new SeededRandom(1),
       capacity: { own: { space: undefined } },
       identity: { ipfsIdentity: async () => ({ id: undefined, addresses: [], error: disk.isAway ? 'refused' : '' }) },
-      ipfs: {
+      ipfs: completeFake({
         readBack,
         pinLsCid: async ({ cid }) => (disk.unpinned.has(cid) ? IpfsPinStatus.unpinned : IpfsPinStatus.recursive),
         blockGet: (cid) => Promise.reject(new ClusterError('CONTENT_NOT_HERE', { cid })),
@@ -103,9 +104,9 @@ async function alone(count: number, settings = { scrubIntervalMs: DAY, scrubByte
           disk.report = listener
           return () => {}
         },
-      },
+      }),
       reader: { copiesOf: () => () => ReadableStream.from([]) },
-      verified: new VerifiedBlocks({ ipfs: {}, clock, logger: new MemoryLogger() }),
+      verified: new VerifiedBlocks({ ipfs: completeFake(), clock, logger: new MemoryLogger() }),
       trackerEvents,
       tracker: {
         status: (cid) => world.first.tracker.status(cid),

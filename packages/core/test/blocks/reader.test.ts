@@ -2,6 +2,7 @@ import { ClusterError, pinOf } from '@cluster/interface'
 import { VirtualClock } from '@cluster/testkit'
 import { expect, it, vi } from 'vitest'
 import { BlockReader } from '../../src/blocks/index.ts'
+import { completeFake } from '../support/connector.ts'
 import { leaf } from '../support/dags.ts'
 
 const [cid, data] = [leaf('a'), Buffer.from('a')]
@@ -17,7 +18,7 @@ function setUp() {
     members: () => pin.allocations,
     isConnected: () => true,
     policy: { distrusts: () => false },
-    ipfs: { blockGet: local },
+    ipfs: completeFake({ blockGet: local }),
     remote: { blockGet: remote },
     fetchBlock,
     clock,

@@ -15,6 +15,7 @@ import { refsOf } from '../../src/blocks/store/stored-copies.ts'
 import { BATCH_BLOCKS, type BatchMessage } from '../../src/rpc/uploads.ts'
 import { Ledger } from '../../src/tracker/ledger.ts'
 import { MemoryLedger } from '../../src/tracker/memory-ledger.ts'
+import { completeFake } from '../support/connector.ts'
 import { DagIpfs } from '../support/dag-ipfs.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
 import { MemoryState } from '../support/memory-state.ts'
@@ -55,8 +56,8 @@ class Peer {
     const { ipfs, state, operations, clock } = this
     const store = new BlockStore({
       self: 'me',
-      ipfs,
-      verified: new VerifiedBlocks({ ipfs: {}, clock, logger: new MemoryLogger() }),
+      ipfs: completeFake(ipfs),
+      verified: new VerifiedBlocks({ ipfs: completeFake(), clock, logger: new MemoryLogger() }),
       capacity: {
         room: async () => 1e12,
         sizes: { stored: () => {} },

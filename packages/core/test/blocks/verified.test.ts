@@ -5,13 +5,14 @@ import { parseCid } from '@cluster/interface/forms'
 import { MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { VerifiedBlocks, verifiedFile } from '../../src/blocks/index.ts'
+import { completeFake } from '../support/connector.ts'
 
 const CID = 'QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn'
 const DAY = 86_400_000
 
 it('lists a block under any of its CIDs for seven days, however often it is uploaded', async () => {
   const clock = new VirtualClock()
-  const verified = new VerifiedBlocks({ ipfs: {}, clock, logger: new MemoryLogger() })
+  const verified = new VerifiedBlocks({ ipfs: completeFake(), clock, logger: new MemoryLogger() })
   for (let day = 0; day < 7; day++) {
     verified.begin('upload')(CID)
     expect(verified.has(parseCid(CID).toV1().toString())).toBe(true)
@@ -40,7 +41,12 @@ describe('after a clean stop', () => {
     onTestFinished(() => rm(folder, { recursive: true }))
     const clock = new VirtualClock()
     const start = async () => {
-      const verified = new VerifiedBlocks({ ipfs, store: verifiedFile(folder), clock, logger: new MemoryLogger() })
+      const verified = new VerifiedBlocks({
+        ipfs: completeFake(ipfs),
+        store: verifiedFile(folder),
+        clock,
+        logger: new MemoryLogger(),
+      })
       await verified.load()
       return verified
     }

@@ -3,6 +3,7 @@ import { unlessAborted } from '@cluster/runtime'
 import { VirtualClock } from '@cluster/testkit'
 import { expect, it, vi } from 'vitest'
 import { SpaceGuard } from '../../src/capacity/space-guard.ts'
+import { completeFake } from '../support/connector.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
 import { file } from '../support/uploads.ts'
 import { dagOf, noise } from './dags.ts'
@@ -17,7 +18,7 @@ it('stops a download at the reserve while its size check waits for a block', asy
   let room = 2e9
   const guard = new SpaceGuard({
     self: 'self',
-    ipfs,
+    ipfs: completeFake(ipfs),
     clock,
     onNoSpace,
     note: () => '',

@@ -18,6 +18,7 @@ import { Capacity, type CapacityDeps } from '../../src/capacity/capacity.ts'
 import { pendingCollectionFile } from '../../src/capacity/pending-collection.ts'
 import { Reclaimer, type ReclaimerDeps } from '../../src/capacity/reclaimer.ts'
 import { cidOf } from '../support/cids.ts'
+import { completeFake } from '../support/connector.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
 import { file } from '../support/uploads.ts'
 import { type Dag, dagOf, noise } from './dags.ts'
@@ -115,7 +116,7 @@ function setup(
     logger: new MemoryLogger(),
     ...change(ipfs),
   }
-  const capacity = new Capacity(deps)
+  const capacity = new Capacity({ ...deps, ipfs: completeFake(deps.ipfs) })
   const content = { collectUnattended: () => deps.collect().then(() => []), isAnyCollectable: async () => false }
   const reclaimer = new Reclaimer({ ...deps, capacity, content })
   /** Resolves to the error, or to undefined if the pin succeeds. */
@@ -291,7 +292,7 @@ describe('a batched local pin, for which Kubo would download missing blocks,', (
   it('is rejected if space is tight', async () => {
     const { ipfs, capacity } = setup(withPinLocal)
     const { cid } = ipfs.offer(await fileDag('a', 300_000))
-    await expect(capacity.ipfs.pinLocal?.([cid])).rejects.toMatchObject({ code: 'CONTENT_NOT_HERE' })
+    await expect(capacity.ipfs.pinLocal([cid])).rejects.toMatchObject({ code: 'CONTENT_NOT_HERE' })
     expect(ipfs.downloaded).toBe(0)
   })
 
@@ -299,7 +300,7 @@ describe('a batched local pin, for which Kubo would download missing blocks,', (
     const { ipfs, capacity, run } = setup(withPinLocal)
     ipfs.limit = 2e9
     const { cid } = ipfs.offer(await fileDag('a', 20_000))
-    await run(Promise.resolve(capacity.ipfs.pinLocal?.([cid])))
+    await run(capacity.ipfs.pinLocal([cid]))
     expect(ipfs.pinned.has(cid)).toBe(true)
   })
 })

@@ -7,6 +7,7 @@ import { levelHistoryStores, memoryHistoryStores } from '../../src/history/store
 import { trashFolder } from '../../src/node/trash-folder.ts'
 import { Trash } from '../../src/retention/index.ts'
 import { cidOf } from '../support/cids.ts'
+import { completeFake } from '../support/connector.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
 
 const [a, b] = [cidOf('a'), cidOf('b')]
@@ -19,7 +20,7 @@ function setup(repoSize = 0n) {
     clock,
     store,
     open: (opened: Pick<typeof store, 'open'> = store) =>
-      Trash.open({ store: opened, ipfs, clock, gracePeriodMs: 800, logger: new MemoryLogger() }),
+      Trash.open({ store: opened, ipfs: completeFake(ipfs), clock, gracePeriodMs: 800, logger: new MemoryLogger() }),
   }
 }
 

@@ -3,6 +3,7 @@ import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { encodePing } from '../../src/peers/identity.ts'
 import { SwarmLinks, type SwarmLinksDeps } from '../../src/peers/swarms.ts'
+import { completeFake } from '../support/connector.ts'
 
 const INTERVAL_MS = 30_000
 const address = '/ip4/10.0.0.2/tcp/4001'
@@ -36,7 +37,7 @@ const start = async (intervalMs: number, changes: Partial<SwarmLinksDeps> = {}):
   const pings = new Map<string, Metric>()
   const links = new SwarmLinks({
     self: 'self',
-    ipfs: {
+    ipfs: completeFake({
       swarmPeers: async () => connected,
       ...(asked && { askedPeers: async () => asked ?? [] }),
       async connectSwarms(addresses, { isLasting } = {}) {
@@ -45,7 +46,7 @@ const start = async (intervalMs: number, changes: Partial<SwarmLinksDeps> = {}):
         connected.push('ipfs of other')
         if (isLasting) asked?.push('ipfs of other')
       },
-    },
+    }),
     monitor: {
       latest: () => [...pings.values()],
       onMetric(listener) {
@@ -163,7 +164,7 @@ describe('the links of one peer', () => {
     const node = { peered: new Set<string>(), ever: new Set<string>(), most: 0, checks: 0, isStalled: false }
     const links = new SwarmLinks({
       self: 'peer 00',
-      ipfs: {
+      ipfs: completeFake({
         async swarmPeers() {
           node.checks++
           return [...node.peered]
@@ -175,7 +176,7 @@ describe('the links of one peer', () => {
         async releaseSwarms(nodes) {
           for (const each of nodes) node.peered.delete(each)
         },
-      },
+      }),
       monitor: {
         latest: () => members.map((peer) => pingOf(peer, [address])),
         onMetric(listener) {

@@ -8,6 +8,7 @@ import { Ledger } from '../../src/tracker/ledger.ts'
 import type { PinLedger } from '../../src/tracker/ledger-store.ts'
 import { Operations } from '../../src/tracker/operations.ts'
 import { StatePinTracker } from '../../src/tracker/pin-tracker.ts'
+import { completeFake } from './connector.ts'
 import { trackerPolicy } from './policy.ts'
 
 interface Options
@@ -42,6 +43,7 @@ export function trackerOf({ ledger, sources, ...options }: Options): TestTracker
       ...sources,
     },
     ...options,
+    ipfs: completeFake(options.ipfs),
   }
   const operations = new Operations(deps)
   return Object.assign(new StatePinTracker(operations, { ...deps, retention: new ReplicaRetention(deps) }), {

@@ -4,6 +4,7 @@ import { hadReplica, Ledger } from '../../src/tracker/ledger.ts'
 import { ENTRIES, type LedgerMark, markOf } from '../../src/tracker/ledger-store.ts'
 import { MemoryLedger } from '../../src/tracker/memory-ledger.ts'
 import { cidOf } from '../support/cids.ts'
+import { completeFake } from '../support/connector.ts'
 
 const [a, b] = [cidOf('a'), cidOf('b')]
 
@@ -37,7 +38,7 @@ describe('ownership of an IPFS pin', () => {
   })
 
   it('depends only on the ledger if IPFS has no other users', async () => {
-    expect(await withPin('held').own.ownsPin({}, a, {})).toBe(true)
+    expect(await withPin('held').own.ownsPin(completeFake(), a, {})).toBe(true)
   })
 })
 

@@ -7,6 +7,7 @@ import { expect, it } from 'vitest'
 import { withTraces } from '../../../consensus-raft/src/log/traces.ts'
 import { TracedPins } from '../../src/tracker/traced-pins.ts'
 import { cidOf } from '../support/cids.ts'
+import { completeFake } from '../support/connector.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
 
 const trace = (n: number) => `00-${String(n).padStart(32, '0')}-0000000000000001-01`
@@ -23,7 +24,7 @@ it('an IPFS pin is attached to the trace of the last request that wrote it, if t
   }
   const pinset = await PinState.open({ stores: memoryStores(), clock: new VirtualClock(), logger: silentLogger })
   const traced = new TracedPins(tracing)
-  const [state, ipfs] = [withTraces(pinset, traced.record), traced.ipfs(new FakeIpfs('ipfs'))]
+  const [state, ipfs] = [withTraces(pinset, traced.record), traced.ipfs(completeFake(new FakeIpfs('ipfs')))]
   pinset.onChange((changes) => traced.forgetFormer(changes))
   const [a, b] = [pinOf(cidOf('a')), pinOf(cidOf('b'))]
   let index = 0

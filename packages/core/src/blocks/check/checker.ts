@@ -3,7 +3,6 @@ import {
   type AbortOptions,
   type Alert,
   type CidText,
-  type IpfsConnector,
   isClusterError,
   PinType,
   pinOf,
@@ -13,6 +12,7 @@ import {
   type Startable,
 } from '@cluster/interface'
 import { Deadline, PEER_TIMEOUT_MS, timedOutAfter, within } from '@cluster/runtime'
+import type { CompleteConnector } from '../../common/connector.ts'
 import { ExpiringSet } from '../../common/expiring-set.ts'
 import { PolledTasks, type PollOptions } from '../../common/polled-tasks.ts'
 import { scrubSettingsOf } from '../../settings/cluster.ts'
@@ -29,7 +29,7 @@ import { CheckResults } from './results.ts'
 import { Scrubber, type ScrubberDeps } from './scrubber.ts'
 
 export type CheckerDeps = ScrubberDeps & {
-  readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'blockSizes' | 'onBadBlock'>
+  readonly ipfs: Pick<CompleteConnector, 'blockGet' | 'blockSizes' | 'onBadBlock'>
   readonly tracker: Pick<ControlledTracker, 'holding' | 'repair'>
   readonly reader: Pick<BlockReader, 'copiesOf'>
   readonly verified: VerifiedBlocks
@@ -58,8 +58,6 @@ const REPORT_INTERVAL_MS = 10_000
 const LOG_INTERVAL_MS = 1_000
 /** Further blocks that the IPFS node reports are replaced when a scrub has found their pins. */
 const REPLACING_MAX = 32
-/** A node that stores no blocks has to be believed. */
-const NOTHING_READ: ReadBack = { blocks: 0, bytes: 0, mended: 0, bad: 0, why: '' }
 
 /**
  * Reads this peer's replicas from disk, for scrubs, `verify`, handovers and quotas. It has the tracker repair a
@@ -99,7 +97,7 @@ export class ReplicaChecker implements Startable {
 
   async load(): Promise<void> {
     await this.#scrubber.load()
-    this.#unsubscribe = this.#deps.ipfs.onBadBlock?.((block) => this.reportBadBlock(block))
+    this.#unsubscribe = this.#deps.ipfs.onBadBlock((block) => this.reportBadBlock(block))
   }
 
   /** Starts the scrubs. Checks and reports work before that. */
@@ -172,7 +170,7 @@ export class ReplicaChecker implements Startable {
     this.#reported.add(owner?.cid ?? cid)
     const isExpected = owner
       ? (await tracker.holding(owner.cid, options)) === 'pin'
-      : (await ipfs.blockSizes?.([cid], options))?.[0] !== undefined
+      : (await ipfs.blockSizes([cid], options))[0] !== undefined
     if (!isExpected) return
     try {
       // The block may have arrived meanwhile.
@@ -192,8 +190,8 @@ export class ReplicaChecker implements Startable {
     this.#replacing.add(cid)
     try {
       const options = { copiesOf: reader.copiesOf(pinOf(cid)), signal: this.#stopping.signal }
-      const found = await ipfs.readBack?.({ cid, maxDepth: 0 }, options)
-      if (found?.repaired) logger.info('refetched a corrupt block', { cid })
+      const found = await ipfs.readBack({ cid, maxDepth: 0 }, options)
+      if (found.repaired) logger.info('refetched a corrupt block', { cid })
     } finally {
       this.#replacing.delete(cid)
     }
@@ -230,7 +228,7 @@ export class ReplicaChecker implements Startable {
       await resumable?.onBlock(bytes, position)
       await this.#budget.pace(Math.max(bytes, PAGE_BYTES), options)
     }
-    const reading = ipfs.readBack?.(depth === 'root' ? { cid: pin.cid, maxDepth: 0 } : pin, {
+    const found = await ipfs.readBack(depth === 'root' ? { cid: pin.cid, maxDepth: 0 } : pin, {
       isWhole: depth === 'whole',
       signal: idle.signal,
       onIntact: this.#deps.verified.begin('check'),
@@ -242,7 +240,6 @@ export class ReplicaChecker implements Startable {
         counted = bytes
       },
     })
-    const found = (await reading) ?? NOTHING_READ
     return { found, uncounted: Math.max(0, found.bytes - counted) }
   }
 

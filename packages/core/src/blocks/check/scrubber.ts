@@ -3,7 +3,6 @@ import {
   type Alert,
   type CidText,
   type Clock,
-  type IpfsConnector,
   type ListOptions,
   type Logger,
   nanosOf,
@@ -19,6 +18,7 @@ import {
 import { parseCid } from '@cluster/interface/forms'
 import { alertOf, Loop, unlessAborted } from '@cluster/runtime'
 import type { Capacity } from '../../capacity/capacity.ts'
+import type { CompleteConnector } from '../../common/connector.ts'
 import { isIpfsUnreachable } from '../../common/ipfs-unreachable.ts'
 import type { OwnIdentity } from '../../peers/index.ts'
 import { type ClusterSettings, scrubSettingsOf } from '../../settings/cluster.ts'
@@ -34,7 +34,7 @@ export interface ScrubberDeps {
   readonly settings: Pick<ClusterSettings, 'scrubIntervalMs' | 'scrubBytesPerSecond'>
   readonly identity: Pick<OwnIdentity, 'ipfsIdentity'>
   readonly tracker: Pick<ControlledTracker, 'status' | 'isRepairing'>
-  readonly ipfs: Pick<IpfsConnector, 'pinLsCid' | 'readBack'>
+  readonly ipfs: Pick<CompleteConnector, 'pinLsCid' | 'readBack' | 'storesBlocks'>
   readonly state: StateReader
   readonly capacity: { readonly own: Pick<Capacity['own'], 'space'> }
   /** Without it, a restart begins a new scrub. */
@@ -118,7 +118,7 @@ export class Scrubber implements Startable {
   }
 
   async start(): Promise<void> {
-    this.#isRunning = this.#deps.ipfs.readBack !== undefined
+    this.#isRunning = this.#deps.ipfs.storesBlocks
     this.#wake()
   }
 
@@ -184,7 +184,7 @@ export class Scrubber implements Startable {
   /** Undefined if the IPFS node stores no blocks. */
   get status(): ScrubStatus | undefined {
     const { settings, state, ipfs } = this.#deps
-    if (ipfs.readBack === undefined) return undefined
+    if (!ipfs.storesBlocks) return undefined
     const { scrub, last, corruptBlocks, repairedBlocks } = this.#record
     return {
       intervalMs: scrubSettingsOf(settings).intervalMs,

@@ -4,7 +4,6 @@ import {
   type CidText,
   type Clock,
   ClusterError,
-  type IpfsConnector,
   isAllocatedTo,
   isClusterError,
   type PeerId,
@@ -15,6 +14,7 @@ import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { Deadline, nearestFirst, unlessAborted } from '@cluster/runtime'
 import { type Demand, ReadBudget } from '@cluster/runtime/read-budget'
 import type { CID } from 'multiformats/cid'
+import type { CompleteConnector } from '../../common/connector.ts'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
 import { ExpiringSet } from '../../common/expiring-set.ts'
 import { lru } from '../../common/lru.ts'
@@ -51,7 +51,7 @@ export interface BlockReaderDeps extends BlockFromDeps {
   readonly members: () => readonly PeerId[]
   readonly isConnected: (peer: PeerId) => boolean
   readonly policy: Pick<ConsensusPolicy, 'distrusts'>
-  readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'sourceCount'>
+  readonly ipfs: Pick<CompleteConnector, 'blockGet' | 'sourceCount'>
   /** Has IPFS fetch a block, which it then stores. Throws PEER_FULL. */
   readonly fetchBlock: (cid: CidText, options: AbortOptions) => Promise<Uint8Array>
   readonly clock: Clock
@@ -185,7 +185,7 @@ export class BlockReader {
   async #fromNetwork(session: Session, cid: CID, { signal }: Demand): Promise<Uint8Array> {
     const { ipfs, clock } = this.#deps
     const expired = () =>
-      new ClusterError('IPFS_NO_PROGRESS', { cid: `${cid}`, afterMs: NETWORK_TIMEOUT_MS, asked: ipfs.sourceCount?.() })
+      new ClusterError('IPFS_NO_PROGRESS', { cid: `${cid}`, afterMs: NETWORK_TIMEOUT_MS, asked: ipfs.sourceCount() })
     using deadline = new Deadline(clock, NETWORK_TIMEOUT_MS, { signal, expired })
     return await unlessAborted(this.#throughIpfs(session, cid, { signal: deadline.signal }), deadline.signal)
   }

@@ -1,7 +1,8 @@
 import { setMaxListeners } from 'node:events'
-import { type CidText, type Clock, type IpfsConnector, isClusterError, type Logger } from '@cluster/interface'
+import { type CidText, type Clock, isClusterError, type Logger } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { pause, unlessAborted } from '@cluster/runtime'
+import type { CompleteConnector } from '../../common/connector.ts'
 import type { Ledger } from '../../tracker/ledger.ts'
 import { decodeNode } from './node-format.ts'
 
@@ -20,16 +21,12 @@ export interface LeaseNode {
 }
 
 export interface LeaseNodesDeps {
-  readonly ipfs: Pick<IpfsConnector, 'unpin' | 'unpinTemporary' | 'blockGet' | 'indexVersion'>
+  readonly ipfs: Pick<CompleteConnector, 'unpinTemporary' | 'blockGet' | 'indexVersion'>
   readonly ledger: Pick<Ledger, 'get' | 'list' | 'forget'>
   readonly trash?: { whenSaved(cid: CidText): Promise<void> } | undefined
   readonly clock: Clock
   readonly logger: Logger
 }
-
-/** Whether the pin of a node can be removed again. */
-export const canUnpinNodes = ({ keepsPins, unpinTemporary }: IpfsConnector): boolean =>
-  !keepsPins || unpinTemporary !== undefined
 
 /** Counts the leases that share each node, and removes a node from IPFS and the ledger when the last has ended. */
 export class LeaseNodes {
@@ -96,7 +93,7 @@ export class LeaseNodes {
     const cid = parseCid(text)
     if (isIdentity(cid)) return cid.multihash.digest
     // This throws while IPFS rebuilds its index, and would report the node as missing.
-    await ipfs.indexVersion?.({ signal })
+    await ipfs.indexVersion({ signal })
     try {
       return await ipfs.blockGet(text, { isOffline: true, signal })
     } catch (err) {
@@ -109,7 +106,7 @@ export class LeaseNodes {
   async #remove({ cid, isPinned, written }: LeaseNode): Promise<void> {
     const { ipfs, ledger, trash, clock } = this.#deps
     const { signal } = this.#stopped
-    const request = () => ipfs.unpinTemporary?.(cid, { signal }) ?? ipfs.unpin(cid, { signal })
+    const request = () => ipfs.unpinTemporary(cid, { signal })
     const unpin = () => this.#retry(cid, () => this.#inLane(request))
     // An unpin that overtook the write would leave the node pinned for good. The trash takes over first.
     const saved = trash && this.#retry(cid, () => trash.whenSaved(cid))

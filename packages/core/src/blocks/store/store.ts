@@ -31,7 +31,7 @@ import { confirms, hadReplica, type Ledger } from '../../tracker/ledger.ts'
 import type { VerifiedBlocks } from '../verified.ts'
 import { Gate } from './gate.ts'
 import { GroupCommit } from './group-commit.ts'
-import { canUnpinNodes, LeaseNodes } from './lease-nodes.ts'
+import { LeaseNodes } from './lease-nodes.ts'
 import { type Lease, Leases, type LeasesDeps, plainTerms } from './leases.ts'
 import { refsOf, StoredCopies } from './stored-copies.ts'
 import { type Batch, fetchBatch, fetchDags, pinsNodes, type WriterDeps, writeBatches } from './writer.ts'
@@ -263,7 +263,7 @@ export class BlockStore implements Startable {
     const onCaughtUp = leases.beforeCatchUp()
     const endDueLeases: Collection['endDueLeases'] = async ({ endsInterrupted, ...options }) => {
       await onCaughtUp()
-      if (endsInterrupted || !(canUnpinNodes(ipfs) || ipfs.canKeepBlocks)) leases.releaseInterrupted()
+      if (endsInterrupted || !(ipfs.canUnpinTemporary || ipfs.canKeepBlocks)) leases.releaseInterrupted()
       await within(clock, UNPIN_WAIT_MS, options, () => this.#nodes.whenUnpinned()).catch(() =>
         options.signal?.throwIfAborted(),
       )
@@ -346,7 +346,7 @@ export class BlockStore implements Startable {
       for await (const { cid, links, terms } of this.#nodes.found()) {
         const lease = leases.recover(cid, terms)
         this.#deps.capacity.uploads.recovered(lease.upload)
-        const node = { cid, isPinned: canUnpinNodes(ipfs), written: Promise.resolve(true) }
+        const node = { cid, isPinned: ipfs.canUnpinTemporary, written: Promise.resolve(true) }
         leases.attach(lease, node, pinsNodes(ipfs, lease) ? [] : [cid, ...links])
       }
     }

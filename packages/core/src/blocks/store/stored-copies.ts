@@ -5,9 +5,8 @@ import {
   type CidText,
   type Clock,
   ClusterError,
-  type IpfsConnector,
-  isClusterError,
 } from '@cluster/interface'
+import { type CompleteConnector, storedBlock } from '../../common/connector.ts'
 import { BATCH_BLOCKS, BLOCK_STATE } from '../../rpc/uploads.ts'
 import type { VerifiedBlocks } from '../verified.ts'
 import type { Gate } from './gate.ts'
@@ -26,7 +25,7 @@ interface Answer {
 }
 
 interface StoredCopiesDeps {
-  readonly ipfs: Pick<IpfsConnector, 'blockSizes' | 'blockGet' | 'readBack'>
+  readonly ipfs: Pick<CompleteConnector, 'hasBlockIndex' | 'blockSizes' | 'blockGet' | 'readBack'>
   readonly gate: Pick<Gate, 'closing'>
   readonly verified: VerifiedBlocks
   readonly clock: Clock
@@ -74,8 +73,8 @@ export class StoredCopies {
     write: (corrupt: ReadonlySet<CidText>) => Promise<void>,
   ): Promise<void> {
     const { ipfs, verified } = this.#deps
-    // Such a connector cannot tell a corrupt block from a missing one.
-    if (ipfs.blockSizes === undefined) return write(new Set())
+    // Without an index, a corrupt block looks like a missing one.
+    if (!ipfs.hasBlockIndex) return write(new Set())
     const onIntact = verified.begin('upload')
     const unknown = blocks.filter(({ cid }) => this.#takeAnswer(cid, options) !== BLOCK_STATE.missing)
     const states = await this.#lookUp(unknown, options)
@@ -86,8 +85,8 @@ export class StoredCopies {
   /** Overwrites a copy if it is still corrupt after the write. That often replaces it, even an unreadable one. */
   async replace({ cid, data }: Block, options: AbortOptions): Promise<void> {
     const copiesOf = () => ReadableStream.from([data])
-    const read = await this.#deps.ipfs.readBack?.({ cid, maxDepth: 0 }, { ...options, copiesOf })
-    if (read !== undefined && read.bad > 0) throw new ClusterError('IPFS_FAILED', { why: read.why })
+    const read = await this.#deps.ipfs.readBack({ cid, maxDepth: 0 }, { ...options, copiesOf })
+    if (read.bad > 0) throw new ClusterError('IPFS_FAILED', { why: read.why })
   }
 
   /** Throws CONTENT_NOT_HERE unless the blocks are stored and intact. */
@@ -111,13 +110,15 @@ export class StoredCopies {
     if (blocks.length === 0) return states
     const onIntact = verified.begin('upload')
     const cids = blocks.map(({ cid }) => cid)
-    const sizes = await ipfs.blockSizes?.(cids, options)
+    // Without an index, asking for the sizes would read each block twice.
+    const sizes = ipfs.hasBlockIndex ? await ipfs.blockSizes(cids, options) : undefined
     const queue = blocks.entries()
     const worker = async () => {
       for (const [i, block] of queue) {
         const size = sizes?.[i]
         if (size === block.size && !readsAll && verified.has(block.cid)) continue
-        const data = sizes === undefined || size === block.size ? await this.#read(block.cid, options) : undefined
+        const data =
+          sizes === undefined || size === block.size ? await storedBlock(ipfs, block.cid, options) : undefined
         if (data !== undefined) onIntact(block.cid)
         else if (size !== undefined) verified.clear()
         if (data?.length !== block.size) states[i] = size === undefined ? BLOCK_STATE.missing : BLOCK_STATE.corrupt
@@ -125,15 +126,5 @@ export class StoredCopies {
     }
     await Promise.all(Array.from({ length: Math.min(READ_CONCURRENCY, blocks.length) }, worker))
     return states
-  }
-
-  /** Returns undefined unless IPFS has an intact copy. */
-  async #read(cid: CidText, options: AbortOptions): Promise<Uint8Array | undefined> {
-    try {
-      return await this.#deps.ipfs.blockGet(cid, { ...options, isOffline: true })
-    } catch (err) {
-      if (!isClusterError(err, 'CONTENT_NOT_HERE')) throw err
-      return undefined
-    }
   }
 }

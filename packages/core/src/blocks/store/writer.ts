@@ -5,16 +5,15 @@ import {
   type CidText,
   type Clock,
   ClusterError,
-  type IpfsConnector,
   isOneOf,
   pinOf,
 } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { Deadline } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import type { CompleteConnector } from '../../common/connector.ts'
 import type { Ledger } from '../../tracker/ledger.ts'
 import type { Gate } from './gate.ts'
-import { canUnpinNodes } from './lease-nodes.ts'
 import type { Lease, Leases } from './leases.ts'
 import { encodeNode, rawLinks } from './node-format.ts'
 import { refsOf, type StoredCopies } from './stored-copies.ts'
@@ -43,7 +42,7 @@ export interface Batch {
 
 export interface WriterDeps {
   /** Without the guard for disk space, which would report the nodes of a lease as pins that do not fit. */
-  readonly ipfs: IpfsConnector
+  readonly ipfs: CompleteConnector
   readonly capacity: { room(options: AbortOptions): Promise<number> }
   readonly ledger: Pick<Ledger, 'set'>
   readonly clock: Clock
@@ -55,8 +54,8 @@ type Deps = WriterDeps & { readonly gate: Gate; readonly leases: Leases; readonl
  * Whether IPFS pins the nodes of a lease. If not, each collection is told to keep its blocks. An embedded node
  * never collects unasked, so a short lease saves itself the pin's synced writes.
  */
-export const pinsNodes = (ipfs: IpfsConnector, { isShort }: Lease): boolean =>
-  canUnpinNodes(ipfs) && !(isShort && ipfs.isEmbedded && ipfs.canKeepBlocks)
+export const pinsNodes = (ipfs: CompleteConnector, { isShort }: Lease): boolean =>
+  ipfs.canUnpinTemporary && !(isShort && ipfs.isEmbedded && ipfs.canKeepBlocks)
 
 /** The only path on which this peer writes uploaded blocks to IPFS. The batches share one node, which each of their leases retains. */
 export function writeBatches(deps: Deps, batches: readonly Batch[], options: AbortOptions): Promise<void> {
@@ -148,7 +147,7 @@ async function tryFetch(
       return closing.aborted ? undefined : false
     }
   }
-  if (!canUnpinNodes(ipfs) || (await capacity.room(options)) < FETCH_ROOM) return false
+  if (!ipfs.canUnpinTemporary || (await capacity.room(options)) < FETCH_ROOM) return false
   return gate.pass(attempt, options)
 }
 

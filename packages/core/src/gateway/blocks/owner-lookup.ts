@@ -1,19 +1,12 @@
-import {
-  type AbortOptions,
-  type CidText,
-  ClusterError,
-  type IpfsConnector,
-  isClusterError,
-  type StateChange,
-} from '@cluster/interface'
+import { type AbortOptions, type CidText, ClusterError, isClusterError, type StateChange } from '@cluster/interface'
 import { isIdentity } from '@cluster/interface/forms'
 import type { CID } from 'multiformats/cid'
-import { type BlockFromDeps, blockFrom } from '../../rpc/block-from.ts'
+import type { CompleteConnector } from '../../common/connector.ts'
 import type { BlockOwners } from '../../rpc/block-owners.ts'
 import type { BlockIndex, BlockIndexDeps } from './block-index.ts'
 import type { ServedPins } from './served-pins.ts'
 
-export type OwnerLookupDeps = BlockIndexDeps & BlockFromDeps & { readonly ipfs: Pick<IpfsConnector, 'blockSizes'> }
+export type OwnerLookupDeps = BlockIndexDeps & { readonly ipfs: Pick<CompleteConnector, 'blockSizes'> }
 
 const NONE: BlockOwners = { owners: [], isIndexing: false, isRuledOut: false }
 
@@ -69,9 +62,7 @@ export class OwnerLookup {
   }
 
   async #has(cid: CID, options: AbortOptions): Promise<boolean> {
-    const { self, ipfs } = this.#deps
     if (isIdentity(cid)) return true
-    if (ipfs.blockSizes === undefined) return (await blockFrom(this.#deps, self, cid, options)) !== undefined
-    return (await ipfs.blockSizes([cid.toString()], options))[0] !== undefined
+    return (await this.#deps.ipfs.blockSizes([cid.toString()], options))[0] !== undefined
   }
 }

@@ -1,0 +1,86 @@
+import { IpfsPinStatus, pinOf } from '@cluster/interface'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { completeConnector } from '../../src/common/connector.ts'
+import { cidOf } from '../support/cids.ts'
+import { completeFake } from '../support/connector.ts'
+import { FakeIpfs } from '../support/fake-ipfs.ts'
+import { World } from '../support/world.ts'
+
+const [a, b, data] = [cidOf('a'), cidOf('b'), Buffer.from('a')]
+
+function without(method: keyof FakeIpfs) {
+  const fake = new FakeIpfs()
+  Object.assign(fake, { [method]: undefined })
+  return { fake, ipfs: completeConnector(fake) }
+}
+
+it('reads no member before it is used, and keeps `this`', async () => {
+  class Lazy extends FakeIpfs {
+    #count: number | undefined
+    open() {
+      this.#count = 5
+    }
+    get outageCount() {
+      if (this.#count === undefined) throw new Error('not started')
+      return this.sourceCount
+    }
+    sourceCount() {
+      return this.#count ?? 0
+    }
+  }
+  const fake = new Lazy()
+  const ipfs = completeConnector(fake)
+  const { outageCount, ownerOf } = ipfs
+  expect(ipfs.isShared).toBe(false)
+  Object.assign(fake, { ownerOf: async () => 'user' }).open()
+  expect([outageCount(), ipfs.isShared, await ownerOf(a)]).toEqual([5, true, 'user'])
+})
+
+it('claims no pins of a shared node that has no pin names', async () => {
+  const pinLs = () => ReadableStream.from([{ cid: a, status: IpfsPinStatus.recursive }])
+  expect(await Array.fromAsync(completeFake({ pinLs }).namedPins())).toHaveLength(1)
+  expect(await Array.fromAsync(completeFake({ pinLs, ownerOf: async () => 'user' }).namedPins())).toEqual([])
+})
+
+it('pins offline without `pinLocal`', async () => {
+  const pin = vi.fn(async () => {})
+  await completeFake({ pin }).pinLocal([a, b])
+  expect(pin.mock.calls).toEqual([a, b].map((cid) => [pinOf(cid), { isOffline: true }]))
+})
+
+it('announces nothing without `provide`', async () => {
+  const ipfs = completeFake({ canProvide: true })
+  expect(ipfs.canProvide).toBe(false)
+  await expect(ipfs.provide(a, new AbortController())).rejects.toThrow('has no method provide')
+})
+
+it('sizes blocks by reading them, and does not take an outage for a loss', async () => {
+  const { fake, ipfs } = without('readBack')
+  fake.blocks.set(a, data)
+  expect(await ipfs.blockSizes([a, b])).toEqual([1, undefined])
+  fake.away = true
+  await expect(ipfs.blockSizes([a])).rejects.toMatchObject({ code: 'IPFS_UNREACHABLE' })
+  await expect(ipfs.readBack(pinOf(a))).rejects.toMatchObject({ code: 'IPFS_UNREACHABLE' })
+})
+
+describe('without `readBack`', () => {
+  it.each([true, false])('a repair counts only if the block can then be read (%s)', async (isWritten) => {
+    const { fake, ipfs } = without('readBack')
+    if (!isWritten) vi.spyOn(fake, 'blockPut').mockResolvedValue()
+    const read = await ipfs.readBack(pinOf(a), { copiesOf: () => ReadableStream.from([data]) })
+    expect(read).toMatchObject(isWritten ? { repaired: 1, bad: 0 } : { repaired: 0, bad: 1 })
+  })
+
+  it.each([true, false])('another peer may stop only if the blocks can be read (%s)', async (isSafe) => {
+    const world = await World.start(2)
+    onTestFinished(() => world.stop())
+    const { ipfs, cluster } = world.first
+    Object.assign(ipfs, { readBack: undefined })
+    ipfs.blocks.set(a, data)
+    await world.run(cluster.pin(pinOf(a)))
+    await world.clock.advance(5_000)
+    if (!isSafe) ipfs.lost.add(a)
+    const { stop } = await world.run(cluster.peerCheck(world.peer(1).id))
+    expect(stop.pins.count).toBe(isSafe ? 0 : 1)
+  })
+})
