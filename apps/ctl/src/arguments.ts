@@ -150,13 +150,13 @@ export function selectionArgument(flags: SelectionFlagValues): SelectionOptions 
   const [after, before] = [timeArgument('after', flags.after), timeArgument('before', flags.before)]
   if (flags.limit < 0) throw new ClientError('parsing limit', 'must be a positive number')
   return {
-    ...(flags.name === '' ? {} : { name: flags.name }),
-    ...(flags.search ? { search: flags.search } : {}),
+    name: flags.name || undefined,
+    search: flags.search || undefined,
     metadata: metadataArgument(flags.metadata),
-    ...(after === undefined ? {} : { after }),
-    ...(before === undefined ? {} : { before }),
-    ...(flags.limit === 0 ? {} : { limit: flags.limit }),
-    ...(flags.cursor === '' ? {} : { cursor: cidArgument(flags.cursor, 'parsing cursor') }),
+    after,
+    before,
+    limit: flags.limit || undefined,
+    cursor: flags.cursor === '' ? undefined : cidArgument(flags.cursor, 'parsing cursor'),
   }
 }
 

@@ -18,7 +18,7 @@ const follow = (feed: ChangeFeed, since?: number) => {
   const control = new AbortController()
   const { signal } = control
   const reading = (async () => {
-    for await (const some of feed.read({ ...(since === undefined ? {} : { since }), signal })) seen.push(...some)
+    for await (const some of feed.read({ since, signal })) seen.push(...some)
   })()
   const ended = reading.then(
     () => 'ended',

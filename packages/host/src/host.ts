@@ -49,7 +49,7 @@ export interface HostDeps {
   /** Answers machines that have a join token instead of the secret. Default: they are disconnected. */
   joins?: JoinListener | undefined
   /** Connects members that cannot dial each other. Default: the host neither relays nor uses relays. */
-  relays?: Relays
+  relays?: Relays | undefined
 }
 
 /**

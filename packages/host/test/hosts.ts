@@ -60,10 +60,7 @@ export async function startPeer(config: Partial<HostConfig> = {}, extras: TestPe
   const dns = extras.dns ? { dns: extras.dns } : {}
   const addressesOf = (peer: PeerId) => book.addressesOf(peer)
   const relays = extras.relay && new Relays({ ...extras.relay, addressesOf, clock: systemClock, logger })
-  const host = await createHost(
-    { privateKey, book, logger, agentVersion, bandwidth, ...dns, ...(relays && { relays }) },
-    full,
-  )
+  const host = await createHost({ privateKey, book, logger, agentVersion, bandwidth, ...dns, relays }, full)
   await startHost(host, full)
   const connections = new PeerConnections(
     { libp2p: host, book, clock: extras.clock ?? systemClock, random: new SeededRandom(1), logger, relays },

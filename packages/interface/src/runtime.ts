@@ -1,6 +1,7 @@
 /** Ports to the runtime environment. Programs use the real implementations, and tests use fakes. */
 
 export interface AbortOptions {
+  /** Cancels the call. The type excludes `undefined`, so that a port can pass its options on to `fetch` or libp2p. */
   signal?: AbortSignal
 }
 

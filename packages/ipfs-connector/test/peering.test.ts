@@ -17,7 +17,7 @@ async function temporaryFolder(): Promise<string> {
 
 async function start(settings: object, clock?: VirtualClock): Promise<EmbeddedConnector> {
   const config = embeddedConfig.parse({ listen_multiaddress: '/ip4/127.0.0.1/tcp/0', ...settings })
-  const node = new EmbeddedConnector({ config, ...(clock && { clock }) })
+  const node = new EmbeddedConnector({ config, clock })
   await node.start()
   onTestFinished(() => node.stop())
   return node

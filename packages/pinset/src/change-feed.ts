@@ -55,7 +55,10 @@ export class ChangeFeed {
    * Yields the changes after `since` (or from now on) in log order, indefinitely. `replaced` means that changes were
    * missed and the whole pinset has to be read again. Throws STOPPED.
    */
-  async *read({ since, signal }: { since?: number } & AbortOptions = {}): AsyncGenerator<readonly StateChange[]> {
+  async *read({
+    since,
+    signal,
+  }: { since?: number | undefined } & AbortOptions = {}): AsyncGenerator<readonly StateChange[]> {
     const isKnown = since === undefined || (await this.#reaches(since, signal))
     let at = since === undefined ? this.#end : isKnown ? this.#positionAfter(since) : -1
     for (;;) {

@@ -17,7 +17,7 @@ export type PinOverrides = Partial<Pick<Pin, 'replicationFactorMin' | 'replicati
 export interface PinTextOptions {
   /** The name of the input, for error messages. */
   readonly file: string
-  readonly overrides?: PinOverrides
+  readonly overrides?: PinOverrides | undefined
   /** Reject pins that are too large to be replicated, backed up or unpinned. */
   readonly limitsSize?: boolean
   /** Also yields the lines of accounts, as JSON, for `accountLineOf`. By default they are skipped. */

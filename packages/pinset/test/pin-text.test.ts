@@ -8,7 +8,7 @@ import { vectors } from './golden-vectors.ts'
 import { cidOf, PEERS } from './samples.ts'
 
 const recordsOf = (text: string, overrides?: PinOverrides): readonly Uint8Array[] => {
-  const reader = new PinTextReader({ file: 'pins.json', ...(overrides && { overrides }) })
+  const reader = new PinTextReader({ file: 'pins.json', overrides })
   const bytes = Buffer.from(text)
   const records: Uint8Array[] = []
   for (let at = 0; at < bytes.length; at += 50) records.push(...reader.read(bytes.subarray(at, at + 50)))

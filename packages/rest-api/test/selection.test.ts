@@ -106,7 +106,7 @@ const pages = async <T extends { cid: string }>(
   const items: T[] = []
   for (;;) {
     const cursor = items.at(-1)?.cid
-    const page = await Array.fromAsync(ask({ limit, ...(cursor === undefined ? {} : { cursor }) }))
+    const page = await Array.fromAsync(ask({ limit, cursor }))
     items.push(...page)
     if (page.length < limit) return items
   }

@@ -21,7 +21,7 @@ export type Reply<T> = { peer: PeerId; value: T } | { peer: PeerId; error: unkno
 export async function* callAll<T>(
   peers: readonly PeerId[],
   call: (peer: PeerId, options: { signal: AbortSignal }) => Promise<T>,
-  { clock, signal, limitMs = PEER_TIMEOUT_MS }: { clock: Clock; limitMs?: number } & AbortOptions,
+  { clock, signal, limitMs = PEER_TIMEOUT_MS }: { clock: Clock; signal?: AbortSignal | undefined; limitMs?: number },
 ): AsyncIterable<Reply<T>> {
   if (peers.length === 0) return
   // All calls share one deadline: an abort signal per peer would cost more CPU than the call itself.

@@ -160,7 +160,7 @@ export class LabCluster implements AsyncDisposable {
     const { enter } = host.namespace
     const env = { ...BASE_ENV, ...this.#options.env }
     const { consensus } = this.#options
-    const setup = { name, folder, ports, secret: this.secret, env, enter, ...(consensus && { consensus }) }
+    const setup = { name, folder, ports, secret: this.secret, env, enter, consensus }
     const peer = new LabPeer(host, { ...setup, ipfs })
     this.peers.push(peer)
     await peer.init()

@@ -34,7 +34,7 @@ export interface PeerSetup {
   /** `embedded`, or the API address of a Kubo. */
   ipfs: 'embedded' | { kubo: string }
   /** Default: raft. */
-  consensus?: 'crdt'
+  consensus?: 'crdt' | undefined
   /** Environment for `init` and every start. */
   env: Record<string, string>
   /** A command prefix that runs programs on the peer's host, if that is not this machine. */

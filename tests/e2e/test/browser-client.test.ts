@@ -20,7 +20,7 @@ const DATA = 2
 declare const cluster: { readonly createClient: typeof createClient }
 
 /** Runs in the page and resolves with the outcome of each call. */
-const tryClient = async (options: { host: string; auth?: typeof USER; type: number }): Promise<object> => {
+const tryClient = async (options: { host: string; auth?: typeof USER | undefined; type: number }): Promise<object> => {
   const { type, ...where } = options
   const client = cluster.createClient(where)
   let cid = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
@@ -103,8 +103,7 @@ describe('the client in a cross-origin page', NEEDS_CHROMIUM, () => {
     )
     await peer.ctlOk('--basic-auth', `${USER.user}:${USER.password}`, '--force-http', 'config', 'reload')
   }
-  const use = (auth?: typeof USER) =>
-    page.evaluate(tryClient, { host: peer.restUrl, type: DATA, ...(auth && { auth }) })
+  const use = (auth?: typeof USER) => page.evaluate(tryClient, { host: peer.restUrl, type: DATA, auth })
 
   it('is read-only by default, and reports a CORS error for other calls', async () => {
     const refused = expect.stringContaining(`CORS: the peer does not allow this request from origin ${origin}`)

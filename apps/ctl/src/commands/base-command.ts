@@ -307,7 +307,7 @@ function clientOptions(
     transport: warningIfUntrusted(withinRate(flags.debug ? debugTransport(transport, log) : transport), (text) =>
       process.stderr.write(text),
     ),
-    ...(auth && { auth }),
-    ...(account && { account }),
+    auth,
+    account,
   }
 }

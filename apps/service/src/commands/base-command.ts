@@ -27,7 +27,7 @@ export interface Session {
   /** Set if the directory is that of `ipfs-cluster-follow`. */
   isFollower?: boolean
   /** Adapts the commands in a piece of advice to this peer. Set for a follower. */
-  reword?: (text: string) => string
+  reword?: ((text: string) => string) | undefined
 }
 
 interface GlobalFlags {
@@ -89,7 +89,7 @@ export abstract class BaseCommand extends GoCommand {
       setLogLevels: (text) => levels.reset(levelsOf(flags, text)),
       logTail,
       env: process.env,
-      ...(reword && { reword }),
+      reword,
     }
   }
 

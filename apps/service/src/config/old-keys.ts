@@ -6,13 +6,13 @@ interface Moved {
   to: string
   fix: string
   /** The default of the new key. */
-  byDefault?: Json
+  byDefault?: Json | undefined
 }
 
 const movedTo = (to: string, byDefault?: Json): Moved => ({
   to,
   fix: `use ${to} instead`,
-  ...(byDefault !== undefined && { byDefault }),
+  byDefault,
 })
 
 /** Obsolete keys of service.json, by section. Go releases from 0.3 on used them, but Go release 1.1.6 ignores them. */

@@ -71,7 +71,7 @@ export async function createIpfs(
       storage_max: `${storage_max}B`,
     },
     ...adapters,
-    ...(relay && { relay }),
+    relay,
   })
   const [own, state] = await Promise.all([diskSpaceOf(folder), diskSpaceOf(modeOf(config).folder.path)])
   return {

@@ -46,7 +46,7 @@ export function clientOf(
     // loopback address.
     verifyTls: false,
     timeoutMs,
-    ...(auth && { auth }),
+    auth,
   })
   return { client, host }
 }

@@ -165,7 +165,7 @@ export class Membership {
   async whenReady({
     signal,
     onWaiting,
-  }: AbortOptions & { onWaiting?: (waiting: Waiting) => void } = {}): Promise<void> {
+  }: AbortOptions & { onWaiting?: ((waiting: Waiting) => void) | undefined } = {}): Promise<void> {
     const options = signal === undefined ? {} : { signal }
     const wait = async (waiting: () => Waiting | undefined): Promise<void> => {
       const now = waiting()
@@ -175,7 +175,7 @@ export class Membership {
     }
     await wait(() => (this.isMember(this.#deps.raft.id) ? undefined : { for: 'membership' }))
     await wait(() => (this.leader() === undefined ? { for: 'leader', missing: this.missing() } : undefined))
-    await this.whenCaughtUp({ ...options, ...(onWaiting && { onWaiting }) })
+    await this.whenCaughtUp({ ...options, onWaiting })
     if (this.#expectsVote()) {
       onWaiting?.({ for: 'vote' })
       await this.#awaitVote(options)
@@ -226,7 +226,7 @@ export class Membership {
   async whenCaughtUp({
     signal,
     onWaiting,
-  }: AbortOptions & { onWaiting?: (waiting: Waiting) => void } = {}): Promise<void> {
+  }: AbortOptions & { onWaiting?: ((waiting: Waiting) => void) | undefined } = {}): Promise<void> {
     const options = signal === undefined ? {} : { signal }
     const { raft } = this.#deps
     while (this.#target === undefined) {

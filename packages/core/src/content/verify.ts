@@ -86,7 +86,7 @@ export async function* verifyAll(
       return failedCheck(peer, err)
     }
   }
-  const options = { clock, limitMs: TIMEOUT_MS, ...(signal && { signal }) }
+  const options = { clock, limitMs: TIMEOUT_MS, signal }
   const peers = local ? [self] : [...peerSet.storagePeers(), ...(deps.policy.sync.offlinePeers?.() ?? [])]
   const to = signal ? { signal } : {}
   const countsReplicas = !local && cid === undefined

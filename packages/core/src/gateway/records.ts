@@ -88,11 +88,11 @@ export async function readRecord(state: StateReader, cid: CidText): Promise<Gate
 export async function listRecords(
   state: StateReader,
   kind: Kind,
-  { signal, fields = {} }: { readonly fields?: Fields } & AbortOptions,
+  { fields = {}, ...options }: { readonly fields?: Fields } & AbortOptions,
 ): Promise<GatewayRecord[]> {
   const metadata = Object.entries({ [PinKey.recordKind]: kind, ...fields })
   const found: GatewayRecord[] = []
-  for await (const chunk of state.list({ criteria: { metadata }, ...(signal && { signal }) }))
+  for await (const chunk of state.list({ ...options, criteria: { metadata } }))
     for (const record of chunk.map(recordOf))
       if (record !== undefined && metadata.every(([key, value]) => record.fields[key] === value)) found.push(record)
   return found

@@ -121,7 +121,7 @@ export const encodePing = (
 ): string =>
   JSON.stringify({
     ...(peername !== '' && { peer_name: peername }),
-    ...(ipfsId !== undefined && { ipfs_id: ipfsId }),
+    ipfs_id: ipfsId,
     ...(ipfsAddresses.length > 0 && { ipfs_addresses: ipfsAddresses }),
     ...(leavesToOthers.length > 0 && { leaves_to_others: leavesToOthers }),
     ...(upkeep.length > 0 && { upkeep }),

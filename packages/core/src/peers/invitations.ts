@@ -72,10 +72,7 @@ export class InvitationService {
     if (own !== undefined) return own
     const revoke = (peer: PeerId, call: AbortOptions) => remote.revokeInvitation(peer, id, call)
     const unreachable: PeerId[] = []
-    for await (const reply of callAll(this.#others(), revoke, {
-      clock,
-      ...(options.signal && { signal: options.signal }),
-    })) {
+    for await (const reply of callAll(this.#others(), revoke, { clock, signal: options.signal })) {
       if ('value' in reply && reply.value !== undefined) return reply.value
       if ('error' in reply && !lacksMethod(reply.error)) unreachable.push(reply.peer)
     }

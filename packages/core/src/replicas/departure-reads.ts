@@ -15,9 +15,9 @@ type Guard = Pick<ReplicaGuard, 'guarantors' | 'confirm'>
 /** For content of which any one intact copy suffices. The pin's `allocations` name its other holders. */
 export const anyCopyGuard = (probe: Pick<ReplicaProbe, 'read'>): Guard => ({
   guarantors: ({ allocations }) => allocations,
-  async confirm({ cid, maxDepth, allocations }, { signal } = {}) {
+  async confirm({ cid, maxDepth, allocations }, options = {}) {
     for (const reader of allocations) {
-      const result = await probe.read(reader, { cid, maxDepth, isWhole: true }, { ...(signal && { signal }) })
+      const result = await probe.read(reader, { cid, maxDepth, isWhole: true }, options)
       if (result === 'intact') return { held: 1, needed: 1, reader }
       if (result === 'reading') return { held: 0, needed: 1, isReading: true }
     }

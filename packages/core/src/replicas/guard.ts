@@ -137,7 +137,7 @@ export class ReplicaGuard {
    */
   async confirm(pin: Pin, options: ConfirmOptions = {}): Promise<Confirmation> {
     const { probe, reports } = this.#deps
-    const { signal, isRootOnly } = options
+    const { isRootOnly } = options
     const needed = this.#needed(pin, options)
     const request = { cid: pin.cid, maxDepth: isRootOnly ? 0 : pin.maxDepth }
     for (let witnesses = this.#witnesses(pin, options); ; ) {
@@ -148,7 +148,7 @@ export class ReplicaGuard {
       const read = async (peer: PeerId): Promise<ReadResult> =>
         reports.latest.get(peer)?.kind === 'go'
           ? 'intact'
-          : probe.read(peer, { ...request, isWhole: peer === first }, { ...(signal && { signal }) })
+          : probe.read(peer, { ...request, isWhole: peer === first }, options)
       const results = await Promise.all(holders.map(read))
       const held = results.filter((result) => result === 'intact').length
       if (results.every(mayBeIntact)) return { held, needed, reader: first, isReading: held < needed }
@@ -184,7 +184,7 @@ export class ReplicaGuard {
     async function* replies() {
       // The first peer's reply is awaited anyway. If one replica is enough, it usually spares all other peers the call.
       const groups = needed === 1 ? [witnesses.slice(0, 1), witnesses.slice(1)] : [witnesses]
-      for (const peers of groups) yield* callAll(peers, call, { clock, ...(signal && { signal }) })
+      for (const peers of groups) yield* callAll(peers, call, { clock, signal })
     }
     for await (const reply of replies()) {
       hasFirstReplied ||= reply.peer === witnesses[0]

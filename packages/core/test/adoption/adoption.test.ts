@@ -513,7 +513,7 @@ describe("Go's unnamed IPFS pins", () => {
 
   it.each([undefined, 5_000])('are those that remain after the log was replayed (Go stopped at %s)', async (time) => {
     const peer = await withUnnamedPins()
-    await peer.start([], { replayed: [...BEFORE, c], ...(time && { goStoppedAt: time }) })
+    await peer.start([], { replayed: [...BEFORE, c], goStoppedAt: time })
     expect(await leftAfter(peer, [])).toEqual([c])
   })
 

@@ -17,7 +17,8 @@ it('applies new replication factors to the next pin, and a new interval immediat
     yield []
   }
   const settings = { ...testSettings, replicationFactorMin: 1, replicationFactorMax: 2, pinRecoverIntervalMs: 60_000 }
-  cluster.configure({ ...settings, peername: 'another', followerMode: true })
+  const needingRestart = { peername: 'another', followerMode: true }
+  cluster.configure({ ...settings, ...needingRestart })
   await settle()
   expect(runs).toBe(1)
   await world.clock.advance(120_000)

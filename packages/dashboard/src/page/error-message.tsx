@@ -10,7 +10,12 @@ export const PeerNames = createContext<ReadonlyMap<string, string>>(new Map())
  * An error as one sentence, with its raw text folded away. The sentence is `summary`, or else is derived from `error`,
  * which may be a string. `class` styles the box: `banner`, `empty` or `plan bad`. It cannot be a child of a `<p>`.
  */
-export const ErrorMessage = (props: { error: unknown; summary?: string; class?: string; role?: 'alert' }) => {
+export const ErrorMessage = (props: {
+  error: unknown
+  summary?: string | undefined
+  class?: string
+  role?: 'alert'
+}) => {
   const names = useContext(PeerNames)
   const { summary, details } =
     props.summary === undefined

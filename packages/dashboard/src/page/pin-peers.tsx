@@ -45,7 +45,7 @@ const Problem = (peer: PeerExplanation) => (
     {peer.cause !== '' && (
       <ErrorMessage
         error={peer.cause}
-        {...(peer.status === TrackerStatus.clusterError && { summary: t.unreachable })}
+        summary={peer.status === TrackerStatus.clusterError ? t.unreachable : undefined}
       />
     )}
     {peer.cause === '' && progressOf(peer) && <span>{progressOf(peer)}</span>}

@@ -268,7 +268,7 @@ export class PinSource {
     const options = {
       limit: Math.min(limit, this.maxRows - page * PAGE),
       signal: this.#control.signal,
-      ...(cursor !== undefined && { cursor }),
+      cursor,
       ...criteriaOf(this.#filter),
     }
     if (options.limit <= 0) return

@@ -66,7 +66,7 @@ const VERIFY_INTERVAL_MS = 24 * 60 * 60 * 1_000
 
 export interface EmbeddedConnectorOptions {
   config: EmbeddedConfig
-  clock?: Clock
+  clock?: Clock | undefined
   /** Default: nothing is logged. */
   log?: Logger
   /** Signals that the metrics have changed. Called once per `informer_trigger_interval` pin or add operations. */
@@ -74,7 +74,7 @@ export interface EmbeddedConnectorOptions {
   /** Called when the database is found damaged at run time. Then `pinLs` omits each CID until that CID is pinned again. */
   onDoubt?: () => void
   /** Which IPFS nodes belong to members, and may use relays. Default: the node neither relays nor uses relays. */
-  relay?: RelayOptions
+  relay?: RelayOptions | undefined
 }
 
 type BadBlock = { readonly cid: CidText; readonly why: string; readonly isNew: boolean }

@@ -56,7 +56,7 @@ export interface ClientOptions {
   readonly host?: string | readonly string[]
   /** Use https for hosts given as multiaddress. */
   readonly tls?: boolean
-  readonly auth?: Credentials
+  readonly auth?: Credentials | undefined
   /**
    * Makes an administrator act in this account: pins, uploads, listings, events and history are then the account's. Go
    * peers and earlier releases ignore this option.
@@ -104,19 +104,19 @@ export interface StatusSelection extends StatusOptions, SelectionOptions {
  * it yields an item.
  */
 export interface SelectionOptions {
-  readonly limit?: number
+  readonly limit?: number | undefined
   /** The CID of the last item on the previous page. The last page has fewer than `limit` items. */
-  readonly cursor?: CidText
-  readonly name?: string
+  readonly cursor?: CidText | undefined
+  readonly name?: string | undefined
   /** Only pins whose name, CID or metadata contains this text (case-insensitive). */
-  readonly search?: string
+  readonly search?: string | undefined
   /** Only pins that are allocated to the peer with this id. */
-  readonly holder?: PeerId
+  readonly holder?: PeerId | undefined
   readonly metadata?: Readonly<Record<string, string>>
   /** Only pins created at or after this time. */
-  readonly after?: UnixNanos
+  readonly after?: UnixNanos | undefined
   /** Only pins created at or before this time. */
-  readonly before?: UnixNanos
+  readonly before?: UnixNanos | undefined
   /** Leaves out the pins that store sites and takedowns. */
   readonly hidesRecords?: boolean
 }

@@ -61,7 +61,7 @@ export function JobButton<T>({ job, name, start }: { job: Job<T>; name: string; 
 }
 
 export const PeerError = ({ error }: { error: string }) => (
-  <ErrorMessage error={error} {...(error.startsWith('cannot reach') && { summary: t.unreachable })} />
+  <ErrorMessage error={error} summary={error.startsWith('cannot reach') ? t.unreachable : undefined} />
 )
 
 export interface PeerResult {
