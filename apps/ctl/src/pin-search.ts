@@ -19,7 +19,10 @@ export function refuseFilters(flags: SelectionFlagValues, args: readonly unknown
     throw new ClientError('', `--${flag} filters the whole pinset and cannot be combined with CIDs or names`)
 }
 
-/** Some earlier releases filter by name, but ignore `search`. That shows in the first item that does not match. */
+/**
+ * Fails a listing if the peer has not searched. Release 0.0.0 filters by name, but ignores `search`. That shows in the
+ * first item that does not match.
+ */
 export function checkSearch<T extends Pick<Pin, 'cid' | 'name' | 'metadata'>>(
   items: AsyncIterable<T>,
   { search }: SearchFlags,
@@ -37,7 +40,7 @@ export function checkSearch<T extends Pick<Pin, 'cid' | 'name' | 'metadata'>>(
   })()
 }
 
-/** Whether an error is how a Go peer or an earlier release answers a list option that it does not know. */
+/** Whether an error is how a Go peer or a release before 1.2.0 answers a list option that it does not know. */
 export const isRefusedOption = (err: unknown): err is RestError =>
   err instanceof RestError && [400, 501].includes(err.status)
 

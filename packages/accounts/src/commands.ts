@@ -24,7 +24,7 @@ export const ACCOUNTS_VERSION = 2
 
 /**
  * Asks the leader to check the members, and to propose the command `version`. It is no valid command itself, so every
- * peer ignores it if a leader of an earlier release appends it to the log unchecked.
+ * peer ignores it if a leader of a release before 1.1.0 appends it to the log unchecked.
  */
 export const UPGRADE_REQUEST = '{"type":"upgrade"}'
 /** Like UPGRADE_REQUEST, but by the operator's command. Once there are accounts, the leader accepts only this one. */

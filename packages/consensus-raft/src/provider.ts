@@ -123,7 +123,7 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
     this.#lastIndexes.end()
     await this.folder?.create()
     // If the file is unreadable, only log a warning, because the raft log also contains the cluster ID. (Logs written
-    // by earlier releases do not.)
+    // by releases before 1.0.0 do not.)
     this.#clusterId = await folder.clusterId().catch((err: unknown): undefined => void logger.warn(errorText(err)))
     if (this.folder) this.#leftOut = await checkLeftOut({ ...this.#deps, signal }, this.folder.path, this.#clusterId)
   }

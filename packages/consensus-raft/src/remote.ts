@@ -9,7 +9,10 @@ export interface RaftRemote {
   comparePinset(peer: PeerId, ours: PinsetPoint, options?: AbortOptions): Promise<PinsetPoint>
   logPin(leader: PeerId, pin: Pin, options?: LogOptions): Promise<void>
   logUnpin(leader: PeerId, pin: Pin, options?: LogOptions): Promise<void>
-  /** Resolves to the log index of the last entry, or to undefined if the leader is a Go peer or an earlier release. */
+  /**
+   * Resolves to the log index of the last entry, or to undefined if the leader is a Go peer or a release before
+   * 1.0.0 (format 3).
+   */
   logEntries(leader: PeerId, entries: readonly Uint8Array[], options?: AbortOptions): Promise<number | undefined>
   /** Without these two, the cluster cannot have accounts. */
   logCommands?(

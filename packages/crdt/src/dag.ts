@@ -16,7 +16,7 @@ export interface DagState {
   readonly lastIndexed: number
 }
 
-/** Earlier releases drop `hasOrigins` whenever they add a node. */
+/** The stored state of the DAG. Releases before 1.1.0 drop `hasOrigins` whenever they add a node. */
 type Meta = DagState & { readonly hasOrigins?: boolean }
 
 /**

@@ -39,8 +39,8 @@ export interface Outcome {
 
 /**
  * The stored elements and tombstones. The winner of a key has its own record, so that only the removal of a winner and
- * a move have to read the key's other elements. That record follows the rule of Go and earlier releases. While it holds
- * a void move, another record overrides it.
+ * a move have to read the key's other elements. That record follows the rule of Go and releases before 1.1.0. While it
+ * holds a void move, another record overrides it.
  */
 export class ElementSet {
   readonly #level: Level

@@ -149,7 +149,9 @@ export class CrdtStore {
     return this.#stage(staged, staged.values().some(({ origin }) => origin !== undefined) ? 0 : batchSize)
   }
 
-  /** Seals the open batch, and writes what Go and earlier releases need to disregard some of the void moves too. */
+  /**
+   * Seals the open batch, and writes what Go and releases before 1.1.0 need to disregard some of the void moves too.
+   */
   async correct(): Promise<Committed> {
     const sealed = await this.write([])
     const staged = new Map<string, Pending>()
@@ -241,7 +243,7 @@ export class CrdtStore {
     return { nodes, changes }
   }
 
-  /** Applies the rule for moves to a node that an earlier release may have merged without it. */
+  /** Applies the rule for moves to a node that a release before 1.1.0 may have merged without it. */
   async #mergeAgain({ id, delta }: DagNode): Promise<void> {
     const elements = delta.elements.filter(({ origin }) => origin !== undefined)
     if (elements.length === 0) return

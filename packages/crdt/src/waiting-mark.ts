@@ -2,7 +2,7 @@
 
 import { reader, writer } from 'protons-runtime'
 
-/** Field 1000 with the value 1. It ends the entry of the first head, where Go and earlier releases ignore it. */
+/** Field 1000 with the value 1. It ends the entry of the first head, where Go and releases before 1.1.0 ignore it. */
 const MARK = Buffer.from([0xc0, 0x3e, 1])
 
 /** `message` must be a valid broadcast with at least one head. */

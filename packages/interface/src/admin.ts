@@ -39,8 +39,8 @@ export interface AdminApi {
   /** What the cluster is copying in the background, and what waits. */
   moves?(options?: AbortOptions): Promise<Moves>
   /**
-   * Starts no further background copies, not even repairs, until `movesResume`. Throws BAD_REQUEST if the pins are moved
-   * by an earlier release, which ignores the pause. The pause is stored nevertheless.
+   * Starts no further background copies, not even repairs, until `movesResume`. Throws BAD_REQUEST if the pins are
+   * moved by a release before 1.1.0, which ignores the pause. The pause is stored nevertheless.
    */
   movesPause?(options?: ChangeOptions): Promise<void>
   movesResume?(options?: ChangeOptions): Promise<void>

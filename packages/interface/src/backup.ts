@@ -16,7 +16,7 @@ export interface BackupTrailer {
 }
 
 export const BACKUP_FORMAT = 1
-/** Only a backup with accounts has this format, so that earlier releases can read all others. */
+/** Only a backup with accounts has this format, so that releases before 1.0.0 (format 3) can read all others. */
 export const BACKUP_FORMAT_WITH_ACCOUNTS = 2
 
 /** Whether a line of a backup or an export is an account, a token or a pin request. */

@@ -25,6 +25,6 @@ export interface Moves extends MoveProgress {
   waiting: MoveCount
   /** The limit in bytes per second. Missing if there is none. */
   limit?: number
-  /** The peers that move pins, but run an earlier release, which ignores the pause or the limit that is set. */
+  /** The peers that move pins, but run a release before 1.1.0, which ignores the pause or the limit that is set. */
   ignoredBy: readonly PeerId[]
 }

@@ -46,7 +46,7 @@ export interface PeerOverview {
   readonly freeBytes: bigint | undefined
   /** The URLs of the peer's dashboard. Some may only work from the peer's own machine. */
   readonly dashboards: readonly string[]
-  /** Missing for an unreachable peer, a Go peer or an earlier release, as is `alerts`. */
+  /** Missing for an unreachable peer, a Go peer or a release before 1.1.0, as is `alerts`. */
   readonly scrub?: ScrubStatus
   /** True if the peer has an embedded node that is `private` or `fetching`. */
   readonly refusesStrangers?: boolean
@@ -81,8 +81,8 @@ export interface ClusterOverview {
   /** @deprecated Use `replicas.underReplicated`. */
   readonly scarcePins: number
   /**
-   * How many bytes of new content fit at the default replication factors of the reporting peer. Missing if a peer's free
-   * space is unknown, and in earlier releases.
+   * How many bytes of new content fit at the default replication factors of the reporting peer. Missing if a peer's
+   * free space is unknown, and in releases before 1.1.0.
    */
   readonly usableBytes?: bigint
   readonly peers: readonly PeerOverview[]

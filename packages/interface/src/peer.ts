@@ -108,7 +108,7 @@ export interface PeerShare {
   pins: number
   /** How many pins the peer will have after all moves. */
   planned: number
-  /** The size of the peer's pins, now and after all moves. Earlier releases omit both. */
+  /** The size of the peer's pins, now and after all moves. Releases before 1.1.0 omit both. */
   bytes?: number
   plannedBytes?: number
 }
@@ -186,9 +186,9 @@ export interface RepoGc {
   /** Number of removed blocks beyond those listed in `keys`. */
   more: number
   error: string
-  /** Set if the collection was forced. Go peers and earlier releases run an ordinary one instead. */
+  /** Set if the collection was forced. Go peers and releases before 1.1.0 run an ordinary one instead. */
   isForced?: true
-  /** By how much the repository has shrunk. Go peers and earlier releases do not report it. */
+  /** By how much the repository has shrunk. Go peers and releases before 1.2.0 do not report it. */
   freedBytes?: number | undefined
   /** The approximate size of the removed content that stays pinned for its grace period, if there is any. */
   heldBytes?: number | undefined

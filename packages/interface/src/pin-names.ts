@@ -28,7 +28,7 @@ function namedPinsOf({ metadata }: Named): readonly string[] {
     const names: unknown = JSON.parse(text)
     return Array.isArray(names) ? names.filter((name) => typeof name === 'string') : []
   } catch {
-    // Go peers and earlier releases let a user store anything under the key.
+    // Go peers and releases before 1.1.0 let a user store anything under the key.
     return []
   }
 }

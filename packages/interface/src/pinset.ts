@@ -63,10 +63,10 @@ export interface PinsetPoint {
   /** In a reply: the current raft term if the peer knows a leader, otherwise 0. */
   readonly ledTerm?: number
   /**
-   * The log entry at which the pinsets are compared. It is sent even if the digest is unknown. Earlier releases omit
-   * it.
+   * The log entry at which the pinsets are compared. It is sent even if the digest is unknown. Releases before
+   * 1.0.0 (format 3) omit it.
    */
   readonly entry?: { readonly index: number; readonly term: number }
-  /** Omitted by earlier releases, and until the cluster has an ID. */
+  /** Omitted by releases before 1.1.0, and until the cluster has an ID. */
   readonly clusterId?: string
 }

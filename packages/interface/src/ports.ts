@@ -210,8 +210,8 @@ export interface ReadBack {
 }
 
 /**
- * Who created a pin in IPFS. An `unnamed` pin may come from a user, a Go peer, or an earlier release that did not name
- * its pins.
+ * Who created a pin in IPFS. An `unnamed` pin may come from a user, a Go peer, or a release before 1.0.0, which did not
+ * name its pins.
  */
 export type PinOwner = 'cluster' | 'user' | 'unnamed'
 

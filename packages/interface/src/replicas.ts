@@ -38,9 +38,12 @@ export interface ReplicaHealth {
   readonly unavailable: number
   /** The unavailable pins whose content has yet to come from the IPFS network. Missing if there are none. */
   readonly unfetched?: number
-  /** Pins that have their minimum, but fewer replicas than their maximum and than there are peers. Missing from earlier releases. */
+  /**
+   * Pins that have their minimum, but fewer replicas than their maximum and than there are peers. Missing from releases
+   * before 1.1.0.
+   */
   readonly degraded?: number
-  /** Pins whose replicas could span more failure domains. Missing from earlier releases. */
+  /** Pins whose replicas could span more failure domains. Missing from releases before 1.1.0. */
   readonly misplaced?: number
 }
 

@@ -32,7 +32,7 @@ export interface PinsetCheck {
   error: string
   /**
    * The unhealthy pins among those that existed when the check started. Only the last result of a check of all pins on
-   * all peers has it, and none from an earlier release.
+   * all peers has it, and none from a release before 1.2.0.
    */
   replicas?: { readonly underReplicated: number; readonly unavailable: number }
 }

@@ -1,4 +1,6 @@
-/** Former names of renamed exports, kept as deprecated aliases because earlier releases published them. */
+/**
+ * Former names of renamed exports, kept as deprecated aliases because releases before 1.0.0 (format 3) published them.
+ */
 
 export type {
   /** @deprecated Use `ConnectionsDeps`. */

@@ -17,7 +17,7 @@ export interface Needs {
 
 /**
  * Returns which roots and unfinished adds need a shard or cluster DAG pin, according to its metadata. A pin without
- * that metadata was written by Go or an earlier release, and is assumed to belong to a root.
+ * that metadata was written by Go or a release before 1.0.0, and is assumed to belong to a root.
  */
 export function needsOf(part: Pin | undefined): Needs {
   const tokens = part === undefined ? [] : tokensOf(part)

@@ -98,7 +98,9 @@ export class PinStore implements Pinset {
   #stored: number
   #count: number
   #digests: Digests
-  /** A snapshot of the pins at startup, used to compute the pinset digest if an earlier release did not store it. */
+  /**
+   * A snapshot of the pins at startup, used to compute the pinset digest if a release before 1.0.0 did not store it.
+   */
   #unsummed: View | undefined
   #summing: Promise<void> | undefined
   #isClosed = false

@@ -6,8 +6,8 @@ import type { OutgoingCall } from './outgoing-call.ts'
 import { NOT_FOUND, remoteError } from './remote-error.ts'
 
 /**
- * How long to send calls one by one to a peer that has rejected a batch, as peers of earlier releases do. After this
- * time, batching is tried again, in case the peer was upgraded.
+ * How long to send calls one by one to a peer that has rejected a batch, as peers of releases before 1.0.0 do. After
+ * this time, batching is tried again, in case the peer was upgraded.
  */
 const RETRY_BATCHES_MS = 60_000
 
@@ -25,7 +25,7 @@ export class BatchSender {
   readonly #open: Open
   /** Keyed by peer, then by method name. */
   readonly #batches = new Map<PeerId, Map<string, Batches<unknown, unknown>>>()
-  /** By method too, since an earlier release may accept batches of other methods. */
+  /** Until when to send single calls, by peer and method. Releases before 1.2.0 accept batches of fewer methods. */
   readonly #refusedUntil = new Map<Target, number>()
 
   constructor(clock: Clock, open: Open) {

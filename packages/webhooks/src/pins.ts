@@ -94,7 +94,7 @@ async function ask(deps: PinsDeps, peer: PeerId, all: readonly Watched[], option
         all[i]?.states.set(peer, isUnreachable ? 'unreachable' : status)
     } catch (err) {
       if (!isClusterError(err, 'RPC_FAILED') && !isClusterError(err, 'RPC_NOT_AUTHORIZED')) throw err
-      // Go peers and earlier releases only report one pin at a time.
+      // Go peers and releases before 1.0.0 (format 3) only report one pin at a time.
       for (const { pin, states } of all) states.set(peer, replicaOf(peer, await remote.status(peer, pin.cid, to)).state)
     }
   }

@@ -74,8 +74,8 @@ override the replication factors.`
       throw new ClientError('', '--merge removes nothing: omit --remove and --purge')
     const { client, out } = await this.session(flags)
     await using input = await openRereadable(args.file).catch(unreadable)
-    // Verify the whole backup before sending it. Peers running an older release apply each pin as they read it, so they
-    // would restore part of a corrupt backup.
+    // Verify the whole backup before sending it. Peers running release 1.0.0 (format 2) apply each pin as they read it,
+    // so they would restore part of a corrupt backup.
     const trailer = await checkBackup(input.read(), input.name).catch(unreadable)
     if (!flags.merge) await warnIfOtherCluster(client, trailer)
     const isDryRun = flags['dry-run']

@@ -134,8 +134,8 @@ async function warnAboutReplicas(client: RestClient): Promise<void> {
     const pins = count === 1 ? '1 pin is' : `${count} pins are`
     if (count > 0) process.stderr.write(`${pins} ${state}: see \`ipfs-cluster-ctl status --${flag}\`\n`)
   }
-  // A peer running an older release reports under-replicated pins only as `scarcePins`. To list them, the user needs
-  // the deprecated `--scarce` filter.
+  // A peer running release 1.0.0 (format 2) reports under-replicated pins only as `scarcePins`. To list them, the user
+  // needs the deprecated `--scarce` filter.
   if (replicas === undefined) return warn(scarcePins, 'under-replicated', 'scarce')
   warn(replicas.underReplicated, 'under-replicated', 'under-replicated')
   warn(replicas.unavailable, 'unavailable', 'unavailable')

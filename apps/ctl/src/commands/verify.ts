@@ -66,7 +66,7 @@ async function shortageOf(
     return replicas && replicaShortage(cid, replicas)
   }
   try {
-    // An earlier release can only count all pins, including the new ones.
+    // A release before 1.2.0 can only count all pins, including the new ones.
     return replicaShortages(counted ?? (await client.replicaHealth()))
   } catch (err) {
     if (err instanceof RestError && NOT_SUPPORTED.includes(err.status)) return undefined

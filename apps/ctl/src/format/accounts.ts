@@ -79,7 +79,7 @@ export function requestText(request: PinRequest): string {
     `Created: ${timeText(request.createdAt)}`,
     ...(size === undefined ? [] : [sizeText(size)]),
     ...(keep === undefined ? [] : [`Keep: ${keep}`]),
-    // There is no "Final: no", because an older peer does not report that a failure is final.
+    // There is no "Final: no", because a release before 1.1.0 does not report that a failure is final.
     ...(request.isFinal ? ['Final: yes'] : []),
   ].join(' | ')
 }

@@ -135,7 +135,7 @@ const ACCOUNTS_SKIPPED =
 /** Other exports may have the same keys, as in `{"token":{"image":CID}}`, but not the same fields. */
 const isAccountRecord = (object: Fields): boolean => {
   const [first] = Object.values(object)
-  // A backup nests the lines that older releases must not restore, as in `{"token":{"v2":LINE}}`.
+  // A backup nests the lines that releases before 1.1.0 must not restore, as in `{"token":{"v2":LINE}}`.
   const [record] = isObject(first) && isObject(first.v2) ? Object.values(first.v2) : [first]
   return (
     isAccountLine(object) && isObject(record) && 'createdAt' in record && ('quota' in record || 'account' in record)

@@ -57,8 +57,8 @@ const OLD_KEYS: Readonly<Record<string, Readonly<Record<string, Moved | undefine
 }
 
 /**
- * The keys under which old releases stored the peer's identity. They cause no "obsolete key" warning, because the peer
- * still reads them in order to move the identity to identity.json.
+ * The keys under which Go releases before 0.11 stored the peer's identity. They cause no "obsolete key" warning,
+ * because the peer still reads them in order to move the identity to identity.json.
  */
 const IDENTITY = ['cluster.id', 'cluster.private_key']
 

@@ -337,7 +337,8 @@ async function configOf(
   const file = structuredClone(initFile(ipfs, consensus)) as unknown as JsonObject
   addAbsentObjects(file, serviceSchema)
   setAt(file, ['cluster', 'secret'], seeded?.secret ?? randomBytes(32).toString('hex'))
-  // A joining peer follows its cluster, and an earlier release offers no value.
+  // Only a new cluster gets these defaults. A joining peer follows its cluster, and a release before 1.2.0 offers no
+  // value.
   if (ipfs === 'embedded' && offer === undefined) {
     setAt(file, ['cluster', 'auto_gc'], true)
     setAt(file, NETWORK_PATH, 'fetching')

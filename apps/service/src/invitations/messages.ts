@@ -5,7 +5,7 @@ export const joinRequest = z.object({
   token: z.string(),
   /** Without it, the token is only checked, and the reply has no secrets. */
   redeems: z.boolean(),
-  /** Earlier releases copy neither users nor webhooks. */
+  /** Whether the joining peer copies users and webhooks. Releases before 1.2.0 copy neither. */
   copiesUsers: z.boolean().optional(),
 })
 
@@ -22,7 +22,9 @@ const offer = z.object({
   isRepeated: z.boolean().optional(),
   /** The APIs of the inviting peer that anyone can use. Only set if redeeming the token yields the users. */
   openApis: z.array(z.string()).optional(),
-  /** The inviting peer's kind of IPFS node. Earlier releases send none, and a later one may send an unknown kind. */
+  /**
+   * The inviting peer's kind of IPFS node. Releases before 1.1.0 send none, and a later one may send an unknown kind.
+   */
   ipfs: z.enum(['kubo', 'embedded']).optional().catch(undefined),
 })
 export type Offer = z.infer<typeof offer>

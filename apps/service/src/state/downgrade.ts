@@ -4,7 +4,7 @@ import { during } from '../failure.ts'
 import { assertOwnRepository } from '../peer/ipfs.ts'
 import { withStoppedPeer } from './with-peer.ts'
 
-/** Converts the repository of a stopped peer's embedded node for earlier releases. */
+/** Converts the repository of a stopped peer's embedded node for releases before 1.1.0. */
 export const downgradePeer = (session: Session, say: (text: string) => void): Promise<void> =>
   withStoppedPeer(session, say, async ({ config }) => {
     const { embedded } = config.ipfs_connector

@@ -7,8 +7,8 @@ export interface ReplicaProblem {
 }
 
 /**
- * Returns the numbers of under-replicated and unavailable pins from a peer's status, omitting zeros. Older releases
- * only report the under-replicated pins, as `scarcePins`.
+ * Returns the numbers of under-replicated and unavailable pins from a peer's status, omitting zeros. Release
+ * 1.0.0 (format 2) only reports the under-replicated pins, as `scarcePins`.
  */
 export function replicaProblems({ replicas, scarcePins = 0 }: PeerStatus): readonly ReplicaProblem[] {
   const counts = [

@@ -48,7 +48,8 @@ export async function* teeToSnapshot(
 }
 
 const writeEntry = (out: Writer, record: Uint8Array): void => {
-  // Only a cluster with accounts has rows. Earlier releases reject such an entry, since it lacks `k` and `v`.
+  // Only a cluster with accounts has rows. Releases before 1.0.0 (format 3) reject such an entry, since it lacks `k`
+  // and `v`.
   if (splitRowRecord(record) !== undefined) {
     out.mapHeader(1)
     out.text('r')

@@ -4,7 +4,7 @@ import type { RaftRemote } from '../remote.ts'
 
 const RPC_TIMEOUT_MS = 30_000
 
-/** Use this in `catch` for a call that Go peers and earlier releases do not implement. */
+/** Use this in `catch` for a call that Go peers and releases before 1.0.0 do not implement. */
 export function unlessUnsupported(err: unknown): undefined {
   if (!isClusterError(err, 'RPC_NOT_AUTHORIZED') && !isClusterError(err, 'RPC_FAILED')) throw err
 }

@@ -34,7 +34,7 @@ export interface AccountSupportDeps {
 
 /**
  * Ensures, on the leader, that account commands and peers that cannot apply them never meet in one log. A Go peer would
- * stop applying the log, and an earlier release would skip the commands.
+ * stop applying the log, and a release before 1.0.0 (format 3) would skip the commands.
  */
 export class AccountSupport {
   readonly #deps: AccountSupportDeps

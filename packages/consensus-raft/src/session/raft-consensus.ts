@@ -137,7 +137,7 @@ export class RaftConsensus implements Consensus {
 
   /**
    * Commits the writes with one proposal, and on a follower with one RPC. Each write is still an ordinary log entry,
-   * which Go peers and earlier releases can apply.
+   * which Go peers and all releases can apply.
    */
   async logBatch(writes: readonly BatchedWrite[], options: WriteOptions = {}): Promise<boolean> {
     const { remote } = this.#deps

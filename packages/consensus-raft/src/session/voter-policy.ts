@@ -34,7 +34,7 @@ export interface VoterPolicyDeps extends VoterPolicyPorts {
 const REFRESH_MS = 30_000
 const RETRY_MS = 50
 const RPC_TIMEOUT_MS = 5_000
-/** The errors with which Go peers and earlier releases reject the request. */
+/** The errors with which Go peers and releases before 1.0.0 (format 3) reject the request. */
 const UNSUPPORTED = ['RPC_NOT_AUTHORIZED', 'RPC_FAILED', 'BAD_REQUEST'] as const
 
 const ids = z.array(z.string().max(128)).readonly()
@@ -95,7 +95,10 @@ export class VoterPolicy {
     return !this.#deps.neverVote && voters < this.maxVoters
   }
 
-  /** Uses the leader's view of the voters. Go leaders and earlier releases share none, so `isConnected` decides then. */
+  /**
+   * Uses the leader's view of the voters. Go leaders and releases before 1.0.0 (format 3) share none, so `isConnected`
+   * decides then.
+   */
   quorum(voters: readonly PeerId[], isConnected: (peer: PeerId) => boolean): QuorumStatus {
     const { raft } = this.#deps
     const known = this.#down?.leader === raft.leader ? this.#down?.peers : undefined

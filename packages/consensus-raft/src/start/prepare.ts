@@ -173,8 +173,8 @@ async function applyDecision(decision: Decision, deps: StartDeps, log: OwnLog, f
     case 'bootstrap-again': {
       const voters = disk.members
       if (deps.initPeerset.length === 0 && voters.length > 1) raftLogger.warn(REUSING_PEERSET)
-      // Remove any stored cluster id, so that the first leader generates one. Earlier releases stored an id derived
-      // from the peer list.
+      // Remove any stored cluster id, so that the first leader generates one. Releases before 1.0.0 stored an id
+      // derived from the peer list.
       await folder.disown()
       return { isFirstStart: voters.length > 1, announce: () => raftLogger.info(bootstrapText(voters)) }
     }

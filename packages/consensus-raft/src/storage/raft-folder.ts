@@ -184,7 +184,10 @@ export class RaftFolder {
     return record === undefined ? this.#remove(file) : this.#writeBeside(file, { format: 1, ...record })
   }
 
-  /** Not a field of `raft.start`, in which earlier releases reject unknown fields. Throws DATA_DAMAGED. */
+  /**
+   * Reads the cluster for which this peer has given up a second one. It is not a field of `raft.start`, in which
+   * releases before 1.1.0 reject unknown fields. Throws DATA_DAMAGED.
+   */
   older(): Promise<OlderCluster | undefined> {
     return readJson(this.#olderFile, olderCluster)
   }

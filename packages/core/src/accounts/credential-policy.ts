@@ -62,7 +62,10 @@ export class CredentialPolicy {
     await onCredentialsRequired?.()
   }
 
-  /** Resolves once earlier releases refuse the data of `peer`, which may be this one. They would let in the wrong clients. */
+  /**
+   * Resolves once releases before 1.1.0 refuse the data of `peer`, which may be this one. They would let in the wrong
+   * clients.
+   */
   async prepareUpgradeOf(peer: PeerId, options: AbortOptions = {}): Promise<void> {
     const { self, remote, clock, onAccountsUpgrade } = this.#deps
     if (peer !== self) return within(clock, TIMEOUT_MS, options, (to) => remote.prepareAccountsUpgrade(peer, to))
@@ -92,7 +95,7 @@ export class CredentialPolicy {
 
   /**
    * Delays the call of a member until that member requires credentials, since it may act for an anonymous client. A
-   * member that has lost its disk may also have come back with an earlier release, whose calls are refused.
+   * member that has lost its disk may also have come back with a release before 1.1.0, whose calls are refused.
    */
   confirm({ from, name, connection }: IncomingCall): Promise<void> | undefined {
     if (name === 'Cluster.RequireCredentials' || name === 'Cluster.PrepareAccountsV2') return undefined

@@ -75,7 +75,7 @@ export async function assertCanFollow(
   for await (const reply of callAll(peers, (peer, to) => remote.overview(peer, to), limits)) {
     if ('value' in reply ? reply.value.following === undefined : isClusterError(reply.error, 'RPC_FAILED'))
       throw refusal(path, `${reply.peer} runs an earlier release, which would not look it up. Upgrade that peer`)
-    // If a member that is down now leads with an earlier release later, that is a health condition.
+    // If a member that is down now leads with a release before 1.2.0 later, that is a health condition.
     if ('error' in reply && reply.peer === consensus.status().leader) throw reply.error
   }
 }

@@ -17,7 +17,7 @@ import type { PinLedger } from '../tracker/ledger-store.ts'
 const NONE = 'none'
 
 export interface LastRepository {
-  /** Undefined if an earlier release wrote the ledger. */
+  /** The repository's ID. Undefined if a release before 1.2.0 wrote the ledger. */
   readonly id: string | undefined
   readonly isReplaced: boolean
 }

@@ -26,7 +26,7 @@ export interface FormerState extends AsyncDisposable {
 export interface AdoptionStore {
   /**
    * Returns the stage of the scan for IPFS pins that this peer created before it rejoined. Returns undefined if no scan
-   * has started for the current ledger, because that ledger is new or was written by an earlier release.
+   * has started for the current ledger, because that ledger is new or was written by a release before 1.0.0 (format 3).
    */
   stage(): Promise<AdoptionStage | undefined>
   /**

@@ -2,7 +2,10 @@ import type { AbortOptions, IpfsConnector } from '@cluster/interface'
 
 const DEFAULT_RESERVE_DIVISOR = 20n
 const DEFAULT_RESERVE_MAX = 1_000_000_000n
-/** The embedded node needs up to this many bytes to compact its index, and to migrate the blocks of an earlier release. */
+/**
+ * The embedded node needs up to this many bytes to compact its index, and to migrate the blocks of a release before
+ * 1.1.0.
+ */
 const COMPACTION_BYTES = 100_000_000n
 
 export interface SpaceDeps {

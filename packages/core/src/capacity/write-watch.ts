@@ -121,7 +121,10 @@ export class WriteWatch {
   }
 }
 
-/** A connector that was written for an earlier release reports a failed write only in its message. */
+/**
+ * Gives a failed write its error code. A connector that was written for a release before 1.1.0 may report the cause
+ * only in its message.
+ */
 const typedError = (err: unknown): unknown =>
   isClusterError(err) && !isOneOf(err, ['IPFS_FAILED', 'DISK_FAILED'])
     ? err

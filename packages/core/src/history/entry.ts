@@ -62,8 +62,9 @@ export function entryOf(
   if (tagged !== undefined && ended?.type === PinType.data)
     return { index, change: 'unpin', operation: tagged, recordedAt: now, record: encodePinRecord(withoutOwnPin(ended)) }
   if (before === undefined || (after !== undefined && differingKeys(after, before).length === 0)) return undefined
-  // Go peers and earlier releases do not attach operation details to their writes. Derive the details from the log
-  // entry, so that every peer gets the same operation ID. Without a log, indexes are local, so use the change itself.
+  // Go peers and releases before 1.0.0 (format 3) do not attach operation details to their writes. Derive the details
+  // from the log entry, so that every peer gets the same operation ID. Without a log, indexes are local, so use the
+  // change itself.
   const operation = tagged ?? {
     id:
       term === 0

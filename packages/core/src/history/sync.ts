@@ -14,8 +14,8 @@ const DIVERGED = 'a raft snapshot removed pins that have no unpin in the history
 const LOST = 'no peer has the history that says why some pins were removed'
 
 /**
- * Returns the members that run Go or an earlier release, and so keep no history. Members that time out are not
- * included.
+ * Returns the members that run Go or a release before 1.0.0 (format 3), and so keep no history. Members that time out
+ * are not included.
  */
 export async function peersWithoutHistory(deps: UndoDeps, options: AbortOptions): Promise<readonly PeerId[]> {
   const { peerSet, remote, clock, self } = deps

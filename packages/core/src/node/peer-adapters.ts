@@ -97,7 +97,7 @@ export interface PeerAdapters extends RaftAdapters {
    */
   onCredentialsRequired?: () => Promise<void>
   /**
-   * Called before the log gets account commands that earlier releases would skip, and may be called again after a
+   * Called before the log gets account commands that releases before 1.1.0 would skip, and may be called again after a
    * restart. Once it resolves, those releases must not be run on this peer's data.
    */
   onAccountsUpgrade?: () => Promise<void>

@@ -7,7 +7,10 @@ import { type AdminRecord, type AdminStateStore, adminRecord } from './admin-sta
 
 const content = z.strictObject({ format: z.literal(1), notes: z.array(adminRecord) })
 
-/** Earlier releases reject a file that has one of these kinds, and would lose the other records with it. */
+/**
+ * Whether a record pauses or limits moves. Releases before 1.1.0 reject a file that has one of these kinds, and would
+ * lose the other records with it.
+ */
 const isThrottle = ({ what }: AdminRecord): boolean => what === 'pause' || what === 'limit'
 
 /**

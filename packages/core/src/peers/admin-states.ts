@@ -11,7 +11,7 @@ import type { ConsensusPolicy } from '../common/consensus-policy.ts'
  * - `pause`: no background copies start.
  * - `limit`: background copies start at a limited rate.
  *
- * Earlier releases ignore the kinds that they do not know when these arrive in a ping.
+ * Releases before 1.1.0 ignore the kinds that they do not know when these arrive in a ping.
  */
 const KINDS = ['drain', 'maintenance', 'leave', 'evict', 'rebalance', 'pause', 'limit'] as const
 export type AdminStateKind = (typeof KINDS)[number]

@@ -6,8 +6,8 @@ import type { Link } from './connectivity.ts'
 import type { PeersDeps } from './deps.ts'
 
 /**
- * Twice the usual timeout, because a Go peer or an earlier release itself calls all other peers, and may wait a full
- * timeout for one that hangs.
+ * How long to wait for a peer's links. It is twice the usual timeout, because a Go peer or a release before
+ * 1.0.0 (format 3) itself calls all other peers, and may wait a full timeout for one that hangs.
  */
 const TIMEOUT_MS = 2 * PEER_TIMEOUT_MS
 /** How long a peer waits for another peer, or for IPFS, while it lists its links. */
@@ -96,7 +96,7 @@ export async function indirectLinks(
   )
 }
 
-/** The fallback for Go peers and earlier releases, which makes the peer call every other member. */
+/** The fallback for Go peers and releases before 1.0.0 (format 3), which makes the peer call every other member. */
 async function linksByPeerList({ remote, clock }: PeersDeps, peer: PeerId, options: AbortOptions): Promise<PeerLinks> {
   const swarm = within(clock, PEER_TIMEOUT_MS, options, (to) => remote.swarmPeers(peer, to)).catch(() => [])
   const peers = await Array.fromAsync(remote.peers(peer, options))

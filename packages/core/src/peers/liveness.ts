@@ -24,7 +24,7 @@ export const livePeers = ({ peerSet, monitor, self }: LivenessDeps): readonly Pe
   return peerSet.storagePeers().filter((peer) => peer === self || pinged.has(peer))
 }
 
-/** A task that one peer performs for the whole cluster. Only earlier releases still use `repinning`. */
+/** A task that one peer performs for the whole cluster. Only releases before 1.0.0 (format 3) still use `repinning`. */
 export type Task = 'expiry' | 'repinning'
 
 /**

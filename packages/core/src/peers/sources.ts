@@ -33,7 +33,10 @@ export function sourcesOf({ self, members, remote, clock }: SourcesDeps): Pick<S
     (await remote.status(peer, cid, options)).status === TrackerStatus.pinned
   const batched: Query = async (peer, cids, options) =>
     [...(await remote.holdings(peer, cids, options))].map((byte) => HOLDINGS[byte] ?? 'none')
-  /** Fallback for peers of earlier releases, which lack the `Holdings` RPC: requests the root block of each CID. */
+  /**
+   * Fallback for peers of releases before 1.0.0 (format 3), which lack the `Holdings` RPC: requests the root block of
+   * each CID.
+   */
   const byBlock: Query = (peer, cids, options) =>
     lookUp(cids, async (cid) => {
       if ((await remote.blockGet(peer, cid, options)).length === 0) return 'none'

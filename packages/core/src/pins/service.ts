@@ -115,7 +115,7 @@ export class PinService {
     return new PartPins(this.#deps)
   }
 
-  /** Pins the cluster DAG nodes that Go peers and earlier releases leave unpinned. */
+  /** Pins the cluster DAG nodes that Go peers and releases before 1.0.0 leave unpinned. */
   async pinClusterDags(options: AbortOptions): Promise<void> {
     const deps = this.#deps
     if (!deps.policy.mayWrite) return

@@ -83,7 +83,8 @@ export class MoveControl {
 
   /**
    * Returns the peers that move pins, but know neither the pause nor the limit. A replica report starts with the admin
-   * records of its peer, merged with those of the request. An earlier release leaves out the kinds that it cannot read.
+   * records of its peer, merged with those of the request. A release before 1.1.0 leaves out the kinds that it cannot
+   * read.
    */
   async #ignoring(options: AbortOptions): Promise<readonly PeerId[]> {
     const { self, adminStates, remote, clock } = this.#deps

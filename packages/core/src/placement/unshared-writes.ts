@@ -53,7 +53,7 @@ export async function shareWrites(
     return undefined
   } catch (err) {
     options.signal?.throwIfAborted()
-    // Go peers and earlier releases cannot be asked.
+    // Go peers and releases before 1.1.0 cannot be asked.
     if (lacksMethod(err)) return undefined
     return `only ${peer} may have its latest changes of the pinset (${errorText(err)}): check that it is connected to a trusted peer, and try again`
   }

@@ -99,8 +99,8 @@ async function readStatuses({ remote, clock }: CollectDeps, report: Report, opti
   const { ipfs } = await unlessAborted(remote.id(peer, { signal: first.signal }), first.signal)
   if (ipfs.error !== '') throw new Error(`its IPFS is unreachable: ${ipfs.error}`)
   report.ipfsId = ipfs.id
-  // Find out whether the peer runs Go or an earlier release. Both reject `ReplicaReport` with the same error, but only
-  // Go also rejects `Explain`.
+  // Find out whether the peer runs Go or a release before 1.0.0 (format 3). Both reject `ReplicaReport` with the same
+  // error, but only Go also rejects `Explain`.
   const explained = unlessAborted(remote.explain(peer, EMPTY_CID, { signal: first.signal }), first.signal)
   if (await explained.then(() => false, mayLackMethod)) report.kind = 'go'
   const filter = isVerified ? IN_PROGRESS | TrackerStatus.pinned | TrackerStatus.unexpectedlyUnpinned : IN_PROGRESS

@@ -75,7 +75,10 @@ export class RemoteReplicas implements ReplicaProbe, Startable {
     return (await this.#verifyCalls.poll([peer, key], call, options)) ?? 'reading'
   }
 
-  /** An earlier release can only verify a whole pin, and replies when it is done. A Go peer has to be believed. */
+  /**
+   * The fallback for a peer without `ReadReplica`. Release 1.0.0 can only verify a whole pin, and replies when it is
+   * done. A Go peer has to be believed.
+   */
   async #verify(peer: PeerId, { cid, maxDepth }: ReadRequest, options: AbortOptions): Promise<ReadResult> {
     const deps = this.#deps
     try {

@@ -34,8 +34,8 @@ export class Report {
   /** Whether the member's pinset was still behind the log index that the request asked for. */
   isBehind = false
   /**
-   * The software that the member runs. Go peers and earlier releases have no reconciler. An earlier release keeps its
-   * replica after a pin is reallocated to other peers, but does not report that replica.
+   * The software that the member runs. Go peers and releases before 1.0.0 (format 3) have no reconciler. Such a release
+   * (`earlier`) keeps its replica after a pin is reallocated to other peers, but does not report that replica.
    */
   kind: 'current' | 'earlier' | 'go' = 'current'
   role: ReconcilerRole = 'none'

@@ -114,7 +114,7 @@ export async function isAnyCollectable(
 function wasNeverComplete({ self, replicas }: UnconfirmedDeps, { reports }: Survey, observed: ObservedPin): boolean {
   return [...replicas.lastSeen.corrected(observed).replicas].every(([peer, state]) => {
     if (peer === self) return !['stalled', 'failed', 'repairing', 'damaged'].includes(state)
-    // An earlier release says nothing about the pins of other peers.
+    // A release before 1.0.0 (format 3) says nothing about the pins of other peers.
     return !mayHold(state) || (state === 'unknown' && reports.get(peer)?.confirms === true)
   })
 }

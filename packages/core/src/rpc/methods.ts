@@ -67,7 +67,7 @@ const decision = struct('ugorji', {
   type: field('t', text()),
   pin: field('p', pinCodec),
   decidedAt: field('i', uint()),
-  /** The request's `traceparent`. Earlier releases ignore it. */
+  /** The request's `traceparent`. Releases before 1.0.0 ignore it. */
   trace: own('s', maybeText),
   operation: own('o', maybeText),
 })

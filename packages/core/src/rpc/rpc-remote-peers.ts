@@ -72,8 +72,8 @@ async function log(
       await client.call(peer, 'Consensus.LogDecision', decision, options)
       return
     } catch (err) {
-      // On RPC_FAILED, fall back to the unconditional call below: the remote peer may run an older release that lacks
-      // `LogDecision`.
+      // On RPC_FAILED, fall back to the unconditional call below: the remote peer may run a release before 1.0.0 that
+      // lacks `LogDecision`.
       if (!isClusterError(err, 'RPC_FAILED')) throw err
     }
   }

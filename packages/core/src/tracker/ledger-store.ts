@@ -11,8 +11,8 @@ export interface LedgerEntry {
    */
   readonly state: 'requested' | 'pinned' | 'damaged' | 'unpinned' | 'temporary'
   /**
-   * The IPFS pin is the cluster's even without the cluster's pin name, since a Go peer or an earlier release may have
-   * created it. `Ledger.claim` sets this. Never set in the states `unpinned` and `temporary`.
+   * The IPFS pin is the cluster's even without the cluster's pin name, since a Go peer or a release before 1.0.0 may
+   * have created it. `Ledger.claim` sets this. Never set in the states `unpinned` and `temporary`.
    */
   readonly isAdopted: boolean
   /** Only the root block is known to be pinned. Set only in the state `pinned`. */

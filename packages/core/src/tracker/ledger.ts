@@ -122,7 +122,7 @@ export class Ledger {
     return cids.filter((cid, i) => isDamaged(before[i]) || this.#damaged.has(cid))
   }
 
-  /** Records that a confirmed pin is direct. Earlier releases did not record the mode. */
+  /** Records that a confirmed pin is direct. Releases before 1.0.0 (format 3) did not record the mode. */
   async markDirect(cid: CidText): Promise<void> {
     const entry = await this.get(cid)
     if (entry?.state === 'pinned') await this.#advance(cid, entry, 'pinned', true)

@@ -101,8 +101,9 @@ async function* differences(
 }
 
 /**
- * Settles a direct pin whose ledger entry does not say so. Either an earlier release has made it, or it has become
- * direct while this peer was down or kept its blocks for a grace period. An adopted recursive pin may be a user's.
+ * Settles a direct pin whose ledger entry does not say so. Either a release before 1.0.0 (format 3) has made it, or it
+ * has become direct while this peer was down or kept its blocks for a grace period. An adopted recursive pin may be a
+ * user's.
  */
 function modeCheck(deps: CompareDeps, options: AbortOptions) {
   let isIpfsDown = false

@@ -138,7 +138,7 @@ export class Repo {
         await load(repo.#store)
       })
       repo.#epoch = Number((await db.get(EPOCH)) ?? 0) || 0
-      // From this write on, earlier releases refuse the repository.
+      // From this write on, releases before 1.1.0 refuse the repository.
       await ballast.makeRoomFor(() => (isIntact ? repo.#store.flush() : repo.#newEpoch()))
     } catch (err) {
       await repo.#closeFiles()

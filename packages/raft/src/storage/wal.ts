@@ -226,8 +226,8 @@ export class Wal {
     // If this write starts a new segment, it must include the hard state, so that older segments can be deleted.
     const withState = { ...content, hardState: content.hardState ?? this.image.hardState }
     const isFull = current.frames > 0 && current.end + FrameEncoder.bytesMax(withState) > current.size
-    // Switch to segment version 2 if the hard state needs it, so that an older release reports an unsupported format
-    // instead of corruption.
+    // Switch to segment version 2 if the hard state needs it, so that a release before 1.0.0 reports an unsupported
+    // format instead of corruption.
     const version = isGroupState(withState.hardState) ? 2 : current.version
     if (isFull || version !== current.version) {
       await this.#rotate(current.frames > 0 ? current.sequence + 1 : current.sequence, version)

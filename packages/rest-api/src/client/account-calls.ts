@@ -21,8 +21,8 @@ import type { RouteCalls } from './route-calls.ts'
 import { metadataEntries, optionEntries, pinOptionEntries, queryText } from './to-query.ts'
 
 /**
- * Accounts, access tokens, pin requests and named pins. Times are Unix milliseconds. Go peers and earlier releases
- * respond with 404.
+ * Accounts, access tokens, pin requests and named pins. Times are Unix milliseconds. Go peers and releases before
+ * 1.0.0 (format 3) respond with 404.
  */
 export interface AccountCalls {
   /** Describes the client's credentials, with the quota and usage of its account. */

@@ -22,7 +22,7 @@ import type { RouteCalls } from './route-calls.ts'
 export interface AdminCalls {
   /**
    * The peers that a name or an ID prefix can refer to, for `findPeer`. Does not wait for unreachable peers. Rejects
-   * with status 501 if the contacted peer is a Go peer or an earlier release.
+   * with status 501 if the contacted peer is a Go peer or a release before 1.1.0.
    */
   peerNames(options?: CallOptions): Promise<readonly NamedPeer[]>
   /**
@@ -61,8 +61,8 @@ export interface AdminCalls {
   /** What the cluster is copying in the background, and what waits. The first call may take two seconds, for the rate. */
   moves(options?: CallOptions): Promise<Moves>
   /**
-   * Starts no further background copies, not even repairs, until `movesResume`. Rejects if the pins are moved by an
-   * earlier release, which ignores the pause.
+   * Starts no further background copies, not even repairs, until `movesResume`. Rejects if the pins are moved by a
+   * release before 1.1.0, which ignores the pause.
    */
   movesPause(options?: CallOptions): Promise<void>
   movesResume(options?: CallOptions): Promise<void>
@@ -84,7 +84,7 @@ export const adminCalls = (exchange: Exchange, calls: RouteCalls) =>
     peerDrain: calls.drain,
     peerUndrain: calls.undrain,
     peerMaintenance: (peer, duration, o) => calls.maintenance(peer, { ...o, duration }),
-    // Uses the deprecated route, because earlier releases do not serve `GET /peers/admin-state`.
+    // Uses the deprecated route, because releases before 1.0.0 (format 3) do not serve `GET /peers/admin-state`.
     adminStates: calls.upkeep,
     rebalanceStop: calls.stopRebalance,
     movesPause: calls.pauseMoves,

@@ -16,7 +16,7 @@ export async function peerNames(exchange: Exchange, { signal }: CallOptions = {}
 
 export const hasOnlyIds = ({ userAllocations = [] }: Options): boolean => userAllocations.every(hasPeerIdForm)
 
-/** Replaces names and ID prefixes with full IDs. Go peers and earlier releases would silently ignore them. */
+/** Replaces names and ID prefixes with full IDs. Go peers and releases before 1.1.0 would silently ignore them. */
 export class AllocationNames {
   readonly #exchange: Exchange
   readonly #call: CallOptions | undefined

@@ -33,8 +33,8 @@ export interface BulkCalls {
    * every change was answered. Nothing is unpinned unless `changes` ends without an error. `command` is the operation's
    * label in the history.
    *
-   * Go peers and earlier releases get one request per change. Their unpins cannot be undone, and every pin is reported
-   * as `add`.
+   * Go peers and releases before 1.0.0 (format 3) get one request per change. Their unpins cannot be undone, and every
+   * pin is reported as `add`.
    */
   bulk(changes: Changes, options?: Options): AsyncIterable<BulkResult>
 }

@@ -39,7 +39,10 @@ export const pathParams = (path: string): Record<string, string> => {
   return { namespace, '*': rest.join('/') }
 }
 
-/** Earlier releases ignore ranges and formats, and send the whole file instead. */
+/**
+ * The error for a range or format that the peer does not serve. Releases before 1.0.0 (format 3) ignore ranges and
+ * formats, and send the whole file instead.
+ */
 const unsupported = (what: string) => new RestError(501, `this peer does not serve ${what}: upgrade it, or use another`)
 
 /** Keeps the page of another server, such as the login form of a proxy, from being taken for content. */

@@ -43,8 +43,8 @@ export interface Call extends CallOptions {
   /** True for a response that never ends, which is exempt from the timeout. */
   readonly isEndless?: boolean
   /**
-   * If true, the call fails unless the response is NDJSON. Peers that do not send NDJSON are Go peers or older
-   * releases, which would silently ignore the filters in the query.
+   * If true, the call fails unless the response is NDJSON. Peers that do not send NDJSON are Go peers, which would
+   * silently ignore the filters in the query.
    */
   readonly requiresNdjson?: boolean
   readonly headers?: Readonly<Record<string, string>>

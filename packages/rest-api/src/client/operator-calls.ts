@@ -15,8 +15,8 @@ export interface OperatorCalls {
   backup(options?: CallOptions): AsyncIterable<Uint8Array>
   /**
    * Restores the pinset from a backup, and yields each difference. Pins that are not in the backup are kept, unless
-   * `removesOthers` is set. If `maxRemovals` or a replication factor is set, the call fails with 501 on older releases,
-   * which would ignore those options. With `merges`, it fails with 404 on a peer that cannot merge.
+   * `removesOthers` is set. If `maxRemovals` or a replication factor is set, the call fails with 501 on releases before
+   * 1.0.0 (format 3), which would ignore those options. With `merges`, it fails with 404 on a peer that cannot merge.
    */
   restore(backup: AsyncIterable<Uint8Array>, options?: RestoreOptions & CallOptions): AsyncIterable<RestoredPin>
   /** Like `repoGc`, but reports each peer as it starts and finishes. In the last item, `left` is 0. */

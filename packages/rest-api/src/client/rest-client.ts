@@ -59,7 +59,7 @@ export interface ClientOptions {
   readonly auth?: Credentials | undefined
   /**
    * Makes an administrator act in this account: pins, uploads, listings, events and history are then the account's. Go
-   * peers and earlier releases ignore this option.
+   * peers and releases before 1.0.0 (format 3) ignore this option.
    */
   readonly account?: string | undefined
   /** Timeout for a request, including reading its response. The default is 0, which means no limit. */
@@ -87,8 +87,8 @@ export interface StatusSelection extends StatusOptions, SelectionOptions {
   /** Only pins with fewer confirmed replicas than required. */
   readonly isUnderReplicated?: boolean
   /**
-   * Only pins without any confirmed replica. Older releases (those without `replicaHealth`) return all under-replicated
-   * pins instead.
+   * Only pins without any confirmed replica. Releases before 1.0.0 (format 3), which lack `replicaHealth`, return all
+   * under-replicated pins instead.
    */
   readonly isUnavailable?: boolean
   /** Only pins that have their minimum of replicas, but not their maximum. */
@@ -212,7 +212,7 @@ interface DeclaredCalls
   setLogLevels(levels: string, options?: CallOptions): Promise<string>
   /**
    * Creates an invitation on the contacted peer. Whoever has its token can obtain the cluster secret. An API without
-   * users accepts this call only from its own machine. Go peers and earlier releases respond with 404.
+   * users accepts this call only from its own machine. Go peers and releases before 1.0.0 (format 3) respond with 404.
    */
   invite(options?: InviteOptions & CallOptions): Promise<NewInvitation>
 }
@@ -263,7 +263,7 @@ const statusEntries = (o: StatusOptions): readonly Entry[] => [['local', o.local
 
 /**
  * Builds the query parameters that filter by replica count. The deprecated `scarce` parameter is sent too, because
- * older peers ignore the others and would list every pin.
+ * releases before 1.0.0 (format 3) ignore the others and would list every pin.
  */
 const replicaEntries = ({
   isUnderReplicated,

@@ -70,8 +70,8 @@ async function remove(client: RestClient, peer: PeerId, isForced: boolean): Prom
     if (last.wasMember === false) warnNotMember(peer)
     if (last.moved + last.short > 0) process.stderr.write(`${summaryText(escapeStrings(last))}\n`)
   } catch (err) {
-    // Earlier releases respond with an error if the peer to remove is not a member. Print only a warning, as for a
-    // current release.
+    // Release 1.0.0 (format 2) responds with an error if the peer to remove is not a member. Print only a warning, as
+    // for a current release.
     if (err instanceof RestError && err.code === 'NOT_A_MEMBER') return warnNotMember(peer)
     if (!isUnknownRoute(err)) throw err
     // A Go peer cannot stream the progress of a removal, so fall back to the plain removal request.

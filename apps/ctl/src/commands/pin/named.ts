@@ -100,7 +100,10 @@ $ ipfs-cluster-ctl pin versions dataset`
   }
 }
 
-/** An earlier release does not know the parameter `follow`, and has no error code of its own for that. */
+/**
+ * Explains a refusal of `--follow`. A release before 1.2.0 does not know the parameter `follow`, and has no error code
+ * of its own for that.
+ */
 function explainEarlierRelease(err: unknown): never {
   if (!(err instanceof RestError && /either the parameter cid or path|unknown .*\bfollow\b/.test(err.message)))
     throw err

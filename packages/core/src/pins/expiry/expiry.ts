@@ -25,7 +25,8 @@ import { automaticUnpin, endKilledAdds, unpinRoot } from '../unpin.ts'
  * cannot cause data loss. Of the agreeing peers, the one whose ID is closest to the CID unpins the pin.
  *
  * This function also does three other cleanups. It unpins the pins that have been replaced, and the shards of uploads
- * whose peer was killed. It also pins the remaining nodes of cluster DAGs that old releases pinned only in part.
+ * whose peer was killed. It also pins the remaining nodes of cluster DAGs that releases before 1.0.0 pinned only in
+ * part.
  */
 export async function unpinExpired(deps: ExpiryDeps, signal: AbortSignal): Promise<void> {
   const { state, settings, policy, self, steadyClock, logger } = deps

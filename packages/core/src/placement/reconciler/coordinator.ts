@@ -13,21 +13,27 @@ function candidatesOf({ connectivity, replicas }: Deps): readonly PeerId[] {
   return able.flatMap(({ peer, role }) => (role === best ? [peer] : [])).sort()
 }
 
-/** The peer that a leader appoints in its pings, if the settings of another peer allow more than its own. */
+/**
+ * Returns the coordinator that this peer, as the leader, appoints in its pings. It appoints one only if it is no
+ * candidate itself, for example because it has `disable_repinning` set and another member has not.
+ */
 export function appointeeOf(deps: Deps): PeerId | undefined {
   if (deps.consensus.status().leader !== deps.self) return undefined
   const candidates = candidatesOf(deps)
   return candidates.includes(deps.self) ? undefined : candidates[0]
 }
 
-/** Whether a member has the reconciler of an earlier release, which knows neither the leader's role nor domains. */
+/**
+ * Whether a member has the reconciler of release 1.0.0 (format 3), which knows neither the leader's role nor domains.
+ */
 export const hasEarlierReconciler = ({ replicas, connectivity }: Deps): boolean =>
   replicas.reports.values().some(({ peer, role }) => role !== 'none' && connectivity.reportsNoLinks(peer))
 
 /**
  * Returns the coordinator, the one peer that reallocates pins: the leader, or the peer that it appoints. Without a
- * leader, with a Go leader, or to agree with an earlier release, it is the first candidate. Peers may then disagree about
- * it, but not about who has failed, and a move is written only if the pin's allocations are still those that it planned for.
+ * leader, with a Go leader, or to agree with release 1.0.0 (format 3), it is the first candidate. Peers may then
+ * disagree about it, but not about who has failed, and a move is written only if the pin's allocations are still those
+ * that it planned for.
  */
 export function coordinatorOf(deps: Deps): PeerId | undefined {
   const { leader } = deps.consensus.status()

@@ -26,8 +26,8 @@ export const mayRetain = (guard: ReplicaGuard, observed: ObservedPin, peer: Peer
 /**
  * Asks a departing peer about content that is missing from its replica report. The peer may have the only copy of
  * content that it has not pinned. That happens if the content was added directly to its IPFS node, or arrived after its
- * pin attempt. Peers of earlier releases also do not report replicas that they keep from former allocations. Go peers
- * cannot be asked.
+ * pin attempt. Peers of releases before 1.0.0 (format 3) also do not report replicas that they keep from former
+ * allocations. Go peers cannot be asked.
  */
 export class UnreportedContent {
   readonly #deps: MoveDeps

@@ -10,7 +10,7 @@ const FORMAT = 2
 const STATE = `${TABLE.meta}state`
 /**
  * Format 1 keeps the total size here, as JSON, and reads it before anything else. Text that is not JSON therefore stops
- * earlier releases, which would otherwise report pins whose blocks they cannot find.
+ * releases before 1.1.0, which would otherwise report pins whose blocks they cannot find.
  */
 const LEGACY_SIZE = `${TABLE.meta}size`
 const NOT_JSON = 'see upgrading.md'

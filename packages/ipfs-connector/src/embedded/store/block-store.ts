@@ -12,7 +12,7 @@ import { Turns } from './turns.ts'
 
 /** The most changes that wait in memory for the index to be written. */
 const MAX_BACKLOG = 8_192
-/** How many blocks of an earlier release are read at a time for their sizes. Each can have several megabytes. */
+/** How many blocks of a release before 1.1.0 are read at a time for their sizes. Each can have several megabytes. */
 const LEGACY_READS = 8
 
 /** `cid` identifies a corrupt or missing block. Without it, the database is damaged, which may affect any pin. */

@@ -13,10 +13,10 @@ const BEFORE_ALL = ' '
 const AFTER_ALL = '~'
 
 /**
- * The key prefixes of the tables. Earlier releases have `blocks`, `meta` and `pins`, as sublevels.
+ * The key prefixes of the tables. Releases before 1.1.0 have `blocks`, `meta` and `pins`, as sublevels.
  *
  * - `at`: the location of each block in a pack
- * - `blocks`: the blocks that an earlier release stored, until they are migrated
+ * - `blocks`: the blocks that such a release stored, until they are migrated
  * - `packs`: the length up to which each pack is indexed
  */
 export const TABLE = { at: '!at!', blocks: '!blocks!', meta: '!meta!', packs: '!packs!', pins: '!pins!' } as const

@@ -13,7 +13,7 @@ const STEP_BYTES = 4 * MIB
 const ROUND_BYTES = 64 * MIB
 
 /**
- * Moves the blocks of an earlier release from the database to packs, while the store is in use. One atomic write
+ * Moves the blocks of a release before 1.1.0 from the database to packs, while the store is in use. One atomic write
  * indexes a block and deletes its old copy, so the migration can be interrupted at any point. Throws IPFS_NO_SPACE if
  * the disk has no room for a step.
  */
@@ -76,8 +76,8 @@ async function moveNext(store: BlockStore, after: string, bytes: number): Promis
 }
 
 /**
- * Moves all blocks back into the database, and then lets earlier releases open it. Nothing else may use the store. If
- * this is interrupted, the store is like one whose migration has not finished.
+ * Moves all blocks back into the database, and then lets releases before 1.1.0 open it. Nothing else may use the store.
+ * If this is interrupted, the store is like one whose migration has not finished.
  */
 export async function migrateBack(store: BlockStore, signal: AbortSignal, onProgress: (packsLeft: number) => void) {
   const { index, deps } = store

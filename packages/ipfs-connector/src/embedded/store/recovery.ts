@@ -62,7 +62,7 @@ async function readIntact({ packs }: BlockStore, key: BlockKey, extent: Extent):
   try {
     return isIntact(cidOfKey(key), data) ? data : undefined
   } catch {
-    // The key is not a multihash, because it was corrupt in the database of an earlier release.
+    // The key is not a multihash, because it was corrupt in the database of a release before 1.1.0.
     return undefined
   }
 }

@@ -101,7 +101,7 @@ export class Sweeper {
     return undefined
   }
 
-  /** Only the migration frees the space of the blocks that an earlier release has stored. */
+  /** Only the migration frees the space of the blocks that a release before 1.1.0 has stored. */
   async #assertMigrating(): Promise<void> {
     await assertRoomToMigrate(this.#store).catch((cause: unknown) => {
       if (!isClusterError(cause, 'IPFS_NO_SPACE')) throw cause

@@ -62,7 +62,10 @@ const operationExplanation = s.named('OperationExplanation', () =>
 
 const outage = s.object({ error: s.string, sinceMs: s.keyed('since', time) })
 
-/** An outage is written under two keys, and read from the deprecated one, which earlier releases send too. */
+/**
+ * An outage is written under two keys, and read from the deprecated one, which releases before 1.0.0 (format 3) send
+ * too.
+ */
 const trackerExplanation = s.named('TrackerExplanation', () =>
   s.convert(
     s.object<TrackerExplanation & { ipfsUnreachable: TrackerExplanation['ipfsAway'] }>({
