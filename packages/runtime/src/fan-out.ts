@@ -1,4 +1,4 @@
-import { type AbortOptions, type Clock, isClusterError, type PeerId, type Timer } from '@cluster/interface'
+import { type Clock, isClusterError, type PeerId, type Timer } from '@cluster/interface'
 import { Deadline, timedOutAfter } from './deadline.ts'
 
 /** Default timeout for one peer's reply in a fan-out. */
