@@ -63,8 +63,14 @@ export const defaultClusterSettings: ClusterSettings = {
 
 /** Settings that can change while a peer runs. */
 export const LIVE_SETTINGS = [
-  ...(['stateSyncIntervalMs', 'pinRecoverIntervalMs', 'replicationFactorMin', 'replicationFactorMax'] as const),
-  ...(['disableRepinning', 'repinGraceMs', 'scrubIntervalMs', 'scrubBytesPerSecond'] as const),
+  'stateSyncIntervalMs',
+  'pinRecoverIntervalMs',
+  'replicationFactorMin',
+  'replicationFactorMax',
+  'disableRepinning',
+  'repinGraceMs',
+  'scrubIntervalMs',
+  'scrubBytesPerSecond',
 ] as const satisfies readonly (keyof ClusterSettings)[]
 /** The interval settings that can change while a peer runs. */
 export type IntervalKey = 'pinRecoverIntervalMs' | 'stateSyncIntervalMs'

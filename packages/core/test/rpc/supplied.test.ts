@@ -13,11 +13,33 @@ import { lacksMethod } from '../../src/rpc/lacks-method.ts'
 import { completeRemotePeers } from '../../src/rpc/supplied.ts'
 
 const RELEASED = [
-  ...(['id', 'version', 'peers', 'peerAdd', 'peerRemove', 'overview', 'log', 'config', 'status', 'statusAll'] as const),
-  ...(['recover', 'recoverAllLocal', 'explain', 'verifyLocal', 'repoGcLocal', 'repoStat', 'swarmPeers'] as const),
-  ...(['blockGet', 'blockStream', 'logPin', 'logUnpin', 'addPeer', 'rmPeer', 'readIndex', 'clusterId'] as const),
+  'id',
+  'version',
+  'peers',
+  'peerAdd',
+  'peerRemove',
+  'overview',
+  'log',
+  'config',
+  'status',
+  'statusAll',
+  'recover',
+  'recoverAllLocal',
+  'explain',
+  'verifyLocal',
+  'repoGcLocal',
+  'repoStat',
+  'swarmPeers',
+  'blockGet',
+  'blockStream',
+  'logPin',
+  'logUnpin',
+  'addPeer',
+  'rmPeer',
+  'readIndex',
+  'clusterId',
   'comparePinset' as const,
-]
+] as const
 type Released<T extends LocalPeer | RemotePeers> = Pick<T, (typeof RELEASED)[number]>
 
 /** Has the methods of the first release. Each resolves to its name. */

@@ -219,10 +219,26 @@ interface DeclaredCalls
 
 /** The routes that have no method of their own name, because another method serves their purpose. */
 const WITHOUT_METHOD = [
-  ...(['removal', 'drain', 'undrain', 'maintenance', 'stopRebalance', 'pauseMoves', 'resumeMoves'] as const),
-  ...(['limitMoves', 'unlimitMoves', 'plan', 'planPath', 'verifyCid', 'purgeAll', 'file', 'live'] as const),
-  ...(['missingBlocks', 'addBlocks', 'upload', 'merge'] as const),
-]
+  'removal',
+  'drain',
+  'undrain',
+  'maintenance',
+  'stopRebalance',
+  'pauseMoves',
+  'resumeMoves',
+  'limitMoves',
+  'unlimitMoves',
+  'plan',
+  'planPath',
+  'verifyCid',
+  'purgeAll',
+  'file',
+  'live',
+  'missingBlocks',
+  'addBlocks',
+  'upload',
+  'merge',
+] as const
 
 /**
  * A client with a method for each route of the REST API. Methods throw RestError. A method that returns an async
