@@ -59,7 +59,7 @@ export class PeerProcess {
     this.logFile = join(plan.folder, 'daemon.log')
     this.#log = createWriteStream(this.logFile, { flags: 'a' })
     this.#child = spawn(SERVICE, ['daemon', ...(bootstrap ? ['--bootstrap', bootstrap] : [])], {
-      // Set at each start, so that a cluster from an earlier release gets a gateway too.
+      // Set at each start, so that a cluster from a release before 1.1.0 gets a gateway too.
       env: environment(plan, {
         CLUSTER_GATEWAY_HTTPLISTENMULTIADDRESS: `/ip4/127.0.0.1/tcp/${plan.gateway}`,
         CLUSTER_GATEWAY_SERVE: 'published',
