@@ -28,6 +28,7 @@ import {
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { type Demand, Priority } from '@cluster/runtime/read-budget'
 import type { CID } from 'multiformats/cid'
+import * as raw from 'multiformats/codecs/raw'
 import type { BlockReader } from '../blocks/index.ts'
 
 /** Directory entries per chunk of a listing. */
@@ -126,8 +127,11 @@ async function* list(deps: FilesDeps, path: string, options: AbortOptions): Asyn
     return
   }
   let links: DirectoryLink[] = []
-  // An entry's type and file size are only known from its root block.
   const stat = async ({ cid, name, size }: DirectoryLink): Promise<ContentEntry> => {
+    // A raw block is a file, and its link has its size, unless the link omits that optional field.
+    if (cid.code === raw.code && size > 0)
+      return { name: name.toString(), cid: cid.toString(), size: BigInt(size), isFolder: false }
+    // Only the root block tells a dag-pb file from a directory.
     const entry = await entryOf(name.toString(), { cid, bytes: await get(cid) })
     return entry.isFolder ? { ...entry, size: BigInt(size) } : entry
   }

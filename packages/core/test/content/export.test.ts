@@ -5,6 +5,8 @@ import type { CarOptions } from '@cluster/interface'
 import { VirtualClock } from '@cluster/testkit'
 import { CarBufferReader } from '@ipld/car/buffer-reader'
 import * as dagCbor from '@ipld/dag-cbor'
+import * as dagPb from '@ipld/dag-pb'
+import { UnixFS } from 'ipfs-unixfs'
 import type { CID } from 'multiformats/cid'
 import { beforeEach, expect, it, onTestFinished } from 'vitest'
 import { dagAt, entriesAt } from '../../src/content/files.ts'
@@ -99,6 +101,20 @@ it('writes a tar that the tar program extracts, with shards, symlinks and any na
   expect(readFileSync(Buffer.from(`${cwd}/${root}/${odd.replace('~', '\xff')}`, 'latin1'), 'utf8')).toBe('1')
   expect(readlinkSync(`${cwd}/${root}/link`)).toBe(long)
   expect(readFileSync(`${cwd}/${root}/${long}`, 'utf8')).toBe('23')
+})
+
+it('lists a directory without the content of its files', async () => {
+  const [small, part] = [leaf('small'), leaf('ab')]
+  const Links = [
+    { Name: 'large', Hash: file(2, part, part), Tsize: 100 },
+    { Name: 'small', Hash: small, Tsize: 5 },
+  ]
+  const root = put(dagPb.code, dagPb.encode({ Data: new UnixFS({ type: 'directory' }).marshal(), Links }))
+  for (const cid of [small, part]) blocks.delete(cid.toString())
+  expect((await Array.fromAsync(entriesAt(deps, `/ipfs/${root}`))).flat()).toMatchObject([
+    { name: 'large', size: 4n, isFolder: false },
+    { name: 'small', size: 5n, isFolder: false, cid: small.toString() },
+  ])
 })
 
 it('lists a sharded directory in the order of its links', async () => {
