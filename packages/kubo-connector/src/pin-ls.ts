@@ -81,13 +81,16 @@ export async function pinnedAmong(
     using deadline = rpc.deadline(path, timeoutMs, signal)
     let count = 0
     let hitUnpinned = false
+    let unpinnedAt = -1
     const isExpectedError = (message: string): boolean => {
       hitUnpinned = isNotPinned(message)
+      unpinnedAt = queried.findIndex((cid) => message.includes(`'${cid}'`))
       return hitUnpinned
     }
     for await (const batch of rpc.objects(pinned, { path, deadline, kind: 'short', isExpectedError }))
       count += batch.length
-    if (count === queried.length || hitUnpinned) return count
+    // A cluster's proxy names the first unpinned CID without listing the pinned ones before it.
+    if (count === queried.length || hitUnpinned) return Math.max(count, unpinnedAt)
     throw new ClusterError('IPFS_FAILED', { why: `IPFS ended ${path} without reporting every CID` })
   }
   const found = new Set<CidText>()
