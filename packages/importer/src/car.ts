@@ -64,6 +64,10 @@ async function importBlocks(
   return { name: '', cid: root.toString(), bytes, size }
 }
 
+/** Reads the roots from the header of a CAR file, and leaves the stream open. Throws BAD_REQUEST for any other file. */
+export const carRoots = (car: AsyncIterable<Uint8Array>): Promise<readonly CID[]> =>
+  rootsOf(createDecoder(bounded(asyncIterableReader(car))))
+
 const bounded = (reader: Reader): Reader => ({
   upTo: (length) => reader.upTo(length),
   async exactly(length, seek) {

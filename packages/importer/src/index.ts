@@ -21,7 +21,7 @@
  * ```
  */
 
-export { importCar, verifyBlock } from './car.ts'
+export { carRoots, importCar, verifyBlock } from './car.ts'
 export { type Hasher, hasherNamed } from './hashers.ts'
 export { createImporter, type ImportedRoot, type Importer, type ImportOptions, type ImportSink } from './importer.ts'
 export type { PutBlock } from './nodes.ts'

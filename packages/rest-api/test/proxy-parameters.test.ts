@@ -24,7 +24,6 @@ const withPins = async () => {
 test.each([
   ['pin/add?arg=A&recursive=maybe', 'recursive cannot be "maybe": must be true or false'],
   ['pin/add?arg=A&recursive=true&r=false', 'recursive is given twice, with different values'],
-  ['pin/add?arg=A&offline=true', 'offline is not supported when pinning in the cluster'],
   ['pin/update?arg=A&arg=B&fast-provide-wait=true', 'fast-provide-wait is not supported when pinning in the cluster'],
   ['pin/rm?arg=A&cid-base=base99', 'cid-base cannot be "base99": must be one of base32, base58btc'],
   ['pin/ls?type=odd', 'type cannot be "odd": must be direct, recursive or all'],
@@ -368,6 +367,6 @@ test.each(['pin=1', 'pin', 'pin=TRUE'])('block/put?%s pins in the cluster, and o
   const { post, api, seen } = await startProxy((_req, res) => void res.end(`{"Key":"${C}","Size":3}\n`))
   const { body } = await post(`block/put?cid-codec=raw&${parameter}`, 'x')
   expect(body).toBe(`{"Key":"${C}","Size":3}\n`)
-  expect(seen.at(-1)?.url).toBe('/api/v0/block/put?cid-codec=raw&pin=false')
+  expect(seen.at(-1)?.url).toBe('/api/v0/block/put?pin=false&cid-codec=raw')
   expect([...api.pinset.keys()]).toEqual([C])
 })

@@ -151,7 +151,7 @@ describe.each(seeds)('random requests with seed %d', (seed) => {
       'repo/stat',
       'repo/gc',
     ]
-    const paths = [...commands, 'block/put', 'dag/put', '*'].map((command) => `/api/v0/${command}`)
+    const paths = [...commands, 'block/put', 'dag/put', 'dag/import', '*'].map((command) => `/api/v0/${command}`)
     const names = ['arg', 'type', 'stream', 's', 'unpin', 'pin', 'stream-channels', 'trickle', 'chunker', 'only-hash']
     for (let i = 0; i < REQUESTS; i++) {
       const request = requestOf(random, paths, names)

@@ -1,7 +1,12 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { eventually, type Kubo } from '@cluster/testkit'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import * as dagCbor from '@ipld/dag-cbor'
+import { CID } from 'multiformats/cid'
+import { sha256 } from 'multiformats/hashes/sha2'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { carOf } from '../../../packages/kubo-connector/src/hold.ts'
+import { ipfsHttpConfig, KuboConnector } from '../../../packages/kubo-connector/src/index.ts'
 import type { Peer } from '../src/peer.ts'
 import { PeerWithKubo } from '../src/peer-with-kubo.ts'
 import { allocations } from '../src/pins.ts'
@@ -20,6 +25,11 @@ afterAll(() => one[Symbol.asyncDispose]())
 const ipfs = (...args: string[]) => kubo.ipfs('--api', `/ip4/127.0.0.1/tcp/${peer.setup.ports.proxy}`, ...args)
 const pinset = async () => [...(await allocations(peer))]
 const file = (text: string) => one.file(`${text}.txt`, text)
+
+async function blockOf(value: unknown) {
+  const data = dagCbor.encode(value)
+  return { cid: CID.createV1(dagCbor.code, await sha256.digest(data)).toString(), data }
+}
 
 describe('the ipfs CLI with the proxy as its API', () => {
   it('logs its listen address', () => {
@@ -87,10 +97,35 @@ describe('the ipfs CLI with the proxy as its API', () => {
     expect(await pinset()).toContain(node)
   })
 
+  it('pins the root of an imported CAR once its DAG is complete', async () => {
+    const child = await blockOf('child')
+    const root = await blockOf([CID.parse(child.cid)])
+    const [first, second] = [join(one.cluster.folder, '1.car'), join(one.cluster.folder, '2.car')]
+    await writeFile(first, carOf([root]))
+    await writeFile(second, carOf([child]))
+    await expect(ipfs('dag', 'import', first)).rejects.toThrow('FAILED')
+    expect(await pinset()).not.toContain(root.cid)
+    expect(await ipfs('dag', 'import', '--stats', first, second)).toMatch(/success\n.*success\nImported 2 blocks/)
+    expect(await pinset()).toEqual(expect.arrayContaining([root.cid, child.cid]))
+  })
+
   it('forwards all other commands to the daemon', async () => {
     expect(await ipfs('version', '--number')).toBe(await kubo.ipfs('version', '--number'))
     expect(await ipfs('repo', 'stat')).toMatch(/NumObjects: +[1-9].*RepoPath: +\/.*Version: +fs-repo@/s)
     expect(await ipfs('repo', 'gc', '--quiet')).toMatch(/\w+/)
     expect(await ipfs('files', 'ls', '/')).toBe('')
   })
+})
+
+it('serves the connector of another cluster, which leaves existing pins as they are', async () => {
+  const config = ipfsHttpConfig.parse({ node_multiaddress: `/ip4/127.0.0.1/tcp/${peer.setup.ports.proxy}` })
+  const connector = new KuboConnector({ config })
+  onTestFinished(() => connector.stop())
+  const old = await ipfs('add', '--quieter', '--pin-name=mine', await file('old'))
+  const next = await kubo.ipfs('add', '--quieter', '--pin=false', await file('next'))
+  await connector.pinLocal([old, next])
+  expect(await pinset()).toContain(next)
+  expect(await ipfs('pin', 'ls', '--names', old)).toBe(`${old} recursive mine`)
+  await connector.unpin(next)
+  expect(await pinset()).not.toContain(next)
 })

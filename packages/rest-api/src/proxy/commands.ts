@@ -72,14 +72,16 @@ const notPinned = (err: unknown): never => {
   throw new ClusterError('IPFS_FAILED', { why: `${errorText(err)}: not pinned or pinned indirectly` }, { cause: err })
 }
 
-/** Rejects parameters that only make sense for a single IPFS daemon. */
-const rejectDaemonOnly = (parameters: Parameters): void => {
+/**
+ * Rejects parameters that only make sense for a single IPFS daemon. `offline` is ignored instead, as in Go, because a
+ * peer that uses this proxy as its daemon sends it.
+ */
+const rejectDaemonOnly = (parameters: Parameters): void =>
   parameters.rejectAll(['fast-provide-dag', 'fast-provide-wait'], 'is not supported when pinning in the cluster')
-  parameters.rejectAll(
-    ['offline'],
-    'is not supported when pinning in the cluster: allocated peers must be able to fetch the content',
-  )
-}
+
+/** Handles the pinning commands that only older versions of Kubo have. */
+export const refusePin: Command = async ({ parameters }) =>
+  parameters.reject('pin', 'would pin on one IPFS daemon, not in the cluster: set pin=false, and then use pin/add')
 
 /** Handles `pin/add`. The write is not cancelled when the client disconnects, since it may be committed already. */
 export const pinAdd: Command = (exchange, { api, clock, limit }) => {

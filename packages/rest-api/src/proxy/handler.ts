@@ -10,14 +10,15 @@ import { isCrossSite, isGatewayPage, mayBeDnsRebinding } from '../http/csrf.ts'
 import { isUnexpected } from '../http/error-status.ts'
 import type { HttpServiceDeps } from '../http/http-service.ts'
 import { type Names, namesOf } from '../http/parameter-names.ts'
-import { decodePercent } from '../http/query.ts'
+import { decodePercent, parseQuery } from '../http/query.ts'
 import { setRequestInfo } from '../http/request-info.ts'
 import { cleanedTarget } from '../http/url.ts'
 import { add } from './add.ts'
 import { ADD_PARAMETERS, ADD_SHORT_NAMES } from './add-parameters.ts'
 import { cat } from './cat.ts'
-import { pinAdd, pinRemove, pinUpdate, version } from './commands.ts'
+import { pinAdd, pinRemove, pinUpdate, refusePin, version } from './commands.ts'
 import type { IpfsProxyConfig } from './config.ts'
+import { dagImport } from './dag-import.ts'
 import { type CommandRequest, Exchange, ipfsError } from './exchange.ts'
 import { ExtractedHeaders } from './extracted-headers.ts'
 import { originForm } from './forwarding.ts'
@@ -33,10 +34,10 @@ import { timeoutOf } from './timeout.ts'
 interface Intercepted {
   readonly access: Access
   readonly run: (exchange: Exchange, deps: ImportSettingsDeps) => Promise<void>
-  /** The argument may also be in the path: `/COMMAND/{arg}`. */
+  /** The argument of this read-only command may be in the path: `/COMMAND/{arg}`. That of a write always may. */
   readonly argument?: true
-  /** The command is only intercepted with `pin=true`. */
-  readonly pinning?: true
+  /** The parameter that makes the command pin, and its default. A request that does not pin goes to the daemon. */
+  readonly pinsWith?: readonly [name: string, fallback: boolean]
   /** The command is only intercepted for accounts. The daemon answers administrators. */
   readonly accountsOnly?: true
   /** Maps short parameter names to long ones. */
@@ -55,6 +56,15 @@ const METHODS = new Set(['POST', 'GET', 'PUT'])
 const short = (names: Readonly<Record<string, string>> = {}): ReadonlyMap<string, string> =>
   new Map(Object.entries({ enc: 'encoding', L: 'local', ...names }))
 
+/** A command that stores blocks in the daemon, and pins them if the parameter `name` is true. */
+const storing = (run: Intercepted['run'], name: string, fallback: boolean): Intercepted => ({
+  access: 'admin',
+  run,
+  pinsWith: [name, fallback],
+  short: short(),
+  writes: namesOf([name]),
+})
+
 /** All other requests go to the daemon, which knows no accounts. */
 const PASS_THROUGH: Access = 'admin'
 
@@ -65,9 +75,8 @@ export const INTERCEPTED: ReadonlyMap<string, Intercepted> = new Map<string, Int
     {
       access: 'pin',
       run: pinAdd,
-      argument: true,
       short: short({ r: 'recursive', n: 'name' }),
-      writes: namesOf(['recursive', 'name', 'type', 'offline']),
+      writes: namesOf(['recursive', 'name', 'type']),
     },
   ],
   [
@@ -75,7 +84,6 @@ export const INTERCEPTED: ReadonlyMap<string, Intercepted> = new Map<string, Int
     {
       access: 'unpin',
       run: pinRemove,
-      argument: true,
       short: short({ r: 'recursive' }),
       writes: namesOf(['recursive']),
     },
@@ -90,15 +98,15 @@ export const INTERCEPTED: ReadonlyMap<string, Intercepted> = new Map<string, Int
       writes: 'reads',
     },
   ],
-  ['pin/update', { access: 'admin', run: pinUpdate, short: short(), writes: namesOf(['unpin', 'offline']) }],
+  ['pin/update', { access: 'admin', run: pinUpdate, short: short(), writes: namesOf(['unpin']) }],
   ['add', { access: 'add', run: add, short: short(ADD_SHORT_NAMES), writes: namesOf(ADD_PARAMETERS) }],
   ['repo/stat', { access: 'admin', run: repoStat, short: short({ s: 'size-only', H: 'human' }), writes: 'reads' }],
   ['repo/gc', { access: 'admin', run: repoGc, short: short({ q: 'quiet' }), writes: namesOf([]) }],
-  [
-    'block/put',
-    { access: 'admin', run: blockPut, pinning: true, short: short({ f: 'format' }), writes: namesOf(['pin']) },
-  ],
-  ['dag/put', { access: 'admin', run: dagPut, pinning: true, short: short(), writes: namesOf(['pin']) }],
+  ['block/put', storing(blockPut, 'pin', false)],
+  ['dag/put', storing(dagPut, 'pin', false)],
+  ['dag/import', storing(dagImport, 'pin-roots', true)],
+  ['object/put', storing(refusePin, 'pin', false)],
+  ['urlstore/add', storing(refusePin, 'pin', true)],
   [
     'cat',
     { access: 'read', run: cat, accountsOnly: true, short: short({ o: 'offset', l: 'length' }), writes: 'reads' },
@@ -110,28 +118,31 @@ interface Match extends CommandRequest, Pick<Intercepted, 'access' | 'run' | 'ac
   readonly path: string
 }
 
+/** Finds the command of a path. Kubo takes one more segment, even an empty one, as an argument, and runs the command. */
+function commandAt(path: string): readonly [command?: Intercepted | undefined, arg?: string | undefined] {
+  const slash = path.lastIndexOf('/')
+  if (slash < 0 || INTERCEPTED.has(path)) return [INTERCEPTED.get(path)]
+  const command = INTERCEPTED.get(path.slice(0, slash))
+  const arg = path.slice(slash + 1) || undefined
+  return command?.writes !== 'reads' || (command.argument && arg) ? [command, arg] : []
+}
+
 /** Matches a request to an intercepted command. Returns undefined if it must be forwarded to the daemon. */
 const matchOf = ({ method = '' }: IncomingMessage, target: string): Match | undefined => {
   const [encoded = '', ...search] = target.split('?')
   const decoded = decodePercent(encoded)
   if (!METHODS.has(method) || !decoded?.startsWith(PREFIX)) return undefined
-  const command = decoded.slice(PREFIX.length)
-  const match = ({ short, writes, ...others }: Intercepted, arg?: string): Match => ({
-    ...others,
-    path: encoded,
-    arg,
-    parameters: new Parameters(search.join('?'), short, writes === 'reads' ? undefined : writes),
-  })
-  const exact = INTERCEPTED.get(command)
-  if (exact !== undefined) {
-    const found = match(exact)
-    const { query, mistake } = found.parameters
-    const isForDaemon = exact.pinning && !mistake && parseKuboBoolean(query.get('pin') ?? 'false') !== true
-    return isForDaemon ? undefined : found
+  const [command, arg] = commandAt(decoded.slice(PREFIX.length))
+  if (command === undefined) return undefined
+  const { short, writes, pinsWith, ...others } = command
+  const parameters = new Parameters(search.join('?'), short, writes === 'reads' ? undefined : writes)
+  if (pinsWith !== undefined && !parameters.mistake) {
+    const [name, fallback] = pinsWith
+    // The daemon knows only the exact name of the parameter, so its reading of the query must not pin either.
+    const readings = [parameters.query, parseQuery(search.join('?'))]
+    if (readings.every((query) => parseKuboBoolean(query.get(name) ?? String(fallback)) !== true)) return undefined
   }
-  const [group = '', name = '', arg, ...rest] = command.split('/')
-  const intercepted = INTERCEPTED.get(`${group}/${name}`)
-  return intercepted?.argument && arg && rest.length === 0 ? match(intercepted, arg) : undefined
+  return { ...others, path: encoded, arg, parameters }
 }
 
 /** The read-only commands. */

@@ -2,8 +2,7 @@ import { errorText, isClusterError, type Logger } from '@cluster/interface'
 import { asObject } from '../contract/json-values.ts'
 import type { Query } from '../http/query.ts'
 import type { Exchange } from './exchange.ts'
-import { forwardsCredentials } from './forwarding.ts'
-import { textOf } from './pass-through.ts'
+import { askDaemon, textOf } from './pass-through.ts'
 import type { PutDeps } from './put.ts'
 
 export interface ImportSettingsDeps extends PutDeps {
@@ -37,11 +36,8 @@ async function settingsOf({ disconnected, res }: Exchange, { node, clock, logger
   const limit = new AbortController()
   const timer = clock.schedule(TIMEOUT_MS, () => limit.abort())
   try {
-    const { authorization } = res.req.headers
-    const headers = ['Host', 'localhost', 'Content-Length', '0']
-    if (authorization !== undefined && forwardsCredentials(res.req)) headers.push('Authorization', authorization)
     const signal = AbortSignal.any([limit.signal, disconnected])
-    const response = await node.request({ method: 'POST', path: '/api/v0/config?arg=Import', headers, signal })
+    const response = await askDaemon(node, res.req, 'config?arg=Import', signal)
     const text = await textOf(response)
     if (response.statusCode !== 200) throw new Error(`status ${response.statusCode}: ${text.slice(0, 200)}`)
     return asObject(asObject(JSON.parse(text)).Value ?? {})

@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { type Clock, errorText, type Logger } from '@cluster/interface'
 import { writable } from '../http/stream.ts'
-import { hasBody, originForm, requestHeaders, responseHeaders } from './forwarding.ts'
+import { forwardsCredentials, hasBody, originForm, requestHeaders, responseHeaders } from './forwarding.ts'
 import type { IpfsNode } from './ipfs-node.ts'
 
 export interface PassThroughDeps {
@@ -28,6 +28,14 @@ export const forward = (node: IpfsNode, req: IncomingMessage, signal: AbortSigna
     body: hasBody(req) ? req : undefined,
     signal,
   })
+
+/** Runs a command in the daemon on behalf of the client of `req`. */
+export function askDaemon(node: IpfsNode, req: IncomingMessage, command: string, signal: AbortSignal) {
+  const { authorization } = req.headers
+  const headers = ['Host', 'localhost', 'Content-Length', '0']
+  if (authorization !== undefined && forwardsCredentials(req)) headers.push('Authorization', authorization)
+  return node.request({ method: 'POST', path: `/api/v0/${command}`, headers, signal })
+}
 
 /** Maximum length that `textOf` reads. */
 const TEXT_LIMIT = 64 * 1024

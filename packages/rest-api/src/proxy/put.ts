@@ -68,18 +68,19 @@ const tryPin = async (cid: string, { api, limit }: PutDeps, errors: unknown[]): 
 }
 
 /**
- * Turns `pin` off in the query that is forwarded to the daemon. Otherwise the daemon would create its own pin, which
- * would remain after the cluster unpins the CID.
+ * Returns the target for the daemon, in which the parameter `name` is false. Otherwise the daemon would create its own
+ * pin, which would remain after the cluster unpins the CID.
  */
-const withoutPin = (target: string): string => {
-  const [path = '', ...search] = target.split('?')
+export const withoutPin = ({ url = '' }: IncomingMessage, name: string): string => {
+  const [path = '', ...search] = url.split('?')
   const pairs = search.join('?').split('&')
-  return `${path}?${pairs.map((pair) => ([...parseQuery(pair).keys()].some((name) => name.toLowerCase() === 'pin') ? 'pin=false' : pair)).join('&')}`
+  const others = pairs.filter((pair) => pair !== '' && !parseQuery(pair.toLowerCase()).has(name))
+  return `${path}?${[`${name}=false`, ...others].join('&')}`
 }
 
 const put = async (exchange: Exchange, read: typeof dagLine, deps: PutDeps): Promise<void> => {
   const { req, res } = exchange
-  const response = await forward(deps.node, req, clientGone(res), withoutPin(req.url ?? ''))
+  const response = await forward(deps.node, req, clientGone(res), withoutPin(req, 'pin'))
   if (response.statusCode === 200) return pinAll(exchange, response, read, deps)
   exchange.json(await textOf(response), response.statusCode)
 }

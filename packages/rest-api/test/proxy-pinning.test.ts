@@ -1,0 +1,108 @@
+import { buffer } from 'node:stream/consumers'
+import { ClusterError, pinOf } from '@cluster/interface'
+import { CID } from 'multiformats/cid'
+import { describe, expect, test } from 'vitest'
+import { startProxy } from './proxy-for-test.ts'
+import { rawRequest } from './raw-request.ts'
+
+const A = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
+const B = 'QmQGDNoLzizBoWMmpMRvocNCbkUAQo5zSAzZmcrSwEWiNu'
+const INCOMPLETE = 'bafkreihffbnps3ylqqwcrmm6tlsenbkdsdmaclqjtz7obgqo3sj6jwxxqy'
+const STATS = '{"Stats":{"BlockCount":1}}\n'
+/** Stands for the blocks of a CAR, and exceeds the buffers of all streams. */
+const BLOCKS = 'x'.repeat(1_000_000)
+
+/** A CAR with up to two roots, in Latin-1. */
+function car(...roots: string[]): string {
+  const byte = String.fromCharCode
+  const links = roots.map((root) => CID.parse(root).bytes).map((cid) => byte(0xd8, 42, 0x58, cid.length + 1, 0, ...cid))
+  const header = `\xa2eroots${byte(0x80 + roots.length)}${links.join('')}gversion\x01`
+  return byte(header.length) + header + BLOCKS
+}
+const partOf = (file: string) => `--b\r\nContent-Disposition: form-data; name="file"; filename="f"\r\n\r\n${file}\r\n`
+const bodyOf = (files: string[]) => Buffer.from(`${files.map(partOf).join('')}--b--\r\n`, 'latin1')
+const rootLine = (cid: string, error = '') => `{"Root":{"Cid":{"/":"${cid}"},"PinErrorMsg":"${error}"}}\n`
+
+async function start(status = 200) {
+  const uploads: { url: string; body: Buffer }[] = []
+  const { api, port } = await startProxy(async (req, res) => {
+    const [url, body] = [req.url ?? '', await buffer(req)]
+    if (body.length > 0) uploads.push({ url, body })
+    if (url.includes('/dag/import')) res.writeHead(status).end(status === 200 ? STATS : 'disk full')
+    else if (url.includes('/refs?')) res.end(`{"Err":""}\n{"Err":"${url.includes(INCOMPLETE) ? 'not found' : ''}"}\n`)
+    else res.end(`{"Key":"${A}","Size":1,"Cid":{"/":"${A}"}}\n`)
+  })
+  const headers = [['Content-Type', 'multipart/form-data; boundary=b']] as const
+  const post = (command: string, ...files: string[]) =>
+    rawRequest(port, { method: 'POST', path: `/api/v0/${command}`, headers, body: bodyOf(files) })
+  return { api, uploads, post, pinned: () => [...api.pinset.keys()] }
+}
+
+describe('dag/import', () => {
+  test('stores all CARs in the daemon, and pins their complete roots in the cluster only', async () => {
+    const { post, uploads, pinned } = await start()
+    const cars = [car(A, INCOMPLETE), car(), car(B, A)]
+    const { body } = await post('dag/import?stats=true', ...cars)
+    expect(body).toBe(rootLine(A) + rootLine(INCOMPLETE, 'not found') + rootLine(B) + STATS)
+    expect(pinned()).toEqual([A, B])
+    expect(uploads.map(({ url, body }) => [url, body.equals(bodyOf(cars))])).toEqual([
+      ['/api/v0/dag/import?pin-roots=false&stats=true', true],
+    ])
+  })
+
+  test.each(['pin-roots=false', 'pinRoots=false', 'local-only=true'])('pins nowhere with %s', async (query) => {
+    const { post, uploads, pinned } = await start()
+    expect((await post(`dag/import?${query}`, car(A))).body).toBe(STATS)
+    expect(uploads[0]?.url).toContain('pin-roots=false')
+    expect(pinned()).toEqual([])
+  })
+
+  test('fails if the cluster does not pin', async () => {
+    const { post, api } = await start()
+    api.failNext('pin', new ClusterError('PIN_INVALID', { why: 'no room' }))
+    expect(await post('dag/import', car(A))).toMatchObject({ status: 500, body: expect.stringContaining('no room') })
+  })
+
+  test.each([
+    [500, 'disk full'],
+    [200, 'not a CAR file'],
+  ])('pins no root of a malformed upload, to which the daemon responds with %i', async (status, why) => {
+    const { post, pinned } = await start(status)
+    expect(await post('dag/import', car(A), BLOCKS)).toMatchObject({ status: 500, body: expect.stringContaining(why) })
+    expect(pinned()).toEqual([])
+  })
+})
+
+test.each(['dag/import/', 'dag/import?pin-roots', 'dag/put/?pin=1', 'block/put/x?pin=T'])(
+  '%s pins in the cluster, and not in the daemon',
+  async (command) => {
+    const { post, uploads, pinned } = await start()
+    await post(command, car(A))
+    expect(pinned()).toEqual([A])
+    expect(uploads[0]?.url).toMatch(/\?pin(-roots)?=false$/)
+  },
+)
+
+test.each([
+  ['add/', 'add'],
+  [`pin/add/?arg=${A}`, 'pinPath'],
+  [`pin/add?arg=${A}&offline=true`, 'pinPath'],
+  [`pin/update/${B}?arg=${A}&unpin=false&offline=true`, 'pinPath'],
+])('%s is handled by the cluster', async (command, method) => {
+  const { api, post, uploads } = await start()
+  await api.pin(pinOf(B))
+  expect((await post(command, '')).status).toBe(200)
+  expect(api.calls).toContain(method)
+  expect(uploads).toEqual([])
+})
+
+test.each([
+  ['object/put?pin=true', 'not in the cluster'],
+  ['urlstore/add', 'not in the cluster'],
+  ['dag/put?PIN=false&pin=true', 'given twice'],
+  ['dag/import?local-only&pin-roots', 'cannot be used with'],
+])('%s is refused with the reason', async (command, why) => {
+  const { post, uploads } = await start()
+  expect(await post(command, 'x')).toMatchObject({ status: 400, body: expect.stringContaining(why) })
+  expect(uploads).toEqual([])
+})
