@@ -146,7 +146,8 @@ export function hostConfigOf(keys: HostKeys): HostConfig {
     noAnnounce: keys.no_announce_multiaddress,
     secret: keys.secret,
     mdns: keys.mdns_interval > 0,
-    dialTimeoutMs: keys.dial_peer_timeout,
+    // `AbortSignal.timeout` takes only 32-bit integers.
+    dialTimeoutMs: Math.min(Math.ceil(keys.dial_peer_timeout), 2 ** 31 - 1),
     connectionsMax: keys.connection_manager.high_water,
     pubsub: {
       heartbeatIntervalMs: pubsub.heartbeat_interval,

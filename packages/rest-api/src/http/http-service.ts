@@ -72,11 +72,12 @@ const readTls = async (
   }
 }
 
+/** The limits of a server, in whole milliseconds, because Node rejects fractions. */
 const limitsOf = (times: HttpTimes): Limits => ({
   maxHeaderBytes: times.max_header_bytes,
-  readHeaderTimeoutMs: times.read_header_timeout,
-  readTimeoutMs: times.read_timeout,
-  idleTimeoutMs: times.idle_timeout,
+  readHeaderTimeoutMs: Math.ceil(times.read_header_timeout),
+  readTimeoutMs: Math.ceil(times.read_timeout),
+  idleTimeoutMs: Math.ceil(times.idle_timeout),
 })
 
 /**

@@ -78,7 +78,7 @@ export const createUnboundServer = (limits: Limits, tls: TlsMaterial | undefined
     requestTimeout: readTimeoutMs,
     keepAliveTimeout: limits.idleTimeoutMs,
     // Make the check interval half as long as the timeout, so that a timeout fires at most 50% late.
-    connectionsCheckingInterval: Math.max(TIMEOUT_CHECK_MS, (headersTimeout || readTimeoutMs) / 2),
+    connectionsCheckingInterval: Math.max(TIMEOUT_CHECK_MS, Math.ceil((headersTimeout || readTimeoutMs) / 2)),
     requireHostHeader: true,
     ServerResponse: GoResponse,
   }
