@@ -42,6 +42,7 @@ if every line was unpinned, now or earlier according to "history".`
   static override args = { path: Args.string() }
   static override flags = {
     ...statusFlags,
+    wait: Flags.boolean({ char: 'w', description: 'Wait until the peers report the item as unpinned' }),
     cid: filterFlag({ helpValue: 'CID', description: 'With a name: remove only this version' }),
     'dry-run': Flags.boolean({
       description: 'With a name or -: print what would be unpinned, without unpinning anything',
