@@ -1,5 +1,6 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
+import { createSecureContext } from 'node:tls'
 import { ClusterError, errorText } from '@cluster/interface'
 import type { ServiceConfig } from './schema.ts'
 import type { ConfigWarning } from './warning.ts'
@@ -27,6 +28,12 @@ export async function checkCertificates(config: ServiceConfig, now: number): Pro
     const certificate = await readPem(files, 'cert', (pem) => new X509Certificate(pem))
     const key = await readPem(files, 'key', (pem) => createPrivateKey(pem))
     if (!certificate.checkPrivateKey(key)) throw invalid(files, 'key', 'the key does not match the certificate')
+    try {
+      // OpenSSL also rejects a weak key, and a damaged certificate further down the chain.
+      createSecureContext({ cert: await readFile(files.cert) })
+    } catch (err) {
+      throw invalid(files, 'cert', `cannot be used for TLS: ${errorText(err)}`)
+    }
     const end = certificate.validToDate
     if (end.getTime() < now)
       warnings.push({ text: `${files.cert} expired on ${end.toISOString()}`, fix: 'renew the certificate' })

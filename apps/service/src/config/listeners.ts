@@ -5,8 +5,18 @@ export interface Listener {
   address: string
 }
 
+const isSocket = ({ address }: Listener): boolean => address.startsWith('/unix/')
+const isHttp = ({ key }: Listener): boolean => key.startsWith('api.') && !key.includes('libp2p')
+
 /** All TCP addresses on which a peer with this configuration listens. */
-export function listenersOf(config: ServiceConfig): readonly Listener[] {
+export const listenersOf = (config: ServiceConfig): readonly Listener[] =>
+  configured(config).filter((each) => !isSocket(each) && each.address.includes('/tcp/'))
+
+/** All Unix sockets on which a peer with this configuration listens. */
+export const socketsOf = (config: ServiceConfig): readonly Listener[] =>
+  configured(config).filter(isSocket).filter(isHttp)
+
+function configured(config: ServiceConfig): readonly Listener[] {
   const { cluster, api, ipfs_connector, observations } = config
   const { enable_stats, prometheus_endpoint } = observations.metrics
   const all: Readonly<Record<string, readonly string[] | undefined>> = {
@@ -20,24 +30,32 @@ export function listenersOf(config: ServiceConfig): readonly Listener[] {
     'ipfs_connector.embedded.listen_multiaddress': ipfs_connector.embedded?.listen_multiaddress,
     'observations.metrics.prometheus_endpoint': enable_stats ? [prometheus_endpoint] : [],
   }
-  return Object.entries(all).flatMap(([key, addresses = []]) =>
-    addresses.filter((address) => address.includes('/tcp/')).map((address) => ({ key, address })),
-  )
+  return Object.entries(all).flatMap(([key, addresses = []]) => addresses.map((address) => ({ key, address })))
 }
 
-function overlap(first: string, second: string): boolean {
-  const [, family, host, , port] = first.split('/')
-  const [, otherFamily, otherHost, , otherPort] = second.split('/')
+function overlap(first: Listener, second: Listener): boolean {
+  if (isSocket(first)) return first.address === second.address
+  // A libp2p host skips a repeated address, and a WebSocket address on its TCP port.
+  const isSkipped =
+    first.address === second.address || [first, second].some(({ address }) => !/\/tcp\/\d+$/.test(address))
+  if (first.key === second.key && !isHttp(first) && isSkipped) return false
+  const [, family, host, , port] = first.address.split('/')
+  const [, otherFamily, otherHost, , otherPort] = second.address.split('/')
   const hasWildcard = [host, otherHost].some((each) => each === '0.0.0.0' || each === '::')
   return port !== '0' && port === otherPort && family === otherFamily && (host === otherHost || hasWildcard)
 }
 
-/** Finds two settings that listen on the same port, which would otherwise look like the work of another program. */
+/** Finds two listeners on the same port or socket, which would otherwise look like the work of another program. */
 export function clashOf(config: ServiceConfig): { address: string; what: string } | undefined {
-  const listeners = listenersOf(config)
-  for (const { key, address } of listeners) {
-    const other = listeners.find((each) => each.key !== key && overlap(address, each.address))
-    if (other !== undefined) return { address: other.address, what: `${other.key} has the same port as ${key}` }
+  const listeners = [...listenersOf(config), ...socketsOf(config)]
+  for (const one of listeners) {
+    const other = listeners.find((each) => each !== one && overlap(one, each))
+    if (other === undefined) continue
+    const rival = other.key === one.key ? `its entry ${one.address}` : one.key
+    return {
+      address: other.address,
+      what: `${other.key} has the same ${isSocket(one) ? 'socket' : 'port'} as ${rival}`,
+    }
   }
   return undefined
 }

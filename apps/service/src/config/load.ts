@@ -18,7 +18,7 @@ import { resolveReferences } from './secret-references.ts'
 import { ipfshttpInit } from './sections/ipfs.ts'
 import { fetchSource } from './source.ts'
 import { controlCharacterProblems, shellWarnings } from './string-checks.ts'
-import { unusableAddressWarnings } from './unusable-addresses.ts'
+import { dropInvalidPeerAddresses, unusableAddressWarnings } from './unusable-addresses.ts'
 import { ignoredWarnings, variableWarnings } from './variable-names.ts'
 import { isObject, isUnsetByEmpty, type JsonObject, leaves, shapeOf, valueAt } from './walk.ts'
 import type { ConfigWarning } from './warning.ts'
@@ -137,6 +137,7 @@ export function readConfig(content: JsonObject, file: string, folder: string, en
   if (!result.success || all.length > 0) throw new ClusterError('CONFIG_INVALID', { file, problems: all })
   const config = withPaths(result.data, folder)
   addPeersetAddresses(config, json)
+  const skipped = dropInvalidPeerAddresses(config)
   const warnings = [
     ...oldKeys,
     ...secretWarnings(config, env),
@@ -144,6 +145,7 @@ export function readConfig(content: JsonObject, file: string, folder: string, en
     ...ignoredWarnings(ignored),
     ...shellWarnings(json),
     ...allocationWarnings(config),
+    ...skipped,
     ...unusableAddressWarnings(config),
   ]
   const origins = new Map([...inFile.map(({ path }) => [path.join('.'), file] as const), ...setBy])
@@ -153,7 +155,8 @@ export function readConfig(content: JsonObject, file: string, folder: string, en
 function consensusProblem(json: JsonObject): string | undefined {
   const has = (name: string) => (valueAt(json, ['consensus', name]) ?? null) !== null
   const what = 'could not determine the consensus component'
-  if (has('crdt') && has('raft')) return `consensus has raft and crdt: ${what}. Remove one of them`
+  if (has('crdt') && has('raft'))
+    return `consensus has raft and crdt: ${what}. Unlike in Go, \`init\` defaults to raft: set up a new crdt peer with \`init --consensus crdt\`. On an existing peer, remove the section that it has not run with`
   if (has('crdt') || has('raft')) return undefined
   return `consensus has neither raft nor crdt: ${what}. Add "consensus": {"raft": {}} or {"crdt": {"trusted_peers": ["*"]}}`
 }

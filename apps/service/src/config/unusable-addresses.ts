@@ -1,4 +1,6 @@
 import { isDialable, type ListenObstacle, listenObstacle } from '@cluster/host/section'
+import { errorText } from '@cluster/interface'
+import { parsePeerAddress } from '@cluster/peerstore'
 import type { ServiceConfig } from './schema.ts'
 import type { ConfigWarning } from './warning.ts'
 
@@ -12,6 +14,23 @@ const OBSTACLES: Readonly<Record<ListenObstacle, ConfigWarning>> = {
     fix: 'listen on /ws behind a reverse proxy that terminates TLS, and announce the /wss address of the proxy',
   },
   port: { text: 'a TCP address has the same port', fix: 'give it a port of its own' },
+}
+
+/** Removes the entries of `peer_addresses` that name no peer. They cause only a warning, because Go starts with them. */
+export function dropInvalidPeerAddresses({ cluster }: ServiceConfig): readonly ConfigWarning[] {
+  const warnings: ConfigWarning[] = []
+  cluster.peer_addresses = cluster.peer_addresses.flatMap((address) => {
+    try {
+      return parsePeerAddress(address).address
+    } catch (err) {
+      warnings.push({
+        text: `cluster.peer_addresses: skipping ${address}: ${errorText(err)}`,
+        fix: 'use one of the addresses that `ipfs-cluster-ctl id` prints on that peer',
+      })
+      return []
+    }
+  })
+  return warnings
 }
 
 /** Names each listen, announce or peer address that this peer cannot use. */

@@ -4,12 +4,12 @@ import { isClusterError, type Logger } from '@cluster/interface'
 import { systemClock } from '@cluster/runtime'
 import { lockFolder } from '@cluster/runtime/lock'
 import type { Session } from '../commands/base-command.ts'
-import { checkCertificates } from '../config/certificates.ts'
 import { modeOf } from '../config/consensus.ts'
 import { loadConfig } from '../config/load.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import { withHashedPasswords } from '../config/shared-settings.ts'
 import type { Settings } from '../config/show.ts'
+import { validateConfig } from '../config/validate.ts'
 import { during, Failure, rootCauseOf } from '../failure.ts'
 import { parsePeers } from '../init/peers.ts'
 import type { RunningPeer, RunPeerOptions } from '../peer/run-peer.ts'
@@ -57,7 +57,7 @@ export async function runDaemon(options: DaemonOptions, runPeer: RunPeer): Promi
     if (options.bootstrap !== undefined && bootstrap.length === 0) await requireExistingData(config)
     const settings = withFlags(loaded, options)
     const { config: effective } = settings
-    const expired = await checkCertificates(config, systemClock.now())
+    const expired = await validateConfig(effective, session.env, systemClock.now())
     const environment = await runtimeEnvironmentOf(session.folder, session.env)
     for (const warning of [
       ...expired,
@@ -70,9 +70,9 @@ export async function runDaemon(options: DaemonOptions, runPeer: RunPeer): Promi
     const former = await during('preparing data', () => checkFormerData(session, { ...loaded, identity }, start))
     await during('preparing data', () => prepareData({ config, identity }, session.logger))
     const live = new LiveConfig(settings, async () => {
-      const fresh = await (session.loadConfig ?? loadConfig)(session)
-      await checkCertificates(fresh.config, systemClock.now())
-      return withFlags(fresh, options)
+      const fresh = withFlags(await (session.loadConfig ?? loadConfig)(session), options)
+      await validateConfig(fresh.config, session.env, systemClock.now())
+      return fresh
     })
     followLogLevels(live, session)
     // Peers compare their users by the hashes, which take a moment to compute.

@@ -2,14 +2,15 @@ import { access, constants, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { divergedError, quarantineFiles, type RaftFolder } from '@cluster/core'
 import { secretFingerprint } from '@cluster/host'
-import { ClusterError, errorText } from '@cluster/interface'
+import { ClusterError, errorText, isClusterError } from '@cluster/interface'
 import { parsePeerstore } from '@cluster/peerstore'
+import { systemClock } from '@cluster/runtime'
 import { LOCK_FILE, lockFileProblem } from '@cluster/runtime/lock'
 import type { Session } from '../commands/base-command.ts'
-import { checkCertificates } from '../config/certificates.ts'
 import { modeOf } from '../config/consensus.ts'
 import { CONFIG_FILE, type LoadedConfig } from '../config/load.ts'
 import { withoutEffectWarnings } from '../config/no-effect.ts'
+import { validateConfig } from '../config/validate.ts'
 import { crdtWarnings, peersetWarnings } from '../daemon/start-warnings.ts'
 import { configFor } from '../follow/session.ts'
 import { findIdentity, IDENTITY_FILE, type Identity } from '../identity.ts'
@@ -57,6 +58,7 @@ export interface Checked<T> {
   findings: readonly Finding[]
 }
 
+/** Loads and validates the configuration as the daemon does. */
 export async function checkConfig(session: Session): Promise<Checked<LoadedConfig>> {
   const path = join(session.folder, CONFIG_FILE)
   try {
@@ -68,18 +70,18 @@ export async function checkConfig(session: Session): Promise<Checked<LoadedConfi
     ]
     for (const { text, fix } of [...warnings, ...withoutEffectWarnings(config, session.env)])
       findings.push(warn(CONFIG_FILE, text, fix))
-    return { value, findings }
+    return { value, findings: [...findings, ...(await checkValidity(value, session))] }
   } catch (err) {
     return { value: undefined, findings: [failed(CONFIG_FILE, err)] }
   }
 }
 
-/** Checks the TLS certificates and keys of the APIs. */
-export async function checkTls({ config }: LoadedConfig, now: number): Promise<readonly Finding[]> {
+async function checkValidity({ config }: LoadedConfig, { env }: Session): Promise<readonly Finding[]> {
   try {
-    return (await checkCertificates(config, now)).map(({ text, fix }) => warn('certificate', text, fix))
+    return (await validateConfig(config, env, systemClock.now())).map(({ text, fix }) => warn('certificate', text, fix))
   } catch (err) {
-    return [failed('certificate', err)]
+    const isPem = isClusterError(err, 'CONFIG_INVALID') && err.data.file !== CONFIG_FILE
+    return [failed(isPem ? 'certificate' : 'settings', err)]
   }
 }
 

@@ -10,10 +10,13 @@ import { votersUp } from './quorum.ts'
 /** Checks that each port is free. Skipped while the peer is running, since it holds the ports itself. */
 export async function checkPorts(config: ServiceConfig, running: boolean): Promise<readonly Finding[]> {
   if (running) return [pass('ports', 'held by the running peer')]
+  const clash = checkClash(config)
+  return clash.length > 0 ? clash : Promise.all(listenersOf(config).map(checkPort))
+}
+
+export function checkClash(config: ServiceConfig): readonly Finding[] {
   const clash = clashOf(config)
-  if (clash !== undefined)
-    return [fail('port', `${clash.what}: ${clash.address} is used twice`, 'change one of the two ports')]
-  return Promise.all(listenersOf(config).map(checkPort))
+  return clash ? [fail('port', `${clash.what}: ${clash.address} is used twice`, 'change one of the two ports')] : []
 }
 
 /** These errors mean that the machine has no IPv6, in which case a peer listens on IPv4 only. */

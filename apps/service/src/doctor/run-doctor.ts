@@ -23,7 +23,6 @@ import {
   checkPeerstore,
   checkSecret,
   checkState,
-  checkTls,
 } from './files.ts'
 import { type Finding, findingLine, warn } from './finding.ts'
 import { checkFollower, neededAddresses } from './follower.ts'
@@ -71,7 +70,6 @@ async function* checklist(session: Session): AsyncGenerator<Finding> {
   if (loaded.value === undefined) return
   const { config } = loaded.value
   yield* checkSecret(loaded.value)
-  yield* await checkTls(loaded.value, systemClock.now())
   yield* checkApiAccess(config)
   const state = await checkState(folder, loaded.value, identity.value?.id)
   yield* state.findings

@@ -7,6 +7,14 @@ import type { PeerMetrics } from './peer-metrics.ts'
 /** Timeout for a request to the metrics endpoint. Prometheus does not wait longer than this for a scrape by default. */
 const TIMEOUT_MS = 10_000
 
+/** Converts `prometheus_endpoint` to Node's listen options. Throws unless it is a TCP address. */
+export function metricsSocketOf(address: string): { host: string; port: number } {
+  const [host, transport] = address.startsWith('/unix/') ? [] : multiaddr(address).getComponents()
+  if (host?.value === undefined || transport?.name !== 'tcp')
+    throw new Error('expected a TCP address such as /ip4/127.0.0.1/tcp/8888')
+  return { host: host.value, port: Number(transport.value) }
+}
+
 /** Serves `GET /metrics`, as Go does. Returns a function that stops the server. Throws PORT_IN_USE, CONFIG_INVALID. */
 export async function serveMetrics(
   metrics: PeerMetrics,
@@ -23,22 +31,14 @@ export async function serveMetrics(
       },
     )
   })
-  const [host, transport] = multiaddr(address).getComponents()
-  const problem = (why: string, cause?: unknown) =>
-    new ClusterError(
-      'CONFIG_INVALID',
-      { file: 'service.json', problems: [`observations.metrics.prometheus_endpoint ${address}: ${why}`] },
-      { cause },
-    )
-  if (host?.value === undefined || transport?.name !== 'tcp')
-    throw problem('expected a TCP address such as /ip4/127.0.0.1/tcp/8888')
   try {
-    server.listen({ host: host.value, port: Number(transport.value) })
+    server.listen(metricsSocketOf(address))
     await once(server, 'listening')
   } catch (err) {
     if (errorText(err).includes('EADDRINUSE'))
       throw new ClusterError('PORT_IN_USE', { address, what: 'metrics' }, { cause: err })
-    throw problem(errorText(err), err)
+    const problems = [`observations.metrics.prometheus_endpoint ${address}: ${errorText(err)}`]
+    throw new ClusterError('CONFIG_INVALID', { file: 'service.json', problems }, { cause: err })
   }
   logger.info(`metrics for Prometheus: ${address}, GET /metrics`)
   return async () => {

@@ -4,6 +4,7 @@ import pjson from '../../package.json' with { type: 'json' }
 import type { ServiceConfig } from '../config/schema.ts'
 import { serveMetrics } from '../metrics/endpoint.ts'
 import type { PeerMetrics } from '../metrics/peer-metrics.ts'
+import { isTracing } from '../tracing/section.ts'
 
 interface Options {
   readonly config: ServiceConfig
@@ -14,7 +15,7 @@ interface Options {
 
 export async function tracingOf({ config, identity, logger }: Options, stops: Stops): Promise<Tracing | undefined> {
   const { tracing } = config.observations
-  if (!tracing.enable_tracing || process.env.OTEL_SDK_DISABLED?.toLowerCase() === 'true') return undefined
+  if (!isTracing(tracing, process.env)) return undefined
   // Load the OpenTelemetry libraries only if tracing is enabled.
   const { OtlpTracing } = await import('../tracing/otlp-tracing.ts')
   const otlp = new OtlpTracing(tracing, {

@@ -25,6 +25,11 @@ export const tracingSection = about(
   'OpenTelemetry tracing.',
 )
 
+export const isTracing = (
+  section: z.output<typeof tracingSection>,
+  env: Readonly<Record<string, string | undefined>>,
+): boolean => section.enable_tracing && env.OTEL_SDK_DISABLED?.toLowerCase() !== 'true'
+
 export const tracingInit = {
   jaeger_agent_endpoint: '/ip4/0.0.0.0/udp/6831',
   sampling_prob: 0.3,

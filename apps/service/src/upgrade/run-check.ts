@@ -1,6 +1,5 @@
 import { quorumObstacle } from '@cluster/core'
 import { type ConnectGraph, errorText, type PeerId, type PeerInfo, type PeerStatus } from '@cluster/interface'
-import { systemClock } from '@cluster/runtime'
 import { holderOfFolder } from '@cluster/runtime/lock'
 import pjson from '../../package.json' with { type: 'json' }
 import type { Session } from '../commands/base-command.ts'
@@ -8,7 +7,7 @@ import { modeOf } from '../config/consensus.ts'
 import type { Environment } from '../config/environment.ts'
 import type { LoadedConfig } from '../config/load.ts'
 import type { ServiceConfig } from '../config/schema.ts'
-import { checkConfig, checkState, checkTls } from '../doctor/files.ts'
+import { checkConfig, checkState } from '../doctor/files.ts'
 import { type Finding, fail, failed, pass, warn } from '../doctor/finding.ts'
 import { checkScrubInterval } from '../doctor/scrub.ts'
 import { readIdentityFile } from '../identity.ts'
@@ -24,7 +23,6 @@ export async function* upgradeFindings(session: Session): AsyncGenerator<Finding
   const { value, findings } = await checkConfig(session)
   yield* findings
   if (value === undefined) return
-  yield* await checkTls(value, systemClock.now())
   yield* checkScrubInterval(value.config)
   yield await dataFinding(session, value)
   if (holderOfFolder(session.folder) !== undefined) yield await peersFinding(value.config, session.env)

@@ -69,7 +69,11 @@ const ROWS: ReadonlyArray<readonly [string, Json | undefined, string]> = [
   ['cluster.bootstraps', [], 'cluster.bootstraps: unknown key'],
   ['claster', {}, 'claster: unknown key (did you mean "cluster"?)'],
   ['consensus', undefined, 'consensus has neither raft nor crdt: could not determine the consensus component'],
-  ['consensus.crdt', {}, 'consensus has raft and crdt: could not determine the consensus component'],
+  [
+    'consensus.crdt',
+    {},
+    'consensus has raft and crdt: could not determine the consensus component. Unlike in Go, `init` defaults to raft: set up a new crdt peer with `init --consensus crdt`',
+  ],
   ['consensus', { crdt: { trusted_peers: ['bogus'] } }, 'consensus.crdt.trusted_peers[0] "bogus"'],
   ['consensus.raft.init_peerset', ['bogus'], 'consensus.raft.init_peerset[0] "bogus": is neither a peer id'],
   ['consensus.raft.heartbeat_timeout', 'abc', 'consensus.raft.heartbeat_timeout "abc": invalid duration'],

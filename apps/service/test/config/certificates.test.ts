@@ -24,6 +24,12 @@ describe('the certificate of an API', () => {
     expect(await check(CERT, KEY, end + 1)).toMatchObject([{ text: expect.stringContaining('expired on') }])
   })
 
+  it('is rejected if its chain is damaged', async () => {
+    const chain = join(temporaryFolder(), 'chain.pem')
+    writeFileSync(chain, `${readFileSync(CERT)}\n-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n`)
+    await expect(check(chain, KEY)).rejects.toThrow('ssl_cert_file: cannot be used for TLS')
+  })
+
   it('is rejected if a file is missing, has the wrong content, or the key does not match', async () => {
     const other = join(temporaryFolder(), 'other.pem')
     const { privateKey } = generateKeyPairSync('ed25519')

@@ -25,3 +25,17 @@ it.each([
 ])('the listen address %s means %s', (written, meant) => {
   expect(withRestApi(written).api.restapi?.http_listen_multiaddress).toEqual([meant])
 })
+
+it.each([
+  ['api.restapi.http_listen_multiaddress', '/ip4/0.0.0.0/tcp/7000', true],
+  ['cluster.listen_multiaddress', '/ip4/127.0.0.1/tcp/7000', true],
+  ['cluster.listen_multiaddress', '/ip4/0.0.0.0/tcp/7000', false],
+  ['cluster.listen_multiaddress', '/ip4/0.0.0.0/tcp/7000/ws', false],
+])('in %s, the second entry %s clashes with the first: %s', (key, address, clashes) => {
+  expect(clashOf(read(changed({ [key]: ['/ip4/0.0.0.0/tcp/7000', address] }))) !== undefined).toBe(clashes)
+})
+
+it('two APIs cannot share a Unix socket', () => {
+  const section = { http_listen_multiaddress: '/unix/run/api.sock' }
+  expect(clashOf(read(changed({ api: { restapi: section, pinsvcapi: section } })))?.what).toContain('same socket')
+})

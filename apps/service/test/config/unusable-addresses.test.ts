@@ -22,3 +22,18 @@ it('names each address that cannot be used, with its setting', () => {
     `cluster.peer_addresses: cannot use ${peer}: only TCP and WebSocket are supported`,
   ])
 })
+
+it.each(['/ip4/127.0.0.1/tcp/9096', '/dnsaddr/peers.example', '/unix/run/peer.sock'])(
+  'skips the peer address %s with one warning',
+  (address) => {
+    const good = '/ip4/127.0.0.1/tcp/9096/p2p/12D3KooWMRpsLz2Fo9tK9u4EQhqgksvT7ohkAjogSNBKNpDq7uCX'
+    const { config, warnings } = readConfig(
+      changed({ 'cluster.peer_addresses': [address, good] }),
+      'service.json',
+      '/conf',
+      {},
+    )
+    expect(config.cluster.peer_addresses).toEqual([good])
+    expect(warnings).toMatchObject([{ text: expect.stringContaining(`cluster.peer_addresses: skipping ${address}`) }])
+  },
+)

@@ -73,7 +73,7 @@ const keys = z.strictObject({
   ),
   peer_addresses: about(
     z.array(multiaddress).prefault([]),
-    'Static addresses of other peers, tried before those in the peerstore file. Each must end in `/p2p/ID`.',
+    'Static addresses of other peers, tried before those in the peerstore file. One that does not end in `/p2p/ID` is skipped with a warning.',
   ),
 })
 
