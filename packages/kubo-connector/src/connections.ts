@@ -1,5 +1,6 @@
 import type { ClientRequest } from 'node:http'
 import type { Socket } from 'node:net'
+import { Semaphore } from '@cluster/runtime'
 import { HttpClient } from '@cluster/runtime/http'
 import type { Endpoint } from './endpoint.ts'
 import { TransportError } from './transport-error.ts'
@@ -28,30 +29,28 @@ export class Pool {
   readonly #client: HttpClient
   readonly #closed: AbortSignal
   /**
-   * Requests waiting for a connection. They are queued here rather than in Node's HTTP agent, which would open a
+   * One permit per connection. Requests wait here rather than in Node's HTTP agent, which would open a
    * connection even for a cancelled request.
    */
-  readonly #waiting = new Set<() => void>()
-  #free: number
+  readonly #permits: Semaphore
 
   /** When `closed` aborts, all running, queued and future requests fail. */
   constructor(endpoint: Endpoint, connections: number, closed: AbortSignal) {
     this.#client = clientOf(endpoint, closed)
     this.#closed = closed
-    this.#free = connections
+    this.#permits = new Semaphore(connections)
   }
 
   /** Starts a POST request once a connection is free. The caller must end it. `signal` only cancels the wait. */
   async post(path: string, headers: Readonly<Record<string, string>>, signal: AbortSignal): Promise<ClientRequest> {
-    if (this.#free > 0) this.#free--
-    else await this.#acquire(signal)
+    if (!this.#permits.tryAcquire()) await this.#permits.acquire(signal)
     try {
       if (this.#closed.aborted) throw new TransportError(this.#closed.reason)
       const request = this.#client.request({ method: 'POST', path, headers })
       if (!request.reusedSocket) request.once('socket', (socket) => this.#track(socket))
-      return request.once('close', () => this.#release())
+      return request.once('close', () => this.#permits.release())
     } catch (err) {
-      this.#release()
+      this.#permits.release()
       throw err
     }
   }
@@ -61,20 +60,5 @@ export class Pool {
     socket.once('close', () => {
       if (this.#sockets.delete(socket) && this.#sockets.size === 0) this.disconnects++
     })
-  }
-
-  async #acquire(signal: AbortSignal): Promise<void> {
-    const { promise, resolve, reject } = Promise.withResolvers<void>()
-    const onAbort = () => this.#waiting.delete(resolve) && reject(signal.reason)
-    this.#waiting.add(resolve)
-    signal.addEventListener('abort', onAbort, { once: true })
-    await promise
-    signal.removeEventListener('abort', onAbort)
-  }
-
-  #release(): void {
-    const [next] = this.#waiting
-    if (next === undefined) this.#free++
-    else if (this.#waiting.delete(next)) next()
   }
 }

@@ -1,4 +1,5 @@
 import { ClusterError, type PeerId } from '@cluster/interface'
+import { Semaphore } from '@cluster/runtime'
 
 /**
  * Maximum concurrent calls of each kind to one Go peer. The sum must not exceed 64, because Go's resource manager
@@ -14,14 +15,9 @@ export const GO_CONCURRENCY = { unary: 24, list: 16, upload: 24 } as const
 export const TS_CONCURRENCY = 256
 const WAITING_MAX = 4_096
 
-interface Queue {
-  running: number
-  readonly waiting: (() => void)[]
-}
-
 /** A semaphore per peer that limits concurrent calls. Excess calls wait in a FIFO queue. */
 export class Slots {
-  readonly #queues = new Map<PeerId, Queue>()
+  readonly #semaphores = new Map<PeerId, Semaphore>()
   readonly #concurrency: number
   readonly #isOurs: (peer: PeerId) => boolean
 
@@ -32,10 +28,8 @@ export class Slots {
 
   /** Takes a slot if one is free, and returns the function that releases it. */
   takeFree(peer: PeerId): (() => void) | undefined {
-    const queue = this.#queueOf(peer)
-    if (queue.running >= (this.#isOurs(peer) ? TS_CONCURRENCY : this.#concurrency)) return undefined
-    queue.running++
-    return this.#releaserOf(peer, queue)
+    const semaphore = this.#semaphoreOf(peer)
+    return semaphore.tryAcquire() ? this.#releaserOf(peer, semaphore) : undefined
   }
 
   /**
@@ -44,46 +38,30 @@ export class Slots {
    */
   async take(peer: PeerId, signal: AbortSignal): Promise<() => void> {
     signal.throwIfAborted()
-    const free = this.takeFree(peer)
-    if (free !== undefined) return free
-    const queue = this.#queueOf(peer)
-    await this.#wait(peer, queue.waiting, signal)
-    return this.#releaserOf(peer, queue)
+    const semaphore = this.#semaphoreOf(peer)
+    if (!semaphore.tryAcquire()) {
+      if (semaphore.waiting >= WAITING_MAX)
+        throw new ClusterError('BUSY', { queue: `calls to ${peer}`, limit: WAITING_MAX })
+      await semaphore.acquire(signal)
+    }
+    return this.#releaserOf(peer, semaphore)
   }
 
-  #queueOf(peer: PeerId): Queue {
-    const queue = this.#queues.get(peer) ?? { running: 0, waiting: [] }
-    this.#queues.set(peer, queue)
-    return queue
+  #semaphoreOf(peer: PeerId): Semaphore {
+    const semaphore = this.#semaphores.get(peer) ?? new Semaphore(this.#concurrency)
+    // The limit is set for each call, because a peer may be identified only after the first calls to it.
+    semaphore.limit = this.#isOurs(peer) ? TS_CONCURRENCY : this.#concurrency
+    this.#semaphores.set(peer, semaphore)
+    return semaphore
   }
 
-  #releaserOf(peer: PeerId, queue: Queue): () => void {
+  #releaserOf(peer: PeerId, semaphore: Semaphore): () => void {
     let isHeld = true
     return () => {
       if (!isHeld) return
       isHeld = false
-      const next = queue.waiting.shift()
-      // Hand the slot directly to the next waiter, so that a later call cannot jump the queue.
-      if (next !== undefined) next()
-      else if (--queue.running === 0) this.#queues.delete(peer)
+      semaphore.release()
+      if (semaphore.held === 0) this.#semaphores.delete(peer)
     }
-  }
-
-  #wait(peer: PeerId, waiting: (() => void)[], signal: AbortSignal): Promise<void> {
-    if (waiting.length >= WAITING_MAX) {
-      throw new ClusterError('BUSY', { queue: `calls to ${peer}`, limit: WAITING_MAX })
-    }
-    return new Promise((resolve, reject) => {
-      const grant = (): void => {
-        signal.removeEventListener('abort', onAbort)
-        resolve()
-      }
-      const onAbort = (): void => {
-        waiting.splice(waiting.indexOf(grant), 1)
-        reject(signal.reason)
-      }
-      waiting.push(grant)
-      signal.addEventListener('abort', onAbort, { once: true })
-    })
   }
 }

@@ -26,8 +26,7 @@ import {
   type Timer,
 } from '@cluster/interface'
 import { canonicalCid, isIdentity, parseCid } from '@cluster/interface/forms'
-import { Deadline, pause, silentLogger, systemClock, unlessAborted, untilAborted } from '@cluster/runtime'
-import { Queue } from '@libp2p/utils'
+import { Deadline, pause, Semaphore, silentLogger, systemClock, unlessAborted, untilAborted } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { bytesOf, type EmbeddedConfig } from './config.ts'
 import { diskOf } from './disk.ts'
@@ -105,7 +104,7 @@ export class EmbeddedConnector implements IpfsConnector {
   readonly #onDoubt: () => void
   readonly #relay: RelayOptions | undefined
   readonly #refetching = new Set<CidText>()
-  readonly #nameLookups = new Queue<ResolvedName>({ concurrency: MAX_NAME_LOOKUPS })
+  readonly #nameLookups = new Semaphore(MAX_NAME_LOOKUPS)
   readonly #stopping = new AbortController()
   readonly #badBlockListeners = new Set<(block: BadBlock) => void>()
   /** The last bad block that was found while nobody listened. */
@@ -377,7 +376,7 @@ export class EmbeddedConnector implements IpfsConnector {
     if (known.cid !== undefined) return known.cid
     using deadline = this.#requestDeadline(`resolve ${path}`, options)
     if (known.path.startsWith('/ipns/')) {
-      const lookup = this.#nameLookups.add(() => this.resolveName(known.path, { signal: deadline.signal }))
+      const lookup = this.#nameLookups.run(() => this.resolveName(known.path, { signal: deadline.signal }))
       return (await unlessAborted(lookup, deadline.signal)).cid
     }
     using limit = this.canSearch ? unsearchedDeadline(known.path, this.#clock, deadline.signal) : undefined

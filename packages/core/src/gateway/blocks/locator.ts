@@ -7,7 +7,7 @@ import {
   type StateChange,
   type StateReader,
 } from '@cluster/interface'
-import { callAll, Deadline, pause, unlessAborted, within } from '@cluster/runtime'
+import { callAll, Deadline, pause, Semaphore, unlessAborted, within } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
 import { ExpiringSet } from '../../common/expiring-set.ts'
@@ -17,7 +17,6 @@ import { lacksMethod } from '../../rpc/lacks-method.ts'
 import type { RemotePeers } from '../../rpc/remote-peers.ts'
 import { HolderSets } from './holder-sets.ts'
 import type { OwnerLookup } from './owner-lookup.ts'
-import { Semaphore } from './semaphore.ts'
 import type { ServedPins } from './served-pins.ts'
 
 /** About 6 MB. */

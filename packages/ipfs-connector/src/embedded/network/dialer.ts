@@ -1,7 +1,6 @@
 import type { Clock } from '@cluster/interface'
-import { within } from '@cluster/runtime'
+import { Semaphore, within } from '@cluster/runtime'
 import type { Connection, Libp2p, PeerId } from '@libp2p/interface'
-import { Queue } from '@libp2p/utils'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { AddressGuard } from './address-guard.ts'
 
@@ -14,7 +13,7 @@ export class Dialer {
   readonly #libp2p: Libp2p
   readonly #guard: AddressGuard
   readonly #clock: Clock
-  readonly #dials = new Queue<Connection>({ concurrency: MAX_DIALS })
+  readonly #dials = new Semaphore(MAX_DIALS)
 
   constructor(libp2p: Libp2p, guard: AddressGuard, clock: Clock) {
     this.#libp2p = libp2p
@@ -34,6 +33,6 @@ export class Dialer {
       const checked = (await this.#guard.dialable(`${id}`, addresses)).map((address) => multiaddr(address))
       return await this.#libp2p.dial(checked, options)
     }
-    return await this.#dials.add(() => within(this.#clock, DIAL_TIMEOUT_MS, signal ? { signal } : {}, dial))
+    return await this.#dials.run(() => within(this.#clock, DIAL_TIMEOUT_MS, signal ? { signal } : {}, dial))
   }
 }

@@ -1,7 +1,6 @@
 import { type Clock, ClusterError, errorText, type PeerId, type ProviderSearch } from '@cluster/interface'
-import { Deadline, timedOutAfter } from '@cluster/runtime'
+import { Deadline, Semaphore, timedOutAfter } from '@cluster/runtime'
 import { peerIdFromString } from '@libp2p/peer-id'
-import { Queue } from '@libp2p/utils'
 import type { CID } from 'multiformats/cid'
 import type { EmbeddedConfig } from '../config.ts'
 import type { Exchange } from '../exchange.ts'
@@ -39,7 +38,7 @@ export class Network {
   readonly #dialer: Dialer
   readonly #dhts: Dht[] = []
   readonly #routers: Router[]
-  readonly #lookups = new Map<Router, Queue<void>>()
+  readonly #lookups = new Map<Router, Semaphore>()
 
   private constructor(config: EmbeddedConfig, exchange: Exchange, clock: Clock) {
     this.#clock = clock
@@ -124,9 +123,9 @@ export class Network {
   }
 
   async #inTurn(router: Router, signal: AbortSignal, work: (signal: AbortSignal) => Promise<void>): Promise<void> {
-    const queue = this.#lookups.get(router) ?? new Queue<void>({ concurrency: MAX_LOOKUPS })
-    this.#lookups.set(router, queue)
-    await queue.add(() => this.#timed(LOOKUP_TIMEOUT_MS, signal, work))
+    const lookups = this.#lookups.get(router) ?? new Semaphore(MAX_LOOKUPS)
+    this.#lookups.set(router, lookups)
+    await lookups.run(() => this.#timed(LOOKUP_TIMEOUT_MS, signal, work))
   }
 
   /** Unlike `within`, lets `work` succeed with what it has at the deadline. */

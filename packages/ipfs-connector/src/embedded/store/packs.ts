@@ -2,6 +2,7 @@ import { existsSync, fstatSync, statSync } from 'node:fs'
 import { type FileHandle, open, readdir, rename, rm, rmdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ClusterError, type Logger } from '@cluster/interface'
+import { Semaphore } from '@cluster/runtime'
 import { makeFolder, syncPath } from '@cluster/runtime/files'
 import {
   type Extent,
@@ -48,8 +49,7 @@ export class Packs {
   readonly #unreadable = new Set<number>()
   /** The least recently used comes first. */
   readonly #readers = new Map<number, Promise<FileHandle>>()
-  readonly #waitingReads: (() => void)[] = []
-  #reads = 0
+  readonly #reads = new Semaphore(MAX_READS)
   #isClosed = false
   #active: Active | undefined
   #lastPack = 0
@@ -202,8 +202,7 @@ export class Packs {
 
   /** Returns fewer bytes than asked for if the file is too short, missing or unreadable. */
   readonly read = async ({ pack, offset, length }: Extent): Promise<Buffer> => {
-    if (this.#reads < MAX_READS) this.#reads++
-    else await new Promise<void>((resolve) => this.#waitingReads.push(resolve))
+    if (!this.#reads.tryAcquire()) await this.#reads.acquire()
     try {
       if (this.#isClosed) throw new ClusterError('STOPPED', {})
       const buffer = Buffer.allocUnsafeSlow(length)
@@ -219,9 +218,7 @@ export class Packs {
       if (codeOf(err) !== 'ENOENT') this.#unreadable.add(pack)
       return Buffer.alloc(0)
     } finally {
-      const next = this.#waitingReads.shift()
-      if (next === undefined) this.#reads--
-      else next()
+      this.#reads.release()
     }
   }
 
