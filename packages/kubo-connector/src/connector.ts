@@ -30,6 +30,7 @@ import {
 } from '@cluster/interface'
 import { canonicalCid, parseCid } from '@cluster/interface/forms'
 import { type Batches, type Deadline, silentLogger, systemClock } from '@cluster/runtime'
+import { inParallel } from '@cluster/runtime/parallel'
 import { multiaddr } from '@multiformats/multiaddr'
 import * as z from 'zod'
 import { type BlockLocation, hasUnflushedBlocks, locateBlocks } from './block-location.ts'
@@ -317,15 +318,10 @@ export class KuboConnector implements IpfsConnector {
 
   async connectSwarms(addresses: readonly MultiaddrText[], options: ConnectOptions = {}): Promise<void> {
     if (options.isLasting) await this.#peerWith(addresses, options)
-    const waiting = [...addresses]
     using deadline = this.#rpc.deadline('swarm/connect', this.#config.ipfs_request_timeout, options.signal)
-    const dial = async (): Promise<void> => {
-      for (let address = waiting.shift(); address !== undefined; address = waiting.shift()) {
-        if (deadline.signal.aborted) return
-        await this.#dial(address, deadline)
-      }
-    }
-    await Promise.all(Array.from({ length: Math.min(PARALLEL_DIALS, waiting.length) }, dial))
+    await inParallel(addresses, PARALLEL_DIALS, async (address) => {
+      if (!deadline.signal.aborted) await this.#dial(address, deadline)
+    })
   }
 
   /** Resolves to the error, if there is one. */

@@ -1,5 +1,6 @@
 import { type CidText, type Pin, PinType } from '@cluster/interface'
-import { guarded, inParallel } from './calls.ts'
+import { inParallel } from '@cluster/runtime/parallel'
+import { CONCURRENCY, guarded } from './calls.ts'
 import type { Read, ReadPin } from './exported-pins.ts'
 import { mergedOptions, newOptionsOf } from './merge.ts'
 import { digestOf, type Progress, skipReason, THE_SOURCE, unsupportedReason } from './progress.ts'
@@ -47,7 +48,7 @@ export class Importer {
     this.#seenBefore = this.#seen
     this.#seen = new Map()
     try {
-      await inParallel(this.#deps.source.pins(), async (next) => {
+      await inParallel(this.#deps.source.pins(), CONCURRENCY, async (next) => {
         if (next.at !== THE_SOURCE) progress.count('read')
         if ('value' in next) await this.#serialized(next.value.cid, () => this.#importPin(progress, next))
         else progress.fail(next.at, next.cid, next.why)

@@ -1,10 +1,11 @@
 import type { CidText, Pin } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
+import { inParallel } from '@cluster/runtime/parallel'
 import { ClientError } from '../client-error.ts'
 import type { Confirm } from '../confirm.ts'
 import { NOT_RECORDED, REQUESTED, stillRequestedWarning, undoHint, unheldWarning } from '../format/restored.ts'
 import { uploadWithinRate } from '../rate-limit.ts'
-import { guarded, inParallel } from './calls.ts'
+import { CONCURRENCY, guarded } from './calls.ts'
 import { changesOf, type MirrorPlan, type MirrorSource, type PlannedPin, planMirror } from './mirror-plan.ts'
 import type { Progress } from './progress.ts'
 import { Target, type TargetClient } from './target.ts'
@@ -138,7 +139,7 @@ export class Mirror {
 
   async #applyOneByOne(plan: MirrorPlan, progress: Progress, onPinned: OnPinned): Promise<void> {
     const { failed } = progress.tally
-    await inParallel(plan.pins.entries(), ([cid, planned]) =>
+    await inParallel(plan.pins.entries(), CONCURRENCY, ([cid, planned]) =>
       guarded(progress, planned.at, cid, async () => {
         const result = await this.#target.pin(cid, planned.options)
         onPinned(cid, planned)
@@ -147,7 +148,7 @@ export class Mirror {
       }),
     )
     const { removals } = progress.tally.failed > failed ? withoutRemovals(plan, progress) : plan
-    await inParallel(removals.values(), (pin: Pin) =>
+    await inParallel(removals.values(), CONCURRENCY, (pin: Pin) =>
       guarded(progress, THE_CLUSTER, pin.cid, async () => {
         await this.#target.unpin(pin.cid)
         progress.count('unpinned')

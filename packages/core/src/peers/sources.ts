@@ -7,6 +7,7 @@ import {
   TrackerStatus,
 } from '@cluster/interface'
 import { nearestFirst, PEER_TIMEOUT_MS, within } from '@cluster/runtime'
+import { mapInParallel } from '@cluster/runtime/parallel'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import { HOLDINGS, type Holding, type Sources } from '../tracker/deps.ts'
 
@@ -99,9 +100,5 @@ export async function encodeHoldings(
 const isRefusal = (err: unknown): boolean =>
   isClusterError(err, 'RPC_NOT_AUTHORIZED') || isClusterError(err, 'RPC_FAILED')
 
-async function lookUp(cids: readonly CidText[], one: (cid: CidText) => Promise<Holding>): Promise<readonly Holding[]> {
-  const holdings: Holding[] = []
-  for (let at = 0; at < cids.length; at += CONCURRENCY)
-    holdings.push(...(await Promise.all(cids.slice(at, at + CONCURRENCY).map(one))))
-  return holdings
-}
+const lookUp = (cids: readonly CidText[], one: (cid: CidText) => Promise<Holding>): Promise<readonly Holding[]> =>
+  mapInParallel(cids, CONCURRENCY, one)

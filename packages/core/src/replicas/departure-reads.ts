@@ -1,5 +1,6 @@
 import type { AbortOptions, Clock, PeerId, Pin } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
+import { inParallel } from '@cluster/runtime/parallel'
 import { POLL_MAX_MS } from '../common/polled-tasks.ts'
 import { type CoverOptions, isCovered, type ReplicaGuard, type ReplicaProbe } from './guard.ts'
 import type { ObservedPin } from './observed.ts'
@@ -95,13 +96,11 @@ export class DepartureReads {
     }
     for await (const chunk of pins) {
       const startedAt = clock.monotonic()
-      const queue = chunk.filter((observed) => !isDone(observed)).values()
-      const worker = async () => {
-        for (const { pin } of queue)
-          if (slow < SLOW_MAX && spentMs + clock.monotonic() - startedAt < ROUND_MS) await read(pin)
-          else left++
-      }
-      await Promise.all(Array.from({ length: CONCURRENCY }, worker))
+      const unread = chunk.filter((observed) => !isDone(observed))
+      await inParallel(unread, CONCURRENCY, async ({ pin }) => {
+        if (slow < SLOW_MAX && spentMs + clock.monotonic() - startedAt < ROUND_MS) await read(pin)
+        else left++
+      })
       spentMs += clock.monotonic() - startedAt
     }
     this.#spentMs += spentMs

@@ -10,6 +10,7 @@ import {
   type StateReader,
 } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
+import { inParallel } from '@cluster/runtime/parallel'
 import type { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import type { ReplicaChecker } from '../blocks/index.ts'
@@ -67,11 +68,8 @@ export async function unconfirmedBlocks(
     if (!isNew) onKept?.(pin.cid)
   }
   for await (const chunk of survey.exceptions()) {
-    const queue = chunk.filter((observed) => confirmedOf(observed) === 0).values()
-    const worker = async () => {
-      for (const observed of queue) await keep(observed)
-    }
-    await Promise.all(Array.from({ length: CONCURRENCY }, worker))
+    const unconfirmed = chunk.filter((observed) => confirmedOf(observed) === 0)
+    await inParallel(unconfirmed, CONCURRENCY, keep)
   }
   return kept
 }

@@ -14,6 +14,7 @@ import {
   type TrackerExplanation,
   TrackerStatus,
 } from '@cluster/interface'
+import { inParallel } from '@cluster/runtime/parallel'
 import { isBulkOperation } from '../common/commands.ts'
 import { isUnpinnable } from './attempt.ts'
 import { Comparison } from './comparison.ts'
@@ -262,32 +263,30 @@ export class StatePinTracker implements PinTracker, Startable {
       this.#assertNoOverflow()
       throw mustWait(`cannot list the pins in IPFS: ${errorText(err)}. Check the IPFS node`, err)
     })
-    // The concurrent `pinNext` loops below share this one iterator, so each operation is handled once.
-    const operations = this.#operations.toTake()
     const unpinned: CidText[] = []
     let refusal: Error | undefined
-    const pinNext = async (): Promise<void> => {
-      for (const operation of operations) {
-        // Loop, because the operation is queued again if its pin changes during the attempt.
-        while (createsPin(operation.target) && runOf(operation) === undefined) {
-          if (refusal !== undefined || options.signal?.aborted || this.#operations.isStopped) return
-          this.#operations.take(operation)
-          const failure = await this.#workers.pinIfHere(operation)
-          if (failure === undefined) continue
-          unpinned.push(operation.cid)
-          // IPFS cannot pin these blocks. The collection keeps them if they may be the only copy.
-          if (isUnpinnable(failure)) break
-          refusal ??= mustWait(
-            `${operation.cid} is not pinned: ${errorText(failure)}. Try again when it is pinned, or unpin it`,
-            failure,
-          )
-        }
-      }
+    const throwIfEnded = (): void => {
+      options.signal?.throwIfAborted()
+      if (refusal !== undefined) throw refusal
+      if (this.#operations.isStopped) throw mustWait('this peer has stopped pinning. Try again after its restart')
     }
-    await Promise.all(Array.from({ length: this.#deps.config.concurrentPins }, pinNext))
-    options.signal?.throwIfAborted()
-    if (refusal !== undefined) throw refusal
-    if (this.#operations.isStopped) throw mustWait('this peer has stopped pinning. Try again after its restart')
+    await inParallel(this.#operations.toTake(), this.#deps.config.concurrentPins, async (operation) => {
+      // Loop, because the operation is queued again if its pin changes during the attempt.
+      while (createsPin(operation.target) && runOf(operation) === undefined) {
+        throwIfEnded()
+        this.#operations.take(operation)
+        const failure = await this.#workers.pinIfHere(operation)
+        if (failure === undefined) continue
+        unpinned.push(operation.cid)
+        // IPFS cannot pin these blocks. The collection keeps them if they may be the only copy.
+        if (isUnpinnable(failure)) break
+        refusal ??= mustWait(
+          `${operation.cid} is not pinned: ${errorText(failure)}. Try again when it is pinned, or unpin it`,
+          failure,
+        )
+      }
+    })
+    throwIfEnded()
     this.#assertNoOverflow()
     return unpinned
   }

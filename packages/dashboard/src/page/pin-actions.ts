@@ -8,6 +8,7 @@ import {
   type RestoredPin,
 } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
+import { inParallel } from '@cluster/runtime/parallel'
 import { short } from '../format.ts'
 import { accountTexts } from './accounts/texts.ts'
 import { lookUp } from './look-up.ts'
@@ -31,17 +32,13 @@ const VERSIONS_PAGE = 1_000
 async function forEach<T, R>(items: readonly T[], run: (item: T) => Promise<R>): Promise<readonly R[]> {
   const done: R[] = []
   const failures: unknown[] = []
-  const rest = items.values()
-  const work = async () => {
-    for (const item of rest) {
-      try {
-        done.push(await run(item))
-      } catch (err) {
-        failures.push(err)
-      }
+  await inParallel(items, CONCURRENCY, async (item) => {
+    try {
+      done.push(await run(item))
+    } catch (err) {
+      failures.push(err)
     }
-  }
-  await Promise.all(Array.from({ length: CONCURRENCY }, work))
+  })
   if (failures.length > 0) notify({ text: t.failed(failures.length, errorText(failures[0])), isError: true })
   return done
 }

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { type StoredRequest, subjectOfKey } from '@cluster/accounts'
 import { type AbortOptions, ADMIN_ACCOUNT, errorText, followedPath, PinKey, SCOPES } from '@cluster/interface'
 import { Loop } from '@cluster/runtime'
+import { inParallel } from '@cluster/runtime/parallel'
 import { formatOperation, newOperation } from '../../history/operation.ts'
 import { IPNS_FOLLOW_INTERVAL_MS } from '../../settings/cluster.ts'
 import type { AccountDeps } from '../deps.ts'
@@ -76,11 +77,9 @@ export class NameFollower {
     }
     for (const [name, { path }] of this.#failures)
       if (!isLeader(deps) || this.#pathOf(name) !== path) this.#failures.delete(name)
-    const queue = this.#names.values()
-    const work = async () => {
-      for (const name of queue) if (isLeader(deps) && !options.signal?.aborted) await this.#attempt(name, options)
-    }
-    await Promise.all(Array.from({ length: CONCURRENCY }, work))
+    await inParallel(this.#names.values(), CONCURRENCY, async (name) => {
+      if (isLeader(deps) && !options.signal?.aborted) await this.#attempt(name, options)
+    })
     this.#report()
   }
 

@@ -6,6 +6,7 @@ import {
   type Clock,
   ClusterError,
 } from '@cluster/interface'
+import { inParallel } from '@cluster/runtime/parallel'
 import { type CompleteConnector, storedBlock } from '../../common/connector.ts'
 import { BATCH_BLOCKS, BLOCK_STATE } from '../../rpc/uploads.ts'
 import type { VerifiedBlocks } from '../verified.ts'
@@ -112,19 +113,14 @@ export class StoredCopies {
     const cids = blocks.map(({ cid }) => cid)
     // Without an index, asking for the sizes would read each block twice.
     const sizes = ipfs.hasBlockIndex ? await ipfs.blockSizes(cids, options) : undefined
-    const queue = blocks.entries()
-    const worker = async () => {
-      for (const [i, block] of queue) {
-        const size = sizes?.[i]
-        if (size === block.size && !readsAll && verified.has(block.cid)) continue
-        const data =
-          sizes === undefined || size === block.size ? await storedBlock(ipfs, block.cid, options) : undefined
-        if (data !== undefined) onIntact(block.cid)
-        else if (size !== undefined) verified.clear()
-        if (data?.length !== block.size) states[i] = size === undefined ? BLOCK_STATE.missing : BLOCK_STATE.corrupt
-      }
-    }
-    await Promise.all(Array.from({ length: Math.min(READ_CONCURRENCY, blocks.length) }, worker))
+    await inParallel([...blocks.entries()], READ_CONCURRENCY, async ([i, block]) => {
+      const size = sizes?.[i]
+      if (size === block.size && !readsAll && verified.has(block.cid)) return
+      const data = sizes === undefined || size === block.size ? await storedBlock(ipfs, block.cid, options) : undefined
+      if (data !== undefined) onIntact(block.cid)
+      else if (size !== undefined) verified.clear()
+      if (data?.length !== block.size) states[i] = size === undefined ? BLOCK_STATE.missing : BLOCK_STATE.corrupt
+    })
     return states
   }
 }

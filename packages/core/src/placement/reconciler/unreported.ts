@@ -1,5 +1,6 @@
 import { type AbortOptions, isAllocatedTo, type PeerId } from '@cluster/interface'
 import { within } from '@cluster/runtime'
+import { inParallel } from '@cluster/runtime/parallel'
 import { isCovered, type ReplicaGuard } from '../../replicas/guard.ts'
 import { confirmedOf, isAwaited, mayHold, type ObservedPin } from '../../replicas/observed.ts'
 import type { Report } from '../../replicas/report.ts'
@@ -51,16 +52,12 @@ export class UnreportedContent {
     const { lastSeen } = this.#deps.replicas
     if (!report.isReachable) return pins.map((each) => (confirmedOf(each) === 0 ? lastSeen.corrected(each) : each))
     const marked = new Map<ObservedPin, ObservedPin>()
-    const queue = this.#inDoubt(report, pins).values()
-    const worker = async () => {
-      for (const observed of queue) {
-        const isStored = await this.#mayStore(report, observed, options)
-        if (isStored === mayHold(observed.replicas.get(report.peer))) continue
-        const replicas = new Map(observed.replicas).set(report.peer, isStored ? 'unchecked' : 'absent')
-        marked.set(observed, { ...observed, replicas })
-      }
-    }
-    await Promise.all(Array.from({ length: CONCURRENCY }, worker))
+    await inParallel(this.#inDoubt(report, pins), CONCURRENCY, async (observed) => {
+      const isStored = await this.#mayStore(report, observed, options)
+      if (isStored === mayHold(observed.replicas.get(report.peer))) return
+      const replicas = new Map(observed.replicas).set(report.peer, isStored ? 'unchecked' : 'absent')
+      marked.set(observed, { ...observed, replicas })
+    })
     return pins.map((each) => marked.get(each) ?? each)
   }
 
