@@ -1,4 +1,5 @@
 import type { Clock } from '@cluster/interface'
+import { lru } from '@cluster/runtime/lru'
 
 const IDLE_MS = 600_000
 const NODES_MAX = 1_024
@@ -9,22 +10,19 @@ const NODES_MAX = 1_024
  */
 export class Handovers {
   readonly #clock: Clock
-  /** Oldest first. */
-  readonly #activeAt = new Map<string, number>()
+  readonly #activeAt = lru<number>(NODES_MAX)
 
   constructor(clock: Clock) {
     this.#clock = clock
   }
 
   has(node: string): boolean {
-    const activeAt = this.#activeAt.get(node)
+    const activeAt = this.#activeAt.peek(node)
     return activeAt !== undefined && this.#clock.monotonic() - activeAt < IDLE_MS
   }
 
   begin(node: string): void {
-    this.#activeAt.delete(node)
-    const [oldest = node] = this.#activeAt.set(node, this.#clock.monotonic()).keys()
-    if (this.#activeAt.size > NODES_MAX) this.#activeAt.delete(oldest)
+    this.#activeAt.set(node, this.#clock.monotonic())
   }
 
   extend(node: string): void {

@@ -1,6 +1,7 @@
 import { Bitswap, cidOfKey, keyOf } from '@cluster/bitswap'
 import { type CrdtTransport, decodeBroadcast, type MerkleCrdt } from '@cluster/crdt'
 import type { Clock, Logger, PeerId } from '@cluster/interface'
+import { lru } from '@cluster/runtime/lru'
 import { type GossipSub, TopicValidatorResult } from '@libp2p/gossipsub'
 import type { Libp2p } from '@libp2p/interface'
 import type { CID } from 'multiformats/cid'
@@ -32,7 +33,7 @@ export class Libp2pTransport implements CrdtTransport {
   readonly #stop = new AbortController()
   readonly #raftPeers = new Set<PeerId>()
   /** The keys of this peer's latest nodes that no other peer has requested yet. */
-  readonly #unfetched = new Set<string>()
+  readonly #unfetched = lru<true>(UNFETCHED_MAX)
   #onAllFetched: (() => void) | undefined
   #replica: MerkleCrdt | undefined
 
@@ -140,8 +141,7 @@ export class Libp2pTransport implements CrdtTransport {
 
   stored(cid: CID, data: Uint8Array, { isOwn }: { readonly isOwn: boolean }): void {
     const key = keyOf(cid)
-    if (isOwn) this.#unfetched.add(key)
-    if (this.#unfetched.size > UNFETCHED_MAX) this.#unfetched.delete(this.#unfetched.values().next().value ?? '')
+    if (isOwn) this.#unfetched.set(key, true)
     this.#bitswap.announce({ key, data })
   }
 

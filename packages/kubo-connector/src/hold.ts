@@ -3,6 +3,7 @@ import { type BlockKey, keyOf, linksOf, splitForDecoding } from '@cluster/connec
 import type { Block, HoldNode } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { yieldToEventLoop } from '@cluster/runtime'
+import { lru } from '@cluster/runtime/lru'
 import { blockLength, createWriter, headerLength } from '@ipld/car/buffer-writer'
 import * as dagCbor from '@ipld/dag-cbor'
 import { varint } from 'multiformats'
@@ -15,11 +16,6 @@ const LINKS_MAX = 10_000
  * `RootFinder` remembers at most this many of the blocks that are known to have a parent. Their keys take about 4 MB.
  */
 const SEEN_MAX = 30_000
-/**
- * Number of keys to evict at once. Evicting them one by one would be slow, because V8 scans past all previously deleted
- * entries to find the oldest key of a Set.
- */
-const EVICTION_BATCH = 1_000
 
 /**
  * Finds the roots among the blocks being added, that is, the blocks that no other block links to. Pinning the roots
@@ -34,13 +30,13 @@ export class RootFinder {
    * Blocks that have arrived and have a parent, so that a duplicate of one is not mistaken for a root. Only the most
    * recent are kept, since duplicate chunks tend to be close together.
    */
-  readonly #child = new Set<BlockKey>()
+  readonly #child = lru<true>(SEEN_MAX)
   #isReadable = true
 
   /** Records a block and its links. Yields to the event loop while decoding the links of a large directory. */
   async add(cid: CID, data: Uint8Array): Promise<void> {
     const key = keyOf(cid)
-    if (this.#missing.delete(key)) this.#remember(key)
+    if (this.#missing.delete(key)) this.#child.set(key, true)
     else if (!this.#child.has(key)) this.#roots.set(key, cid)
     for (const slice of splitForDecoding(cid, data)) {
       if (slice.length < data.length) await yieldToEventLoop()
@@ -55,7 +51,7 @@ export class RootFinder {
 
   #linked(link: CID): void {
     const child = keyOf(link)
-    if (this.#roots.delete(child)) this.#remember(child)
+    if (this.#roots.delete(child)) this.#child.set(child, true)
     else if (!this.#child.has(child) && !isIdentity(link)) this.#missing.add(child)
   }
 
@@ -66,12 +62,6 @@ export class RootFinder {
       this.#isReadable = false
       return []
     }
-  }
-
-  #remember(key: BlockKey): void {
-    this.#child.add(key)
-    if (this.#child.size <= SEEN_MAX + EVICTION_BATCH) return
-    for (const oldest of this.#child.values().take(EVICTION_BATCH)) this.#child.delete(oldest)
   }
 }
 

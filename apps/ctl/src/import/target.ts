@@ -9,6 +9,7 @@ import {
   withoutSearchMark,
 } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
+import { lru } from '@cluster/runtime/lru'
 import { PinBatcher } from './pin-batcher.ts'
 
 /**
@@ -28,7 +29,7 @@ export class Target {
   readonly #batcher: PinBatcher
   readonly #dryRun: boolean
   /** The most recently pinned CIDs. If the contacted peer is a follower, it may not have applied them yet. */
-  readonly #recent = new Set<CidText>()
+  readonly #recent = lru<true>(RECENT_MAX)
   /** Whether the contacted peer has applied everything that was pinned before the import. */
   #isCaughtUp = false
 
@@ -98,8 +99,6 @@ export class Target {
 
   /** Makes the next lookup of this CID a consistent read. */
   remember(cid: CidText): void {
-    this.#recent.add(cid)
-    const [oldest = cid] = this.#recent
-    if (this.#recent.size > RECENT_MAX) this.#recent.delete(oldest)
+    this.#recent.set(cid, true)
   }
 }

@@ -1,5 +1,6 @@
 import type { AccessToken, AccountsApi, AccountView, PinEdit, Scope, Startable } from '@cluster/interface'
 import { ADMIN_ACCOUNT } from '@cluster/interface'
+import { lru } from '@cluster/runtime/lru'
 import type { AccountEdit, AccountRestore, AccountUndo } from '../pins/index.ts'
 import { Accounts } from './admin.ts'
 import type { AccountDeps, AccountServiceDeps } from './deps.ts'
@@ -34,7 +35,7 @@ export class AccountService {
   readonly #deps: AccountDeps
   readonly #feed: RequestFeed
   readonly #running: RunningBytes = new Map()
-  readonly #views = new Map<string, AccountView>()
+  readonly #views = lru<AccountView>(VIEWS_MAX)
 
   constructor(given: AccountServiceDeps) {
     const deps: AccountDeps = { ...given, store: new AccountStore(given, (...args) => upgrade.before(...args)) }
@@ -62,7 +63,6 @@ export class AccountService {
     const key = `${scopes} ${account}`
     const known = this.#views.get(key)
     if (known !== undefined) return known
-    if (this.#views.size >= VIEWS_MAX) this.#views.clear()
     const requests = new AccountRequests(this.#deps, account, scopes)
     const view = accountView(requests, { feed: this.#feed, running: this.#running })
     this.#views.set(key, view)

@@ -10,6 +10,7 @@ import {
   type Startable,
   type StateChange,
 } from '@cluster/interface'
+import { lru } from '@cluster/runtime/lru'
 import { pinnedHere } from '../tracker/pinned-here.ts'
 import { PinSizes, sizedDepth } from './pin-sizes.ts'
 import { isDagPb, sizeFromRoot } from './root-size.ts'
@@ -44,8 +45,8 @@ export class SizeService implements Startable {
   readonly #deps: SizeServiceDeps
   readonly #sources: SizeSources
   readonly #learner: SizeLearner
-  /** The sizes of recent uploads, oldest first. They stay out of the store, since an upload may never be pinned. */
-  readonly #uploads = new Map<CidText, number>()
+  /** The sizes of recent uploads. They stay out of the store, since an upload may never be pinned. */
+  readonly #uploads = lru<number>(UPLOADS_MAX)
   #peeks = 0
   #peeksSince = Number.NEGATIVE_INFINITY
 
@@ -81,8 +82,6 @@ export class SizeService implements Startable {
   stored({ cid, data }: Block): void {
     const size = sizeFromRoot(cid, -1, data)
     if (size === undefined) return
-    const [oldest] = this.#uploads.size < UPLOADS_MAX ? [] : this.#uploads.keys()
-    if (oldest !== undefined) this.#uploads.delete(oldest)
     this.#uploads.set(cid, size)
   }
 

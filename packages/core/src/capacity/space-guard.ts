@@ -11,6 +11,7 @@ import {
   type PinLocalOptions,
 } from '@cluster/interface'
 import { within, withMethods } from '@cluster/runtime'
+import { lru } from '@cluster/runtime/lru'
 import type { CompleteConnector, GuardedConnector } from '../common/connector.ts'
 import type { Garbage } from './garbage.ts'
 import { estimateMissingBytes, type SamplerDeps } from './missing-bytes.ts'
@@ -91,7 +92,7 @@ interface Fetch {
  */
 export class SpaceGuard {
   readonly #deps: SpaceGuardDeps
-  readonly #refusals = new Map<CidText, Refusal>()
+  readonly #refusals = lru<Refusal, CidText>(REMEMBERED_MAX, { onEvict: (_, cid) => this.#retrySlot.forget(cid) })
   readonly #running = new Set<Fetch>()
   readonly #retrySlot = new RetrySlot()
 
@@ -327,8 +328,6 @@ export class SpaceGuard {
     const failures = (before?.failures ?? 0) + Number(hasFilledDisk)
     const shouldFit = hasFilledDisk && size !== undefined && size < needs
     const forMs = shouldFit ? Math.min(REMEMBER_MS, FIRST_BACKOFF_MS * 2 ** (failures - 2)) : REMEMBER_MS
-    const [oldest] = this.#refusals.size < REMEMBERED_MAX ? [] : this.#refusals.keys()
-    if (oldest !== undefined) this.forget(oldest)
     this.#refusals.set(cid, { size, failures, needs, until: clock.monotonic() + forMs })
   }
 }

@@ -1,5 +1,5 @@
 import type { Clock } from '@cluster/interface'
-import { lru } from './lru.ts'
+import { lru } from '@cluster/runtime/lru'
 
 const SIZE_MAX = 4_096
 

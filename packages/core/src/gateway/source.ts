@@ -12,12 +12,12 @@ import {
   type StateChange,
 } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
+import { lru } from '@cluster/runtime/lru'
 import type { Demand } from '@cluster/runtime/read-budget'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import type { BlockReader } from '../blocks/index.ts'
 import { linkChunks } from '../common/links.ts'
-import { lru } from '../common/lru.ts'
 import type { BlockOwner, BlockOwners } from '../rpc/block-owners.ts'
 import { FILE_DEPTH_MAX, firstPartOf, isBackupChunk } from './blocks/backups.ts'
 import { BlockCache } from './blocks/cache.ts'

@@ -13,6 +13,7 @@ import {
 import type { Level } from '@cluster/pinset'
 import { isPart, LevelBatch } from '@cluster/pinset'
 import { flushDriveCache } from '@cluster/runtime/files'
+import { lru } from '@cluster/runtime/lru'
 import * as z from 'zod'
 import { SINGLE_COMMANDS } from '../common/commands.ts'
 import { isOnlyRequested, type OwnChange, ownChangeOf } from '../common/own-pins.ts'
@@ -73,7 +74,7 @@ export class History implements StateJournal {
   #unwritten = new Map<number, Uint8Array | undefined>()
   #isMetaChanged = false
   #writing = Promise.resolve()
-  readonly #recent = new Set<string>()
+  readonly #recent = lru<true>(RECENT_MAX)
   #onChange = () => {}
   #serial = 0
   #onEntersOrLeaves: ((cid: CidText, pin: Pin | undefined) => void) | undefined
@@ -189,10 +190,7 @@ export class History implements StateJournal {
     const entry = before && entryOf(write, before, own, Math.round(this.#deps.clock.now()))
     if (entry === undefined) return
     this.#put(entry)
-    this.#recent.delete(entry.operation.id)
-    this.#recent.add(entry.operation.id)
-    for (const oldest of this.#recent.size > RECENT_MAX ? this.#recent.values().take(1) : [])
-      this.#recent.delete(oldest)
+    this.#recent.set(entry.operation.id, true)
     if (entry.change === 'unpin') this.#beginGrace(cid, entry)
   }
 

@@ -1,4 +1,5 @@
 import { type Metric, type MetricHistory, millisOf, type PeerId } from '@cluster/interface'
+import { lru } from '@cluster/runtime/lru'
 import { decodePing } from '../peers/index.ts'
 
 /** When a time series reaches this many points, it drops every second point and halves its sampling rate. */
@@ -21,7 +22,7 @@ interface Series {
 
 /** Keeps time series of numeric metrics. Their resolution decreases the longer the peer runs. */
 export class MetricHistories {
-  readonly #series = new Map<string, Series>()
+  readonly #series = lru<Series>(SERIES_MAX)
 
   take(metric: Metric): void {
     if (metric.name !== 'ping') this.#record(metric)
@@ -33,7 +34,7 @@ export class MetricHistories {
     const number = Number(value)
     if (!valid || value.trim() === '' || !Number.isFinite(number)) return
     const key = `${peer} ${name}`
-    const series: Series = this.#series.get(key) ?? { peer, name, stepMs: FIRST_STEP_MS, points: [] }
+    const series: Series = this.#series.peek(key) ?? { peer, name, stepMs: FIRST_STEP_MS, points: [] }
     const time = millisOf(receivedAt)
     const last = series.points.at(-1)
     if (last !== undefined && time < last[0] + series.stepMs) {
@@ -46,17 +47,13 @@ export class MetricHistories {
       series.points = series.points.filter((_, i) => i % 2 === 1)
       series.stepMs *= 2
     }
-    // Move the series to the end of the map, so that the least recently updated one is evicted first.
-    this.#series.delete(key)
     this.#series.set(key, series)
-    const [first = key] = this.#series.keys()
-    if (this.#series.size > SERIES_MAX) this.#series.delete(first)
   }
 
   /** Each member's time series for one metric, sorted by peer. */
   of(name: string, members: readonly PeerId[]): readonly MetricHistory[] {
     return [...members].sort().flatMap((peer) => {
-      const series = this.#series.get(`${peer} ${name}`)
+      const series = this.#series.peek(`${peer} ${name}`)
       if (series === undefined) return []
       return [{ peer, points: series.latest === undefined ? series.points : [...series.points, series.latest] }]
     })

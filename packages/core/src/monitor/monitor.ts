@@ -10,6 +10,7 @@ import {
   type PeerId,
   type Timer,
 } from '@cluster/interface'
+import { lru } from '@cluster/runtime/lru'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { AgedMetric, MetricTable } from '../rpc/metric-table.ts'
 import { lifetimeOf, USUAL_TTL_MS } from './lifetime.ts'
@@ -75,7 +76,7 @@ export class PubSubMonitor implements Monitor {
   readonly #metricListeners = new Set<(metric: Metric) => void>()
   readonly #changeListeners = new Set<(position: number) => void>()
   readonly #alertListeners = new Set<(alert: Alert) => void>()
-  readonly #warned = new Map<string, number>()
+  readonly #warned = lru<number>(1_000)
   /** The peers whose expired metrics have been logged, and when. */
   readonly #expiredSince = new Map<PeerId, number>()
   #position = 1
@@ -333,7 +334,6 @@ export class PubSubMonitor implements Monitor {
     const now = clock.monotonic()
     const last = this.#warned.get(key)
     if (last !== undefined && now - last < WARN_INTERVAL_MS) return
-    if (this.#warned.size >= 1_000) this.#warned.clear()
     this.#warned.set(key, now)
     logger.warn(text, fields)
   }

@@ -1,4 +1,5 @@
 import { isClusterError, type Logger, type PeerId } from '@cluster/interface'
+import { lru } from '@cluster/runtime/lru'
 
 /** Maximum number of tracked failures. A cluster has a few hundred peers at most. */
 const FAILURES_MAX = 1_000
@@ -6,7 +7,7 @@ const FAILURES_MAX = 1_000
 /** Deduplicates log lines about another peer's failures: logs once when a failure starts and once when it clears. */
 export class FailureLog {
   readonly #logger: Logger
-  readonly #ongoing = new Set<string>()
+  readonly #ongoing = lru<true>(FAILURES_MAX)
 
   constructor(logger: Logger) {
     this.#logger = logger
@@ -23,8 +24,7 @@ export class FailureLog {
       this.#logger.debug(text, { peer, err })
       return
     }
-    if (this.#ongoing.size >= FAILURES_MAX) this.#ongoing.clear()
-    this.#ongoing.add(key)
+    this.#ongoing.set(key, true)
     this.#logger.warn(text, { peer, err })
   }
 

@@ -1,5 +1,6 @@
 import type { CidText, StateChange, Tracing } from '@cluster/interface'
 import { withMethods } from '@cluster/runtime'
+import { lru } from '@cluster/runtime/lru'
 import type { GuardedConnector } from '../common/connector.ts'
 
 /** Maximum traces kept for pins that are waiting for IPFS. */
@@ -9,7 +10,7 @@ const TRACES_MAX = 10_000
 export class TracedPins {
   readonly #tracing: Tracing
   /** The trace of each pin, with the index of the log entry that wrote it. */
-  readonly #traces = new Map<CidText, { readonly trace: string; readonly index: number }>()
+  readonly #traces = lru<{ readonly trace: string; readonly index: number }>(TRACES_MAX)
 
   constructor(tracing: Tracing) {
     this.#tracing = tracing
@@ -17,10 +18,7 @@ export class TracedPins {
 
   /** Saves the trace of the write at `index`. Call this before the write reaches `forgetFormer`. */
   readonly record = (cid: CidText, index: number, trace: string): void => {
-    this.#traces.delete(cid)
     this.#traces.set(cid, { trace, index })
-    const [oldest] = this.#traces.keys()
-    if (this.#traces.size > TRACES_MAX && oldest !== undefined) this.#traces.delete(oldest)
   }
 
   /** Drops the traces of pins that an untraced request has since overwritten. */
@@ -28,7 +26,7 @@ export class TracedPins {
     for (const change of changes) {
       if (change.type === 'replaced') continue
       const cid = change.type === 'pin' ? change.pin.cid : change.cid
-      if (this.#traces.get(cid)?.index !== change.index) this.#traces.delete(cid)
+      if (this.#traces.peek(cid)?.index !== change.index) this.#traces.delete(cid)
     }
   }
 
@@ -46,6 +44,6 @@ export class TracedPins {
   }
 
   #step(cid: CidText, run: () => Promise<void>): Promise<void> {
-    return this.#tracing.step('IPFS: pin', run, { parent: this.#traces.get(cid)?.trace, fields: { cid } })
+    return this.#tracing.step('IPFS: pin', run, { parent: this.#traces.peek(cid)?.trace, fields: { cid } })
   }
 }

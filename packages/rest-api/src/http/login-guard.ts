@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import type { Clock, Logger } from '@cluster/interface'
+import { lru } from '@cluster/runtime/lru'
 import type { Identity } from './authentication.ts'
 
 /**
@@ -23,8 +24,8 @@ export class LoginGuard {
    * A leaky bucket of failed logins per client address, stored as the monotonic time at which the bucket will be empty.
    * Each failure adds PENALTY_MS.
    */
-  readonly #debts = new Map<string, number>()
-  readonly #knownGood = new Set<string>()
+  readonly #debts = lru<number>(TRACKED_MAX)
+  readonly #knownGood = lru<true>(TRACKED_MAX)
 
   constructor(clock: Clock, logger: Logger) {
     this.#clock = clock
@@ -43,27 +44,21 @@ export class LoginGuard {
     if (identity.ok && this.#knownGood.has(key)) return identity
     const from = networkOf(request.socket.remoteAddress)
     const now = this.#clock.monotonic()
-    const debt = Math.max(this.#debts.get(from) ?? 0, now)
+    const debt = Math.max(this.#debts.peek(from) ?? 0, now)
     const waitMs = debt - now - BURST * PENALTY_MS
     if (waitMs > 0) return tooMany(Math.ceil(waitMs / 1_000))
-    if (identity.ok) remember(this.#knownGood, key, TRACKED_MAX)
+    if (identity.ok) this.#knownGood.set(key, true)
     else this.#failed(from, debt + PENALTY_MS, now)
     return identity
   }
 
   isLimited({ socket }: IncomingMessage): boolean {
-    return (this.#debts.get(networkOf(socket.remoteAddress)) ?? 0) - this.#clock.monotonic() > BURST * PENALTY_MS
+    return (this.#debts.peek(networkOf(socket.remoteAddress)) ?? 0) - this.#clock.monotonic() > BURST * PENALTY_MS
   }
 
   #failed(from: string, debt: number, now: number): void {
     if (debt - now > BURST * PENALTY_MS)
       this.#logger.warn('too many failed logins: rate-limiting this address', { from })
-    // Re-insert the entry to keep the map in LRU order.
-    this.#debts.delete(from)
-    if (this.#debts.size >= TRACKED_MAX) {
-      const [oldest] = this.#debts.keys()
-      if (oldest !== undefined) this.#debts.delete(oldest)
-    }
     this.#debts.set(from, debt)
   }
 }
@@ -78,9 +73,3 @@ const tooMany = (seconds: number): Identity => ({
 /** Groups IPv6 addresses by /64, since a client usually controls the whole prefix. */
 const networkOf = (address = ''): string =>
   address.includes(':') && !address.startsWith('::ffff:') ? address.split(':').slice(0, 4).join(':') : address
-
-function remember(keys: Set<string>, key: string, max: number): void {
-  const [oldest] = keys
-  if (keys.size >= max && oldest !== undefined) keys.delete(oldest)
-  keys.add(key)
-}

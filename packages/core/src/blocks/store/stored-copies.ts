@@ -6,6 +6,7 @@ import {
   type Clock,
   ClusterError,
 } from '@cluster/interface'
+import { lru } from '@cluster/runtime/lru'
 import { inParallel } from '@cluster/runtime/parallel'
 import { type CompleteConnector, storedBlock } from '../../common/connector.ts'
 import { BATCH_BLOCKS, BLOCK_STATE } from '../../rpc/uploads.ts'
@@ -46,7 +47,7 @@ export const refsOf = (blocks: readonly Block[]): readonly BlockRef[] =>
  */
 export class StoredCopies {
   readonly #deps: StoredCopiesDeps
-  readonly #answers = new Map<CidText, Answer>()
+  readonly #answers = lru<Answer>(ANSWERS_MAX)
 
   constructor(deps: StoredCopiesDeps) {
     this.#deps = deps
@@ -58,7 +59,6 @@ export class StoredCopies {
     const { generation } = this.#deps.verified
     const states = await this.#lookUp(blocks, options)
     const until = this.#deps.clock.monotonic() + ANSWER_TTL_MS
-    if (this.#answers.size >= ANSWERS_MAX) this.#answers.clear()
     for (const [i, { cid }] of blocks.entries())
       this.#answers.set(cid, { state: states[i], until, outdated, generation })
     return states

@@ -1,7 +1,7 @@
 import type { CidText } from '@cluster/interface'
 import { unlessAborted } from '@cluster/runtime'
+import { lru } from '@cluster/runtime/lru'
 import { type Demand, Priority } from '@cluster/runtime/read-budget'
-import { lru } from '../../common/lru.ts'
 
 /** The chunks of a large file are larger than this, so they cannot evict directories and small files. */
 const SMALL_BYTES_MAX = 128 << 10
@@ -24,8 +24,8 @@ const ABANDONED = new Error('nobody waits for the block')
 
 /** Verified blocks in memory. Concurrent reads of one block share one load. */
 export class BlockCache {
-  readonly #small = lru(SMALL_CACHE_BYTES, weightOf)
-  readonly #large = lru(LARGE_CACHE_BYTES, weightOf)
+  readonly #small = lru(SMALL_CACHE_BYTES, { weightOf })
+  readonly #large = lru(LARGE_CACHE_BYTES, { weightOf })
   readonly #loading = new Map<CidText, Load>()
 
   get(cid: CidText): Uint8Array | undefined {

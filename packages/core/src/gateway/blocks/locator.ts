@@ -8,10 +8,10 @@ import {
   type StateReader,
 } from '@cluster/interface'
 import { callAll, Deadline, pause, Semaphore, unlessAborted, within } from '@cluster/runtime'
+import { lru } from '@cluster/runtime/lru'
 import type { CID } from 'multiformats/cid'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
 import { ExpiringSet } from '../../common/expiring-set.ts'
-import { lru } from '../../common/lru.ts'
 import type { BlockOwner, BlockOwners } from '../../rpc/block-owners.ts'
 import { lacksMethod } from '../../rpc/lacks-method.ts'
 import type { RemotePeers } from '../../rpc/remote-peers.ts'

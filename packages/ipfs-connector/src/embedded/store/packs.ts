@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { ClusterError, type Logger } from '@cluster/interface'
 import { Semaphore } from '@cluster/runtime'
 import { makeFolder, syncPath } from '@cluster/runtime/files'
+import { lru } from '@cluster/runtime/lru'
 import {
   type Extent,
   endOf,
@@ -47,8 +48,7 @@ export class Packs {
   readonly #packBytes: number
   /** The packs that have had a read error, or have no valid record. They may hold blocks that the index lacks. */
   readonly #unreadable = new Set<number>()
-  /** The least recently used comes first. */
-  readonly #readers = new Map<number, Promise<FileHandle>>()
+  readonly #readers = lru<Promise<FileHandle>, number>(MAX_READERS, { onEvict: (reader) => void closeReader(reader) })
   readonly #reads = new Semaphore(MAX_READS)
   #isClosed = false
   #active: Active | undefined
@@ -244,18 +244,14 @@ export class Packs {
 
   #readerOf(pack: number): Promise<FileHandle> {
     const reader = this.#readers.get(pack) ?? open(this.#pathOf(pack), 'r')
-    this.#readers.delete(pack)
     this.#readers.set(pack, reader)
-    const [oldest = pack] = this.#readers.keys()
-    if (this.#readers.size > MAX_READERS) void this.#closeReader(oldest)
     return reader
   }
 
-  /** The reads that already wait for the file start first, and `close` waits for them. */
   async #closeReader(pack: number): Promise<void> {
     const reader = this.#readers.get(pack)
     this.#readers.delete(pack)
-    await reader?.then((file) => file.close()).catch(() => {})
+    await closeReader(reader)
   }
 
   async #create(): Promise<Active> {
@@ -302,3 +298,6 @@ async function writeAll(file: FileHandle, buffers: Uint8Array[], start: number, 
   const all = Buffer.concat(buffers)
   while (at < end) at += (await file.write(all, at - start, end - at, at)).bytesWritten
 }
+
+/** Closes a pack's file. The reads that already wait for the file start first, and `close` waits for them. */
+const closeReader = (reader: Promise<FileHandle> | undefined) => reader?.then((file) => file.close()).catch(() => {})
