@@ -4,6 +4,7 @@ import type { Stream, StreamMuxer } from '@libp2p/interface'
 import { multiaddrConnectionPair } from '@libp2p/utils'
 import fc from 'fast-check'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { FrameScheduler } from '../src/yamux/frame-scheduler.ts'
 import {
   DATA,
   FIN,
@@ -18,7 +19,6 @@ import {
   WINDOW_UPDATE,
 } from '../src/yamux/frames.ts'
 import { pacedYamux } from '../src/yamux/index.ts'
-import { Outbox } from '../src/yamux/outbox.ts'
 import { FIRST_WINDOW, Windows } from '../src/yamux/windows.ts'
 import { drained } from './counted-stream.ts'
 
@@ -55,7 +55,7 @@ describe('frames queued on a full link', () => {
     let room = first
     const sent: Header[] = []
     const writers: string[] = []
-    const outbox = new Outbox({
+    const scheduler = new FrameScheduler({
       pace: {
         roomFor: () => room,
         sent: (_, bytes) => {
@@ -68,15 +68,15 @@ describe('frames queued on a full link', () => {
     })
     const widen = (bytes: number) => {
       room += bytes
-      outbox.resume()
+      scheduler.resume()
     }
-    return { outbox, sent, writers, widen }
+    return { scheduler, sent, writers, widen }
   }
 
   it('block their writer and the close of their stream, but not window updates', () => {
-    const { outbox, sent, writers, widen } = line(10)
-    outbox.put(data(1, 30, SYN | FIN))
-    outbox.put(grant(1, 500))
+    const { scheduler, sent, writers, widen } = line(10)
+    scheduler.put(data(1, 30, SYN | FIN))
+    scheduler.put(grant(1, 500))
     expect(sent).toEqual([data(1, 10, SYN), grant(1, 500)].map(headerOf))
     expect(writers).toEqual(['1 waits'])
     widen(20)
@@ -85,32 +85,32 @@ describe('frames queued on a full link', () => {
   })
 
   it('are sent round-robin with those of other streams', () => {
-    const { outbox, sent, widen } = line(0)
-    for (const stream of [1, 3]) outbox.put(data(stream, 100))
+    const { scheduler, sent, widen } = line(0)
+    for (const stream of [1, 3]) scheduler.put(data(stream, 100))
     for (let round = 0; round < 4; round++) widen(10)
     expect(sent.map(({ stream }) => stream)).toEqual([1, 3, 1, 3])
   })
 
   it('are dropped when their stream is reset', () => {
-    const { outbox, sent, widen } = line(0)
-    outbox.put(data(1, 100))
-    outbox.put(grant(1, 0, RST))
+    const { scheduler, sent, widen } = line(0)
+    scheduler.put(data(1, 100))
+    scheduler.put(grant(1, 0, RST))
     widen(100)
     expect(sent).toEqual([headerOf(grant(1, 0, RST))])
   })
 
   it('are sent before the reset if their writer had closed the stream', () => {
-    const { outbox, sent, widen } = line(0)
+    const { scheduler, sent, widen } = line(0)
     const frames = [data(1, 100), grant(1, 0, FIN), grant(1, 0, RST)]
-    for (const frame of frames) outbox.put(frame)
+    for (const frame of frames) scheduler.put(frame)
     widen(100)
     expect(sent).toEqual(frames.map(headerOf))
   })
 
   it('are sent before the connection is closed', () => {
-    const { outbox, sent } = line(0)
+    const { scheduler, sent } = line(0)
     const frames = [data(1, 100), frameOf({ type: GO_AWAY, flags: 0, stream: 0, length: 0 })]
-    for (const frame of frames) outbox.put(frame)
+    for (const frame of frames) scheduler.put(frame)
     expect(sent).toEqual(frames.map(headerOf))
   })
 })

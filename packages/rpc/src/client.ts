@@ -2,10 +2,10 @@ import type { Clock, PeerId } from '@cluster/interface'
 import type { OpenStream } from '@cluster/msgpack/stream'
 import { systemClock } from '@cluster/runtime'
 import { BatchSender } from './batch-sender.ts'
+import { CallLimiter, GO_CONCURRENCY } from './call-limiter.ts'
 import { keptProtocol, keptStreamingProtocol } from './header.ts'
 import type { ArgOf, Methods, ReplyOf, StreamingMethod, StreamingName, UnaryMethod, UnaryName } from './methods.ts'
 import { type CallDeps, type CallOptions, OutgoingCall } from './outgoing-call.ts'
-import { GO_CONCURRENCY, Slots } from './slots.ts'
 import { StreamPool } from './stream-pool.ts'
 import { type StreamTimeouts, withDefaultTimeouts } from './timeouts.ts'
 
@@ -39,10 +39,10 @@ export class RpcClient<M extends Methods> {
    * Each kind of call has its own concurrency limit, so that long streams cannot block unary calls. The kinds are
    * `unary`, `list` (the replies are streamed) and `upload` (the arguments are streamed).
    */
-  readonly #slots = {
-    unary: new Slots(GO_CONCURRENCY.unary, this.isOurs),
-    list: new Slots(GO_CONCURRENCY.list, this.isOurs),
-    upload: new Slots(GO_CONCURRENCY.upload, this.isOurs),
+  readonly #limiters = {
+    unary: new CallLimiter(GO_CONCURRENCY.unary, this.isOurs),
+    list: new CallLimiter(GO_CONCURRENCY.list, this.isOurs),
+    upload: new CallLimiter(GO_CONCURRENCY.upload, this.isOurs),
   }
   readonly #unary: CallDeps
   readonly #streamingPool: StreamPool
@@ -52,7 +52,7 @@ export class RpcClient<M extends Methods> {
     this.#deps = { clock: systemClock, ...deps }
     this.#timeouts = withDefaultTimeouts(timeouts)
     const { protocol, clock } = this.#deps
-    this.#unary = this.#callDeps(this.#slots.unary, new StreamPool(keptProtocol(protocol), clock))
+    this.#unary = this.#callDeps(this.#limiters.unary, new StreamPool(keptProtocol(protocol), clock))
     this.#streamingPool = new StreamPool(keptStreamingProtocol(protocol), clock)
     this.#batches = new BatchSender(clock, this.#openUnary)
   }
@@ -80,17 +80,17 @@ export class RpcClient<M extends Methods> {
     const method = this.#deps.methods[name] as StreamingMethod<ArgOf<M[K]>, ReplyOf<M[K]>>
     // A call whose arguments are an async iterable counts against the upload concurrency limit. Other streaming calls
     // count against the list limit.
-    const slots = Symbol.asyncIterator in args ? this.#slots.upload : this.#slots.list
-    const open = () => OutgoingCall.open(this.#callDeps(slots, this.#streamingPool), peer, name, options)
+    const limiter = Symbol.asyncIterator in args ? this.#limiters.upload : this.#limiters.list
+    const open = () => OutgoingCall.open(this.#callDeps(limiter, this.#streamingPool), peer, name, options)
     return OutgoingCall.streaming(open, method, args)
   }
 
   readonly #openUnary = (peer: PeerId, name: string, options: CallOptions): Promise<OutgoingCall> =>
     OutgoingCall.open(this.#unary, peer, name, options)
 
-  #callDeps(slots: Slots, pool: StreamPool): CallDeps {
+  #callDeps(limiter: CallLimiter, pool: StreamPool): CallDeps {
     const { protocol, openStream, clock } = this.#deps
     const canReuse = (peer: PeerId) => this.#deps.speaks?.(peer, pool.protocol) ?? false
-    return { protocol, openStream, canReuse, clock, slots, timeouts: this.#timeouts, pool }
+    return { protocol, openStream, canReuse, clock, limiter, timeouts: this.#timeouts, pool }
   }
 }

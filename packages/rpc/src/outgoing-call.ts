@@ -11,10 +11,10 @@ import { type Codec, ignored } from '@cluster/msgpack'
 import type { FrameWriter, OpenStream, StreamReader } from '@cluster/msgpack/stream'
 import { asError, withinOrAbort } from '@cluster/runtime'
 import type { Stream } from '@libp2p/interface'
+import type { CallLimiter } from './call-limiter.ts'
 import { isEndOfReplies, type ResponseHeader, responseCodec, serviceIdCodec } from './header.ts'
 import type { StreamingMethod, UnaryMethod } from './methods.ts'
 import { remoteError } from './remote-error.ts'
-import type { Slots } from './slots.ts'
 import { Channel, type StreamPool } from './stream-pool.ts'
 import { finish, type StreamTimeouts } from './timeouts.ts'
 
@@ -30,7 +30,7 @@ export interface CallDeps {
   /** Whether a peer supports the protocol of `pool`. */
   readonly canReuse: (peer: PeerId) => boolean
   readonly clock: Clock
-  readonly slots: Slots
+  readonly limiter: CallLimiter
   readonly timeouts: StreamTimeouts
   readonly pool: StreamPool
 }
@@ -48,10 +48,10 @@ export class OutgoingCall {
   #header: ResponseHeader | undefined
 
   static async open(deps: CallDeps, peer: PeerId, name: string, options: CallOptions): Promise<OutgoingCall> {
-    const { slots, canReuse, pool } = deps
+    const { limiter, canReuse, pool } = deps
     options.signal?.throwIfAborted()
     const isReusable = canReuse(peer)
-    const free = slots.takeFree(peer)
+    const free = limiter.takeFree(peer)
     // Fast path: an idle stream from an earlier call is usually available, so nothing needs to be awaited.
     const idle = free === undefined ? undefined : pool.take(peer)
     if (free !== undefined && idle !== undefined) return new OutgoingCall(idle, deps, peer, name, options, free)
@@ -70,7 +70,7 @@ export class OutgoingCall {
     isReusable: boolean,
     free: (() => void) | undefined,
   ): Promise<OutgoingCall> {
-    const { clock, slots, timeouts, protocol, pool } = deps
+    const { clock, limiter, timeouts, protocol, pool } = deps
     const { signal, timeoutMs } = options
     const timeout = new AbortController()
     const abortAfter = (ms: number): Timer =>
@@ -79,7 +79,7 @@ export class OutgoingCall {
     let release = free ?? (() => {})
     try {
       const combined = signal === undefined ? timeout.signal : AbortSignal.any([signal, timeout.signal])
-      if (free === undefined) release = await slots.take(peer, combined)
+      if (free === undefined) release = await limiter.take(peer, combined)
       // The default timeout only starts here, so that time spent queuing behind other calls does not count.
       timer ??= abortAfter(timeouts.stallMs)
       const open = () => deps.openStream(peer, isReusable ? pool.protocol : protocol, { signal: combined })

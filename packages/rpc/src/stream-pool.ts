@@ -2,7 +2,7 @@ import type { Clock, PeerId, Timer } from '@cluster/interface'
 import { FrameWriter, StreamReader } from '@cluster/msgpack/stream'
 import { asError } from '@cluster/runtime'
 import type { Stream } from '@libp2p/interface'
-import { TS_CONCURRENCY } from './slots.ts'
+import { TS_CONCURRENCY } from './call-limiter.ts'
 
 const IDLE_MS = 30_000
 

@@ -1,9 +1,9 @@
 import type { Clock } from '@cluster/interface'
 import { eventually, VirtualClock } from '@cluster/testkit'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
+import { GO_CONCURRENCY } from '../src/call-limiter.ts'
 import { keptStreamingProtocol } from '../src/header.ts'
 import { RpcClient, streamOpener } from '../src/index.ts'
-import { GO_CONCURRENCY } from '../src/slots.ts'
 import { cancelled, collect, type Echo, echoes, methods, PROTOCOL } from './echo.ts'
 
 let echo: Echo

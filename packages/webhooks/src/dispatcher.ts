@@ -1,8 +1,8 @@
 import { type AbortOptions, millisOf, PinType, type RowWrite, type StateChange } from '@cluster/interface'
 import { Loop } from '@cluster/runtime'
 import { Alerts, type Conditions, type Episode } from './alerts.ts'
+import { Deliverer, type DelivererOptions } from './deliverer.ts'
 import { digestOf, type WebhookEvent } from './events.ts'
-import { Outbox, type OutboxOptions } from './outbox.ts'
 import { type Answer, Peers, type PeersDeps, question } from './peers.ts'
 import { requestEventOf, watchIdOf } from './pins.ts'
 import type { Row } from './queue.ts'
@@ -21,7 +21,7 @@ const START_MS = 30_000
 /** A pin's timestamp comes from the clock of another peer. */
 const SKEW_MS = 60_000
 
-export interface DispatcherDeps extends PeersDeps, Pick<OutboxOptions, 'observe' | 'random'> {
+export interface DispatcherDeps extends PeersDeps, Pick<DelivererOptions, 'observe' | 'random'> {
   readonly store: Store
   post(endpoint: Endpoint, event: WebhookEvent, options: AbortOptions): Promise<void>
   /** Whether this peer's pinset is current. */
@@ -40,7 +40,7 @@ export interface WebhookCounts {
   readonly isDisabled?: boolean
 }
 
-interface Target extends Record<Kind, Outbox> {
+interface Target extends Record<Kind, Deliverer> {
   readonly current: { endpoint: Endpoint }
   readonly label: string
   readonly receiver: Receiver
@@ -48,7 +48,7 @@ interface Target extends Record<Kind, Outbox> {
   readonly since: number
 }
 
-/** Notes the events of a peer, and passes them to the outboxes of its endpoints. */
+/** Notes the events of a peer, and passes them to the deliverers of its endpoints. */
 export class Dispatcher {
   readonly #deps: DispatcherDeps
   readonly #peers: Peers
@@ -128,8 +128,8 @@ export class Dispatcher {
     const label = `${new URL(endpoint.url).host}#${key.slice(0, 6)}`
     const tables = { alerts: await store.table<Row>(`${key} alerts`), pins: await store.table<Row>(`${key} pins`) }
     const receiver = new Receiver(label, deps)
-    const outboxOf = (kind: Kind) =>
-      new Outbox({
+    const delivererOf = (kind: Kind) =>
+      new Deliverer({
         ...deps,
         table: tables[kind],
         capacity: CAPACITIES[kind],
@@ -143,13 +143,13 @@ export class Dispatcher {
             : this.#peers.claims(`${key} ${kind}`, ids, options),
         observe: async (watches, options) => (deps.isReady() ? deps.observe(watches, options) : []),
       })
-    return { current, label, receiver, since, alerts: outboxOf('alerts'), pins: outboxOf('pins') }
+    return { current, label, receiver, since, alerts: delivererOf('alerts'), pins: delivererOf('pins') }
   }
 
   /** Stops sending. Changes are still noted, until the store is closed. */
   async stop(): Promise<void> {
-    const outboxes = [...this.#targets.values()].flatMap(({ alerts, pins }) => [alerts, pins])
-    await Promise.all([this.#loop, ...outboxes].map((task) => task.stop()))
+    const deliverers = [...this.#targets.values()].flatMap(({ alerts, pins }) => [alerts, pins])
+    await Promise.all([this.#loop, ...deliverers].map((task) => task.stop()))
   }
 
   onChanges(changes: readonly StateChange[]): void {

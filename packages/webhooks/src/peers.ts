@@ -1,7 +1,7 @@
 import type { AbortOptions, Clock, Logger, PeerId } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import * as z from 'zod'
-import { BATCH_MAX } from './outbox.ts'
+import { BATCH_MAX } from './deliverer.ts'
 import type { Claim } from './queue.ts'
 
 /** Asks for the state of entries in one of the peer's queues, or for the start of an alert. */

@@ -18,8 +18,8 @@ import {
   type StateReader,
 } from '@cluster/interface'
 import { within } from '@cluster/runtime'
+import type { Outcome } from './deliverer.ts'
 import { eventId, eventOf, type WebhookEvent } from './events.ts'
-import type { Outcome } from './outbox.ts'
 
 export interface PinsDeps {
   readonly pinset: Pick<StateReader, 'get'>

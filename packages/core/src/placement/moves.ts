@@ -4,8 +4,8 @@ import { assertWritable } from '../common/consensus.ts'
 import { adminRecord, NEVER_EXPIRES, WHOLE_CLUSTER } from '../peers/index.ts'
 import type { PlacementDeps } from './deps.ts'
 import { Estimator, RATE_FROM_MS } from './estimator.ts'
-import { Backlog } from './reconciler/backlog.ts'
 import { moversOf } from './reconciler/coordinator.ts'
+import { PendingCopies } from './reconciler/pending-copies.ts'
 import { Planner } from './reconciler/planner.ts'
 import { planRebalance } from './reconciler/rebalancing.ts'
 
@@ -57,7 +57,7 @@ export class MoveControl {
     const deps = this.#deps
     using survey = await deps.replicas.survey(options)
     const planner = new Planner(deps, survey)
-    const backlog = new Backlog(deps)
+    const backlog = new PendingCopies(deps)
     for await (const chunk of survey.exceptions()) await backlog.addPlanned(chunk, planner, options)
     const { copying, waiting } = backlog
     if (deps.adminStates.has('rebalance', WHOLE_CLUSTER)) {

@@ -5,9 +5,9 @@ import { confirmedOf, type ObservedPin } from '../replicas/observed.ts'
 import { Arrivals } from './arrivals.ts'
 import type { MoveDeps, PlacementDeps } from './deps.ts'
 import { Estimator } from './estimator.ts'
-import { Backlog, hasSurplus } from './reconciler/backlog.ts'
 import { PinTally } from './reconciler/blocked-pins.ts'
 import { obstacleOf } from './reconciler/obstacles.ts'
+import { hasSurplus, PendingCopies } from './reconciler/pending-copies.ts'
 import { Planner } from './reconciler/planner.ts'
 import { REBALANCE_PER_SECOND, REPLAN_MS } from './reconciler/rebalancer.ts'
 import { isExpectedBack, planRebalance, stayingOf } from './reconciler/rebalancing.ts'
@@ -32,7 +32,7 @@ export async function* rebalance(
   await deps.policy.catchUp(options)
   const { count, bytes, peers } = await plan(deps, options)
   const estimator = new Estimator()
-  const first = { moved: 0, left: count, peers, ...estimator.fieldOf({ ...new Backlog(deps).sample, bytes }) }
+  const first = { moved: 0, left: count, peers, ...estimator.fieldOf({ ...new PendingCopies(deps).sample, bytes }) }
   if (isDryRun || count > 0) yield [first]
   if (isDryRun) return
   using arrivals = new Arrivals(deps)
@@ -92,7 +92,7 @@ async function transfersOf(
     ({ peer, confirms }) => !confirms && (sources.includes(peer) || isExpectedBack(deps, peer)),
   )
   const planner = new Planner(deps, survey)
-  const backlog = new Backlog(deps)
+  const backlog = new PendingCopies(deps)
   const isOld = ({ pin }: ObservedPin) => !isEverywhere(pin) && arrivals.isOld(pin)
   // A move rewrites the pin, so its holders check their replicas again, and confirm none meanwhile.
   const isBeingChecked = ({ pin, replicas }: ObservedPin) =>

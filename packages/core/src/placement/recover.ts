@@ -1,7 +1,7 @@
 import { type AbortOptions, ClusterError, type PeerId } from '@cluster/interface'
 import { NEVER_EXPIRES } from '../peers/index.ts'
 import type { MoveDeps } from './deps.ts'
-import { throttleOf } from './reconciler/backlog.ts'
+import { throttleOf } from './reconciler/pending-copies.ts'
 import { Planner } from './reconciler/planner.ts'
 import { polls } from './watch.ts'
 

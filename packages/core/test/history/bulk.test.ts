@@ -2,8 +2,8 @@ import { type BulkLine, type CidText, ClusterError, pinOf, type RestoredPin } fr
 import fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
 import { memoryHistoryStores } from '../../src/history/stores.ts'
-import { Backlog } from '../../src/pins/bulk/backlog.ts'
 import { BATCH_MAX } from '../../src/pins/bulk/plan.ts'
+import { ReadAhead } from '../../src/pins/bulk/read-ahead.ts'
 import { cidOf } from '../support/cids.ts'
 import { each, Peers } from './peers.ts'
 
@@ -180,19 +180,19 @@ describe('a stream of changes', () => {
   })
 })
 
-it('a backlog returns every item once and in order, whenever it spools', async () => {
+it('reading ahead returns every item once and in order, whenever it spools', async () => {
   const actions = fc.array(fc.constantFrom('next', 'spool', 'stop', 'wait'), { maxLength: 40 })
   await fc.assert(
     fc.asyncProperty(fc.nat(40), actions, async (count, actions) => {
       const items = Array.from({ length: count }, (_, n) => n)
-      await using backlog = new Backlog(memoryHistoryStores(), each(items), { batchMax: 3 })
+      await using readAhead = new ReadAhead(memoryHistoryStores(), each(items), { batchMax: 3 })
       const batches: (readonly number[])[] = []
       for (const action of actions) {
-        if (action === 'next') batches.push(await backlog.next())
+        if (action === 'next') batches.push(await readAhead.next())
         else if (action === 'wait') await Promise.resolve()
-        else backlog.spool(action === 'spool')
+        else readAhead.spool(action === 'spool')
       }
-      while (batches.at(-1)?.length !== 0) batches.push(await backlog.next())
+      while (batches.at(-1)?.length !== 0) batches.push(await readAhead.next())
       expect(batches.flat()).toEqual(items)
       expect(Math.max(...batches.map(({ length }) => length))).toBeLessThanOrEqual(3)
     }),

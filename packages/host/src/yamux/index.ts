@@ -9,9 +9,9 @@ import {
   serviceCapabilities,
 } from '@libp2p/interface'
 import { AbstractMessageStream } from '@libp2p/utils'
+import { FrameScheduler } from './frame-scheduler.ts'
 import { type Bytes, frameOf, HeaderReader, parseFrame, RST } from './frames.ts'
 import type { KeepAlive, Watched } from './keep-alive.ts'
-import { Outbox } from './outbox.ts'
 import { Pace } from './pace.ts'
 import { FIRST_WINDOW, Windows } from './windows.ts'
 
@@ -31,7 +31,7 @@ const LARGEST_WINDOW = 16 * 2 ** 20
  * yamux for connections that carry both bulk transfers and raft heartbeats. Followers that miss heartbeats for too long
  * elect a new leader, so heartbeats must not suffer head-of-line blocking.
  *
- * - Data is sent in small frames, and only as fast as the link can carry it (`Outbox`, `Pace`).
+ * - Data is sent in small frames, and only as fast as the link can carry it (`FrameScheduler`, `Pace`).
  * - A stream's receive window only grows until it saturates the link, and small messages do not each trigger a window
  * update (`Windows`).
  * - With `keepAlive`, a connection whose remote end has gone is closed.
@@ -54,7 +54,7 @@ class ShapedConnection extends AbstractMessageStream {
   readonly muxer: YamuxMuxer
   readonly #inner: MessageStream
   readonly #windows: Windows
-  readonly #outbox: Outbox
+  readonly #scheduler: FrameScheduler
 
   constructor(inner: MessageStream, factory: YamuxFactory, keepAlive: KeepAlive | undefined) {
     super({ log: inner.log, direction: inner.direction })
@@ -62,12 +62,12 @@ class ShapedConnection extends AbstractMessageStream {
     const pace = new Pace({
       ping: () => this.muxer.ping(),
       latestRoundTrip: () => this.muxer.getRTT(),
-      onRoom: () => this.#outbox.resume(),
+      onRoom: () => this.#scheduler.resume(),
       log: inner.log,
     })
     const streamOf = (id: number) => this.muxer.streams.find(({ streamId }) => streamId === id)
     this.#windows = new Windows(pace)
-    this.#outbox = new Outbox({
+    this.#scheduler = new FrameScheduler({
       pace,
       send: (bytes) => void inner.send(bytes),
       onWaiting: (id) => streamOf(id)?.onMuxerNeedsDrain(),
@@ -91,7 +91,7 @@ class ShapedConnection extends AbstractMessageStream {
   #listen(): void {
     const headers = new HeaderReader((header) => {
       this.#windows.received(header)
-      if (header.flags & RST) this.#outbox.drop(header.stream)
+      if (header.flags & RST) this.#scheduler.drop(header.stream)
     })
     this.#inner.addEventListener('message', ({ data }) => {
       for (const part of data instanceof Uint8Array ? [data] : data) headers.read(part)
@@ -109,8 +109,8 @@ class ShapedConnection extends AbstractMessageStream {
   override send(data: Bytes): boolean {
     const frame = parseFrame(data)
     const length = this.#windows.sending(frame)
-    if (length === frame.length) this.#outbox.put(frame)
-    else if (length > 0 || frame.flags !== 0) this.#outbox.put(frameOf({ ...frame, length }))
+    if (length === frame.length) this.#scheduler.put(frame)
+    else if (length > 0 || frame.flags !== 0) this.#scheduler.put(frameOf({ ...frame, length }))
     return !this.#inner.writableNeedsDrain
   }
 

@@ -17,8 +17,8 @@ import type { BulkDeps } from '../deps.ts'
 import { planPin } from '../pin.ts'
 import type { AccountSteps } from './account-steps.ts'
 import { BulkOperation } from './apply.ts'
-import { Backlog } from './backlog.ts'
 import { BATCH_MAX, BATCH_WEIGHT_MAX, type Step, weightOf } from './plan.ts'
+import { ReadAhead } from './read-ahead.ts'
 
 /**
  * If the caller takes no results for this long, the rest of the input is read to disk. Many HTTP clients, among them
@@ -54,7 +54,7 @@ export async function* applyChanges(
   }
   const beforeWrite = spoolGuard(deps.capacity.assertStateRoom)
   const limits = { batchMax: BATCH_MAX, shareOf, beforeWrite }
-  await using backlog = new Backlog(deps.history.stores, counted(), { ...options, ...limits })
+  await using readAhead = new ReadAhead(deps.history.stores, counted(), { ...options, ...limits })
   using operation = new BulkOperation(deps, SINGLE_COMMANDS.has(command) ? `bulk-${command}` : command, options, {
     accounts,
   })
@@ -66,24 +66,24 @@ export async function* applyChanges(
   }
   let isVerified = false
   const verify = async (current: readonly BulkLine[]) => {
-    await backlog.readAll()
+    await readAhead.readAll()
     await deps.policy.catchUp(options)
-    const refused = hasPinAfterUnpin ? await countRefusedPins([[current], backlog.waiting()], check) : 0
+    const refused = hasPinAfterUnpin ? await countRefusedPins([[current], readAhead.waiting()], check) : 0
     await operation.allowRemovals({ removals: counts.unpin, invalid: counts.invalid + refused })
     isVerified = true
   }
   // With a limit, nothing at all may change if the limit is exceeded.
   if (options.maxRemovals !== undefined) await verify([])
-  for (let batch = await backlog.next(); batch.length > 0; batch = await backlog.next())
+  for (let batch = await readAhead.next(); batch.length > 0; batch = await readAhead.next())
     for (const steps of independentRuns(batch.map(stepOf), isVerified)) {
       if (!isVerified && steps[0]?.change === 'remove') await verify(batch)
       for await (const results of operation.apply(steps)) {
-        const unread = deps.clock.schedule(UNREAD_MS, () => backlog.spool(true))
+        const unread = deps.clock.schedule(UNREAD_MS, () => readAhead.spool(true))
         try {
           yield results
         } finally {
           unread.cancel()
-          backlog.spool(false)
+          readAhead.spool(false)
         }
       }
     }

@@ -10,9 +10,9 @@ import { isCovered, type ReplicaGuard } from '../../replicas/guard.ts'
 import { isConfirmed, mayHold, type ObservedPin } from '../../replicas/observed.ts'
 import type { Survey } from '../../replicas/survey.ts'
 import type { MoveDeps } from '../deps.ts'
-import { Backlog, fetchersOf, type Sample } from './backlog.ts'
 import { PinTally } from './blocked-pins.ts'
 import { obstacleOf } from './obstacles.ts'
+import { fetchersOf, PendingCopies, type Sample } from './pending-copies.ts'
 import type { Plan } from './plan.ts'
 import { Planner } from './planner.ts'
 import { mayRetain, UnreportedContent } from './unreported.ts'
@@ -74,7 +74,7 @@ export async function assessDeparture(
   const counts = { allocated: 0, unplaced: 0, movable: 0, arriving: 0, everywhere: 0 }
   const [short, uncovered, stuck, last] = [new PinTally(), new PinTally(), new PinTally(), new PinTally()]
   const waiting: CidText[] = []
-  const backlog = new Backlog(deps)
+  const backlog = new PendingCopies(deps)
   let examined = 0
 
   const needsSize = ({ move }: Plan) => (move?.added.length ?? 0) > 0 && examined++ < EXAMINED_MAX

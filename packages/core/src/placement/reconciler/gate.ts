@@ -2,7 +2,7 @@ import type { AbortOptions, CidText, PeerId, Pin } from '@cluster/interface'
 import { confirmedOf, type ObservedPin } from '../../replicas/observed.ts'
 import type { Survey } from '../../replicas/survey.ts'
 import type { MoveDeps } from '../deps.ts'
-import { fetchersOf, hasSurplus, targetsOf, throttleOf } from './backlog.ts'
+import { fetchersOf, hasSurplus, targetsOf, throttleOf } from './pending-copies.ts'
 import { factorsOf, type Move } from './plan.ts'
 import { Sizer } from './sizer.ts'
 

@@ -11,7 +11,7 @@ async function get<T>({ level }: TemporaryStore, position: number): Promise<read
   return deserialize(value)
 }
 
-interface BacklogOptions<T> extends AbortOptions {
+interface ReadAheadOptions<T> extends AbortOptions {
   readonly batchMax: number
   /** How much of a batch an item fills, from 0 to 1, if that depends on its size. */
   readonly shareOf?: (item: T) => number
@@ -23,7 +23,7 @@ interface BacklogOptions<T> extends AbortOptions {
  * Reads a stream one batch ahead of its consumer, and so passes backpressure on to the source. On request it reads
  * further ahead, and keeps those batches on disk.
  */
-export class Backlog<T> implements AsyncDisposable {
+export class ReadAhead<T> implements AsyncDisposable {
   readonly #stores: Pick<HistoryStores, 'temporary'>
   readonly #batchMax: number
   readonly #shareOf: ((item: T) => number) | undefined
@@ -43,7 +43,7 @@ export class Backlog<T> implements AsyncDisposable {
   constructor(
     stores: Pick<HistoryStores, 'temporary'>,
     source: AsyncIterable<T>,
-    { batchMax, shareOf, beforeWrite, signal }: BacklogOptions<T>,
+    { batchMax, shareOf, beforeWrite, signal }: ReadAheadOptions<T>,
   ) {
     this.#stores = stores
     this.#batchMax = batchMax

@@ -6,7 +6,7 @@ import { factorsOf, type Move } from './plan.ts'
 import type { Planner } from './planner.ts'
 import { Sizer } from './sizer.ts'
 
-/** Maximum number of pins whose size one backlog requests from other peers. Sizes are cached for the next one. */
+/** Maximum number of pins whose size one count requests from other peers. Sizes are cached for the next one. */
 const QUERIES_MAX = 1_000
 const FETCHING: ReadonlySet<ReplicaState | undefined> = new Set(['unchecked', 'fetching', 'stalled'])
 
@@ -45,7 +45,7 @@ export interface Sample extends Throttle {
 }
 
 /** Sums up the copies that are running or waiting. */
-export class Backlog {
+export class PendingCopies {
   readonly copying: MoveCount = { pins: 0, bytes: 0 }
   readonly waiting: MoveCount = { pins: 0, bytes: 0 }
   readonly #deps: MoveDeps

@@ -1,9 +1,9 @@
 import { settle } from '@cluster/testkit'
 import { describe, expect, test } from 'vitest'
-import { GO_CONCURRENCY, Slots } from '../src/slots.ts'
+import { CallLimiter, GO_CONCURRENCY } from '../src/call-limiter.ts'
 
 const never = new AbortController().signal
-const toGo = (): Slots => new Slots(32, () => false)
+const toGo = (): CallLimiter => new CallLimiter(32, () => false)
 
 describe('concurrent calls to one peer', () => {
   test('total at most the 64 streams that Go allows', () => {
@@ -12,11 +12,11 @@ describe('concurrent calls to one peer', () => {
   })
 
   test('run up to the limit, and the rest follow in order', async () => {
-    const slots = toGo()
+    const limiter = toGo()
     const held: (() => void)[] = []
     const order: number[] = []
     for (let i = 0; i < 100; i++) {
-      void slots.take('a', never).then((giveBack) => {
+      void limiter.take('a', never).then((giveBack) => {
         order.push(i)
         held.push(giveBack)
       })
@@ -31,10 +31,10 @@ describe('concurrent calls to one peer', () => {
   })
 
   test('have a higher limit for TypeScript peers', async () => {
-    const slots = new Slots(32, (peer) => peer === 'a')
-    for (let i = 0; i < 256; i++) await slots.take('a', never)
+    const limiter = new CallLimiter(32, (peer) => peer === 'a')
+    for (let i = 0; i < 256; i++) await limiter.take('a', never)
     let isNext = false
-    void slots.take('a', never).then(() => {
+    void limiter.take('a', never).then(() => {
       isNext = true
     })
     await settle()
@@ -42,18 +42,18 @@ describe('concurrent calls to one peer', () => {
   })
 
   test('do not wait for calls to another peer', async () => {
-    const slots = toGo()
-    for (let i = 0; i < 40; i++) void slots.take('a', never)
-    await expect(slots.take('b', never)).resolves.toBeTypeOf('function')
+    const limiter = toGo()
+    for (let i = 0; i < 40; i++) void limiter.take('a', never)
+    await expect(limiter.take('b', never)).resolves.toBeTypeOf('function')
   })
 
   test('leave the queue when their signal aborts', async () => {
-    const slots = toGo()
-    const first = await slots.take('a', never)
-    for (let i = 1; i < 32; i++) await slots.take('a', never)
+    const limiter = toGo()
+    const first = await limiter.take('a', never)
+    for (let i = 1; i < 32; i++) await limiter.take('a', never)
     const abort = new AbortController()
-    const gone = slots.take('a', abort.signal)
-    const next = slots.take('a', never)
+    const gone = limiter.take('a', abort.signal)
+    const next = limiter.take('a', never)
     abort.abort(new Error('enough'))
     await expect(gone).rejects.toThrow('enough')
     first()
@@ -61,10 +61,10 @@ describe('concurrent calls to one peer', () => {
   })
 
   test('release a slot only once', async () => {
-    const slots = toGo()
-    const held = await Promise.all(Array.from({ length: 32 }, () => slots.take('a', never)))
+    const limiter = toGo()
+    const held = await Promise.all(Array.from({ length: 32 }, () => limiter.take('a', never)))
     let more = 0
-    for (let i = 0; i < 3; i++) void slots.take('a', never).then(() => more++)
+    for (let i = 0; i < 3; i++) void limiter.take('a', never).then(() => more++)
     held[0]?.()
     held[0]?.()
     await settle()
@@ -72,8 +72,8 @@ describe('concurrent calls to one peer', () => {
   })
 
   test('are rejected when the queue is full', async () => {
-    const slots = toGo()
-    for (let i = 0; i < 32 + 4_096; i++) void slots.take('a', never)
-    await expect(slots.take('a', never)).rejects.toMatchObject({ code: 'BUSY' })
+    const limiter = toGo()
+    for (let i = 0; i < 32 + 4_096; i++) void limiter.take('a', never)
+    await expect(limiter.take('a', never)).rejects.toMatchObject({ code: 'BUSY' })
   })
 })

@@ -8,7 +8,7 @@ import type { Pace } from './pace.ts'
  */
 const DATA_MAX = 65_535 - 16 - HEADER_BYTES
 
-export interface OutboxDeps {
+export interface FrameSchedulerDeps {
   readonly pace: Pick<Pace, 'roomFor' | 'sent'>
   send(bytes: Bytes): void
   /** Called when frames of a stream are queued, so that the stream's writer can be paused. */
@@ -21,12 +21,12 @@ export interface OutboxDeps {
  * Sends the frames of one connection as fast as `Pace` allows, in order within a stream and round-robin across streams.
  * Pings and window updates are never queued. A stream's queue is bounded by its receiver's window.
  */
-export class Outbox {
-  readonly #deps: OutboxDeps
+export class FrameScheduler {
+  readonly #deps: FrameSchedulerDeps
   /** Queued frames by stream, in round-robin order. */
   readonly #waiting = new Map<number, Frame[]>()
 
-  constructor(deps: OutboxDeps) {
+  constructor(deps: FrameSchedulerDeps) {
     this.#deps = deps
   }
 

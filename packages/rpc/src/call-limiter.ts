@@ -16,7 +16,7 @@ export const TS_CONCURRENCY = 256
 const WAITING_MAX = 4_096
 
 /** A semaphore per peer that limits concurrent calls. Excess calls wait in a FIFO queue. */
-export class Slots {
+export class CallLimiter {
   readonly #semaphores = new Map<PeerId, Semaphore>()
   readonly #concurrency: number
   readonly #isOurs: (peer: PeerId) => boolean

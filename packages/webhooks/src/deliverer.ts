@@ -18,7 +18,7 @@ const GRACE_MS = 5_000
 /** What has become of a watched pin: an event, `gone` if it was removed or overwritten, or nothing yet. */
 export type Outcome = WebhookEvent | 'gone' | undefined
 
-export interface OutboxOptions extends QueueOptions {
+export interface DelivererOptions extends QueueOptions {
   readonly random: Random
   readonly receiver: Receiver
   wants(type: EventType): boolean
@@ -29,10 +29,10 @@ export interface OutboxOptions extends QueueOptions {
 }
 
 /** Delivers one queue to one endpoint (docs/reference/webhooks.md#delivery). */
-export class Outbox {
+export class Deliverer {
   readonly queue: Queue
   readonly attempts = { delivered: 0, failed: 0 }
-  readonly #options: OutboxOptions
+  readonly #options: DelivererOptions
   readonly #loop: Loop
   readonly #stopping = new AbortController()
   /** First attempts and retries have separate lanes, so that events which keep failing cannot delay new ones. */
@@ -41,7 +41,7 @@ export class Outbox {
   #isUnavailable = false
   #quietUntil = 0
 
-  constructor(options: OutboxOptions) {
+  constructor(options: DelivererOptions) {
     this.#options = options
     this.queue = new Queue(options)
     const attempt = (waiting: Waiting) => this.#attempt(waiting)
