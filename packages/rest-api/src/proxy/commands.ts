@@ -10,6 +10,7 @@ import {
   isClusterError,
   jsonString,
 } from '@cluster/interface'
+import { mapInParallel } from '@cluster/runtime/parallel'
 import { cidWriter } from './cid-base.ts'
 import type { Exchange } from './exchange.ts'
 import type { Parameters } from './parameters.ts'
@@ -57,9 +58,7 @@ const forEachPath = async (exchange: Exchange, clock: Clock, act: (path: string)
       throw new ClusterError('IPFS_FAILED', { why: `${path}: ${errorText(err)}` }, { cause: err })
     }
   }
-  const cids: CidText[] = []
-  for (let i = 0; i < paths.length; i += CONCURRENCY)
-    cids.push(...(await Promise.all(paths.slice(i, i + CONCURRENCY).map(one))))
+  const cids = await mapInParallel(paths, CONCURRENCY, one)
   exchange.json(pinsText(cids.map(write)))
 }
 
