@@ -38,13 +38,13 @@ describe('in a cluster of three', () => {
   const timedOut = { status: TrackerStatus.clusterError, error: 'timed out after 15s' }
 
   it('listing the peers makes none of them publish its metrics', async () => {
-    const published = vi.spyOn(world.peer(1).services.monitoring.push, 'now')
+    const published = vi.spyOn(world.peer(1).deps.monitoring.push, 'now')
     expect(await Array.fromAsync(world.first.cluster.peers())).toHaveLength(3)
     expect(published).not.toHaveBeenCalled()
   })
 
   it('counts the replica that a former peer retains, before that peer has announced it', async () => {
-    await world.peer(1).services.status.health.stop()
+    await world.peer(1).deps.status.health.stop()
     await world.first.cluster.pin(pinOf(cidOf('moved'), on(PEERS[1])))
     await world.clock.advance(5_000)
     world.peer(2).ipfs.stuck.add(cidOf('moved'))
@@ -99,10 +99,10 @@ describe('in a cluster of three', () => {
     })
 
     it('fails its part of a verification or a purge after a minute', async () => {
-      const { content, undo } = world.first.services
+      const { cluster } = world.first
       const failed = { peer: PEERS[2], error: 'timed out after 60s' }
       // A verification ends with a count of the replicas, which tries that peer once more.
-      const [checks, purges] = await world.run(Promise.all([listed(content.verify()), undo.purge()]), 75_000)
+      const [checks, purges] = await world.run(Promise.all([listed(cluster.verify()), cluster.purge()]), 75_000)
       expect(checks).toContainEqual(expect.objectContaining(failed))
       expect(purges).toContainEqual(expect.objectContaining(failed))
     })

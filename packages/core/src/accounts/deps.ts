@@ -2,7 +2,7 @@ import type { AbortOptions, ConsensusSession, PeerId, Random, SiteApi } from '@c
 import type { PeerHealthFacts } from '@cluster/interface/health'
 import type { ReplicaChecker } from '../blocks/index.ts'
 import type { CompleteConnector } from '../common/connector.ts'
-import type { ContentService } from '../content/index.ts'
+import type { AddDeps, FilesDeps } from '../content/index.ts'
 import type { AdminStates, PeerService } from '../peers/index.ts'
 import type { PinService, PinsDeps } from '../pins/index.ts'
 import type { Placement } from '../placement/index.ts'
@@ -12,26 +12,27 @@ import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
 import type { CredentialPolicy } from './credential-policy.ts'
 import type { AccountStore } from './store.ts'
 
-export type AccountServiceDeps = PinsDeps & {
-  readonly consensus: Pick<ConsensusSession, 'accountLog' | 'pinset'>
-  readonly peers: Pick<PeerService, 'version'>
-  readonly adminStates: Pick<AdminStates, 'has'>
-  readonly pins: PinService
-  readonly placement: Pick<Placement, 'bestCandidates'>
-  readonly content: ContentService
-  readonly status: Pick<StatusService, 'ofPin'>
-  readonly checker: Pick<ReplicaChecker, 'check' | 'poll'>
-  readonly tracker: Pick<ControlledTracker, 'status' | 'explain' | 'isRepairing'>
-  readonly ipfs: Pick<CompleteConnector, 'storesBlocks' | 'pinLsCid' | 'isEmbedded' | 'pinTimeoutMs' | 'resolveName'>
-  readonly remote: Pick<RemotePeers, 'progress' | 'overview'>
-  readonly sites: { of(account: string): Omit<SiteApi, 'grant'> }
-  /** Shared with the overview, which reports it. The name follower keeps it up to date. */
-  readonly following: NonNullable<PeerHealthFacts['following']>
-  readonly credentials: CredentialPolicy
-  readonly isConnected: (peer: PeerId) => boolean
-  readonly random: Random
-  /** Resolves when this peer has caught up after its start. */
-  readonly whenReadable: (options: AbortOptions) => Promise<void>
-}
+export type AccountServiceDeps = PinsDeps &
+  AddDeps &
+  FilesDeps & {
+    readonly consensus: Pick<ConsensusSession, 'accountLog' | 'pinset'>
+    readonly peers: Pick<PeerService, 'version'>
+    readonly adminStates: Pick<AdminStates, 'has'>
+    readonly pins: PinService
+    readonly placement: Pick<Placement, 'bestCandidates'>
+    readonly status: Pick<StatusService, 'ofPin'>
+    readonly checker: Pick<ReplicaChecker, 'check' | 'poll'>
+    readonly tracker: Pick<ControlledTracker, 'status' | 'explain' | 'isRepairing'>
+    readonly ipfs: Pick<CompleteConnector, 'storesBlocks' | 'pinLsCid' | 'isEmbedded' | 'pinTimeoutMs' | 'resolveName'>
+    readonly remote: Pick<RemotePeers, 'progress' | 'overview'>
+    readonly sites: { of(account: string): Omit<SiteApi, 'grant'> }
+    /** Shared with the overview, which reports it. The name follower keeps it up to date. */
+    readonly following: NonNullable<PeerHealthFacts['following']>
+    readonly credentials: CredentialPolicy
+    readonly isConnected: (peer: PeerId) => boolean
+    readonly random: Random
+    /** Resolves when this peer has caught up after its start. */
+    readonly whenReadable: (options: AbortOptions) => Promise<void>
+  }
 
 export type AccountDeps = AccountServiceDeps & { readonly store: AccountStore }

@@ -20,6 +20,7 @@ import { ownPins } from '../common/own-pins.ts'
 import { formerPin, type StoredEntry } from '../history/entry.ts'
 import { isStartedBy } from '../history/grace-periods.ts'
 import { type Operation, parseOperation } from '../history/operation.ts'
+import { completeHistory } from '../history/queries.ts'
 import type { AccountDeps } from './deps.ts'
 import { pinOfRequest } from './shapes.ts'
 import type { AccountRequests } from './view/requests.ts'
@@ -134,7 +135,7 @@ function withChange(later: OperationSummary | undefined, earlier: Change): Opera
 /** Merges the two histories by log index, since the clocks of the peers may contradict the order of the changes. */
 async function* allChanges(deps: AccountDeps, filter: Filter): AsyncGenerator<readonly Change[]> {
   const { cid, operation, name: _, ...options } = filter
-  await deps.undo.complete(options)
+  await completeHistory(deps, options)
   const requests = await adminsEntries(deps, operation, options)
   const key = cid === undefined ? undefined : cidToBytes(cid)
   const matches = ({ operation: { id }, record }: StoredEntry) =>

@@ -1,6 +1,7 @@
 import {
   type AbortOptions,
   assertNotDiverged,
+  type CidText,
   type ConsensusSession,
   errorText,
   type GcKey,
@@ -9,6 +10,7 @@ import {
   type PeerSet,
   type RepoGc,
 } from '@cluster/interface'
+import { assertWritable } from '../common/consensus.ts'
 import type { OwnIdentity, PeerNames } from '../peers/index.ts'
 import { type CollectDeps, type CollectOptions, collectBlocks, type Trash } from '../retention/index.ts'
 import { lacksMethod } from '../rpc/lacks-method.ts'
@@ -37,12 +39,17 @@ export async function collectGarbage(
   options: CollectOptions & LocalOption = {},
 ): Promise<readonly RepoGc[]> {
   if (options.local) return [await collectLocalGarbage(deps, options)]
+  assertWritable(deps)
   const results: RepoGc[] = []
   for (const peer of deps.peerSet.storagePeers()) results.push(await collectOn(deps, peer, options))
   return results
 }
 
-export async function* collectWithProgress(deps: GcDeps, options: AbortOptions): AsyncIterable<readonly GcProgress[]> {
+export async function* collectWithProgress(
+  deps: GcDeps,
+  options: AbortOptions = {},
+): AsyncIterable<readonly GcProgress[]> {
+  assertWritable(deps)
   const peers = deps.peerSet.storagePeers()
   let left = peers.length
   for (const peer of peers) {
@@ -121,6 +128,21 @@ export async function collectLocalGarbage(
     ...bytes,
     ...(options.isForced && { isForced: true }),
   }
+}
+
+/**
+ * Collects garbage on this peer, except for what its trash spares. Returns the pins whose blocks a later collection may
+ * free. Throws if the collection fails.
+ */
+export async function collectUnattended(
+  deps: GcDeps,
+  options: { readonly isFull?: boolean } & AbortOptions,
+): Promise<readonly CidText[]> {
+  const kept: CidText[] = []
+  const onKept = (cid: CidText) => kept.push(cid)
+  const { error } = await collectLocalGarbage(deps, { isFull: true, ...options, isAutomatic: true, onKept })
+  if (error !== '') throw new Error(error)
+  return kept
 }
 
 /** The size of the held content is measured in the background, and may be from before a purge. */

@@ -1,4 +1,12 @@
-/** The blocks in IPFS. */
+/** Adds, reads, verifies and garbage-collects content. */
 
+export { add, addCar } from './adder/add.ts'
+export type { AddDeps } from './adder/deps.ts'
+export { addBlocks } from './adder/incremental.ts'
+export { addInput } from './adder/input.ts'
 export type { UploadOwner } from './adder/job.ts'
-export { ContentService } from './service.ts'
+export type { FilesDeps } from './files.ts'
+export { collectGarbage, collectLocalGarbage, collectUnattended, collectWithProgress } from './gc.ts'
+export { dagAt, entriesAt, fileAt } from './lazy-files.ts'
+export { totalRepoStat } from './repo-stat.ts'
+export { verifyAll, verifyHere } from './verify.ts'

@@ -21,13 +21,14 @@ import { defaultHistorySettings } from '../settings/history.ts'
 import { TracedPins } from '../tracker/traced-pins.ts'
 import type { Cluster } from './cluster.ts'
 import type { PeerPorts, PeerSettings } from './peer-adapters.ts'
-import { type Wired, wire } from './wiring.ts'
+import type { Parts } from './wiring/services.ts'
+import { wire } from './wiring/wire.ts'
 
 /** An assembled peer. Even before `startTasks`, it replicates the pinset and serves the requests that it can. */
 export interface AssembledPeer<Session extends ConsensusSession = ConsensusSession> extends Startable {
   readonly session: Session
   /** For tests of this package. Not a public interface. */
-  readonly internals: Wired['internals']
+  readonly internals: Parts
   readonly cluster: Cluster
   /** The handlers for RPCs from other peers. */
   readonly local: LocalPeer
@@ -66,7 +67,7 @@ export async function assemblePeer<Session extends ConsensusSession>(
   )
   const opened = { consensus: session, history, metricStore, adminRecords, traced, credentials, isRestart }
   const wired = await wire(adapters, settings, opened)
-  const { cluster } = wired
+  const { cluster, parts } = wired
   const running: Startable[] = []
   let starting = Promise.resolve()
   let stopping: Promise<void> | undefined
@@ -86,7 +87,7 @@ export async function assemblePeer<Session extends ConsensusSession>(
     await session.close().finally(() => history.close())
   }
   const startTasks = async () => {
-    wired.adminStates.settle(cluster.accounts)
+    parts.adminStates.settle(cluster.accounts)
     for (const task of wired.background) {
       // Refuse to start a task once `stop` has been called. `stop` would not stop the new task, and would close the
       // storage while the task is using it.
@@ -99,17 +100,17 @@ export async function assemblePeer<Session extends ConsensusSession>(
 
   const peer: AssembledPeer<Session> = {
     session,
-    internals: wired.internals,
+    internals: parts,
     cluster,
     local: wired.local,
     configure({ cluster: next, tags }) {
-      for (const informer of wired.informers) if (informer instanceof TagsInformer && tags) informer.configure(tags)
+      for (const informer of parts.informers) if (informer instanceof TagsInformer && tags) informer.configure(tags)
       ownTags = tags?.tags ?? ownTags
       cluster.configure(next)
     },
     async start() {
-      await wired.trustedNodes.start()
-      await wired.monitor.start()
+      await parts.trustedNodes.start()
+      await parts.monitor.start()
       await session.start()
     },
     startTasks() {
@@ -121,7 +122,7 @@ export async function assemblePeer<Session extends ConsensusSession>(
       return stopping
     },
   }
-  return { peer, policy: wired.policy }
+  return { peer, policy: parts.policy }
 }
 
 /** Opens the history, the ledger and the session. On failure, nothing stays open. */

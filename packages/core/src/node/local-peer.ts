@@ -1,61 +1,26 @@
-import {
-  type AbortOptions,
-  assertNotDiverged,
-  type Clock,
-  ClusterError,
-  type ConsensusSession,
-  isClusterError,
-  type PeerId,
-  type StateReader,
-} from '@cluster/interface'
-import type { CredentialPolicy } from '../accounts/index.ts'
+import { type AbortOptions, assertNotDiverged, ClusterError, isClusterError } from '@cluster/interface'
 import { firstOrphans } from '../adoption/first-orphans.ts'
-import type { Orphans } from '../adoption/store.ts'
-import type { BlockStore, ReplicaChecker } from '../blocks/index.ts'
-import type { Capacity } from '../capacity/capacity.ts'
-import type { CompleteConnector } from '../common/connector.ts'
-import type { ConsensusPolicy } from '../common/consensus-policy.ts'
-import type { HostInfo } from '../peers/index.ts'
+import { collectLocalGarbage, verifyHere } from '../content/index.ts'
+import { hasContent } from '../history/content-check.ts'
+import { purgeHere } from '../history/purge.ts'
+import { historyPage } from '../history/sync.ts'
 import { encodeHoldings } from '../peers/sources.ts'
-import type { SwarmLinks } from '../peers/swarms.ts'
 import { sealBatch } from '../placement/unshared-writes.ts'
-import type { ReplicaObserver } from '../replicas/observer.ts'
 import { hasContentToHandOver } from '../retention/index.ts'
 import type { LocalPeer } from '../rpc/remote-peers.ts'
-import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
-import { HOLDINGS, type PinNeeds } from '../tracker/deps.ts'
-import type { Services } from './services.ts'
-
-export interface LocalPeerDeps {
-  readonly needs: PinNeeds
-  readonly self: PeerId
-  readonly state: Pick<StateReader, 'get'>
-  readonly consensus: Pick<ConsensusSession, 'divergence' | 'status' | 'service' | 'accountLog' | 'peers'>
-  readonly clock: Clock
-  readonly credentials: CredentialPolicy
-  readonly policy: ConsensusPolicy
-  readonly tracker: ControlledTracker
-  readonly replicas: Pick<ReplicaObserver, 'reporter' | 'readHere'>
-  readonly checker: Pick<ReplicaChecker, 'hasAllBlocks' | 'reportBadBlock'>
-  readonly capacity: Pick<Capacity, 'sizes'>
-  readonly ipfs: CompleteConnector
-  readonly orphans: Orphans | undefined
-  readonly store: BlockStore
-  readonly links: Pick<SwarmLinks, 'connectTo'>
-  readonly host: Pick<HostInfo, 'webhooks'>
-}
+import { HOLDINGS } from '../tracker/deps.ts'
+import type { Parts } from './wiring/services.ts'
 
 /** Implements the RPC methods that other peers call on this one. */
-export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer => {
-  const { self, tracker, ipfs, store, consensus } = deps
-  const { peers, monitoring, placement, status, content, undo } = services
+export const localPeerOf = (deps: Parts): LocalPeer => {
+  const { self, tracker, ipfs, store, consensus, peers, monitoring, placement, status } = deps
   const collect = (options: { isForced?: boolean } & AbortOptions) =>
     deps.policy.allowsRemoteGc
-      ? content.collectHere(options)
+      ? collectLocalGarbage(deps, options)
       : Promise.reject(new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Cluster.RepoGCLocal' }))
   /** Without raft, any peer can make the calls for accounts. With raft, so can another cluster that has the same secret. */
   const policyFor = (from: string) => {
-    const { isCaughtUp, isEnabled } = services.accounts.api
+    const { isCaughtUp, isEnabled } = deps.accounts.api
     const isForeign = isCaughtUp && !isEnabled && !consensus.peers.isTrusted(from)
     if (consensus.accountLog === undefined || isForeign)
       throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why: `${self} belongs to another cluster` })
@@ -90,8 +55,8 @@ export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer 
     overview: (options) => status.overviewHere(options),
     log: () => peers.log(self),
     config: () => peers.config(self),
-    invitations: () => services.invitations.listHere(),
-    revokeInvitation: (id, { from }) => services.invitations.revokeHere(id, { by: { user: undefined, address: from } }),
+    invitations: () => deps.invitations.listHere(),
+    revokeInvitation: (id, { from }) => deps.invitations.revokeHere(id, { by: { user: undefined, address: from } }),
     explain: (cid, options) => status.explainHere(cid, options),
     async blockGet(cid, options) {
       try {
@@ -102,7 +67,7 @@ export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer 
         return new Uint8Array()
       }
     },
-    blockOwners: (cid, options) => services.blocks.ownersOf(cid, options),
+    blockOwners: (cid, options) => deps.blocks.ownersOf(cid, options),
     async storesWhole(cid, options) {
       const pin = await deps.state.get(cid)
       return pin !== undefined && hasContentToHandOver(deps, pin, options)
@@ -114,14 +79,14 @@ export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer 
       return holdings
     },
     orphans: (options) => firstOrphans(deps.orphans, options),
-    verifyLocal: (wanted, options) => content.verifyHere(wanted, options),
-    hasContent: (wanted, options) => undo.hasContent(wanted, options),
+    verifyLocal: (wanted, options) => verifyHere(deps, wanted, options),
+    hasContent: (wanted, options) => hasContent(deps, wanted, options),
     readReplica: (request, options) => deps.replicas.readHere(request, options),
     repoGcLocal: collect,
     repoGcForced: (options) => collect({ ...options, isForced: true }),
     requireCredentials: async ({ from }) => policyFor(from).requireOf(self),
     prepareAccountsUpgrade: async ({ from }) => policyFor(from).prepareUpgradeOf(self),
-    progress: (questions, options) => services.accounts.progress.report(questions, options),
+    progress: (questions, options) => deps.accounts.progress.report(questions, options),
     webhooks: async (question) => deps.host.webhooks?.(question) ?? '',
     pinSizes: (cids) => deps.capacity.sizes.answer(cids),
     repoStat: (options) => ipfs.repoStat(options),
@@ -133,8 +98,8 @@ export const localPeerOf = (deps: LocalPeerDeps, services: Services): LocalPeer 
     storeBatch: (messages, options) => store.storeBatch(messages, options),
     completeDags: (request, options) => store.completeDags(request, options),
     endUpload: (request, options) => store.endUpload(request, options),
-    history: (request, options) => undo.page(request, options),
-    purge: (operation, options) => undo.purgeHere(operation, options),
+    history: (request, options) => historyPage(deps, request, options),
+    purge: (operation, options) => purgeHere(deps, operation, options),
     sealBatch: (options) => sealBatch(deps, options),
     ...consensus.service,
   }

@@ -1,48 +1,22 @@
-import type { Clock, Logger, Monitor, PeerId, PeerSet, Startable } from '@cluster/interface'
+import type { Startable } from '@cluster/interface'
 import { Loop } from '@cluster/runtime'
-import type { Capacity } from '../capacity/capacity.ts'
-import type { MonitorService } from '../monitor/index.ts'
-import type { AdminStates } from '../peers/admin-states.ts'
-import type { Connectivity } from '../peers/connectivity.ts'
 import { decodePing } from '../peers/identity.ts'
-import type { Placement } from '../placement/index.ts'
-import type { ReplicaObserver } from '../replicas/observer.ts'
-import { type ClusterSettings, type IntervalKey, LIVE_SETTINGS, type LiveSettings } from '../settings/cluster.ts'
-import type { StatusService } from '../status/index.ts'
-import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
-import type { Services } from './services.ts'
-
-export interface TasksDeps {
-  readonly self: PeerId
-  readonly settings: ClusterSettings
-  readonly peerSet: Pick<PeerSet, 'isTrusted'>
-  readonly adminStates: AdminStates
-  readonly peerNames: Startable
-  readonly checker: Startable
-  readonly remoteReplicas: Startable
-  readonly replicas: Pick<ReplicaObserver, 'reporter' | 'reports' | 'onUnreachable'>
-  readonly connectivity: Pick<Connectivity, 'reportOf' | 'onRelaying'>
-  readonly capacity: Capacity
-  readonly reclaimer: Startable
-  readonly monitor: Pick<Monitor, 'onMetric'>
-  readonly tracker: Pick<ControlledTracker, 'recoverAll'>
-  readonly clock: Clock
-  readonly logger: Logger
-}
+import { type IntervalKey, LIVE_SETTINGS, type LiveSettings } from '../settings/cluster.ts'
+import type { Parts } from './wiring/services.ts'
 
 /** The background work of a peer, and the events by which one task wakes another. */
 export class Tasks implements Startable {
-  readonly #deps: TasksDeps
-  readonly #push: MonitorService['push']
-  readonly #health: StatusService['health']
-  readonly #reconciler: Placement['reconciler']
+  readonly #deps: Parts
+  readonly #push: Parts['monitoring']['push']
+  readonly #health: Parts['status']['health']
+  readonly #reconciler: Parts['placement']['reconciler']
   readonly #all: readonly Startable[]
   /** The tasks whose interval may change. */
   readonly #timed: readonly { readonly key: IntervalKey; readonly task: Loop }[]
   #isRunning = false
 
-  constructor(deps: TasksDeps, { monitoring, status, placement, pins, undo, accounts }: Services) {
-    const { settings, clock, logger, tracker, replicas } = deps
+  constructor(deps: Parts) {
+    const { settings, clock, logger, tracker, replicas, monitoring, status, placement, pins, accounts } = deps
     this.#deps = deps
     this.#push = monitoring.push
     this.#health = status.health
@@ -72,7 +46,7 @@ export class Tasks implements Startable {
       deps.capacity,
       ...this.#timed.map(({ task }) => task),
       deps.checker,
-      undo.maintenance,
+      deps.historyMaintenance,
       ...accounts.tasks,
       this.#reconciler,
       this.#health,

@@ -13,8 +13,8 @@ import type {
 import type { Capacity } from '../capacity/capacity.ts'
 import type { Reads, Writes } from '../common/consensus.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
+import type { UndoDeps } from '../history/deps.ts'
 import type { History } from '../history/history.ts'
-import type { HistoryService } from '../history/service.ts'
 import type { Placement } from '../placement/index.ts'
 import type { ClusterSettings } from '../settings/cluster.ts'
 import type { StatusService } from '../status/index.ts'
@@ -45,9 +45,9 @@ export interface ExpiryDeps extends WriteDeps {
 }
 
 /** For backups, restores and undo. */
-export interface BulkDeps extends WriteDeps {
-  readonly consensus: Reads & Writes & Pick<ConsensusSession, 'divergence' | 'stateAge' | 'status' | 'formerPins'>
-  readonly undo: Pick<HistoryService, 'complete' | 'contentCheck' | 'list' | 'peersWithoutHistory'>
-  /** Opens a point-in-time view of the whole pinset. The caller must close it. */
-  readonly view: (options: AbortOptions) => Promise<PinsetView>
-}
+export type BulkDeps = WriteDeps &
+  UndoDeps & {
+    readonly consensus: Reads & Writes & Pick<ConsensusSession, 'divergence' | 'stateAge' | 'status' | 'formerPins'>
+    /** Opens a point-in-time view of the whole pinset. The caller must close it. */
+    readonly view: (options: AbortOptions) => Promise<PinsetView>
+  }

@@ -139,6 +139,6 @@ it('the root is not read for a quota while it is being repaired', async () => {
   ipfs.blocks.set(cid, dagPb.encode({ Data: Uint8Array.of(1), Links: [] }))
   vi.spyOn(ipfs, 'readBack').mockResolvedValue({ blocks: 0, bytes: 0, mended: 0, bad: 1, why: 'corrupt' })
   await reaches(alice, (await alice.requests.create({ cid })).id, 'failed')
-  const answers = await internals.services.accounts.progress.report([{ cid, mode: 'recursive', size: 'bound' }], {})
+  const answers = await internals.accounts.progress.report([{ cid, mode: 'recursive', size: 'bound' }], {})
   expect(answers).toEqual([{ status: expect.any(String) }])
 })

@@ -2,6 +2,7 @@ import { ClusterError, IpfsPinStatus, pinOf, TrackerStatus } from '@cluster/inte
 import { unlessAborted } from '@cluster/runtime'
 import { eventually } from '@cluster/testkit'
 import { describe, expect, it, vi } from 'vitest'
+import { collectUnattended } from '../../src/content/index.ts'
 import { cidOf } from '../support/cids.ts'
 import type { FakeIpfs } from '../support/fake-ipfs.ts'
 import { LibraryPeer } from '../support/library-peer.ts'
@@ -62,8 +63,8 @@ describe("a direct request for the CID of another account's recursive request", 
     const atRisk = async () => (await cluster.peerCheck(holder.id)).wipe.pins.count
     expect(await atRisk()).toBe(1)
 
-    await internals.components.adminStates.set('drain', holder.id, Number.MAX_SAFE_INTEGER)
-    const { ungatedTracker: tracker } = holder.running.internals.components
+    await internals.adminStates.set('drain', holder.id, Number.MAX_SAFE_INTEGER)
+    const { ungatedTracker: tracker } = holder.running.internals
     await eventually(async () =>
       expect((await tracker.explain(cid)).operation).toMatchObject({ lastErrorCode: 'COPIES_PENDING' }),
     )
@@ -88,7 +89,7 @@ describe("a direct request for the CID of another account's recursive request", 
     const direct = await bob.requests.create({ ...wanted, mode: 'direct' })
     await reaches(bob, direct.id, 'failed')
     await reaches(alice, (await alice.requests.create(wanted)).id, 'failed')
-    const pin = await internals.components.consensus.pinset.get(cid)
+    const pin = await internals.consensus.pinset.get(cid)
     const allocated = peers.find(({ id }) => pin?.allocations.includes(id))
     const other = peers.find((peer) => peer !== allocated)
     if (allocated === undefined || other === undefined) throw new Error('the pin is not allocated')
@@ -97,8 +98,8 @@ describe("a direct request for the CID of another account's recursive request", 
 
   it('does not block the drain of a peer that lacks the root', async () => {
     const { allocated, other } = await withoutRoot()
-    await other.running.internals.components.adminStates.set('drain', allocated.id, Number.MAX_SAFE_INTEGER)
-    const { ungatedTracker: tracker } = allocated.running.internals.components
+    await other.running.internals.adminStates.set('drain', allocated.id, Number.MAX_SAFE_INTEGER)
+    const { ungatedTracker: tracker } = allocated.running.internals
     await eventually(async () => expect((await tracker.explain(cid)).operation).toBeUndefined())
     expect((await other.running.cluster.peerCheck(allocated.id)).wipe.pins.count).toBe(0)
   })
@@ -109,14 +110,14 @@ describe("a direct request for the CID of another account's recursive request", 
     await allocated.running.cluster.recover(cid, { local: true })
     await eventually(() => expect(allocated.ipfs.pinned.get(cid)).toBe(IpfsPinStatus.direct))
     await removeDirect()
-    await other.running.internals.components.adminStates.set('drain', allocated.id, Number.MAX_SAFE_INTEGER)
+    await other.running.internals.adminStates.set('drain', allocated.id, Number.MAX_SAFE_INTEGER)
     await eventually(() => expect(allocated.ipfs.pinned.size).toBe(0))
   })
 
   it('keeps its only copy from garbage collection, even on a full peer', async () => {
     const { other } = await withoutRoot()
     other.ipfs.blocks.set(cid, Uint8Array.of(1))
-    await other.running.internals.services.content.collectUnattended({})
+    await collectUnattended(other.running.internals, {})
     expect(other.ipfs.kept).toEqual([cid])
   })
 })
@@ -124,7 +125,7 @@ describe("a direct request for the CID of another account's recursive request", 
 it('assumes that a root is needed if the requests cannot be read', async () => {
   const { cluster, internals } = await onePeer()
   await (await account(cluster, 'alice')).requests.create({ cid })
-  const { consensus, needs } = internals.components
+  const { consensus, needs } = internals
   const pin = await consensus.pinset.get(cid)
   if (pin === undefined || consensus.accountLog === undefined) throw new Error('the request was not stored')
   expect(needs.needsRoot(pin)).toBe(false)

@@ -33,7 +33,7 @@ describe('a request for a CID that another has pinned', () => {
     const { cluster, internals } = await onePeer()
     const [alice, bob] = [await account(cluster, 'alice'), await account(cluster, 'bob')]
     await alice.pin(pinOf(shared, ONE))
-    vi.spyOn(internals.components.capacity, 'isFull').mockReturnValue(true)
+    vi.spyOn(internals.capacity, 'isFull').mockReturnValue(true)
     await expect(bob.pin(pinOf(fresh, ONE))).rejects.toMatchObject({ code: 'NOT_ENOUGH_PEERS', data: { refused: [] } })
     expect(await bob.pin(pinOf(shared, ONE))).toMatchObject({ cid: shared })
     expect(await alice.pin(pinOf(shared, { ...ONE, name: 'renamed' }))).toMatchObject({ name: 'renamed' })
@@ -109,7 +109,7 @@ describe('a request for a CID that another has pinned', () => {
     await cluster.pin(pinOf(shared, { ...ONE, userAllocations: [away.id] }))
     await cluster.peerMaintenance(away.id, 600_000)
     await away.stop()
-    await eventually(() => !running.internals.components.isConnected(away.id))
+    await eventually(() => !running.internals.isConnected(away.id))
     await reaches(bob, (await bob.requests.create({ cid: shared, ...ONE })).id, 'pinned')
   })
 })
@@ -119,7 +119,7 @@ it('the delegates are all peers, or the best candidates for a new pin', async ()
   const { cluster } = running
   const { requests } = await account(cluster, 'bob')
   await eventually(() => expect(requests.delegates(3).flat()).toHaveLength(3))
-  await eventually(() => running.internals.services.placement.bestCandidates(3).length === 3)
+  await eventually(() => running.internals.placement.bestCandidates(3).length === 3)
   // The peers are equal, so they take turns: two replicas leave one best candidate.
   await requests.create({ cid: shared, replicationFactorMin: 2, replicationFactorMax: 2 })
   const best = new Set(Array.from({ length: 20 }, () => requests.delegates(1)[0]?.[0]?.split('/').at(-1)))

@@ -1,5 +1,6 @@
 import { ClusterError, type GcOptions, type PeerId, PinType, pinOf } from '@cluster/interface'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { collectUnattended } from '../../src/content/index.ts'
 import { dagOf, noise } from '../capacity/dags.ts'
 import { cidOf } from '../support/cids.ts'
 import { file } from '../support/uploads.ts'
@@ -33,7 +34,7 @@ async function keptByHand(options: { isForced?: boolean } = {}) {
 }
 
 async function keptWhenFull() {
-  await world.run(world.first.services.content.collectUnattended({}))
+  await world.run(collectUnattended(world.first.deps, {}))
   return world.first.ipfs.kept.toSorted()
 }
 
@@ -127,7 +128,7 @@ describe('garbage collection', () => {
     await world.first.tracker.repair(dag.cid)
     const [result] = await world.run(world.first.cluster.repoGc({ local: true }))
     expect(result?.error).toContain(`block ${dag.cid} of ${dag.cid} is corrupt`)
-    await expect(world.run(world.first.services.content.collectUnattended({}))).rejects.toThrow('is corrupt')
+    await expect(world.run(collectUnattended(world.first.deps, {}))).rejects.toThrow('is corrupt')
     expect(ipfs.journal).not.toContain('gc')
   })
 

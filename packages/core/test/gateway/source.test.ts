@@ -54,7 +54,7 @@ async function setUp(isLeaderless: boolean) {
   onTestFinished(() => world.stop())
   const nodes = [0, 1, 2, 3].map((index) => new DagIpfs(world.peer(index).ipfs))
   const node = (index: number) => nodes[index] as DagIpfs
-  const source = world.first.services.blocks
+  const source = world.first.deps.blocks
   let elapsedMs = 0
   /** Advances the clock in small steps, since the index needs turns of the event loop. */
   const run = async <T>(work: Promise<T>): Promise<T> => {

@@ -1,6 +1,7 @@
 import { type CidText, nanosOf, type PeerId, pinOf, TrackerStatus } from '@cluster/interface'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { Closest } from '../../src/common/closest.ts'
+import { purgeHere } from '../../src/history/purge.ts'
 import type { ClusterSettings } from '../../src/settings/cluster.ts'
 import { cidOf } from '../support/cids.ts'
 import { addOptions, collect, file, upload } from '../support/uploads.ts'
@@ -63,7 +64,7 @@ describe('peers', () => {
     await world.clock.advance(1_000)
     expect([listed(0).length, listed(6).length]).toEqual([7, 7])
     await world.clock.advance(60_000)
-    expect(world.first.services.monitoring.relay.isRelayed).toBe(false)
+    expect(world.first.deps.monitoring.relay.isRelayed).toBe(false)
   })
 
   it('are not displaced by a flood of metrics from strangers, which is bounded', async () => {
@@ -200,13 +201,13 @@ describe('a peer that is not synced', () => {
   it('refuses to collect, verify, back up, purge and expire', async () => {
     await start(1)
     await pin(a, { expireAt: nanosOf(world.clock.now() + 60_000) })
-    const { cluster, ipfs, services } = world.first
+    const { cluster, ipfs, deps } = world.first
     const repoGc = vi.spyOn(ipfs, 'repoGc')
     world.lagging.set(first, [])
     expect(await world.run(cluster.repoGc())).toMatchObject([{ error: expect.stringContaining('not synced') }])
     const [checks] = await world.run(Array.fromAsync(cluster.verify()))
     expect(checks).toMatchObject([{ error: expect.stringContaining('not synced') }])
-    for (const work of [() => Array.fromAsync(cluster.backup()), () => services.undo.purgeHere(undefined, {})])
+    for (const work of [() => Array.fromAsync(cluster.backup()), () => purgeHere(deps, undefined, {})])
       await expect(world.run<unknown>(work())).rejects.toMatchObject({ code: 'NOT_SYNCED' })
     await world.clock.advance(1_000_000)
     expect([repoGc.mock.calls, world.log]).toEqual([[], [`pin ${a}`]])
@@ -368,7 +369,7 @@ it('a purge reports a trusted peer that is offline, since that one keeps the con
   Object.assign(world.first.deps.consensus.sync ?? {}, { offlinePeers: () => [third] })
   world.crash(2)
   await world.clock.advance(60_000)
-  const purged = await world.run(world.first.services.undo.purge())
+  const purged = await world.run(world.first.cluster.purge())
   expect(purged.filter(({ error }) => error !== '').map(({ peer }) => peer)).toEqual([third])
 })
 
@@ -388,6 +389,6 @@ it('the content of an expired pin stays until it is purged', async () => {
   await pin(a, { expireAt: nanosOf(world.clock.now() + 60_000) })
   await world.clock.advance(1_000_000)
   expect([world.first.state.count, holders(a)]).toEqual([0, [first]])
-  await world.run(world.first.services.undo.purge())
+  await world.run(world.first.cluster.purge())
   expect(holders(a)).toEqual([])
 })

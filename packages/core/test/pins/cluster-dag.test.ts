@@ -46,12 +46,12 @@ async function pinAsGo(): Promise<void> {
 describe('a cluster DAG with only its top node pinned', () => {
   it('is pinned completely by every peer', async () => {
     await pinAsGo()
-    await world.first.services.pins.expire(signal)
+    await world.first.deps.pins.expire(signal)
     await settle()
     for (const { ipfs } of world.peers.values())
       expect([dag, ...nodes].map((cid) => ipfs.pinned.get(cid))).toEqual(Array(3).fill(IpfsPinStatus.direct))
     const before = world.log.length
-    await world.first.services.pins.expire(signal)
+    await world.first.deps.pins.expire(signal)
     await settle()
     expect(world.log.slice(before).filter((line) => line !== 'read')).toEqual([])
     await world.first.cluster.unpin(root)

@@ -1,5 +1,6 @@
 import { ClusterError, type PeerId, pinOf } from '@cluster/interface'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { collectUnattended } from '../../src/content/index.ts'
 import { NEVER_EXPIRES } from '../../src/peers/index.ts'
 import { dagOf, noise } from '../capacity/dags.ts'
 import { file } from '../support/uploads.ts'
@@ -72,7 +73,7 @@ describe.each<[string, () => Promise<unknown>]>([
   it('holds up garbage collection, unless that is forced', async () => {
     await start(C)
     expect(await gcError()).toContain(`block ${cid} of ${cid} is missing`)
-    await expect(world.run(world.peer(2).services.content.collectUnattended({}))).rejects.toThrow('is missing')
+    await expect(world.run(collectUnattended(world.peer(2).deps, {}))).rejects.toThrow('is missing')
     expect(world.peer(2).ipfs.journal).not.toContain('gc')
     expect(await gcError(true)).toBe('')
   })

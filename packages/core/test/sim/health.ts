@@ -97,6 +97,6 @@ function realCount(
 
 /** A replica that has been handed over, and only stays for a grace period, does not count. */
 function isOnlyForUndo({ id, process }: Host, pin: Pin): boolean {
-  const { history, operations } = process?.peer?.internals.components ?? {}
+  const { history, operations } = process?.peer?.internals ?? {}
   return !isAllocatedTo(pin, id) && history?.formerPin(pin.cid) !== undefined && !operations?.get(pin.cid)?.state.error
 }

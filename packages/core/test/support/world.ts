@@ -11,8 +11,7 @@ import type { Cluster } from '../../src/node/cluster.ts'
 import { createPeer } from '../../src/node/create-peer.ts'
 import type { PeerOptions } from '../../src/node/peer-options.ts'
 import { rpcHandlers } from '../../src/node/raft-rpc.ts'
-import type { Services } from '../../src/node/services.ts'
-import type { Wired } from '../../src/node/wiring.ts'
+import type { Parts } from '../../src/node/wiring/services.ts'
 import { type PeerMethods, peerMethods } from '../../src/rpc/methods.ts'
 import type { LocalPeer } from '../../src/rpc/remote-peers.ts'
 import { createRemotePeers, type PeerClient } from '../../src/rpc/rpc-remote-peers.ts'
@@ -70,8 +69,7 @@ export const jsonMetrics: MetricCodec = {
 export interface Peer {
   id: PeerId
   cluster: Cluster
-  deps: Wired['internals']['components']
-  services: Services
+  deps: Parts
   stop(): Promise<void>
   state: MemoryState
   ipfs: FakeIpfs
@@ -222,13 +220,12 @@ export class World extends MemoryConsensus {
     }
     const consensus = () => this.provider(id, options)
     const peer = await createPeer({ ...ports, settings, consensus, waitUntilReady: false, keepAlive: false })
-    const { components: deps, services } = peer.internals
+    const deps = peer.internals
     const { ungatedTracker: tracker, monitor } = deps
     this.peers.set(id, {
       ...peer,
       id,
       deps,
-      services,
       state: peer.session.pinset,
       ipfs,
       ledger,

@@ -9,6 +9,7 @@ import {
   PinKey,
 } from '@cluster/interface'
 import type { UploadOwner } from '../../content/index.ts'
+import { add } from '../../content/index.ts'
 import type { AccountDeps } from '../deps.ts'
 import { freshId, type Put } from '../plan.ts'
 import { AccountRequests } from './requests.ts'
@@ -75,7 +76,7 @@ export const addWithToken = (
   { id, account, maxBytes = 0 }: AccessToken,
 ): ClusterApi['add'] =>
   async function* (sources, addOptions, options = {}) {
-    const { store, content, clock } = deps
+    const { store, clock } = deps
     checkOptions(addOptions)
     // A replayed token must not cost a log entry each time.
     if (store.tables.token(id)?.usedBy !== undefined) throw new ClusterError('TOKEN_INVALID', { why: 'used' })
@@ -88,7 +89,7 @@ export const addWithToken = (
       requests,
       running,
       { addOptions: { ...addOptions, progress: false }, options },
-      (own, owner) => content.add(limited, own, { ...options, owner: limitedOwner(owner, maxBytes) }),
+      (own, owner) => add(deps, limited, own, { ...options, owner: limitedOwner(owner, maxBytes) }),
     )
     yield* await Array.fromAsync(outputs)
   }

@@ -14,6 +14,7 @@ import {
   withNamedPins,
 } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
+import { add, addBlocks, addCar, dagAt, entriesAt, fileAt } from '../../content/index.ts'
 import { RPC_PROTOCOL } from '../../peers/index.ts'
 import type { Provenance } from '../../search/mark.ts'
 import { conditionAskedBy } from '../../status/index.ts'
@@ -53,7 +54,7 @@ export function accountView(
   { feed, running }: { readonly feed: RequestFeed; readonly running: RunningBytes },
 ): AccountView {
   const { deps, name } = requests
-  const { self, peers, pins, content, consensus } = deps
+  const { self, peers, pins, consensus } = deps
   const id: ClusterApi['id'] = async () => ({
     id: self,
     addresses: [],
@@ -80,26 +81,26 @@ export function accountView(
     version: () => peers.version,
     stateAge: () => consensus.stateAge(),
     readBarrier: (options) => pins.readBarrier(options),
-    resolve: (path, options) => content.resolve(path, options),
+    resolve: (path, options) => deps.ipfs.resolve(path, options),
     changes(options = {}) {
       requests.need('read')
       return feed.read(requests, options)
     },
     add: (sources, addOptions, options = {}) =>
       upload(requests, running, { addOptions, options }, (own, owner) =>
-        content.add(promptSources(sources, deps.clock), own, { ...options, owner }),
+        add(deps, promptSources(sources, deps.clock), own, { ...options, owner }),
       ),
     addCar: (car, addOptions, options = {}) =>
       upload(requests, running, { addOptions, options }, (own, owner) =>
-        content.addCar(prompt(car, deps.clock), own, { ...options, owner: decodableOnly(owner, 'the CAR file') }),
+        addCar(deps, prompt(car, deps.clock), own, { ...options, owner: decodableOnly(owner, 'the CAR file') }),
       ),
     async missingBlocks(blocks, options = {}) {
       await requests.begin(['add'], options)
-      return content.missingBlocks(blocks, options)
+      return deps.sender.missingBlocks(blocks, options)
     },
     addBlocks: (parts, addOptions, options = {}) =>
       upload(requests, running, { addOptions, options }, (own, owner) =>
-        content.addBlocks(prompt(parts, deps.clock), own, { ...options, owner: decodableOnly(owner, 'the upload') }),
+        addBlocks(deps, prompt(parts, deps.clock), own, { ...options, owner: decodableOnly(owner, 'the upload') }),
       ),
     history: (options) => accountHistory(requests).entries(options),
     operations: (options) => accountHistory(requests).operations(options),
@@ -186,7 +187,7 @@ function writes(requests: AccountRequests): Writes {
   const { deps } = requests
   const resolve = (scope: 'pin' | 'unpin', path: string, options: AbortOptions = {}) => {
     requests.need(scope)
-    return deps.content.resolve(path, options)
+    return deps.ipfs.resolve(path, options)
   }
   const pin = async (wanted: Pin, options: ChangeOptions & Provenance = {}) => {
     await requests.begin(['pin'], options)
@@ -221,21 +222,21 @@ function writes(requests: AccountRequests): Writes {
 }
 
 function downloads(requests: AccountRequests): Required<Pick<ClusterApi, 'fileAt' | 'dagAt' | 'entriesAt'>> {
-  const { content } = requests.deps
+  const { deps } = requests
   const ownPath = async (path: string, options: AbortOptions = {}): Promise<string> => {
     await requests.begin(['read'], options)
     const [, namespace, root = '', ...rest] = path.split('/')
-    const cid = namespace === 'ipns' ? await content.resolve(`/ipns/${root}`, options) : parseCid(root).toString()
+    const cid = namespace === 'ipns' ? await deps.ipfs.resolve(`/ipns/${root}`, options) : parseCid(root).toString()
     const found = await requests.allFor(cid, options)
     if (found.some(isReadable)) return ['', namespace === 'ipns' ? 'ipfs' : namespace, cid, ...rest].join('/')
     if (found.length === 0) throw new ClusterError('PIN_NOT_FOUND', { cid })
     throw new ClusterError('BAD_REQUEST', { why: `${cid} can be downloaded once it is pinned recursively` })
   }
   return {
-    fileAt: async (path, options) => content.fileAt(await ownPath(path, options), options),
-    dagAt: async (path, options) => content.dagAt(await ownPath(path, options), options),
+    fileAt: async (path, options) => fileAt(deps, await ownPath(path, options), options),
+    dagAt: async (path, options) => dagAt(deps, await ownPath(path, options), options),
     async *entriesAt(path, options) {
-      yield* content.entriesAt(await ownPath(path, options), options)
+      yield* entriesAt(deps, await ownPath(path, options), options)
     },
   }
 }

@@ -10,7 +10,7 @@ import {
   type TakedownApi,
 } from '@cluster/interface'
 import { assertWritable } from '../../common/consensus.ts'
-import type { ContentService } from '../../content/index.ts'
+import { type AddDeps, add } from '../../content/index.ts'
 import { asOperation } from '../../history/operation.ts'
 import {
   assertRecordsKnown,
@@ -40,10 +40,7 @@ const LISTS_MAX = 32
 const CIDS_MAX = 200
 const LIST_NAME = /^[A-Za-z0-9][\w.-]{0,63}$/
 
-export interface TakedownDeps extends SiteLookupDeps, LoaderDeps, OutdatedPeersDeps {
-  readonly state: StateReader
-  readonly content: Pick<ContentService, 'add'>
-}
+export type TakedownDeps = SiteLookupDeps & LoaderDeps & OutdatedPeersDeps & AddDeps & { readonly state: StateReader }
 
 const shown = ({ path, reason, createdAt, site, files }: Block): Takedown => ({
   path,
@@ -243,7 +240,7 @@ export class TakedownService implements TakedownApi {
 
   /** Adds the list. Its record takes the place of the upload's pin. */
   async #store(name: string, chunks: readonly Uint8Array[], rules: number, options: ChangeOptions): Promise<Takedown> {
-    const { content, clock } = this.#deps
+    const { clock } = this.#deps
     const imported = { list: name, cid: '', rules, reason: '', createdAt: 0 }
     const pin = async ({ cid }: { readonly cid: string }) => {
       const newest = (await this.#versionsOf(name, options)).at(-1)
@@ -256,7 +253,7 @@ export class TakedownService implements TakedownApi {
     const owner = { name: ADMIN_ACCOUNT, bytesMax: Number.MAX_SAFE_INTEGER, assertFits() {}, onBlock() {}, pin }
     const file = { type: 'file', path: `${name}.deny`, content: streamOf(chunks) } as const
     const size = chunks.reduce((sum, { length }) => sum + length, 0)
-    await Array.fromAsync(content.add(streamOf([file]), listAddOptions(size), { ...options, owner }))
+    await Array.fromAsync(add(this.#deps, streamOf([file]), listAddOptions(size), { ...options, owner }))
     return imported
   }
 }

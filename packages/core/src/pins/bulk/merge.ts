@@ -3,6 +3,7 @@
 import { type AbortOptions, kindOf, type Pin, PinKey } from '@cluster/interface'
 import { isPart } from '@cluster/pinset'
 import { ownPin, ownPins } from '../../common/own-pins.ts'
+import { formerPins } from '../../history/queries.ts'
 import type { TemporaryStore } from '../../history/stores.ts'
 import type { BulkDeps } from '../deps.ts'
 import type { Step } from './plan.ts'
@@ -32,17 +33,17 @@ const listNameOf = (pin: Pin): string | undefined =>
 
 /** Returns a function that turns the steps of a restore into those of a merge. It indexes the history in `level`. */
 export async function pinMerger(
-  { undo, state }: BulkDeps,
+  deps: BulkDeps,
   { level }: TemporaryStore,
   { signal }: AbortOptions,
 ): Promise<(steps: readonly Step[]) => Promise<readonly Step[]>> {
   const options = signal ? { signal } : {}
-  for await (const entries of undo.list(options)) {
+  for await (const entries of formerPins(deps, options)) {
     const pins = ownPins(entries.map(({ pin }) => pin)).filter(({ timestamp }) => timestamp !== undefined)
     await level.batch(pins.map((pin) => ({ type: 'put', key: keyOf(pin), value: new Uint8Array() })))
   }
   const lists = new Set<string | undefined>()
-  for await (const pins of state.list({ criteria: { metadata: [[PinKey.recordKind, 'list']] }, ...options }))
+  for await (const pins of deps.state.list({ criteria: { metadata: [[PinKey.recordKind, 'list']] }, ...options }))
     for (const pin of pins) lists.add(listNameOf(pin))
   return async (steps) => {
     const superseded = await level.getMany(steps.map(({ pin }) => keyOf(pin)))

@@ -1,7 +1,8 @@
 import { type ChangeOptions, ClusterError, type Pin, PinType, type RestoredPin, rulesOf } from '@cluster/interface'
 import { isPart, withNeeds } from '@cluster/pinset'
 import { ownPin, ownPins } from '../../common/own-pins.ts'
-import type { Content, ContentCheck } from '../../history/content-check.ts'
+import { type Content, ContentCheck } from '../../history/content-check.ts'
+import { formerPins } from '../../history/queries.ts'
 import type { BulkDeps } from '../deps.ts'
 import type { AccountUndo } from './account-steps.ts'
 import { applyBulkChange } from './apply.ts'
@@ -30,7 +31,7 @@ export async function* undoOperation(
       (await accounts?.plan(steps, operation, { checksContent, ...(options.signal && { signal: options.signal }) })) ??
       false
     // Later steps overwrite earlier ones, so the plan ends up with each pin's oldest version.
-    for await (const pins of accounts?.isExclusive ? [] : formerPins(deps, operation, options)) {
+    for await (const pins of accounts?.isExclusive ? [] : pinsBefore(deps, operation, options)) {
       isFound = true
       const found = pins.filter((pin) => pin !== undefined)
       lost += pins.length - found.length
@@ -38,7 +39,7 @@ export async function* undoOperation(
     }
     if (!isFound) throw new ClusterError('OPERATION_NOT_FOUND', { operation })
   }
-  const check = deps.undo.contentCheck({ ...options, namesPeers: !accounts?.isExclusive })
+  const check = new ContentCheck(deps, { ...options, namesPeers: !accounts?.isExclusive })
   const review = checksContent ? withFindings(deps, check) : undefined
   yield* applyBulkChange(
     deps,
@@ -84,12 +85,12 @@ async function contentOf(
  * Yields the pins that an operation unpinned or overwrote, newest first. The history has only the changes of this peer's
  * pinset, so a provider that knows all writes is asked first. It does not know the operations of Go peers.
  */
-async function* formerPins(deps: BulkDeps, operation: string, options: ChangeOptions) {
+async function* pinsBefore(deps: BulkDeps, operation: string, options: ChangeOptions) {
   let isKnown = false
   for await (const pins of deps.consensus.formerPins?.(operation, options) ?? []) {
     isKnown = true
     yield pins
   }
   if (isKnown) return
-  for await (const entries of deps.undo.list({ ...options, operation })) yield entries.map(({ pin }) => pin)
+  for await (const entries of formerPins(deps, { ...options, operation })) yield entries.map(({ pin }) => pin)
 }

@@ -152,7 +152,7 @@ describe('pins are not topped up', () => {
     degrade()
     expect(coordinatorOf(world.peer(2).deps)).toBe(PEERS[0])
     // The first peer only pretends to be of an earlier release, so its own reconciler must stay out of this.
-    await world.first.services.placement.reconciler.stop()
+    await world.first.deps.placement.reconciler.stop()
     expect(await copiesAfterGrace()).toEqual(new Set([1]))
     monitor.publish = publish
     expect(await copiesAfterGrace()).toEqual(new Set([2]))

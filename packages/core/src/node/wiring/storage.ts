@@ -1,0 +1,107 @@
+import type { PeerId } from '@cluster/interface'
+import { withMethods } from '@cluster/runtime'
+import { Adoption } from '../../adoption/adoption.ts'
+import { BlockReader, BlockSender, BlockStore, ReplicaChecker, VerifiedBlocks } from '../../blocks/index.ts'
+import { removedCids } from '../../history/removed-cids.ts'
+import { sourcesOf } from '../../peers/index.ts'
+import { ReplicaGuard } from '../../replicas/guard.ts'
+import { RemoteReplicas } from '../../replicas/remote-replicas.ts'
+import { LatestReports } from '../../replicas/report.ts'
+import { ReplicaRetention } from '../../retention/index.ts'
+import { SearchPolicy } from '../../search/policy.ts'
+import { Ledger } from '../../tracker/ledger.ts'
+import { StatePinTracker } from '../../tracker/pin-tracker.ts'
+import { gatedTracker } from '../gated-tracker.ts'
+import type { PeerPorts, PeerSettings } from '../peer-adapters.ts'
+import type { WithMembership } from './membership.ts'
+
+/** Adds the blocks and pins of this peer's IPFS node, and their checks. */
+export function wireStorage(ports: PeerPorts, config: PeerSettings, earlier: WithMembership) {
+  const parts = wireTracker(ports, config, wireBlocks(ports, earlier))
+  const { ungatedTracker, reader, links } = parts
+  const checker = new ReplicaChecker({
+    ...parts,
+    store: ports.scrub,
+    ipfs: ports.ipfs,
+    trackerEvents: ungatedTracker.events,
+  })
+  reader.onLocalMiss((block) => checker.reportBadBlock(block))
+  links.onConnected(() => ungatedTracker.restartSearches())
+  ungatedTracker.events.on('ipfsBack', () => links.connectNow())
+  return { ...parts, checker }
+}
+
+export type WithStorage = ReturnType<typeof wireStorage>
+
+function wireBlocks(ports: PeerPorts, earlier: WithMembership) {
+  const { self, members, adminStates, capacity, ipfs } = earlier
+  const ledger = new Ledger(ports.ledger)
+  const verified = new VerifiedBlocks({ ...earlier, ipfs: ports.ipfs, store: ports.verified })
+  const store = new BlockStore({
+    ...earlier,
+    ledger,
+    verified,
+    state: earlier.pinset,
+    ipfs: withMethods(ports.ipfs, { blockPut: ipfs.blockPut }),
+    isLeaving: () => adminStates.has('leave', self) || !members().includes(self),
+    logger: ports.logger.child('pintracker'),
+  })
+  const reader = new BlockReader({
+    ...earlier,
+    ipfs: ports.ipfs,
+    fetchBlock: (cid, options) => capacity.fetchBlock(cid, options),
+  })
+  return { ...earlier, ledger, verified, store, reader, sender: new BlockSender({ ...earlier, store }) }
+}
+
+/** Adds the tracker, and the parts that it asks before it searches for content or drops a replica. */
+function wireTracker(ports: PeerPorts, config: PeerSettings, earlier: ReturnType<typeof wireBlocks>) {
+  const { self, others, policy, isConnected, links, reader } = earlier
+  const reports = new LatestReports()
+  const remoteReplicas = new RemoteReplicas({ ...earlier, logger: ports.logger })
+  // A handover counts only the replicas of other peers, so its guard needs no tracker.
+  const guard = new ReplicaGuard({ ...earlier, members: others, probe: remoteReplicas, reports })
+  const ungated = {
+    ...earlier,
+    state: earlier.pinset,
+    grace: earlier.history,
+    logger: ports.logger.child('pintracker'),
+  }
+  const retention = new ReplicaRetention({
+    ...ungated,
+    handover: (pin, options) => guard.confirm(pin, { ...options, dropping: [self] }),
+  })
+  // Without a log, the other peers are unknown at the start.
+  const isOnlyMember = () => !policy.startsUnsynced && others().length === 0
+  const holders = sourcesOf(earlier)
+  const mustAnswer = (peer: PeerId) =>
+    policy.membershipOf(peer) === 'member' || (isConnected(peer) && !policy.distrusts(peer))
+  const search = new SearchPolicy({ ...ungated, holders, mustAnswer })
+  const ungatedTracker = new StatePinTracker(earlier.operations, {
+    ...ungated,
+    retention,
+    search,
+    removedCids: async (options) => (isOnlyMember() ? removedCids(earlier, options) : undefined),
+    sources: {
+      members: holders.members,
+      holdings: holders.holdings,
+      connect: (peer, options) => links.connectTo(peer, options),
+      copiesOf: (pin) => reader.copiesOf(pin),
+    },
+    config: config.tracker,
+  })
+  const adoption =
+    ports.adoption &&
+    new Adoption({
+      ...ungated,
+      isOnlyMember,
+      store: ports.adoption,
+      ipfs: ports.ipfs,
+      tracker: ungatedTracker,
+      clusterId: () => earlier.consensus.status().cluster,
+      keepsUnnamedPins: config.tracker.keepsUnnamedPins ?? false,
+      goStoppedAt: config.tracker.goStoppedAt,
+    })
+  const tracker = gatedTracker(ungatedTracker, earlier.gate)
+  return { ...earlier, reports, remoteReplicas, search, ungatedTracker, tracker, adoption, orphans: adoption }
+}
