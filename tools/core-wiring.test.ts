@@ -50,8 +50,8 @@ function forwardReferences(text: string): string[] {
 
 describe('the parts of a peer', () => {
   it('get no closure over a later part: extract what both share, or subscribe to an event', () => {
-    const found = globSync(['node/*.ts', '../../consensus-raft/src/session/session.ts'], { cwd: SRC }).flatMap((file) =>
-      forwardReferences(read(file)).map((name) => `${file}: ${name}`),
+    const found = globSync(['node/**/*.ts', '../../consensus-raft/src/session/session.ts'], { cwd: SRC }).flatMap(
+      (file) => forwardReferences(read(file)).map((name) => `${file}: ${name}`),
     )
     expect(found).toEqual([])
   })

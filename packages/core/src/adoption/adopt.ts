@@ -2,10 +2,10 @@ import { type CidText, IpfsPinStatus, type PeerId, type Pin, PinType, type State
 import { CidSet } from '@cluster/pinset'
 import { yieldToEventLoop } from '@cluster/runtime'
 import type { CompleteConnector } from '../common/connector.ts'
+import { pinnedHere } from '../common/pinned-here.ts'
 import { type GoConfig, isGoPin } from '../tracker/go-pins.ts'
 import { hasPinRecord } from '../tracker/ipfs-pins.ts'
 import { isPin, Ledger } from '../tracker/ledger.ts'
-import { pinnedHere } from '../tracker/pinned-here.ts'
 import type { FormerState } from './store.ts'
 
 const PINS_PER_YIELD = 200

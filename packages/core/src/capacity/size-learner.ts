@@ -9,7 +9,7 @@ import type {
   StateReader,
   Timer,
 } from '@cluster/interface'
-import { pinnedHere } from '../tracker/pinned-here.ts'
+import { pinnedHere } from '../common/pinned-here.ts'
 import { type PinSizes, sizedDepth } from './pin-sizes.ts'
 import { isSizedByRoot } from './root-size.ts'
 import type { SizeSources } from './size-sources.ts'

@@ -11,7 +11,7 @@ import {
   type StateChange,
 } from '@cluster/interface'
 import { lru } from '@cluster/runtime/lru'
-import { pinnedHere } from '../tracker/pinned-here.ts'
+import { pinnedHere } from '../common/pinned-here.ts'
 import { PinSizes, sizedDepth } from './pin-sizes.ts'
 import { isDagPb, sizeFromRoot } from './root-size.ts'
 import { SizeLearner, type SizeLearnerDeps } from './size-learner.ts'

@@ -25,13 +25,13 @@ import type { ReplicaChecker } from '../blocks/index.ts'
 import { partsOf } from '../common/cluster-dag.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import { isIpfsUnreachable } from '../common/ipfs-unreachable.ts'
+import { pinnedHere } from '../common/pinned-here.ts'
 import type { AdminStates, OwnIdentity, PeerNames } from '../peers/index.ts'
 import { countOf } from '../replicas/observed.ts'
 import type { ReplicaObserver } from '../replicas/observer.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import { callWhileResponsive } from '../rpc/responsive.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
-import { pinnedHere } from '../tracker/pinned-here.ts'
 
 export interface VerifyDeps {
   readonly self: PeerId

@@ -1,9 +1,8 @@
 import type { AbortOptions, PeerId, Pin, RestoredPin } from '@cluster/interface'
 import { PEER_TIMEOUT_MS, within } from '@cluster/runtime'
+import { HOLDINGS, HOLDINGS_MAX, type Holding } from '../rpc/holdings.ts'
 import { lacksMethod } from '../rpc/lacks-method.ts'
 import { callWhileResponsive } from '../rpc/responsive.ts'
-import { HOLDINGS, type Holding } from '../tracker/deps.ts'
-import { HOLDINGS_MAX } from '../tracker/holders.ts'
 import type { UndoDeps } from './deps.ts'
 
 export type Content = Pick<Pin, 'cid' | 'maxDepth'>

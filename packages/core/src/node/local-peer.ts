@@ -7,8 +7,8 @@ import { historyPage } from '../history/sync.ts'
 import { encodeHoldings } from '../peers/sources.ts'
 import { sealBatch } from '../placement/unshared-writes.ts'
 import { hasContentToHandOver } from '../retention/index.ts'
+import { HOLDINGS } from '../rpc/holdings.ts'
 import type { LocalPeer } from '../rpc/remote-peers.ts'
-import { HOLDINGS } from '../tracker/deps.ts'
 import type { Parts } from './wiring/services.ts'
 
 /** Implements the RPC methods that other peers call on this one. */

@@ -12,8 +12,14 @@ import {
 import { within } from '@cluster/runtime'
 import type { SpaceReport } from '../capacity/space-report.ts'
 import { isIpfsUnreachable } from '../common/ipfs-unreachable.ts'
-import type { Identity } from '../tracker/deps.ts'
 import type { LinksReport } from './links-report.ts'
+
+/** This peer's names and addresses, which are included in every status. */
+export interface Identity {
+  peername: string
+  ipfsId: PeerId | undefined
+  ipfsAddresses: readonly MultiaddrText[]
+}
 
 /**
  * Timeout for the IPFS ID request. It is shorter than the RPC timeout, so that this peer can still reply to a remote

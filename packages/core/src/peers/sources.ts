@@ -8,8 +8,8 @@ import {
 } from '@cluster/interface'
 import { nearestFirst, PEER_TIMEOUT_MS, within } from '@cluster/runtime'
 import { mapInParallel } from '@cluster/runtime/parallel'
+import { HOLDINGS, type Holding } from '../rpc/holdings.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
-import { HOLDINGS, type Holding, type Sources } from '../tracker/deps.ts'
 
 /** Number of CIDs looked up concurrently. */
 const CONCURRENCY = 4
@@ -26,10 +26,18 @@ export interface SourcesDeps {
   clock: Clock
 }
 
+/** Which content the other members hold. */
+export interface MemberHoldings {
+  /** The members in the order in which to ask them. */
+  members(): readonly PeerId[]
+  /** Asks `peer` how much of each CID's DAG it has, and returns one answer per CID. Throws if the request times out. */
+  holdings(peer: PeerId, cids: readonly CidText[], options: { signal: AbortSignal }): Promise<readonly Holding[]>
+}
+
 type Query = (peer: PeerId, cids: readonly CidText[], options: AbortOptions) => Promise<readonly Holding[]>
 
 /** Queries which content other members hold, using the best RPC method that each one supports. */
-export function sourcesOf({ self, members, remote, clock }: SourcesDeps): Pick<Sources, 'members' | 'holdings'> {
+export function sourcesOf({ self, members, remote, clock }: SourcesDeps): MemberHoldings {
   const isPinned = async (peer: PeerId, cid: CidText, options: AbortOptions) =>
     (await remote.status(peer, cid, options)).status === TrackerStatus.pinned
   const batched: Query = async (peer, cids, options) =>

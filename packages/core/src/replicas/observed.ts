@@ -10,8 +10,8 @@ import {
   rulesOf,
 } from '@cluster/interface'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
+import type { Deviation } from '../rpc/replica-report.ts'
 import { cannotStore } from '../tracker/cannot-store.ts'
-import type { Deviation } from '../tracker/deviations.ts'
 
 /**
  * The state of a pin's replica on one member. `absent`: the member is not allocated and has no replica. `unknown`: the

@@ -10,8 +10,8 @@ import {
 } from '@cluster/interface'
 import { CidSet, fingerprintOf } from '@cluster/pinset'
 import type { ReconcilerRole } from '../rpc/replica-report.ts'
+import { DEVIATIONS, type Deviation } from '../rpc/replica-report.ts'
 import { cannotStoreReason } from '../tracker/cannot-store.ts'
-import { DEVIATIONS, type Deviation } from '../tracker/deviations.ts'
 import type { ReplicaState } from './observed.ts'
 
 /** The most recently collected report of each member. Only `ReplicaObserver` writes it. */

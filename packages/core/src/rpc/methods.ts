@@ -25,9 +25,9 @@ import {
   unary,
 } from '@cluster/rpc'
 import * as z from 'zod'
-import { HOLDINGS_MAX } from '../tracker/holders.ts'
 import { blockOwners } from './block-owners.ts'
 import { historyPage, historyRequest } from './history.ts'
+import { HOLDINGS_MAX } from './holdings.ts'
 import { agedMetrics, metricTable, metricWatch } from './metric-table.ts'
 import { ORPHANS_MAX } from './orphans.ts'
 import { decodePeerLinks } from './peer-links.ts'

@@ -11,11 +11,11 @@ import {
   pinOf,
   type SearchReport,
 } from '@cluster/interface'
+import { pinnedHere } from '../common/pinned-here.ts'
 import type { SearchQuestion, TrackerDeps, TrackerEvents } from './deps.ts'
 import { hasRoot, isPinned, isRootPinned } from './ipfs-pins.ts'
 import { confirms } from './ledger.ts'
 import { isUpdate, type Operation } from './operation.ts'
-import { pinnedHere } from './pinned-here.ts'
 import type { IpfsRequest } from './request.ts'
 import { type Outcome, type Run, recordProgress } from './run.ts'
 import { recordSearch, stallReasonOf } from './stall.ts'

@@ -1,8 +1,8 @@
 import type { AbortOptions, CidText, Clock, Timer } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
+import { pinnedHere } from '../common/pinned-here.ts'
 import type { TrackerDeps } from './deps.ts'
 import { OVERFLOW_TEXT } from './overflow.ts'
-import { pinnedHere } from './pinned-here.ts'
 import { type CompareDeps, claimWanted, compare, type Difference } from './sweep.ts'
 
 /** What the pinset is compared with: the ledger, or the actual pins in IPFS. */

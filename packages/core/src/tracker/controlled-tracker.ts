@@ -1,5 +1,5 @@
 import type { AbortOptions, PeerWork, PinTracker, TrackerExplanation } from '@cluster/interface'
-import type { Holding } from './deps.ts'
+import type { Holding } from '../rpc/holdings.ts'
 import type { ReleasedPins } from './released-pins.ts'
 
 /** The tracker as the use cases see it. */

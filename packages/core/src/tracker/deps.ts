@@ -1,18 +1,9 @@
 /** The tracker's ports. It reaches other components only through these, and reports to them by events. */
 
-import type {
-  AbortOptions,
-  CidText,
-  Clock,
-  Logger,
-  MultiaddrText,
-  PeerId,
-  Pin,
-  ReplicaSource,
-  StateReader,
-} from '@cluster/interface'
+import type { AbortOptions, CidText, Clock, Logger, PeerId, Pin, ReplicaSource, StateReader } from '@cluster/interface'
 import type { GuardedConnector } from '../common/connector.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
+import type { Identity, MemberHoldings } from '../peers/index.ts'
 import type { TrackerConfig } from './config.ts'
 import type { Ledger } from './ledger.ts'
 import type { Outcome, Run } from './run.ts'
@@ -43,13 +34,6 @@ export interface SearchQuestion {
   /** The block that no connected node has sent. The default is the root. */
   readonly block?: CidText | undefined
   readonly signal: AbortSignal
-}
-
-/** This peer's names and addresses, which are included in every status. */
-export interface Identity {
-  peername: string
-  ipfsId: PeerId | undefined
-  ipfsAddresses: readonly MultiaddrText[]
 }
 
 /** Decides whether an IPFS pin may be removed, and removes it. The rules are in `retention/replicas.ts`. */
@@ -89,16 +73,8 @@ export interface PinNeeds {
   rootHandover(pin: Pin): 'pin' | 'root' | 'nothing'
 }
 
-/** How much of a DAG a peer has: nothing useful, at least the `root` block, or a complete `pin`. */
-export const HOLDINGS = ['none', 'root', 'pin'] as const
-export type Holding = (typeof HOLDINGS)[number]
-
 /** The other members, as sources of content. */
-export interface Sources {
-  /** The members in the order in which to ask them. */
-  members(): readonly PeerId[]
-  /** Asks `peer` how much of each CID's DAG it has, and returns one answer per CID. Throws if the request times out. */
-  holdings(peer: PeerId, cids: readonly CidText[], options: { signal: AbortSignal }): Promise<readonly Holding[]>
+export interface Sources extends MemberHoldings {
   /** Makes IPFS request blocks from the node of `peer`. Resolves to false if it already does. Never rejects. */
   connect(peer: PeerId, options?: AbortOptions): Promise<boolean>
   /** Returns a source from which to refetch a pin's lost blocks. */

@@ -1,43 +1,12 @@
 import type { CidText } from '@cluster/interface'
 import { yieldToEventLoop } from '@cluster/runtime'
+import { pinnedHere } from '../common/pinned-here.ts'
+import type { Deviation } from '../rpc/replica-report.ts'
 import { cannotStore } from './cannot-store.ts'
 import type { TrackerDeps } from './deps.ts'
 import { confirms, hadReplica, isDamaged } from './ledger.ts'
 import { type Operation, runOf } from './operation.ts'
 import type { Operations } from './operations.ts'
-import { pinnedHere } from './pinned-here.ts'
-
-/**
- * The ways in which a peer's IPFS node can differ from its allocations.
- * - `unchecked`: not pinned yet, but the content may be stored locally, possibly as the only replica.
- * - `fetching`: the content is not local, and is queued or being fetched.
- * - `stalled`: like `fetching`, but no block has arrived for a while.
- * - `failed`: the content is not local and an attempt has failed.
- * - `failing`: like `unchecked`, but several attempts have failed, or IPFS has lost the pin.
- * - `no-space`: an attempt has failed because the content does not fit.
- * - `read-only`: an attempt has failed because the disk of IPFS cannot be written.
- * - `rejected`: this IPFS node refuses the content, for example because it cannot decode a block.
- * - `repairing`: pinned, but blocks are missing or corrupt, and the first repair has not finished.
- * - `damaged`: like `repairing`, but a repair has failed.
- * - `retained`: allocated to other peers, but still pinned until they confirm their replicas.
- *
- * A replica that IPFS has lost is `unchecked` or `failing` while it is fetched again, since part of it may be left.
- * `failed`, `damaged` and the reasons of `cannotStore` persist during retries.
- */
-export const DEVIATIONS = [
-  'unchecked',
-  'fetching',
-  'stalled',
-  'failed',
-  'no-space',
-  'repairing',
-  'damaged',
-  'retained',
-  'read-only',
-  'rejected',
-  'failing',
-] as const
-export type Deviation = (typeof DEVIATIONS)[number]
 
 const CHUNK = 1_000
 const FAILING_ATTEMPTS = 3

@@ -1,8 +1,8 @@
 import { type CidText, isAdopted, millisOf, type Pin, type StateChange } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
+import { pinnedHere } from '../common/pinned-here.ts'
 import type { TrackerConfig } from './config.ts'
 import type { TrackerDeps } from './deps.ts'
-import { pinnedHere } from './pinned-here.ts'
 
 export type GoConfig = Pick<TrackerConfig, 'keepsUnnamedPins' | 'goStoppedAt'>
 

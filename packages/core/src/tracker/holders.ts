@@ -1,13 +1,12 @@
 import type { PeerId, Timer } from '@cluster/interface'
 import { OrderedMap } from '@js-sdsl/ordered-map'
+import { HOLDINGS_MAX } from '../rpc/holdings.ts'
 import type { TrackerDeps } from './deps.ts'
 import { type Operation, runOf } from './operation.ts'
 import type { Operations } from './operations.ts'
 import { isSearching } from './run.ts'
 import { needsHolder } from './step.ts'
 
-/** Maximum number of CIDs in one request that asks a member which content it holds. */
-export const HOLDINGS_MAX = 32
 /**
  * Maximum number of CIDs that are waiting to be sent to one member, to ask whether it holds their content. Beyond this
  * limit, the oldest CIDs are dropped. IPFS still searches the network for those, and the member is asked again when the

@@ -11,13 +11,13 @@ import {
   TrackerStatus,
 } from '@cluster/interface'
 import { yieldToEventLoop } from '@cluster/runtime'
+import { pinnedHere } from '../common/pinned-here.ts'
 import type { Comparison } from './comparison.ts'
 import type { TrackerDeps } from './deps.ts'
 import { type IpfsPins, isPinned, isPinnedRecursively, listIpfsPins } from './ipfs-pins.ts'
 import { isDamaged } from './ledger.ts'
 import { hasFailed, OPERATION_STATUSES, type Operation, statusOf } from './operation.ts'
 import type { Operations } from './operations.ts'
-import { pinnedHere } from './pinned-here.ts'
 import { stallReasonOf } from './stall.ts'
 
 /**

@@ -1,6 +1,7 @@
 import { EventEmitter } from 'node:events'
 import { type CidText, millisOf, type Pin } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
+import { pinnedHere } from '../common/pinned-here.ts'
 import type { TrackerDeps } from './deps.ts'
 import { logDone, logFailure } from './log-lines.ts'
 import {
@@ -15,7 +16,6 @@ import {
   type Target,
 } from './operation.ts'
 import { Overflow } from './overflow.ts'
-import { pinnedHere } from './pinned-here.ts'
 import { OperationQueue } from './queue.ts'
 import { Retries } from './retries.ts'
 import { type Outcome, progressAfter, type Run } from './run.ts'

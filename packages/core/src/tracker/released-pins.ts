@@ -1,12 +1,12 @@
 import { type AbortOptions, type CidText, ClusterError } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
+import { pinnedHere } from '../common/pinned-here.ts'
 import type { Comparison } from './comparison.ts'
 import type { TrackerDeps } from './deps.ts'
 import type { IpfsWatch } from './ipfs-watch.ts'
 import { isPin, mayBeRecursive } from './ledger.ts'
 import { hasFailed, type Operation } from './operation.ts'
 import type { Operations } from './operations.ts'
-import { pinnedHere } from './pinned-here.ts'
 
 const POLL_MS = 20
 /** Covers one retry of a handover. The allocated peers cannot confirm a pin while they release its blocks too. */

@@ -1,11 +1,11 @@
 import type { AbortOptions, CidText, Pin, StateReader } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
+import { pinnedHere } from '../common/pinned-here.ts'
 import type { TrackerDeps } from './deps.ts'
 import { type GoConfig, isGoPin } from './go-pins.ts'
 import { type IpfsPins, isPinnedRecursively, listIpfsPins } from './ipfs-pins.ts'
 import { confirms, type Entry, isDamaged, isPin, type Ledger, mayBeRecursive } from './ledger.ts'
 import type { Operations } from './operations.ts'
-import { pinnedHere } from './pinned-here.ts'
 
 export interface Difference {
   cid: CidText

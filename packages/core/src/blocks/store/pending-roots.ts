@@ -2,8 +2,8 @@ import { targetOf } from '@cluster/accounts'
 import { type CidText, type PeerId, type Pin, PinType, type StateReader } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import * as raw from 'multiformats/codecs/raw'
+import { pinnedHere } from '../../common/pinned-here.ts'
 import { confirms, type Ledger } from '../../tracker/ledger.ts'
-import { pinnedHere } from '../../tracker/pinned-here.ts'
 
 /** A root of a finished upload, whose pin has yet to take over from the lease. */
 export interface Root {

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { type Desired, type Disposition, plan, urgencyOf } from '../../../src/placement/reconciler/plan.ts'
 import { FailureDomains } from '../../../src/replicas/domains.ts'
 import { mayHold, type ObservedPin, type ReplicaState } from '../../../src/replicas/observed.ts'
-import { DEVIATIONS } from '../../../src/tracker/deviations.ts'
+import { DEVIATIONS } from '../../../src/rpc/replica-report.ts'
 import { cidOf } from '../../support/cids.ts'
 
 const PEERS = ['A', 'B', 'C', 'D', 'E']
