@@ -35,7 +35,7 @@ export interface AdoptionDeps extends AdoptDeps, HistoryDeps {
       onChange(listener: (changes: readonly StateChange[]) => void): () => void
     }
   readonly ipfs: AdoptDeps['ipfs'] &
-    Pick<CompleteConnector, 'blockGet' | 'isEmbedded' | 'indexVersion'> & {
+    Pick<CompleteConnector, 'blockGet' | 'isEmbedded' | 'indexVersion' | 'hasPinNames'> & {
       id(options?: AbortOptions): Promise<{ id: PeerId | undefined }>
     }
   readonly remote: HistoryDeps['remote'] & Pick<RemotePeers, 'id'>

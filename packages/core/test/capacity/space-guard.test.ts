@@ -93,7 +93,11 @@ class SmallIpfs extends FakeIpfs {
 function setup(
   change: (
     ipfs: SmallIpfs,
-  ) => Partial<CapacityDeps & Pick<ReclaimerDeps, 'pending' | 'trash'> & { collect(): Promise<void> }> = () => ({}),
+  ) => Partial<
+    Omit<CapacityDeps, 'ipfs'> & { ipfs: IpfsConnector } & Pick<ReclaimerDeps, 'pending' | 'trash'> & {
+        collect(): Promise<void>
+      }
+  > = () => ({}),
 ) {
   const ipfs = new SmallIpfs()
   const { clock } = ipfs
