@@ -74,7 +74,7 @@ interface Start {
   readonly store?: Partial<AdoptionStore>
   readonly sync?: Pick<PinsetSync, 'isSynced' | 'isFirstSync' | 'whenSynced'>
   readonly keepsUnnamedPins?: boolean
-  readonly goStoppedAt?: number
+  readonly goStoppedAt?: number | undefined
   /** Entries that the tracker sees before it starts. */
   readonly replayed?: Log
   readonly remote?: Partial<AdoptionDeps['remote']>

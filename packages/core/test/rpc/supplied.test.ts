@@ -38,7 +38,7 @@ const RELEASED = [
   'rmPeer',
   'readIndex',
   'clusterId',
-  'comparePinset' as const,
+  'comparePinset',
 ] as const
 type Released<T extends LocalPeer | RemotePeers> = Pick<T, (typeof RELEASED)[number]>
 
