@@ -72,7 +72,7 @@ async function peersFinding(config: ServiceConfig, env: Environment): Promise<Fi
     const { client } = clientOf(config, { env })
     const peers = await Array.fromAsync(client.peers())
     if (!isRaft) return pass('peers', `${peersText(peers)}: the others accept pins while one restarts`)
-    // Unlike the links in the pings, the graph is also available from earlier releases.
+    // Unlike the links in the pings, the graph is also available from releases before 1.1.0.
     const { clusterLinks } = await clientOf(config, { env, timeoutMs: GRAPH_TIMEOUT_MS }).client.graph()
     return restartFinding((await client.id()).id, peers, await client.ready(), clusterLinks)
   } catch (err) {
@@ -91,7 +91,10 @@ function peersText(peers: readonly ListedPeer[]): string {
   return `${up} of ${peers.length} are up, running version ${versions.join(' and ')}`
 }
 
-/** Earlier releases report no `quorum`, and all their peers vote. */
+/**
+ * Judges whether this peer can be restarted. Releases before 1.0.0 (format 3) report no `quorum`, and all their peers
+ * vote.
+ */
 export function restartFinding(
   self: PeerId,
   peers: readonly ListedPeer[],
