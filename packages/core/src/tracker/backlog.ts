@@ -1,6 +1,14 @@
 import type { CidText } from '@cluster/interface'
 import { fingerprintOf, releasePages, withOwnPages } from '@cluster/pinset'
-import { NO_ACCOUNT, newOperation, type Operation, type Target } from './operation.ts'
+import {
+  isSameShape,
+  NO_ACCOUNT,
+  newOperation,
+  type Operation,
+  PLAIN_SHAPE,
+  type Shape,
+  type Target,
+} from './operation.ts'
 
 const KINDS: readonly Target['kind'][] = ['pin', 'protect', 'unpin', 'remote']
 /**
@@ -86,7 +94,7 @@ export class Backlog {
   push({ cid, target, priority, state }: Operation): boolean {
     if (state.phase !== 'queued') return false
     const { kind, account, createdAt } = target
-    const shape = kind === 'pin' ? target.shape : ''
+    const shape = kind === 'pin' ? packShape(target.shape) : ''
     const [cidBytes, shapeBytes, accountBytes] = [
       Buffer.byteLength(cid),
       Buffer.byteLength(shape),
@@ -222,7 +230,7 @@ export class Backlog {
     const isBulk = (flags & FLAG.isBulk) !== 0
     const target: Target =
       kind === 'pin'
-        ? { kind, account, createdAt, isBulk, shape, allocations: [] }
+        ? { kind, account, createdAt, isBulk, shape: unpackShape(shape), allocations: [] }
         : { kind, account, createdAt, isBulk }
     const operation = newOperation(this.#cidAt(position), target, time(AT.since), time(AT.queuedAt))
     return { ...operation, priority: (flags & FLAG.priority) !== 0 }
@@ -273,6 +281,21 @@ export class Backlog {
     this.#head = this.#tail
     this.#deleted = 0
   }
+}
+
+type PackedShape = [maxDepth: number, needsRoot: boolean, pinUpdate: CidText | null, ...origins: Shape['origins']]
+
+/** Encodes a shape for a record. The plain one takes no space. */
+function packShape(shape: Shape): string {
+  if (isSameShape(shape, PLAIN_SHAPE)) return ''
+  const packed: PackedShape = [shape.maxDepth, shape.needsRoot, shape.pinUpdate ?? null, ...shape.origins]
+  return JSON.stringify(packed)
+}
+
+function unpackShape(text: string): Shape {
+  if (text === '') return PLAIN_SHAPE
+  const [maxDepth, needsRoot, pinUpdate, ...origins] = JSON.parse(text) as PackedShape
+  return { maxDepth, needsRoot, pinUpdate: pinUpdate ?? undefined, origins }
 }
 
 const endOf = (page: Buffer, at: number): number =>

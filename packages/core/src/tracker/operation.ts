@@ -1,6 +1,7 @@
 import {
   type CidText,
   type ErrorCode,
+  type MultiaddrText,
   type PeerId,
   type Pin,
   type StatusFilter,
@@ -22,7 +23,7 @@ export type Target = {
   readonly isBulk: boolean
 } & (
   | /** Pin the CID. If its `shape` changes, a running attempt is restarted. `allocations` are a hint, and may be empty. */
-  { readonly kind: 'pin'; readonly shape: string; readonly allocations: readonly PeerId[] }
+  { readonly kind: 'pin'; readonly shape: Shape; readonly allocations: readonly PeerId[] }
   /**
    * The pin was reallocated, or removed with a grace period, before this peer had pinned it. An upload may have stored
    * the content only here, so pin it if it is local. Then go on with `remote` or `unpin`.
@@ -154,14 +155,31 @@ export const OPERATION_STATUSES: StatusFilter =
   TrackerStatus.unpinQueued
 
 /** The options of a pin that matter to IPFS. Two pins of one CID with the same shape need the same IPFS request. */
-export const shapeOf = (pin: Pin, needsRoot: boolean): string =>
-  `${pin.maxDepth}${needsRoot ? '+root' : ''} ${pin.pinUpdate ?? ''} ${pin.origins.join(' ')}`
+export interface Shape {
+  readonly maxDepth: number
+  readonly needsRoot: boolean
+  readonly pinUpdate: CidText | undefined
+  readonly origins: readonly MultiaddrText[]
+}
 
 /** The shape of most pins: recursive, with no origins, and not an update of another pin. */
-export const PLAIN_SHAPE = '-1  '
+export const PLAIN_SHAPE: Shape = { maxDepth: -1, needsRoot: false, pinUpdate: undefined, origins: [] }
+
+export const isSameShape = (a: Shape, b: Shape): boolean =>
+  a.maxDepth === b.maxDepth &&
+  a.needsRoot === b.needsRoot &&
+  a.pinUpdate === b.pinUpdate &&
+  a.origins.length === b.origins.length &&
+  a.origins.every((origin, i) => origin === b.origins[i])
+
+/** The shape of a pin. All plain pins share one object, to save memory in a long queue. */
+export function shapeOf({ maxDepth, pinUpdate, origins }: Pin, needsRoot: boolean): Shape {
+  const shape = { maxDepth, needsRoot, pinUpdate, origins }
+  return isSameShape(shape, PLAIN_SHAPE) ? PLAIN_SHAPE : shape
+}
 
 /** Whether a batched request can carry the options of the pin. */
-export const isPlain = (target: Target): boolean => target.kind === 'pin' && target.shape === PLAIN_SHAPE
+export const isPlain = (target: Target): boolean => target.kind === 'pin' && isSameShape(target.shape, PLAIN_SHAPE)
 
 /** Whether the target is a `pin update` from another CID, which IPFS performs without reading all of the content. */
-export const isUpdate = (target: Target): boolean => target.kind === 'pin' && Boolean(target.shape.split(' ')[1])
+export const isUpdate = (target: Target): boolean => target.kind === 'pin' && target.shape.pinUpdate !== undefined

@@ -6,6 +6,7 @@ import {
   type Findings,
   hasFailed,
   isPlain,
+  isSameShape,
   NO_FINDINGS,
   type Operation,
   type Route,
@@ -74,7 +75,7 @@ const DAMAGED = { route: 'member', isDamaged: true } as const
 const missing = ({ findings }: Operation) => ({ route: 'search', findings: { ...findings, isMissing: true } }) as const
 
 const isSameWork = (a: Target, b: Target): boolean =>
-  a.kind === 'pin' && b.kind === 'pin' ? a.shape === b.shape : a.kind === b.kind
+  a.kind === 'pin' && b.kind === 'pin' ? isSameShape(a.shape, b.shape) : a.kind === b.kind
 const allocationsOf = (target: Target): string => (target.kind === 'pin' ? target.allocations.join() : '')
 
 function wanted(operation: Operation, target: Target): Step {

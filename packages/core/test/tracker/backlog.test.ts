@@ -10,7 +10,15 @@ const cids = fc.constantFrom(...'abcdefgh')
 const accounts = fc.constantFrom('', 'ann', 'bjørn')
 const times = fc.double({ noNaN: true })
 const common = { account: accounts, createdAt: times, isBulk: fc.boolean() }
-const shape = fc.oneof(fc.constant(PLAIN_SHAPE), fc.string({ unit: 'grapheme' }))
+const shape = fc.oneof(
+  fc.constant(PLAIN_SHAPE),
+  fc.record({
+    maxDepth: fc.integer({ min: -1, max: 2 }),
+    needsRoot: fc.boolean(),
+    pinUpdate: fc.option(cids, { nil: undefined }),
+    origins: fc.array(fc.string({ unit: 'grapheme' }), { maxLength: 2 }),
+  }),
+)
 const targets = fc.oneof(
   fc.record({ ...common, kind: fc.constantFrom('protect', 'unpin', 'remote') }),
   fc.record({ ...common, kind: fc.constant('pin'), shape, allocations: fc.constant([]) }),
@@ -65,7 +73,7 @@ describe('a backlog', () => {
 
   it('continues an iteration after its next pages have been freed', () => {
     const backlog = new Backlog()
-    for (let i = 0; i < 3_000; i++) backlog.push(waiting(`cid ${i}`, 'x'.repeat(1_000)))
+    for (let i = 0; i < 3_000; i++) backlog.push(waiting(`cid ${i}`, { ...PLAIN_SHAPE, origins: ['x'.repeat(1_000)] }))
     const list = backlog[Symbol.iterator]()
     list.next()
     for (let i = 0; i < 2_998; i++) backlog.shift('')
@@ -74,7 +82,7 @@ describe('a backlog', () => {
 
   it('rejects an operation that is too large for a record', () => {
     const backlog = new Backlog()
-    expect(backlog.push(waiting('a', 'x'.repeat(5_000)))).toBe(false)
+    expect(backlog.push(waiting('a', { ...PLAIN_SHAPE, origins: ['x'.repeat(5_000)] }))).toBe(false)
     expect(backlog.size).toBe(0)
   })
 
