@@ -7,23 +7,35 @@ export const FRONT_MAX = 10_000
 /** Each lower level is served once in this many turns, so that the highest cannot starve it. */
 const FAIRNESS = 10
 
-/** In descending priority. */
+/** The levels, in descending priority. */
 export const LEVELS = [0, 1, 2, 3, 4] as const
 export type Level = (typeof LEVELS)[number]
 export type End = 'oldest' | 'newest'
 /** Whether an operation of the account may start now. */
 export type Admits = (account: string) => boolean
 
+/** A queued operation, and how it was chosen. */
+export interface Choice {
+  readonly operation: Operation
+  readonly level: Level
+  readonly end: End
+  /** `level` came from `nextLevel`. */
+  readonly usesLevelTurn: boolean
+  /** `end` came from `nextEnd`. */
+  readonly usesEndTurn: boolean
+}
+
 /** One account's operations of one level. */
 interface Lane {
-  /** By rank. Each operation that leaves is replaced from the backlog, so this is empty only if the whole lane is. */
+  /** The unpacked operations by rank. The backlog replaces each that leaves, so this is empty only if the lane is. */
   readonly front: OrderedMap<number, Operation>
-  /** The end that `alternate` returns next. */
+  /** The end that is served next, if the ends alternate. */
   end: End
 }
 
 interface Share {
   readonly lanes: readonly [Lane, Lane, Lane, Lane, Lane]
+  /** The position in the cycle of `FAIRNESS` turns. */
   picks: number
 }
 
@@ -64,7 +76,7 @@ export class FairQueue {
     return size
   }
 
-  /** In the order of their turns. */
+  /** The accounts, in the order of their turns. */
   accounts(): IteratorObject<string> {
     return this.#shares.keys()
   }
@@ -94,43 +106,41 @@ export class FairQueue {
     if (lanes[level].front.empty() && lanes.every(({ front }) => front.empty())) this.#shares.delete(account)
   }
 
-  /** `newest` ignores the backlog. */
+  /** The operation at one end of a lane. `newest` ignores the backlog. */
   peek(account: string, level: Level, end: End): Operation | undefined {
     const front = this.#shares.get(account)?.lanes[level].front
     return (end === 'oldest' ? front?.front() : front?.back())?.[1]
   }
 
-  take(account: string, level: Level, end: End): Operation | undefined {
-    const operation = this.peek(account, level, end)
-    if (operation !== undefined) this.delete(operation, level)
-    return operation
-  }
-
-  /** Returns the first account that `admits` accepts, and gives it the last turn. */
+  /** The first account in turn that `admits` accepts. */
   nextAccount(admits: Admits): string | undefined {
-    for (const [account, share] of this.#shares) {
-      if (!admits(account)) continue
-      if (this.#shares.size > 1 && this.#shares.delete(account)) this.#shares.set(account, share)
-      return account
-    }
+    for (const account of this.#shares.keys()) if (admits(account)) return account
     return undefined
   }
 
-  /** Picks the level of the account's next operation, among those of `levels` that have one. */
-  nextLevel(account: string, levels: readonly Level[] = LEVELS): Level {
+  /** The level of the account's next operation, among those of `levels` that have one. */
+  nextLevel(account: string, levels: readonly Level[]): Level {
     const share = this.#shares.get(account)
     if (share === undefined) return 0
     const waiting = levels.filter((level) => !share.lanes[level].front.empty())
-    share.picks = (share.picks + 1) % FAIRNESS
-    return waiting[(FAIRNESS - share.picks) % FAIRNESS] ?? waiting[0] ?? 0
+    return waiting[FAIRNESS - 1 - share.picks] ?? waiting[0] ?? 0
   }
 
-  /** Returns the two ends in turn, so that pins queued just before or after a burst do not wait for all of it. */
-  alternate(account: string, level: Level): End {
-    const lane = this.#shares.get(account)?.lanes[level]
-    const end = lane?.end ?? 'oldest'
-    if (lane !== undefined) lane.end = end === 'oldest' ? 'newest' : 'oldest'
-    return end
+  /** The end of a lane that is in turn. Ends alternate so that pins just before or after a burst need not wait for it. */
+  nextEnd(account: string, level: Level): End {
+    return this.#shares.get(account)?.lanes[level].end ?? 'oldest'
+  }
+
+  /** Removes an operation, and passes on the turns that it has used. */
+  take({ operation, level, usesLevelTurn, usesEndTurn }: Choice): void {
+    const { account } = operation.target
+    const share = this.#shares.get(account)
+    if (share === undefined) return
+    if (this.#shares.size > 1 && this.#shares.delete(account)) this.#shares.set(account, share)
+    if (usesLevelTurn) share.picks = (share.picks + 1) % FAIRNESS
+    const lane = share.lanes[level]
+    if (usesEndTurn) lane.end = lane.end === 'oldest' ? 'newest' : 'oldest'
+    this.delete(operation, level)
   }
 
   /** Turns the account's oldest record in a backlog into an object. */

@@ -1,6 +1,6 @@
 import { Backlog } from './backlog.ts'
-import { type Admits, type End, FairQueue, LEVELS, type Level } from './fair-queue.ts'
-import { createsPin, NO_ACCOUNT, type Operation, type Target } from './operation.ts'
+import { type Admits, type Choice, type End, FairQueue, LEVELS, type Level } from './fair-queue.ts'
+import { createsPin, type Operation, type Target } from './operation.ts'
 
 export type QueueName = 'priority' | 'normal' | 'unpin'
 
@@ -10,7 +10,7 @@ type Fetch = (typeof FETCHES)[number]
  * The kinds of worker. Reallocated pins (`remote`) have their own, because each unpin first waits for other peers to
  * confirm their replicas.
  */
-type Pool = 'local' | Fetch | 'unpin' | 'remote'
+export type Pool = 'local' | Fetch | 'unpin' | 'remote'
 
 /** The levels of the pool `local`. */
 const [BATCHED, SINGLE, BULK, LATER, OLD_BULK] = LEVELS
@@ -41,23 +41,34 @@ function fetchLevelOf(isBulk: boolean, priority: boolean): Level {
 
 const anyAccount: Admits = () => true
 
+/** The operation that is next in a pool. It stays queued until it is passed to `take`. */
+export interface Turn extends Choice {
+  readonly pool: Pool
+}
+
+/** The part of the queue that scheduling reads. None of it changes the queue. */
+export type QueueView = Pick<
+  OperationQueue,
+  'maxSize' | 'batchable' | 'batchableInBulk' | 'isWaiting' | 'next' | 'nextLocal' | 'nextSingle'
+>
+
 /** The operations that wait for a worker, in one `FairQueue` for each kind of worker. */
 export class OperationQueue {
-  /** One for each level that new operations enter. */
+  /** A backlog for each level that new operations enter. */
   readonly backlogs: readonly Backlog[] = Array.from({ length: 9 }, () => new Backlog())
   /**
    * Whether the last offline attempt has failed because IPFS lacked some blocks. While this is true, offline attempts
    * alternate between the oldest and the newest pin.
    */
   isMissingContent = false
+  readonly maxSize: number
   readonly #pools: Readonly<Record<Pool, FairQueue>>
-  readonly #maxSize: number
   /** Pins for which IPFS is being asked whether it has the root block. They still count as queued. */
   readonly #checking = new Set<Operation>()
 
   constructor(maxSize: number, onUnpacked: (operation: Operation) => void) {
     const pool = (from = 0, to = 0) => new FairQueue(this.backlogs.slice(from, to), onUnpacked)
-    this.#maxSize = maxSize
+    this.maxSize = maxSize
     this.#pools = {
       local: pool(0, 5),
       unpin: pool(5, 7),
@@ -88,7 +99,7 @@ export class OperationQueue {
   bulkLoadOf({ kind, account }: Target): number {
     const size =
       kind === 'unpin' || kind === 'remote' ? this.#pools[kind].sizeAt(BULK_UNPIN) : this.#bulkPinsOf(account)
-    return size / this.#maxSize
+    return size / this.maxSize
   }
 
   pinsOf(account: string): number {
@@ -115,67 +126,67 @@ export class OperationQueue {
     for (const pool of Object.values(this.#pools)) pool.unpackSome()
   }
 
-  /**
-   * Takes the next pin whose content may be local, and pins that can be batched with it, up to `max` in total. Other
-   * accounts fill up the batch without losing their turn.
-   */
-  nextLocal(max: number, admits: Admits, { skipsBulk = false } = {}): readonly Operation[] {
+  /** The next operation of an account that `admits` accepts. A deferred one also needs `admitsDeferred`. */
+  next(pool: Exclude<Pool, 'local'>, admits = anyAccount, admitsDeferred = anyAccount): Turn | undefined {
+    const queue = this.#pools[pool]
+    const levelsOf = (account: string) => (admitsDeferred(account) ? LEVELS : FIRST_ATTEMPTS)
+    const account = queue.nextAccount((each) => admits(each) && queue.sizeOf(each, levelsOf(each)) > 0)
+    if (account === undefined) return undefined
+    const level = queue.nextLevel(account, levelsOf(account))
+    // Unpins and pins that a member holds go in order: they complete quickly, and urgent repairs are queued first.
+    const usesEndTurn = (pool === 'check' || pool === 'search') && level !== DEFERRED
+    return this.#turn(pool, account, { level, usesLevelTurn: true, usesEndTurn })
+  }
+
+  /** The next pin whose content may be local. */
+  nextLocal(admits: Admits, { skipsBulk = false } = {}): Turn | undefined {
     const { local } = this.#pools
     const levels = skipsBulk ? WITHOUT_BULK : LEVELS
     const account = local.nextAccount((each) => local.sizeOf(each, levels) > 0 && admits(each))
-    if (account === undefined) return []
+    if (account === undefined) return undefined
     const level = local.nextLevel(account, levels)
-    const end = this.#localEnd(account, level)
-    const first = local.take(account, level, end)
-    const batch = first === undefined ? [] : [first]
-    if (first?.route !== 'batch') return batch
+    return this.#turn('local', account, { level, usesLevelTurn: true, usesEndTurn: this.isMissingContent })
+  }
+
+  /** Like `nextLocal`, but only a pin that needs its own request. */
+  nextSingle(admits: Admits): Turn | undefined {
+    const { local } = this.#pools
+    const levelOf = (account: string) =>
+      [SINGLE, BULK, LATER, OLD_BULK].find((level) => local.peek(account, level, 'oldest')?.route === 'local')
+    const account = local.nextAccount((each) => levelOf(each) !== undefined && admits(each))
+    if (account === undefined) return undefined
+    const level = levelOf(account) ?? SINGLE
+    const usesEndTurn = level === SINGLE && this.isMissingContent
+    return this.#turn('local', account, { level, usesLevelTurn: false, usesEndTurn })
+  }
+
+  /** Removes the operation of a turn. One from the pool `check` still counts as queued until `delete` is called. */
+  take(turn: Turn): Operation {
+    this.#pools[turn.pool].take(turn)
+    if (turn.pool === 'check') this.#checking.add(turn.operation)
+    return turn.operation
+  }
+
+  /**
+   * Removes the pin of a turn, and pins that can be batched with it, up to `max` in total. Other accounts fill up the
+   * batch without losing their turn.
+   */
+  takeBatch(turn: Turn, max: number): readonly Operation[] {
+    const { level, end } = turn
+    const { account } = turn.operation.target
+    const batch = [this.take(turn)]
     // One pin without local content fails a whole batch, so single requests do not share theirs with bulk work.
     const alike = level === BULK || level === OLD_BULK ? [BULK, OLD_BULK] : [BATCHED, LATER]
     this.#fill(batch, max, account, [level, ...alike], end)
-    for (const other of local.accounts()) {
+    for (const other of this.#pools.local.accounts()) {
       if (batch.length >= max) break
       if (other !== account) this.#fill(batch, max, other, alike, 'oldest')
     }
     return batch
   }
 
-  /** Like `nextLocal`, but takes only a pin that needs its own request. */
-  nextSingle(admits: Admits): readonly Operation[] {
-    const { local } = this.#pools
-    const levelOf = (account: string) =>
-      [SINGLE, BULK, LATER, OLD_BULK].find((level) => local.peek(account, level, 'oldest')?.route === 'local')
-    const account = local.nextAccount((each) => levelOf(each) !== undefined && admits(each))
-    if (account === undefined) return []
-    const level = levelOf(account) ?? SINGLE
-    const operation = local.take(account, level, level === SINGLE ? this.#localEnd(account, level) : 'oldest')
-    return operation === undefined ? [] : [operation]
-  }
-
-  /** Takes the next pin whose root block has to be looked up. It still counts as queued until `delete` is called. */
-  nextCheck(): Operation | undefined {
-    const operation = this.nextFetch('check', anyAccount)
-    if (operation !== undefined) this.#checking.add(operation)
-    return operation
-  }
-
   isBeingChecked(operation: Operation): boolean {
     return this.#checking.has(operation)
-  }
-
-  nextFetch(pool: Fetch, admits: Admits, admitsDeferred = anyAccount): Operation | undefined {
-    const queue = this.#pools[pool]
-    const levelsOf = (account: string) => (admitsDeferred(account) ? LEVELS : FIRST_ATTEMPTS)
-    const account = queue.nextAccount((each) => admits(each) && queue.sizeOf(each, levelsOf(each)) > 0)
-    if (account === undefined) return undefined
-    const level = queue.nextLevel(account, levelsOf(account))
-    // Pins that a member holds complete quickly, and the most urgent repairs are queued first.
-    const isInOrder = pool === 'member' || level === DEFERRED
-    return queue.take(account, level, isInOrder ? 'oldest' : queue.alternate(account, level))
-  }
-
-  nextUnpin(kind: 'unpin' | 'remote'): Operation | undefined {
-    const queue = this.#pools[kind]
-    return queue.take(NO_ACCOUNT, queue.nextLevel(NO_ACCOUNT), 'oldest')
   }
 
   /** The queue that an operation is in, and about how many operations are ahead of it for the same workers. */
@@ -198,8 +209,11 @@ export class OperationQueue {
     }
   }
 
-  #localEnd(account: string, level: Level): End {
-    return this.isMissingContent ? this.#pools.local.alternate(account, level) : 'oldest'
+  #turn(pool: Pool, account: string, how: Omit<Choice, 'operation' | 'end'>): Turn | undefined {
+    const { level, usesLevelTurn, usesEndTurn } = how
+    const end = usesEndTurn ? this.#pools[pool].nextEnd(account, level) : 'oldest'
+    const operation = this.#pools[pool].peek(account, level, end)
+    return operation && { pool, operation, level, end, usesLevelTurn, usesEndTurn }
   }
 
   #bulkPinsOf(account: string): number {
@@ -211,12 +225,12 @@ export class OperationQueue {
   /** As in Go, the limit applies to an account's priority pins, and again to its other pins. Bulk work counts apart. */
   #isFull({ target, priority, findings }: Operation, pool: Pool): boolean {
     if (target.isBulk && !findings.isDeferred) return false
-    if (!createsPin(target)) return this.#pools[pool].size - this.#pools[pool].sizeAt(BULK_UNPIN) >= this.#maxSize
-    if (this.pins < this.#maxSize) return false
+    if (!createsPin(target)) return this.#pools[pool].size - this.#pools[pool].sizeAt(BULK_UNPIN) >= this.maxSize
+    if (this.pins < this.maxSize) return false
     const { account } = target
     let recent = this.#pools.local.sizeOf(account, [BATCHED, SINGLE])
     for (const fetch of FETCHES) recent += this.#pools[fetch].sizeOf(account, [PRIORITY])
-    if (priority && !findings.isDeferred) return recent >= this.#maxSize
-    return this.pinsOf(account) - recent - this.#bulkPinsOf(account) >= this.#maxSize
+    if (priority && !findings.isDeferred) return recent >= this.maxSize
+    return this.pinsOf(account) - recent - this.#bulkPinsOf(account) >= this.maxSize
   }
 }

@@ -7,6 +7,8 @@ import type { Run } from './run.ts'
  */
 const STALLED_FACTOR = 4
 
+export type SlotsView = Omit<Slots, 'runs'> & { readonly runs: ReadonlyMap<Run, Operation> }
+
 /**
  * One concurrency pool for IPFS pin requests. A stalled request keeps running, but no longer counts against the limit.
  */
@@ -36,19 +38,19 @@ export class Slots {
   }
 
   /**
-   * Makes room in a crowded pool by aborting a stalled attempt of the account that has the most attempts. The attempts
-   * that have stalled longest are never aborted, so that they can reach `pin_timeout` and fail. Otherwise, with a long
-   * queue, a pin would take hours to time out.
+   * The attempt to abort to make room in a crowded pool, unless one is ending already: a stalled one of the account
+   * that has the most. The attempts that have stalled longest are spared, so that they can reach `pin_timeout` and
+   * fail. Otherwise, with a long queue, a pin would take hours to time out.
    */
-  preemptStalled(): void {
-    if (this.runs.keys().some(({ request }) => request.isAborted)) return
+  victim(): Run | undefined {
+    if (this.runs.keys().some(({ request }) => request.isAborted)) return undefined
     const running = this.#runsByAccount(() => true)
     const [victim] = [...this.runs]
       .filter(([{ stalled }]) => stalled)
       .sort(([a], [b]) => a.lastProgress - b.lastProgress)
       .slice(this.#count)
       .sort(([, a], [, b]) => (running.get(b.target.account) ?? 0) - (running.get(a.target.account) ?? 0))
-    victim?.[0].request.abort()
+    return victim?.[0]
   }
 
   /** Whether so many attempts are running, including stalled ones, that no more may start. */

@@ -2,84 +2,50 @@ import { type AbortOptions, isClusterError, type Timer } from '@cluster/interfac
 import { yieldToEventLoop } from '@cluster/runtime'
 import { isIpfsUnreachable } from '../common/ipfs-unreachable.ts'
 import { type AttemptDeps, attempt, attemptTogether, type Running } from './attempt.ts'
-import { BulkPace } from './bulk-pace.ts'
 import { hasRoot } from './ipfs-pins.ts'
 import type { IpfsWatch } from './ipfs-watch.ts'
 import type { Operation } from './operation.ts'
 import type { Operations } from './operations.ts'
+import { FULL_PACE, paceAfterBatch, paceAfterCommit } from './pace.ts'
+import type { Pool } from './queue.ts'
 import { IpfsRequest } from './request.ts'
 import { checkForStall, isSearching, newRun, type Outcome, type Run, stalledMsOf } from './run.ts'
+import { type Decision, type PinClass, type ScheduleView, schedule } from './schedule.ts'
 import { Slots } from './slots.ts'
 
-/**
- * Maximum number of concurrent unpins. It is above one, so that a hanging unpin does not block the rest. The limit
- * applies separately to removed pins and to pins that were reallocated to other peers.
- */
-const UNPIN_WORKERS = 4
 const STALL_CHECK_MS = 1_000
 /** Garbage collection does not wait for a pin that has received no block for this long. */
 const GC_STALL_MS = 60_000
-/**
- * Maximum operations started per event-loop iteration. With a limit of a hundred, each iteration would take as long as
- * a hundred IPFS calls. That would slow down cluster writes, each of which takes several iterations.
- */
-const STARTS_PER_TICK = 16
-/** Maximum pins per batched request, whose URL contains all their CIDs. */
-const BATCH_MAX = 100
-/**
- * How long to collect more pins after one batched request before sending the next. If the last batch had more than one
- * pin, the longer `GATHER_MANY_MS` applies. Larger batches pay off, since the overhead of a request equals the CPU time
- * of a few dozen pins.
- */
-const GATHER_MS = 20
-const GATHER_MANY_MS = 100
-/**
- * Maximum concurrent batched requests. IPFS handles them one after another, so with more, the last one could time out.
- */
-const BATCH_CONCURRENCY = 4
-/**
- * Once this many pins are queued, they are sent in batches without waiting for more pins. The connector queries IPFS
- * before it pins, and batches that are sent together can share those queries.
- */
-const ENOUGH_GATHERED = BATCH_MAX * BATCH_CONCURRENCY
-/** Maximum concurrent lookups of root blocks. They do not count against `concurrent_pins`. */
-const CHECKS_MAX = 8
-
-type Slot = 'local' | 'member' | 'search'
 
 export interface WorkerDeps extends AttemptDeps {
   readonly operations: Operations
   readonly watch: IpfsWatch
 }
 
-/**
- * Takes operations from the queue and runs them in IPFS. There are separate concurrency limits for content that is
- * local, content that a member holds, and content that IPFS has to search for.
- */
+/** Runs operations in IPFS, and watches their progress. `schedule` decides what starts, and this class carries it out. */
 export class Workers {
   readonly #deps: WorkerDeps
   readonly #pins = new Map<Operation, Run>()
   readonly #unpins = { unpin: new Map<Operation, Run>(), remote: new Map<Operation, Run>() }
   readonly #ended = new Set<() => void>()
-  readonly #slots: Readonly<Record<Slot, Slots>>
-  /** One for each running lookup, since Node warns about more than ten listeners on one signal. */
+  readonly #slots: Readonly<Record<PinClass, Slots>>
+  /** A controller for each running lookup, since Node warns about more than ten listeners on one signal. */
   readonly #checks = new Set<AbortController>()
-  readonly #pace: BulkPace
+  #pace = FULL_PACE
   #running = false
-  #startsLeft = STARTS_PER_TICK
-  #ticks = 0
+  #tick = 0
+  #startsInTick = 0
   #pauses = 0
   /** For each caller of `awaitRunning`, the attempts that it waits for. */
   readonly #awaited = new Set<ReadonlySet<Run>>()
   #stallTimer: Timer | undefined
-  #gatherTimer: Timer | undefined
+  #alarm: { readonly at: number; readonly timer: Timer } | undefined
   #batches = 0
 
   constructor(deps: WorkerDeps) {
     this.#deps = deps
     const slots = () => new Slots(deps.config.concurrentPins)
     this.#slots = { local: slots(), member: slots(), search: slots() }
-    this.#pace = new BulkPace(deps.clock, () => this.#wake())
     deps.operations.on('work', () => this.#wake())
   }
 
@@ -92,8 +58,7 @@ export class Workers {
   async stop(): Promise<void> {
     this.#running = false
     this.#stallTimer?.cancel()
-    this.#gatherTimer?.cancel()
-    this.#pace.stop()
+    this.#wakeAt(undefined)
     for (const check of this.#checks) check.abort()
     const all = [this.#pins, ...Object.values(this.#unpins)]
     for (const runs of all) for (const { request } of runs.values()) request.abort()
@@ -102,7 +67,7 @@ export class Workers {
 
   /** Call this with the number of bulk changes that were applied together. */
   bulkApplied(changes: number): void {
-    if (this.#running) this.#pace.applied(changes)
+    if (this.#running) this.#pace = paceAfterCommit(this.#pace, changes, this.#deps.clock.monotonic())
   }
 
   get paused(): boolean {
@@ -155,27 +120,76 @@ export class Workers {
       if (run.stalled && (run.blocks === 0 || run.lastProgress <= before)) run.request.abort()
   }
 
-  /** Starts as many operations as the limits allow. While IPFS is unreachable, all operations stay queued. */
+  /** Carries out the decisions of `schedule` until it says to wait. */
   #wake(): void {
-    const { watch, operations } = this.#deps
-    if (!this.#running || watch.outage !== undefined) return
-    this.#startUnpins('unpin')
-    this.#startUnpins('remote')
-    if (this.#pauses === 0) this.#startPins()
-    while (this.#checks.size < CHECKS_MAX && this.#startsLeft > 0) {
-      const operation = operations.queue.nextCheck()
-      if (operation === undefined) return
-      this.#countStart()
-      void this.#check(operation)
+    if (!this.#running) return
+    const now = this.#deps.clock.monotonic()
+    let hasSentBatch = false
+    let decision = schedule(this.#view(now, hasSentBatch))
+    while (decision.type !== 'wait') {
+      this.#carryOut(decision, now)
+      hasSentBatch ||= decision.type === 'batch'
+      decision = schedule(this.#view(now, hasSentBatch))
+    }
+    this.#wakeAt(decision.until)
+  }
+
+  #view(now: number, hasSentBatch: boolean): ScheduleView {
+    const { unpin, remote } = this.#unpins
+    return {
+      queue: this.#deps.operations.queue,
+      slots: this.#slots,
+      running: { unpin: unpin.size, remote: remote.size, check: this.#checks.size, batch: this.#batches },
+      now,
+      pace: this.#pace,
+      tick: this.#tick,
+      startsInTick: this.#startsInTick,
+      hasSentBatch,
+      canBatch: this.#deps.ipfs.canBatchPins,
+      arePinsPaused: this.paused,
+      isIpfsUnreachable: this.#deps.watch.outage !== undefined,
     }
   }
 
-  #startUnpins(kind: 'unpin' | 'remote'): void {
-    while (this.#startsLeft > 0 && this.#unpins[kind].size < UNPIN_WORKERS) {
-      const operation = this.#deps.operations.queue.nextUnpin(kind)
-      if (operation === undefined) return
-      this.#start([operation], this.#unpins[kind], undefined)
+  #carryOut(decision: Exclude<Decision, { type: 'wait' }>, now: number): void {
+    const { queue } = this.#deps.operations
+    switch (decision.type) {
+      case 'start': {
+        const { turn } = decision
+        this.#countStart()
+        if (turn.pool === 'check') void this.#check(queue.take(turn))
+        else void this.#run([queue.take(turn)], turn.pool)
+        break
+      }
+      case 'batch': {
+        const batch = queue.takeBatch(decision.turn, decision.max)
+        const { isBulk } = decision.turn.operation.target
+        this.#pace = paceAfterBatch(this.#pace, { size: batch.length, isBulk }, now)
+        this.#countStart()
+        void this.#run(batch, 'local')
+        break
+      }
+      case 'promote':
+        this.#slots.search.runs.delete(decision.run)
+        this.#slots.member.runs.set(decision.run, decision.operation)
+        break
+      case 'preempt':
+        decision.run.request.abort()
     }
+  }
+
+  /** Sets or clears the timer for the next `#wake`. */
+  #wakeAt(at: number | undefined): void {
+    if (at === this.#alarm?.at) return
+    this.#alarm?.timer.cancel()
+    this.#alarm = undefined
+    if (at === undefined) return
+    const { clock } = this.#deps
+    const timer = clock.schedule(Math.ceil(at - clock.monotonic()), () => {
+      this.#alarm = undefined
+      this.#wake()
+    })
+    this.#alarm = { at, timer }
   }
 
   /** Asks IPFS whether it has the pin's root block. This is no attempt: the pin still counts as queued. */
@@ -196,92 +210,11 @@ export class Workers {
     this.#wake()
   }
 
-  #startPins(): void {
-    // Only a limited number of pins can start per event-loop iteration. For fairness, alternate which kind starts
-    // first: pins of local content, or pins that have to fetch their content.
-    if (this.#ticks % 2 === 0) this.#startLocal()
-    this.#promote()
-    this.#startFetches('member')
-    this.#startFetches('search')
-    this.#startLocal()
-  }
-
-  #startLocal(): void {
-    const { queue } = this.#deps.operations
-    const mayBatch = this.#deps.ipfs.canBatchPins
-    const batchable = () => queue.batchable - (this.#skipsBulk ? queue.batchableInBulk : 0)
-    const isDue = this.#gatherTimer === undefined || batchable() >= ENOUGH_GATHERED
-    while (this.#startsLeft > 0 && queue.isWaiting('local') && !this.#slots.local.isCrowded) {
-      // Sending the first batch restarts the timer during which more pins are collected. While that timer runs, this
-      // loop sends only full batches.
-      const maySend = isDue && (this.#gatherTimer === undefined || batchable() >= BATCH_MAX)
-      const isGathering = !maySend || this.#batches >= BATCH_CONCURRENCY
-      const admits = this.#slots.local.admission()
-      const next = isGathering ? [] : queue.nextLocal(mayBatch ? BATCH_MAX : 1, admits, { skipsBulk: this.#skipsBulk })
-      const operations = next.length > 0 ? next : queue.nextSingle(admits)
-      const [first] = operations
-      if (first === undefined) return
-      if (mayBatch && first.route === 'batch') {
-        this.#gather(operations.length === 1 ? GATHER_MS : GATHER_MANY_MS)
-        if (first.target.isBulk) this.#pace.started()
-      }
-      this.#start(operations, this.#pins, 'local')
-    }
-  }
-
-  /** Once the queue is half full, bulk work runs at full speed, so that its pace never makes the queue overflow. */
-  get #skipsBulk(): boolean {
-    const { operations, config } = this.#deps
-    return !this.#pace.mayStart && operations.queue.batchableInBulk < config.maxPinQueueSize / 2
-  }
-
-  #startFetches(slot: 'member' | 'search'): void {
-    const { queue } = this.#deps.operations
-    const slots = this.#slots[slot]
-    while (this.#startsLeft > 0 && queue.isWaiting(slot)) {
-      const admits = slots.admission()
-      if (slots.isCrowded) {
-        if (queue.isWaiting(slot, admits)) slots.preemptStalled()
-        return
-      }
-      const operation = queue.nextFetch(slot, admits, slot === 'member' ? slots.deferredAdmission() : undefined)
-      if (operation === undefined) return
-      this.#start([operation], this.#pins, slot)
-    }
-  }
-
-  /**
-   * Moves a running pin from the `search` concurrency pool to the `member` pool if a member turns out to hold its
-   * content. That makes room for another search.
-   */
-  #promote(): void {
-    const { member, search } = this.#slots
-    for (const [run, operation] of search.runs) {
-      const { route, findings, target } = operation
-      if (route !== 'member' || findings.isDeferred || !member.hasRoomFor(target.account)) continue
-      search.runs.delete(run)
-      member.runs.set(run, operation)
-    }
-  }
-
-  #gather(ms: number): void {
-    this.#gatherTimer?.cancel()
-    this.#gatherTimer = this.#deps.clock.schedule(ms, () => {
-      this.#gatherTimer = undefined
-      this.#wake()
-    })
-  }
-
-  #start(operations: readonly Operation[], among: Map<Operation, Run>, slot: Slot | undefined): void {
-    this.#countStart()
-    void this.#run(operations, among, { slot, isForGc: false })
-  }
-
   #countStart(): void {
-    if (this.#startsLeft-- < STARTS_PER_TICK) return
+    if (this.#startsInTick++ > 0) return
     setImmediate(() => {
-      this.#startsLeft = STARTS_PER_TICK
-      this.#ticks++
+      this.#startsInTick = 0
+      this.#tick++
       this.#wake()
     })
   }
@@ -291,28 +224,30 @@ export class Workers {
    * Returns the error, if any.
    */
   async pinIfHere(operation: Operation): Promise<unknown> {
-    const [outcome] = await this.#run([operation], this.#pins, { slot: 'local', isForGc: true })
+    const [outcome] = await this.#run([operation], 'local', { isForGc: true })
     return outcome?.type === 'aborted' ? outcome.why : undefined
   }
 
   /** Runs one operation, or a batch of pins in one request. */
   async #run(
     operations: readonly Operation[],
-    among: Map<Operation, Run>,
-    { slot, isForGc }: { slot: Slot | undefined; isForGc: boolean },
+    pool: Exclude<Pool, 'check'>,
+    { isForGc = false } = {},
   ): Promise<readonly Outcome[]> {
     const { clock } = this.#deps
+    const isUnpin = pool === 'unpin' || pool === 'remote'
+    const among = isUnpin ? this.#unpins[pool] : this.#pins
     const request = new IpfsRequest()
     const runs = operations.map((operation) => {
       const { state, findings } = operation
       const queuedAt = state.phase === 'queued' ? state.queuedAt : clock.monotonic()
-      const kind = { isDeferred: findings.isDeferred, isOffline: slot === 'local' }
+      const kind = { isDeferred: findings.isDeferred, isOffline: pool === 'local' }
       return { operation, run: newRun({ request: request.share(), queuedAt, ...kind }, clock) }
     })
     const [first] = runs
     if (first === undefined) return []
     // A whole batch counts as one request against the concurrency limit, so register only its first pin.
-    if (slot !== undefined) this.#slots[slot].runs.set(first.run, first.operation)
+    if (!isUnpin) this.#slots[pool].runs.set(first.run, first.operation)
     for (const { operation, run } of runs) {
       among.set(operation, run)
       this.#deps.operations.begun(operation, run)
@@ -325,7 +260,7 @@ export class Workers {
         ? await this.#runBatch(runs, request)
         : [await attempt(this.#deps, first, { signal: request.signal, isForGc })]
     for (const slots of Object.values(this.#slots)) slots.runs.delete(first.run)
-    if (slot === 'local')
+    if (pool === 'local')
       this.#deps.operations.queue.isMissingContent = outcomes.some(
         ({ type }) => type === 'single' || type === 'missing',
       )

@@ -19,8 +19,12 @@ function newQueue(config = defaultTrackerConfig) {
     const operation = { ...fresh, priority: true, rank, ...fields }
     return { operation, place: queue.push(operation, { isNew: true }) }
   }
-  const next = (route: (typeof ROUTES)[number]) =>
-    route === 'batch' ? queue.nextLocal(1, all)[0] : queue.nextFetch(route, all)
+  const next = (route: (typeof ROUTES)[number]) => {
+    const turn = route === 'batch' ? queue.nextLocal(all) : queue.next(route)
+    const operation = turn && queue.take(turn)
+    if (operation !== undefined && route === 'check') queue.delete(operation)
+    return operation
+  }
   return { queue, push, next }
 }
 
@@ -55,7 +59,11 @@ describe('the queue', () => {
   it('batches the pins of different accounts', () => {
     const { queue, push } = newQueue()
     for (let i = 0; i < 150; i++) push(`account ${i}`)
-    expect([queue.nextLocal(100, all).length, queue.nextLocal(100, all).length]).toEqual([100, 50])
+    const batchSize = () => {
+      const turn = queue.nextLocal(all)
+      return turn && queue.takeBatch(turn, 100).length
+    }
+    expect([batchSize(), batchSize()]).toEqual([100, 50])
   })
 
   it('refuses only the pins of the account whose queue is full', () => {
