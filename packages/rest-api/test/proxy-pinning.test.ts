@@ -85,14 +85,14 @@ test.each(['dag/import/', 'dag/import?pin-roots', 'dag/put/?pin=1', 'block/put/x
 
 test.each([
   ['add/', 'add'],
-  [`pin/add/?arg=${A}`, 'pinPath'],
-  [`pin/add?arg=${A}&offline=true`, 'pinPath'],
-  [`pin/update/${B}?arg=${A}&unpin=false&offline=true`, 'pinPath'],
-])('%s is handled by the cluster', async (command, method) => {
+  [`pin/add/?arg=${A}`, `pinPath /ipfs/${A}`],
+  [`pin/add?arg=${A}&offline=true`, `pinPath /ipfs/${A}`],
+  [`pin/update/${B}?arg=${A}&unpin=false&offline=true`, `pinPath /ipfs/${A}`],
+])('%s is handled by the cluster', async (command, call) => {
   const { api, post, uploads } = await start()
   await api.pin(pinOf(B))
   expect((await post(command, '')).status).toBe(200)
-  expect(api.calls).toContain(method)
+  expect(api.calls.join()).toContain(call)
   expect(uploads).toEqual([])
 })
 
