@@ -80,7 +80,7 @@ import { purgeAll } from '../history/purge.ts'
 import type { LocalOption } from '../rpc/remote-peers.ts'
 import type { LiveSettings } from '../settings/cluster.ts'
 import type { Tasks } from './tasks.ts'
-import type { Parts } from './wiring/parts.ts'
+import type { Parts } from './wiring/services.ts'
 
 type Api = Required<ClusterApi>
 

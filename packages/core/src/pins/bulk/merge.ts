@@ -52,7 +52,7 @@ export async function pinMerger(
       const isNew = superseded[i] === undefined
       if (change === 'add' && isNew) return [{ ...step, pin: beside(lists, pin), ifMissing: true }]
       if (isPart(pin)) return []
-      const error = change === 'change' && isNew ? conflictOf(await ownPin(state, pin.cid), pin) : undefined
+      const error = change === 'change' && isNew ? conflictOf(await ownPin(deps.state, pin.cid), pin) : undefined
       return [{ change: 'keep', pin, what: change === 'add' ? REMOVED_HERE : what, ...(error && { error }) }]
     })
     return (await Promise.all(merged)).flat()
