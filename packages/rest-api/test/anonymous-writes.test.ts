@@ -55,7 +55,7 @@ async function expectCancelled(start: (api: FakeClusterApi) => Promise<number>, 
     onChange,
     tokensFor: () => hanging({}, {}),
   }
-  const reads = { gateway: undefined, version: () => '1', resolve: async () => CID, pinGet: async () => undefined }
+  const reads = { version: () => '1', resolve: async () => CID, pinGet: async () => undefined }
   const viewOf = () => ({ requests: hanging({}, {}) })
   const ports = { sites: hanging({}, {}), takedowns: hanging({}, {}) }
   const port = await start(hanging(fakeApi(), { ...reads, ...ports, viewOf, accounts: hanging({}, state) }))

@@ -84,7 +84,8 @@ describe('CSRF protection', () => {
 describe('the pins of a peer that has a gateway', () => {
   const page: Headers = [['Origin', 'https://app.example']]
   const get = async (path: string, headers: Headers, config: Record<string, unknown> = {}, hidesPins = true) => {
-    const { port } = await startServer(Object.assign(fakeApi(), { gateway: () => ({ ...GATEWAY, hidesPins }) }), config)
+    const api = Object.assign(fakeApi(), { gateway: () => GATEWAY })
+    const { port } = await startServer(api, config, undefined, { hidesPins })
     const response = await rawRequest(port, { path, headers })
     return [
       response.status,

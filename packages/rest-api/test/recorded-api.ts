@@ -104,7 +104,6 @@ export const recordedApi = (recording: Recording): ClusterApi => {
   let calls = 0
   return new Proxy({} as ClusterApi, {
     get: (_target, method) => {
-      if (method === 'gateway') return undefined
       if (method === 'stateAge') return () => ({ appliedIndex: 1, ageMs: 0 })
       return (source: AsyncIterable<unknown>) => {
         // A request with `cids=` calls `status` once per CID, so each call gets the next recorded value.

@@ -11,10 +11,11 @@ export const startServer = async (
   api: ClusterApi,
   section: Section = {},
   clock = new VirtualClock(),
+  options: Parameters<typeof createRestServer>[2] = {},
 ): Promise<{ server: RestServer; port: number; url: string; clock: VirtualClock; logger: MemoryLogger }> => {
   const logger = new MemoryLogger()
   const config = restApiConfig.parse({ http_listen_multiaddress: '/ip4/127.0.0.1/tcp/0', ...section })
-  const server = createRestServer({ api, clock, logger }, config)
+  const server = createRestServer({ api, clock, logger }, config, options)
   await server.start()
   onTestFinished(() => server.stop())
   const port = portOf(server.addresses[0] ?? '')

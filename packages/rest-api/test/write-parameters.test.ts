@@ -48,7 +48,7 @@ async function serve({ method, path, body: kind }: Route) {
   const accounts = recording({}, { isEnabled: false, requiresCredentials: false, onChange: () => () => {} })
   const ports = { sites: recording({}, {}), takedowns: recording({}, {}) }
   const required = method === 'POST' && path === ROUTES.setSite.path ? 'name=a&' : ''
-  const api = recording<ClusterApi>(fakeApi(), { accounts, ...ports, gateway: undefined, version: () => '1' })
+  const api = recording<ClusterApi>(fakeApi(), { accounts, ...ports, version: () => '1' })
   const { port } = await startServer(api)
   const target = path
     .replace(':peer', PEER)

@@ -106,6 +106,7 @@ export class Apis {
       onStop(this.#gateway.service.stop)
       await this.#noteCertificate('gateway', gateway)
     }
+    const { hidesPins } = this.gateway()
     if (ipfsproxy !== undefined) {
       const daemon = config.ipfs_connector.embedded === undefined
       const proxy = createIpfsProxy({ ...depsFor('ipfsproxy'), users: () => this.#users }, ipfsproxy, {
@@ -120,7 +121,7 @@ export class Apis {
       const { dashboard: hasPages, show_log: _, ...section } = restapi
       const ui: typeof dashboard = (app) => dashboard(app, { gateway: this.gateway })
       const pages = hasPages ? ui : undefined
-      const rest = createRestServer(depsFor('restapi'), httpSection(section), { ...options, pages })
+      const rest = createRestServer(depsFor('restapi'), httpSection(section), { ...options, pages, hidesPins })
       await startService(rest, onStop)
       this.#attach = rest.attach
       this.#servers.set('restapi', rest)
@@ -133,7 +134,7 @@ export class Apis {
       if (page !== undefined) logger.child('restapi').info(`Dashboard: ${page}`)
     }
     if (pinsvcapi !== undefined) {
-      const service = createPinningService(depsFor('pinsvcapi'), httpSection(pinsvcapi), options)
+      const service = createPinningService(depsFor('pinsvcapi'), httpSection(pinsvcapi), { ...options, hidesPins })
       await startService(service, onStop)
       this.#servers.set('pinsvcapi', service)
       await this.#listening('pinsvcapi', pinsvcapi, service, [], onStop)

@@ -70,6 +70,7 @@ export interface ScopeDeps {
    * Whether this API also responds to paths that match no route, instead of leaving them to the fastify application.
    */
   readonly answersAll: boolean
+  readonly hidesPins?: boolean | undefined
 }
 
 const escapeHtml = (text: string): string => text.replace(/[&<>"']/g, (char) => `&#${char.charCodeAt(0)};`)
@@ -96,8 +97,8 @@ export const sendNothing = (reply: FastifyReply, status = 204): FastifyReply =>
   reply.code(status).type('application/json').send()
 
 /** The CORS rules and fixed headers derived from one configuration. */
-const rulesOf = (config: RequestConfig, api: ClusterApi) => ({
-  api,
+const rulesOf = (config: RequestConfig, { api, hidesPins = false }: ScopeDeps) => ({
+  hidesPins,
   config,
   cors: createCors(config, (origin) => isGatewayPage(origin, api.gateway?.())),
   fixed: Object.entries(config.headers).map(([name, values]): [string, unknown] =>
@@ -111,22 +112,19 @@ const ALLOW_ORIGIN = 'access-control-allow-origin'
  * A gateway lets every page read content by its CID. So on a peer that has one, whatever names CIDs to a client without
  * credentials is as private as the content. Configurations without `serve` are exempt, since web apps rely on them.
  */
-const isPrivateRoute = (api: ClusterApi, request: FastifyRequest, config: FastifyContextConfig): boolean =>
+const isPrivateRoute = (hidesPins: boolean, request: FastifyRequest, config: FastifyContextConfig): boolean =>
   config.isPrivate ??
-  (config.access !== 'open' &&
-    request.clusterCaller !== undefined &&
-    request.clusterUser === undefined &&
-    api.gateway?.().hidesPins === true)
+  (hidesPins && config.access !== 'open' && request.clusterCaller !== undefined && request.clusterUser === undefined)
 
 /** Adds the fixed headers. On a private route or in an account, withdraws the CORS wildcard, which may be one of them. */
 const setHeaders = (
   reply: FastifyReply,
-  { api, fixed, cors }: ReturnType<typeof rulesOf>,
+  { hidesPins, fixed, cors }: ReturnType<typeof rulesOf>,
   { config }: FastifyRequest['routeOptions'],
 ): void => {
   for (const [name, values] of fixed) reply.header(name, values)
   if (config.access === 'upload') return void reply.headers(UPLOAD_CORS.response)
-  const isPrivate = isPrivateRoute(api, reply.request, config) || reply.request.clusterCaller?.view !== undefined
+  const isPrivate = isPrivateRoute(hidesPins, reply.request, config) || reply.request.clusterCaller?.view !== undefined
   if (!isPrivate || reply.getHeader(ALLOW_ORIGIN) !== '*') return
   const { origin } = reply.request.headers
   if (origin !== undefined && cors.lists(origin)) reply.header(ALLOW_ORIGIN, origin)
@@ -171,10 +169,10 @@ export const prepareScope = (app: FastifyInstance, deps: ScopeDeps): Credentials
     requireAccess(`${method} ${url}`, config)
     if (config?.access === 'upload') uploadPaths.add(url)
   })
-  let latest = rulesOf(config(), deps.api)
+  let latest = rulesOf(config(), deps)
   const rules = () => {
     const now = config()
-    if (now !== latest.config) latest = rulesOf(now, deps.api)
+    if (now !== latest.config) latest = rulesOf(now, deps)
     return latest
   }
 
@@ -190,7 +188,7 @@ export const prepareScope = (app: FastifyInstance, deps: ScopeDeps): Credentials
   const intercept = (reply: FastifyReply, routeOptions: FastifyRequest['routeOptions'], verdict: Verdict) => {
     const { request } = reply
     const { raw } = request
-    const { cors } = rules()
+    const { cors, hidesPins } = rules()
     setRequestInfo(raw, { user: verdict.user, route: routeOptions.url })
     if (!verdict.ok) {
       // Add CORS headers to the rejection, so that a web app can distinguish a wrong password from a CORS
@@ -219,7 +217,7 @@ export const prepareScope = (app: FastifyInstance, deps: ScopeDeps): Credentials
     if (target.kind === 'malformed') return reject(reply, 400, 'malformed path')
     if (target.kind === 'redirect') return redirect(reply, target)
     setHeaders(reply, rules(), routeOptions)
-    const denied = isPrivateRoute(deps.api, request, routeOptions.config) && rebindingError(request, cors)
+    const denied = isPrivateRoute(hidesPins, request, routeOptions.config) && rebindingError(request, cors)
     return denied ? fail(reply, denied) : undefined
   }
 

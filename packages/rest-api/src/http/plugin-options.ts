@@ -25,6 +25,8 @@ export interface ApiOptions {
    * if the plugin has a prefix.
    */
   readonly answersAll?: boolean
+  /** Without users, hides the pins from websites that `cors_allowed_origins` does not list. Set it beside a gateway. */
+  readonly hidesPins?: boolean | undefined
 }
 
 /** Adapts fastify's logger, which takes the fields before the message. */
@@ -50,4 +52,5 @@ export const withDefaults = (app: FastifyInstance, options: ApiOptions) => ({
   logger: options.logger ?? loggerOf(app.log),
   clock: options.clock ?? systemClock,
   answersAll: options.answersAll ?? app.prefix !== '',
+  hidesPins: options.hidesPins,
 })

@@ -4,6 +4,7 @@ import { httpSettingsOf, type RestApiConfig, restApiConfig } from '../http/confi
 import { type ApiServer, configurable } from '../http/configurable.ts'
 import { createFastifyHandler, type RequestRecord } from '../http/fastify-handler.ts'
 import { createHttpService } from '../http/http-service.ts'
+import type { ApiOptions } from '../http/plugin-options.ts'
 import { pinningService } from './plugin.ts'
 
 export interface PinningServiceDeps {
@@ -26,7 +27,7 @@ export type PinningService = ApiServer
 export const createPinningService = (
   deps: PinningServiceDeps,
   config: RestApiConfig = restApiConfig.parse({}),
-  { folder = '.' }: { readonly folder?: string } = {},
+  { folder = '.', hidesPins }: { readonly folder?: string } & Pick<ApiOptions, 'hidesPins'> = {},
 ): PinningService => {
   const { api: cluster, onAnswer, logger = silentLogger, clock = systemClock, tracing } = deps
   return configurable(config, (now) =>
@@ -34,7 +35,7 @@ export const createPinningService = (
       { logger, clock, tracing },
       httpSettingsOf(config, { section: 'api.pinsvcapi', what: 'pinning services API', folder }),
       () => {
-        const options = { cluster, config: now, answersAll: true, logger, clock }
+        const options = { cluster, config: now, answersAll: true, hidesPins, logger, clock }
         return createFastifyHandler(pinningService, options, { onAnswer })
       },
     ),

@@ -5,6 +5,7 @@ import { httpSettingsOf, type RestApiConfig, restApiConfig } from '../http/confi
 import { type ApiServer, configurable } from '../http/configurable.ts'
 import { createFastifyHandler, type RequestRecord } from '../http/fastify-handler.ts'
 import { createHttpService } from '../http/http-service.ts'
+import type { ApiOptions } from '../http/plugin-options.ts'
 import { restApi } from './plugin.ts'
 
 export interface RestServerDeps {
@@ -17,7 +18,7 @@ export interface RestServerDeps {
   readonly onAnswer?: ((record: RequestRecord) => void) | undefined
 }
 
-export interface RestServerOptions {
+export interface RestServerOptions extends Pick<ApiOptions, 'hidesPins'> {
   /** Base directory for relative paths in the configuration. */
   readonly folder?: string
   /** Additional web pages to serve, without authentication. */
@@ -31,7 +32,7 @@ export type RestServer = ApiServer
 export const createRestServer = (
   deps: RestServerDeps,
   config: RestApiConfig = restApiConfig.parse({}),
-  { folder = '.', pages }: RestServerOptions = {},
+  { folder = '.', pages, hidesPins }: RestServerOptions = {},
 ): RestServer => {
   const { api: cluster, onAnswer, logger = silentLogger, clock = systemClock, tracing } = deps
   return configurable(config, (now, onConfigChange) =>
@@ -39,7 +40,7 @@ export const createRestServer = (
       { logger, clock, tracing },
       httpSettingsOf(config, { section: 'api.restapi', what: 'REST API', folder }),
       () => {
-        const options = { cluster, config: now, onConfigChange, answersAll: true, logger, clock }
+        const options = { cluster, config: now, onConfigChange, answersAll: true, hidesPins, logger, clock }
         return createFastifyHandler(restApi, options, { onAnswer, extraPlugin: pages })
       },
     ),
