@@ -1,7 +1,18 @@
+import type { NoiseComponents } from '@chainsafe/libp2p-noise'
 import { announceListenAddresses, type Logger, type MultiaddrText, selfDialGater } from '@cluster/interface'
-import type { Libp2p, ServiceMap } from '@libp2p/interface'
+import type {
+  ComponentLogger,
+  ConnectionProtector,
+  Libp2p,
+  Metrics,
+  PrivateKey,
+  ServiceMap,
+  StreamMuxerFactory,
+} from '@libp2p/interface'
 import { tcp } from '@libp2p/tcp'
-import { createLibp2p, type Libp2pOptions, type ServiceFactoryMap } from 'libp2p'
+import type { DNS } from '@multiformats/dns'
+import type { Multiaddr } from '@multiformats/multiaddr'
+import { createLibp2p } from 'libp2p'
 import { listenersAmong } from './addresses.ts'
 import { fastNoise } from './noise-crypto.ts'
 import type { Relays } from './relay/relays.ts'
@@ -13,12 +24,33 @@ interface Transports {
   logger: Logger
 }
 
-type Fixed = 'start' | 'transports' | 'connectionEncrypters' | 'connectionGater'
+/**
+ * The options of libp2p that differ between hosts. Importing their type would make users check the declarations of
+ * libp2p's internal classes, which fail whenever @libp2p/interface-internal is newer than libp2p.
+ */
+interface Options<T> {
+  privateKey: PrivateKey
+  nodeInfo?: { userAgent: string }
+  addresses: { listen?: string[]; announce?: string[]; announceFilter?: (addresses: Multiaddr[]) => Multiaddr[] }
+  connectionManager: {
+    maxConnections: number
+    dialTimeout?: number
+    addressDialTimeout?: number
+    reconnectRetries?: number
+  }
+  connectionMonitor?: { enabled: boolean }
+  connectionProtector?: (components: NoiseComponents) => ConnectionProtector
+  streamMuxers: (() => StreamMuxerFactory)[]
+  metrics?: () => Metrics
+  dns?: DNS
+  logger?: ComponentLogger
+  services: { [Name in keyof T]: (components: never) => T[Name] }
+}
 
 /** Builds the libp2p host of a cluster peer or of an embedded IPFS node, without starting it. */
 export async function buildLibp2p<T extends ServiceMap>(
   { listen, relays, logger }: Transports,
-  options: Omit<Libp2pOptions, Fixed | 'services'> & { services: ServiceFactoryMap<T> },
+  options: Options<T>,
 ): Promise<Libp2p<T & { optionalListeners: OptionalListeners }>> {
   const webSockets = await lazyWebSockets(listen, logger)
   const libp2p: Libp2p = await createLibp2p<ServiceMap>({
@@ -38,7 +70,7 @@ export async function buildLibp2p<T extends ServiceMap>(
     services: {
       announceListenAddresses,
       optionalListeners: webSockets.listeners,
-      ...(options.services as ServiceFactoryMap),
+      ...(options.services as object),
     },
   })
   // TypeScript cannot map the factories of a generic `T` back to their services.
