@@ -357,9 +357,6 @@ importers:
       '@noble/hashes':
         specifier: ^2.4.0
         version: 2.4.0
-      ipns:
-        specifier: ^11.0.1
-        version: 11.0.1
       multiformats:
         specifier: ^14.0.5
         version: 14.0.5

@@ -20,10 +20,11 @@ it('sees each new record that another Kubo publishes, behind a DNSLink', skipFor
   const key = await publisher.ipfs('key', 'gen', '--type=rsa', 'site')
   links.set('site.test', `/ipns/${key}/leaf-00001`)
 
-  for (const sequence of [0n, 1n]) {
+  for (const sequence of [0n, 1n, 2n ** 53n + 1n]) {
     const { root, blocks, leaves } = tree(`version ${sequence}`)
     await kubo.blockPut(stream(blocks))
-    await publisher.ipfs('name', 'publish', '--key=site', '--resolve=false', '--ttl=1h', root)
+    const jump = sequence > 1n ? [`--sequence=${sequence}`] : []
+    await publisher.ipfs('name', 'publish', '--key=site', '--resolve=false', '--ttl=1h', ...jump, root)
     expect(await kubo.resolveName('/ipns/site.test')).toEqual({ cid: leaves[1]?.cid, records: [{ key, sequence }] })
   }
   for (const name of ['absent.test', (await newName()).key])

@@ -2,6 +2,7 @@ import { type NameSource, resolveName } from '@cluster/connector-kit'
 import { rawBlock } from '@cluster/connector-kit/testing'
 import fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
+import { bestRecord } from '../src/embedded/name-record.ts'
 import { newName } from './name-servers.ts'
 
 const [A, B] = [rawBlock('a').cid, rawBlock('b').cid]
@@ -11,10 +12,10 @@ const other = await newName()
 const lookUp = (name: string, source: Partial<NameSource>) =>
   resolveName(
     `/ipns/${name}`,
-    { ipnsRecords: async () => [], resolve: async () => B, ...source },
+    { ipnsRecord: (key) => bestRecord(key, []), resolve: async () => B, ...source },
     new AbortController().signal,
   )
-const among = (...answers: Uint8Array[]) => lookUp(key, { ipnsRecords: async () => answers })
+const among = (...answers: Uint8Array[]) => lookUp(key, { ipnsRecord: (key) => bestRecord(key, answers) })
 const failure = (text: string) => ({ code: 'IPFS_FAILED', message: expect.stringContaining(text) })
 
 it('takes the record with the highest sequence number', async () => {
@@ -48,7 +49,7 @@ it('reports every record of a chain, and joins its sub-paths', async () => {
   const resolve = vi.fn(async () => B)
   const found = await lookUp('a.test/4', {
     dnsLink: async () => `/ipns/${key}/3`,
-    ipnsRecords: async () => answers,
+    ipnsRecord: (key) => bestRecord(key, answers),
     resolve,
   })
   expect(found).toEqual({

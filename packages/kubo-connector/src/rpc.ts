@@ -116,9 +116,9 @@ export class KuboRpc {
   }
 
   /** Returns the whole response, parsed as JSON and validated against the schema. */
-  async json<S extends z.ZodType>(schema: S, call: Call): Promise<z.output<S>> {
+  async json<S extends z.ZodType>(schema: S, call: Call, reviver?: Reviver): Promise<z.output<S>> {
     const text = new TextDecoder().decode(await this.bytes(call))
-    const parsed = schema.safeParse(parseJson(text))
+    const parsed = schema.safeParse(parseJson(text, reviver))
     if (!parsed.success) {
       throw new ClusterError('IPFS_FAILED', {
         why: `IPFS request (${call.path}) got an unexpected response: ${text.slice(0, 200)}`,
@@ -298,9 +298,11 @@ const checked = <S extends z.ZodType>(schema: S, call: Call, value: unknown): z.
   })
 }
 
-const parseJson = (text: string): unknown => {
+type Reviver = Parameters<typeof JSON.parse>[1]
+
+const parseJson = (text: string, reviver?: Reviver): unknown => {
   try {
-    return JSON.parse(text)
+    return JSON.parse(text, reviver)
   } catch {
     return undefined
   }

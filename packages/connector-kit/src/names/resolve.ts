@@ -9,7 +9,6 @@ import {
 import { CID } from 'multiformats/cid'
 import { lookUpDnsLink } from './dnslink.ts'
 import { type NamePath, parseNamePath } from './path.ts'
-import { bestRecord } from './record.ts'
 
 /** Kubo's limit. */
 const NAMES_MAX = 32
@@ -18,8 +17,8 @@ const SEGMENTS_MAX = 256
 
 /** What a node contributes to the lookup of a name. */
 export interface NameSource {
-  /** The records that the network has for a key. They need not be verified. */
-  ipnsRecords(key: CID): Promise<readonly Uint8Array[]>
+  /** The newest record of a key, with its signature and expiry verified. Throws if there is none. */
+  ipnsRecord(key: CID): Promise<{ readonly value: string; readonly sequence: bigint }>
   /** The path in a domain's DNSLink, not resolved any further. Default: the system's DNS servers are asked. */
   dnsLink?(domain: string): Promise<string>
   /** Resolves `/ipfs/CID/PATH`. */
@@ -34,8 +33,7 @@ async function lookUp(
   try {
     if (kind === 'domain')
       return { target: parseNamePath(await (source.dnsLink?.(root) ?? lookUpDnsLink(root, signal))) }
-    const key = CID.parse(root)
-    const { value, sequence } = await bestRecord(key, await source.ipnsRecords(key))
+    const { value, sequence } = await source.ipnsRecord(CID.parse(root))
     return { target: parseNamePath(value), sequence }
   } catch (cause) {
     signal.throwIfAborted()
@@ -45,7 +43,11 @@ async function lookUp(
   }
 }
 
-export async function resolveChain(path: string, source: NameSource, signal: AbortSignal): Promise<ResolvedName> {
+/**
+ * Follows IPNS records and DNSLinks from `/ipns/NAME/PATH` to a CID, and caches nothing. Throws BAD_REQUEST for an
+ * invalid path, and IPFS_FAILED if a lookup fails.
+ */
+export async function resolveName(path: string, source: NameSource, signal: AbortSignal): Promise<ResolvedName> {
   let at = parseNamePath(path)
   const name = at.root
   const failure = (problem: string) =>

@@ -39,7 +39,12 @@ export async function lookUpName(path: string, lookup: NameLookup): Promise<Reso
     throw new ClusterError('IPFS_FAILED', { why })
   }
   const source: NameSource = {
-    ipnsRecords: async (key) => (await lookup.network())?.ipnsRecords(key, lookup.signal) ?? [],
+    async ipnsRecord(key) {
+      // Most peers never look up a name, and so need not load the IPNS library.
+      const { bestRecord } = await import('./name-record.ts')
+      const network = await lookup.network()
+      return bestRecord(key, (await network?.ipnsRecords(key, lookup.signal)) ?? [])
+    },
     resolve: (subPath) => resolveSubPath(subPath, lookup),
   }
   return resolveName(path, source, lookup.signal)
