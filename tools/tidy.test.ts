@@ -153,12 +153,13 @@ describe('the directories of core', () => {
   })
 
   it('make IPFS give up content only in retention, whose index lists every way', () => {
-    const removing = files.filter((file) => /\bipfs\.(unpin|repoGc)\(/.test(read(file)))
+    const removing = files.filter((file) => /\bipfs\.(unpin|unpinTemporary|repoGc)\(/.test(read(file)))
     expect(removing.map((file) => file.slice(SRC.length)).sort()).toEqual([
       'blocks/store/lease-nodes.ts',
-      // It only passes on the calls of the others.
+      // These only pass on the calls of the others.
       'capacity/space-guard.ts',
       'capacity/write-watch.ts',
+      'common/connector.ts',
       'retention/collect.ts',
       'retention/replicas.ts',
     ])
