@@ -15,6 +15,8 @@ const ALLOWED = [
   /^packages\/core\/src\/(common\/own-pins|accounts\/pin-needs)\.ts$/,
   // Recognizes the effect of an unpin in the pin store.
   /^packages\/consensus-raft\/src\/session\/read-your-writes\.ts$/,
+  // A connector gets the combined pin, and trusts only the origins of the administrator.
+  /^packages\/ipfs-connector\/src\/embedded\/origins\.ts$/,
   // Leaves the keys out of the index.
   /^packages\/pinset\/src\/index-keys\.ts$/,
   // Readers of exports, backups and printed pins.
