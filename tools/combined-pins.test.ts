@@ -12,7 +12,7 @@ const ALLOWED = [
   // The state machine, which combines them.
   /^packages\/accounts\/src\/(combine|versions)\.ts$/,
   // The views for a peer's services, and for its tracker.
-  /^packages\/core\/src\/(common\/own-pins|accounts\/pin-needs)\.ts$/,
+  /^packages\/core\/src\/(common\/own-pins|services\/accounts\/pin-needs)\.ts$/,
   // Recognizes the effect of an unpin in the pin store.
   /^packages\/consensus-raft\/src\/session\/read-your-writes\.ts$/,
   // A connector gets the combined pin, and trusts only the origins of the administrator.

@@ -128,26 +128,35 @@ function cyclesIn(graph: ReadonlyMap<string, readonly string[]>): string[] {
 
 describe('the directories of core', () => {
   const SRC = 'packages/core/src/'
-  const directoryOf = (file: string): string => file.slice(SRC.length).split('/')[0] ?? ''
-  const files = sources.filter((file) => file.startsWith(SRC) && !/\.ts$|^testing$/.test(directoryOf(file)))
+  const groupOf = (file: string): string => file.slice(SRC.length).split('/')[0] ?? ''
+  /** Such as `storage/blocks`, or the group for a file that lies directly in it. */
+  const directoryOf = (file: string): string => posix.dirname(file.slice(SRC.length)).split('/').slice(0, 2).join('/')
+  const files = sources.filter((file) => file.startsWith(SRC) && !/\.ts$|^testing$/.test(groupOf(file)))
   const crossings = files
+    .filter((file) => groupOf(file) !== 'node')
     .flatMap((file) => localImportsOf(file).map((target) => ({ file, target })))
     .filter(({ file, target }) => directoryOf(file) !== directoryOf(target))
-  const order = [...read('packages/core/README.md').matchAll(/^\| `(\w+)\/` \|/gm)].map(([, name]) => name)
+  const groups = [...read('packages/core/README.md').matchAll(/^\| `(\w+)\/` \|/gm)].map(([, name]) => name)
 
-  it('are those in the table in its README', () => {
-    expect(new Set(files.map(directoryOf))).toEqual(new Set(order))
+  it('belong to the groups in the table in its README', () => {
+    expect(new Set(files.map(groupOf))).toEqual(new Set(groups))
   })
 
-  it('import only those below them in that table', () => {
-    const rank = (file: string) => order.indexOf(directoryOf(file))
+  it('import only from their own group and those below it in that table', () => {
+    const rank = (file: string) => groups.indexOf(groupOf(file))
     expect(crossings.filter(({ file, target }) => rank(target) < rank(file))).toEqual([])
   })
 
+  it('form no cycle within a group', () => {
+    const imports = [...Map.groupBy(crossings, ({ file }) => directoryOf(file))]
+    const graph = new Map(imports.map(([from, all]) => [from, all.map(({ target }) => directoryOf(target))]))
+    expect(cyclesIn(graph)).toEqual([])
+  })
+
   it('use a capability only through its index.ts, except for the wiring in node', () => {
-    const wrong = crossings.filter(({ file, target }) => {
+    const wrong = crossings.filter(({ target }) => {
       const index = `${SRC}${directoryOf(target)}/index.ts`
-      return directoryOf(file) !== 'node' && sources.includes(index) && target !== index
+      return sources.includes(index) && target !== index
     })
     expect(wrong).toEqual([])
   })
@@ -155,19 +164,19 @@ describe('the directories of core', () => {
   it('make IPFS give up content only in retention, whose index lists every way', () => {
     const removing = files.filter((file) => /\bipfs\.(unpin|unpinTemporary|repoGc)\(/.test(read(file)))
     expect(removing.map((file) => file.slice(SRC.length)).sort()).toEqual([
-      'blocks/store/lease-nodes.ts',
       // These only pass on the calls of the others.
       'capacity/space-guard.ts',
       'capacity/write-watch.ts',
       'common/connector.ts',
-      'retention/collect.ts',
-      'retention/replicas.ts',
+      'replication/retention/collect.ts',
+      'replication/retention/replicas.ts',
+      'storage/blocks/store/lease-nodes.ts',
     ])
   })
 
   it('do not import raft, except for node', () => {
     const importsRaft = (file: string) => importsOf(file).some((name) => /^@cluster\/(consensus-)?raft\b/.test(name))
-    expect(files.filter((file) => directoryOf(file) !== 'node' && importsRaft(file))).toEqual([])
+    expect(files.filter((file) => groupOf(file) !== 'node' && importsRaft(file))).toEqual([])
   })
 })
 

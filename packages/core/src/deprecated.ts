@@ -46,6 +46,10 @@ export {
   /** @deprecated An internal. */
   stateHash,
 } from '@cluster/pinset'
+export {
+  /** @deprecated Use `adminStateFile`. */
+  adminStateFile as upkeepFile,
+} from './membership/peers/admin-state-file.ts'
 export type {
   /** @deprecated Use `PeerAdapters`. */
   PeerAdapters as PeerEdges,
@@ -68,7 +72,3 @@ export {
   /** @deprecated An internal. */
   type ReadGateDeps,
 } from './node/read-gate.ts'
-export {
-  /** @deprecated Use `adminStateFile`. */
-  adminStateFile as upkeepFile,
-} from './peers/admin-state-file.ts'

@@ -4,7 +4,7 @@ import * as dagPb from '@ipld/dag-pb'
 import { UnixFS } from 'ipfs-unixfs'
 import { CID } from 'multiformats/cid'
 import { expect, it, onTestFinished } from 'vitest'
-import { RENEW_MS, ROOTS_MAX, RootProvider } from '../src/providing/root-provider.ts'
+import { RENEW_MS, ROOTS_MAX, RootProvider } from '../src/services/providing/root-provider.ts'
 import { account, backupOf, onePeer } from './accounts/support.ts'
 import { FakeIpfs } from './support/fake-ipfs.ts'
 

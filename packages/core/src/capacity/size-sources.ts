@@ -10,8 +10,8 @@ import {
 } from '@cluster/interface'
 import { Batches, within } from '@cluster/runtime'
 import type { CompleteConnector } from '../common/connector.ts'
-import { SIZES_PER_CALL } from '../rpc/methods.ts'
-import type { RemotePeers } from '../rpc/remote-peers.ts'
+import { SIZES_PER_CALL } from '../common/rpc/methods.ts'
+import type { RemotePeers } from '../common/rpc/remote-peers.ts'
 import { sizeFromRoot } from './root-size.ts'
 import type { StoredSize } from './size-store.ts'
 

@@ -13,7 +13,7 @@ import {
   type PinsetSync,
 } from '@cluster/interface'
 import { Deadline } from '@cluster/runtime'
-import type { ClusterSettings } from '../settings/cluster.ts'
+import type { ClusterSettings } from './settings/cluster.ts'
 
 /** How long a request waits for a provider without a leader to merge the writes that it has heard of. */
 const SYNC_WAIT_MS = 10_000

@@ -65,6 +65,8 @@ import type {
 } from '@cluster/interface'
 import { pinOf } from '@cluster/interface'
 import type { Evaluation } from '@cluster/interface/health'
+import type { LocalOption } from '../common/rpc/remote-peers.ts'
+import type { LiveSettings } from '../common/settings/cluster.ts'
 import {
   addBlocks,
   addInput,
@@ -75,10 +77,8 @@ import {
   fileAt,
   totalRepoStat,
   verifyAll,
-} from '../content/index.ts'
-import { purgeAll } from '../history/purge.ts'
-import type { LocalOption } from '../rpc/remote-peers.ts'
-import type { LiveSettings } from '../settings/cluster.ts'
+} from '../services/content/index.ts'
+import { purgeAll } from '../storage/history/purge.ts'
 import type { Tasks } from './tasks.ts'
 import type { Parts } from './wiring/services.ts'
 

@@ -7,7 +7,7 @@ import {
 } from '@cluster/consensus-raft'
 import type { Configuration, RaftNode } from '@cluster/raft'
 import { completeConnector } from '../common/connector.ts'
-import { completeRemotePeers } from '../rpc/supplied.ts'
+import { completeRemotePeers } from '../common/rpc/supplied.ts'
 import { type AssembledPeer, assemblePeer } from './assemble.ts'
 import type { PeerAdapters, PeerSettings } from './peer-adapters.ts'
 

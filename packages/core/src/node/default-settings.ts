@@ -1,10 +1,10 @@
 import { consensusSettingsOf, raftInit, raftSection } from '@cluster/consensus-raft'
-import { diskConfig, informersInit, pinQueueConfig, tagsConfig } from '../monitor/informer/config.ts'
-import { DEFAULT_CHECK_INTERVAL_MS } from '../monitor/section.ts'
-import { DEFAULT_ALLOCATE_BY } from '../placement/allocator/section.ts'
-import { defaultClusterSettings } from '../settings/cluster.ts'
-import { defaultHistorySettings } from '../settings/history.ts'
-import { defaultTrackerConfig } from '../tracker/config.ts'
+import { defaultClusterSettings } from '../common/settings/cluster.ts'
+import { defaultHistorySettings } from '../common/settings/history.ts'
+import { diskConfig, informersInit, pinQueueConfig, tagsConfig } from '../membership/monitor/informer/config.ts'
+import { DEFAULT_CHECK_INTERVAL_MS } from '../membership/monitor/section.ts'
+import { DEFAULT_ALLOCATE_BY } from '../replication/placement/allocator/section.ts'
+import { defaultTrackerConfig } from '../storage/tracker/config.ts'
 import type { PeerSettings } from './compose.ts'
 
 /** The settings of a peer without a configuration file, which equal those that `ipfs-cluster-service init` writes. */

@@ -1,7 +1,7 @@
 import type { Clock, Logger, PeerId } from '@cluster/interface'
 import { callAll } from '@cluster/runtime'
-import type { PubSub } from '../monitor/pubsub.ts'
-import type { PeerClient } from '../rpc/rpc-remote-peers.ts'
+import type { PeerClient } from '../common/rpc/rpc-remote-peers.ts'
+import type { PubSub } from '../membership/monitor/pubsub.ts'
 
 /** The subscriber of each topic. The RPC server, which exists first, delivers to them. */
 export type Subscribers = Map<string, (data: Uint8Array, from: PeerId) => void>

@@ -1,5 +1,5 @@
 import type { Libp2p } from '@libp2p/interface'
-import type { PubSub } from '../monitor/pubsub.ts'
+import type { PubSub } from '../membership/monitor/pubsub.ts'
 
 interface Message {
   readonly type: string

@@ -22,8 +22,8 @@ import { Libp2pTransport } from '@cluster/raft'
 import { CLUSTER_RPC_PROTOCOL, RpcClient, RpcServer, streamOpener } from '@cluster/rpc'
 import { within } from '@cluster/runtime'
 import type { Libp2p } from '@libp2p/interface'
-import { peerMethods } from '../rpc/methods.ts'
-import { createRemotePeers } from '../rpc/rpc-remote-peers.ts'
+import { peerMethods } from '../common/rpc/methods.ts'
+import { createRemotePeers } from '../common/rpc/rpc-remote-peers.ts'
 import type { ClusterNetwork } from './network.ts'
 
 const ID_TIMEOUT_MS = 5_000

@@ -12,8 +12,8 @@ import type {
   Startable,
 } from '@cluster/interface'
 import type { Libp2p } from '@libp2p/interface'
-import type { RemotePeers } from '../rpc/remote-peers.ts'
-import type { ClusterSettings } from '../settings/cluster.ts'
+import type { RemotePeers } from '../common/rpc/remote-peers.ts'
+import type { ClusterSettings } from '../common/settings/cluster.ts'
 import type { ClusterNetwork } from './network.ts'
 import type { PeerAdapters, PeerSettings } from './peer-adapters.ts'
 

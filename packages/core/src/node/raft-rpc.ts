@@ -1,8 +1,8 @@
 import { decodeLogStatus, encodeLogStatus, type LogStatusHandler, type RequestLogStatus } from '@cluster/consensus-raft'
 import type { Handlers, RpcClient } from '@cluster/rpc'
-import type { PeerMethods } from '../rpc/methods.ts'
-import { peerHandlers } from '../rpc/rpc-handlers.ts'
-import { completeLocalPeer, type SuppliedLocalPeer } from '../rpc/supplied.ts'
+import type { PeerMethods } from '../common/rpc/methods.ts'
+import { peerHandlers } from '../common/rpc/rpc-handlers.ts'
+import { completeLocalPeer, type SuppliedLocalPeer } from '../common/rpc/supplied.ts'
 
 /** Creates the RPC handlers for a peer from `composePeer`. `local` may throw while the peer is starting. */
 export const rpcHandlers = (

@@ -1,7 +1,7 @@
 import type { Startable } from '@cluster/interface'
 import { Loop } from '@cluster/runtime'
-import { decodePing } from '../peers/identity.ts'
-import { type IntervalKey, LIVE_SETTINGS, type LiveSettings } from '../settings/cluster.ts'
+import { type IntervalKey, LIVE_SETTINGS, type LiveSettings } from '../common/settings/cluster.ts'
+import { decodePing } from '../membership/peers/identity.ts'
 import type { Parts } from './wiring/services.ts'
 
 /** The background work of a peer, and the events by which one task wakes another. */

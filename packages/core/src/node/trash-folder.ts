@@ -2,8 +2,8 @@ import { existsSync } from 'node:fs'
 import { mkdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { DataFolder } from '@cluster/interface'
-import { levelHistoryStores, plansIn } from '../history/stores.ts'
-import type { TrashStore } from '../retention/index.ts'
+import type { TrashStore } from '../replication/retention/index.ts'
+import { levelHistoryStores, plansIn } from '../storage/history/stores.ts'
 
 /**
  * The trash in a data directory. Call this before the history is opened, and `open` afterwards.

@@ -2,7 +2,7 @@ import { ClusterError, IpfsPinStatus, pinOf, TrackerStatus } from '@cluster/inte
 import { unlessAborted } from '@cluster/runtime'
 import { eventually } from '@cluster/testkit'
 import { describe, expect, it, vi } from 'vitest'
-import { collectUnattended } from '../../src/content/index.ts'
+import { collectUnattended } from '../../src/services/content/index.ts'
 import { cidOf } from '../support/cids.ts'
 import type { FakeIpfs } from '../support/fake-ipfs.ts'
 import { LibraryPeer } from '../support/library-peer.ts'

@@ -1,7 +1,7 @@
 import { ADMIN_ACCOUNT, followedPath, type ResolvedName, type ResolveNameOptions } from '@cluster/interface'
 import { eventually } from '@cluster/testkit'
 import { assert, expect, it } from 'vitest'
-import { AccountRequests } from '../../src/accounts/view/requests.ts'
+import { AccountRequests } from '../../src/services/accounts/view/requests.ts'
 import { cidOf } from '../support/cids.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
 import { ALL, account, onePeer } from './support.ts'

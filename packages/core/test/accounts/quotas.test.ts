@@ -9,7 +9,7 @@ import {
 } from '@cluster/interface'
 import { eventually, VirtualClock } from '@cluster/testkit'
 import { expect, it, vi } from 'vitest'
-import { promptSources } from '../../src/accounts/view/uploads.ts'
+import { promptSources } from '../../src/services/accounts/view/uploads.ts'
 import { cidOf } from '../support/cids.ts'
 import { addOptions } from '../support/uploads.ts'
 import { ALL, account, cidsOf, flat, onePeer, reaches } from './support.ts'

@@ -1,7 +1,7 @@
 import type { AddOptions, ClusterApi } from '@cluster/interface'
 import { eventually } from '@cluster/testkit'
 import { expect, it, vi } from 'vitest'
-import { PinService } from '../../src/pins/index.ts'
+import { PinService } from '../../src/services/pins/index.ts'
 import { addOptions } from '../support/uploads.ts'
 import { ALL, account, cidsOf, onePeer } from './support.ts'
 

@@ -1,6 +1,6 @@
 import { type CidText, pinOf } from '@cluster/interface'
 import { expect, it } from 'vitest'
-import type { AdoptionStage, AdoptionStore } from '../../src/adoption/store.ts'
+import type { AdoptionStage, AdoptionStore } from '../../src/storage/adoption/store.ts'
 import { Peers } from '../history/peers.ts'
 import { cidOf } from '../support/cids.ts'
 

@@ -1,7 +1,7 @@
 import { pause } from '@cluster/runtime'
 import { VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
-import { GroupCommit } from '../../src/blocks/store/group-commit.ts'
+import { GroupCommit } from '../../src/storage/blocks/store/group-commit.ts'
 
 it.each([
   ['writes the batches of a lone uploader at once', [0, 11, 22], ['1 at 0', '1 at 11', '1 at 22']],

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { parseCid } from '@cluster/interface/forms'
 import { MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { VerifiedBlocks, verifiedFile } from '../../src/blocks/index.ts'
+import { VerifiedBlocks, verifiedFile } from '../../src/storage/blocks/index.ts'
 import { completeFake } from '../support/connector.ts'
 
 const CID = 'QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn'

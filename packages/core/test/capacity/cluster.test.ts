@@ -1,6 +1,6 @@
 import { type AddOptions, ClusterError, type Pin, pinOf } from '@cluster/interface'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { candidatesFor } from '../../src/placement/allocation.ts'
+import { candidatesFor } from '../../src/replication/placement/allocation.ts'
 import { cidOf } from '../support/cids.ts'
 import { addOptions, collect, file, upload } from '../support/uploads.ts'
 import { PEERS, type Peer, World } from '../support/world.ts'

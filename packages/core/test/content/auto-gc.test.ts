@@ -1,6 +1,6 @@
 import { pinOf } from '@cluster/interface'
 import { afterEach, expect, it, vi } from 'vitest'
-import { defaultHistorySettings } from '../../src/settings/history.ts'
+import { defaultHistorySettings } from '../../src/common/settings/history.ts'
 import { DagIpfs } from '../support/dag-ipfs.ts'
 import { addOptions, collect, file, upload } from '../support/uploads.ts'
 import { World } from '../support/world.ts'

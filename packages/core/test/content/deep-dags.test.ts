@@ -3,7 +3,7 @@ import * as dagCbor from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
 import { beforeEach, expect, it } from 'vitest'
-import { entriesAt } from '../../src/content/files.ts'
+import { entriesAt } from '../../src/services/content/files.ts'
 import { blocks, bytesOf, counts, deps, directory, leaf, node, open, put, shard } from '../support/dags.ts'
 
 const DEPTH = 20_000

@@ -9,7 +9,7 @@ import * as dagPb from '@ipld/dag-pb'
 import { UnixFS } from 'ipfs-unixfs'
 import type { CID } from 'multiformats/cid'
 import { beforeEach, expect, it, onTestFinished } from 'vitest'
-import { dagAt, entriesAt } from '../../src/content/files.ts'
+import { dagAt, entriesAt } from '../../src/services/content/files.ts'
 import {
   blocks,
   bytesOf,

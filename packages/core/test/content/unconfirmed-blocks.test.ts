@@ -1,6 +1,6 @@
 import { ClusterError, type GcOptions, type PeerId, PinType, pinOf } from '@cluster/interface'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { collectUnattended } from '../../src/content/index.ts'
+import { collectUnattended } from '../../src/services/content/index.ts'
 import { dagOf, noise } from '../capacity/dags.ts'
 import { cidOf } from '../support/cids.ts'
 import { file } from '../support/uploads.ts'

@@ -1,8 +1,8 @@
 import { type PinsetCheck, PinType, pinOf, TrackerStatus } from '@cluster/interface'
 import { settle } from '@cluster/testkit'
 import { afterEach, describe, expect, it } from 'vitest'
-import { SAMPLE_INTERVAL_MS } from '../../src/blocks/check/scrubber.ts'
-import { decodePinsetCheck, encodePinsetCheck } from '../../src/rpc/pinset-check.ts'
+import { decodePinsetCheck, encodePinsetCheck } from '../../src/common/rpc/pinset-check.ts'
+import { SAMPLE_INTERVAL_MS } from '../../src/storage/blocks/check/scrubber.ts'
 import { cidOf } from '../support/cids.ts'
 import { PEERS, World } from '../support/world.ts'
 

@@ -1,7 +1,7 @@
 import { pinOf, storedPinJson } from '@cluster/interface'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { isBackupChunk } from '../../src/gateway/blocks/backups.ts'
+import { isBackupChunk } from '../../src/services/gateway/blocks/backups.ts'
 import { ALL, account, backupOf, onePeer } from '../accounts/support.ts'
 import { blocks, leaf, node } from '../support/dags.ts'
 

@@ -1,8 +1,8 @@
 import { ADMIN_ACCOUNT, addOptionsOf, PinType } from '@cluster/interface'
 import { VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
-import { outdatedPeers } from '../../src/gateway/takedowns/outdated-peers.ts'
-import { siteKeysOf } from '../../src/gateway/takedowns/site-roots.ts'
+import { outdatedPeers } from '../../src/services/gateway/takedowns/outdated-peers.ts'
+import { siteKeysOf } from '../../src/services/gateway/takedowns/site-roots.ts'
 import { ALL, account, flat, once, onePeer, reaches } from '../accounts/support.ts'
 
 const [WWW, OTHER] = ['/ipns/www.example.org', '/ipns/other.example.org']

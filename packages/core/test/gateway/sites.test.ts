@@ -10,7 +10,7 @@ import {
 import { withTrailer } from '@cluster/runtime/backup'
 import { eventually } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { recordCid } from '../../src/gateway/records.ts'
+import { recordCid } from '../../src/services/gateway/records.ts'
 import { ALL, account, backupOf, flat, once, onePeer, ROOT, reaches } from '../accounts/support.ts'
 import { cidOf } from '../support/cids.ts'
 import { LibraryPeer } from '../support/library-peer.ts'

@@ -1,9 +1,9 @@
 import { type BulkLine, type CidText, ClusterError, pinOf, type RestoredPin } from '@cluster/interface'
 import fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
-import { memoryHistoryStores } from '../../src/history/stores.ts'
-import { BATCH_MAX } from '../../src/pins/bulk/plan.ts'
-import { ReadAhead } from '../../src/pins/bulk/read-ahead.ts'
+import { BATCH_MAX } from '../../src/services/pins/bulk/plan.ts'
+import { ReadAhead } from '../../src/services/pins/bulk/read-ahead.ts'
+import { memoryHistoryStores } from '../../src/storage/history/stores.ts'
 import { cidOf } from '../support/cids.ts'
 import { each, Peers } from './peers.ts'
 

@@ -2,7 +2,7 @@ import { decodeLogOp, encodeLogOp } from '@cluster/consensus-raft'
 import { pinOf } from '@cluster/interface'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { formatOperation, parseOperation } from '../../src/history/operation.ts'
+import { formatOperation, parseOperation } from '../../src/storage/history/operation.ts'
 import { cidOf } from '../support/cids.ts'
 
 const operations = fc.record({

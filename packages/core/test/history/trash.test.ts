@@ -1,7 +1,7 @@
 import { ADMIN_ACCOUNT, type BulkChange, nanosOf, PinKey, PinType, pinOf } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
 import { describe, expect, it, vi } from 'vitest'
-import { BATCH_MAX } from '../../src/pins/bulk/plan.ts'
+import { BATCH_MAX } from '../../src/services/pins/bulk/plan.ts'
 import { ALL, account, flat, onePeer, ROOT } from '../accounts/support.ts'
 import { cidOf } from '../support/cids.ts'
 import { each, Peers } from './peers.ts'

@@ -1,7 +1,7 @@
 import { type BulkChange, type CidText, nanosOf, type Pin, pinOf } from '@cluster/interface'
 import { isPart, withNeeds } from '@cluster/pinset'
 import { describe, expect, it } from 'vitest'
-import { memoryHistoryStores } from '../../src/history/stores.ts'
+import { memoryHistoryStores } from '../../src/storage/history/stores.ts'
 import { cidOf } from '../support/cids.ts'
 import { addOptions, file, upload } from '../support/uploads.ts'
 import { each, Peers } from './peers.ts'

@@ -1,6 +1,6 @@
 import type { Metric } from '@cluster/interface'
 import { expect, it } from 'vitest'
-import { MetricHistories } from '../../src/monitor/history.ts'
+import { MetricHistories } from '../../src/membership/monitor/history.ts'
 
 const MINUTE = 60_000
 const metric = (peer: string, time: number, value: string): Metric => ({

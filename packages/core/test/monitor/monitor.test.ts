@@ -1,9 +1,9 @@
 import type { Alert, Clock, Metric, PeerId } from '@cluster/interface'
 import { MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { beforeEach, describe, expect, it } from 'vitest'
-import { MetricStore } from '../../src/monitor/metric-store.ts'
-import { PubSubMonitor } from '../../src/monitor/monitor.ts'
-import { encodePing } from '../../src/peers/index.ts'
+import { MetricStore } from '../../src/membership/monitor/metric-store.ts'
+import { PubSubMonitor } from '../../src/membership/monitor/monitor.ts'
+import { encodePing } from '../../src/membership/peers/index.ts'
 import { amongMembers } from '../support/policy.ts'
 import { jsonMetrics } from '../support/world.ts'
 

@@ -1,7 +1,7 @@
 import { pinOf } from '@cluster/interface'
 import { settle } from '@cluster/testkit'
 import { afterEach, expect, it } from 'vitest'
-import { TagsInformer } from '../../src/monitor/informer/tags.ts'
+import { TagsInformer } from '../../src/membership/monitor/informer/tags.ts'
 import { cidOf } from '../support/cids.ts'
 import { testSettings, World } from '../support/world.ts'
 

@@ -1,7 +1,7 @@
 import { ClusterError, pinOf, TrackerStatus } from '@cluster/interface'
 import { settle } from '@cluster/testkit'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { type SourcesDeps, sourcesOf } from '../../src/peers/sources.ts'
+import { type SourcesDeps, sourcesOf } from '../../src/membership/peers/sources.ts'
 import { cidOf } from '../support/cids.ts'
 import { World } from '../support/world.ts'
 

@@ -1,8 +1,8 @@
 import type { Metric, MultiaddrText } from '@cluster/interface'
 import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { beforeEach, describe, expect, it } from 'vitest'
-import { encodePing } from '../../src/peers/identity.ts'
-import { SwarmLinks, type SwarmLinksDeps } from '../../src/peers/swarms.ts'
+import { encodePing } from '../../src/membership/peers/identity.ts'
+import { SwarmLinks, type SwarmLinksDeps } from '../../src/membership/peers/swarms.ts'
 import { completeFake } from '../support/connector.ts'
 
 const INTERVAL_MS = 30_000

@@ -1,7 +1,7 @@
 import type { Metric, PeerId } from '@cluster/interface'
 import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
-import { TrustedNodes } from '../../src/peers/trusted-nodes.ts'
+import { TrustedNodes } from '../../src/membership/peers/trusted-nodes.ts'
 
 async function start({ findsPeersByMetrics = false } = {}) {
   const clock = new VirtualClock()

@@ -2,7 +2,7 @@ import { IpfsPinStatus, type Pin, PinType, pinOf } from '@cluster/interface'
 import { settle } from '@cluster/testkit'
 import { CID } from 'multiformats/cid'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { linkNodes } from '../../src/content/adder/sharding.ts'
+import { linkNodes } from '../../src/services/content/adder/sharding.ts'
 import { cidOf } from '../support/cids.ts'
 import { PEERS, World } from '../support/world.ts'
 

@@ -1,7 +1,7 @@
 import { type CidText, type Pin, PinType, pinOf } from '@cluster/interface'
 import { CID } from 'multiformats/cid'
 import { expect, it, onTestFinished } from 'vitest'
-import { linkNodes } from '../../src/content/adder/sharding.ts'
+import { linkNodes } from '../../src/services/content/adder/sharding.ts'
 import { cidOf } from '../support/cids.ts'
 import { World } from '../support/world.ts'
 

@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import type { Clock } from '@cluster/interface'
 import { MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
-import { SteadyClock, type TrustedTime, type TrustedTimeStore } from '../../src/pins/expiry/steady-clock.ts'
-import { trustedTimeFile } from '../../src/pins/expiry/trusted-time-file.ts'
+import { SteadyClock, type TrustedTime, type TrustedTimeStore } from '../../src/services/pins/expiry/steady-clock.ts'
+import { trustedTimeFile } from '../../src/services/pins/expiry/trusted-time-file.ts'
 
 const MINUTE = 60_000
 const DAY = 1_440 * MINUTE

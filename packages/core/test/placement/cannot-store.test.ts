@@ -1,6 +1,6 @@
 import { ClusterError, pinOf, TrackerStatus } from '@cluster/interface'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { stateOfStatus } from '../../src/replicas/report.ts'
+import { stateOfStatus } from '../../src/replication/replicas/report.ts'
 import { cidOf } from '../support/cids.ts'
 import { addOptions, collect, file, upload } from '../support/uploads.ts'
 import { PEERS, World } from '../support/world.ts'

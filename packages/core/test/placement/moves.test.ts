@@ -1,6 +1,6 @@
 import { ClusterError, type PeerId, pinOf } from '@cluster/interface'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { assessDeparture } from '../../src/placement/reconciler/departure.ts'
+import { assessDeparture } from '../../src/replication/placement/reconciler/departure.ts'
 import { cidOf } from '../support/cids.ts'
 import { PEERS, World, type WorldOptions } from '../support/world.ts'
 

@@ -1,8 +1,8 @@
 import { type CidText, type PeerId, pinOf } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { lacksMethod } from '../../src/rpc/lacks-method.ts'
-import { completeLocalPeer } from '../../src/rpc/supplied.ts'
+import { lacksMethod } from '../../src/common/rpc/lacks-method.ts'
+import { completeLocalPeer } from '../../src/common/rpc/supplied.ts'
 import { cidOf } from '../support/cids.ts'
 import { PEERS, type Peer, World } from '../support/world.ts'
 

@@ -1,8 +1,8 @@
 import { nanosOf, pinOf } from '@cluster/interface'
 import { VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
-import { LastSeen } from '../../src/replicas/last-seen.ts'
-import { Report } from '../../src/replicas/report.ts'
+import { LastSeen } from '../../src/replication/replicas/last-seen.ts'
+import { Report } from '../../src/replication/replicas/report.ts'
 import { cidOf } from '../support/cids.ts'
 
 const pinAt = (ms: number) => ({ ...pinOf(cidOf(`${ms}`)), timestamp: nanosOf(ms) })

@@ -1,6 +1,11 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { DEVIATIONS, decodeReportChunk, decodeReportRequest, RECONCILER_ROLES } from '../../src/rpc/replica-report.ts'
+import {
+  DEVIATIONS,
+  decodeReportChunk,
+  decodeReportRequest,
+  RECONCILER_ROLES,
+} from '../../src/common/rpc/replica-report.ts'
 
 const chunk = fc.oneof(
   fc.record({ type: fc.constant('head'), role: fc.constantFrom(...RECONCILER_ROLES), notes: fc.array(fc.string()) }),

@@ -1,6 +1,8 @@
 import { CLUSTER_RPC_PROTOCOL, RpcClient } from '@cluster/rpc'
 import { VirtualClock } from '@cluster/testkit'
 import { expect, expectTypeOf, it } from 'vitest'
+import { lacksMethod } from '../../src/common/rpc/lacks-method.ts'
+import { completeRemotePeers } from '../../src/common/rpc/supplied.ts'
 import {
   createRemotePeers,
   type LocalPeer,
@@ -9,8 +11,6 @@ import {
   type RemotePeers,
   rpcHandlers,
 } from '../../src/index.ts'
-import { lacksMethod } from '../../src/rpc/lacks-method.ts'
-import { completeRemotePeers } from '../../src/rpc/supplied.ts'
 
 const RELEASED = [
   'id',

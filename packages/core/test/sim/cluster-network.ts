@@ -1,5 +1,5 @@
 import type { MultiaddrText, PeerId } from '@cluster/interface'
-import type { PubSub } from '../../src/monitor/pubsub.ts'
+import type { PubSub } from '../../src/membership/monitor/pubsub.ts'
 import { type ClusterNetwork, standaloneNetwork } from '../../src/node/network.ts'
 import type { Endpoint, Network } from './network.ts'
 import { rpcClient } from './rpc.ts'

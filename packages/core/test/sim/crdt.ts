@@ -3,7 +3,7 @@ import { memoryStores } from '@cluster/pinset'
 import { pause } from '@cluster/runtime'
 import { MemoryLevel } from 'memory-level'
 import { type CrdtAdapters, CrdtProvider, type CrdtSession } from '../../../consensus-crdt/src/provider.ts'
-import type { PubSub } from '../../src/monitor/pubsub.ts'
+import type { PubSub } from '../../src/membership/monitor/pubsub.ts'
 import type { ConsensusFactory } from '../../src/node/peer-options.ts'
 import type { Endpoint, Network } from './network.ts'
 

@@ -27,7 +27,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: 99,
     edits: [
       {
-        file: 'placement/drain.ts',
+        file: 'replication/placement/drain.ts',
         right: "await adminStates.set('drain', peer, NEVER_EXPIRES)",
         wrong:
           "if (adminStates.has('drain', peer) && first.movable === 0) return\nawait adminStates.set('drain', peer, NEVER_EXPIRES)",
@@ -40,7 +40,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: SCRIPTED_SEED,
     edits: [
       {
-        file: 'placement/reconciler/leave.ts',
+        file: 'replication/placement/reconciler/leave.ts',
         right: 'if (departure.movable > 0 && ',
         wrong: 'if (departure.unplaced === 0) return true\nif (departure.movable > 0 && ',
       },
@@ -52,7 +52,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: 665,
     edits: [
       {
-        file: 'placement/reconciler/departure.ts',
+        file: 'replication/placement/reconciler/departure.ts',
         right: 'if (isEverywhere(pin)) counts.everywhere++',
         wrong: 'if (isEverywhere(pin)) return void counts.everywhere++',
       },
@@ -64,7 +64,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: 1,
     edits: [
       {
-        file: 'replicas/observed.ts',
+        file: 'replication/replicas/observed.ts',
         right: 'if (isConfirmed(state)) all.push',
         wrong: "if (state !== 'unknown' && isAllocatedTo(pin, name)) all.push",
       },
@@ -75,7 +75,11 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     violates: ['repair', 'convergence'],
     seed: 5362,
     edits: [
-      { file: 'placement/reconciler/plan.ts', right: "if (cannotStore(state)) return 'cannot-store'", wrong: '' },
+      {
+        file: 'replication/placement/reconciler/plan.ts',
+        right: "if (cannotStore(state)) return 'cannot-store'",
+        wrong: '',
+      },
     ],
   },
   'trusts-cut-list': {
@@ -94,7 +98,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     bug: 'the content of a bulk removal is freed at once',
     violates: ['undo'],
     seed: 5056,
-    edits: [{ file: 'pins/bulk/apply.ts', right: 'hasGrace: !purges', wrong: 'hasGrace: false' }],
+    edits: [{ file: 'services/pins/bulk/apply.ts', right: 'hasGrace: !purges', wrong: 'hasGrace: false' }],
   },
   'ignores-checksum': {
     bug: 'a restore does not compare the checksum of its backup',
@@ -120,7 +124,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: 97,
     edits: [
       {
-        file: 'accounts/leader/observe.ts',
+        file: 'services/accounts/leader/observe.ts',
         right: 'replicationOf(request.replicationFactorMin, replicas)',
         wrong: 'replicationOf(1, replicas)',
       },
@@ -132,12 +136,12 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: 21,
     edits: [
       {
-        file: 'placement/reconciler/coordinator.ts',
+        file: 'replication/placement/reconciler/coordinator.ts',
         right: 'if (hasEarlierReconciler(deps)) return',
         wrong: 'return',
       },
       {
-        file: 'peers/connectivity.ts',
+        file: 'membership/peers/connectivity.ts',
         right: 'isReachedByOthers(peer: PeerId): boolean {',
         wrong: 'isReachedByOthers(peer: PeerId): boolean { return false',
       },
@@ -149,7 +153,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: SCRIPTED_SEED,
     edits: [
       {
-        file: 'placement/reconciler/plan.ts',
+        file: 'replication/placement/reconciler/plan.ts',
         right: 'if (cannotStore(state))',
         wrong: "if (cannotStore(state) && state !== 'read-only')",
       },
@@ -159,7 +163,9 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     bug: 'a pin never returns to its maximum',
     violates: ['repair'],
     seed: 94,
-    edits: [{ file: 'placement/reconciler/plan.ts', right: 'wantsMore = restores || ', wrong: 'wantsMore = ' }],
+    edits: [
+      { file: 'replication/placement/reconciler/plan.ts', right: 'wantsMore = restores || ', wrong: 'wantsMore = ' },
+    ],
   },
   'drops-before-copy': {
     bug: 'a rebalance drops a replica before the new one exists',
@@ -167,7 +173,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: SCRIPTED_SEED,
     edits: [
       {
-        file: 'placement/reconciler/plan.ts',
+        file: 'replication/placement/reconciler/plan.ts',
         right: '!wanted.includes(peer) && hasArrived',
         wrong: '!wanted.includes(peer) && isCovered',
       },
@@ -179,12 +185,12 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: 22,
     edits: [
       {
-        file: 'placement/allocator/balance.ts',
+        file: 'replication/placement/allocator/balance.ts',
         right: 'if (domains.spreadOf(withPeerReplaced(allocations, from, to)) >= domains.spreadOf(allocations))',
         wrong: '',
       },
       {
-        file: 'placement/reconciler/plan.ts',
+        file: 'replication/placement/reconciler/plan.ts',
         right: 'const wanted = domains.trim(staying, max)',
         wrong: 'const wanted = staying.slice(0, max)',
       },
@@ -195,26 +201,30 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     violates: ['gc'],
     seed: 240,
     edits: [
-      { file: 'retention/collect.ts', right: 'await blocksToKeep(deps, survey, { ...options, isFull })', wrong: '[]' },
+      {
+        file: 'replication/retention/collect.ts',
+        right: 'await blocksToKeep(deps, survey, { ...options, isFull })',
+        wrong: '[]',
+      },
     ],
   },
   'empty-lease': {
     bug: 'the nodes of a lease link to none of its blocks',
     violates: ['add'],
     seed: 48,
-    edits: [{ file: 'blocks/store/writer.ts', right: 'rawLinks(batches.flatMap(cidsOf))', wrong: '[]' }],
+    edits: [{ file: 'storage/blocks/store/writer.ts', right: 'rawLinks(batches.flatMap(cidsOf))', wrong: '[]' }],
   },
   'lease-ends-before-pin': {
     bug: 'a lease ends with its upload, before IPFS has pinned the content',
     violates: ['add'],
     seed: 48,
-    edits: [{ file: 'blocks/store/leases.ts', right: 'if (roots.length === 0)', wrong: 'if (true)' }],
+    edits: [{ file: 'storage/blocks/store/leases.ts', right: 'if (roots.length === 0)', wrong: 'if (true)' }],
   },
   'collects-leased': {
     bug: 'an embedded node collects the blocks of a lease whose nodes are not pinned',
     violates: ['add'],
     seed: 48,
-    edits: [{ file: 'retention/collect.ts', right: '[...keep, ...leased]', wrong: 'keep' }],
+    edits: [{ file: 'replication/retention/collect.ts', right: '[...keep, ...leased]', wrong: 'keep' }],
   },
   'keeps-interrupted': {
     bug: 'a forced collection leaves the leases of interrupted uploads',
@@ -222,7 +232,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: 18,
     edits: [
       {
-        file: 'blocks/store/leases.ts',
+        file: 'storage/blocks/store/leases.ts',
         right: 'releaseInterrupted(): void {',
         wrong: 'releaseInterrupted(): void { return',
       },
@@ -232,7 +242,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     bug: 'an automatic collection ignores the grace period',
     violates: ['trash'],
     seed: 68,
-    edits: [{ file: 'content/gc.ts', right: 'spare: emptying?.spare', wrong: 'spare: undefined' }],
+    edits: [{ file: 'services/content/gc.ts', right: 'spare: emptying?.spare', wrong: 'spare: undefined' }],
   },
   'trusts-pin-list': {
     bug: 'a listed replica counts without being read',
@@ -240,7 +250,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: 1162,
     edits: [
       {
-        file: 'replicas/own-replica.ts',
+        file: 'replication/replicas/own-replica.ts',
         right: 'const stored = await state.get(pin.cid)',
         wrong: "return 'intact'\nconst stored = undefined",
       },

@@ -1,7 +1,7 @@
 import type { PeerId } from '@cluster/interface'
 import { MemoryNetwork, type RaftTransport } from '@cluster/raft'
 import type { CID } from 'multiformats/cid'
-import type { PubSub } from '../../src/monitor/pubsub.ts'
+import type { PubSub } from '../../src/membership/monitor/pubsub.ts'
 import type { RpcService } from '../../src/node/network.ts'
 import type { ProcessClock } from './scheduler.ts'
 

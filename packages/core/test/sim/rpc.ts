@@ -3,8 +3,8 @@ import type { Codec } from '@cluster/msgpack'
 import type { CallContext, CallOptions, Method } from '@cluster/rpc'
 import { pause } from '@cluster/runtime'
 import { failureOf, remoteError } from '../../../rpc/src/remote-error.ts'
-import { peerMethods } from '../../src/rpc/methods.ts'
-import type { PeerClient } from '../../src/rpc/rpc-remote-peers.ts'
+import { peerMethods } from '../../src/common/rpc/methods.ts'
+import type { PeerClient } from '../../src/common/rpc/rpc-remote-peers.ts'
 import type { Connection, Endpoint, Network } from './network.ts'
 
 /**

@@ -1,7 +1,7 @@
 import { pinOf } from '@cluster/interface'
 import type { Method } from '@cluster/rpc'
-import { peerMethods } from '../../src/rpc/methods.ts'
-import type { PeerClient } from '../../src/rpc/rpc-remote-peers.ts'
+import { peerMethods } from '../../src/common/rpc/methods.ts'
+import type { PeerClient } from '../../src/common/rpc/rpc-remote-peers.ts'
 import { cidOf } from './cids.ts'
 import { peerIdAt, World } from './world.ts'
 

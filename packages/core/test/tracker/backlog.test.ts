@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { Backlog } from '../../src/tracker/backlog.ts'
-import { newOperation, type Operation, PLAIN_SHAPE } from '../../src/tracker/operation.ts'
+import { Backlog } from '../../src/storage/tracker/backlog.ts'
+import { newOperation, type Operation, PLAIN_SHAPE } from '../../src/storage/tracker/operation.ts'
 
 const waiting = (cid: string, shape = PLAIN_SHAPE): Operation =>
   newOperation(cid, { kind: 'pin', account: '', createdAt: 1, isBulk: false, shape, allocations: [] }, 2, 3)

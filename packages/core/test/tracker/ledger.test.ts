@@ -1,8 +1,8 @@
 import type { PinOwner } from '@cluster/interface'
 import { describe, expect, it } from 'vitest'
-import { hadReplica, Ledger } from '../../src/tracker/ledger.ts'
-import { ENTRIES, type LedgerMark, markOf } from '../../src/tracker/ledger-store.ts'
-import { MemoryLedger } from '../../src/tracker/memory-ledger.ts'
+import { hadReplica, Ledger } from '../../src/storage/tracker/ledger.ts'
+import { ENTRIES, type LedgerMark, markOf } from '../../src/storage/tracker/ledger-store.ts'
+import { MemoryLedger } from '../../src/storage/tracker/memory-ledger.ts'
 import { cidOf } from '../support/cids.ts'
 import { completeFake } from '../support/connector.ts'
 

@@ -8,13 +8,13 @@ import {
   type Operation,
   PLAIN_SHAPE,
   type Target,
-} from '../../src/tracker/operation.ts'
-import { FULL_PACE, paceAfterBatch, paceAfterCommit } from '../../src/tracker/pace.ts'
-import { OperationQueue } from '../../src/tracker/queue.ts'
-import { IpfsRequest } from '../../src/tracker/request.ts'
-import { newRun } from '../../src/tracker/run.ts'
-import { type PinClass, type ScheduleView, schedule } from '../../src/tracker/schedule.ts'
-import { Slots } from '../../src/tracker/slots.ts'
+} from '../../src/storage/tracker/operation.ts'
+import { FULL_PACE, paceAfterBatch, paceAfterCommit } from '../../src/storage/tracker/pace.ts'
+import { OperationQueue } from '../../src/storage/tracker/queue.ts'
+import { IpfsRequest } from '../../src/storage/tracker/request.ts'
+import { newRun } from '../../src/storage/tracker/run.ts'
+import { type PinClass, type ScheduleView, schedule } from '../../src/storage/tracker/schedule.ts'
+import { Slots } from '../../src/storage/tracker/slots.ts'
 
 const WORK = ['batch', 'local', 'check', 'member', 'search', 'unpin', 'remote'] as const
 type Group = readonly [

@@ -1,7 +1,7 @@
 import { ClusterError, pinOf, STATUS_NAMES } from '@cluster/interface'
 import { settle, VirtualClock } from '@cluster/testkit'
 import { expect, test } from 'vitest'
-import { MemoryLedger } from '../../src/tracker/memory-ledger.ts'
+import { MemoryLedger } from '../../src/storage/tracker/memory-ledger.ts'
 import { cidOf } from '../support/cids.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
 import { MemoryState } from '../support/memory-state.ts'

@@ -1,10 +1,16 @@
 import { ClusterError } from '@cluster/interface'
 import { VirtualClock } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
-import { newOperation, type Operation, PLAIN_SHAPE, type State, type Target } from '../../src/tracker/operation.ts'
-import { IpfsRequest } from '../../src/tracker/request.ts'
-import { newRun, type Outcome, type Run } from '../../src/tracker/run.ts'
-import { type Step, step } from '../../src/tracker/step.ts'
+import {
+  newOperation,
+  type Operation,
+  PLAIN_SHAPE,
+  type State,
+  type Target,
+} from '../../src/storage/tracker/operation.ts'
+import { IpfsRequest } from '../../src/storage/tracker/request.ts'
+import { newRun, type Outcome, type Run } from '../../src/storage/tracker/run.ts'
+import { type Step, step } from '../../src/storage/tracker/step.ts'
 
 const PIN: Target = { kind: 'pin', account: '', createdAt: 2, isBulk: false, shape: PLAIN_SHAPE, allocations: [] }
 const PROTECT: Target = { kind: 'protect', account: '', createdAt: 2, isBulk: false }

@@ -1,8 +1,8 @@
 import { Capacity } from '../../capacity/capacity.ts'
-import { memoryHistoryStores } from '../../history/stores.ts'
-import { Trash } from '../../retention/index.ts'
-import { defaultHistorySettings } from '../../settings/history.ts'
-import { Operations } from '../../tracker/operations.ts'
+import { defaultHistorySettings } from '../../common/settings/history.ts'
+import { Trash } from '../../replication/retention/index.ts'
+import { memoryHistoryStores } from '../../storage/history/stores.ts'
+import { Operations } from '../../storage/tracker/operations.ts'
 import type { PeerPorts, PeerSettings } from '../peer-adapters.ts'
 import type { WithCommon } from './common.ts'
 

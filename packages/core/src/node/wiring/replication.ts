@@ -1,8 +1,8 @@
 import type { AbortOptions, PeerId } from '@cluster/interface'
-import { Connectivity } from '../../peers/index.ts'
-import { BalancedAllocator } from '../../placement/allocator/balanced.ts'
-import { InFlight } from '../../placement/allocator/in-flight.ts'
-import { ReplicaObserver } from '../../replicas/observer.ts'
+import { Connectivity } from '../../membership/peers/index.ts'
+import { BalancedAllocator } from '../../replication/placement/allocator/balanced.ts'
+import { InFlight } from '../../replication/placement/allocator/in-flight.ts'
+import { ReplicaObserver } from '../../replication/replicas/observer.ts'
 import type { PeerPorts, PeerSettings } from '../peer-adapters.ts'
 import type { WithStorage } from './storage.ts'
 

@@ -4,7 +4,7 @@ import { settle } from '@cluster/testkit'
 import { CarWriter } from '@ipld/car'
 import { CID } from 'multiformats/cid'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { linkNodes } from '../../../src/content/adder/sharding.ts'
+import { linkNodes } from '../../../src/services/content/adder/sharding.ts'
 import { addOptions, collect, file, pieces, upload } from '../../support/uploads.ts'
 import { PEERS, World } from '../../support/world.ts'
 

@@ -11,7 +11,7 @@ import {
 import { parseCid } from '@cluster/interface/forms'
 import { settle } from '@cluster/testkit'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { LEASE_MS } from '../../../src/blocks/store/leases.ts'
+import { LEASE_MS } from '../../../src/storage/blocks/store/leases.ts'
 import { account, onePeer } from '../../accounts/support.ts'
 import { DagIpfs } from '../../support/dag-ipfs.ts'
 import { contentOf, type Dag, dagOf, inMib, MIB, OVERHEAD } from '../../support/large-dags.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { Outputs } from '../../../src/content/adder/outputs.ts'
+import { Outputs } from '../../../src/services/content/adder/outputs.ts'
 import { cidOf } from '../../support/cids.ts'
 
 it('holds a bounded number of results, keeps their order, and lets keep-alives pass', async () => {

@@ -1,8 +1,8 @@
 import { MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
-import { DiskInformer } from '../../../src/monitor/informer/disk.ts'
-import { PinQueueInformer } from '../../../src/monitor/informer/pin-queue.ts'
-import { TagsInformer } from '../../../src/monitor/informer/tags.ts'
+import { DiskInformer } from '../../../src/membership/monitor/informer/disk.ts'
+import { PinQueueInformer } from '../../../src/membership/monitor/informer/pin-queue.ts'
+import { TagsInformer } from '../../../src/membership/monitor/informer/tags.ts'
 import { FakeIpfs } from '../../support/fake-ipfs.ts'
 
 const clock = new VirtualClock()

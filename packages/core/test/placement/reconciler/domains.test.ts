@@ -1,6 +1,6 @@
 import { type PeerId, type PinListOptions, PinType, pinOf } from '@cluster/interface'
 import { afterEach, describe, expect, it } from 'vitest'
-import { coordinatorOf } from '../../../src/placement/reconciler/coordinator.ts'
+import { coordinatorOf } from '../../../src/replication/placement/reconciler/coordinator.ts'
 import { cidOf } from '../../support/cids.ts'
 import { PEERS, World } from '../../support/world.ts'
 

@@ -1,6 +1,6 @@
 import { type PeerId, pinOf } from '@cluster/interface'
 import { afterEach, describe, expect, it } from 'vitest'
-import { NEVER_EXPIRES, WHOLE_CLUSTER } from '../../../src/peers/index.ts'
+import { NEVER_EXPIRES, WHOLE_CLUSTER } from '../../../src/membership/peers/index.ts'
 import { cidOf } from '../../support/cids.ts'
 import { PEERS, World } from '../../support/world.ts'
 

@@ -1,10 +1,10 @@
 import { type PeerId, pinOf } from '@cluster/interface'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { type Desired, type Disposition, plan, urgencyOf } from '../../../src/placement/reconciler/plan.ts'
-import { FailureDomains } from '../../../src/replicas/domains.ts'
-import { mayHold, type ObservedPin, type ReplicaState } from '../../../src/replicas/observed.ts'
-import { DEVIATIONS } from '../../../src/rpc/replica-report.ts'
+import { DEVIATIONS } from '../../../src/common/rpc/replica-report.ts'
+import { type Desired, type Disposition, plan, urgencyOf } from '../../../src/replication/placement/reconciler/plan.ts'
+import { FailureDomains } from '../../../src/replication/replicas/domains.ts'
+import { mayHold, type ObservedPin, type ReplicaState } from '../../../src/replication/replicas/observed.ts'
 import { cidOf } from '../../support/cids.ts'
 
 const PEERS = ['A', 'B', 'C', 'D', 'E']

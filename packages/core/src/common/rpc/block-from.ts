@@ -1,0 +1,24 @@
+import { hasKnownHash, isDataOf } from '@cluster/connector-kit'
+import type { AbortOptions, IpfsConnector, PeerId } from '@cluster/interface'
+import type { CID } from 'multiformats/cid'
+import { storedBlock } from '../connector.ts'
+import type { RemotePeers } from './remote-peers.ts'
+
+export interface BlockFromDeps {
+  readonly self: PeerId
+  readonly ipfs: Pick<IpfsConnector, 'blockGet'>
+  readonly remote: Pick<RemotePeers, 'blockGet'>
+}
+
+/** Reads a block from the disk of a peer, which may be this one. Returns undefined if it has no intact copy. */
+export async function blockFrom(
+  { self, ipfs, remote }: BlockFromDeps,
+  peer: PeerId,
+  cid: CID,
+  options: AbortOptions,
+): Promise<Uint8Array | undefined> {
+  // The connector checks the hash of an offline read.
+  if (peer === self) return storedBlock(ipfs, cid.toString(), options)
+  const data = await remote.blockGet(peer, cid.toString(), options)
+  return (hasKnownHash(cid) ? isDataOf(cid, data) : data.length > 0) ? data : undefined
+}

@@ -1,0 +1,87 @@
+import {
+  type AbortOptions,
+  type ChangeOptions,
+  type Clock,
+  ClusterError,
+  type Invitation,
+  type InvitationList,
+  type InviteOptions,
+  type NewInvitation,
+  type PeerId,
+  type PeerSet,
+} from '@cluster/interface'
+import { callAll } from '@cluster/runtime'
+import { assertWritable, type WritableDeps } from '../../common/consensus.ts'
+import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
+import { lacksMethod } from '../../common/rpc/lacks-method.ts'
+import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
+import type { HostInfo } from './deps.ts'
+
+export interface InvitationDeps extends WritableDeps {
+  readonly self: PeerId
+  readonly policy: Pick<ConsensusPolicy, 'mayWrite' | 'changesMembers' | 'membershipOf'>
+  readonly clock: Clock
+  readonly host: Pick<HostInfo, 'invitations'>
+  readonly peerSet: Pick<PeerSet, 'storagePeers'>
+  readonly remote: Pick<RemotePeers, 'invitations' | 'revokeInvitation'>
+}
+
+/**
+ * Each peer stores the invitations that it has created, so listing and revoking ask all members. Go peers and releases
+ * before 1.0.0 (format 3) lack the methods, and have none.
+ */
+export class InvitationService {
+  readonly #deps: InvitationDeps
+
+  constructor(deps: InvitationDeps) {
+    this.#deps = deps
+  }
+
+  async create(options: InviteOptions & ChangeOptions = {}): Promise<NewInvitation> {
+    const { invitations } = this.#deps.host
+    assertWritable(this.#deps)
+    if (!this.#deps.policy.changesMembers)
+      throw new ClusterError('CONSENSUS_UNSUPPORTED', { what: 'invite a peer', capability: 'membership' })
+    if (invitations === undefined) throw new ClusterError('BAD_REQUEST', { why: 'only the daemon can invite peers' })
+    return invitations.create(options)
+  }
+
+  async listHere(): Promise<readonly Invitation[]> {
+    return (await this.#deps.host.invitations?.list()) ?? []
+  }
+
+  async list(options: AbortOptions = {}): Promise<InvitationList> {
+    const { remote, clock } = this.#deps
+    const invitations = [...(await this.listHere())]
+    const unreachable: PeerId[] = []
+    const list = (peer: PeerId, call: AbortOptions) => remote.invitations(peer, call)
+    for await (const reply of callAll(this.#others(), list, { ...options, clock })) {
+      if ('value' in reply) invitations.push(...reply.value)
+      else if (!lacksMethod(reply.error)) unreachable.push(reply.peer)
+    }
+    return { invitations: invitations.sort((a, b) => a.expiresAt - b.expiresAt), unreachable: unreachable.sort() }
+  }
+
+  async revokeHere(id: string, options: ChangeOptions): Promise<Invitation | undefined> {
+    return this.#deps.host.invitations?.revoke(id, options)
+  }
+
+  async revoke(id: string, options: ChangeOptions = {}): Promise<Invitation> {
+    const { remote, clock } = this.#deps
+    const own = await this.revokeHere(id, options)
+    if (own !== undefined) return own
+    const revoke = (peer: PeerId, call: AbortOptions) => remote.revokeInvitation(peer, id, call)
+    const unreachable: PeerId[] = []
+    for await (const reply of callAll(this.#others(), revoke, { clock, signal: options.signal })) {
+      if ('value' in reply && reply.value !== undefined) return reply.value
+      if ('error' in reply && !lacksMethod(reply.error)) unreachable.push(reply.peer)
+    }
+    if (unreachable.length > 0) throw new ClusterError('REVOCATION_UNCONFIRMED', { id, peers: unreachable.sort() })
+    throw new ClusterError('INVITATION_NOT_FOUND', { id })
+  }
+
+  #others(): readonly PeerId[] {
+    const { self, peerSet, policy } = this.#deps
+    return peerSet.storagePeers().filter((peer) => peer !== self && policy.membershipOf(peer) === 'member')
+  }
+}

@@ -1,0 +1,44 @@
+import { type Monitor, millisOf, type PeerId, type PeerSet } from '@cluster/interface'
+import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
+import type { ClusterSettings } from '../../common/settings/cluster.ts'
+import { decodePing } from './identity.ts'
+
+export interface LivenessDeps {
+  readonly self: PeerId
+  readonly peerSet: Pick<PeerSet, 'storagePeers'>
+  readonly monitor: Pick<Monitor, 'latest' | 'latestOf'>
+}
+
+/** The TTL of a ping: two ping intervals. */
+export const pingLifetimeMs = (intervalMs: number): number => 2 * intervalMs
+
+/** When a peer's latest ping arrived, in Unix milliseconds. It may have expired. */
+export function lastPingAt(monitor: Pick<Monitor, 'latestOf'>, peer: PeerId): number | undefined {
+  const ping = monitor.latestOf('ping', peer)
+  return ping && millisOf(ping.receivedAt)
+}
+
+/** Returns the live members: this peer and those with a valid ping. */
+export const livePeers = ({ peerSet, monitor, self }: LivenessDeps): readonly PeerId[] => {
+  const pinged = new Set(monitor.latest('ping').map(({ peer }) => peer))
+  return peerSet.storagePeers().filter((peer) => peer === self || pinged.has(peer))
+}
+
+/** A task that one peer performs for the whole cluster. Only releases before 1.0.0 (format 3) still use `repinning`. */
+export type Task = 'expiry' | 'repinning'
+
+/**
+ * Returns the cluster-wide tasks that a peer with these settings does not perform. The peer lists those tasks in its
+ * pings, so that other peers do not expect it to perform them.
+ */
+export const skippedTasksOf = (
+  { disableRepinning }: ClusterSettings,
+  { mayWrite }: ConsensusPolicy,
+): readonly Task[] => [
+  ...(mayWrite ? [] : (['expiry'] as const)),
+  ...(!mayWrite || disableRepinning ? (['repinning'] as const) : []),
+]
+
+/** Returns the peers that have not opted out of a task. */
+export const participantsOf = (task: Task, peers: readonly PeerId[], { monitor }: LivenessDeps): readonly PeerId[] =>
+  peers.filter((peer) => !decodePing(monitor.latestOf('ping', peer)?.value).leavesToOthers.includes(task))

@@ -1,0 +1,138 @@
+import type { Clock, Logger, Monitor, NamedPeer, PeerId, PeerSet, Startable } from '@cluster/interface'
+import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
+import type { AdminStates } from './admin-states.ts'
+import { decodePing } from './identity.ts'
+
+/** How long a peer is remembered after its removal or, without a membership, after it went offline. */
+const GONE_FOR_MS = 24 * 3_600_000
+/** Anyone with the cluster secret can come and go under any number of IDs, and with names of any length. */
+const GONE_MAX = 1_000
+const NAME_MAX = 256
+
+export interface PeerNameRecord {
+  readonly id: PeerId
+  readonly peername?: string | undefined
+  readonly ipfsId?: PeerId | undefined
+  /** When the peer was first missing from the members. */
+  readonly goneAt?: number | undefined
+}
+
+export interface PeerNameStore {
+  /** Throws DATA_DAMAGED. */
+  read(): Promise<readonly PeerNameRecord[]>
+  /** Throws DISK_FAILED. */
+  write(records: readonly PeerNameRecord[]): Promise<void>
+}
+
+export interface PeerNamesDeps {
+  readonly self: PeerId
+  readonly ownName: string
+  readonly store: PeerNameStore | undefined
+  readonly peerSet: Pick<PeerSet, 'storagePeers' | 'isTrusted'>
+  readonly policy: Pick<ConsensusPolicy, 'membershipOf' | 'distrusts'>
+  readonly adminStates: Pick<AdminStates, 'isExcused'>
+  readonly monitor: Pick<Monitor, 'latestOf' | 'onMetric'>
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
+/** The name and IPFS node in each peer's last ping. They are on disk, since a dead peer sends none after our restart. */
+export class PeerNames implements Startable {
+  readonly #deps: PeerNamesDeps
+  #records = new Map<PeerId, PeerNameRecord>()
+  #saved = ''
+  #saving = Promise.resolve()
+  #unsubscribe: (() => void) | undefined
+
+  constructor(deps: PeerNamesDeps) {
+    this.#deps = deps
+  }
+
+  async load(): Promise<void> {
+    try {
+      for (const record of (await this.#deps.store?.read()) ?? []) this.#records.set(record.id, record)
+    } catch (err) {
+      this.#deps.logger.warn('cannot read the names of the peers; they will be recovered from their pings', { err })
+    }
+  }
+
+  async start(): Promise<void> {
+    const { self, monitor, peerSet } = this.#deps
+    this.#unsubscribe = monitor.onMetric(({ name, peer }) => {
+      if (name !== 'ping') return
+      const known = this.#records.get(peer)
+      const hasChanged = () => this.#nameInPing(peer) !== known?.peername || this.nodeOf(peer) !== known?.ipfsId
+      // This peer's own ping is the regular occasion to notice changes of the membership.
+      if (peer === self || (peerSet.isTrusted(peer) && hasChanged())) this.#save()
+    })
+    this.#save()
+  }
+
+  async stop(): Promise<void> {
+    this.#unsubscribe?.()
+    await this.#saving
+  }
+
+  nameOf(peer: PeerId): string | undefined {
+    const { self, ownName } = this.#deps
+    return peer === self ? ownName : (this.#nameInPing(peer) ?? this.#records.get(peer)?.peername)
+  }
+
+  nodeOf(peer: PeerId): PeerId | undefined {
+    const ping = this.#deps.monitor.latestOf('ping', peer)
+    return (ping && decodePing(ping.value).ipfsId?.slice(0, NAME_MAX)) ?? this.#records.get(peer)?.ipfsId
+  }
+
+  /** The members, and the peers that were members recently. Calls none of them. */
+  list(): readonly NamedPeer[] {
+    const { policy } = this.#deps
+    return this.#update().map(({ id, peername }) => ({
+      id,
+      peername,
+      isRemoved: policy.membershipOf(id) === 'non-member',
+    }))
+  }
+
+  #nameInPing(peer: PeerId): string | undefined {
+    const ping = this.#deps.monitor.latestOf('ping', peer)
+    return ping && decodePing(ping.value).peerName.slice(0, NAME_MAX)
+  }
+
+  #update(): readonly PeerNameRecord[] {
+    const { peerSet, adminStates, clock } = this.#deps
+    const now = clock.now()
+    const members = new Set(peerSet.storagePeers())
+    const gone = [...this.#records.values()]
+      .filter(({ id }) => !members.has(id) && this.#isRemembered(id))
+      .map(({ goneAt = now, ...record }) => ({ ...record, goneAt }))
+      .filter(({ id, goneAt }) => goneAt + GONE_FOR_MS > now || adminStates.isExcused(id))
+      .sort((a, b) => b.goneAt - a.goneAt)
+    const present = [...members].map((id) => ({ id, peername: this.nameOf(id), ipfsId: this.nodeOf(id) }))
+    const records = [...present, ...gone.slice(0, GONE_MAX)]
+    this.#records = new Map(records.map((record) => [record.id, record]))
+    return records
+  }
+
+  /** Without a membership, strangers come and go. Their names count only while they are online. */
+  #isRemembered(peer: PeerId): boolean {
+    return peer === this.#deps.self || !this.#deps.policy.distrusts(peer)
+  }
+
+  #save(): void {
+    const { store, logger } = this.#deps
+    this.#update()
+    // Changes that arrive during a write are saved together by the next one.
+    this.#saving = this.#saving.then(async () => {
+      const records = [...this.#records.values()].filter(({ id }) => this.#isRemembered(id))
+      const text = JSON.stringify(records)
+      if (text === this.#saved) return
+      try {
+        await store?.write(records)
+        this.#saved = text
+      } catch (err) {
+        // The next ping tries again. A failing disk is reported by the stores that matter more.
+        logger.debug('cannot save the names of the peers', { err })
+      }
+    })
+  }
+}

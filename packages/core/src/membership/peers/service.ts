@@ -1,0 +1,118 @@
+import {
+  type AbortOptions,
+  type Bandwidth,
+  type ChangeOptions,
+  ClusterError,
+  type ConfigValue,
+  type ConnectGraph,
+  type GatewayInfo,
+  type NamedPeer,
+  type PeerAdminState,
+  type PeerId,
+  type PeerInfo,
+} from '@cluster/interface'
+import { assertWritable } from '../../common/consensus.ts'
+import { logAdminState, logPeerRequest } from '../../common/log-lines.ts'
+import type { PeerLinks } from '../../common/rpc/peer-links.ts'
+import type { Link } from './connectivity.ts'
+import type { PeersDeps } from './deps.ts'
+import { connectGraph, indirectLinks, ownLinks } from './graph.ts'
+import { addPeer, allPeers, assertMember, ownInfo } from './peers.ts'
+
+/** Who the members are, how to reach them, and which of them are drained or in maintenance. */
+export class PeerService {
+  readonly #deps: PeersDeps
+
+  constructor(deps: PeersDeps) {
+    this.#deps = deps
+  }
+
+  get version(): string {
+    return this.#deps.version
+  }
+
+  self(options?: AbortOptions): Promise<PeerInfo> {
+    return ownInfo(this.#deps, options)
+  }
+
+  list(options?: AbortOptions): AsyncIterable<PeerInfo> {
+    return allPeers(this.#deps, options)
+  }
+
+  names(): readonly NamedPeer[] {
+    return this.#deps.peerNames.list()
+  }
+
+  graph(options?: AbortOptions): Promise<ConnectGraph> {
+    return connectGraph(this.#deps, options)
+  }
+
+  links(silent: readonly PeerId[], options: AbortOptions): Promise<PeerLinks> {
+    return ownLinks(this.#deps, silent, options)
+  }
+
+  indirectLinks(peers: readonly PeerId[], options: AbortOptions): Promise<readonly Link[]> {
+    return indirectLinks(this.#deps, peers, options)
+  }
+
+  async add(peer: PeerId, options: ChangeOptions = {}): Promise<PeerInfo> {
+    assertWritable(this.#deps)
+    logPeerRequest(this.#deps, 'add', peer, options)
+    return addPeer(this.#deps, peer, options)
+  }
+
+  /** Adds a peer on behalf of the peer `from`, also in follower mode. An untrusted peer may only add itself. */
+  async addFor(from: PeerId, peer: PeerId, options: AbortOptions): Promise<PeerInfo> {
+    // A peer that adds itself is logged later, once it has been added.
+    if (from !== peer) {
+      if (!this.#deps.peerSet.isTrusted(from))
+        throw new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Cluster.PeerAdd for another peer' })
+      logPeerRequest(this.#deps, 'add', peer, { by: { user: undefined, address: from } })
+    }
+    return addPeer(this.#deps, peer, options)
+  }
+
+  adminStates(): readonly PeerAdminState[] {
+    return this.#deps.adminStates.list()
+  }
+
+  undrain(peer: PeerId, options?: ChangeOptions): Promise<void> {
+    return this.#set('drain', peer, 0, options)
+  }
+
+  /** A duration of 0 ends the maintenance. */
+  setMaintenance(peer: PeerId, forMs: number, options?: ChangeOptions): Promise<void> {
+    return this.#set('maintenance', peer, forMs > 0 ? this.#deps.clock.now() + forMs : 0, options)
+  }
+
+  async log(peer: PeerId, options?: AbortOptions): Promise<readonly string[]> {
+    const { self, host, remote } = this.#deps
+    return peer === self ? (host.log?.() ?? []) : remote.log(peer, options)
+  }
+
+  async config(peer: PeerId, options?: AbortOptions): Promise<readonly ConfigValue[]> {
+    const { self, host, remote } = this.#deps
+    return peer === self ? (host.config?.() ?? []) : remote.config(peer, options)
+  }
+
+  gateway(): GatewayInfo {
+    return this.#deps.host.gateway?.() ?? { url: undefined, hasSubdomains: false }
+  }
+
+  bandwidth(): ReadonlyMap<string, Bandwidth> {
+    return this.#deps.host.bandwidth()
+  }
+
+  async #set(what: 'drain' | 'maintenance', peer: PeerId, until: number, options: ChangeOptions = {}): Promise<void> {
+    assertWritable(this.#deps)
+    const { adminStates, monitor, policy } = this.#deps
+    // Without a membership, a peer that is offline is known only by its last ping or by its state.
+    const isKnown = adminStates.isExcused(peer) || monitor.latestOf('ping', peer) !== undefined
+    if (policy.membershipOf(peer) === 'non-member' || !isKnown) assertMember(this.#deps, peer)
+    logAdminState(this.#deps, what, { peer, until }, options)
+    // A graceful removal needs the peer to be drained, so ending the drain also cancels a pending removal.
+    if (what === 'drain' && this.#deps.adminStates.has('leave', peer))
+      await this.#deps.adminStates.set('leave', peer, 0)
+    await this.#deps.adminStates.set(what, peer, until)
+  }
+}

@@ -1,0 +1,194 @@
+import {
+  type AbortOptions,
+  type Allocator,
+  isClusterError,
+  type PeerId,
+  type Pin,
+  PinKey,
+  pinOf,
+} from '@cluster/interface'
+import { formatBytes } from '../../capacity/space.ts'
+import { domainsOf } from '../replicas/domains.ts'
+import { allocate } from './allocator/allocate.ts'
+import { avoidingSharedNodes } from './allocator/shared-nodes.ts'
+import type { AllocationDeps } from './deps.ts'
+import { awaitNamedPeers, type Excluded, freshMetrics } from './fresh-metrics.ts'
+
+export interface AllocationHints {
+  readonly size?: number | undefined
+  /** Peers that have blocks of the content, best first. They rank first in their failure domains, even if they are full. */
+  readonly preferred?: readonly PeerId[]
+}
+
+/**
+ * Allocates a pin, preferring peers with room for `size` bytes. Metrics are typically missing right after a start, so
+ * it asks for them before it skips a peer that the user named, or fails for lack of candidates.
+ */
+export async function allocatePin(
+  deps: AllocationDeps,
+  pin: Pin,
+  current: readonly PeerId[],
+  options: AllocationHints & AbortOptions = {},
+): Promise<readonly PeerId[]> {
+  if (pin.userAllocations.length > 0 && current.length < pin.replicationFactorMin)
+    await awaitNamedPeers(deps, pin.userAllocations, options)
+  try {
+    return allocateBySize(deps, pin, current, options, new Map())
+  } catch (err) {
+    if (!isClusterError(err, 'NOT_ENOUGH_PEERS')) throw err
+    return allocateBySize(deps, pin, current, options, await freshMetrics(deps, options))
+  }
+}
+
+/**
+ * Allocates a pin, using `size` only as a hint: the size may be overestimated, and some of the content may already be
+ * stored. There are up to three attempts to find enough peers with free space. The second ignores the space that
+ * running downloads will take, and the third ignores `size`. A peer is never excluded for lack of space if it already
+ * has the pin or the user requested it.
+ */
+function allocateBySize(
+  deps: AllocationDeps,
+  pin: Pin,
+  current: readonly PeerId[],
+  { size, preferred = [] }: AllocationHints,
+  excluded: Excluded,
+): readonly PeerId[] {
+  if (size === undefined) return allocateNow(deps, pin, current, excluded, { preferred })
+  const lacking = (isPendingCounted: boolean) =>
+    [...withoutRoom(deps, size, { isPendingCounted })].filter(
+      ([peer]) => ![...current, ...pin.userAllocations, ...preferred].includes(peer),
+    )
+  const tooSmall = new Map(lacking(false))
+  for (const rejected of [lacking(true), tooSmall]) {
+    try {
+      return allocateNow(deps, pin, current, new Map([...rejected, ...excluded]), { preferred })
+    } catch (err) {
+      if (!isClusterError(err, 'NOT_ENOUGH_PEERS')) throw err
+    }
+  }
+  const withRoom = deps.peerSet.storagePeers().filter((peer) => !tooSmall.has(peer))
+  return allocateNow(deps, { ...pin, userAllocations: withRoom }, current, excluded, { preferred })
+}
+
+/** Allocates a pin using only the metrics already known. `excluded` maps ineligible peers to the reason. */
+export function allocateNow(
+  deps: AllocationDeps,
+  pin: Pin,
+  current: readonly PeerId[],
+  excluded: Excluded = new Map(),
+  { holders, preferred = [] }: { holders?: readonly PeerId[] | undefined } & Pick<AllocationHints, 'preferred'> = {},
+): readonly PeerId[] {
+  const { allocator, monitor, peerSet, inFlight, capacity, settings, adminStates, connectivity, replicas } = deps
+  const members = peerSet.storagePeers()
+  const metrics = new Map(allocator.metricNames.map((name) => [name, inFlight.discount(monitor.latest(name))] as const))
+  // A full peer publishes no `freespace` metric, without which the allocator would skip it.
+  for (const peer of preferred.filter((holder) => capacity.isFull(holder))) {
+    const others = metrics.get('freespace')?.filter((metric) => metric.peer !== peer) ?? []
+    if (others[0] !== undefined) metrics.set('freespace', [...others, { ...others[0], peer, value: '0', weight: 0n }])
+  }
+  // Exclude full peers explicitly: a peer that has just filled up still has a valid `freespace` metric for a while.
+  const full = members.filter((peer) => capacity.isFull(peer) && !current.includes(peer) && !preferred.includes(peer))
+  const trusted = settings.pinOnlyOnUntrustedPeers ? members.filter((peer) => peerSet.isTrusted(peer)) : []
+  const untrusted = settings.pinOnlyOnTrustedPeers ? members.filter((peer) => !peerSet.isTrusted(peer)) : []
+  const rejected = new Map([
+    ...full.map((peer) => [peer, capacity.members.whyFull(peer)] as const),
+    ...adminStates.peers('drain').map((peer) => [peer, 'it is drained'] as const),
+    ...excluded,
+    ...trusted.map((peer) => [peer, 'it is trusted, and pin_only_on_untrusted_peers is set'] as const),
+    ...untrusted.map((peer) => [peer, 'it is not trusted, and pin_only_on_trusted_peers is set'] as const),
+  ])
+  return allocate(
+    {
+      replicationFactorMin: pin.replicationFactorMin,
+      replicationFactorMax: pin.replicationFactorMax,
+      members,
+      current,
+      inMaintenance: current.filter((peer) => adminStates.has('maintenance', peer) && !adminStates.has('drain', peer)),
+      wanted: pin.userAllocations,
+      holders,
+      isReordered: preferred.length > 0,
+      domains: () => domainsOf(deps),
+      lastResort: members.filter((peer) => connectivity.isCutOff(peer)),
+      excluded: rejected,
+      metrics,
+    },
+    avoidingSharedNodes(preferring(allocator, preferred), replicas.reports, [...current, ...pin.allocations]),
+  )
+}
+
+function preferring(allocator: Allocator, preferred: readonly PeerId[]): Allocator {
+  if (preferred.length === 0) return allocator
+  return {
+    metricNames: allocator.metricNames,
+    order(request) {
+      const ordered = allocator.order(request)
+      return [...new Set([...preferred.filter((peer) => ordered.includes(peer)), ...ordered])]
+    },
+  }
+}
+
+/**
+ * Marks a pin whose named peers share a failure domain although they need not, so that the reconciler leaves it there.
+ * The pinset does not store which peers were named.
+ */
+export function withPlacement(deps: AllocationDeps, pin: Pin): Pin {
+  if (pin.userAllocations.length < 2 || pin.replicationFactorMax < 0) return pin
+  const isManual = domainsOf(deps).areConcentrated([...new Set(pin.userAllocations)])
+  return isManual ? { ...pin, metadata: { ...pin.metadata, [PinKey.placement]: 'manual' } } : pin
+}
+
+export interface CandidateRequest {
+  /** At least 1. */
+  readonly count: number
+  /** Peers that must not be chosen, with the reason. Holders of the pin are candidates unless they are listed here. */
+  readonly excluded: Excluded
+  /** The peers that keep the pin. Candidates in other failure domains come first. */
+  readonly holders?: readonly PeerId[]
+  /** The pin's size in bytes, or undefined if it is unknown. */
+  readonly size: number | undefined
+}
+
+/**
+ * Returns up to `count` members that can accept another replica of a pin, best first. Has no side effects. Throws
+ * NOT_ENOUGH_PEERS, with a reason for each member, if there is no candidate.
+ */
+export function candidatesFor(
+  deps: AllocationDeps,
+  pin: Pin,
+  { count, excluded, holders, size }: CandidateRequest,
+): readonly PeerId[] {
+  const rejected = new Map([
+    ...(size === undefined ? [] : withoutRoom(deps, size, { isPendingCounted: true })),
+    ...excluded,
+  ])
+  return allocateNow(deps, { ...pin, replicationFactorMin: 1, replicationFactorMax: count }, [], rejected, { holders })
+}
+
+export function bestCandidates(deps: AllocationDeps, count: number): readonly PeerId[] {
+  try {
+    return candidatesFor(deps, pinOf(''), { count, excluded: new Map(), size: undefined })
+  } catch (err) {
+    if (isClusterError(err, 'NOT_ENOUGH_PEERS')) return []
+    throw err
+  }
+}
+
+/** The room of each member that reports it, without the bytes that are on their way there. */
+export const roomsLeft = ({ capacity, inFlight }: AllocationDeps): ReadonlyMap<PeerId, number> =>
+  new Map([...capacity.members.rooms()].map(([peer, room]) => [peer, room - inFlight.pendingBytes(peer, room)]))
+
+/** The members that have no room for `size` bytes, with the reason. */
+function withoutRoom(
+  deps: AllocationDeps,
+  size: number,
+  { isPendingCounted }: { isPendingCounted: boolean },
+): Excluded {
+  const { capacity } = deps
+  const rejected = new Map<PeerId, string>()
+  for (const [peer, left] of isPendingCounted ? roomsLeft(deps) : capacity.members.rooms()) {
+    if (left >= size) continue
+    const held = capacity.members.heldNote(peer)
+    rejected.set(peer, `it has room for ${formatBytes(left)}, and the pin needs ${formatBytes(size)}${held}`)
+  }
+  return rejected
+}

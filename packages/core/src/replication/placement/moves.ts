@@ -1,0 +1,104 @@
+import { type AbortOptions, ClusterError, type Moves, type PeerId } from '@cluster/interface'
+import { callAll, pause } from '@cluster/runtime'
+import { assertWritable } from '../../common/consensus.ts'
+import { adminRecord, NEVER_EXPIRES, WHOLE_CLUSTER } from '../../membership/peers/index.ts'
+import type { PlacementDeps } from './deps.ts'
+import { Estimator, RATE_FROM_MS } from './estimator.ts'
+import { moversOf } from './reconciler/coordinator.ts'
+import { PendingCopies } from './reconciler/pending-copies.ts'
+import { Planner } from './reconciler/planner.ts'
+import { planRebalance } from './reconciler/rebalancing.ts'
+
+const THROTTLES = ['pause', 'limit'] as const
+
+/** Reports, pauses and limits the background copying (docs/reference/peer-operations.md#moves). */
+export class MoveControl {
+  readonly #deps: PlacementDeps
+  /** Shared by all callers, so that a client that polls gets a rate over a longer time. */
+  readonly #estimator = new Estimator()
+
+  constructor(deps: PlacementDeps) {
+    this.#deps = deps
+  }
+
+  /** The first call during a move takes a little longer, to measure the rate. */
+  async status(options: AbortOptions = {}): Promise<Moves> {
+    const moves = await this.#measure(options)
+    const missingMs = RATE_FROM_MS - this.#estimator.observedMs
+    if (moves.bytesLeft === 0 || moves.isPaused || missingMs <= 0) return moves
+    await pause(this.#deps.clock, missingMs, options.signal)
+    return this.#measure(options)
+  }
+
+  async pause(options: AbortOptions = {}): Promise<void> {
+    assertWritable(this.#deps)
+    await this.#deps.adminStates.set('pause', WHOLE_CLUSTER, NEVER_EXPIRES)
+    await this.#assertObeyed('pause', options)
+  }
+
+  async resume(): Promise<void> {
+    assertWritable(this.#deps)
+    await this.#deps.adminStates.set('pause', WHOLE_CLUSTER, 0)
+  }
+
+  async limit(bytesPerSecond: number | undefined, options: AbortOptions = {}): Promise<void> {
+    const { adminStates } = this.#deps
+    assertWritable(this.#deps)
+    if (bytesPerSecond === undefined) return adminStates.set('limit', WHOLE_CLUSTER, 0)
+    if (!Number.isSafeInteger(bytesPerSecond) || bytesPerSecond < 1)
+      throw new ClusterError('BAD_REQUEST', {
+        why: `the limit must be a positive whole number of bytes per second, not ${bytesPerSecond}`,
+      })
+    await adminStates.set('limit', WHOLE_CLUSTER, NEVER_EXPIRES, { bytesPerSecond })
+    await this.#assertObeyed('limit', options)
+  }
+
+  async #measure(options: AbortOptions): Promise<Moves> {
+    const deps = this.#deps
+    using survey = await deps.replicas.survey(options)
+    const planner = new Planner(deps, survey)
+    const backlog = new PendingCopies(deps)
+    for await (const chunk of survey.exceptions()) await backlog.addPlanned(chunk, planner, options)
+    const { copying, waiting } = backlog
+    if (deps.adminStates.has('rebalance', WHOLE_CLUSTER)) {
+      const { count, bytes } = await planRebalance(deps, survey, options)
+      waiting.pins += count
+      waiting.bytes += bytes
+    }
+    const { sample } = backlog
+    const { limit } = sample
+    const ignoredBy = await this.#ignoring(options)
+    return { copying, waiting, ...this.#estimator.of(sample), ...(limit !== undefined && { limit }), ignoredBy }
+  }
+
+  async #assertObeyed(what: (typeof THROTTLES)[number], options: AbortOptions): Promise<void> {
+    // The latest reports determine who moves the pins.
+    using _ = await this.#deps.replicas.survey(options)
+    const [peer] = await this.#ignoring(options)
+    if (peer === undefined) return
+    throw new ClusterError('BAD_REQUEST', {
+      why: `the ${what} is stored, but is not in effect: ${peer} moves the pins, and runs an earlier release, which ignores it. Upgrade that peer`,
+    })
+  }
+
+  /**
+   * Returns the peers that move pins, but know neither the pause nor the limit. A replica report starts with the admin
+   * records of its peer, merged with those of the request. A release before 1.1.0 leaves out the kinds that it cannot
+   * read.
+   */
+  async #ignoring(options: AbortOptions): Promise<readonly PeerId[]> {
+    const { self, adminStates, remote, clock } = this.#deps
+    if (!THROTTLES.some((what) => adminStates.has(what, WHOLE_CLUSTER))) return []
+    const isThrottle = (note: unknown) => THROTTLES.some((what) => what === adminRecord.safeParse(note).data?.what)
+    const notes = adminStates.records.filter(isThrottle)
+    const knows = async (peer: PeerId, to: AbortOptions) => {
+      for await (const chunk of remote.replicaReport(peer, { index: 0, isVerified: false, notes }, to))
+        return chunk.type === 'head' && chunk.notes.some(isThrottle)
+      return false
+    }
+    // A record that is not shared yet cannot be echoed.
+    const others = notes.length === 0 ? [] : moversOf(this.#deps).filter((peer) => peer !== self)
+    const replies = await Array.fromAsync(callAll(others, knows, { clock, ...options }))
+    return replies.flatMap((reply) => ('value' in reply && !reply.value ? [reply.peer] : [])).sort()
+  }
+}

@@ -1,0 +1,47 @@
+import { type AbortOptions, ClusterError, type PeerId } from '@cluster/interface'
+import { NEVER_EXPIRES } from '../../membership/peers/index.ts'
+import type { MoveDeps } from './deps.ts'
+import { throttleOf } from './reconciler/pending-copies.ts'
+import { Planner } from './reconciler/planner.ts'
+import { polls } from './watch.ts'
+
+/**
+ * Maximum time that `recover` waits for reallocations. The reconciler handles any remaining pins after the command has
+ * returned.
+ */
+const WAIT_MS = 30_000
+
+/**
+ * Marks the peers that are unreachable or no longer members as evicted. The reconciler then reallocates their pins
+ * without a grace period, even if `disable_repinning` is set. Resolves when no more pins can be reallocated.
+ */
+export async function evictLostPeers(deps: MoveDeps, options: AbortOptions): Promise<void> {
+  const { replicas, adminStates } = deps
+  const until = deps.clock.monotonic() + WAIT_MS
+  for await (const _ of polls(deps, options)) {
+    using survey = await replicas.survey(options)
+    const planner = new Planner(deps, survey, { evictsAll: true })
+    const isLost = (peer: PeerId) => planner.dispositions.isLost(peer) && !adminStates.has('maintenance', peer)
+    const lost = new Set<PeerId>()
+    for await (const chunk of survey.exceptions()) {
+      const check = async (observed: (typeof chunk)[number]) => {
+        const peers = observed.pin.allocations.filter(isLost)
+        if (peers.every((peer) => lost.has(peer)) || !(await planner.final(observed, options)).move?.added.length)
+          return
+        for (const peer of peers) lost.add(peer)
+      }
+      await Promise.all(chunk.map(check))
+    }
+    if (lost.size === 0) return
+    // Reallocation needs a leader. `catchUp` throws if there is none, so that this loop fails instead of waiting
+    // silently.
+    await deps.policy.catchUp(options)
+    for (const peer of lost) if (!adminStates.has('evict', peer)) await adminStates.set('evict', peer, NEVER_EXPIRES)
+    if (throttleOf(deps).isPaused) {
+      const why =
+        'moves are paused, so the pins of the peers that are down stay there until `ipfs-cluster-ctl moves resume`'
+      throw new ClusterError('BAD_REQUEST', { why })
+    }
+    if (deps.clock.monotonic() >= until) return
+  }
+}

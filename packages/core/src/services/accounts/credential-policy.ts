@@ -1,0 +1,129 @@
+import { Tables } from '@cluster/accounts'
+import {
+  type AbortOptions,
+  type Clock,
+  ClusterError,
+  type ConsensusSession,
+  errorText,
+  type PeerId,
+} from '@cluster/interface'
+import type { IncomingCall } from '@cluster/rpc'
+import { within } from '@cluster/runtime'
+import { lacksMethod } from '../../common/rpc/lacks-method.ts'
+import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
+
+const TIMEOUT_MS = 5_000
+
+export interface CredentialPolicyDeps {
+  readonly self: PeerId
+  readonly remote: Pick<RemotePeers, 'requireCredentials' | 'prepareAccountsUpgrade'>
+  readonly requiresCredentials?: boolean | undefined
+  readonly onCredentialsRequired?: (() => Promise<void>) | undefined
+  readonly onAccountsUpgrade?: (() => Promise<void>) | undefined
+  readonly holdsUpgrade?: boolean | undefined
+  readonly folder?: { readonly path: string } | undefined
+  readonly clock: Clock
+}
+
+/**
+ * Whether this peer must refuse anonymous clients, who are administrators in a cluster without accounts. A peer cannot
+ * tell from a log that it has not received yet, so the peers that have accounts tell it
+ * (docs/reference/security.md#anonymous-access).
+ */
+export class CredentialPolicy {
+  readonly #deps: CredentialPolicyDeps
+  readonly #listeners: (() => void)[] = []
+  /** By connection, since a peer that reconnects may have lost its disk. */
+  readonly #confirmations = new WeakMap<object, Promise<void>>()
+  #isRequired: boolean
+  #isUpgraded = false
+  #isPrepared = false
+  #preparation: Promise<void> | undefined
+
+  constructor(deps: CredentialPolicyDeps) {
+    this.#deps = deps
+    this.#isRequired = deps.requiresCredentials ?? false
+  }
+
+  get isRequired(): boolean {
+    return this.#isRequired
+  }
+
+  onRequired(listener: () => void): void {
+    this.#listeners.push(listener)
+  }
+
+  /** Resolves once `peer`, which may be this one, refuses anonymous requests for good. */
+  async requireOf(peer: PeerId, options: AbortOptions = {}): Promise<void> {
+    const { self, remote, clock, onCredentialsRequired } = this.#deps
+    if (peer !== self) return within(clock, TIMEOUT_MS, options, (to) => remote.requireCredentials(peer, to))
+    this.#isRequired = true
+    for (const listener of this.#listeners.splice(0)) listener()
+    await onCredentialsRequired?.()
+  }
+
+  /**
+   * Resolves once releases before 1.1.0 refuse the data of `peer`, which may be this one. They would let in the wrong
+   * clients.
+   */
+  async prepareUpgradeOf(peer: PeerId, options: AbortOptions = {}): Promise<void> {
+    const { self, remote, clock, onAccountsUpgrade } = this.#deps
+    if (peer !== self) return within(clock, TIMEOUT_MS, options, (to) => remote.prepareAccountsUpgrade(peer, to))
+    this.#preparation ??= onAccountsUpgrade?.().catch((err: unknown) => {
+      this.#preparation = undefined
+      throw err
+    })
+    await this.#preparation
+    this.#isPrepared = true
+  }
+
+  /** Whether only the operator's command may end downgrades of this peer. */
+  holdsUpgrade(hasAccounts: boolean): boolean {
+    return !this.#isUpgraded && !this.#isPrepared && (hasAccounts || this.#deps.holdsUpgrade === true)
+  }
+
+  /** The file for the backup that precedes the upgrade. A peer without a disk has none. */
+  get upgradeBackup(): string | undefined {
+    const { folder } = this.#deps
+    return folder && `${folder.path}.before-4.backup`
+  }
+
+  /** Call this once the cluster has the latest version of the accounts. */
+  upgraded(): void {
+    this.#isUpgraded = true
+  }
+
+  /**
+   * Delays the call of a member until that member requires credentials, since it may act for an anonymous client. A
+   * member that has lost its disk may also have come back with a release before 1.1.0, whose calls are refused.
+   */
+  confirm({ from, name, connection }: IncomingCall): Promise<void> | undefined {
+    if (name === 'Cluster.RequireCredentials' || name === 'Cluster.PrepareAccountsV2') return undefined
+    const known = this.#confirmations.get(connection)
+    if (known !== undefined) return known
+    const prepare = () => (this.#isUpgraded ? this.prepareUpgradeOf(from) : undefined)
+    const confirmation = this.requireOf(from)
+      .then(prepare)
+      .catch((err: unknown) => {
+        this.#confirmations.delete(connection)
+        if (lacksMethod(err))
+          throw new ClusterError('ACCOUNTS_UNSUPPORTED', {
+            why: `this cluster uses accounts, but ${from} does not support ${this.#isUpgraded ? 'their current version' : 'them'}`,
+          })
+        // The caller retries after this error, and knows that nothing was written.
+        throw new ClusterError('PEER_UNREACHABLE', {
+          peer: from,
+          attempts: [{ address: `/p2p/${from}`, error: errorText(err) }],
+        })
+      })
+    this.#confirmations.set(connection, confirmation)
+    return confirmation
+  }
+}
+
+/** Whether this peer serves anonymous clients, but has not caught up, so that the cluster may have accounts. */
+export const mayLearnOfAccounts = (
+  { accountLog, readiness }: Pick<ConsensusSession, 'accountLog' | 'readiness'>,
+  credentials: CredentialPolicy,
+): boolean =>
+  accountLog !== undefined && !readiness.isCaughtUp && !credentials.isRequired && !new Tables(accountLog.rows).isEnabled

@@ -1,0 +1,38 @@
+import type { AbortOptions, ConsensusSession, PeerId, Random, SiteApi } from '@cluster/interface'
+import type { PeerHealthFacts } from '@cluster/interface/health'
+import type { CompleteConnector } from '../../common/connector.ts'
+import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
+import type { AdminStates, PeerService } from '../../membership/peers/index.ts'
+import type { Placement } from '../../replication/placement/index.ts'
+import type { ReplicaChecker } from '../../storage/blocks/index.ts'
+import type { ControlledTracker } from '../../storage/tracker/controlled-tracker.ts'
+import type { AddDeps, FilesDeps } from '../content/index.ts'
+import type { PinService, PinsDeps } from '../pins/index.ts'
+import type { StatusService } from '../status/index.ts'
+import type { CredentialPolicy } from './credential-policy.ts'
+import type { AccountStore } from './store.ts'
+
+export type AccountServiceDeps = PinsDeps &
+  AddDeps &
+  FilesDeps & {
+    readonly consensus: Pick<ConsensusSession, 'accountLog' | 'pinset'>
+    readonly peers: Pick<PeerService, 'version'>
+    readonly adminStates: Pick<AdminStates, 'has'>
+    readonly pins: PinService
+    readonly placement: Pick<Placement, 'bestCandidates'>
+    readonly status: Pick<StatusService, 'ofPin'>
+    readonly checker: Pick<ReplicaChecker, 'check' | 'poll'>
+    readonly tracker: Pick<ControlledTracker, 'status' | 'explain' | 'isRepairing'>
+    readonly ipfs: Pick<CompleteConnector, 'storesBlocks' | 'pinLsCid' | 'isEmbedded' | 'pinTimeoutMs' | 'resolveName'>
+    readonly remote: Pick<RemotePeers, 'progress' | 'overview'>
+    readonly sites: { of(account: string): Omit<SiteApi, 'grant'> }
+    /** Shared with the overview, which reports it. The name follower keeps it up to date. */
+    readonly following: NonNullable<PeerHealthFacts['following']>
+    readonly credentials: CredentialPolicy
+    readonly isConnected: (peer: PeerId) => boolean
+    readonly random: Random
+    /** Resolves when this peer has caught up after its start. */
+    readonly whenReadable: (options: AbortOptions) => Promise<void>
+  }
+
+export type AccountDeps = AccountServiceDeps & { readonly store: AccountStore }

@@ -1,0 +1,311 @@
+import {
+  type Command,
+  isHolding,
+  isListed,
+  queryRequests,
+  type RequestRecord,
+  type StoredRequest,
+  targetOf,
+  versionNames,
+} from '@cluster/accounts'
+import {
+  type AbortOptions,
+  type Account,
+  type ChangeOptions,
+  type CidText,
+  ClusterError,
+  inheritedFactors,
+  isPublished,
+  type MultiaddrText,
+  type PeerId,
+  type Pin,
+  type PinMode,
+  type PinRequest,
+  PinType,
+  type RequestApi,
+  type RequestPage,
+  type RequestQuery,
+  type Scope,
+  type WantedPin,
+} from '@cluster/interface'
+import { logPinned, logUnpinned } from '../../../common/log-lines.ts'
+import { overwrittenOptions } from '../../../common/overwrites.ts'
+import { keptPublication } from '../../../common/published.ts'
+import { decodePing } from '../../../membership/peers/index.ts'
+import { asOperation, parseOperation } from '../../../storage/history/operation.ts'
+import { markedMetadata, ownMark, type Provenance } from '../../../storage/search/mark.ts'
+import { accountOf } from '../admin.ts'
+import type { AccountDeps } from '../deps.ts'
+import {
+  adminVersions,
+  assertCanFollow,
+  followingVersion,
+  lookUp,
+  marksOf,
+  unmarkOthers,
+  withoutFollowing,
+} from '../following.ts'
+import { makeNewest } from '../newest.ts'
+import {
+  checkedPin,
+  checkKeep,
+  freshId,
+  type Put,
+  place,
+  plainId,
+  recordOfPin,
+  versionId,
+  withShardFactors,
+} from '../plan.ts'
+import { pinOfRequest, publicPage, publicRequest } from '../shapes.ts'
+
+const ID = /^[0-9a-f]{32}$/
+const PAGE = 1_000
+
+type VersionOptions = { readonly keep?: number | undefined } & ChangeOptions
+
+type PlanOptions = { isDryRun?: boolean | undefined; allocations?: readonly PeerId[] } & ChangeOptions & Provenance
+
+/** The requests of one account, within the scopes of one token. */
+export class AccountRequests implements RequestApi {
+  readonly deps: AccountDeps
+  readonly name: string
+  readonly #scopes: readonly Scope[]
+
+  constructor(deps: AccountDeps, name: string, scopes: readonly Scope[]) {
+    this.deps = deps
+    this.name = name
+    this.#scopes = scopes
+  }
+
+  has(scope: Scope): boolean {
+    return this.#scopes.includes(scope) || this.#scopes.includes('admin')
+  }
+
+  /** Throws SCOPE_MISSING. */
+  need(...scopes: readonly Scope[]): void {
+    const scope = scopes.find((each) => !this.has(each))
+    if (scope !== undefined) throw new ClusterError('SCOPE_MISSING', { scope })
+  }
+
+  /** Checks the scopes, and waits until this peer can answer. Throws ACCOUNT_NOT_FOUND. */
+  async begin(scopes: readonly Scope[], options: AbortOptions): Promise<void> {
+    this.need(...scopes)
+    await this.deps.whenReadable(options)
+    if (this.deps.store.find(this.name) !== undefined) return
+    await this.deps.policy.catchUp(options)
+    this.deps.store.account(this.name)
+  }
+
+  async account(options: AbortOptions = {}): Promise<Account> {
+    await this.begin([], options)
+    return accountOf(this.deps, this.deps.store.account(this.name))
+  }
+
+  async list(query: RequestQuery, options: AbortOptions = {}): Promise<RequestPage> {
+    await this.begin(['read'], options)
+    return publicPage(await queryRequests(this.deps.store.rows, [this.name], query, options))
+  }
+
+  async get(id: string, options: AbortOptions = {}): Promise<PinRequest> {
+    await this.begin(['read'], options)
+    return publicRequest(await this.#find(id, options))
+  }
+
+  async create(wanted: WantedPin, options: ChangeOptions = {}): Promise<PinRequest> {
+    await this.begin(['pin'], options)
+    return this.#write(await this.#plan(freshId(this.deps), wanted, 'create', options), options)
+  }
+
+  async replace(id: string, wanted: WantedPin, options: ChangeOptions = {}): Promise<PinRequest> {
+    await this.begin(['pin', 'unpin'], options)
+    const old = await this.#find(id, options)
+    // A replacement gets as many replicas as the old request, unless it asks otherwise or the quota was lowered.
+    const { replication = Number.POSITIVE_INFINITY } = this.deps.store.account(this.name).quota
+    const { replicationFactorMin, replicationFactorMax } = old
+    const isInherited = !wanted.replicationFactorMax && replicationFactorMax > 0 && replicationFactorMax <= replication
+    const factors = isInherited ? { replicationFactorMin, replicationFactorMax } : {}
+    const put = await this.#plan(freshId(this.deps), { ...wanted, ...factors }, 'create', options, old)
+    return this.#write({ ...put, replaces: id }, options)
+  }
+
+  async set(wanted: WantedPin, options: VersionOptions = {}): Promise<PinRequest> {
+    await this.begin(['pin', 'unpin'], options)
+    return this.#write(await this.planVersion(withoutFollowing(wanted), options), options)
+  }
+
+  async follow(path: string, wanted: Omit<WantedPin, 'cid'>, options: VersionOptions = {}): Promise<PinRequest> {
+    const { deps } = this
+    const { name = '' } = wanted
+    await this.begin(['pin', 'unpin'], options)
+    await assertCanFollow(deps, { account: this.name, name, path }, options)
+    const resolved = await lookUp(deps, path, options)
+    await deps.policy.catchUp(options)
+    const version = withoutFollowing({ ...wanted, cid: resolved.cid })
+    const metadata = { ...version.metadata, ...marksOf(path, resolved, followingVersion(deps, name)) }
+    return this.#write(await this.planVersion({ ...version, metadata }, options), options)
+  }
+
+  async planVersion(wanted: WantedPin, options: VersionOptions): Promise<Put> {
+    const { tables } = this.deps.store
+    const { name } = wanted
+    if (!name) throw new ClusterError('BAD_REQUEST', { why: 'a named pin needs a name' })
+    // An outdated `keep` could release versions.
+    await this.deps.policy.catchUp(options)
+    const named = tables.named(this.name, name)
+    const [newest] = named.versions
+    const current = newest === undefined ? undefined : tables.requestAt(this.name, newest)
+    // The version that lowered `keep` may have been removed since, for example by a restore.
+    const keep = checkKeep(options.keep ?? Math.max(named.keep, current?.keep ?? 0))
+    // Sharded content has the factors of its shards.
+    const isSharded = (await this.deps.state.get(wanted.cid))?.type === PinType.meta
+    const factors = isSharded ? {} : inheritedFactors(wanted, current, this.deps.store.account(this.name).quota)
+    const put = await this.#plan(versionId(this.name, wanted), { ...wanted, ...factors }, 'update', options, current)
+    const upload = this.inMode(wanted.cid, 'recursive')?.id
+    return { ...put, upload, request: { ...put.request, keep } }
+  }
+
+  async remove(id: string, options: ChangeOptions = {}): Promise<PinRequest> {
+    await this.begin(['unpin'], options)
+    const request = await this.#find(id, options)
+    await this.removeAll([request], options)
+    return publicRequest(request)
+  }
+
+  delegates(max: number): readonly (readonly MultiaddrText[])[] {
+    const { monitor, peerSet, placement } = this.deps
+    const all = peerSet.storagePeers()
+    const peers = all.length <= max ? all : [...new Set([...placement.bestCandidates(max), ...all])].slice(0, max)
+    return peers.map((peer) => decodePing(monitor.latestOf('ping', peer)?.value).ipfsAddresses)
+  }
+
+  /** Plans the request that `ClusterApi.pin` maintains. `allocations` are those of an upload. */
+  async planPlain(wanted: WantedPin, options: PlanOptions): Promise<Put> {
+    return this.#plan(plainId(this.name, wanted), wanted, this.has('unpin') ? 'update' : 'extend', options)
+  }
+
+  async commit(put: Put, options: ChangeOptions): Promise<StoredRequest> {
+    // Setting a version again is a rollback, which the user has asked for.
+    const before = put.request.keep === undefined ? this.#listed(put.request.id) : undefined
+    const { request } = await this.deps.store.commit(put, options, unmarkOthers(this.deps, put))
+    if (request === undefined) throw new ClusterError('INTERNAL', { why: 'a request was committed without a result' })
+    // The leader may have added a marked version while `put` was on its way. It adds none after `put`.
+    const late = unmarkOthers(this.deps, put)
+    if (late.length > 0 && adminVersions(this.deps, request.name)[0]?.id === request.id)
+      await this.deps.store.commitAll(late, options)
+    const pin = pinOfRequest(request)
+    logPinned(this.deps, pin, options)
+    const replaced = overwrittenOptions(before && pinOfRequest(before), pin, options)
+    if (replaced.length > 0) options.by?.onOverwrite?.(pin.cid, replaced, parseOperation(put.operation ?? '')?.id)
+    return before === undefined ? request : makeNewest(this.deps, put, request, options)
+  }
+
+  async removeAll(requests: readonly StoredRequest[], options: ChangeOptions): Promise<void> {
+    const { operation } = asOperation(this.deps, 'unpin', options)
+    await this.deps.store.commitAll(this.removals(requests, operation), options)
+    for (const request of requests) logUnpinned(this.deps, pinOfRequest(request), options)
+  }
+
+  removals(requests: readonly StoredRequest[], operation: string): readonly Command[] {
+    return requests.map(({ id }) => ({ type: 'remove', account: this.name, id, operation }))
+  }
+
+  /** The request that stands for a CID where the API is keyed by CID: the plain one, or else the newest. */
+  async shownFor(cid: CidText, options: AbortOptions): Promise<StoredRequest | undefined> {
+    const newest = () => queryRequests(this.deps.store.rows, [this.name], { cids: [cid], limit: 1 }, options)
+    return this.plain(cid) ?? (await newest()).requests[0]
+  }
+
+  /** The account's named pins that have the request's CID as a version, unless it is the only request for the CID. */
+  async namesOf(request: StoredRequest | undefined, options: AbortOptions): Promise<readonly string[]> {
+    if (request === undefined) return []
+    const { rows, tables } = this.deps.store
+    // A lookup is much cheaper than a scan, and most CIDs have one request.
+    const needs = tables.needs(targetOf(request).cid).filter(([account]) => account === this.name)
+    const others = needs.reduce((sum, need) => sum + need[4], isHolding(request) ? -1 : 0)
+    return others > 0 ? versionNames(rows, this.name, request.cid, options) : []
+  }
+
+  plain(cid: CidText): StoredRequest | undefined {
+    return this.inMode(cid, 'recursive') ?? this.inMode(cid, 'direct')
+  }
+
+  inMode(cid: CidText, mode: PinMode): StoredRequest | undefined {
+    return this.#listed(plainId(this.name, { cid, mode }))
+  }
+
+  async allFor(cid: CidText, options: AbortOptions): Promise<readonly StoredRequest[]> {
+    const found: StoredRequest[] = []
+    let cursor: string | undefined
+    do {
+      const page = await queryRequests(this.deps.store.rows, [this.name], { cids: [cid], limit: PAGE, cursor }, options)
+      found.push(...page.requests)
+      cursor = page.next
+    } while (cursor !== undefined)
+    return found
+  }
+
+  /**
+   * The requests that unpinning a CID removes, and a version of a named pin that keeps it, if any. A deployment is
+   * often uploaded first, and removing the upload must not take it offline.
+   */
+  async toUnpin(cid: CidText, options: AbortOptions) {
+    const { removed = [], versions: [version] = [] } = Object.groupBy(await this.allFor(cid, options), ({ keep }) =>
+      keep === undefined ? 'removed' : 'versions',
+    )
+    return { removed, version }
+  }
+
+  #listed(id: string): StoredRequest | undefined {
+    const request = ID.test(id) ? this.deps.store.tables.request(this.name, id) : undefined
+    return request !== undefined && isListed(request) ? request : undefined
+  }
+
+  async #find(id: string, options: AbortOptions): Promise<StoredRequest> {
+    // The request may have been created a moment ago through another peer.
+    if (this.#listed(id) === undefined) await this.deps.policy.catchUp(options)
+    const request = this.#listed(id)
+    if (request === undefined) throw new ClusterError('REQUEST_NOT_FOUND', { id })
+    return request
+  }
+
+  /** The peers of `former` are preferred, since they have most blocks of a new version. */
+  async #plan(
+    id: string,
+    wanted: WantedPin,
+    how: Put['how'],
+    options: PlanOptions,
+    former?: RequestRecord,
+  ): Promise<Put> {
+    const { deps, name } = this
+    const pin: Pin = checkedPin(deps, name, await withShardFactors(deps, name, wanted))
+    // A token that publishes a CID can then read it from a gateway.
+    if (isPublished(pin)) this.need('read')
+    const preferred = former && (await deps.state.get(targetOf(former).cid))?.allocations
+    const before = deps.store.tables.request(name, id)
+    const isWrapped = before?.isWrapped
+    // An extension keeps the former metadata only if it brings none.
+    const keepsMetadata = how === 'extend' && before !== undefined && Object.keys(pin.metadata).length === 0
+    const plain = before && this.inMode(pin.cid, before.mode)
+    const overwritten = plain?.id === id && isHolding(plain) ? pinOfRequest(plain) : undefined
+    const metadata = keepsMetadata
+      ? pin.metadata
+      : {
+          ...(await markedMetadata(deps, pin, { stored: await deps.state.get(pin.cid), asked: ownMark(pin) }, options)),
+          ...keptPublication(pin.metadata, overwritten, deps.clock.now()),
+        }
+    const allocations = options.allocations ?? (await place(deps, name, pin, { ...options, preferred, isWrapped }))
+    const operation = how === 'create' ? undefined : asOperation(deps, 'pin', options).operation
+    return {
+      type: 'put',
+      how,
+      request: { ...recordOfPin(deps, name, id, pin), metadata, isWrapped },
+      allocations,
+      operation,
+    }
+  }
+
+  async #write(put: Put, options: ChangeOptions): Promise<PinRequest> {
+    return publicRequest(await this.commit(put, options))
+  }
+}

@@ -1,0 +1,159 @@
+import { setMaxListeners } from 'node:events'
+import {
+  carOf,
+  type DagBlock,
+  type DirectoryLink,
+  dagSizeOf,
+  directoryEntries,
+  fileContent,
+  type GetBlock,
+  nodeOf,
+  resolvePath,
+  statOf,
+  tarOf,
+} from '@cluster/exporter'
+import {
+  type AbortOptions,
+  type ByteRange,
+  type Clock,
+  ClusterError,
+  type ContentDag,
+  type ContentEntry,
+  type ContentFile,
+  errorText,
+  type IpfsConnector,
+  isClusterError,
+  type StateReader,
+} from '@cluster/interface'
+import { isIdentity, parseCid } from '@cluster/interface/forms'
+import { type Demand, Priority } from '@cluster/runtime/read-budget'
+import type { CID } from 'multiformats/cid'
+import * as raw from 'multiformats/codecs/raw'
+import type { BlockReader } from '../../storage/blocks/index.ts'
+
+/** Directory entries per chunk of a listing. */
+const CHUNK = 20
+
+export interface FilesDeps {
+  readonly reader: Pick<BlockReader, 'open' | 'budget'>
+  /** Not behind the read gate: a pin only tells whom to ask first, and downloads need no quorum. */
+  readonly pinset: Pick<StateReader, 'get'>
+  readonly ipfs: Pick<IpfsConnector, 'resolve'>
+  readonly clock: Clock
+}
+
+type Read = (cid: CID, demand: Demand) => Promise<Uint8Array>
+
+/** Returns the file at a path. Throws IPFS_FAILED if the path does not exist or is a directory. */
+export async function fileAt(deps: FilesDeps, path: string, options: AbortOptions = {}): Promise<ContentFile> {
+  const { file } = await dagAt(deps, path, options).catch(asIpfsFailure)
+  if (file === undefined) throw new ClusterError('IPFS_FAILED', { why: `${path} is not a file` })
+  return file
+}
+
+/** `fileAt` and `entriesAt` report a missing path as IPFS_FAILED. */
+function asIpfsFailure(cause: unknown): never {
+  if (!isClusterError(cause, 'PATH_NOT_FOUND')) throw cause
+  throw new ClusterError('IPFS_FAILED', { why: errorText(cause) }, { cause })
+}
+
+export async function dagAt(deps: FilesDeps, path: string, options: AbortOptions = {}): Promise<ContentDag> {
+  try {
+    const { name, blocks, block, readBlock } = await open(deps, path, options)
+    const stream = (write: (get: GetBlock) => AsyncIterable<Uint8Array>) =>
+      withPathInErrors(path, download(deps, readBlock, write, options))
+    const root = nodeOf(block)
+    const read = (range?: ByteRange) => stream((get) => fileContent(get, root, range))
+    const names = { name, cid: block.cid.toString() }
+    const isFile = root.type === 'file' || root.type === 'symlink'
+    return {
+      ...names,
+      block: root.bytes,
+      size: dagSizeOf(root),
+      file: isFile ? { ...names, size: BigInt(root.size), isFolder: false, read } : undefined,
+      car: (selection) => stream((get) => carOf(get, root, blocks, selection)),
+      tar: () => stream((get) => tarOf(get, root, new Date(deps.clock.now()))),
+    }
+  } catch (err) {
+    throw failed(path, err)
+  }
+}
+
+/** Runs an export within the peer's budget, and cancels the blocks that it has requested ahead when it ends. */
+async function* download(
+  { reader }: FilesDeps,
+  readBlock: Read,
+  write: (get: GetBlock) => AsyncIterable<Uint8Array>,
+  options: AbortOptions,
+): AsyncIterable<Uint8Array> {
+  const control = new AbortController()
+  const signal = AbortSignal.any([control.signal, ...(options.signal ? [options.signal] : [])])
+  setMaxListeners(0, signal)
+  try {
+    const read = reader.budget.open((cid, demand) => readBlock(parseCid(cid), demand), { signal })
+    const get = async (cid: CID) => (isIdentity(cid) ? cid.multihash.digest : read(cid.toString()))
+    yield* write(Object.assign(get, { prefetch: (cids: readonly CID[]) => read.prefetch?.(cids.map(String)) }))
+  } finally {
+    control.abort()
+  }
+}
+
+/** Resolves a path, and reads the block that it leads to. `blocks` are those on the way. */
+async function open({ reader, pinset, ipfs }: FilesDeps, path: string, options: AbortOptions) {
+  const immutable = path.split('/')[1] === 'ipns' ? `/ipfs/${await ipfs.resolve(path, options)}` : path
+  const root = parseCid(immutable.split('/').slice(2).find(Boolean) ?? '')
+  const readBlock: Read = reader.open('network', await pinset.get(root.toString()))
+  const get: GetBlock = (cid) => readBlock(cid, { signal: options.signal, priority: Priority.small })
+  const { cid, name, blocks, isInside } = await resolvePath(get, immutable, options)
+  if (isInside) throw new ClusterError('PATH_NOT_FOUND', { path })
+  return { name, blocks, block: { cid, bytes: await get(cid) }, readBlock }
+}
+
+/** Lists the directory at a path. For a file, the only entry is the file itself. */
+export const entriesAt = (deps: FilesDeps, path: string, options: AbortOptions = {}) =>
+  withPathInErrors(path, list(deps, path, options))
+
+async function* list(deps: FilesDeps, path: string, options: AbortOptions): AsyncIterable<readonly ContentEntry[]> {
+  const found = await open(deps, path, options).catch(asIpfsFailure)
+  const get: GetBlock = (cid) => found.readBlock(cid, options)
+  const entryOf = async (name: string, block: DagBlock): Promise<ContentEntry> => ({
+    name,
+    cid: block.cid.toString(),
+    ...(await statOf(block, options)),
+  })
+  const own = await entryOf(found.name, found.block)
+  if (!own.isFolder) {
+    yield [own]
+    return
+  }
+  let links: DirectoryLink[] = []
+  const stat = async ({ cid, name, size }: DirectoryLink): Promise<ContentEntry> => {
+    // A raw block is a file, and its link has its size, unless the link omits that optional field.
+    if (cid.code === raw.code && size > 0)
+      return { name: name.toString(), cid: cid.toString(), size: BigInt(size), isFolder: false }
+    // Only the root block tells a dag-pb file from a directory.
+    const entry = await entryOf(name.toString(), { cid, bytes: await get(cid) })
+    return entry.isFolder ? { ...entry, size: BigInt(size) } : entry
+  }
+  for await (const link of directoryEntries(get, nodeOf(found.block))) {
+    links.push(link)
+    if (links.length < CHUNK) continue
+    yield await Promise.all(links.map(stat))
+    links = []
+  }
+  if (links.length > 0) yield await Promise.all(links.map(stat))
+}
+
+async function* withPathInErrors<T>(path: string, items: AsyncIterable<T>): AsyncIterable<T> {
+  try {
+    yield* items
+  } catch (err) {
+    throw failed(path, err)
+  }
+}
+
+const failed = (path: string, cause: unknown): unknown =>
+  // The fix for IPFS_NO_PROGRESS is about pins.
+  isClusterError(cause) && cause.code !== 'IPFS_NO_PROGRESS'
+    ? cause
+    : new ClusterError('IPFS_FAILED', { why: `cannot read ${path}: ${errorText(cause)}` }, { cause })

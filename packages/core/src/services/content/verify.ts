@@ -1,0 +1,277 @@
+import {
+  type AbortOptions,
+  type CidText,
+  type Clock,
+  ClusterError,
+  errorText,
+  type IpfsConnector,
+  isClusterError,
+  isUnderReplicated,
+  type PeerId,
+  type PeerSet,
+  type PinFault,
+  type PinInfo,
+  type PinsetCheck,
+  PinType,
+  type Random,
+  type ReplicaHealth,
+  type StateReader,
+  TrackerStatus,
+  type VerifyOptions,
+} from '@cluster/interface'
+import { CidSet } from '@cluster/pinset'
+import { callAll, pause } from '@cluster/runtime'
+import { partsOf } from '../../common/cluster-dag.ts'
+import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
+import { isIpfsUnreachable } from '../../common/ipfs-unreachable.ts'
+import { pinnedHere } from '../../common/pinned-here.ts'
+import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
+import { callWhileResponsive } from '../../common/rpc/responsive.ts'
+import type { AdminStates, OwnIdentity, PeerNames } from '../../membership/peers/index.ts'
+import { countOf } from '../../replication/replicas/observed.ts'
+import type { ReplicaObserver } from '../../replication/replicas/observer.ts'
+import type { ReplicaChecker } from '../../storage/blocks/index.ts'
+import type { ControlledTracker } from '../../storage/tracker/controlled-tracker.ts'
+
+export interface VerifyDeps {
+  readonly self: PeerId
+  readonly identity: OwnIdentity
+  readonly state: StateReader
+  readonly policy: ConsensusPolicy
+  readonly peerSet: Pick<PeerSet, 'storagePeers'>
+  readonly tracker: Pick<ControlledTracker, 'status' | 'statusAll' | 'recover'>
+  readonly ipfs: Pick<IpfsConnector, 'blockGet'>
+  readonly checker: Pick<ReplicaChecker, 'check'>
+  readonly remote: Pick<RemotePeers, 'verifyLocal' | 'version'>
+  readonly peerNames: Pick<PeerNames, 'nameOf'>
+  readonly replicas: Pick<ReplicaObserver, 'survey'>
+  readonly adminStates: Pick<AdminStates, 'peers'>
+  readonly random: Random
+  readonly clock: Clock
+}
+
+/** Number of random pins whose blocks are sampled, unless a full check is requested. */
+const SAMPLES = 1_000
+/** Maximum number of faults listed; the rest are only counted. */
+const FAULTS_MAX = 1_000
+/** Maximum number of pins listed as examples of those that could not be checked. */
+const NOT_CHECKED_EXAMPLES = 10
+/** Per-peer timeout. Reading all of a peer's blocks can take days. */
+const TIMEOUT_MS = 7 * 24 * 60 * 60 * 1_000
+/** How long a check waits in total for the pins that were being fetched when it started. */
+const SETTLE_MS = 10_000
+const SETTLE_POLL_MS = 250
+
+/** Makes all peers verify their pins concurrently. Yields one result per peer, as the replies arrive. */
+export async function* verifyAll(
+  deps: VerifyDeps,
+  { local = false, signal, ...wanted }: VerifyOptions & AbortOptions = {},
+): AsyncIterable<readonly PinsetCheck[]> {
+  const { self, peerSet, remote, peerNames, clock, state } = deps
+  const { cid } = wanted
+  if (cid !== undefined && (await state.get(cid)) === undefined) throw new ClusterError('PIN_NOT_FOUND', { cid })
+  const failedCheck = (peer: PeerId, err: unknown): PinsetCheck => {
+    const isRefused = isClusterError(err, 'RPC_NOT_AUTHORIZED')
+    const why = deps.policy.isRefusal(err)
+      ? 'it does not trust this peer, or is a Go peer, which does not support verification'
+      : 'Go peers do not support verification'
+    return { ...emptyCheck(peer, peerNames.nameOf(peer) ?? ''), error: isRefused ? why : errorText(err) }
+  }
+  const call = async (peer: PeerId, to: AbortOptions): Promise<PinsetCheck> => {
+    try {
+      if (peer === self) return await verifyHere(deps, wanted, to)
+      return await callWhileResponsive(deps, peer, to, (watched) => remote.verifyLocal(peer, wanted, watched))
+    } catch (err) {
+      to.signal?.throwIfAborted()
+      return failedCheck(peer, err)
+    }
+  }
+  const options = { clock, limitMs: TIMEOUT_MS, signal }
+  const peers = local ? [self] : [...peerSet.storagePeers(), ...(deps.policy.sync.offlinePeers?.() ?? [])]
+  const to = signal ? { signal } : {}
+  const countsReplicas = !local && cid === undefined
+  // Timestamps do not tell which pins existed at the start, since a repair renews them.
+  const existing = new CidSet()
+  using _ = { [Symbol.dispose]: () => existing.clear() }
+  if (!local) deps.policy.sync.publish()
+  if (countsReplicas) for await (const pins of state.list(to)) for (const pin of pins) existing.add(pin.cid)
+  const count = () => countAmong(deps, existing, to)
+  let [left, isClean] = [peers.length, true]
+  for await (const reply of callAll(peers, call, options)) {
+    signal?.throwIfAborted()
+    const check = 'value' in reply ? reply.value : failedCheck(reply.peer, reply.error)
+    isClean &&= check.error === '' && check.faults.length + check.pending === 0
+    try {
+      if (--left === 0 && countsReplicas)
+        check.replicas = await settler(clock)(count, ({ underReplicated }) => isClean && underReplicated > 0)
+    } finally {
+      // A failed count must not hide the faults of the last peer.
+      yield [check]
+    }
+  }
+}
+
+/** Returns a function that repeats `read` while its result is pending. All its calls share one time limit. */
+function settler(clock: Clock) {
+  let end: number | undefined
+  return async <T>(read: () => Promise<T>, isPending: (value: T) => boolean): Promise<T> => {
+    for (;;) {
+      const value = await read()
+      if (!isPending(value)) return value
+      end ??= clock.monotonic() + SETTLE_MS
+      if (clock.monotonic() >= end) return value
+      await pause(clock, SETTLE_POLL_MS)
+    }
+  }
+}
+
+async function countAmong(deps: VerifyDeps, cids: CidSet, options: AbortOptions): Promise<ReplicaHealth> {
+  using survey = await deps.replicas.survey(options)
+  const inMaintenance = deps.adminStates.peers('maintenance')
+  const health = { underReplicated: 0, unavailable: 0 }
+  for await (const chunk of survey.exceptions()) {
+    const counts = chunk.filter(({ pin }) => cids.has(pin.cid)).map((each) => countOf(each, inMaintenance))
+    health.underReplicated += counts.filter(isUnderReplicated).length
+    health.unavailable += counts.filter(({ confirmed }) => confirmed === 0).length
+  }
+  return health
+}
+
+const emptyCheck = (peer: PeerId, peername: string): PinsetCheck => ({
+  peer,
+  peername,
+  pins: 0,
+  pending: 0,
+  blocks: 0,
+  bytes: 0,
+  faults: [],
+  more: 0,
+  error: '',
+})
+
+/** Checks that this peer's IPFS node has the pins that are allocated to this peer, and starts repairing any faults. */
+export async function verifyHere(
+  deps: VerifyDeps,
+  { cid, isWhole = false }: VerifyOptions,
+  { signal }: AbortOptions = {},
+): Promise<PinsetCheck> {
+  const { self, identity, state, tracker, random } = deps
+  const failed = new AbortController()
+  const options = { signal: signal ? AbortSignal.any([signal, failed.signal]) : failed.signal }
+  // Each run is a client of its own, so that the check of one CID does not wait for a full one.
+  const client = Symbol('verify')
+  // A peer that lacks the pins would find nothing wrong.
+  await deps.policy.awaitKnownWrites(options)
+  const check = emptyCheck(self, identity.current.peername)
+  const faults: PinFault[] = []
+  const notChecked = { count: 0, examples: [] as PinFault[] }
+  const isRead = (): boolean => isWhole || cid !== undefined || random.next() * state.count < SAMPLES
+  const settled = settler(deps.clock)
+  const inspect = async (listed: PinInfo): Promise<void> => {
+    // The listing is a snapshot, so a pin that it shows as missing may have been fetched or removed since.
+    const isDoubtful = PENDING.has(listed.status) || listed.status === TrackerStatus.unexpectedlyUnpinned
+    const current = () => tracker.status(listed.cid, options)
+    const info = isDoubtful ? await settled(current, ({ status }) => PENDING.has(status)) : listed
+    if (info.status === TrackerStatus.clusterError) throw new ClusterError('IPFS_FAILED', { why: info.error })
+    if (!WANTED.has(info.status)) return
+    check.pins++
+    if (PENDING.has(info.status)) check.pending++
+    const finding = await findingOf(deps, info, {
+      isRead: isRead(),
+      isWhole: isWhole || cid !== undefined,
+      client,
+      check,
+      options,
+    })
+    if (finding === undefined) return
+    const entry = { cid: info.cid, name: info.name, why: finding.why }
+    if (finding.type === 'not checked') {
+      if (notChecked.count++ < NOT_CHECKED_EXAMPLES) notChecked.examples.push(entry)
+    } else if (faults.length < FAULTS_MAX) faults.push(entry)
+    else check.more++
+  }
+  try {
+    const infos = cid === undefined ? tracker.statusAll(0, options) : statusesOf(deps, cid, options)
+    for await (const chunk of infos) await Promise.all(chunk.map(inspect))
+  } catch (err) {
+    failed.abort(err)
+    signal?.throwIfAborted()
+    check.error = errorText(err)
+  }
+  return { ...check, faults, ...(notChecked.count > 0 && { notChecked }) }
+}
+
+const PENDING = new Set<TrackerStatus>([TrackerStatus.pinning, TrackerStatus.pinQueued])
+const WANTED = new Set<TrackerStatus>([
+  ...PENDING,
+  TrackerStatus.pinned,
+  TrackerStatus.pinError,
+  TrackerStatus.unexpectedlyUnpinned,
+])
+
+/** Yields the local status of one pin or, for sharded content, the statuses of its shards and cluster DAG nodes. */
+async function* statusesOf(deps: VerifyDeps, cid: CidText, options: AbortOptions): AsyncIterable<readonly PinInfo[]> {
+  const pin = await deps.state.get(cid)
+  if (pin === undefined) throw new ClusterError('PIN_NOT_FOUND', { cid })
+  const cids = pin.type === PinType.meta ? await partsOf(deps, pin, options) : [cid]
+  for (const each of cids) yield [await deps.tracker.status(each, options)]
+}
+
+interface Inspection {
+  isRead: boolean
+  isWhole: boolean
+  client: symbol
+  check: PinsetCheck
+  options: AbortOptions
+}
+
+interface Finding {
+  readonly type: 'fault' | 'not checked'
+  readonly why: string
+}
+
+/** Returns what is wrong with a pin, or why it could not be checked; undefined if no problem was found. */
+async function findingOf(
+  deps: VerifyDeps,
+  { cid, status, error }: PinInfo,
+  inspect: Inspection,
+): Promise<Finding | undefined> {
+  const { tracker } = deps
+  const hasFailed = status === TrackerStatus.unexpectedlyUnpinned || status === TrackerStatus.pinError
+  const found = hasFailed || status === TrackerStatus.pinned ? await readPin(deps, cid, hasFailed, inspect) : undefined
+  if (hasFailed) {
+    await tracker.recover(cid, inspect.options)
+    return { type: 'fault', why: error }
+  }
+  if (found === undefined) return undefined
+  if (typeof found === 'string') return { type: 'not checked', why: found }
+  // The pin may have been removed or moved, and its blocks collected, while it waited to be read.
+  if (found.verdict === 'incomplete') {
+    const pin = await deps.state.get(cid)
+    if (pin === undefined || !pinnedHere(pin, deps.self)) return undefined
+  }
+  if (found.verdict !== 'intact') return { type: 'fault', why: found.why }
+  return found.notChecked === undefined ? undefined : { type: 'not checked', why: found.notChecked }
+}
+
+/** Returns the read result, or the reason why reading failed. Returns undefined if the pin was not sampled. */
+async function readPin(
+  { state, checker }: VerifyDeps,
+  cid: CidText,
+  hasFailed: boolean,
+  { isRead, isWhole, client, check, options }: Inspection,
+) {
+  const pin = isRead ? await state.get(cid) : undefined
+  if (pin === undefined) return undefined
+  try {
+    const depth = isWhole ? 'whole' : 'path'
+    const found = await checker.check(pin, { ...options, depth, priority: 'verify', client, hasFailed })
+    check.blocks += found.blocks
+    check.bytes += found.bytes
+    return found
+  } catch (err) {
+    options.signal?.throwIfAborted()
+    if (isIpfsUnreachable(err)) throw err
+    return `IPFS cannot read the content: ${errorText(err)}`
+  }
+}

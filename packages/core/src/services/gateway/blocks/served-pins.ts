@@ -1,0 +1,61 @@
+import { type CidText, type Clock, isRecord, type Pin, PinType, rulesOf, type StateReader } from '@cluster/interface'
+import { CID } from 'multiformats/cid'
+import type { BlockOwner } from '../../../common/rpc/block-owners.ts'
+import { isPast } from '../../../common/time.ts'
+
+const RAW = 0x55
+const DAG_PB = 0x70
+/** The codecs under which the pinset is searched for a raw CID: also dag-cbor and dag-json. The index finds the rest. */
+const COMMON_CODECS = [RAW, DAG_PB, 0x71, 0x0129]
+const SHA2_256 = 0x12
+
+/** Whether the blocks below the root belong to a pin. Those of sharded content are held by its shards. */
+export const isRecursive = ({ type, maxDepth }: Pin): boolean => type === PinType.meta || maxDepth !== 0
+
+export interface ServedPinsDeps {
+  /** Not behind the read gate, which would need a quorum after a restart. */
+  readonly state: Pick<StateReader, 'get'>
+  readonly steadyClock: Pick<Clock, 'now'>
+}
+
+/** Decides which pins a gateway serves. It caches nothing, so a removal takes effect when it is applied. */
+export class ServedPins {
+  readonly #deps: ServedPinsDeps
+
+  constructor(deps: ServedPinsDeps) {
+    this.#deps = deps
+  }
+
+  /** Returns the owner's pin, if that is served and still includes the block. */
+  async pinOf(
+    { pin: cid, isRoot }: Pick<BlockOwner, 'pin' | 'isRoot'>,
+    includesRecords = false,
+  ): Promise<Pin | undefined> {
+    const { state, steadyClock } = this.#deps
+    const pin = await state.get(cid)
+    if (pin === undefined || isPast(pin.expireAt, steadyClock)) return undefined
+    if (!rulesOf(pin).isServed && !(includesRecords && isRecord(pin))) return undefined
+    return isRoot || isRecursive(pin) ? pin : undefined
+  }
+
+  /** Finds a served pin of the block itself, preferably a recursive one. */
+  async rootOwner(cid: CID, includesRecords = false): Promise<BlockOwner | undefined> {
+    let direct: BlockOwner | undefined
+    for (const owner of rootOwnersOf(cid)) {
+      const pin = await this.pinOf(owner, includesRecords)
+      if (pin !== undefined && isRecursive(pin)) return owner
+      if (pin !== undefined) direct ??= owner
+    }
+    return direct
+  }
+}
+
+export function* rootOwnersOf({ code, multihash }: CID): Generator<BlockOwner> {
+  const owner = (pin: CidText, codec: number) => ({ pin, codec, isRoot: true })
+  for (const codec of code === RAW ? COMMON_CODECS : [code]) {
+    const v1 = CID.createV1(codec, multihash)
+    yield owner(v1.toString(), codec)
+    if (codec === DAG_PB && multihash.code === SHA2_256 && multihash.size === 32)
+      yield owner(v1.toV0().toString(), codec)
+  }
+}

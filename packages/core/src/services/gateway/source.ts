@@ -1,0 +1,196 @@
+import {
+  type AbortOptions,
+  assertNotDiverged,
+  type CidText,
+  ClusterError,
+  type GatewaySource,
+  isClusterError,
+  type Pin,
+  type PinsetDivergence,
+  type BlockReader as ReadBlock,
+  type SiteAddress,
+  type StateChange,
+} from '@cluster/interface'
+import { isIdentity, parseCid } from '@cluster/interface/forms'
+import { lru } from '@cluster/runtime/lru'
+import type { Demand } from '@cluster/runtime/read-budget'
+import { CID } from 'multiformats/cid'
+import * as raw from 'multiformats/codecs/raw'
+import { linkChunks } from '../../common/links.ts'
+import type { BlockOwner, BlockOwners } from '../../common/rpc/block-owners.ts'
+import type { BlockReader } from '../../storage/blocks/index.ts'
+import { FILE_DEPTH_MAX, firstPartOf, isBackupChunk } from './blocks/backups.ts'
+import { BlockCache } from './blocks/cache.ts'
+import { Locator, type LocatorDeps } from './blocks/locator.ts'
+import { OwnerLookup, type OwnerLookupDeps } from './blocks/owner-lookup.ts'
+import { type PublicationDeps, Publications } from './blocks/publications.ts'
+import { isRecursive, ServedPins, type ServedPinsDeps } from './blocks/served-pins.ts'
+
+const ROOTS_CACHED = 8_192
+/** The links of a root are decoded again after this long, since the locator may have forgotten them. */
+const LINKS_TTL_MS = 60_000
+
+export type BlockSourceDeps = ServedPinsDeps &
+  PublicationDeps &
+  OwnerLookupDeps &
+  LocatorDeps & { readonly reader: BlockReader; readonly divergence: () => PinsetDivergence | undefined }
+
+export interface OpenOptions extends AbortOptions {
+  readonly isLocal?: boolean
+  readonly budgetBytes?: number | undefined
+  /** Also opens the pins in which the cluster keeps its records. Never set it for a client. */
+  readonly includesRecords?: boolean
+}
+
+/** A block that has been opened. */
+interface Root {
+  readonly cid: CID
+  readonly owner: BlockOwner
+  linksKnownUntil: number
+}
+
+/** The blocks of the cluster's pins, wherever they are held. It needs no quorum, and works before the peer is ready. */
+export class BlockSource implements Pick<GatewaySource, 'open' | 'openPublished'> {
+  readonly #deps: BlockSourceDeps
+  readonly #served: ServedPins
+  readonly #published: Publications
+  readonly #lookup: OwnerLookup
+  readonly #locator: Locator
+  readonly #cache = new BlockCache()
+  readonly #roots = lru<Root>(ROOTS_CACHED)
+
+  constructor(deps: BlockSourceDeps) {
+    this.#deps = deps
+    this.#served = new ServedPins(deps)
+    this.#published = new Publications(deps)
+    this.#lookup = new OwnerLookup(deps, this.#served)
+    this.#locator = new Locator(deps, this.#served, this.#lookup)
+  }
+
+  /**
+   * Below the root of a recursive pin, the reader does not check that a block is linked to. The caller must ask only
+   * for CIDs that it has found in the blocks that it has read.
+   */
+  async open(root: CidText, options: OpenOptions = {}): Promise<ReadBlock> {
+    const { isLocal = false, includesRecords = false } = options
+    assertNotDiverged(this.#deps.divergence())
+    let [opened] = await this.#resolve(root, includesRecords, options.signal)
+    const read = async (cid: CidText, demand: Demand = {}) => {
+      const { signal } = demand
+      signal?.throwIfAborted()
+      let pin = await this.#served.pinOf(opened.owner, includesRecords)
+      // The pin has been removed, but another may include the root.
+      if (pin === undefined) [opened, pin] = await this.#resolve(root, includesRecords, signal)
+      if (cid === root) return this.#readRoot(root, opened, pin, isLocal, demand)
+      if (isRecursive(pin) && opened.owner.codec === opened.cid.code) return this.#read(cid, pin, isLocal, demand)
+      return this.#readRoot(cid, ...(await this.#resolve(cid, false, signal)), isLocal, demand)
+    }
+    return this.#withinBudget(read, options)
+  }
+
+  /** Only the roots of recursive pins are published, so this never asks for an index of blocks. */
+  async openPublished(
+    root: CidText,
+    options: { readonly site?: SiteAddress | undefined } & OpenOptions = {},
+  ): Promise<ReadBlock> {
+    const { isLocal = false, site } = options
+    assertNotDiverged(this.#deps.divergence())
+    const publishedPin = async () => {
+      const owner = await this.#published.ownerOf(root, site)
+      const pin = owner && (await this.#served.pinOf(owner))
+      if (pin === undefined) throw new ClusterError('CONTENT_NOT_FOUND', { cid: root, isPublishedOnly: true })
+      return pin
+    }
+    await publishedPin()
+    return this.#withinBudget(async (cid, demand = {}) => {
+      demand.signal?.throwIfAborted()
+      return this.#read(cid, await publishedPin(), isLocal, demand)
+    }, options)
+  }
+
+  #withinBudget(
+    read: (cid: CidText, demand?: Demand) => Promise<Uint8Array>,
+    { signal, budgetBytes }: OpenOptions,
+  ): ReadBlock {
+    return signal && budgetBytes ? this.#deps.reader.budget.open(read, { signal, budgetBytes }) : read
+  }
+
+  /** Answers the gateway of another peer. */
+  ownersOf(cid: CidText, options: AbortOptions): Promise<BlockOwners> {
+    return this.#lookup.answer(parseCid(cid), options)
+  }
+
+  apply(changes: readonly StateChange[]): void {
+    this.#published.forget()
+    this.#locator.apply(changes)
+    this.#lookup.apply(changes)
+  }
+
+  /** Call this when IPFS has finished fetching a pin. */
+  fetched(cid: CidText): void {
+    this.#lookup.fetched(cid)
+  }
+
+  stop(): Promise<void> {
+    return this.#lookup.stop()
+  }
+
+  async #resolve(text: CidText, includesRecords: boolean, signal: AbortSignal | undefined): Promise<[Root, Pin]> {
+    const known = this.#roots.get(text)
+    const knownPin = known && (await this.#served.pinOf(known.owner, includesRecords))
+    if (known !== undefined && knownPin !== undefined) return [known, knownPin]
+    const cid = parseCid(text)
+    const owner = (await this.#served.rootOwner(cid, includesRecords)) ?? (await this.#locator.locate(cid, signal))
+    const pin = owner && (await this.#served.pinOf(owner, includesRecords))
+    if (owner === undefined || pin === undefined) throw new ClusterError('CONTENT_NOT_FOUND', { cid: text })
+    const root = { cid, owner, linksKnownUntil: Number.NEGATIVE_INFINITY }
+    this.#roots.set(text, root)
+    return [root, pin]
+  }
+
+  /** Also remembers the links of the block, which a client that verifies blocks will open next. */
+  async #readRoot(text: CidText, root: Root, pin: Pin, isLocal: boolean, demand: Demand) {
+    const data = await this.#read(text, pin, isLocal, demand)
+    const { codec } = root.owner
+    const now = this.#deps.clock.monotonic()
+    if (codec === raw.code || !isRecursive(pin) || now < root.linksKnownUntil) return data
+    root.linksKnownUntil = now + LINKS_TTL_MS
+    for await (const links of linkChunks(CID.createV1(codec, root.cid.multihash), data))
+      this.#locator.remember(pin.cid, links)
+    return data
+  }
+
+  #read(text: CidText, pin: Pin, isLocal: boolean, demand: Demand, depth = 0): Uint8Array | Promise<Uint8Array> {
+    // The cache also has the blocks of other peers.
+    const cached = isLocal ? undefined : this.#cache.get(text)
+    if (cached !== undefined) return cached
+    const cid = parseCid(text)
+    if (isIdentity(cid)) return cid.multihash.digest
+    const load = async (shared: Demand) => {
+      const data = await this.#deps.reader.open(isLocal ? 'local' : 'cluster', pin)(cid, shared)
+      if (data === undefined) {
+        const why = isLocal ? 'this peer does not have the block' : 'no peer has the block'
+        throw new ClusterError('CONTENT_UNAVAILABLE', { cid: text, why })
+      }
+      // No backup enters the cache, so a cached block needs no check.
+      if (await this.#isBackup(data, pin, isLocal, shared, depth))
+        throw new ClusterError('CONTENT_NOT_FOUND', { cid: text })
+      return data
+    }
+    return isLocal ? load(demand) : this.#cache.load(text, load, demand)
+  }
+
+  /** A file's node goes by its first chunk, so that a backup is refused before the response starts. */
+  async #isBackup(block: Uint8Array, pin: Pin, isLocal: boolean, demand: Demand, depth: number): Promise<boolean> {
+    const first = depth < FILE_DEPTH_MAX ? firstPartOf(block) : undefined
+    if (first === undefined) return isBackupChunk(block)
+    try {
+      await this.#read(first, pin, isLocal, demand, depth + 1)
+      return false
+    } catch (err) {
+      demand.signal?.throwIfAborted()
+      // A file that lacks its first chunk stays readable. The other chunks are checked when they are read.
+      return isClusterError(err, 'CONTENT_NOT_FOUND')
+    }
+  }
+}

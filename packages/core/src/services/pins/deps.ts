@@ -1,0 +1,53 @@
+import type {
+  AbortOptions,
+  Clock,
+  ConsensusSession,
+  IpfsConnector,
+  Logger,
+  Monitor,
+  PeerId,
+  PeerSet,
+  PinsetView,
+  StateReader,
+} from '@cluster/interface'
+import type { Capacity } from '../../capacity/capacity.ts'
+import type { Reads, Writes } from '../../common/consensus.ts'
+import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
+import type { ClusterSettings } from '../../common/settings/cluster.ts'
+import type { Placement } from '../../replication/placement/index.ts'
+import type { UndoDeps } from '../../storage/history/deps.ts'
+import type { History } from '../../storage/history/history.ts'
+import type { StatusService } from '../status/index.ts'
+
+/** For pinning and unpinning. */
+export interface WriteDeps {
+  readonly self: PeerId
+  readonly settings: ClusterSettings
+  readonly policy: ConsensusPolicy
+  readonly state: StateReader
+  readonly consensus: Reads & Writes & Pick<ConsensusSession, 'divergence' | 'accountLog'>
+  readonly peerSet: Pick<PeerSet, 'storagePeers'>
+  readonly placement: Pick<Placement, 'allocate' | 'asRequested' | 'holdersToKeep' | 'reserve'>
+  readonly history: History
+  readonly capacity: Pick<Capacity, 'sizes' | 'assertStateRoom'>
+  readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'id' | 'canSearch'>
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
+/** For removing pins that have expired or were replaced. */
+export interface ExpiryDeps extends WriteDeps {
+  readonly peerSet: Pick<PeerSet, 'storagePeers' | 'voters' | 'isTrusted'>
+  readonly monitor: Pick<Monitor, 'latest' | 'latestOf'>
+  readonly status: Pick<StatusService, 'isReplicated'>
+  /** For deadlines after which data is deleted: it does not immediately follow a forward jump of the system time. */
+  readonly steadyClock: Pick<Clock, 'now'>
+}
+
+/** For backups, restores and undo. */
+export type BulkDeps = WriteDeps &
+  UndoDeps & {
+    readonly consensus: Reads & Writes & Pick<ConsensusSession, 'divergence' | 'stateAge' | 'status' | 'formerPins'>
+    /** Opens a point-in-time view of the whole pinset. The caller must close it. */
+    readonly view: (options: AbortOptions) => Promise<PinsetView>
+  }

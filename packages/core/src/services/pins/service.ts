@@ -1,0 +1,162 @@
+import {
+  type AbortOptions,
+  assertNotDiverged,
+  type BulkLine,
+  type ChangeOptions,
+  type CidText,
+  type ClusterApi,
+  ClusterError,
+  type Pin,
+  type PinEdit,
+  type PinListOptions,
+  type PinSelection,
+  type RestoredPin,
+  type RestoreOptions,
+  type SizedPin,
+  type StateChange,
+} from '@cluster/interface'
+import type { ChangeFeed } from '@cluster/pinset'
+import { mayBeTopOnly } from '../../common/cluster-dag.ts'
+import { untilKnown } from '../../common/first-sync.ts'
+import { listWithVersions, showAllNames, showNames } from '../../common/named-pins.ts'
+import type { Provenance } from '../../storage/search/mark.ts'
+import { conditionAskedBy, type StatusService } from '../status/index.ts'
+import type { AccountEdit, AccountRestore, AccountSteps, AccountUndo } from './bulk/account-steps.ts'
+import { applyChanges } from './bulk/changes.ts'
+import { editPins } from './bulk/edit.ts'
+import { backupOf, restorePins } from './bulk/restore.ts'
+import { undoOperation } from './bulk/undo.ts'
+import type { BulkDeps, ExpiryDeps } from './deps.ts'
+import { unpinExpired } from './expiry/expiry.ts'
+import { pinCid, planPin, withFactors } from './pin.ts'
+import { replacePin } from './replacement.ts'
+import { pinAllNodes } from './shards/dag-nodes.ts'
+import { PartPins } from './shards/part-pins.ts'
+import { unpinCid } from './unpin.ts'
+
+export type PinsDeps = ExpiryDeps &
+  BulkDeps & {
+    readonly changes: Pick<ChangeFeed, 'read'>
+    readonly status: Pick<StatusService, 'health'>
+  }
+
+type Api = Required<ClusterApi>
+
+/** Reads and changes the pinset. Only reallocations, which `Placement` makes, bypass it. */
+export class PinService {
+  readonly #deps: PinsDeps
+
+  constructor(deps: PinsDeps) {
+    this.#deps = deps
+  }
+
+  async get(cid: CidText): Promise<SizedPin> {
+    if (this.#deps.policy.isInFirstSync()) await untilKnown(this.#deps, cid)
+    const pin = await this.#deps.state.get(cid)
+    if (pin === undefined) throw new ClusterError('PIN_NOT_FOUND', { cid })
+    return showNames(this.#deps, await this.#deps.capacity.sizes.ofPin(pin))
+  }
+
+  async *list(filter: number, options: PinListOptions = {}): AsyncIterable<readonly SizedPin[]> {
+    const { status, capacity } = this.#deps
+    if (this.#deps.policy.isInFirstSync()) await this.#deps.policy.catchUp(options)
+    const condition = conditionAskedBy(options)
+    const chunks = condition ? status.health.list(condition, options) : listWithVersions(this.#deps, options)
+    for await (const chunk of showAllNames(this.#deps, chunks, options)) {
+      const matching = chunk.filter(({ type }) => filter === 0 || (type & filter) !== 0)
+      if (matching.length > 0) yield await capacity.sizes.ofPins(matching)
+    }
+  }
+
+  changes(options?: { since?: number } & AbortOptions): AsyncIterable<readonly StateChange[]> {
+    assertNotDiverged(this.#deps.consensus.divergence())
+    return this.#deps.changes.read(options)
+  }
+
+  async readBarrier(options?: AbortOptions): Promise<void> {
+    const { consensus } = this.#deps
+    // Clients fall back on an ordinary read, which would mislead them while this peer is not synced.
+    await this.#deps.policy.awaitKnownWrites(options ?? {})
+    if (consensus.readBarrier === undefined)
+      throw new ClusterError('CONSENSUS_UNSUPPORTED', { what: 'read consistently', capability: 'read barriers' })
+    await consensus.readBarrier(options)
+  }
+
+  pin(pin: Pin, options?: ChangeOptions & Provenance): Promise<Pin> {
+    return pinCid(this.#deps, this.#deps.placement.asRequested(pin), options)
+  }
+
+  /** Returns the pin that `pin` would write. */
+  async plan(pin: Pin, options?: AbortOptions & Provenance): Promise<Pin> {
+    return (await planPin(this.#deps, pin, options)).pin
+  }
+
+  /** Fills in the cluster's replication factors. Throws PIN_INVALID. */
+  withFactors(pin: Pin): Pin {
+    return withFactors(this.#deps, pin)
+  }
+
+  replace(from: CidText, pin: Pin, options?: ChangeOptions): Promise<Pin> {
+    return replacePin(this.#deps, from, pin, options)
+  }
+
+  async unpin(cid: CidText, options?: ChangeOptions): Promise<Pin> {
+    if (this.#deps.policy.isInFirstSync() && this.#deps.policy.mayWrite) await untilKnown(this.#deps, cid, options)
+    return unpinCid(this.#deps, cid, options)
+  }
+
+  /** Removes the pins that have expired, were replaced, or belong to a killed upload. */
+  expire(signal: AbortSignal): Promise<void> {
+    return unpinExpired(this.#deps, signal)
+  }
+
+  /** Starts the pins of one sharded upload. Throws CONSENSUS_UNSUPPORTED. */
+  beginSharded(): PartPins {
+    return new PartPins(this.#deps)
+  }
+
+  /** Pins the cluster DAG nodes that Go peers and releases before 1.0.0 leave unpinned. */
+  async pinClusterDags(options: AbortOptions): Promise<void> {
+    const deps = this.#deps
+    if (!deps.policy.mayWrite) return
+    for await (const chunk of deps.state.list(options)) await pinAllNodes(deps, chunk.filter(mayBeTopOnly), options)
+  }
+
+  backup(options?: AbortOptions): AsyncIterable<string> {
+    return backupOf(this.#deps, options)
+  }
+
+  restore(
+    backup: AsyncIterable<Uint8Array>,
+    options: (RestoreOptions & ChangeOptions) | undefined,
+    accounts: AccountRestore,
+  ): AsyncIterable<readonly RestoredPin[]> {
+    return restorePins(this.#deps, backup, options, accounts)
+  }
+
+  /** The changes that `accounts` handles apply to an account's requests instead of the administrator's pins. */
+  bulk(
+    changes: AsyncIterable<BulkLine>,
+    options?: Parameters<Api['bulk']>[1],
+    accounts?: AccountSteps,
+  ): AsyncIterable<readonly RestoredPin[]> {
+    return applyChanges(this.#deps, changes, options, accounts)
+  }
+
+  edit(
+    selection: PinSelection,
+    edit: PinEdit,
+    options: Parameters<Api['editPins']>[2],
+    accounts: AccountEdit,
+  ): AsyncIterable<readonly RestoredPin[]> {
+    return editPins(this.#deps, { selection, edit }, options, accounts)
+  }
+
+  undo(
+    operation: string,
+    options: Parameters<Api['undo']>[1],
+    accounts: AccountUndo,
+  ): AsyncIterable<readonly RestoredPin[]> {
+    return undoOperation(this.#deps, operation, options, accounts)
+  }
+}

@@ -1,0 +1,39 @@
+import type { Clock, Monitor, PeerId, PeerSet } from '@cluster/interface'
+import type { ConsensusPolicy } from '../../../common/consensus-policy.ts'
+import type { FailureLog } from '../../../common/rpc/failure-log.ts'
+import type { RemotePeers } from '../../../common/rpc/remote-peers.ts'
+import { livePeers } from '../../../membership/peers/index.ts'
+import type { BlockStore } from '../store/store.ts'
+
+type StoreMethod = 'missingBlocks' | 'storeAll' | 'beginUpload' | 'storeBatch' | 'completeDags' | 'endUpload'
+export type Store = Pick<BlockStore, StoreMethod>
+
+export interface SendDeps {
+  readonly self: PeerId
+  readonly store: Store
+  readonly remote: Pick<RemotePeers, StoreMethod | 'blockStream' | 'isGo' | 'version'>
+  readonly policy: Pick<ConsensusPolicy, 'distrusts'>
+  readonly peerSet: Pick<PeerSet, 'storagePeers'>
+  readonly monitor: Pick<Monitor, 'latest' | 'latestOf'>
+  readonly failureLog: FailureLog
+  readonly clock: Clock
+}
+
+/** The `BlockStore` of this peer or another. */
+export const storeOn = ({ self, store, remote }: SendDeps, peer: PeerId): Store =>
+  peer === self
+    ? store
+    : {
+        missingBlocks: (blocks, options) => remote.missingBlocks(peer, blocks, options),
+        storeAll: (request, options) => remote.storeAll(peer, request, options),
+        beginUpload: (request, options) => remote.beginUpload(peer, request, options),
+        storeBatch: (messages, options) => remote.storeBatch(peer, messages, options),
+        completeDags: (request, options) => remote.completeDags(peer, request, options),
+        endUpload: (request, options) => remote.endUpload(peer, request, options),
+      }
+
+/** This peer, and the live peers that it trusts. */
+export const trustedPeers = (deps: SendDeps): readonly PeerId[] => [
+  deps.self,
+  ...livePeers(deps).filter((peer) => peer !== deps.self && !deps.policy.distrusts(peer)),
+]

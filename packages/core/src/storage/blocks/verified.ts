@@ -1,0 +1,102 @@
+import { keyOf } from '@cluster/connector-kit'
+import type { CidText, Clock, Logger } from '@cluster/interface'
+import { parseCid } from '@cluster/interface/forms'
+import { CidSet } from '@cluster/pinset'
+import type { CompleteConnector } from '../../common/connector.ts'
+
+const WINDOW_MS = 7 * 24 * 3_600_000
+/** A million blocks take 17 MB, and are 256 GiB of default chunks. A scrub leaves half of the room to uploads. */
+const BLOCKS_MAX = { upload: 2 ** 20, check: 2 ** 19 }
+
+interface SavedList {
+  /** When the window began, in Unix milliseconds. */
+  readonly since: number
+  readonly keys: CidSet
+}
+
+export interface VerifiedStore {
+  /** Returns the list of the last stop, and durably deletes it, so that a crash leaves none. */
+  take(): Promise<SavedList | undefined>
+  write(list: SavedList): Promise<void>
+}
+
+interface VerifiedDeps {
+  readonly ipfs: Pick<CompleteConnector, 'outageCount' | 'isEmbedded'>
+  readonly store?: VerifiedStore | undefined
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
+/**
+ * The blocks that this peer has recently written, or read and found intact. An upload does not read them again
+ * (docs/internals/content.md#repeated-uploads). They may have been collected since, so it still asks whether they exist.
+ *
+ * Invariant: a block is listed only if its verification began within the window, and after the last sign of damage,
+ * the last outage of IPFS and the peer's last crash.
+ */
+export class VerifiedBlocks {
+  readonly #deps: VerifiedDeps
+  #keys = new CidSet()
+  #since: number
+  #outages = 0
+
+  constructor(deps: VerifiedDeps) {
+    this.#deps = deps
+    this.#since = deps.clock.monotonic()
+  }
+
+  async load(): Promise<void> {
+    const { store, clock } = this.#deps
+    const saved = await store?.take().catch(this.#onLost)
+    if (saved === undefined || !this.#survivesStop || !(saved.since <= clock.now())) return
+    this.#keys = saved.keys
+    this.#since = clock.monotonic() - (clock.now() - saved.since)
+  }
+
+  async stop(): Promise<void> {
+    const { store, clock } = this.#deps
+    const keys = this.#current()
+    if (keys.size === 0 || !this.#survivesStop) return
+    await store?.write({ since: clock.now() - (clock.monotonic() - this.#since), keys }).catch(this.#onLost)
+  }
+
+  /** An IPFS node in another process could crash unnoticed while the peer is stopped. */
+  get #survivesStop(): boolean {
+    return this.#deps.ipfs.isEmbedded === true
+  }
+
+  readonly #onLost = (err: unknown): undefined => {
+    this.#deps.logger.warn('the list of verified blocks is lost, so a repeated upload reads them again', { err })
+  }
+
+  /** Changes whenever the list is emptied. */
+  get generation(): object {
+    return this.#current()
+  }
+
+  has(cid: CidText): boolean {
+    return this.#current().has(keyOf(parseCid(cid)))
+  }
+
+  /** Call this before blocks are read or written, and the result with each that is intact. */
+  begin(by: keyof typeof BLOCKS_MAX): (cid: CidText) => void {
+    const keys = this.#current()
+    return (cid) => {
+      if (keys === this.#keys && keys.size < BLOCKS_MAX[by]) keys.add(keyOf(parseCid(cid)))
+    }
+  }
+
+  /** Call this at any sign of damage, which may have hit other blocks too. */
+  clear(): void {
+    this.#keys.clear()
+    this.#keys = new CidSet()
+    this.#since = this.#deps.clock.monotonic()
+  }
+
+  #current(): CidSet {
+    const outages = this.#deps.ipfs.outageCount()
+    if (outages !== this.#outages || this.#deps.clock.monotonic() - this.#since >= WINDOW_MS) this.clear()
+    this.#outages = outages
+    return this.#keys
+  }
+}

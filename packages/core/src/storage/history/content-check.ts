@@ -1,0 +1,124 @@
+import type { AbortOptions, PeerId, Pin, RestoredPin } from '@cluster/interface'
+import { PEER_TIMEOUT_MS, within } from '@cluster/runtime'
+import { HOLDINGS, HOLDINGS_MAX, type Holding } from '../../common/rpc/holdings.ts'
+import { lacksMethod } from '../../common/rpc/lacks-method.ts'
+import { callWhileResponsive } from '../../common/rpc/responsive.ts'
+import type { UndoDeps } from './deps.ts'
+
+export type Content = Pick<Pin, 'cid' | 'maxDepth'>
+type Finding = Pick<RestoredPin, 'content' | 'contentNote'>
+/** `silent`: the call has failed. `unread`: the peer lacks the method. */
+type NoAnswer = 'silent' | 'unread'
+/** What each peer has of one pin. */
+type Answers = Map<PeerId, Holding | NoAnswer>
+
+const NAMED_PEERS_MAX = 3
+
+/** Whether this peer's IPFS node has all blocks of the content, in the pinset or not. */
+export async function hasContent({ checker }: UndoDeps, content: Content, options: AbortOptions): Promise<boolean> {
+  const how = { depth: 'whole', priority: 'verify', client: 'undo', failsIfIdle: true } as const
+  const { verdict } = await checker.check(content, { ...options, ...how })
+  return verdict === 'intact'
+}
+
+/**
+ * Finds out whether the peers still have the content that one undo restores. A pin in IPFS is believed. Otherwise the
+ * blocks are read, because a collection leaves those that other pins share, which may include the root.
+ */
+export class ContentCheck {
+  readonly #deps: UndoDeps
+  readonly #options: AbortOptions
+  readonly #namesPeers: boolean
+  /** These peers are not asked again, so that each costs one timeout at most. */
+  readonly #failed = new Map<PeerId, NoAnswer>()
+
+  constructor(deps: UndoDeps, { namesPeers, signal }: { readonly namesPeers: boolean } & AbortOptions) {
+    this.#deps = deps
+    this.#options = signal ? { signal } : {}
+    this.#namesPeers = namesPeers
+  }
+
+  /** Returns one finding for each item. It is empty if a peer has the content. */
+  async of(contents: readonly Content[]): Promise<readonly Finding[]> {
+    const { self, peerSet, policy } = this.#deps
+    const others = new Set([...peerSet.storagePeers(), ...(policy.sync.offlinePeers?.() ?? [])])
+    others.delete(self)
+    const all = contents.map((content): [Content, Answers] => [content, new Map()])
+    await this.#lookUp(self, all)
+    const elsewhere = all.filter(([, answers]) => answers.get(self) !== 'pin')
+    await Promise.all([...others].map((peer) => this.#lookUp(peer, elsewhere)))
+    const findings: Finding[] = []
+    for (const [content, answers] of all)
+      findings.push((await this.#isStored(content, answers)) ? {} : this.#explain(answers))
+    return findings
+  }
+
+  async #lookUp(peer: PeerId, items: readonly (readonly [Content, Answers])[]): Promise<void> {
+    const { self, tracker, remote, clock } = this.#deps
+    for (let at = 0; at < items.length; at += HOLDINGS_MAX) {
+      const batch = items.slice(at, at + HOLDINGS_MAX)
+      const cids = batch.map(([{ cid }]) => cid)
+      const ask = async (to: AbortOptions): Promise<readonly (Holding | undefined)[]> =>
+        peer === self
+          ? Promise.all(cids.map((cid) => tracker.holding(cid, to)))
+          : Array.from(await remote.holdings(peer, cids, to), (byte) => HOLDINGS[byte])
+      const holdings = this.#failed.has(peer)
+        ? undefined
+        : await within(clock, PEER_TIMEOUT_MS, this.#options, ask).catch(
+            (err: unknown) => void this.#failed.set(peer, this.#noAnswer(err)),
+          )
+      for (const [i, [, answers]] of batch.entries())
+        answers.set(peer, holdings?.[i] ?? this.#failed.get(peer) ?? 'silent')
+    }
+  }
+
+  /** Reads the content where its root is. Afterwards, `root` in `answers` means that the copy is incomplete. */
+  async #isStored(content: Content, answers: Answers): Promise<boolean> {
+    if (answers.values().some((answer) => answer === 'pin')) return true
+    for (const [peer, answer] of answers) {
+      const isWhole = answer === 'root' && (await this.#read(peer, content))
+      if (isWhole === true) return true
+      if (isWhole !== false) answers.set(peer, isWhole)
+    }
+    return false
+  }
+
+  /** Takes as long as the content needs, unless the peer or its IPFS node stops responding. */
+  async #read(peer: PeerId, content: Content): Promise<boolean | NoAnswer> {
+    const { self, remote, clock } = this.#deps
+    const failure = this.#failed.get(peer)
+    if (failure !== undefined) return failure
+    const startedAt = clock.monotonic()
+    try {
+      if (peer === self) return await hasContent(this.#deps, content, this.#options)
+      return await callWhileResponsive(this.#deps, peer, this.#options, (to) => remote.hasContent(peer, content, to))
+    } catch (err) {
+      const answer = this.#noAnswer(err)
+      // A quick failure may concern only this content.
+      if (clock.monotonic() - startedAt >= PEER_TIMEOUT_MS) this.#failed.set(peer, answer)
+      return answer
+    }
+  }
+
+  #noAnswer(err: unknown): NoAnswer {
+    this.#options.signal?.throwIfAborted()
+    this.#deps.logger.debug('cannot ask a peer for restored content', { err })
+    return lacksMethod(err) ? 'unread' : 'silent'
+  }
+
+  #explain(answers: Answers): Finding {
+    const { unread, silent, root } = Object.groupBy(answers, ([, answer]) => answer)
+    if (unread)
+      return {
+        content: 'unchecked',
+        contentNote: 'the content was not checked: a peer that may have it does not support the check',
+      }
+    if (!silent) return { content: 'gone', contentNote: root ? 'part of the content is gone' : 'the content is gone' }
+    const names = silent.map(([peer]) => this.#deps.peerNames.nameOf(peer) || peer)
+    const who = this.#namesPeers && names.length <= NAMED_PEERS_MAX ? names.join(', ') : 'some peers'
+    return {
+      content: 'unknown',
+      contentNote: `the content may be gone: ${who} cannot be asked, and no other peer has it`,
+    }
+  }
+}

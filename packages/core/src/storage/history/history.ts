@@ -1,0 +1,391 @@
+import type { PinWrite, StateJournal } from '@cluster/interface'
+import {
+  type AbortOptions,
+  type CidText,
+  type Clock,
+  ClusterError,
+  errorText,
+  type Logger,
+  type Pin,
+  PinType,
+  pinOf,
+} from '@cluster/interface'
+import type { Level } from '@cluster/pinset'
+import { isPart, LevelBatch } from '@cluster/pinset'
+import { flushDriveCache } from '@cluster/runtime/files'
+import { lru } from '@cluster/runtime/lru'
+import * as z from 'zod'
+import { SINGLE_COMMANDS } from '../../common/commands.ts'
+import { isOnlyRequested, type OwnChange, ownChangeOf } from '../../common/own-pins.ts'
+import type { HistorySettings } from '../../common/settings/history.ts'
+import { bufferOf, decodeEntry, encodeEntry, entryKey, entryOf, formerPin, type StoredEntry } from './entry.ts'
+import { type GracePeriod, GracePeriodStore } from './grace-periods.ts'
+import type { HistoryStores } from './stores.ts'
+
+const META_KEY = Buffer.from('m')
+const CHUNK = 500
+const TRUNCATED_MAX = 100
+const RECENT_MAX = 1_000
+
+const Meta = z.object({
+  /** The history covers all log entries after this index, except for the range in `gap`. */
+  since: z.number(),
+  /** The last log index that was seen. */
+  through: z.number(),
+  bytes: z.number(),
+  /**
+   * The range of log entries that this peer skipped by installing a snapshot. Their history entries still have to be
+   * fetched from other peers.
+   */
+  gap: z.object({ after: z.number(), through: z.number() }).optional(),
+  /**
+   * The IDs of the most recent bulk operations whose history is incomplete, because the retention or size limit has
+   * dropped some of their entries.
+   */
+  truncated: z.array(z.string()),
+})
+type Meta = z.infer<typeof Meta>
+
+export interface HistoryDeps {
+  readonly stores: HistoryStores
+  readonly settings: HistorySettings
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
+export interface EntryRange extends AbortOptions {
+  readonly after?: number
+  readonly through?: number
+  readonly isNewestFirst?: boolean
+}
+
+/**
+ * The undo history (docs/operations/undo.md). It stores the pins that were unpinned or overwritten, keyed by log index,
+ * and the grace periods of bulk removals. `PinState` flushes the history before writing the pinset to disk. So if a
+ * crash loses a history entry, raft replays the log entry and recreates it.
+ */
+export class History implements StateJournal {
+  readonly gracePeriods: GracePeriodStore
+  readonly stores: HistoryStores
+  readonly #deps: HistoryDeps
+  readonly #level: Level
+  readonly #meta: Meta
+  /** Buffered writes by log index. Undefined deletes the entry. */
+  #unwritten = new Map<number, Uint8Array | undefined>()
+  #isMetaChanged = false
+  #writing = Promise.resolve()
+  readonly #recent = lru<true>(RECENT_MAX)
+  #onChange = () => {}
+  #serial = 0
+  #onEntersOrLeaves: ((cid: CidText, pin: Pin | undefined) => void) | undefined
+
+  private constructor(deps: HistoryDeps, level: Level, meta: Meta, gracePeriods: GracePeriodStore) {
+    this.#deps = deps
+    this.#level = level
+    this.#meta = meta
+    this.stores = deps.stores
+    this.gracePeriods = gracePeriods
+  }
+
+  /** Throws DISK_FAILED. */
+  static async open(deps: HistoryDeps): Promise<History> {
+    const level = await deps.stores.open((why) =>
+      deps.logger.warn('the history is corrupt; fetching it again from other peers', { why }),
+    )
+    try {
+      const stored = await level.get(META_KEY)
+      const empty = { since: 0, through: 0, bytes: 0, truncated: [] }
+      const meta = stored === undefined ? empty : Meta.parse(JSON.parse(bufferOf(stored).toString()))
+      return new History(deps, level, meta, await GracePeriodStore.open(level))
+    } catch (err) {
+      await level.close()
+      throw err
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#isMetaChanged = true
+    await this.flush().finally(() => this.#level.close())
+  }
+
+  /**
+   * Sets the change listener. It is called when this peer skips log entries by installing a snapshot, and when a grace
+   * period starts or ends.
+   */
+  onChange(listener: () => void): void {
+    this.#onChange = listener
+  }
+
+  /** Sets the listener that is called when a CID enters the pinset, or leaves it (without `pin`). */
+  onEntersOrLeaves(listener: (cid: CidText, pin: Pin | undefined) => void): void {
+    this.#onEntersOrLeaves = listener
+  }
+
+  /** Returns a new serial number. It distinguishes operations that this peer starts in the same millisecond. */
+  nextSerial(): number {
+    return this.#serial++
+  }
+
+  get gap(): Meta['gap'] {
+    return this.#meta.gap
+  }
+
+  /**
+   * Whether IPFS must keep an unpinned CID so that the unpin can be undone. While history entries are missing, this is
+   * true for every CID, because a missing entry could start a grace period for any of them.
+   */
+  isInGracePeriod(cid: CidText): boolean {
+    return this.#meta.gap !== undefined || this.gracePeriods.get(cid) !== undefined
+  }
+
+  /** Returns the former pin of a CID in its grace period, with only the fields that IPFS needs. */
+  formerPin(cid: CidText): Pin | undefined {
+    const period = this.gracePeriods.get(cid)
+    return period && { ...pinOf(cid), maxDepth: period.maxDepth }
+  }
+
+  /** Whether this peer has seen every log entry after `index`. */
+  isCompleteAfter(index: number): boolean {
+    return this.#meta.since <= index && this.#meta.gap === undefined
+  }
+
+  isTruncated(operation: string): boolean {
+    return this.#meta.truncated.includes(operation)
+  }
+
+  /** Whether a running operation has written at least one history entry. */
+  hasRecorded(operation: string): boolean {
+    return this.#recent.has(operation)
+  }
+
+  opened(applied: number): void {
+    // Treat a brand-new history as missing all entries up to log index `applied`. Assume that an existing history is
+    // complete, even if its `through` index is lower than `applied`: that index is saved only when a history entry is
+    // written.
+    if (this.#meta.through === 0) this.skipped(0, applied)
+  }
+
+  skipped(after: number, through: number): void {
+    const meta = this.#meta
+    if (through <= meta.through) return
+    meta.gap = { after: meta.gap?.after ?? Math.max(after, meta.through), through }
+    meta.through = through
+    this.#isMetaChanged = true
+    this.#onChange()
+  }
+
+  record(write: PinWrite, before: Uint8Array | undefined): void {
+    const { index, cid } = write
+    const meta = this.#meta
+    if (before === undefined || write.pin === undefined) this.#onEntersOrLeaves?.(cid, write.pin)
+    // After a crash, raft may replay a log entry that is already recorded. Skip it: recording it again would restart
+    // its grace period, which a purge may have ended in the meantime.
+    if (index <= meta.through && this.#level.getSync(entryKey(index)) !== undefined) return
+    // On the first write, save the `through` index. Otherwise the history would be mistaken for a new one after a
+    // restart.
+    this.#isMetaChanged ||= meta.through === 0
+    meta.through = Math.max(meta.through, index)
+    const own = ownChangeOf(write, before)
+    if (this.#takesOverGracePeriod(cid, own) && this.gracePeriods.end(cid, index)) this.#onChange()
+    const entry = before && entryOf(write, before, own, Math.round(this.#deps.clock.now()))
+    if (entry === undefined) return
+    this.#put(entry)
+    this.#recent.set(entry.operation.id, true)
+    if (entry.change === 'unpin') this.#beginGrace(cid, entry)
+  }
+
+  /**
+   * Adds a missing history entry that was fetched from another peer. `heldMs` is the entry's remaining grace period.
+   */
+  fill(entry: StoredEntry, heldMs: number): void {
+    const { index } = entry
+    if (this.#unwritten.get(index) === undefined && this.#level.getSync(entryKey(index)) === undefined) this.#put(entry)
+    const pin = formerPin(entry)
+    const until = Math.round(this.#deps.clock.now() + Math.min(heldMs, this.#deps.settings.gracePeriodMs))
+    if (heldMs > 0) this.gracePeriods.add(pin.cid, gracePeriodOf(entry, pin, until))
+  }
+
+  /**
+   * Starts a grace period for a CID that the snapshot at `index` removed from the pinset. Returns false if the CID
+   * already has one.
+   */
+  keepUnexplained(cid: CidText, index: number): boolean {
+    const { clock, settings } = this.#deps
+    if (this.gracePeriods.get(cid) !== undefined) return false
+    const until = Math.round(clock.now() + settings.gracePeriodMs)
+    this.gracePeriods.set(cid, {
+      index,
+      operations: ['snapshot'],
+      isForRequest: false,
+      until,
+      type: PinType.data,
+      maxDepth: -1,
+    })
+    return true
+  }
+
+  /**
+   * Records that the history entries missing up to `through` have been fetched. Does nothing if another snapshot has
+   * skipped more entries in the meantime.
+   */
+  async closeGap(through: number, { isComplete, truncated }: { isComplete: boolean; truncated: readonly string[] }) {
+    const meta = this.#meta
+    if (meta.gap?.through !== through) return
+    meta.gap = undefined
+    if (!isComplete) meta.since = through
+    for (const operation of truncated) this.#truncate(operation)
+    this.#isMetaChanged = true
+    await this.flush()
+    this.#onChange()
+  }
+
+  get truncated(): readonly string[] {
+    return this.#meta.truncated
+  }
+
+  /**
+   * Resolves when all buffered changes are on disk. After one DISK_FAILED, every later call throws too, because a torn
+   * write would make later writes unreadable.
+   */
+  flush(): Promise<void> {
+    this.#writing = this.#writing.then(() => this.#write())
+    return this.#writing
+  }
+
+  async *entries({ after = 0, through, isNewestFirst, signal }: EntryRange = {}): AsyncGenerator<StoredEntry[]> {
+    await this.flush()
+    const range = { gt: entryKey(after), lte: entryKey(through ?? Number.MAX_SAFE_INTEGER) }
+    await using iterator = this.#level.iterator({ ...range, reverse: isNewestFirst === true })
+    for (let chunk = await iterator.nextv(CHUNK); chunk.length > 0; chunk = await iterator.nextv(CHUNK)) {
+      signal?.throwIfAborted()
+      yield chunk.map(([key, value]) => decodeEntry(key, value))
+    }
+  }
+
+  /**
+   * Ends the grace periods that `matches` selects, and yields the CIDs that have none left, in chunks. Shards are handled
+   * last, because several roots can share a shard. The shard must be kept while any of those roots is still in its grace
+   * period.
+   */
+  async *release(
+    matches: (period: GracePeriod, operation: string) => boolean,
+    options: AbortOptions,
+  ): AsyncGenerator<readonly CidText[]> {
+    const { gracePeriods } = this
+    for (const areParts of [false, true]) {
+      await this.flush()
+      for await (const chunk of gracePeriods.list(options)) {
+        const ended: CidText[] = []
+        for (const [cid, period] of chunk) {
+          if (isPart(period) === areParts && this.#release(cid, period, matches)) ended.push(cid)
+        }
+        await this.flush()
+        if (ended.length === 0) continue
+        this.#onChange()
+        yield ended
+      }
+    }
+  }
+
+  /** Returns whether the CID's last grace period has ended. */
+  #release(cid: CidText, listed: GracePeriod, matches: (period: GracePeriod, operation: string) => boolean): boolean {
+    const { gracePeriods } = this
+    const isDue = (period: GracePeriod, operation: string) => period.until === 0 || matches(period, operation)
+    const period = listed.operations.some((operation) => isDue(listed, operation)) ? gracePeriods.get(cid) : undefined
+    if (period?.index !== listed.index) return false
+    const operations = period.operations.filter((operation) => !isDue(period, operation))
+    if (operations.length > 0) gracePeriods.set(cid, { ...period, operations })
+    else if (!gracePeriods.mayBeShared(period)) return gracePeriods.end(cid, period.index)
+    else if (period.until !== 0) gracePeriods.set(cid, { ...period, until: 0 })
+    return false
+  }
+
+  /** Drops the oldest entries that exceed the limits. Returns how many were dropped early because of the size limit. */
+  async prune(now: number, options: AbortOptions): Promise<number> {
+    const { retentionMs, gracePeriodMs, maxBytes } = this.#deps.settings
+    const meta = this.#meta
+    let early = 0
+    let dropped: string | undefined
+    for await (const chunk of this.entries(options)) {
+      for (const entry of chunk) {
+        const isOld = entry.recordedAt + Math.max(retentionMs, gracePeriodMs) <= now
+        // A group of single commands is never marked as truncated, so its entries are dropped together.
+        if (!isOld && meta.bytes <= maxBytes && entry.operation.id !== dropped) return this.flush().then(() => early)
+        early += Number(!isOld && meta.bytes > maxBytes)
+        this.#unwritten.set(entry.index, undefined)
+        meta.bytes = Math.max(meta.bytes - encodeEntry(entry).length, 0)
+        if (SINGLE_COMMANDS.has(entry.operation.command)) dropped = entry.operation.id
+        else this.#truncate(entry.operation.id)
+      }
+      await this.flush()
+    }
+    return early
+  }
+
+  #truncate(operation: string): void {
+    const meta = this.#meta
+    if (!meta.truncated.includes(operation)) meta.truncated = [...meta.truncated, operation].slice(-TRUNCATED_MAX)
+  }
+
+  #put(entry: StoredEntry): void {
+    const value = encodeEntry(entry)
+    this.#unwritten.set(entry.index, value)
+    this.#meta.bytes += value.length
+  }
+
+  /**
+   * Whether an administrator has pinned all of the held content again, with this write or one that a snapshot has
+   * skipped. An account's request does not end a grace period, because it may be removed, or fail its quota, a moment
+   * later.
+   */
+  #takesOverGracePeriod(cid: CidText, { before, after }: OwnChange): boolean {
+    const period = this.gracePeriods.get(cid)
+    if (period === undefined) return false
+    const covers = (pin: Pin | undefined) => pin !== undefined && (pin.maxDepth !== 0 || period.maxDepth === 0)
+    return covers(before) ? !period.isForRequest : covers(after)
+  }
+
+  #beginGrace(cid: CidText, entry: StoredEntry): void {
+    const { gracePeriodMs } = this.#deps.settings
+    const { index, operation, recordedAt } = entry
+    const pin = formerPin(entry, cid)
+    const { type } = pin
+    // While history entries are missing, assume that any shard may belong to a root that is in its grace period.
+    const mayBeShared =
+      this.gracePeriods.mayBeShared({ type, index }) || (isPart({ type }) && this.#meta.gap !== undefined)
+    if (gracePeriodMs === 0 || !(operation.hasGrace || mayBeShared)) return
+    this.gracePeriods.add(cid, gracePeriodOf(entry, pin, operation.hasGrace ? recordedAt + gracePeriodMs : 0))
+    this.#onChange()
+  }
+
+  async #write(): Promise<void> {
+    if (this.#unwritten.size === 0 && !this.gracePeriods.hasUnwritten && !this.#isMetaChanged) return
+    const entries = this.#unwritten
+    this.#unwritten = new Map()
+    this.#isMetaChanged = false
+    try {
+      const batch = new LevelBatch(this.#level)
+      for (const [index, value] of entries) {
+        if (value === undefined) batch.del(entryKey(index))
+        else batch.put(entryKey(index), value)
+      }
+      const written = this.gracePeriods.writeTo(batch)
+      // Write with fsync: the pinset store and the raft log may be compacted at any time, independently of the history.
+      const options = { sync: true }
+      await batch.put(META_KEY, Buffer.from(JSON.stringify(this.#meta))).write(options)
+      await flushDriveCache(this.#level)
+      written()
+    } catch (err) {
+      throw new ClusterError('DISK_FAILED', { file: 'the history', why: errorText(err) }, { cause: err })
+    }
+  }
+}
+
+const gracePeriodOf = ({ index, operation }: StoredEntry, pin: Pin, until: number): GracePeriod => ({
+  index,
+  operations: [operation.id],
+  isForRequest: isOnlyRequested(pin),
+  until,
+  type: pin.type,
+  maxDepth: pin.maxDepth,
+})

@@ -1,0 +1,216 @@
+import type { EventEmitter } from 'node:events'
+import {
+  type CidText,
+  ClusterError,
+  type ErrorData,
+  errorText,
+  isClusterError,
+  isOneOf,
+  type Pin,
+  type PinProgress,
+  pinOf,
+  type SearchReport,
+} from '@cluster/interface'
+import { pinnedHere } from '../../common/pinned-here.ts'
+import type { SearchQuestion, TrackerDeps, TrackerEvents } from './deps.ts'
+import { hasRoot, isPinned, isRootPinned } from './ipfs-pins.ts'
+import { confirms } from './ledger.ts'
+import { isUpdate, type Operation } from './operation.ts'
+import type { IpfsRequest } from './request.ts'
+import { type Outcome, type Run, recordProgress } from './run.ts'
+import { recordSearch, stallReasonOf } from './stall.ts'
+
+/** Timeout for a batched request, so that one large pin does not block the others in its batch. */
+const BATCH_MAX_MS = 10_000
+
+export interface AttemptDeps extends TrackerDeps {
+  readonly events: Pick<EventEmitter<TrackerEvents>, 'emit'>
+  readonly operations: { readonly queue: { readonly pins: number } }
+}
+
+export interface Running {
+  readonly operation: Operation
+  readonly run: Run
+}
+
+/** Whether an offline pin request has failed because IPFS cannot pin the blocks that it has, and never will. */
+export const isUnpinnable = (err: unknown): boolean =>
+  isOneOf(err, ['CONTENT_NOT_HERE', 'IPFS_REJECTED', 'PINNED_BY_USER'])
+
+/**
+ * Pins or unpins one CID in IPFS, so that IPFS matches the current pinset. Never throws. `isForGc` means that the
+ * attempt skipped the queue to pin local content before a garbage collection. Its failure then does not count as a
+ * failed attempt.
+ */
+export async function attempt(
+  deps: AttemptDeps,
+  { operation, run }: Running,
+  { signal, isForGc }: { signal: AbortSignal; isForGc: boolean },
+): Promise<Outcome> {
+  const { cid, target, mayReappear } = operation
+  try {
+    if (target.kind === 'pin') return await pinWanted(deps, { operation, run }, { signal, isForGc })
+    if (target.kind === 'protect') return await protect(deps, cid, run, signal)
+    const onUnpin = () => {
+      run.isUnpinning = true
+    }
+    return await deps.retention.unpin(cid, { signal, mayReappear, onUnpin })
+  } catch (err) {
+    if (run.hasTimedOut)
+      return timedOut(operation, { cid, afterMs: deps.ipfs.pinTimeoutMs, asked: deps.ipfs.sourceCount() })
+    if (run.request.isAborted) return { type: 'aborted' }
+    if (isForGc) return { type: 'aborted', why: err }
+    if (!run.isOffline && isClusterError(err, 'IPFS_NO_PROGRESS')) {
+      run.hasTimedOut = true
+      return timedOut(operation, err.data)
+    }
+    return run.isOffline && isClusterError(err, 'CONTENT_NOT_HERE') ? { type: 'missing' } : { type: 'failed', err }
+  }
+}
+
+function timedOut(operation: Operation, data: ErrorData<'IPFS_NO_PROGRESS'>): Outcome {
+  const reason = stallReasonOf(operation)
+  const why = reason && { why: `${reason.cause}. Fix: ${reason.fix}` }
+  return { type: 'failed', err: new ClusterError('IPFS_NO_PROGRESS', { ...data, ...why }) }
+}
+
+/**
+ * Pins several CIDs in one batched request, since the request overhead dominates for small pins. Their content must be
+ * stored locally. `waiting` returns how many more batchable pins are queued. Never throws.
+ */
+export async function attemptTogether(
+  { state, self, ledger, ipfs, clock }: AttemptDeps,
+  runs: readonly Running[],
+  request: IpfsRequest,
+  waiting: () => number,
+): Promise<readonly Outcome[]> {
+  const wanted: CidText[] = []
+  const outcomes: Outcome[] = []
+  const limit = clock.schedule(BATCH_MAX_MS, () => request.end())
+  try {
+    for (const { operation } of runs) {
+      const pin = await state.get(operation.cid)
+      const isWanted = pin !== undefined && pinnedHere(pin, self)
+      outcomes.push(isWanted ? { type: 'done' } : { type: 'outdated', pin })
+      if (isWanted) wanted.push(pin.cid)
+    }
+    const wantedAt = Math.max(...runs.map(({ run }) => run.queuedAt))
+    const pinAll = () => ipfs.pinLocal(wanted, { signal: request.signal, wantedAt, waiting: waiting() })
+    const damaged = wanted.length > 0 ? await ledger.whilePinning(wanted, pinAll) : []
+    for (const cid of damaged) outcomes[runs.findIndex(({ operation }) => operation.cid === cid)] = { type: 'damaged' }
+    return outcomes
+  } catch {
+    // IPFS does not report which pin failed, so each is retried individually.
+    return runs.map(({ run }) => ({ type: run.request.isAborted ? 'aborted' : 'single' }))
+  } finally {
+    limit.cancel()
+  }
+}
+
+async function pinWanted(
+  deps: AttemptDeps,
+  { operation, run }: Running,
+  { signal, isForGc }: { signal: AbortSignal; isForGc: boolean },
+): Promise<Outcome> {
+  const { state, self, ledger, ipfs, sources } = deps
+  const { cid } = operation
+  const pin = await state.get(cid)
+  if (pin === undefined || !pinnedHere(pin, self)) return { type: 'outdated', pin }
+  if (operation.isDamaged) {
+    await repair(deps, pin, run, signal)
+    await ledger.repaired(cid)
+  } else if (await ledger.isDamaged(cid)) return { type: 'damaged' }
+  if (run.isOffline && !isForGc && isUpdate(operation.target) && !(await isPinned(ipfs, pin, { signal })))
+    return { type: (await hasRoot(ipfs, cid, { signal })) ? 'update' : 'missing' }
+  const { holder } = operation.findings
+  if (!run.isOffline && holder !== undefined) await sources.connect(holder, { signal })
+  const wasHeld = confirms(await ledger.get(cid), pin)
+  try {
+    await makePin(deps, pin, run, signal)
+  } catch (err) {
+    if (!wasHeld || !isClusterError(err, 'CONTENT_NOT_HERE') || !(await hasRoot(ipfs, cid, { signal }))) throw err
+    // The replica has lost blocks. Unlike a download, a repair also replaces corrupt ones, and its error names them.
+    if (!operation.isDamaged) deps.events.emit('damage', cid)
+    await ledger.damaged(cid)
+    return { type: 'damaged' }
+  }
+  // More blocks may have been reported as lost since the repair.
+  return { type: operation.isDamaged && (await ledger.isDamaged(cid)) ? 'damaged' : 'done' }
+}
+
+async function protect(deps: AttemptDeps, cid: CidText, run: Run, signal: AbortSignal): Promise<Outcome> {
+  const pin = await deps.state.get(cid)
+  const former = pin ?? deps.grace.formerPin(cid)
+  try {
+    if (former !== undefined) await makePin(deps, former, run, signal)
+  } catch (err) {
+    if (!isUnpinnable(err)) throw err
+  }
+  return { type: 'outdated', pin }
+}
+
+async function makePin(deps: AttemptDeps, pin: Pin, run: Run, signal: AbortSignal): Promise<void> {
+  const { ledger, retention, needs, ipfs, clock } = deps
+  const { cid } = pin
+  // The ledger goes on recording a recursive pin, so that a comparison after the grace period finds it.
+  if (pin.maxDepth === 0 && !(await retention.dropRecursive(cid, signal))) return ledger.pinned({ cid, maxDepth: -1 })
+  await ledger.requested(cid)
+  signal.throwIfAborted()
+  const onProgress = (progress: PinProgress) => recordProgress(run, progress, clock)
+  const options = {
+    signal,
+    isOffline: run.isOffline,
+    onProgress,
+    onSearch: (report: SearchReport) => recordSearch(run, report),
+    wantedAt: run.queuedAt,
+    waiting: deps.operations.queue.pins,
+    maySearch: (block?: CidText) => maySearch(deps, run, { cid, block, signal }),
+  }
+  if (needs.needsRoot(pin) && !(await isRootPinned(ipfs, cid, { signal })))
+    await ipfs.pin(pinOf(cid, { mode: 'direct', origins: pin.origins }), options)
+  await ipfs.pin(pin, options)
+  await ledger.pinned(pin)
+}
+
+async function maySearch({ search }: AttemptDeps, run: Run, question: SearchQuestion): Promise<boolean> {
+  if (search === undefined) return false
+  try {
+    run.searchRefusal = await search.refusal(question)
+  } catch (err) {
+    if (question.signal.aborted) return false
+    const cause = `this peer cannot tell whether the content is an upload: ${errorText(err)}`
+    run.searchRefusal = { cause, fix: 'run `ipfs-cluster-service doctor` on this peer' }
+  }
+  return run.searchRefusal === undefined
+}
+
+/**
+ * Refetches the lost blocks of a pin from other members. If that fails and IPFS has lost the whole pin (as on a new
+ * disk), the CID is pinned afresh, so that IPFS searches the network.
+ */
+async function repair(deps: AttemptDeps, pin: Pin, run: Run, signal: AbortSignal): Promise<void> {
+  try {
+    await repairBlocks(deps, pin, run, signal)
+  } catch (err) {
+    if (!isClusterError(err, 'CONTENT_DAMAGED')) throw err
+    if ((await isPinned(deps.ipfs, pin, { signal })) || (await hasRoot(deps.ipfs, pin.cid, { signal }))) throw err
+    await makePin(deps, pin, run, signal).catch((cause: unknown) => {
+      // IPFS_FAILED here means that the root block is corrupt. The earlier error names the remedy.
+      throw isClusterError(cause, 'IPFS_FAILED') ? err : cause
+    })
+    await repairBlocks(deps, pin, run, signal)
+  }
+}
+
+/** Reads all blocks of a pin and refetches the lost ones. Throws CONTENT_DAMAGED. */
+async function repairBlocks(deps: AttemptDeps, pin: Pin, run: Run, signal: AbortSignal): Promise<void> {
+  const { ipfs, sources, events, clock, logger } = deps
+  const { cid } = pin
+  if (run.isOffline) throw new ClusterError('CONTENT_NOT_HERE', { cid })
+  const onProgress = (progress: PinProgress) => recordProgress(run, progress, clock)
+  const found = await ipfs.readBack(pin, { isWhole: true, copiesOf: sources.copiesOf(pin), onProgress, signal })
+  const { bad, repaired = found.mended, why } = found
+  events.emit('repair', cid, { repaired, bad })
+  if (repaired > 0) logger.info('refetched blocks that IPFS had lost', { cid, blocks: repaired })
+  if (bad > 0) throw new ClusterError('CONTENT_DAMAGED', { cid, blocks: bad, why })
+}

@@ -1,0 +1,91 @@
+/** The tracker's ports. It reaches other components only through these, and reports to them by events. */
+
+import type { AbortOptions, CidText, Clock, Logger, PeerId, Pin, ReplicaSource, StateReader } from '@cluster/interface'
+import type { GuardedConnector } from '../../common/connector.ts'
+import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
+import type { Identity, MemberHoldings } from '../../membership/peers/index.ts'
+import type { TrackerConfig } from './config.ts'
+import type { Ledger } from './ledger.ts'
+import type { Outcome, Run } from './run.ts'
+
+export interface TrackerDeps {
+  readonly self: PeerId
+  readonly identity: { readonly current: Identity }
+  readonly state: StateReader
+  /** Without the methods that remove content: see `Retention`. */
+  readonly ipfs: Omit<GuardedConnector, 'unpin' | 'repoGc'>
+  readonly ledger: Ledger
+  readonly retention: Retention
+  readonly grace: GracePeriods
+  /** The CIDs that were removed on purpose. Resolves to undefined if other peers vouch for the pinset. */
+  readonly removedCids?: (options: AbortOptions) => Promise<{ has(cid: CidText): boolean } | undefined>
+  readonly needs: PinNeeds
+  readonly sources: Sources
+  /** Says why IPFS must not search the network for a pin. Without it, no search is allowed. */
+  readonly search?: { refusal(question: SearchQuestion): Promise<Run['searchRefusal']> }
+  readonly policy: Pick<ConsensusPolicy, 'sync' | 'startsUnsynced'>
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly config: TrackerConfig
+}
+
+export interface SearchQuestion {
+  readonly cid: CidText
+  /** The block that no connected node has sent. The default is the root. */
+  readonly block?: CidText | undefined
+  readonly signal: AbortSignal
+}
+
+/** Decides whether an IPFS pin may be removed, and removes it. The rules are in `replication/retention/replicas.ts`. */
+export interface Retention {
+  /** Whether `unpin` would certainly keep the IPFS pin, given the CID's entry in the pinset. */
+  isNeeded(cid: CidText, pin: Pin | undefined): boolean
+  /** Whether the blocks below the root stay pinned for now, although the CID's pin is direct. */
+  keepsWhole(cid: CidText): boolean
+  /** Removes the IPFS pin unless it is retained. `onUnpin` is called before the request. Throws COPIES_PENDING. */
+  unpin(cid: CidText, options: UnpinOptions): Promise<Outcome>
+  /** Removes a recursive IPFS pin to make way for a direct one. Returns false if it stays. Throws PINNED_BY_USER. */
+  dropRecursive(cid: CidText, signal: AbortSignal): Promise<boolean>
+}
+
+export interface UnpinOptions {
+  readonly signal: AbortSignal
+  /** Keeps the ledger entry, because IPFS may still complete an earlier pin request. */
+  readonly mayReappear: boolean
+  readonly onUnpin: () => void
+}
+
+/** The periods for which removed pins stay in IPFS, so that the removal can be undone. */
+export interface GracePeriods {
+  /** True for every CID while this peer lacks history entries, which could start a period for any. */
+  isInGracePeriod(cid: CidText): boolean
+  /** The pin that a CID in its grace period had, if that is known. */
+  formerPin(cid: CidText): Pin | undefined
+}
+
+/** What a pin needs beyond its options, if it stands for several requests. */
+export interface PinNeeds {
+  /** The accounts in whose turn the pin may run. */
+  accountsOf(pin: Pin): readonly string[]
+  /** Whether the root of a recursive pin must be pinned even if the rest of the DAG is unavailable. */
+  needsRoot(pin: Pin): boolean
+  /** What other peers must hold before a peer that has pinned only the root of `pin` drops that. */
+  rootHandover(pin: Pin): 'pin' | 'root' | 'nothing'
+}
+
+/** The other members, as sources of content. */
+export interface Sources extends MemberHoldings {
+  /** Makes IPFS request blocks from the node of `peer`. Resolves to false if it already does. Never rejects. */
+  connect(peer: PeerId, options?: AbortOptions): Promise<boolean>
+  /** Returns a source from which to refetch a pin's lost blocks. */
+  copiesOf(pin: Pin): ReplicaSource
+}
+
+export interface TrackerEvents {
+  /** IPFS is reachable again after an outage. */
+  ipfsBack: []
+  /** A pin has lost blocks. This is not emitted again until it has been repaired. */
+  damage: [cid: CidText]
+  /** An attempt to repair a pin has replaced some blocks, and others are still bad. */
+  repair: [cid: CidText, blocks: { repaired: number; bad: number }]
+}
