@@ -521,9 +521,6 @@ importers:
       ipfs-unixfs:
         specifier: ^13.1.1
         version: 13.1.1
-      lru-cache:
-        specifier: ^11.6.8
-        version: 11.6.8
       memory-level:
         specifier: ^3.1.0
         version: 3.1.0
@@ -608,6 +605,9 @@ importers:
       '@cluster/rest-api':
         specifier: workspace:*
         version: link:../rest-api
+      '@cluster/runtime':
+        specifier: workspace:*
+        version: link:../runtime
       '@cluster/testkit':
         specifier: workspace:*
         version: link:../testkit
@@ -1205,6 +1205,9 @@ importers:
       '@cluster/interface':
         specifier: workspace:^
         version: link:../interface
+      lru-cache:
+        specifier: ^11.6.8
+        version: 11.6.8
 
   packages/testkit:
     dependencies:
