@@ -1,22 +1,11 @@
 import { createSocket } from 'node:dgram'
+import { Resolver } from 'node:dns/promises'
 import { once } from 'node:events'
 import { stream, tree } from '@cluster/connector-kit/testing'
 import { eventually, VirtualClock } from '@cluster/testkit'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { dnsAnswer, newName, serve } from './name-servers.ts'
 import { startNode, tempFolder } from './nodes.ts'
-
-const system = vi.hoisted(() => ({ dnsServers: [] as string[] }))
-vi.mock(import('node:dns/promises'), async (original) => {
-  const dns = await original()
-  class Resolver extends dns.Resolver {
-    constructor() {
-      super()
-      this.setServers(system.dnsServers)
-    }
-  }
-  return { ...dns, Resolver }
-})
 
 const [A, B] = [tree('a'), tree('b')]
 const FETCHING = { network: 'fetching', routers: [], bootstrap: [], allow_private_addresses: true }
@@ -29,7 +18,13 @@ async function serveDns(path: string) {
   socket.on('message', (query, { port, address }) => socket.send(dnsAnswer(query, links), port, address))
   onTestFinished(() => void socket.close())
   await once(socket, 'listening')
-  system.dnsServers = [`127.0.0.1:${socket.address().port}`]
+  // Unit tests share their modules, so a mock of the module would miss code that another file has loaded.
+  const { resolveTxt } = Resolver.prototype
+  const query = vi.spyOn(Resolver.prototype, 'resolveTxt').mockImplementation(function (this: Resolver, name) {
+    this.setServers([`127.0.0.1:${socket.address().port}`])
+    return resolveTxt.call(this, name)
+  })
+  onTestFinished(() => query.mockRestore())
   return { links, socket }
 }
 
