@@ -11,5 +11,5 @@ it.each(Object.entries(PAGES))('docs/reference/%s is up to date (regenerate it w
 it('every key of service.json has a default and a description', () => {
   const rows = configPage().match(/^\| `.*$/gm) ?? []
   expect(rows.length).toBeGreaterThan(100)
-  expect(rows.filter((row) => !/^\| `\w+` \| `.+?`.* \| .+\.\)? \|$/.test(row))).toEqual([])
+  expect(rows.filter((row) => !/^\| `\w+` \| (`.+?`|unset).* \| .+\.\)? \|$/.test(row))).toEqual([])
 })

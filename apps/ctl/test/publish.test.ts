@@ -223,7 +223,7 @@ describe('publish', () => {
   it.each([
     [{ url: undefined, hasSubdomains: false }, '--name blog', 'add the section api.gateway'],
     [{ url: 'http://10.0.0.1', hasSubdomains: false }, '--name blog --subdomain a', 'serves no subdomains'],
-    [undefined, '--name blog --domain taken.example', 'ask an administrator'],
+    [undefined, '--name blog --domain taken.example', 'it is taken'],
     [undefined, '--keep 2', '--keep needs --name'],
     [undefined, '--name=', 'cannot be empty'],
     [undefined, '--name blog --domain=', '--domain is empty'],

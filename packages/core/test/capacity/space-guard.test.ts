@@ -91,9 +91,7 @@ class SmallIpfs extends FakeIpfs {
 }
 
 function setup(
-  change: (
-    ipfs: SmallIpfs,
-  ) => Partial<
+  change: (ipfs: SmallIpfs) => Partial<
     Omit<CapacityDeps, 'ipfs'> & { ipfs: IpfsConnector } & Pick<ReclaimerDeps, 'pending' | 'trash'> & {
         collect(): Promise<void>
       }
