@@ -262,7 +262,7 @@ describe('the dashboard', NEEDS_CHROMIUM, () => {
     await see(/Will be allocated to/)
     await page.getByRole('dialog').getByRole('button', { name: 'Pin' }).press('Enter')
     await page.getByRole('heading', { name: 'lost' }).waitFor()
-    await see(/blocks so far/)
+    await see(/not searched: there are no routers/)
     await press('Recover')
     await see('Retrying 1 pin.')
     await open('pins')
