@@ -1,5 +1,4 @@
 import { UsageError } from '@cluster/cli'
-import { diskSpaceOf } from '@cluster/core'
 import { isClusterError, type Logger } from '@cluster/interface'
 import { systemClock } from '@cluster/runtime'
 import { lockFolder } from '@cluster/runtime/lock'
@@ -18,6 +17,7 @@ import { checkFormerData } from '../upgrade/former-data.ts'
 import { prepareData } from '../upgrade/prepare-data.ts'
 import { loadLockedPeer } from './load-peer.ts'
 import { notifyReady } from './notify.ts'
+import { type RestartReason, restartReasons } from './restart-reasons.ts'
 import { modeWarnings, runtimeEnvironmentOf, startWarnings, warningLine } from './start-warnings.ts'
 
 export interface DaemonOptions {
@@ -34,12 +34,6 @@ export interface DaemonOptions {
   hangUp?: EventTarget
   say(text: string): void
 }
-
-/** A peer whose disk fails again this soon exits: the ballast has not helped. */
-const FULL_RESTART_PAUSE_MS = 60_000
-
-/** Returns why a peer that had been ready is started again after this error, or undefined if it is not. */
-type RestartReason = (err: unknown) => Promise<string | undefined>
 
 type RunPeer = (options: RunPeerOptions) => Promise<RunningPeer>
 
@@ -92,7 +86,8 @@ export async function runDaemon(options: DaemonOptions, runPeer: RunPeer): Promi
       logTail: () => session.logTail?.lines ?? [],
       clock: systemClock,
     }
-    await runUntilStopped(() => runPeer({ ...peer, config: live.config }), options, restartReasons(config))
+    const reasonOf = restartReasons(modeOf(config).folder.path, systemClock)
+    await runUntilStopped(() => runPeer({ ...peer, config: live.config }), options, reasonOf)
   } finally {
     process.off('exit', release)
     release()
@@ -148,21 +143,6 @@ function withFlags({ config, origins }: Settings, { leave, stats, tracing }: Dae
   if (stats) next.observations.metrics.enable_stats = true
   if (tracing) next.observations.tracing.enable_tracing = true
   return { config: next, origins: new Map([...origins, ...flags.map(({ key, name }) => [key, name] as const)]) }
-}
-
-/** Startup repairs corrupt data or reports what was lost, and releases the ballast of a full disk. */
-function restartReasons(config: ServiceConfig): RestartReason {
-  let fullAt = Number.NEGATIVE_INFINITY
-  return async (err) => {
-    if (isClusterError(err, 'DATA_DAMAGED')) return 'corrupt data found'
-    if (isClusterError(err, 'SECOND_CLUSTER')) return 'an older cluster lists this peer'
-    if (!isClusterError(err, 'DISK_FAILED') || systemClock.monotonic() - fullAt < FULL_RESTART_PAUSE_MS)
-      return undefined
-    const space = await diskSpaceOf(modeOf(config).folder.path).catch(() => undefined)
-    if (!space?.isLow) return undefined
-    fullAt = systemClock.monotonic()
-    return 'the state disk is full'
-  }
 }
 
 /** Runs the peer. A start that fails only because a stop was requested is not an error. */
