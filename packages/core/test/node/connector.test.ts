@@ -1,4 +1,4 @@
-import { IpfsPinStatus, pinOf } from '@cluster/interface'
+import { IpfsPinStatus, pinOf, TrackerStatus } from '@cluster/interface'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { completeConnector } from '../../src/common/connector.ts'
 import { cidOf } from '../support/cids.ts'
@@ -69,6 +69,21 @@ describe('without `readBack`', () => {
     if (!isWritten) vi.spyOn(fake, 'blockPut').mockResolvedValue()
     const read = await ipfs.readBack(pinOf(a), { copiesOf: () => ReadableStream.from([data]) })
     expect(read).toMatchObject(isWritten ? { repaired: 1, bad: 0 } : { repaired: 0, bad: 1 })
+  })
+
+  it('a node that stores no blocks keeps its pins through a check', async () => {
+    const world = await World.start(2)
+    onTestFinished(() => world.stop())
+    const { ipfs, cluster } = world.first
+    Object.assign(ipfs, { readBack: undefined })
+    await world.run(cluster.pin(pinOf(a)))
+    await world.clock.advance(5_000)
+    await world.run(cluster.peerCheck(world.peer(1).id))
+    await world.clock.advance(120_000)
+    const { peerMap } = await world.run(cluster.status(a))
+    expect(peerMap.get(world.first.id)).toMatchObject({ status: TrackerStatus.pinned })
+    const { stop } = await world.run(cluster.peerCheck(world.peer(1).id))
+    expect(stop.pins.count).toBe(1)
   })
 
   it.each([true, false])('another peer may stop only if the blocks can be read (%s)', async (isSafe) => {

@@ -207,6 +207,8 @@ async function repairBlocks(deps: AttemptDeps, pin: Pin, run: Run, signal: Abort
   const { ipfs, sources, events, clock, logger } = deps
   const { cid } = pin
   if (run.isOffline) throw new ClusterError('CONTENT_NOT_HERE', { cid })
+  // A node that may store no blocks is only asked to pin again, since its repair could never succeed.
+  if (!ipfs.storesBlocks && !(await hasRoot(ipfs, cid, { signal }))) return
   const onProgress = (progress: PinProgress) => recordProgress(run, progress, clock)
   const found = await ipfs.readBack(pin, { isWhole: true, copiesOf: sources.copiesOf(pin), onProgress, signal })
   const { bad, repaired = found.mended, why } = found
