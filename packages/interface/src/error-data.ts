@@ -126,7 +126,7 @@ export const ERROR_DATA = {
   DATA_DAMAGED: z.object({ file: z.string(), offset: z.number(), why: z.string() }),
   BACKUP_DAMAGED: z.object({ file: z.string(), why: z.string() }),
   PEER_FULL: z.object({ why: z.string() }),
-  DISK_FAILED: z.object({ file: z.string(), why: z.string() }),
+  DISK_FAILED: z.object({ file: z.string(), why: z.string(), isRead: z.boolean().optional() }),
   WRONG_CLUSTER: z.object({ folder: z.string(), why: z.string(), writtenBy: z.string().optional() }),
   SECOND_CLUSTER: z.object({ peer: z.string(), hasPins: z.boolean() }),
   TWO_HISTORIES: z.object({ index: z.number(), leader: z.string() }),

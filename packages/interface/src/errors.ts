@@ -443,7 +443,7 @@ export const ERRORS: ErrorTable = {
     fix: 'unpin content and run `ipfs-cluster-ctl ipfs gc`, enlarge the disk, or use or add another peer',
   },
   DISK_FAILED: {
-    text: ({ file, why }) => `cannot write ${file}: ${why}`,
+    text: ({ file, why, isRead }) => `cannot ${isRead ? 'read' : 'write'} ${file}: ${why}`,
     fix: 'free up disk space or correct the file permissions, then restart the peer; no acknowledged write is lost',
   },
   WRONG_CLUSTER: {

@@ -1,15 +1,8 @@
 import { readFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import {
-  ClusterError,
-  errorText,
-  type Logger,
-  type MultiaddrText,
-  type PeerAddresses,
-  type PeerId,
-} from '@cluster/interface'
+import { errorText, type Logger, type MultiaddrText, type PeerAddresses, type PeerId } from '@cluster/interface'
 import { silentLogger } from '@cluster/runtime'
-import { makeFolder, onDisk, writeDurably } from '@cluster/runtime/files'
+import { makeFolder, onDisk, readFailed, writeDurably } from '@cluster/runtime/files'
 import { formatPeerstore, parsePeerAddress, parsePeerstore } from './file-format.ts'
 
 /** Maximum addresses stored per peer. This limit and the two below keep a remote peer from exhausting our memory. */
@@ -61,7 +54,7 @@ export class AddressBook implements PeerAddresses {
     if (file === undefined) return
     const content = await readFile(file).catch((err: NodeJS.ErrnoException) => {
       if (err.code === 'ENOENT') return Buffer.alloc(0)
-      throw new ClusterError('DISK_FAILED', { file, why: `it cannot be read: ${errorText(err)}` }, { cause: err })
+      throw readFailed(file, err)
     })
     this.#written = content.toString()
     const { addresses, problems } = parsePeerstore(content)

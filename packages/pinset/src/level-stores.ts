@@ -210,7 +210,7 @@ const readPointer = async (folder: string, onLoss: (why: string) => void): Promi
   const file = join(folder, POINTER)
   const text = await readFile(file, 'utf8').catch((err: unknown) => {
     if (err instanceof Error && 'code' in err && err.code === 'ENOENT') return undefined
-    throw new ClusterError('DISK_FAILED', { file, why: errorText(err) }, { cause: err })
+    throw new ClusterError('DISK_FAILED', { file, why: errorText(err), isRead: true }, { cause: err })
   })
   const name = text?.trimEnd()
   if (name !== undefined && GENERATION.test(name)) return name

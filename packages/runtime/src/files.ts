@@ -4,8 +4,9 @@ import { dirname } from 'node:path'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { ClusterError, errorText, isClusterError } from '@cluster/interface'
+import { readFailed } from './read-json.ts'
 
-export { isMissing, readJson } from './read-json.ts'
+export { isMissing, readFailed, readJson } from './read-json.ts'
 
 /** Wraps a file system error in DISK_FAILED. A ClusterError is returned unchanged. */
 export const diskFailed = (file: string, err: unknown): ClusterError =>
@@ -19,6 +20,10 @@ export async function onDisk<T>(file: string, run: () => Promise<T>): Promise<T>
     throw diskFailed(file, err)
   }
 }
+
+/** Like `onDisk`, for an operation that only reads. */
+export const fromDisk = <T>(file: string, read: () => Promise<T>): Promise<T> =>
+  read().catch((err: unknown) => Promise.reject(isClusterError(err) ? err : readFailed(file, err)))
 
 /**
  * Creates a directory and its parents with mode 0700. An existing directory is left unchanged. Avoids Node's

@@ -75,8 +75,8 @@ export class Clusters extends FollowCommand {
 
   async run(): Promise<void> {
     const root = rootOf((await this.parse(Clusters)).flags)
-    const { onDisk } = await import('@cluster/runtime/files')
-    const entries = existsSync(root) ? await onDisk(root, async () => readdirSync(root)) : []
+    const { fromDisk } = await import('@cluster/runtime/files')
+    const entries = existsSync(root) ? await fromDisk(root, async () => readdirSync(root)) : []
     const names = entries.filter((name) => isInitialized(join(root, name)))
     if (names.length === 0) return print(FIRST_START)
     print(`Configurations found for ${names.length} follower peers. For info and help, try running:`, '')

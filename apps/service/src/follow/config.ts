@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { informersInit } from '@cluster/core'
 import { ClusterError, errorText, isOneOf, publicUrl } from '@cluster/interface'
-import { onDisk, writeDurably } from '@cluster/runtime/files'
+import { fromDisk, onDisk, writeDurably } from '@cluster/runtime/files'
 import { holderOfFolder } from '@cluster/runtime/lock'
 import { formatJson, JsonError, parseJsonObject } from '../config/json.ts'
 import { addAbsentObjects, CONFIG_FILE, type LoadedConfig, readConfig } from '../config/load.ts'
@@ -34,7 +34,7 @@ function parse(content: Uint8Array, file: string): JsonObject {
   }
 }
 
-const read = async (file: string): Promise<JsonObject> => parse(await onDisk(file, () => readFile(file)), file)
+const read = async (file: string): Promise<JsonObject> => parse(await fromDisk(file, () => readFile(file)), file)
 const write = (file: string, json: JsonObject) => onDisk(file, () => writeDurably(file, formatJson(json, 2)))
 
 /** Reads the follower's own service.json: the template's URL in `source`, and any settings that override it. */

@@ -6,7 +6,7 @@ import { UsageError } from '@cluster/cli'
 import { RaftFolder } from '@cluster/core'
 import { secretFingerprint } from '@cluster/host/section'
 import { ClusterError, isClusterError } from '@cluster/interface'
-import { onDisk, writeDurably } from '@cluster/runtime/files'
+import { fromDisk, onDisk, writeDurably } from '@cluster/runtime/files'
 import { lockFolder } from '@cluster/runtime/lock'
 import type { Session } from '../commands/base-command.ts'
 import { type Environment, plainValue } from '../config/environment.ts'
@@ -66,7 +66,7 @@ export interface JoiningConfig {
 export async function updatedConfig(session: Session, offer: Offer): Promise<JoiningConfig> {
   const { folder, env } = session
   const path = join(folder, CONFIG_FILE)
-  const text = await onDisk(path, () => readFile(path))
+  const text = await fromDisk(path, () => readFile(path))
   const [former, file] = [parseJsonObject(text), parseJsonObject(text)]
   if (file.source)
     throw new UsageError(

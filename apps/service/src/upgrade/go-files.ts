@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import { readdir, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { isMissing, onDisk } from '@cluster/runtime/files'
+import { fromDisk, isMissing, onDisk } from '@cluster/runtime/files'
 
 interface GoFiles {
   /** Covers the names and sizes of the files. Unlike their times, those survive a copy of the directory. */
@@ -26,4 +26,4 @@ export const scanGoFiles = (folder: string): Promise<GoFiles> =>
 
 /** Reads what an earlier start has recorded about Go's files, if anything. Throws DISK_FAILED. */
 export const readRecord = (file: string): Promise<string | undefined> =>
-  onDisk(file, () => readFile(file, 'utf8').catch(unlessMissing))
+  fromDisk(file, () => readFile(file, 'utf8').catch(unlessMissing))

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { ClusterError, type MultiaddrText, type PeerId } from '@cluster/interface'
 import { parsePeerstore } from '@cluster/peerstore'
 import { within } from '@cluster/runtime'
-import { isMissing, onDisk, writeDurably } from '@cluster/runtime/files'
+import { fromDisk, isMissing, onDisk, writeDurably } from '@cluster/runtime/files'
 import type { StartDeps } from './deps.ts'
 
 const DIAL_TIMEOUT_MS = 5_000
@@ -17,7 +17,7 @@ export function leftOutFile(raftFolder: string) {
   const content = () => readFile(file).catch((err: unknown) => (isMissing(err) ? '' : Promise.reject(err)))
   return {
     read: (): Promise<readonly { readonly peer: PeerId; readonly address: MultiaddrText }[]> =>
-      onDisk(file, async () => parsePeerstore(await content()).addresses),
+      fromDisk(file, async () => parsePeerstore(await content()).addresses),
     write: (addresses: readonly MultiaddrText[]): Promise<void> =>
       onDisk(file, () => writeDurably(file, addresses.map((address) => `${address}\n`).join(''))),
   }

@@ -35,6 +35,16 @@ const Start = z.strictObject({
   hadLog: z.boolean().optional(),
 })
 
+/** The advice for corrupt files that hold no pins. The usual one, `state cleanup`, would give up an intact log. */
+const FIXES = {
+  identity: 'delete this file and restart the peer, which takes the cluster ID from its log',
+  origin: 'replace the content of this file with {"by":"operator"}, with which the peer keeps its log',
+  older:
+    'delete this file. Unless the peer has already rejoined, start it with --bootstrap and the address of a member',
+  intent: 'start the peer with --bootstrap and the address of a member, and without --join',
+  joined: 'delete this file, and start the peer without --bootstrap',
+}
+
 /**
  * Facts stored outside the raft directory that decide whether a peer without a raft log may bootstrap a new cluster.
  */
@@ -134,7 +144,7 @@ export class RaftFolder {
    * after joining through a Go peer. Throws DATA_DAMAGED.
    */
   async clusterId(): Promise<string | undefined> {
-    return (await readJson(this.#identityFile, Identity))?.clusterId
+    return (await readJson(this.#identityFile, Identity, FIXES.identity))?.clusterId
   }
 
   /**
@@ -175,7 +185,7 @@ export class RaftFolder {
 
   /** Throws DATA_DAMAGED. */
   origin(): Promise<Origin | undefined> {
-    return readJson(this.#originFile, origin)
+    return readJson(this.#originFile, origin, FIXES.origin)
   }
 
   /** Throws DISK_FAILED. */
@@ -189,7 +199,7 @@ export class RaftFolder {
    * releases before 1.1.0 reject unknown fields. Throws DATA_DAMAGED.
    */
   older(): Promise<OlderCluster | undefined> {
-    return readJson(this.#olderFile, olderCluster)
+    return readJson(this.#olderFile, olderCluster, FIXES.older)
   }
 
   /** Throws DISK_FAILED. */
@@ -210,7 +220,7 @@ export class RaftFolder {
 
   /** Throws DATA_DAMAGED. */
   async joinIntent(): Promise<JoinIntent | undefined> {
-    return readJson(this.#intentFile, Intent)
+    return readJson(this.#intentFile, Intent, FIXES.intent)
   }
 
   /** Records a pending join. Call this before asking a member to add this peer. */
@@ -265,7 +275,7 @@ export class RaftFolder {
    * DATA_DAMAGED.
    */
   async joinedThrough(): Promise<readonly MultiaddrText[] | undefined> {
-    return (await readJson(this.#joinedFile, Addresses))?.addresses
+    return (await readJson(this.#joinedFile, Addresses, FIXES.joined))?.addresses
   }
 
   /**

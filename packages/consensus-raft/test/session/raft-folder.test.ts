@@ -228,6 +228,26 @@ test('a pending join without a peer ID is reported as corrupt, with its file nam
   }
 })
 
+describe.each([
+  ['raft/cluster.json', 'clusterId'],
+  ['raft/origin.json', 'origin'],
+  ['raft/joined.json', 'joinedThrough'],
+  ['raft.older', 'older'],
+  ['raft.join', 'joinIntent'],
+] as const)('%s', (name, read) => {
+  test('is no reason for a cleanup when corrupt', async () => {
+    await folder.create()
+    await writeFile(join(base, name), '{')
+    const fix = expect.not.stringContaining('cleanup')
+    await expect(folder[read]()).rejects.toMatchObject({ code: 'DATA_DAMAGED', fix })
+  })
+
+  test('is not called corrupt when it cannot be read', async () => {
+    await mkdir(join(base, name), { recursive: true })
+    await expect(folder[read]()).rejects.toThrow(`cannot read ${join(base, name)}: `)
+  })
+})
+
 describe('a raft directory that is a mount point', () => {
   const put = async (...files: readonly string[]) => {
     for (const file of files) {

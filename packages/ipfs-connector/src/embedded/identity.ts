@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { readdir, readFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { ClusterError } from '@cluster/interface'
-import { isMissing, onDisk, syncPath, writeDurably } from '@cluster/runtime/files'
+import { fromDisk, isMissing, onDisk, syncPath, writeDurably } from '@cluster/runtime/files'
 import type { EmbeddedConfig } from './config.ts'
 
 /** The ID lies beside the blocks, which outlast both the node's key and the index. */
@@ -14,7 +14,7 @@ const UNKNOWN = 'unknown'
 const ANY = 'any'
 
 const namesIn = (folder: string): Promise<string[]> =>
-  onDisk(folder, () =>
+  fromDisk(folder, () =>
     readdir(folder).catch((err: unknown) => {
       if (isMissing(err)) return []
       throw err
@@ -23,7 +23,7 @@ const namesIn = (folder: string): Promise<string[]> =>
 
 async function readId(repo: string): Promise<string | undefined> {
   const file = join(repo, ID_FILE)
-  const id = existsSync(file) ? (await onDisk(file, () => readFile(file, 'utf8'))).trim() : ''
+  const id = existsSync(file) ? (await fromDisk(file, () => readFile(file, 'utf8'))).trim() : ''
   return /^[0-9a-f]{16}$/.test(id) ? id : undefined
 }
 

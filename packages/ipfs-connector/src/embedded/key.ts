@@ -1,14 +1,14 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ClusterError, errorText } from '@cluster/interface'
-import { makeFolder, onDisk, writeDurably } from '@cluster/runtime/files'
+import { fromDisk, makeFolder, onDisk, writeDurably } from '@cluster/runtime/files'
 import { generateKeyPair, privateKeyFromProtobuf, privateKeyToProtobuf } from '@libp2p/crypto/keys'
 import type { PrivateKey } from '@libp2p/interface'
 
 /** Loads the node's private key, generating it on first start. Throws DISK_FAILED, DATA_DAMAGED. */
 export const loadKey = async (folder: string): Promise<PrivateKey> => {
   const file = join(folder, 'key')
-  const stored = await onDisk(file, () =>
+  const stored = await fromDisk(file, () =>
     readFile(file).catch((err) => {
       if (err?.code === 'ENOENT') return undefined
       throw err

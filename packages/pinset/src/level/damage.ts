@@ -49,7 +49,7 @@ export const damageIn = async (folder: string): Promise<string | undefined> => {
     // EIO means a bad sector whose content is lost, so it counts as corruption.
     if (typeof code !== 'string' || code === 'ENOENT' || code === 'EIO' || code.startsWith('ERR_'))
       return `${file}: ${why}`
-    throw new ClusterError('DISK_FAILED', { file: join(folder, file), why }, { cause: err })
+    throw new ClusterError('DISK_FAILED', { file: join(folder, file), why, isRead: true }, { cause: err })
   }
 }
 

@@ -5,7 +5,7 @@ import { type Clock, type DataFolder, isClusterError, type Logger } from '@clust
 import { cidToBytes } from '@cluster/interface/forms'
 import type { Level } from '@cluster/pinset'
 import { computeDigest, damageIn, decodePinRecord, openIfIntact, readMeta } from '@cluster/pinset'
-import { onDisk, syncPath, writeDurably, writeStream } from '@cluster/runtime/files'
+import { fromDisk, onDisk, syncPath, writeDurably, writeStream } from '@cluster/runtime/files'
 import { isPin, Ledger } from '../tracker/ledger.ts'
 import { ADOPTION_FILE, LevelLedger } from '../tracker/level-ledger.ts'
 import { ADOPTION_STAGES, type AdoptionStore, type FormerState } from './store.ts'
@@ -33,7 +33,7 @@ export function adoptionStore(folder: DataFolder, deps: Deps): AdoptionStore {
   return {
     async stage() {
       if (!existsSync(file)) return undefined
-      const text = await onDisk(file, () => readFile(file, 'utf8'))
+      const text = await fromDisk(file, () => readFile(file, 'utf8'))
       return ADOPTION_STAGES.find((stage) => stage === text.trim())
     },
     setStage: (stage) =>
@@ -67,7 +67,7 @@ export function adoptionStore(folder: DataFolder, deps: Deps): AdoptionStore {
     },
     async *savedOrphans() {
       if (!existsSync(list)) return
-      await using saved = await onDisk(list, () => open(list))
+      await using saved = await fromDisk(list, () => open(list))
       // The operator may have edited the file.
       for await (const line of saved.readLines()) if (isCid(line)) yield line
     },

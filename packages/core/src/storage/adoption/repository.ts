@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { DataFolder, IpfsConnector, Logger } from '@cluster/interface'
-import { makeFolder, onDisk, writeDurably } from '@cluster/runtime/files'
+import { fromDisk, makeFolder, onDisk, writeDurably } from '@cluster/runtime/files'
 import { type CompleteConnector, completeConnector } from '../../common/connector.ts'
 import { hasPinRecord } from '../tracker/ipfs-pins.ts'
 import { hadReplica, Ledger } from '../tracker/ledger.ts'
@@ -26,7 +26,7 @@ const fileIn = ({ ledgerPath }: DataFolder): string => join(ledgerPath, 'REPOSIT
 
 async function recordedIn(folder: DataFolder): Promise<string | undefined> {
   const file = fileIn(folder)
-  const id = existsSync(file) ? (await onDisk(file, () => readFile(file, 'utf8'))).trim() : ''
+  const id = existsSync(file) ? (await fromDisk(file, () => readFile(file, 'utf8'))).trim() : ''
   return /^[!-~]{1,128}$/.test(id) ? id : undefined
 }
 
