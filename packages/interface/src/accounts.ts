@@ -144,9 +144,13 @@ export interface RequestApi {
   replace(id: string, wanted: WantedPin, options?: ChangeOptions): Promise<PinRequest>
   /**
    * Makes a CID the current version of the named pin `wanted.name`. An older version is released once `keep` newer ones
-   * are pinned. `keep` defaults to that of the previous version, or 1.
+   * are pinned. `keep` defaults to that of the previous version, or 1. `path` is the path that has resolved to the CID:
+   * a file inside an upload is not searched for on the IPFS network.
    */
-  set(wanted: WantedPin, options?: { readonly keep?: number | undefined } & ChangeOptions): Promise<PinRequest>
+  set(
+    wanted: WantedPin,
+    options?: { readonly keep?: number | undefined; readonly path?: string | undefined } & ChangeOptions,
+  ): Promise<PinRequest>
   /**
    * Like `set`, with the CID that an `/ipns/` path points to. Each later change of the path becomes a version too, until
    * the name is set, or its newest version is removed. Throws BAD_REQUEST for any account but the administrators'.

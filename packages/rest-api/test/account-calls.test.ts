@@ -54,7 +54,10 @@ test('the cluster receives the arguments of the client', async () => {
     ['acme', { isForced: true }],
     [token, {}],
     [query, {}],
-    [{ name: 'my site', cid: REQUEST.cid, replicationFactorMax: 2 }, { keep: 3 }],
+    [
+      { name: 'my site', cid: REQUEST.cid, replicationFactorMax: 2 },
+      { keep: 3, path: '/ipns/docs.example' },
+    ],
   ])
 })
 

@@ -1,6 +1,7 @@
 import { ADMIN_ACCOUNT, followedPath, type ResolvedName, type ResolveNameOptions } from '@cluster/interface'
 import { eventually } from '@cluster/testkit'
 import { assert, expect, it } from 'vitest'
+import { adminVersions } from '../../src/services/accounts/following.ts'
 import { AccountRequests } from '../../src/services/accounts/view/requests.ts'
 import { cidOf } from '../support/cids.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
@@ -150,4 +151,23 @@ it('keeps a version that undo has brought back when only the sequence number cha
   await publish(2, 9)
   await publish(3, 8)
   expect([await cids(), await failures()]).toEqual([[2, 1].map(cid), [expect.stringContaining('9 was seen before')]])
+})
+
+it('gives no search mark to a version below a pin that may be an upload', async () => {
+  const { ipfs, requests, rounds, publish } = await setUp(5)
+  assert(requests instanceof AccountRequests)
+  Object.defineProperty(requests.deps.ipfs, 'canSearch', { value: true })
+  const mark = () => adminVersions(requests.deps, name)[0]?.metadata['pin-search']
+  await publish(2)
+  expect(mark()).toBe('auto')
+  const belowUpload = (n: number) => async () => {
+    await ipfs.maySearch?.(cid(1))
+    return record(n)
+  }
+  ipfs.answer = belowUpload(3)
+  await rounds()
+  expect(mark()).toBeUndefined()
+  ipfs.answer = belowUpload(4)
+  await requests.follow?.(PATH, { name })
+  expect(mark()).toBeUndefined()
 })

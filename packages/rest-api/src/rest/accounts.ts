@@ -67,9 +67,10 @@ export function accountHandlers(api: ClusterApi) {
 
 /** The CID that the `cid` or `path` parameter of a named pin selects. */
 async function targetOf(api: ClusterApi, { cid, path }: { cid?: string; path?: string }, signal: AbortSignal) {
-  if (cid && !path) return parseCidText(cid)
+  if (cid && !path) return { cid: parseCidText(cid), path: undefined }
   if (cid || !path) throw badRequest('a named pin needs either the parameter cid or path')
-  return api.resolve(pathOf('path', path), { signal })
+  const parsed = pathOf('path', path)
+  return { cid: await api.resolve(parsed, { signal }), path: parsed }
 }
 
 function pathOf(parameter: string, path: string): string {
@@ -129,8 +130,8 @@ export function requestHandlers(
         if (requests.follow === undefined) throw badRequest('this peer cannot follow names')
         return requests.follow(pathOf('follow', follow), { ...options, name }, { keep, ...request.write })
       }
-      const cid = await targetOf(api, target, request.signal)
-      return requests.set({ ...options, name, cid }, { keep, ...request.write })
+      const { cid, path } = await targetOf(api, target, request.signal)
+      return requests.set({ ...options, name, cid }, { keep, path, ...request.write })
     },
   } satisfies Partial<Handlers>
 }

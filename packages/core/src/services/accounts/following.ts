@@ -16,7 +16,7 @@ import {
   type WantedPin,
 } from '@cluster/interface'
 import { callAll, within } from '@cluster/runtime'
-import { markOf } from '../../storage/search/mark.ts'
+import { markOf, type Provenance } from '../../storage/search/mark.ts'
 import type { AccountDeps } from './deps.ts'
 import { type Put, recordOfPin } from './plan.ts'
 import { pinOfRequest } from './shapes.ts'
@@ -80,14 +80,22 @@ export async function assertCanFollow(
   }
 }
 
-export function lookUp(deps: AccountDeps, path: string, options: AbortOptions): Promise<ResolvedName> {
+/** `parent` is set if the path leads below a pin that may be an upload. */
+export async function lookUp(
+  deps: AccountDeps,
+  path: string,
+  options: AbortOptions,
+): Promise<ResolvedName & Pick<Provenance, 'parent'>> {
   const { ipfs, clock, state } = deps
+  let parent: CidText | undefined
   // An internal DNSLink may point to an upload, whose CID must not leave the cluster.
   const maySearch = async (root: CidText) => {
     const pin = await state.get(root)
-    return pin === undefined || (await markOf(deps, pin)) !== undefined
+    if (pin !== undefined && (await markOf(deps, pin)) === undefined) parent = root
+    return parent === undefined
   }
-  return within(clock, LOOKUP_TIMEOUT_MS, options, (to) => ipfs.resolveName(path, { ...to, maySearch }))
+  const resolved = await within(clock, LOOKUP_TIMEOUT_MS, options, (to) => ipfs.resolveName(path, { ...to, maySearch }))
+  return { ...resolved, parent }
 }
 
 /** The reserved metadata of a version that was looked up. Throws IPFS_FAILED if `current` has seen a newer record. */

@@ -5,6 +5,7 @@
 
 import { queryRequests, Tables } from '@cluster/accounts'
 import {
+  type CidText,
   type ConsensusSession,
   type IpfsConnector,
   type Pin,
@@ -28,7 +29,9 @@ export interface MarkDeps {
 export interface Provenance {
   readonly isUpload?: boolean
   /** The path that has resolved to the CID. */
-  readonly path?: string
+  readonly path?: string | undefined
+  /** The CID below which it was found, if `path` does not tell. */
+  readonly parent?: CidText | undefined
 }
 
 export function ownMark({ metadata }: Pick<Pin, 'metadata'>): Mark | undefined {
@@ -57,7 +60,7 @@ export async function markedMetadata(
   deps: MarkDeps,
   pin: Pin,
   { stored, asked }: { readonly stored: Pin | undefined; readonly asked: Mark | undefined },
-  { isUpload, path = '' }: Provenance,
+  { isUpload, path = '', parent = parentIn(path) }: Provenance,
 ): Promise<Pin['metadata']> {
   const { [PinKey.search]: given, ...others } = pin.metadata
   if (given === 'never') return others
@@ -66,7 +69,6 @@ export async function markedMetadata(
   if (asked === 'always') return { ...plain, [PinKey.search]: asked }
   if (!deps.ipfs.canSearch) return plain
   // Only a CID that is new to the cluster gets the mark by itself. Any other inherits it.
-  const parent = parentIn(path)
   if (stored !== undefined || parent !== undefined) {
     const source = stored ?? (await deps.state.get(parseCid(parent ?? '').toString()))
     if (source === undefined || (await markOf(deps, source)) === undefined) return plain

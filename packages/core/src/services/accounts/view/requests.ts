@@ -62,7 +62,7 @@ import { pinOfRequest, publicPage, publicRequest } from '../shapes.ts'
 const ID = /^[0-9a-f]{32}$/
 const PAGE = 1_000
 
-type VersionOptions = { readonly keep?: number | undefined } & ChangeOptions
+type VersionOptions = { readonly keep?: number | undefined } & ChangeOptions & Provenance
 
 type PlanOptions = { isDryRun?: boolean | undefined; allocations?: readonly PeerId[] } & ChangeOptions & Provenance
 
@@ -143,7 +143,8 @@ export class AccountRequests implements RequestApi {
     await deps.policy.catchUp(options)
     const version = withoutFollowing({ ...wanted, cid: resolved.cid })
     const metadata = { ...version.metadata, ...marksOf(path, resolved, followingVersion(deps, name)) }
-    return this.#write(await this.planVersion({ ...version, metadata }, options), options)
+    const put = await this.planVersion({ ...version, metadata }, { ...options, parent: resolved.parent })
+    return this.#write(put, options)
   }
 
   async planVersion(wanted: WantedPin, options: VersionOptions): Promise<Put> {
