@@ -51,3 +51,8 @@ it('a member that is down yields no result, so that it is queried again', async 
   world.crash(1)
   await expect(asking({})()).rejects.toMatchObject({ code: 'PEER_UNREACHABLE' })
 })
+
+it('a member whose IPFS node is down does not claim to lack content', async () => {
+  world.peer(1).ipfs.away = true
+  await expect(asking({})()).rejects.toMatchObject({ code: 'IPFS_UNREACHABLE' })
+})
