@@ -60,6 +60,14 @@ it('a removal names what another takedown still blocks', async () => {
   expect(seen).toEqual([path, path, own('leak'), `${root}/leak`, undefined])
 })
 
+it("the removal of a path below a CID names the takedown of the file's own CID", async () => {
+  const { takedowns, deploy } = await setUp()
+  const { root, own } = await deploy({ leak: 'secret', other: 'public' })
+  for (const each of [`${root}/leak`, `${root}/other`, own('leak')]) await takedowns.block(each)
+  expect(await takedowns.unblock(`${root}/other`)).not.toHaveProperty('stillBlocked')
+  expect(await takedowns.unblock(`${root}/leak`)).toMatchObject({ stillBlocked: own('leak') })
+})
+
 it('finds a file that a redeploy has removed, and stores its CID where release 1.1.0 reads it', async () => {
   const { cluster, takedowns, serve, deploy, blocked } = await setUp()
   await serve(WWW)

@@ -207,7 +207,9 @@ export class TakedownService implements TakedownApi {
       this.#live ?? new LiveDenylist(this.#deps, consensus.pinset, policy.sync, new SiteRoots(this.#sites))
     try {
       await denylist.whenComplete(options)
-      return denylist.findBlockedWithout(removed.cid, paths)
+      const blocked = denylist.findBlockedWithout(removed.cid, paths)
+      if (blocked !== undefined || denylist.isEmpty) return blocked
+      return denylist.findBlockedWithout(removed.cid, await this.#ownPaths(path, options))
     } catch (err) {
       // The removal has been committed, so it must not be reported as a failure.
       logger.warn('cannot check whether an unblocked path has another takedown', { path, err })
@@ -215,6 +217,14 @@ export class TakedownService implements TakedownApi {
     } finally {
       if (denylist !== this.#live) denylist.stop()
     }
+  }
+
+  /** The file at `/ipfs/ROOT/PATH`, by its own CID, which the takedown of such a path does not store. */
+  async #ownPaths(text: string, options: AbortOptions): Promise<string[]> {
+    const [, root] = /^\/ipfs\/([^/]+)\/./.exec(text) ?? []
+    const path = pathOf(text)
+    if (root === undefined || path === undefined) return []
+    return (await this.#sites.filesIn(root, [root], path, options)).map(({ cid }) => `/ipfs/${cid}`)
   }
 
   /** Removes the records that release 1.1.0 has stored for the path under the site's other hosts and its versions. */

@@ -61,13 +61,23 @@ export class SiteLookup implements SiteRootsDeps {
    * Returns what is at the path in the served version, or else in the newest one that has it. Rules and `404.html` are
    * left out, since their pages also answer other paths. Throws if a version cannot be read.
    */
-  async filesAt(site: SiteId, path: ContentPath, { signal }: AbortOptions): Promise<Found[]> {
+  async filesAt(site: SiteId, path: ContentPath, options: AbortOptions): Promise<Found[]> {
     const served = servedVersion(this.#store.tables, site)
     const complete = this.#requestsOf(site).flatMap(({ cid, status }) => (status === 'pinned' ? cid : []))
+    return this.filesIn(site.name, [served ?? [], complete].flat(), path, options)
+  }
+
+  /** Returns what is at the path in the first version that has it. `name` is for errors. */
+  async filesIn(
+    name: string,
+    versions: readonly CidText[],
+    path: ContentPath,
+    { signal }: AbortOptions,
+  ): Promise<Found[]> {
     const rests = [...readingsOf(path)].flatMap((rest) => [...pagesOf(rest), `${rest}/index.html`])
-    const expired = () => new ClusterError('CONTENT_UNAVAILABLE', { cid: site.name, why: 'no holder answered in time' })
+    const expired = () => new ClusterError('CONTENT_UNAVAILABLE', { cid: name, why: 'no holder answered in time' })
     using deadline = new Deadline(this.#deps.clock, LOOKUP_MS, { signal, expired })
-    for (const version of new Set([served ?? [], complete].flat())) {
+    for (const version of new Set(versions)) {
       const found = await unlessAborted(this.#find(version, rests, deadline.signal), deadline.signal)
       if (found.length > 0) return found
     }
