@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { ClusterError, type Purged, pinOf, type RestoredPin, type RestoreOptions } from '@cluster/interface'
+import { ClusterError, nanosOf, type Purged, pinOf, type RestoredPin, type RestoreOptions } from '@cluster/interface'
 import { withTrailer } from '@cluster/runtime/backup'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { runProgram } from './run-program.ts'
@@ -55,7 +55,7 @@ async function peer(steps: readonly RestoredPin[] = [], failure?: Error) {
   }
   Object.assign(api, mocks)
   const run = (...args: string[]) => runProgram(['-l', host, '-f', '--basic-auth', 'alice:secret', ...args])
-  return { ...mocks, restores, run, file: await backupFile('here') }
+  return { ...mocks, api, restores, run, file: await backupFile('here') }
 }
 
 describe('restore', () => {
@@ -156,6 +156,20 @@ it('a purge needs an unambiguous request and a confirmation from every peer', as
   expect(purge.mock.calls).toMatchObject([[{ operation: 'op1' }]])
   purge.mockResolvedValue([{ peer: OTHER, pins: 0, error: 'no answer' }])
   expect(await run('history', '--purge', '--yes')).toMatchObject({ code: 1, stdout: `${OTHER} | ERROR: no answer\n` })
+})
+
+it.each([
+  ['finds the rename of a version by its new name', TIME, 'op1'],
+  ['ignores the rename of another version with the same content', TIME - 5_000, 'new'],
+])('undo %s', async (_, addedAt, operation) => {
+  const { api, run, history, undo } = await peer()
+  api.pinset.set(A, { ...pinOf(A, { name: 'new' }), timestamp: nanosOf(TIME) })
+  const pin = { ...pinOf(A, { name: 'old' }), timestamp: nanosOf(addedAt) }
+  history.mockImplementation(async function* () {
+    yield [{ ...INFO, command: 'edit', heldUntil: undefined, change: 'unpin', pin }]
+  })
+  await run('undo', 'new')
+  expect(undo.mock.calls).toMatchObject([[operation, {}]])
 })
 
 it('history and undo find a removed pin by its name', async () => {

@@ -1,5 +1,5 @@
 import { Args, Flags } from '@cluster/cli'
-import { PinType, type RestoredPin } from '@cluster/interface'
+import { type HistoryEntry, isUnsetTime, millisOf, PinType, type RestoredPin } from '@cluster/interface'
 import { isCompleteCid } from '../cid-syntax.ts'
 import { ClientError } from '../client-error.ts'
 import { terminalConfirm } from '../confirm.ts'
@@ -8,7 +8,7 @@ import { entryText } from '../format/history.ts'
 import { countOf } from '../format/human.ts'
 import { type StepCounts, undoSummary, VERSION } from '../format/restored.ts'
 import { entriesOf } from '../history-names.ts'
-import { quoted } from '../pin-names.ts'
+import { lookUp, quoted } from '../pin-names.ts'
 import { printSteps } from '../steps.ts'
 import { NO_HISTORY, requireRoute } from '../unknown-route.ts'
 import { BaseCommand, type Session } from './base-command.ts'
@@ -77,21 +77,32 @@ async function undo(session: Session, text: string, isDryRun: boolean): Promise<
   }
 }
 
+/** The history has the rename of a version as its removal under the former name. */
+const isRename = ({ command, change }: HistoryEntry): boolean => command === 'edit' && change === 'unpin'
+
 /** Text that matches no entry is returned as it is, so that the peer reports an unknown operation. */
 async function latestOperation(session: Session, text: string, isDryRun: boolean): Promise<string> {
   const entries = await entriesOf(session, text).catch((err: unknown) => {
     if (err instanceof ClientError) return []
     throw err
   })
+  const versions = entries.some(isRename) ? ((await lookUp(session, text))?.pins ?? []) : []
+  // A renamed version keeps its time, which tells it from one of another name.
+  const hasName = (entry: HistoryEntry) => {
+    const { cid, name, timestamp } = entry.pin
+    if (name === text) return true
+    if (!isRename(entry) || isUnsetTime(timestamp)) return false
+    return versions.some((now) => now.cid === cid && Math.abs(now.addedAt - millisOf(timestamp)) < 1_000)
+  }
   // The removal of a pin with the same content and another name is not what the user means.
-  const latest = entries.find(({ change, pin }) => isCompleteCid(text) || pin.name === text || change === 'overwrite')
+  const latest = entries.find((entry) => isCompleteCid(text) || hasName(entry) || entry.change === 'overwrite')
   if (latest === undefined) return text
   const { operation, pin: wanted } = latest
   process.stderr.write(`Latest change: ${entryText(escapeStrings(latest))}\n`)
   if (isDryRun) return operation
   let others = 0
-  for await (const { pin } of session.client.history({ operation }))
-    if (pin.type & (PinType.data | PinType.meta) && pin.cid !== wanted.cid && pin.name !== text) others++
+  for await (const entry of session.client.history({ operation }))
+    if (entry.pin.type & (PinType.data | PinType.meta) && entry.pin.cid !== wanted.cid && !hasName(entry)) others++
   const also = `the operation on ${quoted(text)} also changed ${countOf(others, 'other pin')}`
   if (others === 0 || (await terminalConfirm()?.(`Undo all of it, although ${also}?`))) return operation
   throw new ClientError(
