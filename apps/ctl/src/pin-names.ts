@@ -8,6 +8,7 @@ import {
   contentPath,
   isUnsetTime,
   millisOf,
+  PinKey,
   type PinRequest,
   PinType,
   pinViews,
@@ -110,6 +111,20 @@ export function currentPin({ name, pins }: Named): NamedPin {
   throw new ClientError('', [`${why}. Fix: use one of their CIDs:`, ...lines].join('\n  '))
 }
 
+/**
+ * The pin to download. A followed path may point to content that never arrives, so its versions count once they are
+ * pinned. A version that a user has set counts at once, since older content would be a wrong result.
+ */
+function pinToRead(named: Named): NamedPin {
+  const current = currentPin(named)
+  if (current.request?.status === 'pinned' || !current.request?.metadata[PinKey.resolvedFrom]) return current
+  const pinned = named.pins.find(({ request }) => request?.status === 'pinned')
+  if (pinned === undefined) return current
+  const why = `the newest version of ${quoted(named.name)} is not pinned yet`
+  process.stderr.write(`warning: ${why}, so this is the earlier version ${escapeForTerminal(pinned.cid)}\n`)
+  return pinned
+}
+
 /** Any pin of a name, with its status, in the form of a version. One from the pinset has no ID and no account. */
 export async function asVersion({ client }: Connection, { request, pin, addedAt }: NamedPin): Promise<PinRequest> {
   if (request !== undefined) return request
@@ -142,7 +157,7 @@ export async function resolveName(
   session: Connection,
   text: string,
   parse: (text: string) => string,
-  { isWhole = false } = {},
+  { isWhole = false, select = currentPin } = {},
 ): Promise<{ readonly path: string; readonly named?: Named }> {
   const [, namespace, root = ''] = (contentPath(text) ?? '').split('/')
   if (text === '' || isCompleteCid(root) || namespace === 'ipns' || /^\/ip(fs|ld)(\/|$)/.test(text))
@@ -153,7 +168,7 @@ export async function resolveName(
     for (const name of names) {
       const named = await lookUp(session, name)
       if (named === undefined) continue
-      return { path: isWhole ? '' : `/ipfs/${currentPin(named).cid}${text.slice(name.length)}`, named }
+      return { path: isWhole ? '' : `/ipfs/${select(named).cid}${text.slice(name.length)}`, named }
     }
   } catch (err) {
     if (!(err instanceof RestError)) throw err
@@ -167,9 +182,13 @@ export async function resolveName(
   }
 }
 
+/** Like `resolveName`, for the commands that read content. */
+export const resolveContent = (session: Connection, text: string): ReturnType<typeof resolveName> =>
+  resolveName(session, text, filePathArgument, { select: pinToRead })
+
 /** Returns the IPFS path for a CID, a path, a gateway URL, or the name of a pin with an optional path after it. */
 export const resolvePath = async (session: Connection, text: string): Promise<string> =>
-  (await resolveName(session, text, filePathArgument)).path
+  (await resolveContent(session, text)).path
 
 /** Returns the CID for a CID or the name of a pin. `doing` is as for `cidArgument`. */
 export async function resolveCid(session: Connection, text: string, doing?: string): Promise<CidText> {

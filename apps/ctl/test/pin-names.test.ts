@@ -39,6 +39,20 @@ describe('a name in place of a CID', () => {
     expect(await resolvePath((await setUp('site', 'site/old')).session, text)).toBe(path)
   })
 
+  it.each([
+    ['a followed path', { 'pin-resolved-from': '/ipns/docs.example' }, A],
+    ['a user', {}, B],
+  ])('is read while a version from %s is being fetched', async (_, metadata, cid) => {
+    const { session } = await setUp('', '')
+    const version = { account: 'admin', name: 'docs', keep: 2, metadata }
+    const requests = [
+      { ...version, cid: B, createdAt: 2, status: 'pinning' },
+      { ...version, cid: A, createdAt: 1, status: 'pinned' },
+    ]
+    Object.assign(session.client, { requests: async () => ({ requests }) })
+    expect(await resolvePath(session, 'docs')).toBe(`/ipfs/${cid}`)
+  })
+
   it('may look like a CID, but cannot shadow one', async () => {
     const { session } = await setUp('my-holiday-photos-of-2025', A)
     expect(await resolvePath(session, 'my-holiday-photos-of-2025')).toBe(`/ipfs/${A}`)

@@ -1,13 +1,12 @@
 import { writeFile } from 'node:fs/promises'
 import { posix } from 'node:path'
 import { Args, Flags } from '@cluster/cli'
-import { filePathArgument } from '../arguments.ts'
 import { DownloadError } from '../client-error.ts'
 import { toStdout } from '../download/output.ts'
 import { withProgress } from '../download/progress.ts'
 import { save } from '../download/save.ts'
 import { escapeForTerminal } from '../format/escape.ts'
-import { resolveName } from '../pin-names.ts'
+import { resolveContent } from '../pin-names.ts'
 import { StatusLine } from '../status-line.ts'
 import { BaseCommand } from './base-command.ts'
 
@@ -47,7 +46,7 @@ already exist keep their permissions.
     const { format } = flags
     const session = await this.session(flags)
     const { client, out } = session
-    const { path, named } = await resolveName(session, args.path ?? '', filePathArgument)
+    const { path, named } = await resolveContent(session, args.path ?? '')
     const typed = named === undefined ? path : (args.path ?? '')
     const name = `${posix.basename(posix.normalize(typed))}${format ? `.${format}` : ''}`
     const target = flags.output || `./${name}`
