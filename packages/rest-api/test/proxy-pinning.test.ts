@@ -1,7 +1,7 @@
 import { buffer } from 'node:stream/consumers'
-import { ClusterError, pinOf } from '@cluster/interface'
+import { ClusterError, pinOf, TrackerStatus } from '@cluster/interface'
 import { CID } from 'multiformats/cid'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { startProxy } from './proxy-for-test.ts'
 import { rawRequest } from './raw-request.ts'
 
@@ -25,17 +25,20 @@ const rootLine = (cid: string, error = '') => `{"Root":{"Cid":{"/":"${cid}"},"Pi
 
 async function start(status = 200) {
   const uploads: { url: string; body: Buffer }[] = []
-  const { api, port } = await startProxy(async (req, res) => {
+  const { api, port, clock } = await startProxy(async (req, res) => {
     const [url, body] = [req.url ?? '', await buffer(req)]
     if (body.length > 0) uploads.push({ url, body })
     if (url.includes('/dag/import')) res.writeHead(status).end(status === 200 ? STATS : 'disk full')
     else if (url.includes('/refs?')) res.end(`{"Err":""}\n{"Err":"${url.includes(INCOMPLETE) ? 'not found' : ''}"}\n`)
     else res.end(`{"Key":"${A}","Size":1,"Cid":{"/":"${A}"}}\n`)
   })
-  const headers = [['Content-Type', 'multipart/form-data; boundary=b']] as const
+  const headers = [
+    ['Content-Type', 'multipart/form-data; boundary=b'],
+    ['TE', 'trailers'],
+  ] as const
   const post = (command: string, ...files: string[]) =>
     rawRequest(port, { method: 'POST', path: `/api/v0/${command}`, headers, body: bodyOf(files) })
-  return { api, uploads, post, pinned: () => [...api.pinset.keys()] }
+  return { api, clock, uploads, post, pinned: () => [...api.pinset.keys()] }
 }
 
 describe('dag/import', () => {
@@ -82,6 +85,29 @@ test.each(['dag/import/', 'dag/import?pin-roots', 'dag/put/?pin=1', 'block/put/x
     expect(uploads[0]?.url).toMatch(/\?pin(-roots)?=false$/)
   },
 )
+
+describe.each(['dag/import', 'dag/put?pin=true', 'block/put?pin=true'])('%s', (command) => {
+  test.each([
+    ['succeeds once a peer has pinned the content', TrackerStatus.pinned, `"${A}"`],
+    ['fails if no peer can pin the content', TrackerStatus.pinError, 'no peer has pinned it'],
+  ])('%s', async (_, last, expected) => {
+    const { api, clock, post } = await start()
+    const statuses = [TrackerStatus.unpinned, TrackerStatus.pinning, last]
+    const statusOf = api.status.bind(api)
+    vi.spyOn(api, 'status').mockImplementation(async (cid) => {
+      const [info, status] = [await statusOf(cid), statuses.shift() ?? last]
+      if (statuses.length > 0)
+        setImmediate(() => {
+          clock.skip(11_000)
+          void clock.advance(0)
+        })
+      return { ...info, peerMap: new Map([...info.peerMap].map(([peer, each]) => [peer, { ...each, status }])) }
+    })
+    const { body, trailers } = await post(command, car(A))
+    expect(body + trailers.join()).toContain(expected)
+    expect(statuses).toEqual([])
+  })
+})
 
 test.each([
   ['add/', 'add'],

@@ -1,11 +1,12 @@
 import type { IncomingMessage } from 'node:http'
 import { PassThrough } from 'node:stream'
-import { type CidText, ClusterError, pinOf } from '@cluster/interface'
+import { type CidText, ClusterError, type Pin, pinOf } from '@cluster/interface'
 import { boundaryOf } from '../add/add-sources.ts'
 import { parseMultipart } from '../add/multipart.ts'
 import { jsonLines } from '../client/lines.ts'
 import { asObject } from '../contract/json-values.ts'
 import type { Exchange } from './exchange.ts'
+import { awaitFirstReplica } from './first-replica.ts'
 import { askDaemon, clientGone, forward, textOf } from './pass-through.ts'
 import { type PutDeps, withoutPin } from './put.ts'
 
@@ -66,10 +67,12 @@ export async function dagImport(exchange: Exchange, deps: PutDeps): Promise<void
   if (response.statusCode !== 200) return exchange.json(stats, response.statusCode)
   if (streamErrorOf(response)) throw new ClusterError('IPFS_FAILED', { why: streamErrorOf(response) })
   let lines = ''
+  const written: Pin[] = []
   for (const cid of (await roots) ?? []) {
     const PinErrorMsg = await readErrorOf(cid, req, deps, signal)
-    if (PinErrorMsg === '') await api.pin(pinOf(cid), limit)
+    if (PinErrorMsg === '') written.push(await api.pin(pinOf(cid), limit))
     lines += `${JSON.stringify({ Root: { Cid: { '/': cid }, PinErrorMsg } })}\n`
   }
+  for (const pin of written) await awaitFirstReplica(pin, deps, signal)
   exchange.json(lines + stats)
 }

@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http'
-import { ClusterError, jsonString, pinOf } from '@cluster/interface'
+import { ClusterError, jsonString, type Pin, pinOf } from '@cluster/interface'
 import { uploadFormat } from '../add/upload-format.ts'
 import { jsonLines } from '../client/lines.ts'
 import { asObject, asString } from '../contract/json-values.ts'
@@ -8,6 +8,7 @@ import { parseQuery } from '../http/query.ts'
 import { LineWriter } from '../http/stream.ts'
 import type { CommandDeps } from './commands.ts'
 import { type Exchange, ipfsErrorLine } from './exchange.ts'
+import { awaitFirstReplica } from './first-replica.ts'
 import type { IpfsNode } from './ipfs-node.ts'
 import { clientGone, forward, textOf } from './pass-through.ts'
 
@@ -36,15 +37,23 @@ const dagLine = (json: unknown): PutLine => {
 /** Pins each CID that the daemon has stored, with the cluster's default options. Reports only those that it pinned. */
 const pinAll = async (exchange: Exchange, response: IncomingMessage, read: typeof dagLine, deps: PutDeps) => {
   const { res } = exchange
+  const { api, limit } = deps
+  const signal = AbortSignal.any([exchange.disconnected, ...(limit.signal ? [limit.signal] : [])])
   const form = uploadFormat(exchange.headers(), ipfsErrorLine)
   form.start(res)
   res.flushHeaders()
   const writer = new LineWriter(res, deps.clock)
   const errors: unknown[] = []
+  const failed = (err: unknown): undefined => void errors.push(err)
   try {
     for await (const values of jsonLines(response)) {
+      const written: [pin: Pin, line: string][] = []
       for (const { cid, line } of values.map(read)) {
-        const isPinned = await tryPin(cid, deps, errors)
+        const pin = await api.pin(pinOf(cid), limit).catch(failed)
+        if (pin !== undefined) written.push([pin, line])
+      }
+      for (const [pin, line] of written) {
+        const isPinned = await awaitFirstReplica(pin, deps, signal).then(() => true, failed)
         if (isPinned && writer.push(line)) await writer.flush()
       }
     }
@@ -55,16 +64,6 @@ const pinAll = async (exchange: Exchange, response: IncomingMessage, read: typeo
   }
   writer.end()
   form.end(res, errors)
-}
-
-const tryPin = async (cid: string, { api, limit }: PutDeps, errors: unknown[]): Promise<boolean> => {
-  try {
-    await api.pin(pinOf(cid), limit)
-    return true
-  } catch (err) {
-    errors.push(err)
-    return false
-  }
 }
 
 /**

@@ -1,0 +1,30 @@
+import { ClusterError, type Pin, replicasIn } from '@cluster/interface'
+import { pause } from '@cluster/runtime'
+import type { CommandDeps } from './commands.ts'
+
+/** How long a pin may take to reach a peer and leave its queue. Once it runs, the peer's `pin_timeout` applies. */
+const START_TIMEOUT_MS = 300_000
+/** A peer may still report the error of an earlier attempt until the new pin reaches it. */
+const ERROR_TIMEOUT_MS = 10_000
+const POLL_MIN_MS = 25
+const POLL_MAX_MS = 1_000
+
+/**
+ * Resolves once a peer has pinned content that a client has stored in the proxied daemon. Until then, the daemon's
+ * garbage collection can delete the only copy. Throws IPFS_FAILED if no peer is going to pin it.
+ */
+export async function awaitFirstReplica(pin: Pin, { api, clock }: CommandDeps, signal: AbortSignal): Promise<void> {
+  const start = clock.monotonic()
+  for (let interval = POLL_MIN_MS; ; interval = Math.min(2 * interval, POLL_MAX_MS)) {
+    const replicas = replicasIn(await api.status(pin.cid, { signal }), pin.timestamp)
+    const states = new Set(replicas.map(({ state }) => state))
+    if (states.has('pinned')) return
+    const timeout = states.has('queued') ? START_TIMEOUT_MS : ERROR_TIMEOUT_MS
+    if (!states.has('pinning') && clock.monotonic() - start >= timeout) {
+      const faults = replicas.map(({ name, state, error }) => `${name}: ${error || state}`).join('; ')
+      const why = `${pin.cid} is in the pinset, but no peer has pinned it (${faults}). Keep the original: garbage collection can delete its blocks`
+      throw new ClusterError('IPFS_FAILED', { why })
+    }
+    await pause(clock, interval, signal)
+  }
+}
