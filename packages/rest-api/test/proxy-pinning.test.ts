@@ -86,28 +86,31 @@ test.each(['dag/import/', 'dag/import?pin-roots', 'dag/put/?pin=1', 'block/put/x
   },
 )
 
-describe.each(['dag/import', 'dag/put?pin=true', 'block/put?pin=true'])('%s', (command) => {
-  test.each([
-    ['succeeds once a peer has pinned the content', TrackerStatus.pinned, `"${A}"`],
-    ['fails if no peer can pin the content', TrackerStatus.pinError, 'no peer has pinned it'],
-  ])('%s', async (_, last, expected) => {
-    const { api, clock, post } = await start()
-    const statuses = [TrackerStatus.unpinned, TrackerStatus.pinning, last]
-    const statusOf = api.status.bind(api)
-    vi.spyOn(api, 'status').mockImplementation(async (cid) => {
-      const [info, status] = [await statusOf(cid), statuses.shift() ?? last]
-      if (statuses.length > 0)
-        setImmediate(() => {
-          clock.skip(11_000)
-          void clock.advance(0)
-        })
-      return { ...info, peerMap: new Map([...info.peerMap].map(([peer, each]) => [peer, { ...each, status }])) }
+describe.each(['dag/import', 'dag/put?pin=true', 'block/put?pin=true', `pin/add?arg=${A}&offline=true`])(
+  '%s',
+  (command) => {
+    test.each([
+      ['succeeds once a peer has pinned the content', TrackerStatus.pinned, `"${A}"`],
+      ['fails if no peer can pin the content', TrackerStatus.pinError, 'no peer has pinned it'],
+    ])('%s', async (_, last, expected) => {
+      const { api, clock, post } = await start()
+      const statuses = [TrackerStatus.unpinned, TrackerStatus.pinning, last]
+      const statusOf = api.status.bind(api)
+      vi.spyOn(api, 'status').mockImplementation(async (cid) => {
+        const [info, status] = [await statusOf(cid), statuses.shift() ?? last]
+        if (statuses.length > 0)
+          setImmediate(() => {
+            clock.skip(11_000)
+            void clock.advance(0)
+          })
+        return { ...info, peerMap: new Map([...info.peerMap].map(([peer, each]) => [peer, { ...each, status }])) }
+      })
+      const { body, trailers } = await post(command, command.startsWith('pin/') ? '' : car(A))
+      expect(body + trailers.join()).toContain(expected)
+      expect(statuses).toEqual([])
     })
-    const { body, trailers } = await post(command, car(A))
-    expect(body + trailers.join()).toContain(expected)
-    expect(statuses).toEqual([])
-  })
-})
+  },
+)
 
 test.each([
   ['add/', 'add'],

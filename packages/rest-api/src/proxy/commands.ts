@@ -13,6 +13,7 @@ import {
 import { mapInParallel } from '@cluster/runtime/parallel'
 import { cidWriter } from './cid-base.ts'
 import type { Exchange } from './exchange.ts'
+import { awaitFirstReplica } from './first-replica.ts'
 import type { Parameters } from './parameters.ts'
 import { parseArgument } from './paths.ts'
 import { replacePin } from './pin-update.ts'
@@ -72,7 +73,7 @@ const notPinned = (err: unknown): never => {
 }
 
 /**
- * Rejects parameters that only make sense for a single IPFS daemon. `offline` is ignored instead, as in Go, because a
+ * Rejects parameters that only make sense for a single IPFS daemon. `offline` is accepted, as in Go, because a
  * peer that uses this proxy as its daemon sends it.
  */
 const rejectDaemonOnly = (parameters: Parameters): void =>
@@ -93,7 +94,14 @@ export const pinAdd: Command = (exchange, { api, clock, limit }) => {
     name: parameters.text('name') ?? '',
     mode: isDirect ? 'direct' : 'recursive',
   } as const
-  return forEachPath(exchange, clock, async (path) => (await api.pinPath(path, options, limit)).cid)
+  const isOffline = parameters.is('offline')
+  const signal = isOffline && AbortSignal.any([exchange.disconnected, ...(limit.signal ? [limit.signal] : [])])
+  return forEachPath(exchange, clock, async (path) => {
+    const pin = await api.pinPath(path, options, limit)
+    // A peer of another cluster pins its uploads offline, and stops protecting their blocks when it gets the response.
+    if (signal) await awaitFirstReplica(pin, { api, clock }, signal)
+    return pin.cid
+  })
 }
 
 /** Handles `version` for an account, because Kubo's command line asks for it before every command. */

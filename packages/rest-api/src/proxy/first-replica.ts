@@ -1,6 +1,5 @@
-import { ClusterError, type Pin, replicasIn } from '@cluster/interface'
+import { type Clock, type ClusterApi, ClusterError, type Pin, replicasIn } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
-import type { CommandDeps } from './commands.ts'
 
 /** How long a pin may take to reach a peer and leave its queue. Once it runs, the peer's `pin_timeout` applies. */
 const START_TIMEOUT_MS = 300_000
@@ -13,7 +12,11 @@ const POLL_MAX_MS = 1_000
  * Resolves once a peer has pinned content that a client has stored in the proxied daemon. Until then, the daemon's
  * garbage collection can delete the only copy. Throws IPFS_FAILED if no peer is going to pin it.
  */
-export async function awaitFirstReplica(pin: Pin, { api, clock }: CommandDeps, signal: AbortSignal): Promise<void> {
+export async function awaitFirstReplica(
+  pin: Pin,
+  { api, clock }: { readonly api: ClusterApi; readonly clock: Clock },
+  signal: AbortSignal,
+): Promise<void> {
   const start = clock.monotonic()
   for (let interval = POLL_MIN_MS; ; interval = Math.min(2 * interval, POLL_MAX_MS)) {
     const replicas = replicasIn(await api.status(pin.cid, { signal }), pin.timestamp)
