@@ -91,7 +91,7 @@ describe('restore', () => {
     fakeTerminal('')
     expect(await run('restore', '--remove', file)).toEqual({
       code: 0,
-      stderr: '',
+      stderr: expect.stringMatching(/^A backup has pins, not content: .*status --filter \S+\n$/),
       stdout: expect.not.stringContaining('undo'),
     })
     expect(restores[1]).toMatchObject({ maxRemovals: 0 })

@@ -21,6 +21,9 @@ import { BaseCommand } from './base-command.ts'
 /** Maximum number of removals listed in the confirmation prompt. */
 const MAX_LISTED = 10
 
+const PINS_ONLY =
+  'A backup has pins, not content: the peers must still have it, or fetch it. To list what is not pinned yet: ipfs-cluster-ctl status --filter queued,pinning,error'
+
 export class Restore extends BaseCommand {
   static override summary = 'Restore the pinset of the running cluster from a backup'
   static override description = `
@@ -90,12 +93,19 @@ override the replication factors.`
     const confirm = flags.remove && !isDryRun && !flags.yes ? terminalConfirm({ readsStdin: input.isStdin }) : undefined
     const restore = async () => {
       const maxRemovals = confirm && (await confirmRemovals({ client, input, trailer, options }, confirm))
-      const steps = client.restore(input.read(), { ...options, maxRemovals })
-      await printSteps(steps, out, {
+      let hasAdded = false
+      async function* steps() {
+        for await (const step of client.restore(input.read(), { ...options, maxRemovals })) {
+          hasAdded ||= step.change === 'add' && step.error === ''
+          yield step
+        }
+      }
+      await printSteps(steps(), out, {
         isDryRun,
         listsConflicts: flags.merge,
         summary: (counts) => (flags.merge ? mergeSummary : restoreSummary)(trailer, counts, isDryRun),
       })
+      if (hasAdded && !isDryRun) process.stderr.write(`${PINS_ONLY}\n`)
     }
     await requireRoute(`does not support restore${flags.merge ? ' --merge' : ''}`, restore())
   }
