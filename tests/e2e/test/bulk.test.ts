@@ -40,7 +40,7 @@ it('pins and unpins lists through a follower, and undoes the unpins', async () =
     'undo',
     removal.stdout.trim().split(' ').at(-1) ?? '',
   ])
-  expect(undone).toMatchObject({ code: 1, stderr: expect.stringContaining('The content of 600 pins is gone') })
+  expect(undone).toMatchObject({ code: 1, stderr: expect.stringContaining('The content of 600 pins is not in') })
   for (const peer of peers) await expectPins(peer, cids)
 
   // Both directions exceed the buffers of the sockets.

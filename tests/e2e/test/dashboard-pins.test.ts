@@ -378,7 +378,7 @@ describe('the pin pages of the dashboard', NEEDS_CHROMIUM, () => {
     await open('history?search=tax', lone)
     await page.reload()
     await page.getByRole('button', { name: /^Undo operation/ }).click()
-    const gone = 'The content of 1 pin is gone: tax.'
+    const gone = 'The content of 1 pin is missing: tax.'
     await see(gone)
     await expectAccessible()
     await press('Undo')

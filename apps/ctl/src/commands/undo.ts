@@ -68,7 +68,7 @@ async function undo(session: Session, text: string, isDryRun: boolean): Promise<
   } finally {
     const waiting =
       ' Such a pin is listed again, and waits for its content: add the same files again, or remove it with "pin rm".'
-    note(found.gone, `is gone from the cluster.${isDryRun ? '' : waiting}`)
+    note(found.gone, `is not in the cluster: it was deleted, or never fetched.${isDryRun ? '' : waiting}`)
     note(found.unknown, 'was not found. Run the command again when all peers and their IPFS nodes are up.')
     note(
       found.unchecked,

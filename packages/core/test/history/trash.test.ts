@@ -104,7 +104,7 @@ describe('the content check of undo', () => {
     peers.ipfs(2).blocks.set(a, Uint8Array.of(1))
     expect((await undo()).map(({ content }) => content)).toEqual([undefined])
     vi.spyOn(peers.ipfs(2), 'readBack').mockResolvedValue({ blocks: 1, bytes: 1, mended: 0, bad: 1, why: 'missing' })
-    expect(await undo()).toMatchObject([{ content: 'gone', contentNote: 'part of the content is gone' }])
+    expect(await undo()).toMatchObject([{ content: 'gone', contentNote: 'no peer has all of the content' }])
   })
 
   it('tells a peer that cannot be asked from one that lacks the method', async () => {

@@ -125,7 +125,7 @@ export const pinTexts = {
     nothing: 'There is nothing to undo: the pins are as they were before, or have expired.',
     failing: (n: number) => `${pins(n)} cannot be restored.`,
     content: {
-      gone: (n: number, names: string) => `The content of ${pins(n)} is gone: ${names}. Add it again from a copy.`,
+      gone: (n: number, names: string) => `The content of ${pins(n)} is missing: ${names}. Add it again from a copy.`,
       unknown: (n: number, names: string) =>
         `The content of ${pins(n)} may be gone: ${names}. Only a peer that cannot be asked may have it.`,
       unchecked: (n: number, names: string) =>

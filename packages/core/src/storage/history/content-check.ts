@@ -113,7 +113,9 @@ export class ContentCheck {
         content: 'unchecked',
         contentNote: 'the content was not checked: a peer that may have it does not support the check',
       }
-    if (!silent) return { content: 'gone', contentNote: root ? 'part of the content is gone' : 'the content is gone' }
+    // The history does not record whether the content was ever fetched, so the note must not claim a loss.
+    if (!silent)
+      return { content: 'gone', contentNote: root ? 'no peer has all of the content' : 'no peer has the content' }
     const names = silent.map(([peer]) => this.#deps.peerNames.nameOf(peer) || peer)
     const who = this.#namesPeers && names.length <= NAMED_PEERS_MAX ? names.join(', ') : 'some peers'
     return {
