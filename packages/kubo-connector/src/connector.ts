@@ -205,6 +205,8 @@ export class KuboConnector implements IpfsConnector {
       // Pinning the CID again would rename its pin, and so lose the name of a user's direct pin.
       this.#recursive.requested([cid])
     }
+    // A cluster's proxy confirms an online pin before it is stored. The lookup throws until then.
+    if (options.isOffline && !isOffline) await this.#isPinned(cid, pin.maxDepth, options)
     if (pin.maxDepth !== 0) this.#recursive.grown(1)
     this.#changed()
   }
@@ -213,7 +215,8 @@ export class KuboConnector implements IpfsConnector {
     if (depth !== 0 && (await this.#recursive.mayHave([cid], options)).length === 0) return false
     // Look up this CID on its own, not in a batch: it is usually not pinned yet, and Kubo ends a batched lookup at the
     // first CID that is not pinned.
-    const status = await pinLsCid(this.#rpc, cid, depth, this.#config.ipfs_request_timeout, options.signal)
+    const timeoutMs = this.#config.ipfs_request_timeout
+    const status = await pinLsCid(this.#rpc, cid, depth, timeoutMs, options.signal, { requiresStored: true })
     return status === (depth === 0 ? IpfsPinStatus.direct : IpfsPinStatus.recursive)
   }
 

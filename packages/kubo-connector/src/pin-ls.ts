@@ -13,6 +13,12 @@ const MIN_BURST = 6
 /** Maximum CIDs per request. They are passed in the URL. */
 const BATCH_MAX = 100
 
+/**
+ * For lookups that stand in for a pin request. A cluster's proxy then fails for a pin that none of its peers holds yet,
+ * which it would otherwise list. Kubo ignores the parameter.
+ */
+const STORED = '&require-stored=true'
+
 const pinned = z.object({ Cid: z.string(), Type: z.string() })
 
 const STATUSES: Readonly<Record<string, IpfsPinStatus>> = {
@@ -30,8 +36,9 @@ export async function pinLsCid(
   depth: number,
   timeoutMs: number,
   signal: AbortSignal | undefined,
+  { requiresStored = false } = {},
 ): Promise<IpfsPinStatus> {
-  const path = `pin/ls?stream=true&arg=${cid}&type=${depth === 0 ? 'direct' : 'recursive'}`
+  const path = `pin/ls?stream=true&arg=${cid}&type=${depth === 0 ? 'direct' : 'recursive'}${requiresStored ? STORED : ''}`
   using deadline = rpc.deadline(path, timeoutMs, signal)
   let status: IpfsPinStatus = IpfsPinStatus.unpinned
   for await (const batch of rpc.objects(pinned, { path, deadline, kind: 'short', isExpectedError: isNotPinned })) {
@@ -77,7 +84,7 @@ export async function pinnedAmong(
   signal: AbortSignal | undefined,
 ): Promise<ReadonlySet<CidText>> {
   const countPinned = async (queried: readonly CidText[]): Promise<number> => {
-    const path = pathOf(queried)
+    const path = pathOf(queried) + STORED
     using deadline = rpc.deadline(path, timeoutMs, signal)
     let count = 0
     let hitUnpinned = false
@@ -108,7 +115,7 @@ export async function pinnedAmong(
   if (rest.length === 0) return found
   using deadline = rpc.deadline(`pin/ls of ${rest.length} CIDs`, timeoutMs, signal)
   const lookUp = async (cid: CidText): Promise<void> => {
-    const path = pathOf([cid])
+    const path = pathOf([cid]) + STORED
     const result = await rpc.bytes({ path, deadline, kind: 'lookup', isExpectedError: isNotPinned })
     if (result.length > 0) found.add(cid)
   }

@@ -42,14 +42,14 @@ it('checks for an existing pin of the requested depth before pinning', async () 
   await kubo.pin(pinOf(other, { mode: 'direct' }))
   await kubo.pin({ ...pinOf(rawBlock('c').cid), maxDepth: 2 })
   expect(fake.calls).toEqual([
-    `pin/ls?stream=true&arg=${cid}&type=recursive`,
+    `pin/ls?stream=true&arg=${cid}&type=recursive&require-stored=true`,
     'version',
     `pin/ls?stream=true&names=true&arg=${cid}&type=direct`,
     `pin/add?arg=${cid}&recursive=true&fast-provide-root=false&progress=true&name=ipfs-cluster`,
-    `pin/ls?stream=true&arg=${cid}&type=recursive`,
-    `pin/ls?stream=true&arg=${other}&type=direct`,
+    `pin/ls?stream=true&arg=${cid}&type=recursive&require-stored=true`,
+    `pin/ls?stream=true&arg=${other}&type=direct&require-stored=true`,
     `pin/add?arg=${other}&recursive=false&fast-provide-root=false&progress=true&name=ipfs-cluster`,
-    `pin/ls?stream=true&arg=${rawBlock('c').cid}&type=recursive`,
+    `pin/ls?stream=true&arg=${rawBlock('c').cid}&type=recursive&require-stored=true`,
     `pin/ls?stream=true&names=true&arg=${rawBlock('c').cid}&type=direct`,
     `pin/add?arg=${rawBlock('c').cid}&recursive=true&max-depth=2&fast-provide-root=false&progress=true&name=ipfs-cluster`,
   ])
@@ -61,7 +61,7 @@ it('uses pin/update only if the old pin exists', async () => {
   fake.calls.length = 0
   await kubo.pin(pinOf(other, { pinUpdate: cid }))
   expect(fake.calls).toEqual([
-    `pin/ls?stream=true&arg=${other}&type=recursive`,
+    `pin/ls?stream=true&arg=${other}&type=recursive&require-stored=true`,
     `pin/ls?stream=true&names=true&arg=${other}&type=direct`,
     `pin/ls?stream=true&names=true&arg=${cid}&type=recursive`,
     `pin/update?arg=${cid}&arg=${other}&unpin=false&fast-provide-root=false`,

@@ -23,13 +23,14 @@ const partOf = (file: string) => `--b\r\nContent-Disposition: form-data; name="f
 const bodyOf = (files: string[]) => Buffer.from(`${files.map(partOf).join('')}--b--\r\n`, 'latin1')
 const rootLine = (cid: string, error = '') => `{"Root":{"Cid":{"/":"${cid}"},"PinErrorMsg":"${error}"}}\n`
 
-async function start(status = 200) {
+async function start(status = 200, { incomplete = INCOMPLETE, hasRoot = true } = {}) {
   const uploads: { url: string; body: Buffer }[] = []
   const { api, port, clock } = await startProxy(async (req, res) => {
     const [url, body] = [req.url ?? '', await buffer(req)]
     if (body.length > 0) uploads.push({ url, body })
     if (url.includes('/dag/import')) res.writeHead(status).end(status === 200 ? STATS : 'disk full')
-    else if (url.includes('/refs?')) res.end(`{"Err":""}\n{"Err":"${url.includes(INCOMPLETE) ? 'not found' : ''}"}\n`)
+    else if (url.includes('/refs?')) res.end(`{"Err":""}\n{"Err":"${url.includes(incomplete) ? 'not found' : ''}"}\n`)
+    else if (url.includes('/block/stat') && !hasRoot) res.writeHead(500).end()
     else res.end(`{"Key":"${A}","Size":1,"Cid":{"/":"${A}"}}\n`)
   })
   const headers = [
@@ -98,12 +99,17 @@ describe.each(['dag/import', 'dag/put?pin=true', 'block/put?pin=true', `pin/add?
       const statusOf = api.status.bind(api)
       vi.spyOn(api, 'status').mockImplementation(async (cid) => {
         const [info, status] = [await statusOf(cid), statuses.shift() ?? last]
-        if (statuses.length > 0)
+        return { ...info, peerMap: new Map([...info.peerMap].map(([peer, each]) => [peer, { ...each, status }])) }
+      })
+      // Each pause between two polls lasts 11 seconds.
+      const schedule = clock.schedule.bind(clock)
+      vi.spyOn(clock, 'schedule').mockImplementation((ms, ...rest) => {
+        if (ms <= 50)
           setImmediate(() => {
             clock.skip(11_000)
             void clock.advance(0)
           })
-        return { ...info, peerMap: new Map([...info.peerMap].map(([peer, each]) => [peer, { ...each, status }])) }
+        return schedule(ms, ...rest)
       })
       const { body, trailers } = await post(command, command.startsWith('pin/') ? '' : car(A))
       expect(body + trailers.join()).toContain(expected)
@@ -111,6 +117,36 @@ describe.each(['dag/import', 'dag/put?pin=true', 'block/put?pin=true', `pin/add?
     })
   },
 )
+
+/** Each status takes 11 seconds. */
+function reportAlways({ api, clock }: Awaited<ReturnType<typeof start>>, status: TrackerStatus) {
+  const statusOf = api.status.bind(api)
+  return vi.spyOn(api, 'status').mockImplementation(async (cid) => {
+    const info = await statusOf(cid)
+    clock.skip(11_000)
+    return { ...info, peerMap: new Map([...info.peerMap].map(([peer, each]) => [peer, { ...each, status }])) }
+  })
+}
+
+test.each([
+  ['accepts a parent before its children', true],
+  ['fails if the block itself has been collected', false],
+])('block/put %s', async (_, hasRoot) => {
+  const proxy = await start(200, { incomplete: A, hasRoot })
+  reportAlways(proxy, TrackerStatus.pinError)
+  expect((await proxy.post('block/put?pin=true', 'x')).body.includes(`"Key":"${A}"`)).toBe(hasRoot)
+})
+
+test('pin/ls lists a pending pin, unless it must be stored', async () => {
+  const proxy = await start()
+  await proxy.api.pin(pinOf(A))
+  const pending = reportAlways(proxy, TrackerStatus.pinning)
+  const list = async (query: string) => (await proxy.post(`pin/ls?arg=${A}${query}`)).body
+  expect(await list('')).toContain('recursive')
+  expect(await list('&require-stored=true')).toContain('no peer has pinned it')
+  pending.mockRestore()
+  expect(await list('&require-stored=true')).toContain('recursive')
+})
 
 test.each([
   ['add/', 'add'],

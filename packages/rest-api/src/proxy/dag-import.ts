@@ -3,11 +3,10 @@ import { PassThrough } from 'node:stream'
 import { type CidText, ClusterError, type Pin, pinOf } from '@cluster/interface'
 import { boundaryOf } from '../add/add-sources.ts'
 import { parseMultipart } from '../add/multipart.ts'
-import { jsonLines } from '../client/lines.ts'
-import { asObject } from '../contract/json-values.ts'
 import type { Exchange } from './exchange.ts'
 import { awaitFirstReplica } from './first-replica.ts'
-import { askDaemon, clientGone, forward, textOf } from './pass-through.ts'
+import { readErrorOf, streamErrorOf } from './local-dag.ts'
+import { clientGone, forward, textOf } from './pass-through.ts'
 import { type PutDeps, withoutPin } from './put.ts'
 
 const ROOTS_MAX = 10_000
@@ -32,22 +31,6 @@ async function rootsIn(req: IncomingMessage): Promise<ReadonlySet<CidText>> {
   }
 }
 
-const streamErrorOf = ({ trailers }: IncomingMessage): string => trailers['x-stream-error'] ?? ''
-
-/** Returns the daemon's reason why it cannot read a whole DAG from its own disk, or '' if it can. */
-async function readErrorOf(
-  cid: CidText,
-  req: IncomingMessage,
-  { node }: PutDeps,
-  signal: AbortSignal,
-): Promise<string> {
-  const response = await askDaemon(node, req, `refs?arg=${cid}&recursive=true&unique=true&offline=true`, signal)
-  if (response.statusCode !== 200) return `refs: status ${response.statusCode}: ${(await textOf(response)).trim()}`
-  for await (const refs of jsonLines(response))
-    for (const { Err } of refs.map((ref) => asObject(ref))) if (Err) return String(Err)
-  return streamErrorOf(response)
-}
-
 /**
  * Handles `dag/import`: the daemon stores the blocks, and the cluster pins the roots. As in Kubo, a root whose DAG is
  * incomplete is not pinned, and gets a `PinErrorMsg`.
@@ -69,7 +52,7 @@ export async function dagImport(exchange: Exchange, deps: PutDeps): Promise<void
   let lines = ''
   const written: Pin[] = []
   for (const cid of (await roots) ?? []) {
-    const PinErrorMsg = await readErrorOf(cid, req, deps, signal)
+    const PinErrorMsg = await readErrorOf(cid, req, deps.node, signal)
     if (PinErrorMsg === '') written.push(await api.pin(pinOf(cid), limit))
     lines += `${JSON.stringify({ Root: { Cid: { '/': cid }, PinErrorMsg } })}\n`
   }

@@ -8,6 +8,15 @@ const ERROR_TIMEOUT_MS = 10_000
 const POLL_MIN_MS = 25
 const POLL_MAX_MS = 1_000
 
+interface WaitOptions {
+  /** When the timeouts began. Pins of one request share it, so that their timeouts do not add up. */
+  readonly start?: number
+  /** A limit that also applies while a peer is pinning. */
+  readonly maxMs?: number
+  /** Asked once, if the pin is not held at once. True ends the wait without an error. */
+  readonly isExempt?: () => Promise<boolean>
+}
+
 /**
  * Resolves once a peer has pinned content that a client has stored in the proxied daemon. Until then, the daemon's
  * garbage collection can delete the only copy. Throws IPFS_FAILED if no peer is going to pin it.
@@ -16,14 +25,16 @@ export async function awaitFirstReplica(
   pin: Pin,
   { api, clock }: { readonly api: ClusterApi; readonly clock: Clock },
   signal: AbortSignal,
+  { start = clock.monotonic(), maxMs = Number.POSITIVE_INFINITY, isExempt }: WaitOptions = {},
 ): Promise<void> {
-  const start = clock.monotonic()
   for (let interval = POLL_MIN_MS; ; interval = Math.min(2 * interval, POLL_MAX_MS)) {
     const replicas = replicasIn(await api.status(pin.cid, { signal }), pin.timestamp)
     const states = new Set(replicas.map(({ state }) => state))
     if (states.has('pinned')) return
+    if (interval === POLL_MIN_MS && (await isExempt?.())) return
+    const waited = clock.monotonic() - start
     const timeout = states.has('queued') ? START_TIMEOUT_MS : ERROR_TIMEOUT_MS
-    if (!states.has('pinning') && clock.monotonic() - start >= timeout) {
+    if (waited >= maxMs || (!states.has('pinning') && waited >= timeout)) {
       const faults = replicas.map(({ name, state, error }) => `${name}: ${error || state}`).join('; ')
       const why = `${pin.cid} is in the pinset, but no peer has pinned it (${faults}). Keep the original: garbage collection can delete its blocks`
       throw new ClusterError('IPFS_FAILED', { why })

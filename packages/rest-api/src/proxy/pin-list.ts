@@ -14,8 +14,12 @@ import { LineWriter } from '../http/stream.ts'
 import { cidWriter } from './cid-base.ts'
 import type { Command, CommandDeps } from './commands.ts'
 import type { Exchange } from './exchange.ts'
+import { awaitFirstReplica } from './first-replica.ts'
 import type { Parameters } from './parameters.ts'
 import { parseArgument } from './paths.ts'
+
+/** How long a lookup with `require-stored` waits for a pending pin. Its client retries after the error. */
+const STORED_WAIT_MS = 10_000
 
 const FILTERS = new ListParameters(
   ['arg', 'type', 'name', 'names', 'stream', 'quiet', 'cid-base'].map((name) => ({ name, type: 'string' })),
@@ -81,7 +85,17 @@ export const pinList: Command = async (exchange, deps) => {
   const listing = listingOf(parameters)
   if (args.length > 0) {
     const pins: Pin[] = []
-    for (const arg of args) pins.push(await pinOfArgument(arg, listing, deps))
+    const { limit, clock } = deps
+    const signal =
+      parameters.is('require-stored') &&
+      AbortSignal.any([exchange.disconnected, ...(limit.signal ? [limit.signal] : [])])
+    const wait = { start: clock.monotonic(), maxMs: STORED_WAIT_MS }
+    for (const arg of args) {
+      const pin = await pinOfArgument(arg, listing, deps)
+      // "Not pinned" would make the client overwrite a pending pin. No peer holds the root of shards.
+      if (signal && pin.type !== PinType.meta) await awaitFirstReplica(pin, deps, signal, wait)
+      pins.push(pin)
+    }
     return exchange.json(
       streams ? pins.map(listing.line).join('') : `{"Keys":{${[...new Set(pins.map(listing.entry))].join()}}}`,
     )

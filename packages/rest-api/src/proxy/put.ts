@@ -10,6 +10,7 @@ import type { CommandDeps } from './commands.ts'
 import { type Exchange, ipfsErrorLine } from './exchange.ts'
 import { awaitFirstReplica } from './first-replica.ts'
 import type { IpfsNode } from './ipfs-node.ts'
+import { lacksChildren } from './local-dag.ts'
 import { clientGone, forward, textOf } from './pass-through.ts'
 
 export interface PutDeps extends CommandDeps {
@@ -45,6 +46,7 @@ const pinAll = async (exchange: Exchange, response: IncomingMessage, read: typeo
   const writer = new LineWriter(res, deps.clock)
   const errors: unknown[] = []
   const failed = (err: unknown): undefined => void errors.push(err)
+  let start = deps.clock.monotonic()
   try {
     for await (const values of jsonLines(response)) {
       const written: [pin: Pin, line: string][] = []
@@ -53,7 +55,10 @@ const pinAll = async (exchange: Exchange, response: IncomingMessage, read: typeo
         if (pin !== undefined) written.push([pin, line])
       }
       for (const [pin, line] of written) {
-        const isPinned = await awaitFirstReplica(pin, deps, signal).then(() => true, failed)
+        if (errors.length === 0) start = deps.clock.monotonic()
+        // Kubo lets a client put a parent before its children, which it sends only after this response.
+        const isExempt = () => lacksChildren(pin.cid, res.req, deps.node, signal)
+        const isPinned = await awaitFirstReplica(pin, deps, signal, { start, isExempt }).then(() => true, failed)
         if (isPinned && writer.push(line)) await writer.flush()
       }
     }
