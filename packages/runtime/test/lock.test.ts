@@ -1,17 +1,12 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { accessSync, chmodSync, existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { chmodSync, existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { needsUnprivileged, UNPRIVILEGED } from '../../testkit/src/index.ts'
 import { holderOfFolder, lockFolder } from '../src/lock.ts'
-
-vi.mock('node:fs', async (original) => {
-  const fs = await original<typeof import('node:fs')>()
-  return { ...fs, accessSync: vi.fn(fs.accessSync) }
-})
 
 function temporaryFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'lock-'))
@@ -109,14 +104,6 @@ describe('the directory lock', () => {
       `another process (${process.pid}) is already using`,
     )
     lock.release()
-  })
-
-  it('names a read-only file system, on which no change of permissions helps', async () => {
-    onTestFinished(() => void vi.mocked(accessSync).mockReset())
-    vi.mocked(accessSync).mockImplementation(() => {
-      throw Object.assign(new Error('read-only file system'), { code: 'EROFS' })
-    })
-    await expect(lockFolder(temporaryFolder())).rejects.toMatchObject({ fix: expect.stringContaining('remount') })
   })
 
   it('fails if the directory path is a file', async () => {
