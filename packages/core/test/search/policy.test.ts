@@ -53,7 +53,7 @@ describe.each(['cluster', 'alice'] as const)('through %s', (who) => {
     expect(await maySearch(a)).toBe(true)
   })
 
-  it('an upload is not searched for, whoever pins or edits it, until its owner says so', async () => {
+  it('an upload is not searched for, even after a pin or edit, until its owner says so', async () => {
     const peer = await setUp()
     const { [who]: api, cluster, alice, maySearch } = peer
     const cid = await upload(api)

@@ -178,7 +178,7 @@ export class EmbeddedConnector implements IpfsConnector {
     this.#peeringTimer?.cancel()
     const node = this.#node
     this.#node = undefined
-    // Whoever needed the network has been told if it failed to start.
+    // If the network failed to start, the call that needed it has received the error.
     await (await node?.network?.catch(() => undefined))?.stop()
     await node?.exchange.stop()
     await node?.repo.close()
