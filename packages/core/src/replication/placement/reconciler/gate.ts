@@ -55,7 +55,7 @@ interface Window {
  * the pause, the limit and the window all act on the writes that start one. The window keeps the queue of each peer
  * short, which is what lets a pause take effect.
  */
-export class Gate {
+export class CopyGate {
   readonly #deps: MoveDeps
   readonly #sizer: Sizer
   readonly #running = new Map<CidText, Running>()

@@ -3,7 +3,7 @@ import { CidSet } from '@cluster/pinset'
 import { WHOLE_CLUSTER } from '../../../membership/peers/index.ts'
 import type { Survey } from '../../replicas/survey.ts'
 import type { MoveDeps } from '../deps.ts'
-import type { Copy, Gate } from './gate.ts'
+import type { Copy, CopyGate } from './gate.ts'
 import { lackOfRoom, mustWait, planRebalance, type Transfer, transfer } from './rebalancing.ts'
 import { DUTY_CYCLE, MOVES_PER_SECOND, runMoves } from './runner.ts'
 
@@ -36,7 +36,7 @@ const copyOf = ({ pin, to }: Transfer): Copy => ({ pin, targets: [to], isRepair:
 /** Executes a rebalance that an operator has requested. It works in rounds, each planned from the current pinset. */
 export class Rebalancer {
   readonly #deps: MoveDeps
-  readonly #gate: Gate
+  readonly #gate: CopyGate
   /** The timestamp of the rebalance request that the current round belongs to. */
   #saidAt: number | undefined
   #round: Round | undefined
@@ -46,7 +46,7 @@ export class Rebalancer {
    */
   readonly #visited = new Map<PeerId, CidSet>()
 
-  constructor(deps: MoveDeps, gate: Gate) {
+  constructor(deps: MoveDeps, gate: CopyGate) {
     this.#deps = deps
     this.#gate = gate
   }

@@ -10,7 +10,7 @@ import { timeCheck } from '../watch.ts'
 import { PinTally } from './blocked-pins.ts'
 import { coordinatorOf, moversOf } from './coordinator.ts'
 import { hasHeardAll } from './dispositions.ts'
-import { copyOf, Gate } from './gate.ts'
+import { CopyGate, copyOf } from './gate.ts'
 import { tryLeave } from './leave.ts'
 import { targetsOf } from './pending-copies.ts'
 import { type Move, urgencyOf } from './plan.ts'
@@ -43,7 +43,7 @@ export class Reconciler implements Startable {
   readonly #deps: PlacementDeps
   readonly #moves: Loop
   readonly #leaves: Loop
-  readonly #gate: Gate
+  readonly #gate: CopyGate
   readonly #rebalancer: Rebalancer
   readonly #closest = new Closest()
   #left = Promise.withResolvers<void>()
@@ -64,7 +64,7 @@ export class Reconciler implements Startable {
 
   constructor(deps: PlacementDeps) {
     this.#deps = deps
-    this.#gate = new Gate(deps)
+    this.#gate = new CopyGate(deps)
     this.#rebalancer = new Rebalancer(deps, this.#gate)
     const { clock, logger, settings } = deps
     const common = { intervalMs: settings.monitorPingIntervalMs, clock, logger }

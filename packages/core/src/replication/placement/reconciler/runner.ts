@@ -6,7 +6,7 @@ import { now } from '../../../common/time.ts'
 import { isCovered } from '../../replicas/guard.ts'
 import { mayHold, type ObservedPin } from '../../replicas/observed.ts'
 import type { MoveDeps } from '../deps.ts'
-import { copyOf, type Gate } from './gate.ts'
+import { type CopyGate, copyOf } from './gate.ts'
 import type { Move } from './plan.ts'
 import type { Planner } from './planner.ts'
 
@@ -42,7 +42,7 @@ export async function reconcilePin(
   deps: MoveDeps,
   planner: Planner,
   observed: ObservedPin,
-  { gate, ...options }: AbortOptions & { readonly gate?: Gate },
+  { gate, ...options }: AbortOptions & { readonly gate?: CopyGate },
 ): Promise<boolean> {
   let isDelayed = false
   const { move } = await planner.final(observed, options, (plan, size) => {

@@ -8,7 +8,7 @@ const WRITES_WAIT_MS = 30_000
  * Keeps a collection from running between the write of a batch and the pin of its node. Work that passes the gate waits
  * for IPFS alone, and never for a client or another peer, unless it gives up when `closing` fires.
  */
-export class Gate {
+export class WriteGate {
   readonly #clock: Clock
   readonly #writes = new Set<Promise<unknown>>()
   #closing = new AbortController()

@@ -29,7 +29,7 @@ import {
 } from '../../../common/rpc/uploads.ts'
 import { confirms, hadReplica, type Ledger } from '../../tracker/ledger.ts'
 import type { VerifiedBlocks } from '../verified.ts'
-import { Gate } from './gate.ts'
+import { WriteGate } from './gate.ts'
 import { GroupCommit } from './group-commit.ts'
 import { LeaseNodes } from './lease-nodes.ts'
 import { type Lease, Leases, type LeasesDeps, plainTerms } from './leases.ts'
@@ -71,7 +71,7 @@ export interface Collection extends Disposable {
 
 /** Stores the blocks of uploads, each batch under a lease (docs/internals/content.md#how-an-upload-travels). */
 export class BlockStore implements Startable {
-  readonly #deps: BlockStoreDeps & { readonly gate: Gate; readonly leases: Leases; readonly copies: StoredCopies }
+  readonly #deps: BlockStoreDeps & { readonly gate: WriteGate; readonly leases: Leases; readonly copies: StoredCopies }
   readonly #nodes: LeaseNodes
   readonly #groups: GroupCommit<Batch>
   readonly #sweeps: Loop
@@ -83,7 +83,7 @@ export class BlockStore implements Startable {
   constructor(deps: BlockStoreDeps) {
     const { clock, logger } = deps
     this.#nodes = new LeaseNodes(deps)
-    const gate = new Gate(clock)
+    const gate = new WriteGate(clock)
     const leases = new Leases(deps, this.#nodes)
     this.#deps = { ...deps, gate, leases, copies: new StoredCopies({ ...deps, gate }) }
     this.#groups = new GroupCommit((batches, options) => writeBatches(this.#deps, batches, options), clock)

@@ -11,7 +11,7 @@ import { inParallel } from '@cluster/runtime/parallel'
 import { type CompleteConnector, storedBlock } from '../../../common/connector.ts'
 import { BATCH_BLOCKS, BLOCK_STATE } from '../../../common/rpc/uploads.ts'
 import type { VerifiedBlocks } from '../verified.ts'
-import type { Gate } from './gate.ts'
+import type { WriteGate } from './gate.ts'
 
 const READ_CONCURRENCY = 8
 /** A sender asks about a batch just before it sends it. For this long, the answer saves the write a second lookup. */
@@ -28,7 +28,7 @@ interface Answer {
 
 interface StoredCopiesDeps {
   readonly ipfs: Pick<CompleteConnector, 'hasBlockIndex' | 'blockSizes' | 'blockGet' | 'readBack'>
-  readonly gate: Pick<Gate, 'closing'>
+  readonly gate: Pick<WriteGate, 'closing'>
   readonly verified: VerifiedBlocks
   readonly clock: Clock
 }

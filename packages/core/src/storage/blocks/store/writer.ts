@@ -13,7 +13,7 @@ import { Deadline } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { CompleteConnector } from '../../../common/connector.ts'
 import type { Ledger } from '../../tracker/ledger.ts'
-import type { Gate } from './gate.ts'
+import type { WriteGate } from './gate.ts'
 import type { Lease, Leases } from './leases.ts'
 import { encodeNode, rawLinks } from './node-format.ts'
 import { refsOf, type StoredCopies } from './stored-copies.ts'
@@ -48,7 +48,7 @@ export interface WriterDeps {
   readonly clock: Clock
 }
 
-type Deps = WriterDeps & { readonly gate: Gate; readonly leases: Leases; readonly copies: StoredCopies }
+type Deps = WriterDeps & { readonly gate: WriteGate; readonly leases: Leases; readonly copies: StoredCopies }
 
 /**
  * Whether IPFS pins the nodes of a lease. If not, each collection is told to keep its blocks. An embedded node
