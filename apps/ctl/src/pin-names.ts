@@ -140,7 +140,7 @@ export async function asVersion({ client }: Connection, { request, pin, addedAt 
 export const removalOf = ({ cid, request }: NamedPin): BulkChange => ({
   type: 'unpin',
   cid,
-  ...(request && { request: request.id }),
+  request: request?.id,
 })
 
 /** The beginnings of a path that may be names, the longest first, since a name can contain slashes. */

@@ -142,7 +142,7 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
     const deps: RaftSessionDeps = {
       isConnected: (peer) => network.connections.isConnected(peer),
       clusterId: () => this.#clusterId,
-      ...(this.folder && { quarantine: quarantineFiles(this.folder.path) }),
+      quarantine: this.folder && quarantineFiles(this.folder.path),
       ...options,
       raftStorage: this.#log,
       stateStores: this.#deps.stateStores(),

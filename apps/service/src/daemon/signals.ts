@@ -19,7 +19,7 @@ export interface SignalActions {
   kill(): void
   write(text: string): void
   /** Called on SIGHUP. If omitted, SIGHUP is taken to mean that the terminal was closed, and stops the peer. */
-  reload?(): void
+  reload?: (() => void) | undefined
 }
 
 /**
@@ -58,7 +58,7 @@ export async function withSignals<T>(run: (stop: AbortSignal, hangUp: EventTarge
     stop: () => stopping.abort(),
     kill: () => process.exit(EXIT.config),
     write: (text) => process.stderr.write(text),
-    ...(!isOnTerminal && { reload: () => void hangUp.dispatchEvent(new Event('reload')) }),
+    reload: isOnTerminal ? undefined : () => void hangUp.dispatchEvent(new Event('reload')),
   })
   try {
     return await run(stopping.signal, hangUp)

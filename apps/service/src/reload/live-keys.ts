@@ -1,12 +1,23 @@
 /** The keys of service.json that can be reloaded at runtime. All others need a restart. */
 export const LIVE_KEYS: ReadonlySet<string> = new Set([
-  ...['replication_factor_min', 'replication_factor_max', 'disable_repinning', 'repin_grace_period'].map(inCluster),
-  ...['state_sync_interval', 'pin_recover_interval', 'log_level'].map(inCluster),
-  ...['scrub_interval', 'scrub_bytes_per_second'].map(inCluster),
-  ...['backup_interval', 'backup_folder', 'backups_keep', 'backup_pin'].map(inCluster),
-  ...['webhooks', 'webhook_alert_delay'].map(inCluster),
+  'cluster.replication_factor_min',
+  'cluster.replication_factor_max',
+  'cluster.disable_repinning',
+  'cluster.repin_grace_period',
+  'cluster.state_sync_interval',
+  'cluster.pin_recover_interval',
+  'cluster.log_level',
+  'cluster.scrub_interval',
+  'cluster.scrub_bytes_per_second',
+  'cluster.backup_interval',
+  'cluster.backup_folder',
+  'cluster.backups_keep',
+  'cluster.backup_pin',
+  'cluster.webhooks',
+  'cluster.webhook_alert_delay',
   'informer.tags.tags',
-  ...['ssl_cert_file', 'ssl_key_file'].map((key) => `api.gateway.${key}`),
+  'api.gateway.ssl_cert_file',
+  'api.gateway.ssl_key_file',
   ...['restapi', 'pinsvcapi'].flatMap((api) =>
     [
       'basic_auth_credentials',
@@ -22,10 +33,6 @@ export const LIVE_KEYS: ReadonlySet<string> = new Set([
     ].map((key) => `api.${api}.${key}`),
   ),
 ])
-
-function inCluster(key: string): string {
-  return `cluster.${key}`
-}
 
 /**
  * Matches the settings that hold the paths of TLS files. A reload can replace one path with another, but cannot add or

@@ -34,7 +34,7 @@ export interface RaftSessionDeps {
   /** Decides whether a message from another peer is passed to raft. By default, all messages are. */
   admits?: (request: Request) => boolean
   stateStores: StateStores
-  quarantine?: QuarantineStore
+  quarantine?: QuarantineStore | undefined
   /** The peers that a recovery left out. Their pinsets are compared too. */
   leftOut?: readonly PeerId[]
   remote: RaftRemote

@@ -31,7 +31,7 @@ declare module 'fastify' {
     access?: Access
     managesAccounts?: boolean
     /** Only origins that `cors_allowed_origins` lists may read the response. `*` does not count. */
-    isPrivate?: true
+    isPrivate?: true | undefined
   }
 }
 

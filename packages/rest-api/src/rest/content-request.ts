@@ -86,7 +86,7 @@ export function carDownload(dag: Archived<'car'>, options: CarOptions): Download
     name: `${dag.cid}.car`,
     type: `${CONTENT_TYPES.car}; version=1; order=dfs; dups=${dups}`,
     etag: `W/"${dag.cid}.car.${scope}.${dups}${bytes}"`,
-    ...(scope === 'all' && { dagSize: dag.size }),
+    dagSize: scope === 'all' ? dag.size : undefined,
     read: () => dag.car(options),
   }
 }

@@ -170,7 +170,7 @@ export const addRoutes = (app: FastifyInstance, deps: RouteDeps): void => {
         config: {
           access: route.access,
           managesAccounts: route.managesAccounts === true,
-          ...(route.isPrivate && { isPrivate: true }),
+          isPrivate: route.isPrivate,
         },
         handler: (request, reply) => respond(requestOf(request, reply), reply),
       })

@@ -18,56 +18,44 @@ const large = orNone(
     .transform(BigInt),
 )
 
-const quorum = z
-  .object({
-    voters: z.array(z.string()),
-    down: z.array(z.string()),
-    failureTolerance: count,
-    maxVoters: count.optional(),
-    neededRelays: z.array(z.string()).exactOptional(),
-  })
-  .transform(({ maxVoters, ...rest }) => ({ ...rest, ...(maxVoters !== undefined && { maxVoters }) }))
+const quorum = z.object({
+  voters: z.array(z.string()),
+  down: z.array(z.string()),
+  failureTolerance: count,
+  maxVoters: count.exactOptional(),
+  neededRelays: z.array(z.string()).exactOptional(),
+})
 
-const status = z
-  .object({
-    ready: z.boolean(),
-    role: z.enum(PEER_ROLES),
-    leader: orNone(z.string()),
-    appliedIndex: count,
-    commitIndex: count,
-    leaderContactMs: orNone(z.number()),
-    cluster: orNone(z.string()),
-    quorum: quorum.optional(),
-    sync: z
-      .object({
-        state: z.enum(SYNC_STATES),
-        heads: count,
-        height: z.number().nonnegative(),
-        missingNodes: count,
-      })
-      .optional(),
-    differsFrom: z.array(z.object({ peer: z.string(), index: count })).optional(),
-    diverged: z.object({ index: count, majority: z.array(z.string()), file: z.string().optional() }).optional(),
-    scarcePins: count.optional(),
-    replicas: z
-      .object({
-        underReplicated: count,
-        unavailable: count,
-        unfetched: count.exactOptional(),
-        degraded: count.exactOptional(),
-        misplaced: count.exactOptional(),
-      })
-      .optional(),
-  })
-  .transform(({ quorum, sync, differsFrom, diverged, scarcePins, replicas, ...rest }) => ({
-    ...rest,
-    ...(quorum !== undefined && { quorum }),
-    ...(sync !== undefined && { sync }),
-    ...(replicas !== undefined && { replicas }),
-    ...(differsFrom !== undefined && { differsFrom }),
-    ...(diverged !== undefined && { diverged }),
-    ...(scarcePins !== undefined && { scarcePins }),
-  }))
+const status = z.object({
+  ready: z.boolean(),
+  role: z.enum(PEER_ROLES),
+  leader: orNone(z.string()),
+  appliedIndex: count,
+  commitIndex: count,
+  leaderContactMs: orNone(z.number()),
+  cluster: orNone(z.string()),
+  quorum: quorum.exactOptional(),
+  sync: z
+    .object({
+      state: z.enum(SYNC_STATES),
+      heads: count,
+      height: z.number().nonnegative(),
+      missingNodes: count,
+    })
+    .exactOptional(),
+  differsFrom: z.array(z.object({ peer: z.string(), index: count })).exactOptional(),
+  diverged: z.object({ index: count, majority: z.array(z.string()), file: z.string().optional() }).exactOptional(),
+  scarcePins: count.exactOptional(),
+  replicas: z
+    .object({
+      underReplicated: count,
+      unavailable: count,
+      unfetched: count.exactOptional(),
+      degraded: count.exactOptional(),
+      misplaced: count.exactOptional(),
+    })
+    .exactOptional(),
+})
 
 const scrub = z.object({
   intervalMs: z.number().nonnegative(),

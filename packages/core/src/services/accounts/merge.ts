@@ -54,7 +54,7 @@ export class AccountMerger {
     if (await this.#has(requestKey(line.request))) return kept(step, stored ? 'differs' : REMOVED_HERE)
     if (stored !== undefined) {
       const error = expiryConflict(stored.expiresAt, line.request.expiresAt)
-      return { ...kept(step, 'differs'), ...(error && { error }) }
+      return { ...kept(step, 'differs'), error }
     }
     const request = { ...line.request, createdAt: await this.#reserveTime(line.request) }
     return { ...requestStep('add', request, { ...line, request }), ifMissing: true }

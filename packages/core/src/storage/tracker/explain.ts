@@ -10,7 +10,6 @@ export function explain(operation: Operation, queue: OperationQueue, clock: Cloc
   const queued = queue.whereIs(operation)
   const run = runOf(operation)
   const progress = run ?? operation.progress.last
-  const stall = stallReasonOf(operation)
   return {
     kind: target.kind === 'protect' ? 'pin' : target.kind,
     status: statusOf(operation),
@@ -25,7 +24,7 @@ export function explain(operation: Operation, queue: OperationQueue, clock: Cloc
     blockRate: progress && rateOf(progress, run === undefined ? progress.lastProgressAt : clock.now()),
     lastProgressAt: progress?.blocks === undefined ? undefined : progress.lastProgressAt,
     stalled: run?.stalled === true && !run.isOffline,
-    ...(stall && { stall }),
+    stall: stallReasonOf(operation),
     lastError: state.error?.text ?? '',
     lastErrorCode: state.error?.code,
     nextTryAt: state.phase === 'backoff' ? state.retryAt : undefined,

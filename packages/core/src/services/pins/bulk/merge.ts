@@ -53,7 +53,7 @@ export async function pinMerger(
       if (change === 'add' && isNew) return [{ ...step, pin: beside(lists, pin), ifMissing: true }]
       if (isPart(pin)) return []
       const error = change === 'change' && isNew ? conflictOf(await ownPin(deps.state, pin.cid), pin) : undefined
-      return [{ change: 'keep', pin, what: change === 'add' ? REMOVED_HERE : what, ...(error && { error }) }]
+      return [{ change: 'keep', pin, what: change === 'add' ? REMOVED_HERE : what, error }]
     })
     return (await Promise.all(merged)).flat()
   }

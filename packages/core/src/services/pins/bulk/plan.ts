@@ -30,7 +30,7 @@ export interface Step {
   /** For an undo: the pin is back already, so it is reported only if its content is not. */
   readonly isRestored?: true
   /** Why the client's line is invalid. */
-  readonly error?: string
+  readonly error?: string | undefined
   /** Set for an account, a token or a request. `pin` then only has the CID and name to report. */
   readonly account?: {
     readonly key?: string
