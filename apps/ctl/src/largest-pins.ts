@@ -7,6 +7,7 @@ import { isRefusedOption } from './pin-search.ts'
 /** The most pins that a peer sorts. */
 export const LARGEST_MAX = 10_000
 
+/** The error for Go peers and releases before 1.2.0. */
 const unsupported = (): RestError =>
   new RestError(
     501,

@@ -24,7 +24,7 @@ type Meta = DagState & { readonly hasOrigins?: boolean }
  * resumes where it stopped.
  */
 export class Dag {
-  /** Whether the last nodes before this run were added by a release that does not know moves. */
+  /** Whether the last nodes before this run were added by a release before 1.1.0, which does not know moves. */
   readonly lacksOrigins: boolean
   readonly #level: Level
   readonly #missing: Set<NodeId>

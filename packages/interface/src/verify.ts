@@ -24,8 +24,8 @@ export interface PinsetCheck {
   more: number
   /**
    * The pins that showed no fault but had blocks that could not be checked. The value gives their count and a few
-   * examples with reasons. It is missing if there are no such pins, or if the checked peer runs a release that does not
-   * report them.
+   * examples with reasons. It is missing if there are no such pins, or if the checked peer runs a release before 1.0.0
+   * (format 3).
    */
   notChecked?: { readonly count: number; readonly examples: readonly PinFault[] }
   /** Why the check is incomplete. Empty if it is complete. */

@@ -130,6 +130,7 @@ async function warnIfOtherCluster(client: RestClient, trailer: BackupTrailer): P
   )
 }
 
+/** Whether the peer keeps a history. Go peers and releases before 1.0.0 (format 3) do not. */
 async function keepsHistory(client: RestClient): Promise<boolean> {
   try {
     await Array.fromAsync(client.operations({ limit: 1 }))

@@ -89,6 +89,7 @@ export function copySettings(
   return [...(offer.openApis === undefined ? [notCopied(offer)] : []), ...closeApis(file, offer, machine)]
 }
 
+/** The warning for an offer without users and webhooks, which releases before 1.2.0 never send. */
 const notCopied = (offer: OfferedSettings): ConfigWarning => ({
   text:
     'the inviting peer sent no users or webhooks, because it runs an earlier release or has too many' +

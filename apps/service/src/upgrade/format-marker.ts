@@ -57,7 +57,7 @@ export async function rejectNewerData(folder: Folder): Promise<FormatMarker | un
   throw new ClusterError('NEWER_DATA', { folder: folder.path, ...marker, known })
 }
 
-/** Whether the data comes from a release without format 4, to which the operator may want to return. */
+/** Whether the data comes from a release before 1.1.0 (format 4), to which the operator may want to return. */
 export const isHeld = (marker: FormatMarker | undefined): boolean =>
   marker !== undefined &&
   marker.format < ACCOUNTS_V2_FORMAT &&

@@ -4,9 +4,9 @@ import type { Logger } from '@cluster/interface'
 import { Repo } from './repo.ts'
 
 /**
- * Converts the repository of a stopped embedded node, in place, for the releases that keep blocks in LevelDB. It can be
- * interrupted and repeated, and the next start of this version migrates the repository again. `folder` is the node's
- * setting of that name. Throws LOCKED, IPFS_NO_SPACE, DISK_FAILED.
+ * Converts the repository of a stopped embedded node, in place, for releases before 1.1.0, which keep blocks in
+ * LevelDB. It can be interrupted and repeated, and the next start of this version migrates the repository again.
+ * `folder` is the node's setting of that name. Throws LOCKED, IPFS_NO_SPACE, DISK_FAILED.
  */
 export async function downgradeRepo(folder: string, log: Logger): Promise<void> {
   const repo = join(folder, 'repo')

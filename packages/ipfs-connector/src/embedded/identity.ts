@@ -8,7 +8,7 @@ import type { EmbeddedConfig } from './config.ts'
 
 /** The ID lies beside the blocks, which outlast both the node's key and the index. */
 const ID_FILE = 'packs/ID'
-/** The name of a repository that only releases without IDs have used. */
+/** The name of a repository that has no ID, because only releases before 1.2.0 have used it. */
 const UNKNOWN = 'unknown'
 /** As the value of `replaces`, declares the storage ephemeral. */
 const ANY = 'any'

@@ -26,7 +26,7 @@ export const encodePin = (cid: string, depth: number, epoch: number): string =>
  * pin written in another epoch may lack blocks, and is returned with `isSuspect` set.
  */
 export const decodePin = (cid: string, record: string, current: number): StoredPin => {
-  // Early releases wrote only the depth, or the depth and the epoch, without a checksum.
+  // Releases before 1.0.0 may have written only the depth, or the depth and the epoch, without a checksum.
   const [depth, epoch = 0, checksum] = numbersIn(record)
   const isCorrupt = depth === undefined || (checksum !== undefined && checksum !== checksumOf(cid, depth, epoch))
   return { cid, depth: isCorrupt ? -1 : depth, isSuspect: isCorrupt || epoch !== current, isCorrupt }

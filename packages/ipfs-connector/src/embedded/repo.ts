@@ -85,7 +85,7 @@ export class Repo {
     return this.#maintenance.afterReindex()
   }
 
-  /** Converts a repository for the releases that keep blocks in LevelDB. It can be interrupted and repeated. */
+  /** Converts a repository for releases before 1.1.0, which keep blocks in LevelDB. It can be resumed. */
   static async downgrade(folder: string, onDamage: OnDamage, options: RepoOptions = {}): Promise<void> {
     const repo = await Repo.#load(folder, 0, onDamage, options)
     const store = repo.#store

@@ -74,7 +74,7 @@ async function remove(client: RestClient, peer: PeerId, isForced: boolean): Prom
     // for a current release.
     if (err instanceof RestError && err.code === 'NOT_A_MEMBER') return warnNotMember(peer)
     if (!isUnknownRoute(err)) throw err
-    // A Go peer cannot stream the progress of a removal, so fall back to the plain removal request.
+    // Go peers and release 0.0.0 cannot stream the progress of a removal, so fall back to the plain request.
     await client.peerRemove(peer)
   }
 }

@@ -32,6 +32,7 @@ export function createRemotePeers(client: PeerClient): RemotePeers {
     },
     logPin: (peer, pin, options) => log(client, peer, 'pin', pin, options),
     logUnpin: (peer, pin, options) => log(client, peer, 'unpin', pin, options),
+    // Go peers and releases before 1.0.0 (format 3) lack `LogEntries`, `LogCommands` and `Features`.
     logEntries: (peer, entries, options) =>
       client.call(peer, 'Consensus.LogEntries', entries, options).catch((err: unknown) => {
         if (!lacksMethod(err)) throw err
@@ -51,6 +52,7 @@ export function createRemotePeers(client: PeerClient): RemotePeers {
   }
 }
 
+/** The version of the accounts that a peer supports: 0 for Go peers and releases before 1.0.0 (format 3). */
 async function accountsVersion(client: PeerClient, peer: PeerId, options?: AbortOptions): Promise<number> {
   const features = await client.call(peer, 'Consensus.Features', undefined, options).catch((err: unknown) => {
     if (!lacksMethod(err)) throw err

@@ -82,6 +82,7 @@ async function orphansOf(
     return cids.length < ORPHANS_MAX ? { cids } : { cids, doubt }
   } catch (err) {
     options.signal?.throwIfAborted()
+    // Go peers and releases before 1.1.0 cannot list their orphans.
     return lacksMethod(err) ? { cids: [] } : { cids: [], doubt: `it cannot list its orphans: ${errorText(err)}` }
   }
 }

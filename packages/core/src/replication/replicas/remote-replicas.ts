@@ -15,7 +15,7 @@ export interface RemoteReplicasDeps {
   readonly logger: Logger
 }
 
-/** A release without `readReplica` has no queue for its reads, so it gets only this many calls at a time. */
+/** A release before 1.1.0 has no queue for its reads, so it gets only this many calls at a time. */
 const VERIFY_CALLS_MAX = 16
 
 /** Asks other peers about their replicas. */
@@ -77,7 +77,7 @@ export class RemoteReplicas implements ReplicaProbe, Startable {
 
   /**
    * The fallback for a peer without `ReadReplica`. Release 1.0.0 can only verify a whole pin, and replies when it is
-   * done. A Go peer has to be believed.
+   * done. Go peers and release 0.0.0 have to be believed.
    */
   async #verify(peer: PeerId, { cid, maxDepth }: ReadRequest, options: AbortOptions): Promise<ReadResult> {
     const deps = this.#deps

@@ -62,6 +62,7 @@ export class AccountsUpgrade {
     if (backup !== '') await saveBackup(pins.backup(options), backup)
     const [text = '{}'] = await log.commit([request], options)
     const { refusal }: Outcome = JSON.parse(text)
+    // A leader of a release before 1.1.0 does not know the command.
     if (refusal !== undefined) throw unsupported('cannot switch to data format 4: the leader runs an earlier release')
     await policy.catchUp(options)
     logger.info('accounts upgraded', { version: ACCOUNTS_VERSION, backup })

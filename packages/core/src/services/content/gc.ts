@@ -81,6 +81,7 @@ async function collectOn(deps: GcDeps, peer: PeerId, options: CollectOptions): P
       try {
         if (options.isForced) return { ...(await deps.remote.repoGcForced(peer, to)), isForced: true }
       } catch (err) {
+        // Go peers and releases before 1.1.0 have only the ordinary collection.
         if (!lacksMethod(err)) throw err
       }
       return deps.remote.repoGcLocal(peer, to)

@@ -103,6 +103,7 @@ export class ContentCheck {
   #noAnswer(err: unknown): NoAnswer {
     this.#options.signal?.throwIfAborted()
     this.#deps.logger.debug('cannot ask a peer for restored content', { err })
+    // `HasContent` exists since release 1.2.0, and `Holdings` since 1.0.0 (format 3). Go peers have neither.
     return lacksMethod(err) ? 'unread' : 'silent'
   }
 

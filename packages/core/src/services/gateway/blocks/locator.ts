@@ -185,6 +185,7 @@ export class Locator {
       this.#refusing.delete(peer)
       return reply
     } catch (err) {
+      // Go peers and releases before 1.1.0 cannot tell which pins own a block.
       if (lacksMethod(err)) this.#refusing.add(peer)
       else if (deadline.hasPassed && !wasSilent) this.#silent.add(peer)
       throw err
