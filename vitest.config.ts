@@ -2,6 +2,7 @@ import { createRequire } from 'node:module'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { defineConfig } from 'vitest/config'
+import { isolatedPool } from './tools/test/isolated-pool.ts'
 import { LongestFirst } from './tools/test/longest-first.ts'
 
 // The workers inherit this guard against contacting other machines.
@@ -57,6 +58,7 @@ export default defineConfig({
       project('timed', ['{tests/e2e,packages/*}/test/**/*.timed.test.ts'], { maxWorkers: 1 }),
       project('interop', ['tests/interop/test/**/*.test.ts', 'tests/e2e/test/**/*.kubo.test.ts'], {
         hookTimeout: 600_000,
+        ...isolatedPool(),
       }),
     ],
   },

@@ -1,5 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
+import { isolatedNode } from '../../packages/testkit/src/go-cluster.ts'
+import { kuboProgram } from '../../packages/testkit/src/go-programs.ts'
 import '../test/offline.cjs'
 
 /**
@@ -44,9 +46,13 @@ if (files === undefined) {
   console.error(`unknown benchmark ${JSON.stringify(name)}: choose one of ${Object.keys(BENCHES).join(', ')}`)
   process.exit(2)
 }
+const isolated = isolatedNode()
+// Kubo's build needs Go's registry, which the namespace cannot reach.
+if (isolated && spawnSync('go', ['version']).status === 0) await kuboProgram()
+const [node, ...prefix] = isolated ?? ([process.execPath] as const)
 for (const file of files) {
   const path = join(import.meta.dirname, '../..', file)
-  const { status } = spawnSync(process.execPath, ['--conditions=@cluster/source', path, ...args], { stdio: 'inherit' })
+  const { status } = spawnSync(node, [...prefix, '--conditions=@cluster/source', path, ...args], { stdio: 'inherit' })
   // Keep running the remaining benchmarks when one misses its target.
   if (status !== 0) process.exitCode = status ?? 1
 }

@@ -8,7 +8,7 @@ import { FAKE_PEER_ID } from '@cluster/testkit'
 import { slowness } from '../src/machine.ts'
 import { cidOf } from '../src/pins.ts'
 import { type BenchCluster, type BenchPeer, startBoth, untilIdle } from './clusters.ts'
-import { GO_SERVICE } from './go-peers.ts'
+import { goPrograms } from './go-peers.ts'
 import { READS, warmUp } from './held-pins.ts'
 import { type Load, type LoadOptions, list, load } from './http-load.ts'
 import { cpuMs, memoryMb } from './process-stats.ts'
@@ -235,7 +235,7 @@ async function lists(count: number): Promise<void> {
 }
 
 const wanted = new Set(String(values.only).split(','))
-if (GO_SERVICE === undefined) console.log('GO_CLUSTER_SERVICE is not set: skipping the comparison with Go')
+if (goPrograms() === undefined) console.log('GO_CLUSTER_SERVICE is not set: skipping the comparison with Go')
 if (wanted.has('reads') || wanted.has('pins')) {
   const clusters = await startBoth()
   try {

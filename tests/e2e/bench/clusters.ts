@@ -3,7 +3,7 @@ import { TestCluster } from '../src/cluster.ts'
 import { type Programs, runCommand } from '../src/command.ts'
 import type { Peer } from '../src/peer.ts'
 import { type FakeKubos, startFakeKubos } from './fake-kubos.ts'
-import { createGoPeers, GO_SERVICE, type GoPeer } from './go-peers.ts'
+import { createGoPeers, type GoPeer, goPrograms } from './go-peers.ts'
 import { cpuMs, type Measured } from './process-stats.ts'
 
 const PEERS = 3
@@ -98,7 +98,8 @@ const electionsIn = (log: GoPeer['log']): number => [...log.matchAll(/entering (
 
 /** Starts our cluster, and a Go cluster if its binary is available. */
 export async function startBoth(options: ClusterOptions = {}): Promise<readonly BenchCluster[]> {
-  return [await startOurs(options), ...(GO_SERVICE === undefined ? [] : [await startGo(GO_SERVICE, options)])]
+  const go = goPrograms()
+  return [await startOurs(options), ...(go === undefined ? [] : [await startGo(go.service, options)])]
 }
 
 function oneOf<T>(found: readonly T[]): T {

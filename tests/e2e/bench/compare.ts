@@ -6,7 +6,7 @@ import { cidOf } from '../src/pins.ts'
 import { type BulkRates, bulkRates } from './bulk.ts'
 import { type BenchCluster, startBoth, startOurs, untilCaughtUp, untilIdle } from './clusters.ts'
 import { printHead, printRow, programsIn, rotated, spread } from './comparison.ts'
-import { GO_PROGRAMS } from './go-peers.ts'
+import { goPrograms } from './go-peers.ts'
 import { READS, warmUp } from './held-pins.ts'
 import { type Load, load } from './http-load.ts'
 import { cpuMs, memoryMb, timed } from './process-stats.ts'
@@ -17,6 +17,7 @@ import { cpuMs, memoryMb, timed } from './process-stats.ts'
  * `--beside FOLDER` adds the programs of another built checkout, to compare two releases.
  * `pnpm bench [--rounds N] [--seconds N] [--clients 1,64] [--only idle,ctl,pins,bulk,reads,failover]`.
  */
+const GO_PROGRAMS = goPrograms()
 const ROWS = ['idle', 'ctl', 'pins', 'bulk', 'reads', 'failover']
 const { values } = parseArgs({
   options: {

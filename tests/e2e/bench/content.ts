@@ -9,7 +9,7 @@ import { untilIdle } from './clusters.ts'
 import { printHead, printRow, programsIn, rotated, spread } from './comparison.ts'
 import { type ContentCluster, confirmInKubo, type Side, startContentCluster, untilPinned } from './content-clusters.ts'
 import { type Content, type Row, type Run, rowsOf, warmUp, writeContent } from './content-rows.ts'
-import { GO_PROGRAMS } from './go-peers.ts'
+import { goPrograms } from './go-peers.ts'
 import {
   bytesRead,
   cpuMs,
@@ -31,6 +31,7 @@ import {
  * - `--beside FOLDER` adds the programs of another built checkout, as `earlier-kubo` and `earlier-embedded`.
  * - `--profiles FOLDER` writes a CPU profile for each row and peer of ours. Profiling slows the peers down.
  */
+const GO_PROGRAMS = goPrograms()
 const { values } = parseArgs({
   options: {
     rounds: { type: 'string', default: '3' },

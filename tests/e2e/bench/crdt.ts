@@ -7,7 +7,7 @@ import type { Peer } from '../src/peer.ts'
 import { cidOf } from '../src/pins.ts'
 import { untilIdle } from './clusters.ts'
 import { startFakeKubos } from './fake-kubos.ts'
-import { GO_SERVICE } from './go-peers.ts'
+import { goPrograms } from './go-peers.ts'
 import { load } from './http-load.ts'
 import { seconds, timed } from './process-stats.ts'
 
@@ -33,6 +33,7 @@ interface Implementation {
   readonly service: string
 }
 const OURS: Implementation = { name: 'ours', service: SERVICE }
+const GO_SERVICE = goPrograms()?.service
 const ALL = [OURS, ...(GO_SERVICE === undefined ? [] : [{ name: 'Go', service: GO_SERVICE }])]
 
 /** Peers of either implementation, each with a mock IPFS daemon of its own. */

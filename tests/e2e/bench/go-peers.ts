@@ -6,17 +6,18 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
-import { eventually } from '@cluster/testkit'
+import { eventually, goClusterService } from '@cluster/testkit'
 import type { Programs } from '../src/command.ts'
 import { freePorts } from '../src/ports.ts'
 
 const run = promisify(execFile)
 const READY_MS = 120_000
 
-/** Path of Go's `ipfs-cluster-service`, if available for comparison. */
-export const GO_SERVICE = process.env.GO_CLUSTER_SERVICE || undefined
-export const GO_PROGRAMS: Programs | undefined =
-  GO_SERVICE === undefined ? undefined : { service: GO_SERVICE, ctl: join(dirname(GO_SERVICE), 'ipfs-cluster-ctl') }
+/** Go's programs, if available for comparison. */
+export function goPrograms(): Programs | undefined {
+  const service = goClusterService('npx pnpm bench')
+  return service === undefined ? undefined : { service, ctl: join(dirname(service), 'ipfs-cluster-ctl') }
+}
 
 /** A Go peer in its own directory. It logs to a file, as it would in production. */
 export class GoPeer implements AsyncDisposable {

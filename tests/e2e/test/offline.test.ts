@@ -12,6 +12,7 @@ import { TestCluster } from '../src/cluster.ts'
 /* Tests tools/test/offline.cjs. "Outside" is a second host of a lab, so even a broken guard reaches only mocks. */
 
 const GUARD = join(import.meta.dirname, '../../../tools/test/offline.cjs')
+const GO_GUARD = join(import.meta.dirname, '../../../packages/testkit/src/go-cluster.ts')
 const SERVER = `require('http').createServer((_, response) => response.end()).listen(8000, () => console.log())`
 /** Prints the ways of communicating that work. */
 const PROBE = `
@@ -60,6 +61,21 @@ it('under the guard, only package managers reach another host', skipFor(await la
   const child = `child_process.spawn('sh', ['-c', '"$0" "$1"', ...process.argv], { stdio: 'inherit' })`
   expect(await guarded('-e', child, probe), 'a child').toBe('loopback own')
   expect(await namespace.run(process.execPath, probe), "in a test's namespace").toBe(ALL_WAYS)
+})
+
+it("Go's service is available only where there is no route out", skipFor(await labObstacle()), async () => {
+  await using lab = await Lab.create()
+  const { namespace } = await lab.addHost('10.0.0.1/24')
+  const guard = `require(${JSON.stringify(GO_GUARD)})`
+  // `ip` stands in for the service, and prints the routes that it has.
+  const start = `child_process.execFileSync(${guard}.goClusterService('again'), ['route'], { stdio: 'inherit' })`
+  const run = (...command: string[]) => namespace.run('env', 'GO_CLUSTER_SERVICE=ip', ...command)
+
+  await expect(run(process.execPath, '-e', start)).rejects.toThrow(
+    'sudo env PATH="$PATH" GO_CLUSTER_SERVICE="ip" again',
+  )
+  const node: string[] = JSON.parse(await run(process.execPath, '-p', `JSON.stringify(${guard}.isolatedNode())`))
+  expect((await run(...node, '-e', start)).trim()).toBe('224.0.0.0/4 dev dead-end0 scope link')
 })
 
 it('the peers of a test have no routers and no bootstrap peers', async () => {

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { freePorts } from '@cluster/e2e/ports.ts'
-import { FakeKubo, needs } from '@cluster/testkit'
+import { FakeKubo, goClusterService, needs } from '@cluster/testkit'
 import type { GoMember, GoOptions, InitialPeer } from './go-member.ts'
 import { RunningProgram } from './process.ts'
 
@@ -16,7 +16,7 @@ const READY_MS = 30_000
 const LOG_LEVELS = 'info,raftlib:info'
 
 /** Path of Go's `ipfs-cluster-service`, if available. */
-export const GO_SERVICE = process.env.GO_CLUSTER_SERVICE
+export const GO_SERVICE = goClusterService('npx pnpm exec vitest run --project interop tests/interop')
 export const NEEDS_GO_SERVICE = needs("Go's ipfs-cluster-service in GO_CLUSTER_SERVICE", Boolean(GO_SERVICE))
 
 /** The real Go service, in its own directory, with a fake IPFS daemon. */
