@@ -3,7 +3,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { eventually, needs } from '@cluster/testkit'
 import { expect } from 'vitest'
 import type { TestCluster } from './cluster.ts'
-import { runCommand } from './command.ts'
+import { type Programs, runCommand } from './command.ts'
+import { pageText } from './pages.ts'
 import type { Peer } from './peer.ts'
 import { addText, cidOf, expectPins, pin, pinnedEverywhere } from './pins.ts'
 import { hasCommit, releaseAt } from './releases.ts'
@@ -14,6 +15,18 @@ export const inHistory = (commit: string) => ({
   timeout: 900_000,
 })
 const WRITE_INTERVAL_MS = 25
+
+/** The command blocks under a heading of upgrading.md or data-formats.md, up to the next heading. */
+export async function blocksUnder(heading: string): Promise<string[][]> {
+  const pages = await Promise.all(['upgrading', '../reference/data-formats'].map(pageText))
+  const section = pages
+    .join('\n')
+    .split(/^#+ /m)
+    .find((text) => text.startsWith(`${heading}\n`))
+  const blocks = [...(section ?? '').matchAll(/```sh\n(.*?)```/gs)]
+  expect(blocks, `commands under "${heading}"`).not.toEqual([])
+  return blocks.map(([, block = '']) => block.trim().split(/\n */))
+}
 
 /** Runs lines of the page on a peer, with the programs that the peer has. */
 export async function follow(
@@ -68,12 +81,24 @@ export async function upgrade(cluster: TestCluster, peer: Peer, settings: Record
   await follow(cluster, peer, ['ipfs-cluster-service daemon', 'ipfs-cluster-service status --wait 5m'])
 }
 
+/** Removes the keys that the old release rejects, and returns its verdict on the data. */
+export async function switchTo(old: Programs, peer: Peer): Promise<string | undefined> {
+  peer.setup.programs = old
+  const [lines = []] = await blocksUnder('Downgrading')
+  const [configCheck = [], upgradeCheck = []] = lines.map((line) => line.split(' ').slice(1))
+  const { stdout, stderr } = await peer.service(configCheck)
+  const unknown = [...`${stdout}${stderr}`.matchAll(/([\w.]+): unknown key/g)]
+  await peer.configure(Object.fromEntries(unknown.map(([, key]) => [key, undefined])))
+  expect(await peer.service(configCheck)).toMatchObject({ code: 0 })
+  return /^(\w+) {2}data:/m.exec((await peer.service(upgradeCheck)).stdout)?.[1]
+}
+
 export async function expectAll(peers: readonly Peer[], pins: readonly string[]): Promise<void> {
   for (const peer of peers) await eventually(() => expectPins(peer, pins), { timeoutMs: 20_000 })
 }
 
-/** Upgrades three peers of an earlier release one by one, under writes, and checks their pins and content. */
-export async function expectRollingUpgrade(cluster: TestCluster, commit: string): Promise<void> {
+/** Upgrades three peers of an earlier release one by one, under writes, and checks their content. Returns the pins. */
+export async function expectRollingUpgrade(cluster: TestCluster, commit: string): Promise<string[]> {
   const peers = await cluster.addPeers(3, { programs: await releaseAt(commit) })
   const [first] = peers
   if (!first) throw new Error('three peers')
@@ -84,4 +109,5 @@ export async function expectRollingUpgrade(cluster: TestCluster, commit: string)
   for (const peer of peers) await underWrites(peers, pins, () => upgrade(cluster, peer))
   await expectAll(peers, pins)
   for (const peer of peers) expect(await peer.ctlOk('cat', content)).toBe(`stored by ${commit}`)
+  return pins
 }

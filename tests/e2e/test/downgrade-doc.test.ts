@@ -1,27 +1,23 @@
 import { expect, it } from 'vitest'
 import { TestCluster } from '../src/cluster.ts'
 import type { Programs } from '../src/command.ts'
-import { pageText } from '../src/pages.ts'
 import type { Peer } from '../src/peer.ts'
 import { addText, pinnedEverywhere } from '../src/pins.ts'
 import { releaseAt } from '../src/releases.ts'
-import { expectAll, expectRollingUpgrade, follow, inHistory, underWrites, upgrade } from '../src/upgrades.ts'
+import {
+  blocksUnder,
+  expectAll,
+  expectRollingUpgrade,
+  follow,
+  inHistory,
+  switchTo,
+  underWrites,
+  upgrade,
+} from '../src/upgrades.ts'
 
 const SAME_FORMAT = '8824fb13'
 const EARLIER_FORMAT = 'c12a80c4'
 const FIRST_FORMAT = 'db11bd9'
-
-/** The command blocks under a heading of upgrading.md or data-formats.md, up to the next heading. */
-async function blocksUnder(heading: string): Promise<string[][]> {
-  const pages = await Promise.all(['upgrading', '../reference/data-formats'].map(pageText))
-  const section = pages
-    .join('\n')
-    .split(/^#+ /m)
-    .find((text) => text.startsWith(`${heading}\n`))
-  const blocks = [...(section ?? '').matchAll(/```sh\n(.*?)```/gs)]
-  expect(blocks, `commands under "${heading}"`).not.toEqual([])
-  return blocks.map(([, block = '']) => block.trim().split(/\n */))
-}
 
 /** Starts three peers of the old release, upgrades them under writes, and adds keys that only later releases know. */
 async function upgraded(cluster: TestCluster, old: Programs) {
@@ -36,18 +32,6 @@ async function upgraded(cluster: TestCluster, old: Programs) {
       await upgrade(cluster, peer, { 'cluster.scrub_interval': '24h', 'consensus.raft.max_voters': 5 })
   })
   return { peers, first, last, pins }
-}
-
-/** Removes the keys that the old release rejects, and returns its verdict on the data. */
-async function switchTo(old: Programs, peer: Peer): Promise<string | undefined> {
-  peer.setup.programs = old
-  const [lines = []] = await blocksUnder('Downgrading')
-  const [configCheck = [], upgradeCheck = []] = lines.map((line) => line.split(' ').slice(1))
-  const { stdout, stderr } = await peer.service(configCheck)
-  const unknown = [...`${stdout}${stderr}`.matchAll(/([\w.]+): unknown key/g)]
-  await peer.configure(Object.fromEntries(unknown.map(([, key]) => [key, undefined])))
-  expect(await peer.service(configCheck)).toMatchObject({ code: 0 })
-  return /^(\w+) {2}data:/m.exec((await peer.service(upgradeCheck)).stdout)?.[1]
 }
 
 /** Converts the repository of a stopped peer with the new release. */

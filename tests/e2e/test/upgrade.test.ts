@@ -2,9 +2,19 @@ import { Kubo, kuboMissing, skipFor } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
 import { TestCluster } from '../src/cluster.ts'
 import { file, labelsOf } from '../src/contents.ts'
+import { addText, pinnedEverywhere } from '../src/pins.ts'
 import { releaseAt } from '../src/releases.ts'
 import { type Machine, untilLeasesEnd } from '../src/stored-blocks.ts'
-import { expectRollingUpgrade, inHistory, upgrade } from '../src/upgrades.ts'
+import {
+  blocksUnder,
+  expectAll,
+  expectRollingUpgrade,
+  follow,
+  inHistory,
+  switchTo,
+  underWrites,
+  upgrade,
+} from '../src/upgrades.ts'
 import {
   collect,
   destinationOf,
@@ -21,9 +31,28 @@ import {
 /** The commit of 1.1.0. */
 const LAST_RELEASE = 'c3e50ce9'
 
-it('a rolling upgrade from the last release keeps every pin and its content', inHistory(LAST_RELEASE), async () => {
+it('a rolling upgrade from the last release, and the way back, lose nothing', inHistory(LAST_RELEASE), async () => {
   await using cluster = await TestCluster.create()
-  await expectRollingUpgrade(cluster, LAST_RELEASE)
+  const pins = await expectRollingUpgrade(cluster, LAST_RELEASE)
+  const { peers } = cluster
+  const [first] = peers
+  if (!first) throw new Error('three peers')
+  const content = await addText(first, 'file', 'stored after the upgrade')
+  await pinnedEverywhere(first, content, peers)
+  pins.push(content)
+
+  const old = await releaseAt(LAST_RELEASE)
+  const [restart] = await blocksUnder('With the same data format')
+  for (const peer of peers)
+    await underWrites(peers, pins, async () => {
+      await peer.configure({ 'cluster.auto_gc': true, 'ipfs_connector.embedded.network': 'private' })
+      expect(await switchTo(old, peer)).toBe('PASS')
+      expect(await peer.stop()).toBe(0)
+      await follow(cluster, peer, restart)
+    })
+  await expectAll(peers, pins)
+  await pinnedEverywhere(first, content, peers)
+  for (const peer of peers) expect(await peer.ctlOk('cat', content)).toBe('stored after the upgrade')
 })
 
 /** Leaves the lease of an interrupted upload on a peer. Returns a function that resumes it after a collection. */
