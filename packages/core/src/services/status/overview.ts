@@ -176,7 +176,7 @@ export class Overview {
     return reports
   }
 
-  /** A peer that lacks or refuses the overview call is asked only for its identity. */
+  /** A peer that refuses the overview call, or lacks it like Go and release 0.0.0, is asked only for its identity. */
   async #ask(peer: PeerId, options: AbortOptions): Promise<PeerHealthFacts> {
     const { remote, policy } = this.#deps
     try {

@@ -154,7 +154,7 @@ export class Destination {
     if (this.#route !== undefined) return
     this.#route = 'lease'
     await this.#run(async () => {
-      // Go peers and releases before 1.1.0 have no leases.
+      // Go peers and releases before 1.1.0 have no leases, and 1.1.0 lacks `StoreAll`.
       const reply = await begin().catch((err: unknown) => (lacksMethod(err) ? 'none' : Promise.reject(err)))
       if (reply !== 'fetch') this.#source = undefined
       if (reply === 'none') this.#route = 'stream'
