@@ -1,16 +1,13 @@
 import { type ClusterApi, defaultPinOptions, type Pin, type PinCallOptions, PinKey, pinOf } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
-import { unlessAborted } from '@cluster/runtime'
-import { eventually, VirtualClock } from '@cluster/testkit'
+import { eventually } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
-import { SearchPolicy } from '../../src/storage/search/policy.ts'
 import { ALL, account, backupOf, flat, once, onePeer, ROOT, reaches } from '../accounts/support.ts'
 import { cidOf } from '../support/cids.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
 import { addOptions } from '../support/uploads.ts'
 
 const [a, b] = [cidOf('a'), cidOf('b')]
-const never = (signal: AbortSignal | undefined) => unlessAborted(new Promise<never>(() => {}), signal)
 
 /** A node that has lost all content, so that every pin stalls. */
 class EmptyIpfs extends FakeIpfs {
@@ -112,6 +109,13 @@ it('a path into an upload is not searched for', async () => {
   expect([await maySearch(a), await maySearch(b)]).toEqual([false, true])
 })
 
+it('a path below a name is not searched for, but the name itself is', async () => {
+  const { cluster, ipfs, maySearch } = await setUp()
+  ipfs.paths.set('/ipns/docs.example/file', a).set('/ipns/docs.example', b)
+  for (const path of ipfs.paths.keys()) await cluster.pinPath(path, defaultPinOptions())
+  expect([await maySearch(a), await maySearch(b)]).toEqual([false, true])
+})
+
 it('a client declines the mark with `never`, which is not stored', async () => {
   const { cluster, maySearch } = await setUp()
   expect((await cluster.pin(pinOf(a, { metadata: { [PinKey.search]: 'never' } }))).metadata).toEqual({})
@@ -151,32 +155,4 @@ it('a quota stops a download of unknown size', async () => {
   ipfs.calls.get(a)?.onProgress?.({ blocks: 2, bytes: 2_000 })
   await reaches(bob, id, 'failed')
   await eventually(() => ipfs.calls.get(a)?.signal?.aborted === true)
-})
-
-it.each([
-  ['waits for a member that has the missing block', a, 'silent', `peer partial has block ${a}`],
-  ['waits for a silent member', b, 'silent', expect.stringContaining('peer silent does not answer')],
-  ['begins although members have a part', b, 'other', undefined],
-])('a search %s', async (_, block, first, cause) => {
-  const clock = new VirtualClock()
-  const asked = Promise.withResolvers<void>()
-  const policy = new SearchPolicy({
-    state: { get: async (cid) => pinOf(cid, { metadata: { [PinKey.search]: 'auto' } }) },
-    consensus: {},
-    ipfs: {},
-    history: { async *entries() {} },
-    holders: {
-      members: () => [first, 'partial'],
-      async holdings(peer, [cid], { signal }) {
-        asked.resolve()
-        return peer === 'silent' ? never(signal) : [cid === a ? 'root' : 'none']
-      },
-    },
-    mustAnswer: () => true,
-    clock,
-  })
-  const refusal = policy.refusal({ cid: a, block, signal: new AbortController().signal })
-  await asked.promise
-  await clock.advance(2_000)
-  expect((await refusal)?.cause).toEqual(cause)
 })

@@ -1,4 +1,3 @@
-import type { PeerId } from '@cluster/interface'
 import { withMethods } from '@cluster/runtime'
 import { sourcesOf } from '../../membership/peers/index.ts'
 import { ReplicaGuard } from '../../replication/replicas/guard.ts'
@@ -56,7 +55,7 @@ function wireBlocks(ports: PeerPorts, earlier: WithMembership) {
 
 /** Adds the tracker, and the parts that it asks before it searches for content or drops a replica. */
 function wireTracker(ports: PeerPorts, config: PeerSettings, earlier: ReturnType<typeof wireBlocks>) {
-  const { self, others, policy, isConnected, links, reader } = earlier
+  const { self, others, policy, links, reader } = earlier
   const reports = new LatestReports()
   const remoteReplicas = new RemoteReplicas({ ...earlier, logger: ports.logger })
   // A handover counts only the replicas of other peers, so its guard needs no tracker.
@@ -74,9 +73,7 @@ function wireTracker(ports: PeerPorts, config: PeerSettings, earlier: ReturnType
   // Without a log, the other peers are unknown at the start.
   const isOnlyMember = () => !policy.startsUnsynced && others().length === 0
   const holders = sourcesOf(earlier)
-  const mustAnswer = (peer: PeerId) =>
-    policy.membershipOf(peer) === 'member' || (isConnected(peer) && !policy.distrusts(peer))
-  const search = new SearchPolicy({ ...ungated, holders, mustAnswer })
+  const search = new SearchPolicy(ungated)
   const ungatedTracker = new StatePinTracker(earlier.operations, {
     ...ungated,
     retention,

@@ -82,17 +82,20 @@ export async function assertCanFollow(
 
 /** `parent` is set if the path leads below a pin that may be an upload. */
 export async function lookUp(
-  deps: AccountDeps,
+  deps: Pick<AccountDeps, 'clock' | 'consensus' | 'search' | 'state'> & {
+    ipfs: Pick<AccountDeps['ipfs'], 'resolveName'>
+  },
   path: string,
   options: AbortOptions,
 ): Promise<ResolvedName & Pick<Provenance, 'parent'>> {
-  const { ipfs, clock, state } = deps
+  const { ipfs, clock, state, search } = deps
   let parent: CidText | undefined
   // An internal DNSLink may point to an upload, whose CID must not leave the cluster.
   const maySearch = async (root: CidText) => {
     const pin = await state.get(root)
-    if (pin !== undefined && (await markOf(deps, pin)) === undefined) parent = root
-    return parent === undefined
+    const mark = pin === undefined ? 'auto' : await markOf(deps, pin)
+    if (mark === undefined) parent = root
+    return mark === 'always' || (mark === 'auto' && (await search.holders.refusal(root, options.signal)) === undefined)
   }
   const resolved = await within(clock, LOOKUP_TIMEOUT_MS, options, (to) => ipfs.resolveName(path, { ...to, maySearch }))
   return { ...resolved, parent }

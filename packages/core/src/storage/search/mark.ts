@@ -49,6 +49,8 @@ export async function markOf({ consensus }: Pick<MarkDeps, 'consensus'>, pin: Pi
   return marks.includes('always') ? 'always' : marks.find(Boolean)
 }
 
+const BELOW_NAME = /^\/ipns\/[^/]+\/+[^/]/
+
 /** The CID in `/ipfs/CID/more`. Undefined for any other path. */
 const parentIn = (path: string): string | undefined => /^(?:\/ip(?:fs|ld)\/)?([^/]+)\/+[^/]/.exec(path)?.[1]
 
@@ -68,6 +70,8 @@ export async function markedMetadata(
   if (isUpload || pin.type !== PinType.data) return plain
   if (asked === 'always') return { ...plain, [PinKey.search]: asked }
   if (!deps.ipfs.canSearch) return plain
+  // The root behind the name is unknown here. A peer has its directories, so it may be an upload.
+  if (stored === undefined && BELOW_NAME.test(path)) return plain
   // Only a CID that is new to the cluster gets the mark by itself. Any other inherits it.
   if (stored !== undefined || parent !== undefined) {
     const source = stored ?? (await deps.state.get(parseCid(parent ?? '').toString()))

@@ -1,48 +1,38 @@
 import { scanHistory } from '@cluster/accounts'
-import {
-  type AbortOptions,
-  type CidText,
-  type Clock,
-  kindOf,
-  type PeerId,
-  type Pin,
-  PinKey,
-  type StateChange,
-} from '@cluster/interface'
+import { type CidText, kindOf, type Pin, PinKey, type StateChange } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { CidSet } from '@cluster/pinset'
-import { unlessAborted, within } from '@cluster/runtime'
+import { unlessAborted } from '@cluster/runtime'
 import { isDagPb } from '../../capacity/root-size.ts'
 import { ownPins } from '../../common/own-pins.ts'
 import { formerPin } from '../history/entry.ts'
 import type { History } from '../history/history.ts'
-import type { SearchQuestion, Sources } from '../tracker/deps.ts'
+import type { SearchQuestion } from '../tracker/deps.ts'
 import type { Run } from '../tracker/run.ts'
+import { type HoldersDeps, UploadHolders } from './holders.ts'
 import { type MarkDeps, markOf, ownMark } from './mark.ts'
 
-const ASK_MS = 2_000
 /** After this many changed pins, a scan of the history is dropped. */
 const CHANGED_MAX = 10_000
 const SHA2_256 = 0x12
 
-export interface SearchDeps extends MarkDeps {
+export interface SearchDeps extends Omit<MarkDeps, 'state'>, HoldersDeps {
   readonly history: Pick<History, 'entries'>
-  readonly holders: Pick<Sources, 'members' | 'holdings'>
-  /** Whether a search needs the answer of this member. */
-  readonly mustAnswer: (peer: PeerId) => boolean
-  readonly clock: Clock
 }
 
 /** Decides whether IPFS may search the network for a pin, which reveals its CIDs. */
 export class SearchPolicy {
   readonly #deps: SearchDeps
+  readonly holders: UploadHolders
   #scan: { readonly changed: Set<CidText>; readonly cids: Promise<CidSet> } | undefined
 
   constructor(deps: SearchDeps) {
     this.#deps = deps
+    this.holders = new UploadHolders(deps)
   }
 
   apply(changes: readonly StateChange[]): void {
+    this.holders.apply(changes)
     const changed = this.#scan?.changed
     if (changed === undefined) return
     for (const change of changes)
@@ -61,21 +51,15 @@ export class SearchPolicy {
       return { cause: 'the content was created in this cluster', fix: restore }
     const mark = await markOf(this.#deps, pin)
     if (mark === 'always') return undefined
-    const override = `If the CID is public, run \`ipfs-cluster-ctl pin edit ${cid} --metadata ${PinKey.search}=always\``
+    const where = this.#deps.policy.mayWrite ? '' : ' on a peer that is not a follower'
+    const override = `If the CID is public, run \`ipfs-cluster-ctl pin edit ${cid} --metadata ${PinKey.search}=always\`${where}`
     if (mark === undefined || (await unlessAborted(this.#isKnownUnmarked(cid), signal)))
       return {
         cause: 'the content may be an upload, whose CID must not leave the cluster',
         fix: `${restore}. ${override}`,
       }
-    const { holder, silent } = await this.#askMembers(block, { signal })
-    if (holder !== undefined)
-      return { cause: `peer ${holder} has block ${block}`, fix: `check the connection to its IPFS node. ${override}` }
-    if (silent === undefined) return undefined
-    // No pin identifies a file inside an upload, or an upload without a pin. Only the member that stores it can.
-    return {
-      cause: `peer ${silent} does not answer, and may have the content as part of an upload`,
-      fix: `start that peer, or remove it. ${override}`,
-    }
+    const refusal = await this.holders.refusal(block, signal)
+    return refusal && { cause: refusal.cause, fix: `${refusal.fix}. ${override}` }
   }
 
   /**
@@ -103,20 +87,6 @@ export class SearchPolicy {
       this.#scan = { changed: new Set(), cids }
     }
     return this.#scan.cids
-  }
-
-  /** Asks for the missing block, not the root, which members also have after an attempt that fetched only a part. */
-  async #askMembers(block: CidText, options: AbortOptions): Promise<Record<'holder' | 'silent', PeerId | undefined>> {
-    const { holders, mustAnswer, clock } = this.#deps
-    const peers = holders.members().filter(mustAnswer)
-    const replies = await Promise.allSettled(
-      peers.map((peer) => within(clock, ASK_MS, options, (to) => holders.holdings(peer, [block], to))),
-    )
-    options.signal?.throwIfAborted()
-    const holder = replies.findIndex(
-      (reply) => reply.status === 'fulfilled' && reply.value.some((has) => has !== 'none'),
-    )
-    return { holder: peers[holder], silent: peers[replies.findIndex(({ status }) => status === 'rejected')] }
   }
 }
 
