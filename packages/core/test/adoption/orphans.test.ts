@@ -1,13 +1,13 @@
 import { type CidText, pinOf } from '@cluster/interface'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
 import type { AdoptionStage, AdoptionStore } from '../../src/storage/adoption/store.ts'
 import { Peers } from '../history/peers.ts'
 import { cidOf } from '../support/cids.ts'
+import { World } from '../support/world.ts'
 
 const cid = cidOf('orphan')
 
-/** Restarts a peer with an embedded node that has pinned `cid`, and returns the orphans that it lists. */
-async function giveOrphan(peers: Peers, index: number, stage: AdoptionStage = 'named'): Promise<CidText[]> {
+function storeAt(stage: AdoptionStage) {
   let saved: CidText[] = []
   const adoption: AdoptionStore = {
     stage: async () => stage,
@@ -20,6 +20,12 @@ async function giveOrphan(peers: Peers, index: number, stage: AdoptionStage = 'n
       return undefined
     },
   }
+  return { adoption, saved: () => saved }
+}
+
+/** Restarts a peer with an embedded node that has pinned `cid`, and returns the orphans that it lists. */
+async function giveOrphan(peers: Peers, index: number, stage: AdoptionStage = 'named'): Promise<CidText[]> {
+  const { adoption, saved } = storeAt(stage)
   await peers.stop(index)
   Object.assign(peers.disks[index] ?? {}, { adoption })
   const ipfs = Object.assign(peers.ipfs(index), { isEmbedded: true })
@@ -27,7 +33,7 @@ async function giveOrphan(peers: Peers, index: number, stage: AdoptionStage = 'n
   await ipfs.pin(pinOf(cid))
   await peers.resume(index)
   await peers.pass(3_000)
-  return saved
+  return saved()
 }
 
 it('makes a wipe unsafe and a drain warn while no other peer has an orphan', async () => {
@@ -80,4 +86,20 @@ it('takes no pin for an orphan whose unpin was still pending at the restart', as
   await peers.disks[0]?.ledger.set(cid, 'held')
   expect(await giveOrphan(peers, 0, 'done')).toEqual([])
   expect(peers.ipfs(0).pinned.has(cid)).toBe(false)
+})
+
+it('keeps and reports a pin that the store of a crdt peer has lost', async () => {
+  const { adoption, saved } = storeAt('done')
+  const world = await World.start(1, {}, [], {
+    isLeaderless: true,
+    async prepare({ ipfs, ledger }) {
+      await ipfs.pin(pinOf(cid))
+      await ledger.set(cid, 'held')
+      return { adoption }
+    },
+  })
+  onTestFinished(() => world.stop())
+  await world.clock.advance(3_000)
+  expect(world.first.ipfs.pinned.has(cid)).toBe(true)
+  expect(saved()).toEqual([cid])
 })

@@ -39,6 +39,8 @@ export interface WorldOptions extends Omit<ProviderOptions, 'ready'> {
   readonly tap?: (client: PeerClient) => PeerClient
   /** The `region` tag of each peer, by which pins are then allocated. */
   readonly regions?: readonly string[]
+  /** Fills a peer's stores before it starts, and returns further ones. */
+  readonly prepare?: (stores: Pick<Peer, 'ipfs' | 'ledger'>) => Promise<Pick<PeerOptions, 'adoption'>>
 }
 
 export const testSettings: ClusterSettings = {
@@ -190,6 +192,7 @@ export class World extends MemoryConsensus {
       logger,
       ledger,
       ipfs,
+      ...(options.prepare && (await options.prepare({ ipfs, ledger }))),
       pubsub: this.#pubsub(id),
       metricCodec: jsonMetrics,
       healthFacts: async () => this.healthFacts.get(id) ?? {},

@@ -72,13 +72,16 @@ function wireTracker(ports: PeerPorts, config: PeerSettings, earlier: ReturnType
   })
   // Without a log, the other peers are unknown at the start.
   const isOnlyMember = () => !policy.startsUnsynced && others().length === 0
+  // Without a quorum, a write may be on this disk alone, and no other peer would bring it back.
+  const mayHaveLostWrites = () => isOnlyMember() || (!policy.needsQuorum && policy.mayWrite)
   const holders = sourcesOf(earlier)
   const search = new SearchPolicy(ungated)
   const ungatedTracker = new StatePinTracker(earlier.operations, {
     ...ungated,
     retention,
     search,
-    removedCids: async (options) => (isOnlyMember() ? removedCids(earlier, options) : undefined),
+    removedCids: async (options) => (mayHaveLostWrites() ? removedCids(earlier, options) : undefined),
+    onOrphan: async (): Promise<void> => adoption?.expectOrphans(),
     sources: {
       members: holders.members,
       holdings: holders.holdings,

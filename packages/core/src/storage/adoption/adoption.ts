@@ -60,7 +60,9 @@ export class Adoption implements Startable, Orphans {
   readonly #orphans = new CidSet()
   /** Orphans that have entered the pinset, and that the saved list may still have. */
   readonly #repinned = new CidSet()
-  readonly #scanned = Promise.withResolvers<void>()
+  #scanned = Promise.withResolvers<void>()
+  /** Set if `start` has found no reason to scan IPFS. */
+  #isSkipped = false
   #due = Promise.withResolvers<void>()
   /** Set once orphans have been found. */
   #alert: Alert | undefined
@@ -86,12 +88,22 @@ export class Adoption implements Startable, Orphans {
       // The directory may be an old copy, and no other peer would bring back the pins that were added since.
       // So may an embedded repository, in which nobody else would see the pins that were removed since.
       if (stage === 'done' && (isOnlyMember?.() || ipfs.isEmbedded)) stage = 'named'
-      if (stage === 'done') this.#scanned.resolve()
+      this.#isSkipped = stage === 'done'
+      if (this.#isSkipped) this.#scanned.resolve()
       else this.#running = this.#run(stage)
       if (stage === 'former') await this.#inheritLeases()
     } catch (err) {
       logger.error('cannot scan IPFS for pins that this peer created earlier; will retry at the next start', { err })
     }
+  }
+
+  /** Makes sure that a scan follows the tracker's first comparison, which has found an orphan. */
+  async expectOrphans(): Promise<void> {
+    if (!this.#isSkipped) return
+    this.#isSkipped = false
+    this.#scanned = Promise.withResolvers()
+    this.#running = this.#run('named')
+    await this.#deps.store.setStage('named')
   }
 
   async stop(): Promise<void> {

@@ -11,7 +11,7 @@ type Against = 'ledger' | 'ipfs'
 /** How often to check whether the queue has room for the overflow. */
 const ROOM_CHECK_MS = 1_000
 
-type Deps = CompareDeps & Pick<TrackerDeps, 'removedCids'> & { readonly clock: Clock }
+type Deps = CompareDeps & Pick<TrackerDeps, 'removedCids' | 'onOrphan'> & { readonly clock: Clock }
 
 /**
  * Finds the work that has no operation: after a start, a snapshot, an outage of IPFS or an overflow of the queue, and on
@@ -136,11 +136,12 @@ export class Comparison {
    * returned function makes such a pin an orphan, which stays in IPFS, and returns whether it has done so.
    */
   #lossCheck(options: AbortOptions): (cid: CidText) => Promise<boolean> {
-    const { ledger, operations, removedCids } = this.#deps
+    const { ledger, operations, removedCids, onOrphan } = this.#deps
     let removed: ReturnType<NonNullable<typeof removedCids>> | undefined
     return async (cid) => {
       removed ??= removedCids?.(options)
       if ((await removed)?.has(cid) !== false) return false
+      await onOrphan?.()
       const entry = await ledger.get(cid)
       // Either of these means that an unpin may already be under way.
       if (entry?.state === 'requested' || operations.has(cid)) return false
