@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { errorText } from '@cluster/interface'
+import { decodeLossy, errorText } from '@cluster/interface'
 import ignore from 'ignore'
 import { ClientError } from './client-error.ts'
 
@@ -16,9 +16,15 @@ export function ignoresOf(rulesPath: string | undefined, rules: readonly string[
   return (path) => all.ignores(path)
 }
 
-function readRules(path: string): string {
+/** Refuses a rule that cannot be decoded, because the files that it names would be uploaded. */
+function readRules(path: string): readonly string[] {
   try {
-    return readFileSync(path, 'utf8')
+    const text = decodeLossy(readFileSync(path))
+    // Beside LF, a lone CR is part of a name, as in the usual rule for the icon files of macOS.
+    const lines = text.split(text.includes('\n') ? /\r?\n/ : '\r')
+    const bad = lines.findIndex((line) => line.includes('\0') || (line.includes('\ufffd') && !line.startsWith('#')))
+    if (bad >= 0) throw new Error(`line ${bad + 1} is not UTF-8: save the whole file in that encoding`)
+    return lines
   } catch (err) {
     throw new ClientError(`reading ignore rules of ${path}`, errorText(err))
   }
