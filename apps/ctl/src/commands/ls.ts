@@ -14,6 +14,9 @@ This command prints the type, size, CID and name of each entry. A file lists
 itself. The size of a directory includes everything below it. With --json, sizes
 are in bytes.
 
+The peer reads one block per entry for its type and size, except for raw entries:
+files of one block that were added with --cid-version 1 or --raw-leaves.
+
 To list the pins of the cluster, use "pin ls".`
   static override argsUsage = '<CID|Path|Name>'
   static override args = { path: Args.string() }
