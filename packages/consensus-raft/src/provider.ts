@@ -3,6 +3,7 @@ import {
   ClusterError,
   type ConsensusProvider,
   errorText,
+  isClusterError,
   type PeerId,
   type PeerNetwork,
   type SessionHooks,
@@ -184,17 +185,20 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
     const { folder, handshake, settings } = this.#options
     const { maxVoters: setting } = settings
     const ports = { ask: handshake, save: folder.keepVoterRecord.bind(folder) }
-    if (bootstrap === undefined && admission === undefined) {
-      // The other members have the limit too, so an unreadable file is no reason to stay down.
-      const stored = await folder.voterRecord().catch((err: unknown) => void this.#deps.logger.warn(errorText(err)))
-      return { ...ports, record: stored ?? { replaceable: [] } }
-    }
     // Only a new cluster gets the default. A joining peer's setting has revision 0, so it yields to any existing limit.
     const maxVoters = bootstrap === undefined ? setting : (setting ?? DEFAULT_MAX_VOTERS)
     const revision = bootstrap === undefined ? 0 : setting === undefined ? 1 : 2
     const record = { limit: maxVoters === undefined ? undefined : { maxVoters, revision }, setting, replaceable: [] }
-    await ports.save(record)
-    return { ...ports, record }
+    if (bootstrap !== undefined || admission !== undefined) {
+      await ports.save(record)
+      return { ...ports, record }
+    }
+    const stored = await folder.voterRecord().catch((err: unknown) => {
+      // The other members have the limit too, so this peer takes it from them as a joining peer does.
+      this.#deps.logger.warn(isClusterError(err) ? `${err.message}. Fix: ${err.fix}` : errorText(err))
+      return record
+    })
+    return { ...ports, record: stored ?? { replaceable: [] } }
   }
 
   /** Keeps the connections, the peerstore file and the stored cluster ID in step with the log. */

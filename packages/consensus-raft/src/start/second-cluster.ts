@@ -165,7 +165,8 @@ export async function leaveSecondCluster(deps: StartDeps, log: OwnLog): Promise<
  */
 export async function olderClusterOf({ folder }: Deps): Promise<OlderCluster | undefined> {
   const older = await folder.older()
-  if (older === undefined || (await folder.startNote())?.members.length) return older
+  // An unreadable note does not end the record, and must not stop the join that rewrites it.
+  if (older === undefined || (await folder.startNote().catch(() => older))?.members.length) return older
   await folder.keepOlder(undefined)
   return undefined
 }

@@ -42,6 +42,10 @@ const FIXES = {
   older:
     'delete this file. Unless the peer has already rejoined, start it with --bootstrap and the address of a member',
   intent: 'start the peer with --bootstrap and the address of a member, and without --join',
+  start:
+    'start the peer with --bootstrap and the address of a running member, and without --join, which rewrites this file. Delete it only if no other peer has a raft log, because the peer may then start an empty cluster',
+  voters:
+    "none needed, the peer takes the cluster's max_voters from the other members and rewrites this file. If it is the only member, set consensus.raft.max_voters",
   joined: 'delete this file, and start the peer without --bootstrap',
 }
 
@@ -210,7 +214,7 @@ export class RaftFolder {
 
   /** Throws DATA_DAMAGED. */
   voterRecord(): Promise<VoterRecord | undefined> {
-    return readJson(this.#votersFile, voterRecord)
+    return readJson(this.#votersFile, voterRecord, FIXES.voters)
   }
 
   /** Throws DISK_FAILED. */
@@ -241,7 +245,7 @@ export class RaftFolder {
 
   /** Throws DATA_DAMAGED. */
   async startNote(): Promise<StartRecord | undefined> {
-    return readJson(this.#startFile, Start)
+    return readJson(this.#startFile, Start, FIXES.start)
   }
 
   async writeStartNote({ peerset, members, isAnew, hadLog }: StartRecord): Promise<void> {

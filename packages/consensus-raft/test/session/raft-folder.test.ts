@@ -232,6 +232,8 @@ describe.each([
   ['raft/cluster.json', 'clusterId'],
   ['raft/origin.json', 'origin'],
   ['raft/joined.json', 'joinedThrough'],
+  ['raft/voters.json', 'voterRecord'],
+  ['raft.start', 'startNote'],
   ['raft.older', 'older'],
   ['raft.join', 'joinIntent'],
 ] as const)('%s', (name, read) => {
