@@ -92,6 +92,7 @@ export const MEANINGS: Readonly<Record<ErrorCode, string>> = {
   LOCKED: 'another process is using the directory',
   WRONG_REPOSITORY: "the embedded node's repository is missing, or is not the one that this peer used last",
   IDENTITY_IN_USE: "another process is running with this peer's identity",
+  ADDRESS_UNAVAILABLE: 'an HTTP API cannot listen on its address',
   PORT_IN_USE: 'a listen address is already in use',
   DATA_DAMAGED: "one of this peer's data files is corrupt",
   BACKUP_DAMAGED: 'the backup is truncated or has been modified',

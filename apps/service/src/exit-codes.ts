@@ -116,6 +116,7 @@ export const EXIT_CODES: Readonly<Record<ErrorCode, ExitCode>> = {
   // A supervisor retries after this code, and the disk may be mounted by then.
   WRONG_REPOSITORY: EXIT.io,
   IDENTITY_IN_USE: EXIT.locked,
+  ADDRESS_UNAVAILABLE: EXIT.network,
   PORT_IN_USE: EXIT.network,
   DATA_DAMAGED: EXIT.data,
   BACKUP_DAMAGED: EXIT.config,

@@ -122,6 +122,7 @@ export const ERROR_DATA = {
   LOCKED: z.object({ folder: z.string(), pid: z.number().optional() }),
   WRONG_REPOSITORY: z.object({ folder: z.string(), expected: z.string(), isMissing: z.boolean() }),
   IDENTITY_IN_USE: z.object({ peer: z.string(), place: z.string() }),
+  ADDRESS_UNAVAILABLE: z.object({ address: z.string(), what: z.string(), why: z.string() }),
   PORT_IN_USE: z.object({ address: z.string(), what: z.string() }),
   DATA_DAMAGED: z.object({ file: z.string(), offset: z.number(), why: z.string() }),
   BACKUP_DAMAGED: z.object({ file: z.string(), why: z.string() }),

@@ -426,6 +426,10 @@ export const ERRORS: ErrorTable = {
     text: ({ peer, place }) => `another process is running with this peer's identity (${peer}) at ${place}`,
     fix: 'stop one of the two processes. If this machine is a copy of another, run `ipfs-cluster-service reset` to give it its own identity',
   },
+  ADDRESS_UNAVAILABLE: {
+    text: ({ address, what, why }) => `${what}: cannot listen on ${address}: ${why}`,
+    fix: 'listen on an address of this machine (`ip address` lists them), or bring its interface up. Behind NAT, the public address is not one of them',
+  },
   PORT_IN_USE: {
     text: ({ address, what }) => `${what}: ${address} is already in use`,
     fix: 'stop the program that uses the address, or change the address in service.json',

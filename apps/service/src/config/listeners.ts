@@ -6,7 +6,7 @@ export interface Listener {
 }
 
 const isSocket = ({ address }: Listener): boolean => address.startsWith('/unix/')
-const isHttp = ({ key }: Listener): boolean => key.startsWith('api.') && !key.includes('libp2p')
+export const isHttp = ({ key }: Listener): boolean => key.startsWith('api.') && !key.includes('libp2p')
 
 /** All TCP addresses on which a peer with this configuration listens. */
 export const listenersOf = (config: ServiceConfig): readonly Listener[] =>

@@ -5,6 +5,7 @@ import { lockFolder } from '@cluster/runtime/lock'
 import type { Session } from '../commands/base-command.ts'
 import { modeOf } from '../config/consensus.ts'
 import { loadConfig } from '../config/load.ts'
+import { machineProblems } from '../config/machine.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import { withHashedPasswords } from '../config/shared-settings.ts'
 import type { Settings } from '../config/show.ts'
@@ -52,6 +53,8 @@ export async function runDaemon(options: DaemonOptions, runPeer: RunPeer): Promi
     const settings = withFlags(loaded, options)
     const { config: effective } = settings
     const expired = await validateConfig(effective, session.env, systemClock.now())
+    const [problem] = await machineProblems(effective, session.folder)
+    if (problem !== undefined) throw new Failure('starting cluster', problem)
     const environment = await runtimeEnvironmentOf(session.folder, session.env)
     for (const warning of [
       ...expired,

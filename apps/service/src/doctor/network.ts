@@ -1,17 +1,16 @@
-import { createServer } from 'node:net'
 import { errorText, type PeerStatus } from '@cluster/interface'
-import { multiaddr } from '@multiformats/multiaddr'
 import { clashOf, type Listener, listenersOf } from '../config/listeners.ts'
+import { bindError, endpointOf, listenProblems } from '../config/machine.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import type { DialResult } from './dial.ts'
-import { type Finding, fail, pass, warn } from './finding.ts'
+import { type Finding, fail, failed, pass, warn } from './finding.ts'
 import { votersUp } from './quorum.ts'
 
 /** Checks that each port is free. Skipped while the peer is running, since it holds the ports itself. */
 export async function checkPorts(config: ServiceConfig, running: boolean): Promise<readonly Finding[]> {
   if (running) return [pass('ports', 'held by the running peer')]
-  const clash = checkClash(config)
-  return clash.length > 0 ? clash : Promise.all(listenersOf(config).map(checkPort))
+  const problems = [...checkClash(config), ...(await listenProblems(config)).map((err) => failed('port', err))]
+  return problems.length > 0 ? problems : Promise.all(listenersOf(config).map(checkPort))
 }
 
 export function checkClash(config: ServiceConfig): readonly Finding[] {
@@ -23,14 +22,8 @@ export function checkClash(config: ServiceConfig): readonly Finding[] {
 const NO_IPV6 = new Set<string | undefined>(['EADDRNOTAVAIL', 'EAFNOSUPPORT'])
 
 async function checkPort({ key, address }: Listener): Promise<Finding> {
-  const components = multiaddr(address).getComponents()
-  const host = components[0]?.value ?? ''
-  const port = Number(components.find(({ name }) => name === 'tcp')?.value)
-  const problem = await new Promise<NodeJS.ErrnoException | undefined>((resolve) => {
-    const server = createServer()
-    server.once('error', resolve)
-    server.listen({ host, port, ipv6Only: host.includes(':') }, () => server.close(() => resolve(undefined)))
-  })
+  const { host, port } = endpointOf(address)
+  const problem = await bindError({ host, port })
   if (problem === undefined) return pass('port', `${address} is free (${key})`)
   if (host === '::' && NO_IPV6.has(problem.code))
     return pass('port', `${address} is not used: IPv6 is unavailable (${key})`)

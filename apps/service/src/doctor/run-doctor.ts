@@ -3,6 +3,7 @@ import { systemClock } from '@cluster/runtime'
 import { holderOfFolder } from '@cluster/runtime/lock'
 import type { Session } from '../commands/base-command.ts'
 import { modeOf } from '../config/consensus.ts'
+import { pathProblems } from '../config/machine.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import { addressWarnings, containerWarnings, runtimeEnvironmentOf } from '../daemon/start-warnings.ts'
 import { EXIT, type ExitCode } from '../exit-codes.ts'
@@ -24,7 +25,7 @@ import {
   checkSecret,
   checkState,
 } from './files.ts'
-import { type Finding, findingLine, warn } from './finding.ts'
+import { type Finding, failed, findingLine, warn } from './finding.ts'
 import { checkFollower, neededAddresses } from './follower.ts'
 import { addressFindings, checkPorts } from './network.ts'
 import { checkQuorum } from './quorum.ts'
@@ -71,6 +72,7 @@ async function* checklist(session: Session): AsyncGenerator<Finding> {
   const { config } = loaded.value
   yield* checkSecret(loaded.value)
   yield* checkApiAccess(config)
+  for (const problem of await pathProblems(config, folder)) yield failed('path', problem)
   const state = await checkState(folder, loaded.value, identity.value?.id)
   yield* state.findings
   const self = identity.value?.id

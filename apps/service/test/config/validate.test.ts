@@ -1,13 +1,16 @@
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { errorText } from '@cluster/interface'
 import { MemoryLogger } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import type { Session } from '../../src/commands/base-command.ts'
 import type { Environment } from '../../src/config/environment.ts'
+import { loadConfig } from '../../src/config/load.ts'
+import { machineProblems } from '../../src/config/machine.ts'
 import type { JsonObject } from '../../src/config/walk.ts'
 import { runDaemon } from '../../src/daemon/run-daemon.ts'
 import { configFindings } from '../../src/doctor/config-check.ts'
+import { exitCodeOf } from '../../src/exit-codes.ts'
 import { rootCauseOf } from '../../src/failure.ts'
 import { temporaryFolder } from '../folder.ts'
 import { TestPeer } from '../running.ts'
@@ -35,6 +38,9 @@ async function failuresOf(session: Session): Promise<readonly string[]> {
 }
 
 const UDP = '/ip4/127.0.0.1/udp/7000'
+/** Addresses that are reserved for documentation, so that no machine can bind them. */
+const [FOREIGN, FOREIGN_6] = ['/ip4/203.0.113.77/tcp/7000', '/ip6/2001:db8::77/tcp/7000']
+const OWN = '/ip4/127.0.0.1/tcp/0'
 const API_HOST = { ...JSON.parse(goldenText('identity.json')), libp2p_listen_multiaddress: '/ip4/127.0.0.1/tcp/0' }
 const TRACING = { 'observations.tracing.enable_tracing': true }
 
@@ -57,8 +63,35 @@ it.each<[string, JsonObject, Environment]>([
   expect(await failuresOf(sessionWith(changes, env))).toEqual([expect.stringContaining(text)])
 })
 
+it.each<[string, JsonObject, number]>([
+  ['cluster.listen_multiaddress: cannot listen', { 'cluster.listen_multiaddress': [OWN, FOREIGN] }, 1],
+  [FOREIGN_6, { 'cluster.listen_multiaddress': FOREIGN_6 }, 1],
+  ['embedded.listen_multiaddress', { ipfs_connector: { embedded: { listen_multiaddress: FOREIGN } } }, 1],
+  ['prometheus_endpoint', { 'observations.metrics': { enable_stats: true, prometheus_endpoint: FOREIGN } }, 1],
+  ['api.restapi.http_listen_multiaddress', { 'api.restapi.http_listen_multiaddress': [OWN, FOREIGN_6] }, 8],
+  ['already in use', { 'api.restapi.http_listen_multiaddress': '/unix/FOLDER/identity.json' }, 8],
+  ['ENOTDIR', { ipfs_connector: { embedded: { folder: 'identity.json/a/b' } } }, 6],
+  ['ENOENT', { ipfs_connector: { embedded: { folder: 'dangling' } } }, 6],
+  ['EISDIR', { 'cluster.peerstore_file': '.' }, 6],
+])('both refuse what does not suit this machine: %s', async (text, changes, code) => {
+  const session = sessionWith(changes)
+  symlinkSync('unmounted/ipfs', join(session.folder, 'dangling'))
+  expect(await failuresOf(session)).toEqual([expect.stringContaining(text)])
+  const { config } = await loadConfig(session)
+  expect((await machineProblems(config, session.folder)).map(exitCodeOf)).toEqual([code])
+})
+
+it.each(['raft', 'cluster.lock'])('`config check` refuses a stray file named %s', async (name) => {
+  const session = sessionWith({})
+  writeFileSync(join(session.folder, name), 'text')
+  const text = expect.stringContaining(join(session.folder, name))
+  expect((await configFindings(session)).at(-1)).toMatchObject({ level: 'FAIL', text })
+})
+
 it('both accept valid settings, and ignore those of components that do not run', async () => {
   const changes = {
+    'cluster.listen_multiaddress': [OWN, FOREIGN_6, `${FOREIGN}/ws`],
+    'consensus.raft.data_folder': 'not/yet/there',
     'cluster.no_announce_multiaddress': ['/ip4/10.0.0.1/ipcidr/32', '/ip6/fc00::/ipcidr/64'],
     'api.restapi': { ...API_HOST, http_log_file: 'http.log', http_listen_multiaddress: '/unix/FOLDER/api' },
     ipfs_connector: { embedded: {} },
@@ -68,10 +101,13 @@ it('both accept valid settings, and ignore those of components that do not run',
   expect(await failuresOf(sessionWith(changes, { OTEL_TRACES_SAMPLER: 'xray' }))).toEqual([])
 })
 
-it('`config check` warns about a missing identity', async () => {
-  const session = sessionWith({})
+it('`config check` warns about a missing identity, and then only warns about this machine', async () => {
+  const session = sessionWith({ 'cluster.listen_multiaddress': FOREIGN })
   rmSync(join(session.folder, 'identity.json'))
-  expect((await configFindings(session)).at(-1)).toMatchObject({ level: 'WARN', subject: 'identity' })
+  expect((await configFindings(session)).slice(-2)).toMatchObject([
+    { level: 'WARN', subject: 'machine' },
+    { level: 'WARN', subject: 'identity' },
+  ])
 })
 
 it('peers start and connect with timeouts that are not whole milliseconds', async () => {
