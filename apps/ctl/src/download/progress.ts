@@ -1,7 +1,10 @@
+import type { Clock } from '@cluster/interface'
+import { systemClock } from '@cluster/runtime'
 import { humanBytes } from '../format/human.ts'
 import type { StatusLine } from '../status-line.ts'
 
 const EVERY_MS = 100
+const NOTICE_AFTER_MS = 2_000
 const WIDTH = 24
 
 /** The total is an estimate, so the bar stops at 99%. */
@@ -11,6 +14,32 @@ export function progressText(bytes: number, total: number): string {
   const share = Math.min(bytes / total, 0.99)
   const bar = '='.repeat(Math.floor(share * WIDTH)).padEnd(WIDTH)
   return `[${bar}] ${Math.floor(share * 100)}% | ${done} of about ${humanBytes(BigInt(total))}`
+}
+
+/** Says why a download has not started. The peer ends its search with an error that names the cause. */
+export async function* withWaitNotice(
+  chunks: AsyncIterable<Uint8Array>,
+  line: StatusLine,
+  clock: Clock = systemClock,
+): AsyncGenerator<Uint8Array> {
+  const timer = clock.schedule(NOTICE_AFTER_MS, () =>
+    line.show('no data yet: the peer is searching for the content, for about 30s per block'),
+  )
+  let isWaiting = true
+  const endWait = () => {
+    if (!isWaiting) return
+    isWaiting = false
+    timer.cancel()
+    line.clear()
+  }
+  try {
+    for await (const chunk of chunks) {
+      endWait()
+      yield chunk
+    }
+  } finally {
+    endWait()
+  }
 }
 
 /** Shows a progress bar while a download is being read. */
@@ -23,7 +52,7 @@ export async function* withProgress(
     total = size
   })
   try {
-    for await (const chunk of chunks) {
+    for await (const chunk of withWaitNotice(chunks, line)) {
       bytes += chunk.length
       if (performance.now() - shownAt >= EVERY_MS) {
         shownAt = performance.now()
