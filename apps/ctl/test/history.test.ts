@@ -4,9 +4,18 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { ClusterError, nanosOf, type Purged, pinOf, type RestoredPin, type RestoreOptions } from '@cluster/interface'
+import {
+  ClusterError,
+  nanosOf,
+  type Purged,
+  pinOf,
+  type RestoredPin,
+  type RestoreOptions,
+  TrackerStatus,
+} from '@cluster/interface'
 import { withTrailer } from '@cluster/runtime/backup'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { EXIT } from '../src/client-error.ts'
 import { runProgram } from './run-program.ts'
 import { OTHER, startCluster } from './server.ts'
 import { fakeTerminal } from './terminal.ts'
@@ -25,10 +34,14 @@ const step = (change: RestoredPin['change'], more: Partial<RestoredPin> = {}): R
   ...more,
 })
 
-async function backupFile(cluster: string): Promise<string> {
+async function backupFile(cluster: string, lines: readonly object[] = []): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'history-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
-  const text = withTrailer((async function* () {})(), { cluster, index: 7, time: '2026-12-20T10:00:00.000Z' })
+  const text = withTrailer(ReadableStream.from(lines.map((line) => `${JSON.stringify(line)}\n`)), {
+    cluster,
+    index: 7,
+    time: '2026-12-20T10:00:00.000Z',
+  })
   writeFileSync(join(folder, 'pins'), (await Array.fromAsync(text)).join(''))
   return join(folder, 'pins')
 }
@@ -57,6 +70,34 @@ async function peer(steps: readonly RestoredPin[] = [], failure?: Error) {
   const run = (...args: string[]) => runProgram(['-l', host, '-f', '--basic-auth', 'alice:secret', ...args])
   return { ...mocks, api, restores, run, file: await backupFile('here') }
 }
+
+describe('restore --wait for a pin', () => {
+  const backup = () => backupFile('here', [{ account: { name: 'bob' } }, { cid: A, type: 'pin' }])
+
+  it.each([
+    ['succeeds once it is pinned', TrackerStatus.pinned, '1m', 0],
+    ['fails if nobody can fetch it', TrackerStatus.pinError, '1m', EXIT.client],
+    ['gives up at the timeout', TrackerStatus.pinning, '1ms', EXIT.waitTimeout],
+  ])('%s, although an earlier run has restored it', async (_, last, timeout, code) => {
+    const { run, api } = await peer()
+    await api.pin(pinOf(A))
+    const { replication, ...info } = await api.status(A)
+    const having = (status: TrackerStatus) => ({
+      ...info,
+      peerMap: new Map([...info.peerMap].map(([id, each]) => [id, { ...each, status }])),
+    })
+    vi.spyOn(api, 'status').mockResolvedValueOnce(having(TrackerStatus.pinning)).mockResolvedValue(having(last))
+    expect(await run('restore', '--wait-timeout', timeout, await backup())).toMatchObject({ code })
+  })
+
+  it.each([
+    ['fails if it has left the pinset', step('add'), { code: 1, stderr: expect.stringContaining(A) }],
+    ['skips it if it has expired', step('keep', { what: 'expired' }), { code: 0 }],
+  ])('%s', async (_, reported, result) => {
+    const { run } = await peer([reported])
+    expect(await run('restore', '--wait', await backup())).toMatchObject(result)
+  })
+})
 
 describe('restore', () => {
   const REMOVALS = Array(12).fill(step('remove'))
@@ -91,7 +132,7 @@ describe('restore', () => {
     fakeTerminal('')
     expect(await run('restore', '--remove', file)).toEqual({
       code: 0,
-      stderr: expect.stringMatching(/^A backup has pins, not content: .*status --filter \S+\n$/),
+      stderr: expect.stringMatching(/^A backup has pins, not content: .*--wait\n$/),
       stdout: expect.not.stringContaining('undo'),
     })
     expect(restores[1]).toMatchObject({ maxRemovals: 0 })

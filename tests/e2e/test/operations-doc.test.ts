@@ -77,8 +77,11 @@ it('the commands in backup.md, troubleshooting.md and upgrading.md work and lose
       expect(plan.split('\n').filter((text) => /^(add|change|keep) /.test(text))).toHaveLength(3)
       expect(Object.keys(await pinsOf(first))).toHaveLength(100)
     },
-    'ipfs-cluster-ctl restore pins.backup': async (line) => {
-      await ctl(line)
+    'ipfs-cluster-ctl restore --wait pins.backup': async () => {
+      // Without IPFS, the pins return and their content does not.
+      const { code, stdout } = await first.ctl('restore', '--wait', '--wait-timeout', '1s', file)
+      expect(stdout).toContain('1 added, 1 changed')
+      expect(code).not.toBe(0)
       expect(await pinsOf(first)).toEqual({ ...names, [cidOf('later')]: '' })
     },
     'ipfs-cluster-service state restore --dry-run pins.backup': async (line) => {

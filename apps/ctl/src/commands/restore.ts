@@ -4,6 +4,7 @@ import { type RestClient, RestError } from '@cluster/rest-api/client'
 import type { Rereadable } from '@cluster/runtime/rereadable'
 import { ClientError } from '../client-error.ts'
 import { type Confirm, terminalConfirm } from '../confirm.ts'
+import { impliedWaitFlag } from '../flags.ts'
 import { escapeForTerminal, escapeStrings } from '../format/escape.ts'
 import { countOf } from '../format/human.ts'
 import {
@@ -22,7 +23,7 @@ import { BaseCommand } from './base-command.ts'
 const MAX_LISTED = 10
 
 const PINS_ONLY =
-  'A backup has pins, not content: the peers must still have it, or fetch it. To list what is not pinned yet: ipfs-cluster-ctl status --filter queued,pinning,error'
+  'A backup has pins, not content: the peers must still have it, or fetch it. To wait for it, run the command again with --wait'
 
 export class Restore extends BaseCommand {
   static override summary = 'Restore the pinset of the running cluster from a backup'
@@ -46,7 +47,10 @@ idempotent: if it is interrupted, run it again to resume.
 
 In a new cluster, pins are allocated to the new peers. They fetch the content through
 IPFS, so some IPFS node must still have it. For a smaller cluster, --rmin and --rmax
-override the replication factors.`
+override the replication factors.
+
+Exit code 0 means that the pinset is restored. With --wait, it also means that the
+content is replicated, except for pins that have expired or that --merge leaves out.`
   static override argsUsage = '<file|->'
   static override args = { file: Args.string() }
   static override flags = {
@@ -57,6 +61,8 @@ override the replication factors.`
       description: 'Let "ipfs gc" delete the content of removed pins now, without a grace period',
     }),
     yes: Flags.boolean({ char: 'y', description: 'Remove pins without asking' }),
+    wait: Flags.boolean({ description: 'Wait until the content is replicated, and list the pins that fail' }),
+    'wait-timeout': impliedWaitFlag,
     'replication-min': Flags.integer({
       aliases: ['rmin'],
       description: 'Override the minimum replication factor of every restored pin, unless it is -1',
@@ -91,12 +97,15 @@ override the replication factors.`
       replicationMax: flags['replication-max'],
     }
     const confirm = flags.remove && !isDryRun && !flags.yes ? terminalConfirm({ readsStdin: input.isStdin }) : undefined
+    const waits = !isDryRun && (flags.wait || flags['wait-timeout'] !== undefined)
+    const skipped = new Set<string>()
     const restore = async () => {
       const maxRemovals = confirm && (await confirmRemovals({ client, input, trailer, options }, confirm))
       let hasAdded = false
       async function* steps() {
         for await (const step of client.restore(input.read(), { ...options, maxRemovals })) {
           hasAdded ||= step.change === 'add' && step.error === ''
+          if (waits && step.change === 'keep' && step.what !== '') skipped.add(step.cid)
           yield step
         }
       }
@@ -105,9 +114,12 @@ override the replication factors.`
         listsConflicts: flags.merge,
         summary: (counts) => (flags.merge ? mergeSummary : restoreSummary)(trailer, counts, isDryRun),
       })
-      if (hasAdded && !isDryRun) process.stderr.write(`${PINS_ONLY}\n`)
+      if (hasAdded && !isDryRun && !waits) process.stderr.write(`${PINS_ONLY}\n`)
     }
     await requireRoute(`does not support restore${flags.merge ? ' --merge' : ''}`, restore())
+    if (!waits) return
+    const { waitForContent } = await import('../restored-content.ts')
+    await waitForContent(client, input.read(), { skipped, timeoutMs: flags['wait-timeout'] ?? 0 })
   }
 }
 

@@ -1,0 +1,67 @@
+import { type CidText, isObject, PinType, TrackerStatus } from '@cluster/interface'
+import { type RestClient, RestError } from '@cluster/rest-api/client'
+import { inParallel } from '@cluster/runtime/parallel'
+import { ClientError, EXIT } from './client-error.ts'
+import { escapeForTerminal } from './format/escape.ts'
+import { countOf } from './format/human.ts'
+import { jsonObjects, toPin } from './import/exported-pins.ts'
+import { StatusLine } from './status-line.ts'
+import { realStopwatch, waitForStatus } from './wait.ts'
+
+const CONCURRENCY = 8
+const DOING = 'waiting for the content'
+
+/** Undefined for an account, a token or a request. The pin of a request has its own line. */
+const pinIn = (line: unknown) => (isObject(line) && 'cid' in line ? toPin(line) : undefined)
+
+/** Throws ClientError if the pin fails, and status 404 if it is not in the pinset. */
+async function waitForPin(client: RestClient, cid: CidText, timeoutMs: number): Promise<void> {
+  const { type, allocations, replicationFactorMin: minimum } = await client.allocation(cid)
+  // The shards have their own lines in the backup.
+  if (type === PinType.meta) return
+  if (allocations.length < minimum)
+    throw new ClientError(DOING, `it needs ${minimum} peers: add peers, or use --rmin and --rmax`)
+  const status: RestClient['status'] = async (...args) => {
+    const info = await client.status(...args)
+    // A request that fails leaves the pinset, and would be awaited forever.
+    if (info.peerMap.values().every((peer) => peer.status === TrackerStatus.unpinned)) await client.allocation(cid)
+    return info
+  }
+  await waitForStatus({ status }, { cid, target: 'pinned', minimum, timeoutMs })
+}
+
+/**
+ * Waits until the content of a backup is replicated, including the pins that an earlier run has restored. Only the
+ * `skipped` CIDs may be missing from the pinset. Lists the pins that fail, and then throws ClientError.
+ */
+export async function waitForContent(
+  client: RestClient,
+  backup: AsyncIterable<Uint8Array>,
+  { skipped, timeoutMs }: { readonly skipped: ReadonlySet<CidText>; readonly timeoutMs: number },
+): Promise<void> {
+  const end = realStopwatch.elapsed() + timeoutMs
+  const line = new StatusLine()
+  let [pinned, failed] = [0, 0]
+  await inParallel(jsonObjects(backup, pinIn), CONCURRENCY, async (read) => {
+    if ('why' in read) throw new ClientError('reading the backup', escapeForTerminal(`${read.at}: ${read.why}`))
+    if (read.value === undefined) return
+    const { cid, type } = read.value
+    // A restore skips the parts of sharded content together with its root.
+    const isPart = type !== PinType.data && type !== PinType.meta
+    line.show(`${DOING}: ${pinned} pinned`)
+    try {
+      await waitForPin(client, cid, timeoutMs && Math.max(end - realStopwatch.elapsed(), 1))
+      pinned++
+    } catch (err) {
+      const isAbsent = err instanceof RestError && err.status === 404
+      if (isAbsent && (isPart || skipped.has(cid))) return
+      if (!isAbsent && !(err instanceof ClientError && err.exitCode !== EXIT.waitTimeout)) throw err
+      failed++
+      line.clear()
+      process.stderr.write(`${escapeForTerminal(`${cid} is not replicated. ${err.message.split('\n').at(-1)}`)}\n`)
+    }
+  }).finally(() => line.clear())
+  if (failed === 0) return
+  const fix = 'remove the cause, run "recover", and then this command again'
+  throw new ClientError(DOING, `the pinset is restored, but not the content of ${countOf(failed, 'pin')}. Fix: ${fix}`)
+}
