@@ -21,6 +21,8 @@ export function wireReplication(ports: PeerPorts, config: PeerSettings, earlier:
   history.onEntersOrLeaves((cid, pin) => replicas.lastSeen.changed(cid, pin))
   return {
     ...earlier,
+    // The parts of storage report bad blocks themselves.
+    ipfs: earlier.verified.watch(earlier.ipfs),
     allocator,
     replicas,
     connectivity,

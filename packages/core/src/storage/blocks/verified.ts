@@ -1,7 +1,8 @@
-import { keyOf } from '@cluster/connector-kit'
-import type { CidText, Clock, Logger } from '@cluster/interface'
+import { isIntact, keyOf } from '@cluster/connector-kit'
+import { type CidText, type Clock, isOneOf, type Logger } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { CidSet } from '@cluster/pinset'
+import { withMethods } from '@cluster/runtime'
 import type { CompleteConnector } from '../../common/connector.ts'
 
 const WINDOW_MS = 7 * 24 * 3_600_000
@@ -84,6 +85,23 @@ export class VerifiedBlocks {
     return (cid) => {
       if (keys === this.#keys && keys.size < BLOCKS_MAX[by]) keys.add(keyOf(parseCid(cid)))
     }
+  }
+
+  /** Returns a connector that empties the list when it cannot read a listed block, so that no caller has to report it. */
+  watch<Ipfs extends Pick<CompleteConnector, 'blockGet'>>(ipfs: Ipfs): Ipfs {
+    const blockGet: CompleteConnector['blockGet'] = async (cid, options) => {
+      const isListed = () => this.#keys.size > 0 && this.has(cid)
+      try {
+        const data = await ipfs.blockGet(cid, options)
+        // A connector checks the hash only of an offline read.
+        if (!options?.isOffline && isListed() && !isIntact(parseCid(cid), data)) this.clear()
+        return data
+      } catch (err) {
+        if (isOneOf(err, ['CONTENT_NOT_HERE', 'IPFS_FAILED']) && isListed()) this.clear()
+        throw err
+      }
+    }
+    return withMethods<object>(ipfs, { blockGet }) as Ipfs
   }
 
   /** Call this at any sign of damage, which may have hit other blocks too. */

@@ -1,7 +1,9 @@
 import { keyOf } from '@cluster/connector-kit'
-import type { AddOptions } from '@cluster/interface'
+import { type AddOptions, pinOf } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { linksOf } from '../../../src/common/cluster-dag.ts'
+import { storedBlocks } from '../../../src/replication/retention/unconfirmed-blocks.ts'
 import { noise } from '../../capacity/dags.ts'
 import { DagIpfs } from '../../support/dag-ipfs.ts'
 import { addOptions, collect, file, upload } from '../../support/uploads.ts'
@@ -39,4 +41,24 @@ it('a small upload fails if no destination can replace its corrupt block', async
   for (const { fake } of nodes)
     vi.spyOn(fake, 'readBack').mockResolvedValue({ blocks: 0, bytes: 0, mended: 0, bad: 1, why: 'not overwritten' })
   await expect(add()).rejects.toThrow('not overwritten')
+})
+
+it.each([
+  ['a collection', (root: string) => storedBlocks(world.first.deps.ipfs, pinOf(root), { wasWhole: true })],
+  ['the read of a Cluster DAG', (root: string) => linksOf(world.first.deps, root, {})],
+])('a large upload replaces a recently written block at which %s has failed', async (_, read) => {
+  const addLarge = async () => {
+    const adding = world.first.cluster.add(
+      upload(file('file', noise('large', 6 << 20))),
+      addOptions({ chunker: 'size-262144' }),
+    )
+    return (await world.run(collect(adding))).at(-1)?.cid ?? ''
+  }
+  const root = await addLarge()
+  await world.clock.advance(1_000)
+  const [node, key] = [nodes[0], keyOf(parseCid(root))]
+  node?.stored.set(key, new Uint8Array(node.stored.get(key)?.length ?? 0))
+  await expect(read(root)).rejects.toThrow(root)
+  await addLarge()
+  expect(node?.has(root)).toBe(true)
 })
