@@ -381,6 +381,13 @@ export interface IpfsConnector extends Startable {
   readonly canSearch?: boolean
   /** True if `pinLs` is fast enough to run at every startup. If not, the tracker uses its own record of pins. */
   readonly listsAtOnce?: boolean
+  /** True if `pinLs` includes pins that are not stored yet, as another cluster's proxy does. Only `pin` confirms one. */
+  readonly listsPendingPins?: boolean
+  /**
+   * Throws if a listed pin may not protect its blocks yet. It is called before another peer gives up its replica.
+   * Without this method, every listed pin does.
+   */
+  expectStored?(pin: Pick<Pin, 'cid' | 'maxDepth'>, options?: AbortOptions): Promise<void>
   /** True if `unpin_disable` is set in the configuration. Then `unpin` always throws. */
   readonly keepsPins: boolean
   /** Milliseconds without a new block after which a pin fails (`pin_timeout`). 0 or missing: no limit. */

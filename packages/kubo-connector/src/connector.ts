@@ -35,6 +35,7 @@ import { multiaddr } from '@multiformats/multiaddr'
 import * as z from 'zod'
 import { type BlockLocation, hasUnflushedBlocks, locateBlocks } from './block-location.ts'
 import { BlockWriter, holdBlock, holdBlocks } from './blocks.ts'
+import { proxiedPin } from './cluster-proxy.ts'
 import type { IpfsHttpConfig } from './config.ts'
 import { diskOf, expectPinnableRoot, type KuboDisk } from './disk.ts'
 import { endpointOf } from './endpoint.ts'
@@ -98,6 +99,11 @@ export interface KuboFacts {
 function unlessRefused(err: unknown): undefined {
   if (!isClusterError(err, 'IPFS_FAILED')) throw err
 }
+
+const notStored = (cid: CidText) =>
+  new ClusterError('IPFS_FAILED', {
+    why: `no peer of the cluster behind the IPFS proxy holds ${cid} yet: \`pin explain\` in that cluster says why`,
+  })
 
 async function freeBytesIn(folder: string): Promise<bigint | undefined> {
   const { blocks, bavail, bsize } = await statfs(folder, { bigint: true }).catch((cause: unknown) => {
@@ -205,10 +211,34 @@ export class KuboConnector implements IpfsConnector {
       // Pinning the CID again would rename its pin, and so lose the name of a user's direct pin.
       this.#recursive.requested([cid])
     }
-    // A cluster's proxy confirms an online pin before it is stored. The lookup throws until then.
-    if (options.isOffline && !isOffline) await this.#isPinned(cid, pin.maxDepth, options)
+    if (this.listsPendingPins && !isOffline) await this.#awaitStored(pin, options)
     if (pin.maxDepth !== 0) this.#recursive.grown(1)
     this.#changed()
+  }
+
+  get listsPendingPins(): boolean {
+    return this.#rpc.isClusterProxy
+  }
+
+  /** A cluster's proxy answers an online pin before it is stored. That cluster's `pin_timeout` ends a stalled one. */
+  async #awaitStored({ cid, maxDepth }: Pin, options: PinCallOptions): Promise<void> {
+    options.onProgress?.({ blocks: undefined, bytes: undefined })
+    let state = await this.#proxiedPin(cid, maxDepth, options)
+    while (state === 'pending') state = await this.#proxiedPin(cid, maxDepth, options)
+    if (state === 'unpinned') throw notStored(cid)
+  }
+
+  async expectStored({ cid, maxDepth }: Pick<Pin, 'cid' | 'maxDepth'>, options: AbortOptions = {}): Promise<void> {
+    let state = await this.#proxiedPin(cid, maxDepth, options)
+    if (state === 'unpinned' && maxDepth === 0) state = await this.#proxiedPin(cid, -1, options)
+    if (state === undefined || state === 'stored') return
+    if (state !== 'unknown') throw notStored(cid)
+    const why = `the IPFS proxy at ${this.#config.node_multiaddress} does not say whether its cluster holds ${cid}. That needs release 1.2.0 or later there, and an unsharded pin: upgrade the proxy's peer, or allocate the pin to another peer`
+    throw new ClusterError('IPFS_FAILED', { why })
+  }
+
+  #proxiedPin(cid: CidText, maxDepth: number, { signal }: AbortOptions) {
+    return proxiedPin(this.#rpc, { cid: canonicalCid(cid), maxDepth }, this.#config.ipfs_request_timeout, signal)
   }
 
   async #isPinned(cid: CidText, depth: number, options: PinLocalOptions): Promise<boolean> {

@@ -30,6 +30,9 @@ const STATUSES: Readonly<Record<string, IpfsPinStatus>> = {
 /** Parses Kubo's pin type. Only the first word counts, since more may follow, as in `indirect through Qm…`. */
 const statusOf = (type: string): IpfsPinStatus => STATUSES[type.split(' ')[0] ?? ''] ?? IpfsPinStatus.bug
 
+export const lookupPath = (cid: CidText, depth: number, { requiresStored = false }): string =>
+  `pin/ls?stream=true&arg=${cid}&type=${depth === 0 ? 'direct' : 'recursive'}${requiresStored ? STORED : ''}`
+
 export async function pinLsCid(
   rpc: KuboRpc,
   cid: CidText,
@@ -38,7 +41,7 @@ export async function pinLsCid(
   signal: AbortSignal | undefined,
   { requiresStored = false } = {},
 ): Promise<IpfsPinStatus> {
-  const path = `pin/ls?stream=true&arg=${cid}&type=${depth === 0 ? 'direct' : 'recursive'}${requiresStored ? STORED : ''}`
+  const path = lookupPath(cid, depth, { requiresStored })
   using deadline = rpc.deadline(path, timeoutMs, signal)
   let status: IpfsPinStatus = IpfsPinStatus.unpinned
   for await (const batch of rpc.objects(pinned, { path, deadline, kind: 'short', isExpectedError: isNotPinned })) {

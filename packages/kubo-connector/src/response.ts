@@ -37,6 +37,7 @@ export const post = async (
 /** An HTTP response that is read chunk by chunk. */
 export class KuboResponse {
   status = 0
+  headers: IncomingHttpHeaders = {}
   trailers: IncomingHttpHeaders = {}
   readonly #request: ClientRequest
   readonly #signal: AbortSignal
@@ -94,6 +95,7 @@ export class KuboResponse {
   #read(response: IncomingMessage): void {
     this.#response = response
     this.status = response.statusCode ?? 0
+    this.headers = response.headers
     response.on('data', (chunk: Buffer) => this.#push(chunk))
     response.on('error', (cause) =>
       this.#fail(new TransportError(new Error('the connection was closed before the end of the response', { cause }))),

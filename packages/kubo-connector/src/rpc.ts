@@ -1,3 +1,4 @@
+import type { IncomingHttpHeaders } from 'node:http'
 import type { Readable } from 'node:stream'
 import { writeErrorOf } from '@cluster/connector-kit'
 import { type Clock, ClusterError, formatGoDuration, type Logger } from '@cluster/interface'
@@ -56,7 +57,15 @@ export interface Call {
    * call does not throw for those.
    */
   isExpectedError?: (message: string) => boolean
+  onHeaders?: (headers: IncomingHttpHeaders) => void
 }
+
+/** A cluster's proxy answers `require-stored` in this header (docs/reference/apis.md#the-ipfs-proxy). */
+export const STORED_HEADER = 'x-cluster-stored'
+
+/** A reverse proxy may replace the `Server` header. */
+export const isFromClusterProxy = (headers: IncomingHttpHeaders): boolean =>
+  STORED_HEADER in headers || String(headers.server).startsWith('ipfs-cluster/')
 
 const kuboError = z.object({ Message: z.string() })
 
@@ -65,6 +74,8 @@ const PROXY_FAILURES = new Set([407, 502, 503, 504])
 
 /** An HTTP client for Kubo's RPC API. Handles connection pooling, Kubo's error formats and daemon outages. */
 export class KuboRpc {
+  /** Whether any response has come from the IPFS proxy of another cluster. */
+  isClusterProxy = false
   readonly #options: KuboRpcOptions
   readonly #pools: Readonly<Record<Call['kind'], Pool>>
   readonly #headers: Readonly<Record<string, string>>
@@ -199,6 +210,8 @@ export class KuboRpc {
       throw this.#failureOf(call, err)
     }
     this.#circuit.answered()
+    this.isClusterProxy ||= isFromClusterProxy(response.headers)
+    call.onHeaders?.(response.headers)
     if (failure === undefined) return response
     const { message, text } = failure
     if (message !== undefined && call.isExpectedError?.(message)) return undefined

@@ -1,7 +1,11 @@
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import { ClusterError, pinOf, TrackerStatus } from '@cluster/interface'
 import { CID } from 'multiformats/cid'
-import { describe, expect, test, vi } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { ipfsHttpConfig, KuboConnector } from '../../kubo-connector/src/index.ts'
 import { startProxy } from './proxy-for-test.ts'
 import { rawRequest } from './raw-request.ts'
 
@@ -30,6 +34,7 @@ async function start(status = 200, { incomplete = INCOMPLETE, hasRoot = true } =
     if (body.length > 0) uploads.push({ url, body })
     if (url.includes('/dag/import')) res.writeHead(status).end(status === 200 ? STATS : 'disk full')
     else if (url.includes('/refs?')) res.end(`{"Err":""}\n{"Err":"${url.includes(incomplete) ? 'not found' : ''}"}\n`)
+    else if (url.endsWith('/version')) res.end('{"Version":"0.43.0"}')
     else if (url.includes('/block/stat') && !hasRoot) res.writeHead(500).end()
     else res.end(`{"Key":"${A}","Size":1,"Cid":{"/":"${A}"}}\n`)
   })
@@ -39,7 +44,7 @@ async function start(status = 200, { incomplete = INCOMPLETE, hasRoot = true } =
   ] as const
   const post = (command: string, ...files: string[]) =>
     rawRequest(port, { method: 'POST', path: `/api/v0/${command}`, headers, body: bodyOf(files) })
-  return { api, clock, uploads, post, pinned: () => [...api.pinset.keys()] }
+  return { api, port, clock, uploads, post, pinned: () => [...api.pinset.keys()] }
 }
 
 describe('dag/import', () => {
@@ -170,4 +175,45 @@ test.each([
   const { post, uploads } = await start()
   expect(await post(command, 'x')).toMatchObject({ status: 400, body: expect.stringContaining(why) })
   expect(uploads).toEqual([])
+})
+
+describe('the connector of another cluster', () => {
+  function connectTo(port: number) {
+    const config = ipfsHttpConfig.parse({ node_multiaddress: `/ip4/127.0.0.1/tcp/${port}` })
+    const connector = new KuboConnector({ config })
+    onTestFinished(() => connector.stop())
+    return connector
+  }
+
+  test('fails to pin what no peer can fetch', async () => {
+    const proxy = await start(200, { incomplete: A })
+    reportAlways(proxy, TrackerStatus.pinError)
+    await expect(connectTo(proxy.port).pin(pinOf(A))).rejects.toThrow('no peer has pinned it')
+  })
+
+  test('waits for a slow pin, and confirms it only when it is stored', async () => {
+    const proxy = await start()
+    const connector = connectTo(proxy.port)
+    await expect(connector.expectStored(pinOf(A))).rejects.toThrow('no peer of the cluster')
+    const pending = reportAlways(proxy, TrackerStatus.pinning)
+    const pinning = connector.pin(pinOf(A))
+    await vi.waitUntil(() => pending.mock.calls.length > 2, 10_000)
+    await expect(connector.expectStored(pinOf(A))).rejects.toThrow('no peer of the cluster')
+    pending.mockRestore()
+    await pinning
+    for (const maxDepth of [-1, 0]) await connector.expectStored({ cid: A, maxDepth })
+  })
+
+  test('pins through the proxy of Go, but confirms nothing', async () => {
+    await using go = createServer((_, res) =>
+      res
+        .writeHead(200, { Server: 'ipfs-cluster/ipfsproxy/1.1.6', Connection: 'close' })
+        .end(`{"Cid":"${A}","Type":"recursive"}`),
+    )
+    await once(go.listen(0, '127.0.0.1'), 'listening')
+    const connector = connectTo((go.address() as AddressInfo).port)
+    await connector.pin(pinOf(A))
+    expect(connector.listsPendingPins).toBe(true)
+    await expect(connector.expectStored(pinOf(A))).rejects.toThrow('does not say whether its cluster holds')
+  })
 })

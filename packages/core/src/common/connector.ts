@@ -67,6 +67,7 @@ export function completeConnector(ipfs: IpfsConnector, clock: Clock = systemCloc
     ownerOf: (cid, options) => ipfs.ownerOf?.(cid, options) ?? Promise.resolve('cluster'),
     namedPins: (options) =>
       ipfs.namedPins?.(options) ?? (ipfs.ownerOf ? streamOf([]) : ipfs.pinLs({ ...options, includesSuspect: true })),
+    expectStored: async (pin, options) => ipfs.expectStored?.(pin, options),
     releaseSwarms: async (nodes, options) => ipfs.releaseSwarms?.(nodes, options),
     askedPeers: (options) => ipfs.askedPeers?.(options) ?? ipfs.swarmPeers(options),
     sourceCount: () => ipfs.sourceCount?.(),

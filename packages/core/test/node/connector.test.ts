@@ -99,3 +99,22 @@ describe('without `readBack`', () => {
     expect(stop.pins.count).toBe(isSafe ? 0 : 1)
   })
 })
+
+describe('a node that lists pending pins', () => {
+  it('confirms a handover only once the pin is stored, although its blocks can be read', async () => {
+    const world = await World.start(2)
+    onTestFinished(() => world.stop())
+    const nodes = [world.first.ipfs, world.peer(1).ipfs]
+    const holders = () => nodes.filter(({ pinned }) => pinned.has(a)).length
+    const expectStored = vi.fn().mockRejectedValue(new Error('pending'))
+    for (const ipfs of nodes) Object.assign(ipfs, { expectStored })
+    for (const factor of [2, 1]) {
+      await world.run(world.first.cluster.pin(pinOf(a, { replicationFactorMin: factor, replicationFactorMax: factor })))
+      await world.clock.advance(30_000)
+    }
+    expect(holders()).toBe(2)
+    expectStored.mockResolvedValue(undefined)
+    await world.clock.advance(300_000)
+    expect(holders()).toBe(1)
+  })
+})

@@ -943,6 +943,16 @@ describe('restart', () => {
     expect([...ipfs.pinned.keys()].sort()).toEqual([a, b].sort())
   })
 
+  it('does not take a listed pin for a stored one if IPFS lists pending pins', async () => {
+    state.pin(pinOf(a))
+    ipfs.pinned.set(a, 3)
+    const pending = () => Promise.reject(new Error('pending'))
+    Object.assign(ipfs, { listsPendingPins: true, pin: pending, pinLocal: pending })
+    await start()
+    await settle()
+    expect((await tracker.status(a)).status).toBe(TrackerStatus.pinError)
+  })
+
   it('with an empty ledger adopts the existing IPFS pins with a single listing', async () => {
     state.pin(pinOf(a), pinOf(b))
     ipfs.pinned.set(a, 3)

@@ -13,6 +13,8 @@ interface WaitOptions {
   readonly start?: number
   /** A limit that also applies while a peer is pinning. */
   readonly maxMs?: number
+  /** Called before the error if `maxMs` ends the wait for a pin that may still succeed. */
+  readonly onPending?: () => void
   /** Asked once, if the pin is not held at once. True ends the wait without an error. */
   readonly isExempt?: () => Promise<boolean>
 }
@@ -25,7 +27,7 @@ export async function awaitFirstReplica(
   pin: Pin,
   { api, clock }: { readonly api: ClusterApi; readonly clock: Clock },
   signal: AbortSignal,
-  { start = clock.monotonic(), maxMs = Number.POSITIVE_INFINITY, isExempt }: WaitOptions = {},
+  { start = clock.monotonic(), maxMs = Number.POSITIVE_INFINITY, onPending, isExempt }: WaitOptions = {},
 ): Promise<void> {
   for (let interval = POLL_MIN_MS; ; interval = Math.min(2 * interval, POLL_MAX_MS)) {
     const replicas = replicasIn(await api.status(pin.cid, { signal }), pin.timestamp)
@@ -35,6 +37,7 @@ export async function awaitFirstReplica(
     const waited = clock.monotonic() - start
     const timeout = states.has('queued') ? START_TIMEOUT_MS : ERROR_TIMEOUT_MS
     if (waited >= maxMs || (!states.has('pinning') && waited >= timeout)) {
+      if (waited >= maxMs && (states.has('pinning') || states.has('queued'))) onPending?.()
       const faults = replicas.map(({ name, state, error }) => `${name}: ${error || state}`).join('; ')
       const why = `${pin.cid} is in the pinset, but no peer has pinned it (${faults}). Keep the original: garbage collection can delete its blocks`
       throw new ClusterError('IPFS_FAILED', { why })

@@ -89,13 +89,17 @@ export const pinList: Command = async (exchange, deps) => {
     const signal =
       parameters.is('require-stored') &&
       AbortSignal.any([exchange.disconnected, ...(limit.signal ? [limit.signal] : [])])
-    const wait = { start: clock.monotonic(), maxMs: STORED_WAIT_MS }
+    // The header tells this proxy from one that ignores the parameter.
+    const answer = (isStored: string) => signal && exchange.res.setHeader('X-Cluster-Stored', isStored)
+    const wait = { start: clock.monotonic(), maxMs: STORED_WAIT_MS, onPending: () => answer('pending') }
+    answer('false')
     for (const arg of args) {
       const pin = await pinOfArgument(arg, listing, deps)
       // "Not pinned" would make the client overwrite a pending pin. No peer holds the root of shards.
       if (signal && pin.type !== PinType.meta) await awaitFirstReplica(pin, deps, signal, wait)
       pins.push(pin)
     }
+    answer(pins.some(({ type }) => type === PinType.meta) ? 'unknown' : 'true')
     return exchange.json(
       streams ? pins.map(listing.line).join('') : `{"Keys":{${[...new Set(pins.map(listing.entry))].join()}}}`,
     )

@@ -150,6 +150,7 @@ async function* differenceOf(
     yield { cid, pin }
   } else if (isDamaged(entry) && (await ledger.isDamaged(cid))) yield { cid, pin, isDamaged: true }
   else if (listed === undefined ? !confirms(entry, pin) : !listed.has(pin)) yield { cid, pin }
+  else if (deps.ipfs.listsPendingPins && !confirms(entry, pin)) yield { cid, pin }
   else if (!operations.has(cid)) {
     if (listed !== undefined) operations.lost.delete(cid)
     if (!confirms(entry, pin)) await ledger.pinned(pin)

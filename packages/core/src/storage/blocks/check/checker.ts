@@ -29,7 +29,7 @@ import { CheckResults } from './results.ts'
 import { Scrubber, type ScrubberDeps } from './scrubber.ts'
 
 export type CheckerDeps = ScrubberDeps & {
-  readonly ipfs: Pick<CompleteConnector, 'blockGet' | 'blockSizes' | 'onBadBlock'>
+  readonly ipfs: Pick<CompleteConnector, 'blockGet' | 'blockSizes' | 'onBadBlock' | 'expectStored'>
   readonly tracker: Pick<ControlledTracker, 'holding' | 'repair'>
   readonly reader: Pick<BlockReader, 'copiesOf'>
   readonly verified: VerifiedBlocks
@@ -209,6 +209,9 @@ export class ReplicaChecker implements Startable {
     using _slot = await this.#queue.enter(options)
     const { found, uncounted } = await this.#read(pin, options, resumable)
     const result = { ...found, verdict: await this.#judge(pin, found, options) }
+    // Blocks that can be read may still be garbage to the node.
+    if (result.verdict === 'intact' && options.priority === 'handover')
+      await this.#deps.ipfs.expectStored(pin, { signal: options.signal })
     // A resumed read has skipped blocks.
     if (result.verdict === 'intact' && !resumable?.from.length) remember(result)
     if (options.priority === 'scrub') await this.#budget.pace(uncounted, options)
