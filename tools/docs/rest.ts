@@ -42,6 +42,12 @@ interface Document {
   components: { schemas: Readonly<Record<string, Schema>> }
 }
 
+interface Field {
+  name: string
+  /** The type and the description. */
+  text: string
+}
+
 interface Route {
   /** The method and the path. */
   line: string
@@ -79,6 +85,12 @@ const BASE_TYPES: Readonly<Record<string, string>> = {
 const IMPLIED = new Set(['Success.', 'Success, no content.'])
 const EMPTY_LIST = 'The list is empty.'
 
+/** The page's names for OpenAPI's formats. */
+const FORMAT_NAMES: Readonly<Record<string, string>> = { 'date-time': 'timestamp', binary: 'bytes' }
+
+/** A field with a shorter description is repeated, which is quicker to read than a link. */
+const MIN_LINKED_LENGTH = 100
+
 /** The string formats that the page explains once, by the description of their fields. */
 const FORMATS = new Map([
   ['peer id in base58btc', 'peer ID'],
@@ -88,7 +100,7 @@ const FORMATS = new Map([
 
 /** Generates `docs/reference/rest.md` from the OpenAPI document. */
 export function restPage(): string {
-  const { paths, components }: Document = JSON.parse(JSON.stringify(openApiDocument('')))
+  const { paths, components } = withInlineLists(JSON.stringify(openApiDocument('')))
   const routes = Object.entries(paths)
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
     .flatMap(([path, methods]) =>
@@ -153,6 +165,18 @@ ${Object.entries(components.schemas)
   .map(([name, schema]) => type(name, schema, components.schemas))
   .join('\n\n')}
 `
+}
+
+/** Parses the document, and replaces each type that is only a list with its definition, which saves the reader a link. */
+function withInlineLists(json: string): Document {
+  const { components }: Document = JSON.parse(json)
+  const lists = new Map(Object.entries(components.schemas).filter(([, { type }]) => type === 'array'))
+  const document: Document = JSON.parse(
+    json,
+    (_, value: Schema | null) => lists.get(value?.$ref?.split('/').at(-1) ?? '') ?? value,
+  )
+  const schemas = Object.entries(document.components.schemas).filter(([name]) => !lists.has(name))
+  return { ...document, components: { schemas: Object.fromEntries(schemas) } }
 }
 
 /** Derives an anchor from a heading, as GitHub does. */
@@ -236,17 +260,23 @@ function type(name: string, schema: Schema, schemas: Document['components']['sch
   const inherited = base === undefined ? [] : fieldsOf(schemas[base] ?? {})
   const own = fields.filter((field) => !inherited.some((other) => isDeepStrictEqual(field, other)))
   if (own.length + inherited.length !== fields.length) throw new Error(`${name} lacks fields of ${base}`)
+  const textOf = (field: Field): string => {
+    if (field.text.length < MIN_LINKED_LENGTH) return field.text
+    const [home = name] =
+      Object.entries(schemas).find(([, other]) => fieldsOf(other).some((each) => isDeepStrictEqual(each, field))) ?? []
+    return home === name ? field.text : `(as in ${typeText({ $ref: home })})`
+  }
   // Fields with the same type and description share a line.
   const lines = [
     ...(base === undefined ? [] : [`- the fields of ${typeText({ $ref: base })}`]),
-    ...[...Map.groupBy(own, ({ text }) => text)].map(
+    ...[...Map.groupBy(own, textOf)].map(
       ([text, same]) => `- ${same.map((field) => `\`${field.name}\``).join(', ')} ${text}`,
     ),
   ]
   return `### ${name}\n\n${lines.length === 0 ? `A ${typeText(schema)}.` : lines.join('\n')}`
 }
 
-function fieldsOf({ properties = {}, required }: Schema): { name: string; text: string }[] {
+function fieldsOf({ properties = {}, required }: Schema): Field[] {
   return Object.entries(properties).map(([name, value]) => {
     const optional = required?.includes(name) ? '' : ', optional'
     const format = value.type === 'string' ? FORMATS.get(value.description ?? '') : undefined
@@ -266,10 +296,11 @@ function typeText(schema: Schema): string {
   if (schema.type === 'array') return `list of ${typeText(schema.items ?? {})}`
   if (schema.type === 'object') return objectText(schema)
   const { type: kind = 'anything' } = schema
-  return [
-    ...(schema.format === undefined ? [] : [schema.format]),
-    typeof kind === 'string' ? kind : kind.join(' or '),
-  ].join(' ')
+  const format = schema.format && (FORMAT_NAMES[schema.format] ?? schema.format)
+  return [kind]
+    .flat()
+    .map((each) => (each === 'null' ? each : (format ?? each)))
+    .join(' or ')
 }
 
 function objectText({ properties, additionalProperties }: Schema): string {
