@@ -95,7 +95,7 @@ export async function lookUp(
     const pin = await state.get(root)
     const mark = pin === undefined ? 'auto' : await markOf(deps, pin)
     if (mark === undefined) parent = root
-    return mark === 'always' || (mark === 'auto' && (await search.holders.refusal(root, options.signal)) === undefined)
+    return mark === 'always' || (mark === 'auto' && (await search.holders.refusal(root, options)) === undefined)
   }
   const resolved = await within(clock, LOOKUP_TIMEOUT_MS, options, (to) => ipfs.resolveName(path, { ...to, maySearch }))
   return { ...resolved, parent }

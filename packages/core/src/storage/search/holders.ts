@@ -1,4 +1,5 @@
 import {
+  type AbortOptions,
   type CidText,
   type Clock,
   isClusterError,
@@ -59,12 +60,12 @@ export class UploadHolders {
   }
 
   /** Asks for the missing block, not the root, which members also have after an attempt that fetched only a part. */
-  async refusal(block: CidText, signal?: AbortSignal): Promise<Run['searchRefusal']> {
+  async refusal(block: CidText, options: AbortOptions): Promise<Run['searchRefusal']> {
     const { self, others, isConnected, adminRecords, policy, clock } = this.#deps
     // Without a membership, only the pinset tells which absent or untrusted peers matter.
     if (policy.findsPeersByMetrics) this.#scan ??= this.#startScan()
     const scan = this.#scan
-    const scannedAt = scan ? await unlessAborted(scan.finishedAt, signal) : 0
+    const scannedAt = scan ? await unlessAborted(scan.finishedAt, options.signal) : 0
     const trusted = [...others(), ...(policy.sync.offlinePeers?.() ?? [])].filter((peer) => !policy.distrusts(peer))
     const uploads = new Map(scan?.uploads)
     const everywhere = uploads.get(EVERYONE)
@@ -72,20 +73,20 @@ export class UploadHolders {
     const holders = [...uploads.keys()].filter((id) => id !== EVERYONE && id !== self && !adminRecords.isRetired(id))
     const members = trusted.filter((peer) => policy.membershipOf(peer) === 'member' || isConnected(peer))
     const refusals = await Promise.all(
-      [...new Set([...members, ...holders])].map((peer) => this.#ask(peer, block, uploads.get(peer), signal)),
+      [...new Set([...members, ...holders])].map((peer) => this.#ask(peer, block, uploads.get(peer), options)),
     )
-    signal?.throwIfAborted()
+    options.signal?.throwIfAborted()
     const refusal = refusals.find(Boolean)
     if (refusal && holders.length > 0 && this.#scan === scan && clock.monotonic() - scannedAt >= RESCAN_MS)
       this.#scan = undefined
     return refusal
   }
 
-  async #ask(peer: PeerId, block: CidText, upload: CidText | undefined, signal?: AbortSignal) {
+  async #ask(peer: PeerId, block: CidText, upload: CidText | undefined, options: AbortOptions) {
     const { remote, policy, clock } = this.#deps
     try {
       // There is no fallback for Go peers: their status of a pin says nothing about the blocks inside another.
-      const [holding] = await within(clock, ASK_MS, { signal }, (to) => remote.holdings(peer, [block], to))
+      const [holding] = await within(clock, ASK_MS, options, (to) => remote.holdings(peer, [block], to))
       if (holding === HOLDINGS.indexOf('none')) return undefined
       return { cause: `peer ${peer} has block ${block}`, fix: 'check the connection to its IPFS node' }
     } catch (err) {

@@ -58,7 +58,7 @@ export class SearchPolicy {
         cause: 'the content may be an upload, whose CID must not leave the cluster',
         fix: `${restore}. ${override}`,
       }
-    const refusal = await this.holders.refusal(block, signal)
+    const refusal = await this.holders.refusal(block, { signal })
     return refusal && { cause: refusal.cause, fix: `${refusal.fix}. ${override}` }
   }
 
