@@ -10,6 +10,16 @@ await bundleProgram({
   // configured to use it.
   external: ['classic-level', 'koffi', 'sodium-native'],
   separate: ['../../packages/pinset/src/import-thread.ts', '../../packages/cli/src/oclif-plugins.ts'],
+  separatePackages: [
+    // Fastify loads these for JSON schemas, `inject()` and its own logger.
+    '@fastify/ajv-compiler',
+    '@fastify/fast-json-stringify-compiler',
+    'light-my-request',
+    'pino',
+    // These serve optional features: metrics and the header of a denylist.
+    'prom-client',
+    'yaml',
+  ],
 })
 // Place the dashboard's files next to the bundle, where the program looks for them.
 const page = 'dist/page'

@@ -1,6 +1,8 @@
 import { copyFile, rm, writeFile } from 'node:fs/promises'
+import { createRequire } from 'node:module'
 import { basename, dirname, join, resolve } from 'node:path'
 import { type BuildOptions, build, type Plugin } from 'esbuild'
+import { dhtPrefixes } from './dht-prefixes.ts'
 import { writeNotices } from './notices.ts'
 
 export interface BundleOptions {
@@ -15,6 +17,11 @@ export interface BundleOptions {
    * modules that should not be read from disk until they are used.
    */
   separate?: readonly string[]
+  /**
+   * CommonJS packages to emit as separate files, each with its own copy of its dependencies. Use this for large packages
+   * that are rarely loaded: V8 keeps the whole source of the program in memory, including the code that never runs.
+   */
+  separatePackages?: readonly string[]
 }
 
 const IMPORT_META_URL = 'const importMetaUrl=require("node:url").pathToFileURL(__filename).href;'
@@ -32,12 +39,34 @@ const separateModules = (files: readonly string[]): Plugin => ({
   },
 })
 
+/** Redirects the imports of the named packages to separate files, and adds each file's entry module to `entries`. */
+const redirectPackages = (names: readonly string[], entries: Map<string, string>): Plugin => ({
+  name: 'separate-packages',
+  setup(builder) {
+    builder.onResolve({ filter: /^[^.]/ }, ({ path, importer }) => {
+      if (!names.includes(path)) return undefined
+      const name = nameOf(path)
+      const entry = createRequire(importer).resolve(path)
+      const known = entries.get(name) ?? entry
+      if (known !== entry) throw new Error(`${name} cannot hold both ${known} and ${entry}: use one version of ${path}`)
+      entries.set(name, entry)
+      return { path: `./${name}`, external: true }
+    })
+  },
+})
+
 /**
  * Bundles a command-line program and its workspace sources into one minified CommonJS file. CommonJS starts fastest
  * with a code cache. Dynamically imported modules are included in the bundle, but only evaluated on demand. The modules
- * listed in `separate` get their own files instead.
+ * listed in `separate` and `separatePackages` get their own files instead.
  */
-export async function bundleProgram({ entry, folder, external = [], separate = [] }: BundleOptions): Promise<void> {
+export async function bundleProgram({
+  entry,
+  folder,
+  external = [],
+  separate = [],
+  separatePackages = [],
+}: BundleOptions): Promise<void> {
   // Delete old code caches. V8 could mistake a stale cache for a valid one, because it only compares the length of the
   // source.
   for (const name of ['program', 'daemon']) await rm(join(folder, `${name}.${process.arch}.cache`), { force: true })
@@ -65,18 +94,20 @@ export async function bundleProgram({ entry, folder, external = [], separate = [
     plugins: [separateModules(separate)],
     logLevel: 'warning',
   } satisfies BuildOptions
+  const entries = new Map(separate.map((file) => [nameOf(file), file]))
   const program = await build({
     ...options,
+    plugins: [...options.plugins, redirectPackages(separatePackages, entries), dhtPrefixes(folder)],
     entryPoints: [entry],
     outfile: join(folder, 'program.cjs'),
     // `loader.cjs` calls the program as a function.
     banner: { js: `(function(exports,require,module,__filename,__dirname){${IMPORT_META_URL}` },
     footer: { js: '})' },
   })
-  // The modules in `separate` are loaded without a code cache, so they can keep using `import()`.
+  // The separate files are loaded without a code cache, so they can keep using `import()`.
   const supported = { 'dynamic-import': true }
-  const others = separate.map((file) =>
-    build({ ...options, supported, entryPoints: [file], outfile: join(folder, nameOf(file)) }),
+  const others = [...entries].map(([name, file]) =>
+    build({ ...options, supported, entryPoints: [file], outfile: join(folder, name) }),
   )
   const inputs = [program, ...(await Promise.all(others))].flatMap(({ metafile }) => Object.keys(metafile.inputs))
   await writeNotices(inputs, folder)
