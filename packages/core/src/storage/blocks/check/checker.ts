@@ -210,8 +210,7 @@ export class ReplicaChecker implements Startable {
     const { found, uncounted } = await this.#read(pin, options, resumable)
     const result = { ...found, verdict: await this.#judge(pin, found, options) }
     // Blocks that can be read may still be garbage to the node.
-    if (result.verdict === 'intact' && options.priority === 'handover')
-      await this.#deps.ipfs.expectStored(pin, { signal: options.signal })
+    if (result.verdict === 'intact' && options.priority === 'handover') await this.#deps.ipfs.expectStored(pin, options)
     // A resumed read has skipped blocks.
     if (result.verdict === 'intact' && !resumable?.from.length) remember(result)
     if (options.priority === 'scrub') await this.#budget.pace(uncounted, options)
