@@ -2,7 +2,6 @@ import { copyFile, rm, writeFile } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import { basename, dirname, join, resolve } from 'node:path'
 import { type BuildOptions, build, type Plugin } from 'esbuild'
-import { dhtPrefixes } from './dht-prefixes.ts'
 import { writeNotices } from './notices.ts'
 
 export interface BundleOptions {
@@ -97,7 +96,7 @@ export async function bundleProgram({
   const entries = new Map(separate.map((file) => [nameOf(file), file]))
   const program = await build({
     ...options,
-    plugins: [...options.plugins, redirectPackages(separatePackages, entries), dhtPrefixes(folder)],
+    plugins: [...options.plugins, redirectPackages(separatePackages, entries)],
     entryPoints: [entry],
     outfile: join(folder, 'program.cjs'),
     // `loader.cjs` calls the program as a function.
