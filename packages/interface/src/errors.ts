@@ -15,7 +15,7 @@ function missingContentText(asked: number | undefined): string {
   if (asked === undefined) return 'no reachable IPFS node seems to have the content'
   const why =
     asked === 0 ? 'is connected to no other node, so it had nobody to ask' : `only asks connected nodes (${asked})`
-  return `the embedded IPFS node ${why}. Name a node that has the content in --origins, or in ipfs_connector.embedded.peering`
+  return `the embedded IPFS node ${why}. Name a node that has the content in the --origins of pin add, or in ipfs_connector.embedded.peering`
 }
 
 /**
@@ -319,7 +319,7 @@ export const ERRORS: ErrorTable = {
   IPFS_NO_PROGRESS: {
     text: ({ cid, afterMs, asked, why }) =>
       `no block of ${cid} arrived for ${afterMs} ms: ${why ?? missingContentText(asked)}`,
-    fix: 'connect the IPFS daemon to a node that has the content (see --origins), or raise pin_timeout',
+    fix: 'connect the IPFS daemon to a node that has the content (see pin add --origins), or raise pin_timeout',
   },
   IPFS_NO_SPACE: {
     text: ({ cid, why }) => `no space left${cid && ` for ${cid}`}: ${why}`,
