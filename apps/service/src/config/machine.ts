@@ -81,14 +81,14 @@ function readProblem(file: string): ClusterError | undefined {
 export async function listenProblems(config: ServiceConfig): Promise<readonly ClusterError[]> {
   const problems: ClusterError[] = []
   for (const [key, listeners] of Map.groupBy(listenersOf(config), ({ key }) => key)) {
-    const isLibp2p = !listeners.some(isHttp) && !key.startsWith('observations.')
+    const isLibp2p = !listeners.some(isHttp) && !isMetrics(key)
     const all = listeners.map(({ address }) => address)
     const required = isLibp2p ? listenersAmong(all).required : all
     const failures = new Map<string, NodeJS.ErrnoException>()
     for (const address of required) {
       const { host, port } = endpointOf(address)
       // Any port shows whether the host is this machine. Only a privileged one has to be tried itself.
-      const err = await bindError({ host, port: port < FIRST_UNPRIVILEGED_PORT ? port : 0 })
+      const err = await bindError(key, { host, port: port < FIRST_UNPRIVILEGED_PORT ? port : 0 })
       if (err !== undefined && err.code !== 'EADDRINUSE') failures.set(address, err)
     }
     if (isLibp2p && lacksOnlyIpv6(required, failures)) continue
@@ -103,6 +103,7 @@ export async function listenProblems(config: ServiceConfig): Promise<readonly Cl
 }
 
 const FIRST_UNPRIVILEGED_PORT = 1024
+const isMetrics = (key: string): boolean => key.startsWith('observations.')
 
 /** A libp2p host starts if all of its IPv4 addresses work and none of its IPv6 addresses does. */
 function lacksOnlyIpv6(addresses: readonly string[], failures: ReadonlyMap<string, unknown>): boolean {
@@ -139,9 +140,11 @@ export function endpointOf(address: string): Endpoint {
 }
 
 /** Listens for a moment, and returns the error if that fails. */
-export const bindError = ({ host, port }: Endpoint): Promise<NodeJS.ErrnoException | undefined> =>
+export const bindError = (key: string, { host, port }: Endpoint): Promise<NodeJS.ErrnoException | undefined> =>
   new Promise((resolve) => {
     const server = createServer()
     server.once('error', resolve)
-    server.listen({ host, port, ipv6Only: host.includes(':') }, () => server.close(() => resolve(undefined)))
+    // The metrics endpoint is dual-stack, so it can also listen on an IPv4-mapped address.
+    const ipv6Only = host.includes(':') && !isMetrics(key)
+    server.listen({ host, port, ipv6Only }, () => server.close(() => resolve(undefined)))
   })

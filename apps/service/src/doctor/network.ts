@@ -23,7 +23,7 @@ const NO_IPV6 = new Set<string | undefined>(['EADDRNOTAVAIL', 'EAFNOSUPPORT'])
 
 async function checkPort({ key, address }: Listener): Promise<Finding> {
   const { host, port } = endpointOf(address)
-  const problem = await bindError({ host, port })
+  const problem = await bindError(key, { host, port })
   if (problem === undefined) return pass('port', `${address} is free (${key})`)
   if (host === '::' && NO_IPV6.has(problem.code))
     return pass('port', `${address} is not used: IPv6 is unavailable (${key})`)

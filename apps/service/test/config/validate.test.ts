@@ -101,6 +101,11 @@ it('both accept valid settings, and ignore those of components that do not run',
   expect(await failuresOf(sessionWith(changes, { OTEL_TRACES_SAMPLER: 'xray' }))).toEqual([])
 })
 
+it('both accept an IPv4-mapped address for the metrics', async () => {
+  const metrics = { enable_stats: true, prometheus_endpoint: '/ip6/::ffff:127.0.0.1/tcp/0' }
+  expect(await failuresOf(sessionWith({ 'observations.metrics': metrics }))).toEqual([])
+})
+
 it('`config check` warns about a missing identity, and then only warns about this machine', async () => {
   const session = sessionWith({ 'cluster.listen_multiaddress': FOREIGN })
   rmSync(join(session.folder, 'identity.json'))
