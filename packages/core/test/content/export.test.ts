@@ -103,7 +103,7 @@ it('writes a tar that the tar program extracts, with shards, symlinks and any na
   expect(readFileSync(`${cwd}/${root}/${long}`, 'utf8')).toBe('23')
 })
 
-it('lists a directory without the content of its files', async () => {
+it('lists a directory, or a file in it, without the content of the files', async () => {
   const [small, part] = [leaf('small'), leaf('ab')]
   const Links = [
     { Name: 'large', Hash: file(2, part, part), Tsize: 100 },
@@ -114,6 +114,9 @@ it('lists a directory without the content of its files', async () => {
   expect((await Array.fromAsync(entriesAt(deps, `/ipfs/${root}`))).flat()).toMatchObject([
     { name: 'large', size: 4n, isFolder: false },
     { name: 'small', size: 5n, isFolder: false, cid: small.toString() },
+  ])
+  expect(await Array.fromAsync(entriesAt(deps, `/ipfs/${root}/small`))).toEqual([
+    [{ name: 'small', size: 5n, isFolder: false, cid: small.toString() }],
   ])
 })
 

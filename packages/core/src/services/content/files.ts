@@ -59,7 +59,8 @@ function asIpfsFailure(cause: unknown): never {
 
 export async function dagAt(deps: FilesDeps, path: string, options: AbortOptions = {}): Promise<ContentDag> {
   try {
-    const { name, blocks, block, readBlock } = await open(deps, path, options)
+    const { name, blocks, readTarget, readBlock } = await open(deps, path, options)
+    const block = await readTarget()
     const stream = (write: (get: GetBlock) => AsyncIterable<Uint8Array>) =>
       withPathInErrors(path, download(deps, readBlock, write, options))
     const root = nodeOf(block)
@@ -98,7 +99,7 @@ async function* download(
   }
 }
 
-/** Resolves a path, and reads the block that it leads to. `blocks` are those on the way. */
+/** Resolves a path. `blocks` are those on the way. */
 async function open({ reader, pinset, ipfs }: FilesDeps, path: string, options: AbortOptions) {
   const immutable = path.split('/')[1] === 'ipns' ? `/ipfs/${await ipfs.resolve(path, options)}` : path
   const root = parseCid(immutable.split('/').slice(2).find(Boolean) ?? '')
@@ -106,7 +107,7 @@ async function open({ reader, pinset, ipfs }: FilesDeps, path: string, options: 
   const get: GetBlock = (cid) => readBlock(cid, { signal: options.signal, priority: Priority.small })
   const { cid, name, blocks, isInside } = await resolvePath(get, immutable, options)
   if (isInside) throw new ClusterError('PATH_NOT_FOUND', { path })
-  return { name, blocks, block: { cid, bytes: await get(cid) }, readBlock }
+  return { cid, name, blocks, readTarget: async () => ({ cid, bytes: await get(cid) }), readBlock }
 }
 
 /** Lists the directory at a path. For a file, the only entry is the file itself. */
@@ -121,21 +122,27 @@ async function* list(deps: FilesDeps, path: string, options: AbortOptions): Asyn
     cid: block.cid.toString(),
     ...(await statOf(block, options)),
   })
-  const own = await entryOf(found.name, found.block)
+  const parent = found.blocks.at(-1)
+  const ownLink = parent && nodeOf(parent).links.find(({ Hash }) => found.cid.equals(Hash))
+  const file = rawEntry(found.name, found.cid, ownLink?.Tsize)
+  if (file !== undefined) {
+    yield [file]
+    return
+  }
+  const target = await found.readTarget()
+  const own = await entryOf(found.name, target)
   if (!own.isFolder) {
     yield [own]
     return
   }
   let links: DirectoryLink[] = []
   const stat = async ({ cid, name, size }: DirectoryLink): Promise<ContentEntry> => {
-    // A raw block is a file, and its link has its size, unless the link omits that optional field.
-    if (cid.code === raw.code && size > 0)
-      return { name: name.toString(), cid: cid.toString(), size: BigInt(size), isFolder: false }
     // Only the root block tells a dag-pb file from a directory.
-    const entry = await entryOf(name.toString(), { cid, bytes: await get(cid) })
+    const entry =
+      rawEntry(name.toString(), cid, size) ?? (await entryOf(name.toString(), { cid, bytes: await get(cid) }))
     return entry.isFolder ? { ...entry, size: BigInt(size) } : entry
   }
-  for await (const link of directoryEntries(get, nodeOf(found.block))) {
+  for await (const link of directoryEntries(get, nodeOf(target))) {
     links.push(link)
     if (links.length < CHUNK) continue
     yield await Promise.all(links.map(stat))
@@ -143,6 +150,10 @@ async function* list(deps: FilesDeps, path: string, options: AbortOptions): Asyn
   }
   if (links.length > 0) yield await Promise.all(links.map(stat))
 }
+
+/** A raw block is a file, and its link has its size, unless the link omits that optional field. */
+const rawEntry = (name: string, cid: CID, size = 0): ContentEntry | undefined =>
+  cid.code === raw.code && size > 0 ? { name, cid: cid.toString(), size: BigInt(size), isFolder: false } : undefined
 
 async function* withPathInErrors<T>(path: string, items: AsyncIterable<T>): AsyncIterable<T> {
   try {
