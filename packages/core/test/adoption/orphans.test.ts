@@ -1,6 +1,10 @@
 import { type CidText, pinOf } from '@cluster/interface'
-import { expect, it, onTestFinished } from 'vitest'
+import { MemoryLogger, VirtualClock } from '@cluster/testkit'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { defaultHistorySettings } from '../../src/common/settings/history.ts'
 import type { AdoptionStage, AdoptionStore } from '../../src/storage/adoption/store.ts'
+import { History } from '../../src/storage/history/history.ts'
+import { memoryHistoryStores } from '../../src/storage/history/stores.ts'
 import { Peers } from '../history/peers.ts'
 import { cidOf } from '../support/cids.ts'
 import { World } from '../support/world.ts'
@@ -88,14 +92,41 @@ it('takes no pin for an orphan whose unpin was still pending at the restart', as
   expect(peers.ipfs(0).pinned.has(cid)).toBe(false)
 })
 
-it('keeps and reports a pin that the store of a crdt peer has lost', async () => {
+it('keeps the record of an unpin beyond history_retention until IPFS has carried it out', async () => {
+  const peers = await Peers.start(1, { retentionMs: 1_000, gracePeriodMs: 0 })
+  await peers.run(peers.at(0).cluster.pin(pinOf(cid)))
+  await peers.pass(1_000)
+  const failing = vi.spyOn(peers.ipfs(0), 'unpin').mockRejectedValue(new Error('busy'))
+  await peers.run(peers.at(0).cluster.unpin(cid))
+  await peers.pass(62_000)
+  await peers.disks[0]?.ledger.set(cid, 'held')
+  failing.mockRestore()
+  expect(await giveOrphan(peers, 0, 'done')).toEqual([])
+  expect(peers.ipfs(0).pinned.has(cid)).toBe(false)
+})
+
+/** The history of a crdt peer that has rebuilt its pinset without replaying the changes. */
+async function historyWithGap() {
+  const stores = memoryHistoryStores()
+  const [clock, logger] = [new VirtualClock(), new MemoryLogger()]
+  const history = await History.open({ stores, settings: defaultHistorySettings, clock, logger })
+  history.skipped(1, 30_000)
+  await history.close()
+  return stores
+}
+
+it.each([
+  { mark: 'held', isRebuilt: false },
+  { mark: 'started', isRebuilt: false },
+  { mark: 'held', isRebuilt: true },
+] as const)('keeps and reports a pin that the store of a crdt peer has lost (%o)', async ({ mark, isRebuilt }) => {
   const { adoption, saved } = storeAt('done')
   const world = await World.start(1, {}, [], {
     isLeaderless: true,
     async prepare({ ipfs, ledger }) {
       await ipfs.pin(pinOf(cid))
-      await ledger.set(cid, 'held')
-      return { adoption }
+      await ledger.set(cid, mark)
+      return { adoption, history: isRebuilt ? await historyWithGap() : memoryHistoryStores() }
     },
   })
   onTestFinished(() => world.stop())

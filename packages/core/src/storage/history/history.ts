@@ -301,7 +301,7 @@ export class History implements StateJournal {
   }
 
   /** Drops the oldest entries that exceed the limits. Returns how many were dropped early because of the size limit. */
-  async prune(now: number, options: AbortOptions): Promise<number> {
+  async prune(now: number, isPending: (cid: CidText) => Promise<boolean>, options: AbortOptions): Promise<number> {
     const { retentionMs, gracePeriodMs, maxBytes } = this.#deps.settings
     const meta = this.#meta
     let early = 0
@@ -309,8 +309,10 @@ export class History implements StateJournal {
     for await (const chunk of this.entries(options)) {
       for (const entry of chunk) {
         const isOld = entry.recordedAt + Math.max(retentionMs, gracePeriodMs) <= now
+        // Without its entry, a pending unpin would be taken for a lost pin at the next start.
+        const isNeeded = !isOld || (entry.change === 'unpin' && (await isPending(formerPin(entry).cid)))
         // A group of single commands is never marked as truncated, so its entries are dropped together.
-        if (!isOld && meta.bytes <= maxBytes && entry.operation.id !== dropped) return this.flush().then(() => early)
+        if (isNeeded && meta.bytes <= maxBytes && entry.operation.id !== dropped) return this.flush().then(() => early)
         early += Number(!isOld && meta.bytes > maxBytes)
         this.#unwritten.set(entry.index, undefined)
         meta.bytes = Math.max(meta.bytes - encodeEntry(entry).length, 0)

@@ -59,7 +59,7 @@ export class HistoryMaintenance implements Startable {
         await tracker.released.unpin(cids)
       }
     }
-    const dropped = await history.prune(now, options)
+    const dropped = await history.prune(now, (cid) => tracker.released.isPending(cid), options)
     if (dropped > 0)
       logger.warn(
         'the undo history is full and is dropping entries before history_retention has passed: raise history_max_bytes',

@@ -2,6 +2,7 @@ import type { AbortOptions, CidText, Clock, Timer } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
 import { pinnedHere } from '../../common/pinned-here.ts'
 import type { TrackerDeps } from './deps.ts'
+import { isPin } from './ledger.ts'
 import { OVERFLOW_TEXT } from './overflow.ts'
 import { type CompareDeps, claimWanted, compare, type Difference } from './sweep.ts'
 
@@ -11,7 +12,8 @@ type Against = 'ledger' | 'ipfs'
 /** How often to check whether the queue has room for the overflow. */
 const ROOM_CHECK_MS = 1_000
 
-type Deps = CompareDeps & Pick<TrackerDeps, 'removedCids' | 'onOrphan'> & { readonly clock: Clock }
+type Deps = CompareDeps &
+  Pick<TrackerDeps, 'removedCids' | 'onOrphan' | 'isRebuilt' | 'grace'> & { readonly clock: Clock }
 
 /**
  * Finds the work that has no operation: after a start, a snapshot, an outage of IPFS or an overflow of the queue, and on
@@ -109,6 +111,7 @@ export class Comparison {
     const disownIfLost = this.#lossCheck(options)
     operations.on('pinned', onPinned)
     try {
+      if (!this.#hasEverFinished && this.#deps.isRebuilt?.()) await this.#checkLedger(disownIfLost, options)
       for await (const difference of compare(this.#deps, { ...options, verify, hasNewClaims: this.#hasNewClaims })) {
         const { cid, pin, isDamaged } = difference
         if (pin === undefined && !this.#hasEverFinished && (await disownIfLost(cid))) continue
@@ -143,11 +146,20 @@ export class Comparison {
       if ((await removed)?.has(cid) !== false) return false
       await onOrphan?.()
       const entry = await ledger.get(cid)
-      // Either of these means that an unpin may already be under way.
-      if (entry?.state === 'requested' || operations.has(cid)) return false
+      // A claim may stand for no pin at all. With an operation, an unpin may already be under way.
+      if ((entry?.state === 'requested' && entry.isAdopted) || operations.has(cid)) return false
       await ledger.forget(cid)
       return true
     }
+  }
+
+  /** `compare` skips the pins that have left the pinset while the history has a gap, as it has after a rebuild. */
+  async #checkLedger(disownIfLost: (cid: CidText) => Promise<boolean>, options: AbortOptions): Promise<void> {
+    const { ledger, state, grace, ipfs } = this.#deps
+    if (ipfs.keepsPins) return
+    for await (const chunk of ledger.list(isPin, options))
+      for (const [cid] of chunk)
+        if ((await state.get(cid)) === undefined && grace.formerPin(cid) === undefined) await disownIfLost(cid)
   }
 
   /** A comparison reads the whole pinset, so it is worthwhile only once half of a queue is free. */

@@ -19,6 +19,8 @@ export interface TrackerDeps {
   readonly grace: GracePeriods
   /** The CIDs that were removed on purpose. Resolves to undefined if other peers vouch for the pinset. */
   readonly removedCids?: (options: AbortOptions) => Promise<{ has(cid: CidText): boolean } | undefined>
+  /** Whether a rebuild of the pinset has left a gap in the history that no other peer can fill. */
+  readonly isRebuilt?: () => boolean
   /** Called for a pin that the pinset has lost, before it leaves the ledger. */
   readonly onOrphan?: () => Promise<void>
   readonly needs: PinNeeds

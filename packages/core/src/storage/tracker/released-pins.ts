@@ -38,6 +38,12 @@ export class ReleasedPins {
     return isPin(await this.#deps.ledger.get(cid))
   }
 
+  /** Whether a CID has left the pinset, and has yet to be unpinned in IPFS. */
+  async isPending(cid: CidText): Promise<boolean> {
+    const { ipfs, state } = this.#deps
+    return !ipfs.keepsPins && (await this.isInIpfs(cid)) && (await state.get(cid)) === undefined
+  }
+
   /** Yields the CIDs that the cluster has pinned in IPFS but that are not in the pinset. */
   async *unwanted(options: AbortOptions): AsyncGenerator<CidText> {
     const { ledger, state } = this.#deps
