@@ -83,7 +83,6 @@ function wireTracker(ports: PeerPorts, config: PeerSettings, earlier: ReturnType
     removedCids: async (options) => (mayHaveLostWrites() ? removedCids(earlier, options) : undefined),
     // A gap from index 0 means that the history itself is lost, which `fillGap` handles.
     isRebuilt: () => !policy.needsQuorum && (earlier.history.gap?.after ?? 0) > 0,
-    onOrphan: async (): Promise<void> => adoption?.expectOrphans(),
     sources: {
       members: holders.members,
       holdings: holders.holdings,

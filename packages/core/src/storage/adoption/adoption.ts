@@ -15,6 +15,7 @@ import { isIpfsUnreachable } from '../../common/ipfs-unreachable.ts'
 import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
 import { hasRoot, isRootPinned } from '../tracker/ipfs-pins.ts'
 import { isPin, Ledger } from '../tracker/ledger.ts'
+import type { StatePinTracker } from '../tracker/pin-tracker.ts'
 import { claimWanted } from '../tracker/sweep.ts'
 import { type AdoptDeps, type AdoptOptions, adopt } from './adopt.ts'
 import { withdrawClaims } from './claims.ts'
@@ -39,7 +40,7 @@ export interface AdoptionDeps extends AdoptDeps, HistoryDeps {
       id(options?: AbortOptions): Promise<{ id: PeerId | undefined }>
     }
   readonly remote: HistoryDeps['remote'] & Pick<RemotePeers, 'id'>
-  readonly tracker: { readonly hasCompared: boolean; verify(options: AbortOptions): Promise<void> }
+  readonly tracker: Pick<StatePinTracker, 'hasCompared' | 'verify' | 'onOrphan'>
   readonly isOnlyMember?: () => boolean
   readonly logger: Logger
 }
@@ -75,6 +76,7 @@ export class Adoption implements Startable, Orphans {
 
   constructor(deps: AdoptionDeps) {
     this.#deps = deps
+    deps.tracker.onOrphan(() => this.#expectOrphans())
   }
 
   async start(): Promise<void> {
@@ -98,7 +100,7 @@ export class Adoption implements Startable, Orphans {
   }
 
   /** Makes sure that a scan follows the tracker's first comparison, which has found an orphan. */
-  async expectOrphans(): Promise<void> {
+  async #expectOrphans(): Promise<void> {
     if (!this.#isSkipped) return
     this.#isSkipped = false
     this.#scanned = Promise.withResolvers()

@@ -12,14 +12,14 @@ type Against = 'ledger' | 'ipfs'
 /** How often to check whether the queue has room for the overflow. */
 const ROOM_CHECK_MS = 1_000
 
-type Deps = CompareDeps &
-  Pick<TrackerDeps, 'removedCids' | 'onOrphan' | 'isRebuilt' | 'grace'> & { readonly clock: Clock }
+type Deps = CompareDeps & Pick<TrackerDeps, 'removedCids' | 'isRebuilt' | 'grace'> & { readonly clock: Clock }
 
 /**
  * Finds the work that has no operation: after a start, a snapshot, an outage of IPFS or an overflow of the queue, and on
  * request.
  */
 export class Comparison {
+  readonly orphanListeners: (() => Promise<void>)[] = []
   readonly #deps: Deps
   /** Set if Go has run here since the last start, and may have made unnamed pins in place of those in the ledger. */
   readonly #followsGo: boolean
@@ -139,12 +139,12 @@ export class Comparison {
    * returned function makes such a pin an orphan, which stays in IPFS, and returns whether it has done so.
    */
   #lossCheck(options: AbortOptions): (cid: CidText) => Promise<boolean> {
-    const { ledger, operations, removedCids, onOrphan } = this.#deps
+    const { ledger, operations, removedCids } = this.#deps
     let removed: ReturnType<NonNullable<typeof removedCids>> | undefined
     return async (cid) => {
       removed ??= removedCids?.(options)
       if ((await removed)?.has(cid) !== false) return false
-      await onOrphan?.()
+      for (const listener of this.orphanListeners) await listener()
       const entry = await ledger.get(cid)
       // A claim may stand for no pin at all. With an operation, an unpin may already be under way.
       if ((entry?.state === 'requested' && entry.isAdopted) || operations.has(cid)) return false

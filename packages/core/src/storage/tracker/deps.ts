@@ -21,8 +21,6 @@ export interface TrackerDeps {
   readonly removedCids?: (options: AbortOptions) => Promise<{ has(cid: CidText): boolean } | undefined>
   /** Whether a rebuild of the pinset has left a gap in the history that no other peer can fill. */
   readonly isRebuilt?: () => boolean
-  /** Called for a pin that the pinset has lost, before it leaves the ledger. */
-  readonly onOrphan?: () => Promise<void>
   readonly needs: PinNeeds
   readonly sources: Sources
   /** Says why IPFS must not search the network for a pin. Without it, no search is allowed. */
