@@ -9,10 +9,11 @@ it("a peer with a corrupt voters.json takes the cluster's limit, and does not im
   const settings = { maxVoters: 3 }
   await a.start()
   await b.start({ bootstrap: [a.address], settings })
-  await b.stop()
+  // A new leader asks the members at once. A running one can miss a quick restart, and ask only after 30 seconds.
+  await Promise.all([a.stop(), b.stop()])
   const file = join(b.folder, 'raft/voters.json')
   writeFileSync(file, '{')
-  await b.start({ settings })
+  await Promise.all([a.start(), b.start({ settings })])
   expect(b.logged).toMatch(/voters\.json is corrupt.*Fix: none needed/)
   await eventually(() => readFileSync(file, 'utf8').includes('"maxVoters":5'))
   await b.pin('after')
