@@ -29,7 +29,7 @@ const operation = z.object({
   blockRate: orNone(z.number()),
   lastProgressAt: orNone(time),
   stalled: z.boolean(),
-  stall: z.object({ cause: z.string(), fix: z.string() }).optional(),
+  stall: orNone(z.object({ cause: z.string(), fix: z.string() })).optional(),
   lastError: z.string(),
   // A newer peer may send error codes that this release does not know.
   lastErrorCode: orNone(z.string()).transform((code) => (code !== undefined && isErrorCode(code) ? code : undefined)),
