@@ -34,7 +34,7 @@ export type WithStorage = ReturnType<typeof wireStorage>
 
 function wireBlocks(ports: PeerPorts, earlier: WithMembership) {
   const { self, members, adminStates, capacity, ipfs } = earlier
-  const ledger = new Ledger(ports.ledger)
+  const ledger = new Ledger(ports.ledger, earlier.consensus.pinset)
   const verified = new VerifiedBlocks({ ...earlier, ipfs: ports.ipfs, store: ports.verified })
   const store = new BlockStore({
     ...earlier,

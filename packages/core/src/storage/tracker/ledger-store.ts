@@ -66,8 +66,13 @@ export interface PinLedger {
   get(cid: CidText): Promise<LedgerMark | undefined>
   /** False only if the CID certainly has no entry. Never throws. Without it, any CID may have one. */
   mayHave?(cid: CidText): boolean
-  /** Resolves once the entry is on disk. One in the state `pinned` is readable at once, but may be written later. */
-  set(cid: CidText, mark: LedgerMark): Promise<void>
+  /** Returns the last `requestIndex` that was set for the entry, or 0. */
+  requestIndex?(cid: CidText): number
+  /**
+   * Resolves once the entry is on disk. One in the state `pinned` is readable at once, but may be written later.
+   * `requestIndex` is the pinset's applied index at a pin request. Without it, the entry keeps the one that it has.
+   */
+  set(cid: CidText, mark: LedgerMark, requestIndex?: number): Promise<void>
   /** May resolve before the deletion is on disk. */
   delete(cid: CidText): Promise<void>
   /** Yields all entries in chunks, in the byte order of the CIDs, which is also the order of the pinset. */

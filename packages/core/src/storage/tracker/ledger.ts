@@ -1,4 +1,4 @@
-import type { AbortOptions, CidText, Pin } from '@cluster/interface'
+import type { AbortOptions, CidText, Pin, Pinset } from '@cluster/interface'
 import type { CompleteConnector } from '../../common/connector.ts'
 import type { TrackerConfig } from './config.ts'
 import { ENTRIES, type LedgerEntry, type LedgerMark, markOf, type PinLedger } from './ledger-store.ts'
@@ -35,6 +35,7 @@ export const mayBeRecursive = (entry: Entry, pin: Pick<Pin, 'maxDepth'> | undefi
  */
 export class Ledger {
   readonly #store: PinLedger
+  readonly #pinset: Pick<Pinset, 'appliedIndex'> | undefined
   /**
    * The CIDs that were found to have lost blocks since startup. A pin request that started before the loss was found
    * may still succeed, and must not mark the CID as intact.
@@ -42,8 +43,9 @@ export class Ledger {
   readonly #damaged = new Set<CidText>()
   #claimChanges = 0
 
-  constructor(store: PinLedger) {
+  constructor(store: PinLedger, pinset?: Pick<Pinset, 'appliedIndex'>) {
     this.#store = store
+    this.#pinset = pinset
   }
 
   get hasLost(): boolean {
@@ -57,6 +59,11 @@ export class Ledger {
   /** False only if the CID certainly has no entry. */
   mayHave(cid: CidText): boolean {
     return this.#store.mayHave?.(cid) ?? true
+  }
+
+  /** Whether IPFS was asked to pin the CID after the pinset had moved past `index`. */
+  isRequestedAfter(cid: CidText, index: number): boolean {
+    return (this.#store.requestIndex?.(cid) ?? 0) > index
   }
 
   /** Yields the entries that `includes` accepts, in the order of the pinset. Buffered entries are flushed first. */
@@ -172,9 +179,9 @@ export class Ledger {
     this.#damaged.delete(cid)
   }
 
-  set(cid: CidText, entry: Pick<LedgerEntry, 'state'> & Partial<LedgerEntry>): Promise<void> {
+  set(cid: CidText, entry: Pick<LedgerEntry, 'state'> & Partial<LedgerEntry>, requestIndex?: number): Promise<void> {
     const { state, isAdopted = false, isDirect = false, wasPinned = false } = entry
-    return this.#store.set(cid, markOf({ state, isAdopted, isDirect, wasPinned }))
+    return this.#store.set(cid, markOf({ state, isAdopted, isDirect, wasPinned }), requestIndex)
   }
 
   /** Reads the entry again if a claim has changed during the read, since the write would revert that change. */
@@ -190,7 +197,8 @@ export class Ledger {
     const intact = next === 'pinned' ? 'pinned' : 'requested'
     const state = isDamaged(before) || this.#damaged.has(cid) ? 'damaged' : intact
     const wasPinned = next === 'requested' && hadReplica(before)
-    return this.set(cid, { state, isAdopted: before?.isAdopted === true, isDirect, wasPinned })
+    const requestIndex = next === 'requested' ? this.#pinset?.appliedIndex() : undefined
+    return this.set(cid, { state, isAdopted: before?.isAdopted === true, isDirect, wasPinned }, requestIndex)
   }
 }
 

@@ -20,8 +20,9 @@ const WAITING_MAX = 500
 /** More than the pins of all batches that run at once. */
 const REQUESTED_MAX = 2_000
 /**
- * A CID's state is stored as its 1-based index in this list. The earliest releases know only the indexes 1 and 2, and
- * did not name their pins. Every release reads an unknown index as `started`.
+ * A CID's state is stored as one byte, its 1-based position in this list. The earliest releases know only 1 and 2, and
+ * did not name their pins. Every release reads an unknown byte as `started`. The request index follows in decimal;
+ * releases before 1.2.0 neither write nor read it.
  */
 const MARKS: readonly LedgerMark[] = [
   'started',
@@ -50,6 +51,11 @@ const LOST = 'LOST'
  */
 export const ADOPTION_FILE = 'ADOPTION'
 
+interface Stored {
+  readonly mark: LedgerMark
+  readonly requestIndex: number
+}
+
 /**
  * Stores the ledger of cluster-made pins in a LevelDB inside the pinset's directory. A new pinset therefore starts with
  * an empty ledger, which `storage/adoption/adoption.ts` fills. Confirmed pins and deletions are buffered and written in
@@ -63,7 +69,7 @@ export class LevelLedger implements PinLedger, Startable {
    */
   #opened: ClassicLevel<Uint8Array, Uint8Array> | undefined
   /** The entries that are not written yet. An undefined value stands for a deletion. */
-  readonly #buffer: WriteBuffer<LedgerMark | undefined>
+  readonly #buffer: WriteBuffer<Stored | undefined>
   /**
    * True after a failed write, until LevelDB has switched to a new log file. The current file may contain a torn
    * record.
@@ -71,7 +77,7 @@ export class LevelLedger implements PinLedger, Startable {
   #isTorn = false
   #hasLost = false
   /** Recent entries in the state `requested`. Each is read again when IPFS has answered, and LevelDB's lookups are slow. */
-  readonly #requested = new Map<CidText, LedgerMark>()
+  readonly #requested = new Map<CidText, Stored>()
 
   constructor(folder: string, { clock, logger }: { clock: Clock; logger: Logger }) {
     this.#folder = folder
@@ -81,7 +87,7 @@ export class LevelLedger implements PinLedger, Startable {
       logger,
       waitMs: WAIT_MS,
       max: WAITING_MAX,
-      write: (marks) => this.#write(marks),
+      write: (entries) => this.#write(entries),
     })
   }
 
@@ -137,7 +143,11 @@ export class LevelLedger implements PinLedger, Startable {
   }
 
   async get(cid: CidText): Promise<LedgerMark | undefined> {
-    return this.#read(cid)
+    return this.#read(cid)?.mark
+  }
+
+  requestIndex(cid: CidText): number {
+    return this.#read(cid)?.requestIndex ?? 0
   }
 
   mayHave(cid: CidText): boolean {
@@ -149,23 +159,24 @@ export class LevelLedger implements PinLedger, Startable {
     }
   }
 
-  #read(cid: CidText): LedgerMark | undefined {
+  #read(cid: CidText): Stored | undefined {
     if (this.#buffer.has(cid)) return this.#buffer.get(cid)
     const requested = this.#requested.get(cid)
     if (requested !== undefined) return requested
     // Read synchronously. For a small pin, a round trip through the thread pool would take longer than all the rest of
     // the work.
     const value = this.#level.getSync(cidToBytes(cid))
-    return value === undefined ? undefined : markAt(value[0])
+    return value && decode(value)
   }
 
-  set(cid: CidText, mark: LedgerMark): Promise<void> {
+  async set(cid: CidText, mark: LedgerMark, requestIndex?: number): Promise<void> {
     const { state } = ENTRIES[mark]
-    this.#buffer.put(cid, mark)
+    const stored = { mark, requestIndex: requestIndex ?? (state === 'temporary' ? 0 : this.requestIndex(cid)) }
+    this.#buffer.put(cid, stored)
     if (this.#requested.size >= REQUESTED_MAX) this.#requested.clear()
-    if (state === 'requested') this.#requested.set(cid, mark)
+    if (state === 'requested') this.#requested.set(cid, stored)
     else this.#requested.delete(cid)
-    return state === 'pinned' ? this.#buffer.room() : this.#buffer.flush()
+    await (state === 'pinned' ? this.#buffer.room() : this.#buffer.flush())
   }
 
   async delete(cid: CidText): Promise<void> {
@@ -197,12 +208,12 @@ export class LevelLedger implements PinLedger, Startable {
     }
   }
 
-  async #write(marks: ReadonlyMap<CidText, LedgerMark | undefined>): Promise<void> {
+  async #write(entries: ReadonlyMap<CidText, Stored | undefined>): Promise<void> {
     try {
       const batch = this.#level.batch()
-      for (const [cid, mark] of marks) {
-        if (mark === undefined) batch.del(cidToBytes(cid))
-        else batch.put(cidToBytes(cid), bytesOf(mark))
+      for (const [cid, stored] of entries) {
+        if (stored === undefined) batch.del(cidToBytes(cid))
+        else batch.put(cidToBytes(cid), encode(stored))
       }
       await batch.write()
       if (this.#isTorn) await this.#rotateLog()
@@ -230,8 +241,12 @@ export class LevelLedger implements PinLedger, Startable {
   }
 }
 
-const BYTES = new Map(MARKS.map((mark, i) => [mark, Buffer.from([i + 1])]))
-const bytesOf = (mark: LedgerMark): Uint8Array => BYTES.get(mark) ?? new Uint8Array()
 const markAt = (byte = 0): LedgerMark => MARKS[byte - 1] ?? 'started'
+const encode = ({ mark, requestIndex }: Stored): Uint8Array =>
+  Buffer.from(`${String.fromCharCode(MARKS.indexOf(mark) + 1)}${requestIndex}`, 'latin1')
+const decode = (value: Uint8Array): Stored => ({
+  mark: markAt(value[0]),
+  requestIndex: Number(String.fromCharCode(...value.subarray(1))),
+})
 const marksOf = (entries: readonly (readonly [Uint8Array, string])[]) =>
   entries.map(([key, value]) => [cidFromBytes(key), markAt(value.charCodeAt(0))] as const)

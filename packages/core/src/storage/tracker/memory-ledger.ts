@@ -7,6 +7,7 @@ import type { LedgerMark, PinLedger } from './ledger-store.ts'
  */
 export class MemoryLedger implements PinLedger, Startable {
   readonly marks = new Map<CidText, LedgerMark>()
+  readonly #requestIndexes = new Map<CidText, number>()
 
   async start(): Promise<void> {}
 
@@ -20,12 +21,18 @@ export class MemoryLedger implements PinLedger, Startable {
     return this.marks.has(cid)
   }
 
-  async set(cid: CidText, mark: LedgerMark): Promise<void> {
+  requestIndex(cid: CidText): number {
+    return this.#requestIndexes.get(cid) ?? 0
+  }
+
+  async set(cid: CidText, mark: LedgerMark, requestIndex?: number): Promise<void> {
     this.marks.set(cid, mark)
+    if (requestIndex !== undefined) this.#requestIndexes.set(cid, requestIndex)
   }
 
   async delete(cid: CidText): Promise<void> {
     this.marks.delete(cid)
+    this.#requestIndexes.delete(cid)
   }
 
   async *list(): AsyncIterable<readonly (readonly [CidText, LedgerMark])[]> {
