@@ -20,6 +20,7 @@ import { isOnlyRequested, type OwnChange, ownChangeOf } from '../../common/own-p
 import type { HistorySettings } from '../../common/settings/history.ts'
 import { bufferOf, decodeEntry, encodeEntry, entryKey, entryOf, formerPin, type StoredEntry } from './entry.ts'
 import { type GracePeriod, GracePeriodStore } from './grace-periods.ts'
+import { parseOperation } from './operation.ts'
 import type { HistoryStores } from './stores.ts'
 
 const META_KEY = Buffer.from('m')
@@ -180,7 +181,7 @@ export class History implements StateJournal {
     if (before === undefined || write.pin === undefined) this.#onEntersOrLeaves?.(cid, write.pin)
     // After a crash, raft may replay a log entry that is already recorded. Skip it: recording it again would restart
     // its grace period, which a purge may have ended in the meantime.
-    if (index <= meta.through && this.#level.getSync(entryKey(index)) !== undefined) return
+    if (index <= meta.through && this.#hasEntryFor(write)) return
     // On the first write, save the `through` index. Otherwise the history would be mistaken for a new one after a
     // restart.
     this.#isMetaChanged ||= meta.through === 0
@@ -192,6 +193,14 @@ export class History implements StateJournal {
     this.#put(entry)
     this.#recent.set(entry.operation.id, true)
     if (entry.change === 'unpin') this.#beginGrace(cid, entry)
+  }
+
+  /** An index alone does not identify a write: a crdt store that has lost its latest writes reuses their indexes. */
+  #hasEntryFor({ index, cid, operation }: PinWrite): boolean {
+    const value = this.#level.getSync(entryKey(index))
+    const entry = value && decodeEntry(entryKey(index), value)
+    if (entry === undefined || formerPin(entry).cid !== cid) return false
+    return (parseOperation(operation ?? '') ?? entry.operation).id === entry.operation.id
   }
 
   /**
