@@ -38,6 +38,8 @@ interface PinsetRules {
   logPeers(): { readonly members: readonly PeerId[]; readonly voters: readonly PeerId[] }
   /** Whether a peer may be the only one to have a write that it has acknowledged. */
   mayHaveUnsharedWrites(peer: PeerId): boolean
+  /** Whether this peer acknowledges writes that are only on its own disk, whatever the number of peers. */
+  readonly commitsAlone: boolean
   /** What a user can do while the pinsets of two peers differ. */
   readonly fixForDifferingPinsets: string
 }
@@ -134,6 +136,7 @@ function withLeader({ consensus, settings: { followerMode } }: PolicyDeps): Cons
     position: () => ({ index: consensus.pinset.appliedIndex() }),
     logPeers: () => ({ members: peers.storagePeers(), voters: peers.voters() }),
     mayHaveUnsharedWrites: () => false,
+    commitsAlone: false,
     fixForDifferingPinsets: 'wait a moment; with --consistent, the queried peer catches up first',
 
     membershipOf: (peer) => (peers.storagePeers().includes(peer) ? 'member' : 'non-member'),
@@ -183,6 +186,7 @@ function withoutLeader(deps: PolicyDeps, sync: PinsetSync): ConsensusPolicy {
     position: () => ({ index: 0, version: sync.version() }),
     logPeers: () => ({ members: [self], voters: [self] }),
     mayHaveUnsharedWrites: (peer) => peers.isTrusted(peer),
+    commitsAlone: !followerMode,
     fixForDifferingPinsets: 'wait until both peers are synced; if the difference stays, check `trusted_peers` on both',
 
     membershipOf: () => 'unknown',

@@ -1,13 +1,16 @@
-import { type CidText, pinOf } from '@cluster/interface'
+import { type CidText, IpfsPinStatus, pinOf } from '@cluster/interface'
+import { encodePinRecord } from '@cluster/pinset'
 import { MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { defaultHistorySettings } from '../../src/common/settings/history.ts'
 import type { AdoptionStage, AdoptionStore } from '../../src/storage/adoption/store.ts'
 import { History } from '../../src/storage/history/history.ts'
-import { memoryHistoryStores } from '../../src/storage/history/stores.ts'
+import { formatOperation } from '../../src/storage/history/operation.ts'
+import { type HistoryStores, memoryHistoryStores } from '../../src/storage/history/stores.ts'
+import { memoryStores } from '../../src/testing/index.ts'
 import { Peers } from '../history/peers.ts'
 import { cidOf } from '../support/cids.ts'
-import { World } from '../support/world.ts'
+import { type Peer, World } from '../support/world.ts'
 
 const cid = cidOf('orphan')
 
@@ -105,32 +108,94 @@ it('keeps the record of an unpin beyond history_retention until IPFS has carried
   expect(peers.ipfs(0).pinned.has(cid)).toBe(false)
 })
 
-/** The history of a crdt peer that has rebuilt its pinset without replaying the changes. */
-async function historyWithGap() {
+it('keeps a lost pin of a CID that was unpinned before', async () => {
+  const peers = await Peers.start(1)
+  const { cluster } = peers.at(0)
+  await peers.run(cluster.pin(pinOf(cid)))
+  await peers.run(cluster.unpin(cid))
+  await peers.pass(1_000)
+  await peers.stop(0)
+  const log = peers.disks[0]?.raft.image ?? {}
+  const oldCopy = structuredClone(log)
+  await peers.resume(0)
+  await peers.run(peers.at(0).cluster.pin(pinOf(cid)))
+  await peers.pass(1_000)
+  await peers.stop(0)
+  Object.assign(log, oldCopy)
+  const { adoption, saved } = storeAt('done')
+  Object.assign(peers.disks[0] ?? {}, { adoption, stateStores: memoryStores() })
+  await peers.resume(0)
+  await peers.pass(3_000)
+  expect(peers.ipfs(0).pinned.has(cid)).toBe(true)
+  expect(saved()).toEqual([cid])
+})
+
+const openHistory = (stores: HistoryStores) =>
+  History.open({ stores, settings: defaultHistorySettings, clock: new VirtualClock(), logger: new MemoryLogger() })
+
+/** A history with a gap that starts after `after`: at 0 if it is lost, and later if the pinset was rebuilt. */
+async function historyWithGap(after: number | undefined) {
   const stores = memoryHistoryStores()
-  const [clock, logger] = [new VirtualClock(), new MemoryLogger()]
-  const history = await History.open({ stores, settings: defaultHistorySettings, clock, logger })
-  history.skipped(1, 30_000)
+  const history = await openHistory(stores)
+  if (after !== undefined) history.skipped(after, 30_000)
   await history.close()
   return stores
 }
 
-it.each([
-  { mark: 'held', isRebuilt: false },
-  { mark: 'started', isRebuilt: false },
-  { mark: 'held', isRebuilt: true },
-] as const)('keeps and reports a pin that the store of a crdt peer has lost (%o)', async ({ mark, isRebuilt }) => {
+async function crdtPeer(prepare: (stores: Pick<Peer, 'ipfs' | 'ledger'>) => Promise<void>, gapAfter?: number) {
   const { adoption, saved } = storeAt('done')
   const world = await World.start(1, {}, [], {
     isLeaderless: true,
-    async prepare({ ipfs, ledger }) {
-      await ipfs.pin(pinOf(cid))
-      await ledger.set(cid, mark)
-      return { adoption, history: isRebuilt ? await historyWithGap() : memoryHistoryStores() }
-    },
+    prepare: (stores) => prepare(stores).then(async () => ({ adoption, history: await historyWithGap(gapAfter) })),
   })
   onTestFinished(() => world.stop())
+  return { world, saved }
+}
+
+it.each([
+  { mark: 'held', gapAfter: undefined, given: 'a confirmed entry' },
+  { mark: 'started', gapAfter: undefined, given: 'an unconfirmed entry' },
+  { mark: undefined, gapAfter: undefined, given: 'a ledger that has lost it too' },
+  { mark: 'held', gapAfter: 1, given: 'a rebuilt pinset' },
+  { mark: 'held', gapAfter: 0, given: 'a lost history' },
+] as const)('keeps and reports a pin that a crdt store has lost, given $given', async ({ mark, gapAfter }) => {
+  const { world, saved } = await crdtPeer(async ({ ipfs, ledger }) => {
+    await ipfs.pin(pinOf(cid))
+    if (mark !== undefined) await ledger.set(cid, mark)
+  }, gapAfter)
   await world.clock.advance(3_000)
   expect(world.first.ipfs.pinned.has(cid)).toBe(true)
   expect(saved()).toEqual([cid])
+})
+
+it('takes no pin for an orphan that is unpinned while IPFS lists it', async () => {
+  const listing = Promise.withResolvers<void>()
+  const { world, saved } = await crdtPeer(async ({ ipfs }) => {
+    Object.assign(ipfs, {
+      async *namedPins() {
+        await listing.promise
+        yield* [cid, cidOf('lost')].map((listed) => ({ cid: listed, status: IpfsPinStatus.recursive }))
+      },
+    })
+  })
+  await world.run(world.first.cluster.pin(pinOf(cid)))
+  await world.clock.advance(3_000)
+  await world.run(world.first.cluster.unpin(cid))
+  await world.clock.advance(1_000)
+  listing.resolve()
+  await world.clock.advance(1_000)
+  expect(saved()).toEqual([cidOf('lost')])
+})
+
+it('starts a grace period for a removal at an index that a lost write has used', async () => {
+  const history = await openHistory(memoryHistoryStores())
+  onTestFinished(() => history.close())
+  const remove = async (removed: CidText, id: string) => {
+    const operation = formatOperation({ id, command: 'rm', user: '', time: 0, hasGrace: true })
+    history.record({ index: 7, term: 0, cid: removed, operation }, encodePinRecord(pinOf(removed)))
+    await history.flush()
+  }
+  await remove(cidOf('lost'), '00000000000a')
+  await remove(cid, '00000000000b')
+  expect(history.isInGracePeriod(cid)).toBe(true)
 })

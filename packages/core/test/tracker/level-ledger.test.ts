@@ -54,6 +54,19 @@ describe('the ledger on LevelDB', () => {
     expect(ledger.mayHave(C)).toBe(true)
   })
 
+  it('keeps the index of the last pin request through later changes and a restart, until the entry is deleted', async () => {
+    await ledger.set(A, 'started', 2 ** 40)
+    await ledger.set(A, 'held')
+    await ledger.set(B, 'started', 5)
+    await ledger.delete(B)
+    await ledger.set(B, 'held')
+    await ledger.stop()
+    await ledger.start()
+    await ledger.set(A, 'damaged')
+    expect([A, B, C].map((cid) => ledger.requestIndex(cid))).toEqual([2 ** 40, 0, 0])
+    expect(await listed(ledger)).toEqual({ [A]: 'damaged', [B]: 'held' })
+  })
+
   it('reads the entries of releases that did not name their pins', async () => {
     const level = join(root, 'earlier')
     const before = new ClassicLevel<Uint8Array, Uint8Array>(level, { keyEncoding: 'view', valueEncoding: 'view' })
@@ -63,6 +76,7 @@ describe('the ledger on LevelDB', () => {
     const later = new LevelLedger(level, { clock, logger: new MemoryLogger() })
     await later.start()
     expect(await listed(later)).toEqual({ [A]: 'started', [B]: 'adopted' })
+    expect(later.requestIndex(A)).toBe(0)
     await later.stop()
   })
 

@@ -72,8 +72,8 @@ function wireTracker(ports: PeerPorts, config: PeerSettings, earlier: ReturnType
   })
   // Without a log, the other peers are unknown at the start.
   const isOnlyMember = () => !policy.startsUnsynced && others().length === 0
-  // Without a quorum, a write may be on this disk alone, and no other peer would bring it back.
-  const mayHaveLostWrites = () => isOnlyMember() || (!policy.needsQuorum && policy.mayWrite)
+  // The disk may have lost a write, or the directory may be an old copy, and no other peer would bring that write back.
+  const mayHaveLostWrites = () => policy.commitsAlone || isOnlyMember()
   const holders = sourcesOf(earlier)
   const search = new SearchPolicy(ungated)
   const ungatedTracker = new StatePinTracker(earlier.operations, {
@@ -81,8 +81,7 @@ function wireTracker(ports: PeerPorts, config: PeerSettings, earlier: ReturnType
     retention,
     search,
     removedCids: async (options) => (mayHaveLostWrites() ? removedCids(earlier, options) : undefined),
-    // A gap from index 0 means that the history itself is lost, which `fillGap` handles.
-    isRebuilt: () => !policy.needsQuorum && (earlier.history.gap?.after ?? 0) > 0,
+    hasLastingGap: () => policy.commitsAlone && earlier.history.gap !== undefined,
     sources: {
       members: holders.members,
       holdings: holders.holdings,
@@ -95,7 +94,7 @@ function wireTracker(ports: PeerPorts, config: PeerSettings, earlier: ReturnType
     ports.adoption &&
     new Adoption({
       ...ungated,
-      isOnlyMember,
+      mayHaveLostWrites,
       store: ports.adoption,
       ipfs: ports.ipfs,
       tracker: ungatedTracker,

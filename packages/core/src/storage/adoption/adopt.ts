@@ -4,9 +4,8 @@ import { yieldToEventLoop } from '@cluster/runtime'
 import type { CompleteConnector } from '../../common/connector.ts'
 import { pinnedHere } from '../../common/pinned-here.ts'
 import { type GoConfig, isGoPin } from '../tracker/go-pins.ts'
-import { hasPinRecord } from '../tracker/ipfs-pins.ts'
 import { isPin, Ledger } from '../tracker/ledger.ts'
-import type { FormerState } from './store.ts'
+import type { AdoptionStage, FormerState } from './store.ts'
 
 const PINS_PER_YIELD = 200
 
@@ -14,7 +13,7 @@ export interface AdoptDeps extends GoConfig {
   readonly self: PeerId
   readonly state: Pick<StateReader, 'get'>
   readonly ledger: Ledger
-  readonly ipfs: Pick<CompleteConnector, 'isShared' | 'ownerOf' | 'namedPins' | 'pinLs' | 'pinLsCid' | 'isEmbedded'>
+  readonly ipfs: Pick<CompleteConnector, 'isShared' | 'ownerOf' | 'namedPins' | 'pinLs' | 'pinLsCid'>
 }
 
 export interface AdoptOptions {
@@ -24,8 +23,7 @@ export interface AdoptOptions {
    * `state cleanup`. If so, a pin that has disappeared from the pinset since then was unpinned on purpose, not lost.
    */
   readonly isSameHistory: boolean
-  /** Whether this is the first scan for the current ledger. */
-  readonly isFirst: boolean
+  readonly stage: AdoptionStage
   readonly signal: AbortSignal
 }
 
@@ -54,20 +52,21 @@ export async function* adopt(
   deps: AdoptDeps,
   options: AdoptOptions,
 ): AsyncIterable<{ cid: CidText; disposition: Disposition }> {
-  const { self, state, ledger, ipfs } = deps
-  const { former, isSameHistory } = options
+  const { self, state, ledger } = deps
+  const { former, isSameHistory, stage } = options
+  // IPFS lists a snapshot, so the tracker may remove both a listed pin and its entry meanwhile.
+  using forgotten = ledger.watchForgotten()
   for await (const { cid, status, isAdopted } of candidates(deps, options)) {
     const pin = await state.get(cid)
     if (pin !== undefined && pinnedHere(pin, self)) continue
     let disposition: Disposition = 'orphan'
     if (accountsFor(pin, status)) disposition = 'retained'
     else if (isSameHistory && accountsFor(await former?.get(cid), status)) disposition = 'unpinned'
+    // A complete ledger adopts nothing: the pin may belong to a peer that shares the daemon, and is not known yet.
+    if (stage === 'done' && disposition !== 'orphan') continue
     // Skip CIDs that are already recorded. This is checked last, since the tracker may have recorded the CID meanwhile.
-    if ((await ledger.get(cid)) !== undefined) continue
+    if ((await ledger.get(cid)) !== undefined || forgotten.has(cid)) continue
     const isDirect = status === IpfsPinStatus.direct
-    // An embedded node lists a snapshot, so the tracker may have removed both the pin and its entry meanwhile.
-    const listed = { cid, maxDepth: isDirect ? 0 : 1 }
-    if (ipfs.isEmbedded && !(await hasPinRecord(ipfs, listed))) continue
     if (disposition !== 'orphan') await ledger.set(cid, { state: 'pinned', isAdopted, isDirect })
     yield { cid, disposition }
   }
@@ -85,7 +84,7 @@ const accountsFor = (pin: Pin | undefined, status: IpfsPinStatus): boolean =>
  * by an entry in this peer's old ledger. That ledger lists the IPFS pins that the peer had created before it was
  * removed or reset with `state cleanup`.
  */
-async function* candidates(deps: AdoptDeps, { former, isFirst, signal }: AdoptOptions): AsyncIterable<Candidate> {
+async function* candidates(deps: AdoptDeps, { former, stage, signal }: AdoptOptions): AsyncIterable<Candidate> {
   const { ipfs } = deps
   const named = new CidSet()
   let seen = 0
@@ -97,7 +96,7 @@ async function* candidates(deps: AdoptDeps, { former, isFirst, signal }: AdoptOp
       if (++seen % PINS_PER_YIELD === 0) await yieldToEventLoop()
     }
     if (former !== undefined && ipfs.isShared) yield* formerCandidates(deps, former, named, signal)
-    if (isFirst && deps.goStoppedAt !== undefined) yield* goCandidates(deps, named, signal)
+    if (stage === 'former' && deps.goStoppedAt !== undefined) yield* goCandidates(deps, named, signal)
   } finally {
     named.clear()
   }

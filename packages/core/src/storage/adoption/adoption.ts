@@ -40,8 +40,9 @@ export interface AdoptionDeps extends AdoptDeps, HistoryDeps {
       id(options?: AbortOptions): Promise<{ id: PeerId | undefined }>
     }
   readonly remote: HistoryDeps['remote'] & Pick<RemotePeers, 'id'>
-  readonly tracker: Pick<StatePinTracker, 'hasCompared' | 'verify' | 'onOrphan'>
-  readonly isOnlyMember?: () => boolean
+  readonly tracker: Pick<StatePinTracker, 'hasCompared' | 'verify'>
+  /** Whether the pinset may have lost a write that no other peer would bring back. */
+  readonly mayHaveLostWrites?: () => boolean
   readonly logger: Logger
 }
 
@@ -61,9 +62,7 @@ export class Adoption implements Startable, Orphans {
   readonly #orphans = new CidSet()
   /** Orphans that have entered the pinset, and that the saved list may still have. */
   readonly #repinned = new CidSet()
-  #scanned = Promise.withResolvers<void>()
-  /** Set if `start` has found no reason to scan IPFS. */
-  #isSkipped = false
+  readonly #scanned = Promise.withResolvers<void>()
   #due = Promise.withResolvers<void>()
   /** Set once orphans have been found. */
   #alert: Alert | undefined
@@ -76,36 +75,24 @@ export class Adoption implements Startable, Orphans {
 
   constructor(deps: AdoptionDeps) {
     this.#deps = deps
-    deps.tracker.onOrphan(() => this.#expectOrphans())
   }
 
   async start(): Promise<void> {
-    const { store, ledger, ipfs, isOnlyMember, logger } = this.#deps
+    const { store, ledger, ipfs, mayHaveLostWrites, logger } = this.#deps
     try {
       let stage = await store.stage()
       if (stage === undefined) {
         stage = ledger.hasLost || !(await ledger.isUnused()) ? 'named' : 'former'
         await store.setStage(stage)
       }
-      // The directory may be an old copy, and no other peer would bring back the pins that were added since.
-      // So may an embedded repository, in which nobody else would see the pins that were removed since.
-      if (stage === 'done' && (isOnlyMember?.() || ipfs.isEmbedded)) stage = 'named'
-      this.#isSkipped = stage === 'done'
-      if (this.#isSkipped) this.#scanned.resolve()
+      // An embedded repository may be an old copy, in which nobody else would see the pins that were removed since.
+      if (stage === 'done' && ipfs.isEmbedded) stage = 'named'
+      if (stage === 'done' && !mayHaveLostWrites?.()) this.#scanned.resolve()
       else this.#running = this.#run(stage)
       if (stage === 'former') await this.#inheritLeases()
     } catch (err) {
       logger.error('cannot scan IPFS for pins that this peer created earlier; will retry at the next start', { err })
     }
-  }
-
-  /** Makes sure that a scan follows the tracker's first comparison, which has found an orphan. */
-  async #expectOrphans(): Promise<void> {
-    if (!this.#isSkipped) return
-    this.#isSkipped = false
-    this.#scanned = Promise.withResolvers()
-    this.#running = this.#run('named')
-    await this.#deps.store.setStage('named')
   }
 
   async stop(): Promise<void> {
@@ -151,7 +138,7 @@ export class Adoption implements Startable, Orphans {
       }
     })
     let isFailing = false
-    for (let stage = first; stage !== 'done' && !signal.aborted; ) {
+    for (let stage = first; !signal.aborted; ) {
       try {
         // Wait until the tracker has compared the pinset with IPFS at startup. If this peer replaces a Go peer, the
         // tracker takes over that peer's IPFS pins, but only while the ledger is empty. The scan below would add
@@ -162,14 +149,15 @@ export class Adoption implements Startable, Orphans {
         stage = await this.#pass(stage, signal)
         this.#scanned.resolve()
         isFailing = false
-        if (stage !== 'done' && !signal.aborted) await this.#due.promise
+        if (stage === 'done') break
+        if (!signal.aborted) await this.#due.promise
       } catch (err) {
         if (!signal.aborted && !isFailing && !isIpfsUnreachable(err))
           logger.warn('cannot scan IPFS for pins that this peer created earlier; retrying', { err })
         isFailing = true
       }
       // Ignore the error: `pause` rejects only when this task is stopped, which also ends the loop.
-      if (stage !== 'done') await pause(clock, PASS_INTERVAL_MS, signal).catch(() => undefined)
+      await pause(clock, PASS_INTERVAL_MS, signal).catch(() => undefined)
     }
     unsubscribe()
     this.#orphans.clear()
@@ -185,7 +173,7 @@ export class Adoption implements Startable, Orphans {
     // A tracker that has started before the pinset arrived had nothing to claim.
     if (policy.startsUnsynced && stage === 'former' && !keepsUnnamedPins && goStoppedAt === undefined)
       await claimWanted({ ...this.#deps, config: {} }, { signal })
-    await withdrawClaims(this.#deps, { signal })
+    if (stage !== 'done') await withdrawClaims(this.#deps, { signal })
     let isSameHistory = false
     if (!(await this.#sharesIpfs(signal))) {
       await using former = stage === 'former' ? await store.openFormer() : undefined
@@ -193,7 +181,7 @@ export class Adoption implements Startable, Orphans {
         ? await doubtAbout(former, this.#deps, signal)
         : 'this peer has no record of them, and no former pinset to compare with'
       isSameHistory = doubt === undefined
-      const list = await store.saveOrphans(this.#adopt({ former, isSameHistory, isFirst: stage === 'former', signal }))
+      const list = await store.saveOrphans(this.#adopt({ former, isSameHistory, stage, signal }))
       if (list !== undefined)
         this.#warn(list, doubt ?? 'they are also missing from the pinset that this peer had before it rejoined')
     }

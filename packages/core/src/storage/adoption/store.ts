@@ -5,7 +5,7 @@ import type { PinLedger } from '../tracker/ledger-store.ts'
  * The stages of the scan that fills a new ledger of cluster-made pins with the pins that the cluster created earlier.
  * - `former`: the ledger is new. Cluster pins are recognized by their pin name in IPFS, or by the peer's former ledger.
  * - `named`: cluster pins are recognized only by name. The former ledger has been processed, or is out of date.
- * - `done`: the ledger has all of the cluster's pins.
+ * - `done`: the ledger has all of the cluster's pins. A scan only looks for orphans.
  */
 export const ADOPTION_STAGES = ['former', 'named', 'done'] as const
 export type AdoptionStage = (typeof ADOPTION_STAGES)[number]

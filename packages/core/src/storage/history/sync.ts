@@ -82,7 +82,9 @@ export async function fillGap(deps: UndoDeps, options: AbortOptions): Promise<bo
   const { voters } = policy.logPeers()
   const hasMajority = 2 * voters.filter((peer) => replied.has(peer)).length > voters.length
   if (isComplete && gap.after > 0) await keepUnexplained(deps, gap.through, DIVERGED, options)
-  if (!isComplete && hasMajority && gap.after === 0) await keepUnexplained(deps, gap.through, LOST, options)
+  // A peer that commits alone may have lost the pins too, so its tracker makes them orphans, which do not expire.
+  if (!isComplete && hasMajority && gap.after === 0 && !policy.commitsAlone)
+    await keepUnexplained(deps, gap.through, LOST, options)
   if (isComplete || hasMajority) await history.closeGap(gap.through, { isComplete, truncated })
   return history.gap === undefined
 }

@@ -12,14 +12,13 @@ type Against = 'ledger' | 'ipfs'
 /** How often to check whether the queue has room for the overflow. */
 const ROOM_CHECK_MS = 1_000
 
-type Deps = CompareDeps & Pick<TrackerDeps, 'removedCids' | 'isRebuilt' | 'grace'> & { readonly clock: Clock }
+type Deps = CompareDeps & Pick<TrackerDeps, 'removedCids' | 'hasLastingGap' | 'grace'> & { readonly clock: Clock }
 
 /**
  * Finds the work that has no operation: after a start, a snapshot, an outage of IPFS or an overflow of the queue, and on
  * request.
  */
 export class Comparison {
-  readonly orphanListeners: (() => Promise<void>)[] = []
   readonly #deps: Deps
   /** Set if Go has run here since the last start, and may have made unnamed pins in place of those in the ledger. */
   readonly #followsGo: boolean
@@ -111,7 +110,7 @@ export class Comparison {
     const disownIfLost = this.#lossCheck(options)
     operations.on('pinned', onPinned)
     try {
-      if (!this.#hasEverFinished && this.#deps.isRebuilt?.()) await this.#checkLedger(disownIfLost, options)
+      if (!this.#hasEverFinished && this.#deps.hasLastingGap?.()) await this.#checkLedger(disownIfLost, options)
       for await (const difference of compare(this.#deps, { ...options, verify, hasNewClaims: this.#hasNewClaims })) {
         const { cid, pin, isDamaged } = difference
         if (pin === undefined && !this.#hasEverFinished && (await disownIfLost(cid))) continue
@@ -144,7 +143,6 @@ export class Comparison {
     return async (cid) => {
       removed ??= removedCids?.(options)
       if ((await removed)?.has(cid) !== false) return false
-      for (const listener of this.orphanListeners) await listener()
       const entry = await ledger.get(cid)
       // A claim may stand for no pin at all. With an operation, an unpin may already be under way.
       if ((entry?.state === 'requested' && entry.isAdopted) || operations.has(cid)) return false
@@ -153,7 +151,7 @@ export class Comparison {
     }
   }
 
-  /** `compare` skips the pins that have left the pinset while the history has a gap, as it has after a rebuild. */
+  /** `compare` skips the pins that have left the pinset while the history has a gap. */
   async #checkLedger(disownIfLost: (cid: CidText) => Promise<boolean>, options: AbortOptions): Promise<void> {
     const { ledger, state, grace, ipfs } = this.#deps
     if (ipfs.keepsPins) return

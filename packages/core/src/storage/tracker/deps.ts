@@ -19,8 +19,8 @@ export interface TrackerDeps {
   readonly grace: GracePeriods
   /** The CIDs that were removed on purpose. Resolves to undefined if other peers vouch for the pinset. */
   readonly removedCids?: (options: AbortOptions) => Promise<{ has(cid: CidText): boolean } | undefined>
-  /** Whether a rebuild of the pinset has left a gap in the history that no other peer can fill. */
-  readonly isRebuilt?: () => boolean
+  /** Whether the history has a gap that no other peer can fill, as after its loss or a rebuild of the pinset. */
+  readonly hasLastingGap?: () => boolean
   readonly needs: PinNeeds
   readonly sources: Sources
   /** Says why IPFS must not search the network for a pin. Without it, no search is allowed. */

@@ -1,4 +1,5 @@
 import type { AbortOptions, CidText, Pin, Pinset } from '@cluster/interface'
+import { CidSet } from '@cluster/pinset'
 import type { CompleteConnector } from '../../common/connector.ts'
 import type { TrackerConfig } from './config.ts'
 import { ENTRIES, type LedgerEntry, type LedgerMark, markOf, type PinLedger } from './ledger-store.ts'
@@ -42,6 +43,7 @@ export class Ledger {
    */
   readonly #damaged = new Set<CidText>()
   #claimChanges = 0
+  readonly #forgotten = new Set<CidSet>()
 
   constructor(store: PinLedger, pinset?: Pick<Pinset, 'appliedIndex'>) {
     this.#store = store
@@ -175,8 +177,16 @@ export class Ledger {
 
   /** Records that the cluster no longer has an IPFS pin of the CID. */
   async forget(cid: CidText): Promise<void> {
+    for (const cids of this.#forgotten) cids.add(cid)
     await ((await this.isDamaged(cid)) ? this.set(cid, { state: 'unpinned' }) : this.#store.delete(cid))
     this.#damaged.delete(cid)
+  }
+
+  /** Collects the CIDs that are forgotten until the result is disposed of. */
+  watchForgotten(): Pick<CidSet, 'has'> & Disposable {
+    const cids = new CidSet()
+    this.#forgotten.add(cids)
+    return { has: (cid) => cids.has(cid), [Symbol.dispose]: () => void this.#forgotten.delete(cids) }
   }
 
   set(cid: CidText, entry: Pick<LedgerEntry, 'state'> & Partial<LedgerEntry>, requestIndex?: number): Promise<void> {

@@ -205,11 +205,6 @@ export class StatePinTracker implements PinTracker, Startable {
     return this.#comparison.isDone && this.#watch.outage === undefined
   }
 
-  /** Awaits `listener` for each pin that the pinset has lost, before that pin leaves the ledger. */
-  onOrphan(listener: () => Promise<void>): void {
-    this.#comparison.orphanListeners.push(listener)
-  }
-
   /** Compares the pinset with the pins in IPFS, and queues what is missing. Throws if IPFS cannot list its pins. */
   async verify(options: AbortOptions): Promise<void> {
     await this.#comparison.run('ipfs', options)
