@@ -67,6 +67,7 @@ import { pinOf } from '@cluster/interface'
 import type { Evaluation } from '@cluster/interface/health'
 import type { LocalOption } from '../common/rpc/remote-peers.ts'
 import type { LiveSettings } from '../common/settings/cluster.ts'
+import { allPeers, connectGraph, ownInfo } from '../membership/peers/index.ts'
 import {
   addBlocks,
   addInput,
@@ -78,6 +79,7 @@ import {
   totalRepoStat,
   verifyAll,
 } from '../services/content/index.ts'
+import { applyChanges, backupOf, editPins, restorePins, undoOperation } from '../services/pins/index.ts'
 import { purgeAll } from '../storage/history/purge.ts'
 import type { Tasks } from './tasks.ts'
 import type { Parts } from './wiring/services.ts'
@@ -139,11 +141,11 @@ export class Cluster implements ClusterApi, Startable {
   }
 
   id(options?: AbortOptions): Promise<PeerInfo> {
-    return this.#parts.peers.self(options)
+    return ownInfo(this.#parts, options)
   }
 
   version(): string {
-    return this.#parts.peers.version
+    return this.#parts.version
   }
 
   peerStatus(): PeerStatus {
@@ -173,11 +175,11 @@ export class Cluster implements ClusterApi, Startable {
   }
 
   peers(options?: AbortOptions): AsyncIterable<PeerInfo> {
-    return this.#parts.peers.list(options)
+    return allPeers(this.#parts, options)
   }
 
   peerNames(): readonly NamedPeer[] {
-    return this.#parts.peers.names()
+    return this.#parts.peerNames.list()
   }
 
   peerAdd(peer: PeerId, options?: ChangeOptions): Promise<PeerInfo> {
@@ -227,7 +229,7 @@ export class Cluster implements ClusterApi, Startable {
   }
 
   adminStates(): readonly PeerAdminState[] {
-    return this.#parts.peers.adminStates()
+    return this.#parts.adminStates.list()
   }
 
   /** @deprecated Use `adminStates`. */
@@ -300,24 +302,24 @@ export class Cluster implements ClusterApi, Startable {
   }
 
   backup(options?: AbortOptions): AsyncIterable<string> {
-    return this.#parts.pins.backup(options)
+    return backupOf(this.#parts, options)
   }
 
   restore(
     backup: AsyncIterable<Uint8Array>,
     options?: RestoreOptions & ChangeOptions,
   ): AsyncIterable<readonly RestoredPin[]> {
-    return this.#parts.pins.restore(backup, options, this.#parts.accounts.restore)
+    return restorePins(this.#parts, backup, options, this.#parts.accounts.restore)
   }
 
   readonly bulk: Api['bulk'] = (changes, options) =>
-    this.#parts.pins.bulk(changes, options, this.#parts.accounts.restore.steps)
+    applyChanges(this.#parts, changes, options, this.#parts.accounts.restore.steps)
   readonly history: Api['history'] = (options) => this.#parts.accounts.history.entries(options)
   readonly operations: Api['operations'] = (options) => this.#parts.accounts.history.operations(options)
   readonly undo: Api['undo'] = (operation, options) =>
-    this.#parts.pins.undo(operation, options, this.#parts.accounts.undo)
+    undoOperation(this.#parts, operation, options, this.#parts.accounts.undo)
   readonly editPins: Api['editPins'] = (selection, edit, options) =>
-    this.#parts.pins.edit(selection, edit, options, this.#parts.accounts.edit(edit))
+    editPins(this.#parts, { selection, edit }, options, this.#parts.accounts.edit(edit))
   readonly purge: Api['purge'] = (options) => purgeAll(this.#parts, options)
 
   status(cid: CidText, options?: LocalOption): Promise<GlobalPinInfo> {
@@ -405,7 +407,7 @@ export class Cluster implements ClusterApi, Startable {
   }
 
   connectGraph(options?: AbortOptions): Promise<ConnectGraph> {
-    return this.#parts.peers.graph(options)
+    return connectGraph(this.#parts, options)
   }
 
   overview(options?: AbortOptions): Promise<ClusterOverview> {
@@ -449,7 +451,7 @@ export class Cluster implements ClusterApi, Startable {
   }
 
   bandwidth(): ReadonlyMap<string, Bandwidth> {
-    return this.#parts.peers.bandwidth()
+    return this.#parts.host.bandwidth()
   }
 
   metrics(name: string): readonly Metric[] {

@@ -1,6 +1,7 @@
 import { type AbortOptions, assertNotDiverged, ClusterError, isClusterError } from '@cluster/interface'
 import { HOLDINGS } from '../common/rpc/holdings.ts'
 import type { LocalPeer } from '../common/rpc/remote-peers.ts'
+import { allPeers, ownInfo, ownLinks } from '../membership/peers/index.ts'
 import { encodeHoldings } from '../membership/peers/sources.ts'
 import { sealBatch } from '../replication/placement/unshared-writes.ts'
 import { hasContentToHandOver } from '../replication/retention/index.ts'
@@ -30,11 +31,11 @@ export const localPeerOf = (deps: Parts): LocalPeer => {
     id(options) {
       // The caller may be about to reject a pin because it lacks this peer's metrics.
       monitoring.onRequest()
-      return peers.self(options)
+      return ownInfo(deps, options)
     },
-    info: (options) => peers.self(options),
-    peers: (options) => peers.list(options),
-    links: (silent, options) => peers.links(silent, options),
+    info: (options) => ownInfo(deps, options),
+    peers: (options) => allPeers(deps, options),
+    links: (silent, options) => ownLinks(deps, silent, options),
     peerAdd: (added, { from, ...options }) => peers.addFor(from, added, options),
     peerRemove: (removed, { from, ...options }) =>
       placement.removeFor(removed, { ...options, by: { user: undefined, address: from } }),
@@ -46,7 +47,7 @@ export const localPeerOf = (deps: Parts): LocalPeer => {
     },
     reportMetrics: async (metrics, { from }) => monitoring.hub.report(from, metrics),
     watchMetrics: (request, options) => monitoring.hub.watch(request, options),
-    version: async () => ({ version: peers.version }),
+    version: async () => ({ version: deps.version }),
     clusterId: async () => consensus.status().cluster,
     status: (cid, options) => tracker.status(cid, options),
     statusAll: (filter, options) => tracker.statusAll(filter, options),

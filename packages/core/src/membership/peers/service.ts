@@ -1,54 +1,25 @@
 import {
   type AbortOptions,
-  type Bandwidth,
   type ChangeOptions,
   ClusterError,
   type ConfigValue,
-  type ConnectGraph,
   type GatewayInfo,
-  type NamedPeer,
-  type PeerAdminState,
   type PeerId,
   type PeerInfo,
 } from '@cluster/interface'
 import { assertWritable } from '../../common/consensus.ts'
 import { logAdminState, logPeerRequest } from '../../common/log-lines.ts'
-import type { PeerLinks } from '../../common/rpc/peer-links.ts'
 import type { Link } from './connectivity.ts'
 import type { PeersDeps } from './deps.ts'
-import { connectGraph, indirectLinks, ownLinks } from './graph.ts'
-import { addPeer, allPeers, assertMember, ownInfo } from './peers.ts'
+import { indirectLinks } from './graph.ts'
+import { addPeer, assertMember } from './peers.ts'
 
-/** Who the members are, how to reach them, and which of them are drained or in maintenance. */
+/** Adds members, changes their admin states, and reads their logs and settings. */
 export class PeerService {
   readonly #deps: PeersDeps
 
   constructor(deps: PeersDeps) {
     this.#deps = deps
-  }
-
-  get version(): string {
-    return this.#deps.version
-  }
-
-  self(options?: AbortOptions): Promise<PeerInfo> {
-    return ownInfo(this.#deps, options)
-  }
-
-  list(options?: AbortOptions): AsyncIterable<PeerInfo> {
-    return allPeers(this.#deps, options)
-  }
-
-  names(): readonly NamedPeer[] {
-    return this.#deps.peerNames.list()
-  }
-
-  graph(options?: AbortOptions): Promise<ConnectGraph> {
-    return connectGraph(this.#deps, options)
-  }
-
-  links(silent: readonly PeerId[], options: AbortOptions): Promise<PeerLinks> {
-    return ownLinks(this.#deps, silent, options)
   }
 
   indirectLinks(peers: readonly PeerId[], options: AbortOptions): Promise<readonly Link[]> {
@@ -72,10 +43,6 @@ export class PeerService {
     return addPeer(this.#deps, peer, options)
   }
 
-  adminStates(): readonly PeerAdminState[] {
-    return this.#deps.adminStates.list()
-  }
-
   undrain(peer: PeerId, options?: ChangeOptions): Promise<void> {
     return this.#set('drain', peer, 0, options)
   }
@@ -97,10 +64,6 @@ export class PeerService {
 
   gateway(): GatewayInfo {
     return this.#deps.host.gateway?.() ?? { url: undefined, hasSubdomains: false }
-  }
-
-  bandwidth(): ReadonlyMap<string, Bandwidth> {
-    return this.#deps.host.bandwidth()
   }
 
   async #set(what: 'drain' | 'maintenance', peer: PeerId, until: number, options: ChangeOptions = {}): Promise<void> {

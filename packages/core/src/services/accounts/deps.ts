@@ -2,7 +2,7 @@ import type { AbortOptions, ConsensusSession, PeerId, Random, SiteApi } from '@c
 import type { PeerHealthFacts } from '@cluster/interface/health'
 import type { CompleteConnector } from '../../common/connector.ts'
 import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
-import type { AdminStates, PeerService } from '../../membership/peers/index.ts'
+import type { AdminStates } from '../../membership/peers/index.ts'
 import type { Placement } from '../../replication/placement/index.ts'
 import type { ReplicaChecker } from '../../storage/blocks/index.ts'
 import type { SearchPolicy } from '../../storage/search/policy.ts'
@@ -17,7 +17,7 @@ export type AccountServiceDeps = PinsDeps &
   AddDeps &
   FilesDeps & {
     readonly consensus: Pick<ConsensusSession, 'accountLog' | 'pinset'>
-    readonly peers: Pick<PeerService, 'version'>
+    readonly version: string
     readonly adminStates: Pick<AdminStates, 'has'>
     readonly pins: PinService
     readonly placement: Pick<Placement, 'bestCandidates'>

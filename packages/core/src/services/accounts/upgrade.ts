@@ -8,6 +8,7 @@ import {
 } from '@cluster/accounts'
 import { type AbortOptions, ClusterError, type FinalizedUpgrade, isClusterError } from '@cluster/interface'
 import { saveBackup } from '@cluster/runtime/backup'
+import { backupOf } from '../pins/index.ts'
 import type { AccountDeps } from './deps.ts'
 
 const unsupported = (why: string): ClusterError => new ClusterError('ACCOUNTS_UNSUPPORTED', { why })
@@ -53,13 +54,13 @@ export class AccountsUpgrade {
   }
 
   async #switch(request: string, { signal }: AbortOptions): Promise<FinalizedUpgrade> {
-    const { store, credentials, policy, pins, logger } = this.#deps
+    const { store, credentials, policy, logger } = this.#deps
     const options = signal ? { signal } : {}
     const log = store.writableLog()
     await policy.catchUp(options)
     if (store.tables.version >= ACCOUNTS_VERSION) return { hasSwitched: false, backup: '' }
     const backup = credentials.upgradeBackup ?? ''
-    if (backup !== '') await saveBackup(pins.backup(options), backup)
+    if (backup !== '') await saveBackup(backupOf(this.#deps, options), backup)
     const [text = '{}'] = await log.commit([request], options)
     const { refusal }: Outcome = JSON.parse(text)
     // A leader of a release before 1.1.0 does not know the command.

@@ -1,17 +1,11 @@
 import {
   type AbortOptions,
   assertNotDiverged,
-  type BulkLine,
   type ChangeOptions,
   type CidText,
-  type ClusterApi,
   ClusterError,
   type Pin,
-  type PinEdit,
   type PinListOptions,
-  type PinSelection,
-  type RestoredPin,
-  type RestoreOptions,
   type SizedPin,
   type StateChange,
 } from '@cluster/interface'
@@ -21,11 +15,6 @@ import { untilKnown } from '../../common/first-sync.ts'
 import { listWithVersions, showAllNames, showNames } from '../../common/named-pins.ts'
 import type { Provenance } from '../../storage/search/mark.ts'
 import { conditionAskedBy, type StatusService } from '../status/index.ts'
-import type { AccountEdit, AccountRestore, AccountSteps, AccountUndo } from './bulk/account-steps.ts'
-import { applyChanges } from './bulk/changes.ts'
-import { editPins } from './bulk/edit.ts'
-import { backupOf, restorePins } from './bulk/restore.ts'
-import { undoOperation } from './bulk/undo.ts'
 import type { BulkDeps, ExpiryDeps } from './deps.ts'
 import { unpinExpired } from './expiry/expiry.ts'
 import { pinCid, planPin, withFactors } from './pin.ts'
@@ -40,9 +29,7 @@ export type PinsDeps = ExpiryDeps &
     readonly status: Pick<StatusService, 'health'>
   }
 
-type Api = Required<ClusterApi>
-
-/** Reads and changes the pinset. Only reallocations, which `Placement` makes, bypass it. */
+/** Reads and changes the pinset. Bulk changes (`bulk/`) and reallocations (`Placement`) bypass it. */
 export class PinService {
   readonly #deps: PinsDeps
 
@@ -120,43 +107,5 @@ export class PinService {
     const deps = this.#deps
     if (!deps.policy.mayWrite) return
     for await (const chunk of deps.state.list(options)) await pinAllNodes(deps, chunk.filter(mayBeTopOnly), options)
-  }
-
-  backup(options?: AbortOptions): AsyncIterable<string> {
-    return backupOf(this.#deps, options)
-  }
-
-  restore(
-    backup: AsyncIterable<Uint8Array>,
-    options: (RestoreOptions & ChangeOptions) | undefined,
-    accounts: AccountRestore,
-  ): AsyncIterable<readonly RestoredPin[]> {
-    return restorePins(this.#deps, backup, options, accounts)
-  }
-
-  /** The changes that `accounts` handles apply to an account's requests instead of the administrator's pins. */
-  bulk(
-    changes: AsyncIterable<BulkLine>,
-    options?: Parameters<Api['bulk']>[1],
-    accounts?: AccountSteps,
-  ): AsyncIterable<readonly RestoredPin[]> {
-    return applyChanges(this.#deps, changes, options, accounts)
-  }
-
-  edit(
-    selection: PinSelection,
-    edit: PinEdit,
-    options: Parameters<Api['editPins']>[2],
-    accounts: AccountEdit,
-  ): AsyncIterable<readonly RestoredPin[]> {
-    return editPins(this.#deps, { selection, edit }, options, accounts)
-  }
-
-  undo(
-    operation: string,
-    options: Parameters<Api['undo']>[1],
-    accounts: AccountUndo,
-  ): AsyncIterable<readonly RestoredPin[]> {
-    return undoOperation(this.#deps, operation, options, accounts)
   }
 }

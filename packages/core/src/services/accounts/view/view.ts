@@ -17,6 +17,7 @@ import { parseCid } from '@cluster/interface/forms'
 import { RPC_PROTOCOL } from '../../../membership/peers/index.ts'
 import type { Provenance } from '../../../storage/search/mark.ts'
 import { add, addBlocks, addCar, dagAt, entriesAt, fileAt } from '../../content/index.ts'
+import { applyChanges, editPins, undoOperation } from '../../pins/index.ts'
 import { conditionAskedBy } from '../../status/index.ts'
 import { accountEdit } from '../edit.ts'
 import { accountHistory } from '../history.ts'
@@ -54,13 +55,13 @@ export function accountView(
   { feed, running }: { readonly feed: RequestFeed; readonly running: RunningBytes },
 ): AccountView {
   const { deps, name } = requests
-  const { self, peers, pins, consensus } = deps
+  const { self, version, pins, consensus } = deps
   const id: ClusterApi['id'] = async () => ({
     id: self,
     addresses: [],
     clusterPeers: [self],
     clusterPeersAddresses: [],
-    version: peers.version,
+    version,
     commit: '',
     rpcProtocolVersion: RPC_PROTOCOL,
     error: '',
@@ -78,7 +79,7 @@ export function accountView(
     async *peers() {
       yield await id()
     },
-    version: () => peers.version,
+    version: () => version,
     stateAge: () => consensus.stateAge(),
     readBarrier: (options) => pins.readBarrier(options),
     resolve: (path, options) => deps.ipfs.resolve(path, options),
@@ -106,17 +107,17 @@ export function accountView(
     operations: (options) => accountHistory(requests).operations(options),
     async *undo(operation, options = {}) {
       await requests.begin(['pin', 'unpin'], options)
-      yield* pins.undo(operation, options, { ...accountUndo(deps, name), isExclusive: true })
+      yield* undoOperation(deps, operation, options, { ...accountUndo(deps, name), isExclusive: true })
     },
     async *editPins(selection, edit, options = {}) {
       // The results list pins, and an expiry removes them.
       await requests.begin(['pin', 'unpin', 'read'], options)
-      yield* pins.edit(selection, edit, options, { ...accountEdit(deps, name, edit), isExclusive: true })
+      yield* editPins(deps, { selection, edit }, options, { ...accountEdit(deps, name, edit), isExclusive: true })
     },
     async *bulk(changes, options = {}) {
       await requests.begin(requests.has('unpin') ? [] : ['pin'], options)
       // Content in a grace period would take space that no quota accounts for.
-      yield* pins.bulk(changes, { ...options, purges: true }, bulkSteps(requests))
+      yield* applyChanges(deps, changes, { ...options, purges: true }, bulkSteps(requests))
     },
   }
 }

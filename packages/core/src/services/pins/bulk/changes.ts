@@ -29,7 +29,7 @@ const UNREAD_MS = 1_000
 /**
  * Applies a stream of pins and unpins in order, as one operation. Pins are applied as they arrive. The first unpin
  * waits until the rest of the input has been read, because nothing may be removed unless the input is complete and
- * valid.
+ * valid. The changes that `accounts` handles apply to an account's requests instead of the administrator's pins.
  */
 export async function* applyChanges(
   deps: BulkDeps,
