@@ -1,6 +1,6 @@
 import { promisify } from 'node:util'
 import { constants, crc32, deflateRaw, deflateRawSync, gzip, gzipSync, type ZlibOptions } from 'node:zlib'
-import { LRUCache } from 'lru-cache'
+import { lru } from '@cluster/runtime/lru'
 import { bytesOf, type Content } from './answer.ts'
 
 /** A smaller file fits into one packet anyway. */
@@ -36,9 +36,8 @@ export function acceptsGzip(header = ''): boolean {
 function createQueue(compress: typeof gzip, compressSync: typeof gzipSync, options: ZlibOptions) {
   const compressAsync = promisify(compress)
   const waiting = new Map<string, Promise<Uint8Array>>()
-  const results = new LRUCache<string, Uint8Array>({
-    maxSize: CACHE_BYTES,
-    sizeCalculation: (bytes, key) => bytes.length + key.length + ENTRY_OVERHEAD_BYTES,
+  const results = lru<Uint8Array>(CACHE_BYTES, {
+    weightOf: (bytes, key) => bytes.length + key.length + ENTRY_OVERHEAD_BYTES,
   })
   let last: Promise<unknown> = Promise.resolve()
   return (key: string, bytes: Uint8Array): Uint8Array | Promise<Uint8Array> => {

@@ -2,8 +2,8 @@ import { type GetBlock, nodeOf, resolvePath, type UnixFsNode } from '@cluster/ex
 import { type BlockReader, ClusterError, type Denylist, isClusterError } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { yieldFairly } from '@cluster/rest-api/serving'
+import { lru } from '@cluster/runtime/lru'
 import type { ReadBudget } from '@cluster/runtime/read-budget'
-import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import { identity } from 'multiformats/hashes/identity'
@@ -35,9 +35,8 @@ export interface Entity extends Resolved {
 
 /** Saves decoding, and nothing else: the blocks are still read from the source, and checked against the denylist. */
 export class DagCache {
-  readonly paths = new LRUCache<string, Resolved | 'missing'>({
-    maxSize: PATH_CACHE_BYTES,
-    sizeCalculation: (found, path) =>
+  readonly paths = lru<Resolved | 'missing'>(PATH_CACHE_BYTES, {
+    weightOf: (found, path) =>
       (found === 'missing' ? [] : [...found.trail, ...found.steps.map(({ cid }) => cid)]).reduce(
         (sum, cid) => sum + CID_BYTES + 3 * cid.bytes.length,
         CID_BYTES + 2 * path.length,

@@ -1,8 +1,8 @@
 import { LRUCache } from 'lru-cache'
 
 interface LruOptions<V, K> {
-  /** The share of the capacity that a value takes: a positive integer, 1 by default. */
-  readonly weightOf?: (value: V) => number
+  /** The share of the capacity that an entry takes: a positive integer, 1 by default. */
+  readonly weightOf?: (value: V, key: K) => number
   /** Called for an entry that was dropped to make room, but not for one that was deleted or replaced. */
   readonly onEvict?: (value: V, key: K) => void
 }

@@ -1,5 +1,6 @@
 import { errorText } from '@cluster/interface'
 import { unlessAborted, withMethods } from '@cluster/runtime'
+import { lru } from '@cluster/runtime/lru'
 import {
   type AbortOptions,
   type Connection,
@@ -49,7 +50,7 @@ export class Dht implements Router {
     sizeCalculation: (addresses) => addresses.join().length + 1,
   })
   /** The address at which each node was last reached. No claim of another node displaces it. */
-  readonly #reached = new LRUCache<string, string>({ max: MAX_KNOWN_NODES })
+  readonly #reached = lru<string>(MAX_KNOWN_NODES)
   /** Resolves when kad-dht has a node from which to start a query. It then tags that node in the peer store. */
   readonly #hasNode = Promise.withResolvers<void>()
   #topology: Topology | undefined

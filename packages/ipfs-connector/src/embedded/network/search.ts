@@ -1,5 +1,5 @@
 import { type Clock, type DialFailure, errorText, type ProviderSearch } from '@cluster/interface'
-import { LRUCache } from 'lru-cache'
+import { lru } from '@cluster/runtime/lru'
 import type { CID } from 'multiformats/cid'
 import { type Gateways, gatewayOf } from './gateways.ts'
 import { failureOf, type Provider, type Router } from './router.ts'
@@ -35,7 +35,7 @@ interface RouterState {
 export class Search {
   readonly #deps: SearchDeps
   readonly #states: RouterState[]
-  readonly #providers = new LRUCache<string, { failure?: DialFailure }>({ max: MAX_PROVIDERS })
+  readonly #providers = lru<{ failure?: DialFailure }>(MAX_PROVIDERS)
   #isAnswered = false
 
   constructor(deps: SearchDeps) {
