@@ -25,7 +25,7 @@ export interface Match {
   /** The error for the request, if the rule cannot be applied. */
   readonly unsupported?: string
   /** The line of an unsupported rule that is meant to apply even where a file exists. */
-  readonly forcedAt?: number
+  readonly forcedAt?: number | undefined
 }
 
 type Rule = Pattern & Match
@@ -99,7 +99,7 @@ export function parseRedirects(text: string): Redirects {
       if (why !== NO_PROXY) problem ??= warning
       const isForced = fields.some((field) => /^(\d+!$|role=)/i.test(field))
       return {
-        ...(isForced && { forcedAt: index + 1 }),
+        forcedAt: isForced ? index + 1 : undefined,
         to: '/',
         status: 501,
         unsupported: `_redirects has an unsupported rule for this path: ${warning}`,

@@ -10,9 +10,7 @@ export const rpcHandlers = (
   handleLogStatus?: LogStatusHandler,
 ): Required<Handlers<PeerMethods>> =>
   peerHandlers(() => completeLocalPeer(local()), {
-    ...(handleLogStatus && {
-      handshake: (from, theirs) => encodeLogStatus(handleLogStatus(from, decodeLogStatus(theirs))),
-    }),
+    handshake: handleLogStatus && ((from, theirs) => encodeLogStatus(handleLogStatus(from, decodeLogStatus(theirs)))),
   })
 
 export const requestLogStatus =

@@ -31,7 +31,7 @@ export interface Refusal {
   /** Set if the credentials may yet be right, because they have not been compared with their user's hash. */
   readonly unverified?: HashedLogin
   /** The number of seconds until a rate-limited client may retry. */
-  readonly retryAfter?: number
+  readonly retryAfter?: number | undefined
 }
 
 export type Identity =
@@ -75,7 +75,9 @@ export const refusalOf = (error: unknown): Refusal => ({
   message: errorText(error),
   challenges: INVALID_TOKEN,
   error,
-  ...(isClusterError(error, 'RATE_LIMITED') && { retryAfter: Math.max(1, Math.ceil(error.data.retryAfterMs / 1_000)) }),
+  retryAfter: isClusterError(error, 'RATE_LIMITED')
+    ? Math.max(1, Math.ceil(error.data.retryAfterMs / 1_000))
+    : undefined,
 })
 
 function schemeAndValue(authorization = ''): readonly [scheme: string, value: string] {
