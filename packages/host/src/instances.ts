@@ -26,9 +26,9 @@ const TIME_DIGITS = 11
 /**
  * The earliest plausible start time of a process. If an agent version contains an earlier time, that time is ignored.
  *
- * Releases before December 2026 put random digits in the agent version instead of a start time. Those digits usually
- * decode to a time centuries in the future. A process of such a release therefore appears to have started last, and is
- * told to exit if its identity is duplicated. It keeps running anyway, because it does not support that notification.
+ * Release 0.0.0 puts random digits in the agent version instead of a start time. Those digits usually decode to a
+ * time centuries in the future. A process of that release therefore appears to have started last, and is told to exit
+ * if its identity is duplicated. It keeps running anyway, because it does not support that notification.
  */
 const FIRST_TIME = Date.UTC(2026, 11)
 

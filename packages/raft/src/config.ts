@@ -8,6 +8,7 @@ const positive = (about: string, by: number) => z.int().positive().default(by).d
 export const raftConfig = z
   .strictObject({
     id: z.string().min(1).describe('ID of this node in the group configuration; must never change'),
+    // Only release 0.0.0 did not store the ID.
     group: z
       .string()
       .regex(/^[0-9a-f]{32}$/)

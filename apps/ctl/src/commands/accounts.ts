@@ -13,6 +13,7 @@ import { BaseCommand } from './base-command.ts'
 
 const { codec } = ROUTES.account.answer
 const nameOf = (name: string | undefined): string => requiredArgument(name, 'the name of an account')
+/** Go peers and releases before 1.1.0 cannot suspend accounts. */
 const requireSuspension = <T>(call: Promise<T>): Promise<T> => requireRoute('cannot suspend accounts', call)
 
 abstract class AccountCommand extends BaseCommand {

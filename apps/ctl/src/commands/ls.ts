@@ -28,6 +28,7 @@ To list the pins of the cluster, use "pin ls".`
     const session = await this.session(flags)
     const { client, out } = session
     const path = await resolvePath(session, text)
+    // Go peers and release 0.0.0 lack the route.
     await requireRoute(
       'cannot list directories',
       out.stream(client.folder(path), ROUTES.folder.answer.codec, entryText),

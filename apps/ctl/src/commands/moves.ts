@@ -12,6 +12,7 @@ import { BaseCommand } from './base-command.ts'
 
 const POLL_MS = 1_000
 
+/** Go peers and releases before 1.1.0 lack the routes for moves. */
 const requireMoves = <T>(call: Promise<T>): Promise<T> => requireRoute('cannot report, pause or limit moves', call)
 
 const VIEW: ProgressView<Status> = {

@@ -116,6 +116,7 @@ content is replicated, except for pins that have expired or that --merge leaves 
       })
       if (hasAdded && !isDryRun && !waits) process.stderr.write(`${PINS_ONLY}\n`)
     }
+    // Go peers and release 0.0.0 cannot restore, and releases before 1.2.0 cannot merge.
     await requireRoute(`does not support restore${flags.merge ? ' --merge' : ''}`, restore())
     if (!waits) return
     const { waitForContent } = await import('../restored-content.ts')
@@ -129,6 +130,7 @@ function unreadable(err: unknown): never {
 
 async function warnIfOtherCluster(client: RestClient, trailer: BackupTrailer): Promise<void> {
   const status = await client.ready().catch((err: unknown) => {
+    // Go peers lack the route.
     if (isUnknownRoute(err)) return undefined
     throw err
   })

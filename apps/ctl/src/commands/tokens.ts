@@ -76,6 +76,7 @@ $ ipfs-cluster-ctl tokens create --upload --max-bytes 10MB --expire-in 5m`
     const who = await requireAccounts(caller())
     const own = who?.isAdministrator ? undefined : who?.token
     const options = { account: accountOf(args.account ?? flags.account ?? own?.account), expiresAt, label }
+    // Releases before 1.1.0 have no upload tokens.
     const created =
       maxBytes === undefined
         ? await requireAccounts(client.createToken({ ...options, scopes: scopes ?? own?.scopes ?? DEFAULT_SCOPES }))

@@ -194,6 +194,7 @@ const TABLE = {
     test(facts, now) {
       const isInUse = facts.peers.some(({ following }) => following?.isInUse)
       return onEachPeer(({ name: peer, status, following }) => {
+        // Releases before 1.2.0 do not report `following`.
         if (isInUse && following === undefined && status?.role === 'leader')
           return [{ summary: `The leader ${peer} runs an earlier release, which follows no names`, fix: 'Upgrade it.' }]
         return (following?.failures ?? []).map(({ name, path, error }) => ({

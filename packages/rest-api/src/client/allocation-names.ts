@@ -8,6 +8,7 @@ export async function peerNames(exchange: Exchange, { signal }: CallOptions = {}
   try {
     return await exchange.one('peerNames', { signal })
   } catch (cause) {
+    // Go peers and releases before 1.1.0 lack the route.
     if (!(cause instanceof RestError) || ![404, 405].includes(cause.status)) throw cause
     const why = 'the contacted peer cannot look up peers by name: it is a Go peer or an older release. Use the full ID'
     throw new RestError(501, why, undefined, { cause })

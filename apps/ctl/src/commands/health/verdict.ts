@@ -21,6 +21,7 @@ Exit codes 1 and 2 mean that the check itself failed.`
   async run(): Promise<void> {
     const { flags } = await this.parse(Health)
     const { client, out } = await this.session(flags)
+    // Go peers and release 0.0.0 have no overview.
     const overview = await requireRoute('gives no verdict', client.overview())
     const now = this.now()
     const replicas = await client.replicaHealth().catch((err: unknown) => {

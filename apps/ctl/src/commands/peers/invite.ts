@@ -47,6 +47,7 @@ An API without users creates tokens only for clients on its own machine.
       if (revoke !== undefined) return revokeOne(session, revoke)
       return create(session, { ttlMs, uses, addresses: address?.split(',').map((each) => each.trim()) })
     }
+    // Go peers and releases before 1.0.0 (format 3) lack the routes.
     await requireRoute('has no invitations', run())
   }
 }

@@ -27,6 +27,7 @@ export async function connectGraph(deps: PeersDeps, options: AbortOptions = {}):
       links.set(peer, await within(clock, PEER_TIMEOUT_MS, to, (limited) => request(peer, [], limited)))
       unchecked.push(peer)
     } catch (err) {
+      // Go peers and releases before 1.0.0 (format 3) lack `Links`.
       if (!lacksMethod(err)) throw err
       links.set(peer, await linksByPeerList(deps, peer, to))
     }

@@ -47,6 +47,7 @@ export async function collect(deps: CollectDeps, report: Report, asked: CollectO
   const options = limit === undefined ? asked : { ...asked, signal: limit.signal }
   try {
     await readReport(deps, report, options).catch((err: unknown) => {
+      // Go peers and releases before 1.0.0 (format 3) lack `ReplicaReport`.
       if (report.isReachable || !mayLackMethod(err)) throw err
       report.isReachable = true
       report.kind = 'earlier'

@@ -52,6 +52,7 @@ export class RemoteReplicas implements ReplicaProbe, Startable {
       return await within(clock, PEER_TIMEOUT_MS, options, (to) => remote.readReplica(peer, request, to))
     } catch (err) {
       options.signal?.throwIfAborted()
+      // Go peers and releases before 1.1.0 lack `ReadReplica`.
       return lacksMethod(err) ? this.#pollVerify(peer, request, options) : 'unknown'
     }
   }

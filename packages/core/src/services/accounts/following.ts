@@ -73,6 +73,7 @@ export async function assertCanFollow(
   const peers = peerSet.storagePeers().filter((peer) => peer !== self)
   const limits = { clock, limitMs: PROBE_TIMEOUT_MS, ...options }
   for await (const reply of callAll(peers, (peer, to) => remote.overview(peer, to), limits)) {
+    // Releases before 1.2.0 do not report `following`.
     if ('value' in reply ? reply.value.following === undefined : isClusterError(reply.error, 'RPC_FAILED'))
       throw refusal(path, `${reply.peer} runs an earlier release, which would not look it up. Upgrade that peer`)
     // If a member that is down now leads with a release before 1.2.0 later, that is a health condition.

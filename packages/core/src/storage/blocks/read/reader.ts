@@ -217,6 +217,7 @@ export class BlockReader {
         if (signal.aborted || isClusterError(err, 'BUSY')) return undefined
         // A repair goes on after a block that nobody has, and must not wait for a dead peer at each.
         const silentMs = Math.min(clock.monotonic() - startedAt, this.#linkTo(peer).silentMs)
+        // Go peers and release 0.0.0 do not serve blocks.
         if (lacksMethod(err) || (reach === 'others' && silentMs >= OTHER_TIMEOUT_MS)) skipped.add(peer)
         this.#slow.add(peer)
         return undefined
