@@ -155,17 +155,16 @@ describe('removed members', () => {
     joiner.signal('SIGSTOP')
     await member.ctlOk('peers', 'rm', joiner.id)
     joiner.signal('SIGCONT')
-    const outcome = await Promise.race([
-      joiner.exited(20_000),
-      joiner.ready(20_000).then(
-        () => 'ready',
-        () => joiner.exited(5_000),
-      ),
-    ])
-    // There are two valid outcomes. If the join request was still in flight when the peer was removed, the peer is
-    // admitted again. If the peer had already received the response, it exits.
-    expect(['ready', 0, 4], joiner.tail()).toContain(outcome)
-    await expectGoodStart(outcome === 'ready' ? cluster.peers : [member, other])
+    // If the join request was still in flight when the peer was removed, the peer is admitted again. Otherwise it exits,
+    // but may be ready until it learns of its removal.
+    const isReadmitted = await within(40_000, cluster.peers, async () => {
+      if (!joiner.running) return false
+      expect(await member.ctlOk('peers', 'ls')).toContain(joiner.id)
+      return true
+    })
+    if (isReadmitted) await joiner.ready()
+    else expect([0, 4], joiner.tail()).toContain(await joiner.exited())
+    await expectGoodStart(isReadmitted ? cluster.peers : [member, other])
   })
 
   it('a removed peer does not start its own cluster on restart until it is cleaned', async () => {
