@@ -6,7 +6,8 @@ import { NO_IPFS, TestCluster } from '../src/cluster.ts'
 
 /** Use `LARGE_PINS=200000 pnpm exec vitest run --project e2e large-join` for a larger pinset. */
 const LARGE = Number(process.env.LARGE_PINS ?? 60_000)
-const LARGE_LIMIT_MS = 60_000 + LARGE
+/** This only catches hangs: the peers need about 40 s of CPU time for the default size, and share the CPUs. */
+const LARGE_LIMIT_MS = 240_000 + 2 * LARGE
 
 it(
   `a peer joins a cluster with ${LARGE} pins in under 512 MB, even if that takes longer than wait_for_leader_timeout`,
@@ -18,10 +19,10 @@ it(
     await writeState(file, LARGE)
     expect((await first.service(['state', 'import', '--force', file])).code).toBe(0)
     first.start()
-    await first.ready()
+    await first.ready(LARGE_LIMIT_MS)
     await joiner.configure({ 'consensus.raft.wait_for_leader_timeout': '500ms' })
     joiner.start({ args: ['--bootstrap', first.address] })
-    await joiner.ready(60_000)
+    await joiner.ready(LARGE_LIMIT_MS)
     for (const peer of [first, joiner]) {
       const list = await fetch(`${peer.restUrl}/allocations`)
       expect((await list.text()).trimEnd().split('\n')).toHaveLength(LARGE)

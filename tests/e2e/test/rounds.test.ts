@@ -4,7 +4,8 @@ import { isSound, tallyText } from '../rounds/tally.ts'
 import { TestCluster } from '../src/cluster.ts'
 
 const DELAY_MS = 10
-const LIMIT_MS = 180_000
+/** Each step of a round has its own timeout, so this one has to allow for three rounds on shared CPUs. */
+const LIMIT_MS = 480_000
 
 it('peers with added latency reach each other only through the proxy, at their announced address', async () => {
   await using cluster = await TestCluster.create({ delayMs: DELAY_MS })
