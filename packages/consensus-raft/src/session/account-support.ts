@@ -145,6 +145,7 @@ export class AccountSupport {
     const ask = async (peer: PeerId) => {
       if (peer === raft.id) return undefined
       const version = await within(clock, PROBE_TIMEOUT_MS, options, async (to) => remote.accountsVersion?.(peer, to))
+      // Releases before 1.1.0 report no version.
       return (version ?? 1) < ACCOUNTS_VERSION ? `${peer} runs an earlier release` : undefined
     }
     const why = await faultsOf(peers, ask, options)

@@ -75,6 +75,7 @@ export async function fillGap(deps: UndoDeps, options: AbortOptions): Promise<bo
       replied.add(peer)
     } catch (err) {
       options.signal?.throwIfAborted()
+      // Go peers and releases before 1.0.0 (format 3) keep no history.
       if (lacksMethod(err)) replied.add(peer)
       else logger.debug('cannot fetch the history', { peer, err })
     }

@@ -20,8 +20,8 @@ const WAITING_MAX = 500
 /** More than the pins of all batches that run at once. */
 const REQUESTED_MAX = 2_000
 /**
- * A CID's state is stored as one byte, its 1-based position in this list. The earliest releases know only 1 and 2, and
- * did not name their pins. Every release reads an unknown byte as `started`. The request index follows in decimal;
+ * A CID's state is stored as one byte, its 1-based position in this list. Release 0.0.0 knows only 1 and 2, and
+ * did not name its pins. Every release reads an unknown byte as `started`. The request index follows in decimal;
  * releases before 1.2.0 neither write nor read it.
  */
 const MARKS: readonly LedgerMark[] = [
