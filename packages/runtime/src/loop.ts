@@ -53,8 +53,9 @@ export class Loop implements Startable {
       next = await run(signal)
       this.#isFailing = false
     } catch (err) {
-      // Log only the first of consecutive failures. The connector has already logged an unreachable IPFS node.
-      const isFirstFailure = !signal.aborted && !this.#isFailing && !isClusterError(err, 'IPFS_UNREACHABLE')
+      // The connector logs an unreachable IPFS node itself, and consensus may stop before this loop does.
+      const isExpected = signal.aborted || isClusterError(err, 'IPFS_UNREACHABLE') || isClusterError(err, 'STOPPED')
+      const isFirstFailure = !isExpected && !this.#isFailing
       if (isFirstFailure) logger.error('a periodic task failed and will be retried', { name, err })
       this.#isFailing ||= isFirstFailure
     }
