@@ -1,5 +1,5 @@
 import { type CidText, IpfsPinStatus, pinOf } from '@cluster/interface'
-import { encodePinRecord } from '@cluster/pinset'
+import { encodePinRecord, pinWrite } from '@cluster/pinset'
 import { MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { defaultHistorySettings } from '../../src/common/settings/history.ts'
@@ -192,7 +192,8 @@ it('starts a grace period for a removal at an index that a lost write has used',
   onTestFinished(() => history.close())
   const remove = async (removed: CidText, id: string) => {
     const operation = formatOperation({ id, command: 'rm', user: '', time: 0, hasGrace: true })
-    history.record({ index: 7, term: 0, cid: removed, operation }, encodePinRecord(pinOf(removed)))
+    const pin = pinOf(removed)
+    history.record(pinWrite({ type: 'unpin', pin, operation }, 7), encodePinRecord(pin))
     await history.flush()
   }
   await remove(cidOf('lost'), '00000000000a')
