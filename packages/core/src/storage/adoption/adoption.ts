@@ -99,6 +99,11 @@ export class Adoption implements Startable, Orphans {
     this.#stopped.abort()
     this.#due.resolve()
     await this.#running
+    // The next start would take a CID that has been pinned and unpinned since the last scan for an orphan again.
+    if (this.#repinned.size > 0)
+      await this.#deps.store
+        .saveOrphans(this.#saved())
+        .catch((err: unknown) => this.#deps.logger.warn('cannot update the list of orphans', { err }))
   }
 
   /** A few orphans are normal after a rejoin. If they outnumber the pinset, the cluster has probably lost its state. */
@@ -111,11 +116,14 @@ export class Adoption implements Startable, Orphans {
   }
 
   async *list(options: AbortOptions): AsyncIterable<CidText> {
-    const { store, ipfs } = this.#deps
+    const { ipfs } = this.#deps
     // Nobody else unpins in an embedded node, so a pin that is missing there has been lost.
     const isStored = ipfs.isEmbedded ? hasRoot : isRootPinned
-    for await (const cid of store.savedOrphans?.() ?? [])
-      if (!this.#repinned.has(cid) && (await isStored(ipfs, cid, options))) yield cid
+    for await (const cid of this.#saved()) if (await isStored(ipfs, cid, options)) yield cid
+  }
+
+  async *#saved(): AsyncIterable<CidText> {
+    for await (const cid of this.#deps.store.savedOrphans?.() ?? []) if (!this.#repinned.has(cid)) yield cid
   }
 
   /** Copies the nodes of leases from the former ledger. `BlockStore`, which starts later, then removes them. */
