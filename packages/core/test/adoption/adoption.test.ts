@@ -29,7 +29,7 @@ import { LevelLedger } from '../../src/storage/tracker/level-ledger.ts'
 import { completeFake } from '../support/connector.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
 import { trackerPolicy } from '../support/policy.ts'
-import { trackerOf } from '../support/tracker.ts'
+import { NO_GRACE, trackerOf } from '../support/tracker.ts'
 
 const [SELF, OTHER] = PEERS
 const [a, b, c] = [cidOf(1), cidOf(2), cidOf(4)]
@@ -128,6 +128,7 @@ async function machine<Ipfs extends FakeIpfs>(ipfs: Ipfs) {
       state,
       ipfs: completeFake(ipfs),
       ledger: new Ledger(ledger),
+      grace: NO_GRACE,
       tracker,
       policy,
       ...config,

@@ -70,6 +70,20 @@ it('keeps the blocks of an orphan whose pin an embedded node has lost, until it 
   expect(peers.ipfs(0).kept).toEqual([])
 })
 
+it('forgets an orphan that is pinned and unpinned just before a restart', async () => {
+  const peers = await Peers.start(1)
+  const saved = await giveOrphan(peers, 0)
+  await peers.run(peers.at(0).cluster.pin(pinOf(cid)))
+  await peers.pass(500)
+  await peers.run(peers.at(0).cluster.unpin(cid))
+  await peers.pass(500)
+  await peers.stop(0)
+  await peers.resume(0)
+  await peers.pass(3_000)
+  await peers.run(peers.at(0).cluster.repoGc())
+  expect({ before: saved, kept: peers.ipfs(0).kept }).toEqual({ before: [cid], kept: [] })
+})
+
 it.each([false, true])(
   'reports newer content after a rollback of the only log (the ledger is newer: %s)',
   async (isNewer) => {
@@ -133,20 +147,16 @@ it('keeps a lost pin of a CID that was unpinned before', async () => {
 const openHistory = (stores: HistoryStores) =>
   History.open({ stores, settings: defaultHistorySettings, clock: new VirtualClock(), logger: new MemoryLogger() })
 
-/** A history with a gap that starts after `after`: at 0 if it is lost, and later if the pinset was rebuilt. */
-async function historyWithGap(after: number | undefined) {
-  const stores = memoryHistoryStores()
-  const history = await openHistory(stores)
-  if (after !== undefined) history.skipped(after, 30_000)
-  await history.close()
-  return stores
-}
-
-async function crdtPeer(prepare: (stores: Pick<Peer, 'ipfs' | 'ledger'>) => Promise<void>, gapAfter?: number) {
+async function crdtPeer(fill: (stores: Pick<Peer, 'ipfs' | 'ledger'> & { history: History }) => Promise<void>) {
   const { adoption, saved } = storeAt('done')
   const world = await World.start(1, {}, [], {
     isLeaderless: true,
-    prepare: (stores) => prepare(stores).then(async () => ({ adoption, history: await historyWithGap(gapAfter) })),
+    async prepare(stores) {
+      const history = await openHistory(memoryHistoryStores())
+      await fill({ ...stores, history })
+      await history.close()
+      return { adoption, history: history.stores }
+    },
   })
   onTestFinished(() => world.stop())
   return { world, saved }
@@ -159,10 +169,12 @@ it.each([
   { mark: 'held', gapAfter: 1, given: 'a rebuilt pinset' },
   { mark: 'held', gapAfter: 0, given: 'a lost history' },
 ] as const)('keeps and reports a pin that a crdt store has lost, given $given', async ({ mark, gapAfter }) => {
-  const { world, saved } = await crdtPeer(async ({ ipfs, ledger }) => {
+  const { world, saved } = await crdtPeer(async ({ ipfs, ledger, history }) => {
     await ipfs.pin(pinOf(cid))
     if (mark !== undefined) await ledger.set(cid, mark)
-  }, gapAfter)
+    // A gap from 0 means that the history is lost.
+    if (gapAfter !== undefined) history.skipped(gapAfter, 30_000)
+  })
   await world.clock.advance(3_000)
   expect(world.first.ipfs.pinned.has(cid)).toBe(true)
   expect(saved()).toEqual([cid])
@@ -187,16 +199,33 @@ it('takes no pin for an orphan that is unpinned while IPFS lists it', async () =
   expect(saved()).toEqual([cidOf('lost')])
 })
 
+/** Records a removal at index 2 that starts a grace period. */
+function removeInBulk(history: History, removed = cid, id = '00000000000a'): void {
+  const operation = formatOperation({ id, command: 'rm', user: '', time: 0, hasGrace: true })
+  const pin = pinOf(removed)
+  history.record(pinWrite({ type: 'unpin', pin, operation }, 2), encodePinRecord(pin))
+}
+
+it.each([
+  { pin: 'that was requested after the removal', requestIndex: 3, orphans: [cid] },
+  { pin: 'that was requested before the removal', requestIndex: 1, orphans: [] },
+  { pin: 'of another peer on the same daemon', requestIndex: undefined, orphans: [] },
+])('finds $orphans.length orphans in a grace period, given a pin $pin', async ({ requestIndex, orphans }) => {
+  const { world, saved } = await crdtPeer(async ({ ipfs, ledger, history }) => {
+    await ipfs.pin(pinOf(cid))
+    if (requestIndex !== undefined) await ledger.set(cid, 'held', requestIndex)
+    removeInBulk(history)
+  })
+  await world.clock.advance(3_000)
+  expect(saved()).toEqual(orphans)
+  expect(world.first.ledger.marks.has(cid)).toBe(requestIndex === 1)
+})
+
 it('starts a grace period for a removal at an index that a lost write has used', async () => {
   const history = await openHistory(memoryHistoryStores())
   onTestFinished(() => history.close())
-  const remove = async (removed: CidText, id: string) => {
-    const operation = formatOperation({ id, command: 'rm', user: '', time: 0, hasGrace: true })
-    const pin = pinOf(removed)
-    history.record(pinWrite({ type: 'unpin', pin, operation }, 7), encodePinRecord(pin))
-    await history.flush()
-  }
-  await remove(cidOf('lost'), '00000000000a')
-  await remove(cid, '00000000000b')
+  removeInBulk(history, cidOf('lost'))
+  await history.flush()
+  removeInBulk(history, cid, '00000000000b')
   expect(history.isInGracePeriod(cid)).toBe(true)
 })

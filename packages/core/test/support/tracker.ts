@@ -3,13 +3,20 @@ import { MemoryLogger } from '@cluster/testkit'
 import { ReplicaRetention, type ReplicaRetentionDeps } from '../../src/replication/retention/replicas.ts'
 import { pinNeedsOf } from '../../src/services/accounts/index.ts'
 import { defaultTrackerConfig } from '../../src/storage/tracker/config.ts'
-import type { Sources, TrackerDeps } from '../../src/storage/tracker/deps.ts'
+import type { GracePeriods, Sources, TrackerDeps } from '../../src/storage/tracker/deps.ts'
 import { Ledger } from '../../src/storage/tracker/ledger.ts'
 import type { PinLedger } from '../../src/storage/tracker/ledger-store.ts'
 import { Operations } from '../../src/storage/tracker/operations.ts'
 import { StatePinTracker } from '../../src/storage/tracker/pin-tracker.ts'
 import { completeFake } from './connector.ts'
 import { trackerPolicy } from './policy.ts'
+
+export const NO_GRACE: GracePeriods = {
+  isInGracePeriod: () => false,
+  formerPin: () => undefined,
+  graceIndex: () => undefined,
+  endGrace: () => {},
+}
 
 interface Options
   extends Pick<TrackerDeps, 'state' | 'clock'>,
@@ -32,7 +39,7 @@ export function trackerOf({ ledger, sources, ...options }: Options): TestTracker
     ledger: new Ledger(ledger),
     policy: trackerPolicy(),
     needs: pinNeedsOf({}),
-    grace: { isInGracePeriod: () => false, formerPin: () => undefined },
+    grace: NO_GRACE,
     handover: async () => ({ held: 1, needed: 1 }),
     store: { hold: async () => {} },
     sources: {

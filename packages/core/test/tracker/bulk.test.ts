@@ -7,7 +7,7 @@ import { MemoryLedger } from '../../src/storage/tracker/memory-ledger.ts'
 import { cidOf } from '../support/cids.ts'
 import { BatchingIpfs } from '../support/fake-ipfs.ts'
 import { MemoryState } from '../support/memory-state.ts'
-import { type TestTracker, trackerOf } from '../support/tracker.ts'
+import { NO_GRACE, type TestTracker, trackerOf } from '../support/tracker.ts'
 
 const tagOf = (command: string) => formatOperation({ id: '0123456789ab', command, user: '', time: 0, hasGrace: true })
 const operation = tagOf('bulk')
@@ -64,6 +64,7 @@ class Peer {
   #newTracker(): TestTracker {
     const { state, ipfs, ledger, clock, inGracePeriod } = this
     const grace = {
+      ...NO_GRACE,
       isInGracePeriod: (cid: CidText) => inGracePeriod.has(cid),
       formerPin: (cid: CidText) => (inGracePeriod.has(cid) ? pinOf(cid) : undefined),
     }

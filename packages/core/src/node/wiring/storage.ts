@@ -81,7 +81,6 @@ function wireTracker(ports: PeerPorts, config: PeerSettings, earlier: ReturnType
     retention,
     search,
     removedCids: async (options) => (mayHaveLostWrites() ? removedCids(earlier, options) : undefined),
-    hasLastingGap: () => policy.commitsAlone && earlier.history.gap !== undefined,
     sources: {
       members: holders.members,
       holdings: holders.holdings,

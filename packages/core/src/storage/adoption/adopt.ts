@@ -3,6 +3,7 @@ import { CidSet } from '@cluster/pinset'
 import { yieldToEventLoop } from '@cluster/runtime'
 import type { CompleteConnector } from '../../common/connector.ts'
 import { pinnedHere } from '../../common/pinned-here.ts'
+import type { GracePeriods } from '../tracker/deps.ts'
 import { type GoConfig, isGoPin } from '../tracker/go-pins.ts'
 import { isPin, Ledger } from '../tracker/ledger.ts'
 import type { AdoptionStage, FormerState } from './store.ts'
@@ -13,6 +14,7 @@ export interface AdoptDeps extends GoConfig {
   readonly self: PeerId
   readonly state: Pick<StateReader, 'get'>
   readonly ledger: Ledger
+  readonly grace: Pick<GracePeriods, 'formerPin'>
   readonly ipfs: Pick<CompleteConnector, 'isShared' | 'ownerOf' | 'namedPins' | 'pinLs' | 'pinLsCid'>
 }
 
@@ -62,8 +64,8 @@ export async function* adopt(
     let disposition: Disposition = 'orphan'
     if (accountsFor(pin, status)) disposition = 'retained'
     else if (isSameHistory && accountsFor(await former?.get(cid), status)) disposition = 'unpinned'
-    // A complete ledger adopts nothing: the pin may belong to a peer that shares the daemon, and is not known yet.
-    if (stage === 'done' && disposition !== 'orphan') continue
+    // If a complete ledger lacks a pin that the cluster still needs, it is that of another peer on the same daemon.
+    if (stage === 'done' && (disposition !== 'orphan' || deps.grace.formerPin(cid) !== undefined)) continue
     // Skip CIDs that are already recorded. This is checked last, since the tracker may have recorded the CID meanwhile.
     if ((await ledger.get(cid)) !== undefined || forgotten.has(cid)) continue
     const isDirect = status === IpfsPinStatus.direct

@@ -145,6 +145,14 @@ export class History implements StateJournal {
     return period && { ...pinOf(cid), maxDepth: period.maxDepth }
   }
 
+  graceIndex(cid: CidText): number | undefined {
+    return this.gracePeriods.get(cid)?.index
+  }
+
+  endGrace(cid: CidText): void {
+    if (this.gracePeriods.end(cid, Number.POSITIVE_INFINITY)) this.#onChange()
+  }
+
   /** Whether this peer has seen every log entry after `index`. */
   isCompleteAfter(index: number): boolean {
     return this.#meta.since <= index && this.#meta.gap === undefined

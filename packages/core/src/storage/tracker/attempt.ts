@@ -142,19 +142,19 @@ async function protect(deps: AttemptDeps, cid: CidText, run: Run, signal: AbortS
   const pin = await deps.state.get(cid)
   const former = pin ?? deps.grace.formerPin(cid)
   try {
-    if (former !== undefined) await makePin(deps, former, run, signal)
+    if (former !== undefined) await makePin(deps, former, run, signal, pin !== undefined)
   } catch (err) {
     if (!isUnpinnable(err)) throw err
   }
   return { type: 'outdated', pin }
 }
 
-async function makePin(deps: AttemptDeps, pin: Pin, run: Run, signal: AbortSignal): Promise<void> {
+async function makePin(deps: AttemptDeps, pin: Pin, run: Run, signal: AbortSignal, isInPinset = true): Promise<void> {
   const { ledger, retention, needs, ipfs, clock } = deps
   const { cid } = pin
   // The ledger goes on recording a recursive pin, so that a comparison after the grace period finds it.
   if (pin.maxDepth === 0 && !(await retention.dropRecursive(cid, signal))) return ledger.pinned({ cid, maxDepth: -1 })
-  await ledger.requested(cid)
+  await (isInPinset ? ledger.requested(cid) : ledger.requestedForGrace(cid))
   signal.throwIfAborted()
   const onProgress = (progress: PinProgress) => recordProgress(run, progress, clock)
   const options = {

@@ -2,7 +2,7 @@ import type { AbortOptions, CidText, Clock, Timer } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
 import { pinnedHere } from '../../common/pinned-here.ts'
 import type { TrackerDeps } from './deps.ts'
-import { isPin } from './ledger.ts'
+import { lossCheck } from './loss-check.ts'
 import { OVERFLOW_TEXT } from './overflow.ts'
 import { type CompareDeps, claimWanted, compare, type Difference } from './sweep.ts'
 
@@ -12,7 +12,7 @@ type Against = 'ledger' | 'ipfs'
 /** How often to check whether the queue has room for the overflow. */
 const ROOM_CHECK_MS = 1_000
 
-type Deps = CompareDeps & Pick<TrackerDeps, 'removedCids' | 'hasLastingGap' | 'grace'> & { readonly clock: Clock }
+type Deps = CompareDeps & Pick<TrackerDeps, 'removedCids' | 'grace'> & { readonly clock: Clock }
 
 /**
  * Finds the work that has no operation: after a start, a snapshot, an outage of IPFS or an overflow of the queue, and on
@@ -107,13 +107,14 @@ export class Comparison {
     const pinnedSince = new CidSet()
     const onPinned = (cid: CidText) => pinnedSince.add(cid)
     const coverOverflow = verify ? operations.overflow.beginComparison() : undefined
-    const disownIfLost = this.#lossCheck(options)
+    const disownIfLost = this.#hasEverFinished ? undefined : lossCheck(this.#deps, options)
     operations.on('pinned', onPinned)
     try {
-      if (!this.#hasEverFinished && this.#deps.hasLastingGap?.()) await this.#checkLedger(disownIfLost, options)
-      for await (const difference of compare(this.#deps, { ...options, verify, hasNewClaims: this.#hasNewClaims })) {
+      for await (const difference of compare(
+        { ...this.#deps, disownIfLost },
+        { ...options, verify, hasNewClaims: this.#hasNewClaims },
+      )) {
         const { cid, pin, isDamaged } = difference
-        if (pin === undefined && !this.#hasEverFinished && (await disownIfLost(cid))) continue
         if ((verify || isDamaged) && operations.has(cid)) continue
         if (isDamaged && pin !== undefined) operations.repair(pin, { isKnown: true })
         else if (pin !== undefined && pinnedHere(pin, self) && pinnedSince.has(cid)) continue
@@ -131,33 +132,6 @@ export class Comparison {
     this.#hasNewClaims = false
     // A snapshot or an outage may have started a newer comparison meanwhile.
     if (running === this.#running) this.#due = undefined
-  }
-
-  /**
-   * A ledger that is newer than the log lists pins that have left the pinset although nobody has removed them. The
-   * returned function makes such a pin an orphan, which stays in IPFS, and returns whether it has done so.
-   */
-  #lossCheck(options: AbortOptions): (cid: CidText) => Promise<boolean> {
-    const { ledger, operations, removedCids } = this.#deps
-    let removed: ReturnType<NonNullable<typeof removedCids>> | undefined
-    return async (cid) => {
-      removed ??= removedCids?.(options)
-      if ((await removed)?.has(cid) !== false) return false
-      const entry = await ledger.get(cid)
-      // A claim may stand for no pin at all. With an operation, an unpin may already be under way.
-      if ((entry?.state === 'requested' && entry.isAdopted) || operations.has(cid)) return false
-      await ledger.forget(cid)
-      return true
-    }
-  }
-
-  /** `compare` skips the pins that have left the pinset while the history has a gap. */
-  async #checkLedger(disownIfLost: (cid: CidText) => Promise<boolean>, options: AbortOptions): Promise<void> {
-    const { ledger, state, grace, ipfs } = this.#deps
-    if (ipfs.keepsPins) return
-    for await (const chunk of ledger.list(isPin, options))
-      for (const [cid] of chunk)
-        if ((await state.get(cid)) === undefined && grace.formerPin(cid) === undefined) await disownIfLost(cid)
   }
 
   /** A comparison reads the whole pinset, so it is worthwhile only once half of a queue is free. */

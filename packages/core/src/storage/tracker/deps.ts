@@ -19,8 +19,6 @@ export interface TrackerDeps {
   readonly grace: GracePeriods
   /** The CIDs that were removed on purpose. Resolves to undefined if other peers vouch for the pinset. */
   readonly removedCids?: (options: AbortOptions) => Promise<{ has(cid: CidText): boolean } | undefined>
-  /** Whether the history has a gap that no other peer can fill, as after its loss or a rebuild of the pinset. */
-  readonly hasLastingGap?: () => boolean
   readonly needs: PinNeeds
   readonly sources: Sources
   /** Says why IPFS must not search the network for a pin. Without it, no search is allowed. */
@@ -63,6 +61,9 @@ export interface GracePeriods {
   isInGracePeriod(cid: CidText): boolean
   /** The pin that a CID in its grace period had, if that is known. */
   formerPin(cid: CidText): Pin | undefined
+  /** The index of the latest removal that has started a CID's grace period, if that is known. */
+  graceIndex(cid: CidText): number | undefined
+  endGrace(cid: CidText): void
 }
 
 /** What a pin needs beyond its options, if it stands for several requests. */

@@ -6,7 +6,7 @@ import { ENTRIES, type LedgerEntry, type LedgerMark, markOf, type PinLedger } fr
 
 export type Entry = LedgerEntry | undefined
 
-type Transition = 'requested' | 'unpinning' | 'pinned'
+type Transition = 'requested' | 'requested-for-grace' | 'unpinning' | 'pinned'
 
 /** Whether an entry stands for an IPFS pin that was made for the pinset. */
 export const isPin = (entry: Entry): boolean =>
@@ -108,6 +108,11 @@ export class Ledger {
     await this.#readAndAdvance(cid, 'requested')
   }
 
+  /** Like `requested`, for content in its grace period. This is no sign that the CID was in the pinset again. */
+  async requestedForGrace(cid: CidText): Promise<void> {
+    await this.#readAndAdvance(cid, 'requested-for-grace')
+  }
+
   /** Like `requested`, for an unpin. From now on, missing blocks are no loss. */
   async unpinning(cid: CidText): Promise<void> {
     await this.#readAndAdvance(cid, 'unpinning')
@@ -206,7 +211,7 @@ export class Ledger {
   #advance(cid: CidText, before: Entry, next: Transition, isDirect = false): Promise<void> {
     const intact = next === 'pinned' ? 'pinned' : 'requested'
     const state = isDamaged(before) || this.#damaged.has(cid) ? 'damaged' : intact
-    const wasPinned = next === 'requested' && hadReplica(before)
+    const wasPinned = (next === 'requested' || next === 'requested-for-grace') && hadReplica(before)
     const requestIndex = next === 'requested' ? this.#pinset?.appliedIndex() : undefined
     return this.set(cid, { state, isAdopted: before?.isAdopted === true, isDirect, wasPinned }, requestIndex)
   }

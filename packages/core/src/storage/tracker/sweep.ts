@@ -17,6 +17,8 @@ export interface Difference {
 export interface CompareDeps
   extends Pick<TrackerDeps, 'self' | 'state' | 'ipfs' | 'ledger' | 'retention' | 'policy' | 'config' | 'logger'> {
   readonly operations: Operations
+  /** Gets each CID of the ledger that is not in the pinset, and returns whether it has left the ledger. */
+  readonly disownIfLost?: ((cid: CidText) => Promise<boolean>) | undefined
 }
 
 interface CompareOptions extends AbortOptions {
@@ -158,8 +160,9 @@ async function* differenceOf(
 }
 
 /** Given a CID that the cluster has pinned in IPFS, yields it unless it is still needed. */
-async function* leftOver({ state, retention }: CompareDeps, cid: CidText): AsyncIterable<Difference> {
+async function* leftOver({ state, retention, disownIfLost }: CompareDeps, cid: CidText): AsyncIterable<Difference> {
   const pin = await state.get(cid)
+  if (pin === undefined && (await disownIfLost?.(cid))) return
   if (!retention.isNeeded(cid, pin)) yield { cid, pin }
 }
 
