@@ -221,6 +221,28 @@ it.each([
   expect(world.first.ledger.marks.has(cid)).toBe(requestIndex === 1)
 })
 
+it('keeps a lost undo whose grace period ends before the first comparison reaches it', async () => {
+  const listing = Promise.withResolvers<void>()
+  const { world, saved } = await crdtPeer(async ({ ipfs, ledger, history }) => {
+    await ipfs.pin(pinOf(cid))
+    await ledger.set(cid, 'held', 3)
+    removeInBulk(history)
+    const { pinLs } = ipfs
+    Object.assign(ipfs, {
+      listsAtOnce: true,
+      async *pinLs() {
+        await listing.promise
+        yield* pinLs.call(ipfs)
+      },
+    })
+  })
+  await world.run(world.first.cluster.purge())
+  expect(world.first.tracker.hasCompared).toBe(false)
+  listing.resolve()
+  await world.clock.advance(3_000)
+  expect(saved()).toEqual([cid])
+})
+
 it('starts a grace period for a removal at an index that a lost write has used', async () => {
   const history = await openHistory(memoryHistoryStores())
   onTestFinished(() => history.close())

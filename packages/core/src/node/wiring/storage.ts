@@ -80,7 +80,7 @@ function wireTracker(ports: PeerPorts, config: PeerSettings, earlier: ReturnType
     ...ungated,
     retention,
     search,
-    removedCids: async (options) => (mayHaveLostWrites() ? removedCids(earlier, options) : undefined),
+    removedCids: async () => (mayHaveLostWrites() ? removedCids(earlier, {}) : undefined),
     sources: {
       members: holders.members,
       holdings: holders.holdings,

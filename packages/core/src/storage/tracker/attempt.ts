@@ -15,6 +15,7 @@ import { pinnedHere } from '../../common/pinned-here.ts'
 import type { SearchQuestion, TrackerDeps, TrackerEvents } from './deps.ts'
 import { hasRoot, isPinned, isRootPinned } from './ipfs-pins.ts'
 import { confirms } from './ledger.ts'
+import type { LossCheck } from './loss-check.ts'
 import { isUpdate, type Operation } from './operation.ts'
 import type { IpfsRequest } from './request.ts'
 import { type Outcome, type Run, recordProgress } from './run.ts'
@@ -24,6 +25,7 @@ import { recordSearch, stallReasonOf } from './stall.ts'
 const BATCH_MAX_MS = 10_000
 
 export interface AttemptDeps extends TrackerDeps {
+  readonly lossCheck: Pick<LossCheck, 'disownIfLost'>
   readonly events: Pick<EventEmitter<TrackerEvents>, 'emit'>
   readonly operations: { readonly queue: { readonly pins: number } }
 }
@@ -51,6 +53,7 @@ export async function attempt(
   try {
     if (target.kind === 'pin') return await pinWanted(deps, { operation, run }, { signal, isForGc })
     if (target.kind === 'protect') return await protect(deps, cid, run, signal)
+    if (await deps.lossCheck.disownIfLost(cid)) return { type: 'done' }
     const onUnpin = () => {
       run.isUnpinning = true
     }
@@ -154,6 +157,8 @@ async function makePin(deps: AttemptDeps, pin: Pin, run: Run, signal: AbortSigna
   const { cid } = pin
   // The ledger goes on recording a recursive pin, so that a comparison after the grace period finds it.
   if (pin.maxDepth === 0 && !(await retention.dropRecursive(cid, signal))) return ledger.pinned({ cid, maxDepth: -1 })
+  // After a removal, the request would look like the trace of a lost pin.
+  signal.throwIfAborted()
   await (isInPinset ? ledger.requested(cid) : ledger.requestedForGrace(cid))
   signal.throwIfAborted()
   const onProgress = (progress: PinProgress) => recordProgress(run, progress, clock)

@@ -1,8 +1,6 @@
 import type { AbortOptions, CidText, Clock, Timer } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
 import { pinnedHere } from '../../common/pinned-here.ts'
-import type { TrackerDeps } from './deps.ts'
-import { lossCheck } from './loss-check.ts'
 import { OVERFLOW_TEXT } from './overflow.ts'
 import { type CompareDeps, claimWanted, compare, type Difference } from './sweep.ts'
 
@@ -12,7 +10,7 @@ type Against = 'ledger' | 'ipfs'
 /** How often to check whether the queue has room for the overflow. */
 const ROOM_CHECK_MS = 1_000
 
-type Deps = CompareDeps & Pick<TrackerDeps, 'removedCids' | 'grace'> & { readonly clock: Clock }
+type Deps = CompareDeps & { readonly clock: Clock }
 
 /**
  * Finds the work that has no operation: after a start, a snapshot, an outage of IPFS or an overflow of the queue, and on
@@ -107,13 +105,9 @@ export class Comparison {
     const pinnedSince = new CidSet()
     const onPinned = (cid: CidText) => pinnedSince.add(cid)
     const coverOverflow = verify ? operations.overflow.beginComparison() : undefined
-    const disownIfLost = this.#hasEverFinished ? undefined : lossCheck(this.#deps, options)
     operations.on('pinned', onPinned)
     try {
-      for await (const difference of compare(
-        { ...this.#deps, disownIfLost },
-        { ...options, verify, hasNewClaims: this.#hasNewClaims },
-      )) {
+      for await (const difference of compare(this.#deps, { ...options, verify, hasNewClaims: this.#hasNewClaims })) {
         const { cid, pin, isDamaged } = difference
         if ((verify || isDamaged) && operations.has(cid)) continue
         if (isDamaged && pin !== undefined) operations.repair(pin, { isKnown: true })
@@ -129,6 +123,7 @@ export class Comparison {
     options.signal?.throwIfAborted()
     coverOverflow?.()
     this.#hasEverFinished = true
+    this.#deps.lossCheck.end()
     this.#hasNewClaims = false
     // A snapshot or an outage may have started a newer comparison meanwhile.
     if (running === this.#running) this.#due = undefined

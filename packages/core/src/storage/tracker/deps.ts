@@ -18,7 +18,7 @@ export interface TrackerDeps {
   readonly retention: Retention
   readonly grace: GracePeriods
   /** The CIDs that were removed on purpose. Resolves to undefined if other peers vouch for the pinset. */
-  readonly removedCids?: (options: AbortOptions) => Promise<{ has(cid: CidText): boolean } | undefined>
+  readonly removedCids?: () => Promise<{ has(cid: CidText): boolean } | undefined>
   readonly needs: PinNeeds
   readonly sources: Sources
   /** Says why IPFS must not search the network for a pin. Without it, no search is allowed. */

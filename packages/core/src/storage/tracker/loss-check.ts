@@ -1,31 +1,56 @@
-import type { AbortOptions, CidText } from '@cluster/interface'
+import type { CidText } from '@cluster/interface'
+import { CidSet } from '@cluster/pinset'
 import type { TrackerDeps } from './deps.ts'
-import type { Operations } from './operations.ts'
 
-interface Deps extends Pick<TrackerDeps, 'ledger' | 'ipfs' | 'grace' | 'removedCids'> {
-  readonly operations: Pick<Operations, 'has'>
-}
+type Deps = Pick<TrackerDeps, 'state' | 'ledger' | 'ipfs' | 'grace' | 'removedCids'>
 
 /**
- * A ledger that is newer than the log lists pins that have left the pinset although nobody has removed them. Given a
- * CID that is only in the ledger, the returned function makes such a pin an orphan, which stays in IPFS, and returns
- * whether it has done so.
+ * A ledger that is newer than the log lists pins that have left the pinset although nobody has removed them. The first
+ * comparison checks the whole ledger for such pins. Until it has finished, so does every unpin for its own CID.
  */
-export function lossCheck(
-  { ledger, ipfs, grace, operations, removedCids }: Deps,
-  options: AbortOptions,
-): (cid: CidText) => Promise<boolean> {
-  let removed: ReturnType<NonNullable<typeof removedCids>> | undefined
-  return async (cid) => {
+export class LossCheck {
+  readonly #deps: Deps
+  #removed: ReturnType<NonNullable<Deps['removedCids']>> | undefined
+  /** The removals that came too late for `#removed`. */
+  readonly #removedSince = new CidSet()
+  #hasEnded = false
+
+  constructor(deps: Deps) {
+    this.#deps = deps
+  }
+
+  onUnpin(cid: CidText): void {
+    if (this.#removed !== undefined) this.#removedSince.add(cid)
+  }
+
+  end(): void {
+    this.#hasEnded = true
+    this.#removed = undefined
+    this.#removedSince.clear()
+  }
+
+  /** Makes a lost pin an orphan, which stays in IPFS. Returns whether it has done so. */
+  async disownIfLost(cid: CidText): Promise<boolean> {
+    const { state, ledger, ipfs, grace } = this.#deps
+    if (this.#hasEnded || ipfs.keepsPins || (await state.get(cid)) !== undefined) return false
     const removedAt = grace.graceIndex(cid)
-    if (ipfs.keepsPins || (removedAt !== undefined && !ledger.isRequestedAfter(cid, removedAt))) return false
-    removed ??= removedCids?.(options)
-    if ((await removed)?.has(cid) !== false) return false
+    if (removedAt !== undefined && !ledger.isRequestedAfter(cid, removedAt)) return false
+    if ((await this.#removedCids())?.has(cid) !== false) return false
     const entry = await ledger.get(cid)
-    // A claim may stand for no pin at all. With an operation, an unpin may already be under way.
-    if ((entry?.state === 'requested' && entry.isAdopted) || operations.has(cid)) return false
+    // A claim may stand for no pin at all.
+    if (entry === undefined || (entry.state === 'requested' && entry.isAdopted)) return false
+    if (this.#hasEnded || this.#removedSince.has(cid)) return false
     grace.endGrace(cid)
     await ledger.forget(cid)
     return true
+  }
+
+  #removedCids() {
+    if (this.#hasEnded) return undefined
+    this.#removed ??= this.#deps.removedCids?.().catch((err: unknown) => {
+      this.#removed = undefined
+      throw err
+    })
+    return this.#removed
   }
 }

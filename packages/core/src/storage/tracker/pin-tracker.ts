@@ -30,6 +30,7 @@ import { hasRoot, isPinnedRecursively } from './ipfs-pins.ts'
 import { IpfsWatch } from './ipfs-watch.ts'
 import { confirms, isDamaged } from './ledger.ts'
 import { type ListingDeps, listStatuses, statusOfCid, statusOfPin } from './listing.ts'
+import { LossCheck } from './loss-check.ts'
 import { createsPin, hasFailed, runOf } from './operation.ts'
 import type { Operations } from './operations.ts'
 import { OVERFLOW_TEXT } from './overflow.ts'
@@ -55,6 +56,7 @@ export class StatePinTracker implements PinTracker, Startable {
   readonly #operations: Operations
   readonly #watch: IpfsWatch
   readonly #comparison: Comparison
+  readonly #lossCheck: LossCheck
   readonly #holders: Holders
   readonly #workers: Workers
   readonly #goPins: ArrivingGoPins
@@ -64,12 +66,14 @@ export class StatePinTracker implements PinTracker, Startable {
 
   constructor(operations: Operations, deps: TrackerDeps) {
     const watch = new IpfsWatch(deps.ipfs, deps.clock, deps.logger)
-    const comparison = new Comparison({ ...deps, operations })
-    const parts = { ...deps, operations, watch, comparison, events: this.events }
+    const lossCheck = new LossCheck(deps)
+    const comparison = new Comparison({ ...deps, operations, lossCheck })
+    const parts = { ...deps, operations, lossCheck, watch, comparison, events: this.events }
     this.#deps = deps
     this.#operations = operations
     this.#watch = watch
     this.#comparison = comparison
+    this.#lossCheck = lossCheck
     this.#holders = new Holders(parts)
     this.#workers = new Workers(parts)
     this.#goPins = new ArrivingGoPins(deps)
@@ -107,6 +111,7 @@ export class StatePinTracker implements PinTracker, Startable {
     for (const change of changes) {
       const isBulk = change.type !== 'replaced' && isBulkOperation(change.operation)
       if (isBulk) inBulk++
+      if (change.type === 'unpin') this.#lossCheck.onUnpin(change.cid)
       // Before the start, a peer with a log replays pins that were removed long ago.
       if (this.#started || this.#deps.policy.startsUnsynced) this.#goPins.apply(change)
       if (change.type === 'pin') {

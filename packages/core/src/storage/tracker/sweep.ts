@@ -5,6 +5,7 @@ import type { TrackerDeps } from './deps.ts'
 import { type GoConfig, isGoPin } from './go-pins.ts'
 import { type IpfsPins, isPinnedRecursively, listIpfsPins } from './ipfs-pins.ts'
 import { confirms, type Entry, isDamaged, isPin, type Ledger, mayBeRecursive } from './ledger.ts'
+import type { LossCheck } from './loss-check.ts'
 import type { Operations } from './operations.ts'
 
 export interface Difference {
@@ -17,8 +18,7 @@ export interface Difference {
 export interface CompareDeps
   extends Pick<TrackerDeps, 'self' | 'state' | 'ipfs' | 'ledger' | 'retention' | 'policy' | 'config' | 'logger'> {
   readonly operations: Operations
-  /** Gets each CID of the ledger that is not in the pinset, and returns whether it has left the ledger. */
-  readonly disownIfLost?: ((cid: CidText) => Promise<boolean>) | undefined
+  readonly lossCheck: LossCheck
 }
 
 interface CompareOptions extends AbortOptions {
@@ -160,9 +160,9 @@ async function* differenceOf(
 }
 
 /** Given a CID that the cluster has pinned in IPFS, yields it unless it is still needed. */
-async function* leftOver({ state, retention, disownIfLost }: CompareDeps, cid: CidText): AsyncIterable<Difference> {
+async function* leftOver({ state, retention, lossCheck }: CompareDeps, cid: CidText): AsyncIterable<Difference> {
   const pin = await state.get(cid)
-  if (pin === undefined && (await disownIfLost?.(cid))) return
+  if (pin === undefined && (await lossCheck.disownIfLost(cid))) return
   if (!retention.isNeeded(cid, pin)) yield { cid, pin }
 }
 
