@@ -15,9 +15,10 @@ export interface RpcClientDeps<M extends Methods> {
   readonly openStream: OpenStream
   /**
    * Whether a peer is known to support a protocol. The client reuses streams for consecutive calls if the peer supports
-   * `keptProtocol(protocol)`, as all TypeScript peers do, or `keptStreamingProtocol(protocol)`. Default: always false.
+   * `keptProtocol(protocol)`, as all TypeScript peers do, or `keptStreamingProtocol(protocol)`. Undefined, the
+   * default, means that the peer is not identified.
    */
-  readonly speaks?: (peer: PeerId, protocol: string) => boolean
+  readonly speaks?: (peer: PeerId, protocol: string) => boolean | undefined
   readonly clock?: Clock
 }
 
@@ -35,6 +36,8 @@ export class RpcClient<M extends Methods> {
   readonly #timeouts: StreamTimeouts
   /** Whether a peer is known to be a TypeScript peer, and so has methods that Go peers lack. */
   readonly isOurs = (peer: PeerId): boolean => this.#deps.speaks?.(peer, keptProtocol(this.#deps.protocol)) ?? false
+  /** False only for a peer that is known not to be a TypeScript peer. */
+  readonly mayBeOurs = (peer: PeerId): boolean => this.#deps.speaks?.(peer, keptProtocol(this.#deps.protocol)) ?? true
   /**
    * Each kind of call has its own concurrency limit, so that long streams cannot block unary calls. The kinds are
    * `unary`, `list` (the replies are streamed) and `upload` (the arguments are streamed).

@@ -136,14 +136,14 @@ function learningBook(
   }
 }
 
-/** Returns a function that tells whether a connected peer has announced a protocol. */
-function protocolsOf(libp2p: Libp2p, signal: AbortSignal): (peer: PeerId, protocol: string) => boolean {
+/** Returns a function that tells whether a connected peer has announced a protocol, once it is identified. */
+function protocolsOf(libp2p: Libp2p, signal: AbortSignal): (peer: PeerId, protocol: string) => boolean | undefined {
   const protocols = new Map<PeerId, readonly string[]>()
   libp2p.addEventListener('peer:identify', ({ detail }) => void protocols.set(`${detail.peerId}`, detail.protocols), {
     signal,
   })
   libp2p.addEventListener('peer:disconnect', ({ detail }) => void protocols.delete(`${detail}`), { signal })
-  return (peer, protocol) => protocols.get(peer)?.includes(protocol) ?? false
+  return (peer, protocol) => protocols.get(peer)?.includes(protocol)
 }
 
 /** Remembers that `test` was true of a peer until it disconnects, since a stopping peer withdraws its protocols. */

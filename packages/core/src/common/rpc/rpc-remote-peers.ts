@@ -6,7 +6,8 @@ import { lacksMethod } from './lacks-method.ts'
 import { type PeerMethods, peerMethods, UNCONDITIONAL } from './methods.ts'
 import type { RemotePeers } from './remote-peers.ts'
 
-export type PeerClient = Pick<RpcClient<PeerMethods>, 'call' | 'stream' | 'isOurs'>
+export type PeerClient = Pick<RpcClient<PeerMethods>, 'call' | 'stream' | 'isOurs'> &
+  Partial<Pick<RpcClient<PeerMethods>, 'mayBeOurs'>>
 
 /** Implements `RemotePeers` over the cluster RPC. */
 export function createRemotePeers(client: PeerClient): RemotePeers {
@@ -68,15 +69,15 @@ async function log(
   pin: Pin,
   { decidedAt, trace, operation, ...options }: LogOptions = {},
 ): Promise<void> {
-  if ((decidedAt ?? trace ?? operation) !== undefined && client.isOurs(peer)) {
+  // The plain call drops the condition and the grace period, so a leader that is not identified has to be asked.
+  if ((decidedAt ?? trace ?? operation) !== undefined && (client.mayBeOurs ?? client.isOurs)(peer)) {
     try {
       const decision = { type, pin, decidedAt: decidedAt ?? UNCONDITIONAL, trace, operation }
       await client.call(peer, 'Consensus.LogDecision', decision, options)
       return
     } catch (err) {
-      // On RPC_FAILED, fall back to the unconditional call below: the remote peer may run a release before 1.0.0 that
-      // lacks `LogDecision`.
-      if (!isClusterError(err, 'RPC_FAILED')) throw err
+      // Go peers and releases before 1.0.0 lack `LogDecision`.
+      if (!isClusterError(err, 'RPC_FAILED') && !lacksMethod(err)) throw err
     }
   }
   await client.call(peer, type === 'pin' ? 'Consensus.LogPin' : 'Consensus.LogUnpin', pin, options)
