@@ -378,6 +378,9 @@ importers:
       '@cluster/pinset':
         specifier: workspace:^
         version: link:../pinset
+      '@cluster/rpc':
+        specifier: workspace:^
+        version: link:../rpc
       '@cluster/runtime':
         specifier: workspace:^
         version: link:../runtime
@@ -1247,6 +1250,9 @@ importers:
       '@cluster/interface':
         specifier: workspace:^
         version: link:../interface
+      '@cluster/rpc':
+        specifier: workspace:^
+        version: link:../rpc
       '@cluster/runtime':
         specifier: workspace:^
         version: link:../runtime

@@ -1,5 +1,6 @@
 import type { MerkleCrdt } from '@cluster/crdt'
-import { type AbortOptions, ClusterError, isOneOf, type PeerId } from '@cluster/interface'
+import { type AbortOptions, ClusterError, type PeerId } from '@cluster/interface'
+import { lacksMethod } from '@cluster/rpc'
 import { callAll, Loop } from '@cluster/runtime'
 import * as z from 'zod'
 import type { CrdtContext } from './context.ts'
@@ -11,8 +12,6 @@ const CALL_TIMEOUT_MS = 5_000
 const ALONE_MS = 30_000
 /** Go's peers can only be overheard. They announce their heads within 2.6 rebroadcast intervals, by default of a minute. */
 const silenceMs = (rebroadcastIntervalMs: number): number => 3 * Math.max(60_000, rebroadcastIntervalMs)
-/** The errors with which Go peers reject the request. */
-const UNSUPPORTED = ['RPC_NOT_AUTHORIZED', 'RPC_FAILED'] as const
 
 const HEADS_REQUEST = '{"crdt":"heads"}'
 /** The most peers that a peer keeps of the lists of others. */
@@ -90,7 +89,8 @@ export class HeadExchange {
       try {
         this.#take(peer, await handshake(peer, HEADS_REQUEST, call))
       } catch (err) {
-        if (!isOneOf(err, UNSUPPORTED)) throw err
+        // Go peers lack the handshake.
+        if (!lacksMethod(err)) throw err
         this.#replies.set(peer, 'unsupported')
       }
     }

@@ -27,7 +27,8 @@ const PEERS = {
       '{"crdt":"heads"}',
     ),
   foreign: replyOf({ topic: 'other' }),
-  go: () => Promise.reject(new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Consensus.Standing' })),
+  go: () => Promise.reject(new ClusterError('RPC_FAILED', { why: "rpc: can't find method Standing" })),
+  failing: () => Promise.reject(new ClusterError('RPC_FAILED', { why: 'unexpected' })),
 }
 type Name = keyof typeof PEERS
 
@@ -73,6 +74,7 @@ test.each<[string, readonly Name[], readonly string[], boolean, number]>([
   ['it is new, and its peers are down', [], ['x'], false, NEVER],
   ['it was synced before, and its peers are down', [], ['x'], true, 30],
   ['a Go peer is silent', ['go'], [], true, 180],
+  ['its only peer fails to list its heads', ['failing'], [], false, NEVER],
   ['it cannot fetch the heads of a peer', ['full', 'go'], [], true, NEVER],
   ['the only peer has another cluster_name', ['foreign'], [], false, NEVER],
 ])('the wait for heads if %s', async (_, connected, absent, wasSyncedBefore, seconds) => {

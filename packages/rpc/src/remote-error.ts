@@ -9,6 +9,14 @@ export const serverFailure = (error: string): Failure => ({ error, errorType: Er
 /** The prefix of the error for an unknown service or method, as in Go. */
 export const NOT_FOUND = "rpc: can't find"
 
+/**
+ * Whether a call has failed because the remote peer does not have the method, as with Go peers and earlier releases, or
+ * does not offer it to the caller. Only then may a caller fall back to a weaker method: any other RPC_FAILED means that
+ * the method exists and has failed.
+ */
+export const lacksMethod = (err: unknown): boolean =>
+  isClusterError(err, 'RPC_NOT_AUTHORIZED') || (isClusterError(err, 'RPC_FAILED') && err.data.why.includes(NOT_FOUND))
+
 export const notAuthorized = (method: string): Failure => ({
   // The message is the same as Go's, although Go callers only check the error type.
   error: `client does not have permissions to call ${method}`,

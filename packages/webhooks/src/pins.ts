@@ -4,7 +4,6 @@ import {
   type AbortOptions,
   type Clock,
   type ClusterApi,
-  isClusterError,
   isEverywhere,
   type Logger,
   millisOf,
@@ -17,6 +16,7 @@ import {
   replicationOf,
   type StateReader,
 } from '@cluster/interface'
+import { lacksMethod } from '@cluster/rpc'
 import { within } from '@cluster/runtime'
 import type { Outcome } from './deliverer.ts'
 import { eventId, eventOf, type WebhookEvent } from './events.ts'
@@ -93,7 +93,7 @@ async function ask(deps: PinsDeps, peer: PeerId, all: readonly Watched[], option
       for (const [i, { status, isUnreachable }] of (await remote.progress(peer, questions, to)).entries())
         all[i]?.states.set(peer, isUnreachable ? 'unreachable' : status)
     } catch (err) {
-      if (!isClusterError(err, 'RPC_FAILED') && !isClusterError(err, 'RPC_NOT_AUTHORIZED')) throw err
+      if (!lacksMethod(err)) throw err
       // Go peers and releases before 1.0.0 (format 3) only report one pin at a time.
       for (const { pin, states } of all) states.set(peer, replicaOf(peer, await remote.status(peer, pin.cid, to)).state)
     }

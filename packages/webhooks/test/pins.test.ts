@@ -14,7 +14,7 @@ async function outcomeOf(min: number, peers: string, stored: Partial<Pin> = {}):
   }
   const remote = {
     async progress(peer: string) {
-      if (peer === 'go') throw new ClusterError('RPC_FAILED', { why: 'no such method' })
+      if (peer === 'go') throw new ClusterError('RPC_FAILED', { why: "rpc: can't find method Progress" })
       if (peer === 'silent') throw new Error('timeout')
       return [{ status: peer.replace(/\d/, '') }]
     },

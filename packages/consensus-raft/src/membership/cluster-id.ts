@@ -1,4 +1,5 @@
-import { type Clock, isClusterError, type PeerId } from '@cluster/interface'
+import type { Clock, PeerId } from '@cluster/interface'
+import { lacksMethod } from '@cluster/rpc'
 import { within } from '@cluster/runtime'
 import type { RaftRemote } from '../remote.ts'
 
@@ -6,7 +7,7 @@ const RPC_TIMEOUT_MS = 30_000
 
 /** Use this in `catch` for a call that Go peers and releases before 1.0.0 do not implement. */
 export function unlessUnsupported(err: unknown): undefined {
-  if (!isClusterError(err, 'RPC_NOT_AUTHORIZED') && !isClusterError(err, 'RPC_FAILED')) throw err
+  if (!lacksMethod(err)) throw err
 }
 
 /** Requests the cluster id from a peer. Returns undefined for Go peers, which have none. */

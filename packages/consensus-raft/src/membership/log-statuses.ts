@@ -1,10 +1,9 @@
 import type { Clock } from '@cluster/interface'
-import { ClusterError, type PeerId } from '@cluster/interface'
+import { ClusterError, isOneOf, type PeerId } from '@cluster/interface'
 import { type Configuration, type LogStatus, newerLogStatus, type RaftStatus } from '@cluster/raft'
 import { within } from '@cluster/runtime'
 import type { RaftRemote } from '../remote.ts'
 import type { OlderCluster } from '../storage/origin.ts'
-import { unlessUnsupported } from './cluster-id.ts'
 import type { LogStatusHandler, PeerLogStatus, RequestLogStatus } from './log-status.ts'
 
 /**
@@ -108,7 +107,11 @@ export class LogStatuses {
   }
 
   async #requestStatus(peer: PeerId, signal: AbortSignal): Promise<LogStatusReply | undefined> {
-    const status = await this.#deps.requestLogStatus(peer, this.#own(), { signal }).catch(unlessUnsupported)
+    const status = await this.#deps.requestLogStatus(peer, this.#own(), { signal }).catch((err: unknown) => {
+      // A program's `RequestLogStatus` may report a missing method as any RPC_FAILED.
+      if (!isOneOf(err, ['RPC_NOT_AUTHORIZED', 'RPC_FAILED'])) throw err
+      return undefined
+    })
     return status && { status, supportsLogStatus: true }
   }
 

@@ -1,5 +1,6 @@
 import { type AbortOptions, type Clock, ClusterError, isClusterError, isOneOf, type PeerId } from '@cluster/interface'
 import type { RaftNode } from '@cluster/raft'
+import { lacksMethod } from '@cluster/rpc'
 import { Deadline } from '@cluster/runtime'
 import type { RaftRemote } from '../remote.ts'
 import type { Membership } from './membership.ts'
@@ -16,8 +17,6 @@ export interface ConsistentReadDeps {
 
 /** Errors that mean the leader has changed or is unreachable. The request is retried. */
 const RETRIABLE: readonly string[] = ['NOT_LEADER', 'PROPOSAL_DROPPED', 'PEER_UNREACHABLE', 'RPC_LOST']
-/** Errors with which a Go leader rejects an unknown method. */
-const UNSUPPORTED: readonly string[] = ['RPC_NOT_AUTHORIZED', 'RPC_FAILED']
 
 /**
  * Resolves when this peer has applied every write acknowledged before the call, so that subsequent reads are
@@ -60,7 +59,7 @@ async function indexOf(deps: ConsistentReadDeps, leader: PeerId, options: AbortO
   try {
     return await whileLeader(membership, leader, options, (call) => remote.readIndex(leader, call))
   } catch (err) {
-    if (isOneOf(err, UNSUPPORTED)) throw new ClusterError('NO_CONSISTENT_READ', { leader }, { cause: err })
+    if (lacksMethod(err)) throw new ClusterError('NO_CONSISTENT_READ', { leader }, { cause: err })
     throw err
   }
 }

@@ -3,12 +3,13 @@ import {
   type Clock,
   ClusterError,
   errorText,
-  isOneOf,
+  isClusterError,
   type Logger,
   type PeerId,
   type QuorumStatus,
 } from '@cluster/interface'
 import { failureTolerance, type MemberHealth, type RaftNode, type VoterProfile, type VotersInput } from '@cluster/raft'
+import { lacksMethod } from '@cluster/rpc'
 import { within } from '@cluster/runtime'
 import * as z from 'zod'
 import { type VoterLimit, type VoterRecord, voterLimit } from '../storage/voter-record.ts'
@@ -34,8 +35,6 @@ export interface VoterPolicyDeps extends VoterPolicyPorts {
 const REFRESH_MS = 30_000
 const RETRY_MS = 50
 const RPC_TIMEOUT_MS = 5_000
-/** The errors with which Go peers and releases before 1.0.0 (format 3) reject the request. */
-const UNSUPPORTED = ['RPC_NOT_AUTHORIZED', 'RPC_FAILED', 'BAD_REQUEST'] as const
 
 const ids = z.array(z.string().max(128)).readonly()
 const request = z.object({ voters: z.object({ limit: voterLimit.optional(), replaceable: ids, down: ids }) })
@@ -194,7 +193,8 @@ export class VoterPolicy {
     try {
       text = await within(clock, RPC_TIMEOUT_MS, this.#stop, (call) => ask(peer, message, call))
     } catch (err) {
-      if (isOneOf(err, UNSUPPORTED)) return { votes: 'always', tags: {} }
+      // Go peers lack the handshake, and releases before 1.0.0 (format 3) lack it or reject this message.
+      if (lacksMethod(err) || isClusterError(err, 'BAD_REQUEST')) return { votes: 'always', tags: {} }
       throw err
     }
     const { limit, neverVote, tags } = parse(reply, text)

@@ -1,5 +1,6 @@
 import { Tables } from '@cluster/accounts'
-import { type AbortOptions, ClusterError, isOneOf, type PeerId, type SessionHooks } from '@cluster/interface'
+import { type AbortOptions, ClusterError, isClusterError, type PeerId, type SessionHooks } from '@cluster/interface'
+import { lacksMethod } from '@cluster/rpc'
 import type { RaftRemote } from '../remote.ts'
 import type { RaftSession } from '../session/session.ts'
 
@@ -27,6 +28,6 @@ export const credentialsGuard =
       await requireCredentials?.(peer, options)
     } catch (err) {
       // A peer that already serves a second cluster refuses, but needs the status to give that cluster up.
-      if (!isOneOf(err, ['ACCOUNTS_UNSUPPORTED', 'RPC_NOT_AUTHORIZED', 'RPC_FAILED'])) throw err
+      if (!isClusterError(err, 'ACCOUNTS_UNSUPPORTED') && !lacksMethod(err)) throw err
     }
   }

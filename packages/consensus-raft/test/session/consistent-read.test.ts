@@ -50,14 +50,17 @@ describe('a consistent read', () => {
     expect(asked).toBeGreaterThan(0)
   })
 
-  test('fails with NO_CONSISTENT_READ under a Go leader', async () => {
+  test.each([
+    ['NO_CONSISTENT_READ under a Go leader', "rpc: can't find method ReadIndex", 'NO_CONSISTENT_READ'],
+    ["the leader's error if the leader has the method", 'unexpected', 'RPC_FAILED'],
+  ])('fails with %s', async (_, why, code) => {
     const group = await Group.start(ids)
     await group.untilLeader()
     const follower = await group.untilFollower()
-    group.intercept = (_from, _to, method) => {
-      throw new ClusterError('RPC_NOT_AUTHORIZED', { method })
+    group.intercept = () => {
+      throw new ClusterError('RPC_FAILED', { why })
     }
-    expect(await codeOf(group, follower.consensus.readBarrier())).toBe('NO_CONSISTENT_READ')
+    expect(await codeOf(group, follower.consensus.readBarrier())).toBe(code)
   })
 
   test('stops when its signal aborts', async () => {

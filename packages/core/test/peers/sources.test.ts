@@ -39,6 +39,11 @@ it('falls back to requesting root blocks from an earlier release', async () => {
   expect(await asking({ holdings: refuse })()).toEqual(['pin', 'root', 'none'])
 })
 
+it('does not fall back if the query of a member fails', async () => {
+  const holdings = () => Promise.reject(new ClusterError('RPC_FAILED', { why: 'unexpected' }))
+  await expect(asking({ holdings })()).rejects.toThrow('unexpected')
+})
+
 it('falls back to statuses for a Go peer, and does not repeat rejected calls', async () => {
   const ask = asking({ holdings: refuse, blockGet: refuse })
   expect(await ask()).toEqual(['pin', 'none', 'none'])

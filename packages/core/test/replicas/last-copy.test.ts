@@ -1,7 +1,7 @@
 import { type CidText, type PeerId, pinOf } from '@cluster/interface'
+import { lacksMethod } from '@cluster/rpc'
 import { pause } from '@cluster/runtime'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { lacksMethod } from '../../src/common/rpc/lacks-method.ts'
 import { completeLocalPeer } from '../../src/common/rpc/supplied.ts'
 import { cidOf } from '../support/cids.ts'
 import { PEERS, type Peer, World } from '../support/world.ts'

@@ -86,3 +86,12 @@ describe.each([
     expect([0, 1].some((index) => world.peer(index).ipfs.pinned.has(a))).toBe(true)
   })
 })
+
+it('a peer whose replica report fails is not taken for an earlier release', async () => {
+  world = await World.start(3)
+  world.peer(2).local.replicaReport = () => {
+    throw new ClusterError('RPC_FAILED', { why: 'unexpected' })
+  }
+  await world.run(world.first.cluster.replicaHealth())
+  expect(world.first.deps.replicas.reports.get(PEERS[2])?.error).toBe('unexpected')
+})

@@ -422,6 +422,13 @@ describe('peer RPC', () => {
     ])
   })
 
+  test('a conditional write that fails on the leader is not repeated without its condition', async () => {
+    const pin = pinOf(cidOf(1))
+    local.failure = new Error('unexpected')
+    await expect(remote.logUnpin(to, pin, { decidedAt: 7 })).rejects.toMatchObject({ code: 'RPC_FAILED' })
+    expect(local.calls).toEqual([['logUnpin', pin, 7]])
+  })
+
   test('requests the information of a Go peer by the unary call, and of others by the stream', async () => {
     expect([(await remoteOfGo.info(to)).id, (await remote.info(to)).id]).toEqual([PEERS[0], PEERS[1]])
   })

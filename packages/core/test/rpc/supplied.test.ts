@@ -1,7 +1,6 @@
-import { CLUSTER_RPC_PROTOCOL, RpcClient } from '@cluster/rpc'
+import { CLUSTER_RPC_PROTOCOL, lacksMethod, RpcClient } from '@cluster/rpc'
 import { VirtualClock } from '@cluster/testkit'
 import { expect, expectTypeOf, it } from 'vitest'
-import { lacksMethod } from '../../src/common/rpc/lacks-method.ts'
 import { completeRemotePeers } from '../../src/common/rpc/supplied.ts'
 import {
   createRemotePeers,

@@ -1,4 +1,4 @@
-import { pinOf, TrackerStatus } from '@cluster/interface'
+import { ClusterError, pinOf, TrackerStatus } from '@cluster/interface'
 import { settle } from '@cluster/testkit'
 import { afterEach, expect, it } from 'vitest'
 import { cidOf } from '../support/cids.ts'
@@ -27,6 +27,15 @@ it('reports the state of each peer, including an unreachable one', async () => {
   expect(peers.map(({ work }) => work && work.queued + work.pinning + work.failed)).toEqual([0, 1, undefined])
   expect(peers[1]?.work?.oldest).toBeDefined()
   expect(peers[0]?.usedBytes).toBeTypeOf('bigint')
+})
+
+it.each([
+  ['lacks the overview has no error', "rpc: can't find method Overview", ''],
+  ['fails to give its overview has that error', 'unexpected', 'unexpected'],
+])('a peer that %s', async (_, why, error) => {
+  world = await World.start(2)
+  Object.assign(world.peer(1).local, { overview: () => Promise.reject(new ClusterError('RPC_FAILED', { why })) })
+  expect((await world.first.cluster.overview()).peers[1]?.error).toBe(error)
 })
 
 it.each([

@@ -1,8 +1,7 @@
 import type { LogOptions } from '@cluster/interface'
-import { type AbortOptions, type Block, ClusterError, isClusterError, type PeerId, type Pin } from '@cluster/interface'
-import { callers, type RpcClient } from '@cluster/rpc'
+import { type AbortOptions, type Block, ClusterError, type PeerId, type Pin } from '@cluster/interface'
+import { callers, lacksMethod, type RpcClient } from '@cluster/rpc'
 import { oneByOne } from '@cluster/runtime'
-import { lacksMethod } from './lacks-method.ts'
 import { type PeerMethods, peerMethods, UNCONDITIONAL } from './methods.ts'
 import type { RemotePeers } from './remote-peers.ts'
 
@@ -76,8 +75,8 @@ async function log(
       await client.call(peer, 'Consensus.LogDecision', decision, options)
       return
     } catch (err) {
-      // Go peers and releases before 1.0.0 lack `LogDecision`.
-      if (!isClusterError(err, 'RPC_FAILED') && !lacksMethod(err)) throw err
+      // Go peers and release 0.0.0 lack `LogDecision`.
+      if (!lacksMethod(err)) throw err
     }
   }
   await client.call(peer, type === 'pin' ? 'Consensus.LogPin' : 'Consensus.LogUnpin', pin, options)

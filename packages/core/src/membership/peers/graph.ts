@@ -1,6 +1,6 @@
 import type { AbortOptions, ConnectGraph, PeerId } from '@cluster/interface'
+import { lacksMethod } from '@cluster/rpc'
 import { callAll, PEER_TIMEOUT_MS, within } from '@cluster/runtime'
-import { lacksMethod } from '../../common/rpc/lacks-method.ts'
 import type { PeerLinks } from '../../common/rpc/peer-links.ts'
 import type { Link } from './connectivity.ts'
 import type { PeersDeps } from './deps.ts'

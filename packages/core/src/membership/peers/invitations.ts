@@ -10,10 +10,10 @@ import {
   type PeerId,
   type PeerSet,
 } from '@cluster/interface'
+import { lacksMethod } from '@cluster/rpc'
 import { callAll } from '@cluster/runtime'
 import { assertWritable, type WritableDeps } from '../../common/consensus.ts'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
-import { lacksMethod } from '../../common/rpc/lacks-method.ts'
 import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
 import type { HostInfo } from './deps.ts'
 

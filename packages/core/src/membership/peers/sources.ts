@@ -1,11 +1,5 @@
-import {
-  type AbortOptions,
-  type CidText,
-  type Clock,
-  isClusterError,
-  type PeerId,
-  TrackerStatus,
-} from '@cluster/interface'
+import { type AbortOptions, type CidText, type Clock, type PeerId, TrackerStatus } from '@cluster/interface'
+import { lacksMethod } from '@cluster/rpc'
 import { nearestFirst, PEER_TIMEOUT_MS, within } from '@cluster/runtime'
 import { mapInParallel } from '@cluster/runtime/parallel'
 import { HOLDINGS, type Holding } from '../../common/rpc/holdings.ts'
@@ -66,7 +60,7 @@ export function sourcesOf({ self, members, remote, clock }: SourcesDeps): Member
     try {
       return await batched(peer, cids, options)
     } catch (err) {
-      if (!isRefusal(err)) throw err
+      if (!lacksMethod(err)) throw err
     }
     for (const query of [byBlock, byStatus]) {
       try {
@@ -74,7 +68,7 @@ export function sourcesOf({ self, members, remote, clock }: SourcesDeps): Member
         fallbacks.set(peer, { query, until: clock.monotonic() + FALLBACK_TTL_MS })
         return holdings
       } catch (err) {
-        if (!isRefusal(err)) throw err
+        if (!lacksMethod(err)) throw err
       }
     }
     // The peer rejected every method, so it does not trust this peer.
@@ -104,9 +98,6 @@ export async function encodeHoldings(
 ): Promise<Uint8Array> {
   return Uint8Array.from(await lookUp(cids, holding), (each) => HOLDINGS.indexOf(each))
 }
-
-const isRefusal = (err: unknown): boolean =>
-  isClusterError(err, 'RPC_NOT_AUTHORIZED') || isClusterError(err, 'RPC_FAILED')
 
 const lookUp = (cids: readonly CidText[], one: (cid: CidText) => Promise<Holding>): Promise<readonly Holding[]> =>
   mapInParallel(cids, CONCURRENCY, one)

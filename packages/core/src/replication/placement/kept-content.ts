@@ -10,9 +10,9 @@ import {
   PinType,
   pinOf,
 } from '@cluster/interface'
+import { lacksMethod } from '@cluster/rpc'
 import { PEER_TIMEOUT_MS, within } from '@cluster/runtime'
 import { HOLDINGS_MAX } from '../../common/rpc/holdings.ts'
-import { lacksMethod } from '../../common/rpc/lacks-method.ts'
 import { ORPHANS_MAX } from '../../common/rpc/orphans.ts'
 import { sourcesOf } from '../../membership/peers/index.ts'
 import { firstOrphans } from '../../storage/adoption/first-orphans.ts'

@@ -1,9 +1,9 @@
 /** Without a leader, a write is acknowledged while only one peer has it. It would be lost with that peer's disk. */
 
 import { type AbortOptions, type Clock, errorText, type PeerId } from '@cluster/interface'
+import { lacksMethod } from '@cluster/rpc'
 import { callAll, Deadline, pause, timedOutAfter, unlessAborted } from '@cluster/runtime'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
-import { lacksMethod } from '../../common/rpc/lacks-method.ts'
 import type { PlacementDeps } from './deps.ts'
 import { moversOf } from './reconciler/coordinator.ts'
 

@@ -1,6 +1,7 @@
 import { type AbortOptions, type Clock, errorText, isOneOf, TrackerStatus } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
 import { CidSet } from '@cluster/pinset'
+import { lacksMethod } from '@cluster/rpc'
 import { Deadline, timedOutAfter, unlessAborted, untilAborted } from '@cluster/runtime'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
 import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
@@ -48,7 +49,7 @@ export async function collect(deps: CollectDeps, report: Report, asked: CollectO
   try {
     await readReport(deps, report, options).catch((err: unknown) => {
       // Go peers and releases before 1.0.0 (format 3) lack `ReplicaReport`.
-      if (report.isReachable || !mayLackMethod(err)) throw err
+      if (report.isReachable || !lacksMethod(err)) throw err
       report.isReachable = true
       report.kind = 'earlier'
       return readStatuses(deps, report, options)
@@ -103,7 +104,7 @@ async function readStatuses({ remote, clock }: CollectDeps, report: Report, opti
   // Find out whether the peer runs Go or a release before 1.0.0 (format 3). Both reject `ReplicaReport` with the same
   // error, but only Go also rejects `Explain`.
   const explained = unlessAborted(remote.explain(peer, EMPTY_CID, { signal: first.signal }), first.signal)
-  if (await explained.then(() => false, mayLackMethod)) report.kind = 'go'
+  if (await explained.then(() => false, lacksMethod)) report.kind = 'go'
   const filter = isVerified ? IN_PROGRESS | TrackerStatus.pinned | TrackerStatus.unexpectedlyUnpinned : IN_PROGRESS
   if (isVerified) report.pinned = new CidSet()
   for await (const infos of untilAborted(remote.statusAll(peer, filter, { signal: idle.signal }), idle.signal)) {
@@ -116,8 +117,6 @@ async function readStatuses({ remote, clock }: CollectDeps, report: Report, opti
   }
   report.error = ''
 }
-
-const mayLackMethod = (err: unknown): boolean => isOneOf(err, ['RPC_NOT_AUTHORIZED', 'RPC_FAILED'])
 
 const timeout = (clock: Clock, ms: number, { signal }: AbortOptions): Deadline =>
   new Deadline(clock, ms, { signal, expired: () => timedOutAfter(ms) })

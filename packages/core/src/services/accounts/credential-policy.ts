@@ -8,8 +8,8 @@ import {
   type PeerId,
 } from '@cluster/interface'
 import type { IncomingCall } from '@cluster/rpc'
+import { lacksMethod } from '@cluster/rpc'
 import { within } from '@cluster/runtime'
-import { lacksMethod } from '../../common/rpc/lacks-method.ts'
 import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
 
 const TIMEOUT_MS = 5_000

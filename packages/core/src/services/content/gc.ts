@@ -10,8 +10,8 @@ import {
   type PeerSet,
   type RepoGc,
 } from '@cluster/interface'
+import { lacksMethod } from '@cluster/rpc'
 import { assertWritable } from '../../common/consensus.ts'
-import { lacksMethod } from '../../common/rpc/lacks-method.ts'
 import type { LocalOption, RemotePeers } from '../../common/rpc/remote-peers.ts'
 import { callWhileResponsive } from '../../common/rpc/responsive.ts'
 import type { OwnIdentity, PeerNames } from '../../membership/peers/index.ts'

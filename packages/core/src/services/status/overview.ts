@@ -3,7 +3,6 @@ import {
   type Alert,
   type ClusterOverview,
   errorText,
-  isClusterError,
   type Monitor,
   type PeerId,
   type PeerOverview,
@@ -13,6 +12,7 @@ import {
   type StateReader,
 } from '@cluster/interface'
 import { CONDITIONS, type Evaluation, emptyOverview, evaluate, type PeerHealthFacts } from '@cluster/interface/health'
+import { lacksMethod } from '@cluster/rpc'
 import { callAll } from '@cluster/runtime'
 import type { Capacity } from '../../capacity/capacity.ts'
 import { defaultReserve, min } from '../../capacity/space.ts'
@@ -183,7 +183,7 @@ export class Overview {
       const { settings, ...reported } = await remote.overview(peer, options)
       return { ...reported, peer, error: '', settings: policy.distrusts(peer) ? undefined : settings }
     } catch (err) {
-      if (!isClusterError(err, 'RPC_FAILED') && !isClusterError(err, 'RPC_NOT_AUTHORIZED')) throw err
+      if (!lacksMethod(err)) throw err
       const { peername, version, error, ipfs } = await remote.id(peer, options)
       return { ...emptyOverview(peer, peername), version, error, ipfsError: ipfs.error }
     }

@@ -1,7 +1,7 @@
 import type { AbortOptions, PeerId, Pin, RestoredPin } from '@cluster/interface'
+import { lacksMethod } from '@cluster/rpc'
 import { PEER_TIMEOUT_MS, within } from '@cluster/runtime'
 import { HOLDINGS, HOLDINGS_MAX, type Holding } from '../../common/rpc/holdings.ts'
-import { lacksMethod } from '../../common/rpc/lacks-method.ts'
 import { callWhileResponsive } from '../../common/rpc/responsive.ts'
 import type { UndoDeps } from './deps.ts'
 

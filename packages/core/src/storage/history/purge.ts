@@ -7,10 +7,10 @@ import {
   errorText,
   type Purged,
 } from '@cluster/interface'
+import { lacksMethod } from '@cluster/rpc'
 import { callAll } from '@cluster/runtime'
 import { assertWritable } from '../../common/consensus.ts'
 import { logPurge } from '../../common/log-lines.ts'
-import { lacksMethod } from '../../common/rpc/lacks-method.ts'
 import { callWhileResponsive } from '../../common/rpc/responsive.ts'
 import type { UndoDeps } from './deps.ts'
 import { completeHistory, formerPins } from './queries.ts'

@@ -7,13 +7,13 @@ import {
   type StateChange,
   type StateReader,
 } from '@cluster/interface'
+import { lacksMethod } from '@cluster/rpc'
 import { callAll, Deadline, pause, Semaphore, unlessAborted, within } from '@cluster/runtime'
 import { lru } from '@cluster/runtime/lru'
 import type { CID } from 'multiformats/cid'
 import type { ConsensusPolicy } from '../../../common/consensus-policy.ts'
 import { ExpiringSet } from '../../../common/expiring-set.ts'
 import type { BlockOwner, BlockOwners } from '../../../common/rpc/block-owners.ts'
-import { lacksMethod } from '../../../common/rpc/lacks-method.ts'
 import type { RemotePeers } from '../../../common/rpc/remote-peers.ts'
 import { HolderSets } from './holder-sets.ts'
 import type { OwnerLookup } from './owner-lookup.ts'

@@ -11,6 +11,7 @@ import {
   type ReplicaSource,
 } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
+import { lacksMethod } from '@cluster/rpc'
 import { Deadline, nearestFirst, unlessAborted } from '@cluster/runtime'
 import { lru } from '@cluster/runtime/lru'
 import { type Demand, ReadBudget } from '@cluster/runtime/read-budget'
@@ -20,7 +21,6 @@ import type { ConsensusPolicy } from '../../../common/consensus-policy.ts'
 import { ExpiringSet } from '../../../common/expiring-set.ts'
 import { pinnedHere } from '../../../common/pinned-here.ts'
 import { type BlockFromDeps, blockFrom } from '../../../common/rpc/block-from.ts'
-import { lacksMethod } from '../../../common/rpc/lacks-method.ts'
 import { firstResult, HEDGE_MS } from './hedge.ts'
 import { Link, type Window } from './link.ts'
 

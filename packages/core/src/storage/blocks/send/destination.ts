@@ -1,6 +1,6 @@
 import { type AbortOptions, type Block, type CidText, isClusterError, type PeerId } from '@cluster/interface'
+import { lacksMethod } from '@cluster/rpc'
 import { Channel, PEER_TIMEOUT_MS, unlessAborted, within } from '@cluster/runtime'
-import { lacksMethod } from '../../../common/rpc/lacks-method.ts'
 import { callWhileResponsive } from '../../../common/rpc/responsive.ts'
 import { BATCH_BLOCKS, type BatchMessage, type BeginUpload, BLOCK_STATE } from '../../../common/rpc/uploads.ts'
 import { type SendDeps, type Store, storeOn } from './deps.ts'
