@@ -36,8 +36,11 @@ export class RpcClient<M extends Methods> {
   readonly #timeouts: StreamTimeouts
   /** Whether a peer is known to be a TypeScript peer, and so has methods that Go peers lack. */
   readonly isOurs = (peer: PeerId): boolean => this.#deps.speaks?.(peer, keptProtocol(this.#deps.protocol)) ?? false
-  /** False only for a peer that is known not to be a TypeScript peer. */
-  readonly mayBeOurs = (peer: PeerId): boolean => this.#deps.speaks?.(peer, keptProtocol(this.#deps.protocol)) ?? true
+  /**
+   * False only for a peer that is known to serve the protocol as Go does. A peer that was identified before its server
+   * started lists none of the protocols, and may be either.
+   */
+  readonly mayBeOurs = (peer: PeerId): boolean => this.isOurs(peer) || !this.#deps.speaks?.(peer, this.#deps.protocol)
   /**
    * Each kind of call has its own concurrency limit, so that long streams cannot block unary calls. The kinds are
    * `unary`, `list` (the replies are streamed) and `upload` (the arguments are streamed).

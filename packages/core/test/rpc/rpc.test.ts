@@ -322,6 +322,8 @@ describe('peer RPC', () => {
   let remote: RemotePeers
   /** A client that treats the remote peer as a Go peer. */
   let remoteOfGo: RemotePeers
+  /** A client that identified the remote peer before that peer served RPC. */
+  let remoteOfEarly: RemotePeers
   let ask: RequestLogStatus
   let tell: LogStatusHandler
   let server: RpcServer<typeof peerMethods>
@@ -342,11 +344,12 @@ describe('peer RPC', () => {
     to = callee.peerId.toString()
     const protocol = CLUSTER_RPC_PROTOCOL
     const openStream = streamOpener({ libp2p: caller })
-    const client = (isOurs: boolean) =>
-      new RpcClient({ methods: peerMethods, protocol, openStream, clock: systemClock, speaks: () => isOurs })
-    remote = createRemotePeers(client(true))
-    ask = requestLogStatus(client(true))
-    remoteOfGo = createRemotePeers(client(false))
+    const client = (speaks: (peer: PeerId, protocol: string) => boolean) =>
+      new RpcClient({ methods: peerMethods, protocol, openStream, clock: systemClock, speaks })
+    remote = createRemotePeers(client(() => true))
+    ask = requestLogStatus(client(() => true))
+    remoteOfGo = createRemotePeers(client((_, each) => each === protocol))
+    remoteOfEarly = createRemotePeers(client(() => false))
     // The server is shared by all tests, so it looks up `local` on each call: every test assigns its own
     // `RecordingPeer`.
     const handlers = rpcHandlers(
@@ -415,10 +418,12 @@ describe('peer RPC', () => {
     await remote.logPin(to, pin, { decidedAt: 2 ** 40 })
     await remote.logUnpin(to, pin, { decidedAt: 7 })
     await remoteOfGo.logPin(to, pin, { decidedAt: 8 })
+    await remoteOfEarly.logPin(to, pin, { decidedAt: 9 })
     expect(local.calls).toEqual([
       ['logPin', pin, 2 ** 40],
       ['logUnpin', pin, 7],
       ['logPin', pin],
+      ['logPin', pin, 9],
     ])
   })
 
