@@ -53,9 +53,14 @@ export async function waitForContent(
       await waitForPin(client, cid, timeoutMs && Math.max(end - realStopwatch.elapsed(), 1))
       pinned++
     } catch (err) {
+      if (err instanceof ClientError && err.exitCode === EXIT.waitTimeout) {
+        const progress = `the pinset is restored, but ${escapeForTerminal(cid)} is not replicated yet (${pinned} pinned)`
+        const fix = `"status ${escapeForTerminal(cid)}" shows why; run this command again to keep waiting`
+        throw new ClientError(DOING, `${err.message}: ${progress}. Fix: ${fix}`, err.exitCode)
+      }
       const isAbsent = err instanceof RestError && err.status === 404
       if (isAbsent && (isPart || skipped.has(cid))) return
-      if (!isAbsent && !(err instanceof ClientError && err.exitCode !== EXIT.waitTimeout)) throw err
+      if (!isAbsent && !(err instanceof ClientError)) throw err
       failed++
       line.clear()
       process.stderr.write(`${escapeForTerminal(`${cid} is not replicated. ${err.message.split('\n').at(-1)}`)}\n`)

@@ -87,7 +87,9 @@ describe('restore --wait for a pin', () => {
       peerMap: new Map([...info.peerMap].map(([id, each]) => [id, { ...each, status }])),
     })
     vi.spyOn(api, 'status').mockResolvedValueOnce(having(TrackerStatus.pinning)).mockResolvedValue(having(last))
-    expect(await run('restore', '--wait-timeout', timeout, await backup())).toMatchObject({ code })
+    const result = await run('restore', '--wait-timeout', timeout, await backup())
+    expect(result.code).toBe(code)
+    expect(result.stderr.includes(`${A} is not replicated`)).toBe(code !== 0)
   })
 
   it.each([
