@@ -6,7 +6,7 @@ import { escapeForTerminal } from './format/escape.ts'
 import { countOf } from './format/human.ts'
 import { jsonObjects, toPin } from './import/exported-pins.ts'
 import { StatusLine } from './status-line.ts'
-import { realStopwatch, waitForStatus } from './wait.ts'
+import { poll, realStopwatch, waitForStatus } from './wait.ts'
 
 const CONCURRENCY = 8
 const DOING = 'waiting for the content'
@@ -16,15 +16,17 @@ const pinIn = (line: unknown) => (isObject(line) && 'cid' in line ? toPin(line) 
 
 /** Throws ClientError if the pin fails, and status 404 if it is not in the pinset. */
 async function waitForPin(client: RestClient, cid: CidText, timeoutMs: number): Promise<void> {
-  const { type, allocations, replicationFactorMin: minimum } = await client.allocation(cid)
+  const pin = await poll(timeoutMs, realStopwatch, (signal) => client.allocation(cid, { signal }))
+  const { type, allocations, replicationFactorMin: minimum } = pin
   // The shards have their own lines in the backup.
   if (type === PinType.meta) return
   if (allocations.length < minimum)
     throw new ClientError(DOING, `it needs ${minimum} peers: add peers, or use --rmin and --rmax`)
-  const status: RestClient['status'] = async (...args) => {
-    const info = await client.status(...args)
+  const status: RestClient['status'] = async (_, options) => {
+    const info = await client.status(cid, options)
     // A request that fails leaves the pinset, and would be awaited forever.
-    if (info.peerMap.values().every((peer) => peer.status === TrackerStatus.unpinned)) await client.allocation(cid)
+    if (info.peerMap.values().every((peer) => peer.status === TrackerStatus.unpinned))
+      await client.allocation(cid, { signal: options?.signal })
     return info
   }
   await waitForStatus({ status }, { cid, target: 'pinned', minimum, timeoutMs })
@@ -55,7 +57,7 @@ export async function waitForContent(
     } catch (err) {
       if (err instanceof ClientError && err.exitCode === EXIT.waitTimeout) {
         const progress = `the pinset is restored, but ${escapeForTerminal(cid)} is not replicated yet (${pinned} pinned)`
-        const fix = `"status ${escapeForTerminal(cid)}" shows why; run this command again to keep waiting`
+        const fix = `the peers keep trying. Follow that pin with "pin explain", and all of them with "health"`
         throw new ClientError(DOING, `${err.message}: ${progress}. Fix: ${fix}`, err.exitCode)
       }
       const isAbsent = err instanceof RestError && err.status === 404
@@ -67,6 +69,6 @@ export async function waitForContent(
     }
   }).finally(() => line.clear())
   if (failed === 0) return
-  const fix = 'remove the cause, run "recover", and then this command again'
+  const fix = 'remove the cause, run "recover", and check "health". Another restore would revert later changes'
   throw new ClientError(DOING, `the pinset is restored, but not the content of ${countOf(failed, 'pin')}. Fix: ${fix}`)
 }

@@ -134,7 +134,7 @@ describe('restore', () => {
     fakeTerminal('')
     expect(await run('restore', '--remove', file)).toEqual({
       code: 0,
-      stderr: expect.stringMatching(/^A backup has pins, not content: .*--wait\n$/),
+      stderr: expect.stringMatching(/^A backup has pins, not content: .*"health".*\n$/),
       stdout: expect.not.stringContaining('undo'),
     })
     expect(restores[1]).toMatchObject({ maxRemovals: 0 })

@@ -23,7 +23,7 @@ import { BaseCommand } from './base-command.ts'
 const MAX_LISTED = 10
 
 const PINS_ONLY =
-  'A backup has pins, not content: the peers must still have it, or fetch it. To wait for it, run the command again with --wait'
+  'A backup has pins, not content: the peers must still have it, or fetch it. "health" shows whether they do'
 
 export class Restore extends BaseCommand {
   static override summary = 'Restore the pinset of the running cluster from a backup'
