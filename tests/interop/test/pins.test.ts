@@ -86,6 +86,17 @@ describeEachGo('%s', (kind) => {
     for (const from of all) await expectAllFields(cluster, { from, go, all, exact })
   })
 
+  it('as the leader, gives a permanent pin from our peer no expiry of an earlier pin', async () => {
+    await using cluster = await MixedCluster.create()
+    const [go] = await cluster.bootstrapGo(kind, 1)
+    if (!go) throw new Error('one peer')
+    const ours = await cluster.joinOurs(go)
+    await cluster.within(20_000, () => pin(ours, cidOf('expiring'), { 'expire-at': '2041-02-03T04:05:06Z' }))
+    await pin(ours, cidOf('permanent'))
+    for (const peer of [go, ours])
+      await cluster.within(5_000, async () => expect((await pinset(peer)).get(cidOf('permanent'))?.expires).toBe(0))
+  })
+
   it('exchanges pin statuses with our peer in both directions', async () => {
     await using cluster = await MixedCluster.create()
     const [go] = await cluster.bootstrapGo(kind, 1)

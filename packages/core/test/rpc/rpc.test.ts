@@ -422,8 +422,17 @@ describe('peer RPC', () => {
     expect(local.calls).toEqual([
       ['logPin', pin, 2 ** 40],
       ['logUnpin', pin, 7],
-      ['logPin', pin],
+      ['logPin', expect.objectContaining({ name: 'moved' })],
       ['logPin', pin, 9],
+    ])
+  })
+
+  test('a Go leader gets the Unix epoch for no expiry, which it does not omit from its log', async () => {
+    const [permanent, expiring] = [pinOf(cidOf(1)), pinOf(cidOf(2), { expireAt: 2n ** 61n })]
+    for (const pin of [expiring, permanent]) await remoteOfGo.logPin(to, pin)
+    expect(local.calls).toEqual([
+      ['logPin', expiring],
+      ['logPin', { ...permanent, expireAt: 0n }],
     ])
   })
 

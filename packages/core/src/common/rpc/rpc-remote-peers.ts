@@ -79,7 +79,10 @@ async function log(
       if (!lacksMethod(err)) throw err
     }
   }
-  await client.call(peer, type === 'pin' ? 'Consensus.LogPin' : 'Consensus.LogUnpin', pin, options)
+  // A Go leader omits an empty expiry from its log, and Go peers then give the pin that of an earlier one, and unpin it
+  // (docs/internals/go/raft.md#omitted-fields). The Unix epoch is not omitted, and every peer stores it as no expiry.
+  const sent = client.isOurs(peer) ? pin : { ...pin, expireAt: pin.expireAt ?? 0n }
+  await client.call(peer, type === 'pin' ? 'Consensus.LogPin' : 'Consensus.LogUnpin', sent, options)
 }
 
 async function sendBlocks(
