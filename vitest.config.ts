@@ -2,6 +2,7 @@ import { createRequire } from 'node:module'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { defineConfig } from 'vitest/config'
+import { type Project, patternsOf } from './tools/test/commands.ts'
 import { isolatedPool } from './tools/test/isolated-pool.ts'
 import { LongestFirst } from './tools/test/longest-first.ts'
 
@@ -17,12 +18,12 @@ const maxWorkers = availableParallelism() + 1
 /** Node caches compiled modules here, for the workers and for the programs that tests run from their sources. */
 process.env.NODE_COMPILE_CACHE ??= join(import.meta.dirname, 'node_modules/.cache/node')
 
-const project = (name: string, include: string[], extra: Record<string, unknown> = {}) => ({
+const project = (name: Project, extra: Record<string, unknown> = {}) => ({
   resolve: { conditions },
   ssr: { resolve: { conditions, externalConditions: conditions } },
   test: {
     name,
-    include,
+    ...patternsOf(name),
     retry: 0,
     environment: 'node',
     setupFiles: ['tools/test/seeded.ts', 'tools/test/reap-file.ts'],
@@ -35,31 +36,27 @@ const project = (name: string, include: string[], extra: Record<string, unknown>
   },
 })
 
+/** Short files share a worker and its modules. With isolation, they would spend most of their time reloading modules. */
+const shared = { isolate: false, testTimeout: 120_000, hookTimeout: 120_000 }
+
+/** The first hook that needs Kubo or `gopeer` builds it. */
+const withGo = { hookTimeout: 600_000, ...isolatedPool() }
+
 export default defineConfig({
   test: {
     globalSetup: ['tools/test/seed.ts', 'tools/test/reaper.ts'],
     sequence: { sequencer: LongestFirst },
     projects: [
-      project('unit', ['packages/*/test/**/*.test.ts', 'apps/*/test/**/*.test.ts', 'tools/**/*.test.ts'], {
-        exclude: ['**/*.sim.test.ts', '**/*.slow.test.ts', '**/*.timed.test.ts'],
-        testTimeout: 120_000,
-        hookTimeout: 120_000,
-        // Share modules between test files. With isolation, unit tests spend most of their time reloading modules.
-        isolate: false,
-        setupFiles: ['tools/test/seeded.ts'],
-      }),
-      project('sim', [
-        'packages/*/test/**/*.sim.test.ts',
-        '{packages,apps}/*/test/**/*.slow.test.ts',
-        'tools/**/*.slow.test.ts',
-      ]),
-      project('e2e', ['tests/e2e/test/**/*.test.ts'], { exclude: ['**/*.kubo.test.ts', '**/*.timed.test.ts'] }),
+      project('unit', { ...shared, setupFiles: ['tools/test/seeded.ts'] }),
+      project('smoke'),
+      project('integration', { ...shared, setupFiles: ['tools/test/seeded.ts'] }),
+      project('slow'),
+      project('sim'),
+      project('e2e'),
+      project('kubo', withGo),
+      project('interop', withGo),
       // These tests measure time, so they need the machine to themselves.
-      project('timed', ['{tests/e2e,packages/*}/test/**/*.timed.test.ts'], { maxWorkers: 1 }),
-      project('interop', ['tests/interop/test/**/*.test.ts', 'tests/e2e/test/**/*.kubo.test.ts'], {
-        hookTimeout: 600_000,
-        ...isolatedPool(),
-      }),
+      project('timed', { maxWorkers: 1 }),
     ],
   },
 })

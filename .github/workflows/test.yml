@@ -25,7 +25,7 @@ jobs:
         command: >-
           ${{ fromJSON((github.event_name == 'schedule' || github.event_name == 'workflow_dispatch')
           && '["test:long"]'
-          || '["test", "test:full --shard=1/2", "test:full --shard=2/2"]') }}
+          || '["check", "test", "test:full --shard=1/2", "test:full --shard=2/2"]') }}
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:
@@ -41,7 +41,7 @@ jobs:
       - name: Give the checkout to root, since git refuses the repositories of other users
         run: chown -R root:root . "$HOME"
       - uses: actions/setup-go@v6
-        if: matrix.command != 'test'
+        if: startsWith(matrix.command, 'test:')
         with:
           go-version-file: tests/kubo/go.mod
           cache-dependency-path: |

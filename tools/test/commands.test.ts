@@ -2,19 +2,9 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import {
-  CI_COMMANDS,
-  COMMANDS,
-  type Command,
-  isSeeded,
-  LONG_FILES,
-  listFiles,
-  QUICK_FILES,
-  ROOT,
-  shardOf,
-} from './commands.ts'
+import { COMMANDS, type Command, isSeeded, listFiles, ROOT, shardOf } from './commands.ts'
 
-const all = await listFiles()
+const all = listFiles()
 const filesOf = (command: Command): string[] => all.filter((file) => file.command === command).map(({ path }) => path)
 const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8')
 const sources = execFileSync('git', ['ls-files', '-co', '--exclude-standard', '*.ts'], { cwd: ROOT, encoding: 'utf8' })
@@ -31,11 +21,6 @@ it('every test file belongs to exactly one shard', () => {
   expect(paths.sort()).toEqual(all.map(({ path }) => path))
 })
 
-it('QUICK_FILES and LONG_FILES list only files that exist', () => {
-  expect(QUICK_FILES.filter((file) => !filesOf('test').includes(file))).toEqual([])
-  expect(filesOf('test:long').sort()).toEqual(LONG_FILES.toSorted())
-})
-
 it('`pnpm test:long` gives a fresh seed to every file that uses fast-check', () => {
   const users = sources.filter(
     (file) => /from ['"]fast-check['"]$/m.test(read(file)) && file !== 'tools/test/seeded.ts',
@@ -44,14 +29,13 @@ it('`pnpm test:long` gives a fresh seed to every file that uses fast-check', () 
 })
 
 it('CI runs each of its commands once', () => {
-  expect(read('.ci/run').match(/(?<=^npx pnpm )test\S*/gm)).toEqual(CI_COMMANDS)
+  expect(read('.ci/run').match(/(?<=^npx pnpm )\S+/gm)).toEqual(['check', 'test', 'test:full'])
 })
 
 it('`pnpm test` measures no wall-clock time (wait for a condition, or move the test to a *.timed.test.ts)', () => {
   const elapsed = /\b(performance\.now|Date\.now|systemClock\.\w+|hrtime\.bigint)\(\) - [a-z]/
   const shared = sources.filter((file) => /\/src\/testing\/|\.suite\.ts$/.test(file))
   expect([...filesOf('test'), ...shared].filter((file) => elapsed.test(read(file)))).toEqual([])
-  expect(all.filter(({ command, project }) => command === 'test' && project === 'timed')).toEqual([])
 })
 
 it('no test is skipped without a reason (use `needs` of @cluster/testkit)', () => {

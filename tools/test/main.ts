@@ -44,11 +44,6 @@ async function test(title: string, files: readonly TestFile[], skipReason?: stri
   if (paths.length > 0) await stage(title, () => runTests(paths, { root: ROOT }, summary, skipReason))
 }
 
-async function lintAndTypes(): Promise<void> {
-  await stage('lint, beside the tests', () => pnpm('lint'))
-  await stage('types, beside the tests', () => pnpm('typecheck'))
-}
-
 async function buildGoPrograms(): Promise<boolean> {
   await kuboProgram()
   await goPeerProgram()
@@ -56,16 +51,18 @@ async function buildGoPrograms(): Promise<boolean> {
 }
 
 const hasGo = spawnSync('go', ['version']).status === 0
-const [all] = await Promise.all([listFiles(), stage('build', () => pnpm('build'))])
+await stage('build', () => pnpm('build'))
 // Test files would otherwise build these programs concurrently, and within their timeouts.
 if (command !== 'test' && hasGo) await stage('Kubo and gopeer', buildGoPrograms)
 
+const all = listFiles()
 const own = all.filter((file) => file.command === command)
 const groups = Object.groupBy(shardOf(own, shard, shards), ({ project }) => {
-  if (project === 'interop' && !hasGo) return 'skipped'
-  return project === 'timed' ? 'timed' : 'pooled'
+  if ((project === 'kubo' || project === 'interop') && !hasGo) return 'skipped'
+  return project === 'smoke' || project === 'timed' ? project : 'pooled'
 })
-await Promise.all([test('tests', groups.pooled ?? []), command === 'test' && lintAndTypes()])
+await test('tests', groups.pooled ?? [])
+await test("the README's cluster", groups.smoke ?? [])
 await test('timed tests', groups.timed ?? [])
 await test('real Kubo and Go peers', groups.skipped ?? [], 'needs Go')
 

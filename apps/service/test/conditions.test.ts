@@ -19,7 +19,7 @@ import { TestPeer } from './running.ts'
 
 /*
  * Each fault is on the second of three peers, and clients contact the first. A fault that the fake network and IPFS
- * cannot have is injected as a fact. tests/e2e/test/alert-rules.test.ts checks that each gauge raises its alert.
+ * cannot have is injected as a fact. tests/e2e/test/alert-rules.e2e.test.ts checks that each gauge raises its alert.
  */
 
 type Fault = (world: World) => unknown

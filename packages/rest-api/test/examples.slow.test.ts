@@ -74,7 +74,7 @@ test('the mirror example follows changes made by other clients', async () => {
   expect(await next()).toMatch(/^unpin at index \d+: 0 pins$/)
 })
 
-// The example of the client is a whole program, which tests/e2e/test/client-add.test.ts runs.
+// The example of the client is a whole program, which tests/e2e/test/client-add.e2e.test.ts runs.
 test('the README snippets of the server match the examples', () => {
   const readme = readFileSync(join(ROOT, 'packages/rest-api/README.md'), 'utf8')
   const shown = [...readme.slice(readme.indexOf('## The server')).matchAll(/```ts\n([\s\S]*?)```/g)].map(

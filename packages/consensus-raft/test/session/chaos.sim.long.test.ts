@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest'
 import { cidOf } from '../commands.ts'
 import { Group, type Peer } from './group.ts'
 
-/** To run more seeds: `SEEDS=500 npx pnpm exec vitest run --project sim packages/core/test/consensus/chaos`. */
+/** To run more seeds: `SEEDS=500 npx pnpm exec vitest run session/chaos`. */
 const SEEDS = Number(process.env.SEEDS ?? 25)
 const STEPS = 60
 const ids = ['a', 'b', 'c', 'd', 'e']

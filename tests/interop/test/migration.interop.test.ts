@@ -164,7 +164,7 @@ describe("after each path in replacing-go.md, unpins leave only the user's pins 
     await sh(`${old} pin ls --filter shard-pin,clusterdag-pin | cut -d' ' -f1 > shards.txt`)
     await sh(`${fresh} pin import roots.txt`)
     const removed = await add(a.go)
-    // Two passes stand for `--follow`, which crdt-doc.test.ts runs.
+    // Two passes stand for `--follow`, which crdt-doc.interop.test.ts runs.
     await sh(mirror)
     await unpin(a.go, removed)
     const late = await add(a.go)

@@ -40,7 +40,7 @@ it("a peer exports Go's metrics and all those used by the alerts, the dashboard 
   const files = ['monitoring/alerts.yaml', 'monitoring/dashboard.json'].map((file) =>
     readFileSync(join(FOLDER, file), 'utf8'),
   )
-  // crdt.test.ts checks the metrics of crdt peers.
+  // crdt.e2e.test.ts checks the metrics of crdt peers.
   const named = files.flatMap((text) => text.match(/(?<![\w:])(ipfscluster(?!_crdt)|process|nodejs)_[a-z0-9_]+/g) ?? [])
   expect(named.length).toBeGreaterThan(20)
   for (const name of [...GO.split(' ').map((name) => `ipfscluster_${name}`), ...named]) expect(served).toContain(name)
