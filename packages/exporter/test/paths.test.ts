@@ -1,29 +1,12 @@
-import { execFileSync } from 'node:child_process'
-import { createHash } from 'node:crypto'
 import { Readable } from 'node:stream'
 import { createImporter } from '@cluster/importer'
-import * as dagPb from '@ipld/dag-pb'
 import fc from 'fast-check'
 import { UnixFS } from 'ipfs-unixfs'
 import { walkPath } from 'ipfs-unixfs-exporter'
-import { CID } from 'multiformats/cid'
-import * as Digest from 'multiformats/hashes/digest'
+import type { CID } from 'multiformats/cid'
 import { expect, it } from 'vitest'
-import { nodeOf, resolvePath, tarOf } from '../src/index.ts'
-
-const blocks = new Map<string, Uint8Array>()
-function put(code: number, bytes: Uint8Array): CID {
-  const cid = CID.createV1(code, Digest.create(0x12, createHash('sha256').update(bytes).digest()))
-  blocks.set(cid.toString(), bytes)
-  return cid
-}
-const get = async (cid: { toString(): string }) => blocks.get(cid.toString()) ?? Promise.reject(new Error(`no ${cid}`))
-const leaf = (text: string) => put(0x55, Buffer.from(text))
-const directory = (entries: Record<string, CID>, data = new UnixFS({ type: 'directory' })) => {
-  const Links = Object.entries(entries).map(([Name, Hash]) => ({ Name, Hash }))
-  return put(dagPb.code, dagPb.encode(dagPb.prepare({ Data: data.marshal(), Links })))
-}
-const document = (value: unknown) => put(0x0129, Buffer.from(JSON.stringify(value)))
+import { resolvePath } from '../src/index.ts'
+import { blocks, directory, document, get, leaf } from './blocks.ts'
 
 it('finds each name of any directory, and no other', async () => {
   const name = fc.string({ unit: 'grapheme', minLength: 1 }).filter((text) => !text.includes('/'))
@@ -92,24 +75,4 @@ it('follows links in a document, and says if a path ends inside it', async () =>
   expect(isInside).toBe(false)
   expect(await resolvePath(get, `/ipfs/${root}/a`)).toMatchObject({ isInside: true })
   await expect(resolvePath(get, `/ipfs/${root}/a/c`)).rejects.toMatchObject({ code: 'PATH_NOT_FOUND' })
-})
-
-it('puts a file named ../a into the parent directory of a tar, but never outside it or over another entry', async () => {
-  const pathsIn = async (cid: CID, allowsParentNames = true) => {
-    const tar = tarOf(get, nodeOf({ cid, bytes: await get(cid) }), new Date(0), { allowsParentNames })
-    const listed = execFileSync('tar', ['-tf', '-'], {
-      input: Buffer.concat(await Array.fromAsync(tar)),
-      encoding: 'utf8',
-    })
-    return listed
-      .trim()
-      .split('\n')
-      .map((path) => path.replace(String(cid), '').replace(/\/$/, ''))
-  }
-  const d = directory({ '../a': leaf('1'), b: leaf('2') })
-  expect(await pathsIn(directory({ d }))).toEqual(['', '/d', '/a', '/d/b'])
-  await expect(pathsIn(directory({ d }), false)).rejects.toThrow('unsafe name')
-  await expect(pathsIn(d)).rejects.toThrow('unsafe name')
-  await expect(pathsIn(directory({ a: leaf('0'), d }))).rejects.toThrow('two entries')
-  await expect(pathsIn(directory({ d: directory({ '../link/a': leaf('1') }) }))).rejects.toThrow('unsafe name')
 })
