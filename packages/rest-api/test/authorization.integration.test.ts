@@ -7,6 +7,7 @@ import { type FastifyInstance, fastify } from 'fastify'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { ACCOUNT_HEADER } from '../src/contract/access.ts'
 import { prepareScope } from '../src/http/api-scope.ts'
+import { CompleteApi } from '../src/http/complete-api.ts'
 import { createRestServer, restApiConfig } from '../src/index.ts'
 import { createPinningService } from '../src/pinning-service/index.ts'
 import { INTERCEPTED } from '../src/proxy/handler.ts'
@@ -108,7 +109,7 @@ test('a route that declares no scope does not start', async () => {
   const app = fastify().register(async (scope) => {
     const config = restApiConfig.parse({})
     prepareScope(scope, {
-      api: fakeApi(),
+      api: new CompleteApi(fakeApi()),
       config: () => config,
       clock: new VirtualClock(),
       logger: new MemoryLogger(),

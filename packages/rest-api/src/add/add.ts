@@ -1,16 +1,9 @@
 import type { ServerResponse } from 'node:http'
-import {
-  type AddedOutput,
-  type AddOptions,
-  type Clock,
-  type ClusterApi,
-  ClusterError,
-  errorText,
-  isOneOf,
-} from '@cluster/interface'
+import { type AddedOutput, type AddOptions, type Clock, ClusterError, errorText, isOneOf } from '@cluster/interface'
 import type { FastifyReply } from 'fastify'
 import { UPLOAD_SAMPLE, UPLOAD_TYPE } from '../contract/content-types.ts'
 import { addedOutput } from '../contract/routes/content.ts'
+import type { CompleteApi } from '../http/complete-api.ts'
 import { IN_BAND, inBandLine, type ListFormat, wantsNdjson } from '../http/list-format.ts'
 import { errorBody, hijackReply, JSON_TYPE, writeError, writeJson } from '../http/raw-response.ts'
 import type { RestRequest } from '../http/rest-request.ts'
@@ -23,7 +16,7 @@ import { closeConnection, mayBeProxied, uploadFormat } from './upload-format.ts'
 import { parseUploadParts } from './upload-parts.ts'
 
 export interface AddDeps {
-  readonly api: ClusterApi
+  readonly api: CompleteApi
   readonly clock: Clock
 }
 
@@ -47,8 +40,8 @@ const DRAIN_MS = 2_000
 /** How long a client that is still uploading has to read an error, before its connection is closed. */
 const LINGER_MS = 1_000
 
-/** The methods of `ClusterApi` that add content. */
-export type Adds = Pick<ClusterApi, 'add' | 'addCar'>
+/** The methods of the cluster that add content. */
+export type Adds = Pick<CompleteApi, 'add' | 'addCar'>
 
 /** Reads the body of an upload, and adds its content. */
 export type Adder = (request: RestRequest, options: AddOptions) => AsyncIterable<AddedOutput>
@@ -64,12 +57,10 @@ export const multipartAdder = (api: Adds, boundary: string): Adder =>
     for await (const output of api.addCar(content, options, callOptions)) yield { ...output, name: output.name || name }
   }
 
-function blocksAdder(api: ClusterApi, contentType: string): Adder {
+function blocksAdder(api: CompleteApi, contentType: string): Adder {
   if (headerToken(contentType) !== UPLOAD_TYPE)
     throw new ClusterError('BAD_REQUEST', { why: `request Content-Type isn't ${UPLOAD_TYPE}` })
   return async function* (request, options) {
-    if (api.addBlocks === undefined)
-      throw new ClusterError('INTERNAL', { why: 'incremental uploads are not supported' })
     const parts = parseUploadParts(request.stream, request.header(UPLOAD_SAMPLE.header))
     yield* api.addBlocks(parts, options, { signal: request.signal, by: request })
   }

@@ -1,4 +1,4 @@
-import { type Clock, type ClusterApi, ClusterError, errorText, isClusterError, type Logger } from '@cluster/interface'
+import { type Clock, ClusterError, errorText, isClusterError, type Logger } from '@cluster/interface'
 import type { FastifyContextConfig, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { Access } from '../contract/access.ts'
 import type { Credentials } from './authentication.ts'
@@ -10,6 +10,7 @@ import {
   responseOf,
   type Verdict,
 } from './authorization.ts'
+import type { CompleteApi } from './complete-api.ts'
 import type { RestApiConfig } from './config.ts'
 import { type Cors, createCors, UPLOAD_CORS } from './cors.ts'
 import { isCrossSiteWrite, isGatewayPage, rebindableOrigin } from './csrf.ts'
@@ -52,7 +53,7 @@ export type RequestConfig = Pick<
 >
 
 export interface ScopeDeps {
-  readonly api: ClusterApi
+  readonly api: CompleteApi
   /** Returns the current settings. It is called for each request, so that configuration changes apply immediately. */
   readonly config: () => RequestConfig
   /** Registers a listener for changes of `config`. */
@@ -100,7 +101,7 @@ export const sendNothing = (reply: FastifyReply, status = 204): FastifyReply =>
 const rulesOf = (config: RequestConfig, { api, hidesPins = false }: ScopeDeps) => ({
   hidesPins,
   config,
-  cors: createCors(config, (origin) => isGatewayPage(origin, api.gateway?.())),
+  cors: createCors(config, (origin) => isGatewayPage(origin, api.gateway())),
   fixed: Object.entries(config.headers).map(([name, values]): [string, unknown] =>
     values.length === 1 ? [name, values[0]] : [name, values],
   ),

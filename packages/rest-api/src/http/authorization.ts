@@ -2,11 +2,9 @@ import { setMaxListeners } from 'node:events'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import {
   type AccessToken,
-  type AccountsApi,
   type AccountView,
   ADMIN_ACCOUNT,
   type Clock,
-  type ClusterApi,
   ClusterError,
   isClusterError,
   type Logger,
@@ -25,6 +23,7 @@ import {
   type Users,
 } from './authentication.ts'
 import { sharedCatchUp } from './catch-up.ts'
+import { type CompleteApi, refuseUploadToken } from './complete-api.ts'
 import { isCrossSite } from './csrf.ts'
 import { errorStatus } from './error-status.ts'
 import { LoginGuard } from './login-guard.ts'
@@ -60,15 +59,11 @@ export function requireAccess(route: string, { access }: { readonly access?: Acc
 }
 
 export interface AuthorizationDeps {
-  readonly api: ClusterApi
+  readonly api: CompleteApi
   readonly users: () => Users
   readonly clock: Clock
   readonly logger: Logger
 }
-
-/** A partial `ClusterApi` may be a Proxy that returns a method for every name, as in examples/rest-api. */
-export const accountsOf = ({ accounts }: ClusterApi): AccountsApi | undefined =>
-  typeof accounts === 'object' ? accounts : undefined
 
 /** The token may have been created, or its account resumed, through another peer a moment ago. */
 const mayBeOutdated = ({ error }: Refusal): boolean =>
@@ -103,7 +98,7 @@ const mayBeForged = (req: IncomingMessage): boolean =>
  */
 export class Authorization {
   readonly credentials: Credentials
-  readonly #api: ClusterApi
+  readonly #api: CompleteApi
   readonly #authentication: Authentication
   readonly #logins: LoginGuard
   readonly #streams: OpenStreams
@@ -113,14 +108,14 @@ export class Authorization {
   #stopWatching: (() => void) | undefined
 
   constructor({ api, users, clock, logger }: AuthorizationDeps) {
-    const authentication = createAuthentication(users, clock, () => accountsOf(api))
+    const authentication = createAuthentication(users, clock, () => api.accountsIfAny)
     const streams = new OpenStreams(clock, (raw) => authentication.identify(raw).ok)
     setMaxListeners(0, this.#anonymous.signal)
     this.#api = api
     this.#authentication = authentication
     this.#logins = new LoginGuard(clock, logger)
     this.#streams = streams
-    this.#catchUp = sharedCatchUp(clock, async () => accountsOf(api)?.catchUp({ signal: this.#closed.signal }))
+    this.#catchUp = sharedCatchUp(clock, async () => api.accountsIfAny?.catchUp({ signal: this.#closed.signal }))
     this.credentials = {
       ...authentication,
       logout: (request) => {
@@ -147,7 +142,7 @@ export class Authorization {
     // Every web page can call this route and read the response, so it must not even test a password or a cookie.
     if (route.access === 'upload' && !hasBearerAccessToken(res.req)) return UPLOAD_TOKEN_NEEDED
     // Not in the constructor: a program may start its servers before the cluster behind `api` exists.
-    this.#stopWatching ??= accountsOf(this.#api)?.onChange(() => this.#accountsChanged())
+    this.#stopWatching ??= this.#api.accountsIfAny?.onChange(() => this.#accountsChanged())
     const identity = this.#authentication.identify(res.req)
     if (identity.ok || identity.unverified === undefined || this.#logins.isLimited(res.req))
       return this.#checkAs(res, route, identity)
@@ -164,7 +159,7 @@ export class Authorization {
   }
 
   #accountsChanged(): void {
-    if (accountsOf(this.#api)?.requiresCredentials) {
+    if (this.#api.accountsIfAny?.requiresCredentials) {
       this.#streams.closeAnonymous()
       this.#anonymous.abort(denied('this peer now requires credentials'))
     }
@@ -183,7 +178,7 @@ export class Authorization {
     const account = selectedAccount(res.req) ?? ADMIN_ACCOUNT
     try {
       if (identity.ok && isAdministrator(identity) && account !== ADMIN_ACCOUNT)
-        await accountsOf(this.#api)?.get(account)
+        await this.#api.accountsIfAny?.get(account)
       if (identity.ok && identity.token && !isAdministrator(identity)) await this.#admit(res, identity.token.account)
     } catch (err) {
       return { ...refusalOf(err), user: identity.user }
@@ -194,7 +189,7 @@ export class Authorization {
 
   /** Waits until the account's rate allows the request. Throws RATE_LIMITED. */
   async #admit(res: ServerResponse, account: string): Promise<void> {
-    const accounts = accountsOf(this.#api)
+    const accounts = this.#api.accountsIfAny
     if (accounts?.admit === undefined || res.destroyed) return accounts?.throttle(account)
     const disconnected = new AbortController()
     const abort = () => disconnected.abort()
@@ -210,7 +205,7 @@ export class Authorization {
     if (!identity.ok) return identity
     const { user, token } = identity
     if (token?.maxBytes === undefined) {
-      if (token !== undefined) accountsOf(this.#api)?.recordUse?.(token.id)
+      if (token !== undefined) this.#api.accountsIfAny?.recordUse?.(token.id)
       if (route.access === 'upload') return { ...UPLOAD_TOKEN_NEEDED, user }
     }
     try {
@@ -219,7 +214,7 @@ export class Authorization {
       const view = this.#viewFor(token, selectedAccount(res.req), route)
       // Anonymous requests are tracked too, since a reload may add the first user.
       this.#streams.add(res, user === undefined)
-      const isProvisional = user === undefined && accountsOf(this.#api)?.isCaughtUp === false
+      const isProvisional = user === undefined && this.#api.accountsIfAny?.isCaughtUp === false
       return { ok: true, user, token, view, revoked: isProvisional ? this.#anonymous.signal : identity.revoked }
     } catch (err) {
       return { ...refusalOf(err), user }
@@ -230,27 +225,18 @@ export class Authorization {
   #viewFor(token: AccessToken | undefined, selected: string | undefined, route: RouteAccess): AccountView | undefined {
     if (token === undefined || isAdministrator({ token })) {
       if (selected === undefined || route.managesAccounts) return undefined
-      if (route.access !== 'admin') return this.#viewOf({ account: selected, scopes: SCOPES })
+      if (route.access !== 'admin') return this.#api.viewOf(selected, SCOPES)
       throw denied(
         `this request concerns the whole cluster, not the account ${JSON.stringify(selected)}: select no account`,
       )
     }
     if (selected !== undefined && selected !== token.account)
       throw denied('only administrators can act in another account')
-    if (token.maxBytes !== undefined) {
-      const view = route.access === 'upload' ? this.#api.uploadViewOf?.(token) : undefined
-      if (view === undefined) throw denied('an upload token only allows POST /upload')
-      return view
-    }
+    if (token.maxBytes !== undefined)
+      return route.access === 'upload' ? this.#api.uploadViewOf(token) : refuseUploadToken()
     const scope = missingScope(route.access, token.scopes)
     if (scope !== undefined) throw new ClusterError('SCOPE_MISSING', { scope })
-    return this.#viewOf(token)
-  }
-
-  #viewOf({ account, scopes }: Pick<AccessToken, 'account' | 'scopes'>): AccountView {
-    const view = this.#api.viewOf?.(account, scopes)
-    if (view !== undefined) return view
-    throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why: 'this peer does not support accounts' })
+    return this.#api.viewOf(token.account, token.scopes)
   }
 }
 

@@ -2,6 +2,7 @@ import type { Clock, ClusterApi, Logger } from '@cluster/interface'
 import { systemClock } from '@cluster/runtime'
 import type { FastifyBaseLogger, FastifyInstance } from 'fastify'
 import type { RequestConfig } from './api-scope.ts'
+import { CompleteApi } from './complete-api.ts'
 import { restApiConfig } from './config.ts'
 
 /** Options of the fastify plugins, in addition to fastify's own `prefix`. */
@@ -46,7 +47,7 @@ const configGetterOf = ({ config }: ApiOptions): (() => RequestConfig) => {
 }
 
 export const withDefaults = (app: FastifyInstance, options: ApiOptions) => ({
-  api: options.cluster,
+  api: new CompleteApi(options.cluster),
   config: configGetterOf(options),
   onConfigChange: options.onConfigChange,
   logger: options.logger ?? loggerOf(app.log),

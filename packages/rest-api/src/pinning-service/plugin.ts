@@ -80,7 +80,7 @@ export const pinningService: FastifyPluginAsync<ApiOptions> = async (app, option
         const { view } = request
         const { status, text } = await (view && inAccount
           ? inAccount(request, view.requests)
-          : handler(request, view ?? api, clock))
+          : handler(request, api.within(view), clock))
         return text === '' ? sendNothing(reply, status) : sendJson(reply, status, `${text}\n`)
       },
     })

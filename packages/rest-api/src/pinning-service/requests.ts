@@ -1,7 +1,6 @@
 import {
   type ChangeOptions,
   type Clock,
-  type ClusterApi,
   ClusterError,
   errorText,
   jsonList,
@@ -13,6 +12,7 @@ import {
   withoutSearchMark,
 } from '@cluster/interface'
 import { asObject, asStrings } from '../contract/json-values.ts'
+import type { CompleteApi } from '../http/complete-api.ts'
 import { parseCidText } from '../http/ids.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import { delegatesAmong } from './delegates.ts'
@@ -27,7 +27,7 @@ export interface ServiceResponse {
   readonly text: string
 }
 
-export type Handler = (request: RestRequest, api: ClusterApi, clock: Clock) => Promise<ServiceResponse>
+export type Handler = (request: RestRequest, api: CompleteApi, clock: Clock) => Promise<ServiceResponse>
 
 const cidOf = ({ params }: RestRequest): string => {
   try {
@@ -54,7 +54,7 @@ export const serviceError = (reason: string): string => `{"error":{"reason":${js
 const notFound = serviceError('pin not found')
 
 /** The delegates of a new pin: the IPFS addresses of its allocated peers. */
-const delegatesOf = (api: ClusterApi, { allocations }: Pin): readonly MultiaddrText[] => {
+const delegatesOf = (api: CompleteApi, { allocations }: Pin): readonly MultiaddrText[] => {
   const addresses = api
     .metrics('ping')
     .filter(({ peer }) => allocations.length === 0 || allocations.includes(peer))
@@ -75,7 +75,7 @@ const addressesIn = (ping: string): readonly string[] => {
  * Builds the response to an accepted pin request. A new pin is always reported as `queued`
  * (docs/internals/go/pinning-service.md#requests).
  */
-const accepted = (api: ClusterApi, pin: Pin): ServiceResponse => ({
+const accepted = (api: CompleteApi, pin: Pin): ServiceResponse => ({
   status: 202,
   text: encodePinStatus({
     status: 'queued',
@@ -107,8 +107,7 @@ export const replace: Handler = async (request, api) => {
   const from = cidOf(request)
   const { cid, name, origins, meta } = await bodyOf(request)
   const pin = pinOf(cid, { name, origins, metadata: meta })
-  // If this ClusterApi has no `replace` method, the new pin is added and the old pin is kept.
-  return accepted(api, await (api.replace?.(from, pin, optionsOf(request)) ?? api.pin(pin, optionsOf(request))))
+  return accepted(api, await api.replace(from, pin, optionsOf(request)))
 }
 
 export const remove: Handler = async (request, api) => {

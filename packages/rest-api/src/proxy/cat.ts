@@ -1,4 +1,4 @@
-import { type ByteRange, ClusterError, type ContentFile } from '@cluster/interface'
+import type { ByteRange, ContentFile } from '@cluster/interface'
 import { DOWNLOAD_HEADERS, sendBody } from '../rest/download.ts'
 import type { Exchange } from './exchange.ts'
 import type { ImportSettingsDeps } from './import-settings.ts'
@@ -31,7 +31,8 @@ async function* readRange(files: readonly ContentFile[], { start, end }: ByteRan
 /** Handles `cat` for an account. It reads through the account's view, since the daemon would serve anybody's content. */
 export async function cat(exchange: Exchange, { api, clock, logger, limit }: ImportSettingsDeps): Promise<void> {
   const { parameters, res } = exchange
-  if (api.fileAt === undefined) throw new ClusterError('BAD_REQUEST', { why: 'this peer does not serve content' })
+  // A peer that serves no content refuses here, before the arguments are read.
+  const { fileAt } = api
   const start = byteCount(parameters, 'offset') ?? 0
   const lengthMax = byteCount(parameters, 'length') ?? Number.POSITIVE_INFINITY
   const args = [...exchange.args, ...(await pipedArguments(exchange, clock))]
@@ -39,7 +40,7 @@ export async function cat(exchange: Exchange, { api, clock, logger, limit }: Imp
   if (args.length > PATHS_MAX) parameters.reject('cat', `got ${args.length} paths: give at most ${PATHS_MAX} at once`)
   const signal = AbortSignal.any([exchange.disconnected, ...(limit.signal ? [limit.signal] : [])])
   const files: ContentFile[] = []
-  for (const path of args.map(parseArgument)) files.push(await api.fileAt(path, { signal }))
+  for (const path of args.map(parseArgument)) files.push(await fileAt(path, { signal }))
   const total = files.reduce((sum, { size }) => sum + Number(size), 0)
   const length = Math.max(0, Math.min(total - start, lengthMax))
   const own = {

@@ -3,7 +3,6 @@ import {
   type ChangeOptions,
   type CidText,
   type Clock,
-  type ClusterApi,
   ClusterError,
   defaultPinOptions,
   errorText,
@@ -11,6 +10,7 @@ import {
   jsonString,
 } from '@cluster/interface'
 import { mapInParallel } from '@cluster/runtime/parallel'
+import type { CompleteApi } from '../http/complete-api.ts'
 import { cidWriter } from './cid-base.ts'
 import type { Exchange } from './exchange.ts'
 import { awaitFirstReplica } from './first-replica.ts'
@@ -20,7 +20,7 @@ import { replacePin } from './pin-update.ts'
 import { pipedArguments } from './piped-arguments.ts'
 
 export interface CommandDeps {
-  readonly api: ClusterApi
+  readonly api: CompleteApi
   readonly clock: Clock
   /** Options for all calls to the cluster: the requester, and a signal for the client's timeout. */
   readonly limit: ChangeOptions

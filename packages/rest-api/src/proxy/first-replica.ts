@@ -1,5 +1,6 @@
-import { type Clock, type ClusterApi, ClusterError, type Pin, replicasIn } from '@cluster/interface'
+import { type Clock, ClusterError, type Pin, replicasIn } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
+import type { CompleteApi } from '../http/complete-api.ts'
 
 /** How long a pin may take to reach a peer and leave its queue. Once it runs, the peer's `pin_timeout` applies. */
 const START_TIMEOUT_MS = 300_000
@@ -25,7 +26,7 @@ interface WaitOptions {
  */
 export async function awaitFirstReplica(
   pin: Pin,
-  { api, clock }: { readonly api: ClusterApi; readonly clock: Clock },
+  { api, clock }: { readonly api: CompleteApi; readonly clock: Clock },
   signal: AbortSignal,
   { start = clock.monotonic(), maxMs = Number.POSITIVE_INFINITY, onPending, isExempt }: WaitOptions = {},
 ): Promise<void> {

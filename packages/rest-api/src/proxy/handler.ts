@@ -6,6 +6,7 @@ import type { Access } from '../contract/access.ts'
 import { type Refusal, refusalOf, type Users } from '../http/authentication.ts'
 import { Authorization, type Caller, requireAccess, responseOf } from '../http/authorization.ts'
 import { parseKuboBoolean } from '../http/booleans.ts'
+import type { CompleteApi } from '../http/complete-api.ts'
 import { isCrossSite, isGatewayPage, mayBeDnsRebinding } from '../http/csrf.ts'
 import { isUnexpected } from '../http/error-status.ts'
 import type { HttpServiceDeps } from '../http/http-service.ts'
@@ -171,21 +172,21 @@ export interface ProxyHandler {
 
 /** `endpoint` is the address of the daemon's RPC. Undefined if there is no daemon. */
 export const createProxyHandler = (
-  deps: IpfsProxyDeps,
+  deps: Omit<IpfsProxyDeps, 'api'> & { readonly api: CompleteApi },
   config: IpfsProxyConfig,
   endpoint: Endpoint | undefined,
 ): ProxyHandler => {
   const { clock, logger } = deps
   for (const [name, command] of INTERCEPTED) requireAccess(name, command)
   // As in Go, the proxy is open to everybody unless this peer requires credentials.
-  const users = () => (deps.api.accounts?.requiresCredentials ? (deps.users?.() ?? null) : null)
+  const users = () => (deps.api.accountsIfAny?.requiresCredentials ? (deps.users?.() ?? null) : null)
   const authorization = new Authorization({ ...deps, users })
   const node = endpoint === undefined ? noIpfsNode : createIpfsNode(endpoint)
   const extracted = new ExtractedHeaders(node, config, deps)
   const passThrough = createPassThrough({ node, clock, logger })
 
   const respond = async (req: IncomingMessage, res: ServerResponse, match: Match, caller: Caller): Promise<void> => {
-    const api = caller.view ?? deps.api
+    const api = deps.api.within(caller.view)
     const own = ['Server', `ipfs-cluster/ipfsproxy/${api.version()}`]
     const daemonHeaders = await extracted.for(req, match.path)
     const exchange = new Exchange(res, match, [...daemonHeaders, ...own])
@@ -226,7 +227,7 @@ export const createProxyHandler = (
     if (!verdict.ok) return refuse(res, verdict)
     // Many daemons allow every origin, which must not extend to the pages that users publish.
     const { origin } = req.headers
-    if (origin !== undefined && isGatewayPage(origin, deps.api.gateway?.()))
+    if (origin !== undefined && isGatewayPage(origin, deps.api.gateway()))
       return refuse(
         res,
         refusalOf(new ClusterError('FOREIGN_PAGE', { origin, allow: 'the page is not on the gateway' })),

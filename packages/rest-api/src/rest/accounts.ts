@@ -1,10 +1,8 @@
 import {
-  type AccountsApi,
   type AccountView,
   ADMIN_ACCOUNT,
   type ChangeOptions,
   type Clock,
-  type ClusterApi,
   ClusterError,
   contentPath,
   isClusterError,
@@ -14,7 +12,8 @@ import {
 } from '@cluster/interface'
 import { ROUTES } from '../contract/routes.ts'
 import type { Credentials } from '../http/authentication.ts'
-import { accountsOf, isAdministrator } from '../http/authorization.ts'
+import { isAdministrator } from '../http/authorization.ts'
+import { type CompleteApi, refuseAccounts } from '../http/complete-api.ts'
 import { parseCidText, parseIpfsPath } from '../http/ids.ts'
 import { metadataOf } from '../http/pin-options.ts'
 import type { RestRequest } from '../http/rest-request.ts'
@@ -25,10 +24,6 @@ import { requestedPinOptions } from './requested-pin-options.ts'
 
 const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
-export const unsupported = (): never => {
-  throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why: 'this peer does not support accounts' })
-}
-
 const nameOf = ({ params }: RestRequest): string => params.account ?? ''
 
 /** A request that ends its own token must not be cancelled by that. */
@@ -36,37 +31,37 @@ export const writeOf = (request: RestRequest, endsOwnToken: boolean): ChangeOpti
   endsOwnToken ? { by: request } : request.write
 
 /** Handlers with which administrators manage accounts. */
-export function accountHandlers(api: ClusterApi) {
-  const accounts = (): AccountsApi => accountsOf(api) ?? unsupported()
+export function accountHandlers(api: CompleteApi) {
   const setSuspended = (request: RestRequest, isSuspended: boolean) => {
     const name = nameOf(request)
     return (
-      accounts().setSuspended?.(name, isSuspended, writeOf(request, request.token?.account === name)) ?? unsupported()
+      api.accounts.setSuspended?.(name, isSuspended, writeOf(request, request.token?.account === name)) ??
+      refuseAccounts()
     )
   }
   return {
-    accounts: ({ signal }) => accounts().list({ signal }),
-    account: (request) => accounts().get(nameOf(request), { signal: request.signal }),
+    accounts: ({ signal }) => api.accounts.list({ signal }),
+    account: (request) => api.accounts.get(nameOf(request), { signal: request.signal }),
     createAccount: async (request) => {
       const { name, quota = {} } = await bodyOf(ROUTES.createAccount, request)
       const limits = Object.entries(quota).filter(([, limit]) => limit !== null)
-      return accounts().create(name, Object.fromEntries(limits), request.write)
+      return api.accounts.create(name, Object.fromEntries(limits), request.write)
     },
     setQuota: async (request) =>
-      accounts().setQuota(nameOf(request), (await bodyOf(ROUTES.setQuota, request)).quota, request.write),
+      api.accounts.setQuota(nameOf(request), (await bodyOf(ROUTES.setQuota, request)).quota, request.write),
     removeAccount: (request) =>
-      accounts().remove(nameOf(request), {
+      api.accounts.remove(nameOf(request), {
         ...optionsOf(ROUTES.removeAccount, request.query),
         ...writeOf(request, request.token?.account === nameOf(request)),
       }),
     suspendAccount: (request) => setSuspended(request, true),
     resumeAccount: (request) => setSuspended(request, false),
-    finalizeUpgrade: ({ signal }) => accounts().finalizeUpgrade?.({ signal }) ?? unsupported(),
+    finalizeUpgrade: ({ signal }) => api.accounts.finalizeUpgrade?.({ signal }) ?? refuseAccounts(),
   } satisfies Partial<Handlers>
 }
 
 /** The CID that the `cid` or `path` parameter of a named pin selects. */
-async function targetOf(api: ClusterApi, { cid, path }: { cid?: string; path?: string }, signal: AbortSignal) {
+async function targetOf(api: CompleteApi, { cid, path }: { cid?: string; path?: string }, signal: AbortSignal) {
   if (cid && !path) return { cid: parseCidText(cid), path: undefined }
   if (cid || !path) throw badRequest('a named pin needs either the parameter cid or path')
   const parsed = pathOf('path', path)
@@ -82,17 +77,17 @@ function pathOf(parameter: string, path: string): string {
 
 /** Handlers for the pin requests of `view`. Without a view, they serve an administrator, who sees all accounts. */
 export function requestHandlers(
-  api: ClusterApi,
+  api: CompleteApi,
   view: AccountView | undefined,
   clock: Clock,
   credentials: Credentials,
 ) {
-  const requestsOf = (account: string): RequestApi => api.viewOf?.(account, SCOPES).requests ?? unsupported()
+  const requestsOf = (account: string): RequestApi => api.viewOf(account, SCOPES).requests
   /** Runs `act` in the account that owns the request with the id in the path. */
   const withOwner = async <T>(request: RestRequest, act: (requests: RequestApi, id: string) => Promise<T>) => {
     const { id = '' } = request.params
     if (view !== undefined) return act(view.requests, id)
-    const accounts = await (accountsOf(api) ?? unsupported()).list({ signal: request.signal })
+    const accounts = await api.accounts.list({ signal: request.signal })
     for (const account of new Set([ADMIN_ACCOUNT, ...accounts.map(({ name }) => name)])) {
       try {
         return await act(requestsOf(account), (await requestsOf(account).get(id)).id)
@@ -114,7 +109,7 @@ export function requestHandlers(
     requests: ({ query, signal }) => {
       const { cids, ...others } = optionsOf(ROUTES.requests, query)
       const wanted = { ...others, cids: cids?.map(parseCidText), metadata: metadataOf(query) }
-      return view?.requests.list(wanted, { signal }) ?? (accountsOf(api) ?? unsupported()).requests(wanted, { signal })
+      return view?.requests.list(wanted, { signal }) ?? api.accounts.requests(wanted, { signal })
     },
     request: (request) => withOwner(request, (requests, id) => requests.get(id, { signal: request.signal })),
     removeRequest: (request) => withOwner(request, (requests, id) => requests.remove(id, request.write)),

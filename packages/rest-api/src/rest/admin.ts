@@ -1,5 +1,6 @@
-import { type ClusterApi, ClusterError, type PeerId } from '@cluster/interface'
+import type { PeerId } from '@cluster/interface'
 import { ROUTES } from '../contract/routes.ts'
+import type { CompleteApi } from '../http/complete-api.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import type { Handlers } from './handler-types.ts'
 import { optionsOf } from './options.ts'
@@ -7,40 +8,34 @@ import { optionsOf } from './options.ts'
 const MAINTENANCE_MS = 2 * 3_600_000
 
 /** Handlers for drain, maintenance, moves and garbage collection. */
-export const adminHandlers = (api: ClusterApi, peerOf: (request: RestRequest) => PeerId) => {
-  const supported = <T>(method: T | undefined): T => {
-    if (method === undefined)
-      throw new ClusterError('BAD_REQUEST', { why: 'this peer does not support this operation' })
-    return method
-  }
+export const adminHandlers = (api: CompleteApi, peerOf: (request: RestRequest) => PeerId) => {
   async function* adminStates() {
-    yield supported((api.adminStates ?? api.upkeep)?.bind(api))()
+    yield api.adminStates()
   }
   return {
     drain: (request) => {
       const options = { ...optionsOf(ROUTES.drain, request.query), signal: request.signal, by: request }
-      return supported(api.peerDrain?.bind(api))(peerOf(request), options)
+      return api.peerDrain(peerOf(request), options)
     },
-    undrain: (request) => supported(api.peerUndrain?.bind(api))(peerOf(request), request.write),
+    undrain: (request) => api.peerUndrain(peerOf(request), request.write),
     maintenance: (request) => {
       const { duration = MAINTENANCE_MS } = optionsOf(ROUTES.maintenance, request.query)
-      return supported(api.peerMaintenance?.bind(api))(peerOf(request), duration, request.write)
+      return api.peerMaintenance(peerOf(request), duration, request.write)
     },
-    endMaintenance: (request) => supported(api.peerMaintenance?.bind(api))(peerOf(request), 0, request.write),
-    peerNames: () => supported(api.peerNames?.bind(api))(),
+    endMaintenance: (request) => api.peerMaintenance(peerOf(request), 0, request.write),
+    peerNames: () => api.peerNames(),
     adminStates,
     upkeep: adminStates,
-    repoGcWithProgress: ({ signal }) => supported(api.repoGcWithProgress?.bind(api))({ signal }),
-    stopRebalance: (request) => supported(api.rebalanceStop?.bind(api))(request.write),
-    moves: ({ signal }) => supported(api.moves?.bind(api))({ signal }),
-    pauseMoves: (request) => supported(api.movesPause?.bind(api))(request.write),
-    resumeMoves: (request) => supported(api.movesResume?.bind(api))(request.write),
-    limitMoves: (request) =>
-      supported(api.movesLimit?.bind(api))(optionsOf(ROUTES.limitMoves, request.query).bytesPerSecond, request.write),
-    unlimitMoves: (request) => supported(api.movesLimit?.bind(api))(undefined, request.write),
+    repoGcWithProgress: ({ signal }) => api.repoGcWithProgress({ signal }),
+    stopRebalance: (request) => api.rebalanceStop(request.write),
+    moves: ({ signal }) => api.moves({ signal }),
+    pauseMoves: (request) => api.movesPause(request.write),
+    resumeMoves: (request) => api.movesResume(request.write),
+    limitMoves: (request) => api.movesLimit(optionsOf(ROUTES.limitMoves, request.query).bytesPerSecond, request.write),
+    unlimitMoves: (request) => api.movesLimit(undefined, request.write),
     rebalance: (request) => {
       const options = { ...optionsOf(ROUTES.rebalance, request.query), signal: request.signal, by: request }
-      return supported(api.rebalance?.bind(api))(options)
+      return api.rebalance(options)
     },
   } satisfies Partial<Handlers>
 }

@@ -1,6 +1,7 @@
 // Selects the response to `GET /content`, as the IPFS path gateway and trustless gateway specifications define it.
-import { type CarOptions, type ClusterApi, ClusterError, type ContentDag, type ContentFile } from '@cluster/interface'
+import { type CarOptions, ClusterError, type ContentDag, type ContentFile } from '@cluster/interface'
 import { CONTENT_TYPES } from '../contract/content-types.ts'
+import type { CompleteApi } from '../http/complete-api.ts'
 import type { Query } from '../http/query.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import type { Download } from './download.ts'
@@ -99,22 +100,17 @@ export const tarDownload = (dag: Archived<'tar'>): Download => ({
   read: () => dag.tar(),
 })
 
-export async function downloadOf(
-  api: Pick<ClusterApi, 'dagAt' | 'fileAt'>,
-  path: string,
-  request: RestRequest,
-): Promise<Download> {
+export async function downloadOf(api: CompleteApi, path: string, request: RestRequest): Promise<Download> {
   const { query, signal } = request
   const accepted = acceptedFormats(request.header('accept'), FORMATS, CONTENT_TYPES)
   const format = oneOf('format', query.get('format'), FORMATS) ?? accepted[0]?.format
   const car = format === 'car' && carOptionsOf(query, accepted.find((one) => one.format === 'car')?.parameters)
-  if (api.dagAt === undefined) {
-    if (api.fileAt && !format) return fileDownload(await api.fileAt(path, { signal }))
-    throw badRequest(`this peer does not serve content${format ? ` as ${format}` : ''}`)
+  if (format) {
+    const dag = await api.dagAs(format, path, { signal })
+    if (car) return carDownload(dag, car)
+    return format === 'raw' ? rawDownload(dag) : tarDownload(dag)
   }
-  const dag = await api.dagAt(path, { signal })
-  if (car) return carDownload(dag, car)
-  if (format) return format === 'raw' ? rawDownload(dag) : tarDownload(dag)
-  if (dag.file) return fileDownload(dag.file)
+  const file = await api.fileToDownload(path, { signal })
+  if (file) return fileDownload(file)
   throw badRequest(`${path} is not a file: download it with "ipfs-cluster-ctl get", ?format=tar or ?format=car`)
 }

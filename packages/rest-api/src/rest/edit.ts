@@ -1,13 +1,7 @@
 import { setImmediate } from 'node:timers/promises'
-import {
-  type CidText,
-  type Clock,
-  type ClusterApi,
-  ClusterError,
-  parseTypedTime,
-  type UnixNanos,
-} from '@cluster/interface'
+import { type CidText, type Clock, ClusterError, parseTypedTime, type UnixNanos } from '@cluster/interface'
 import { ROUTES } from '../contract/routes.ts'
+import type { CompleteApi } from '../http/complete-api.ts'
 import { parseCidText } from '../http/ids.ts'
 import { optionsOfJson } from '../http/parameter-names.ts'
 import { parsePinOptions } from '../http/pin-options.ts'
@@ -36,8 +30,9 @@ async function parseCids(texts: readonly string[]): Promise<readonly CidText[]> 
 }
 
 /** Handles `POST /bulk/edit`. */
-export async function* editPins(api: ClusterApi, clock: Clock, request: RestRequest) {
-  if (api.editPins === undefined) throw badRequest('this peer cannot edit pins')
+export async function* editPins(api: CompleteApi, clock: Clock, request: RestRequest) {
+  // A peer that cannot edit pins refuses here, before the body is read.
+  const apply = api.editPins
   const options = { ...optionsOf(ROUTES.editPins, request.query), signal: request.signal, by: request }
   const { cids, names, filter, set } = await bodyOf(ROUTES.editPins, request, BODY_LIMIT)
   if ((filter === undefined) === ((cids ?? names) === undefined))
@@ -56,5 +51,5 @@ export async function* editPins(api: ClusterApi, clock: Clock, request: RestRequ
     expireAt: set.expire_at === null ? null : timeOf(set.expire_at),
     origins: origins && parsePinOptions(optionsOfJson({ origins }), clock).origins,
   }
-  yield* api.editPins(selection, edit, options)
+  yield* apply(selection, edit, options)
 }

@@ -1,24 +1,19 @@
 import {
   type AbortOptions,
   type Clock,
-  type ClusterApi,
   ClusterError,
   type GatewayInfo,
   hostRouter,
   type SiteAddress,
 } from '@cluster/interface'
 import { ROUTES } from '../contract/routes.ts'
+import type { CompleteApi } from '../http/complete-api.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import type { Handlers } from './handler-types.ts'
 import { optionsOf } from './options.ts'
 import { abandonUpload } from './upload-errors.ts'
 
 const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
-
-function supported<T>(port: T | undefined, what: string): T {
-  if (port === undefined) throw badRequest(`this peer does not support ${what}`)
-  return port
-}
 
 function required(value: string | undefined, parameter: string): string {
   if (value === undefined) throw badRequest(`parameter ${parameter} is required`)
@@ -33,48 +28,46 @@ function addressOf({ query }: RestRequest): SiteAddress {
 }
 
 /** Only the peer can tell whether a site has the gateway's own host, since accounts do not see each other's sites. */
-export async function gatewayInfo(api: ClusterApi, options: AbortOptions): Promise<GatewayInfo> {
-  const info = api.gateway?.() ?? { url: undefined, hasSubdomains: false }
+export async function gatewayInfo(api: CompleteApi, options: AbortOptions): Promise<GatewayInfo> {
+  const info = api.gateway()
   const host = URL.parse(info.url ?? '')?.hostname ?? ''
   if (hostRouter(info.domains ?? [], host)(host).kind !== 'site') return info
-  return (await api.gatewaySource?.resolveSite({ host }, options)) === undefined ? info : { ...info, isSiteHost: true }
+  return (await api.isSiteHost(host, options)) ? { ...info, isSiteHost: true } : info
 }
 
 /** Handlers for sites and takedowns. */
-export function gatewayHandlers(api: ClusterApi, clock: Clock) {
-  const sites = () => supported(api.sites, 'sites')
-  const takedowns = () => supported(api.takedowns, 'takedowns')
+export function gatewayHandlers(api: CompleteApi, clock: Clock) {
   return {
-    sites: ({ signal }) => sites().list({ signal }),
+    sites: ({ signal }) => api.sites.list({ signal }),
     setSite: ({ query, write }) => {
       const { name, isDryRun, ...address } = optionsOf(ROUTES.setSite, query)
       // An unset shell variable must not publish the site under another address.
       for (const parameter of ['host', 'label'])
         if (query.get(parameter) === '')
           throw badRequest(`parameter ${parameter} is empty: give it a value, or omit it`)
-      return sites().set({ name: required(name, 'name'), ...address }, { isDryRun, ...write })
+      return api.sites.set({ name: required(name, 'name'), ...address }, { isDryRun, ...write })
     },
-    removeSite: (request) => sites().remove(addressOf(request), request.write),
+    removeSite: (request) => api.sites.remove(addressOf(request), request.write),
     grantHost: ({ query, write }) => {
       const { host, account } = optionsOf(ROUTES.grantHost, query)
-      return sites().grant(required(host, 'host'), required(account, 'account'), write)
+      return api.sites.grant(required(host, 'host'), required(account, 'account'), write)
     },
-    takedowns: ({ signal }) => takedowns().list({ signal }),
+    takedowns: ({ signal }) => api.takedowns.list({ signal }),
     blockPath: ({ query, write }) => {
       const { path, ...options } = optionsOf(ROUTES.blockPath, query)
-      return takedowns().block(required(path, 'path'), { ...options, ...write })
+      return api.takedowns.block(required(path, 'path'), { ...options, ...write })
     },
     unblockPath: ({ query, write }) =>
-      takedowns().unblock(required(optionsOf(ROUTES.unblockPath, query).path, 'path'), write),
+      api.takedowns.unblock(required(optionsOf(ROUTES.unblockPath, query).path, 'path'), write),
     importDenylist: async (request) => {
       const { params, stream, signal } = request
       try {
-        return await takedowns().importList(params.name ?? '', stream, { signal, by: request })
+        return await api.takedowns.importList(params.name ?? '', stream, { signal, by: request })
       } catch (err) {
         await abandonUpload(request, clock)
         throw err
       }
     },
-    removeDenylist: ({ params, write }) => takedowns().removeList(params.name ?? '', write),
+    removeDenylist: ({ params, write }) => api.takedowns.removeList(params.name ?? '', write),
   } satisfies Partial<Handlers>
 }

@@ -1,15 +1,11 @@
 import type { PinListOptions } from '@cluster/interface'
 import {
   type AccountView,
-  type ChangeOptions,
   type Clock,
-  type ClusterApi,
   ClusterError,
   errorText,
   type GlobalPinInfo,
   isClusterError,
-  type PeerId,
-  type PeerRemoval,
   PIN_MODES,
   PIN_TYPE_NAMES,
   PinType,
@@ -24,6 +20,7 @@ import { LARGEST, NEWEST, SINCE } from '../contract/parameters.ts'
 import { ROUTES } from '../contract/routes.ts'
 import { filterBitsOf, STATUS_FILTER_NAMES } from '../contract/status-json.ts'
 import type { Credentials } from '../http/authentication.ts'
+import type { CompleteApi } from '../http/complete-api.ts'
 import { parseCidText, parseIpfsPath } from '../http/ids.ts'
 import { parsePinOptions } from '../http/pin-options.ts'
 import type { Query } from '../http/query.ts'
@@ -128,23 +125,9 @@ const firstJsonValue = (text: string): unknown => {
   }
 }
 
-/**
- * Removes a peer and yields the progress. If the ClusterApi cannot report progress, yields a single item when the
- * removal completes.
- */
-async function* removalOf(
-  api: ClusterApi,
-  peer: PeerId,
-  options: { isForced: boolean } & ChangeOptions,
-): AsyncIterable<readonly PeerRemoval[]> {
-  if (api.peerRemoval !== undefined) return yield* api.peerRemoval(peer, options)
-  await api.peerRemove(peer, options.by && { by: options.by })
-  yield [{ isRemoved: true, moved: 0, pending: 0, short: 0, why: '' }]
-}
-
 /** Yields the status of each CID. If any lookups fail, throws the first error after yielding all the other statuses. */
 async function* statusOf(
-  api: ClusterApi,
+  api: CompleteApi,
   cids: readonly string[],
   options: { local: boolean; signal: AbortSignal },
 ): AsyncIterable<readonly GlobalPinInfo[]> {
@@ -169,10 +152,10 @@ const sinceOf = (request: RestRequest): number | undefined => {
   return Number(text)
 }
 
-/** Creates the route handlers, which parse the parameters and call the ClusterApi. */
+/** Creates the route handlers, which parse the parameters and call the cluster. */
 // biome-ignore lint/complexity/noExcessiveLinesPerFunction: a table with one short entry per route
 export const createHandlers = (
-  api: ClusterApi,
+  api: CompleteApi,
   clock: Clock,
   credentials: Credentials,
   view?: AccountView,
@@ -191,10 +174,7 @@ export const createHandlers = (
   }
   const peerOf = ({ params }: RestRequest) => params.peer ?? ''
   const reads = createStateReads(api, clock)
-  const verified = (wanted: VerifyOptions, { signal }: RestRequest) => {
-    if (api.verify === undefined) throw badRequest('this peer does not support verifying pins')
-    return api.verify({ ...wanted, signal })
-  }
+  const verified = (wanted: VerifyOptions, { signal }: RestRequest) => api.verify({ ...wanted, signal })
   return {
     id: () => api.id(),
     version: () => api.version(),
@@ -265,21 +245,15 @@ export const createHandlers = (
     bandwidth: () => api.bandwidth(),
     metrics: ({ params }) => api.metrics(params.name ?? ''),
     metricNames: () => api.metricNames(),
-    metricHistory: ({ params }) => api.metricHistory?.(params.name ?? '') ?? [],
+    metricHistory: ({ params }) => api.metricHistory(params.name ?? ''),
     missingBlocks: async (request) => {
       const { blocks } = await bodyOf(ROUTES.missingBlocks, request, MISSING_BODY_LIMIT)
       const refs = blocks.map(({ cid, size }) => ({ cid: parsed('error decoding Cid', () => canonicalCid(cid)), size }))
-      return api.missingBlocks?.(refs, { signal: request.signal }) ?? refs.map(({ cid }) => cid)
+      return api.missingBlocks(refs, { signal: request.signal })
     },
     file: (request) => downloadOf(api, pathOf(request), request),
-    folder: (request) => {
-      if (api.entriesAt === undefined) throw badRequest('this peer does not serve content')
-      return api.entriesAt(pathOf(request), { signal: request.signal })
-    },
-    overview: ({ signal }) => {
-      if (api.overview === undefined) throw badRequest('this peer does not provide an overview')
-      return api.overview({ signal })
-    },
+    folder: (request) => api.entriesAt(pathOf(request), { signal: request.signal }),
+    overview: ({ signal }) => api.overview({ signal }),
     ...protectedPeerHandlers(api, peerOf),
     ...accountHandlers(api),
     ...requestHandlers(api, view, clock, credentials),
@@ -290,14 +264,8 @@ export const createHandlers = (
     health: () => {},
     live: () => {},
     ready: () => api.peerStatus(),
-    replicaHealth: ({ signal }) => {
-      if (api.replicaHealth === undefined) throw badRequest('this peer does not count replicas')
-      return api.replicaHealth({ signal })
-    },
-    peerCheck: (request) => {
-      if (api.peerCheck === undefined) throw badRequest('this peer does not count replicas')
-      return api.peerCheck(peerOf(request), { signal: request.signal })
-    },
+    replicaHealth: ({ signal }) => api.replicaHealth({ signal }),
+    peerCheck: (request) => api.peerCheck(peerOf(request), { signal: request.signal }),
     explain: (request) => {
       const cid = cidOf(request)
       return reads.one(request, () => api.explain(cid, { signal: request.signal }))
@@ -309,19 +277,13 @@ export const createHandlers = (
     verifyCid: (request) => verified({ ...isLocal(request), cid: cidOf(request) }, request),
     removal: (request) => {
       const { query, signal } = request
-      return removalOf(api, peerOf(request), { ...optionsOf(ROUTES.removal, query), signal, by: request })
+      return api.peerRemoval(peerOf(request), { ...optionsOf(ROUTES.removal, query), signal, by: request })
     },
     ...adminHandlers(api, peerOf),
-    backup: ({ signal }) => {
-      if (api.backup === undefined) throw badRequest('this peer does not support backups')
-      return api.backup({ signal })
-    },
+    backup: ({ signal }) => api.backup({ signal }),
     ...historyHandlers(api, clock),
     ...gatewayHandlers(api, clock),
-    reloadConfig: () => {
-      if (api.reloadConfig === undefined) throw badRequest('this peer has no configuration file')
-      return api.reloadConfig()
-    },
+    reloadConfig: () => api.reloadConfig(),
     plan: async (request) => {
       const pin = pinOf(cidOf(request), await requestedPinOptions(request, clock))
       return reads.one(request, () => api.pinDryRun(pin, { signal: request.signal }))

@@ -1,13 +1,7 @@
-import {
-  type BulkLine,
-  type Clock,
-  type ClusterApi,
-  ClusterError,
-  type OperationInfo,
-  type RestoreOptions,
-} from '@cluster/interface'
+import { type BulkLine, type Clock, ClusterError, type OperationInfo, type RestoreOptions } from '@cluster/interface'
 import { mayBeProxied } from '../add/upload-format.ts'
 import { ROUTES } from '../contract/routes.ts'
+import type { CompleteApi } from '../http/complete-api.ts'
 import { parseCidText } from '../http/ids.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import { bulkLinesOf } from './bulk-body.ts'
@@ -19,17 +13,12 @@ import { abandonUpload } from './upload-errors.ts'
 
 const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
-const supported = <T>(method: T | undefined): T => {
-  if (method === undefined) throw badRequest('this peer does not keep a history')
-  return method
-}
-
 /** Hides the names of users, who belong to other peers or to an earlier configuration, from an anonymous request. */
 const withVisibleUsers = <T extends OperationInfo>({ user }: RestRequest, items: readonly T[]): readonly T[] =>
   user === undefined ? items.map((item) => ({ ...item, user: '' })) : items
 
 /** Handlers for bulk changes, and for the history that can undo them. */
-export function historyHandlers(api: ClusterApi, clock: Clock) {
+export function historyHandlers(api: CompleteApi, clock: Clock) {
   async function* upload<T>(request: RestRequest, run: () => AsyncIterable<T>): AsyncGenerator<T> {
     try {
       yield* run()
@@ -45,29 +34,26 @@ export function historyHandlers(api: ClusterApi, clock: Clock) {
       throw badRequest(
         `unknown parameter ${name}: purge takes no parameters. For one operation, use POST /history/{operation}/purge`,
       )
-    yield await supported(api.purge?.bind(api))({ operation, signal: request.signal, by: request })
+    yield await api.purge({ operation, signal: request.signal, by: request })
   }
   const restore = (request: RestRequest, options: () => RestoreOptions) =>
-    upload(request, () => {
-      if (api.restore === undefined) throw badRequest('this peer does not support restoring backups')
-      return api.restore(request.stream, {
+    upload(request, () =>
+      api.restore(request.stream, {
         ...options(),
         // A forged backup would otherwise let an access token create one that outlives it.
         refusesNewTokens: request.token !== undefined,
         signal: request.signal,
         by: request,
-      })
-    })
+      }),
+    )
   return {
     restore: (request) => restore(request, () => optionsOf(ROUTES.restore, request.query)),
     merge: (request) => restore(request, () => ({ ...optionsOf(ROUTES.merge, request.query), merges: true })),
     bulk: (request) =>
       upload(request, async function* () {
         const { query, signal, stream, knownPeers } = request
-        const bulk = api.bulk?.bind(api)
-        // Status 501 makes the typed client fall back to single requests.
-        if (bulk === undefined)
-          throw new ClusterError('CONSENSUS_UNSUPPORTED', { what: 'apply a bulk change', capability: 'bulk writes' })
+        // A peer without bulk writes refuses here, before the query is parsed.
+        const { bulk } = api
         const options = { ...optionsOf(ROUTES.bulk, query), signal, by: request }
         const lines = bulkLinesOf(stream, { clock, knownPeers, resolve: (path) => api.resolve(path, { signal }) })
         const end = { type: 'end' as const, changes: 0, failed: 0 }
@@ -83,19 +69,18 @@ export function historyHandlers(api: ClusterApi, clock: Clock) {
       const { query, signal } = request
       const { cid, name, operation } = optionsOf(ROUTES.history, query)
       const filter = { cid: cid && parseCidText(cid), name, operation }
-      for await (const entries of supported(api.history?.bind(api))({ ...filter, signal }))
-        yield withVisibleUsers(request, entries)
+      for await (const entries of api.history({ ...filter, signal })) yield withVisibleUsers(request, entries)
     },
     async *operations(request) {
       const { query, signal } = request
       const options = { ...optionsOf(ROUTES.operations, query), signal }
-      const operations = await supported(api.operations?.bind(api))(options)
+      const operations = await api.operations(options)
       yield withVisibleUsers(request, operations)
     },
     undo: (request) => {
       const { params, query, signal } = request
       const options = { ...optionsOf(ROUTES.undo, query), signal, by: request }
-      return supported(api.undo?.bind(api))(params.operation ?? '', options)
+      return api.undo(params.operation ?? '', options)
     },
     editPins: (request) => editPins(api, clock, request),
     purge: (request) => purge(request, request.params.operation ?? ''),

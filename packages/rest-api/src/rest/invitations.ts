@@ -1,6 +1,7 @@
-import { type ClusterApi, ClusterError, isInvitationId } from '@cluster/interface'
+import { ClusterError, isInvitationId } from '@cluster/interface'
 import { ROUTES } from '../contract/routes.ts'
 import type { Credentials } from '../http/authentication.ts'
+import type { CompleteApi } from '../http/complete-api.ts'
 import { isCrossSite, isFromThisMachine } from '../http/csrf.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import type { Handlers } from './handler-types.ts'
@@ -19,23 +20,20 @@ function refusalOf({ raw, user, token }: RestRequest, credentials: Credentials):
   return "this API has no users, so it creates join tokens only for clients on the peer's own machine: run the command there, or set basic_auth_credentials"
 }
 
-export function invitationHandlers(api: ClusterApi, credentials: Credentials) {
-  const unsupported = (): never => {
-    throw badRequest('this peer does not support invitations')
-  }
+export function invitationHandlers(api: CompleteApi, credentials: Credentials) {
   return {
     invite: (request) => {
       const why = refusalOf(request, credentials)
       if (why !== undefined) throw new ClusterError('ACCESS_DENIED', { why })
       request.setHeader('cache-control', 'no-store')
-      return api.invite?.({ ...optionsOf(ROUTES.invite, request.query), ...request.write }) ?? unsupported()
+      return api.invite({ ...optionsOf(ROUTES.invite, request.query), ...request.write })
     },
-    invitations: ({ signal }) => api.invitations?.({ signal }) ?? unsupported(),
+    invitations: ({ signal }) => api.invitations({ signal }),
     revokeInvitation: (request) => {
       const { id = '' } = request.params
       // The value is not quoted, since it may be a token.
       if (!isInvitationId(id)) throw badRequest('an invitation ID has 16 hexadecimal digits')
-      return api.revokeInvitation?.(id, request.write) ?? unsupported()
+      return api.revokeInvitation(id, request.write)
     },
   } satisfies Partial<Handlers>
 }

@@ -23,12 +23,12 @@ export const restApi: FastifyPluginAsync<ApiOptions> = async (app, options) => {
   // Abort endless responses, such as change feeds, on shutdown. They would keep the server from closing.
   app.addHook('preClose', async () => ending.abort())
   const create = (view?: AccountView): AllHandlers => ({
-    ...createHandlers(view ?? api, clock, credentials, view),
+    ...createHandlers(api.within(view), clock, credentials, view),
     ...logLevelHandlers(view === undefined ? logger.levels : undefined),
     ...tokenHandlers(api),
     // Accounts get the same URL as administrators.
     gateway: ({ signal }) => gatewayInfo(api, { signal }),
-    ...uploadHandlers({ api: view ?? api, clock }),
+    ...uploadHandlers({ api: api.within(view), clock }),
   })
   const ofCluster = create()
   const ofViews = new WeakMap<AccountView, AllHandlers>()

@@ -1,4 +1,5 @@
-import { type ClusterApi, ClusterError, type ConfigValue, type PeerId } from '@cluster/interface'
+import { ClusterError, type ConfigValue, type PeerId } from '@cluster/interface'
+import type { CompleteApi } from '../http/complete-api.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import type { Handlers } from './handler-types.ts'
 
@@ -12,12 +13,12 @@ const hasUsers = (values: readonly ConfigValue[]): boolean => {
 
 /** Handlers for the settings and the log of a peer. An API without users withholds those of a peer that has users. */
 export const protectedPeerHandlers = (
-  api: ClusterApi,
+  api: CompleteApi,
   peerOf: (request: RestRequest) => PeerId,
 ): Pick<Handlers, 'peerConfig' | 'peerLog'> => {
   const peerConfig = async (request: RestRequest) => {
     const peer = peerOf(request)
-    const values = (await api.peerConfig?.(peer, { signal: request.signal })) ?? []
+    const values = await api.peerConfig(peer, { signal: request.signal })
     if (request.user === undefined && hasUsers(values))
       throw new ClusterError('ACCESS_DENIED', {
         why: `peer ${peer} requires a login for its settings and log, but this API has no users: ask that peer, or set ${USERS_KEY} here`,
@@ -28,7 +29,7 @@ export const protectedPeerHandlers = (
     peerConfig,
     peerLog: async (request) => {
       if (request.user === undefined) await peerConfig(request)
-      return (await api.peerLog?.(peerOf(request), { signal: request.signal })) ?? []
+      return api.peerLog(peerOf(request), { signal: request.signal })
     },
   }
 }

@@ -1,8 +1,9 @@
-import type { AccountView, Clock, ClusterApi, Logger, StateChange } from '@cluster/interface'
+import type { AccountView, Clock, Logger, StateChange } from '@cluster/interface'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { Route } from '../contract/route.ts'
 import { PATH_NAMESPACES, ROUTES } from '../contract/routes.ts'
 import { sendJson, sendNothing } from '../http/api-scope.ts'
+import type { CompleteApi } from '../http/complete-api.ts'
 import { IN_BAND } from '../http/list-format.ts'
 import { ListParameters } from '../http/list-parameters.ts'
 import { parsePeer } from '../http/peer-parameters.ts'
@@ -19,7 +20,7 @@ export type AllHandlers = Handlers & Readonly<Record<UploadRoute, Responder>>
 export interface RouteDeps {
   /** The handlers for an account's view or, without one, for the whole cluster. */
   readonly handlersOf: (view: AccountView | undefined) => AllHandlers
-  readonly api: Pick<ClusterApi, 'peerNames' | 'isDistrusted' | 'missingBlocks' | 'addBlocks'>
+  readonly api: CompleteApi
   readonly clock: Clock
   readonly logger: Logger
   /** Aborts on shutdown, to end the responses that stream indefinitely. */
@@ -121,7 +122,7 @@ const withValidation = (route: Route, respond: Responder, { api }: RouteDeps): R
   const ignoresBody = route.body === undefined && !route.hasOptionsInBody
   return async (request, reply) => {
     request.checkQuery(parameters)
-    if (api.isDistrusted === true) request.setHeader('X-Cluster-Untrusted', 'true')
+    if (api.isDistrusted) request.setHeader('X-Cluster-Untrusted', 'true')
     if (ignoresBody && request.hasBody)
       parameters.rejectInBody(new TextDecoder().decode(await request.body(BODY_LIMIT)))
     return respond(request, reply)
@@ -132,8 +133,7 @@ const withValidation = (route: Route, respond: Responder, { api }: RouteDeps): R
 const ifIncremental =
   (respond: Responder, deps: RouteDeps): Responder =>
   async (request, reply) => {
-    const api = request.view ?? deps.api
-    if (api.missingBlocks !== undefined && api.addBlocks !== undefined) return respond(request, reply)
+    if (deps.api.within(request.view).hasIncrementalUploads) return respond(request, reply)
     return sendJson(reply, 404, errorBody(404, 'not found'))
   }
 
@@ -143,7 +143,7 @@ const requestsOf = (route: Route, { api, clock }: RouteDeps, fixed?: Params) => 
   return (request: FastifyRequest, reply: FastifyReply): RestRequest => {
     const caller = request.clusterCaller
     // An account's view has no peers, so that no error can reveal one.
-    const knownPeers = () => (caller?.view ?? api).peerNames?.()
+    const knownPeers = () => api.within(caller?.view).knownPeers()
     // Path parameters and wildcards are always strings.
     let params = request.params as Params
     if (fixed !== undefined) params = { ...params, ...fixed }

@@ -1,7 +1,6 @@
 import {
   type AbortOptions,
   type CidText,
-  type ClusterApi,
   ClusterError,
   type GlobalPinInfo,
   isClusterError,
@@ -13,6 +12,7 @@ import {
   TrackerStatus,
 } from '@cluster/interface'
 import { DEGRADED, MISPLACED, SCARCE, UNAVAILABLE, UNDER_REPLICATED } from '../contract/parameters.ts'
+import type { CompleteApi } from '../http/complete-api.ts'
 import { fewPins } from '../http/few-pins.ts'
 import type { Query } from '../http/query.ts'
 import { type Selection, selected } from './selection.ts'
@@ -68,7 +68,7 @@ const COMMON_STATUSES = TrackerStatus.pinned | TrackerStatus.remote
 
 /** Yields the statuses of the selected pins. With a limit or a cursor, their order is stable. */
 export const selectedStatuses = (
-  api: ClusterApi,
+  api: CompleteApi,
   { filter, selection, replicas, ...options }: StatusRequest,
 ): AsyncIterable<readonly GlobalPinInfo[]> => {
   const { limit, cursor, isNarrow } = selection
@@ -88,7 +88,7 @@ export const selectedStatuses = (
 
 /** Yields the statuses of all selected pins, in any order. */
 async function* searched(
-  api: ClusterApi,
+  api: CompleteApi,
   { filter, selection, replicas: _, ...options }: StatusRequest,
 ): AsyncIterable<readonly GlobalPinInfo[]> {
   const cids = await fewPins(api, selection.criteria, options, (pin) => selection.matches(selectablePin(pin)))
@@ -117,7 +117,7 @@ async function* smallest(
  * the pinset is large.
  */
 async function* statusesOf(
-  api: ClusterApi,
+  api: CompleteApi,
   { filter, selection, replicas, ...options }: StatusRequest,
 ): AsyncIterable<readonly GlobalPinInfo[]> {
   const { cursor: after, limit, criteria } = selection
@@ -133,7 +133,7 @@ async function* statusesOf(
 }
 
 async function* lookUp(
-  api: ClusterApi,
+  api: CompleteApi,
   cids: readonly CidText[],
   filter: StatusFilter,
   options: { local: boolean } & AbortOptions,
@@ -148,7 +148,7 @@ async function* lookUp(
 
 /** Looks up the status of one pin. Returns undefined if the pin has been removed since it was listed. */
 async function statusOf(
-  api: ClusterApi,
+  api: CompleteApi,
   cid: CidText,
   options: { local: boolean } & AbortOptions,
 ): Promise<GlobalPinInfo | undefined> {

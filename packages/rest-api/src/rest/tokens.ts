@@ -1,7 +1,6 @@
 import {
   type AccessToken,
   type AccountsApi,
-  type ClusterApi,
   ClusterError,
   millisOf,
   parseTypedTime,
@@ -11,9 +10,10 @@ import {
   type UploadTokenOptions,
 } from '@cluster/interface'
 import { ROUTES } from '../contract/routes.ts'
-import { accountsOf, isAdministrator } from '../http/authorization.ts'
+import { isAdministrator } from '../http/authorization.ts'
+import { type CompleteApi, refuseAccounts } from '../http/complete-api.ts'
 import type { RestRequest } from '../http/rest-request.ts'
-import { unsupported, writeOf } from './accounts.ts'
+import { writeOf } from './accounts.ts'
 import type { Handlers } from './handler-types.ts'
 import { bodyOf } from './json-body.ts'
 import { optionsOf } from './options.ts'
@@ -42,7 +42,7 @@ function tokensOf(accounts: AccountsApi, { token }: RestRequest): TokenApi {
   if (!isAdministrator({ token })) throw new ClusterError('SCOPE_MISSING', { scope: 'admin' })
   return {
     list: (...args) => accounts.tokens(...args),
-    create: (wanted, options) => ('scopes' in wanted ? accounts.createToken(wanted, options) : unsupported()),
+    create: (wanted, options) => ('scopes' in wanted ? accounts.createToken(wanted, options) : refuseAccounts()),
     revoke: (...args) => accounts.revokeToken(...args),
   }
 }
@@ -59,8 +59,8 @@ function expiryOf(text: string): number {
 }
 
 /** Handlers for access tokens. `api` is the whole cluster's even for an account, since the caller's token limits them. */
-export function tokenHandlers(api: ClusterApi) {
-  const tokens = (request: RestRequest) => tokensOf(accountsOf(api) ?? unsupported(), request)
+export function tokenHandlers(api: CompleteApi) {
+  const tokens = (request: RestRequest) => tokensOf(api.accounts, request)
   const create = (request: RestRequest, wanted: TokenOptions | UploadTokenOptions) => {
     request.setHeader('cache-control', 'no-store')
     return tokens(request).create(wanted, request.write)
