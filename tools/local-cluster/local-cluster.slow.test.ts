@@ -1,80 +1,36 @@
-import { type ChildProcess, spawn } from 'node:child_process'
+import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterEach, beforeEach, expect, it } from 'vitest'
-import { NO_ROUTERS } from '../../packages/testkit/src/offline.ts'
+import { promisify } from 'node:util'
+import { beforeEach, expect, it, onTestFinished } from 'vitest'
 import { planPeers, takenPort } from './plan.ts'
+import { environmentOf, Program, reservePortOffset } from './testing.ts'
 
 const MAIN = join(import.meta.dirname, 'main.ts')
-const CTL = join(import.meta.dirname, '../../apps/ctl/bin/ipfs-cluster-ctl.cjs')
 
+const portOffset = await reservePortOffset()
 let data: string
-let portOffset: number
-const running = new Set<ChildProcess>()
 
 beforeEach(async () => {
   data = await mkdtemp(join(tmpdir(), 'local-cluster-'))
-  // Stay clear of the default ports, and below those that `freePort` gives to other tests.
-  do portOffset = Math.floor(Math.random() * 500) + 300
-  while (await takenPort(planPeers(3, data, portOffset)))
+  onTestFinished(() => rm(data, { recursive: true, force: true }))
 })
 
-afterEach(async () => {
-  // Stop each launcher gracefully. If it were killed, the peers that it started would keep running.
-  for (const child of running) {
-    child.kill('SIGTERM')
-    await once(child, 'close')
-  }
-  await rm(data, { recursive: true, force: true })
-})
-
-class Program {
-  output = ''
-  readonly closed: Promise<number | null>
-  readonly #child: ChildProcess
-
-  constructor(command: readonly string[]) {
-    const env = { ...process.env, ...NO_ROUTERS }
-    const child = spawn(process.execPath, command, { env, stdio: ['ignore', 'pipe', 'pipe'], detached: true })
-    this.#child = child
-    running.add(child)
-    for (const stream of [child.stdout, child.stderr])
-      stream.setEncoding('utf8').on('data', (chunk) => {
-        this.output += chunk
-        child.emit('output')
-      })
-    this.closed = once(child, 'close').then(([code]) => {
-      running.delete(child)
-      return code
-    })
-  }
-
-  /** Resolves when the program has printed this text. */
-  async printed(text: string): Promise<void> {
-    const ended = this.closed.then(() => {
-      throw new Error(`ended without "${text}":\n${this.output}`)
-    })
-    while (!this.output.includes(text)) await Promise.race([once(this.#child, 'output'), ended])
-  }
-
-  /** Signals the whole process group, as a terminal does. */
-  async end(signal: NodeJS.Signals): Promise<number | null> {
-    if (this.#child.pid !== undefined) process.kill(-this.#child.pid, signal)
-    return this.closed
-  }
+function start(...args: string[]): Program {
+  const command = [MAIN, '--data', data, '--port-offset', String(portOffset), ...args]
+  const program = new Program(process.execPath, command, { env: environmentOf(data) })
+  onTestFinished(() => program[Symbol.asyncDispose]())
+  return program
 }
-
-const start = (...args: string[]): Program =>
-  new Program([MAIN, '--data', data, '--port-offset', String(portOffset), ...args])
 
 /** Parses each peer's id and role from the printed table. */
 const tableOf = (output: string): { id: string; role: string }[] =>
   [...output.matchAll(/^peer\d +(12D3\w+) +(\w+)/gm)].map(([, id = '', role = '']) => ({ id, role }))
 
-it('runs a three-peer cluster, even after an interrupted start, and resumes it', async () => {
+it('runs three peers even after an interrupted start, suggests commands that work, and resumes the cluster', async () => {
   const interrupted = start()
   await interrupted.printed('setting up peer2')
   await interrupted.end('SIGINT')
@@ -83,9 +39,12 @@ it('runs a three-peer cluster, even after an interrupted start, and resumes it',
   await first.printed('Ctrl-C to stop all peers')
   const peers = tableOf(first.output)
   expect(peers.map(({ role }) => role).toSorted(), first.output).toEqual(['leader', 'voter', 'voter'])
-  const ctl = new Program([CTL, '--host', `/ip4/127.0.0.1/tcp/${9094 + portOffset}`, 'peers', 'ls'])
-  expect(await ctl.closed).toBe(0)
-  expect(ctl.output.match(/Sees 2 other peers/g)).toHaveLength(3)
+  const [, suggested = ''] = /another terminal:\n((?: {2}.*\n)+)/.exec(first.output) ?? []
+  const { stdout } = await promisify(execFile)('sh', ['-ec', suggested], { cwd: '/', env: environmentOf(data) })
+  expect(stdout).toContain('Cluster is healthy')
+  const site = `http://docs.localhost:${8090 + portOffset}/`
+  expect(stdout).toContain(site)
+  expect(await (await fetch(`${site}README.md`)).text()).toMatch(/^# Documentation/)
   expect(await first.end('SIGINT')).toBe(0)
 
   const second = start()
