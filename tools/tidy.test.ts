@@ -297,6 +297,12 @@ describe('documents', () => {
     expect(pages.filter((file) => !list.includes(`](${file.slice('docs/'.length)})`))).toEqual([])
   })
 
+  it('list every public package in packages/README.md', () => {
+    const list = read('packages/README.md')
+    const names = tracked.flatMap((file) => /^packages\/([^/]+)\/package\.json$/.exec(file)?.[1] ?? [])
+    expect(names.filter((name) => !list.includes(`](${name})`))).toEqual(['testkit'])
+  })
+
   it('call scripts with `pnpm run` if pnpm has a built-in command of the same name', () => {
     const taken = /\bpnpm (audit|config|deploy|docs|licenses|pack|publish|version)\b/
     expect(tracked.filter((file) => file.endsWith('.md') && taken.test(read(file)))).toEqual([])

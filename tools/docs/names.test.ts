@@ -12,7 +12,7 @@ const tracked = execFileSync('git', ['ls-files'], { cwd: ROOT, encoding: 'utf8' 
 
 /** These pages also name what only Go has, and aliases that the help leaves out. */
 const EXEMPT = /internals\/go\/|reference\/(cli|compatibility|deprecations)/
-const pages = tracked.filter((file) => /^(README|docs\/.*)\.md$/.test(file) && !EXEMPT.test(file))
+const pages = tracked.filter((file) => /^((packages\/)?README|docs\/.*)\.md$/.test(file) && !EXEMPT.test(file))
 
 const helps = new Map(
   read('docs/reference/cli.md')

@@ -6,6 +6,7 @@ import { exampleOf, exportsOf, sourceOf } from './exports.ts'
 import firstRelease from './first-release.json' with { type: 'json' }
 
 const ROOT = join(import.meta.dirname, '../..')
+const packages = readdirSync(join(ROOT, 'packages')).filter((name) => name !== 'testkit' && name !== 'README.md')
 
 describe.each([
   ['the first release', firstRelease],
@@ -33,7 +34,6 @@ it('docs/reference/deprecations.md lists every deprecated export', () => {
 })
 
 it('the README of each package begins with how to install it, and the example of its index.ts', () => {
-  const packages = readdirSync(join(ROOT, 'packages')).filter((name) => name !== 'testkit')
   const wrong = packages.filter((name) => {
     const readme = readFileSync(join(ROOT, 'packages', name, 'README.md'), 'utf8')
     const example = exampleOf(readFileSync(join(ROOT, 'packages', name, 'src/index.ts'), 'utf8'))
@@ -43,7 +43,6 @@ it('the README of each package begins with how to install it, and the example of
 })
 
 it('each package lists its exports by name', () => {
-  const packages = readdirSync(join(ROOT, 'packages')).filter((name) => name !== 'testkit')
   const vague = packages.filter((name) => {
     const index = readFileSync(join(ROOT, 'packages', name, 'src/index.ts'), 'utf8')
     return index.replace("export * from './deprecated.ts'", '').includes('export *')
