@@ -1,33 +1,22 @@
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { access, mkdir, mkdtemp, readFile, rm } from 'node:fs/promises'
+import { access, mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { skipFor } from '@cluster/testkit'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { Program } from '../../../tools/local-cluster/testing.ts'
 import { Lab } from '../lab/hosts.ts'
 import { labObstacle } from '../lab/namespace.ts'
 import { runCommand } from '../src/command.ts'
+import { ADD_A_FILE, FIRST_PEER, INSTALL, inlineCommand, NEW_MACHINE, ROOT, START } from '../src/readme.ts'
 
 /*
- * Runs the README's commands in a fresh clone of the last commit, with this machine's npm. They use the default ports,
- * so each machine is a network namespace. It has no way out, so a command that downloads anything fails.
+ * Runs what `readme.smoke.test.ts` cannot: the install in a fresh clone of the last commit, with this machine's npm, and
+ * the commands for three machines. They use the default ports, so each machine is a network namespace. It has no way
+ * out, so a command that downloads anything fails.
  */
 
-const ROOT = join(import.meta.dirname, '../../..')
-const README = await readFile(join(ROOT, 'README.md'), 'utf8')
-const BLOCKS = [...README.matchAll(/```sh\n([\s\S]*?)```/g)].map(([, block = '']) => block)
-const [QUICK_START = '', ADD_A_FILE = '', PUBLISH = '', FIRST_PEER = '', NEW_MACHINE = ''] = BLOCKS
-const [[INSTALL = '', START = ''] = [], TEST = []] = QUICK_START.split('\n').map((line) =>
-  line.replace(/ *#.*/, '').split(' && '),
-)
 const INSTALL_MS = 600_000
-
-it('the README has no other commands than those that are run here and by CI', async () => {
-  expect(BLOCKS).toHaveLength(5)
-  expect(TEST[0]).toBe(INSTALL)
-  expect((await readFile(join(ROOT, '.ci/run'), 'utf8')).split('\n')).toContain(TEST[1])
-})
+const [EXPORT_PATH] = ADD_A_FILE.split('\n')
 
 describe('in a fresh clone', skipFor(await labObstacle()), () => {
   let folder: string
@@ -72,60 +61,39 @@ describe('in a fresh clone', skipFor(await labObstacle()), () => {
         expect(result, script).toMatchObject({ code: 0 })
         return result.stdout
       },
-      /** Runs commands of which the last keeps running, until they have printed `text`. Disposing presses Ctrl-C. */
-      async start(script: string, text: string) {
-        const [program, ...args] = [...enter, 'sh', '-ec', script]
-        const child = spawn(program, args, { env: { ...process.env, ...options.env }, detached: true })
-        const closed = once(child, 'close')
-        const printed = Promise.withResolvers<boolean>()
-        let output = ''
-        for (const stream of [child.stdout, child.stderr])
-          stream.setEncoding('utf8').on('data', (chunk) => {
-            output += chunk
-            if (output.includes(text)) printed.resolve(true)
-          })
-        expect(await Promise.race([printed.promise, closed]), output).toBe(true)
-        const stop = async () => {
-          if (child.pid !== undefined) process.kill(-child.pid, 'SIGINT')
-          await closed
-        }
-        return { output, [Symbol.asyncDispose]: stop }
+      /** Runs commands of which the last is a daemon, until it is ready. Disposing presses Ctrl-C. */
+      async start(script: string): Promise<Program> {
+        const [program, ...args] = [...enter, 'sh', '-ec', `${EXPORT_PATH}\n${script}`]
+        const daemon = new Program(program, args, { env: { ...process.env, ...options.env } })
+        await daemon.printed('READY')
+        return daemon
       },
     }
   }
 
-  it('`pnpm start` runs three peers, which store a file and serve a site', { timeout: 300_000 }, async () => {
+  it('npx runs the built programs, and three machines form a cluster with the printed tokens', async () => {
     await using lab = await Lab.create()
-    const { run, start } = await machine(lab, '10.0.0.1')
-    await using cluster = await start(START, 'Ctrl-C to stop')
+    const first = await machine(lab, '10.0.0.1')
+    const onFirst = (command: string) => first.run(`${EXPORT_PATH}\n${inlineCommand(command)}`)
+    expect(await first.run(`${START} --help`)).toContain('usage: pnpm start')
 
-    const output = await run(ADD_A_FILE)
-    expect(output.match(/: PINNED/g)).toHaveLength(3)
-    expect(output).toMatch(/\nhello, cluster\n$/)
+    await using daemons = new AsyncDisposableStack()
+    daemons.use(await first.start(FIRST_PEER))
+    const joinFrom = async (address: string) => {
+      const [token = ''] = /join1_\S+/.exec(await onFirst('ipfs-cluster-ctl peers invite')) ?? []
+      const other = await machine(lab, address)
+      daemons.use(await other.start(NEW_MACHINE.replace('<token>', token)))
+      return other
+    }
+    await joinFrom('10.0.0.2')
+    const third = await joinFrom('10.0.0.3')
 
-    const [path] = ADD_A_FILE.split('\n')
-    expect(await run(`${path}\n${PUBLISH}`)).toBe('http://blog.localhost:8090/\n<h1>Hello</h1>\n')
-
-    const [, suggested = ''] = /another terminal:\n((?: {2}.*\n)+)/.exec(cluster.output) ?? []
-    expect(await run(`cd /\n${suggested}`)).toContain('Cluster is healthy')
+    expect((await onFirst('ipfs-cluster-ctl peers ls')).match(/Sees 2 other peers/g)).toHaveLength(3)
+    expect((await third.run(ADD_A_FILE)).match(/: PINNED/g)).toHaveLength(3)
+    expect(await onFirst('ipfs-cluster-service doctor')).toContain('PASS')
 
     // npx finds the programs in package.json, and must not build a release to run them.
-    expect(await run('npx ipfs-cluster-ctl cat readme')).toBe(await readFile(join(cwd, 'README.md'), 'utf8'))
+    expect(await first.run('npx ipfs-cluster-ctl --version')).toContain('ipfs-cluster-ctl version')
     await expect(access(join(cwd, 'programs'))).rejects.toThrow('ENOENT')
-  })
-
-  it('a second machine joins with the printed token, and stores content', { timeout: 300_000 }, async () => {
-    await using lab = await Lab.create()
-    const [first, second] = [await machine(lab, '10.0.0.2'), await machine(lab, '10.0.0.3')]
-    const [path] = FIRST_PEER.split('\n')
-    await using _first = await first.start(FIRST_PEER, 'READY')
-
-    const [, token = ''] =
-      /ipfs-cluster-service init --join (\S+).*/.exec(await first.run(`${path}\nipfs-cluster-ctl peers invite`)) ?? []
-    const script = NEW_MACHINE.replace('<token>', token)
-    await using _second = await second.start(`${path}\n${script}`, 'READY')
-
-    expect((await second.run(ADD_A_FILE)).match(/: PINNED/g)).toHaveLength(2)
-    expect(await second.run(`${path}\nipfs-cluster-service doctor`)).toContain('PASS')
   })
 })
