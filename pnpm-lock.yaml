@@ -45,6 +45,9 @@ importers:
       fast-check:
         specifier: 4.10.2
         version: 4.10.2
+      ignore:
+        specifier: 7.0.18
+        version: 7.0.18
       pnpm:
         specifier: 12.21.0
         version: 12.21.0

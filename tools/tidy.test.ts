@@ -1,8 +1,8 @@
-import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { brokenReferences } from './references.ts'
+import { REPOSITORY_FILES } from './repository.ts'
 
 /** Repository conventions that the compiler cannot check. Each failure names the file and what to do instead. */
 
@@ -29,10 +29,7 @@ const AMBIENT: readonly [RegExp, string][] = [
   [/\bconsole\./, 'use the Logger port'],
 ]
 
-const tracked = execFileSync('git', ['ls-files', '-co', '--exclude-standard'], { cwd: ROOT, encoding: 'utf8' })
-  .split('\n')
-  .filter((file) => file !== '')
-const sources = tracked.filter((file) => /^(packages|apps)\/[^/]+\/src\/.*\.tsx?$/.test(file))
+const sources = REPOSITORY_FILES.filter((file) => /^(packages|apps)\/[^/]+\/src\/.*\.tsx?$/.test(file))
 const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8')
 const code = (file: string): string => read(file).replace(/\/\*[\s\S]*?\*\/|(^|\s)\/\/.*$/gm, '')
 const folderOf = (file: string): string => file.split('/').slice(0, 2).join('/')
@@ -182,7 +179,7 @@ describe('the directories of core', () => {
 
 describe('imports', () => {
   it('form no cycle, not even of types', () => {
-    const files = tracked.filter((file) => /\.tsx?$/.test(file))
+    const files = REPOSITORY_FILES.filter((file) => /\.tsx?$/.test(file))
     expect(cyclesIn(new Map(files.map((file) => [file, localImportsOf(file)])))).toEqual([])
     const packages = [...allowedImports()].map(([from, to]) => [from, to.map((name) => `packages/${name}`)] as const)
     expect(cyclesIn(new Map(packages))).toEqual([])
@@ -287,25 +284,25 @@ describe('sources', () => {
 describe('documents', () => {
   it('and comments refer only to files and headings that exist', () => {
     const others = /^tools\/references\./
-    const texts = tracked.filter((file) => /\.(md|tsx?)$/.test(file) && !others.test(file))
-    expect(brokenReferences(new Map(texts.map((file) => [file, read(file)])), tracked)).toEqual([])
+    const texts = REPOSITORY_FILES.filter((file) => /\.(md|tsx?)$/.test(file) && !others.test(file))
+    expect(brokenReferences(new Map(texts.map((file) => [file, read(file)])), REPOSITORY_FILES)).toEqual([])
   })
 
   it('are all listed in docs/README.md', () => {
     const list = read('docs/README.md')
-    const pages = tracked.filter((file) => /^docs\/(?!README).*\.md$/.test(file))
+    const pages = REPOSITORY_FILES.filter((file) => /^docs\/(?!README).*\.md$/.test(file))
     expect(pages.filter((file) => !list.includes(`](${file.slice('docs/'.length)})`))).toEqual([])
   })
 
   it('list every public package in packages/README.md', () => {
     const list = read('packages/README.md')
-    const names = tracked.flatMap((file) => /^packages\/([^/]+)\/package\.json$/.exec(file)?.[1] ?? [])
+    const names = REPOSITORY_FILES.flatMap((file) => /^packages\/([^/]+)\/package\.json$/.exec(file)?.[1] ?? [])
     expect(names.filter((name) => !list.includes(`](${name})`))).toEqual(['testkit'])
   })
 
   it('call scripts with `pnpm run` if pnpm has a built-in command of the same name', () => {
     const taken = /\bpnpm (audit|config|deploy|docs|licenses|pack|publish|version)\b/
-    expect(tracked.filter((file) => file.endsWith('.md') && taken.test(read(file)))).toEqual([])
+    expect(REPOSITORY_FILES.filter((file) => file.endsWith('.md') && taken.test(read(file)))).toEqual([])
   })
 })
 

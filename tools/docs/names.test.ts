@@ -1,18 +1,17 @@
-import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { VARIABLES } from '../../apps/service/src/config/environment.ts'
+import { REPOSITORY_FILES } from '../repository.ts'
 
 /** Checks the commands, flags, settings and directories that the docs name. `tidy.test.ts` checks their links. */
 
 const ROOT = join(import.meta.dirname, '../..')
 const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8')
-const tracked = execFileSync('git', ['ls-files'], { cwd: ROOT, encoding: 'utf8' }).split('\n')
 
 /** These pages also name what only Go has, and aliases that the help leaves out. */
 const EXEMPT = /internals\/go\/|reference\/(cli|compatibility|deprecations)/
-const pages = tracked.filter((file) => /^((packages\/)?README|docs\/.*)\.md$/.test(file) && !EXEMPT.test(file))
+const pages = REPOSITORY_FILES.filter((file) => /^((packages\/)?README|docs\/.*)\.md$/.test(file) && !EXEMPT.test(file))
 
 const helps = new Map(
   read('docs/reference/cli.md')
@@ -21,7 +20,7 @@ const helps = new Map(
 )
 const commands = [...helps.keys()]
 const settings = [...VARIABLES.values()].map(({ path }) => `${path.join('.')}.`)
-const sources = tracked.filter((file) => /^apps\/[^/]+\/src\/|^charts\/|^tools\/container\//.test(file))
+const sources = REPOSITORY_FILES.filter((file) => /^apps\/[^/]+\/src\/|^charts\/|^tools\/container\//.test(file))
 const variables = new Set([...VARIABLES.keys(), ...sources.flatMap((file) => read(file).match(/\bCLUSTER_\w+/g) ?? [])])
 
 /** The lines of a page's code blocks, and its inline code. */
@@ -59,7 +58,7 @@ function unknownNames(code: string): string[] {
     ...[...code.matchAll(CALL)].flatMap(([, program = '', line = '']) => unknownArguments(program, line)),
     ...all(VARIABLE).filter((name) => !variables.has(name.replace(/_FILE$/, ''))),
     ...all(SETTING).filter((key) => !settings.some((known) => known.startsWith(`${key}.`) || key.startsWith(known))),
-    ...all(PATH).filter((path) => !tracked.some((file) => `/${file}/`.includes(`/${path}/`))),
+    ...all(PATH).filter((path) => !REPOSITORY_FILES.some((file) => `/${file}/`.includes(`/${path}/`))),
   ]
 }
 

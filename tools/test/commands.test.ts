@@ -1,15 +1,13 @@
-import { execFileSync } from 'node:child_process'
-import { existsSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
+import { REPOSITORY_FILES } from '../repository.ts'
 import { COMMANDS, type Command, isSeeded, listFiles, ROOT, shardOf } from './commands.ts'
 
 const all = listFiles()
 const filesOf = (command: Command): string[] => all.filter((file) => file.command === command).map(({ path }) => path)
 const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8')
-const sources = execFileSync('git', ['ls-files', '-co', '--exclude-standard', '*.ts'], { cwd: ROOT, encoding: 'utf8' })
-  .split('\n')
-  .filter((file) => file !== '' && existsSync(join(ROOT, file)))
+const sources = REPOSITORY_FILES.filter((file) => file.endsWith('.ts'))
 
 it('every test file belongs to exactly one command', () => {
   const tests = sources.filter((file) => /\.(test|spec)\.ts$/.test(file))
