@@ -22,6 +22,11 @@ export interface TestFile {
   readonly command: Command
 }
 
+function commandOf(project: Project, path: string): Command {
+  if (path.endsWith('.long.test.ts')) return 'test:long'
+  return project === 'unit' || project === 'smoke' ? 'test' : 'test:full'
+}
+
 /** Returns the glob patterns that select a project's files. */
 export function patternsOf(project: Project): { include: string[]; exclude: string[] } {
   const named = (name: string) => ['{apps,packages,tests}/*/test', 'tools'].map((folder) => `${folder}/**/${name}`)
@@ -29,11 +34,6 @@ export function patternsOf(project: Project): { include: string[]; exclude: stri
   const exclude = ['**/node_modules/**']
   if (project !== 'unit') return { include: suffixed(project), exclude }
   return { include: named('*.test.ts'), exclude: [...exclude, ...PROJECTS.flatMap(suffixed)] }
-}
-
-function commandOf(project: Project, path: string): Command {
-  if (path.endsWith('.long.test.ts')) return 'test:long'
-  return project === 'unit' || project === 'smoke' ? 'test' : 'test:full'
 }
 
 /** Returns all test files, sorted by path. */

@@ -7,7 +7,7 @@ import { runTests } from './run-tests.ts'
 import { seedOf } from './seed.ts'
 import { Summary } from './summary.ts'
 
-/** The test commands: docs/internals/testing.md#the-three-commands. A stage runs even if an earlier one failed. */
+/** The test commands: docs/internals/testing.md#the-commands. A stage runs even if an earlier one failed. */
 
 /** How many new seeds `pnpm test:long` gives each simulation. Twenty cover each kind of cluster run twice. */
 const FRESH_SEEDS = { sim: 1_500, 'sim:cluster': 20 }

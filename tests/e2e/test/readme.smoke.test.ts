@@ -9,7 +9,7 @@ import { ADD_A_FILE, IMPORT_EXAMPLE, INSTALL, inlineCommand, README, ROOT, START
 
 /*
  * Follows the README with the built programs of this checkout. Only the ports and the directories differ, so that the
- * user's own cluster can keep running. `readme.test.ts` runs the install, and the commands for three machines.
+ * user's own cluster can keep running. `readme.e2e.test.ts` runs the install, and the commands for three machines.
  */
 
 it('the README has no other code than what the tests and CI run', async () => {
