@@ -164,7 +164,7 @@ describe('the directories of core', () => {
       // These only pass on the calls of the others.
       'capacity/space-guard.ts',
       'capacity/write-watch.ts',
-      'common/connector.ts',
+      'common/ipfs/connector.ts',
       'replication/retention/collect.ts',
       'replication/retention/replicas.ts',
       'storage/blocks/store/lease-nodes.ts',

@@ -1,5 +1,5 @@
 import type { AbortOptions, CidText, Monitor, PeerId, Pin, Random, Startable, StateChange } from '@cluster/interface'
-import type { CompleteConnector, GuardedConnector } from '../common/connector.ts'
+import type { GuardedIpfs, IpfsPort } from '../common/ipfs/index.ts'
 import { Garbage } from './garbage.ts'
 import { MemberSpace } from './member-space.ts'
 import { OwnSpace, type OwnSpaceDeps } from './own-space.ts'
@@ -12,11 +12,8 @@ import { assertStateRoom, type StateDisk } from './state-disk.ts'
 import { UploadRoom } from './upload-room.ts'
 import { WriteWatch } from './write-watch.ts'
 
-const OTHER_DISK_NOTE =
-  '; if Kubo keeps its blocks on another disk, name that in ipfs_connector.ipfshttp.blocks_disk, or set it to "none"'
-
 export interface CapacityDeps extends Omit<SizeServiceDeps, 'store' | 'livePeers'>, Pick<SpaceDeps, 'freeBytes'> {
-  ipfs: CompleteConnector
+  ipfs: IpfsPort
   /** By default, sizes are kept in memory. */
   sizes?: SizeStore | undefined
   config: { readonly reserve_bytes?: number | undefined; readonly gc_when_full?: boolean | undefined } | undefined
@@ -30,7 +27,7 @@ export interface CapacityDeps extends Omit<SizeServiceDeps, 'store' | 'livePeers
 
 /** Tracks the sizes of pins and the free space of each member (docs/internals/capacity.md). */
 export class Capacity implements Startable {
-  readonly ipfs: GuardedConnector
+  readonly ipfs: GuardedIpfs
   readonly sizes: SizeService
   readonly members: MemberSpace
   readonly own: OwnSpace
@@ -48,7 +45,7 @@ export class Capacity implements Startable {
     this.sizes = new SizeService({ ...deps, store: deps.sizes ?? new MemorySizeStore(), livePeers })
     this.members = new MemberSpace(metrics, deps.isLive, clock)
     this.own = new OwnSpace(deps)
-    this.garbage = new Garbage(() => config?.gc_when_full !== false && !ipfs.keepsPins)
+    this.garbage = new Garbage(() => config?.gc_when_full !== false && ipfs.mayUnpin())
     this.assertStateRoom = () => assertStateRoom(deps)
     this.own.stateDiskHas(stateDisk?.shortage)
     stateDisk?.onChange(() => this.own.stateDiskHas(stateDisk.shortage))
@@ -56,16 +53,16 @@ export class Capacity implements Startable {
     this.#writes = new WriteWatch({ ...deps, onChange: (why) => this.own.readOnly(why) })
     const note = () => {
       if (stateDisk?.shortage !== undefined) return `${this.own.heldNote}; ${stateDisk.shortage}`
-      return this.own.heldNote + (ipfs.measuresDisk && !ipfs.isEmbedded ? OTHER_DISK_NOTE : '')
+      return this.own.heldNote + ipfs.diskAdvice()
     }
-    const shared = { ...deps, ipfs: this.#writes.connector(), gauge: this.#gauge, garbage: this.garbage, note }
+    const shared = { ...deps, ipfs: this.#writes.ipfs(), gauge: this.#gauge, garbage: this.garbage, note }
     this.uploads = new UploadRoom(shared)
     this.#guard = new SpaceGuard({
       ...shared,
       sizes: this.sizes.known,
       onNoSpace: (pin, why) => this.own.refused(pin, why),
     })
-    this.ipfs = this.#guard.connector()
+    this.ipfs = this.#guard.ipfs()
   }
 
   /** Fetches a block through IPFS for a client's download. Throws PEER_FULL if IPFS has no room to store it. */

@@ -1,14 +1,8 @@
-import {
-  type AbortOptions,
-  type CidText,
-  type Clock,
-  type IpfsConnector,
-  isClusterError,
-  type Random,
-} from '@cluster/interface'
+import { type AbortOptions, type CidText, type Clock, isClusterError, type Random } from '@cluster/interface'
 import { Deadline, unlessAborted } from '@cluster/runtime'
 import * as dagPb from '@ipld/dag-pb'
 import { UnixFS } from 'ipfs-unixfs'
+import type { IpfsPort } from '../common/ipfs/index.ts'
 import { decodeDagPb } from './root-size.ts'
 
 const SAMPLES = 32
@@ -31,7 +25,7 @@ const LEAF_OVERHEAD_MAX = 32
 const LEVELS_MAX = 64
 
 export interface SamplerDeps {
-  ipfs: Pick<IpfsConnector, 'blockGet'>
+  ipfs: Pick<IpfsPort, 'blockGet'>
   clock: Clock
   random: Random
 }

@@ -1,7 +1,7 @@
 import type { AbortOptions, Clock, Logger } from '@cluster/interface'
 import { within } from '@cluster/runtime'
-import type { CompleteConnector } from '../common/connector.ts'
-import { formatBytes, measureSpace, type Space, type SpaceDeps } from './space.ts'
+import type { IpfsPort } from '../common/ipfs/index.ts'
+import { formatBytes, type Space, type SpaceDeps, spaceOf } from './space.ts'
 
 /**
  * The assumed maximum download rate (1 GB/s). A free-space measurement stays valid for as long as it would take to fill
@@ -15,7 +15,7 @@ const WAIT_MS = 1_000
 const LIMIT_MS = 60_000
 
 export interface RoomGaugeDeps extends SpaceDeps {
-  ipfs: Pick<CompleteConnector, 'repoStat' | 'isShared' | 'isEmbedded'>
+  ipfs: Pick<IpfsPort, 'repoStat' | 'workingSpace' | 'spaceLimit'>
   reserveBytes: number | undefined
   clock: Clock
   logger: Logger
@@ -43,9 +43,7 @@ export class RoomGauge {
   /** Records a free-space measurement, such as one made by the disk informer. */
   update({ used, free, freeOnDisk, reserve }: Space): void {
     const { ipfs, clock } = this.#deps
-    // For an external IPFS daemon, use only the free disk space and ignore StorageMax. Kubo does not enforce that
-    // setting, and many repositories far exceed it.
-    const limit = ipfs.isShared ? freeOnDisk : free
+    const limit = ipfs.spaceLimit({ free, freeOnDisk })
     const room = limit === undefined ? Number.POSITIVE_INFINITY : Number(limit - reserve)
     const written = room < this.#room && Number.isFinite(this.#room) ? this.#room - room : 0
     // The limit matters for blocks that IPFS already had, which never show in a measurement.
@@ -110,7 +108,7 @@ export class RoomGauge {
   async #measure(): Promise<void> {
     const { clock, reserveBytes, logger } = this.#deps
     try {
-      this.update(await within(clock, LIMIT_MS, {}, (options) => measureSpace(this.#deps, reserveBytes, options)))
+      this.update(await within(clock, LIMIT_MS, {}, (options) => spaceOf(this.#deps, reserveBytes, options)))
     } catch (err) {
       this.#freshUntil = clock.monotonic() + WAIT_MS
       logger.debug('cannot measure the free space of IPFS', { err })

@@ -9,7 +9,7 @@ import {
   type Pin,
 } from '@cluster/interface'
 import { Batches, within } from '@cluster/runtime'
-import type { CompleteConnector } from '../common/connector.ts'
+import type { IpfsPort } from '../common/ipfs/index.ts'
 import { SIZES_PER_CALL } from '../common/rpc/methods.ts'
 import type { RemotePeers } from '../common/rpc/remote-peers.ts'
 import { sizeFromRoot } from './root-size.ts'
@@ -25,7 +25,7 @@ const SKIP_REFUSING_MS = 600_000
 const ROOT_TIMEOUT_MS = 500
 
 export interface SizeSourcesDeps {
-  ipfs: Pick<CompleteConnector, 'blockGet' | 'readBack'>
+  ipfs: Pick<IpfsPort, 'blockGet' | 'readBack'>
   remote: Pick<RemotePeers, 'pinSizes'>
   clock: Clock
   logger: Logger

@@ -10,9 +10,9 @@ import {
   type PinCallOptions,
   type PinLocalOptions,
 } from '@cluster/interface'
-import { within, withMethods } from '@cluster/runtime'
+import { within } from '@cluster/runtime'
 import { lru } from '@cluster/runtime/lru'
-import type { CompleteConnector, GuardedConnector } from '../common/connector.ts'
+import type { GuardedIpfs, IpfsPort } from '../common/ipfs/index.ts'
 import type { Garbage } from './garbage.ts'
 import { estimateMissingBytes, type SamplerDeps } from './missing-bytes.ts'
 import type { PinSizes } from './pin-sizes.ts'
@@ -48,7 +48,7 @@ const REMEMBERED_MAX = 10_000
 
 export interface SpaceGuardDeps extends SamplerDeps {
   self: PeerId
-  ipfs: CompleteConnector
+  ipfs: IpfsPort
   gauge: Pick<RoomGauge, 'recent' | 'now' | 'last' | 'capacity' | 'text'>
   garbage: Pick<Garbage, 'mayExist' | 'abandoned' | 'roomNeeded'>
   sizes: Pick<PinSizes, 'cached' | 'record'>
@@ -100,15 +100,16 @@ export class SpaceGuard {
     this.#deps = deps
   }
 
-  /** Returns the connector, wrapped with this guard. */
-  connector(): GuardedConnector {
+  /** Returns the view of IPFS that this guard protects. */
+  ipfs(): GuardedIpfs {
     const { ipfs, garbage } = this.#deps
-    return withMethods(ipfs as GuardedConnector, {
+    return {
+      ...ipfs,
       isSpaceGuarded: true,
       unpin: (cid, options) => ipfs.unpin(cid, options).then(() => garbage.abandoned()),
       pin: (pin, options = {}) => (options.isOffline ? ipfs.pin(pin, options) : this.#pin(pin, options)),
       pinLocal: (cids, options = {}) => this.#pinLocal(cids, options),
-    })
+    }
   }
 
   /** Fetches a block for a client's download. IPFS stores what it fetches, so a full peer serves only what it has. */

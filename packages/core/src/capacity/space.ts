@@ -1,15 +1,11 @@
 import type { AbortOptions, IpfsConnector } from '@cluster/interface'
+import { type IpfsPort, spacePortOf } from '../common/ipfs/index.ts'
 
 const DEFAULT_RESERVE_DIVISOR = 20n
 const DEFAULT_RESERVE_MAX = 1_000_000_000n
-/**
- * The embedded node needs up to this many bytes to compact its index, and to migrate the blocks of a release before
- * 1.1.0.
- */
-const COMPACTION_BYTES = 100_000_000n
 
 export interface SpaceDeps {
-  ipfs: Pick<IpfsConnector, 'repoStat' | 'isEmbedded'>
+  ipfs: Pick<IpfsPort, 'repoStat' | 'workingSpace'>
   /** Free bytes on the repository's disk, if known. */
   freeBytes?: ((options: AbortOptions) => Promise<bigint | undefined>) | undefined
 }
@@ -27,11 +23,8 @@ export interface Space {
   readonly reserve: bigint
 }
 
-/**
- * Measures the used and free space of the IPFS repository. `reserveBytes` is the space that pins may not use. It
- * defaults to 5% of the capacity, but at most 1 GB (docs/internals/capacity.md#the-reserve).
- */
-export async function measureSpace(
+/** Measures the repository. Without `reserveBytes`, the reserve is the default (docs/internals/capacity.md#the-reserve). */
+export async function spaceOf(
   { ipfs, freeBytes }: SpaceDeps,
   reserveBytes: number | undefined,
   options: AbortOptions,
@@ -41,9 +34,25 @@ export async function measureSpace(
   const allowed = storageMax - used
   const free = min(freeOnDisk ?? allowed, allowed)
   const usual = defaultReserve(used + free)
-  const toCompact = ipfs.isEmbedded && free === freeOnDisk ? min((used + free) / 2n, COMPACTION_BYTES) : 0n
-  const byDefault = usual > toCompact ? usual : toCompact
+  const working = free === freeOnDisk ? ipfs.workingSpace(used + free) : 0n
+  const byDefault = usual > working ? usual : working
   return { used, free, freeOnDisk, reserve: reserveBytes === undefined ? byDefault : BigInt(reserveBytes) }
+}
+
+export interface MeasureSpaceDeps extends Pick<SpaceDeps, 'freeBytes'> {
+  ipfs: Pick<IpfsConnector, 'repoStat' | 'isEmbedded'>
+}
+
+/**
+ * Measures the used and free space of a connector's repository. `reserveBytes` is the space that pins may not use. It
+ * defaults to 5% of the capacity, but at most 1 GB.
+ */
+export async function measureSpace(
+  { ipfs, freeBytes }: MeasureSpaceDeps,
+  reserveBytes: number | undefined,
+  options: AbortOptions,
+): Promise<Space> {
+  return spaceOf({ ipfs: spacePortOf(ipfs), freeBytes }, reserveBytes, options)
 }
 
 export const defaultReserve = (capacity: bigint): bigint => min(capacity / DEFAULT_RESERVE_DIVISOR, DEFAULT_RESERVE_MAX)

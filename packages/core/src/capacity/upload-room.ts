@@ -9,7 +9,7 @@ import {
   type Timer,
 } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
-import type { CompleteConnector } from '../common/connector.ts'
+import type { IpfsPort } from '../common/ipfs/index.ts'
 import type { Garbage } from './garbage.ts'
 import type { RoomGauge } from './room-gauge.ts'
 import { formatBytes } from './space.ts'
@@ -22,7 +22,7 @@ const IDLE_MS = 90_000
 
 export interface UploadRoomDeps {
   readonly self: PeerId
-  readonly ipfs: Pick<CompleteConnector, 'blockSizes'>
+  readonly ipfs: Pick<IpfsPort, 'blockSizes'>
   readonly gauge: RoomGauge
   readonly garbage: Garbage
   /** Returns a suffix for out-of-space messages, with what else the operator should know to make room. */

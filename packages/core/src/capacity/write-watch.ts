@@ -10,12 +10,12 @@ import {
   pinOf,
   type Timer,
 } from '@cluster/interface'
-import { within, withMethods } from '@cluster/runtime'
+import { within } from '@cluster/runtime'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import { identity } from 'multiformats/hashes/identity'
 import { sha256 } from 'multiformats/hashes/sha2'
-import type { CompleteConnector } from '../common/connector.ts'
+import type { IpfsPort } from '../common/ipfs/index.ts'
 
 /** The minimum time between two probes, and the timeout of each. */
 const PROBE_INTERVAL_MS = 10_000
@@ -26,7 +26,7 @@ const PROBE_CID = CID.createV1(raw.code, identity.digest(Buffer.from(PROBE_TEXT)
 const READ_ONLY_WHY_MAX = 400
 
 export interface WriteWatchDeps {
-  readonly ipfs: CompleteConnector
+  readonly ipfs: IpfsPort
   readonly clock: Clock
   readonly logger: Logger
   /** Called when the repository stops or starts being writable. */
@@ -49,21 +49,22 @@ export class WriteWatch {
     this.#deps = deps
   }
 
-  /** Returns the connector, with every call that may write watched. */
-  connector(): CompleteConnector {
+  /** Returns a view of IPFS in which every call that may write is watched. */
+  ipfs(): IpfsPort {
     const { ipfs } = this.#deps
     const failed = (err: unknown): never => {
       const typed = typedError(err)
       if (isClusterError(typed, 'IPFS_READ_ONLY')) this.#schedule()
       throw typed
     }
-    return withMethods(ipfs, {
+    return {
+      ...ipfs,
       pin: (pin, options) => ipfs.pin(pin, options).catch(failed),
       pinLocal: (cids, options) => ipfs.pinLocal(cids, options).catch(failed),
       unpin: (cid, options) => ipfs.unpin(cid, options).catch(failed),
       blockPut: (blocks, options) => ipfs.blockPut(blocks, options).catch(failed),
       blockGet: (cid, options) => ipfs.blockGet(cid, options).catch(failed),
-    })
+    }
   }
 
   stop(): void {
@@ -99,7 +100,7 @@ export class WriteWatch {
   async #write(options: AbortOptions): Promise<void> {
     const { ipfs, clock } = this.#deps
     try {
-      if (!ipfs.keepsPins) {
+      if (ipfs.mayUnpin()) {
         await ipfs.pin(pinOf(PROBE_CID, { mode: 'direct' }), options)
         await ipfs.unpin(PROBE_CID, options)
       }

@@ -1,20 +1,14 @@
-import {
-  type AbortOptions,
-  type CidText,
-  type IpfsConnector,
-  type Pin,
-  PinType,
-  type StateReader,
-} from '@cluster/interface'
+import { type AbortOptions, type CidText, type Pin, PinType, type StateReader } from '@cluster/interface'
 import { hasNeeds } from '@cluster/pinset'
 import { decode } from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
+import type { IpfsPort } from './ipfs/index.ts'
 
 /** Timeout for reading a cluster DAG. It can be short because every peer's IPFS daemon pins the DAG. */
 export const DAG_READ_TIMEOUT_MS = 10_000
 
 interface Readers {
-  readonly ipfs: Pick<IpfsConnector, 'blockGet'>
+  readonly ipfs: Pick<IpfsPort, 'blockGet'>
   readonly state: Pick<StateReader, 'get'>
 }
 

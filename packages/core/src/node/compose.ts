@@ -6,7 +6,7 @@ import {
   type RaftSession,
 } from '@cluster/consensus-raft'
 import type { Configuration, RaftNode } from '@cluster/raft'
-import { completeConnector } from '../common/connector.ts'
+import { ipfsPortOf } from '../common/ipfs/index.ts'
 import { completeRemotePeers } from '../common/rpc/supplied.ts'
 import { type AssembledPeer, assemblePeer } from './assemble.ts'
 import type { PeerAdapters, PeerSettings } from './peer-adapters.ts'
@@ -42,7 +42,7 @@ export async function composePeer(
 ): Promise<ComposedPeer> {
   const adapters = {
     ...supplied,
-    ipfs: completeConnector(supplied.ipfs, supplied.clock),
+    ipfs: ipfsPortOf(supplied.ipfs, supplied.clock),
     remote: completeRemotePeers(supplied.remote),
     pubsubOf: () => supplied.pubsub,
   }

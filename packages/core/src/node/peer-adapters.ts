@@ -13,8 +13,8 @@ import type { PeerHealthFacts } from '@cluster/interface/health'
 import type { PendingCollection } from '../capacity/pending-collection.ts'
 import type { SizeStore } from '../capacity/size-store.ts'
 import type { StateDisk } from '../capacity/state-disk.ts'
-import type { CompleteConnector } from '../common/connector.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
+import type { IpfsPort } from '../common/ipfs/index.ts'
 import type { RemotePeers } from '../common/rpc/remote-peers.ts'
 import type { SuppliedRemotePeers } from '../common/rpc/supplied.ts'
 import type { ClusterSettings } from '../common/settings/cluster.ts'
@@ -130,7 +130,7 @@ export interface PeerSettings extends ConsensusSettings {
 
 /** The adapters that the use cases need. The consensus provider has its own. */
 export type PeerPorts = Omit<PeerAdapters, keyof RaftAdapters | 'ipfs' | 'remote' | 'pubsub'> & {
-  ipfs: CompleteConnector
+  ipfs: IpfsPort
   remote: RemotePeers
   /** Chooses how metrics travel, given the other members. */
   pubsubOf: (others: () => readonly PeerId[], policy: ConsensusPolicy) => PubSub

@@ -1,7 +1,7 @@
 import { type Clock, errorText, type IpfsConnector } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import { type DiskSpace, diskSpaceOf } from '../capacity/ballast.ts'
-import { measureSpace, type SpaceDeps } from '../capacity/space.ts'
+import { type MeasureSpaceDeps, measureSpace } from '../capacity/space.ts'
 
 export interface IpfsFacts {
   /** Why IPFS is unreachable; undefined if it is reachable. */
@@ -13,8 +13,8 @@ export interface IpfsFacts {
   readonly storage: { readonly freeBytes: number; readonly totalBytes: number } | undefined
 }
 
-export interface PeerFactsDeps extends SpaceDeps {
-  readonly ipfs: SpaceDeps['ipfs'] & Pick<IpfsConnector, 'id'>
+export interface PeerFactsDeps extends MeasureSpaceDeps {
+  readonly ipfs: MeasureSpaceDeps['ipfs'] & Pick<IpfsConnector, 'id'>
   /** The directory of the log and the pinset, unless they are in memory. */
   readonly stateFolder: string | undefined
   readonly clock: Clock

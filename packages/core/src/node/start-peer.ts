@@ -4,7 +4,7 @@ import { metricCodec } from '@cluster/rpc'
 import { Stops, silentLogger, systemClock, systemRandom, unlessAborted } from '@cluster/runtime'
 import { releaseBallastToOpen } from '../capacity/ballast.ts'
 import { FolderDisk, type StateDisk } from '../capacity/state-disk.ts'
-import { completeConnector } from '../common/connector.ts'
+import { ipfsPortOf } from '../common/ipfs/index.ts'
 import { peerHandlers } from '../common/rpc/rpc-handlers.ts'
 import { createRemotePeers } from '../common/rpc/rpc-remote-peers.ts'
 import { completeRemotePeers } from '../common/rpc/supplied.ts'
@@ -136,7 +136,7 @@ async function open<Session extends ConsensusSession>(
 ) {
   const { self, network, remote, settings, clock, logger } = context
   const { listeners } = options
-  const ipfs = completeConnector(options.ipfs, clock)
+  const ipfs = ipfsPortOf(options.ipfs, clock)
   const webhooks = new WebhooksSlot()
   stops.add(() => webhooks.close())
   const provider = consensus(context)
@@ -170,7 +170,7 @@ async function open<Session extends ConsensusSession>(
   })
   // Register all protocols before the first connection is made. Go peers cache the protocol list from the first libp2p
   // identify response, so they would miss protocols registered later.
-  for (const component of [server, provider, network, ipfs, ...(listeners ? [listeners] : [])]) {
+  for (const component of [server, provider, network, options.ipfs, ...(listeners ? [listeners] : [])]) {
     signal.throwIfAborted()
     if (component !== network) stops.add(() => component.stop())
     await component.start()
@@ -219,7 +219,7 @@ async function open<Session extends ConsensusSession>(
   if (listeners) stops.add(() => listeners.stop())
   stops.add(() => webhooks.stop())
   signal.throwIfAborted()
-  const facts = new PeerFacts({ ipfs, freeBytes, stateFolder: folder?.path, clock })
+  const facts = new PeerFacts({ ipfs: options.ipfs, freeBytes, stateFolder: folder?.path, clock })
   return {
     opened,
     policy,

@@ -156,7 +156,7 @@ it('keeps a version that undo has brought back when only the sequence number cha
 it('gives no search mark to a version below a pin that may be an upload', async () => {
   const { ipfs, requests, rounds, publish } = await setUp(5)
   assert(requests instanceof AccountRequests)
-  Object.defineProperty(requests.deps.ipfs, 'canSearch', { value: true })
+  Object.assign(ipfs, { canSearch: true })
   const mark = () => adminVersions(requests.deps, name)[0]?.metadata['pin-search']
   await publish(2)
   expect(mark()).toBe('auto')

@@ -24,7 +24,7 @@ it('lists a block under any of its CIDs for seven days, however often it is uplo
 it.each(['damage', 'an outage'])('ignores a read that began before %s', (event) => {
   let outages = 0
   const verified = new VerifiedBlocks({
-    ipfs: { outageCount: () => outages },
+    ipfs: completeFake({ outageCount: () => outages }),
     clock: new VirtualClock(),
     logger: new MemoryLogger(),
   })

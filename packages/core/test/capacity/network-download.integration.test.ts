@@ -28,7 +28,7 @@ it('stops a download at the reserve while its size check waits for a block', asy
     sizes: { cached: async () => [1e12], record() {} },
   })
   const failed = vi.fn()
-  guard.connector().pin(pinOf(cid)).catch(failed)
+  guard.ipfs().pin(pinOf(cid)).catch(failed)
   await clock.advance(0)
   for (const left of [2e9, 0]) {
     await clock.advance(300)

@@ -83,7 +83,7 @@ class Group {
     const adminStates = new AdminStates({ ...common, records: new AdminRecords(clock), store: undefined })
     const ipfs = { id: async () => ({ id: undefined, addresses: [], error: '' }) }
     const service = new MonitorService({
-      ipfs: {},
+      ipfs: { acceptsAnyDag: () => false },
       ...common,
       monitor,
       adminStates,

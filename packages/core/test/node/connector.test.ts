@@ -1,6 +1,6 @@
 import { IpfsPinStatus, pinOf, TrackerStatus } from '@cluster/interface'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { completeConnector } from '../../src/common/connector.ts'
+import { ipfsPortOf } from '../../src/common/ipfs/index.ts'
 import { cidOf } from '../support/cids.ts'
 import { completeFake } from '../support/connector.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
@@ -11,7 +11,7 @@ const [a, b, data] = [cidOf('a'), cidOf('b'), Buffer.from('a')]
 function without(method: keyof FakeIpfs) {
   const fake = new FakeIpfs()
   Object.assign(fake, { [method]: undefined })
-  return { fake, ipfs: completeConnector(fake) }
+  return { fake, ipfs: ipfsPortOf(fake) }
 }
 
 it('reads no member before it is used, and keeps `this`', async () => {
@@ -29,11 +29,11 @@ it('reads no member before it is used, and keeps `this`', async () => {
     }
   }
   const fake = new Lazy()
-  const ipfs = completeConnector(fake)
+  const ipfs = ipfsPortOf(fake)
   const { outageCount, ownerOf } = ipfs
-  expect(ipfs.isShared).toBe(false)
+  expect(ipfs.mayHaveUnnamedPins()).toBe(false)
   Object.assign(fake, { ownerOf: async () => 'user' }).open()
-  expect([outageCount(), ipfs.isShared, await ownerOf(a)]).toEqual([5, true, 'user'])
+  expect([outageCount(), ipfs.mayHaveUnnamedPins(), await ownerOf(a)]).toEqual([5, true, 'user'])
 })
 
 it('claims no pins of a shared node that has no pin names', async () => {
@@ -50,7 +50,7 @@ it('pins offline without `pinLocal`', async () => {
 
 it('announces nothing without `provide`', async () => {
   const ipfs = completeFake({ canProvide: true })
-  expect(ipfs.canProvide).toBe(false)
+  expect(ipfs.announcesRoots()).toBe(false)
   await expect(ipfs.provide(a, new AbortController())).rejects.toThrow('has no method provide')
 })
 

@@ -54,7 +54,7 @@ async function start({ findsPeersByMetrics = false } = {}) {
   const access = { trust, hasStrangers: false, onStranger: subscribe('stranger') }
   const nodes = new TrustedNodes({
     self: 'self',
-    ipfs: { access },
+    ipfs: { accessControl: () => access },
     peerSet: { storagePeers: () => world.members },
     policy: { findsPeersByMetrics, sync: { offlinePeers: () => world.offline } },
     monitor: { onMetric: subscribe('metric'), latestOf: (_, peer) => pings.get(peer) },

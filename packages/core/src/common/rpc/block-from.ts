@@ -1,12 +1,12 @@
 import { hasKnownHash, isDataOf } from '@cluster/connector-kit'
-import type { AbortOptions, IpfsConnector, PeerId } from '@cluster/interface'
+import type { AbortOptions, PeerId } from '@cluster/interface'
 import type { CID } from 'multiformats/cid'
-import { storedBlock } from '../connector.ts'
+import { type IpfsPort, storedBlock } from '../ipfs/index.ts'
 import type { RemotePeers } from './remote-peers.ts'
 
 export interface BlockFromDeps {
   readonly self: PeerId
-  readonly ipfs: Pick<IpfsConnector, 'blockGet'>
+  readonly ipfs: Pick<IpfsPort, 'blockGet'>
   readonly remote: Pick<RemotePeers, 'blockGet'>
 }
 

@@ -1,7 +1,6 @@
 import {
   type Clock,
   type Informer,
-  type IpfsConnector,
   type Logger,
   type Metric,
   type Monitor,
@@ -11,6 +10,7 @@ import {
 } from '@cluster/interface'
 import { Loop } from '@cluster/runtime'
 import type { Capacity } from '../../capacity/capacity.ts'
+import type { IpfsPort } from '../../common/ipfs/index.ts'
 import type { AdminStates, LinksReport } from '../peers/index.ts'
 import { encodePing, type OwnIdentity, pingLifetimeMs } from '../peers/index.ts'
 import { USUAL_TTL_MS } from './lifetime.ts'
@@ -19,7 +19,7 @@ import type { MetricRelay } from './relay.ts'
 export interface MetricsPushDeps {
   self: PeerId
   identity: OwnIdentity
-  ipfs: Pick<IpfsConnector, 'isEmbedded'>
+  ipfs: Pick<IpfsPort, 'acceptsAnyDag'>
   informers: readonly Informer[]
   monitor: Pick<Monitor, 'receive'>
   relay: Pick<MetricRelay, 'publish' | 'isRelayed'>
@@ -142,7 +142,8 @@ const pingMetric = ({
     upkeep: adminStates.records,
     isInSync: isInSync(),
     isRelayed: relay.isRelayed,
-    isEmbedded: ipfs.isEmbedded === true,
+    // From this, the others tell whose nodes would reject the same content.
+    isEmbedded: ipfs.acceptsAnyDag(),
     pinsCompleted: tracker.pinsCompleted,
     space: capacity.own.report(),
     links: linksReport(),

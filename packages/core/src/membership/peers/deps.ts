@@ -4,7 +4,6 @@ import type {
   ConfigValue,
   ConsensusSession,
   GatewayInfo,
-  IpfsConnector,
   LocalInvitations,
   Logger,
   Monitor,
@@ -14,6 +13,7 @@ import type {
   PeerSet,
 } from '@cluster/interface'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
+import type { IpfsPort } from '../../common/ipfs/index.ts'
 import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
 import type { AdminStates } from './admin-states.ts'
 import type { OwnIdentity } from './identity.ts'
@@ -62,7 +62,7 @@ export interface PeersDeps {
   readonly monitor: Pick<Monitor, 'latest' | 'latestOf'>
   readonly addresses: Pick<PeerAddresses, 'addressesOf'>
   readonly host: HostInfo
-  readonly ipfs: Pick<IpfsConnector, 'swarmPeers'>
+  readonly ipfs: Pick<IpfsPort, 'swarmPeers'>
   readonly remote: Pick<RemotePeers, 'id' | 'info' | 'peers' | 'swarmPeers' | 'links' | 'version' | 'log' | 'config'>
   readonly isConnected: (peer: PeerId) => boolean
   readonly clock: Clock

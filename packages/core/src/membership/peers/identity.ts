@@ -1,7 +1,6 @@
 import {
   type Clock,
   errorText,
-  type IpfsConnector,
   type IpfsId,
   type Logger,
   type Monitor,
@@ -11,6 +10,7 @@ import {
 } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import type { SpaceReport } from '../../capacity/space-report.ts'
+import type { IpfsPort } from '../../common/ipfs/index.ts'
 import { isIpfsUnreachable } from '../../common/ipfs-unreachable.ts'
 import type { LinksReport } from './links-report.ts'
 
@@ -35,7 +35,7 @@ const CACHE_TTL_MS = 1_000
  */
 export class OwnIdentity {
   readonly #peername: string
-  readonly #ipfs: Pick<IpfsConnector, 'id'>
+  readonly #ipfs: Pick<IpfsPort, 'id'>
   readonly #clock: Clock
   readonly #logger: Logger
   #ipfsId: PeerId | undefined
@@ -44,7 +44,7 @@ export class OwnIdentity {
   #request: Promise<IpfsId> | undefined
   #freshUntil = Number.NEGATIVE_INFINITY
 
-  constructor(peername: string, ipfs: Pick<IpfsConnector, 'id'>, clock: Clock, logger: Logger) {
+  constructor(peername: string, ipfs: Pick<IpfsPort, 'id'>, clock: Clock, logger: Logger) {
     this.#peername = peername
     this.#ipfs = ipfs
     this.#clock = clock

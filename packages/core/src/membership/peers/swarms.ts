@@ -1,12 +1,12 @@
 import type { AbortOptions, Clock, Logger, Metric, Monitor, PeerAddresses, PeerId, Startable } from '@cluster/interface'
 import { withoutLoopback, withPortMapping } from '@cluster/peerstore'
 import { inRotation, Loop, nearestFirst, within } from '@cluster/runtime'
-import type { CompleteConnector } from '../../common/connector.ts'
+import type { IpfsPort } from '../../common/ipfs/index.ts'
 import { decodePing } from './identity.ts'
 
 export interface SwarmLinksDeps {
   self: PeerId
-  ipfs: Pick<CompleteConnector, 'connectSwarms' | 'releaseSwarms' | 'swarmPeers' | 'askedPeers'>
+  ipfs: Pick<IpfsPort, 'connectSwarms' | 'releaseSwarms' | 'swarmPeers' | 'askedPeers'>
   monitor: Pick<Monitor, 'latest' | 'onMetric'>
   members: () => readonly PeerId[]
   /** By default all members are trusted. */

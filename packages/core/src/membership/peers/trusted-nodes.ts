@@ -1,7 +1,6 @@
 import type {
   AbortOptions,
   Clock,
-  IpfsConnector,
   Logger,
   Metric,
   Monitor,
@@ -14,6 +13,7 @@ import type {
 } from '@cluster/interface'
 import { Loop, within } from '@cluster/runtime'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
+import type { IpfsPort } from '../../common/ipfs/index.ts'
 import { decodePing } from './identity.ts'
 import type { PeerNames } from './peer-names.ts'
 
@@ -29,7 +29,7 @@ export type PeerConnections = Pick<PeerNetwork['connections'], 'connected' | 'on
 
 interface TrustedNodesDeps {
   self: PeerId
-  ipfs: Pick<IpfsConnector, 'access'>
+  ipfs: Pick<IpfsPort, 'accessControl'>
   peerSet: Pick<PeerSet, 'storagePeers'>
   policy: Pick<ConsensusPolicy, 'findsPeersByMetrics'> & { readonly sync: Pick<PinsetSync, 'offlinePeers'> }
   monitor: Pick<Monitor, 'onMetric' | 'latestOf'>
@@ -64,10 +64,11 @@ export class TrustedNodes implements Startable {
 
   async start(): Promise<void> {
     const { ipfs, monitor, connections } = this.#deps
-    if (ipfs.access === undefined) return
+    const access = ipfs.accessControl()
+    if (access === undefined) return
     this.#subscriptions = [
       monitor.onMetric((metric) => this.#onMetric(metric)),
-      ipfs.access.onStranger(() => this.#loop.trigger()),
+      access.onStranger(() => this.#loop.trigger()),
       connections?.onConnect((peer) => peer && this.#onConnect(peer)),
     ]
     await this.#loop.start()
@@ -110,11 +111,11 @@ export class TrustedNodes implements Startable {
     const nodes = new Set([...peers].flatMap((peer) => this.#nodes.get(peer)?.node ?? peerNames.nodeOf(peer) ?? []))
     if (nodes.size !== this.#trusted.size || nodes.values().some((node) => !this.#trusted.has(node))) {
       this.#trusted = nodes
-      ipfs.access?.trust([...nodes])
+      ipfs.accessControl()?.trust([...nodes])
     }
     const isDue = (peer: PeerId) => !this.#calling.has(peer) && (this.#retries.get(peer)?.at ?? 0) <= clock.monotonic()
     const unknown = [...peers].filter((peer) => !this.#nodes.get(peer)?.isCurrent && isDue(peer) && isConnected(peer))
-    if (unknown.length === 0 || !ipfs.access?.hasStrangers) return
+    if (unknown.length === 0 || !ipfs.accessControl()?.hasStrangers) return
     for (const peer of unknown.slice(0, CONCURRENT_CALLS - this.#calling.size)) void this.#call(peer, signal)
   }
 

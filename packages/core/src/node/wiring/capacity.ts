@@ -45,7 +45,7 @@ export type WithCapacity = Awaited<ReturnType<typeof wireCapacity>>
 
 /** Returns undefined unless this peer frees space by itself. */
 async function openTrash({ ipfs, trash, clock, logger }: PeerPorts, { cluster }: PeerSettings) {
-  if (!cluster.autoGc || !ipfs.canSpareRoots || ipfs.keepsPins) return void (await trash?.destroy())
+  if (!cluster.autoGc || !ipfs.canAutoCollect()) return void (await trash?.destroy())
   const { gracePeriodMs } = cluster.history ?? defaultHistorySettings
   return Trash.open({
     store: trash ?? memoryHistoryStores(),

@@ -75,7 +75,7 @@ function wireGateway(ports: PeerPorts, earlier: ReturnType<typeof wirePins>) {
     open: (cid, options) => blocks.open(cid, options),
     openRecord: (cid, options) => blocks.open(cid, { ...options, includesRecords: true }),
   })
-  const provider = ports.ipfs.canProvide
+  const provider = ports.ipfs.announcesRoots()
     ? new RootProvider({
         ...earlier,
         state: pinset,

@@ -1,4 +1,3 @@
-import { withMethods } from '@cluster/runtime'
 import { sourcesOf } from '../../membership/peers/index.ts'
 import { ReplicaGuard } from '../../replication/replicas/guard.ts'
 import { RemoteReplicas } from '../../replication/replicas/remote-replicas.ts'
@@ -41,7 +40,7 @@ function wireBlocks(ports: PeerPorts, earlier: WithMembership) {
     ledger,
     verified,
     state: earlier.pinset,
-    ipfs: withMethods(ports.ipfs, { blockPut: ipfs.blockPut }),
+    ipfs: { ...ports.ipfs, blockPut: ipfs.blockPut },
     isLeaving: () => adminStates.has('leave', self) || !members().includes(self),
     logger: ports.logger.child('pintracker'),
   })

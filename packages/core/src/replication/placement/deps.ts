@@ -3,7 +3,6 @@ import type {
   Allocator,
   Clock,
   ConsensusSession,
-  IpfsConnector,
   Logger,
   Monitor,
   PeerAddresses,
@@ -15,6 +14,7 @@ import type { ChangeFeed } from '@cluster/pinset'
 import type { Capacity } from '../../capacity/capacity.ts'
 import type { Reads, Writes } from '../../common/consensus.ts'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
+import type { IpfsPort } from '../../common/ipfs/index.ts'
 import type { FailureLog } from '../../common/rpc/failure-log.ts'
 import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
 import type { ClusterSettings } from '../../common/settings/cluster.ts'
@@ -57,7 +57,7 @@ export interface MoveDeps extends AllocationDeps {
   readonly replicas: ReplicaObserver
   readonly checker: Pick<ReplicaChecker, 'hasAllBlocks'>
   readonly needs: PinNeeds
-  readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'pinLsCid' | 'repoStat'>
+  readonly ipfs: Pick<IpfsPort, 'blockGet' | 'pinLsCid' | 'repoStat'>
   readonly remote: Pick<RemotePeers, 'id' | 'blockGet' | 'storesWhole' | 'repoStat'>
 }
 

@@ -1,7 +1,6 @@
 import {
   type AbortOptions,
   type Clock,
-  type IpfsConnector,
   isEverywhere,
   type PeerId,
   type PinTracker,
@@ -11,12 +10,12 @@ import {
 import { CidSet } from '@cluster/pinset'
 import { callAll } from '@cluster/runtime'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
+import { type IpfsPort, isRootPinned } from '../../common/ipfs/index.ts'
 import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
 import type { ReadRequest, ReadResult } from '../../common/rpc/replica-read.ts'
 import type { ReconcilerRole } from '../../common/rpc/replica-report.ts'
 import type { ClusterSettings } from '../../common/settings/cluster.ts'
 import { type AdminStates, lastPingAt, type OwnIdentity } from '../../membership/peers/index.ts'
-import { isRootPinned } from '../../storage/tracker/ipfs-pins.ts'
 import { type CollectDeps, collect } from './collect.ts'
 import { anyCopyGuard, DepartureReads } from './departure-reads.ts'
 import { type DomainsDeps, domainsOf } from './domains.ts'
@@ -41,7 +40,7 @@ export interface ObserverDeps extends OwnReplicaDeps, DomainsDeps {
   readonly remote: CollectDeps['remote'] & Pick<RemotePeers, 'replicaReport'>
   readonly remoteReplicas: ReplicaProbe
   readonly reports: LatestReports
-  readonly ipfs: ReporterDeps['ipfs'] & Pick<IpfsConnector, 'pinLsCid'>
+  readonly ipfs: ReporterDeps['ipfs'] & Pick<IpfsPort, 'pinLsCid'>
   readonly identity: Pick<OwnIdentity, 'current'>
   readonly adminStates: AdminStates
   readonly isConnected: (peer: PeerId) => boolean

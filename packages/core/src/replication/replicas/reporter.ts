@@ -1,8 +1,8 @@
 import { type AbortOptions, type Clock, errorText, type IpfsId, type PeerId, type Startable } from '@cluster/interface'
 import { pause, unlessAborted, within } from '@cluster/runtime'
 import { Cached } from '../../common/cached.ts'
-import type { CompleteConnector } from '../../common/connector.ts'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
+import type { IpfsPort } from '../../common/ipfs/index.ts'
 import type { ReconcilerRole, ReportChunk, ReportRequest } from '../../common/rpc/replica-report.ts'
 import type { AdminStates } from '../../membership/peers/index.ts'
 import type { StatePinTracker } from '../../storage/tracker/pin-tracker.ts'
@@ -23,7 +23,7 @@ const COMPARE_AGAIN_MS = 60_000
 
 export interface ReporterDeps {
   readonly tracker: Pick<StatePinTracker, 'deviations' | 'hasCompared' | 'verify'>
-  readonly ipfs: Pick<CompleteConnector, 'id' | 'indexVersion'>
+  readonly ipfs: Pick<IpfsPort, 'id' | 'indexVersion'>
   readonly adminStates: Pick<AdminStates, 'merge' | 'records'>
   readonly appliedIndex: () => number
   readonly policy: ConsensusPolicy

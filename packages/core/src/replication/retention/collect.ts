@@ -11,8 +11,8 @@ import {
   pinOf,
 } from '@cluster/interface'
 import { within } from '@cluster/runtime'
-import type { CompleteConnector } from '../../common/connector.ts'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
+import type { IpfsPort } from '../../common/ipfs/index.ts'
 import type { BlockReader, BlockStore, ReplicaChecker } from '../../storage/blocks/index.ts'
 import type { ControlledTracker } from '../../storage/tracker/controlled-tracker.ts'
 import type { Survey } from '../replicas/survey.ts'
@@ -38,7 +38,7 @@ export interface CollectDeps extends UnconfirmedDeps, LostPinsDeps {
   readonly reader: Pick<BlockReader, 'copiesOf'>
   readonly checker: Pick<ReplicaChecker, 'hasAllBlocks' | 'repair'>
   readonly capacity: { room(options: AbortOptions): Promise<number> }
-  readonly ipfs: CompleteConnector
+  readonly ipfs: IpfsPort
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -63,12 +63,11 @@ export async function* collectBlocks(
   const { tracker, store, ipfs, policy, clock } = deps
   // While IPFS rebuilds its index, the steps below would take stored content for missing, and leave it unprotected.
   const indexVersion = await ipfs.indexVersion({ ...options, waits: isForced })
-  // Some IPFS versions start collecting only when no pin is running.
-  if (ipfs.pinsHoldUpGc) await tracker.awaitRunning('pins', options)
+  await ipfs.awaitCollectable(tracker, options)
   using held = new DisposableStack()
   const collection = held.use(await store.beginCollection(options))
   const pauseAndPin = async () => {
-    const resume = await tracker.pause({ untilIdle: ipfs.pinsHoldUpGc, ...options })
+    const resume = await ipfs.pauseForCollection(tracker, options)
     held.defer(resume)
     return { resume, unpinned: await tracker.pinLocalContent(options) }
   }
@@ -167,10 +166,9 @@ async function blocksToKeep(
   const byPin = [...(await unconfirmedBlocks(deps, survey, options)), ...(await blocksOfLostPins(deps, options))]
   const [cid] = byPin[0] ?? []
   if (cid === undefined) return []
-  if (!deps.ipfs.canKeepBlocks) {
-    const why = `this peer may have the only copy of ${cid} or of a part of it, since no peer has confirmed a replica. \`ipfs gc --force\` deletes it`
-    throw new ClusterError('GC_MUST_WAIT', { why })
-  }
+  deps.ipfs.assertCanKeepBlocks(
+    `this peer may have the only copy of ${cid} or of a part of it, since no peer has confirmed a replica. \`ipfs gc --force\` deletes it`,
+  )
   const blocks = byPin.flatMap(([, stored]) => stored)
   deps.logger.info('garbage collection keeps the blocks of pins that have no confirmed replica', {
     pins: byPin.length,

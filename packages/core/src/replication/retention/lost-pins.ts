@@ -1,6 +1,6 @@
 import { type AbortOptions, type CidText, type Pin, pinOf } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
-import type { CompleteConnector } from '../../common/connector.ts'
+import type { IpfsPort } from '../../common/ipfs/index.ts'
 import type { Orphans } from '../../storage/adoption/store.ts'
 import { isPin, type Ledger } from '../../storage/tracker/ledger.ts'
 import { storedBlocks } from './unconfirmed-blocks.ts'
@@ -14,7 +14,7 @@ export interface LostPinsDeps {
   }
   readonly ledger: Pick<Ledger, 'get'>
   readonly orphans: Orphans | undefined
-  readonly ipfs: Pick<CompleteConnector, 'blockGet' | 'readBack' | 'pinLs' | 'isEmbedded'>
+  readonly ipfs: Pick<IpfsPort, 'blockGet' | 'readBack' | 'pinLs' | 'isPrivate'>
 }
 
 /**
@@ -43,8 +43,8 @@ async function* keptOutsidePinset(
   await history.flush()
   for await (const chunk of history.gracePeriods.list(options))
     for (const [cid, { maxDepth }] of chunk) if (isPin(await ledger.get(cid))) yield { ...pinOf(cid), maxDepth }
-  // In Kubo, an orphan without a pin is one that the operator has removed.
-  if (ipfs.isEmbedded) for await (const cid of orphans?.list(options) ?? []) yield pinOf(cid)
+  // In any other node, an orphan without a pin is one that the operator has removed.
+  if (ipfs.isPrivate()) for await (const cid of orphans?.list(options) ?? []) yield pinOf(cid)
 }
 
 async function pinsInIpfs({ ipfs }: LostPinsDeps, options: AbortOptions): Promise<CidSet> {

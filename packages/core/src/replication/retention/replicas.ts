@@ -1,11 +1,16 @@
 import { type AbortOptions, type CidText, ClusterError, type Pin, PinType } from '@cluster/interface'
 import { unlessAborted } from '@cluster/runtime'
-import type { CompleteConnector } from '../../common/connector.ts'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
+import {
+  type IpfsPort,
+  isPinned,
+  isPinnedDirectly,
+  isPinnedRecursively,
+  isRootPinned,
+} from '../../common/ipfs/index.ts'
 import { pinnedHere } from '../../common/pinned-here.ts'
 import type { BlockStore, ReplicaChecker } from '../../storage/blocks/index.ts'
 import type { PinNeeds, Retention, TrackerDeps, UnpinOptions } from '../../storage/tracker/deps.ts'
-import { isPinned, isPinnedDirectly, isPinnedRecursively, isRootPinned } from '../../storage/tracker/ipfs-pins.ts'
 import { confirms, hadReplica, isDamaged } from '../../storage/tracker/ledger.ts'
 import type { Outcome } from '../../storage/tracker/run.ts'
 import type { Cover } from '../replicas/guard.ts'
@@ -13,7 +18,7 @@ import type { Trash } from './trash.ts'
 
 export interface ReplicaRetentionDeps extends Pick<TrackerDeps, 'self' | 'state' | 'ledger' | 'grace' | 'needs'> {
   readonly policy: Pick<ConsensusPolicy, 'sync' | 'catchUp' | 'confirmsBeforeDeleting'>
-  readonly ipfs: Pick<CompleteConnector, 'unpin' | 'keepsPins' | 'ownerOf' | 'pinLsCid'>
+  readonly ipfs: Pick<IpfsPort, 'unpin' | 'mayUnpin' | 'ownerOf' | 'pinLsCid'>
   readonly store: Pick<BlockStore, 'hold'>
   readonly trash?: Pick<Trash, 'add' | 'whenSaved'> | undefined
   /** Counts the other peers that hold a pin, or its root block, and how many must before this peer drops its replica. */
@@ -66,7 +71,7 @@ export class ReplicaRetention implements Retention {
   #whyNeeded(cid: CidText, pin: Pin | undefined): Reason | undefined {
     const { self, ipfs, grace } = this.#deps
     if (pin !== undefined && pinnedHere(pin, self)) return 'allocated'
-    if (ipfs.keepsPins) return 'unpin-disabled'
+    if (!ipfs.mayUnpin()) return 'unpin-disabled'
     return pin === undefined && grace.isInGracePeriod(cid) ? 'grace-period' : undefined
   }
 
@@ -173,7 +178,7 @@ export async function hasContentToHandOver(
     checker,
     needs,
   }: {
-    readonly ipfs: Pick<CompleteConnector, 'pinLsCid'>
+    readonly ipfs: Pick<IpfsPort, 'pinLsCid'>
     readonly checker: Pick<ReplicaChecker, 'hasAllBlocks'>
     readonly needs: PinNeeds
   },

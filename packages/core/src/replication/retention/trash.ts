@@ -10,7 +10,7 @@ import {
 import { type Level, LevelBatch } from '@cluster/pinset'
 import { flushDriveCache } from '@cluster/runtime/files'
 import * as z from 'zod'
-import type { CompleteConnector } from '../../common/connector.ts'
+import type { IpfsPort } from '../../common/ipfs/index.ts'
 
 /** Sorts before every CID. */
 const META_KEY = Buffer.from('!')
@@ -40,7 +40,7 @@ export interface TrashStore {
 export interface TrashDeps {
   readonly store: Pick<TrashStore, 'open'>
   readonly gracePeriodMs: number
-  readonly ipfs: Pick<CompleteConnector, 'repoStat' | 'pinLsCid' | 'blockSizes'>
+  readonly ipfs: Pick<IpfsPort, 'repoStat' | 'pinLsCid' | 'blockSizes'>
   readonly clock: Pick<Clock, 'monotonic'>
   readonly logger: Logger
 }

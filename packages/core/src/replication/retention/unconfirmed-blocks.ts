@@ -13,11 +13,10 @@ import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { inParallel } from '@cluster/runtime/parallel'
 import type { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
-import type { CompleteConnector } from '../../common/connector.ts'
+import type { IpfsPort } from '../../common/ipfs/index.ts'
 import { decodableLinks } from '../../common/links.ts'
 import type { ReplicaChecker } from '../../storage/blocks/index.ts'
 import type { PinNeeds } from '../../storage/tracker/deps.ts'
-import { hasPinRecord } from '../../storage/tracker/ipfs-pins.ts'
 import { hadReplica, type Ledger } from '../../storage/tracker/ledger.ts'
 import { confirmedOf, mayHold, type ObservedPin } from '../replicas/observed.ts'
 import type { ReplicaObserver } from '../replicas/observer.ts'
@@ -32,7 +31,7 @@ export interface UnconfirmedDeps {
   readonly ledger: Pick<Ledger, 'get'>
   readonly checker: Pick<ReplicaChecker, 'hasAllBlocks'>
   readonly needs: Pick<PinNeeds, 'needsRoot'>
-  readonly ipfs: Pick<CompleteConnector, 'blockGet' | 'readBack' | 'pinLsCid' | 'isEmbedded'>
+  readonly ipfs: Pick<IpfsPort, 'blockGet' | 'readBack' | 'protectsRemains'>
 }
 
 export interface UnconfirmedOptions extends AbortOptions {
@@ -56,8 +55,7 @@ export async function unconfirmedBlocks(
   const survey = earlier.with(await replicas.ownReport(options))
   const keep = async (observed: ObservedPin) => {
     const { pin } = observed
-    // An embedded node keeps all that is left of its own pins, and knows whether a corrupt block has links.
-    if (ipfs.isEmbedded && (await hasPinRecord(ipfs, pin, options))) return onKept?.(pin.cid)
+    if (await ipfs.protectsRemains(pin, options)) return onKept?.(pin.cid)
     const wasWhole = hadReplica(await ledger.get(pin.cid))
     const isNew = !wasWhole && wasNeverComplete(deps, survey, observed)
     const isGivenUp = isFull && isNew && !(await deps.checker.hasAllBlocks(pin, options))
@@ -122,7 +120,7 @@ function wasNeverComplete({ self, replicas }: UnconfirmedDeps, { reports }: Surv
  * block, or below a missing block of a replica that `wasWhole`. A download has nothing below its missing blocks.
  */
 export async function storedBlocks(
-  ipfs: Pick<CompleteConnector, 'blockGet' | 'readBack'>,
+  ipfs: Pick<IpfsPort, 'blockGet' | 'readBack'>,
   { cid: root, maxDepth }: Pin,
   { signal = new AbortController().signal, wasWhole = false }: { readonly wasWhole?: boolean } & AbortOptions,
 ): Promise<readonly CidText[]> {

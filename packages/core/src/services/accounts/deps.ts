@@ -1,6 +1,6 @@
 import type { AbortOptions, ConsensusSession, PeerId, Random, SiteApi } from '@cluster/interface'
 import type { PeerHealthFacts } from '@cluster/interface/health'
-import type { CompleteConnector } from '../../common/connector.ts'
+import type { IpfsPort } from '../../common/ipfs/index.ts'
 import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
 import type { AdminStates } from '../../membership/peers/index.ts'
 import type { Placement } from '../../replication/placement/index.ts'
@@ -24,7 +24,7 @@ export type AccountServiceDeps = PinsDeps &
     readonly status: Pick<StatusService, 'ofPin'>
     readonly checker: Pick<ReplicaChecker, 'check' | 'poll'>
     readonly tracker: Pick<ControlledTracker, 'status' | 'explain' | 'isRepairing'>
-    readonly ipfs: Pick<CompleteConnector, 'storesBlocks' | 'pinLsCid' | 'isEmbedded' | 'pinTimeoutMs' | 'resolveName'>
+    readonly ipfs: Pick<IpfsPort, 'holdsBlocks' | 'pinLsCid' | 'acceptsAnyDag' | 'progressTimeoutMs' | 'resolveName'>
     readonly search: Pick<SearchPolicy, 'holders'>
     readonly remote: Pick<RemotePeers, 'progress' | 'overview'>
     readonly sites: { of(account: string): Omit<SiteApi, 'grant'> }

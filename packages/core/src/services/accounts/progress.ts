@@ -60,11 +60,11 @@ export class ProgressReporter {
     const { ipfs, tracker } = this.#deps
     const { lastErrorCode, blocks, stalled } = (await tracker.explain(cid)).operation ?? {}
     if (lastErrorCode === 'IPFS_NO_PROGRESS' && (status === 'failed' || stalled || !blocks))
-      return { timeoutMs: ipfs.pinTimeoutMs }
+      return { timeoutMs: ipfs.progressTimeoutMs() }
     const reason = status === 'failed' ? cannotStoreReason(lastErrorCode) : undefined
     if (reason === undefined) return {}
     if (reason !== 'rejected') return { timeoutMs: REPLACEMENT_MS }
-    if (!ipfs.isEmbedded) return { timeoutMs: REPLACEMENT_MS, isRejected: true }
+    if (!ipfs.acceptsAnyDag()) return { timeoutMs: REPLACEMENT_MS, isRejected: true }
     return mode === 'recursive' ? { isUndecodable: true } : {}
   }
 
@@ -75,7 +75,7 @@ export class ProgressReporter {
     // Reading a corrupt root would keep it in Kubo's cache, and Kubo does not overwrite a cached block.
     if (status !== 'pinned' && tracker.isRepairing(cid)) return { status }
     const isDeclared = question.mode === 'direct' || (size === 'declared' && isSizedByRoot(question.cid, -1))
-    if (status === 'pinned' && size !== 'bound' && (isDeclared || !ipfs.storesBlocks))
+    if (status === 'pinned' && size !== 'bound' && (isDeclared || !ipfs.holdsBlocks()))
       return { status, ...(await this.#sizeByRoot(question, options)) }
     const declared = await this.#declared(pinOf(question.cid, { mode: question.mode }), options)
     if (status !== 'pinned') {

@@ -21,7 +21,6 @@ import {
   type ContentEntry,
   type ContentFile,
   errorText,
-  type IpfsConnector,
   isClusterError,
   type StateReader,
 } from '@cluster/interface'
@@ -29,6 +28,7 @@ import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { type Demand, Priority } from '@cluster/runtime/read-budget'
 import type { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
+import type { IpfsPort } from '../../common/ipfs/index.ts'
 import type { BlockReader } from '../../storage/blocks/index.ts'
 
 /** Directory entries per chunk of a listing. */
@@ -38,7 +38,7 @@ export interface FilesDeps {
   readonly reader: Pick<BlockReader, 'open' | 'budget'>
   /** Not behind the read gate: a pin only tells whom to ask first, and downloads need no quorum. */
   readonly pinset: Pick<StateReader, 'get'>
-  readonly ipfs: Pick<IpfsConnector, 'resolve'>
+  readonly ipfs: Pick<IpfsPort, 'resolve'>
   readonly clock: Clock
 }
 

@@ -1,12 +1,13 @@
-import type { AbortOptions, Clock, IpfsConnector, PeerId, PeerSet, RepoStat } from '@cluster/interface'
+import type { AbortOptions, Clock, PeerId, PeerSet, RepoStat } from '@cluster/interface'
 import { callAll } from '@cluster/runtime'
+import type { IpfsPort } from '../../common/ipfs/index.ts'
 import type { FailureLog } from '../../common/rpc/failure-log.ts'
 import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
 
 export interface RepoStatDeps {
   readonly self: PeerId
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
-  readonly ipfs: Pick<IpfsConnector, 'repoStat'>
+  readonly ipfs: Pick<IpfsPort, 'repoStat'>
   readonly remote: Pick<RemotePeers, 'repoStat'>
   readonly failureLog: FailureLog
   readonly clock: Clock

@@ -4,7 +4,6 @@ import {
   type Clock,
   ClusterError,
   errorText,
-  type IpfsConnector,
   isClusterError,
   isUnderReplicated,
   type PeerId,
@@ -23,6 +22,7 @@ import { CidSet } from '@cluster/pinset'
 import { callAll, pause } from '@cluster/runtime'
 import { partsOf } from '../../common/cluster-dag.ts'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
+import type { IpfsPort } from '../../common/ipfs/index.ts'
 import { isIpfsUnreachable } from '../../common/ipfs-unreachable.ts'
 import { pinnedHere } from '../../common/pinned-here.ts'
 import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
@@ -40,7 +40,7 @@ export interface VerifyDeps {
   readonly policy: ConsensusPolicy
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly tracker: Pick<ControlledTracker, 'status' | 'statusAll' | 'recover'>
-  readonly ipfs: Pick<IpfsConnector, 'blockGet'>
+  readonly ipfs: Pick<IpfsPort, 'blockGet'>
   readonly checker: Pick<ReplicaChecker, 'check'>
   readonly remote: Pick<RemotePeers, 'verifyLocal' | 'version'>
   readonly peerNames: Pick<PeerNames, 'nameOf'>

@@ -2,7 +2,6 @@ import type {
   AbortOptions,
   Clock,
   ConsensusSession,
-  IpfsConnector,
   Logger,
   Monitor,
   PeerId,
@@ -13,6 +12,7 @@ import type {
 import type { Capacity } from '../../capacity/capacity.ts'
 import type { Reads, Writes } from '../../common/consensus.ts'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
+import type { IpfsPort } from '../../common/ipfs/index.ts'
 import type { ClusterSettings } from '../../common/settings/cluster.ts'
 import type { Placement } from '../../replication/placement/index.ts'
 import type { UndoDeps } from '../../storage/history/deps.ts'
@@ -30,7 +30,7 @@ export interface WriteDeps {
   readonly placement: Pick<Placement, 'allocate' | 'asRequested' | 'holdersToKeep' | 'reserve'>
   readonly history: History
   readonly capacity: Pick<Capacity, 'sizes' | 'assertStateRoom'>
-  readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'id' | 'canSearch'>
+  readonly ipfs: Pick<IpfsPort, 'blockGet' | 'id' | 'searchesNetwork'>
   readonly clock: Clock
   readonly logger: Logger
 }

@@ -14,7 +14,7 @@ import {
   type StateReader,
 } from '@cluster/interface'
 import { Loop, pause } from '@cluster/runtime'
-import type { CompleteConnector } from '../../common/connector.ts'
+import type { IpfsPort } from '../../common/ipfs/index.ts'
 import { mayBeBackup } from '../gateway/blocks/backups.ts'
 
 /** DHT nodes keep a record for 48 hours, so it outlasts one failed renewal. */
@@ -28,7 +28,7 @@ const RETRY_MAX_MS = 600_000
 export interface RootProviderDeps {
   readonly self: PeerId
   readonly state: Pick<StateReader, 'get' | 'list'>
-  readonly ipfs: Pick<CompleteConnector, 'provide' | 'pinLsCid'>
+  readonly ipfs: Pick<IpfsPort, 'provide' | 'pinLsCid'>
   isTakenDown(cid: CidText, signal: AbortSignal): Promise<boolean>
   /** Reads a block of a pin from any replica, never from the IPFS network. */
   readBlock(pin: Pin, cid: CidText, signal: AbortSignal): Promise<Uint8Array | undefined>

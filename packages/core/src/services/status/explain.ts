@@ -4,7 +4,6 @@ import {
   type CidText,
   ERRORS,
   errorText,
-  type IpfsConnector,
   IpfsPinStatus,
   isEverywhere,
   type OperationExplanation,
@@ -18,6 +17,7 @@ import {
   TrackerStatus,
 } from '@cluster/interface'
 import { callAll, within } from '@cluster/runtime'
+import type { IpfsPort } from '../../common/ipfs/index.ts'
 import type { LocalExplanation } from '../../common/rpc/pin-explanation.ts'
 import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
 import type { ControlledTracker } from '../../storage/tracker/controlled-tracker.ts'
@@ -26,7 +26,7 @@ import { type StatusQueryDeps, statusOnAll } from './status.ts'
 export interface ExplainDeps extends StatusQueryDeps {
   readonly tracker: StatusQueryDeps['tracker'] & Pick<ControlledTracker, 'explain'>
   readonly remote: StatusQueryDeps['remote'] & Pick<RemotePeers, 'explain'>
-  readonly ipfs: Pick<IpfsConnector, 'blockGet' | 'pinLsCid'>
+  readonly ipfs: Pick<IpfsPort, 'blockGet' | 'pinLsCid'>
   readonly allocator: Pick<Allocator, 'metricNames'>
 }
 

@@ -11,10 +11,10 @@ import {
 import type { PeerHealthFacts } from '@cluster/interface/health'
 import { within } from '@cluster/runtime'
 import type { Capacity } from '../../capacity/capacity.ts'
-import { measureSpace, type Space } from '../../capacity/space.ts'
+import { type Space, spaceOf } from '../../capacity/space.ts'
 import { Cached } from '../../common/cached.ts'
-import type { CompleteConnector } from '../../common/connector.ts'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
+import type { IpfsPort } from '../../common/ipfs/index.ts'
 import { OVERVIEW_ALERTS_MAX } from '../../common/rpc/peer-overview.ts'
 import type { HostInfo, OwnIdentity } from '../../membership/peers/index.ts'
 import type { ControlledTracker } from '../../storage/tracker/controlled-tracker.ts'
@@ -25,7 +25,7 @@ export interface OwnOverviewDeps {
   readonly policy: Pick<ConsensusPolicy, 'sync'>
   readonly identity: OwnIdentity
   readonly tracker: Pick<ControlledTracker, 'work'>
-  readonly ipfs: CompleteConnector
+  readonly ipfs: Pick<IpfsPort, 'repoStat' | 'workingSpace'>
   readonly capacity: Pick<Capacity, 'own'>
   readonly host: Pick<HostInfo, 'dashboards'>
   readonly healthFacts?: (() => Promise<Partial<PeerHealthFacts>>) | undefined
@@ -55,7 +55,7 @@ export class OwnOverview {
     this.#deps = deps
     this.#alerts = alerts
     this.#work = new Cached(clock, WORK_TTL_MS, () => tracker.work())
-    this.#space = new Cached(clock, SPACE_TTL_MS, () => measureSpace({ ipfs }, undefined, {}))
+    this.#space = new Cached(clock, SPACE_TTL_MS, () => spaceOf({ ipfs }, undefined, {}))
     this.#refreshFacts = new Cached(clock, 0, async () => {
       this.#facts = await healthFacts?.()
     })

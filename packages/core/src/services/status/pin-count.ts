@@ -2,7 +2,6 @@ import {
   type AbortOptions,
   type Clock,
   type GlobalPinInfo,
-  type IpfsConnector,
   isAllocatedTo,
   isUnderReplicated,
   type Logger,
@@ -13,6 +12,7 @@ import {
 } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import { DAG_READ_TIMEOUT_MS, partsOf } from '../../common/cluster-dag.ts'
+import type { IpfsPort } from '../../common/ipfs/index.ts'
 import type { AdminStates } from '../../membership/peers/index.ts'
 import {
   adjustForUnknownMembers,
@@ -27,7 +27,7 @@ import { type ReplicationDeps, replicationByStatus } from './replication.ts'
 
 export interface PinCountDeps extends ReplicationDeps {
   readonly adminStates: AdminStates
-  readonly ipfs: Pick<IpfsConnector, 'blockGet'>
+  readonly ipfs: Pick<IpfsPort, 'blockGet'>
   readonly clock: Clock
   readonly logger: Logger
 }

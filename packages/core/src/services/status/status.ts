@@ -5,7 +5,6 @@ import {
   ClusterError,
   errorText,
   type GlobalPinInfo,
-  type IpfsConnector,
   isAllocatedTo,
   isEverywhere,
   type Monitor,
@@ -23,6 +22,7 @@ import { CidSet } from '@cluster/pinset'
 import { callAll } from '@cluster/runtime'
 import { partsOf } from '../../common/cluster-dag.ts'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
+import type { IpfsPort } from '../../common/ipfs/index.ts'
 import type { FailureLog } from '../../common/rpc/failure-log.ts'
 import type { LocalOption, RemotePeers } from '../../common/rpc/remote-peers.ts'
 import { streamWhileResponsive } from '../../common/rpc/responsive.ts'
@@ -39,7 +39,7 @@ export interface StatusQueryDeps {
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly tracker: Pick<ControlledTracker, 'status' | 'statusAll' | 'recover' | 'recoverAll'>
   readonly remote: Pick<RemotePeers, 'status' | 'statusAll' | 'recover' | 'recoverAllLocal' | 'version'>
-  readonly ipfs: Pick<IpfsConnector, 'blockGet'>
+  readonly ipfs: Pick<IpfsPort, 'blockGet'>
   readonly monitor: Pick<Monitor, 'latest' | 'latestOf'>
   readonly peerNames: Pick<PeerNames, 'nameOf'>
   readonly failureLog: FailureLog

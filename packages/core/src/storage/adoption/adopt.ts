@@ -1,7 +1,7 @@
 import { type CidText, IpfsPinStatus, type PeerId, type Pin, PinType, type StateReader } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
 import { yieldToEventLoop } from '@cluster/runtime'
-import type { CompleteConnector } from '../../common/connector.ts'
+import type { IpfsPort } from '../../common/ipfs/index.ts'
 import { pinnedHere } from '../../common/pinned-here.ts'
 import type { GracePeriods } from '../tracker/deps.ts'
 import { type GoConfig, isGoPin } from '../tracker/go-pins.ts'
@@ -15,7 +15,7 @@ export interface AdoptDeps extends GoConfig {
   readonly state: Pick<StateReader, 'get'>
   readonly ledger: Ledger
   readonly grace: Pick<GracePeriods, 'formerPin'>
-  readonly ipfs: Pick<CompleteConnector, 'isShared' | 'ownerOf' | 'namedPins' | 'pinLs' | 'pinLsCid'>
+  readonly ipfs: Pick<IpfsPort, 'mayHaveUnnamedPins' | 'ownerOf' | 'namedPins' | 'pinLs' | 'pinLsCid'>
 }
 
 export interface AdoptOptions {
@@ -97,7 +97,7 @@ async function* candidates(deps: AdoptDeps, { former, stage, signal }: AdoptOpti
       yield { cid, status, isAdopted: false }
       if (++seen % PINS_PER_YIELD === 0) await yieldToEventLoop()
     }
-    if (former !== undefined && ipfs.isShared) yield* formerCandidates(deps, former, named, signal)
+    if (former !== undefined && ipfs.mayHaveUnnamedPins()) yield* formerCandidates(deps, former, named, signal)
     if (stage === 'former' && deps.goStoppedAt !== undefined) yield* goCandidates(deps, named, signal)
   } finally {
     named.clear()

@@ -10,10 +10,9 @@ import type {
 } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
 import { alertOf, callAll, pause, unlessAborted } from '@cluster/runtime'
-import type { CompleteConnector } from '../../common/connector.ts'
+import type { IpfsPort } from '../../common/ipfs/index.ts'
 import { isIpfsUnreachable } from '../../common/ipfs-unreachable.ts'
 import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
-import { hasRoot, isRootPinned } from '../tracker/ipfs-pins.ts'
 import { isPin, Ledger } from '../tracker/ledger.ts'
 import type { StatePinTracker } from '../tracker/pin-tracker.ts'
 import { claimWanted } from '../tracker/sweep.ts'
@@ -36,7 +35,7 @@ export interface AdoptionDeps extends AdoptDeps, HistoryDeps {
       onChange(listener: (changes: readonly StateChange[]) => void): () => void
     }
   readonly ipfs: AdoptDeps['ipfs'] &
-    Pick<CompleteConnector, 'blockGet' | 'isEmbedded' | 'indexVersion' | 'hasPinNames'> & {
+    Pick<IpfsPort, 'holdsOrphan' | 'isPrivate' | 'indexVersion' | 'namesPins'> & {
       id(options?: AbortOptions): Promise<{ id: PeerId | undefined }>
     }
   readonly remote: HistoryDeps['remote'] & Pick<RemotePeers, 'id'>
@@ -85,8 +84,8 @@ export class Adoption implements Startable, Orphans {
         stage = ledger.hasLost || !(await ledger.isUnused()) ? 'named' : 'former'
         await store.setStage(stage)
       }
-      // An embedded repository may be an old copy, in which nobody else would see the pins that were removed since.
-      if (stage === 'done' && ipfs.isEmbedded) stage = 'named'
+      // A private repository may be an old copy, in which nobody else would see the pins that were removed since.
+      if (stage === 'done' && ipfs.isPrivate()) stage = 'named'
       if (stage === 'done' && !mayHaveLostWrites?.()) this.#scanned.resolve()
       else this.#running = this.#run(stage)
       if (stage === 'former') await this.#inheritLeases()
@@ -117,9 +116,7 @@ export class Adoption implements Startable, Orphans {
 
   async *list(options: AbortOptions): AsyncIterable<CidText> {
     const { ipfs } = this.#deps
-    // Nobody else unpins in an embedded node, so a pin that is missing there has been lost.
-    const isStored = ipfs.isEmbedded ? hasRoot : isRootPinned
-    for await (const cid of this.#saved()) if (await isStored(ipfs, cid, options)) yield cid
+    for await (const cid of this.#saved()) if (await ipfs.holdsOrphan(cid, options)) yield cid
   }
 
   async *#saved(): AsyncIterable<CidText> {
@@ -221,7 +218,7 @@ export class Adoption implements Startable, Orphans {
         this.#hasNewEntries = true
       }
     }
-    if (this.#deps.ipfs.isEmbedded) yield* this.#withLostPin({ signal: options.signal })
+    if (this.#deps.ipfs.isPrivate()) yield* this.#withLostPin({ signal: options.signal })
     if (!this.#hasNewEntries) return
     logger.info('removing IPFS pins that this peer created earlier and no longer needs', counts)
     await tracker.verify({ signal: options.signal })
@@ -246,7 +243,7 @@ export class Adoption implements Startable, Orphans {
    */
   async #sharesIpfs(signal: AbortSignal): Promise<boolean> {
     const { ipfs, others, remote, clock } = this.#deps
-    if (ipfs.isEmbedded) return false
+    if (ipfs.isPrivate()) return false
     const { id } = await ipfs.id({ signal })
     for await (const answer of callAll(others(), (peer, options) => remote.id(peer, options), { clock, signal }))
       if ('value' in answer && id !== undefined && answer.value.ipfs.id === id) return true

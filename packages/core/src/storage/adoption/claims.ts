@@ -1,6 +1,6 @@
 import type { AbortOptions } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
-import type { CompleteConnector } from '../../common/connector.ts'
+import type { IpfsPort } from '../../common/ipfs/index.ts'
 import type { Ledger } from '../tracker/ledger.ts'
 
 /**
@@ -10,10 +10,10 @@ import type { Ledger } from '../tracker/ledger.ts'
  * mistaken for the cluster's.
  */
 export async function withdrawClaims(
-  { ledger, ipfs }: { ledger: Ledger; ipfs: Pick<CompleteConnector, 'pinLs' | 'namedPins' | 'hasPinNames'> },
+  { ledger, ipfs }: { ledger: Ledger; ipfs: Pick<IpfsPort, 'pinLs' | 'namedPins' | 'namesPins'> },
   options: AbortOptions,
 ): Promise<void> {
-  if (!ipfs.hasPinNames) return
+  if (!ipfs.namesPins()) return
   const [pinned, named] = [new CidSet(), new CidSet()]
   let isListed = false
   try {

@@ -8,8 +8,7 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { DataFolder, IpfsConnector, Logger } from '@cluster/interface'
 import { fromDisk, makeFolder, onDisk, writeDurably } from '@cluster/runtime/files'
-import { type CompleteConnector, completeConnector } from '../../common/connector.ts'
-import { hasPinRecord } from '../tracker/ipfs-pins.ts'
+import { hasPinRecord, type IpfsPort, ipfsPortOf } from '../../common/ipfs/index.ts'
 import { hadReplica, Ledger } from '../tracker/ledger.ts'
 import type { PinLedger } from '../tracker/ledger-store.ts'
 
@@ -38,12 +37,12 @@ export async function checkRepository(ipfs: IpfsConnector, folder: DataFolder | 
   // A cleanup, a restore or a removal sets the ledger aside, but leaves the content where it is.
   const last = folder && [folder, ...folder.backups()].find(({ ledgerPath }) => existsSync(ledgerPath))
   const id = last === undefined ? NONE : await recordedIn(last)
-  return { id, isReplaced: id !== NONE && (await completeConnector(ipfs).expectRepository(id)).isReplaced }
+  return { id, isReplaced: id !== NONE && (await ipfsPortOf(ipfs).expectRepository(id)).isReplaced }
 }
 
 /** Ties the open ledger to the repository of the started node. Call this before the peer stores anything. */
 export async function recordRepository(
-  { ipfs, ledger, logger }: { readonly ipfs: CompleteConnector; readonly ledger: PinLedger; readonly logger: Logger },
+  { ipfs, ledger, logger }: { readonly ipfs: IpfsPort; readonly ledger: PinLedger; readonly logger: Logger },
   folder: DataFolder | undefined,
   last: LastRepository,
 ): Promise<void> {
@@ -60,7 +59,7 @@ export async function recordRepository(
 }
 
 /** No part of a replica is left on another disk, so it must not hold up a collection or a drain. Returns their number. */
-async function giveUpLostReplicas(ledger: Ledger, ipfs: CompleteConnector): Promise<number> {
+async function giveUpLostReplicas(ledger: Ledger, ipfs: IpfsPort): Promise<number> {
   let count = 0
   for await (const entries of ledger.list(hadReplica)) {
     await Promise.all(

@@ -2,8 +2,7 @@ import { isIntact, keyOf } from '@cluster/connector-kit'
 import { type CidText, type Clock, isOneOf, type Logger } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { CidSet } from '@cluster/pinset'
-import { withMethods } from '@cluster/runtime'
-import type { CompleteConnector } from '../../common/connector.ts'
+import type { IpfsPort } from '../../common/ipfs/index.ts'
 
 const WINDOW_MS = 7 * 24 * 3_600_000
 /** A million blocks take 17 MB, and are 256 GiB of default chunks. A scrub leaves half of the room to uploads. */
@@ -22,7 +21,7 @@ export interface VerifiedStore {
 }
 
 interface VerifiedDeps {
-  readonly ipfs: Pick<CompleteConnector, 'outageCount' | 'isEmbedded'>
+  readonly ipfs: Pick<IpfsPort, 'outageCount' | 'stopsWithPeer'>
   readonly store?: VerifiedStore | undefined
   readonly clock: Clock
   readonly logger: Logger
@@ -47,23 +46,19 @@ export class VerifiedBlocks {
   }
 
   async load(): Promise<void> {
-    const { store, clock } = this.#deps
+    const { store, ipfs, clock } = this.#deps
     const saved = await store?.take().catch(this.#onLost)
-    if (saved === undefined || !this.#survivesStop || !(saved.since <= clock.now())) return
+    if (saved === undefined || !ipfs.stopsWithPeer() || !(saved.since <= clock.now())) return
     this.#keys = saved.keys
     this.#since = clock.monotonic() - (clock.now() - saved.since)
   }
 
+  /** Saves the list, unless IPFS could crash unnoticed while the peer is stopped. */
   async stop(): Promise<void> {
-    const { store, clock } = this.#deps
+    const { store, ipfs, clock } = this.#deps
     const keys = this.#current()
-    if (keys.size === 0 || !this.#survivesStop) return
+    if (keys.size === 0 || !ipfs.stopsWithPeer()) return
     await store?.write({ since: clock.now() - (clock.monotonic() - this.#since), keys }).catch(this.#onLost)
-  }
-
-  /** An IPFS node in another process could crash unnoticed while the peer is stopped. */
-  get #survivesStop(): boolean {
-    return this.#deps.ipfs.isEmbedded === true
   }
 
   readonly #onLost = (err: unknown): undefined => {
@@ -87,9 +82,9 @@ export class VerifiedBlocks {
     }
   }
 
-  /** Returns a connector that empties the list when it cannot read a listed block, so that no caller has to report it. */
-  watch<Ipfs extends Pick<CompleteConnector, 'blockGet'>>(ipfs: Ipfs): Ipfs {
-    const blockGet: CompleteConnector['blockGet'] = async (cid, options) => {
+  /** Returns a view of IPFS that empties the list when it cannot read a listed block, so that no caller has to report it. */
+  watch<Ipfs extends Pick<IpfsPort, 'blockGet'>>(ipfs: Ipfs): Ipfs {
+    const blockGet: IpfsPort['blockGet'] = async (cid, options) => {
       const isListed = () => this.#keys.size > 0 && this.has(cid)
       try {
         const data = await ipfs.blockGet(cid, options)
@@ -101,7 +96,7 @@ export class VerifiedBlocks {
         throw err
       }
     }
-    return withMethods<object>(ipfs, { blockGet }) as Ipfs
+    return { ...ipfs, blockGet }
   }
 
   /** Call this at any sign of damage, which may have hit other blocks too. */

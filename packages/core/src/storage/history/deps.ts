@@ -1,7 +1,8 @@
-import type { Clock, ConsensusSession, IpfsConnector, Logger, PeerId, PeerSet } from '@cluster/interface'
+import type { Clock, ConsensusSession, Logger, PeerId, PeerSet } from '@cluster/interface'
 import type { Capacity } from '../../capacity/capacity.ts'
 import type { Reads } from '../../common/consensus.ts'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
+import type { IpfsPort } from '../../common/ipfs/index.ts'
 import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
 import type { PeerNames } from '../../membership/peers/index.ts'
 import type { ReplicaChecker } from '../blocks/index.ts'
@@ -19,7 +20,7 @@ export interface UndoDeps {
   readonly checker: Pick<ReplicaChecker, 'check'>
   readonly peerNames: Pick<PeerNames, 'nameOf'>
   readonly capacity: Pick<Capacity, 'sizes' | 'own'>
-  readonly ipfs: Pick<IpfsConnector, 'blockGet'>
+  readonly ipfs: Pick<IpfsPort, 'blockGet'>
   readonly clock: Clock
   /** For deadlines after which data is deleted: it does not immediately follow a forward jump of the system time. */
   readonly steadyClock: Pick<Clock, 'now'>

@@ -4,16 +4,9 @@
  */
 
 import { queryRequests, Tables } from '@cluster/accounts'
-import {
-  type CidText,
-  type ConsensusSession,
-  type IpfsConnector,
-  type Pin,
-  PinKey,
-  PinType,
-  type StateReader,
-} from '@cluster/interface'
+import { type CidText, type ConsensusSession, type Pin, PinKey, PinType, type StateReader } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
+import type { IpfsPort } from '../../common/ipfs/index.ts'
 import { isRequested } from '../../common/own-pins.ts'
 
 /** The cluster sets `auto`. Only a user sets `always`. */
@@ -22,7 +15,7 @@ type Mark = 'auto' | 'always'
 export interface MarkDeps {
   readonly state: Pick<StateReader, 'get'>
   readonly consensus: Pick<ConsensusSession, 'accountLog'>
-  readonly ipfs: Pick<IpfsConnector, 'canSearch'>
+  readonly ipfs: Pick<IpfsPort, 'searchesNetwork'>
 }
 
 /** Where the CID of a pin comes from, unless a user has simply named it. */
@@ -69,7 +62,7 @@ export async function markedMetadata(
   const plain = ownMark(pin) === undefined ? pin.metadata : others
   if (isUpload || pin.type !== PinType.data) return plain
   if (asked === 'always') return { ...plain, [PinKey.search]: asked }
-  if (!deps.ipfs.canSearch) return plain
+  if (!deps.ipfs.searchesNetwork()) return plain
   // The root behind the name is unknown here. A peer has its directories, so it may be an upload.
   if (stored === undefined && BELOW_NAME.test(path)) return plain
   // Only a CID that is new to the cluster gets the mark by itself. Any other inherits it.

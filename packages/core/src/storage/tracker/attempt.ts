@@ -11,9 +11,9 @@ import {
   pinOf,
   type SearchReport,
 } from '@cluster/interface'
+import { hasRoot, isPinned, isRootPinned } from '../../common/ipfs/index.ts'
 import { pinnedHere } from '../../common/pinned-here.ts'
 import type { SearchQuestion, TrackerDeps, TrackerEvents } from './deps.ts'
-import { hasRoot, isPinned, isRootPinned } from './ipfs-pins.ts'
 import { confirms } from './ledger.ts'
 import type { LossCheck } from './loss-check.ts'
 import { isUpdate, type Operation } from './operation.ts'
@@ -60,7 +60,7 @@ export async function attempt(
     return await deps.retention.unpin(cid, { signal, mayReappear, onUnpin })
   } catch (err) {
     if (run.hasTimedOut)
-      return timedOut(operation, { cid, afterMs: deps.ipfs.pinTimeoutMs, asked: deps.ipfs.sourceCount() })
+      return timedOut(operation, { cid, afterMs: deps.ipfs.progressTimeoutMs(), asked: deps.ipfs.sourceCount() })
     if (run.request.isAborted) return { type: 'aborted' }
     if (isForGc) return { type: 'aborted', why: err }
     if (!run.isOffline && isClusterError(err, 'IPFS_NO_PROGRESS')) {
@@ -213,7 +213,7 @@ async function repairBlocks(deps: AttemptDeps, pin: Pin, run: Run, signal: Abort
   const { cid } = pin
   if (run.isOffline) throw new ClusterError('CONTENT_NOT_HERE', { cid })
   // A node that may store no blocks is only asked to pin again, since its repair could never succeed.
-  if (!ipfs.storesBlocks && !(await hasRoot(ipfs, cid, { signal }))) return
+  if (!ipfs.holdsBlocks() && !(await hasRoot(ipfs, cid, { signal }))) return
   const onProgress = (progress: PinProgress) => recordProgress(run, progress, clock)
   const found = await ipfs.readBack(pin, { isWhole: true, copiesOf: sources.copiesOf(pin), onProgress, signal })
   const { bad, repaired = found.mended, why } = found

@@ -1,8 +1,8 @@
 /** The tracker's ports. It reaches other components only through these, and reports to them by events. */
 
 import type { AbortOptions, CidText, Clock, Logger, PeerId, Pin, ReplicaSource, StateReader } from '@cluster/interface'
-import type { GuardedConnector } from '../../common/connector.ts'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
+import type { GuardedIpfs } from '../../common/ipfs/index.ts'
 import type { Identity, MemberHoldings } from '../../membership/peers/index.ts'
 import type { TrackerConfig } from './config.ts'
 import type { Ledger } from './ledger.ts'
@@ -13,7 +13,7 @@ export interface TrackerDeps {
   readonly identity: { readonly current: Identity }
   readonly state: StateReader
   /** Without the methods that remove content: see `Retention`. */
-  readonly ipfs: Omit<GuardedConnector, 'unpin' | 'repoGc'>
+  readonly ipfs: Omit<GuardedIpfs, 'unpin' | 'repoGc'>
   readonly ledger: Ledger
   readonly retention: Retention
   readonly grace: GracePeriods

@@ -1,5 +1,6 @@
 import { EventEmitter } from 'node:events'
-import { type Clock, errorText, type IpfsConnector, type Logger, type Timer } from '@cluster/interface'
+import { type Clock, errorText, type Logger, type Timer } from '@cluster/interface'
+import type { IpfsPort } from '../../common/ipfs/index.ts'
 
 const FIRST_PROBE_MS = 1_000
 const LAST_PROBE_MS = 30_000
@@ -11,7 +12,7 @@ const PROBE_TIMEOUT_MS = 10_000
  * only to fail calls fast.
  */
 export class IpfsWatch extends EventEmitter<{ back: [] }> {
-  readonly #ipfs: Pick<IpfsConnector, 'id'>
+  readonly #ipfs: Pick<IpfsPort, 'id'>
   readonly #clock: Clock
   readonly #logger: Logger
   #error: string | undefined
@@ -21,7 +22,7 @@ export class IpfsWatch extends EventEmitter<{ back: [] }> {
   #probe: AbortController | undefined
   #stopped = false
 
-  constructor(ipfs: Pick<IpfsConnector, 'id'>, clock: Clock, logger: Logger) {
+  constructor(ipfs: Pick<IpfsPort, 'id'>, clock: Clock, logger: Logger) {
     super()
     this.#ipfs = ipfs
     this.#clock = clock

@@ -1,6 +1,6 @@
 import type { AbortOptions, CidText, Pin, Pinset } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
-import type { CompleteConnector } from '../../common/connector.ts'
+import type { IpfsPort } from '../../common/ipfs/index.ts'
 import type { TrackerConfig } from './config.ts'
 import { ENTRIES, type LedgerEntry, type LedgerMark, markOf, type PinLedger } from './ledger-store.ts'
 
@@ -92,7 +92,7 @@ export class Ledger {
    * Whether IPFS has a pin of the CID that the cluster has created, and no user has taken over since. If IPFS cannot
    * report a pin's owner, an entry suffices.
    */
-  async ownsPin(ipfs: Pick<CompleteConnector, 'ownerOf'>, cid: CidText, options: AbortOptions): Promise<boolean> {
+  async ownsPin(ipfs: Pick<IpfsPort, 'ownerOf'>, cid: CidText, options: AbortOptions): Promise<boolean> {
     const entry = await this.get(cid)
     if (entry === undefined || entry.state === 'unpinned') return false
     const owner = await ipfs.ownerOf(cid, options)

@@ -11,10 +11,11 @@ import {
   TrackerStatus,
 } from '@cluster/interface'
 import { yieldToEventLoop } from '@cluster/runtime'
+import { isPinned, isPinnedRecursively } from '../../common/ipfs/index.ts'
 import { pinnedHere } from '../../common/pinned-here.ts'
 import type { Comparison } from './comparison.ts'
 import type { TrackerDeps } from './deps.ts'
-import { type IpfsPins, isPinned, isPinnedRecursively, listIpfsPins } from './ipfs-pins.ts'
+import { type IpfsPins, listIpfsPins } from './ipfs-pins.ts'
 import { isDamaged } from './ledger.ts'
 import { hasFailed, OPERATION_STATUSES, type Operation, statusOf } from './operation.ts'
 import type { Operations } from './operations.ts'

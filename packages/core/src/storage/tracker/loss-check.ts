@@ -32,7 +32,7 @@ export class LossCheck {
   /** Makes a lost pin an orphan, which stays in IPFS. Returns whether it has done so. */
   async disownIfLost(cid: CidText): Promise<boolean> {
     const { state, ledger, ipfs, grace } = this.#deps
-    if (this.#hasEnded || ipfs.keepsPins || (await state.get(cid)) !== undefined) return false
+    if (this.#hasEnded || !ipfs.mayUnpin() || (await state.get(cid)) !== undefined) return false
     const removedAt = grace.graceIndex(cid)
     if (removedAt !== undefined && !ledger.isRequestedAfter(cid, removedAt)) return false
     if ((await this.#removedCids())?.has(cid) !== false) return false

@@ -16,6 +16,7 @@ import {
 } from '@cluster/interface'
 import { inParallel } from '@cluster/runtime/parallel'
 import { isBulkOperation } from '../../common/commands.ts'
+import { hasRoot, isPinnedRecursively } from '../../common/ipfs/index.ts'
 import { pinnedHere } from '../../common/pinned-here.ts'
 import type { Holding } from '../../common/rpc/holdings.ts'
 import type { Deviation } from '../../common/rpc/replica-report.ts'
@@ -26,7 +27,6 @@ import { listDeviations } from './deviations.ts'
 import { explain } from './explain.ts'
 import { ArrivingGoPins } from './go-pins.ts'
 import { Holders } from './holders.ts'
-import { hasRoot, isPinnedRecursively } from './ipfs-pins.ts'
 import { IpfsWatch } from './ipfs-watch.ts'
 import { confirms, isDamaged } from './ledger.ts'
 import { type ListingDeps, listStatuses, statusOfCid, statusOfPin } from './listing.ts'
@@ -94,7 +94,7 @@ export class StatePinTracker implements PinTracker, Startable {
     this.#started = true
     const { ipfs, logger } = this.#deps
     await this.#comparison.claimGoPins()
-    if (ipfs.keepsPins) logger.warn('unpin_disable is set: pins removed from the pinset stay pinned in IPFS')
+    if (!ipfs.mayUnpin()) logger.warn('unpin_disable is set: pins removed from the pinset stay pinned in IPFS')
     this.#workers.start()
     this.#comparison.restart('ledger')
   }

@@ -41,7 +41,7 @@ export class ReleasedPins {
   /** Whether a CID has left the pinset, and has yet to be unpinned in IPFS. */
   async isPending(cid: CidText): Promise<boolean> {
     const { ipfs, state } = this.#deps
-    return !ipfs.keepsPins && (await this.isInIpfs(cid)) && (await state.get(cid)) === undefined
+    return ipfs.mayUnpin() && (await this.isInIpfs(cid)) && (await state.get(cid)) === undefined
   }
 
   /** Yields the CIDs that the cluster has pinned in IPFS but that are not in the pinset. */
@@ -59,7 +59,7 @@ export class ReleasedPins {
     const { state, self, ipfs, ledger, operations } = this.#deps
     const inPinset: CidText[] = []
     let queued = 0
-    for (const cid of ipfs.keepsPins ? [] : cids) {
+    for (const cid of ipfs.mayUnpin() ? cids : []) {
       const entry = await ledger.get(cid)
       if (!isPin(entry)) continue
       const pin = await state.get(cid)

@@ -1,9 +1,10 @@
 import type { AbortOptions, CidText, Pin, StateReader } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
+import { isPinnedRecursively } from '../../common/ipfs/index.ts'
 import { pinnedHere } from '../../common/pinned-here.ts'
 import type { TrackerDeps } from './deps.ts'
 import { type GoConfig, isGoPin } from './go-pins.ts'
-import { type IpfsPins, isPinnedRecursively, listIpfsPins } from './ipfs-pins.ts'
+import { type IpfsPins, listIpfsPins } from './ipfs-pins.ts'
 import { confirms, type Entry, isDamaged, isPin, type Ledger, mayBeRecursive } from './ledger.ts'
 import type { LossCheck } from './loss-check.ts'
 import type { Operations } from './operations.ts'
@@ -39,7 +40,7 @@ export async function* compare(
 ): AsyncIterable<Difference> {
   let cursor = new Cursor(deps.ledger, options)
   let listsIpfs = verify || hasNewClaims
-  if (!listsIpfs && (await cursor.more())) listsIpfs = deps.ipfs.listsAtOnce === true
+  if (!listsIpfs && (await cursor.more())) listsIpfs = deps.ipfs.listsPinsAtStart()
   else if (!listsIpfs) {
     listsIpfs = await claimWanted(deps, options)
     // Read the claims, to find the CIDs that were unpinned while they were being claimed.
@@ -152,7 +153,7 @@ async function* differenceOf(
     yield { cid, pin }
   } else if (isDamaged(entry) && (await ledger.isDamaged(cid))) yield { cid, pin, isDamaged: true }
   else if (listed === undefined ? !confirms(entry, pin) : !listed.has(pin)) yield { cid, pin }
-  else if (deps.ipfs.listsPendingPins && !confirms(entry, pin)) yield { cid, pin }
+  else if (!deps.ipfs.listingConfirmsPins() && !confirms(entry, pin)) yield { cid, pin }
   else if (!operations.has(cid)) {
     if (listed !== undefined) operations.lost.delete(cid)
     if (!confirms(entry, pin)) await ledger.pinned(pin)

@@ -1,7 +1,6 @@
 import type { CidText, StateChange, Tracing } from '@cluster/interface'
-import { withMethods } from '@cluster/runtime'
 import { lru } from '@cluster/runtime/lru'
-import type { GuardedConnector } from '../../common/connector.ts'
+import type { GuardedIpfs } from '../../common/ipfs/index.ts'
 
 /** Maximum traces kept for pins that are waiting for IPFS. */
 const TRACES_MAX = 10_000
@@ -30,9 +29,10 @@ export class TracedPins {
     }
   }
 
-  /** Wraps the connector to create a span for each pin. */
-  ipfs(ipfs: GuardedConnector): GuardedConnector {
-    return withMethods(ipfs, {
+  /** Returns a view of IPFS that creates a span for each pin. */
+  ipfs(ipfs: GuardedIpfs): GuardedIpfs {
+    return {
+      ...ipfs,
       pin: (pin, options) => this.#step(pin.cid, () => ipfs.pin(pin, options)),
       pinLocal: async (cids, options) => {
         const work = ipfs.pinLocal(cids, options)
@@ -40,7 +40,7 @@ export class TracedPins {
         for (const cid of cids) if (this.#traces.has(cid)) this.#step(cid, () => work).catch(() => undefined)
         await work
       },
-    })
+    }
   }
 
   #step(cid: CidText, run: () => Promise<void>): Promise<void> {

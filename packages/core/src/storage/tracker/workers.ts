@@ -1,8 +1,8 @@
 import { type AbortOptions, isClusterError, type Timer } from '@cluster/interface'
 import { yieldToEventLoop } from '@cluster/runtime'
+import { hasRoot } from '../../common/ipfs/index.ts'
 import { isIpfsUnreachable } from '../../common/ipfs-unreachable.ts'
 import { type AttemptDeps, attempt, attemptTogether, type Running } from './attempt.ts'
-import { hasRoot } from './ipfs-pins.ts'
 import type { IpfsWatch } from './ipfs-watch.ts'
 import type { Operation } from './operation.ts'
 import type { Operations } from './operations.ts'
@@ -145,7 +145,7 @@ export class Workers {
       tick: this.#tick,
       startsInTick: this.#startsInTick,
       hasSentBatch,
-      canBatch: this.#deps.ipfs.canBatchPins,
+      canBatch: this.#deps.ipfs.batchesPins(),
       arePinsPaused: this.paused,
       isIpfsUnreachable: this.#deps.watch.outage !== undefined,
     }
@@ -303,8 +303,9 @@ export class Workers {
   #checkProgress(operation: Operation, run: Run): void {
     const { clock, ipfs } = this.#deps
     checkForStall(run, clock)
-    if (!ipfs.pinTimeoutMs || run.isOffline || operation.isDamaged) return
-    if (stalledMsOf(operation.progress, run, clock) < ipfs.pinTimeoutMs) return
+    const timeoutMs = ipfs.progressTimeoutMs()
+    if (!timeoutMs || run.isOffline || operation.isDamaged) return
+    if (stalledMsOf(operation.progress, run, clock) < timeoutMs) return
     run.hasTimedOut = true
     run.request.abort()
   }

@@ -6,7 +6,12 @@ import { TagsInformer } from '../../../src/membership/monitor/informer/tags.ts'
 import { FakeIpfs } from '../../support/fake-ipfs.ts'
 
 const clock = new VirtualClock()
-const setup = () => ({ self: 'self', clock, ipfs: new FakeIpfs(), logger: new MemoryLogger() })
+const setup = () => ({
+  self: 'self',
+  clock,
+  ipfs: Object.assign(new FakeIpfs(), { workingSpace: () => 0n }),
+  logger: new MemoryLogger(),
+})
 
 describe('disk', () => {
   const freespace = { metric_ttl: 30_000, metric_type: 'freespace' } as const

@@ -1,5 +1,5 @@
 import type { AbortOptions, Informer, Logger, Metric } from '@cluster/interface'
-import { isFull, measureSpace, type Space, type SpaceDeps } from '../../../capacity/space.ts'
+import { isFull, type Space, type SpaceDeps, spaceOf } from '../../../capacity/space.ts'
 import { isIpfsUnreachable } from '../../../common/ipfs-unreachable.ts'
 import type { DiskConfig } from './config.ts'
 import { type InformerDeps, metricOf } from './metric.ts'
@@ -51,7 +51,7 @@ export class DiskInformer implements Informer {
         this.#failed = false
         return { value: String(repoSize), weight: -repoSize }
       }
-      const space = await measureSpace(this.#deps, this.#reserveBytes, options)
+      const space = await spaceOf(this.#deps, this.#reserveBytes, options)
       const { free } = space
       this.#failed = false
       onSpace?.(space)

@@ -1,7 +1,7 @@
 import { type AbortOptions, isAllocatedTo, type PeerId } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import { inParallel } from '@cluster/runtime/parallel'
-import { hasRoot } from '../../../storage/tracker/ipfs-pins.ts'
+import { hasRoot } from '../../../common/ipfs/index.ts'
 import { isCovered, type ReplicaGuard } from '../../replicas/guard.ts'
 import { confirmedOf, isAwaited, mayHold, type ObservedPin } from '../../replicas/observed.ts'
 import type { Report } from '../../replicas/report.ts'

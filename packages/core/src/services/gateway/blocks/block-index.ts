@@ -2,7 +2,6 @@ import {
   type AbortOptions,
   type CidText,
   type Clock,
-  type IpfsConnector,
   isClusterError,
   type Logger,
   type PeerId,
@@ -14,6 +13,7 @@ import {
 import { parseCid } from '@cluster/interface/forms'
 import { Loop, unlessAborted, yieldToEventLoop } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import type { IpfsPort } from '../../../common/ipfs/index.ts'
 import { pinnedHere } from '../../../common/pinned-here.ts'
 import { type BlockOwner, OWNERS_MAX } from '../../../common/rpc/block-owners.ts'
 import { IndexStore } from './index-store.ts'
@@ -33,7 +33,7 @@ const RETRY_SHARE = 0.1
 export interface BlockIndexDeps {
   readonly self: PeerId
   readonly state: Pick<StateReader, 'get' | 'list'>
-  readonly ipfs: Pick<IpfsConnector, 'blockGet'>
+  readonly ipfs: Pick<IpfsPort, 'blockGet'>
   /** Without it, the index is kept in memory. */
   readonly indexFolder: string | undefined
   readonly clock: Clock

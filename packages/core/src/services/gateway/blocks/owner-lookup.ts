@@ -1,12 +1,12 @@
 import { type AbortOptions, type CidText, ClusterError, isClusterError, type StateChange } from '@cluster/interface'
 import { isIdentity } from '@cluster/interface/forms'
 import type { CID } from 'multiformats/cid'
-import type { CompleteConnector } from '../../../common/connector.ts'
+import type { IpfsPort } from '../../../common/ipfs/index.ts'
 import type { BlockOwners } from '../../../common/rpc/block-owners.ts'
 import type { BlockIndex, BlockIndexDeps } from './block-index.ts'
 import type { ServedPins } from './served-pins.ts'
 
-export type OwnerLookupDeps = BlockIndexDeps & { readonly ipfs: Pick<CompleteConnector, 'blockSizes'> }
+export type OwnerLookupDeps = BlockIndexDeps & { readonly ipfs: Pick<IpfsPort, 'blockSizes'> }
 
 const NONE: BlockOwners = { owners: [], isIndexing: false, isRuledOut: false }
 

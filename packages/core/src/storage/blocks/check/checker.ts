@@ -12,14 +12,13 @@ import {
   type Startable,
 } from '@cluster/interface'
 import { Deadline, PEER_TIMEOUT_MS, timedOutAfter, within } from '@cluster/runtime'
-import type { CompleteConnector } from '../../../common/connector.ts'
 import { ExpiringSet } from '../../../common/expiring-set.ts'
+import { hasRoot, type IpfsPort, isPinned, isRootPinned } from '../../../common/ipfs/index.ts'
 import { pinnedHere } from '../../../common/pinned-here.ts'
 import { PolledTasks, type PollOptions } from '../../../common/polled-tasks.ts'
 import { scrubSettingsOf } from '../../../common/settings/cluster.ts'
 import type { ControlledTracker } from '../../tracker/controlled-tracker.ts'
 import type { TrackerEvents } from '../../tracker/deps.ts'
-import { hasRoot, isPinned, isRootPinned } from '../../tracker/ipfs-pins.ts'
 import type { BlockReader } from '../read/reader.ts'
 import type { VerifiedBlocks } from '../verified.ts'
 import { DiskBudget } from './budget.ts'
@@ -29,7 +28,7 @@ import { CheckResults } from './results.ts'
 import { Scrubber, type ScrubberDeps } from './scrubber.ts'
 
 export type CheckerDeps = ScrubberDeps & {
-  readonly ipfs: Pick<CompleteConnector, 'blockGet' | 'blockSizes' | 'onBadBlock' | 'expectStored'>
+  readonly ipfs: Pick<IpfsPort, 'blockGet' | 'blockSizes' | 'onBadBlock' | 'expectStored'>
   readonly tracker: Pick<ControlledTracker, 'holding' | 'repair'>
   readonly reader: Pick<BlockReader, 'copiesOf'>
   readonly verified: VerifiedBlocks

@@ -18,13 +18,12 @@ import {
 import { parseCid } from '@cluster/interface/forms'
 import { alertOf, Loop, unlessAborted } from '@cluster/runtime'
 import type { Capacity } from '../../../capacity/capacity.ts'
-import type { CompleteConnector } from '../../../common/connector.ts'
+import { type IpfsPort, isPinned } from '../../../common/ipfs/index.ts'
 import { isIpfsUnreachable } from '../../../common/ipfs-unreachable.ts'
 import { pinnedHere } from '../../../common/pinned-here.ts'
 import { type ClusterSettings, scrubSettingsOf } from '../../../common/settings/cluster.ts'
 import type { OwnIdentity } from '../../../membership/peers/index.ts'
 import type { ControlledTracker } from '../../tracker/controlled-tracker.ts'
-import { isPinned } from '../../tracker/ipfs-pins.ts'
 import type { CheckOptions, CheckResult } from './check.ts'
 import { recentLoss, whyBehind } from './problems.ts'
 import type { Scrub, ScrubRecord, ScrubStore } from './record.ts'
@@ -34,7 +33,7 @@ export interface ScrubberDeps {
   readonly settings: Pick<ClusterSettings, 'scrubIntervalMs' | 'scrubBytesPerSecond'>
   readonly identity: Pick<OwnIdentity, 'ipfsIdentity'>
   readonly tracker: Pick<ControlledTracker, 'status' | 'isRepairing'>
-  readonly ipfs: Pick<CompleteConnector, 'pinLsCid' | 'readBack' | 'storesBlocks'>
+  readonly ipfs: Pick<IpfsPort, 'pinLsCid' | 'readBack' | 'holdsBlocks'>
   readonly state: StateReader
   readonly capacity: { readonly own: Pick<Capacity['own'], 'space'> }
   /** Without it, a restart begins a new scrub. */
@@ -118,7 +117,7 @@ export class Scrubber implements Startable {
   }
 
   async start(): Promise<void> {
-    this.#isRunning = this.#deps.ipfs.storesBlocks
+    this.#isRunning = this.#deps.ipfs.holdsBlocks()
     this.#wake()
   }
 
@@ -184,7 +183,7 @@ export class Scrubber implements Startable {
   /** Undefined if the IPFS node stores no blocks. */
   get status(): ScrubStatus | undefined {
     const { settings, state, ipfs } = this.#deps
-    if (!ipfs.storesBlocks) return undefined
+    if (!ipfs.holdsBlocks()) return undefined
     const { scrub, last, corruptBlocks, repairedBlocks } = this.#record
     return {
       intervalMs: scrubSettingsOf(settings).intervalMs,

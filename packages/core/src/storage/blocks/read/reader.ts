@@ -16,9 +16,9 @@ import { Deadline, nearestFirst, unlessAborted } from '@cluster/runtime'
 import { lru } from '@cluster/runtime/lru'
 import { type Demand, ReadBudget } from '@cluster/runtime/read-budget'
 import type { CID } from 'multiformats/cid'
-import type { CompleteConnector } from '../../../common/connector.ts'
 import type { ConsensusPolicy } from '../../../common/consensus-policy.ts'
 import { ExpiringSet } from '../../../common/expiring-set.ts'
+import type { IpfsPort } from '../../../common/ipfs/index.ts'
 import { pinnedHere } from '../../../common/pinned-here.ts'
 import { type BlockFromDeps, blockFrom } from '../../../common/rpc/block-from.ts'
 import { firstResult, HEDGE_MS } from './hedge.ts'
@@ -51,7 +51,7 @@ export interface BlockReaderDeps extends BlockFromDeps {
   readonly members: () => readonly PeerId[]
   readonly isConnected: (peer: PeerId) => boolean
   readonly policy: Pick<ConsensusPolicy, 'distrusts'>
-  readonly ipfs: Pick<CompleteConnector, 'blockGet' | 'sourceCount'>
+  readonly ipfs: Pick<IpfsPort, 'blockGet' | 'sourceCount'>
   /** Has IPFS fetch a block, which it then stores. Throws PEER_FULL. */
   readonly fetchBlock: (cid: CidText, options: AbortOptions) => Promise<Uint8Array>
   readonly clock: Clock

@@ -34,7 +34,7 @@ import { GroupCommit } from './group-commit.ts'
 import { LeaseNodes } from './lease-nodes.ts'
 import { type Lease, Leases, type LeasesDeps, plainTerms } from './leases.ts'
 import { refsOf, StoredCopies } from './stored-copies.ts'
-import { type Batch, fetchBatch, fetchDags, pinsNodes, type WriterDeps, writeBatches } from './writer.ts'
+import { type Batch, fetchBatch, fetchDags, type WriterDeps, writeBatches } from './writer.ts'
 
 /** An upload within both limits shares its write with others. */
 const SHARED_BYTES = 256 * 1024
@@ -121,11 +121,11 @@ export class BlockStore implements Startable {
     return this.#deps.copies.states(blocks, options)
   }
 
-  /** Kubo fetches a batch for about what importing it costs, which saves both peers the transfer. An embedded node does not. */
+  /** Returns whether the sender is to push the blocks, or this peer's IPFS node fetches them from `source`. */
   async beginUpload({ source, ...terms }: BeginUpload, options: AbortOptions = {}): Promise<BatchSupport> {
     const { ipfs, links } = this.#deps
     this.#begin(terms, { isShort: false })
-    return source !== undefined && !ipfs.isEmbedded && (await links.reaches(source, options)) ? 'fetch' : 'push'
+    return source !== undefined && ipfs.fetchesUploads() && (await links.reaches(source, options)) ? 'fetch' : 'push'
   }
 
   /**
@@ -263,7 +263,7 @@ export class BlockStore implements Startable {
     const onCaughtUp = leases.beforeCatchUp()
     const endDueLeases: Collection['endDueLeases'] = async ({ endsInterrupted, ...options }) => {
       await onCaughtUp()
-      if (endsInterrupted || !(ipfs.canUnpinTemporary || ipfs.canKeepBlocks)) leases.releaseInterrupted()
+      if (endsInterrupted || ipfs.leaseProtection() === 'none') leases.releaseInterrupted()
       await within(clock, UNPIN_WAIT_MS, options, () => this.#nodes.whenUnpinned()).catch(() =>
         options.signal?.throwIfAborted(),
       )
@@ -271,10 +271,10 @@ export class BlockStore implements Startable {
     const holdWrites: Collection['holdWrites'] = async (options) => {
       await gate.close(held, options)
       const { kept } = leases
-      if (kept.length === 0 || ipfs.canKeepBlocks) return kept
       const why =
         'files are being added on this peer, and its connector can neither unpin nor keep blocks. Try again when the uploads have ended'
-      throw new ClusterError('GC_MUST_WAIT', { why })
+      if (kept.length > 0) ipfs.assertCanKeepBlocks(why)
+      return kept
     }
     return { endDueLeases, holdWrites, [Symbol.dispose]: () => held.dispose() }
   }
@@ -346,8 +346,8 @@ export class BlockStore implements Startable {
       for await (const { cid, links, terms } of this.#nodes.found()) {
         const lease = leases.recover(cid, terms)
         this.#deps.capacity.uploads.recovered(lease.upload)
-        const node = { cid, isPinned: ipfs.canUnpinTemporary, written: Promise.resolve(true) }
-        leases.attach(lease, node, pinsNodes(ipfs, lease) ? [] : [cid, ...links])
+        const node = { cid, isPinned: ipfs.leaseProtection() === 'pin', written: Promise.resolve(true) }
+        leases.attach(lease, node, ipfs.leaseProtection(lease) === 'pin' ? [] : [cid, ...links])
       }
     }
     this.#recovery ??= recover().catch((err: unknown) => {

@@ -8,7 +8,7 @@ import {
 } from '@cluster/interface'
 import { lru } from '@cluster/runtime/lru'
 import { inParallel } from '@cluster/runtime/parallel'
-import { type CompleteConnector, storedBlock } from '../../../common/connector.ts'
+import { type IpfsPort, storedBlock } from '../../../common/ipfs/index.ts'
 import { BATCH_BLOCKS, BLOCK_STATE } from '../../../common/rpc/uploads.ts'
 import type { VerifiedBlocks } from '../verified.ts'
 import type { WriteGate } from './gate.ts'
@@ -27,7 +27,7 @@ interface Answer {
 }
 
 interface StoredCopiesDeps {
-  readonly ipfs: Pick<CompleteConnector, 'hasBlockIndex' | 'blockSizes' | 'blockGet' | 'readBack'>
+  readonly ipfs: Pick<IpfsPort, 'indexesBlocks' | 'blockSizes' | 'blockGet' | 'readBack'>
   readonly gate: Pick<WriteGate, 'closing'>
   readonly verified: VerifiedBlocks
   readonly clock: Clock
@@ -75,7 +75,7 @@ export class StoredCopies {
   ): Promise<void> {
     const { ipfs, verified } = this.#deps
     // Without an index, a corrupt block looks like a missing one.
-    if (!ipfs.hasBlockIndex) return write(new Set())
+    if (!ipfs.indexesBlocks()) return write(new Set())
     const onIntact = verified.begin('upload')
     const unknown = blocks.filter(({ cid }) => this.#takeAnswer(cid, options) !== BLOCK_STATE.missing)
     const states = await this.#lookUp(unknown, options)
@@ -112,7 +112,7 @@ export class StoredCopies {
     const onIntact = verified.begin('upload')
     const cids = blocks.map(({ cid }) => cid)
     // Without an index, asking for the sizes would read each block twice.
-    const sizes = ipfs.hasBlockIndex ? await ipfs.blockSizes(cids, options) : undefined
+    const sizes = ipfs.indexesBlocks() ? await ipfs.blockSizes(cids, options) : undefined
     await inParallel([...blocks.entries()], READ_CONCURRENCY, async ([i, block]) => {
       const size = sizes?.[i]
       if (size === block.size && !readsAll && verified.has(block.cid)) return

@@ -11,7 +11,7 @@ import {
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { Deadline } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import type { CompleteConnector } from '../../../common/connector.ts'
+import type { IpfsPort } from '../../../common/ipfs/index.ts'
 import type { Ledger } from '../../tracker/ledger.ts'
 import type { WriteGate } from './gate.ts'
 import type { Lease, Leases } from './leases.ts'
@@ -42,20 +42,13 @@ export interface Batch {
 
 export interface WriterDeps {
   /** Without the guard for disk space, which would report the nodes of a lease as pins that do not fit. */
-  readonly ipfs: CompleteConnector
+  readonly ipfs: IpfsPort
   readonly capacity: { room(options: AbortOptions): Promise<number> }
   readonly ledger: Pick<Ledger, 'set'>
   readonly clock: Clock
 }
 
 type Deps = WriterDeps & { readonly gate: WriteGate; readonly leases: Leases; readonly copies: StoredCopies }
-
-/**
- * Whether IPFS pins the nodes of a lease. If not, each collection is told to keep its blocks. An embedded node
- * never collects unasked, so a short lease saves itself the pin's synced writes.
- */
-export const pinsNodes = (ipfs: CompleteConnector, { isShort }: Lease): boolean =>
-  ipfs.canUnpinTemporary && !(isShort && ipfs.isEmbedded && ipfs.canKeepBlocks)
 
 /** The only path on which this peer writes uploaded blocks to IPFS. The batches share one node, which each of their leases retains. */
 export function writeBatches(deps: Deps, batches: readonly Batch[], options: AbortOptions): Promise<void> {
@@ -64,7 +57,7 @@ export function writeBatches(deps: Deps, batches: readonly Batch[], options: Abo
   const sent = batches.flatMap((batch) => batch.blocks)
   const lookup = { ...options, readsAll: batches.some(({ lease }) => lease.verifies) }
   const isHashed = batches.every((batch) => batch.isHashed)
-  const isPinned = batches.some(({ lease }) => pinsNodes(ipfs, lease))
+  const isPinned = batches.some(({ lease }) => ipfs.leaseProtection(lease) === 'pin')
   const put = async (node: Block) => {
     const expired = () => new ClusterError('CONTENT_NOT_HERE', { cid: omitted[0]?.cid ?? '' })
     using stall = new Deadline(clock, omitted.length > 0 ? STALL_MS : 0, { signal: options.signal, expired })
@@ -147,7 +140,7 @@ async function tryFetch(
       return closing.aborted ? undefined : false
     }
   }
-  if (!ipfs.canUnpinTemporary || (await capacity.room(options)) < FETCH_ROOM) return false
+  if (ipfs.leaseProtection() !== 'pin' || (await capacity.room(options)) < FETCH_ROOM) return false
   return gate.pass(attempt, options)
 }
 

@@ -1,0 +1,48 @@
+import type { Clock, IpfsConnector } from '@cluster/interface'
+import { systemClock } from '@cluster/runtime'
+import { completeConnector } from './connector.ts'
+import { customAdapter } from './custom.ts'
+import { embeddedAdapter } from './embedded.ts'
+import { kuboAdapter } from './kubo.ts'
+import type { Adapter, IpfsPort } from './port.ts'
+
+const EMBEDDED = embeddedAdapter(customAdapter)
+/** A user's node can run in the peer's process and still have other users. */
+const SHARED_EMBEDDED = embeddedAdapter(kuboAdapter)
+
+/** Chooses by what a connector declares, not by its class, since users wrap ours. */
+function adapterOf(connector: Pick<IpfsConnector, 'isEmbedded' | 'ownerOf'>): Adapter {
+  const isShared = connector.ownerOf !== undefined
+  if (connector.isEmbedded) return isShared ? SHARED_EMBEDDED : EMBEDDED
+  return isShared ? kuboAdapter : customAdapter
+}
+
+/** Each member of the connector is read when it is used, since `start` may define it. So is the choice of the adapter. */
+export function ipfsPortOf(connector: IpfsConnector, clock: Clock = systemClock): IpfsPort {
+  const adapter = () => adapterOf(connector)
+  return {
+    ...completeConnector(connector, clock),
+    namedPins: (options) => adapter().namedPins(connector, options),
+    mayHaveUnnamedPins: () => adapter().mayHaveUnnamedPins(connector),
+    isPrivate: () => adapter().isPrivate(connector),
+    holdsOrphan: (cid, options) => adapter().holdsOrphan(connector, cid, options),
+    acceptsAnyDag: () => adapter().acceptsAnyDag(connector),
+    stopsWithPeer: () => adapter().stopsWithPeer(connector),
+    fetchesUploads: () => adapter().fetchesUploads(connector),
+    leaseProtection: (lease) => adapter().leaseProtection(connector, lease),
+    awaitCollectable: (pinning, options) => adapter().awaitCollectable(connector, pinning, options),
+    pauseForCollection: (pinning, options) => adapter().pauseForCollection(connector, pinning, options),
+    protectsRemains: (pin, options) => adapter().protectsRemains(connector, pin, options),
+    spaceLimit: (space) => adapter().spaceLimit(connector, space),
+    workingSpace: (capacity) => adapter().workingSpace(capacity),
+    diskAdvice: () => adapter().diskAdvice(connector),
+  }
+}
+
+/** The part of the port that measures space, for the public functions that take no more of a connector. */
+export const spacePortOf = (
+  connector: Pick<IpfsConnector, 'repoStat' | 'isEmbedded'>,
+): Pick<IpfsPort, 'repoStat' | 'workingSpace'> => ({
+  repoStat: (options) => connector.repoStat(options),
+  workingSpace: (capacity) => adapterOf(connector).workingSpace(capacity),
+})
