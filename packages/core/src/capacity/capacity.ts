@@ -40,25 +40,43 @@ export class Capacity implements Startable {
   readonly #writes: WriteWatch
 
   constructor(deps: CapacityDeps) {
-    const { ipfs, config, metrics, clock, stateDisk } = deps
-    const livePeers = () => metrics('ping').map(({ peer }) => peer)
-    this.sizes = new SizeService({ ...deps, store: deps.sizes ?? new MemorySizeStore(), livePeers })
+    const { self, ipfs, config, metrics, stateDisk, random, clock, logger } = deps
+    this.sizes = new SizeService({
+      self,
+      ipfs,
+      state: deps.state,
+      store: deps.sizes ?? new MemorySizeStore(),
+      remote: deps.remote,
+      isBusy: deps.isBusy,
+      isInGracePeriod: deps.isInGracePeriod,
+      livePeers: () => metrics('ping').map(({ peer }) => peer),
+      clock,
+      logger,
+    })
     this.members = new MemberSpace(metrics, deps.isLive, clock)
-    this.own = new OwnSpace(deps)
+    this.own = new OwnSpace({ trash: deps.trash, clock, logger })
     this.garbage = new Garbage(() => config?.gc_when_full !== false && ipfs.mayUnpin())
-    this.assertStateRoom = () => assertStateRoom(deps)
+    this.assertStateRoom = () => assertStateRoom({ self, stateDisk })
     this.own.stateDiskHas(stateDisk?.shortage)
     stateDisk?.onChange(() => this.own.stateDiskHas(stateDisk.shortage))
-    this.#gauge = new RoomGauge({ ...deps, reserveBytes: config?.reserve_bytes })
-    this.#writes = new WriteWatch({ ...deps, onChange: (why) => this.own.readOnly(why) })
+    this.#gauge = new RoomGauge({ ipfs, freeBytes: deps.freeBytes, reserveBytes: config?.reserve_bytes, clock, logger })
+    this.#writes = new WriteWatch({ ipfs, onChange: (why) => this.own.readOnly(why), clock, logger })
     const note = () => {
       if (stateDisk?.shortage !== undefined) return `${this.own.heldNote}; ${stateDisk.shortage}`
       return this.own.heldNote + ipfs.diskAdvice()
     }
-    const shared = { ...deps, ipfs: this.#writes.ipfs(), gauge: this.#gauge, garbage: this.garbage, note }
-    this.uploads = new UploadRoom(shared)
+    const writeWatchedIpfs = this.#writes.ipfs()
+    const gauge = this.#gauge
+    const { garbage } = this
+    this.uploads = new UploadRoom({ self, ipfs: writeWatchedIpfs, gauge, garbage, note, clock })
     this.#guard = new SpaceGuard({
-      ...shared,
+      self,
+      ipfs: writeWatchedIpfs,
+      gauge,
+      garbage,
+      note,
+      random,
+      clock,
       sizes: this.sizes.known,
       onNoSpace: (pin, why) => this.own.refused(pin, why),
     })

@@ -31,7 +31,7 @@ const UPLOADS_MAX = 1_000
 export interface SizeServiceDeps extends SizeSourcesDeps, Pick<SizeLearnerDeps, 'self' | 'state' | 'isBusy'> {
   store: SizeStore
   /** Whether IPFS still keeps the content of a removed pin, so that the removal can be undone. */
-  isInGracePeriod?: (cid: CidText) => boolean
+  isInGracePeriod?: ((cid: CidText) => boolean) | undefined
   /** The members with a valid ping. */
   livePeers: () => readonly PeerId[]
 }
