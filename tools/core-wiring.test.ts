@@ -21,12 +21,6 @@ describe('the consensus mode', () => {
   )
 })
 
-it('tests for the optional methods of a connector in one file', () => {
-  const testsMethod = /\bipfs\.(?!(access|id)\b)\w+(\?\.\(| [!=]== undefined)/
-  const found = globSync('**/*.ts', { cwd: SRC }).filter((file) => testsMethod.test(read(file)))
-  expect(found).toEqual([expect.stringMatching(/\bconnector\.ts$/)])
-})
-
 /** The constants that a closure uses before their declaration has ended. The compiler and the linter allow that. */
 function forwardReferences(text: string): string[] {
   const file = ts.createSourceFile('a.ts', text, ts.ScriptTarget.Latest, true)

@@ -15,14 +15,13 @@ import type { TagsConfig } from '../membership/monitor/informer/config.ts'
 import { TagsInformer } from '../membership/monitor/informer/tags.ts'
 import { MetricStore } from '../membership/monitor/metric-store.ts'
 import { AdminRecords } from '../membership/peers/admin-states.ts'
-import { CredentialPolicy } from '../services/accounts/index.ts'
+import type { CredentialPolicy } from '../services/accounts/index.ts'
 import { History } from '../storage/history/history.ts'
 import { memoryHistoryStores } from '../storage/history/stores.ts'
 import { TracedPins } from '../storage/tracker/traced-pins.ts'
 import type { Cluster } from './cluster.ts'
 import type { PeerPorts, PeerSettings } from './peer-adapters.ts'
-import type { Parts } from './wiring/services.ts'
-import { wire } from './wiring/wire.ts'
+import { type Parts, wire } from './wiring/wire.ts'
 
 /** An assembled peer. Even before `startTasks`, it replicates the pinset and serves the requests that it can. */
 export interface AssembledPeer<Session extends ConsensusSession = ConsensusSession> extends Startable {
@@ -46,7 +45,7 @@ export async function assemblePeer<Session extends ConsensusSession>(
   adapters: PeerPorts,
   settings: PeerSettings,
   open: (hooks: SessionHooks) => Promise<Session>,
-  credentials = new CredentialPolicy(adapters),
+  credentials: CredentialPolicy,
 ): Promise<{ peer: AssembledPeer<Session>; policy: ConsensusPolicy }> {
   const traced = adapters.tracing && new TracedPins(adapters.tracing)
   let ownTags = settings.tags?.tags ?? {}

@@ -65,9 +65,25 @@ import type {
 } from '@cluster/interface'
 import { pinOf } from '@cluster/interface'
 import type { Evaluation } from '@cluster/interface/health'
+import type { IpfsPort } from '../common/ipfs/index.ts'
 import type { LocalOption } from '../common/rpc/remote-peers.ts'
 import type { LiveSettings } from '../common/settings/cluster.ts'
-import { allPeers, connectGraph, ownInfo } from '../membership/peers/index.ts'
+import type { MonitorService } from '../membership/monitor/index.ts'
+import type { PeersDeps } from '../membership/peers/deps.ts'
+import {
+  type AdminStates,
+  allPeers,
+  connectGraph,
+  type HostInfo,
+  type InvitationService,
+  ownInfo,
+  type PeerNames,
+  type PeerService,
+} from '../membership/peers/index.ts'
+import type { Placement } from '../replication/placement/index.ts'
+import type { AccountService } from '../services/accounts/index.ts'
+import type { InputDeps } from '../services/content/adder/input.ts'
+import type { GcDeps } from '../services/content/gc.ts'
 import {
   addBlocks,
   addInput,
@@ -75,16 +91,59 @@ import {
   collectWithProgress,
   dagAt,
   entriesAt,
+  type FilesDeps,
   fileAt,
   totalRepoStat,
   verifyAll,
 } from '../services/content/index.ts'
-import { applyChanges, backupOf, editPins, restorePins, undoOperation } from '../services/pins/index.ts'
+import type { RepoStatDeps } from '../services/content/repo-stat.ts'
+import type { VerifyDeps } from '../services/content/verify.ts'
+import type { SiteService } from '../services/gateway/sites/service.ts'
+import type { BlockSource } from '../services/gateway/source.ts'
+import type { TakedownService } from '../services/gateway/takedowns/service.ts'
+import type { BulkDeps } from '../services/pins/deps.ts'
+import {
+  applyChanges,
+  backupOf,
+  editPins,
+  type PinService,
+  restorePins,
+  undoOperation,
+} from '../services/pins/index.ts'
+import type { StatusService } from '../services/status/index.ts'
+import type { BlockSender } from '../storage/blocks/index.ts'
+import type { UndoDeps } from '../storage/history/deps.ts'
 import { purgeAll } from '../storage/history/purge.ts'
 import type { Tasks } from './tasks.ts'
-import type { Parts } from './wiring/services.ts'
 
 type Api = Required<ClusterApi>
+
+export interface ClusterDeps {
+  readonly ipfs: Pick<IpfsPort, 'resolve'>
+  readonly version: string
+  readonly host: Pick<HostInfo, 'bandwidth'>
+  readonly adminStates: AdminStates
+  readonly peerNames: PeerNames
+  readonly invitations: InvitationService
+  readonly sender: BlockSender
+  readonly peers: PeerService
+  readonly monitoring: MonitorService
+  readonly placement: Placement
+  readonly status: StatusService
+  readonly pins: PinService
+  readonly blocks: BlockSource
+  readonly sites: SiteService
+  readonly takedowns: TakedownService
+  readonly accounts: AccountService
+  readonly peersDeps: PeersDeps
+  readonly undoDeps: UndoDeps
+  readonly bulkDeps: BulkDeps
+  readonly addDeps: InputDeps
+  readonly filesDeps: FilesDeps
+  readonly gcDeps: GcDeps
+  readonly verifyDeps: VerifyDeps
+  readonly repoStatDeps: RepoStatDeps
+}
 
 /** The API of a cluster peer: a facade, which passes each call to the function or service that implements it. */
 export class Cluster implements ClusterApi, Startable {
@@ -92,23 +151,23 @@ export class Cluster implements ClusterApi, Startable {
   readonly gatewaySource: GatewaySource
   readonly sites: SiteApi
   readonly takedowns: TakedownApi
-  readonly #parts: Parts
+  readonly #deps: ClusterDeps
   readonly #tasks: Tasks
   #hasStarted = false
 
-  constructor(parts: Parts, tasks: Tasks) {
-    this.accounts = parts.accounts.api
+  constructor(deps: ClusterDeps, tasks: Tasks) {
+    this.accounts = deps.accounts.api
     this.gatewaySource = {
       // The options are copied, so that no caller can open the records.
       open: (root, { isLocal = false, budgetBytes, signal } = {}) =>
-        parts.blocks.open(root, { isLocal, budgetBytes, ...(signal && { signal }) }),
-      openPublished: (root, options) => parts.blocks.openPublished(root, options),
-      resolveSite: (address, options) => parts.sites.resolve(address, options),
-      denylist: (options) => parts.takedowns.denylist(options),
+        deps.blocks.open(root, { isLocal, budgetBytes, ...(signal && { signal }) }),
+      openPublished: (root, options) => deps.blocks.openPublished(root, options),
+      resolveSite: (address, options) => deps.sites.resolve(address, options),
+      denylist: (options) => deps.takedowns.denylist(options),
     }
-    this.sites = parts.sites.api
-    this.takedowns = parts.takedowns
-    this.#parts = parts
+    this.sites = deps.sites.api
+    this.takedowns = deps.takedowns
+    this.#deps = deps
     this.#tasks = tasks
   }
 
@@ -129,107 +188,107 @@ export class Cluster implements ClusterApi, Startable {
 
   /** Publishes this peer's metrics immediately. Called when another peer has no current metrics from this peer. */
   publishMetrics(): void {
-    this.#parts.monitoring.push.now()
+    this.#deps.monitoring.push.now()
   }
 
   viewOf(account: string, scopes: readonly Scope[]): AccountView {
-    return this.#parts.accounts.viewOf(account, scopes)
+    return this.#deps.accounts.viewOf(account, scopes)
   }
 
   uploadViewOf(token: AccessToken): AccountView {
-    return this.#parts.accounts.uploadViewOf(token)
+    return this.#deps.accounts.uploadViewOf(token)
   }
 
   id(options?: AbortOptions): Promise<PeerInfo> {
-    return ownInfo(this.#parts, options)
+    return ownInfo(this.#deps.peersDeps, options)
   }
 
   version(): string {
-    return this.#parts.version
+    return this.#deps.version
   }
 
   peerStatus(): PeerStatus {
-    const status = this.#parts.status.ofPeer()
+    const status = this.#deps.status.ofPeer()
     // The tracker starts first. An unpin that precedes its claim of Go's pins would leave the content in IPFS.
     return this.#hasStarted ? status : { ...status, ready: false }
   }
 
   get isDistrusted(): boolean {
-    return this.#parts.status.isDistrusted
+    return this.#deps.status.isDistrusted
   }
 
   replicaHealth(options?: AbortOptions): Promise<ReplicaHealth> {
-    return this.#parts.status.health.refresh(options)
+    return this.#deps.status.health.refresh(options)
   }
 
   peerCheck(peer: PeerId, options?: AbortOptions): Promise<PeerCheck> {
-    return this.#parts.placement.check(peer, options)
+    return this.#deps.placement.check(peer, options)
   }
 
   stateAge(): StateAge {
-    return this.#parts.status.stateAge()
+    return this.#deps.status.stateAge()
   }
 
   readBarrier(options?: AbortOptions): Promise<void> {
-    return this.#parts.pins.readBarrier(options)
+    return this.#deps.pins.readBarrier(options)
   }
 
   peers(options?: AbortOptions): AsyncIterable<PeerInfo> {
-    return allPeers(this.#parts, options)
+    return allPeers(this.#deps.peersDeps, options)
   }
 
   peerNames(): readonly NamedPeer[] {
-    return this.#parts.peerNames.list()
+    return this.#deps.peerNames.list()
   }
 
   peerAdd(peer: PeerId, options?: ChangeOptions): Promise<PeerInfo> {
-    return this.#parts.peers.add(peer, options)
+    return this.#deps.peers.add(peer, options)
   }
 
   invite(options?: InviteOptions & ChangeOptions): Promise<NewInvitation> {
-    return this.#parts.invitations.create(options)
+    return this.#deps.invitations.create(options)
   }
 
   invitations(options?: AbortOptions): Promise<InvitationList> {
-    return this.#parts.invitations.list(options)
+    return this.#deps.invitations.list(options)
   }
 
   revokeInvitation(id: string, options?: ChangeOptions): Promise<Invitation> {
-    return this.#parts.invitations.revoke(id, options)
+    return this.#deps.invitations.revoke(id, options)
   }
 
   peerRemove(peer: PeerId, options?: ChangeOptions): Promise<void> {
-    return this.#parts.placement.remove(peer, options)
+    return this.#deps.placement.remove(peer, options)
   }
 
   /** Removes a peer on behalf of another member. Unlike `peerRemove`, this is allowed in follower mode. */
   removeFor(peer: PeerId, options: ChangeOptions): Promise<void> {
-    return this.#parts.placement.removeFor(peer, options)
+    return this.#deps.placement.removeFor(peer, options)
   }
 
   /** Leaves the cluster once other peers hold this peer's pins. If the signal aborts first, the peer stays a member. */
   leave(options: AbortOptions): Promise<void> {
-    return this.#parts.placement.leave(options)
+    return this.#deps.placement.leave(options)
   }
 
   peerRemoval(peer: PeerId, options?: { isForced?: boolean } & ChangeOptions): AsyncIterable<readonly PeerRemoval[]> {
-    return this.#parts.placement.removal(peer, options)
+    return this.#deps.placement.removal(peer, options)
   }
 
   peerDrain(peer: PeerId, options?: DrainOptions & ChangeOptions): AsyncIterable<readonly PeerDrain[]> {
-    return this.#parts.placement.drain(peer, options)
+    return this.#deps.placement.drain(peer, options)
   }
 
   peerUndrain(peer: PeerId, options?: ChangeOptions): Promise<void> {
-    return this.#parts.peers.undrain(peer, options)
+    return this.#deps.peers.undrain(peer, options)
   }
 
   peerMaintenance(peer: PeerId, forMs: number, options?: ChangeOptions): Promise<void> {
-    return this.#parts.peers.setMaintenance(peer, forMs, options)
+    return this.#deps.peers.setMaintenance(peer, forMs, options)
   }
 
   adminStates(): readonly PeerAdminState[] {
-    return this.#parts.adminStates.list()
+    return this.#deps.adminStates.list()
   }
 
   /** @deprecated Use `adminStates`. */
@@ -238,51 +297,51 @@ export class Cluster implements ClusterApi, Startable {
   }
 
   rebalance(options?: { isDryRun?: boolean; perSecond?: number } & ChangeOptions): AsyncIterable<readonly Rebalance[]> {
-    return this.#parts.placement.rebalance(options)
+    return this.#deps.placement.rebalance(options)
   }
 
   rebalanceStop(): Promise<void> {
-    return this.#parts.placement.stopRebalance()
+    return this.#deps.placement.stopRebalance()
   }
 
   moves(options?: AbortOptions): Promise<Moves> {
-    return this.#parts.placement.moves.status(options)
+    return this.#deps.placement.moves.status(options)
   }
 
   movesPause(options?: ChangeOptions): Promise<void> {
-    return this.#parts.placement.moves.pause(options)
+    return this.#deps.placement.moves.pause(options)
   }
 
   movesResume(): Promise<void> {
-    return this.#parts.placement.moves.resume()
+    return this.#deps.placement.moves.resume()
   }
 
   movesLimit(bytesPerSecond: number | undefined, options?: ChangeOptions): Promise<void> {
-    return this.#parts.placement.moves.limit(bytesPerSecond, options)
+    return this.#deps.placement.moves.limit(bytesPerSecond, options)
   }
 
   pin(pin: Pin, options?: ChangeOptions): Promise<Pin> {
-    return this.#parts.pins.pin(pin, options)
+    return this.#deps.pins.pin(pin, options)
   }
 
   pinDryRun(pin: Pin, options?: AbortOptions): Promise<Pin> {
-    return this.#parts.pins.plan(pin, options)
+    return this.#deps.pins.plan(pin, options)
   }
 
   async pinPathDryRun(path: string, pinOptions: PinOptions, options?: AbortOptions): Promise<Pin> {
-    return this.#parts.pins.plan(pinOf(await this.resolve(path, options), pinOptions), { ...options, path })
+    return this.#deps.pins.plan(pinOf(await this.resolve(path, options), pinOptions), { ...options, path })
   }
 
   async pinPath(path: string, pinOptions: PinOptions, options?: ChangeOptions): Promise<Pin> {
-    return this.#parts.pins.pin(pinOf(await this.resolve(path, options), pinOptions), { ...options, path })
+    return this.#deps.pins.pin(pinOf(await this.resolve(path, options), pinOptions), { ...options, path })
   }
 
   replace(from: CidText, pin: Pin, options?: ChangeOptions): Promise<Pin> {
-    return this.#parts.pins.replace(from, pin, options)
+    return this.#deps.pins.replace(from, pin, options)
   }
 
   unpin(cid: CidText, options?: ChangeOptions): Promise<Pin> {
-    return this.#parts.pins.unpin(cid, options)
+    return this.#deps.pins.unpin(cid, options)
   }
 
   async unpinPath(path: string, options?: ChangeOptions): Promise<Pin> {
@@ -290,68 +349,68 @@ export class Cluster implements ClusterApi, Startable {
   }
 
   pins(filter: number, options?: PinListOptions): AsyncIterable<readonly SizedPin[]> {
-    return this.#parts.pins.list(filter, options)
+    return this.#deps.pins.list(filter, options)
   }
 
   changes(options?: { since?: number } & AbortOptions): AsyncIterable<readonly StateChange[]> {
-    return this.#parts.pins.changes(options)
+    return this.#deps.pins.changes(options)
   }
 
   pinGet(cid: CidText, _options?: AbortOptions): Promise<SizedPin> {
-    return this.#parts.pins.get(cid)
+    return this.#deps.pins.get(cid)
   }
 
   backup(options?: AbortOptions): AsyncIterable<string> {
-    return backupOf(this.#parts, options)
+    return backupOf(this.#deps.bulkDeps, options)
   }
 
   restore(
     backup: AsyncIterable<Uint8Array>,
     options?: RestoreOptions & ChangeOptions,
   ): AsyncIterable<readonly RestoredPin[]> {
-    return restorePins(this.#parts, backup, options, this.#parts.accounts.restore)
+    return restorePins(this.#deps.bulkDeps, backup, options, this.#deps.accounts.restore)
   }
 
   readonly bulk: Api['bulk'] = (changes, options) =>
-    applyChanges(this.#parts, changes, options, this.#parts.accounts.restore.steps)
-  readonly history: Api['history'] = (options) => this.#parts.accounts.history.entries(options)
-  readonly operations: Api['operations'] = (options) => this.#parts.accounts.history.operations(options)
+    applyChanges(this.#deps.bulkDeps, changes, options, this.#deps.accounts.restore.steps)
+  readonly history: Api['history'] = (options) => this.#deps.accounts.history.entries(options)
+  readonly operations: Api['operations'] = (options) => this.#deps.accounts.history.operations(options)
   readonly undo: Api['undo'] = (operation, options) =>
-    undoOperation(this.#parts, operation, options, this.#parts.accounts.undo)
+    undoOperation(this.#deps.bulkDeps, operation, options, this.#deps.accounts.undo)
   readonly editPins: Api['editPins'] = (selection, edit, options) =>
-    editPins(this.#parts, { selection, edit }, options, this.#parts.accounts.edit(edit))
-  readonly purge: Api['purge'] = (options) => purgeAll(this.#parts, options)
+    editPins(this.#deps.bulkDeps, { selection, edit }, options, this.#deps.accounts.edit(edit))
+  readonly purge: Api['purge'] = (options) => purgeAll(this.#deps.undoDeps, options)
 
   status(cid: CidText, options?: LocalOption): Promise<GlobalPinInfo> {
-    return this.#parts.status.ofPin(cid, options)
+    return this.#deps.status.ofPin(cid, options)
   }
 
   statusAll(
     filter: StatusFilter,
     options?: LocalOption & { withReplication?: boolean },
   ): AsyncIterable<readonly GlobalPinInfo[]> {
-    return this.#parts.status.ofAllPins(filter, options)
+    return this.#deps.status.ofAllPins(filter, options)
   }
 
   recover(cid: CidText, options?: LocalOption): Promise<GlobalPinInfo> {
-    return this.#parts.status.recover(cid, options)
+    return this.#deps.status.recover(cid, options)
   }
 
   recoverAll(options?: LocalOption): AsyncIterable<readonly GlobalPinInfo[]> {
-    return this.#parts.status.recoverAll(options)
+    return this.#deps.status.recoverAll(options)
   }
 
   explain(cid: CidText, options?: AbortOptions): Promise<PinExplanation> {
-    return this.#parts.status.explain(cid, options)
+    return this.#deps.status.explain(cid, options)
   }
 
   verify(options?: VerifyOptions & AbortOptions): AsyncIterable<readonly PinsetCheck[]> {
-    return verifyAll(this.#parts, options)
+    return verifyAll(this.#deps.verifyDeps, options)
   }
 
   /** Takes the input and options of the REST client's `add`. Nothing happens until the result is iterated. */
   add(input: AddInput, addOptions?: PartialAddOptions, options?: ChangeOptions): AsyncIterable<AddedOutput> {
-    return addInput(this.#parts, input, addOptions, options)
+    return addInput(this.#deps.addDeps, input, addOptions, options)
   }
 
   addCar(
@@ -359,11 +418,11 @@ export class Cluster implements ClusterApi, Startable {
     addOptions?: PartialAddOptions,
     options?: ChangeOptions,
   ): AsyncIterable<AddedOutput> {
-    return addInput(this.#parts, { content: car }, { ...addOptions, format: 'car' }, options)
+    return addInput(this.#deps.addDeps, { content: car }, { ...addOptions, format: 'car' }, options)
   }
 
   missingBlocks(blocks: readonly BlockRef[], options?: AbortOptions): Promise<readonly CidText[]> {
-    return this.#parts.sender.missingBlocks(blocks, options)
+    return this.#deps.sender.missingBlocks(blocks, options)
   }
 
   addBlocks(
@@ -371,94 +430,94 @@ export class Cluster implements ClusterApi, Startable {
     addOptions: AddOptions,
     options?: ChangeOptions,
   ): AsyncIterable<AddedOutput> {
-    return addBlocks(this.#parts, parts, addOptions, options)
+    return addBlocks(this.#deps.addDeps, parts, addOptions, options)
   }
 
   repoGc(options?: { isForced?: boolean } & LocalOption): Promise<readonly RepoGc[]> {
-    return collectGarbage(this.#parts, options)
+    return collectGarbage(this.#deps.gcDeps, options)
   }
 
   repoGcWithProgress(options?: AbortOptions): AsyncIterable<readonly GcProgress[]> {
-    return collectWithProgress(this.#parts, options)
+    return collectWithProgress(this.#deps.gcDeps, options)
   }
 
   repoStat(options?: AbortOptions): Promise<RepoStat> {
-    return totalRepoStat(this.#parts, options)
+    return totalRepoStat(this.#deps.repoStatDeps, options)
   }
 
   resolve(path: string, options?: AbortOptions): Promise<CidText> {
-    return this.#parts.ipfs.resolve(path, options)
+    return this.#deps.ipfs.resolve(path, options)
   }
 
   fileAt(path: string, options?: AbortOptions): Promise<ContentFile> {
-    return fileAt(this.#parts, path, options)
+    return fileAt(this.#deps.filesDeps, path, options)
   }
 
   dagAt(path: string, options?: AbortOptions): Promise<ContentDag> {
-    return dagAt(this.#parts, path, options)
+    return dagAt(this.#deps.filesDeps, path, options)
   }
 
   entriesAt(path: string, options?: AbortOptions): AsyncIterable<readonly ContentEntry[]> {
-    return entriesAt(this.#parts, path, options)
+    return entriesAt(this.#deps.filesDeps, path, options)
   }
 
   gateway(): GatewayInfo {
-    return this.#parts.peers.gateway()
+    return this.#deps.peers.gateway()
   }
 
   connectGraph(options?: AbortOptions): Promise<ConnectGraph> {
-    return connectGraph(this.#parts, options)
+    return connectGraph(this.#deps.peersDeps, options)
   }
 
   overview(options?: AbortOptions): Promise<ClusterOverview> {
-    return this.#parts.status.overview(options)
+    return this.#deps.status.overview(options)
   }
 
   /** The health conditions of the cluster and of this peer. Unlike `overview`, it is cheap enough for every peer to poll. */
   conditions(options?: AbortOptions): Promise<Evaluation> {
-    return this.#parts.status.conditions(options)
+    return this.#deps.status.conditions(options)
   }
 
   /** The peers whose ping has expired. Unlike `overview`, this calls none of them. */
   unreachablePeers(): readonly PeerId[] {
-    return this.#parts.status.unreachablePeers()
+    return this.#deps.status.unreachablePeers()
   }
 
   /** Counts this peer's pending IPFS operations. */
   work(): Promise<PeerWork> {
-    return this.#parts.status.work()
+    return this.#deps.status.work()
   }
 
   /** This peer's reply to another peer's overview request. */
   overviewHere(options?: AbortOptions): Promise<PeerOverview> {
-    return this.#parts.status.overviewHere(options)
+    return this.#deps.status.overviewHere(options)
   }
 
   peerLog(peer: PeerId, options?: AbortOptions): Promise<readonly string[]> {
-    return this.#parts.peers.log(peer, options)
+    return this.#deps.peers.log(peer, options)
   }
 
   peerConfig(peer: PeerId, options?: AbortOptions): Promise<readonly ConfigValue[]> {
-    return this.#parts.peers.config(peer, options)
+    return this.#deps.peers.config(peer, options)
   }
 
   metricHistory(name: string): readonly MetricHistory[] {
-    return this.#parts.monitoring.history(name)
+    return this.#deps.monitoring.history(name)
   }
 
   alerts(): readonly Alert[] {
-    return this.#parts.status.alerts()
+    return this.#deps.status.alerts()
   }
 
   bandwidth(): ReadonlyMap<string, Bandwidth> {
-    return this.#parts.host.bandwidth()
+    return this.#deps.host.bandwidth()
   }
 
   metrics(name: string): readonly Metric[] {
-    return this.#parts.monitoring.latest(name)
+    return this.#deps.monitoring.latest(name)
   }
 
   metricNames(): readonly string[] {
-    return this.#parts.monitoring.names()
+    return this.#deps.monitoring.names()
   }
 }

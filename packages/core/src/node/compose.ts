@@ -5,10 +5,12 @@ import {
   type RaftConsensus,
   type RaftSession,
 } from '@cluster/consensus-raft'
+import type { SessionHooks } from '@cluster/interface'
 import type { Configuration, RaftNode } from '@cluster/raft'
 import { ipfsPortOf } from '../common/ipfs/index.ts'
 import { completeRemotePeers } from '../common/rpc/supplied.ts'
 import { type AssembledPeer, assemblePeer } from './assemble.ts'
+import { credentialPolicyOf } from './credentials.ts'
 import type { PeerAdapters, PeerSettings } from './peer-adapters.ts'
 
 export type { PeerAdapters, PeerSettings }
@@ -47,9 +49,14 @@ export async function composePeer(
     pubsubOf: () => supplied.pubsub,
   }
   const { peerWatchIntervalMs } = settings.cluster
-  const assembled = await assemblePeer(adapters, settings, (hooks) =>
-    openRaftSession(adapters, { ...settings, peerWatchIntervalMs }, hooks, bootstrap),
-  )
+  const credentials = credentialPolicyOf(supplied, {
+    self: supplied.self,
+    remote: adapters.remote,
+    clock: supplied.clock,
+  })
+  const open = (hooks: SessionHooks) =>
+    openRaftSession(adapters, { ...settings, peerWatchIntervalMs }, hooks, bootstrap)
+  const assembled = await assemblePeer(adapters, settings, open, credentials)
   const { session, internals: _, ...peer } = assembled.peer
   return { ...peer, ...raftComponentsOf(session) }
 }

@@ -28,7 +28,7 @@ export async function createPeer(
 }
 
 function raftProvider(options: PeerOptions, context: ConsensusContext): RaftProvider {
-  const { self, network, settings, logger } = context
+  const { self, network, remote, handshake, settings, clock, random, logger } = context
   const { founders, initPeerset = founders, bootstrap = [], bootstrapTimeoutMs = 0, folder } = options
   const { raftFolder = folder === undefined ? new MemoryFolder() : join(folder, 'raft') } = options
   // The log check is an RPC, which a transport that only carries raft's messages cannot make.
@@ -44,10 +44,26 @@ function raftProvider(options: PeerOptions, context: ConsensusContext): RaftProv
   )
   if (skipsLogCheck && listed !== undefined && listed.length > 1)
     logger.warn('with `raftTransport`, the loss of one disk can lose pins: use `libp2p` or `network` instead')
+  const { admits, clusterId, isConnected, raftStorage, stateStores } = options
   return new RaftProvider({
-    raftTransport: network.raftTransport,
-    ...options,
-    ...context,
+    self,
+    network,
+    remote,
+    handshake,
+    clock,
+    random,
+    logger,
+    raftTransport: options.raftTransport ?? network.raftTransport,
+    namedPeers: options.namedPeers,
+    tracing: options.tracing,
+    onCommit: options.onCommit,
+    // The provider has a default for each of these, which an undefined value would replace.
+    ...(admits && { admits }),
+    ...(clusterId && { clusterId }),
+    ...(isConnected && { isConnected }),
+    ...(raftStorage && { raftStorage }),
+    ...(stateStores && { stateStores }),
+    ...('quarantine' in options && { quarantine: options.quarantine }),
     settings: { ...settings, peerWatchIntervalMs: settings.cluster.peerWatchIntervalMs },
     folder: typeof raftFolder === 'string' ? new RaftFolder(raftFolder) : raftFolder,
     initPeerset: initPeerset ?? [],

@@ -5,7 +5,7 @@ import type { ReadGate } from './read-gate.ts'
  * Wraps the tracker for requests from users and other peers. A pin's status is derived from the pinset. So, like a read
  * of the pinset, a status request waits at the `ReadGate` until this peer has caught up.
  */
-export const gatedTracker = (tracker: ControlledTracker, gate: ReadGate): ControlledTracker => ({
+export const trackerBehind = (gate: ReadGate, tracker: ControlledTracker): ControlledTracker => ({
   async status(cid, options) {
     await gate.pass(options)
     return tracker.status(cid, options)

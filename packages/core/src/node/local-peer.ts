@@ -1,23 +1,88 @@
-import { type AbortOptions, assertNotDiverged, ClusterError, isClusterError } from '@cluster/interface'
+import {
+  type AbortOptions,
+  assertNotDiverged,
+  type Clock,
+  ClusterError,
+  type ConsensusSession,
+  isClusterError,
+  type PeerId,
+  type StateReader,
+} from '@cluster/interface'
+import type { Capacity } from '../capacity/capacity.ts'
+import type { ConsensusPolicy } from '../common/consensus-policy.ts'
+import type { IpfsPort } from '../common/ipfs/index.ts'
 import { HOLDINGS } from '../common/rpc/holdings.ts'
 import type { LocalPeer } from '../common/rpc/remote-peers.ts'
-import { allPeers, ownInfo, ownLinks } from '../membership/peers/index.ts'
+import type { MonitorService } from '../membership/monitor/index.ts'
+import type { PeersDeps } from '../membership/peers/deps.ts'
+import {
+  allPeers,
+  type HostInfo,
+  type InvitationService,
+  ownInfo,
+  ownLinks,
+  type PeerService,
+  type SwarmLinks,
+} from '../membership/peers/index.ts'
 import { encodeHoldings } from '../membership/peers/sources.ts'
+import type { Placement } from '../replication/placement/index.ts'
 import { sealBatch } from '../replication/placement/unshared-writes.ts'
+import type { ReplicaObserver } from '../replication/replicas/observer.ts'
 import { hasContentToHandOver } from '../replication/retention/index.ts'
+import type { AccountService, CredentialPolicy } from '../services/accounts/index.ts'
+import type { GcDeps } from '../services/content/gc.ts'
 import { collectLocalGarbage, verifyHere } from '../services/content/index.ts'
+import type { VerifyDeps } from '../services/content/verify.ts'
+import type { BlockSource } from '../services/gateway/source.ts'
+import type { StatusService } from '../services/status/index.ts'
 import { firstOrphans } from '../storage/adoption/first-orphans.ts'
+import type { Orphans } from '../storage/adoption/store.ts'
+import type { BlockStore, ReplicaChecker } from '../storage/blocks/index.ts'
 import { hasContent } from '../storage/history/content-check.ts'
+import type { UndoDeps } from '../storage/history/deps.ts'
 import { purgeHere } from '../storage/history/purge.ts'
 import { historyPage } from '../storage/history/sync.ts'
-import type { Parts } from './wiring/services.ts'
+import type { ControlledTracker } from '../storage/tracker/controlled-tracker.ts'
+import type { PinNeeds } from '../storage/tracker/deps.ts'
+
+export interface LocalPeerDeps {
+  readonly state: Pick<StateReader, 'get'>
+  readonly ipfs: Pick<IpfsPort, 'blockGet' | 'pinLsCid' | 'repoStat' | 'swarmPeers'>
+  readonly tracker: ControlledTracker
+  readonly store: BlockStore
+  readonly orphans: Orphans | undefined
+  readonly self: PeerId
+  readonly version: string
+  readonly policy: ConsensusPolicy
+  readonly consensus: ConsensusSession
+  readonly credentials: CredentialPolicy
+  readonly needs: PinNeeds
+  readonly host: Pick<HostInfo, 'webhooks'>
+  readonly capacity: Capacity
+  readonly links: SwarmLinks
+  readonly invitations: InvitationService
+  readonly checker: ReplicaChecker
+  readonly replicas: ReplicaObserver
+  readonly peers: PeerService
+  readonly monitoring: MonitorService
+  readonly placement: Placement
+  readonly status: StatusService
+  readonly blocks: BlockSource
+  readonly accounts: AccountService
+  readonly peersDeps: PeersDeps
+  readonly undoDeps: UndoDeps
+  readonly gcDeps: GcDeps
+  readonly verifyDeps: VerifyDeps
+  readonly clock: Clock
+}
 
 /** Implements the RPC methods that other peers call on this one. */
-export const localPeerOf = (deps: Parts): LocalPeer => {
+export const localPeerOf = (deps: LocalPeerDeps): LocalPeer => {
   const { self, tracker, ipfs, store, consensus, peers, monitoring, placement, status } = deps
+  const { policy, checker, needs, clock, peersDeps, undoDeps, gcDeps, verifyDeps } = deps
   const collect = (options: { isForced?: boolean } & AbortOptions) =>
-    deps.policy.allowsRemoteGc
-      ? collectLocalGarbage(deps, options)
+    policy.allowsRemoteGc
+      ? collectLocalGarbage(gcDeps, options)
       : Promise.reject(new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Cluster.RepoGCLocal' }))
   /** Without raft, any peer can make the calls for accounts. With raft, so can another cluster that has the same secret. */
   const policyFor = (from: string) => {
@@ -31,11 +96,11 @@ export const localPeerOf = (deps: Parts): LocalPeer => {
     id(options) {
       // The caller may be about to reject a pin because it lacks this peer's metrics.
       monitoring.onRequest()
-      return ownInfo(deps, options)
+      return ownInfo(peersDeps, options)
     },
-    info: (options) => ownInfo(deps, options),
-    peers: (options) => allPeers(deps, options),
-    links: (silent, options) => ownLinks(deps, silent, options),
+    info: (options) => ownInfo(peersDeps, options),
+    peers: (options) => allPeers(peersDeps, options),
+    links: (silent, options) => ownLinks(peersDeps, silent, options),
     peerAdd: (added, { from, ...options }) => peers.addFor(from, added, options),
     peerRemove: (removed, { from, ...options }) =>
       placement.removeFor(removed, { ...options, by: { user: undefined, address: from } }),
@@ -64,14 +129,14 @@ export const localPeerOf = (deps: Parts): LocalPeer => {
         return await ipfs.blockGet(cid, { ...options, isOffline: true })
       } catch (err) {
         if (!isClusterError(err, 'CONTENT_NOT_HERE')) throw err
-        deps.checker.reportBadBlock({ cid })
+        checker.reportBadBlock({ cid })
         return new Uint8Array()
       }
     },
     blockOwners: (cid, options) => deps.blocks.ownersOf(cid, options),
     async storesWhole(cid, options) {
       const pin = await deps.state.get(cid)
-      return pin !== undefined && hasContentToHandOver(deps, pin, options)
+      return pin !== undefined && hasContentToHandOver({ ipfs, checker, needs }, pin, options)
     },
     async holdings(cids, options) {
       const holdings = await encodeHoldings((cid) => tracker.holding(cid, options), cids)
@@ -80,8 +145,8 @@ export const localPeerOf = (deps: Parts): LocalPeer => {
       return holdings
     },
     orphans: (options) => firstOrphans(deps.orphans, options),
-    verifyLocal: (wanted, options) => verifyHere(deps, wanted, options),
-    hasContent: (wanted, options) => hasContent(deps, wanted, options),
+    verifyLocal: (wanted, options) => verifyHere(verifyDeps, wanted, options),
+    hasContent: (wanted, options) => hasContent(undoDeps, wanted, options),
     readReplica: (request, options) => deps.replicas.readHere(request, options),
     repoGcLocal: collect,
     repoGcForced: (options) => collect({ ...options, isForced: true }),
@@ -99,9 +164,9 @@ export const localPeerOf = (deps: Parts): LocalPeer => {
     storeBatch: (messages, options) => store.storeBatch(messages, options),
     completeDags: (request, options) => store.completeDags(request, options),
     endUpload: (request, options) => store.endUpload(request, options),
-    history: (request, options) => historyPage(deps, request, options),
-    purge: (operation, options) => purgeHere(deps, operation, options),
-    sealBatch: (options) => sealBatch(deps, options),
+    history: (request, options) => historyPage(undoDeps, request, options),
+    purge: (operation, options) => purgeHere(undoDeps, operation, options),
+    sealBatch: (options) => sealBatch({ policy, clock }, options),
     ...consensus.service,
   }
 }

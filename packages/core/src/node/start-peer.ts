@@ -8,9 +8,9 @@ import { ipfsPortOf } from '../common/ipfs/index.ts'
 import { peerHandlers } from '../common/rpc/rpc-handlers.ts'
 import { createRemotePeers } from '../common/rpc/rpc-remote-peers.ts'
 import { completeRemotePeers } from '../common/rpc/supplied.ts'
-import { CredentialPolicy } from '../services/accounts/index.ts'
 import { checkRepository, recordRepository } from '../storage/adoption/repository.ts'
 import { type AssembledPeer, assemblePeer } from './assemble.ts'
+import { credentialPolicyOf } from './credentials.ts'
 import { defaultSettings } from './default-settings.ts'
 import { DirectPubSub, type Subscribers } from './direct-pubsub.ts'
 import { gossipOf } from './gossip.ts'
@@ -119,12 +119,12 @@ async function contextOf(options: PeerOptions, platform: Platform, stops: Stops)
 
 async function networkOf(
   { libp2p, folder, initPeerset = [] }: PeerOptions,
-  platform: Platform,
+  { clock, random, logger }: Platform,
 ): Promise<ClusterNetwork> {
-  if (libp2p === undefined) return standaloneNetwork(platform.clock)
+  if (libp2p === undefined) return standaloneNetwork(clock)
   const peerstore = folder === undefined ? undefined : join(folder, 'peerstore')
   const addresses = initPeerset.filter((entry) => entry.startsWith('/'))
-  return libp2pNetwork({ ...platform, libp2p, peerstore, addresses })
+  return libp2pNetwork({ libp2p, peerstore, addresses, clock, random, logger })
 }
 
 /** Starts listening, lets the provider decide how the peer enters its cluster, and opens the pinset. */
@@ -151,7 +151,7 @@ async function open<Session extends ConsensusSession>(
   }
   const isConnected = (peer: string) => network.connections.isConnected(peer)
   const subscribers: Subscribers = new Map()
-  const credentials = new CredentialPolicy({ ...options, self, remote, clock, folder })
+  const credentials = credentialPolicyOf(options, { self, remote, folder, clock })
   const server = network.serve({
     handlers: peerHandlers(() => served().local, {
       handshake: provider.handshake?.bind(provider),
@@ -208,7 +208,7 @@ async function open<Session extends ConsensusSession>(
   }
   const { peer: opened, policy } = await assemblePeer(ports, settings, (hooks) => provider.open(hooks), credentials)
   stops.add(() => opened.stop())
-  await recordRepository(ports, folder, repository)
+  await recordRepository({ ipfs, ledger: ports.ledger, logger }, folder, repository)
   if (disk) stops.add(() => disk.stop())
   await disk?.start()
   signal.throwIfAborted()

@@ -1,21 +1,54 @@
-import type { Startable } from '@cluster/interface'
+import type { Clock, Logger, PeerId, PeerSet, Startable } from '@cluster/interface'
 import { Loop } from '@cluster/runtime'
-import { type IntervalKey, LIVE_SETTINGS, type LiveSettings } from '../common/settings/cluster.ts'
+import type { Capacity } from '../capacity/capacity.ts'
+import { type ClusterSettings, type IntervalKey, LIVE_SETTINGS, type LiveSettings } from '../common/settings/cluster.ts'
+import type { MonitorService } from '../membership/monitor/index.ts'
+import type { PubSubMonitor } from '../membership/monitor/monitor.ts'
 import { decodePing } from '../membership/peers/identity.ts'
-import type { Parts } from './wiring/services.ts'
+import type { AdminStates, Connectivity } from '../membership/peers/index.ts'
+import type { Placement } from '../replication/placement/index.ts'
+import type { ReplicaObserver } from '../replication/replicas/observer.ts'
+import type { AccountService } from '../services/accounts/index.ts'
+import type { PinService } from '../services/pins/index.ts'
+import type { StatusService } from '../services/status/index.ts'
+import type { ControlledTracker } from '../storage/tracker/controlled-tracker.ts'
+
+export interface TasksDeps {
+  readonly tracker: Pick<ControlledTracker, 'recoverAll'>
+  readonly self: PeerId
+  readonly settings: ClusterSettings
+  readonly peerSet: Pick<PeerSet, 'isTrusted'>
+  readonly capacity: Capacity
+  readonly adminStates: AdminStates
+  readonly monitor: Pick<PubSubMonitor, 'onMetric'>
+  readonly peerNames: Startable
+  readonly checker: Startable
+  readonly remoteReplicas: Startable
+  readonly replicas: ReplicaObserver
+  readonly connectivity: Connectivity
+  readonly monitoring: MonitorService
+  readonly historyMaintenance: Startable
+  readonly placement: Placement
+  readonly status: StatusService
+  readonly pins: PinService
+  readonly accounts: AccountService
+  readonly reclaimer: Startable
+  readonly clock: Clock
+  readonly logger: Logger
+}
 
 /** The background work of a peer, and the events by which one task wakes another. */
 export class Tasks implements Startable {
-  readonly #deps: Parts
-  readonly #push: Parts['monitoring']['push']
-  readonly #health: Parts['status']['health']
-  readonly #reconciler: Parts['placement']['reconciler']
+  readonly #deps: TasksDeps
+  readonly #push: MonitorService['push']
+  readonly #health: StatusService['health']
+  readonly #reconciler: Placement['reconciler']
   readonly #all: readonly Startable[]
   /** The tasks whose interval may change. */
   readonly #timed: readonly { readonly key: IntervalKey; readonly task: Loop }[]
   #isRunning = false
 
-  constructor(deps: Parts) {
+  constructor(deps: TasksDeps) {
     const { settings, clock, logger, tracker, replicas, monitoring, status, placement, pins, accounts } = deps
     this.#deps = deps
     this.#push = monitoring.push

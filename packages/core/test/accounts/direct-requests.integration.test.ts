@@ -117,7 +117,7 @@ describe("a direct request for the CID of another account's recursive request", 
   it('keeps its only copy from garbage collection, even on a full peer', async () => {
     const { other } = await withoutRoot()
     other.ipfs.blocks.set(cid, Uint8Array.of(1))
-    await collectUnattended(other.running.internals, {})
+    await collectUnattended(other.running.internals.gcDeps, {})
     expect(other.ipfs.kept).toEqual([cid])
   })
 })

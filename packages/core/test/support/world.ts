@@ -15,7 +15,7 @@ import type { Cluster } from '../../src/node/cluster.ts'
 import { createPeer } from '../../src/node/create-peer.ts'
 import type { PeerOptions } from '../../src/node/peer-options.ts'
 import { rpcHandlers } from '../../src/node/raft-rpc.ts'
-import type { Parts } from '../../src/node/wiring/services.ts'
+import type { Parts } from '../../src/node/wiring/wire.ts'
 import { MemoryLedger } from '../../src/storage/tracker/memory-ledger.ts'
 import type { StatePinTracker } from '../../src/storage/tracker/pin-tracker.ts'
 import { FakeIpfs } from './fake-ipfs.ts'
@@ -68,10 +68,20 @@ export const jsonMetrics: MetricCodec = {
   },
 }
 
+/** A peer's parts, also under the names by which the use cases know them. */
+const depsOf = (parts: Parts) => ({
+  ...parts,
+  state: parts.gatedPinset,
+  ipfs: parts.watchedIpfs,
+  tracker: parts.gatedTracker,
+  store: parts.blockStore,
+  orphans: parts.adoption,
+})
+
 export interface Peer {
   id: PeerId
   cluster: Cluster
-  deps: Parts
+  deps: ReturnType<typeof depsOf>
   stop(): Promise<void>
   state: MemoryState
   ipfs: FakeIpfs
@@ -223,7 +233,7 @@ export class World extends MemoryConsensus {
     }
     const consensus = () => this.provider(id, options)
     const peer = await createPeer({ ...ports, settings, consensus, waitUntilReady: false, keepAlive: false })
-    const deps = peer.internals
+    const deps = depsOf(peer.internals)
     const { ungatedTracker: tracker, monitor } = deps
     this.peers.set(id, {
       ...peer,

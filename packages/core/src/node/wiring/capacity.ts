@@ -1,26 +1,46 @@
 import { Capacity } from '../../capacity/capacity.ts'
+import type { GuardedIpfs } from '../../common/ipfs/index.ts'
 import { defaultHistorySettings } from '../../common/settings/history.ts'
 import { Trash } from '../../replication/retention/index.ts'
 import { memoryHistoryStores } from '../../storage/history/stores.ts'
 import { Operations } from '../../storage/tracker/operations.ts'
 import type { PeerPorts, PeerSettings } from '../peer-adapters.ts'
-import type { WithCommon } from './common.ts'
+import type { CommonParts } from './common.ts'
 
-/** Adds the space of the IPFS node, and the pending operations and the trash, on which its measurements depend. */
-export async function wireCapacity(ports: PeerPorts, config: PeerSettings, earlier: WithCommon) {
-  const { pinset, policy, remote, history, metricStore, members, traced } = earlier
+export interface CapacityInputs {
+  readonly ports: Pick<PeerPorts, 'logger' | 'trash' | 'sizes' | 'stateDisk' | 'freeBytes'>
+  readonly config: Pick<PeerSettings, 'cluster' | 'tracker' | 'disk'>
+  readonly common: CommonParts
+}
+
+export interface CapacityParts {
+  readonly operations: Operations
+  /** Undefined unless this peer frees space by itself. */
+  readonly trash: Trash | undefined
+  readonly capacity: Capacity
+  /** IPFS whose pins stop at the reserve and are traced, and whose failed writes are noticed. */
+  readonly guardedIpfs: GuardedIpfs
+}
+
+/** The space of the IPFS node, and the pending operations and the trash, on which its measurements depend. */
+export async function wireCapacity(inputs: CapacityInputs): Promise<CapacityParts> {
+  const { ports, config } = inputs
+  const { self, clock, random, remote, history, metricStore } = inputs.common
+  const { traced, members, pinset, policy, needs, rawIpfs } = inputs.common
   const operations = new Operations({
-    ...earlier,
+    self,
+    needs,
     grace: history,
     config: config.tracker,
+    clock,
     logger: ports.logger.child('pintracker'),
   })
-  const trash = await openTrash(ports, config)
+  const trash = await openTrash(inputs)
   const capacity = new Capacity({
-    ...earlier,
+    self,
     trash,
     state: pinset,
-    ipfs: ports.ipfs,
+    ipfs: rawIpfs,
     sizes: ports.sizes,
     stateDisk: ports.stateDisk,
     freeBytes: ports.freeBytes,
@@ -33,25 +53,23 @@ export async function wireCapacity(ports: PeerPorts, config: PeerSettings, earli
     isBusy: (cid) => operations.has(cid),
     metrics: (name) => metricStore.latest(name, members()),
     isLive: (peer) => metricStore.isValid('ping', peer) && members().includes(peer),
+    random,
+    clock,
     logger: ports.logger.child('diskinfo'),
   })
   operations.on('done', (cid) => capacity.sizes.completed(cid))
-  // Later parts get the connector that checks for room, unless they are given `ports.ipfs`.
-  const guardedIpfs = traced?.ipfs(capacity.ipfs) ?? capacity.ipfs
-  return { ...earlier, operations, trash, capacity, ipfs: guardedIpfs }
+  return { operations, trash, capacity, guardedIpfs: traced?.ipfs(capacity.ipfs) ?? capacity.ipfs }
 }
 
-export type WithCapacity = Awaited<ReturnType<typeof wireCapacity>>
-
-/** Returns undefined unless this peer frees space by itself. */
-async function openTrash({ ipfs, trash, clock, logger }: PeerPorts, { cluster }: PeerSettings) {
-  if (!cluster.autoGc || !ipfs.canAutoCollect()) return void (await trash?.destroy())
-  const { gracePeriodMs } = cluster.history ?? defaultHistorySettings
+async function openTrash({ ports, config, common }: CapacityInputs): Promise<Trash | undefined> {
+  const { rawIpfs, clock } = common
+  if (!config.cluster.autoGc || !rawIpfs.canAutoCollect()) return void (await ports.trash?.destroy())
+  const { gracePeriodMs } = config.cluster.history ?? defaultHistorySettings
   return Trash.open({
-    store: trash ?? memoryHistoryStores(),
+    store: ports.trash ?? memoryHistoryStores(),
     gracePeriodMs,
-    ipfs,
+    ipfs: rawIpfs,
     clock,
-    logger: logger.child('diskinfo'),
+    logger: ports.logger.child('diskinfo'),
   })
 }

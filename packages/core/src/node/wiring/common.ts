@@ -1,12 +1,15 @@
-import type { AbortOptions, ConsensusSession } from '@cluster/interface'
+import type { AbortOptions, ConsensusSession, Logger, PeerId, PeerSet, PinsetView } from '@cluster/interface'
 import { ChangeFeed } from '@cluster/pinset'
-import { policyOf } from '../../common/consensus-policy.ts'
+import { type ConsensusPolicy, policyOf } from '../../common/consensus-policy.ts'
+import type { IpfsPort } from '../../common/ipfs/index.ts'
 import { FailureLog } from '../../common/rpc/failure-log.ts'
+import type { ClusterSettings } from '../../common/settings/cluster.ts'
 import type { MetricStore } from '../../membership/monitor/metric-store.ts'
 import type { AdminRecords } from '../../membership/peers/index.ts'
 import { type CredentialPolicy, pinNeedsOf } from '../../services/accounts/index.ts'
 import { SteadyClock } from '../../services/pins/expiry/steady-clock.ts'
 import type { History } from '../../storage/history/history.ts'
+import type { PinNeeds } from '../../storage/tracker/deps.ts'
 import type { TracedPins } from '../../storage/tracker/traced-pins.ts'
 import { GatedState } from '../gated-state.ts'
 import type { PeerPorts, PeerSettings } from '../peer-adapters.ts'
@@ -27,8 +30,41 @@ export interface Opened {
   readonly isRestart: boolean
 }
 
+export interface CommonInputs {
+  readonly ports: Shared & Pick<PeerPorts, 'ipfs' | 'logger' | 'trustedTime'>
+  readonly config: Pick<PeerSettings, 'cluster'>
+  readonly opened: Opened
+}
+
+type Shared = Pick<PeerPorts, 'self' | 'version' | 'clock' | 'random' | 'remote' | 'addresses' | 'host' | 'isConnected'>
+
+export interface CommonParts extends Opened, Shared {
+  /** Changes when the peer is configured. */
+  readonly settings: ClusterSettings
+  /** Logs as `cluster`. */
+  readonly logger: Logger
+  readonly policy: ConsensusPolicy
+  readonly peerSet: PeerSet
+  readonly members: () => readonly PeerId[]
+  readonly others: () => readonly PeerId[]
+  readonly divergence: ConsensusSession['divergence']
+  readonly gate: ReadGate
+  /** The pinset as this peer has applied it, which may be outdated after a start. */
+  readonly pinset: ConsensusSession['pinset']
+  /** The pinset as users and other peers read it: it waits until this peer has caught up. */
+  readonly gatedPinset: GatedState
+  /** Opens a point-in-time view of the pinset, and waits like `gatedPinset`. */
+  readonly view: (options: AbortOptions) => Promise<PinsetView>
+  readonly changes: ChangeFeed
+  readonly needs: PinNeeds
+  readonly failureLog: FailureLog
+  readonly steadyClock: SteadyClock
+  /** IPFS without the checks of `guardedIpfs` and `watchedIpfs`. */
+  readonly rawIpfs: IpfsPort
+}
+
 /** The ports that all groups share, the consensus policy, and the pinset. */
-export function wireCommon(ports: PeerPorts, config: PeerSettings, opened: Opened) {
+export function wireCommon({ ports, config, opened }: CommonInputs): CommonParts {
   const { self, version, clock, random, remote, addresses, host, isConnected } = ports
   const { consensus } = opened
   const { pinset, peers: peerSet } = consensus
@@ -57,8 +93,7 @@ export function wireCommon(ports: PeerPorts, config: PeerSettings, opened: Opene
     divergence,
     gate,
     pinset,
-    /** The pinset as users and other peers read it: unlike `pinset`, it waits until this peer has caught up. */
-    state: new GatedState(pinset, gate),
+    gatedPinset: new GatedState(pinset, gate),
     view: (options: AbortOptions) => gate.pass(options).then(() => pinset.view()),
     changes: new ChangeFeed({ state: pinset, catchUp }),
     others: () => members().filter((peer) => peer !== self),
@@ -66,7 +101,6 @@ export function wireCommon(ports: PeerPorts, config: PeerSettings, opened: Opene
     needs: pinNeedsOf(consensus),
     failureLog: new FailureLog(logger),
     steadyClock: new SteadyClock(clock, logger, ports.trustedTime),
+    rawIpfs: ports.ipfs,
   }
 }
-
-export type WithCommon = ReturnType<typeof wireCommon>

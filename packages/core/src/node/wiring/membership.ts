@@ -1,3 +1,4 @@
+import type { Informer } from '@cluster/interface'
 import { informersOf, ttlsOf } from '../../membership/monitor/informer/informers.ts'
 import { PubSubMonitor } from '../../membership/monitor/monitor.ts'
 import { AdminStates, InvitationService, OwnIdentity, pingLifetimeMs } from '../../membership/peers/index.ts'
@@ -6,49 +7,122 @@ import { SwarmLinks } from '../../membership/peers/swarms.ts'
 import { TrustedNodes } from '../../membership/peers/trusted-nodes.ts'
 import { mayLearnOfAccounts } from '../../services/accounts/index.ts'
 import type { PeerPorts, PeerSettings } from '../peer-adapters.ts'
-import type { WithCapacity } from './capacity.ts'
+import type { CapacityParts } from './capacity.ts'
+import type { CommonParts } from './common.ts'
 
-/** Adds what this peer knows of the others, and what it measures for them. */
-export function wireMembership(ports: PeerPorts, config: PeerSettings, earlier: WithCapacity) {
-  const { settings, consensus, credentials, adminRecords, peerSet, capacity, operations } = earlier
+export interface MembershipInputs {
+  readonly ports: Pick<
+    PeerPorts,
+    'logger' | 'adminStates' | 'upkeep' | 'peerNames' | 'freeBytes' | 'pubsubOf' | 'metricCodec' | 'connections'
+  >
+  readonly config: Pick<
+    PeerSettings,
+    'disk' | 'tags' | 'pinQueue' | 'monitorCheckIntervalMs' | 'connectSwarmsIntervalMs'
+  >
+  readonly common: CommonParts
+  readonly capacity: CapacityParts
+}
+
+interface MonitorParts {
+  readonly informers: readonly Informer[]
+  readonly monitor: PubSubMonitor
+}
+
+export interface MembershipParts extends MonitorParts {
+  readonly adminStates: AdminStates
+  readonly identity: OwnIdentity
+  readonly peerNames: PeerNames
+  readonly links: SwarmLinks
+  readonly trustedNodes: TrustedNodes
+  readonly invitations: InvitationService
+}
+
+/** What this peer knows of the others, and what it measures for them. */
+export function wireMembership(inputs: MembershipInputs): MembershipParts {
+  const { ports, config } = inputs
+  const { self, clock, remote, addresses, host, isConnected, settings, logger } = inputs.common
+  const { consensus, adminRecords, credentials, peerSet, members, policy, rawIpfs } = inputs.common
+  const { operations, guardedIpfs } = inputs.capacity
   const adminStates = new AdminStates({
-    ...earlier,
     records: adminRecords,
     store: ports.upkeep ?? ports.adminStates,
     isProvisional: () => mayLearnOfAccounts(consensus, credentials),
+    members,
+    policy,
+    clock,
+    logger,
   })
-  const identity = new OwnIdentity(settings.peername, earlier.ipfs, earlier.clock, earlier.logger)
+  const identity = new OwnIdentity(settings.peername, guardedIpfs, clock, logger)
+  const { informers, monitor } = wireMonitor(inputs, adminStates)
+  const peerNames = new PeerNames({
+    self,
+    ownName: settings.peername,
+    store: ports.peerNames,
+    peerSet,
+    policy,
+    adminStates,
+    monitor,
+    clock,
+    logger,
+  })
+  const links = new SwarmLinks({
+    self,
+    ipfs: guardedIpfs,
+    monitor,
+    members,
+    addresses,
+    isTrusted: (peer) => peerSet.isTrusted(peer),
+    intervalMs: config.connectSwarmsIntervalMs,
+    hasStalledPins: () => operations.hasStalledPins,
+    clock,
+    logger: ports.logger.child('ipfshttp'),
+  })
+  const trustedNodes = new TrustedNodes({
+    self,
+    ipfs: rawIpfs,
+    peerSet,
+    policy,
+    monitor,
+    peerNames,
+    remote,
+    connections: ports.connections,
+    isConnected,
+    clock,
+    logger,
+  })
+  const invitations = new InvitationService({ self, policy, host, peerSet, remote, consensus, clock })
+  return { adminStates, identity, informers, monitor, peerNames, links, trustedNodes, invitations }
+}
+
+function wireMonitor(inputs: MembershipInputs, adminStates: AdminStates): MonitorParts {
+  const { ports, config } = inputs
+  const { self, clock, isConnected, settings, metricStore } = inputs.common
+  const { adminRecords, members, others, policy, rawIpfs } = inputs.common
+  const { operations, capacity } = inputs.capacity
   const informers = informersOf(config, {
-    ...earlier,
-    ipfs: ports.ipfs,
+    self,
+    ipfs: rawIpfs,
     freeBytes: ports.freeBytes,
     tracker: { pinQueueSize: () => operations.queue.pins },
     onSpace: (space) => capacity.measured(space),
     isReadOnly: () => capacity.own.isReadOnly,
+    clock,
     logger: ports.logger.child('diskinfo'),
   })
   const monitor = new PubSubMonitor({
-    ...earlier,
-    store: earlier.metricStore,
-    pubsub: ports.pubsubOf(earlier.others, earlier.policy),
+    self,
+    members,
+    policy,
+    isConnected,
+    store: metricStore,
+    pubsub: ports.pubsubOf(others, policy),
     codec: ports.metricCodec,
     checkIntervalMs: config.monitorCheckIntervalMs,
     ttlMs: ttlsOf(informers, pingLifetimeMs(settings.monitorPingIntervalMs)),
     isRetired: (peer) => adminRecords.isRetired(peer),
     isExcused: (peer) => adminStates.isExcused(peer),
+    clock,
     logger: ports.logger.child('monitor'),
   })
-  const parts = { ...earlier, adminStates, identity, informers, monitor }
-  const peerNames = new PeerNames({ ...parts, ownName: settings.peername, store: ports.peerNames })
-  const links = new SwarmLinks({
-    ...parts,
-    isTrusted: (peer) => peerSet.isTrusted(peer),
-    intervalMs: config.connectSwarmsIntervalMs,
-    hasStalledPins: () => operations.hasStalledPins,
-    logger: ports.logger.child('ipfshttp'),
-  })
-  const trustedNodes = new TrustedNodes({ ...parts, peerNames, ipfs: ports.ipfs, connections: ports.connections })
-  return { ...parts, peerNames, links, trustedNodes, invitations: new InvitationService(parts) }
+  return { informers, monitor }
 }
-
-export type WithMembership = ReturnType<typeof wireMembership>

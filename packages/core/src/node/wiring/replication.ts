@@ -1,36 +1,61 @@
-import type { AbortOptions, PeerId } from '@cluster/interface'
 import { Connectivity } from '../../membership/peers/index.ts'
 import { BalancedAllocator } from '../../replication/placement/allocator/balanced.ts'
 import { InFlight } from '../../replication/placement/allocator/in-flight.ts'
+import type { AllocationDeps } from '../../replication/placement/deps.ts'
 import { ReplicaObserver } from '../../replication/replicas/observer.ts'
-import type { PeerPorts, PeerSettings } from '../peer-adapters.ts'
-import type { WithStorage } from './storage.ts'
+import type { PeerSettings } from '../peer-adapters.ts'
+import type { CommonParts } from './common.ts'
+import type { MembershipParts } from './membership.ts'
+import type { StorageParts } from './storage.ts'
 
-/** Adds the view of all peers' replicas and links, and the state from which pins are allocated. */
-export function wireReplication(ports: PeerPorts, config: PeerSettings, earlier: WithStorage) {
-  const { pinset, ungatedTracker, history, store, clock, random } = earlier
-  const allocator = new BalancedAllocator(config.allocateBy, random)
+export interface ReplicationInputs {
+  readonly config: Pick<PeerSettings, 'allocateBy'>
+  readonly common: CommonParts
+  readonly membership: MembershipParts
+  readonly storage: StorageParts
+}
+
+export interface ReplicationParts extends Pick<AllocationDeps, 'inFlight' | 'metricsTimedOutAt' | 'awaitedOutages'> {
+  readonly allocator: BalancedAllocator
+  readonly replicas: ReplicaObserver
+  readonly connectivity: Connectivity
+}
+
+/** The view of all peers' replicas and links, and the state from which pins are allocated. */
+export function wireReplication(inputs: ReplicationInputs): ReplicationParts {
+  const { self, clock, random, remote, host, isConnected, settings } = inputs.common
+  const { consensus, history, peerSet, pinset, gatedPinset, policy, rawIpfs } = inputs.common
+  const { adminStates, identity, monitor } = inputs.membership
+  const { reports, remoteReplicas, ungatedTracker, checker } = inputs.storage
+  const allocator = new BalancedAllocator(inputs.config.allocateBy, random)
   const replicas = new ReplicaObserver({
-    ...earlier,
-    allocator,
+    self,
+    state: gatedPinset,
     log: pinset,
-    ipfs: ports.ipfs,
+    ipfs: rawIpfs,
     tracker: ungatedTracker,
+    policy,
+    settings,
+    peerSet,
+    identity,
+    adminStates,
+    monitor,
+    checker,
+    allocator,
+    reports,
+    remoteReplicas,
+    remote,
+    isConnected,
+    clock,
   })
-  const connectivity = new Connectivity({ ...earlier, replicas })
+  const connectivity = new Connectivity({ self, settings, peerSet, consensus, monitor, replicas, host, clock })
   history.onEntersOrLeaves((cid, pin) => replicas.lastSeen.changed(cid, pin))
   return {
-    ...earlier,
-    // The parts of storage report bad blocks themselves.
-    ipfs: earlier.verified.watch(earlier.ipfs),
     allocator,
     replicas,
     connectivity,
     inFlight: new InFlight(clock),
-    metricsTimedOutAt: new Map<PeerId, number>(),
-    awaitedOutages: new Map<PeerId, string>(),
-    uploadsFinished: (options: AbortOptions) => store.uploadsFinished(options),
+    metricsTimedOutAt: new Map(),
+    awaitedOutages: new Map(),
   }
 }
-
-export type WithReplication = ReturnType<typeof wireReplication>

@@ -1,69 +1,107 @@
-import type { StateChange } from '@cluster/interface'
-import { Cluster } from '../cluster.ts'
-import { localPeerOf } from '../local-peer.ts'
+import type { Startable } from '@cluster/interface'
+import type { LocalPeer } from '../../common/rpc/remote-peers.ts'
+import type { Cluster } from '../cluster.ts'
 import type { PeerPorts, PeerSettings } from '../peer-adapters.ts'
-import { Tasks } from '../tasks.ts'
-import { wireCapacity } from './capacity.ts'
-import { type Opened, wireCommon } from './common.ts'
-import { wireMembership } from './membership.ts'
-import { type WithReplication, wireReplication } from './replication.ts'
-import { wireServices } from './services.ts'
-import { wireStorage } from './storage.ts'
+import { type CapacityParts, wireCapacity } from './capacity.ts'
+import { type CommonParts, type Opened, wireCommon } from './common.ts'
+import { type FacadeInputs, wireCluster, wireLocalPeer } from './facades.ts'
+import { type MembershipParts, wireMembership } from './membership.ts'
+import { type ReplicationParts, wireReplication } from './replication.ts'
+import { type ServiceParts, wireServices } from './services/services.ts'
+import { type StorageParts, wireStorage } from './storage.ts'
+
+/** The parts of all groups. No two of them have the same name. */
+export interface Parts
+  extends CommonParts,
+    CapacityParts,
+    MembershipParts,
+    StorageParts,
+    ReplicationParts,
+    ServiceParts {}
+
+export interface WiredPeer {
+  readonly parts: Parts
+  readonly cluster: Cluster
+  readonly local: LocalPeer
+  /** Stops passing the changes of the pinset to the parts. */
+  readonly unsubscribe: () => void
+  /** The background tasks, in the order in which they start. */
+  readonly background: readonly Startable[]
+  /** What serves streams that must end before the session does. */
+  readonly streams: readonly { stop(): unknown }[]
+  /** What works even if the tasks never start, in the order in which it stops. */
+  readonly rest: readonly { stop(): unknown }[]
+}
 
 /**
- * Builds the parts of a peer, and starts none. Each group takes the parts of the earlier groups, and adds its own. A
- * part's dependency type says which of them it may use. An earlier part reaches a later one only by an event.
+ * Builds the parts of a peer, and starts none. Each group takes the earlier groups that it names, and gives each of its
+ * parts a list of dependencies. An earlier part reaches a later one only by an event.
  */
-export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opened) {
-  const withCapacity = await wireCapacity(ports, config, wireCommon(ports, config, opened))
-  const withMembership = wireMembership(ports, config, withCapacity)
-  const withStorage = wireStorage(ports, config, withMembership)
-  const withReplication = wireReplication(ports, config, withStorage)
-  await load(withReplication)
-  const parts = wireServices(ports, withReplication)
-  const cluster = new Cluster(parts, new Tasks(parts))
-
-  const { traced, capacity, blocks, search, ungatedTracker, store, provider, steadyClock, adoption, links } = parts
-  const unsubscribe = parts.pinset.onChange((applied: readonly StateChange[]) => {
-    traced?.forgetFormer(applied)
-    capacity.apply(applied)
-    blocks.apply(applied)
-    search.apply(applied)
-    ungatedTracker.apply(applied)
-    store.apply(applied)
-    provider?.apply(applied)
-  })
+export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opened): Promise<WiredPeer> {
+  const common = wireCommon({ ports, config, opened })
+  const capacity = await wireCapacity({ ports, config, common })
+  const membership = wireMembership({ ports, config, common, capacity })
+  const storage = wireStorage({ ports, config, common, capacity, membership })
+  const replication = wireReplication({ config, common, membership, storage })
+  await load(
+    [membership.adminStates, membership.peerNames, common.steadyClock, storage.verified, storage.checker],
+    capacity.trash,
+  )
+  const services = wireServices({ ports, common, capacity, membership, storage, replication })
+  const groups = { common, capacity, membership, storage, replication, services }
+  const cluster = wireCluster(groups)
   return {
-    parts,
+    parts: { ...common, ...capacity, ...membership, ...storage, ...replication, ...services },
     cluster,
-    local: localPeerOf(parts),
-    unsubscribe,
-    /** The background tasks, in the order in which they start. */
-    background: [steadyClock, adoption ?? [], ungatedTracker, store, links, provider ?? [], cluster].flat(),
-    /** What serves streams that must end before the session does. */
-    streams: [parts.changes, parts.accounts],
-    /** What works even if the tasks never start, in the order in which it stops. */
+    unsubscribe: followPinset(groups),
+    local: wireLocalPeer(groups),
+    background: [
+      common.steadyClock,
+      storage.adoption ?? [],
+      storage.ungatedTracker,
+      storage.blockStore,
+      membership.links,
+      services.provider ?? [],
+      cluster,
+    ].flat(),
+    streams: [common.changes, services.accounts],
     rest: [
-      parts.trustedNodes,
-      parts.takedowns,
-      parts.blocks,
-      parts.checker,
-      parts.verified,
-      parts.reclaimer,
-      parts.trash ?? [],
-      parts.capacity,
-      parts.monitor,
-      parts.adminStates,
+      membership.trustedNodes,
+      services.takedowns,
+      services.blocks,
+      storage.checker,
+      storage.verified,
+      services.reclaimer,
+      capacity.trash ?? [],
+      capacity.capacity,
+      membership.monitor,
+      membership.adminStates,
     ].flat(),
   }
 }
 
 /** Reads the stored state. A failure closes the trash, the only part that is open by then. */
-async function load({ adminStates, peerNames, steadyClock, verified, checker, trash }: WithReplication): Promise<void> {
+async function load(parts: readonly { load(): Promise<void> }[], trash: CapacityParts['trash']): Promise<void> {
   try {
-    for (const part of [adminStates, peerNames, steadyClock, verified, checker]) await part.load()
+    for (const part of parts) await part.load()
   } catch (err) {
     await trash?.stop()
     throw err
   }
+}
+
+function followPinset(inputs: FacadeInputs): () => void {
+  const { traced, pinset } = inputs.common
+  const { capacity } = inputs.capacity
+  const { blockStore, search, ungatedTracker } = inputs.storage
+  const { blocks, provider } = inputs.services
+  return pinset.onChange((applied) => {
+    traced?.forgetFormer(applied)
+    capacity.apply(applied)
+    blocks.apply(applied)
+    search.apply(applied)
+    ungatedTracker.apply(applied)
+    blockStore.apply(applied)
+    provider?.apply(applied)
+  })
 }

@@ -1,0 +1,18 @@
+import { CredentialPolicy, type CredentialPolicyDeps } from '../services/accounts/credential-policy.ts'
+import type { PeerAdapters } from './peer-adapters.ts'
+
+/** The policy exists before the other parts, since a starting peer must already answer the members' calls for it. */
+export const credentialPolicyOf = (
+  options: Pick<PeerAdapters, 'requiresCredentials' | 'onCredentialsRequired' | 'onAccountsUpgrade' | 'holdsUpgrade'>,
+  { self, remote, folder, clock }: Pick<CredentialPolicyDeps, 'self' | 'remote' | 'folder' | 'clock'>,
+): CredentialPolicy =>
+  new CredentialPolicy({
+    self,
+    remote,
+    folder,
+    clock,
+    requiresCredentials: options.requiresCredentials,
+    onCredentialsRequired: options.onCredentialsRequired,
+    onAccountsUpgrade: options.onAccountsUpgrade,
+    holdsUpgrade: options.holdsUpgrade,
+  })

@@ -1,0 +1,61 @@
+import { BlockReader, BlockSender, BlockStore, VerifiedBlocks } from '../../storage/blocks/index.ts'
+import { Ledger } from '../../storage/tracker/ledger.ts'
+import type { PeerPorts } from '../peer-adapters.ts'
+import type { CapacityParts } from './capacity.ts'
+import type { CommonParts } from './common.ts'
+import type { MembershipParts } from './membership.ts'
+
+export interface BlockInputs {
+  readonly ports: Pick<PeerPorts, 'logger' | 'ledger' | 'verified'>
+  readonly common: CommonParts
+  readonly capacity: CapacityParts
+  readonly membership: MembershipParts
+}
+
+export interface BlockParts {
+  readonly ledger: Ledger
+  readonly verified: VerifiedBlocks
+  readonly blockStore: BlockStore
+  readonly reader: BlockReader
+  readonly sender: BlockSender
+}
+
+/** The parts that store, read and send blocks. */
+export function wireBlocks(inputs: BlockInputs): BlockParts {
+  const { ports } = inputs
+  const { self, clock, remote, isConnected, logger, peerSet } = inputs.common
+  const { members, pinset, policy, failureLog, rawIpfs } = inputs.common
+  const { operations, trash, capacity, guardedIpfs } = inputs.capacity
+  const { adminStates, monitor, links } = inputs.membership
+  const ledger = new Ledger(ports.ledger, pinset)
+  const verified = new VerifiedBlocks({ ipfs: rawIpfs, store: ports.verified, clock, logger })
+  // Failed writes are noticed, but the guard would report the nodes of a lease as pins that do not fit.
+  const uploadIpfs = { ...rawIpfs, blockPut: guardedIpfs.blockPut }
+  const blockStore = new BlockStore({
+    self,
+    state: pinset,
+    ipfs: uploadIpfs,
+    ledger,
+    verified,
+    links,
+    policy,
+    capacity,
+    operations,
+    trash,
+    isLeaving: () => adminStates.has('leave', self) || !members().includes(self),
+    clock,
+    logger: ports.logger.child('pintracker'),
+  })
+  const reader = new BlockReader({
+    self,
+    ipfs: rawIpfs,
+    fetchBlock: (cid, options) => capacity.fetchBlock(cid, options),
+    members,
+    isConnected,
+    policy,
+    remote,
+    clock,
+  })
+  const sender = new BlockSender({ self, store: blockStore, remote, policy, peerSet, monitor, failureLog, clock })
+  return { ledger, verified, blockStore, reader, sender }
+}

@@ -1,0 +1,130 @@
+import type { LocalPeer } from '../../common/rpc/remote-peers.ts'
+import { Cluster } from '../cluster.ts'
+import { localPeerOf } from '../local-peer.ts'
+import { Tasks } from '../tasks.ts'
+import type { CapacityParts } from './capacity.ts'
+import type { CommonParts } from './common.ts'
+import type { MembershipParts } from './membership.ts'
+import type { ReplicationParts } from './replication.ts'
+import type { ServiceParts } from './services/services.ts'
+import type { StorageParts } from './storage.ts'
+
+export interface FacadeInputs {
+  readonly common: CommonParts
+  readonly capacity: CapacityParts
+  readonly membership: MembershipParts
+  readonly storage: StorageParts
+  readonly replication: ReplicationParts
+  readonly services: ServiceParts
+}
+
+/** The API for users. */
+export function wireCluster(inputs: FacadeInputs): Cluster {
+  const { version, host } = inputs.common
+  const { adminStates, peerNames, invitations } = inputs.membership
+  const { sender, watchedIpfs } = inputs.storage
+  const { peers, monitoring, placement, status, pins, blocks, sites, takedowns, accounts } = inputs.services
+  const { peersDeps, undoDeps, bulkDeps, addDeps, filesDeps, gcDeps, verifyDeps, repoStatDeps } = inputs.services
+  return new Cluster(
+    {
+      ipfs: watchedIpfs,
+      version,
+      host,
+      adminStates,
+      peerNames,
+      invitations,
+      sender,
+      peers,
+      monitoring,
+      placement,
+      status,
+      pins,
+      blocks,
+      sites,
+      takedowns,
+      accounts,
+      peersDeps,
+      undoDeps,
+      bulkDeps,
+      addDeps,
+      filesDeps,
+      gcDeps,
+      verifyDeps,
+      repoStatDeps,
+    },
+    wireTasks(inputs),
+  )
+}
+
+function wireTasks(inputs: FacadeInputs): Tasks {
+  const { self, clock, settings, logger, peerSet } = inputs.common
+  const { capacity } = inputs.capacity
+  const { adminStates, monitor, peerNames } = inputs.membership
+  const { remoteReplicas, gatedTracker, checker } = inputs.storage
+  const { replicas, connectivity } = inputs.replication
+  const { monitoring, historyMaintenance, placement, status, pins, accounts, reclaimer } = inputs.services
+  return new Tasks({
+    tracker: gatedTracker,
+    self,
+    settings,
+    peerSet,
+    capacity,
+    adminStates,
+    monitor,
+    peerNames,
+    checker,
+    remoteReplicas,
+    replicas,
+    connectivity,
+    monitoring,
+    historyMaintenance,
+    placement,
+    status,
+    pins,
+    accounts,
+    reclaimer,
+    clock,
+    logger,
+  })
+}
+
+/** The API for other peers. */
+export function wireLocalPeer(inputs: FacadeInputs): LocalPeer {
+  const { self, version, clock, host, consensus, credentials, gatedPinset, policy, needs } = inputs.common
+  const { capacity } = inputs.capacity
+  const { links, invitations } = inputs.membership
+  const { blockStore, gatedTracker, adoption, checker, watchedIpfs } = inputs.storage
+  const { replicas } = inputs.replication
+  const { peers, monitoring, placement, status, blocks } = inputs.services
+  const { accounts, peersDeps, undoDeps, gcDeps, verifyDeps } = inputs.services
+  return localPeerOf({
+    state: gatedPinset,
+    ipfs: watchedIpfs,
+    tracker: gatedTracker,
+    store: blockStore,
+    orphans: adoption,
+    self,
+    version,
+    policy,
+    consensus,
+    credentials,
+    needs,
+    host,
+    capacity,
+    links,
+    invitations,
+    checker,
+    replicas,
+    peers,
+    monitoring,
+    placement,
+    status,
+    blocks,
+    accounts,
+    peersDeps,
+    undoDeps,
+    gcDeps,
+    verifyDeps,
+    clock,
+  })
+}

@@ -1,0 +1,56 @@
+import type { AccountServiceDeps } from '../../../services/accounts/deps.ts'
+import { AccountService } from '../../../services/accounts/index.ts'
+import type { ServiceInputs } from './inputs.ts'
+
+export function wireAccounts(
+  inputs: ServiceInputs,
+  {
+    placement,
+    status,
+    pins,
+    sites,
+    following,
+  }: Pick<AccountServiceDeps, 'placement' | 'status' | 'pins' | 'sites' | 'following'>,
+): AccountService {
+  const { self, version, clock, random, remote, isConnected, settings, logger, consensus, history } = inputs.common
+  const { credentials, peerSet, gate, pinset, gatedPinset, view, changes, policy, steadyClock } = inputs.common
+  const { capacity } = inputs.capacity
+  const { adminStates, monitor, peerNames } = inputs.membership
+  const { reader, sender, search, gatedTracker, checker, watchedIpfs } = inputs.storage
+  return new AccountService({
+    self,
+    version,
+    state: gatedPinset,
+    ipfs: watchedIpfs,
+    tracker: gatedTracker,
+    pinset,
+    view,
+    changes,
+    settings,
+    policy,
+    consensus,
+    peerSet,
+    history,
+    credentials,
+    capacity,
+    adminStates,
+    monitor,
+    peerNames,
+    checker,
+    sender,
+    reader,
+    search,
+    placement,
+    status,
+    pins,
+    sites,
+    following,
+    whenReadable: (options) => gate.pass(options),
+    remote,
+    isConnected,
+    random,
+    clock,
+    steadyClock,
+    logger,
+  })
+}

@@ -1,0 +1,118 @@
+import { Reclaimer } from '../../../capacity/reclaimer.ts'
+import { isAnyCollectable } from '../../../replication/retention/index.ts'
+import type { InputDeps } from '../../../services/content/adder/input.ts'
+import type { GcDeps } from '../../../services/content/gc.ts'
+import { type AddDeps, collectUnattended, type FilesDeps } from '../../../services/content/index.ts'
+import type { RepoStatDeps } from '../../../services/content/repo-stat.ts'
+import type { VerifyDeps } from '../../../services/content/verify.ts'
+import type { ServiceInputs } from './inputs.ts'
+
+export interface ContentParts {
+  readonly addDeps: InputDeps
+  readonly filesDeps: FilesDeps
+  readonly verifyDeps: VerifyDeps
+  readonly repoStatDeps: RepoStatDeps
+}
+
+export interface CollectionParts {
+  readonly gcDeps: GcDeps
+  readonly reclaimer: Reclaimer
+}
+
+/** The dependencies of the functions that add, read and verify content. */
+export function wireContent(
+  inputs: ServiceInputs,
+  { pins, placement }: Pick<AddDeps, 'pins' | 'placement'>,
+): ContentParts {
+  const { self, clock, random, remote, logger, consensus } = inputs.common
+  const { peerSet, pinset, gatedPinset, policy, failureLog } = inputs.common
+  const { capacity } = inputs.capacity
+  const { adminStates, identity, monitor, peerNames } = inputs.membership
+  const { reader, sender, gatedTracker, checker, watchedIpfs } = inputs.storage
+  const { replicas } = inputs.replication
+  return {
+    addDeps: {
+      self,
+      state: gatedPinset,
+      policy,
+      consensus,
+      peerSet,
+      capacity,
+      adminStates,
+      monitor,
+      peerNames,
+      sender,
+      reader,
+      pins,
+      placement,
+      remote,
+      clock,
+      logger,
+    },
+    filesDeps: { pinset, ipfs: watchedIpfs, reader, clock },
+    verifyDeps: {
+      self,
+      state: gatedPinset,
+      ipfs: watchedIpfs,
+      tracker: gatedTracker,
+      policy,
+      peerSet,
+      identity,
+      adminStates,
+      peerNames,
+      checker,
+      replicas,
+      remote,
+      random,
+      clock,
+    },
+    repoStatDeps: { self, ipfs: watchedIpfs, peerSet, remote, failureLog, clock },
+  }
+}
+
+/** Garbage collection, on request and unattended. */
+export function wireCollection(inputs: ServiceInputs, pins: GcDeps['pins']): CollectionParts {
+  const { ports } = inputs
+  const { self, clock, remote, logger, consensus, history, peerSet, gatedPinset, policy, needs } = inputs.common
+  const { trash, capacity } = inputs.capacity
+  const { identity, peerNames } = inputs.membership
+  const { ledger, blockStore, reader, gatedTracker, adoption, checker, watchedIpfs } = inputs.storage
+  const { replicas } = inputs.replication
+  const gcDeps: GcDeps = {
+    self,
+    state: gatedPinset,
+    ipfs: watchedIpfs,
+    tracker: gatedTracker,
+    store: blockStore,
+    orphans: adoption,
+    policy,
+    consensus,
+    peerSet,
+    history,
+    needs,
+    capacity,
+    trash,
+    identity,
+    peerNames,
+    ledger,
+    reader,
+    checker,
+    replicas,
+    pins,
+    remote,
+    clock,
+    logger,
+  }
+  const reclaimer = new Reclaimer({
+    capacity,
+    trash,
+    content: {
+      collectUnattended: (options) => collectUnattended(gcDeps, options),
+      isAnyCollectable: (kept, options) => isAnyCollectable(gcDeps, kept, options),
+    },
+    pending: ports.pendingCollection,
+    clock,
+    logger: ports.logger.child('diskinfo'),
+  })
+  return { gcDeps, reclaimer }
+}

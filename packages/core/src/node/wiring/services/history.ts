@@ -1,0 +1,32 @@
+import type { UndoDeps } from '../../../storage/history/deps.ts'
+import { HistoryMaintenance } from '../../../storage/history/maintenance.ts'
+import type { ServiceInputs } from './inputs.ts'
+
+export interface HistoryParts {
+  readonly undoDeps: UndoDeps
+  readonly historyMaintenance: HistoryMaintenance
+}
+
+export function wireHistory(inputs: ServiceInputs): HistoryParts {
+  const { self, clock, remote, logger, consensus, history, peerSet, policy, steadyClock } = inputs.common
+  const { capacity } = inputs.capacity
+  const { peerNames } = inputs.membership
+  const { gatedTracker, checker, watchedIpfs } = inputs.storage
+  const undoDeps: UndoDeps = {
+    self,
+    ipfs: watchedIpfs,
+    tracker: gatedTracker,
+    policy,
+    history,
+    consensus,
+    peerSet,
+    checker,
+    peerNames,
+    capacity,
+    remote,
+    clock,
+    steadyClock,
+    logger,
+  }
+  return { undoDeps, historyMaintenance: new HistoryMaintenance(undoDeps) }
+}

@@ -1,0 +1,63 @@
+import type { BulkDeps } from '../../../services/pins/deps.ts'
+import { PinService, type PinsDeps } from '../../../services/pins/index.ts'
+import type { ServiceInputs } from './inputs.ts'
+
+export interface PinParts {
+  readonly pins: PinService
+  readonly bulkDeps: BulkDeps
+}
+
+export function wirePins(
+  inputs: ServiceInputs,
+  { placement, status }: Pick<PinsDeps, 'placement' | 'status'>,
+): PinParts {
+  const { self, clock, remote, settings, logger, consensus, history } = inputs.common
+  const { peerSet, gatedPinset, view, changes, policy, steadyClock } = inputs.common
+  const { capacity } = inputs.capacity
+  const { monitor, peerNames } = inputs.membership
+  const { gatedTracker, checker, watchedIpfs } = inputs.storage
+  const pins = new PinService({
+    self,
+    state: gatedPinset,
+    ipfs: watchedIpfs,
+    tracker: gatedTracker,
+    view,
+    changes,
+    settings,
+    policy,
+    consensus,
+    peerSet,
+    history,
+    capacity,
+    peerNames,
+    checker,
+    monitor,
+    placement,
+    status,
+    remote,
+    clock,
+    steadyClock,
+    logger,
+  })
+  const bulkDeps: BulkDeps = {
+    self,
+    state: gatedPinset,
+    ipfs: watchedIpfs,
+    tracker: gatedTracker,
+    view,
+    settings,
+    policy,
+    consensus,
+    peerSet,
+    history,
+    capacity,
+    peerNames,
+    checker,
+    placement,
+    remote,
+    clock,
+    steadyClock,
+    logger,
+  }
+  return { pins, bulkDeps }
+}

@@ -1,0 +1,48 @@
+import type { PeerService } from '../../../membership/peers/index.ts'
+import { Placement } from '../../../replication/placement/index.ts'
+import type { ServiceInputs } from './inputs.ts'
+
+/** Allocates and moves pins. */
+export function wirePlacement(inputs: ServiceInputs, peers: PeerService): Placement {
+  const { self, clock, remote, addresses, isConnected, settings, logger, consensus } = inputs.common
+  const { history, peerSet, gatedPinset, changes, policy, needs, failureLog } = inputs.common
+  const { capacity } = inputs.capacity
+  const { adminStates, monitor } = inputs.membership
+  const { blockStore, gatedTracker, adoption, checker, watchedIpfs } = inputs.storage
+  const { allocator, replicas, connectivity, inFlight, metricsTimedOutAt, awaitedOutages } = inputs.replication
+  return new Placement({
+    // To allocate a pin:
+    self,
+    settings,
+    peerSet,
+    adminStates,
+    connectivity,
+    allocator,
+    inFlight,
+    monitor,
+    capacity,
+    replicas,
+    metricsTimedOutAt,
+    awaitedOutages,
+    remote,
+    isConnected,
+    clock,
+    logger,
+    // To move one, also:
+    state: gatedPinset,
+    ipfs: watchedIpfs,
+    policy,
+    consensus,
+    checker,
+    needs,
+    // To remove a peer, also:
+    tracker: gatedTracker,
+    orphans: adoption,
+    peers,
+    addresses,
+    history,
+    changes,
+    failureLog,
+    uploadsFinished: (options) => blockStore.uploadsFinished(options),
+  })
+}

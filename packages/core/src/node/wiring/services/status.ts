@@ -1,0 +1,53 @@
+import type { AccountServiceDeps } from '../../../services/accounts/deps.ts'
+import { StatusService } from '../../../services/status/index.ts'
+import type { StatusDeps } from '../../../services/status/service.ts'
+import { SlowPeers } from '../../../services/status/slow-peers.ts'
+import type { ServiceInputs } from './inputs.ts'
+
+export function wireStatus(
+  inputs: ServiceInputs,
+  {
+    monitoring,
+    placement,
+    following,
+  }: Pick<StatusDeps, 'monitoring' | 'placement'> & Pick<AccountServiceDeps, 'following'>,
+): StatusService {
+  const { self, version, clock, remote, host, isConnected, settings } = inputs.common
+  const { logger, consensus, peerSet, gatedPinset, policy, failureLog } = inputs.common
+  const { capacity } = inputs.capacity
+  const { adminStates, identity, monitor, peerNames } = inputs.membership
+  const { gatedTracker, adoption, checker, watchedIpfs } = inputs.storage
+  const { allocator, replicas, connectivity } = inputs.replication
+  return new StatusService({
+    self,
+    version,
+    state: gatedPinset,
+    ipfs: watchedIpfs,
+    tracker: gatedTracker,
+    settings,
+    policy,
+    consensus,
+    peerSet,
+    capacity,
+    identity,
+    adminStates,
+    monitor,
+    peerNames,
+    checker,
+    adoption,
+    allocator,
+    replicas,
+    connectivity,
+    monitoring,
+    placement,
+    following,
+    healthFacts: inputs.ports.healthFacts,
+    slowPeers: new SlowPeers(clock),
+    host,
+    remote,
+    isConnected,
+    failureLog,
+    clock,
+    logger,
+  })
+}

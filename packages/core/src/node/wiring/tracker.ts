@@ -1,0 +1,145 @@
+import { sourcesOf } from '../../membership/peers/index.ts'
+import { ReplicaGuard } from '../../replication/replicas/guard.ts'
+import { RemoteReplicas } from '../../replication/replicas/remote-replicas.ts'
+import { LatestReports } from '../../replication/replicas/report.ts'
+import { ReplicaRetention } from '../../replication/retention/index.ts'
+import { Adoption } from '../../storage/adoption/adoption.ts'
+import { removedCids } from '../../storage/history/removed-cids.ts'
+import { SearchPolicy } from '../../storage/search/policy.ts'
+import type { ControlledTracker } from '../../storage/tracker/controlled-tracker.ts'
+import { StatePinTracker } from '../../storage/tracker/pin-tracker.ts'
+import { trackerBehind } from '../gated-tracker.ts'
+import type { PeerPorts, PeerSettings } from '../peer-adapters.ts'
+import type { BlockParts } from './blocks.ts'
+import type { CapacityParts } from './capacity.ts'
+import type { CommonParts } from './common.ts'
+import type { MembershipParts } from './membership.ts'
+
+export interface TrackerInputs {
+  readonly ports: Pick<PeerPorts, 'logger' | 'adoption'>
+  readonly config: Pick<PeerSettings, 'tracker'>
+  readonly common: CommonParts
+  readonly capacity: CapacityParts
+  readonly membership: MembershipParts
+}
+
+interface RetentionParts {
+  readonly reports: LatestReports
+  readonly remoteReplicas: RemoteReplicas
+  readonly retention: ReplicaRetention
+}
+
+export interface TrackerParts extends Omit<RetentionParts, 'retention'> {
+  readonly search: SearchPolicy
+  readonly ungatedTracker: StatePinTracker
+  /** The tracker as users and other peers ask it: it waits until this peer has caught up. */
+  readonly gatedTracker: ControlledTracker
+  readonly adoption: Adoption | undefined
+}
+
+/** The tracker, and the parts that it asks before it searches for content or drops a replica. */
+export function wireTracker(inputs: TrackerInputs, blocks: BlockParts): TrackerParts {
+  const { ports, config } = inputs
+  const { self, clock, remote, isConnected, consensus, history, adminRecords, members } = inputs.common
+  const { others, gate, pinset, view, policy, needs, rawIpfs } = inputs.common
+  const { operations, guardedIpfs } = inputs.capacity
+  const { identity, links } = inputs.membership
+  const { ledger, reader } = blocks
+  const { reports, remoteReplicas, retention } = wireRetention(inputs, blocks)
+  const logger = ports.logger.child('pintracker')
+  // Without a log, the other peers are unknown at the start.
+  const isOnlyMember = () => !policy.startsUnsynced && others().length === 0
+  // The disk may have lost a write, or the directory may be an old copy, and no other peer would bring that write back.
+  const mayHaveLostWrites = () => policy.commitsAlone || isOnlyMember()
+  const holders = sourcesOf({ self, members, remote, clock })
+  const search = new SearchPolicy({
+    self,
+    state: pinset,
+    ipfs: guardedIpfs,
+    history,
+    consensus,
+    others,
+    isConnected,
+    adminRecords,
+    policy,
+    ledger,
+    remote,
+    clock,
+  })
+  const ungatedTracker = new StatePinTracker(operations, {
+    self,
+    identity,
+    state: pinset,
+    ipfs: guardedIpfs,
+    ledger,
+    retention,
+    grace: history,
+    needs,
+    search,
+    policy,
+    removedCids: async () => (mayHaveLostWrites() ? removedCids({ history, ledger, view }, {}) : undefined),
+    sources: {
+      members: holders.members,
+      holdings: holders.holdings,
+      connect: (peer, options) => links.connectTo(peer, options),
+      copiesOf: (pin) => reader.copiesOf(pin),
+    },
+    config: config.tracker,
+    clock,
+    logger,
+  })
+  const adoption =
+    ports.adoption &&
+    new Adoption({
+      self,
+      store: ports.adoption,
+      state: pinset,
+      ipfs: rawIpfs,
+      tracker: ungatedTracker,
+      ledger,
+      grace: history,
+      others,
+      policy,
+      remote,
+      mayHaveLostWrites,
+      clusterId: () => consensus.status().cluster,
+      keepsUnnamedPins: config.tracker.keepsUnnamedPins ?? false,
+      goStoppedAt: config.tracker.goStoppedAt,
+      clock,
+      logger,
+    })
+  const gatedTracker = trackerBehind(gate, ungatedTracker)
+  return { reports, remoteReplicas, search, ungatedTracker, gatedTracker, adoption }
+}
+
+function wireRetention(inputs: TrackerInputs, { ledger, blockStore }: BlockParts): RetentionParts {
+  const { self, clock, remote, history, others, pinset, gatedPinset, policy, needs } = inputs.common
+  const { trash, guardedIpfs } = inputs.capacity
+  const { adminStates, identity } = inputs.membership
+  const reports = new LatestReports()
+  const remoteReplicas = new RemoteReplicas({ state: gatedPinset, remote, clock, logger: inputs.ports.logger })
+  // A handover counts only the replicas of other peers, so its guard needs no tracker.
+  const guard = new ReplicaGuard({
+    self,
+    members: others,
+    probe: remoteReplicas,
+    reports,
+    identity,
+    adminStates,
+    policy,
+    clock,
+  })
+  const retention = new ReplicaRetention({
+    self,
+    state: pinset,
+    ipfs: guardedIpfs,
+    store: blockStore,
+    ledger,
+    trash,
+    needs,
+    grace: history,
+    policy,
+    handover: (pin, options) => guard.confirm(pin, { ...options, dropping: [self] }),
+  })
+  return { reports, remoteReplicas, retention }
+}
