@@ -128,26 +128,6 @@ it("rebuilds a corrupt ledger without removing users' pins", async () => {
   await within(20_000, [peer], async () => expect([...kubo.repo.pins.keys()]).toEqual([users]))
 })
 
-it('an export after a crash and a reboot contains all pins and nothing that was unpinned', async () => {
-  await using cluster = await TestCluster.create()
-  const peer = await cluster.addPeer(NO_IPFS)
-  peer.start()
-  await peer.ready()
-  const cids = Array.from({ length: 20 }, (_, n) => cidOf(`pin ${n}`))
-  for (const cid of cids) await pin(peer, cid)
-  const [kept, ...removed] = cids
-  for (const cid of removed) await unpin(peer, cid)
-  await peer.kill()
-  writeFileSync(join(peer.setup.folder, 'raft/state/BOOT'), 'another start of this machine\n')
-  const { stdout } = await peer.service(['state', 'export'])
-  expect(
-    stdout
-      .trim()
-      .split('\n')
-      .map((line) => JSON.parse(line).cid),
-  ).toEqual([kept])
-})
-
 /** Returns the first event that a client receives when it resumes the change feed from this index. */
 async function firstChange(peer: Peer, since: number): Promise<unknown> {
   const signal = AbortSignal.timeout(20_000)

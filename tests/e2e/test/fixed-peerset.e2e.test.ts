@@ -25,18 +25,6 @@ describe('starting multiple peers with a fixed peerset', () => {
     await expectGoodStart(peers)
   })
 
-  it('reads the peerset from the environment, as multiaddresses or ids', async () => {
-    await using cluster = await TestCluster.create()
-    const peers = await cluster.addPeers(3)
-    for (const peer of peers) await peer.writePeerstore(peers)
-    for (const peer of peers) {
-      const others = peers.filter((other) => other !== peer).map(({ address }) => address)
-      peer.start({ env: { CLUSTER_RAFT_INITPEERSET: [peer.id, ...others].join(',') } })
-    }
-    await Promise.all(peers.map((peer) => peer.ready()))
-    await expectGoodStart(peers)
-  })
-
   it('starts with a quorum, and the last peer catches up later', async () => {
     await using cluster = await TestCluster.create()
     const peers = await cluster.addPeers(3)

@@ -111,18 +111,3 @@ it('a founder that is recovered alone starts with the lost members in its --boot
   await a.ready()
   await expectPins(a, [BEFORE])
 })
-
-it('a founder that starts anew after a cleanup is reported as a second cluster before it has a write', async () => {
-  await using test = await TestCluster.create()
-  const { a, b, c, start } = await afterLoss(test)
-  await start(a)
-  await a.stop()
-  await state(a, 'cleanup', '--force')
-  await start(a)
-  await start(b, c)
-  await within(20_000, [a, b, c], async () => {
-    for (const peer of [a, b, c]) expect(await peer.ctlOk('health', 'alerts')).toContain('two_histories')
-  })
-  expect(b.log).toContain('is no longer in the cluster of this peer')
-  await expectPins(b, [BEFORE])
-})

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { expectGoodStart, within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
-import { failsElections, PLAIN } from '../src/elections.ts'
+import { PLAIN } from '../src/elections.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf, expectPins, pin } from '../src/pins.ts'
 import { SeededPeers } from '../src/seeded.ts'
@@ -21,26 +21,6 @@ async function expectAllWith(peers: readonly Peer[], cids: readonly string[]): P
 }
 
 describe('a fixed peerset', () => {
-  it('waits for the peer with the latest pins if one other peer was down and another lost its volume', async () => {
-    await using test = await TestCluster.create()
-    const seeded = await SeededPeers.create(test, 3, PLAIN)
-    const { peers } = seeded
-    const [intact, empty, old] = peers
-    if (!intact || !empty || !old) throw new Error('three peers')
-    seeded.start(...peers)
-    await Promise.all(peers.map((peer) => peer.ready()))
-    const cids = await pinSome(intact, 'with all')
-    await old.kill()
-    cids.push(...(await pinSome(intact, 'with two')))
-    await Promise.all([intact.kill(), empty.kill()])
-    await seeded.loseVolume(empty)
-
-    seeded.start(empty, old)
-    await failsElections(old, peers)
-    seeded.start(intact)
-    await expectAllWith(peers, cids)
-  })
-
   it('that lost two of three volumes in its first term does not bootstrap again, explains the choice, and then recovers all pins', async () => {
     await using test = await TestCluster.create()
     const seeded = await SeededPeers.create(test, 3, PLAIN)

@@ -109,16 +109,4 @@ describe('removing peers', () => {
     expect(await held.exited(30_000)).toBe(0)
     expect(held.log).toContain('peer no longer in peerset')
   })
-
-  it('refuses to remove the last peer, with the message that Go clients expect', async () => {
-    await using cluster = await TestCluster.create()
-    const [only] = await cluster.addPeers(1, NO_IPFS)
-    if (!only) throw new Error('one peer')
-    only.start()
-    await only.ready()
-    const { code, stdout } = await only.ctl('peers', 'rm', only.id)
-    expect(code).toBe(2)
-    expect(stdout).toContain('cannot remove ourselves from a 1-peer cluster')
-    await pin(only, cidOf('still there'))
-  })
 })

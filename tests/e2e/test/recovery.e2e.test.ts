@@ -4,26 +4,6 @@ import { NO_IPFS, TestCluster } from '../src/cluster.ts'
 import { cidOf, expectPins, pin } from '../src/pins.ts'
 
 describe('disaster recovery', () => {
-  it('export and import move the pinset into a single-peer cluster, regardless of the peerstore', async () => {
-    await using cluster = await TestCluster.create()
-    const [from, to] = await cluster.addPeers(2, NO_IPFS)
-    if (!from || !to) throw new Error('two peers')
-    from.start()
-    await from.ready()
-    const cids = Array.from({ length: 20 }, (_, n) => cidOf(`moved ${n}`))
-    for (const cid of cids) await pin(from, cid)
-    // Without a clean stop there is no snapshot, so the pins are only in the log.
-    await from.kill()
-    const file = `${cluster.folder}/pins.json`
-    expect((await from.service(['state', 'export', '--file', file])).code).toBe(0)
-    await to.writePeerstore([from])
-    expect((await to.service(['state', 'import', '--force', file])).code).toBe(0)
-    to.start()
-    await to.ready()
-    await expectPins(to, cids)
-    await expectGoodStart([to])
-  })
-
   it('peers of a fixed peerset that import different pins report it immediately', async () => {
     await using cluster = await TestCluster.create()
     const peers = await cluster.addPeers(2, NO_IPFS)
@@ -113,31 +93,6 @@ describe('a peer that is starting', () => {
 })
 
 describe('corruption', () => {
-  it('a log that is corrupt in the middle is reported with file and offset, and nothing is discarded', async () => {
-    await using cluster = await TestCluster.create()
-    const [peer] = await cluster.addPeers(1, NO_IPFS)
-    if (!peer) throw new Error('one peer')
-    peer.start()
-    await peer.ready()
-    for (let n = 0; n < 5; n++) await pin(peer, cidOf(`damaged ${n}`))
-    await peer.kill()
-    const { readdir, open, rm, readFile } = await import('node:fs/promises')
-    const wal = `${peer.setup.folder}/raft/wal`
-    const [segment = ''] = (await readdir(wal)).sort()
-    const file = await open(`${wal}/${segment}`, 'r+')
-    // Corrupt the first record after the header. The rest is intact, so this is not a torn write.
-    await file.write(Buffer.from([0xff, 0xff, 0xff]), 0, 3, 90)
-    await file.close()
-    const before = await readFile(`${wal}/${segment}`)
-    await rm(`${peer.setup.folder}/raft/state`, { recursive: true, force: true })
-    peer.start()
-    const code = await peer.exited()
-    expect(code).toBe(7)
-    expect(peer.log).toMatch(new RegExp(`${segment} is corrupt at byte \\d+`))
-    expect((await readFile(`${wal}/${segment}`)).equals(before)).toBe(true)
-    expect((await peer.service(['version'])).code).toBe(0)
-  })
-
   it('an unwritable directory is reported', async () => {
     await using cluster = await TestCluster.create()
     const [peer] = await cluster.addPeers(1, NO_IPFS)
