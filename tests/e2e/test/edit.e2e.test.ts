@@ -1,13 +1,23 @@
-import { expect, it } from 'vitest'
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, it } from 'vitest'
 import { TestCluster } from '../src/cluster.ts'
 import { CTL, runCommand } from '../src/command.ts'
+import type { Peer } from '../src/peer.ts'
+
+let cluster: TestCluster
+let peer: Peer
+
+beforeAll(async () => {
+  cluster = await TestCluster.create()
+  peer = await cluster.addPeer()
+  await cluster.startFixed()
+})
+afterAll(() => cluster[Symbol.asyncDispose]())
 
 it('edits pins, and warns when a command overwrites their options', async () => {
-  await using cluster = await TestCluster.create()
-  const [peer] = await cluster.addPeers(1)
-  await cluster.startFixed()
   const ctl = async (words: readonly string[], stdin = '') => {
-    const result = await runCommand(CTL, ['--host', peer?.restUrl ?? '', ...words], { stdin })
+    const result = await runCommand(CTL, ['--host', peer.restUrl, ...words], { stdin })
     expect(result.code, result.stdout + result.stderr).toBe(0)
     return result
   }
@@ -36,4 +46,12 @@ it('edits pins, and warns when a command overwrites their options', async () => 
   }
   const { name, metadata, replication_factor_max } = JSON.parse((await ctl(['--json', 'pin', 'ls', cid])).stdout)
   expect([name, metadata, replication_factor_max]).toEqual(['taxes', { b: '2' }, 1])
+})
+
+it('`add --keep-existing` does not make a pin of the same content expire', async () => {
+  const file = join(cluster.folder, 'report')
+  await writeFile(file, 'the annual report')
+  const added = await peer.ctlOk('add', '--wait', '--name', 'archive', file)
+  expect(await peer.ctlOk('add', '--keep-existing', '--expire-in', '1h', file)).toBe(added)
+  expect(await peer.ctlOk('pin', 'ls')).toMatch(/archive.*Exp: ∞/)
 })

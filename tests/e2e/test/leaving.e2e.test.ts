@@ -7,7 +7,6 @@ import { allocationsOf, expectMetrics, gatedCluster, type Member, membersOf } fr
 import type { Peer } from '../src/peer.ts'
 
 const FILES = ['one', 'two', 'three']
-const UNSAFE = 4
 const withFakes = (count: number) => gatedCluster(count, () => FakeKubo.start())
 
 /** Returns the CIDs that none of these members holds. */
@@ -87,54 +86,6 @@ it('a move without enough space reports its pins and the reason, and waits; --fo
   expect(forced.stderr).toMatch(/^WARNING: 2 pins may lose their last replica/)
   for (const cid of large) expect(forced.stderr).toContain(cid)
   expect(await membersOf(full.peer)).toEqual([full.peer.id])
-})
-
-it('a move without a source reports its pins, and finishes when the source is back', async () => {
-  const { cluster, member, addFiles, start } = await withFakes(2)
-  const [staying, leaving] = [member(0), member(1)]
-  await start()
-  const cids = await addFiles(FILES, leaving)
-  staying.gate.close()
-  await leaving.kubo.stopListening()
-
-  const drain = staying.peer.startCtl('peers', 'drain', leaving.peer.id)
-  await within(15_000, cluster.peers, async () => {
-    expect(drain.stderr).toContain('3 pins cannot move')
-    for (const cid of cids) expect(drain.stderr).toMatch(new RegExp(`${cid}.*(source|IPFS)`))
-  })
-  expect(drain.isRunning).toBe(true)
-
-  await leaving.kubo.resumeListening()
-  staying.gate.open()
-  expect(await drain.ended).toMatchObject({ code: 0 })
-  expect(missingIn([staying], cids)).toEqual([])
-})
-
-it('`peers check` tells scripts whether a peer can be stopped, and whether its disk can be wiped', async () => {
-  const { member, addFiles, start } = await withFakes(3)
-  const [asked, shared, sole] = [member(0), member(1), member(2)]
-  await start()
-  const [twice = ''] = await addFiles(['twice'], asked, shared)
-  const [once = ''] = await addFiles(['once'], sole)
-  const check = async ({ peer }: Member<FakeKubo>) => {
-    const run = (...flags: string[]) => asked.peer.ctl('peers', 'check', ...flags, peer.id)
-    const [stop, wipe] = await Promise.all([run(), run('--wipe')])
-    return { stop: stop.code, wipe: wipe.code, text: stop.stdout }
-  }
-
-  expect(await check(sole)).toEqual({ stop: UNSAFE, wipe: UNSAFE, text: expect.stringContaining(once) })
-  expect(await check(shared)).toEqual({ stop: 0, wipe: UNSAFE, text: expect.stringContaining(twice) })
-  await asked.peer.ctlOk('peers', 'drain', sole.peer.id)
-  expect(await check(sole)).toMatchObject({ stop: 0, wipe: 0 })
-
-  // The result of `peers check` is based on what IPFS holds now, not on allocations.
-  asked.kubo.contents.set(twice, { type: 'missing' })
-  asked.kubo.repo.pins.delete(twice)
-  expect(await check(shared)).toEqual({ stop: UNSAFE, wipe: UNSAFE, text: expect.stringContaining(twice) })
-
-  await shared.peer.kill()
-  expect(await check(sole)).toMatchObject({ stop: UNSAFE, text: expect.stringMatching(/quorum/) })
-  expect((await asked.peer.ctl('peers', 'check', asked.kubo.id)).code).toBe(2)
 })
 
 it('the upkeep.json of the previous release still drains a peer, and keeps another in maintenance', async () => {

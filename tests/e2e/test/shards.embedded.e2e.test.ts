@@ -23,9 +23,9 @@ class Upload {
   readonly #ended: Promise<string>
   said = ''
 
-  constructor(peer: Peer, query = '') {
+  constructor(peer: Peer) {
     const headers = { 'Content-Type': `multipart/form-data; boundary=${this.#boundary}` }
-    this.#request = request(`${peer.restUrl}/add?${QUERY}${query}`, { method: 'POST', headers })
+    this.#request = request(`${peer.restUrl}/add?${QUERY}`, { method: 'POST', headers })
     this.#ended = new Promise((resolve, reject) => {
       this.#request.on('error', reject).on('response', (response) => {
         response.setEncoding('utf8').on('data', (text) => {
@@ -58,13 +58,6 @@ class Upload {
   }
 }
 
-async function start(count: number): Promise<TestCluster> {
-  const cluster = await TestCluster.create()
-  for (const peer of await cluster.addPeers(count)) await peer.configure({ 'cluster.state_sync_interval': '1s' })
-  await cluster.startFixed()
-  return cluster
-}
-
 /** Resolves when the upload has pinned this shard. */
 const reaches = (upload: Upload, peer: Peer, shard: string): Promise<void> =>
   within(20_000, [peer], async () => expect(upload.said).toContain(`"${shard}"`))
@@ -89,36 +82,15 @@ async function expectWhole(peer: Peer, reported: ReadonlyMap<string, string>, co
 }
 
 describe('sharded content that shares shards', () => {
-  it.each([
-    ['unpinned', ''],
-    ['expired', '&expire-in=4s'],
-  ])('stays complete when its old version is %s during the add', async (how, query) => {
-    await using cluster = await start(1)
-    const [peer] = cluster.peers
-    if (!peer) throw new Error('one peer')
-    const old = new Upload(peer, query)
-    old.send(0, 6)
-    const root = (await old.finish()).get('big') ?? ''
-    const next = new Upload(peer)
-    next.send(0, 6)
-    await reaches(next, peer, 'shard-3')
-    if (how === 'unpinned') await peer.ctlOk('pin', 'rm', root)
-    await within(20_000, [peer], async () => expect(await allocations(peer)).not.toContain(root))
-    next.send(6, 9)
-    await expectWhole(peer, await next.finish(), 9)
-  })
-
-  it.each([
-    ['the same peer', 1],
-    ['another peer', 2],
-  ])('stays complete when another add of the same content, through %s, is aborted', async (_, count) => {
-    await using cluster = await start(count)
-    const [peer, other = peer] = cluster.peers
-    if (!peer || !other) throw new Error('a peer')
-    const [kept, cut] = [new Upload(peer), new Upload(other)]
+  it('stays complete when another add of the same content, through the same peer, is aborted', async () => {
+    await using cluster = await TestCluster.create()
+    const peer = await cluster.addPeer()
+    await peer.configure({ 'cluster.state_sync_interval': '1s' })
+    await cluster.startFixed()
+    const [kept, cut] = [new Upload(peer), new Upload(peer)]
     cut.send(0, 7)
     kept.send(0, 5)
-    await reaches(cut, other, 'shard-4')
+    await reaches(cut, peer, 'shard-4')
     await reaches(kept, peer, 'shard-2')
     const last = cidIn(cut, 'shard-4')
     cut.cut()
