@@ -111,3 +111,34 @@ export async function expectRollingUpgrade(cluster: TestCluster, commit: string)
   for (const peer of peers) expect(await peer.ctlOk('cat', content)).toBe(`stored by ${commit}`)
   return pins
 }
+
+/**
+ * Runs a rolling upgrade from a release with the same data format, and then the rolling downgrade of upgrading.md.
+ * Each peer first gets `laterKeys`, the settings that this release does not know.
+ */
+export async function expectUpgradeAndDowngrade(
+  cluster: TestCluster,
+  commit: string,
+  laterKeys: Record<string, unknown> = {},
+): Promise<void> {
+  const pins = await expectRollingUpgrade(cluster, commit)
+  const { peers } = cluster
+  const [first] = peers
+  if (!first) throw new Error('three peers')
+  const content = await addText(first, 'file', 'stored after the upgrade')
+  await pinnedEverywhere(first, content, peers)
+  pins.push(content)
+
+  const old = await releaseAt(commit)
+  const [restart] = await blocksUnder('With the same data format')
+  for (const peer of peers)
+    await underWrites(peers, pins, async () => {
+      await peer.configure(laterKeys)
+      expect(await switchTo(old, peer)).toBe('PASS')
+      expect(await peer.stop()).toBe(0)
+      await follow(cluster, peer, restart)
+    })
+  await expectAll(peers, pins)
+  await pinnedEverywhere(first, content, peers)
+  for (const peer of peers) expect(await peer.ctlOk('cat', content)).toBe('stored after the upgrade')
+}
