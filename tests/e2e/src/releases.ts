@@ -1,7 +1,7 @@
 import { execFile, spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
-import { mkdir, rm, writeFile } from 'node:fs/promises'
-import { delimiter, join } from 'node:path'
+import { mkdir, mkdtemp, realpath, rm, symlink } from 'node:fs/promises'
+import { basename, delimiter, join } from 'node:path'
 import { promisify } from 'node:util'
 import type { Programs } from './command.ts'
 
@@ -21,17 +21,26 @@ for app in packages/dashboard apps/ctl apps/service; do [ ! -d $app ] || (cd $ap
 export const hasCommit = (commit: string): boolean =>
   spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: ROOT }).status === 0
 
-/** Returns the programs of an earlier commit. Each commit is built once, which takes a minute and needs the npm registry. */
-export async function releaseAt(commit: string): Promise<Programs> {
-  const folder = join(CACHE, commit)
-  const marker = `${folder}.built`
-  if (!existsSync(marker)) {
-    await rm(folder, { recursive: true, force: true })
-    await mkdir(folder, { recursive: true })
-    const env = { ...process.env, PATH: `${join(ROOT, 'node_modules/.bin')}${delimiter}${process.env.PATH}` }
+/** Builds a commit in a new directory and links `link` to it, so that test files can do so at the same time. */
+async function build(commit: string, link: string): Promise<void> {
+  await mkdir(CACHE, { recursive: true })
+  const folder = await mkdtemp(`${link}-`)
+  const env = { ...process.env, PATH: `${join(ROOT, 'node_modules/.bin')}${delimiter}${process.env.PATH}` }
+  try {
     await promisify(execFile)('sh', ['-ec', BUILD, 'build', ROOT, commit], { cwd: folder, env })
-    await writeFile(marker, '')
+    await symlink(basename(folder), link)
+  } catch (err) {
+    await rm(folder, { recursive: true, force: true })
+    // Another file may have finished first.
+    if (!existsSync(link)) throw err
   }
+}
+
+/** Returns the programs of an earlier commit. The first call builds it, which takes a minute and needs the npm registry. */
+export async function releaseAt(commit: string): Promise<Programs> {
+  const link = join(CACHE, `${commit}.release`)
+  if (!existsSync(link)) await build(commit, link)
+  const folder = await realpath(link)
   const programOf = (app: string) => {
     const launcher = join(folder, `apps/${app}/bin/ipfs-cluster-${app}`)
     // The first release has no shell launchers.
