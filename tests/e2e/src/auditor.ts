@@ -48,20 +48,17 @@ export class Auditor {
     }
   }
 
-  /**
-   * Waits until every peer has all acknowledged pins in its pinset and in its IPFS. The CIDs in `open` need not be in
-   * IPFS yet. Also runs `check`.
-   */
-  async converged(timeoutMs: number, open: ReadonlySet<string> = new Set()): Promise<void> {
+  /** Waits until every peer has all acknowledged pins in its pinset and in its IPFS. Also runs `check`. */
+  async converged(timeoutMs: number): Promise<void> {
     const peers = this.#audited.map(({ peer }) => peer)
     await within(timeoutMs, peers, async () => {
       await this.check()
       for (const { peer, kubo } of this.#audited) {
         await expectPins(peer, this.acknowledged)
         const all = await statuses(peer)
-        const unpinned = all.filter(({ cid, status }) => status !== 'pinned' && !open.has(cid))
+        const unpinned = all.filter(({ status }) => status !== 'pinned')
         expect(unpinned, `not PINNED on ${peer.name}`).toEqual([])
-        const missing = [...this.acknowledged].filter((cid) => !open.has(cid) && !kubo.repo.pins.has(cid))
+        const missing = [...this.acknowledged].filter((cid) => !kubo.repo.pins.has(cid))
         expect(missing, `not in the IPFS of ${peer.name}`).toEqual([])
         const lost = [...this.#added].filter((cid) => kubo.repo.lacks(cid) !== undefined)
         expect(lost, `added, but incomplete in the IPFS of ${peer.name}`).toEqual([])

@@ -1,7 +1,3 @@
-import { expect } from 'vitest'
-import { within } from './checks.ts'
-import type { Peer } from './peer.ts'
-
 /**
  * The peer setup for election tests. It has no IPFS, since elections do not need it. It enables raft's debug log, which
  * the helpers in this file parse.
@@ -37,15 +33,4 @@ export class Elections {
   get leadersPerTerm(): number {
     return Math.max(0, ...this.#won.values(), ...[...this.#seen.values()].map(({ size }) => size))
   }
-}
-
-const ATTEMPTS = 5
-
-/** Waits until a leaderless peer has failed several elections, long enough for any misbehaviour to show. */
-export async function failsElections(peer: Peer, peers: readonly Peer[]): Promise<void> {
-  const before = peer.log.length
-  await within(30_000, peers, async () => {
-    const attempts = peer.log.slice(before).match(/\tbecame pre-candidate\t/g) ?? []
-    expect(attempts.length, `elections that ${peer.name} has lost`).toBeGreaterThanOrEqual(ATTEMPTS)
-  })
 }

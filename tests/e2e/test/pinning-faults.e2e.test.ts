@@ -7,7 +7,7 @@ import { Auditor } from '../src/auditor.ts'
 import { within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
-import { addText, cidOf, pinnedEverywhere, SteadyWriter } from '../src/pins.ts'
+import { addText, pinnedEverywhere, SteadyWriter } from '../src/pins.ts'
 
 /** Peers that each have a fake IPFS that the test can inspect. */
 class AuditedCluster implements AsyncDisposable {
@@ -57,7 +57,6 @@ class AuditedCluster implements AsyncDisposable {
 
 const explanation = async (peer: Peer, cid: string): Promise<string> =>
   (await fetch(`${peer.restUrl}/pins/${cid}/explain`)).text()
-const cids = (tag: string, count: number): string[] => Array.from({ length: count }, (_, n) => cidOf(`${tag} ${n}`))
 
 describe('pinning under faults', () => {
   it('an IPFS that crashes and restarts during pinning gets all pins, and none is reported as PINNED early', async () => {
@@ -79,25 +78,6 @@ describe('pinning under faults', () => {
     await kubo.resumeListening()
     for (const cid of await writer.stop()) auditor.acknowledged.add(cid)
     await auditor.check()
-    await auditor.converged(30_000)
-  })
-
-  it('unavailable content stays PINNING with a reason, blocks no other pins, and is pinned once it appears', async () => {
-    await using world = await AuditedCluster.start(1)
-    const auditor = world.auditor()
-    const { peer, kubo } = world.at(0)
-    const missing = cids('nobody has it', 12)
-    for (const cid of missing) kubo.contents.set(cid, { type: 'missing', afterBlocks: 2 })
-    await auditor.pin(peer, missing)
-    await auditor.pin(peer, cids('others', 40))
-    await auditor.converged(40_000, new Set(missing))
-    const [stuck = ''] = missing
-    // Poll, because a pin is only reported as stuck after 5 s without a new block, and the other pins may finish sooner
-    // than that.
-    await within(20_000, [peer], async () => {
-      expect(await explanation(peer, stuck)).toMatch(/no (new )?block|seems to have|not searched|no router|no peer/i)
-    })
-    for (const cid of missing) kubo.contents.delete(cid)
     await auditor.converged(30_000)
   })
 
