@@ -20,6 +20,15 @@ export async function clusterOf(peer: Peer): Promise<string> {
   return JSON.parse(await (await fetch(`${peer.restUrl}/health/ready`)).text()).cluster
 }
 
+/** Returns the leader, according to the first running peer. */
+export async function leaderOf(peers: readonly Peer[]): Promise<Peer> {
+  const asked = peers.find(({ running }) => running)
+  const { leader } = JSON.parse(await (await fetch(`${asked?.restUrl}/health/ready`)).text())
+  const found = peers.find(({ id }) => id === leader)
+  if (found === undefined) throw new Error(`${leader} is the leader, but not one of this test's peers`)
+  return found
+}
+
 /**
  * Prefixes an error's message with the location in the test where the error was thrown. The stack trace is not enough,
  * because a test report may keep only the first lines of an error.

@@ -2,7 +2,7 @@ import { hash } from 'node:crypto'
 import { Agent, request } from 'node:http'
 import { makeBlockKnown } from '@cluster/testkit'
 import { expect } from 'vitest'
-import { within } from './checks.ts'
+import { expectGoodStart, within } from './checks.ts'
 import type { Peer } from './peer.ts'
 
 const ALPHABET = 'abcdefghijklmnopqrstuvwxyz234567'
@@ -127,3 +127,23 @@ export class SteadyWriter {
 }
 
 const OPEN_WRITES_MAX = 64
+
+/** Pins `count` CIDs at once, and returns them. */
+export async function pinSome(peer: Peer, tag: string, count = 5): Promise<string[]> {
+  const cids = Array.from({ length: count }, (_, n) => cidOf(`${tag} ${n}`))
+  await Promise.all(cids.map((cid) => pin(peer, cid)))
+  return cids
+}
+
+/** Waits until the peers are ready, and checks that they have the pins and form one cluster. */
+export async function expectAllWith(peers: readonly Peer[], cids: readonly string[]): Promise<void> {
+  await Promise.all(peers.map((peer) => peer.ready(60_000)))
+  for (const peer of peers) await expectPins(peer, cids)
+  await within(10_000, peers, () => expectGoodStart(peers))
+}
+
+/** Resolves after some more writes have been acknowledged. */
+export function moreWrites(writer: SteadyWriter, peers: readonly Peer[]): Promise<void> {
+  const before = writer.acknowledged.size
+  return within(20_000, peers, async () => expect(writer.acknowledged.size).toBeGreaterThan(before + 100))
+}

@@ -100,6 +100,22 @@ describe('--bootstrap left in a unit file', () => {
 })
 
 describe('a bad join target', () => {
+  it('changes nothing until it responds, and the log says why it is unreachable', async () => {
+    await using cluster = await TestCluster.create()
+    const [gone, joiner] = await cluster.addPeers(2)
+    if (!gone || !joiner) throw new Error('two peers')
+    joiner.start()
+    await joiner.ready()
+    const cid = cidOf('kept')
+    await pin(joiner, cid)
+    expect(await joiner.stop()).toBe(0)
+    await joiner.configure({ 'consensus.raft.wait_for_leader_timeout': '2s' })
+    joiner.start({ args: ['--bootstrap', gone.address] })
+    expect(await joiner.exited()).toBeGreaterThan(0)
+    expect(joiner.log).toContain('connection refused: nothing is listening at that address')
+    expect(await readdir(joiner.setup.folder)).not.toContain('raft.old.0')
+  })
+
   it('two new peers that try to join each other both report it, and neither starts a cluster', async () => {
     await using cluster = await TestCluster.create()
     const [a, b] = await cluster.addPeers(2, NO_IPFS)

@@ -6,6 +6,7 @@ import { TestCluster } from '../src/cluster.ts'
 import { PLAIN } from '../src/elections.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf, expectPins, pin } from '../src/pins.ts'
+import { state } from '../src/state.ts'
 
 const [BEFORE, MEANWHILE] = [cidOf('before the loss'), cidOf('on the new volume')]
 
@@ -31,12 +32,6 @@ async function afterLoss(test: TestCluster) {
   for (const name of ['raft', 'raft.start', 'raft.format', 'peerstore'])
     await rm(join(a.setup.folder, name), { recursive: true })
   return { a, b, c, start }
-}
-
-async function state(peer: Peer, ...args: readonly string[]): Promise<string> {
-  const { code, stdout, stderr } = await peer.service(['state', ...args])
-  expect(code, stderr).toBe(0)
-  return stdout
 }
 
 it('members with --bootstrap in their units keep their pins when the founder loses its volume, and it rejoins them', async () => {
@@ -65,9 +60,9 @@ it('a founder that has taken writes on its new volume stops, and its pins can be
   expect((await a.service(['doctor'])).stdout).toMatch(/FAIL +state.*split brain/)
 
   // As a script would that is run twice.
-  for (const _ of [1, 2]) await state(a, 'cleanup', '--force')
+  for (const _ of [1, 2]) await state(a, ['cleanup', '--force'])
   const file = join(test.folder, 'pins.json')
-  await state(a, 'export', '--old', '0', '--backup', '--file', file)
+  await state(a, ['export', '--old', '0', '--backup', '--file', file])
   expect(await a.service(['state', 'export', '--file', file])).toMatchObject({ code: 2 })
   expect(await readFile(file, 'utf8')).toContain(MEANWHILE)
   a.start()
@@ -77,37 +72,4 @@ it('a founder that has taken writes on its new volume stops, and its pins can be
   await within(10_000, [a, b, c], async () => {
     for (const peer of [a, b, c]) await expectPins(peer, [BEFORE, MEANWHILE])
   })
-})
-
-it('a peer with a restored pinset does not give it up for the peer that its --bootstrap names', async () => {
-  await using test = await TestCluster.create()
-  const [named, restored] = await test.addPeers(2, PLAIN)
-  if (!named || !restored) throw new Error('two peers')
-  const pins = JSON.stringify({ cid: BEFORE, type: 'pin', max_depth: -1 })
-  expect((await restored.service(['state', 'import', '--force'], {}, pins)).code).toBe(0)
-  expect(await restored.service(['state', 'export', '--old', '0'])).toMatchObject({ code: 2, stdout: '' })
-  restored.start({ args: ['--bootstrap', named.address] })
-  expect(await restored.exited()).not.toBe(0)
-  expect(restored.log).toContain('start this peer without --bootstrap')
-  // A list that includes the peer itself is the one that all members share.
-  restored.start({ args: ['--bootstrap', `${named.address},${restored.address}`] })
-  await restored.ready()
-  await expectPins(restored, [BEFORE])
-})
-
-it('a founder that is recovered alone starts with the lost members in its --bootstrap', async () => {
-  await using test = await TestCluster.create()
-  const [a, b] = await test.addPeers(2, PLAIN)
-  if (!a || !b) throw new Error('two peers')
-  a.start()
-  await a.ready()
-  b.start({ args: ['--bootstrap', a.address] })
-  await b.ready()
-  await pin(a, BEFORE)
-  await within(10_000, [a, b], () => expectGoodStart([a, b]))
-  await Promise.all([a, b].map((peer) => peer.stop()))
-  await state(a, 'recover', '--force')
-  a.start({ args: ['--bootstrap', b.address] })
-  await a.ready()
-  await expectPins(a, [BEFORE])
 })

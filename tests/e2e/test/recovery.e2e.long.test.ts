@@ -1,3 +1,4 @@
+import { writeFile } from 'node:fs/promises'
 import { describe, expect, it } from 'vitest'
 import { expectGoodStart, within } from '../src/checks.ts'
 import { NO_IPFS, TestCluster } from '../src/cluster.ts'
@@ -92,16 +93,13 @@ describe('a peer that is starting', () => {
   })
 })
 
-describe('corruption', () => {
-  it('an unwritable directory is reported', async () => {
-    await using cluster = await TestCluster.create()
-    const [peer] = await cluster.addPeers(1, NO_IPFS)
-    if (!peer) throw new Error('one peer')
-    const { writeFile } = await import('node:fs/promises')
-    // Put a file where the directory should be, so that even root cannot write there.
-    await writeFile(`${peer.setup.folder}/raft`, '')
-    peer.start()
-    expect(await peer.exited()).toBe(6)
-    expect(peer.log).toContain(`${peer.setup.folder}/raft`)
-  })
+it('an unwritable directory is reported', async () => {
+  await using cluster = await TestCluster.create()
+  const [peer] = await cluster.addPeers(1, NO_IPFS)
+  if (!peer) throw new Error('one peer')
+  // Put a file where the directory should be, so that even root cannot write there.
+  await writeFile(`${peer.setup.folder}/raft`, '')
+  peer.start()
+  expect(await peer.exited()).toBe(6)
+  expect(peer.log).toContain(`${peer.setup.folder}/raft`)
 })
