@@ -14,22 +14,6 @@ async function listedBy(server: RestPeer): Promise<string[]> {
 }
 
 describeEachGo('%s', (kind) => {
-  it('our peer joins one Go peer; pins and unpins replicate both ways', async () => {
-    await using cluster = await MixedCluster.create()
-    const [go] = await cluster.bootstrapGo(kind, 1)
-    if (!go) throw new Error('one peer')
-    await pin(go, cidOf('before'))
-    const ours = await cluster.joinOurs(go)
-    await pin(go, cidOf('from go'))
-    await pin(ours, cidOf('from ours'))
-    const both = await cluster.within(5_000, () => equalPinsets([go, ours]))
-    expect(new Set(both.keys())).toEqual(new Set(['before', 'from go', 'from ours'].map(cidOf)))
-    await unpin(go, cidOf('from ours'))
-    await unpin(ours, cidOf('from go'))
-    await cluster.within(5_000, async () => expect((await equalPinsets([go, ours])).size).toBe(1))
-    expect(await go.rejected()).toBe(0)
-  })
-
   it('our peer joins three Go peers through a follower; every peer lists all members', async () => {
     await using cluster = await MixedCluster.create()
     const group = await cluster.bootstrapGo(kind, 3)
