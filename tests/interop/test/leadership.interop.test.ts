@@ -1,25 +1,14 @@
 import { cidOf } from '@cluster/e2e/pins.ts'
 import { describe, expect, it } from 'vitest'
-import { GoPeer } from '../src/go-peer.ts'
 import { needsGo } from '../src/go-program.ts'
 import { describeEachGo, equalPinsets, goLeader, leaderOf, MixedCluster, roleOf } from '../src/mixed.ts'
-import { pin, type RestPeer, Writer } from '../src/rest.ts'
+import { pin, Writer } from '../src/rest.ts'
+import { expectNothingLost, expectProgress } from '../src/writes.ts'
 
 needsGo()
 
 /** What a Go peer logs when it starts an election after losing contact with the leader. */
 const MISSED_LEADER = 'heartbeat timeout reached'
-
-/**
- * Waits for the target peer to catch up, and then transfers leadership to it. The wait is needed because a Go leader
- * abandons the transfer after a second if the target lags. A peer that started late can lag for a while, because the
- * leader backs off after failing to reach it.
- */
-async function moveLeadership(cluster: MixedCluster, from: GoPeer, to: GoPeer): Promise<void> {
-  const { applied } = await from.raft()
-  await cluster.within(20_000, async () => expect((await to.raft()).applied).toBeGreaterThanOrEqual(applied))
-  await from.transferTo(to.id)
-}
 
 describe('leadership transfer with TimeoutNow', () => {
   it('works from Go to our peer, and back to Go when our peer stops', async () => {
@@ -44,70 +33,6 @@ describe('leadership transfer with TimeoutNow', () => {
     await cluster.within(5_000, async () => expect((await equalPinsets([...group, ours])).size).toBe(3))
   })
 })
-
-it('our peer follows a Go leader that joined while our peer was down', async () => {
-  await using cluster = await MixedCluster.create()
-  const [first] = await cluster.bootstrapGoPeers(1)
-  if (!first) throw new Error('one peer')
-  // The leader needs a reply from every running peer within its lease of 500 ms. A Go peer replies in time even on a
-  // busy machine, so only the returning peer can cause an election.
-  await (await cluster.addGo('gopeer')).join(first.address)
-  const away = await cluster.joinOurs(first)
-  await away.stop()
-  const second = await cluster.addGo('gopeer')
-  await second.join(first.address)
-  if (!(second instanceof GoPeer)) throw new Error('a gopeer')
-  await moveLeadership(cluster, first, second)
-  await cluster.within(5_000, async () => expect(await second.leads()).toBe(true))
-  const { term } = await first.raft()
-  away.start()
-  await away.ready()
-  await pin(away, cidOf('by the one that was away'))
-  await cluster.within(5_000, async () => expect((await equalPinsets([first, second, away])).size).toBe(1))
-  expect((await first.raft()).term, cluster.raftLogs()).toBe(term)
-})
-
-it('no write through our peer fails during a transfer between Go peers, or when the Go leader is killed', async () => {
-  await using cluster = await MixedCluster.create()
-  const group = await cluster.bootstrapGoPeers(3)
-  const [first] = group
-  if (!first) throw new Error('three peers')
-  const ours = await cluster.joinOurs(first)
-  const writer = new Writer(() => [ours], cidOf, 'moving', 1)
-  const enough = async () => {
-    const before = writer.acknowledged.size
-    await cluster.within(20_000, async () => expect(writer.acknowledged.size).toBeGreaterThan(before + 20))
-  }
-  for (let n = 0; n < 6; n++) {
-    const leader = await cluster.within(5_000, () => goLeader(group))
-    const next = group[(group.indexOf(leader) + 1) % group.length] ?? leader
-    await moveLeadership(cluster, leader, next)
-    await enough()
-  }
-  const leader = await cluster.within(5_000, () => goLeader(group))
-  await leader.kill()
-  await enough()
-  const acknowledged = await writer.stop()
-  expect(writer.failures).toEqual([])
-  await expectNothingLost(cluster, [...group.filter((peer) => peer !== leader), ours], acknowledged)
-})
-
-/** Checks that the remaining peers have identical pinsets that include every acknowledged pin. */
-async function expectNothingLost(
-  cluster: MixedCluster,
-  left: readonly RestPeer[],
-  acknowledged: ReadonlySet<string>,
-): Promise<void> {
-  await cluster.within(10_000, async () => {
-    const pins = await equalPinsets(left)
-    expect([...acknowledged].filter((cid) => !pins.has(cid))).toEqual([])
-  })
-}
-
-async function expectProgress(cluster: MixedCluster, writer: Writer): Promise<void> {
-  const before = writer.acknowledged.size
-  await cluster.within(20_000, async () => expect(writer.acknowledged.size).toBeGreaterThan(before + 20))
-}
 
 describeEachGo('the leader is killed under load, with %s', (kind) => {
   it('our leader: the Go peers elect another, and no acknowledged pin is lost', async () => {
