@@ -8,7 +8,7 @@ import { commandsOf } from '../src/pages.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf, pin } from '../src/pins.ts'
 
-/** Kubo commands are skipped here: whole-cluster-doc.kubo.test.ts runs them. */
+/** Kubo commands are skipped here: whole-cluster-doc.kubo.long.test.ts runs them. */
 const isForKubo = (line: string) => line.startsWith('ipfs ')
 
 async function pinsOf(peer: Peer): Promise<Record<string, string>> {
