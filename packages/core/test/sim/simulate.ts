@@ -1,6 +1,10 @@
 import { spawn } from 'node:child_process'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
+
+const recorded = readFileSync(join(import.meta.dirname, 'seeds.txt'), 'utf8').match(/^\d+/gm) ?? []
+export const REGRESSION_SEEDS: readonly number[] = recorded.map(Number)
 
 /**
  * Runs the simulation in a child process, because the simulation replaces `setImmediate` and injects bugs by patching

@@ -54,3 +54,8 @@ export function range(from: number, count: number): number[] {
 export function replayCommand(seed: number, steps: number): string {
   return `pnpm sim --from ${seed} --seeds 1 --steps ${steps} --trace`
 }
+
+/** Describes each failure, with the command that replays it. */
+export function report(failures: readonly Failure[], steps: number): string[] {
+  return failures.map(({ seed, text }) => `seed ${seed}: ${text}\n  replay: ${replayCommand(seed, steps)}`)
+}
