@@ -4,7 +4,7 @@ import { beforeAll, expect, it } from 'vitest'
 import { librariesOf, manifestOf, packPackages } from './packages.ts'
 import { ROOT, sandbox } from './sandbox.ts'
 
-/* Tests the npm packages of a release. The contents of the libraries are tested in vendor.slow.test.ts. */
+/* Tests the npm packages of a release. The contents of the libraries are tested in vendor.slow.long.test.ts. */
 
 const { at, run, smokeTest } = await sandbox()
 const { name: programs, version } = await manifestOf(ROOT)
