@@ -1,68 +1,17 @@
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { levelStores, PinState, RaftFolder } from '@cluster/core'
 import { EntryType, FileStorage } from '@cluster/raft'
 import { systemClock } from '@cluster/runtime'
 import { MemoryLogger } from '@cluster/testkit'
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { goldenText } from './config/golden-file.ts'
-import { runProgram } from './program.ts'
+import { A, at, B, conf, line, logOf, OTHER, pinsOf, run, SELF, useConfigFolders } from './state-command.ts'
 
-const SELF = '12D3KooWNJUBeZDs1D3bymopUWr5P837kPRLUSpJkoJ2qJ8exYNe'
-const OTHER = '12D3KooWPwrYNj7VficHw5qYidepMGA85756kYgMdNmRM9A1ZHjN'
-const A = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
-const B = 'QmaRBkAqVsxHs1MnLUBeD7onrWyNnKYctSpBh4mkau5PFg'
+useConfigFolders()
+
 const logger = new MemoryLogger()
 
-let root: string
-let place: string
-let count = 0
-const conf = (): string => join(place, 'conf')
-const at = (name: string): string => join(conf(), name)
-const run = (args: readonly string[], stdin: string | null = null) =>
-  runProgram({ home: place, args: ['-c', conf(), 'state', ...args], stdin })
-
-beforeAll(() => {
-  root = mkdtempSync(join(tmpdir(), 'service-state-'))
-})
-beforeEach(() => {
-  place = join(root, String(count++))
-  mkdirSync(conf(), { recursive: true })
-  for (const name of ['service.json', 'identity.json']) writeFileSync(at(name), goldenText(name))
-})
-afterAll(() => rmSync(root, { recursive: true, force: true }))
-
-const line = (cid: string, name: string) =>
-  `{"cid":"${cid}","name":"${name}","replication_factor_min":-1,"replication_factor_max":-1,"allocations":[]}`
-/** CID and name of each exported pin. */
-const pinsOf = (text: string) =>
-  text
-    .split('\n')
-    .filter((each) => each !== '')
-    .map((each) => JSON.parse(each))
-    .map(({ cid, name }) => [cid, name])
-
-/** Returns the facility and message of each log line. */
-const logOf = (stderr: string) => stderr.split('\n').map((each) => each.split('\t').slice(2).join(' '))
-
 describe('state export', () => {
-  it('of a peer that never ran is empty', async () => {
-    const { code, stdout, stderr } = await run(['export'])
-    expect({ code, stdout }).toEqual({ code: 0, stdout: '' })
-    expect(logOf(stderr)[0]).toBe('service state successfully exported')
-    expect(existsSync(at('raft'))).toBe(false)
-  })
-
   it('round-trips with import, through a file and through a pipe', async () => {
     await run(['import', '-f'], `${line(A, 'na')}\n${line(B, 'nb')}\n`)
     const first = await run(['export'])
@@ -97,22 +46,6 @@ describe('state export', () => {
     expect(state.appliedIndex()).toBe(4)
     await state.close()
   })
-
-  it('to an unwritable path leaves no file', async () => {
-    const { code, stderr } = await run(['export', '-f', at('none/out.json')])
-    expect(code).toBe(6)
-    expect(stderr).toContain(`error exporting state: cannot write ${at('none/out.json')}`)
-  })
-
-  it('of the data of a Go peer explains how to migrate', async () => {
-    mkdirSync(at('raft'))
-    writeFileSync(at('raft/raft.db'), '')
-    for (const command of ['export', 'recover']) {
-      const { code, stderr } = await run([command, ...(command === 'recover' ? ['--force'] : [])])
-      expect(code).toBe(7)
-      expect(stderr).toContain(`${at('raft')} contains the raft log of a Go peer (raft.db)`)
-    }
-  })
 })
 
 describe('state import', () => {
@@ -129,22 +62,6 @@ describe('state import', () => {
       'service state successfully imported.  Make sure all peers have consistent states',
     )
     expect(pinsOf((await run(['export'])).stdout)).toEqual([[A, 'na']])
-  })
-
-  it('accepts any JSON layout and missing keys', async () => {
-    const text = `[\n  {\n    "cid": "${A}",\n    "name": "x{\\"}"\n  }, {"cid": "${B}"}]`
-    expect((await run(['import', '-f'], text)).code).toBe(0)
-    expect(pinsOf((await run(['export'])).stdout)).toEqual([
-      [A, 'x{"}'],
-      [B, ''],
-    ])
-  })
-
-  it('overrides factors and allocations', async () => {
-    writeFileSync(at('in.json'), line(A, 'na'))
-    expect((await run(['import', '-f', '-rmin', '2', '-rmax', '3', '-allocs', OTHER, at('in.json')])).code).toBe(0)
-    const pin = JSON.parse((await run(['export'])).stdout)
-    expect(pin).toMatchObject({ replication_factor_min: 2, replication_factor_max: 3, allocations: [OTHER] })
   })
 
   it('is completed by the next start if a crash interrupted the replacement', async () => {
@@ -169,30 +86,6 @@ describe('state import', () => {
     await run(['import', '-f'], line(B, 'nb'))
     expect(await folder.clusterId()).toBeUndefined()
     expect(readdirSync(conf())).toContain('raft.old.0')
-  })
-
-  it.each([
-    ['nonsense', 'nonsense', 'line 1: '],
-    ['a truncated pin', `${line(A, 'na')}\n{"cid": "${B}"`, 'line 2: '],
-    ['a bad CID', '{"cid": "nope"}', 'line 1: '],
-  ])('of %s changes nothing', async (_name, text, place) => {
-    await run(['import', '-f'], line(A, 'na'))
-    const { code, stderr } = await run(['import', '-f'], text)
-    expect(code).toBe(1)
-    expect(stderr).toMatch(new RegExp(`^error importing state: stdin, byte \\d+: ${place}`, 'm'))
-    expect(pinsOf((await run(['export'])).stdout)).toEqual([[A, 'na']])
-    expect(readdirSync(conf()).filter((name) => name.startsWith('raft'))).toEqual(['raft', 'raft.format'])
-  })
-
-  it('rejects a missing file or an invalid peer id', async () => {
-    const missing = await run(['import', '-f', at('nosuch.json')])
-    expect(missing.code).toBe(1)
-    expect(missing.stderr).toContain(
-      `error reading import file: ENOENT: no such file or directory, open '${at('nosuch.json')}'`,
-    )
-    const peer = await run(['import', '-f', '--allocations', 'bogus', at('nosuch.json')])
-    expect(peer.code).toBe(2)
-    expect(peer.stderr).toContain('--allocations: "bogus" is not a peer id')
   })
 })
 
@@ -259,24 +152,5 @@ describe('state recover', () => {
     })
     expect(await folder.clusterId()).toBeUndefined()
     expect(pinsOf((await run(['export'])).stdout)).toEqual([[A, 'na']])
-  })
-
-  it('takes the name of a peer that the stopped peer knew', async () => {
-    await run(['import', '-f'], line(A, 'na'))
-    writeFileSync(at('raft/peer-names.json'), JSON.stringify({ peers: [{ id: OTHER, peername: 'garage' }] }))
-    const { code, stderr } = await run(['recover', '-f', '--readmit', 'garage'])
-    expect(code).toBe(0)
-    expect(stderr).toContain(`using peer ${OTHER} ("garage")`)
-    expect(stderr).toContain(`${OTHER} will rejoin automatically`)
-  })
-
-  it('rejects a peer that is both surviving and readmitted, and an invalid peer id', async () => {
-    await run(['import', '-f'], line(A, 'na'))
-    const both = await run(['recover', '-f', '--readmit', SELF])
-    expect({ code: both.code, stderr: both.stderr }).toMatchObject({ code: 2 })
-    expect(both.stderr).toContain(`--readmit lists ${SELF}, which is a surviving peer`)
-    const bogus = await run(['recover', '-f', '--readmit', 'bogus'])
-    expect(bogus.code).toBe(2)
-    expect(bogus.stderr).toContain('error parsing --readmit item "bogus"')
   })
 })
