@@ -39,7 +39,10 @@ export const collect = (peer: Peer) =>
  * Adds files and kills Kubo as soon as it has stored their blocks. The cluster acknowledges the files, but Kubo has not
  * pinned them yet.
  */
-export async function addWithoutPins({ kubo, peer }: Pick<PeerWithKubo, 'kubo' | 'peer'>, query = ''): Promise<string[]> {
+export async function addWithoutPins(
+  { kubo, peer }: Pick<PeerWithKubo, 'kubo' | 'peer'>,
+  query = '',
+): Promise<string[]> {
   const adding = addMany(peer, FILES, query)
   // Wait for the first pin in the pinset: an add stores all of its blocks before it writes any pin.
   await within(30_000, [peer], async () => expect((await allocations(peer)).size).toBeGreaterThan(0))
