@@ -1,11 +1,12 @@
 import { IpfsPinStatus, type Pin, PinKey, PinType, pinOf } from '@cluster/interface'
-import { eventually, MemoryLogger, VirtualClock } from '@cluster/testkit'
+import { MemoryLogger, VirtualClock } from '@cluster/testkit'
 import * as dagPb from '@ipld/dag-pb'
 import { UnixFS } from 'ipfs-unixfs'
 import { CID } from 'multiformats/cid'
 import { expect, it, onTestFinished } from 'vitest'
 import { RENEW_MS, ROOTS_MAX, RootProvider } from '../src/services/providing/root-provider.ts'
-import { account, backupOf, onePeer } from './accounts/support.ts'
+import { account, backupOf } from './accounts/support.ts'
+import { until, virtualPeer } from './support/virtual-peer.ts'
 import { FakeIpfs } from './support/fake-ipfs.ts'
 
 const CHUNK = 'bafkqabtimvwgy3yk'
@@ -122,7 +123,7 @@ it('renews a limited number of roots, and says so', async () => {
 it('a peer announces its uploads, but neither its own backup nor what is taken down', async () => {
   const announced: string[] = []
   const provide = async (cid: string) => void announced.push(cid)
-  const { cluster } = await onePeer({ ipfs: Object.assign(new FakeIpfs(), { canProvide: true, provide }) })
+  const { cluster } = await virtualPeer({ ipfs: Object.assign(new FakeIpfs(), { canProvide: true, provide }) })
   const add = async (content: string) => (await Array.fromAsync(cluster.add({ path: 'file', content }))).at(-1)?.cid
   await account(cluster, 'alice')
   const first = await add('first')
@@ -130,6 +131,6 @@ it('a peer announces its uploads, but neither its own backup nor what is taken d
   await cluster.takedowns.block('QmT78zSuBmuS4z925WZfrqQ1qHaJ56DQaTfyMUF7F8ff5o')
   await add('hello world\n')
   const last = await add('last')
-  await eventually(() => announced.at(-1) === last)
+  await until(() => announced.at(-1) === last)
   expect(announced).toEqual([first, last])
 })

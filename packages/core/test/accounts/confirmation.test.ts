@@ -2,7 +2,6 @@ import { linksOf } from '@cluster/connector-kit'
 import { ADMIN_ACCOUNT, pinOf, requestersOf } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { unlessAborted } from '@cluster/runtime'
-import { eventually } from '@cluster/testkit'
 import * as CarBufferWriter from '@ipld/car/buffer-writer'
 import * as dagPb from '@ipld/dag-pb'
 import { CID } from 'multiformats/cid'
@@ -12,7 +11,8 @@ import { expect, it, vi } from 'vitest'
 import { cidOf } from '../support/cids.ts'
 import type { FakeIpfs } from '../support/fake-ipfs.ts'
 import { addOptions, collect } from '../support/uploads.ts'
-import { ALL, account, backupOf, cidsOf, flat, once, onePeer, ROOT, reaches } from './support.ts'
+import { ALL, account, backupOf, cidsOf, flat, once, ROOT } from './support.ts'
+import { reaches, until, virtualPeer } from '../support/virtual-peer.ts'
 
 const dagOf = (text: string): string => CID.createV1(dagPb.code, parseCid(cidOf(text)).multihash).toString()
 const cid = dagOf('shared')
@@ -29,7 +29,7 @@ function blockReads(ipfs: FakeIpfs, cids: readonly string[]): () => void {
 }
 
 it('a request waits for a read of its content, even if its account has no quota yet', async () => {
-  const { cluster, ipfs } = await onePeer()
+  const { cluster, ipfs } = await virtualPeer()
   const alice = await account(cluster, 'alice')
   ipfs.blocks.set(cid, dagPb.encode({ Links: [] }))
   const release = blockReads(ipfs, [cid])
@@ -40,12 +40,12 @@ it('a request waits for a read of its content, even if its account has no quota 
 })
 
 it("one account's long reads delay neither another account nor its own small pins", async () => {
-  const { cluster, ipfs } = await onePeer()
+  const { cluster, ipfs } = await virtualPeer()
   const [alice, bob] = [await account(cluster, 'alice'), await account(cluster, 'bob')]
   const large = Array.from({ length: 40 }, (_, n) => dagOf(`large ${n}`))
   blockReads(ipfs, large)
   await Promise.all(large.map((cid) => alice.requests.create({ cid })))
-  await eventually(async () => expect((await alice.requests.account()).usage.pinning).toBe(40))
+  await until(async () => expect((await alice.requests.account()).usage.pinning).toBe(40))
   const small = dagOf('small')
   ipfs.blocks.set(small, dagPb.encode({ Links: [] }))
   await reaches(alice, (await alice.requests.create({ cid: small })).id, 'pinned')
@@ -53,16 +53,16 @@ it("one account's long reads delay neither another account nor its own small pin
 })
 
 it('a backlog is confirmed behind newer requests that are stuck', async () => {
-  const { cluster, ipfs } = await onePeer()
+  const { cluster, ipfs } = await virtualPeer()
   const alice = await account(cluster, 'alice')
   const cids = Array.from({ length: 400 }, (_, n) => dagOf(`${n}`))
   for (const stuck of cids.slice(300)) ipfs.stuck.add(stuck)
   await Promise.all(cids.map((cid) => alice.requests.create({ cid })))
-  await eventually(async () => expect((await alice.requests.account()).usage.pinned).toBe(300), { timeoutMs: 20_000 })
+  await until(async () => expect((await alice.requests.account()).usage.pinned).toBe(300))
 })
 
 it("an administrator's named pins and restores do not wait for a read", async () => {
-  const [old, { cluster, ipfs }] = [await onePeer(), await onePeer()]
+  const [old, { cluster, ipfs }] = [await virtualPeer(), await virtualPeer()]
   const { id } = await (await account(old.cluster, 'alice')).requests.create({ cid })
   ipfs.blocks.set(cid, dagPb.encode({ Links: [] }))
   blockReads(ipfs, [cid])
@@ -73,11 +73,11 @@ it("an administrator's named pins and restores do not wait for a read", async ()
 })
 
 it('a request is not confirmed by a pin whose only block is lost', async () => {
-  const { cluster, ipfs } = await onePeer()
+  const { cluster, ipfs } = await virtualPeer()
   const alice = await account(cluster, 'alice')
   const block = cidOf('lost')
   await cluster.pin(pinOf(block))
-  await eventually(() => ipfs.pinned.has(block))
+  await until(() => ipfs.pinned.has(block))
   ipfs.lost.add(block)
   await reaches(alice, (await alice.requests.create({ cid: block })).id, 'failed')
 })
@@ -85,30 +85,30 @@ it('a request is not confirmed by a pin whose only block is lost', async () => {
 it.each([dagPb.code, 0x90])(
   'undecodable content with codec %i is released, so that it cannot block garbage collection',
   async (code) => {
-    const { cluster, ipfs } = await onePeer()
+    const { cluster, ipfs } = await virtualPeer()
     const alice = await account(cluster, 'alice')
     const invalid = CID.createV1(code, parseCid(cid).multihash)
     Object.assign(ipfs, { isEmbedded: true })
     vi.spyOn(ipfs, 'pin').mockImplementation(async () => void linksOf(invalid, Buffer.from('invalid')))
     const { id } = await alice.requests.create({ cid: invalid.toString() })
-    await eventually(async () => expect((await alice.requests.get(id)).error).toContain('a block is invalid'))
+    await until(async () => expect((await alice.requests.get(id)).error).toContain('a block is invalid'))
     expect([await cidsOf(cluster), (await cluster.repoGc())[0]?.error]).toEqual([[], ''])
   },
 )
 
 it.each([{}, { bytes: 100 }])('content that only IPFS can decode is released with the quota %j', async (quota) => {
-  const { cluster, ipfs } = await onePeer()
+  const { cluster, ipfs } = await virtualPeer()
   const alice = await account(cluster, 'alice', quota)
   vi.spyOn(ipfs, 'readBack').mockResolvedValue({ blocks: 1, bytes: 1, mended: 0, bad: 0, why: '', notChecked: 'codec' })
   const admin = cluster.viewOf(ADMIN_ACCOUNT, ALL)
   await reaches(admin, (await admin.requests.set({ cid, name: 'kept' })).id, 'pinned')
   const { id } = await alice.requests.create({ cid })
-  await eventually(async () => expect((await alice.requests.get(id)).error).toContain('a block is invalid'))
+  await until(async () => expect((await alice.requests.get(id)).error).toContain('a block is invalid'))
   expect(requestersOf(await cluster.pinGet(cid))).toEqual([ADMIN_ACCOUNT])
 })
 
 it.each(['stored', 'inline'])('a CAR file with an undecodable %s block is refused at once', async (kind) => {
-  const { cluster } = await onePeer()
+  const { cluster } = await virtualPeer()
   const alice = await account(cluster, 'alice')
   const inline = CID.createV1(dagPb.code, identity.digest(Buffer.from('invalid'.repeat(20))))
   const bytes = kind === 'inline' ? dagPb.encode({ Links: [{ Hash: inline }] }) : inline.multihash.digest
@@ -122,7 +122,7 @@ it.each(['stored', 'inline'])('a CAR file with an undecodable %s block is refuse
 })
 
 it('undecodable content that another IPFS node has pinned before is not released', async () => {
-  const [old, { cluster, ipfs }] = [await onePeer(), await onePeer()]
+  const [old, { cluster, ipfs }] = [await virtualPeer(), await virtualPeer()]
   const alice = await account(old.cluster, 'alice')
   const { id } = await alice.requests.create({ cid })
   await reaches(alice, id, 'pinned')
@@ -134,7 +134,7 @@ it('undecodable content that another IPFS node has pinned before is not released
 })
 
 it('the root is not read for a quota while it is being repaired', async () => {
-  const { cluster, ipfs, internals } = await onePeer()
+  const { cluster, ipfs, internals } = await virtualPeer()
   const alice = await account(cluster, 'alice', { bytes: 100 })
   ipfs.blocks.set(cid, dagPb.encode({ Data: Uint8Array.of(1), Links: [] }))
   vi.spyOn(ipfs, 'readBack').mockResolvedValue({ blocks: 0, bytes: 0, mended: 0, bad: 1, why: 'corrupt' })

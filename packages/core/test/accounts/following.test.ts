@@ -1,11 +1,11 @@
 import { ADMIN_ACCOUNT, followedPath, type ResolvedName, type ResolveNameOptions } from '@cluster/interface'
-import { eventually } from '@cluster/testkit'
 import { assert, expect, it } from 'vitest'
 import { adminVersions } from '../../src/services/accounts/following.ts'
 import { AccountRequests } from '../../src/services/accounts/view/requests.ts'
 import { cidOf } from '../support/cids.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
-import { ALL, account, onePeer } from './support.ts'
+import { ALL, account } from './support.ts'
+import { until, virtualPeer } from '../support/virtual-peer.ts'
 
 const PATH = '/ipns/docs.example'
 const name = 'docs'
@@ -31,14 +31,14 @@ class NamingIpfs extends FakeIpfs {
 
 async function setUp(keep = 2) {
   const ipfs = new NamingIpfs()
-  const { cluster } = await onePeer({ ipfs, settings: { cluster: { ipnsFollowIntervalMs: 5 } } })
+  const { cluster } = await virtualPeer({ ipfs, settings: { cluster: { ipnsFollowIntervalMs: 5 } } })
   const { requests } = cluster.viewOf(ADMIN_ACCOUNT, ALL)
   const versions = async () => (await requests.list({ name })).requests
   const cids = async () => (await versions()).map((version) => version.cid)
-  const pinned = () => eventually(async () => expect((await versions())[0]?.status).toBe('pinned'))
+  const pinned = () => until(async () => expect((await versions())[0]?.status).toBe('pinned'))
   const rounds = async () => {
     const goal = ipfs.rounds + 4
-    await eventually(async () => expect(ipfs.rounds).toBeGreaterThan(goal))
+    await until(async () => expect(ipfs.rounds).toBeGreaterThan(goal))
   }
   const publish = (n: number, sequence?: number) => {
     ipfs.answer = async () => record(n, sequence)
@@ -145,7 +145,7 @@ it('refuses an immutable path, and an account', async () => {
 it('keeps a version that undo has brought back when only the sequence number changes', async () => {
   const { cluster, publish, pinned, cids, failures } = await setUp(1)
   await publish(2).then(pinned)
-  await eventually(async () => expect(await cluster.operations()).toHaveLength(1))
+  await until(async () => expect(await cluster.operations()).toHaveLength(1))
   await Array.fromAsync(cluster.undo((await cluster.operations())[0]?.operation ?? ''))
   expect(await cids()).toEqual([2, 1].map(cid))
   await publish(2, 9)

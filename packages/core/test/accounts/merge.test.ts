@@ -1,18 +1,19 @@
 import { nanosOf, pinOf } from '@cluster/interface'
 import { expect, it } from 'vitest'
 import { cidOf } from '../support/cids.ts'
-import { ALL, account, backupOf, cidsOf, flat, once, onePeer, ROOT, reaches } from './support.ts'
+import { ALL, account, backupOf, cidsOf, flat, once, ROOT } from './support.ts'
+import { now, reaches, virtualPeer } from '../support/virtual-peer.ts'
 
-type Cluster = Awaited<ReturnType<typeof onePeer>>['cluster']
+type Cluster = Awaited<ReturnType<typeof virtualPeer>>['cluster']
 
 const [a, b, c, d] = ['a', 'b', 'c', 'd'].map(cidOf) as [string, string, string, string]
 const host = 'www.example.org'
 const MERGE = { ...ROOT, merges: true }
-const tomorrow = () => nanosOf(Date.now() + 86_400_000)
+const tomorrow = () => nanosOf(now() + 86_400_000)
 
 /** Two clusters that both have what `fill` writes. */
 async function split(fill: (cluster: Cluster) => Promise<void>) {
-  const [{ cluster: kept }, { cluster: other }] = await Promise.all([onePeer(), onePeer()])
+  const [{ cluster: kept }, { cluster: other }] = await Promise.all([virtualPeer(), virtualPeer()])
   await fill(kept)
   await flat(other.restore(once(await backupOf(kept)), ROOT))
   const merge = async () => {

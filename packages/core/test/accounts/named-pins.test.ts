@@ -1,9 +1,9 @@
 import { ADMIN_ACCOUNT, type ClusterApi, type PinListOptions, PinType, pinHasName, pinOf } from '@cluster/interface'
-import { eventually } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
 import { cidOf } from '../support/cids.ts'
 import { addOptions, file, upload } from '../support/uploads.ts'
-import { ALL, account, backupOf, flat, onePeer } from './support.ts'
+import { ALL, account, backupOf, flat } from './support.ts'
+import { until, virtualPeer } from '../support/virtual-peer.ts'
 
 const [a, b, c] = ['a', 'b', 'c'].map(cidOf) as [string, string, string]
 
@@ -12,7 +12,7 @@ const listed = (api: ClusterApi, options?: PinListOptions) => flat(api.pins(PinT
 describe.each(['an administrator', 'an account'])('the named pin of %s', (who) => {
   /** `a` is only a version, `b` also an unnamed pin, and `c` also a pin with another name. */
   async function setUp() {
-    const { cluster } = await onePeer()
+    const { cluster } = await virtualPeer()
     const view = who === 'an account' ? await account(cluster, 'alice') : cluster.viewOf(ADMIN_ACCOUNT, ALL)
     const api: ClusterApi = who === 'an account' ? view : cluster
     await api.pin(pinOf(b))
@@ -30,7 +30,7 @@ describe.each(['an administrator', 'an account'])('the named pin of %s', (who) =
       expect(namesOf((await listed(api, { criteria })).filter((pin) => pinHasName(pin, 'website')))).toEqual(NAMES)
     expect(namesOf(await Promise.all([a, b, c].map((cid) => api.pinGet(cid))))).toEqual(NAMES)
     expect(namesOf(await Promise.all([a, b, c].map((cid) => api.status(cid))))).toEqual(NAMES)
-    await eventually(async () => expect(namesOf(await flat(api.statusAll(0)))).toEqual(NAMES))
+    await until(async () => expect(namesOf(await flat(api.statusAll(0)))).toEqual(NAMES))
   })
 
   it('lends its name neither to an edited pin nor to a backup', async () => {
@@ -57,7 +57,7 @@ describe.each(['an administrator', 'an account'])('the named pin of %s', (who) =
 })
 
 it('a search lists versions and other pins once each, in the order of the pinset, from any cursor', async () => {
-  const { cluster } = await onePeer()
+  const { cluster } = await virtualPeer()
   const { requests } = cluster.viewOf(ADMIN_ACCOUNT, ALL)
   for (let i = 0; i < 12; i++) {
     if (i % 3 !== 0) await cluster.pin(pinOf(cidOf(`${i}`), { name: 'site' }))
@@ -71,7 +71,7 @@ it('a search lists versions and other pins once each, in the order of the pinset
 })
 
 it('promises no more replicas for a named pin of sharded content than its shards have', async () => {
-  const { cluster } = await onePeer()
+  const { cluster } = await virtualPeer()
   const once = { replicationFactorMin: 1, replicationFactorMax: 1 }
   const options = addOptions({ shard: true, shardSize: 1_500n, ...once })
   const added = await Array.fromAsync(cluster.add(upload(file('f', Buffer.alloc(400))), options))

@@ -7,12 +7,13 @@ import {
   pinOf,
   TrackerStatus,
 } from '@cluster/interface'
-import { eventually, VirtualClock } from '@cluster/testkit'
+import { VirtualClock } from '@cluster/testkit'
 import { expect, it, vi } from 'vitest'
 import { promptSources } from '../../src/services/accounts/view/uploads.ts'
 import { cidOf } from '../support/cids.ts'
 import { addOptions } from '../support/uploads.ts'
-import { ALL, account, cidsOf, flat, onePeer, reaches } from './support.ts'
+import { ALL, account, cidsOf, flat } from './support.ts'
+import { now, reaches, until, virtualPeer } from '../support/virtual-peer.ts'
 
 const [a, b] = ['a', 'b'].map(cidOf) as [string, string]
 const KIB = 1_024
@@ -30,7 +31,7 @@ function upload(view: AccountView, blocks: number, seed: string, more: Partial<A
 }
 
 it('an upload stops at the limit, and what it had sent is not charged', async () => {
-  const { cluster } = await onePeer()
+  const { cluster } = await virtualPeer()
   const alice = await account(cluster, 'alice', { bytes: 20 * KIB })
   const tooLarge = upload(alice, 10_000, 'large')
   await expect(tooLarge).rejects.toMatchObject({ code: 'QUOTA_EXCEEDED', data: { quota: 'bytes', limit: 20 * KIB } })
@@ -41,49 +42,49 @@ it('an upload stops at the limit, and what it had sent is not charged', async ()
 })
 
 it.each(['noPin', 'shard'])('an upload with %s, which would bypass the quota, is refused', async (option) => {
-  const { cluster, ipfs } = await onePeer()
+  const { cluster, ipfs } = await virtualPeer()
   const alice = await account(cluster, 'alice')
   await expect(upload(alice, 1, 'x', { [option]: true })).rejects.toMatchObject({ code: 'BAD_REQUEST' })
   expect(ipfs.blocks.size).toBe(0)
 })
 
 it('a pin that turns out too large fails with that reason and is released, whatever its root declares', async () => {
-  const { cluster, ipfs } = await onePeer()
+  const { cluster, ipfs } = await virtualPeer()
   // The fake reads 10 bytes for each pin.
   const alice = await account(cluster, 'alice', { bytes: 15 })
   await reaches(alice, (await alice.requests.create({ cid: a })).id, 'pinned')
   const { id } = await alice.requests.create({ cid: b })
   await reaches(alice, id, 'failed')
   expect((await alice.requests.get(id)).error).toMatch(/quota exceeded: the limit for bytes is 15/)
-  await eventually(() => ipfs.journal.includes(`unpin ${b}`))
+  await until(() => ipfs.journal.includes(`unpin ${b}`))
   expect([await cidsOf(cluster), (await alice.requests.account()).usage.bytes]).toEqual([[a], 10])
 })
 
 it('a direct pin survives when the whole DAG is too large', async () => {
-  const { cluster, ipfs } = await onePeer()
+  const { cluster, ipfs } = await virtualPeer()
   ipfs.blocks.set(a, Uint8Array.of(1))
   const alice = await account(cluster, 'alice', { bytes: 5 })
   await alice.pin(pinOf(a, { mode: 'direct' }))
   await cluster.viewOf('alice', ['pin']).pin(pinOf(a))
-  await eventually(async () => expect((await alice.requests.account()).usage).toMatchObject({ pinned: 1, failed: 1 }))
+  await until(async () => expect((await alice.requests.account()).usage).toMatchObject({ pinned: 1, failed: 1 }))
   expect(await cluster.pinGet(a)).toMatchObject({ mode: 'direct' })
 })
 
 it('a direct pin does not stand in for a recursive request that is gone', async () => {
-  const alice = await account((await onePeer()).cluster, 'alice')
+  const alice = await account((await virtualPeer()).cluster, 'alice')
   await alice.pin(pinOf(a, { mode: 'direct' }))
   const { peerMap } = await alice.status(a, { mode: 'recursive' })
   expect([...peerMap.values()]).toMatchObject([{ status: TrackerStatus.unpinned }])
 })
 
 it('each mode of a CID has its own status, and a direct pin does not hide a failed recursive one', async () => {
-  const { cluster, ipfs } = await onePeer()
+  const { cluster, ipfs } = await virtualPeer()
   ipfs.blocks.set(a, Uint8Array.of(1))
   const alice = await account(cluster, 'alice', { bytes: 5 })
   const statusOf = ({ peerMap }: GlobalPinInfo) => [...peerMap.values()][0]?.status
   const pins = async (mode: 'direct' | 'recursive', status: TrackerStatus, min = -1) => {
     await alice.pin(pinOf(a, { mode, replicationFactorMin: min, replicationFactorMax: min }))
-    await eventually(async () => expect(statusOf(await alice.status(a, { mode }))).toBe(status))
+    await until(async () => expect(statusOf(await alice.status(a, { mode }))).toBe(status))
   }
   await pins('recursive', TrackerStatus.pinError)
   await pins('direct', TrackerStatus.pinned, 1)
@@ -99,7 +100,7 @@ it('each mode of a CID has its own status, and a direct pin does not hide a fail
 })
 
 it('uploading the same content again needs no further pin', async () => {
-  const alice = await account((await onePeer()).cluster, 'alice', { pins: 1 })
+  const alice = await account((await virtualPeer()).cluster, 'alice', { pins: 1 })
   expect(await upload(alice, 1, 'same')).toEqual(await upload(alice, 1, 'same'))
   await expect(upload(alice, 1, 'other')).rejects.toMatchObject({ code: 'QUOTA_EXCEEDED', data: { quota: 'pins' } })
 })
@@ -121,11 +122,11 @@ it('an upload that stalls is ended, since it holds up garbage collection', async
 })
 
 it('a download is stopped as soon as it exceeds the quota', async () => {
-  const { cluster, ipfs } = await onePeer()
+  const { cluster, ipfs } = await virtualPeer()
   const alice = await account(cluster, 'alice', { bytes: 1_000 })
   ipfs.stuck.add(a)
   const { id } = await alice.requests.create({ cid: a })
-  await eventually(async () => {
+  await until(async () => {
     ipfs.progress.get(a)?.({ blocks: 2, bytes: 1_001 })
     expect((await alice.requests.get(id)).status).toBe('failed')
   })
@@ -133,7 +134,7 @@ it('a download is stopped as soon as it exceeds the quota', async () => {
 })
 
 it('the default replication is lowered to the quota, and a higher one is refused', async () => {
-  const { cluster } = await onePeer()
+  const { cluster } = await virtualPeer()
   const alice = await account(cluster, 'alice', { replication: 2 })
   expect(await alice.pin(pinOf(a))).toMatchObject({ replicationFactorMin: 1, replicationFactorMax: 2 })
   const everywhere = pinOf(b, { replicationFactorMin: -1, replicationFactorMax: -1 })
@@ -141,7 +142,7 @@ it('the default replication is lowered to the quota, and a higher one is refused
 })
 
 it('a bulk change removes nothing after a pin has exceeded the quota', async () => {
-  const { cluster } = await onePeer()
+  const { cluster } = await virtualPeer()
   const alice = await account(cluster, 'alice', { pins: 1 })
   await alice.pin(pinOf(a))
   async function* lines() {
@@ -154,9 +155,9 @@ it('a bulk change removes nothing after a pin has exceeded the quota', async () 
 })
 
 it('an upload for a named pin may use the room of the version that it displaces', async () => {
-  const { cluster } = await onePeer()
+  const { cluster } = await virtualPeer()
   const alice = await account(cluster, 'alice', { pins: 1, bytes: 20 * KIB })
-  const temporary = { metadata: { [PinKey.uploadFor]: 'site' }, expireAt: nanosOf(Date.now() + 60_000) }
+  const temporary = { metadata: { [PinKey.uploadFor]: 'site' }, expireAt: nanosOf(now() + 60_000) }
   await reaches(alice, (await alice.requests.set({ name: 'site', cid: a })).id, 'pinned')
   await expect(upload(alice, 15, 'next')).rejects.toMatchObject({ code: 'QUOTA_EXCEEDED' })
   const [{ cid = '' } = {}] = await upload(alice, 15, 'next', temporary)
@@ -165,7 +166,7 @@ it('an upload for a named pin may use the room of the version that it displaces'
 
 it('named pins alone keep version 1; the first account marks the data, and the leader recounts the usage', async () => {
   const onAccountsUpgrade = vi.fn(async () => {})
-  const { cluster } = await onePeer({ onAccountsUpgrade })
+  const { cluster } = await virtualPeer({ onAccountsUpgrade })
   const admin = cluster.viewOf('admin', ALL)
   const bytes = async () => (await admin.requests.account()).usage.bytes
   const [{ cid = '' } = {}] = await upload(admin, 1, 'site', { cidVersion: 1, rawLeaves: true })
@@ -175,5 +176,5 @@ it('named pins alone keep version 1; the first account marks the data, and the l
   expect(onAccountsUpgrade).not.toHaveBeenCalled()
   await account(cluster, 'alice')
   expect(onAccountsUpgrade).toHaveBeenCalledOnce()
-  await eventually(async () => expect(await bytes()).toBe(KIB))
+  await until(async () => expect(await bytes()).toBe(KIB))
 })

@@ -9,17 +9,17 @@ import {
   SCOPES,
   TrackerStatus,
 } from '@cluster/interface'
-import { eventually } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
 import { each } from '../history/peers.ts'
 import { cidOf } from '../support/cids.ts'
-import { ALL, account, cidsOf, flat, onePeer, reaches } from './support.ts'
+import { ALL, account, cidsOf, flat } from './support.ts'
+import { now, reaches, until, virtualPeer } from '../support/virtual-peer.ts'
 
 const [a, b, c, d] = ['a', 'b', 'c', 'd'].map(cidOf) as [string, string, string, string]
 
 describe('a CID that several parties pin', () => {
   it('keeps the name of each, and stays until the last has unpinned it', async () => {
-    const { cluster, ipfs } = await onePeer()
+    const { cluster, ipfs } = await virtualPeer()
     const [alice, bob] = [await account(cluster, 'alice'), await account(cluster, 'bob')]
     await alice.pin(pinOf(a, { name: 'hers' }))
     await cluster.pin(pinOf(a, { name: 'own' }))
@@ -29,27 +29,27 @@ describe('a CID that several parties pin', () => {
     await alice.unpin(a)
     expect(requestersOf(await cluster.unpin(a))).toEqual(['bob'])
     await expect(cluster.unpin(a)).rejects.toMatchObject({ code: 'PIN_REQUESTED', data: { accounts: ['bob'] } })
-    await eventually(() => ipfs.pinned.has(a))
+    await until(() => ipfs.pinned.has(a))
     expect(ipfs.journal).not.toContain(`unpin ${a}`)
     await bob.unpin(a)
-    await eventually(() => !ipfs.pinned.has(a))
+    await until(() => !ipfs.pinned.has(a))
   })
 
   it("outlives the expiry of the administrator's pin, and ends with that of the request", async () => {
-    const { cluster } = await onePeer({ settings: { cluster: { stateSyncIntervalMs: 20 } } })
+    const { cluster } = await virtualPeer({ settings: { cluster: { stateSyncIntervalMs: 20 } } })
     const alice = await account(cluster, 'alice')
     await alice.pin(pinOf(a))
-    await cluster.pin(pinOf(a, { name: 'own', expireAt: nanosOf(Date.now() + 1_000) }))
-    await eventually(async () => expect((await cluster.pinGet(a)).name).toBe(''))
-    await alice.pin(pinOf(a, { expireAt: nanosOf(Date.now() + 200) }))
-    await eventually(async () => expect(await cidsOf(cluster)).toEqual([]))
+    await cluster.pin(pinOf(a, { name: 'own', expireAt: nanosOf(now() + 1_000) }))
+    await until(async () => expect((await cluster.pinGet(a)).name).toBe(''))
+    await alice.pin(pinOf(a, { expireAt: nanosOf(now() + 200) }))
+    await until(async () => expect(await cidsOf(cluster)).toEqual([]))
     expect(await flat(alice.history?.())).toMatchObject([{ command: 'expire' }, { change: 'overwrite' }])
   })
 })
 
 describe('an account', () => {
   it('gets the same answers for the CID of another as for one that nobody has', async () => {
-    const { cluster } = await onePeer()
+    const { cluster } = await virtualPeer()
     const [alice, bob] = [await account(cluster, 'alice'), await account(cluster, 'bob')]
     const { id } = await alice.requests.create({ cid: a, name: 'secret' })
     await reaches(alice, id, 'pinned')
@@ -72,7 +72,7 @@ describe('an account', () => {
   })
 
   it('follows only its own events', async () => {
-    const { cluster } = await onePeer()
+    const { cluster } = await virtualPeer()
     const [alice, bob] = [await account(cluster, 'alice'), await account(cluster, 'bob')]
     const since = cluster.stateAge().appliedIndex
     await bob.pin(pinOf(a))
@@ -88,10 +88,10 @@ describe('an account', () => {
   })
 
   it('cannot shorten a request with a token that may not unpin', async () => {
-    const { cluster } = await onePeer()
+    const { cluster } = await virtualPeer()
     await (await account(cluster, 'alice')).pin(pinOf(a, { name: 'hers' }))
     const job = cluster.viewOf('alice', ['pin'])
-    const pin = await job.pin(pinOf(a, { expireAt: nanosOf(Date.now() + 1_000) }))
+    const pin = await job.pin(pinOf(a, { expireAt: nanosOf(now() + 1_000) }))
     expect(pin).toMatchObject({ name: 'hers', expireAt: undefined })
     const lines = async function* () {
       yield { type: 'unpin', cid: a } as const
@@ -101,7 +101,7 @@ describe('an account', () => {
   })
 
   it('sees a failure without the words of the peer, and the request recovers', async () => {
-    const { cluster, ipfs } = await onePeer()
+    const { cluster, ipfs } = await virtualPeer()
     const alice = await account(cluster, 'alice')
     ipfs.failingPins.set(a, new Error('dial 10.0.0.7 failed'))
     const { id } = await alice.requests.create({ cid: a })
@@ -115,7 +115,7 @@ describe('an account', () => {
 })
 
 it('unpinning an upload leaves the named pin that it was deployed as', async () => {
-  const { cluster } = await onePeer()
+  const { cluster } = await virtualPeer()
   const alice = await account(cluster, 'alice')
   const { id } = await alice.requests.set({ cid: a, name: 'site' })
   const inBulk = () => flat(alice.bulk?.(each<BulkChange>([{ type: 'unpin', cid: a }])))
@@ -130,7 +130,7 @@ it('unpinning an upload leaves the named pin that it was deployed as', async () 
 
 describe('a new version', () => {
   it('of a request keeps the old content until it is pinned', async () => {
-    const { cluster, ipfs } = await onePeer()
+    const { cluster, ipfs } = await virtualPeer()
     const alice = await account(cluster, 'alice')
     const old = await alice.requests.create({ cid: a })
     ipfs.stuck.add(b)
@@ -138,16 +138,16 @@ describe('a new version', () => {
     await reaches(alice, next.id, 'pinning')
     expect([await cidsOf(alice), await cidsOf(cluster)]).toEqual([[b], [a, b].sort()])
     ipfs.release(b)
-    await eventually(async () => expect(await cidsOf(cluster)).toEqual([b]))
+    await until(async () => expect(await cidsOf(cluster)).toEqual([b]))
   })
 
   it('of a request takes the old one along if it is removed early, and one undo restores both', async () => {
-    const { cluster, ipfs } = await onePeer()
+    const { cluster, ipfs } = await virtualPeer()
     const alice = await account(cluster, 'alice')
     const old = await alice.requests.create({ cid: a })
     ipfs.stuck.add(b)
     await alice.requests.remove((await alice.requests.replace(old.id, { cid: b })).id)
-    await eventually(async () => expect(await cidsOf(cluster)).toEqual([]))
+    await until(async () => expect(await cidsOf(cluster)).toEqual([]))
     const operations = await alice.operations?.()
     expect(operations).toMatchObject([{ command: 'unpin', unpinned: 2 }])
     await flat(alice.undo?.(operations?.[0]?.operation ?? ''))
@@ -155,7 +155,7 @@ describe('a new version', () => {
   })
 
   it('of a named pin displaces the oldest only once it is pinned, also without accounts', async () => {
-    const { cluster, ipfs } = await onePeer()
+    const { cluster, ipfs } = await virtualPeer()
     const admin: AccountView = cluster.viewOf(ADMIN_ACCOUNT, SCOPES)
     const set = (cid: string, keep?: number) => admin.requests.set({ cid, name: 'site' }, { keep })
     const versions = async () => (await admin.requests.list({ name: 'site' })).requests.map(({ cid }) => cid)
@@ -166,14 +166,14 @@ describe('a new version', () => {
     await reaches(admin, (await set(d)).id, 'pinning')
     expect(await versions()).toEqual([d, c, b, a])
     ipfs.release(d)
-    await eventually(async () => expect(await cidsOf(cluster)).toEqual([b, c, d].sort()))
+    await until(async () => expect(await cidsOf(cluster)).toEqual([b, c, d].sort()))
     expect(await set(b)).toMatchObject({ status: 'pinned' })
-    await eventually(async () => expect(await cidsOf(cluster)).toEqual([b, d].sort()))
+    await until(async () => expect(await cidsOf(cluster)).toEqual([b, d].sort()))
     expect([await versions(), cluster.accounts.isEnabled]).toEqual([[b, d], false])
   })
 
   it('of a named pin lowers `keep` only once it is pinned', async () => {
-    const { cluster, ipfs } = await onePeer()
+    const { cluster, ipfs } = await virtualPeer()
     const alice = await account(cluster, 'alice')
     const set = (cid: string, keep: number) => alice.requests.set({ cid, name: 'site' }, { keep })
     for (const cid of [a, b]) await reaches(alice, (await set(cid, 2)).id, 'pinned')
@@ -181,12 +181,12 @@ describe('a new version', () => {
     await reaches(alice, (await set(c, 1)).id, 'pinning')
     expect(await cidsOf(alice)).toEqual([a, b, c].sort())
     ipfs.release(c)
-    await eventually(async () => expect(await cidsOf(cluster)).toEqual([c]))
+    await until(async () => expect(await cidsOf(cluster)).toEqual([c]))
   })
 })
 
 it('a version has the replication of the one before it, unless it asks for another', async () => {
-  const { cluster } = await onePeer()
+  const { cluster } = await virtualPeer()
   const { requests } = await account(cluster, 'alice')
   const maxOf = async (cid: string, factors = {}) =>
     (await requests.set({ cid, name: 'site', ...factors })).replicationFactorMax

@@ -1,13 +1,13 @@
 import { pinOf } from '@cluster/interface'
-import { eventually } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { cidOf } from '../support/cids.ts'
-import { ALL, account, backupOf, cidsOf, flat, once, onePeer, ROOT, reaches } from './support.ts'
+import { ALL, account, backupOf, cidsOf, flat, once, ROOT } from './support.ts'
+import { reaches, until, virtualPeer } from '../support/virtual-peer.ts'
 
 const [a, b, c] = ['a', 'b', 'c'].map(cidOf) as [string, string, string]
 
 async function filled() {
-  const peer = await onePeer()
+  const peer = await virtualPeer()
   const { cluster } = peer
   const alice = await account(cluster, 'alice', { pins: 5 })
   const token = await cluster.accounts.createToken({ account: 'alice', scopes: ['read'] })
@@ -21,7 +21,7 @@ it('a backup brings accounts, tokens and requests into a new cluster, and holds 
   const { backup, token, request } = await filled()
   expect(backup).not.toContain(token.token.slice(-64))
   expect(JSON.parse(backup.trimEnd().split('\n').at(-1) ?? '').backup).toMatchObject({ format: 2, pins: 2 })
-  const { cluster } = await onePeer()
+  const { cluster } = await virtualPeer()
   expect((await flat(cluster.restore(once(backup))))[0]).toMatchObject({ code: 'ACCESS_DENIED' })
   expect((await flat(cluster.restore(once(backup), ROOT))).filter(({ error }) => error !== '')).toEqual([])
   expect(cluster.accounts.authenticate(token.token)).toMatchObject({ account: 'alice', scopes: ['read'] })
@@ -87,7 +87,7 @@ it("the administrator's history lists operations that have changed no pin", asyn
 
 it('a truncated backup creates no account', async () => {
   const { backup } = await filled()
-  const { cluster } = await onePeer()
+  const { cluster } = await virtualPeer()
   await expect(flat(cluster.restore(once(backup.slice(0, -200)), ROOT))).rejects.toMatchObject({
     code: 'BACKUP_DAMAGED',
   })
@@ -96,7 +96,7 @@ it('a truncated backup creates no account', async () => {
 
 it('removing an account needs force, keeps its content for the grace period, and can be undone', async () => {
   const { cluster, ipfs, token, request } = await filled()
-  await eventually(() => ipfs.pinned.has(a))
+  await until(() => ipfs.pinned.has(a))
   await expect(cluster.accounts.remove('alice')).rejects.toMatchObject({ code: 'ACCOUNT_NOT_EMPTY' })
   const { operation, ...counts } = await cluster.accounts.remove('alice', { isForced: true })
   expect([counts, await cidsOf(cluster)]).toEqual([{ requests: 2, tokens: 1 }, [b]])
@@ -136,7 +136,7 @@ it("an account undoes its own unpin, and an administrator's undo leaves requests
 })
 
 it('a restore brings back the versions of a named pin, in their order, and releases none', async () => {
-  const { cluster } = await onePeer()
+  const { cluster } = await virtualPeer()
   const alice = await account(cluster, 'alice')
   const set = async (cid: string, keep?: number) =>
     reaches(alice, (await alice.requests.set({ cid, name: 'site' }, { keep })).id, 'pinned')
@@ -146,22 +146,22 @@ it('a restore brings back the versions of a named pin, in their order, and relea
   const backup = await backupOf(cluster)
   await set(a, 1)
   await set(c)
-  await eventually(async () => expect(await cidsOf(cluster)).toEqual([c]))
+  await until(async () => expect(await cidsOf(cluster)).toEqual([c]))
   await flat(cluster.restore(once(backup), ROOT))
-  await eventually(async () => expect(await versions()).toEqual([c, b, a]))
+  await until(async () => expect(await versions()).toEqual([c, b, a]))
   await set(a, 3)
   await flat(cluster.restore(once(backup), { ...ROOT, removesOthers: true }))
   expect(await versions()).toEqual([b, a])
   await set(c)
   expect(await versions()).toEqual([c, b])
-  await eventually(async () => expect(await cidsOf(cluster)).toEqual([b, c].sort()))
+  await until(async () => expect(await cidsOf(cluster)).toEqual([b, c].sort()))
 })
 
 it('old history entries are dropped', async () => {
   const history = { retentionMs: 100, gracePeriodMs: 0, maxBytes: 1 << 20 }
-  const { cluster } = await onePeer({ settings: { cluster: { history, stateSyncIntervalMs: 20 } } })
+  const { cluster } = await virtualPeer({ settings: { cluster: { history, stateSyncIntervalMs: 20 } } })
   const alice = await account(cluster, 'alice')
   await alice.pin(pinOf(a))
   await alice.unpin(a)
-  await eventually(async () => expect(await flat(alice.history?.())).toEqual([]))
+  await until(async () => expect(await flat(alice.history?.())).toEqual([]))
 })

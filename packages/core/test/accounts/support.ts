@@ -16,7 +16,7 @@ export const ALL: readonly Scope[] = ['read', 'pin', 'unpin', 'add']
 
 type Api = Required<Pick<ClusterApi, 'accounts' | 'viewOf'>>
 
-/** A cluster of one peer, in memory. */
+/** A cluster of one peer on the system clock, for tests with sockets. The others use `virtualPeer`. */
 export async function onePeer(options: Partial<PeerOptions> = {}) {
   const ipfs = new FakeIpfs()
   const peer = await createPeer({ ipfs, ...options })

@@ -1,9 +1,9 @@
 import type { AddOptions, ClusterApi } from '@cluster/interface'
-import { eventually } from '@cluster/testkit'
 import { expect, it, vi } from 'vitest'
 import { PinService } from '../../src/services/pins/index.ts'
 import { addOptions } from '../support/uploads.ts'
-import { ALL, account, cidsOf, onePeer } from './support.ts'
+import { ALL, account, cidsOf } from './support.ts'
+import { until, virtualPeer } from '../support/virtual-peer.ts'
 
 const KIB = 1_024
 
@@ -35,14 +35,14 @@ it.each<[string, Record<string, number>, Partial<AddOptions>, string[]]>([
   ['a directory', { 'd/a': 1 }, {}, ['d/a']],
   ['a wrapped file', { a: 1 }, { wrap: true }, ['a']],
 ])('the root of %s is not reported if its pin fails', async (_, files, options, names) => {
-  const { cluster } = await onePeer()
+  const { cluster } = await virtualPeer()
   const error = new Error('no quorum')
   using _pin = vi.spyOn(PinService.prototype, 'pin').mockRejectedValue(error)
   expect(await upload(cluster, files, options)).toMatchObject({ names, error })
 })
 
 it('an account at its byte quota can repeat an upload, but cannot add or send more', async () => {
-  const { cluster } = await onePeer()
+  const { cluster } = await virtualPeer()
   const alice = await account(cluster, 'alice')
   await upload(alice, { 'd/a': 15 })
   await upload(alice, { b: 15 })
@@ -57,22 +57,22 @@ it('an account at its byte quota can repeat an upload, but cannot add or send mo
 })
 
 it('an account at its pin quota is refused before any output, as soon as the upload cannot be a repeat', async () => {
-  const { cluster } = await onePeer()
+  const { cluster } = await virtualPeer()
   const alice = await account(cluster, 'alice', { pins: 1 })
   await upload(alice, { a: 5 })
-  await eventually(async () => (await alice.requests.account()).usage.pinned === 1)
+  await until(async () => (await alice.requests.account()).usage.pinned === 1)
   expect(await upload(alice, { a: 5 })).toMatchObject({ names: ['a'], error: undefined })
   expect(await upload(alice, { 'd/a': 1 })).toMatchObject({ names: [], error: exceeds('pins') })
   expect((await upload(alice, { large: 1_000 })).read).toBeLessThan(10)
 })
 
 it.each(['pins', 'bytes'])('an upload is not read if the quota for %s allows nothing', async (quota) => {
-  const alice = await account((await onePeer()).cluster, 'alice', { [quota]: 0 })
+  const alice = await account((await virtualPeer()).cluster, 'alice', { [quota]: 0 })
   expect(await upload(alice, { a: 5 })).toMatchObject({ read: 0, error: exceeds(quota) })
 })
 
 it('an account sees one peer, so a deploy script can list the peers and add with local', async () => {
-  const alice = await account((await onePeer()).cluster, 'alice')
+  const alice = await account((await virtualPeer()).cluster, 'alice')
   expect(await Array.fromAsync(alice.peers())).toEqual([await alice.id()])
   await upload(alice, { a: 1 }, { local: true })
   expect(await cidsOf(alice)).toHaveLength(1)
@@ -81,7 +81,7 @@ it('an account sees one peer, so a deploy script can list the peers and add with
 it.each([[ALL], [['add'] as const]])(
   'content that is added again is the newest of its name, with scopes %j',
   async (scopes) => {
-    const { cluster } = await onePeer()
+    const { cluster } = await virtualPeer()
     const alice = await account(cluster, 'alice')
     const add = async (file: string) => {
       expect((await upload(cluster.viewOf('alice', scopes), { [file]: 1 }, { name: 'notes' })).error).toBeUndefined()

@@ -96,10 +96,13 @@ async function machine<Ipfs extends FakeIpfs>(ipfs: Ipfs) {
     await rm(root, { recursive: true, force: true })
   })
   const until = (check: () => unknown) =>
-    eventually(async () => {
-      await adapters.clock.advance(1_000)
-      return check()
-    })
+    eventually(
+      async () => {
+        await adapters.clock.advance(1_000)
+        return check()
+      },
+      { intervalMs: 1 },
+    )
 
   async function start(log: Log, options: Start = {}): Promise<void> {
     await stop()

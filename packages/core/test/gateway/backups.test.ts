@@ -2,13 +2,14 @@ import { pinOf, storedPinJson } from '@cluster/interface'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { isBackupChunk } from '../../src/services/gateway/blocks/backups.ts'
-import { ALL, account, backupOf, onePeer } from '../accounts/support.ts'
+import { ALL, account, backupOf } from '../accounts/support.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
 import { blocks, leaf, node } from '../support/dags.ts'
 
 const PINS = `${storedPinJson(pinOf('cid'))}\n`.repeat(3)
 
 it('recognizes the last chunk of a backup at any offset, also in a UnixFS leaf', async () => {
-  const { cluster } = await onePeer()
+  const { cluster } = await virtualPeer()
   await (await account(cluster, 'alice')).pin(pinOf(`${leaf('a')}`))
   await cluster.accounts.createToken({ account: 'alice', scopes: ALL })
   await cluster.pin(pinOf(`${leaf('b')}`))

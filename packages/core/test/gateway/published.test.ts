@@ -2,7 +2,8 @@ import { keyOf } from '@cluster/connector-kit'
 import { type AccountView, PinKey, pinOf, type SiteAddress, type WantedPin } from '@cluster/interface'
 import type { CID } from 'multiformats/cid'
 import { describe, expect, it } from 'vitest'
-import { account, flat, onePeer, ROOT, reaches } from '../accounts/support.ts'
+import { account, flat, ROOT } from '../accounts/support.ts'
+import { reaches, virtualPeer } from '../support/virtual-peer.ts'
 import { DagIpfs } from '../support/dag-ipfs.ts'
 import { blocks, directory, leaf } from '../support/dags.ts'
 import { addOptions, collect, file, upload } from '../support/uploads.ts'
@@ -14,7 +15,7 @@ const metadata = { [PinKey.published]: cid }
 const NOT_FOUND = { code: 'CONTENT_NOT_FOUND' }
 
 async function setUp() {
-  const { cluster, ipfs } = await onePeer()
+  const { cluster, ipfs } = await virtualPeer()
   const node = new DagIpfs(ipfs)
   for (const each of [root, page]) node.stored.set(keyOf(each), blocks.get(`${each}`) as Uint8Array)
   const open = async (what: CID, site?: SiteAddress) => cluster.gatewaySource.openPublished?.(`${what}`, { site })

@@ -3,12 +3,13 @@ import { VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { outdatedPeers } from '../../src/services/gateway/takedowns/outdated-peers.ts'
 import { siteKeysOf } from '../../src/services/gateway/takedowns/site-roots.ts'
-import { ALL, account, flat, once, onePeer, reaches } from '../accounts/support.ts'
+import { ALL, account, flat, once } from '../accounts/support.ts'
+import { reaches, virtualPeer } from '../support/virtual-peer.ts'
 
 const [WWW, OTHER] = ['/ipns/www.example.org', '/ipns/other.example.org']
 
 async function setUp(owner: string = ADMIN_ACCOUNT) {
-  const { cluster, ipfs } = await onePeer()
+  const { cluster, ipfs } = await virtualPeer()
   const view = owner === ADMIN_ACCOUNT ? cluster.viewOf(owner, ALL) : await account(cluster, owner)
   const denylist = await cluster.gatewaySource.denylist()
   const serve = async (root: string) => {

@@ -1,12 +1,13 @@
 import { type ClusterApi, PinType, pinOf } from '@cluster/interface'
-import { eventually, MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
+import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { base58btc } from 'multiformats/bases/base58'
 import { CID } from 'multiformats/cid'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { recordCid } from '../../src/services/gateway/records.ts'
 import { LiveDenylist } from '../../src/services/gateway/takedowns/live-denylist.ts'
 import { SiteRoots } from '../../src/services/gateway/takedowns/site-roots.ts'
-import { account, backupOf, cidsOf, flat, once, onePeer, ROOT } from '../accounts/support.ts'
+import { account, backupOf, cidsOf, flat, once, ROOT } from '../accounts/support.ts'
+import { until, virtualPeer } from '../support/virtual-peer.ts'
 import { cidOf } from '../support/cids.ts'
 import { MemoryState } from '../support/memory-state.ts'
 import { World, type WorldOptions } from '../support/world.ts'
@@ -35,7 +36,7 @@ it('the CID of a record never changes', () =>
 
 describe('a blocked path', () => {
   it('blocks everything below it, in any version of the CID, until it is unblocked', async () => {
-    const { cluster } = await onePeer()
+    const { cluster } = await virtualPeer()
     const denylist = await cluster.gatewaySource.denylist()
     expect(denylist.isEmpty).toBe(true)
     const takedown = await cluster.takedowns.block(`ipfs://${v0}/x/y/`, { reason: 'notice 7' })
@@ -51,7 +52,7 @@ describe('a blocked path', () => {
   })
 
   it('may be a site, and may be percent-encoded or not', async () => {
-    const { cluster } = await onePeer()
+    const { cluster } = await virtualPeer()
     for (const path of ['/ipns/Blog.localhost', `${A}/a%20b`, `${A}/a b`, `${A}/100%`])
       await cluster.takedowns.block(path)
     await cluster.takedowns.unblock(`${A}/a b`)
@@ -62,7 +63,7 @@ describe('a blocked path', () => {
   it.each(['', 'nonsense', '/ipns/a b', 'ftp://example.org/x', 'https://example.org/100%', `${A}/x*`, `${A}/x/../y`])(
     'cannot be %j',
     async (path) => {
-      const { cluster } = await onePeer()
+      const { cluster } = await virtualPeer()
       await expect(cluster.takedowns.block(path)).rejects.toEqual(refusal('BAD_REQUEST'))
     },
   )
@@ -103,19 +104,19 @@ it.each([
 
 describe('an imported list', () => {
   it('is checked after the removal of a takedown, also on a peer without a gateway', async () => {
-    const { takedowns } = (await onePeer()).cluster
+    const { takedowns } = (await virtualPeer()).cluster
     await takedowns.importList('abuse', once(A))
     await takedowns.block(a)
     expect(await takedowns.unblock(a)).toMatchObject({ stillBlocked: A })
   })
 
   it('replaces its former version, and cannot lift what an administrator has blocked', async () => {
-    const { cluster } = await onePeer()
+    const { cluster } = await virtualPeer()
     await cluster.takedowns.block(a)
     await cluster.takedowns.importList('abuse', once(`!${A}\n${B}\n`))
     expect(await blocked(cluster)).toEqual([A, B])
     const imported = await cluster.takedowns.importList('abuse', once(C))
-    await eventually(async () => expect(await blocked(cluster)).toEqual([A, C]))
+    await until(async () => expect(await blocked(cluster)).toEqual([A, C]))
     await cluster.takedowns.unblock(a)
     expect(imported).toMatchObject({ list: 'abuse', rules: 1 })
     expect([await cluster.takedowns.list(), await cidsOf(cluster)]).toEqual([
@@ -128,7 +129,7 @@ describe('an imported list', () => {
   })
 
   it('may have several blocks, and the same text as another', async () => {
-    const { cluster } = await onePeer()
+    const { cluster } = await virtualPeer()
     const text = `${A}\n${'# padding\n'.repeat(110_000)}${B}`
     for (const name of ['one', 'two']) await cluster.takedowns.importList(name, once(text))
     await cluster.takedowns.removeList('one')
@@ -136,7 +137,7 @@ describe('an imported list', () => {
   })
 
   it('stores nothing if it is invalid or endless', async () => {
-    const { cluster, ipfs } = await onePeer()
+    const { cluster, ipfs } = await virtualPeer()
     async function* endless() {
       for (const comments = Buffer.alloc(1 << 20, `${'#'.repeat(1_023)}\n`); ; ) yield comments
     }
@@ -197,7 +198,7 @@ describe('a gateway', () => {
     await expect(current()).rejects.toThrow('no replica')
     texts.set(a, A)
     await clock.advance(1_000)
-    await eventually(async () => expect(await current()).toEqual([A]))
+    expect(await current()).toEqual([A])
   })
 
   it('waits only so long for a list', async () => {
@@ -221,7 +222,7 @@ describe('a gateway', () => {
     expect(await current()).toEqual([A])
     texts.set(b, B)
     await clock.advance(10_000)
-    await eventually(async () => expect(await current()).toEqual([B]))
+    expect(await current()).toEqual([B])
     read.mockClear()
     state.replace([list(a, 1), list(b, 2)])
     expect([await current(), read.mock.calls]).toEqual([[B], []])
@@ -259,7 +260,7 @@ describe('a gateway', () => {
 
 describe('records', () => {
   async function filled() {
-    const peer = await onePeer()
+    const peer = await virtualPeer()
     const { cluster } = peer
     await cluster.takedowns.block(a)
     await cluster.takedowns.importList('abuse', once(B))
@@ -268,7 +269,7 @@ describe('records', () => {
   }
 
   it('are left alone by ordinary changes of pins', async () => {
-    const empty = await backupOf((await onePeer()).cluster)
+    const empty = await backupOf((await virtualPeer()).cluster)
     const { cluster, cids } = await filled()
     const before = await flat(cluster.pins(PinType.all))
     for (const cid of cids) {

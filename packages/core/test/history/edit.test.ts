@@ -8,7 +8,8 @@ import {
   pinOf,
 } from '@cluster/interface'
 import { describe, expect, it } from 'vitest'
-import { ALL, account, cidsOf, flat, onePeer, reaches } from '../accounts/support.ts'
+import { ALL, account, cidsOf, flat } from '../accounts/support.ts'
+import { reaches, virtualPeer } from '../support/virtual-peer.ts'
 import { cidOf } from '../support/cids.ts'
 import { Peers } from './peers.ts'
 
@@ -20,7 +21,7 @@ const edit = (api: ClusterApi, selection: PinSelection, change: PinEdit, isDryRu
   flat(api.editPins?.(selection, change, { isDryRun }))
 
 async function start() {
-  const { cluster } = await onePeer()
+  const { cluster } = await virtualPeer()
   const admin = cluster.viewOf(ADMIN_ACCOUNT, ALL)
   const set = async (name: string, ...cids: string[]) => {
     for (const cid of cids) await reaches(admin, (await admin.requests.set({ cid, name }, { keep: 3 })).id, 'pinned')

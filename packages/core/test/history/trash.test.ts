@@ -2,7 +2,8 @@ import { ADMIN_ACCOUNT, type BulkChange, nanosOf, PinKey, PinType, pinOf } from 
 import { pause } from '@cluster/runtime'
 import { describe, expect, it, vi } from 'vitest'
 import { BATCH_MAX } from '../../src/services/pins/bulk/plan.ts'
-import { ALL, account, flat, onePeer, ROOT } from '../accounts/support.ts'
+import { ALL, account, flat, ROOT } from '../accounts/support.ts'
+import { now, virtualPeer } from '../support/virtual-peer.ts'
 import { cidOf } from '../support/cids.ts'
 import { each, Peers } from './peers.ts'
 
@@ -11,7 +12,7 @@ const by = (user: string, group?: string) => ({ by: { user, address: undefined, 
 
 describe("the administrator's history", () => {
   it.each([false, true])('has versions and pins as one operation, which undo restores (purge: %s)', async (purges) => {
-    const { cluster } = await onePeer()
+    const { cluster } = await virtualPeer()
     const { requests } = cluster.viewOf(ADMIN_ACCOUNT, ALL)
     const changes: BulkChange[] = []
     for (const cid of [a, b]) {
@@ -36,7 +37,7 @@ describe("the administrator's history", () => {
   })
 
   it("joins the removals of one user's group, and leaves out those of accounts", async () => {
-    const { cluster } = await onePeer()
+    const { cluster } = await virtualPeer()
     const bob = await account(cluster, 'bob')
     for (const cid of [a, b, c]) await bob.pin(pinOf(cid))
     await cluster.pin(pinOf(a, { name: 'own' }))
@@ -49,15 +50,15 @@ describe("the administrator's history", () => {
   })
 
   it('leaves out the temporary pin of an upload', async () => {
-    const { cluster } = await onePeer()
-    await cluster.pin(pinOf(a, { metadata: { [PinKey.uploadFor]: 'docs' }, expireAt: nanosOf(Date.now() + 3_600_000) }))
+    const { cluster } = await virtualPeer()
+    await cluster.pin(pinOf(a, { metadata: { [PinKey.uploadFor]: 'docs' }, expireAt: nanosOf(now() + 3_600_000) }))
     await cluster.unpin(a)
     expect([await cluster.operations(), await flat(cluster.history())]).toEqual([[], []])
   })
 })
 
 it("an unpin by ID removes neither another account's request, nor one for another CID", async () => {
-  const { cluster } = await onePeer()
+  const { cluster } = await virtualPeer()
   const [bob, eve] = [await account(cluster, 'bob'), await account(cluster, 'eve')]
   const { id } = await bob.requests.create({ cid: a })
   const line = (cid: string) => each<BulkChange>([{ type: 'unpin', cid, request: id }])

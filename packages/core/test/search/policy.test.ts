@@ -1,8 +1,8 @@
 import { type ClusterApi, defaultPinOptions, type Pin, type PinCallOptions, PinKey, pinOf } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
-import { eventually } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
-import { ALL, account, backupOf, flat, once, onePeer, ROOT, reaches } from '../accounts/support.ts'
+import { ALL, account, backupOf, flat, once, ROOT } from '../accounts/support.ts'
+import { reaches, until, virtualPeer } from '../support/virtual-peer.ts'
 import { cidOf } from '../support/cids.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
 import { addOptions } from '../support/uploads.ts'
@@ -24,9 +24,9 @@ class EmptyIpfs extends FakeIpfs {
 async function setUp() {
   const ipfs = new EmptyIpfs()
   Object.assign(ipfs, { pinLocal: undefined })
-  const { cluster } = await onePeer({ ipfs })
+  const { cluster } = await virtualPeer({ ipfs })
   const maySearch = async (cid: string) => {
-    await eventually(() => ipfs.calls.get(cid)?.signal?.aborted === false)
+    await until(() => ipfs.calls.get(cid)?.signal?.aborted === false)
     return ipfs.calls.get(cid)?.maySearch?.()
   }
   return { cluster, ipfs, maySearch, alice: await account(cluster, 'alice') }
@@ -154,5 +154,5 @@ it('a quota stops a download of unknown size', async () => {
   expect(await maySearch(a)).toBe(true)
   ipfs.calls.get(a)?.onProgress?.({ blocks: 2, bytes: 2_000 })
   await reaches(bob, id, 'failed')
-  await eventually(() => ipfs.calls.get(a)?.signal?.aborted === true)
+  await until(() => ipfs.calls.get(a)?.signal?.aborted === true)
 })

@@ -12,7 +12,8 @@ import { parseCid } from '@cluster/interface/forms'
 import { settle } from '@cluster/testkit'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { LEASE_MS } from '../../../src/storage/blocks/store/leases.ts'
-import { account, onePeer } from '../../accounts/support.ts'
+import { account } from '../../accounts/support.ts'
+import { virtualPeer } from '../../support/virtual-peer.ts'
 import { DagIpfs } from '../../support/dag-ipfs.ts'
 import { contentOf, type Dag, dagOf, inMib, MIB, OVERHEAD } from '../../support/large-dags.ts'
 import { addOptions, collect, file, upload } from '../../support/uploads.ts'
@@ -355,7 +356,7 @@ describe('an incremental upload', () => {
   })
 
   it('counts the blocks that it leaves out towards the quota', async () => {
-    const { cluster, ipfs } = await onePeer()
+    const { cluster, ipfs } = await virtualPeer()
     new DagIpfs(ipfs)
     await incremental(big, { through: cluster })
     const alice = await account(cluster, 'alice', { bytes: SIZE / 2 })
