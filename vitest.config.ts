@@ -12,7 +12,7 @@ createRequire(import.meta.url)('./tools/test/offline.cjs')
 /** This export condition resolves workspace packages to their sources, so that tests never use a stale build. */
 const conditions = ['@cluster/source']
 
-/** All projects but `timed` share one pool. It has more workers than CPUs, because tests with real processes often wait. */
+/** All projects but `unit` and `timed` share one pool. It has more workers than CPUs, because tests with real processes often wait. */
 const maxWorkers = availableParallelism() + 1
 
 /** Node caches compiled modules here, for the workers and for the programs that tests run from their sources. */
@@ -39,6 +39,25 @@ const project = (name: Project, extra: Record<string, unknown> = {}) => ({
 /** Short files share a worker and its modules. With isolation, they would spend most of their time reloading modules. */
 const shared = { isolate: false, testTimeout: 120_000, hookTimeout: 120_000 }
 
+/**
+ * Node loads the sources itself, which saves Vite's transforms: over ten CPU-seconds for core alone. Such a project
+ * can neither mock modules nor import JSX.
+ */
+const native = {
+  execArgv: conditions.map((name) => `--conditions=${name}`),
+  experimental: { viteModuleRunner: false, nodeLoader: false },
+}
+
+/** These tests never wait, so a further worker would only compile the same code again. */
+const unit = {
+  ...shared,
+  ...native,
+  setupFiles: ['tools/test/seeded.ts', 'tools/test/in-memory.ts'],
+  maxWorkers: availableParallelism(),
+  // Projects with different numbers of workers cannot run at the same time.
+  sequence: { groupOrder: 1 },
+}
+
 /** The first hook that needs Kubo or `gopeer` builds it. */
 const withGo = { hookTimeout: 600_000, ...isolatedPool() }
 
@@ -47,11 +66,11 @@ export default defineConfig({
     globalSetup: ['tools/test/seed.ts', 'tools/test/reaper.ts'],
     sequence: { sequencer: LongestFirst },
     projects: [
-      project('unit', { ...shared, setupFiles: ['tools/test/seeded.ts'] }),
+      project('unit', unit),
       project('smoke'),
       project('integration', { ...shared, setupFiles: ['tools/test/seeded.ts'] }),
       project('slow'),
-      project('sim'),
+      project('sim', { ...native, isolate: false, setupFiles: ['tools/test/seeded.ts'] }),
       project('e2e'),
       project('kubo', withGo),
       project('interop', withGo),

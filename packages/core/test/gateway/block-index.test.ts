@@ -1,4 +1,6 @@
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import fs from 'node:fs/promises'
+import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ClusterError, pinOf } from '@cluster/interface'
@@ -7,7 +9,6 @@ import * as dagPb from '@ipld/dag-pb'
 import { UnixFS } from 'ipfs-unixfs'
 import type { CID } from 'multiformats/cid'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import * as ballast from '../../src/capacity/ballast.ts'
 import { BlockIndex } from '../../src/services/gateway/blocks/block-index.ts'
 import { BlockCache } from '../../src/services/gateway/blocks/cache.ts'
 import { IndexStore } from '../../src/services/gateway/blocks/index-store.ts'
@@ -154,14 +155,19 @@ describe('the block index', () => {
   })
 
   it('does not grow while the state disk is close to its reserve', async () => {
-    const { start, pinsOf, logger, folder } = setUp(root)
-    const space = { ...(await ballast.diskSpaceOf(folder)), free: 150, reserve: 100 }
-    const spy = vi.spyOn(ballast, 'diskSpaceOf').mockResolvedValue(space)
-    onTestFinished(() => spy.mockRestore())
+    const { start, pinsOf, logger } = setUp(root)
+    // The reserve of this disk is 100 bytes.
+    const space = { ...(await fs.statfs(tmpdir())), bsize: 1, blocks: 4_000, bavail: 150 }
+    const spy = vi.spyOn(fs, 'statfs').mockResolvedValue(space)
+    syncBuiltinESMExports()
+    onTestFinished(() => {
+      spy.mockRestore()
+      syncBuiltinESMExports()
+    })
     const index = start()
     await eventually(() => expect(logger.lines.map(({ text }) => text).join()).toContain('cannot index'))
     expect([index.isCurrent, await index.ownersOf(a)]).toEqual([false, []])
-    space.free = 200
+    space.bavail = 200
     expect(await pinsOf(a)).toEqual([`${root}`])
   })
 })
