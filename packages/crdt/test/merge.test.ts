@@ -1,3 +1,4 @@
+import { casesOf } from '@cluster/testkit'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { CrdtStore, type DagNode, encodeNode } from '../src/index.ts'
@@ -48,5 +49,5 @@ test('any order, grouping and repetition of the same nodes gives the same conten
     await store.write(['/a', '/ab', '/a:'].map((key) => ({ key, value: undefined })))
     expect(await contentOf(store)).toEqual({})
   })
-  await fc.assert(property, { numRuns: 300 })
+  await fc.assert(property, { numRuns: casesOf(300) })
 })

@@ -1,5 +1,6 @@
 import { keyOf } from '@cluster/connector-kit'
 import { rawBlock } from '@cluster/ipfs-connector/testing'
+import { casesOf } from '@cluster/testkit'
 import * as dagPb from '@ipld/dag-pb'
 import fc from 'fast-check'
 import { CID } from 'multiformats/cid'
@@ -35,6 +36,7 @@ it('lists the records of a pack, but not those of a pack that is stored in it', 
     fc.asyncProperty(packs, async ({ bytes, records }) => {
       expect(await list(bytes)).toEqual({ records, isWhole: true })
     }),
+    { numRuns: casesOf(100) },
   ))
 
 it('a corrupt byte in a header costs only that record', () =>
@@ -52,6 +54,7 @@ it('a corrupt byte in a header costs only that record', () =>
         expect(await list(bytes)).toEqual({ records, isWhole: false })
       },
     ),
+    { numRuns: casesOf(100) },
   ))
 
 it('a pack that is cut off has the records before the cut', () =>
@@ -60,6 +63,7 @@ it('a pack that is cut off has the records before the cut', () =>
       const cut = n % bytes.length
       expect((await list(bytes.subarray(0, cut))).records).toEqual(records.filter((record) => endOf(record) <= cut))
     }),
+    { numRuns: casesOf(100) },
   ))
 
 it('takes a dag-pb node for a leaf only if it has no links, in whatever order its fields are', () =>

@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Pin, type PinCriteria, PinKey, pinOf } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
-import { silentLogger, systemClock, yieldToEventLoop } from '@cluster/runtime'
+import { silentLogger, yieldToEventLoop } from '@cluster/runtime'
+import { casesOf, eventually, VirtualClock } from '@cluster/testkit'
 import fc from 'fast-check'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { indexKeysOf, LAST_KEY } from '../src/index-keys.ts'
@@ -20,7 +21,7 @@ import { cidOf } from './samples.ts'
 
 const SECOND = 1_000_000_000n
 
-const open = (stores: StateStores) => PinStore.open({ stores, clock: systemClock, logger: silentLogger })
+const open = (stores: StateStores) => PinStore.open({ stores, clock: new VirtualClock(), logger: silentLogger })
 const commit = (store: PinStore, changes: readonly PinChange[]) => {
   const index = store.appliedIndex() + 1
   return store.commit(
@@ -115,7 +116,7 @@ describe('a search', () => {
         }
       },
     )
-    await fc.assert(agrees, { numRuns: 60 })
+    await fc.assert(agrees, { numRuns: casesOf(60) })
   })
 
   it.each<[string, PinCriteria, number]>([
@@ -147,7 +148,7 @@ describe('a snapshot or import', () => {
     const store = await open(stores)
     await store.buildIndex()
     await store.replaceWith(5, ReadableStream.from([[rowRecord(['a', 'b']), ...pins.map(encodePinRecord)]]))
-    await vi.waitFor(async () => expect((await readMeta(await stores.open())).indexed).toBe(true))
+    await eventually(async () => expect((await readMeta(await stores.open())).indexed).toBe(true))
     expect(store.rows.get('a')).toBe('b')
     await store.close()
     await expectExactIndex(await stores.open())

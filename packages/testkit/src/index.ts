@@ -1,4 +1,5 @@
 export * from '@cluster/runtime'
+export * from './cases.ts'
 export * from './clock.ts'
 export * from './damage.ts'
 export * from './eventually.ts'

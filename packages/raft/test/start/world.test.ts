@@ -1,3 +1,4 @@
+import { casesOf } from '@cluster/testkit'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { World } from './world.ts'
@@ -32,7 +33,7 @@ describe.each(lists.map((list) => [list.length, list] as const))('a list of %i',
       expect(world.groups.size).toBe(1)
       expect(world.wiped.size).toBe(0)
     })
-    fc.assert(property, { numRuns: 2_000 })
+    fc.assert(property, { numRuns: casesOf(2_000) })
   })
 
   test('forms one group when a quorum bootstraps without the others and no disk is lost', () => {
@@ -42,6 +43,6 @@ describe.each(lists.map((list) => [list.length, list] as const))('a list of %i',
       expect(world.write(() => true)).toBe(true)
       expect(world.groups.size).toBe(1)
     })
-    fc.assert(property, { numRuns: 2_000 })
+    fc.assert(property, { numRuns: casesOf(2_000) })
   })
 })

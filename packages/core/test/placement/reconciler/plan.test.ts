@@ -1,4 +1,5 @@
 import { type PeerId, pinOf } from '@cluster/interface'
+import { casesOf } from '@cluster/testkit'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { DEVIATIONS } from '../../../src/common/rpc/replica-report.ts'
@@ -207,7 +208,7 @@ describe('any plan', () => {
         const confirmed = move.allocations.filter((peer) => stays(peer) && observed.replicas.get(peer) === 'pinned')
         expect(confirmed.length).toBeGreaterThanOrEqual(of.min)
       }),
-      { numRuns: 5_000 },
+      { numRuns: casesOf(5_000) },
     )
   })
 
@@ -222,7 +223,7 @@ describe('any plan', () => {
         }
         expect(regionsOf(move?.allocations ?? of.allocations)).toBeGreaterThanOrEqual(regionsOf(of.allocations))
       }),
-      { numRuns: 5_000 },
+      { numRuns: casesOf(5_000) },
     )
   })
 
@@ -239,7 +240,7 @@ describe('any plan', () => {
         }
         expect(next({ ...of, allocations, states })).toBeUndefined()
       }),
-      { numRuns: 5_000 },
+      { numRuns: casesOf(5_000) },
     )
   })
 
@@ -255,7 +256,7 @@ describe('any plan', () => {
         }
         expect(next({ ...of, allocations, states })).toBeUndefined()
       }),
-      { numRuns: 5_000 },
+      { numRuns: casesOf(5_000) },
     )
   })
 })
