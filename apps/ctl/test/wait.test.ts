@@ -1,6 +1,6 @@
 import { type GlobalPinInfo, replicationOf, TrackerStatus } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { ClientError } from '../src/client-error.ts'
 import { type Stopwatch, settledStatus, type WaitOptions, waitForStatus } from '../src/wait.ts'
 
@@ -98,8 +98,13 @@ describe('waiting for a status', () => {
   it('times out even if the contacted peer hangs', async () => {
     const status: RestClient['status'] = (_cid, { signal } = {}) =>
       new Promise((_, reject) => signal?.addEventListener('abort', () => reject(new RestError(0, 'aborted'))))
+    vi.useFakeTimers()
+    onTestFinished(() => void vi.useRealTimers())
     const wait = waitForStatus({ status }, { cid: CID, target: 'pinned', minimum: -1, timeoutMs: 1 })
-    await expect(wait).rejects.toMatchObject({ message: 'context deadline exceeded', exitCode: 62 })
+    await Promise.all([
+      expect(wait).rejects.toMatchObject({ message: 'context deadline exceeded', exitCode: 62 }),
+      vi.advanceTimersByTimeAsync(1_000),
+    ])
   })
 
   it('keeps waiting for hours and reports progress', async () => {

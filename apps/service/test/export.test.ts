@@ -3,9 +3,8 @@ import { join } from 'node:path'
 import { encodeLogOp, levelStores, PinState } from '@cluster/core'
 import { pinOf } from '@cluster/interface'
 import { type Entry, EntryType, FileStorage } from '@cluster/raft'
-import { systemClock } from '@cluster/runtime'
 import { writeStream } from '@cluster/runtime/files'
-import { MemoryLogger, NEEDS_LINUX } from '@cluster/testkit'
+import { MemoryLogger, NEEDS_LINUX, VirtualClock } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
 import { raftOf } from '../src/config/consensus.ts'
 import { loadPeer } from '../src/daemon/load-peer.ts'
@@ -35,7 +34,7 @@ async function peerWith(entries: readonly Entry[], applied: number) {
   await storage.open()
   await storage.write({ truncateFrom: undefined, entries, hardState: { term: 1, vote: undefined } })
   await storage.close()
-  const state = await PinState.open({ stores: levelStores(statePath), clock: systemClock, logger })
+  const state = await PinState.open({ stores: levelStores(statePath), clock: new VirtualClock(), logger })
   await state.apply(entries.filter(({ index, type }) => index <= applied && type === EntryType.command))
   await state.close()
   const exported = async (): Promise<[string, string][]> =>

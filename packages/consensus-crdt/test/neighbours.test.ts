@@ -1,5 +1,5 @@
 import { BITSWAP_PROTOCOL } from '@cluster/bitswap'
-import { eventually, fakePeer, MemoryLogger, settle, systemClock, systemRandom, VirtualClock } from '@cluster/testkit'
+import { fakePeer, MemoryLogger, settle, systemRandom, VirtualClock } from '@cluster/testkit'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { Neighbours } from '../src/neighbours.ts'
 
@@ -23,7 +23,7 @@ test('a peer never asks a raft peer to add it', async () => {
     },
     remote: { id: async (peer) => fakePeer(peer, 'other'), peerAdd },
     handshake: vi.fn(),
-    clock: systemClock,
+    clock: new VirtualClock(),
     random: systemRandom,
     logger,
     configured: [],
@@ -33,7 +33,8 @@ test('a peer never asks a raft peer to add it', async () => {
   })
   onTestFinished(() => loop.stop())
   loop.trigger()
-  await eventually(() => JSON.stringify(logger.lines).includes(`joined ${CRDT}`))
+  await settle()
+  expect(JSON.stringify(logger.lines)).toContain(`joined ${CRDT}`)
   expect(peerAdd.mock.calls.map(([through]) => through)).toEqual([CRDT])
 })
 

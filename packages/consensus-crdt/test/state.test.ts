@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type DagNode, decodeNode, type Write } from '@cluster/crdt'
 import { type Pin, pinOf } from '@cluster/interface'
-import { MemoryLogger, systemClock } from '@cluster/testkit'
+import { MemoryLogger, VirtualClock } from '@cluster/testkit'
 import fc from 'fast-check'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import golden from '../../crdt/test/golden/crdt.json' with { type: 'json' }
@@ -11,7 +11,7 @@ import { CrdtFolder, CrdtState, importState } from '../src/index.ts'
 import { writeOf } from '../src/records.ts'
 
 const [A, B] = ['bafkqabtimvwgy3yk', 'QmP63DkAFEnDYNjDYBpyNDfttu1fvUw99x1brscPzpqmmq']
-const platform = () => ({ clock: systemClock, logger: new MemoryLogger() })
+const platform = () => ({ clock: new VirtualClock(), logger: new MemoryLogger() })
 const pinning = (cid: string, name = '') => writeOf({ type: 'pin', pin: pinOf(cid, { name }) })
 const namesIn = async ({ pinset }: CrdtState) =>
   Object.fromEntries((await Array.fromAsync(pinset.list())).flat().map(({ cid, name }) => [cid, name]))

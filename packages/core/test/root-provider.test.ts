@@ -6,8 +6,8 @@ import { CID } from 'multiformats/cid'
 import { expect, it, onTestFinished } from 'vitest'
 import { RENEW_MS, ROOTS_MAX, RootProvider } from '../src/services/providing/root-provider.ts'
 import { account, backupOf } from './accounts/support.ts'
-import { until, virtualPeer } from './support/virtual-peer.ts'
 import { FakeIpfs } from './support/fake-ipfs.ts'
+import { until, virtualPeer } from './support/virtual-peer.ts'
 
 const CHUNK = 'bafkqabtimvwgy3yk'
 const FILE = dagPb.encode({ Data: new UnixFS({ type: 'file' }).marshal(), Links: [{ Hash: CID.parse(CHUNK) }] })

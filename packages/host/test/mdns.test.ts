@@ -1,4 +1,4 @@
-import { eventually, MemoryLogger } from '@cluster/testkit'
+import { MemoryLogger } from '@cluster/testkit'
 import multicastDns, { type MulticastDNS } from 'multicast-dns'
 import { beforeEach, expect, it, type Mock, onTestFinished, vi } from 'vitest'
 import { MdnsDiscovery } from '../src/index.ts'
@@ -37,10 +37,13 @@ it('logs only once that mDNS is unavailable', async () => {
 })
 
 it('sends one response to many simultaneous queries, and delays the response to the next one', async () => {
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
   await startDiscovery()
   for (let i = 0; i < 100; i++) network.emit('query', question)
   expect(answers).toHaveBeenCalledTimes(1)
-  await eventually(() => expect(answers).toHaveBeenCalledTimes(2))
+  vi.advanceTimersByTime(1_000)
+  expect(answers).toHaveBeenCalledTimes(2)
 })
 
 it('ignores hostnames, which anyone on the network could inject permanently', async () => {

@@ -1,6 +1,9 @@
-import { eventually } from '@cluster/testkit'
-import { expect, it, onTestFinished, vi } from 'vitest'
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { Pace } from '../src/yamux/pace.ts'
+
+// The pace reads the time itself.
+beforeEach(() => void vi.useFakeTimers())
+afterEach(() => void vi.useRealTimers())
 
 const FRAME = 65_536
 const STREAM = 1
@@ -23,8 +26,6 @@ it('one retransmitted packet per round trip does not slow down a transfer', asyn
 })
 
 it('a steady flow of small batches does not trigger a ping for each', async () => {
-  vi.useFakeTimers()
-  onTestFinished(() => void vi.useRealTimers())
   const ping = vi.fn(async () => 1)
   const pace = paceOf(ping)
   for (let batch = 0; batch < 200; batch++) {
@@ -37,8 +38,6 @@ it('a steady flow of small batches does not trigger a ping for each', async () =
 })
 
 it('the next transfer starts small after a time with only heartbeats', async () => {
-  vi.useFakeTimers()
-  onTestFinished(() => void vi.useRealTimers())
   const pace = paceOf(async () => 1)
   for (let round = 0; round < 4; round++) await fillLimit(pace)
   expect(pace.roomFor(STREAM, 1e9)).toBe(65_536)
@@ -53,8 +52,6 @@ it.each([
   ['keeps its limit after a slightly late response', 200, 65_536],
   ['backs off after the first response that takes half a second', 510, 13_107],
 ])('a transfer %s', async (_, late, limit) => {
-  vi.useFakeTimers()
-  onTestFinished(() => void vi.useRealTimers())
   const answers = [1, 1, 1, 1]
   const pace = paceOf(async () => answers.shift() ?? late)
   for (let round = 0; round < 5; round++) await fillLimit(pace)
@@ -94,5 +91,6 @@ async function transfer(size: number, ping: () => Promise<number>): Promise<void
     }
   }
   send()
-  await eventually(() => expect(left).toBe(0))
+  await vi.advanceTimersByTimeAsync(0)
+  expect(left).toBe(0)
 }

@@ -2,7 +2,8 @@ import { type Command, Tables } from '@cluster/accounts'
 import { ownPinOf, pinOf, requestersOf } from '@cluster/interface'
 import { memoryStores, PinTextReader } from '@cluster/pinset'
 import { type Entry, EntryType } from '@cluster/raft'
-import { silentLogger, systemClock } from '@cluster/runtime'
+import { silentLogger } from '@cluster/runtime'
+import { VirtualClock } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
 import { encodeAccountCommand } from '../../src/log/account-command.ts'
 import { importRecords } from '../../src/log/import-records.ts'
@@ -44,7 +45,7 @@ const LOG: readonly Entry[] = [
 ].map((data, i) => ({ index: i + 1, term: 1, type: EntryType.command, data }))
 
 async function stateOf(...batches: readonly (readonly Entry[])[]): Promise<PinState> {
-  const state = await PinState.open({ stores: memoryStores(), clock: systemClock, logger: silentLogger })
+  const state = await PinState.open({ stores: memoryStores(), clock: new VirtualClock(), logger: silentLogger })
   onTestFinished(() => state.close())
   for (const batch of batches) await state.apply(batch)
   return state

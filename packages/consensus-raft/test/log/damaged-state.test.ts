@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { isClusterError, type Pin, pinOf } from '@cluster/interface'
 import { lastApplied, levelStores } from '@cluster/pinset'
-import { flips, MemoryLogger, SeededRandom, systemClock, VirtualClock } from '@cluster/testkit'
+import { flips, MemoryLogger, SeededRandom, VirtualClock } from '@cluster/testkit'
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { asStored } from '../../../pinset/src/pin-record.ts'
 import { PinState } from '../../src/log/pin-state.ts'
@@ -17,7 +17,7 @@ const seed = Number(process.env.SEED ?? 1)
 const pinAt = (index: number): Pin => pinOf(cidOf(index), { name: `pin ${index}` })
 const open = async (folder: string) => {
   const logger = new MemoryLogger()
-  const state = await PinState.open({ stores: levelStores(folder), clock: systemClock, logger })
+  const state = await PinState.open({ stores: levelStores(folder), clock: new VirtualClock(), logger })
   return { state, said: logger.lines }
 }
 

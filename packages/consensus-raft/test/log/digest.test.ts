@@ -2,7 +2,7 @@ import { Readable } from 'node:stream'
 import { type Pin, pinOf } from '@cluster/interface'
 import { encodePinRecord, exportPins, importPins, memoryStores, readMeta, type StateStores } from '@cluster/pinset'
 import type { Entry, SnapshotMeta } from '@cluster/raft'
-import { MemoryLogger, SeededRandom, systemClock } from '@cluster/testkit'
+import { MemoryLogger, SeededRandom, VirtualClock } from '@cluster/testkit'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { PinSum } from '../../../pinset/src/digest.ts'
 import { metaPut } from '../../../pinset/src/pin-level.ts'
@@ -13,7 +13,7 @@ import { cidOf, command, pinEntry, unpinEntry } from '../commands.ts'
 import { pinsOf } from './pin-state.suite.ts'
 
 const open = async (stores: StateStores = memoryStores()): Promise<PinState> => {
-  const state = await PinState.open({ stores, clock: systemClock, logger: new MemoryLogger() })
+  const state = await PinState.open({ stores, clock: new VirtualClock(), logger: new MemoryLogger() })
   onTestFinished(() => state.close())
   return state
 }
@@ -112,7 +112,7 @@ describe('the digest at a log index', () => {
 
   test('is still known after a restart, including for earlier entries', async () => {
     const stores = memoryStores()
-    const before = await PinState.open({ stores, clock: systemClock, logger: new MemoryLogger() })
+    const before = await PinState.open({ stores, clock: new VirtualClock(), logger: new MemoryLogger() })
     await before.apply(randomLog(new SeededRandom(9), 1, 100))
     const digests = Array.from({ length: 100 }, (_, i) => before.digestAt(i + 1))
     await before.close()
@@ -124,7 +124,7 @@ describe('the digest at a log index', () => {
 
   test('is computed in the background for a store from a release without digests', async () => {
     const stores = memoryStores()
-    const before = await PinState.open({ stores, clock: systemClock, logger: new MemoryLogger() })
+    const before = await PinState.open({ stores, clock: new VirtualClock(), logger: new MemoryLogger() })
     await before.apply(Array.from({ length: 3_000 }, (_, i) => pinned(i + 1, i)))
     await before.close()
     const level = await stores.open()

@@ -1,6 +1,6 @@
 import { isClusterError, type Pin, pinOf } from '@cluster/interface'
 import { exportPins, importPins, memoryStores, stateHash } from '@cluster/pinset'
-import { MemoryLogger, SeededRandom, systemClock } from '@cluster/testkit'
+import { MemoryLogger, SeededRandom, VirtualClock } from '@cluster/testkit'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { PinState } from '../../src/log/pin-state.ts'
 import { cidOf, PEERS, pinEntry } from '../commands.ts'
@@ -15,7 +15,7 @@ const lineOf = (n: number): string => `${JSON.stringify({ cid: cidOf(n) })}\n`
 describe('export and import of the pinset', () => {
   const states: PinState[] = []
   const open = async (): Promise<PinState> => {
-    const state = await PinState.open({ stores: memoryStores(), clock: systemClock, logger: new MemoryLogger() })
+    const state = await PinState.open({ stores: memoryStores(), clock: new VirtualClock(), logger: new MemoryLogger() })
     states.push(state)
     return state
   }

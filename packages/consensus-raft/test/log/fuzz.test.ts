@@ -1,6 +1,6 @@
 import { isClusterError } from '@cluster/interface'
 import { decodePinRecord, encodePinRecord, memoryStores, stateHash } from '@cluster/pinset'
-import { MemoryLogger, SeededRandom, systemClock, withDamagedTail } from '@cluster/testkit'
+import { MemoryLogger, SeededRandom, VirtualClock, withDamagedTail } from '@cluster/testkit'
 import { describe, expect, test } from 'vitest'
 import { fromHex, vectors } from '../../../pinset/test/golden-vectors.ts'
 import { decodeLogOp, encodeLogOp } from '../../src/log/log-op.ts'
@@ -20,7 +20,7 @@ const recordedOps = (): Uint8Array[] => [
 const recordedSnapshots = (): Uint8Array[] => vectors('snapshot').map(({ hex }) => fromHex(hex))
 const recordedPins = (): Uint8Array[] => vectors('pinpb').map(({ hex }) => fromHex(hex))
 
-const openState = () => PinState.open({ stores: memoryStores(), clock: systemClock, logger: new MemoryLogger() })
+const openState = () => PinState.open({ stores: memoryStores(), clock: new VirtualClock(), logger: new MemoryLogger() })
 
 describe('corrupt commands', () => {
   test.each(seeds)(

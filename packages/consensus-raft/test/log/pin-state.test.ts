@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { isClusterError, pinOf } from '@cluster/interface'
 import type { Level } from '@cluster/pinset'
 import { levelStores, memoryStores } from '@cluster/pinset'
-import { eventually, MemoryLogger, systemClock } from '@cluster/testkit'
+import { eventually, MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { PinState } from '../../src/log/pin-state.ts'
 import { cidOf, pinEntry } from '../commands.ts'
@@ -21,13 +21,13 @@ pinStateSuite('LevelDB', async () => levelStores(join(root, 'state')))
 
 describe('the files of the pin state', () => {
   const open = (folder: string) =>
-    PinState.open({ stores: levelStores(folder), clock: systemClock, logger: new MemoryLogger() })
+    PinState.open({ stores: levelStores(folder), clock: new VirtualClock(), logger: new MemoryLogger() })
   /** Opens a pin state and also returns its LevelDB, so that a test can close the database to make writes fail. */
-  const openSeen = async (folder: string): Promise<{ state: PinState; level: Level }> => {
+  const openSeen = async (folder: string, clock = new VirtualClock()): Promise<{ state: PinState; level: Level }> => {
     const stores = levelStores(folder)
     const level = await stores.open()
     const seen = { ...stores, open: async () => level }
-    return { state: await PinState.open({ stores: seen, clock: systemClock, logger: new MemoryLogger() }), level }
+    return { state: await PinState.open({ stores: seen, clock, logger: new MemoryLogger() }), level }
   }
   const isDiskFailed = (err: unknown) => isClusterError(err, 'DISK_FAILED')
   const meta = { index: 50, term: 1, configuration: { servers: [] }, configurationIndex: 0 }
@@ -139,10 +139,12 @@ describe('the files of the pin state', () => {
   })
 
   test('a failed background write is reported without waiting for the next entry', async () => {
-    const { state, level } = await openSeen(join(root, 'state'))
+    const clock = new VirtualClock()
+    const { state, level } = await openSeen(join(root, 'state'), clock)
     const reported = new Promise((resolve) => state.onDamage(resolve))
     await state.apply([pinEntry(1, pinOf(cidOf(1)))])
     await level.close()
+    await clock.advance(100)
     expect(await reported).toSatisfy(isDiskFailed)
     await expect(state.close()).rejects.toSatisfy(isDiskFailed)
   })

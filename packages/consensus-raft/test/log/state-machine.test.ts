@@ -1,7 +1,7 @@
 import { pinOf } from '@cluster/interface'
 import { memoryStores } from '@cluster/pinset'
 import { stateMachineSuite } from '@cluster/raft/testing'
-import { MemoryLogger, systemClock } from '@cluster/testkit'
+import { MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { encodeLogOp } from '../../src/log/log-op.ts'
 import { PinState } from '../../src/log/pin-state.ts'
 import { cidOf } from '../commands.ts'
@@ -12,7 +12,7 @@ const states = new Set<PinState>()
 stateMachineSuite({
   name: 'the pin state',
   create: async () => {
-    const state = await PinState.open({ stores: memoryStores(), clock: systemClock, logger: new MemoryLogger() })
+    const state = await PinState.open({ stores: memoryStores(), clock: new VirtualClock(), logger: new MemoryLogger() })
     states.add(state)
     return state
   },

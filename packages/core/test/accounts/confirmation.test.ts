@@ -11,8 +11,8 @@ import { expect, it, vi } from 'vitest'
 import { cidOf } from '../support/cids.ts'
 import type { FakeIpfs } from '../support/fake-ipfs.ts'
 import { addOptions, collect } from '../support/uploads.ts'
-import { ALL, account, backupOf, cidsOf, flat, once, ROOT } from './support.ts'
 import { reaches, until, virtualPeer } from '../support/virtual-peer.ts'
+import { ALL, account, backupOf, cidsOf, flat, once, ROOT } from './support.ts'
 
 const dagOf = (text: string): string => CID.createV1(dagPb.code, parseCid(cidOf(text)).multihash).toString()
 const cid = dagOf('shared')

@@ -4,8 +4,8 @@ import { adminVersions } from '../../src/services/accounts/following.ts'
 import { AccountRequests } from '../../src/services/accounts/view/requests.ts'
 import { cidOf } from '../support/cids.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
+import { run, until, virtualPeer } from '../support/virtual-peer.ts'
 import { ALL, account } from './support.ts'
-import { until, virtualPeer } from '../support/virtual-peer.ts'
 
 const PATH = '/ipns/docs.example'
 const name = 'docs'
@@ -105,7 +105,7 @@ it.each([
     asked.resolve()
     return answer.promise
   }
-  await asked.promise
+  await run(asked.promise)
   const change = what === 'set' ? requests.set({ name, cid: cid(1) }) : requests.remove(id)
   answer.resolve(record(2))
   await change

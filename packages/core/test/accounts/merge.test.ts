@@ -1,8 +1,8 @@
 import { nanosOf, pinOf } from '@cluster/interface'
 import { expect, it } from 'vitest'
 import { cidOf } from '../support/cids.ts'
+import { now, pass, reaches, virtualPeer } from '../support/virtual-peer.ts'
 import { ALL, account, backupOf, cidsOf, flat, once, ROOT } from './support.ts'
-import { now, reaches, virtualPeer } from '../support/virtual-peer.ts'
 
 type Cluster = Awaited<ReturnType<typeof virtualPeer>>['cluster']
 
@@ -133,6 +133,8 @@ it('a merge fails for content that the other side has since promised to keep lon
 it('an account that both sides have created fails, without advice to remove the one that is kept', async () => {
   const { kept, other, merge } = await split(async () => {})
   await (await account(kept, 'alice')).pin(pinOf(a))
+  // The time of their creation tells accounts of one name apart.
+  await pass(1)
   await (await account(other, 'alice', { pins: 5 })).pin(pinOf(b))
   expect(await merge()).toEqual(Array(2).fill(expect.stringMatching(/^both sides have created .*"alice"/)))
   expect(await cidsOf(kept)).toEqual([a])

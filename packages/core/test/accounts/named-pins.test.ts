@@ -2,8 +2,8 @@ import { ADMIN_ACCOUNT, type ClusterApi, type PinListOptions, PinType, pinHasNam
 import { describe, expect, it } from 'vitest'
 import { cidOf } from '../support/cids.ts'
 import { addOptions, file, upload } from '../support/uploads.ts'
-import { ALL, account, backupOf, flat } from './support.ts'
 import { until, virtualPeer } from '../support/virtual-peer.ts'
+import { ALL, account, backupOf, flat } from './support.ts'
 
 const [a, b, c] = ['a', 'b', 'c'].map(cidOf) as [string, string, string]
 

@@ -12,8 +12,8 @@ import { expect, it, vi } from 'vitest'
 import { promptSources } from '../../src/services/accounts/view/uploads.ts'
 import { cidOf } from '../support/cids.ts'
 import { addOptions } from '../support/uploads.ts'
-import { ALL, account, cidsOf, flat } from './support.ts'
 import { now, reaches, until, virtualPeer } from '../support/virtual-peer.ts'
+import { ALL, account, cidsOf, flat } from './support.ts'
 
 const [a, b] = ['a', 'b'].map(cidOf) as [string, string]
 const KIB = 1_024

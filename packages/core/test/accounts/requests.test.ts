@@ -12,8 +12,8 @@ import {
 import { describe, expect, it } from 'vitest'
 import { each } from '../history/peers.ts'
 import { cidOf } from '../support/cids.ts'
-import { ALL, account, cidsOf, flat } from './support.ts'
 import { now, reaches, until, virtualPeer } from '../support/virtual-peer.ts'
+import { ALL, account, cidsOf, flat } from './support.ts'
 
 const [a, b, c, d] = ['a', 'b', 'c', 'd'].map(cidOf) as [string, string, string, string]
 

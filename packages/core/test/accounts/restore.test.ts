@@ -1,8 +1,8 @@
 import { pinOf } from '@cluster/interface'
 import { expect, it } from 'vitest'
 import { cidOf } from '../support/cids.ts'
+import { pass, reaches, until, virtualPeer } from '../support/virtual-peer.ts'
 import { ALL, account, backupOf, cidsOf, flat, once, ROOT } from './support.ts'
-import { reaches, until, virtualPeer } from '../support/virtual-peer.ts'
 
 const [a, b, c] = ['a', 'b', 'c'].map(cidOf) as [string, string, string]
 
@@ -110,6 +110,8 @@ it('removing an account needs force, keeps its content for the grace period, and
 it('a new account with the name of a removed one inherits nothing', async () => {
   const { cluster, token, backup } = await filled()
   const { operation } = await cluster.accounts.remove('alice', { isForced: true })
+  // The time of their creation tells accounts of one name apart.
+  await pass(1)
   const alice = await account(cluster, 'alice')
   expect(await flat(alice.history?.())).toEqual([])
   await expect(flat(alice.undo?.(operation))).rejects.toMatchObject({ code: 'OPERATION_NOT_FOUND' })

@@ -2,8 +2,8 @@ import type { AddOptions, ClusterApi } from '@cluster/interface'
 import { expect, it, vi } from 'vitest'
 import { PinService } from '../../src/services/pins/index.ts'
 import { addOptions } from '../support/uploads.ts'
-import { ALL, account, cidsOf } from './support.ts'
 import { until, virtualPeer } from '../support/virtual-peer.ts'
+import { ALL, account, cidsOf } from './support.ts'
 
 const KIB = 1_024
 

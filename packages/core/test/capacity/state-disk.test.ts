@@ -1,9 +1,8 @@
 import { type BulkLine, pinOf } from '@cluster/interface'
-import { expect, it, onTestFinished } from 'vitest'
-import { createPeer } from '../../src/index.ts'
+import { expect, it } from 'vitest'
 import { cidOf } from '../support/cids.ts'
-import { FakeIpfs } from '../support/fake-ipfs.ts'
 import { addOptions, collect, file, upload } from '../support/uploads.ts'
+import { until, virtualPeer } from '../support/virtual-peer.ts'
 
 const SHORTAGE = 'its state disk has 1 MB free'
 const FULL = { code: 'PEER_FULL', message: expect.stringContaining(SHORTAGE) }
@@ -24,8 +23,7 @@ async function fullPeer() {
     stateDisk.shortage = shortage
     for (const listener of listeners) listener()
   }
-  const peer = await createPeer({ ipfs: new FakeIpfs(), stateDisk })
-  onTestFinished(() => peer.stop())
+  const peer = await virtualPeer({ stateDisk })
   await peer.cluster.pin(pinOf(cidOf('0')))
   setShortage(SHORTAGE)
   return { cluster: peer.cluster, setShortage }
@@ -51,7 +49,6 @@ it('a full state disk takes changes and unpins, but spools only a limited input'
 
 it('a full state disk raises an alert', async () => {
   const { cluster } = await fullPeer()
-  await expect
-    .poll(() => cluster.alerts())
-    .toContainEqual(expect.objectContaining({ name: 'state_disk_low', value: expect.stringContaining(SHORTAGE) }))
+  const alert = expect.objectContaining({ name: 'state_disk_low', value: expect.stringContaining(SHORTAGE) })
+  await until(() => expect(cluster.alerts()).toContainEqual(alert))
 })

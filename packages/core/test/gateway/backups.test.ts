@@ -3,8 +3,8 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { isBackupChunk } from '../../src/services/gateway/blocks/backups.ts'
 import { ALL, account, backupOf } from '../accounts/support.ts'
-import { virtualPeer } from '../support/virtual-peer.ts'
 import { blocks, leaf, node } from '../support/dags.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
 
 const PINS = `${storedPinJson(pinOf('cid'))}\n`.repeat(3)
 

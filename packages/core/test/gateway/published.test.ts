@@ -3,10 +3,10 @@ import { type AccountView, PinKey, pinOf, type SiteAddress, type WantedPin } fro
 import type { CID } from 'multiformats/cid'
 import { describe, expect, it } from 'vitest'
 import { account, flat, ROOT } from '../accounts/support.ts'
-import { reaches, virtualPeer } from '../support/virtual-peer.ts'
 import { DagIpfs } from '../support/dag-ipfs.ts'
 import { blocks, directory, leaf } from '../support/dags.ts'
 import { addOptions, collect, file, upload } from '../support/uploads.ts'
+import { reaches, virtualPeer } from '../support/virtual-peer.ts'
 
 const page = leaf('page')
 const root = directory(['index.html', page])

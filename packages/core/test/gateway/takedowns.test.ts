@@ -7,9 +7,9 @@ import { recordCid } from '../../src/services/gateway/records.ts'
 import { LiveDenylist } from '../../src/services/gateway/takedowns/live-denylist.ts'
 import { SiteRoots } from '../../src/services/gateway/takedowns/site-roots.ts'
 import { account, backupOf, cidsOf, flat, once, ROOT } from '../accounts/support.ts'
-import { until, virtualPeer } from '../support/virtual-peer.ts'
 import { cidOf } from '../support/cids.ts'
 import { MemoryState } from '../support/memory-state.ts'
+import { until, virtualPeer } from '../support/virtual-peer.ts'
 import { World, type WorldOptions } from '../support/world.ts'
 
 const [a, b, c] = ['a', 'b', 'c'].map(cidOf) as [string, string, string]

@@ -9,8 +9,8 @@ import {
 } from '@cluster/interface'
 import { describe, expect, it } from 'vitest'
 import { ALL, account, cidsOf, flat } from '../accounts/support.ts'
-import { reaches, virtualPeer } from '../support/virtual-peer.ts'
 import { cidOf } from '../support/cids.ts'
+import { reaches, virtualPeer } from '../support/virtual-peer.ts'
 import { Peers } from './peers.ts'
 
 const [a, b, c] = [cidOf('a'), cidOf('b'), cidOf('c')]

@@ -3,8 +3,8 @@ import { pause } from '@cluster/runtime'
 import { describe, expect, it, vi } from 'vitest'
 import { BATCH_MAX } from '../../src/services/pins/bulk/plan.ts'
 import { ALL, account, flat, ROOT } from '../accounts/support.ts'
-import { now, virtualPeer } from '../support/virtual-peer.ts'
 import { cidOf } from '../support/cids.ts'
+import { now, virtualPeer } from '../support/virtual-peer.ts'
 import { each, Peers } from './peers.ts'
 
 const [a, b, c] = [cidOf('a'), cidOf('b'), cidOf('c')]

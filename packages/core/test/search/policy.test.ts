@@ -2,10 +2,10 @@ import { type ClusterApi, defaultPinOptions, type Pin, type PinCallOptions, PinK
 import { parseCid } from '@cluster/interface/forms'
 import { describe, expect, it } from 'vitest'
 import { ALL, account, backupOf, flat, once, ROOT } from '../accounts/support.ts'
-import { reaches, until, virtualPeer } from '../support/virtual-peer.ts'
 import { cidOf } from '../support/cids.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
 import { addOptions } from '../support/uploads.ts'
+import { reaches, until, virtualPeer } from '../support/virtual-peer.ts'
 
 const [a, b] = [cidOf('a'), cidOf('b')]
 

@@ -23,7 +23,9 @@ function currentTest() {
 /** The time of the current test's peers, in Unix milliseconds. */
 export const now = (): number => currentTest().clock.now()
 
-/** A cluster of one peer with real raft, in memory. Its time passes only in `until`, `reaches` and `run`. */
+export const pass = (ms: number): Promise<void> => currentTest().clock.advance(ms)
+
+/** A cluster of one peer with real raft, in memory. Its time passes only in the functions of this module. */
 export async function virtualPeer(options: Partial<PeerOptions> = {}) {
   const test = currentTest()
   const ipfs = new FakeIpfs()
