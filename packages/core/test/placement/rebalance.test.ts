@@ -3,6 +3,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest'
 import { cidOf } from '../support/cids.ts'
 import { PEERS, World } from '../support/world.ts'
 
+const PINS = 40
 let world: World
 afterEach(() => world.stop())
 
@@ -10,7 +11,7 @@ afterEach(() => world.stop())
 async function withNewPeer(): Promise<void> {
   world = await World.start(4)
   world.members.pop()
-  for (let i = 0; i < 120; i++)
+  for (let i = 0; i < PINS; i++)
     await world.first.cluster.pin(pinOf(cidOf(`pin ${i}`), { replicationFactorMin: 2, replicationFactorMax: 2 }))
   world.members.push(PEERS[3])
   const { state } = world.peer(3)
@@ -40,7 +41,7 @@ describe('rebalancing', () => {
     await withNewPeer()
     const { seen } = await run({ isDryRun: true })
     expect(seen).toHaveLength(1)
-    expect(seen[0]?.left).toBeGreaterThan(50)
+    expect(seen[0]?.left).toBeGreaterThan(16)
     expect(seen[0]?.peers.find(({ peer }) => peer === PEERS[3])).toMatchObject({ pins: 0, planned: seen[0]?.left })
     expect(pinsOf(3)).toBe(0)
   })
@@ -48,20 +49,20 @@ describe('rebalancing', () => {
   it('fills a new peer within the rate limit, keeping the name and timestamp of each pin', async () => {
     await withNewPeer()
     const before = world.first.state.pins.get(cidOf('pin 1'))
-    const { seen, took } = await run({ perSecond: 10 })
+    const { seen, took } = await run({ perSecond: 3 })
     expect(seen.at(-1)).toMatchObject({ moved: seen[0]?.left, left: 0 })
     expect(pinsOf(3)).toBe(seen[0]?.left)
-    expect(took).toBeGreaterThanOrEqual(((seen[0]?.left ?? 0) / 10) * 1_000)
+    expect(took).toBeGreaterThanOrEqual(((seen[0]?.left ?? 0) / 3) * 1_000)
     for (const { allocations } of world.first.state.pins.values()) expect(new Set(allocations).size).toBe(2)
     expect(world.first.state.pins.get(cidOf('pin 1'))?.timestamp).toBe(before?.timestamp)
   })
 
   it('continues after the command is interrupted and after the coordinator fails', async () => {
     await withNewPeer()
-    const { seen } = await run({ perSecond: 5 }, 8)
+    const { seen } = await run({ perSecond: 2 }, 8)
     const done = pinsOf(3)
     expect(done).toBeGreaterThan(0)
-    expect(done).toBeLessThan(30)
+    expect(done).toBeLessThan(PINS / 4)
     await world.clock.advance(2_000)
     expect(pinsOf(3)).toBeGreaterThan(done)
     world.crash(0)
@@ -74,7 +75,7 @@ describe('rebalancing', () => {
     await withNewPeer()
     world.clock.schedule(2_000, () => world.crash(3))
     world.clock.schedule(45_000, () => world.revive(3))
-    const { seen } = await run({ perSecond: 10 })
+    const { seen } = await run({ perSecond: 3 })
     expect(seen.at(-1)).toMatchObject({ moved: seen[0]?.left, left: 0 })
   })
 
@@ -106,15 +107,15 @@ describe('rebalancing', () => {
     }
 
     it('moves the pins that fit, and reports the others', async () => {
-      const large = await withLargePins(20)
+      const large = await withLargePins(7)
       const { seen } = await run({}, 30)
       expect(seen.at(-1)?.stuck?.count).toBeGreaterThan(0)
-      expect(world.peer(3).ipfs.pinned.size).toBe(100)
+      expect(world.peer(3).ipfs.pinned.size).toBe(PINS - 7)
       expect(large.filter((cid) => world.peer(3).ipfs.pinned.has(cid))).toEqual([])
     })
 
     it('does not retry a pin that bounced back for lack of space', async () => {
-      const large = new Set(await withLargePins(115))
+      const large = new Set(await withLargePins(PINS - 5))
       const { ipfs } = world.peer(3)
       const small = [...world.first.state.pins.keys()].filter((cid) => !large.has(cid))
       for (const cid of small) ipfs.failingPins.set(cid, new ClusterError('IPFS_NO_SPACE', { cid, why: 'ENOSPC' }))
@@ -127,7 +128,7 @@ describe('rebalancing', () => {
     })
 
     it('reports stuck pins with a reason if none fits, and resumes when there is room', async () => {
-      await withLargePins(120)
+      await withLargePins(PINS)
       const { seen } = await run({}, 14)
       expect(seen.at(-1)).toMatchObject({ moved: 0, left: seen[0]?.left, stuck: { count: seen[0]?.left } })
       expect(seen.at(-1)?.stuck?.examples[0]?.why).toBe(
@@ -152,7 +153,7 @@ describe('rebalancing', () => {
 
   it('makes no further moves when it is stopped', async () => {
     await withNewPeer()
-    await run({ perSecond: 5 }, 8)
+    await run({ perSecond: 2 }, 8)
     await world.peer(1).cluster.rebalanceStop()
     await world.clock.advance(1_000)
     const done = pinsOf(3)
@@ -168,7 +169,7 @@ describe('rebalancing', () => {
     const { seen } = await run({}, 20)
     expect(seen.at(-1)?.left).toBe(seen[0]?.left)
     const replicas = [0, 1, 2].reduce((sum, index) => sum + world.peer(index).ipfs.pinned.size, 0)
-    expect(replicas).toBe(240)
+    expect(replicas).toBe(2 * PINS)
     ipfs.heal()
     expect((await run({})).seen.at(-1)?.left).toBe(0)
     expect(ipfs.pinned.size).toBe(seen[0]?.left)

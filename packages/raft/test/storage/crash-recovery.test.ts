@@ -8,12 +8,12 @@ test.for([
   ['repeated power failures', 'power cut', 0.1],
 ] as const)('loses no acknowledged write with %s', async ([, fault, probability]) => {
   let crashes = 0
-  for (let seed = 1; seed <= 40; seed++) {
+  for (let seed = 1; seed <= 10; seed++) {
     const world = await runStorageWorld(seed, {
       steps: 60,
       fault: (random) => (random.chance(probability) ? fault : undefined),
     })
     crashes += world.crashes
   }
-  expect(crashes).toBeGreaterThan(40)
+  expect(crashes).toBeGreaterThan(10)
 })

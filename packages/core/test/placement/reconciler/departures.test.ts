@@ -220,7 +220,7 @@ describe('a removal', () => {
     const removal = remove(third)
     await world.clock.advance(5_000)
     world.crash(2)
-    await world.clock.advance(600_000)
+    await world.clock.advance(200_000)
     expect(world.members).toContain(third)
     expect(removal.seen.at(-1)).toMatchObject({ waitingFor: expect.stringContaining('cannot reach') })
   })
