@@ -1,21 +1,9 @@
-import {
-  ownPinOf,
-  type Pin,
-  PinType,
-  pinOf,
-  REQUEST_STATUSES,
-  type RequestQuery,
-  type Rows,
-  requestersOf,
-} from '@cluster/interface'
+import { PinType, pinOf, REQUEST_STATUSES, type RequestQuery, type Rows } from '@cluster/interface'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import {
   accountLines,
   type Command,
-  higher,
-  isHolding,
-  isListed,
   matchesQuery,
   parseBackupLine,
   parseCommand,
@@ -23,179 +11,24 @@ import {
   restoreCommandOf,
   type StoredRequest,
 } from '../src/index.ts'
-import { indexKeysOf } from '../src/keys.ts'
+import {
+  ACCOUNTS,
+  type Action,
+  actions,
+  bytesOf,
+  CIDS,
+  idOf,
+  metadata,
+  name,
+  operation,
+  PEER,
+  put,
+  requestsIn,
+  run,
+  time,
+  UPGRADE,
+} from './actions.ts'
 import { State } from './state.ts'
-
-const CIDS = ['bafkqaalb', 'bafkqaalc', 'bafkqaald'] as const
-const PEER = '12D3KooWHHzSeKaY8xuZVzkLbKFfvNgPPeKhFBGrMbNzbm5akpqu'
-const ACCOUNTS = ['alice', 'alice2'] as const
-const QUOTA = { pins: 5, bytes: 20 }
-const operation = '0123456789ab pin 1 0 '
-
-const maybe = <T>(value: fc.Arbitrary<T>) => fc.option(value, { nil: undefined, freq: 2 })
-const account = fc.constantFrom(...ACCOUNTS)
-const cid = fc.constantFrom(...CIDS)
-const slot = fc.nat(8)
-const idOf = (n: number) => `${n}`.repeat(12)
-const id = slot.map(idOf)
-const factor = fc.constantFrom(-1, 1, 2)
-const name = fc.constantFrom('', 'site', 'SITE', 'other site')
-const metadata = fc.constantFrom<Record<string, string>>(
-  {},
-  { k: 'v' },
-  { k: 'w', l: 'v' },
-  JSON.parse('{"__proto__":"v"}'),
-)
-const mode = fc.constantFrom('recursive', 'direct')
-const time = fc.integer({ min: 1, max: 30 })
-
-const put = fc
-  .record({
-    account,
-    slot,
-    name,
-    metadata,
-    factor,
-    createdAt: time,
-    expiresAt: maybe(time),
-    keep: fc.constantFrom(1, 2),
-    size: maybe(fc.nat(12)),
-    how: fc.constantFrom('create', 'update', 'extend', 'restore'),
-    replaces: maybe(id),
-  })
-  .map(({ slot, factor, how, replaces, keep, ...rest }): Command => {
-    const factors = { replicationFactorMin: factor, replicationFactorMax: factor }
-    const version = slot < 3 ? { name: 'versions', keep } : {}
-    const request = {
-      ...rest,
-      ...factors,
-      ...version,
-      id: idOf(slot),
-      cid: CIDS[slot % 3] ?? '',
-      mode: slot % 4 === 3 ? ('direct' as const) : ('recursive' as const),
-      origins: [],
-    }
-    return {
-      type: 'put',
-      how,
-      request,
-      allocations: [PEER],
-      operation,
-      replaces: how === 'create' ? replaces : undefined,
-    }
-  })
-
-type Action = Command | { type: 'own'; cid: string; pin: Pin | undefined } | { type: 'reallocate'; cid: string }
-const action = fc.oneof(
-  { arbitrary: put, weight: 3 },
-  fc.record({ type: fc.constant('remove'), account, id, operation: fc.constant(operation) }),
-  {
-    weight: 4,
-    arbitrary: fc.record({
-      type: fc.constant('report'),
-      account,
-      id,
-      replicationFactorMin: factor,
-      status: fc.constantFrom(...REQUEST_STATUSES),
-      size: maybe(fc.nat(12)),
-    }),
-  },
-  fc.tuple(cid, maybe(fc.record({ factor, mode }))).map(([cid, own]): Action => {
-    const options = own && {
-      name: 'own',
-      mode: own.mode,
-      replicationFactorMin: own.factor,
-      replicationFactorMax: own.factor,
-    }
-    return { type: 'own', cid, pin: own && { ...pinOf(cid, options), allocations: own.factor < 0 ? [] : [PEER] } }
-  }),
-  fc.record({ type: fc.constant('reallocate'), cid }),
-)
-const UPGRADE: Command = { type: 'version', version: 2 }
-const recount = fc.record({ type: fc.constant('recount'), account, ids: fc.array(id) })
-const ofVersion1 = fc.array<Action>(action, { maxLength: 60, size: 'max' })
-const ofVersion2 = fc.array<Action>(fc.oneof({ arbitrary: action, weight: 20 }, recount), {
-  maxLength: 60,
-  size: 'max',
-})
-const actions = fc.tuple(ofVersion1, ofVersion2).map(([before, after]) => [...before, UPGRADE, ...after])
-
-/** Each CID once, with its largest size. */
-const bytesOf = (requests: readonly StoredRequest[]): number =>
-  CIDS.map((cid) => requests.filter((request) => request.cid === cid && request.state !== 'retired'))
-    .map((same) => Math.max(0, ...same.map(({ size = 0 }) => size)))
-    .reduce((a, b) => a + b)
-
-const requestsIn = ({ stored }: State): StoredRequest[] =>
-  [...stored].flatMap(([key, value]) => (key.startsWith('r ') ? JSON.parse(value) : []))
-
-/** Runs the actions, and calls `check` after each with the pins that the administrator has asked for. */
-function run(all: readonly Action[], check: (state: State, own: ReadonlyMap<string, Pin>) => void = () => {}): State {
-  const state = new State()
-  const own = new Map<string, Pin>()
-  /** Combined pins as the reconciler has read them. Only a write of the own pin makes the leader refuse them. */
-  const read = new Map<string, Pin>()
-  state.apply({ type: 'members', members: [PEER] })
-  for (const name of ACCOUNTS) state.apply({ type: 'account', account: { name, createdAt: 1, quota: QUOTA } })
-  for (const next of all) {
-    if (next.type === 'own') {
-      state.write(next.cid, next.pin)
-      read.delete(next.cid)
-      next.pin === undefined ? own.delete(next.cid) : own.set(next.cid, next.pin)
-    } else if (next.type === 'reallocate') {
-      const [stale, current] = [read.get(next.cid), state.getSync(next.cid)]
-      if (stale !== undefined) state.write(next.cid, stale)
-      else if (current !== undefined) read.set(next.cid, current)
-    } else state.apply(next)
-    check(state, own)
-  }
-  return state
-}
-
-it('a CID is pinned exactly while something needs it, with the highest replication and depth', () => {
-  const check = (state: State, own: ReadonlyMap<string, Pin>) => {
-    for (const cid of CIDS) {
-      const requests = requestsIn(state).filter((request) => request.cid === cid && isHolding(request))
-      const needs = [...requests, ...(own.has(cid) ? [own.get(cid) as Pin] : [])]
-      const pin = state.getSync(cid)
-      expect(pin !== undefined).toBe(needs.length > 0)
-      if (pin === undefined) continue
-      expect(pin.replicationFactorMax).toBe(needs.map((need) => need.replicationFactorMax).reduce(higher))
-      expect(pin.mode).toBe(needs.some((need) => need.mode === 'recursive') ? 'recursive' : 'direct')
-      expect(pin.allocations).toEqual(pin.replicationFactorMax < 0 ? [] : [PEER])
-      expect(new Set(requestersOf(pin))).toEqual(new Set(requests.map((request) => request.account)))
-      const { allocations: _, timestamp: __, ...wanted } = own.get(cid) ?? pin
-      if (own.has(cid)) expect(ownPinOf(pin)).toMatchObject(wanted)
-      else expect(ownPinOf(pin)).toBeUndefined()
-    }
-  }
-  fc.assert(fc.property(actions, (all) => void run(all, check)))
-})
-
-it('usage and indexes match the requests, and only replacements exceed a quota, within bounds', () => {
-  const check = (state: State) => {
-    const requests = requestsIn(state)
-    const indexed = [...state.stored.keys()].filter((key) => /^[snmcwe] /.test(key))
-    expect(indexed.sort()).toEqual(requests.flatMap(indexKeysOf).sort())
-    for (const name of ACCOUNTS) {
-      const own = requests.filter((request) => request.account === name)
-      const usage = state.tables.usage(name)
-      const { shared = [], single = [] } = Object.groupBy(own, ({ sharesCharge }) =>
-        sharesCharge ? 'shared' : 'single',
-      )
-      expect([usage.pins, usage.bytes]).toEqual([
-        own.length,
-        single.reduce((sum, { size = 0 }) => sum + size, bytesOf(shared)),
-      ])
-      expect(usage.credit ?? 0).toBe(own.reduce((sum, { credit = 0 }) => sum + credit, 0))
-      for (const status of REQUEST_STATUSES)
-        expect(usage[status]).toBe(own.filter((request) => isListed(request) && request.status === status).length)
-      const factor = state.tables.version > 1 ? 2 : 1
-      expect(usage.pins <= factor * QUOTA.pins && usage.bytes <= factor * QUOTA.bytes).toBe(true)
-    }
-  }
-  fc.assert(fc.property(actions, (all) => void run(all, check)))
-})
 
 it('after a recount, each CID is charged once, whichever version wrote its requests', () => {
   const ids = Array.from({ length: 9 }, (_, i) => idOf(i))

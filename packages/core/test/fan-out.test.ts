@@ -2,20 +2,7 @@ import { ClusterError, type GlobalPinInfo, pinOf, TrackerStatus } from '@cluster
 import { pause } from '@cluster/runtime'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { cidOf } from './support/cids.ts'
-import { measureTraffic } from './support/traffic.ts'
 import { PEERS, World } from './support/world.ts'
-
-it('makes calls in proportion to the peers at most', async () => {
-  const [few, many] = [await measureTraffic(10), await measureTraffic(100)]
-  expect(many['idle for 15 s'].calls).toBe(0)
-  expect([few.status.calls, many.status.calls]).toEqual([2, 2])
-  for (const [name, { calls, bytes }] of Object.entries(few)) {
-    const [, large] = Object.entries(many).find(([other]) => other === name) ?? []
-    expect(large?.calls, name).toBeLessThanOrEqual(15 * calls)
-    // The output of these two lists all members for each member.
-    if (name !== 'peers ls' && name !== 'health graph') expect(large?.bytes, name).toBeLessThanOrEqual(15 * bytes)
-  }
-})
 
 describe('in a cluster of three', () => {
   const [a, b] = [cidOf('a'), cidOf('b')]

@@ -1,22 +1,7 @@
 import { describe, expect, test, vi } from 'vitest'
-import { CrdtStore, cidOfNode, decodeNode, dotOf, encodeBroadcast, MerkleCrdt } from '../src/index.ts'
-import { bytes, contentOf, type Member, newLevel, text, World } from './world.ts'
-
-const put = ({ replica }: Pick<Member, 'replica'>, key: string, value = 'v', note?: string) =>
-  replica.write([{ key, value: bytes(value), note }])
-const remove = ({ replica }: Member, key: string, note?: string) => replica.write([{ key, value: undefined, note }])
-const headOf = ({ store }: Member) => store.dag.state.heads[0] ?? ''
-const nodesOf = async ({ store }: Member) =>
-  (await Array.fromAsync(store.dag.nodes())).flat().map(([, node]) => decodeNode(node))
-const hasCaughtUp = (late: Member, source: Member) => () => late.replica.isSynced && late.store.dag.has(headOf(source))
-
-async function withHistory(length: number) {
-  const world = new World()
-  const a = await world.start('a')
-  const ids: string[] = []
-  for (let i = 0; i < length; i++) ids.push(await put(a, `/${i}`).then(() => headOf(a)))
-  return { world, a, ids }
-}
+import { CrdtStore, cidOfNode, dotOf, encodeBroadcast, MerkleCrdt } from '../src/index.ts'
+import { hasCaughtUp, nodesOf, put, remove, withHistory } from './history.ts'
+import { bytes, contentOf, newLevel, text, World } from './world.ts'
 
 describe('a write', () => {
   test('resolves only after a synced write, which concurrent writes share', async () => {
@@ -155,15 +140,6 @@ describe('a first sync', () => {
     await world.until(hasCaughtUp(restarted, a), 5_000)
     expect(await contentOf(restarted.store)).toEqual(await contentOf(a.store))
   })
-
-  test('of 2,000 nodes takes fewer than 100 round trips', async () => {
-    const { world, a } = await withHistory(2_000)
-    const b = await world.start('b')
-    a.replica.announce()
-    expect((await world.until(hasCaughtUp(b, a))) / world.delayMs[0]).toBeLessThan(100)
-    expect(b.store.sequence).toBe(2_000)
-    expect((await nodesOf(a)).flatMap(({ links }) => links).length).toBeLessThan(2_000 * 1.4)
-  })
 })
 
 describe('a node that nobody has', () => {
@@ -235,14 +211,6 @@ test('a store that is marked dirty fetches its corrupt and absent nodes again', 
   await world.until(() => !repaired.store.isMarkedDirty && repaired.replica.isSynced)
   expect(await nodesOf(repaired)).toEqual(await nodesOf(a))
   expect(repaired.store.dag.state.heads).toEqual([ids[4]])
-})
-
-test('only the latest changes can be replayed', async () => {
-  const store = await CrdtStore.open(newLevel())
-  for (let n = 0; n < 5; n++)
-    await store.write(Array.from({ length: 7_000 }, (_, i) => ({ key: '/k'.concat(`${i}`), value: bytes(`${n}`) })))
-  expect(await store.changesAfter(0)).toBeUndefined()
-  expect(await store.changesAfter(15_000)).toHaveLength(20_000)
 })
 
 test("the graph has go-ds-crdt's labels", async () => {

@@ -20,7 +20,7 @@ describeEachGo('%s', (kind) => {
       const ours = await cluster.joinOurs(member)
       targets = alive().filter((peer) => peer !== go)
       // A removal reads every pin, which can outlast the timeout of `call` on a busy machine. Its speed is tested with a
-      // virtual clock in packages/core/test/placement/under-writes.test.ts.
+      // virtual clock in packages/core/test/placement/under-writes.sim.test.ts.
       const removal = await fetch(`${ours.restUrl}/peers/${go.id}`, { method: 'DELETE' })
       expect(removal.ok, await removal.text()).toBe(true)
       await go.exited()

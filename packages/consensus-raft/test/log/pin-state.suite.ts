@@ -1,7 +1,7 @@
 import { type CidText, isClusterError, type Pin, pinOf, type StateChange, type StateReader } from '@cluster/interface'
 import type { StateStores } from '@cluster/pinset'
-import { encodePinRecord, stateHash } from '@cluster/pinset'
-import { MemoryLogger, SeededRandom, systemClock } from '@cluster/testkit'
+import { stateHash } from '@cluster/pinset'
+import { MemoryLogger, SeededRandom, VirtualClock } from '@cluster/testkit'
 import { CID } from 'multiformats/cid'
 import { create } from 'multiformats/hashes/digest'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
@@ -21,13 +21,17 @@ export const inKeyOrder = (cids: readonly CidText[]): CidText[] =>
     .map((cid) => ({ cid, key: CID.parse(cid).bytes }))
     .sort((a, b) => Buffer.compare(a.key, b.key))
     .map(({ cid }) => cid)
-const range = (from: number, to: number): number[] => Array.from({ length: to - from }, (_, i) => from + i)
+export const range = (from: number, to: number): number[] => Array.from({ length: to - from }, (_, i) => from + i)
 const readAll = async (chunks: AsyncIterable<Uint8Array>): Promise<Buffer> =>
   Buffer.concat(await Array.fromAsync(chunks))
 const meta = (index: number) => ({ index, term: 1, configuration: { servers: [] }, configurationIndex: 0 })
 async function* pieces(bytes: Uint8Array, size: number): AsyncGenerator<Uint8Array> {
   for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size)
 }
+
+/** Builds log entries that pin the test CIDs with the given `numbers`, starting at log index `first`. */
+export const pinsFrom = (first: number, numbers: readonly number[]) =>
+  numbers.map((n, i) => pinEntry(first + i, pinOf(cidOf(n), { name: `pin ${n}` })))
 
 /** The tests that the pin state must pass on any kind of store. `makeStores` returns new, empty stores. */
 export const pinStateSuite = (name: string, makeStores: () => Promise<StateStores>): void => {
@@ -37,14 +41,10 @@ export const pinStateSuite = (name: string, makeStores: () => Promise<StateStore
     let changes: StateChange[]
 
     const open = async (): Promise<PinState> => {
-      const opened = await PinState.open({ stores, clock: systemClock, logger: new MemoryLogger() })
+      const opened = await PinState.open({ stores, clock: new VirtualClock(), logger: new MemoryLogger() })
       opened.onChange((some) => changes.push(...some))
       return opened
     }
-    /** Builds log entries that pin the test CIDs with the given `numbers`, starting at log index `first`. */
-    const pinsFrom = (first: number, numbers: readonly number[]) =>
-      numbers.map((n, i) => pinEntry(first + i, pinOf(cidOf(n), { name: `pin ${n}` })))
-
     beforeEach(async () => {
       changes = []
       stores = await makeStores()
@@ -69,24 +69,6 @@ export const pinStateSuite = (name: string, makeStores: () => Promise<StateStore
       expect(await from(500)).toBeUndefined()
       expect(await from(9_999)).toBeUndefined()
       expect(await from(7, all[100])).toBe(all[108])
-    })
-
-    test('a long listing can start at any offset, repeatedly and after many changes', async () => {
-      const pins = range(0, 21_000).map((n) => pinOf(cidOf(n)))
-      const records = async function* () {
-        yield pins.map(encodePinRecord)
-      }
-      await state.replaceWith(1, records())
-      const first = async (skip: number) => {
-        for await (const [pin] of state.list({ skip })) return pin?.cid
-      }
-      const check = async (numbers: readonly number[]) => {
-        const all = inKeyOrder(numbers.map(cidOf))
-        for (const skip of [20_500, 20_500, 20_000, 19_999, 10_001, 3]) expect(await first(skip)).toBe(all[skip])
-      }
-      await check(range(0, 21_000))
-      await state.apply(pinsFrom(2, range(21_000, 22_001)))
-      await check(range(0, 22_001))
     })
 
     test('pins are readable in their stored form once apply has resolved', async () => {

@@ -1,6 +1,4 @@
-import { hash } from 'node:crypto'
 import { isClusterError } from '@cluster/interface'
-import { usedMemory } from '@cluster/testkit'
 import { blake3 } from '@noble/hashes/blake3.js'
 import fc from 'fast-check'
 import { base36 } from 'multiformats/bases/base36'
@@ -9,28 +7,11 @@ import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 import { describe, expect, it } from 'vitest'
 import { DigestTable } from '../../src/services/gateway/takedowns/digest-table.ts'
-import { parseList } from '../../src/services/gateway/takedowns/list-parser.ts'
 import { splitPath } from '../../src/services/gateway/takedowns/paths.ts'
-import { listsBlock, listsBlockBelow, RuleList } from '../../src/services/gateway/takedowns/rule-list.ts'
+import { listsBlock, listsBlockBelow } from '../../src/services/gateway/takedowns/rule-list.ts'
 import { cidOf } from '../support/cids.ts'
 import { PEERS } from '../support/world.ts'
-
-const { multihash } = CID.parse(cidOf('a'))
-const v0 = base58btc.baseEncode(multihash.bytes)
-const v1 = CID.createV1(0x70, multihash).toString()
-const [A, B] = [`/ipfs/${v1}`, `/ipfs/${cidOf('b')}`]
-const KEY = CID.createV1(0x72, Digest.decode(base58btc.baseDecode(PEERS[0])))
-
-const modern = (text: string) => `//${base58btc.baseEncode(Digest.create(0x12, hash('sha256', text, 'buffer')).bytes)}`
-const legacy = (text: string) => `//${hash('sha256', text)}`
-
-async function listOf(text: string | Iterable<Uint8Array>): Promise<RuleList> {
-  const list = new RuleList()
-  await parseList(typeof text === 'string' ? [Buffer.from(text)] : text, (rule) => list.add(rule))
-  return list
-}
-const blocked = (lists: RuleList[], paths: readonly string[]) =>
-  paths.filter((path) => listsBlock(lists, splitPath(path)))
+import { A, B, blocked, KEY, legacy, listOf, modern, v0, v1 } from './denylists.ts'
 
 it.each([
   'QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn',
@@ -102,25 +83,6 @@ describe('a list', () => {
     const list = await listOf([`${A}/x/y`, `${A}/lifted/y`, `!${A}/lifted/y`, `${A}/p*`, `!${A}/p/ok`].join('\n'))
     const paths = [A, `${A}/x`, `${A}/p/ok`, `${A}/x/y`, `${A}/xy`, `${A}/lifted`, B]
     expect(paths.filter((path) => listsBlockBelow([list], splitPath(path)))).toEqual(paths.slice(0, 3))
-  })
-
-  it('of 100,000 hashes takes little memory, and is read in many turns of the event loop', async () => {
-    function* text() {
-      for (let i = 0; i < 100; i++)
-        yield Buffer.from(Array.from({ length: 1_000 }, (_, j) => `${legacy(`${v1}/${1_000 * i + j}`)}\n`).join(''))
-    }
-    let turns = 0
-    const count = () => {
-      turns++
-      timer = setImmediate(count)
-    }
-    let timer = setImmediate(count)
-    const before = await usedMemory()
-    const list = await listOf(text())
-    clearImmediate(timer)
-    expect((await usedMemory()) - before).toBeLessThan(8_000_000)
-    expect(turns).toBeGreaterThan(100)
-    expect(blocked([list], [`${A}/0`, `${A}/99999`, `${A}/100000`])).toHaveLength(2)
   })
 })
 

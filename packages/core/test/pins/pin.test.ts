@@ -367,24 +367,6 @@ describe('background tasks', () => {
     expect(world.first.logger.lines).toContainEqual(expect.objectContaining({ text, fields: { pins: 20 } }))
   })
 
-  it.each([1, 3])('unpin nothing when the clocks of %i peers jump forward temporarily', async (count) => {
-    world = await World.start(count)
-    const { cluster, state, logger } = world.first
-    const at = (ms: number) => ({ expireAt: BigInt(world.clock.now() + ms) * 1_000_000n })
-    await cluster.pin(pinOf(a, at(30 * 86_400_000)))
-    await cluster.pin(pinOf(b, at(600_000)))
-    world.setAheadMs = 365 * 86_400_000
-    await world.clock.advance(1_200_000)
-    expect([...state.pins.keys()]).toEqual([a])
-    expect(logger.lines).toContainEqual(expect.objectContaining({ fields: { aheadMs: world.setAheadMs } }))
-    world.setAheadMs = 0
-    await world.clock.advance(7_200_000)
-    expect([...state.pins.keys()]).toEqual([a])
-    world.setAheadMs = 365 * 86_400_000
-    await world.clock.advance(4_200_000)
-    expect(state.count).toBe(0)
-  })
-
   it('unpin nothing early because a clock is a few seconds ahead', async () => {
     world = await World.start(3, {}, [20_000])
     const soon = BigInt(world.clock.now() + 310_000) * 1_000_000n

@@ -1,73 +1,26 @@
-import { ClusterError, type PeerId, pinOf } from '@cluster/interface'
-import { afterEach, describe, expect, it, vi } from 'vitest'
+import { ClusterError, pinOf } from '@cluster/interface'
+import { describe, expect, it } from 'vitest'
 import { assessDeparture } from '../../src/replication/placement/reconciler/departure.ts'
 import { cidOf } from '../support/cids.ts'
-import { PEERS, World, type WorldOptions } from '../support/world.ts'
-
-const MB = 1_000_000
-const [first, second, third, fourth] = PEERS
-const sizes = new Map<string, number>()
-/** The errors of the commands in the background. A test that expects one takes it out. */
-const failures: unknown[] = []
-let world: World
-afterEach(async () => {
-  const unexpected = [...failures]
-  await world.stop()
-  failures.length = 0
-  expect(unexpected).toEqual([])
-})
-
-async function start(count: number, options: WorldOptions = {}): Promise<void> {
-  sizes.clear()
-  world = await World.start(count, {}, [], options)
-  for (const { deps, ipfs } of world.peers.values()) {
-    ipfs.repo = { repoSize: 0n, storageMax: 10n ** 13n }
-    vi.spyOn(deps.capacity, 'sizeOf').mockImplementation(async ({ cid }) => sizes.get(cid))
-  }
-  await world.clock.advance(31_000)
-}
-
-/** Pins `count` CIDs of `size` bytes on exactly these peers. */
-async function store(count: number, size: number, peers: readonly PeerId[], min = peers.length) {
-  const cids = Array.from({ length: count }, (_, i) => cidOf(`pin ${sizes.size + i}`))
-  const options = { replicationFactorMin: min, replicationFactorMax: peers.length, userAllocations: peers }
-  for (const cid of cids) {
-    sizes.set(cid, size)
-    await world.first.cluster.pin(pinOf(cid, options))
-  }
-  await world.clock.advance(1_000)
-  return cids
-}
-
-/** Makes the pins of a peer hang as on a slow link: they keep receiving blocks, but do not finish. */
-function slowDown(index: number): void {
-  const { ipfs } = world.peer(index)
-  for (const cid of sizes.keys()) ipfs.stuck.add(cid)
-  const deliver = (blocks: number) => {
-    for (const cid of ipfs.busy) ipfs.progress.get(cid)?.({ blocks, bytes: blocks })
-    world.clock.schedule(1_000, () => deliver(blocks + 1))
-  }
-  deliver(1)
-}
-
-const allocatedTo = (peer: PeerId) =>
-  [...world.first.state.pins.values()].filter(({ allocations }) => allocations.includes(peer)).map(({ cid }) => cid)
-const bytesOn = (peer: PeerId) => allocatedTo(peer).reduce((sum, cid) => sum + (sizes.get(cid) ?? 0), 0)
-const replicasOf = (cid: string) => [...world.peers.values()].filter(({ ipfs }) => ipfs.pinned.has(cid)).length
-
-/** Runs a command in the background. */
-function follow<T>(stream: AsyncIterable<readonly T[]>) {
-  const run = { seen: [] as T[], isDone: false }
-  const read = async () => {
-    for await (const items of stream) run.seen.push(...items)
-    run.isDone = true
-  }
-  read().catch((err: unknown) => failures.push(err))
-  return run
-}
-const rebalance = async (options = {}) =>
-  (await world.run(Array.fromAsync(world.first.cluster.rebalance(options)))).flat()
-const drain = (peer: PeerId) => follow(world.first.cluster.peerDrain(peer))
+import {
+  allocatedTo,
+  bytesOn,
+  drain,
+  failures,
+  first,
+  follow,
+  fourth,
+  MB,
+  rebalance,
+  replicasOf,
+  second,
+  sizes,
+  slowDown,
+  start,
+  store,
+  third,
+  world,
+} from './moving.ts'
 
 describe('a rebalance', () => {
   it('balances bytes, not pin counts, and then has nothing to move', async () => {
@@ -178,16 +131,16 @@ describe('a drain', () => {
 describe('the limit', () => {
   it.each([{}, { isLeaderless: true }])('holds for all moves of the cluster together (%o)', async (options) => {
     await start(3, options)
-    await store(60, MB, [second])
-    await store(60, MB, [third])
+    await store(20, MB, [second])
+    await store(20, MB, [third])
     await world.run(world.peer(1).cluster.movesLimit(MB))
     for (const peer of [second, third]) drain(peer)
-    await world.clock.advance(30_000)
-    expect(bytesOn(first) / MB).toBeGreaterThan(24)
-    expect(bytesOn(first) / MB).toBeLessThan(36)
+    await world.clock.advance(20_000)
+    expect(bytesOn(first) / MB).toBeGreaterThan(16)
+    expect(bytesOn(first) / MB).toBeLessThan(24)
     await world.run(world.peer(1).cluster.movesLimit(undefined))
     await world.clock.advance(5_000)
-    expect(bytesOn(first)).toBe(120 * MB)
+    expect(bytesOn(first)).toBe(40 * MB)
   })
 
   it('lets a large pin through, and then waits accordingly', async () => {
@@ -246,14 +199,6 @@ describe('the window of a target', () => {
     expect(allocatedTo(first)).toHaveLength(1)
     await world.clock.advance(180_000)
     expect(world.first.ipfs.pinned.has(lost)).toBe(true)
-  })
-
-  it('does not slow down many small pins', async () => {
-    await start(2)
-    await store(2_200, 1_000, [second])
-    drain(second)
-    await world.clock.advance(6_000)
-    expect(allocatedTo(first)).toHaveLength(2_200)
   })
 })
 

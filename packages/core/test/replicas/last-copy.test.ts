@@ -1,51 +1,16 @@
-import { type CidText, type PeerId, pinOf } from '@cluster/interface'
+import { pinOf } from '@cluster/interface'
 import { lacksMethod } from '@cluster/rpc'
-import { pause } from '@cluster/runtime'
-import { afterEach, describe, expect, it, vi } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { completeLocalPeer } from '../../src/common/rpc/supplied.ts'
 import { cidOf } from '../support/cids.ts'
-import { PEERS, type Peer, World } from '../support/world.ts'
-
-const a = cidOf('a')
-const [first, second, third] = PEERS
-const MINUTE = 60_000
-let world: World
-afterEach(() => world.stop())
-
-/** Without `peers`, pins on all of them. */
-async function pin(cid: CidText, min = -1, ...peers: PeerId[]): Promise<void> {
-  const factors = { replicationFactorMin: min, replicationFactorMax: peers.length || -1 }
-  await world.first.cluster.pin(pinOf(cid, { ...factors, userAllocations: peers }))
-  await world.clock.advance(5_000)
-}
-
-/** Lets a peer serve the block to peers that repair it. */
-const serve = ({ ipfs }: Peer, text: string) => ipfs.blocks.set(cidOf(text), Buffer.from(text))
-
-/** Makes each whole read take `ms`, and returns the CIDs of those that have begun. */
-function slowReads({ ipfs }: Peer, ms: number): CidText[] {
-  const begun: CidText[] = []
-  const readBack = ipfs.readBack.bind(ipfs)
-  vi.spyOn(ipfs, 'readBack').mockImplementation(async (pin, options) => {
-    if (options?.isWhole) begun.push(pin.cid)
-    for (let left = options?.isWhole ? ms : 0; left > 0; left -= 10_000) {
-      await pause(world.clock, 10_000, options?.signal)
-      options?.onProgress?.({ blocks: 1, bytes: 1 })
-    }
-    return readBack(pin, options)
-  })
-  return begun
-}
-
-const drain = (peer: PeerId) => Array.fromAsync(world.first.cluster.peerDrain(peer))
-const removal = (peer: PeerId, isForced = false) => Array.fromAsync(world.first.cluster.peerRemoval(peer, { isForced }))
+import { a, drain, first, MINUTE, pin, removal, second, serve, slowReads, start, third, world } from './support.ts'
 
 describe('a replica that is listed, but whose blocks are lost,', () => {
   it.each([
     ['a removal', () => removal(second)],
     ['a drain', () => drain(second)],
   ])('is refetched before %s ends', async (_, depart) => {
-    world = await World.start(2)
+    await start(2)
     await pin(a)
     serve(world.peer(1), 'a')
     world.first.ipfs.lost.add(a)
@@ -54,7 +19,7 @@ describe('a replica that is listed, but whose blocks are lost,', () => {
   })
 
   it.each([1, 2])('does not make it safe to stop the peer with the other one (minimum %i)', async (min) => {
-    world = await World.start(3)
+    await start(3)
     await pin(a, min, first, second)
     world.first.ipfs.lost.add(a)
     const { stop } = await world.run(world.first.cluster.peerCheck(second))
@@ -62,14 +27,14 @@ describe('a replica that is listed, but whose blocks are lost,', () => {
   })
 
   it('does not hold up a drain if a third peer can read its own', async () => {
-    world = await World.start(3)
+    await start(3)
     await pin(a)
     vi.spyOn(world.first.ipfs, 'readBack').mockRejectedValue(new Error('too many open files'))
     expect((await world.run(drain(third))).flat().at(-1)).toMatchObject({ pending: 0 })
   })
 
   it('holds up a removal, and shows in the health, while it cannot be refetched', async () => {
-    world = await World.start(2)
+    await start(2)
     await pin(a)
     world.first.ipfs.lost.add(a)
     const removing = removal(second)
@@ -81,7 +46,7 @@ describe('a replica that is listed, but whose blocks are lost,', () => {
   })
 
   it('keeps the draining peer allocated', async () => {
-    world = await World.start(2)
+    await start(2)
     await pin(a, 1, first, second)
     world.first.ipfs.lost.add(a)
     await world.first.deps.adminStates.set('drain', second, Number.MAX_SAFE_INTEGER)
@@ -90,7 +55,7 @@ describe('a replica that is listed, but whose blocks are lost,', () => {
   })
 
   it('does not take over from a peer that has lost its allocation', async () => {
-    world = await World.start(2)
+    await start(2)
     await pin(a, 1, first, second)
     world.first.ipfs.lost.add(a)
     await world.first.deps.consensus.logPin({ ...pinOf(a), ...world.first.state.pins.get(a), allocations: [first] })
@@ -99,7 +64,7 @@ describe('a replica that is listed, but whose blocks are lost,', () => {
   })
 
   it.each([0, 1])('on peer %i of two does not make the third safe to wipe', async (index) => {
-    world = await World.start(3)
+    await start(3)
     await pin(a, 2, first, second, third)
     world.peer(index).ipfs.lost.add(a)
     const { wipe } = await world.run(world.first.cluster.peerCheck(third))
@@ -107,7 +72,7 @@ describe('a replica that is listed, but whose blocks are lost,', () => {
   })
 
   it('is found on an earlier release too', async () => {
-    world = await World.start(2)
+    await start(2)
     const { readReplica, ...earlier } = world.first.local
     world.first.local = completeLocalPeer(earlier)
     await expect(
@@ -122,32 +87,8 @@ describe('a replica that is listed, but whose blocks are lost,', () => {
 })
 
 describe('a replica that takes long to read', () => {
-  it.each([
-    ['on all peers', () => pin(a)],
-    ['on some peers', () => pin(a, 1, first, second)],
-  ])('is read once for a pin %s, and the drain says so', async (_, pinned) => {
-    world = await World.start(2)
-    await pinned()
-    const begun = slowReads(world.first, 20 * MINUTE)
-    const progress = (await world.run(drain(second), 22 * MINUTE)).flat()
-    expect(begun).toEqual([a])
-    expect(progress).toContainEqual(expect.objectContaining({ pending: 1, reading: 1 }))
-  })
-
-  it('shares the disk with only a few other reads, and none is repeated', async () => {
-    world = await World.start(2)
-    const cids = Array.from({ length: 20 }, (_, i) => cidOf(`pin ${i}`))
-    for (const cid of cids) await pin(cid)
-    const begun = slowReads(world.first, 9 * MINUTE)
-    const removing = removal(second)
-    await world.clock.advance(MINUTE)
-    expect(begun).toHaveLength(8)
-    await world.run(removing, 30 * MINUTE)
-    expect(begun.toSorted()).toEqual(cids.toSorted())
-  })
-
   it('leaves the verdict on a wipe open until a later check', async () => {
-    world = await World.start(3)
+    await start(3)
     await pin(a)
     slowReads(world.first, MINUTE)
     const check = () => world.run(world.first.cluster.peerCheck(third))
@@ -157,7 +98,7 @@ describe('a replica that takes long to read', () => {
   })
 
   it('is no longer read when nobody asks for the result', async () => {
-    world = await World.start(2)
+    await start(2)
     await pin(a)
     slowReads(world.first, 600 * MINUTE)
     await world.run(world.first.cluster.peerCheck(second))
@@ -176,7 +117,7 @@ describe('removing an unreachable peer', () => {
   }
 
   it('needs force if it may have a last replica, and changes nothing otherwise', async () => {
-    world = await World.start(3)
+    await start(3)
     await pin(a, 1, third)
     await crash()
     await expect(world.run(removal(third))).rejects.toMatchObject(refusal)
@@ -187,7 +128,7 @@ describe('removing an unreachable peer', () => {
   })
 
   it('needs force if the other replica cannot be read', async () => {
-    world = await World.start(3)
+    await start(3)
     await pin(a, 2, first, third)
     world.first.ipfs.lost.add(a)
     world.peer(1).ipfs.stuck.add(a)
@@ -196,7 +137,7 @@ describe('removing an unreachable peer', () => {
   })
 
   it.each([false, true])('needs force for a pin that was given to other peers since (unpinned: %s)', async (unpins) => {
-    world = await World.start(3)
+    await start(3)
     await pin(a, 1, third)
     await crash()
     world.first.ipfs.stuck.add(a)
@@ -207,7 +148,7 @@ describe('removing an unreachable peer', () => {
   })
 
   it('needs no force for a pin that reaches another peer within seconds', async () => {
-    world = await World.start(3)
+    await start(3)
     world.first.ipfs.stuck.add(a)
     await pin(a, 2, first, third)
     world.crash(2)
@@ -217,7 +158,7 @@ describe('removing an unreachable peer', () => {
   })
 
   it('needs no force for pins with other replicas, or pins that it never had', async () => {
-    world = await World.start(3)
+    await start(3)
     const [own, others, later] = [cidOf('own'), cidOf('others'), cidOf('later')]
     for (const { ipfs } of world.peers.values()) for (const cid of [own, others, later]) ipfs.stuck.add(cid)
     await pin(a, 2, first, third)
@@ -230,7 +171,7 @@ describe('removing an unreachable peer', () => {
   })
 
   it('needs force for a pin that it got behind a broken link before it went down', async () => {
-    world = await World.start(3)
+    await start(3)
     world.cut(first, third)
     await world.clock.advance(30_000)
     for (const { ipfs } of [world.first, world.peer(1)]) ipfs.stuck.add(a)
@@ -241,7 +182,7 @@ describe('removing an unreachable peer', () => {
   })
 
   it('needs no force if it never started after it was added', async () => {
-    world = await World.start(1)
+    await start(1)
     world.first.ipfs.stuck.add(a)
     await pin(a)
     world.members.push(second)
@@ -251,7 +192,7 @@ describe('removing an unreachable peer', () => {
   })
 
   it.each([1, 2])('does not cut a graceful removal short (%i replicas)', async (count) => {
-    world = await World.start(3)
+    await start(3)
     await pin(a, count, ...[third, first].slice(0, count))
     for (const { ipfs } of [world.first, world.peer(1)]) ipfs.stuck.add(a)
     const interrupted = new AbortController()

@@ -130,7 +130,7 @@ describe('under-replicated pins', () => {
 describe('counting', () => {
   async function withHealthyPins(): Promise<void> {
     world = await World.start(3, { stateSyncIntervalMs: 1e9, pinRecoverIntervalMs: 1e9, disableRepinning: true })
-    for (let n = 0; n < 300; n++) await world.first.cluster.pin(pinOf(cidOf(`pin ${n}`), on(PEERS[0], PEERS[2])))
+    for (let n = 0; n < 30; n++) await world.first.cluster.pin(pinOf(cidOf(`pin ${n}`), on(PEERS[0], PEERS[2])))
     // Stop the capacity tracker. It reads pins to look up their sizes, and these tests must not count those reads.
     await world.first.deps.capacity.stop()
     // Advance to a point between two samples of the scrubber, which also reads the pinset.
@@ -160,20 +160,9 @@ describe('counting', () => {
     await withHealthyPins()
     world.crash(2)
     await world.clock.advance(60_000)
-    expect(world.first.cluster.peerStatus().replicas).toMatchObject({ underReplicated: 300, unavailable: 0 })
+    expect(world.first.cluster.peerStatus().replicas).toMatchObject({ underReplicated: 30, unavailable: 0 })
     const spies = [vi.spyOn(world.first.state, 'list'), vi.spyOn(world.first.state, 'get')]
     await world.clock.advance(50_000)
     for (const spy of spies) expect(spy).not.toHaveBeenCalled()
-  })
-
-  it('is exact for more unhealthy pins than are kept in memory', async () => {
-    world = await World.start(2, { disableRepinning: true })
-    const pins = Array.from({ length: 10_100 }, (_, n) => pinOf(cidOf(`pin ${n}`), { ...on(PEERS[1]) }))
-    world.crash(1)
-    world.first.state.pin(...pins.map((pin) => ({ ...pin, allocations: [PEERS[1]] })))
-    expect(await world.run(world.first.cluster.replicaHealth())).toMatchObject({
-      underReplicated: 10_100,
-      unavailable: 10_100,
-    })
   })
 })

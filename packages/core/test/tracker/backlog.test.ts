@@ -2,9 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { Backlog } from '../../src/storage/tracker/backlog.ts'
 import { newOperation, type Operation, PLAIN_SHAPE } from '../../src/storage/tracker/operation.ts'
-
-const waiting = (cid: string, shape = PLAIN_SHAPE): Operation =>
-  newOperation(cid, { kind: 'pin', account: '', createdAt: 1, isBulk: false, shape, allocations: [] }, 2, 3)
+import { waiting } from './waiting.ts'
 
 const cids = fc.constantFrom(...'abcdefgh')
 const accounts = fc.constantFrom('', 'ann', 'bjørn')
@@ -59,16 +57,6 @@ describe('a backlog', () => {
       }
     })
     fc.assert(agree, { numRuns: 50 })
-  })
-
-  it('finds each operation and its position when they fill many pages', () => {
-    const backlog = new Backlog()
-    const all = Array.from({ length: 100_000 }, (_, i) => `cid ${i}`)
-    for (const cid of all) backlog.push(waiting(cid))
-    const [gone, left] = [all.slice(0, 40_000), all.slice(40_000)]
-    expect(gone.filter((cid) => backlog.shift('')?.cid !== cid)).toEqual([])
-    expect(gone.filter((cid) => backlog.get(cid) !== undefined)).toEqual([])
-    expect(left.filter((cid, i) => backlog.positionOf(cid) !== i)).toEqual([])
   })
 
   it('continues an iteration after its next pages have been freed', () => {

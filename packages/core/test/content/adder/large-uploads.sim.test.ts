@@ -13,10 +13,10 @@ import { settle } from '@cluster/testkit'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { LEASE_MS } from '../../../src/storage/blocks/store/leases.ts'
 import { account } from '../../accounts/support.ts'
-import { virtualPeer } from '../../support/virtual-peer.ts'
 import { DagIpfs } from '../../support/dag-ipfs.ts'
 import { contentOf, type Dag, dagOf, inMib, MIB, OVERHEAD } from '../../support/large-dags.ts'
 import { addOptions, collect, file, upload } from '../../support/uploads.ts'
+import { virtualPeer } from '../../support/virtual-peer.ts'
 import { PEERS, World } from '../../support/world.ts'
 
 const SIZE = 20 * MIB

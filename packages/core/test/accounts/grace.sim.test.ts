@@ -5,7 +5,7 @@ import { cidOf } from '../support/cids.ts'
 import { account, ROOT } from './support.ts'
 
 const cid = cidOf('content')
-const GRACE_MS = 300_000
+const GRACE_MS = 120_000
 const ONE = { replicationFactorMin: 1, replicationFactorMax: 1 }
 const { direct, recursive } = IpfsPinStatus
 

@@ -1,0 +1,3 @@
+import { foldSuite } from './fold.suite.ts'
+
+foldSuite(11, 40)
