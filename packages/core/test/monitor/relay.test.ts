@@ -167,8 +167,8 @@ class Group {
 }
 
 describe('the cost of metrics', () => {
-  it('is the same number of messages per peer with 10 and with 30 peers', async () => {
-    for (const size of [10, 30]) {
+  it('is the same number of messages per peer with 10 and with 100 peers', async () => {
+    for (const size of [10, 100]) {
       const group = await Group.of(size)
       await group.clock.advance(TTL_MS / 2)
       // One report and three long polls per ping interval, from each peer but the hub.
