@@ -19,11 +19,9 @@ it('every test file belongs to exactly one shard', () => {
   expect(paths.sort()).toEqual(all.map(({ path }) => path))
 })
 
-it('`pnpm test:long` gives a fresh seed to every file that uses fast-check', () => {
-  const users = sources.filter(
-    (file) => /from ['"]fast-check['"]$/m.test(read(file)) && file !== 'tools/test/seeded.ts',
-  )
-  expect(all.filter(isSeeded).map(({ path }) => path)).toEqual(users.sort())
+it('`pnpm test:long` gives a fresh seed to every file that draws from fast-check', () => {
+  const users = sources.filter((file) => /\bfc\s*\.(assert|check|sample|readConfigureGlobal)\(/.test(read(file)))
+  expect(all.filter(isSeeded).map(({ path }) => path)).toEqual(users)
 })
 
 it('CI runs each of its commands once', () => {
