@@ -12,7 +12,7 @@ createRequire(import.meta.url)('./tools/test/offline.cjs')
 /** This export condition resolves workspace packages to their sources, so that tests never use a stale build. */
 const conditions = ['@cluster/source']
 
-/** All projects but `unit` and `timed` share one pool. It has more workers than CPUs, because tests with real processes often wait. */
+/** The pool of all projects but `unit` and `timed`. It has more workers than CPUs, since real processes often wait. */
 const maxWorkers = availableParallelism() + 1
 
 /** Node caches compiled modules here, for the workers and for the programs that tests run from their sources. */
