@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process'
-import { on } from 'node:events'
+import { on, once } from 'node:events'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -29,9 +29,12 @@ async function hangingTest(config: object, timeoutMs: number) {
   }
   for (const [name, text] of Object.entries(files)) await writeFile(join(root, name), text)
   const vitest = spawn(join(ROOT, 'node_modules/.bin/vitest'), ['run'], { cwd: root, stdio: 'ignore' })
+  const exited = once(vitest, 'exit')
   const daemons: Socket[] = []
-  onTestFinished(() => {
+  // Hooks run in reverse order, so Vitest has stopped writing to its directory by the time that it is removed.
+  onTestFinished(async () => {
     vitest.kill()
+    await exited
     for (const socket of daemons) socket.destroy()
   })
   for await (const [socket] of on(server, 'connection')) if (daemons.push(socket.resume()) === 2) break
