@@ -71,3 +71,6 @@ export type ReportChunk = z.infer<typeof chunk>
 
 export const decodeReportRequest = (json: string): ReportRequest => request.parse(JSON.parse(json))
 export const decodeReportChunk = (json: string): ReportChunk => chunk.parse(JSON.parse(json))
+
+/** How the error of a report begins if the peer has lost its IPFS node. A report has no error code. */
+export const IPFS_DOWN = 'its IPFS is unreachable: '

@@ -25,7 +25,7 @@ const RETRY_MAX_MS = 60_000
 const NODE_ID_MAX = 128
 
 /** The connections to other cluster peers. */
-export type PeerConnections = Pick<PeerNetwork['connections'], 'connected' | 'onConnect'>
+export type PeerConnections = Pick<PeerNetwork['connections'], 'connected' | 'onConnect' | 'isKept'>
 
 interface TrustedNodesDeps {
   self: PeerId

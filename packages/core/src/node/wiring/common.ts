@@ -31,7 +31,7 @@ export interface Opened {
 }
 
 export interface CommonInputs {
-  readonly ports: Shared & Pick<PeerPorts, 'ipfs' | 'logger' | 'trustedTime'>
+  readonly ports: Shared & Pick<PeerPorts, 'ipfs' | 'logger' | 'trustedTime' | 'connections'>
   readonly config: Pick<PeerSettings, 'cluster'>
   readonly opened: Opened
 }
@@ -48,6 +48,8 @@ export interface CommonParts extends Opened, Shared {
   readonly members: () => readonly PeerId[]
   readonly others: () => readonly PeerId[]
   readonly divergence: ConsensusSession['divergence']
+  /** Whether this peer keeps a connection to another, but has none right now. */
+  readonly isDisconnected: (peer: PeerId) => boolean
   readonly gate: ReadGate
   /** The pinset as this peer has applied it, which may be outdated after a start. */
   readonly pinset: ConsensusSession['pinset']
@@ -86,6 +88,7 @@ export function wireCommon({ ports, config, opened }: CommonInputs): CommonParts
     addresses,
     host,
     isConnected,
+    isDisconnected: (peer) => peer !== self && !isConnected(peer) && (ports.connections?.isKept?.(peer) ?? true),
     settings,
     logger,
     peerSet,

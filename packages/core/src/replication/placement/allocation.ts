@@ -9,6 +9,7 @@ import {
 } from '@cluster/interface'
 import { formatBytes } from '../../capacity/space.ts'
 import { domainsOf } from '../replicas/domains.ts'
+import { isUp } from '../replicas/up.ts'
 import { allocate } from './allocator/allocate.ts'
 import { avoidingSharedNodes } from './allocator/shared-nodes.ts'
 import type { AllocationDeps } from './deps.ts'
@@ -22,7 +23,7 @@ export interface AllocationHints {
 
 /**
  * Allocates a pin, preferring peers with room for `size` bytes. Metrics are typically missing right after a start, so
- * it asks for them before it skips a peer that the user named, or fails for lack of candidates.
+ * it asks for them before it skips a peer that the user named, resorts to one that is down, or fails for lack of candidates.
  */
 export async function allocatePin(
   deps: AllocationDeps,
@@ -33,12 +34,20 @@ export async function allocatePin(
   if (pin.userAllocations.length > 0 && current.length < pin.replicationFactorMin)
     await awaitNamedPeers(deps, pin.userAllocations, options)
   try {
-    return allocateBySize(deps, pin, current, options, new Map())
+    return allocateBySize(deps, pin, current, options, downPeers(deps, current))
   } catch (err) {
     if (!isClusterError(err, 'NOT_ENOUGH_PEERS')) throw err
     return allocateBySize(deps, pin, current, options, await freshMetrics(deps, options))
   }
 }
+
+/** The members that are not up, other than those in `except`. */
+const downPeers = (deps: AllocationDeps, except: readonly PeerId[] = []): Excluded =>
+  new Map(
+    deps.peerSet
+      .storagePeers()
+      .flatMap((peer) => (isUp(deps, peer) || except.includes(peer) ? [] : [[peer, 'it is down']])),
+  )
 
 /**
  * Allocates a pin, using `size` only as a hint: the size may be overestimated, and some of the content may already be
@@ -108,7 +117,7 @@ export function allocateNow(
       holders,
       isReordered: preferred.length > 0,
       domains: () => domainsOf(deps),
-      lastResort: members.filter((peer) => connectivity.isCutOff(peer)),
+      lastResort: members.filter((peer) => !isUp(deps, peer) || connectivity.isCutOff(peer)),
       excluded: rejected,
       metrics,
     },
@@ -164,9 +173,27 @@ export function candidatesFor(
   return allocateNow(deps, { ...pin, replicationFactorMin: 1, replicationFactorMax: count }, [], rejected, { holders })
 }
 
-export function bestCandidates(deps: AllocationDeps, count: number): readonly PeerId[] {
+export const bestCandidates = (deps: AllocationDeps, count: number): readonly PeerId[] =>
+  candidatesOrNone(deps, pinOf(''), { count, excluded: new Map(), size: undefined })
+
+/** Like `candidatesFor`, but only among the members that are up. If those are too few, it first asks for missing metrics. */
+export async function replacementsFor(
+  deps: AllocationDeps,
+  pin: Pin,
+  request: CandidateRequest,
+  options: AbortOptions,
+): Promise<readonly PeerId[]> {
+  const excluded = new Map([...downPeers(deps), ...request.excluded])
+  const find = () => candidatesOrNone(deps, pin, { ...request, excluded })
+  const found = find()
+  if (found.length === request.count) return found
+  await freshMetrics(deps, options, excluded)
+  return find()
+}
+
+function candidatesOrNone(deps: AllocationDeps, pin: Pin, request: CandidateRequest): readonly PeerId[] {
   try {
-    return candidatesFor(deps, pinOf(''), { count, excluded: new Map(), size: undefined })
+    return candidatesFor(deps, pin, request)
   } catch (err) {
     if (isClusterError(err, 'NOT_ENOUGH_PEERS')) return []
     throw err

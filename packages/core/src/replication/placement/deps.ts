@@ -25,10 +25,11 @@ import type { History } from '../../storage/history/history.ts'
 import type { ControlledTracker } from '../../storage/tracker/controlled-tracker.ts'
 import type { PinNeeds } from '../../storage/tracker/deps.ts'
 import type { ReplicaObserver } from '../replicas/observer.ts'
+import type { UpDeps } from '../replicas/up.ts'
 import type { InFlight } from './allocator/in-flight.ts'
 
 /** For choosing the peers of a pin. */
-export interface AllocationDeps {
+export interface AllocationDeps extends UpDeps {
   readonly self: PeerId
   readonly settings: ClusterSettings
   readonly peerSet: Pick<PeerSet, 'storagePeers' | 'isTrusted'>

@@ -14,11 +14,14 @@ import { isEverywhere } from '@cluster/interface'
 import { assertWritable } from '../../common/consensus.ts'
 import { logPeerRequest } from '../../common/log-lines.ts'
 import { WHOLE_CLUSTER } from '../../membership/peers/index.ts'
+import { isUp } from '../replicas/up.ts'
 import {
   type AllocationHints,
   allocateNow,
   allocatePin,
   bestCandidates,
+  type CandidateRequest,
+  replacementsFor,
   roomsLeft,
   withPlacement,
 } from './allocation.ts'
@@ -54,14 +57,24 @@ export class Placement {
     return allocatePin(this.#deps, pin, current, options)
   }
 
+  /** Chooses peers that are up to take the place of those that have failed. There may be too few, or none. */
+  replacements(pin: Pin, request: CandidateRequest, options: AbortOptions): Promise<readonly PeerId[]> {
+    return replacementsFor(this.#deps, pin, request, options)
+  }
+
+  /** Whether a member can take new pins and uploads. */
+  isUp(peer: PeerId): boolean {
+    return isUp(this.#deps, peer)
+  }
+
   /**
-   * The holders of a pin, best first, if there are at least `min` and one is unreachable or full. `allocate` could then
-   * keep only the unreachable one, or refuse the full ones. The reconciler drops the surplus once the others confirm.
+   * The holders of a pin, best first, if there are at least `min` and one is down or full. `allocate` could then
+   * keep only the one that is down, or refuse the full ones. The reconciler drops the surplus once the others confirm.
    */
   holdersToKeep(pin: Pin, min: number): readonly PeerId[] | undefined {
-    const { self, peerSet, isConnected, capacity } = this.#deps
+    const { peerSet, capacity } = this.#deps
     const holders = peerSet.storagePeers().filter((peer) => isEverywhere(pin) || pin.allocations.includes(peer))
-    const rank = (peer: PeerId) => (peer !== self && !isConnected(peer) ? 2 : Number(capacity.isFull(peer)))
+    const rank = (peer: PeerId) => (this.isUp(peer) ? Number(capacity.isFull(peer)) : 2)
     if (holders.length < min || holders.every((peer) => rank(peer) === 0)) return undefined
     return holders.sort((a, b) => rank(a) - rank(b))
   }

@@ -275,10 +275,11 @@ export class ReplicaObserver {
   }
 
   async #query(peer: PeerId, { isVerified = false, signal }: SurveyOptions): Promise<Report> {
-    const { state, adminStates, policy } = this.#deps
+    const { state, adminStates, policy, clock } = this.#deps
     const last = this.reports.get(peer)
     const report = new Report(peer, listedMaxOf(state))
     report.revision = this.#revision
+    report.requestedAt = clock.now()
     report.ipfsId = last?.ipfsId
     report.isUntrusted = policy.distrusts(peer)
     await collect(this.#collectDeps, report, {

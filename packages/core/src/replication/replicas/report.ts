@@ -10,7 +10,7 @@ import {
 } from '@cluster/interface'
 import { CidSet, fingerprintOf } from '@cluster/pinset'
 import type { ReconcilerRole } from '../../common/rpc/replica-report.ts'
-import { DEVIATIONS, type Deviation } from '../../common/rpc/replica-report.ts'
+import { DEVIATIONS, type Deviation, IPFS_DOWN } from '../../common/rpc/replica-report.ts'
 import { cannotStoreReason } from '../../storage/tracker/cannot-store.ts'
 import type { ReplicaState } from './observed.ts'
 
@@ -24,6 +24,8 @@ export class Report {
   readonly peer: PeerId
   /** The number of pinset changes that had been applied when the report was requested. */
   revision = 0
+  /** When the report was requested, in Unix milliseconds. */
+  requestedAt = 0
   isReachable = false
   /** Without a leader: whether the peer is not trusted by this one. */
   isUntrusted = false
@@ -65,6 +67,10 @@ export class Report {
 
   get confirms(): boolean {
     return this.error === ''
+  }
+
+  get lacksIpfs(): boolean {
+    return this.error.startsWith(IPFS_DOWN)
   }
 
   /** Whether a pin with replication factor -1 is under-replicated without this peer. Strangers come and go. */

@@ -3,7 +3,12 @@ import { pause, unlessAborted, within } from '@cluster/runtime'
 import { Cached } from '../../common/cached.ts'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
 import type { IpfsPort } from '../../common/ipfs/index.ts'
-import type { ReconcilerRole, ReportChunk, ReportRequest } from '../../common/rpc/replica-report.ts'
+import {
+  IPFS_DOWN,
+  type ReconcilerRole,
+  type ReportChunk,
+  type ReportRequest,
+} from '../../common/rpc/replica-report.ts'
 import type { AdminStates } from '../../membership/peers/index.ts'
 import type { StatePinTracker } from '../../storage/tracker/pin-tracker.ts'
 
@@ -123,7 +128,7 @@ export class Reporter implements Startable {
     const { id, error } = await unlessAborted(this.#ipfsIdentity.get(), options.signal).catch(failed)
     options.signal?.throwIfAborted()
     this.#isInDoubt ||= error !== '' || (this.#ipfsId !== undefined && id !== this.#ipfsId)
-    if (error !== '') throw new Error(`its IPFS is unreachable: ${error}`)
+    if (error !== '') throw new Error(IPFS_DOWN + error)
     this.#ipfsId = id
   }
 

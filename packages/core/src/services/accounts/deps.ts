@@ -20,7 +20,7 @@ export type AccountServiceDeps = PinsDeps &
     readonly version: string
     readonly adminStates: Pick<AdminStates, 'has'>
     readonly pins: PinService
-    readonly placement: Pick<Placement, 'bestCandidates'>
+    readonly placement: Pick<Placement, 'bestCandidates' | 'isUp'>
     readonly status: Pick<StatusService, 'ofPin'>
     readonly checker: Pick<ReplicaChecker, 'check' | 'poll'>
     readonly tracker: Pick<ControlledTracker, 'status' | 'explain' | 'isRepairing'>

@@ -151,9 +151,7 @@ export async function place(
   const current = stored !== undefined && isEverywhere(stored) ? peerSet.storagePeers() : (stored?.allocations ?? [])
   const request = { ...pin, userAllocations: options.preferred ?? [] }
   // A holder that is away could not confirm the request. It keeps its allocation, since the log merges them.
-  const present = current.filter(
-    (peer) => peer === deps.self || deps.isConnected(peer) || !deps.adminStates.has('maintenance', peer),
-  )
+  const present = current.filter((peer) => placement.isUp(peer) || !deps.adminStates.has('maintenance', peer))
   const { allocations, gained, size } = await planAllocation(deps, request, present, options).catch(withoutPeers)
   if (!options.isDryRun) placement.reserve(gained, size)
   return allocations

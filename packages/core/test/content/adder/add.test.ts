@@ -255,7 +255,7 @@ describe('the placement of an add', () => {
 })
 
 describe('failures of an add', () => {
-  it('drops a failing destination, which stays allocated', async () => {
+  it('drops a failing destination, which stays allocated if no peer can replace it', async () => {
     world.crash(1)
     const big = Uint8Array.from({ length: 3_000_000 }, (_, i) => (i * i) >> 8)
     const lines = await add(factors(3), file('big', big))

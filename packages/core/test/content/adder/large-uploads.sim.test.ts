@@ -21,6 +21,7 @@ import { PEERS, World } from '../../support/world.ts'
 
 const SIZE = 20 * MIB
 const big = await dagOf(contentOf('big', SIZE))
+const huge = await dagOf(contentOf('huge', 2 * SIZE))
 const small = await dagOf(contentOf('small', 1_000))
 const longer = await dagOf(Buffer.concat([big.data, contentOf('more', MIB / 2)]))
 
@@ -124,14 +125,14 @@ describe('a large upload', () => {
     vi.spyOn(world.peer(1).local, 'storeBatch').mockImplementationOnce(storeBatch).mockRejectedValue(new Error('lost'))
     const holders = holdersAtCommit(big)
     await add(big, on(1, 2))
-    expect(holders).toEqual([false, false, true])
+    expect(holders).toEqual([true, false, true])
   })
 
   it('reaches the other peers if its source freezes', async () => {
     world.frozen.add(PEERS[1])
     const holders = holdersAtCommit(big)
     await add(big, on(1, 2))
-    expect(holders).toEqual([false, false, true])
+    expect(holders).toEqual([true, false, true])
   })
 
   it('is streamed to a peer that has no leases, such as a Go peer', async () => {
@@ -190,6 +191,69 @@ describe('a large upload', () => {
       expect(await add(dag, on(1)).then(() => 'added', String)).toMatch(outcome)
       expect(nodes[1].has(dag.root)).toBe(!isCutOff)
     }
+  })
+})
+
+describe('a destination that stops during an upload', () => {
+  /** Peer 1 stops when it is sent a batch. */
+  function stopAtBatch(count: number): void {
+    const { storeBatch } = world.peer(1).local
+    let batches = 0
+    vi.spyOn(world.peer(1).local, 'storeBatch').mockImplementation((...args) => {
+      if (++batches < count) return storeBatch(...args)
+      world.crash(1)
+      return Promise.reject(new Error('stopped'))
+    })
+  }
+  const allocationsOf = ({ root }: Dag) => world.first.state.pins.get(root)?.allocations.toSorted()
+
+  it('is replaced from memory if the upload has at most three batches, even if it was the only one', async () => {
+    stopAtBatch(3)
+    const holders = holdersAtCommit(big)
+    await add(big, on(1))
+    expect(allocationsOf(big)).toEqual(PEERS.filter((_, i) => holders[i]))
+    expect(holders[1]).toBe(false)
+  })
+
+  it.each([
+    ['fetches', () => {}],
+    ['is sent', disconnect],
+  ])('is replaced later by a peer that %s the content of the other', async (_, prepare) => {
+    prepare()
+    stopAtBatch(5)
+    const holders = holdersAtCommit(huge)
+    const lines = await add(huge, on(1, 2))
+    expect(holders).toEqual([true, false, true])
+    expect(allocationsOf(huge)).toEqual([PEERS[0], PEERS[2]])
+    expect(lines.at(-1)?.allocations?.toSorted()).toEqual([PEERS[0], PEERS[2]])
+  })
+
+  it('is replaced in an incremental upload', async () => {
+    await add(big, on(1, 2))
+    stopAtBatch(1)
+    const holders = holdersAtCommit(longer)
+    await world.run(incremental(longer, { options: on(1, 2) }))
+    expect(holders).toEqual([true, false, true])
+    expect(allocationsOf(longer)).toEqual([PEERS[0], PEERS[2]])
+  })
+
+  it('fails the upload if it had the only copy of blocks that are no longer in memory', async () => {
+    stopAtBatch(5)
+    await expect(add(huge, on(1))).rejects.toThrow('failed to put block on all destinations')
+    expect(world.first.state.count).toBe(0)
+  })
+
+  it('does not fail the upload if it has stored all blocks, and stops while the pin is being written', async () => {
+    const { consensus } = world.first.deps
+    const logPin = consensus.logPin.bind(consensus)
+    vi.spyOn(consensus, 'logPin').mockImplementationOnce((...args) => {
+      world.crash(1)
+      return logPin(...args)
+    })
+    await add(big, on(1))
+    expect(allocationsOf(big)).toEqual([PEERS[1]])
+    nodes[1].collect()
+    expect(nodes[1].has(big.root)).toBe(true)
   })
 })
 
@@ -441,7 +505,7 @@ it('a peer that is full right after a batch collects the earlier batches', async
       throw new ClusterError('IPFS_NO_SPACE', { cid: '', why: 'no space left on device' })
     })
   const repoGc = vi.spyOn(ipfs, 'repoGc')
-  await expect(add(big, on(0))).rejects.toMatchObject({ code: 'PEER_FULL' })
+  await expect(add(big, { ...on(0), local: true })).rejects.toMatchObject({ code: 'PEER_FULL' })
   await world.clock.advance(10_000)
   expect(repoGc).toHaveBeenCalledOnce()
 })

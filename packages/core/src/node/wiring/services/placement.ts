@@ -4,7 +4,7 @@ import type { ServiceInputs } from './inputs.ts'
 
 /** Allocates and moves pins. */
 export function wirePlacement(inputs: ServiceInputs, peers: PeerService): Placement {
-  const { self, clock, remote, addresses, isConnected, settings, logger, consensus } = inputs.common
+  const { self, clock, remote, addresses, isConnected, isDisconnected, settings, logger, consensus } = inputs.common
   const { history, peerSet, gatedPinset, changes, policy, needs, failureLog } = inputs.common
   const { capacity } = inputs.capacity
   const { adminStates, monitor } = inputs.membership
@@ -26,6 +26,7 @@ export function wirePlacement(inputs: ServiceInputs, peers: PeerService): Placem
     awaitedOutages,
     remote,
     isConnected,
+    isDisconnected,
     clock,
     logger,
     // To move one, also:

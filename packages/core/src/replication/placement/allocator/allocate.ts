@@ -17,7 +17,7 @@ export interface AllocationInput {
   isReordered?: boolean
   /** Not called for a plain new pin, whose replicas the allocator itself spreads. */
   domains?: () => FailureDomains
-  /** Peers that are chosen only if there are not enough others. */
+  /** Peers that are chosen only if the others do not reach the minimum, even if the user asked for them. */
   lastResort?: readonly PeerId[]
   /** Peers that must not be chosen, each with the reason. */
   excluded: ReadonlyMap<PeerId, string>
@@ -46,12 +46,12 @@ export function allocate(input: AllocationInput, allocator: Allocator): readonly
   const holders = input.holders ?? current
   if (!input.isReordered && holders.length + current.length + priority.length + lastResort.length === 0)
     return chosen.slice(0, wanted)
-  const tierOf = (peer: PeerId) => (priority.includes(peer) ? 0 : lastResort.includes(peer) ? 2 : 1)
+  const tierOf = (peer: PeerId) => (lastResort.includes(peer) ? 2 : priority.includes(peer) ? 0 : 1)
   const known = domains()
   const added: PeerId[] = []
-  for (const tier of [0, 1, 2]) {
+  for (const [tier, count] of [wanted, wanted, needed].entries()) {
     const peers = chosen.filter((peer) => tierOf(peer) === tier)
-    added.push(...known.pick(peers, wanted - added.length, [...holders, ...added]))
+    added.push(...known.pick(peers, Math.max(0, count - added.length), [...holders, ...added]))
   }
   return [...current, ...added]
 }

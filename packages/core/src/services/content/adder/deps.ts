@@ -16,7 +16,7 @@ export interface AddDeps {
   readonly monitor: Pick<Monitor, 'latest' | 'latestOf'>
   readonly state: { get(cid: CidText): Promise<Pin | undefined> }
   readonly pins: Pick<PinService, 'pin' | 'withFactors' | 'beginSharded'>
-  readonly placement: Pick<Placement, 'allocate' | 'reserve' | 'rooms'>
+  readonly placement: Pick<Placement, 'allocate' | 'replacements' | 'isUp' | 'reserve' | 'rooms'>
   readonly capacity: Pick<Capacity, 'sizes' | 'isFull' | 'assertStateRoom'>
   readonly sender: BlockSender
   readonly reader: Pick<BlockReader, 'open'>

@@ -77,6 +77,7 @@ async function replay(parts: AsyncIterable<UploadPart>, upload: Upload, job: Job
     }
     owner?.assertFits(sized.reduce((sum, { size = 0 }) => sum + size, 0))
     if (!isWhole) await upload.complete(all)
+    await upload.replaceFailed(all)
     return sized.map((root) => ({ ...root, isDeclared: true }))
   }
   return await withKeepAlive(finish(), job)

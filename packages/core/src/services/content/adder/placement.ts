@@ -1,7 +1,9 @@
 import { type AbortOptions, type AddOptions, type PeerId, type Pin, type PinOptions, pinOf } from '@cluster/interface'
 import { assertWritable } from '../../../common/consensus.ts'
 import { livePeers } from '../../../membership/peers/index.ts'
+import type { Vacancies } from '../../../storage/blocks/index.ts'
 import type { AddDeps } from './deps.ts'
+import type { Job } from './job.ts'
 
 /** Where an add is stored: the peers that receive its blocks, and how its root is pinned. */
 export interface Destinations {
@@ -14,6 +16,8 @@ export interface Destinations {
   allocations: readonly PeerId[]
   /** Whether other peers could have been chosen. */
   hasChoice: boolean
+  /** Whether another peer can take the place of a destination: not with factor -1 or `local`. */
+  areReplaceable: boolean
   pinFor: (root: string) => Pin
 }
 
@@ -43,6 +47,7 @@ export async function placementOf(
     destinations: isLocal ? [self] : allocations,
     allocations,
     hasChoice: !everywhere && !isDecided && allocations.length < deps.peerSet.storagePeers().length,
+    areReplaceable: !everywhere && !isLocal,
     pinFor: (root) => ({ ...pin, cid: root, allocations: everywhere ? [] : allocations }),
   }
 }
@@ -76,12 +81,41 @@ export async function fallbackOf(
   return needsFewer || fallback.destinations.some(isBetter) ? fallback : undefined
 }
 
-/** The live peers that may store an upload, which excludes those that are full or leaving the cluster. */
+/** Chooses peers for the destinations of an add that have failed, and reserves its size on them. */
+export async function replacementsOf(
+  { deps, addOptions, signal }: Job,
+  { pinFor }: Destinations,
+  { count, receivers, chosen }: Vacancies,
+): Promise<readonly PeerId[]> {
+  const size = addOptions.sizeHint
+  const excluded = new Map(chosen.map((peer) => [peer, 'it has been a destination of the upload']))
+  const peers = await deps.placement.replacements(pinFor(''), { count, excluded, holders: receivers, size }, { signal })
+  deps.placement.reserve(peers, size)
+  return peers
+}
+
+/**
+ * Allocates an add to the peers that have stored it. If they are fewer than its minimum, other peers have to fetch it when
+ * they pin it. A destination that has failed is the last resort.
+ */
+export async function allocatedAsStored(
+  job: Job,
+  planned: Destinations,
+  { receivers, chosen }: Omit<Vacancies, 'count'>,
+): Promise<Destinations> {
+  if (!planned.areReplaceable) return planned
+  const count = Math.max(0, planned.pinFor('').replicationFactorMin - receivers.length)
+  const spare = count === 0 ? [] : await replacementsOf(job, planned, { count, receivers, chosen })
+  const allocations = [...new Set([...receivers, ...spare, ...chosen])].slice(0, receivers.length + count)
+  return { ...planned, allocations, pinFor: (root) => ({ ...planned.pinFor(root), allocations }) }
+}
+
+/** The peers that may store an upload, which excludes those that are down, full or leaving the cluster. */
 function eligiblePeers(deps: AddDeps): readonly PeerId[] {
   const staying = livePeers(deps).filter((peer) => !deps.adminStates.has('leave', peer))
-  const withRoom = staying.filter((peer) => !deps.capacity.isFull(peer))
-  // If all are full, each refuses the first block with its own numbers, unless it has got room since its last ping.
-  return withRoom.length > 0 ? withRoom : staying
+  const able = staying.filter((peer) => deps.placement.isUp(peer) && !deps.capacity.isFull(peer))
+  // If there is none, each refuses the first block with its own reason, unless it has recovered since its last ping.
+  return able.length > 0 ? able : staying
 }
 
 /** The pin options for an add. The pin is always recursive, and never an update. */

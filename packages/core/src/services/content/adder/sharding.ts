@@ -173,7 +173,7 @@ export class Sharder implements Sink {
     for (const { cid, data } of blocks) await upload.put(CID.parse(cid), data)
     await upload.flush([root.toString()], { isWhole: true })
     const index = this.#shards.length
-    const { allocations, pinFor } = upload.placement
+    const { allocations, pinFor } = await upload.finalPlacement()
     this.#uncommitted.set(shard, {
       ...pinFor(root.toString()),
       type: PinType.shard,

@@ -3,13 +3,13 @@ import { cidFromBytes } from '@cluster/interface/forms'
 import { yieldToEventLoop } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { BATCH_BLOCKS, BATCH_BYTES, SMALL_BYTES } from '../../../common/rpc/uploads.ts'
-import type { Transfer } from '../../../storage/blocks/index.ts'
+import type { Transfer, Vacancies } from '../../../storage/blocks/index.ts'
 import { awaitProtected } from './await-protected.ts'
 import { commitRoot } from './commit.ts'
 import { dagBlocks } from './dag-blocks.ts'
 import type { Job, Root, Sink } from './job.ts'
 import type { Imported } from './outputs.ts'
-import { type Destinations, fallbackOf, placementOf } from './placement.ts'
+import { allocatedAsStored, type Destinations, fallbackOf, placementOf, replacementsOf } from './placement.ts'
 
 /** The longest that blocks and results wait for the allocation, and the most results. A client may be waiting for one. */
 const HEAD_MS = 500
@@ -50,9 +50,10 @@ export class Upload implements Sink {
     if (!placement.hasChoice) this.#started = this.#send([])
   }
 
-  /** Final once the whole content is flushed. */
-  get placement(): Destinations {
-    return (this.#transfer?.hasFallenBack && this.#fallback) || this.#placement
+  /** Call this once the whole content is flushed. Returns where it is to be pinned. */
+  async finalPlacement(): Promise<Destinations> {
+    const { destinations } = await this.#start()
+    return allocatedAsStored(this.#job, (destinations.hasFallenBack && this.#fallback) || this.#placement, destinations)
   }
 
   async put(cid: CID, data: Uint8Array): Promise<void> {
@@ -89,7 +90,7 @@ export class Upload implements Sink {
     for (const peer of this.#full.splice(0))
       for (const root of roots)
         if (!(await this.#job.deps.state.get(root))?.allocations.includes(peer))
-          transfer.drop(peer, new Error(`${peer} is full`))
+          transfer.destinations.drop(peer, new Error(`${peer} is full`))
     await transfer.flush(options)
   }
 
@@ -98,12 +99,19 @@ export class Upload implements Sink {
     await (await this.#start()).complete(roots, () => dagBlocks(this.#job, roots))
   }
 
+  /** Call this once the destinations have the whole DAGs. It copies them to the replacements of those that have failed. */
+  async replaceFailed(roots: readonly CidText[]): Promise<void> {
+    await (await this.#start()).replaceFailed(roots, () => dagBlocks(this.#job, roots))
+  }
+
   async commit(roots: readonly Root[]): Promise<void> {
     const job = this.#job
     const cids = roots.map(({ cid }) => cid)
     await this.flush(cids, { isWhole: true })
     if (this.#transfer?.isPartial) await this.complete(cids)
-    const { allocations, pinFor } = this.placement
+    // Content that is not pinned need not be a whole DAG.
+    if (!job.addOptions.noPin) await this.replaceFailed(cids)
+    const { allocations, pinFor } = await this.finalPlacement()
     job.outputs.reallocate(this.#allocations.promise, allocations)
     const pins: Pin[] = []
     for (const root of job.addOptions.noPin ? [] : roots) pins.push(await commitRoot(job, pinFor(root.cid), root))
@@ -162,7 +170,7 @@ export class Upload implements Sink {
   async #send(holders: readonly PeerId[]): Promise<Transfer> {
     if (this.#isAbandoned) throw new Error('the upload has failed')
     const { deps, addOptions, owner, incremental, signal } = this.#job
-    const { destinations, allocations, pinFor } = this.#placement
+    const { destinations, allocations, areReplaceable, pinFor } = this.#placement
     const { sizeHint, distinctSize } = addOptions
     this.#allocations.resolve(allocations)
     const gained = allocations.filter((peer) => !holders.includes(peer))
@@ -176,6 +184,9 @@ export class Upload implements Sink {
       fallback,
       // An incremental upload has only changes anyway. A shard, or content that is not pinned, need not be a whole DAG.
       sparesFallback: fallback !== undefined && incremental === undefined && !addOptions.shard && !addOptions.noPin,
+      replace: areReplaceable
+        ? (vacancies: Vacancies) => replacementsOf(this.#job, this.#placement, vacancies)
+        : undefined,
       fullNote,
       bytesMax: owner?.bytesMax ?? Number.MAX_SAFE_INTEGER,
     }

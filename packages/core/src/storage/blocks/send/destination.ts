@@ -9,7 +9,7 @@ import { type SendDeps, type Store, storeOn } from './deps.ts'
 const WINDOW = 3
 /** A lease is renewed after this long without a call, since a peer takes a silent upload for interrupted after a minute. */
 const RENEWAL_MS = 20_000
-/** The lease of a small upload lasts at least a minute, so for this long it needs no confirmation. */
+/** A lease lasts at least a minute after its last call, also across a restart, so for this long it needs no confirmation. */
 const CERTAIN_MS = 30_000
 /** Kubo writes each fetched block on its own, so smaller blocks are faster to send. */
 const FETCHED_BLOCK_BYTES = 64 * 1024
@@ -46,6 +46,8 @@ export class Destination {
   #stream: Channel<readonly Block[]> | undefined
   #certainUntil = Number.NEGATIVE_INFINITY
   #renewedAt = Number.NEGATIVE_INFINITY
+  /** Set by `complete`, for which the peer may use an earlier pin instead of the lease. */
+  #mayRelyOnPin = false
 
   constructor(deps: SendDeps, peer: PeerId, terms: BeginUpload, source?: Destination) {
     this.#deps = deps
@@ -98,6 +100,7 @@ export class Destination {
   /** Makes the peer fetch what it lacks of the DAGs. Returns false if it needs to be sent their blocks. */
   async complete(roots: readonly CidText[]): Promise<boolean> {
     if (this.#route !== 'lease') return false
+    this.#mayRelyOnPin = true
     const { upload, bytesMax } = this.#terms
     const complete = async (options: AbortOptions) => {
       for (let at = 0; at < roots.length; at += BATCH_BLOCKS)
@@ -128,10 +131,11 @@ export class Destination {
   async end(roots: readonly CidText[]): Promise<void> {
     if (this.#route !== 'lease') return
     const { clock } = this.#deps
-    // A lease that is not ended expires.
+    const isCertain = !this.#mayRelyOnPin && clock.monotonic() < this.movedAt + CERTAIN_MS
+    // A peer may stop while the pin is committed. A lease that is not ended expires.
     const hasLasted = within(clock, PEER_TIMEOUT_MS, {}, (options) =>
       this.#store.endUpload({ upload: this.#terms.upload, roots }, options),
-    ).catch(() => false)
+    ).catch(() => isCertain)
     if (this.failure !== undefined || clock.monotonic() < this.#certainUntil || (await hasLasted)) return
     this.drop(new Error(`${this.peer} has not confirmed that it has kept the blocks. Run the command again`))
   }

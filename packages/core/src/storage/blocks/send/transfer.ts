@@ -3,8 +3,6 @@ import {
   type AbortOptions,
   type Block,
   type CidText,
-  ClusterError,
-  errorText,
   isClusterError,
   isOneOf,
   type PeerId,
@@ -13,7 +11,8 @@ import {
 import { PEER_TIMEOUT_MS, within } from '@cluster/runtime'
 import { BATCH_BLOCKS, BATCH_BYTES, SMALL_BYTES } from '../../../common/rpc/uploads.ts'
 import { type SendDeps, storeOn, trustedPeers } from './deps.ts'
-import { Destination } from './destination.ts'
+import type { Destination } from './destination.ts'
+import { DestinationSet, type DestinationTerms, isAlive } from './destination-set.ts'
 
 /**
  * How long a batch waits for more blocks. A destination learns of an upload by its first batch, and a slow upload
@@ -29,39 +28,36 @@ const STALL_TIMEOUT_MS = 30_000
 /** A block that equals one of this many before it is not sent again, which helps with long runs of zeros in files. */
 const DEDUP_WINDOW = 2
 
-export interface TransferTerms {
-  /** Set if the client sends only blocks that no peer has. All attempts at one such upload have the same `key`. */
-  readonly incremental?: { readonly key: string } | undefined
-  /** Makes the destinations read all their copies of the blocks. */
-  readonly verifies?: boolean | undefined
-  /** The most that the DAGs may contain. */
-  readonly bytesMax: number
+/**
+ * The blocks of an upload up to this size stay in memory until it is stored, so that it survives the loss of all its
+ * destinations. As many are in flight anyway.
+ */
+const REPLAY_BYTES = 3 * BATCH_BYTES
+type Step = (destination: Destination) => Promise<void>
+
+export interface TransferTerms extends DestinationTerms {
   /** A lower bound on the bytes of the distinct blocks, including those that are left out. */
   readonly distinctSize?: number | undefined
-  /** Peers that take the place of the destinations if more of them last. Until that is known, both get the blocks. */
-  readonly fallback?: readonly PeerId[] | undefined
   /** Set if the fallback only needs the blocks that a destination lacks, since `complete` can bring it the others. */
   readonly sparesFallback?: boolean
-  /** Added to the error if the upload does not fit. */
-  readonly fullNote?: string
 }
 
 /**
  * The blocks of one upload on their way to its destinations (docs/internals/content.md#how-an-upload-travels). A
- * destination that fails or delays the others is dropped, and fetches the content when it pins it.
+ * destination that fails or delays the others is dropped, and replaced if another peer can take its place.
  *
  * Invariant: `confirm` resolves only if a member has stored every block, and its lease has lasted from its first block
  * until the commit. Anything else drops a destination, and `#assertAlive` fails the upload when none is left. A peer
  * that takes a stream has no lease to confirm: see `awaitProtected`.
  */
 export class Transfer {
+  readonly destinations: DestinationSet
   readonly #deps: SendDeps
   readonly #terms: TransferTerms
   readonly #signal: AbortSignal
-  readonly #upload = randomUUID()
   readonly #begunAt: number
-  readonly #destinations: Destination[] = []
-  #peers: readonly PeerId[]
+  /** All steps so far, for as long as repeating them gives a replacement the whole upload. */
+  #steps: Step[] | undefined
   /** Set while only these destinations get blocks: those that could not fetch what the upload has left out. */
   #lacking: readonly Destination[] | undefined
   /** The destinations that the upload is waiting for, and since when. */
@@ -79,7 +75,7 @@ export class Transfer {
   #heardAt: number | undefined
   #hasEnded = false
   #isFallbackPartial = false
-  readonly #onAbort = () => this.#dropAll(this.#signal.reason)
+  readonly #onAbort = () => this.destinations.dropAll(this.#signal.reason)
 
   constructor(deps: SendDeps, peers: readonly PeerId[], terms: TransferTerms, signal: AbortSignal) {
     this.#deps = deps
@@ -87,37 +83,21 @@ export class Transfer {
     this.#signal = signal
     this.#begunAt = deps.clock.monotonic()
     this.#heardAt = this.#begunAt
-    const lease = {
-      upload: this.#upload,
-      key: terms.incremental?.key ?? '',
-      bytesMax: terms.bytesMax,
-      verifies: terms.verifies,
-    }
-    this.#peers = peers
-    // The first destination is the source of the others. This peer makes the best one, since it needs no network.
-    const own = peers.filter((peer) => peer === deps.self)
-    for (const peer of new Set([...own, ...peers, ...(terms.fallback ?? [])]))
-      this.#destinations.push(new Destination(deps, peer, lease, this.#destinations[0]))
+    this.destinations = new DestinationSet(deps, peers, terms)
+    // A fallback stands by for a failure itself.
+    if (terms.replace !== undefined && terms.fallback === undefined) this.#steps = []
     this.#timer = deps.clock.schedule(FIRST_LINGER_MS, () => this.#tick())
     signal.addEventListener('abort', this.#onAbort)
   }
 
-  /** Final once the content is whole. */
-  get hasFallenBack(): boolean {
-    return this.#peers === this.#terms.fallback
-  }
-
   /** Whether `complete` has to follow a flush of the whole content, since a spared fallback has taken over. */
   get isPartial(): boolean {
-    return this.#isFallbackPartial && this.hasFallenBack
-  }
-
-  drop(peer: PeerId, why: unknown): void {
-    for (const destination of this.#alive([peer])) destination.drop(why)
+    return this.#isFallbackPartial && this.destinations.hasFallenBack
   }
 
   /** The block must match its CID, and must not be modified afterwards. */
   async put(block: Block): Promise<void> {
+    if (this.destinations.areAllLost) await this.#step()
     this.#assertAlive()
     if (this.#recent.includes(block.cid)) return this.#heard()
     if (this.#recent.push(block.cid) > DEDUP_WINDOW) this.#recent.shift()
@@ -134,6 +114,7 @@ export class Transfer {
 
   /** Resolves when the destinations have stored all blocks so far. `isWhole` says that the caller has left out none. */
   async flush({ isWhole = false } = {}): Promise<void> {
+    if (this.destinations.areAllLost) await this.#step()
     this.#assertAlive()
     this.#heardAt = undefined
     if (isWhole && this.#cutAt === undefined && this.#batchBytes <= SMALL_BYTES) {
@@ -143,7 +124,10 @@ export class Transfer {
       await this.#cut({ isLast: true })
       await this.#step((destination) => destination.drain())
     }
-    if (isWhole) this.#choose()
+    if (isWhole) {
+      this.#steps = undefined
+      this.destinations.choose()
+    }
     this.#assertMembers()
   }
 
@@ -152,15 +136,32 @@ export class Transfer {
    * cannot, `blocks` is read, which has all blocks of the DAGs.
    */
   async complete(roots: readonly CidText[], blocks: () => AsyncIterable<Block>): Promise<void> {
+    this.#steps = undefined
     const asked = new Set<Destination>()
-    const unasked = () => this.#alive(this.#best()).filter((destination) => !asked.has(destination))
+    const unasked = () => this.destinations.best().filter((destination) => !asked.has(destination))
     // The fallback would have to fetch everything, so it waits until it is needed.
     for (let next = unasked(); next.length > 0; next = unasked()) {
       for (const destination of next) asked.add(destination)
       await this.#completeOn(next, roots, blocks())
     }
-    this.#choose()
+    this.destinations.choose()
     this.#isFallbackPartial = false
+    this.#assertMembers()
+  }
+
+  /**
+   * Call this once the destinations have the whole DAGs. Replaces those that have failed too late to be sent the upload
+   * again. Their replacements get it as in `complete`.
+   */
+  async replaceFailed(roots: readonly CidText[], blocks: () => AsyncIterable<Block>): Promise<void> {
+    const { destinations } = this
+    for (let added = await destinations.replace(); added.length > 0; added = await destinations.replace()) {
+      this.#lacking = added
+      await this.#cut({ isLast: true })
+      await this.#completeOn(added, roots, blocks()).catch((err: unknown) => {
+        for (const destination of added) destination.drop(err)
+      })
+    }
     this.#assertMembers()
   }
 
@@ -185,37 +186,17 @@ export class Transfer {
     }
   }
 
-  #alive(peers: readonly PeerId[]): readonly Destination[] {
-    return this.#destinations.filter((destination) => isAlive(destination) && peers.includes(destination.peer))
-  }
-
-  #best(): readonly PeerId[] {
-    const { fallback } = this.#terms
-    if (fallback === undefined) return this.#peers
-    const gain = this.#alive(fallback).length - this.#alive(this.#peers).length
-    // With as many left, the shorter list has fewer peers that have failed.
-    return gain > 0 || (gain === 0 && fallback.length < this.#peers.length) ? fallback : this.#peers
-  }
-
-  /** Drops the peers that will not get the pin. They may lack what was left out, so `confirm` must not count them. */
-  #choose(): void {
-    this.#peers = this.#best()
-    for (const destination of this.#destinations)
-      if (!this.#peers.includes(destination.peer)) destination.drop(new Error(`${destination.peer} only stood by`))
-  }
-
   /**
    * Call this after the roots are committed, since a peer can be removed or lose its lease until then. Returns the
    * peers that have all blocks.
    */
   async confirm(roots: readonly CidText[]): Promise<readonly PeerId[]> {
     this.#stop()
-    if (this.isPartial) this.#dropAll(new Error('the fallback has not been completed'))
-    await Promise.all(
-      this.#destinations.map((destination) => destination.end(this.#peers.includes(destination.peer) ? roots : [])),
-    )
+    if (this.isPartial) this.destinations.dropAll(new Error('the fallback has not been completed'))
+    const { all, chosen } = this.destinations
+    await Promise.all(all.map((destination) => destination.end(chosen.includes(destination.peer) ? roots : [])))
     this.#assertMembers()
-    const receivers = this.#destinations.filter(isAlive).map(({ peer }) => peer)
+    const { receivers } = this.destinations
     this.#endEarlierAttempts(roots, receivers)
     return receivers
   }
@@ -224,9 +205,9 @@ export class Transfer {
   abandon(why: unknown): void {
     if (this.#hasEnded) return
     this.#stop()
-    this.#dropAll(why)
+    this.destinations.dropAll(why)
     if (this.#terms.incremental === undefined || isOneOf(why, ['QUOTA_EXCEEDED', 'PEER_FULL']))
-      for (const destination of this.#destinations) void destination.end([])
+      for (const destination of this.destinations.all) void destination.end([])
   }
 
   #heard(): void {
@@ -237,10 +218,6 @@ export class Transfer {
     this.#hasEnded = true
     this.#timer.cancel()
     this.#signal.removeEventListener('abort', this.#onAbort)
-  }
-
-  #dropAll(why: unknown): void {
-    for (const destination of this.#destinations) destination.drop(why)
   }
 
   /** An earlier attempt may have had other destinations than the `receivers`, which have ended their leases of it. */
@@ -275,13 +252,15 @@ export class Transfer {
     const asking = this.#changesAmong(blocks)
     return this.#step(async (destination) => {
       const changes = await asking
-      return destination.send(this.#peers.includes(destination.peer) ? batch : { ...batch, blocks: changes })
+      return destination.send(
+        this.destinations.chosen.includes(destination.peer) ? batch : { ...batch, blocks: changes },
+      )
     })
   }
 
   /** Returns the blocks that are new to a peer which the fallback would replace. Never rejects. */
   async #changesAmong(blocks: readonly Block[]): Promise<readonly Block[]> {
-    const holder = this.#alive(this.#peers).find(({ peer }) => !this.#terms.fallback?.includes(peer))
+    const holder = this.destinations.alive().find(({ peer }) => !this.#terms.fallback?.includes(peer))
     if (holder === undefined || blocks.length === 0) return blocks
     const ask = (options: AbortOptions) => holder.missingOf(blocks, options)
     const changes = await within(this.#deps.clock, PEER_TIMEOUT_MS, { signal: this.#signal }, ask).catch(() => blocks)
@@ -289,15 +268,28 @@ export class Transfer {
     return changes
   }
 
-  /** Runs a step on all destinations at once. Never rejects. */
-  #step(step: (destination: Destination) => Promise<void>): Promise<unknown> {
+  /** Runs a step on all destinations at once, and then all steps so far on the replacements of any that have failed. Never rejects. */
+  #step(step?: Step): Promise<unknown> {
+    this.#turn = this.#turn.then(async () => {
+      const steps = this.#steps
+      if (step !== undefined) {
+        steps?.push(step)
+        await this.#runOn(this.#lacking ?? this.destinations.all, [step])
+      }
+      while (steps !== undefined && this.destinations.hasNewFailure)
+        await this.#runOn(await this.destinations.replace(), steps)
+      if (this.#sentBytes > REPLAY_BYTES) this.#steps = undefined
+    })
+    return this.#turn
+  }
+
+  #runOn(destinations: readonly Destination[], steps: readonly Step[]): Promise<unknown> {
     const run = async (destination: Destination) => {
       this.#awaited.set(destination, this.#deps.clock.monotonic())
-      await step(destination)
+      for (const step of steps) if (isAlive(destination)) await step(destination)
       this.#awaited.delete(destination)
     }
-    this.#turn = this.#turn.then(() => Promise.all((this.#lacking ?? this.#destinations).filter(isAlive).map(run)))
-    return this.#turn
+    return Promise.all(destinations.filter(isAlive).map(run))
   }
 
   #tick(): void {
@@ -306,7 +298,7 @@ export class Transfer {
     this.#timer = clock.schedule(TICK_MS, () => this.#tick())
     const hasLingered = this.#cutAt === undefined || (this.#batch.length > 0 && now - this.#cutAt >= LINGER_MS)
     if (hasLingered && this.#awaited.size === 0) void this.#cut()
-    const alive = this.#destinations.filter(isAlive)
+    const alive = this.destinations.all.filter(isAlive)
     if (this.#awaited.size > 0) this.#heard()
     if (now - (this.#heardAt ?? now) < SILENCE_MAX_MS) for (const destination of alive) destination.renewIfDue()
     // If all destinations are stalled, for example by garbage collection, none is dropped.
@@ -317,25 +309,12 @@ export class Transfer {
   }
 
   #assertMembers(): void {
-    const members = this.#deps.peerSet.storagePeers()
-    for (const destination of this.#destinations)
-      if (!members.includes(destination.peer)) destination.drop(new Error(`${destination.peer} has left the cluster`))
+    this.destinations.dropFormerMembers()
     this.#assertAlive()
   }
 
   #assertAlive(): void {
     this.#signal.throwIfAborted()
-    if (this.#destinations.some(isAlive)) return
-    const failures = this.#destinations.map(({ failure }) => failure)
-    const reasons = new Set(failures.map((failure) => errorText(failure)))
-    const isFull = failures.some((failure) => isClusterError(failure, 'PEER_FULL'))
-    const note = isFull ? (this.#terms.fullNote ?? '') : ''
-    throw new ClusterError(
-      isFull ? 'PEER_FULL' : 'IPFS_FAILED',
-      { why: `failed to put block on all destinations: ${[...reasons].join('; ')}${note}` },
-      { cause: new AggregateError(failures) },
-    )
+    this.destinations.assertAlive()
   }
 }
-
-const isAlive = ({ failure }: Destination): boolean => failure === undefined
