@@ -1,8 +1,9 @@
-import { ClusterError } from '@cluster/interface'
-import { NOT_FOUND } from '@cluster/rpc'
+import { type AbortOptions, ClusterError, type PeerId } from '@cluster/interface'
+import { type CallerOptions, NOT_FOUND } from '@cluster/rpc'
 import { withMethods } from '@cluster/runtime'
 import { peerMethods } from './methods.ts'
 import type { LocalPeer, RemotePeers } from './remote-peers.ts'
+import type { ReceivedBatchMessage } from './uploads.ts'
 
 /** The methods of the first release. Never add to them: programs implement these interfaces. */
 type Mandatory =
@@ -12,10 +13,14 @@ type Mandatory =
   | ('logPin' | 'logUnpin' | 'addPeer' | 'rmPeer' | 'readIndex' | 'clusterId' | 'comparePinset')
 
 /** A program's client for calls to other peers. Without an optional method, all peers seem to lack that method. */
-export interface SuppliedRemotePeers extends Pick<RemotePeers, Mandatory>, Partial<Omit<RemotePeers, Mandatory>> {}
+export interface SuppliedRemotePeers extends Pick<RemotePeers, Mandatory>, Partial<Omit<RemotePeers, Mandatory>> {
+  storeBatch?(peer: PeerId, messages: AsyncIterable<ReceivedBatchMessage>, options?: AbortOptions): Promise<void>
+}
 
 /** A program's server side of the peer RPC. Without an optional method, it answers like an earlier release. */
-export interface SuppliedLocalPeer extends Pick<LocalPeer, Mandatory>, Partial<Omit<LocalPeer, Mandatory>> {}
+export interface SuppliedLocalPeer extends Pick<LocalPeer, Mandatory>, Partial<Omit<LocalPeer, Mandatory>> {
+  storeBatch?(messages: AsyncIterable<ReceivedBatchMessage>, options: CallerOptions): Promise<void>
+}
 
 /** The error of a peer that does not have a method. Every caller of a later method has a fallback for it. */
 const lacking = (name: string) => new ClusterError('RPC_FAILED', { why: `${NOT_FOUND} method ${name}` })
