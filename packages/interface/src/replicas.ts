@@ -20,8 +20,8 @@ export interface Replication {
   /** The minimum replication factor. For factor -1: the reachable peers, but at least two unless there is only one. */
   readonly required: number
   /**
-   * Whether the pin has its minimum, or two replicas for factor -1, whatever the other peers do. Replicas from before
-   * their peer became unreachable count.
+   * Whether a reachable peer holds the pin, and only unreachable ones keep it from its minimum. One replica is enough
+   * for factor -1. The pinning service lists such pins as `pinned`. To know that an original can go, use `status`.
    */
   readonly isStored: boolean
   /** The names of the peers that should hold the pin, and were skipped. */

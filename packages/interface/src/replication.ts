@@ -24,13 +24,13 @@ const countOf = (replicas: readonly Replica[]): number => distinctReplicas(repli
  */
 export function replicationOf(minimum: number, replicas: readonly Replica[]): Replication {
   const having = (...states: Replica['state'][]) => replicas.filter(({ state }) => states.includes(state))
-  const least = minimum > 0 ? minimum : countOf(replicas) > 1 ? 2 : 1
   const [held, reachable] = [countOf(having('pinned')), countOf(having('pinned', 'pinning', 'queued', 'failed'))]
-  const required = minimum > 0 ? minimum : Math.max(least, reachable)
+  const required = minimum > 0 ? minimum : Math.max(countOf(replicas) > 1 ? 2 : 1, reachable)
   // Factor -1 waits for each of the peers that share a node ID: they may be clones with separate disks.
   const confirmed = minimum > 0 ? held : reachable - countOf(having('pinning', 'queued', 'failed'))
   const unreachable = having('unreachable').map(({ name }) => name)
-  const counts = { confirmed, required, isStored: held >= least, unreachable }
+  const isStored = held > 0 && countOf(having('pinned', 'unreachable')) >= minimum
+  const counts = { confirmed, required, isStored, unreachable }
   if (confirmed >= required) return { status: 'pinned', ...counts }
 
   const status = having('pinned', 'pinning', 'failed').length > 0 ? 'pinning' : 'queued'

@@ -1,5 +1,5 @@
 import { pinOf, TrackerStatus } from '@cluster/interface'
-import { afterEach, describe, expect, it } from 'vitest'
+import { afterEach, describe, expect, it, vi } from 'vitest'
 import { cidOf } from '../support/cids.ts'
 import { PEERS, World } from '../support/world.ts'
 
@@ -86,15 +86,40 @@ describe.each([
     await world.clock.advance(60_000)
     expect(world.first.state.pins.has(old)).toBe(true)
     const short = { status: 'pinning', confirmed: 1, required: 2, fault: expect.stringContaining('peer1') }
-    expect(await verdictOn(next)).toMatchObject({ ...short, isStored: false })
-    expect(await verdictOn(old)).toMatchObject({ ...short, isStored: true })
+    for (const cid of [old, next]) expect(await verdictOn(cid)).toMatchObject({ ...short, isStored: true })
     expect(await underReplicated()).toBe(2)
   })
 
-  it.each([true, false])('a pin whose only peer is down is stored if that peer had it: %s', async (isStored) => {
-    await start(3, on(PEERS[2]), () => isStored || world.peer(2).ipfs.stuck.add(old))
+  it.each([
+    ['factor -1', {}],
+    ['factor 2', on(PEERS[0], PEERS[1])],
+  ])('with %s, what the survivor of two peers holds is stored', async (_, options) => {
+    // As after a restart, the survivor has never seen the other replica.
+    await start(2, options, () => world.peer(1).ipfs.stuck.add(old))
+    await crash(1)
+    expect(await verdictOn(old)).toMatchObject({ status: 'pinning', isStored: true })
+  })
+
+  it('a listing fails, instead of denying that anything is stored, if no peer reports its statuses', async () => {
+    await start(2)
+    await crash(1)
+    vi.spyOn(world.first.tracker, 'statusAll').mockImplementation(() => {
+      throw new Error('not synced')
+    })
+    const filter = TrackerStatus.pinned | TrackerStatus.clusterError
+    const listing = world.first.cluster.statusAll(filter, { withReplication: true })
+    await expect(world.run(Array.fromAsync(listing))).rejects.toThrow('not synced')
+  })
+
+  it('a pin whose only peer is down is not stored', async () => {
+    await start(3, on(PEERS[2]))
     await crash(2)
-    expect(await verdictOn(old)).toMatchObject({ confirmed: 0, isStored })
+    expect(await verdictOn(old)).toMatchObject({ status: 'queued', confirmed: 0, isStored: false })
+  })
+
+  it('factor 2 is not stored while a reachable peer still fetches the second replica', async () => {
+    await start(2, on(PEERS[0], PEERS[1]), () => world.peer(1).ipfs.stuck.add(old))
+    expect(await verdictOn(old)).toMatchObject({ confirmed: 1, isStored: false })
   })
 
   it('verify reports a peer that is down', async () => {

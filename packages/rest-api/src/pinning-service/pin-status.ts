@@ -31,8 +31,10 @@ function serviceStatusOf(info: GlobalPinInfo): RequestStatus | undefined {
   let bits = 0
   for (const { status } of info.peerMap.values()) bits |= status
   if (bits & TrackerStatus.sharded || (info.replication === undefined && !(bits & ALLOCATED))) return undefined
-  const { isStored, status } = info.replication ?? replicationOf(-1, replicasIn(info))
-  return isStored ? 'pinned' : status
+  if (info.replication !== undefined) return info.replication.isStored ? 'pinned' : info.replication.status
+  // Without a verdict the factor is unknown, so one replica may be too few.
+  const { confirmed, status } = replicationOf(-1, replicasIn(info))
+  return confirmed >= 2 ? 'pinned' : status
 }
 
 /** A pin's status, as the Pinning Services API specification defines it. */

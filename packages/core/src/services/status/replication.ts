@@ -59,19 +59,13 @@ export function replicationByStatus(deps: ReplicationDeps, pin: Pin, info: Globa
   return replication.isStored ? replication : { ...replication, isStored: isStored(deps, pin, info) }
 }
 
-/** Also counts the replicas that unreachable peers had, and those that former peers keep while the pin moves. */
+/** Also counts the replicas of an earlier write of the pin, and those that former peers keep while it moves. */
 function isStored(deps: ReplicationDeps, pin: Pin, info: GlobalPinInfo): boolean {
-  const { lastSeen, reports } = deps.replicas
   const all = replicasOf(deps, pin, info)
-  for (const [peer, report] of reports)
+  for (const [peer, report] of deps.replicas.reports)
     if (!isAllocatedTo(pin, peer) && report.stateOf(pin) === 'retained')
       all.push({ peer, name: peer, state: 'pinned', node: report.ipfsId })
-  const remembered = all.map(
-    (each): Replica =>
-      each.state === 'unreachable' && lastSeen.held(each.peer, pin) ? { ...each, state: 'pinned' } : each,
-  )
-  const minimum = minimumOf(pin) < 0 && lastSeen.predatesOthers(pin) ? 1 : minimumOf(pin)
-  return replicationOf(minimum, remembered).isStored
+  return replicationOf(minimumOf(pin), all).isStored
 }
 
 /** Whether a pin is replicated, also on its trusted peers alone. A stranger's word is no reason to delete anything. */

@@ -158,10 +158,12 @@ const statusElsewhere = (pin: Pin | undefined): TrackerStatus => {
 export function statusAll(
   deps: StatusQueryDeps,
   filter: StatusFilter,
-  options: LocalOption = {},
+  options: LocalOption & { withReplication?: boolean } = {},
 ): AsyncIterable<readonly GlobalPinInfo[]> {
   const { remote, tracker, self } = deps
-  return gatherAll(deps, { ...options, filter, idleMs: STATUS_IDLE_MS, needsOneList: true }, (peer, to) =>
+  // A list of errors is complete without any reply. Verdicts are not: they would deny that anything is stored.
+  const needsOneList = options.withReplication === true || (filter & TrackerStatus.clusterError) === 0
+  return gatherAll(deps, { ...options, filter, idleMs: STATUS_IDLE_MS, needsOneList }, (peer, to) =>
     peer === self ? tracker.statusAll(filter, to) : remote.statusAll(peer, filter, to),
   )
 }
@@ -209,8 +211,7 @@ async function* gatherAll(
       failureLog.failed(peer, 'report its statuses', err)
     },
   })
-  if ((filter & TrackerStatus.clusterError) !== 0) return yield* withUnlisted(deps, merged, failures, options)
-  yield* merged
+  yield* (filter & TrackerStatus.clusterError) === 0 ? merged : withUnlisted(deps, merged, failures, options)
   // If no peer has listed all its pins, a normal end would claim that there are no others.
   if (options.needsOneList && failures.size > 0 && failures.size === peers.length)
     throw failures.get(self) ?? [...failures.values()][0]
