@@ -52,6 +52,6 @@ it('doctor reports a missing repository, unless the variable that it recommends 
     const { config } = readConfig(changed({ ipfs_connector: { embedded: {} } }), 'service.json', folder, env)
     return JSON.stringify(await checkIpfs(config, folder, new MemoryLogger(), ''))
   }
-  expect(await findings({})).toMatch(/ID: unknown.*holds none.*CLUSTER_EMBEDDED_REPLACES/)
+  expect(await findings({})).toMatch(/repository is not in.*holds none.*CLUSTER_EMBEDDED_REPLACES=unknown/)
   expect(await findings({ CLUSTER_EMBEDDED_REPLACES: 'unknown' })).toContain('free on its disk')
 })

@@ -419,8 +419,8 @@ export const ERRORS: ErrorTable = {
   },
   WRONG_REPOSITORY: {
     text: ({ folder, expected, isMissing }) =>
-      `this peer's IPFS repository (ID: ${expected}) is not in ${folder}, which holds ${isMissing ? 'none' : 'another one'}`,
-    fix: 'mount its disk, or correct ipfs_connector.embedded.folder. To go on without that repository, as on a new disk, start once with CLUSTER_EMBEDDED_REPLACES (ipfs_connector.embedded.replaces) set to that ID. On ephemeral storage, leave it set to `any`',
+      `this peer's IPFS repository${expected === 'unknown' ? '' : ` (ID: ${expected})`} is not in ${folder}, which holds ${isMissing ? 'none' : 'another one'}`,
+    fix: 'mount its disk, or correct ipfs_connector.embedded.folder. To go on without that repository, as on a new disk, start once with CLUSTER_EMBEDDED_REPLACES (ipfs_connector.embedded.replaces) set to its ID, or to `unknown` if it has none. On ephemeral storage, leave it set to `any`',
   },
   IDENTITY_IN_USE: {
     text: ({ peer, place }) => `another process is running with this peer's identity (${peer}) at ${place}`,

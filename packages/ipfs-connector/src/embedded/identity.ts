@@ -53,5 +53,6 @@ export async function expectRepository(
   const exists = names.some((name) => /^CURRENT$|\.(ldb|log|pack)$/.test(name))
   if (expected === UNKNOWN ? exists : (await readId(repo)) === expected) return { isReplaced: false }
   if ([expected.toLowerCase(), ANY].includes(replaces.trim().toLowerCase())) return { isReplaced: true }
-  throw new ClusterError('WRONG_REPOSITORY', { folder, expected, isMissing: !exists })
+  const fix = `mount its disk, or correct ipfs_connector.embedded.folder. To go on without that repository, as on a new disk, start once with CLUSTER_EMBEDDED_REPLACES=${expected} (ipfs_connector.embedded.replaces). On ephemeral storage, leave CLUSTER_EMBEDDED_REPLACES=${ANY} set`
+  throw new ClusterError('WRONG_REPOSITORY', { folder, expected, isMissing: !exists }, { fix })
 }
