@@ -6,7 +6,8 @@ export class UpgradeCheck extends BaseCommand {
   static override description = `
 Run this with the new version before stopping the old one. It checks
 service.json, the data format and the other peers without changing anything.
-It warns if the restart would migrate the data in a way that cannot be undone.
+It warns if the restart would migrate the data in a way that cannot be undone,
+and names each change of behavior that affects this peer, with its fix.
 
 Each line starts with PASS, WARN or FAIL. The exit code is 0 unless a check fails.
 It fails if a raft peer is not ready, or if stopping it now would leave no quorum.

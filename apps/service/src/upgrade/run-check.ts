@@ -11,49 +11,62 @@ import { checkConfig, checkState } from '../doctor/files.ts'
 import { type Finding, fail, failed, pass, warn } from '../doctor/finding.ts'
 import { checkScrubInterval } from '../doctor/scrub.ts'
 import { readIdentityFile } from '../identity.ts'
+import { assertOwnRepository } from '../peer/ipfs.ts'
 import { clientOf, credentialsProblem } from '../status/own-client.ts'
 import { hasAccounts } from './accounts-marker.ts'
+import { changeFindings } from './changes.ts'
 import { ACCOUNTS_V2_FORMAT, currentFormat, rejectNewerData } from './format-marker.ts'
 
 /**
- * Checks whether this version can use the configuration and data, and whether the peer can safely restart now.
- * Read-only.
+ * Checks whether this version can use the configuration and data, what it changes for this peer, and whether the peer
+ * can safely restart now. Read-only.
  */
 export async function* upgradeFindings(session: Session): AsyncGenerator<Finding> {
   const { value, findings } = await checkConfig(session)
   yield* findings
   if (value === undefined) return
   yield* checkScrubInterval(value.config)
-  yield await dataFinding(session, value)
+  yield* dataFindings(session, value)
   if (holderOfFolder(session.folder) !== undefined) yield await peersFinding(value.config, session.env)
 }
 
-async function dataFinding(session: Session, loaded: LoadedConfig): Promise<Finding> {
+async function* dataFindings({ folder }: Session, loaded: LoadedConfig): AsyncGenerator<Finding> {
+  try {
+    const self = (await readIdentityFile(folder))?.id
+    yield await formatFinding(folder, loaded, self)
+    yield* changeFindings({ ...loaded, folder, self })
+  } catch (err) {
+    yield failed('data', err)
+  }
+  if (loaded.config.ipfs_connector.embedded === undefined) return
+  try {
+    await assertOwnRepository(loaded.config, folder)
+  } catch (err) {
+    yield failed('IPFS', err)
+  }
+}
+
+async function formatFinding(configFolder: string, loaded: LoadedConfig, self: PeerId | undefined): Promise<Finding> {
   const mode = modeOf(loaded.config)
   const { folder } = mode
-  try {
-    if (mode.name === 'raft') mode.folder.refuseGoData()
-    const self = (await readIdentityFile(session.folder))?.id
-    const marker = await rejectNewerData(folder)
-    const { findings } = await checkState(session.folder, loaded, self)
-    const problem = findings.find(({ level }) => level !== 'PASS')
-    if (problem !== undefined) return { ...problem, subject: 'data' }
-    if (marker === undefined) return pass('data', `no data in ${folder.path}`)
-    const what = `${folder.path} has format ${marker.format}, written by version ${marker.version}`
-    if (marker.format < currentFormat(folder))
-      return warn(
-        'data',
-        `${what}: the first start of version ${pjson.version} will back up the pinset and migrate the data to format ${currentFormat(folder)}, which cannot be undone`,
-        'before you restart, read what a downgrade then takes: docs/reference/data-formats.md#downgrading-to-an-earlier-format',
-      )
-    const pending =
-      marker.format < ACCOUNTS_V2_FORMAT && hasAccounts(loaded.config)
-        ? `. The switch to format ${ACCOUNTS_V2_FORMAT}, which cannot be undone, waits for \`ipfs-cluster-ctl finalize-upgrade\``
-        : ''
-    return pass('data', `${what}: version ${pjson.version} can use it as is${pending}`)
-  } catch (err) {
-    return failed('data', err)
-  }
+  if (mode.name === 'raft') mode.folder.refuseGoData()
+  const marker = await rejectNewerData(folder)
+  const { findings } = await checkState(configFolder, loaded, self)
+  const problem = findings.find(({ level }) => level !== 'PASS')
+  if (problem !== undefined) return { ...problem, subject: 'data' }
+  if (marker === undefined) return pass('data', `no data in ${folder.path}`)
+  const what = `${folder.path} has format ${marker.format}, written by version ${marker.version}`
+  if (marker.format < currentFormat(folder))
+    return warn(
+      'data',
+      `${what}: the first start of version ${pjson.version} will back up the pinset and migrate the data to format ${currentFormat(folder)}, which cannot be undone`,
+      'before you restart, read what a downgrade then takes: docs/reference/data-formats.md#downgrading-to-an-earlier-format',
+    )
+  const pending =
+    marker.format < ACCOUNTS_V2_FORMAT && hasAccounts(loaded.config)
+      ? `. The switch to format ${ACCOUNTS_V2_FORMAT}, which cannot be undone, waits for \`ipfs-cluster-ctl finalize-upgrade\``
+      : ''
+  return pass('data', `${what}: version ${pjson.version} can use it as is${pending}`)
 }
 
 const WAIT_FIX = 'wait until `ipfs-cluster-ctl peers ls` shows all peers, then restart them one at a time'
