@@ -194,9 +194,9 @@ describe('a token', () => {
       for (const token of [revoked, { authorization: `Bearer ipfsc_x${i}` }])
         expect((await rest('GET /id', token)).status).toBe(401)
     expect((await rest('GET /id', ALICE)).status).toBe(200)
-    const wrong = { authorization: `Basic ${btoa('alice:wrong')}` }
-    for (let i = 0; i < 11; i++) await rest('GET /id', wrong)
-    expect([(await rest('GET /id', wrong)).status, (await rest('GET /id', valid)).status]).toEqual([429, 200])
+    const guess = (n: number) => rest('GET /id', { authorization: `Basic ${btoa(`alice:guess ${n}`)}` })
+    for (let n = 0; n < 11; n++) await guess(n)
+    expect([(await guess(11)).status, (await rest('GET /id', valid)).status]).toEqual([429, 200])
   })
 
   test('gets 429 over its rate and 503 while tokens are suspended, on every API', async () => {
@@ -496,4 +496,18 @@ describe('the pinning service of an account', () => {
       { reason: 'INSUFFICIENT_FUNDS', details: expect.stringContaining('limit for pins is 1') },
     ])
   })
+})
+
+test('a client that keeps sending an old password locks nobody out of any API', async () => {
+  const { rest, service, proxy } = await setUp()
+  const old = { authorization: `Basic ${btoa('alice:old')}` }
+  for (const [send, line, status] of [
+    [rest, 'POST /login', 204],
+    [service, 'GET /pins', 200],
+    [proxy, 'POST /api/v0/version', 200],
+  ] as const) {
+    const refused = await Promise.all(Array.from({ length: 20 }, () => send(line, old)))
+    expect(new Set(refused.map((each) => each.status))).toEqual(new Set([401]))
+    expect((await send(line, ALICE)).status).toBe(status)
+  }
 })

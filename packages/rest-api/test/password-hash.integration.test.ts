@@ -50,6 +50,26 @@ it('the logins of a rate-limited address are not hashed', async () => {
   expect(learn).toHaveBeenCalledTimes(11)
 })
 
+it('concurrent requests with an old password do not keep the new one out', async () => {
+  const { status } = await serverWithHashOf('right')
+  for (let round = 0; round < 2; round++)
+    expect(new Set(await Promise.all(Array.from({ length: 30 }, () => status(basic('old')))))).toEqual(new Set([401]))
+  expect(await status(basic('right'))).toBe(200)
+})
+
+it('a wrong login is not hashed again, until the hash changes', async () => {
+  const hashes = new HashVerifier()
+  const login = { user: 'ada', hash: await hashPassword('ada', 'right'), token: issueToken('ada', 'next') }
+  await hashes.learn(login)
+  const changed = { ...login, hash: await hashPassword('ada', 'next') }
+  const learning = hashes.learn(changed)
+  // Logins are hashed in turn, so this one would end after the other.
+  await hashes.learn(login)
+  expect(hashes.tokenOf(changed.hash)).toBeUndefined()
+  await learning
+  expect(hashes.tokenOf(changed.hash)).toBe(login.token)
+})
+
 it('at most 16 logins wait to be hashed', async () => {
   const hashes = new HashVerifier()
   const waiting = Array.from({ length: 17 }, (_, n) => hashes.learn({ user: 'ada', hash: '', token: `${n}` }))

@@ -10,6 +10,7 @@ import { freePorts } from '../src/ports.ts'
 it('reads secrets from files and keeps them out of logs, errors, metrics and the process list', async () => {
   await using cluster = await TestCluster.create()
   const [password, wrong] = [randomBytes(16).toString('hex'), randomBytes(16).toString('hex')]
+  const guesses = Array.from({ length: 12 }, (_, n) => `ada:${wrong}${n}`)
   const file = async (name: string, text: string): Promise<string> => {
     const path = join(cluster.folder, name)
     await writeFile(path, `${text}\n`, { mode: 0o600 })
@@ -34,9 +35,9 @@ it('reads secrets from files and keeps them out of logs, errors, metrics and the
     runCommand(CTL, ['--host', `/ip4/127.0.0.1/tcp/${peer.setup.ports.rest}`, '--force-http', ...args], {
       env: { CLUSTER_CREDENTIALS_FILE: given },
     })
-  const [right, bad] = [await file('ada', `ada:${password}`), await file('bad', `ada:${wrong}`)]
+  const right = await file('ada', `ada:${password}`)
   expect((await ctl(right, 'id')).code).toBe(0)
-  const refused = await Promise.all(Array.from({ length: 12 }, () => ctl(bad, '--debug', 'id')))
+  const refused = await Promise.all(guesses.map(async (guess, n) => ctl(await file(`bad${n}`, guess), '--debug', 'id')))
   for (const { code } of refused) expect(code).not.toBe(0)
   expect(refused.filter(({ stdout }) => stdout.includes('Code: 429'))).not.toHaveLength(0)
   expect((await ctl(right, 'log', 'level', 'error')).stdout).toMatch(/^error\n/)
@@ -59,6 +60,6 @@ it('reads secrets from files and keeps them out of logs, errors, metrics and the
     processes,
     ...refused.flatMap(({ stdout, stderr }) => [stdout, stderr]),
   ].join()
-  for (const hidden of [secret, password, wrong, btoa(`ada:${password}`), btoa(`ada:${wrong}`)])
+  for (const hidden of [secret, password, wrong, btoa(`ada:${password}`), ...guesses.map(btoa)])
     expect(seen.includes(hidden)).toBe(false)
 })

@@ -1,21 +1,24 @@
-import { createHash } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import type { Clock, Logger } from '@cluster/interface'
 import { lru } from '@cluster/runtime/lru'
 import type { Identity } from './authentication.ts'
+import { fingerprintOf } from './password-hash.ts'
 
 /**
- * The number of failed logins that a client address may make in quick succession. After that, the address may only try
+ * The number of wrong credentials that a client address may try in quick succession. After that, the address may only try
  * once every PENALTY_MS.
  */
 const BURST = 10
 const PENALTY_MS = 5_000
 /** Maximum number of client addresses that are tracked, and also of valid credentials that are remembered. */
 const TRACKED_MAX = 10_000
+/** Maximum number of wrong credentials that are remembered. These can be tried against a new password at no cost. */
+const REFUSED_MAX = 1_000
 
 /**
- * Rate-limits password guessing. Credentials that were accepted before, and access tokens, are exempt from the limit. An
- * attacker therefore cannot lock out active users, even if all requests come through one proxy.
+ * Rate-limits password guessing. Credentials that an address has sent before are no guess, so a client with an old
+ * password locks nobody out. Credentials that were accepted from an address, and access tokens, are exempt from its limit.
+ * An attacker therefore cannot lock out active users, even if all requests come through one proxy.
  */
 export class LoginGuard {
   readonly #clock: Clock
@@ -25,7 +28,9 @@ export class LoginGuard {
    * Each failure adds PENALTY_MS.
    */
   readonly #debts = lru<number>(TRACKED_MAX)
-  readonly #knownGood = lru<true>(TRACKED_MAX)
+  /** Fingerprints of an address with its credentials. There are two sets, so that guesses cannot displace users. */
+  readonly #accepted = lru<true>(TRACKED_MAX)
+  readonly #refused = lru<true>(REFUSED_MAX)
 
   constructor(clock: Clock, logger: Logger) {
     this.#clock = clock
@@ -40,15 +45,21 @@ export class LoginGuard {
     const { authorization } = request.headers
     // A session cookie cannot be guessed.
     if (authorization === undefined) return identity
-    const key = createHash('sha256').update(authorization).digest('base64')
-    if (identity.ok && this.#knownGood.has(key)) return identity
     const from = networkOf(request.socket.remoteAddress)
+    const key = fingerprintOf(from, authorization)
+    const wasAccepted = this.#accepted.get(key)
+    if (identity.ok && wasAccepted) return identity
+    const isRepeated = wasAccepted ?? this.#refused.get(key)
     const now = this.#clock.monotonic()
     const debt = Math.max(this.#debts.peek(from) ?? 0, now)
     const waitMs = debt - now - BURST * PENALTY_MS
+    // A repetition gets the same answer as a guess, which would otherwise show what others have sent.
     if (waitMs > 0) return tooMany(Math.ceil(waitMs / 1_000))
-    if (identity.ok) this.#knownGood.set(key, true)
-    else this.#failed(from, debt + PENALTY_MS, now)
+    if (identity.ok) this.#accepted.set(key, true)
+    else if (!isRepeated) {
+      this.#refused.set(key, true)
+      this.#failed(from, debt + PENALTY_MS, now)
+    }
     return identity
   }
 

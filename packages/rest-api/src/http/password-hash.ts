@@ -1,14 +1,21 @@
-import { createHash, scrypt, timingSafeEqual } from 'node:crypto'
+import { createHash, createHmac, randomBytes, scrypt, timingSafeEqual } from 'node:crypto'
 import { TOKEN_PREFIX } from '@cluster/interface'
+import { lru } from '@cluster/runtime/lru'
 import { issueToken } from './json-web-token.ts'
 
 const PREFIX = 'scrypt1_'
 const HASH = new RegExp(`^(${TOKEN_PREFIX})?${PREFIX}[\\w-]{43}$`)
 const COST = { N: 2 ** 15, r: 8, p: 1, maxmem: 64 << 20 }
 const PENDING_MAX = 16
+const WRONG_MAX = 10_000
+const FINGERPRINT_KEY = randomBytes(32)
 
 const digest = (text: string) => createHash('sha256').update(text).digest()
 export const sameText = (a: string, b: string): boolean => timingSafeEqual(digest(a), digest(b))
+
+/** Identifies credentials within this process, without keeping them. */
+export const fingerprintOf = (...parts: readonly string[]): string =>
+  createHmac('sha256', FINGERPRINT_KEY).update(JSON.stringify(parts)).digest('base64')
 
 /** Whether a value of `basic_auth_credentials` is the hash of a password. */
 export const isPasswordHash = (value: string): boolean => HASH.test(value)
@@ -38,10 +45,14 @@ export interface HashedLogin {
   readonly token: string
 }
 
-/** Remembers the JWT behind each hash, so that no attempt needs hashing once its user has logged in. */
+/**
+ * Remembers the JWT behind each hash, so that no attempt needs hashing once its user has logged in. Until then, each
+ * wrong login is hashed only once.
+ */
 export class HashVerifier {
   readonly #tokens = new Map<string, string>()
   readonly #pending = new Map<string, Promise<void>>()
+  readonly #wrong = lru<true>(WRONG_MAX)
   #last = Promise.resolve()
 
   /** Undefined until `learn` has seen the right login. */
@@ -54,12 +65,14 @@ export class HashVerifier {
    * undefined if too many are waiting.
    */
   learn({ user, hash, token }: HashedLogin): Promise<void> | undefined {
-    const key = hash + token
+    const key = fingerprintOf(user, hash, token)
+    if (this.#wrong.get(key)) return Promise.resolve()
     if (this.#pending.has(key) || this.#pending.size >= PENDING_MAX) return this.#pending.get(key)
     const learning = this.#last
       .then(async () => {
         const actual = await hashToken(user, token)
         if (sameText(actual, hash.slice(-actual.length))) this.#tokens.set(hash, token)
+        else this.#wrong.set(key, true)
       })
       .finally(() => this.#pending.delete(key))
     this.#pending.set(key, learning)
