@@ -159,7 +159,7 @@ groups:
         for: 15m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.job }}: Some pins have no confirmed replica."
+          summary: "{{ $labels.job }}: Some pins have no confirmed replica. New pins that make progress do not count."
           description: "No reachable peer holds the pins that `ipfs-cluster-ctl status --unavailable` lists. Start a peer that had them, or see why they stall: `ipfs-cluster-ctl pin explain CID`."
           runbook_url: docs/operations/runbook.md#clusterpinsunavailable
       - alert: ClusterPinsScarce
@@ -168,7 +168,7 @@ groups:
         for: 30m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.job }}: Some pins have fewer replicas than their minimum."
+          summary: "{{ $labels.job }}: Some pins have fewer replicas than their minimum. New pins that make progress do not count."
           description: "The cluster repairs the pins that `ipfs-cluster-ctl status --under-replicated` lists. If this persists, start the missing peers, or add peers or space. With `disable_repinning`, run `ipfs-cluster-ctl recover`."
           runbook_url: docs/operations/runbook.md#clusterpinsscarce
       - alert: ClusterPinsFail

@@ -30,7 +30,10 @@ export interface Replication {
   readonly fault?: string
 }
 
-/** The numbers of unhealthy pins in the whole pinset. */
+/**
+ * The numbers of unhealthy pins in the whole pinset. A peer's status and the overview count only faults, and so leave
+ * out the new pins whose replicas are on their way.
+ */
 export interface ReplicaHealth {
   /** Pins with fewer confirmed replicas than required. Includes the unavailable ones. */
   readonly underReplicated: number
@@ -38,6 +41,10 @@ export interface ReplicaHealth {
   readonly unavailable: number
   /** The unavailable pins whose content has yet to come from the IPFS network. Missing if there are none. */
   readonly unfetched?: number
+  /** The under-replicated pins that were left out as in progress. Missing if there are none. */
+  readonly inProgress?: number
+  /** Only from `replicaHealth`, whose own counts include the pins in progress. Missing up to release 1.2. */
+  readonly faults?: Omit<ReplicaHealth, 'faults'>
   /**
    * Pins that have their minimum, but fewer replicas than their maximum and than there are peers. Missing from releases
    * before 1.1.0.

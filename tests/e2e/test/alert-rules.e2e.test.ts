@@ -61,7 +61,7 @@ const CASES: readonly Case[] = [
     ]
   }),
   ['only one peer has no leader', { ...condition('WithoutLeader', 'a', 1), ...condition('WithoutLeader', 'b', 0) }, []],
-  ['a pin is new', condition('PinsUnavailable', 'a', '0x22 1 1'), []],
+  ['the only peer of a pin reboots', condition('PinsUnavailable', 'a', '0x22 1 1'), []],
   [
     'a pin fails at each retry',
     { ...condition('PinsFail', 'a', 1), 'pins_pin_error@a': '1 0 '.repeat(13).trim() },

@@ -50,8 +50,9 @@ With --watch, the exit code is 4 if the copying has ended, but pins still need a
     const status = () => requireMoves(client.moves())
     out.value(await (flags.watch ? watch(untilDone(status), VIEW) : status()), ROUTES.moves.answer.codec, movesText)
     if (!flags.watch) return
-    // An unavailable pin has no replica to copy from, which is also true of every pin that has just been made.
-    const { underReplicated, unavailable } = await client.replicaHealth()
+    const counts = await client.replicaHealth()
+    // An unavailable pin has no replica to copy from.
+    const { underReplicated, unavailable } = counts.faults ?? counts
     if (underReplicated > unavailable)
       throw new ClientError(
         'watching the moves',

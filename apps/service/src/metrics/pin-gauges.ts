@@ -30,6 +30,10 @@ export function registerPinGauges(registry: Registry, deps: PinGaugeDeps): void 
   const underReplicated = () => replicas()?.underReplicated
   gauge('pins_under_replicated', 'Pins with fewer confirmed replicas than required', underReplicated)
   gauge('pins_unavailable', 'Pins without any confirmed replica', () => replicas()?.unavailable)
+  gauge('pins_in_progress', 'New pins whose required replicas are on their way', () => {
+    const counts = replicas()
+    return counts && (counts.inProgress ?? 0)
+  })
   gauge('pins_degraded', 'Pins that have their minimum of replicas, but not their maximum', () => replicas()?.degraded)
   gauge('pins_misplaced', 'Pins whose replicas could span more failure domains', () => replicas()?.misplaced)
   gauge('pins_scarce', 'Deprecated: use ipfscluster_pins_under_replicated', underReplicated)

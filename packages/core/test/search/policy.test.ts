@@ -125,7 +125,7 @@ it('a client declines the mark with `never`, which is not stored', async () => {
 it('content that was never fetched is a warning, and a lost upload is critical', async () => {
   const { cluster, alice, maySearch } = await setUp()
   const conditions = async () => {
-    await cluster.replicaHealth()
+    await until(async () => (await cluster.replicaHealth()).faults?.inProgress === undefined)
     return (await cluster.overview()).conditions
       ?.filter(({ name }) => name.startsWith('ClusterPins'))
       .map(({ severity, summary }) => `${severity}: ${summary}`)

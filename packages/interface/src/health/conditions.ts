@@ -142,18 +142,20 @@ const TABLE = {
   ClusterPinsUnavailable: {
     severity: 'critical',
     scope: 'cluster',
+    // The time to reboot the only peer that has a pin.
     delayMinutes: 15,
     alert: 'pins_unavailable',
-    meaning: 'Some pins have no confirmed replica.',
+    meaning: 'Some pins have no confirmed replica. New pins that make progress do not count.',
     fix: 'No reachable peer holds the pins that `ipfs-cluster-ctl status --unavailable` lists. Start a peer that had them, or see why they stall: `ipfs-cluster-ctl pin explain CID`.',
     test: ({ replicas }) => pinsThatAre('unavailable', replicas && replicas.unavailable - (replicas.unfetched ?? 0)),
   },
   ClusterPinsScarce: {
     severity: 'warning',
     scope: 'cluster',
+    // The time to replace the replicas of a failed peer.
     delayMinutes: 30,
     alert: 'too_few_copies',
-    meaning: 'Some pins have fewer replicas than their minimum.',
+    meaning: 'Some pins have fewer replicas than their minimum. New pins that make progress do not count.',
     fix: 'The cluster repairs the pins that `ipfs-cluster-ctl status --under-replicated` lists. If this persists, start the missing peers, or add peers or space. With `disable_repinning`, run `ipfs-cluster-ctl recover`.',
     test({ replicas }) {
       if (replicas === undefined) return undefined

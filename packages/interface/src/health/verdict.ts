@@ -31,7 +31,7 @@ export const conditionsIn = (overview: ClusterOverview, now: number): readonly C
 /** Replaces the peer's last periodic count of replicas, which is too old for a command that follows an `add`. */
 export function withReplicaCount(overview: ClusterOverview, replicas: ReplicaHealth, now: number): ClusterOverview {
   const others = conditionsIn(overview, now).filter(({ name }) => !OF_REPLICAS.some((each) => each === name))
-  const recounted = { ...overview, replicas }
+  const recounted = { ...overview, replicas: replicas.faults ?? replicas }
   return { ...recounted, conditions: [...others, ...evaluate(recounted, now, OF_REPLICAS).present] }
 }
 
@@ -62,8 +62,10 @@ function merged(same: readonly Condition[], overview: ClusterOverview): readonly
   return [{ name, severity, summary: `${summary} (also ${others})`, fix }]
 }
 
-function healthyText({ peers }: ClusterOverview): string {
-  const inProgress = peers.reduce((sum, { work }) => sum + (work ? work.queued + work.pinning : 0), 0)
+function healthyText({ peers, replicas }: ClusterOverview): string {
+  const pending = peers.reduce((sum, { work }) => sum + (work ? work.queued + work.pinning : 0), 0)
+  // Go peers report no work, and the count may be newer than the overview.
+  const inProgress = Math.max(pending, replicas?.inProgress ?? 0)
   const online = peers.filter(({ error }) => error === '').length
   const inMaintenance = peers.filter(({ state }) => state === 'maintenance').length
   const text =

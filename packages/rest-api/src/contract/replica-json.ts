@@ -32,16 +32,24 @@ export const replication = s.named('Replication', () =>
   }),
 )
 
+const replicaCounts = () => ({
+  underReplicated: s.doc(
+    s.count,
+    'pins with fewer confirmed replicas than required; includes the pins counted in `unavailable`',
+  ),
+  unavailable: s.doc(s.count, 'pins without any confirmed replica'),
+  unfetched: s.optional(s.count, 'unavailable pins whose content has yet to come from the IPFS network'),
+  inProgress: s.optional(s.count, 'new pins that the other counts leave out, because their replicas are on their way'),
+  degraded: s.optional(s.count, 'pins that have their minimum of replicas, but not their maximum'),
+  misplaced: s.optional(s.count, 'pins whose replicas could span more failure domains'),
+})
+
+const replicaFaults = s.named('ReplicaFaults', () => s.object<Omit<ReplicaHealth, 'faults'>>(replicaCounts()))
+
 export const replicaHealth = s.named('ReplicaHealth', () =>
   s.object<ReplicaHealth>({
-    underReplicated: s.doc(
-      s.count,
-      'pins with fewer confirmed replicas than required; includes the pins counted in `unavailable`',
-    ),
-    unavailable: s.doc(s.count, 'pins without any confirmed replica'),
-    unfetched: s.optional(s.count, 'unavailable pins whose content has yet to come from the IPFS network'),
-    degraded: s.optional(s.count, 'pins that have their minimum of replicas, but not their maximum'),
-    misplaced: s.optional(s.count, 'pins whose replicas could span more failure domains'),
+    ...replicaCounts(),
+    faults: s.optional(replicaFaults, 'only in `GET /health/replicas`, whose own counts include the pins in progress'),
   }),
 )
 

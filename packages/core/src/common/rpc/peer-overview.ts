@@ -51,6 +51,7 @@ const status = z.object({
       underReplicated: count,
       unavailable: count,
       unfetched: count.exactOptional(),
+      inProgress: count.exactOptional(),
       degraded: count.exactOptional(),
       misplaced: count.exactOptional(),
     })

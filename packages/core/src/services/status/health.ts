@@ -20,7 +20,9 @@ import type { ClusterSettings } from '../../common/settings/cluster.ts'
 import { type AdminStates, decodePing, pingLifetimeMs, WHOLE_CLUSTER } from '../../membership/peers/index.ts'
 import type { ReplicaObserver, SurveyOptions } from '../../replication/replicas/observer.ts'
 import type { Report } from '../../replication/replicas/report.ts'
+import type { History } from '../../storage/history/history.ts'
 import { type FaultAlertsDeps, faultAlerts } from './fault-alerts.ts'
+import { NewPins } from './new-pins.ts'
 import { type Condition, conditionsOf, type Tally, tallyOf } from './tally.ts'
 import type { UnfetchedDeps } from './unfetched.ts'
 
@@ -30,6 +32,7 @@ export interface HealthDeps extends FaultAlertsDeps, UnfetchedDeps {
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly adminStates: AdminStates
   readonly replicas: ReplicaObserver
+  readonly history: Pick<History, 'onEntersOrLeaves'>
   readonly monitor: Pick<Monitor, 'latest'> & FaultAlertsDeps['monitor']
   readonly clock: Clock
   readonly logger: Logger
@@ -48,16 +51,12 @@ const MS_PER_THOUSAND_QUEUED = 10
  */
 const INTERVAL_MIN_MS = 1_000
 const INTERVAL_PER_MEMBER_MS = 150
-/**
- * Warn only when under-replicated pins have existed for this long, because every new pin is under-replicated until it
- * is fetched.
- */
-const WARN_AFTER_MS = 60_000
 
 /** Counts under-replicated and unavailable pins. Status, alerts, metrics and the dashboard all read these counts. */
 export class HealthMonitor implements Startable {
   readonly #deps: HealthDeps
   readonly #loop: Loop
+  readonly #newPins: NewPins
   readonly #onExceptions: () => void
   #latest: Tally | undefined
   #alerts: readonly Alert[] = []
@@ -67,19 +66,23 @@ export class HealthMonitor implements Startable {
   #idleUntil = 0
   #soon: Timer | undefined
   #wasDistrusted = false
-  #unhealthy: { since: number; hasWarned: boolean } | undefined
 
   /**
    * `onExceptions` is called after each count that found work for the reconciler, such as pins that may be
    * under-replicated or on the wrong peers.
    */
   constructor(deps: HealthDeps, onExceptions: () => void) {
-    const { clock, logger, settings, replicas } = deps
+    const { clock, logger, settings, replicas, history } = deps
     this.#deps = deps
+    this.#newPins = new NewPins(clock)
     this.#onExceptions = onExceptions
     const run = (signal: AbortSignal) => this.#run(signal)
     this.#loop = new Loop({ name: 'counting replicas', intervalMs: settings.monitorPingIntervalMs, clock, logger, run })
     replicas.onChange(() => this.soon())
+    history.onEntersOrLeaves((cid, pin) => {
+      // Before its start, a peer replays old writes.
+      if (this.#startedAt !== undefined) this.#newPins.changed(cid, pin)
+    })
   }
 
   start(): Promise<void> {
@@ -114,14 +117,14 @@ export class HealthMonitor implements Startable {
     })
   }
 
-  /** Recounts now, querying all members. */
+  /** Recounts now, querying all members. The result includes the pins in progress, since callers wait for it to be 0. */
   async refresh(options: AbortOptions = {}): Promise<ReplicaHealth> {
-    const { counts } = await this.#count(options)
-    if (counts.underReplicated > 0) this.soon()
-    return counts
+    const { counts, listed } = await this.#count(options)
+    if (listed.underReplicated > 0) this.soon()
+    return { ...listed, faults: counts }
   }
 
-  /** The pins that are in a condition, in key order. */
+  /** The pins that are in a condition, including those in progress, in key order. */
   async *list(condition: Condition, { after, skip = 0, ...options }: PinListOptions): AsyncIterable<readonly Pin[]> {
     const { replicas, adminStates } = this.#deps
     using survey = await replicas.survey(options.signal ? { signal: options.signal } : {})
@@ -139,12 +142,12 @@ export class HealthMonitor implements Startable {
         .filter(({ cid }) => start === undefined || Buffer.compare(cidToBytes(cid), start) > 0)
         .filter(() => skipped++ >= skip)
     }
-    if (total !== this.counts?.[condition]) await this.refresh(options)
+    if (total !== this.#latest?.listed[condition]) await this.refresh(options)
   }
 
   /** Whether the last count found the pin under-replicated. */
   wasUnderReplicated({ cid }: Pick<GlobalPinInfo, 'cid'>): boolean {
-    return this.#latest !== undefined && this.#latest.counts.underReplicated > 0 && this.#latest.cids.has(cid)
+    return this.#latest !== undefined && this.#latest.listed.underReplicated > 0 && this.#latest.cids.has(cid)
   }
 
   get #shortestMs(): number {
@@ -157,23 +160,26 @@ export class HealthMonitor implements Startable {
    */
   async #run(signal: AbortSignal): Promise<number> {
     const { monitor, settings, clock } = this.#deps
-    const before = this.counts?.underReplicated
+    const before = this.#latest?.listed.underReplicated
     const pings = monitor
       .latest('ping')
       .filter(({ peer, value }) => peer !== this.#deps.self && decodePing(value).isInSync)
-    const { counts, isSettled } = await this.#count({ signal, inSync: new Set(pings.map(({ peer }) => peer)) })
-    const backedOff = counts.underReplicated === before ? 2 * this.#intervalMs : 0
+    const { listed, isSettled } = await this.#count({ signal, inSync: new Set(pings.map(({ peer }) => peer)) })
+    const backedOff = listed.underReplicated === before ? 2 * this.#intervalMs : 0
     const wantedMs = isSettled ? Number.POSITIVE_INFINITY : Math.max(this.#shortestMs, backedOff)
     this.#intervalMs = Math.min(settings.monitorPingIntervalMs, wantedMs)
     return Math.max(this.#intervalMs, this.#idleUntil - clock.monotonic())
   }
 
-  async #count(options: SurveyOptions): Promise<{ counts: ReplicaHealth; isSettled: boolean }> {
+  async #count(options: SurveyOptions): Promise<Pick<Tally, 'counts' | 'listed'> & { isSettled: boolean }> {
     const { replicas, adminStates, clock, settings, policy } = this.#deps
+    const askedAt = clock.monotonic()
     using survey = await replicas.survey(options)
     const startedAt = clock.monotonic()
-    const tally = await tallyOf(this.#deps, survey, adminStates.peers('maintenance'), this.#latest)
-    const { counts, exceptions } = tally
+    const inMaintenance = adminStates.peers('maintenance')
+    const tally = await tallyOf({ ...this.#deps, newPins: this.#newPins }, survey, inMaintenance, this.#latest)
+    this.#newPins.keepOnly(tally.waiting, askedAt)
+    const { counts, listed, exceptions } = tally
     const now = clock.monotonic()
     const reports = [...survey.reports.values()]
     const reportsMs = reports.reduce(
@@ -192,7 +198,7 @@ export class HealthMonitor implements Startable {
     const hasAdminWork =
       adminStates.has('rebalance', WHOLE_CLUSTER) || reports.some(({ peer }) => adminStates.has('evict', peer))
     if (exceptions > 0 || hasAdminWork) this.#onExceptions()
-    return { counts, isSettled: exceptions === 0 && !reports.some(({ isBehind }) => isBehind) }
+    return { counts, listed, isSettled: exceptions === 0 && !reports.some(({ isBehind }) => isBehind) }
   }
 
   #logDistrust(): void {
@@ -209,6 +215,7 @@ export class HealthMonitor implements Startable {
     const { self, clock, logger } = this.#deps
     const { counts, example } = tally
     const { underReplicated, unavailable } = counts
+    const before = this.counts?.underReplicated ?? 0
     if (this.#latest !== tally) this.#latest?.cids.clear()
     this.#latest = tally
     const raise = (name: string, peer: PeerId, value: string): Alert => {
@@ -225,14 +232,8 @@ export class HealthMonitor implements Startable {
       ...alertsOf('too_few_copies', underReplicated, 'under-replicated', example.underReplicated),
       ...faultAlerts(this.#deps, reports, counts).map(({ name, peer, value }) => raise(name, peer, value)),
     ]
-    if (underReplicated === 0) {
-      if (this.#unhealthy?.hasWarned) logger.info('no pin is under-replicated any more')
-      this.#unhealthy = undefined
-      return
-    }
-    this.#unhealthy ??= { since: clock.monotonic(), hasWarned: false }
-    if (this.#unhealthy.hasWarned || clock.monotonic() - this.#unhealthy.since < WARN_AFTER_MS) return
-    this.#unhealthy.hasWarned = true
-    logger.warn('pins are under-replicated', { pins: underReplicated, unavailable, example: example.underReplicated })
+    if (before > 0 && underReplicated === 0) logger.info('no pin is under-replicated any more')
+    if (before === 0 && underReplicated > 0)
+      logger.warn('pins are under-replicated', { pins: underReplicated, unavailable, example: example.underReplicated })
   }
 }

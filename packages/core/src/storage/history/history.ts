@@ -78,7 +78,7 @@ export class History implements StateJournal {
   readonly #recent = lru<true>(RECENT_MAX)
   #onChange = () => {}
   #serial = 0
-  #onEntersOrLeaves: ((cid: CidText, pin: Pin | undefined) => void) | undefined
+  readonly #onEntersOrLeaves: ((cid: CidText, pin: Pin | undefined) => void)[] = []
 
   private constructor(deps: HistoryDeps, level: Level, meta: Meta, gracePeriods: GracePeriodStore) {
     this.#deps = deps
@@ -117,9 +117,9 @@ export class History implements StateJournal {
     this.#onChange = listener
   }
 
-  /** Sets the listener that is called when a CID enters the pinset, or leaves it (without `pin`). */
+  /** Adds a listener that is called when a CID enters the pinset, or leaves it (without `pin`). */
   onEntersOrLeaves(listener: (cid: CidText, pin: Pin | undefined) => void): void {
-    this.#onEntersOrLeaves = listener
+    this.#onEntersOrLeaves.push(listener)
   }
 
   /** Returns a new serial number. It distinguishes operations that this peer starts in the same millisecond. */
@@ -186,7 +186,8 @@ export class History implements StateJournal {
   record(write: PinWrite, before: Uint8Array | undefined): void {
     const { index, cid } = write
     const meta = this.#meta
-    if (before === undefined || write.pin === undefined) this.#onEntersOrLeaves?.(cid, write.pin)
+    if (before === undefined || write.pin === undefined)
+      for (const listener of this.#onEntersOrLeaves) listener(cid, write.pin)
     // After a crash, raft may replay a log entry that is already recorded. Skip it: recording it again would restart
     // its grace period, which a purge may have ended in the meantime.
     if (index <= meta.through && this.#hasEntryFor(write)) return

@@ -13,7 +13,7 @@ export function wireStatus(
   }: Pick<StatusDeps, 'monitoring' | 'placement'> & Pick<AccountServiceDeps, 'following'>,
 ): StatusService {
   const { self, version, clock, remote, host, isConnected, settings } = inputs.common
-  const { logger, consensus, peerSet, gatedPinset, policy, failureLog } = inputs.common
+  const { logger, consensus, history, peerSet, gatedPinset, policy, failureLog } = inputs.common
   const { capacity } = inputs.capacity
   const { adminStates, identity, monitor, peerNames } = inputs.membership
   const { gatedTracker, adoption, checker, watchedIpfs } = inputs.storage
@@ -27,6 +27,7 @@ export function wireStatus(
     settings,
     policy,
     consensus,
+    history,
     peerSet,
     capacity,
     identity,

@@ -1,0 +1,55 @@
+import { expect, it } from 'vitest'
+import { within } from '../src/checks.ts'
+import { TestCluster } from '../src/cluster.ts'
+import type { Peer } from '../src/peer.ts'
+import { addText } from '../src/pins.ts'
+
+const RUNS = 50
+const UPLOAD_INTERVAL_MS = 200
+
+/** Uploads until the returned function is called, which throws if an upload has failed. */
+function uploadSteadily(peers: readonly Peer[], query: string): () => Promise<void> {
+  const errors: Promise<unknown>[] = []
+  const timer = setInterval(() => {
+    const { length } = errors
+    const peer = peers[length % peers.length]
+    const upload = peer && addText(peer, 'file', `upload ${length}`, query)
+    errors.push(Promise.resolve(upload).then(() => undefined, String))
+  }, UPLOAD_INTERVAL_MS)
+  return async () => {
+    clearInterval(timer)
+    expect((await Promise.all(errors)).filter(Boolean)).toEqual([])
+  }
+}
+
+it.each([
+  ['raft', -1, false],
+  ['raft', -1, true],
+  ['raft', 2, false],
+  ['raft', 2, true],
+  ['crdt', 2, true],
+])('health passes 50 times beside five uploads a second: %s, factor %i, local=%s', async (consensus, factor, local) => {
+  await using cluster = await TestCluster.create()
+  const peers = await cluster.addPeers(3, consensus === 'crdt' ? { consensus } : {})
+  if (consensus === 'raft') await cluster.startFixed()
+  else {
+    for (const peer of peers) await peer.writePeerstore(peers)
+    for (const peer of peers) peer.start()
+    await Promise.all(peers.map((peer) => peer.ready()))
+  }
+  for (const peer of peers)
+    await within(60_000, peers, async () => expect(await peer.ctlOk('health')).toContain('3 peers are online'))
+
+  const stop = uploadSteadily(peers, `&local=${local}&replication-min=${factor}&replication-max=${factor}`)
+  const failures: string[] = []
+  try {
+    for (let run = 0; run < RUNS; run++) {
+      const result = await peers[run % peers.length]?.ctl('health')
+      if (result?.code !== 0) failures.push(`${result?.code}: ${result?.stdout}${result?.stderr}`)
+    }
+  } finally {
+    await stop()
+  }
+  expect(failures, `${failures.length} of ${RUNS} runs have failed`).toEqual([])
+  for (const peer of peers) expect(peer.log).not.toContain('pins are under-replicated')
+})
