@@ -23,7 +23,7 @@ export function allocationWarnings(config: ServiceConfig): readonly ConfigWarnin
     .map((name) => ({
       text: `allocator.balanced.allocate_by lists ${JSON.stringify(name)}, which this peer does not publish. This peer will therefore only get pins that are replicated to all peers`,
       fix: name.startsWith('tag:')
-        ? `add ${JSON.stringify(name.slice('tag:'.length))} to informer.tags.tags`
+        ? `unless that is intended, add ${JSON.stringify(name.slice('tag:'.length))} to informer.tags.tags`
         : `use only published metrics: ${known.join(', ')}`,
     }))
 }

@@ -1,4 +1,5 @@
 import {
+  type CidText,
   type ClusterApi,
   isAllocatedTo,
   isEverywhere,
@@ -49,7 +50,13 @@ async function mismatchesOf(world: World, host: Host, api: ClusterApi): Promise<
   // Without a membership, a peer knows only of the absent peers that it has met, and that are not retired.
   const absent = api.peerStatus().sync?.absentPeers ?? []
   const known = world.isCrdt ? [...world.ready.map(({ id }) => id), ...absent] : world.members.map(({ id }) => id)
-  const real = new Map(pins.map((pin) => [pin.cid, realCount(world, pin, excused, known)]))
+  const real = new Map<CidText, ReplicaCount>()
+  for (const pin of pins) {
+    const [least, most] = [realCount(world, pin, excused, known), realCount(world, pin, [], known)]
+    // Maintenance excuses a replica only if the peer has seen it confirmed, which the disks do not show.
+    const said = least.required < most.required ? ((await api.status(pin.cid)).replicas?.required ?? 0) : 0
+    real.set(pin.cid, { ...least, required: Math.min(Math.max(said, least.required), most.required) })
+  }
   const cidsWhere = (test: (count: ReplicaCount) => boolean) => [...real].filter(([, c]) => test(c)).map(([cid]) => cid)
   const underReplicated = cidsWhere(isUnderReplicated)
   const unavailable = cidsWhere(({ confirmed }) => confirmed === 0)

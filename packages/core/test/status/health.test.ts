@@ -106,17 +106,6 @@ describe('under-replicated pins', () => {
     await expectHealth(1, [b], [b])
   })
 
-  it('do not include a replica in maintenance that was still being fetched when its IPFS went down', async () => {
-    world = await World.start(3)
-    world.peer(2).ipfs.failingPins.set(a, new Error('no route'))
-    await world.first.cluster.pin(pinOf(a, on(PEERS[0], PEERS[2])))
-    await world.first.cluster.peerMaintenance(PEERS[2], 3_600_000)
-    await world.clock.advance(5_000)
-    world.peer(2).ipfs.away = true
-    await world.clock.advance(60_000)
-    await expectHealth(1, [], [])
-  })
-
   it('are listed from any position', async () => {
     world = await World.start(1)
     const cids = Array.from({ length: 6 }, (_, n) => cidOf(`lost ${n}`)).sort(compareCids)

@@ -21,11 +21,11 @@ export async function evictLostPeers(deps: MoveDeps, options: AbortOptions): Pro
   for await (const _ of polls(deps, options)) {
     using survey = await replicas.survey(options)
     const planner = new Planner(deps, survey, { evictsAll: true })
-    const isLost = (peer: PeerId) => planner.dispositions.isLost(peer) && !adminStates.has('maintenance', peer)
     const lost = new Set<PeerId>()
     for await (const chunk of survey.exceptions()) {
       const check = async (observed: (typeof chunk)[number]) => {
-        const peers = observed.pin.allocations.filter(isLost)
+        const { pin, excused } = observed
+        const peers = pin.allocations.filter((peer) => planner.dispositions.isLost(peer) && !excused?.includes(peer))
         if (peers.every((peer) => lost.has(peer)) || !(await planner.final(observed, options)).move?.added.length)
           return
         for (const peer of peers) lost.add(peer)

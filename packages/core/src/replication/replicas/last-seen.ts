@@ -11,11 +11,6 @@ interface Sighting {
   readonly report: Report | undefined
 }
 
-interface Confirmation extends Sighting {
-  /** The pins that have entered the pinset since, but with an earlier timestamp, as in a restore. */
-  backdated?: CidSet
-}
-
 interface Outage {
   /** In Unix milliseconds. */
   readonly since: number
@@ -27,17 +22,13 @@ interface Outage {
 }
 
 /**
- * Tells which pins a member that is down had, and which it cannot have. Without that, it might have the last replica of
+ * Tells which pins a member that is down cannot have. Without that, it might have the last replica of
  * every pin that nobody can fetch, or that is being fetched right now.
  */
 export class LastSeen {
   readonly #clock: Clock
   readonly #lastPingAt: (peer: PeerId) => number | undefined
   readonly #sightings = new Map<PeerId, Sighting>()
-  /** Unlike a sighting, this outlasts an outage of IPFS, and the peer's absence from the peer set. */
-  readonly #confirmed = new Map<PeerId, Confirmation>()
-  /** When this peer last was the whole cluster, in Unix milliseconds. */
-  #aloneAt = Number.NEGATIVE_INFINITY
   readonly #outages = new Map<PeerId, Outage>()
   /** The members at the first call of `begin`. Any other member has joined while this peer was running. */
   #earlier: ReadonlySet<PeerId> | undefined
@@ -67,33 +58,8 @@ export class LastSeen {
     }
   }
 
-  /** Call this with the reports of each survey, which started at `at`. */
-  recordReplicas(reports: ReadonlyMap<PeerId, Report>, at: number, offline: readonly PeerId[]): void {
-    if (reports.size + offline.length === 1) this.#aloneAt = at
-    for (const peer of this.#confirmed.keys())
-      if (!reports.has(peer) && !offline.includes(peer)) this.#confirmed.delete(peer)
-    for (const [peer, report] of reports)
-      if (report.confirms && !report.isBehind) this.#confirmed.set(peer, { at, report })
-  }
-
-  /** Whether a member held a pin when it last confirmed its replicas to this peer. */
-  held(peer: PeerId, pin: Pin): boolean {
-    const { at = 0, report, backdated } = this.#confirmed.get(peer) ?? {}
-    return writtenAt(pin) < at && !backdated?.has(pin.cid) && report?.stateOf(pin) === 'pinned'
-  }
-
-  /** Whether a pin is from the time when this peer was the whole cluster. */
-  predatesOthers(pin: Pin): boolean {
-    return writtenAt(pin) < this.#aloneAt
-  }
-
   /** Call this when a CID enters the pinset, or leaves it (without `pin`). */
   changed(cid: CidText, pin: Pin | undefined): void {
-    const pinnedAt = pin === undefined ? Number.NaN : writtenAt(pin)
-    for (const last of this.#confirmed.values().filter(({ at }) => pinnedAt < at)) {
-      last.backdated ??= new CidSet()
-      last.backdated.add(cid)
-    }
     for (const [peer, { created, removed }] of this.#outages) {
       if (pin === undefined) removed.add(cid)
       // A peer that is catching up also applies old writes.

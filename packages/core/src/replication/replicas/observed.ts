@@ -25,6 +25,8 @@ export interface ObservedPin {
   readonly replicas: ReadonlyMap<PeerId, ReplicaState>
   /** Without a membership: the trusted peers that are offline, and so have no report. */
   readonly offline?: readonly PeerId[]
+  /** The peers in maintenance whose replica is known to exist. */
+  readonly excused?: readonly PeerId[]
 }
 
 /** Whether IPFS has confirmed a complete replica. */
@@ -90,7 +92,7 @@ export function observedReplication(
  * Counts a pin's confirmed and required replicas, which determine whether it is under-replicated or unavailable.
  * Replicas on peers that are down for maintenance are expected back, so their absence raises no alert.
  */
-export function countOf(observed: ObservedPin, inMaintenance: readonly PeerId[]): ReplicaCount {
-  const { confirmed, required } = observedReplication(observed, inMaintenance)
+export function countOf(observed: ObservedPin): ReplicaCount {
+  const { confirmed, required } = observedReplication(observed, observed.excused)
   return { confirmed, required }
 }

@@ -3,6 +3,7 @@ import {
   type Clock,
   isEverywhere,
   type PeerId,
+  type Pin,
   type PinTracker,
   type StateChange,
   type StateReader,
@@ -20,6 +21,7 @@ import { type CollectDeps, collect } from './collect.ts'
 import { anyCopyGuard, DepartureReads } from './departure-reads.ts'
 import { type DomainsDeps, domainsOf } from './domains.ts'
 import { ReplicaGuard, type ReplicaProbe } from './guard.ts'
+import { LastConfirmed } from './last-confirmed.ts'
 import { LastSeen } from './last-seen.ts'
 import { type OwnReplicaDeps, readOwnReplica } from './own-replica.ts'
 import { discountSharedNodes, type LatestReports, Report } from './report.ts'
@@ -80,6 +82,7 @@ export class ReplicaObserver {
   /** The same for copies that the guard does not count, such as those of content outside the pinset. */
   readonly keptContentReads: DepartureReads
   readonly lastSeen: LastSeen
+  readonly lastConfirmed = new LastConfirmed()
   readonly #deps: ObserverDeps
   readonly #surveyDeps: SurveyDeps
   readonly #collectDeps: CollectDeps
@@ -116,7 +119,7 @@ export class ReplicaObserver {
     this.departureReads = new DepartureReads(this.guard, clock)
     this.keptContentReads = new DepartureReads(anyCopyGuard(probe), clock)
     this.lastSeen = new LastSeen(clock, (peer) => lastPingAt(monitor, peer))
-    this.#surveyDeps = { state, suspects: new Suspects(state), status: probe.status, policy, clock }
+    this.#surveyDeps = { state, suspects: new Suspects(state), status: probe.status, isExcused: (peer, pin) => this.isExcused(peer, pin), policy, clock }
     const replicaReport: RemotePeers['replicaReport'] = (peer, request, to) =>
       peer === self ? this.reporter.report(request, to) : remote.replicaReport(peer, request, to)
     this.#collectDeps = { remote, replicaReport, adminStates, policy, clock }
@@ -185,6 +188,12 @@ export class ReplicaObserver {
     return others.length > 0 && others.every(({ isRefused }) => isRefused)
   }
 
+  /** Whether a peer may be offline with its replica of a pin: it is in maintenance, and that replica is known to exist. */
+  isExcused(peer: PeerId, pin: Pin): boolean {
+    const maintenance = this.#deps.adminStates.get('maintenance', peer)
+    return maintenance !== undefined && this.lastConfirmed.held(peer, pin, maintenance.saidAt)
+  }
+
   /** Calls the listener when the pinset has changed. */
   onChange(listener: () => void): void {
     this.#listeners.add(listener)
@@ -214,14 +223,14 @@ export class ReplicaObserver {
       const reports = new Map(all.map((report) => [report.peer, report]))
       this.#remember(reports)
       const offline = (policy.watchesOtherPeers && policy.sync.offlinePeers?.()) || []
-      this.lastSeen.recordReplicas(reports, startedAt, offline)
+      this.lastConfirmed.record(reports, startedAt, offline)
       const peers = new Set(all.flatMap(({ peer, confirms }) => (confirms && !departing.includes(peer) ? [peer] : [])))
       const isLeftAlone = offline.length > 0 && all.filter(({ isReliedOn }) => isReliedOn).length < 2
       const doAllConfirm = !isLeftAlone && all.every(({ confirms, isReliedOn }) => confirms || !isReliedOn)
       const healthy = { peers, doAllConfirm, domains: domainsOf(this.#deps) }
       return new Survey(
         this.#surveyDeps,
-        { reports, healthy, offline, revision, written, unpublished, release },
+        { reports, healthy, offline, inMaintenance: adminStates.peers('maintenance'), revision, written, unpublished, release },
         options,
       )
     } catch (err) {

@@ -29,6 +29,7 @@ export interface SurveyDeps {
   readonly suspects: Suspects
   /** Requests a pin's status from a peer. Also accepts the local peer's ID. */
   readonly status: RemotePeers['status']
+  readonly isExcused: (peer: PeerId, pin: Pin) => boolean
   readonly policy: ConsensusPolicy
   readonly clock: Clock
 }
@@ -38,6 +39,7 @@ export interface SurveyResult {
   readonly healthy: HealthyPeers
   /** See `ObservedPin`. */
   readonly offline: readonly PeerId[]
+  readonly inMaintenance: readonly PeerId[]
   /** The number of pinset changes that had been applied when the reports were requested. */
   readonly revision: number
   /** The pins that were written since the reports were requested. The set keeps growing until `release` is called. */
@@ -81,7 +83,7 @@ export class Survey implements Disposable {
    * need not be evaluated again.
    */
   get fingerprint(): string {
-    const { revision, healthy, unpublished, offline } = this.#result
+    const { revision, healthy, unpublished, offline, inMaintenance } = this.#result
     const reports = [...this.reports.values()].map(({ fingerprint }) => fingerprint)
     return [
       revision,
@@ -90,7 +92,7 @@ export class Survey implements Disposable {
       this.domains.poolSize,
       this.domains.key,
       ...reports,
-      ...offline,
+      `${offline} ${inMaintenance}`,
     ].join()
   }
 
@@ -139,8 +141,9 @@ export class Survey implements Disposable {
   }
 
   async observe(pins: readonly Pin[]): Promise<readonly ObservedPin[]> {
-    const { written, offline } = this.#result
-    const observed = pins.map((pin) => ({ pin, replicas: this.#reported(pin), offline }))
+    const { written, offline, inMaintenance } = this.#result
+    const excusedOf = (pin: Pin) => inMaintenance.filter((peer) => this.#deps.isExcused(peer, pin))
+    const observed = pins.map((pin) => ({ pin, replicas: this.#reported(pin), offline, excused: excusedOf(pin) }))
     const outdated = observed.filter(({ pin }) => written.has(pin.cid))
     await Promise.all(outdated.map(({ pin, replicas }) => this.#requery(pin, replicas)))
     for (const { pin, replicas } of observed) {

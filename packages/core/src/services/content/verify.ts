@@ -127,10 +127,9 @@ function settler(clock: Clock) {
 
 async function countAmong(deps: VerifyDeps, cids: CidSet, options: AbortOptions): Promise<ReplicaHealth> {
   using survey = await deps.replicas.survey(options)
-  const inMaintenance = deps.adminStates.peers('maintenance')
   const health = { underReplicated: 0, unavailable: 0 }
   for await (const chunk of survey.exceptions()) {
-    const counts = chunk.filter(({ pin }) => cids.has(pin.cid)).map((each) => countOf(each, inMaintenance))
+    const counts = chunk.filter(({ pin }) => cids.has(pin.cid)).map(countOf)
     health.underReplicated += counts.filter(isUnderReplicated).length
     health.unavailable += counts.filter(({ confirmed }) => confirmed === 0).length
   }

@@ -83,7 +83,8 @@ function countByStatus(deps: PinCountDeps, pin: Pin, { peerMap }: GlobalPinInfo)
   const states = new Map(peerSet.storagePeers().map((peer) => [peer, stateOf(peer)]))
   adjustForUnknownMembers(deps.policy, pin, states, replicas.reports)
   const offline = deps.policy.sync.offlinePeers?.() ?? []
-  return countOf({ pin, replicas: states, offline }, adminStates.peers('maintenance'))
+  const excused = adminStates.peers('maintenance').filter((peer) => replicas.isExcused(peer, pin))
+  return countOf({ pin, replicas: states, offline, excused })
 }
 
 /**
@@ -92,7 +93,7 @@ function countByStatus(deps: PinCountDeps, pin: Pin, { peerMap }: GlobalPinInfo)
  * peer fails to read the DAG from IPFS.
  */
 async function weakestShard(deps: PinCountDeps, meta: Pin, options: AbortOptions): Promise<Counts> {
-  const { state, replicas, adminStates, peerNames, clock } = deps
+  const { state, replicas, peerNames, clock } = deps
   using survey = await replicas.survey(options)
   const weakest = async (cids: readonly string[]): Promise<Counts> => {
     const pins = (await Promise.all(cids.map((cid) => state.get(cid)))).filter((pin) => pin !== undefined)
@@ -101,7 +102,7 @@ async function weakestShard(deps: PinCountDeps, meta: Pin, options: AbortOptions
       return { replicas: { confirmed: 0, required: replication.required }, replication }
     }
     const observed = await survey.observe(pins)
-    const [count] = observed.map((each) => countOf(each, adminStates.peers('maintenance'))).sort(weakestFirst)
+    const [count] = observed.map(countOf).sort(weakestFirst)
     const [replication] = observed.map((each) => observedReplication(each)).sort(weakestFirst)
     if (count === undefined || replication === undefined) return {}
     const unreachable = replication.unreachable.map((peer) => peerNames.nameOf(peer) || peer)

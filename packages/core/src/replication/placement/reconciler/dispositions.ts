@@ -37,7 +37,8 @@ export class Dispositions {
 
   /** Changes whenever the disposition of a member does. */
   get fingerprint(): string {
-    return `${[...this.#reports.keys()].map((peer) => this.#of(peer))} ${[...this.#cutOffAt]}`
+    const away = this.#deps.adminStates.peers('maintenance').filter((peer) => this.#isAway(peer))
+    return `${[...this.#reports.keys()].map((peer) => this.#of(peer))} ${[...this.#cutOffAt]} ${away}`
   }
 
   /** The non-members that keep their allocations for `repin_grace_period`, in case they join. */
@@ -45,9 +46,15 @@ export class Dispositions {
     return [...this.#awaited].sort()
   }
 
-  /** A peer that is cut off from the leader keeps what it has, but has failed for the pins that it never learned of. */
-  of(peer: PeerId, { timestamp = 0n }: Pin): Disposition {
+  /**
+   * A peer that is down for maintenance keeps what it has, but has failed for its other pins. So has one that is cut off
+   * from the leader, for the pins that it never learned of.
+   */
+  of(peer: PeerId, pin: Pin): Disposition {
     const disposition = this.#of(peer)
+    if (disposition === 'maintenance')
+      return this.#isAway(peer) && !this.#deps.replicas.isExcused(peer, pin) ? 'failed' : disposition
+    const { timestamp = 0n } = pin
     const cutOffAt = this.#cutOffAt.get(peer)
     const hasMissed = cutOffAt !== undefined && millisOf(timestamp) >= cutOffAt - TIMESTAMP_SLACK_MS
     return hasMissed && isActive(disposition) ? 'failed' : disposition
@@ -101,6 +108,14 @@ export class Dispositions {
     if ((isEvicted || this.#isOverdue(replicas.absenceOf(peer))) && hasHeardAll(this.#deps)) return 'failed'
     this.#awaited.add(peer)
     return 'active'
+  }
+
+  /** Whether a peer in maintenance is down. It gets no grace period, since it is not expected back soon. */
+  #isAway(peer: PeerId): boolean {
+    const report = this.#reports.get(peer)
+    if (report?.confirms) return false
+    const isOffline = report === undefined ? hasHeardAll(this.#deps) : isDown(this.#deps, report)
+    return this.#isEvicted(peer) || (isOffline && this.#isOverdue(Number.POSITIVE_INFINITY))
   }
 
   #isEvicted(peer: PeerId): boolean {
