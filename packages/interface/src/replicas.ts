@@ -20,7 +20,7 @@ export interface Replication {
   /** The minimum replication factor. For factor -1: the reachable peers, but at least two unless there is only one. */
   readonly required: number
   /**
-   * Whether a reachable peer holds the pin, and only unreachable ones keep it from its minimum. One replica is enough
+   * Whether a peer is known to hold the pin, and only unreachable ones keep it from its minimum. One replica is enough
    * for factor -1. The pinning service lists such pins as `pinned`. To know that an original can go, use `status`.
    */
   readonly isStored: boolean

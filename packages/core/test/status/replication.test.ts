@@ -111,10 +111,10 @@ describe.each([
     await expect(world.run(Array.fromAsync(listing))).rejects.toThrow('not synced')
   })
 
-  it('a pin whose only peer is down is not stored', async () => {
-    await start(3, on(PEERS[2]))
+  it.each([true, false])('a pin whose only peer is down is stored if that peer had it: %s', async (isStored) => {
+    await start(3, on(PEERS[2]), () => isStored || world.peer(2).ipfs.stuck.add(old))
     await crash(2)
-    expect(await verdictOn(old)).toMatchObject({ status: 'queued', confirmed: 0, isStored: false })
+    expect(await verdictOn(old)).toMatchObject({ confirmed: 0, isStored })
   })
 
   it('factor 2 is not stored while a reachable peer still fetches the second replica', async () => {

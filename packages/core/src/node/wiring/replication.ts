@@ -50,6 +50,7 @@ export function wireReplication(inputs: ReplicationInputs): ReplicationParts {
   })
   const connectivity = new Connectivity({ self, settings, peerSet, consensus, monitor, replicas, host, clock })
   history.onEntersOrLeaves((cid, pin) => replicas.lastSeen.changed(cid, pin))
+  history.onPin((pin, before) => replicas.lastConfirmed.written(pin, before))
   return {
     allocator,
     replicas,

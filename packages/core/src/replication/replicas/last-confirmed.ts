@@ -40,7 +40,7 @@ export class LastConfirmed {
    * Whether a member held a pin. If it has confirmed nothing since this peer started, it is presumed to hold its pins from
    * before `presumedAt`.
    */
-  held(peer: PeerId, pin: Pin, presumedAt: number): boolean {
+  held(peer: PeerId, pin: Pin, presumedAt = Number.NEGATIVE_INFINITY): boolean {
     const last = this.#confirmations.get(peer)
     return last === undefined ? predates(pin, presumedAt) : wasHeld(last, pin)
   }

@@ -119,7 +119,14 @@ export class ReplicaObserver {
     this.departureReads = new DepartureReads(this.guard, clock)
     this.keptContentReads = new DepartureReads(anyCopyGuard(probe), clock)
     this.lastSeen = new LastSeen(clock, (peer) => lastPingAt(monitor, peer))
-    this.#surveyDeps = { state, suspects: new Suspects(state), status: probe.status, isExcused: (peer, pin) => this.isExcused(peer, pin), policy, clock }
+    this.#surveyDeps = {
+      state,
+      suspects: new Suspects(state),
+      status: probe.status,
+      isExcused: (peer, pin) => this.isExcused(peer, pin),
+      policy,
+      clock,
+    }
     const replicaReport: RemotePeers['replicaReport'] = (peer, request, to) =>
       peer === self ? this.reporter.report(request, to) : remote.replicaReport(peer, request, to)
     this.#collectDeps = { remote, replicaReport, adminStates, policy, clock }
@@ -230,7 +237,16 @@ export class ReplicaObserver {
       const healthy = { peers, doAllConfirm, domains: domainsOf(this.#deps) }
       return new Survey(
         this.#surveyDeps,
-        { reports, healthy, offline, inMaintenance: adminStates.peers('maintenance'), revision, written, unpublished, release },
+        {
+          reports,
+          healthy,
+          offline,
+          inMaintenance: adminStates.peers('maintenance'),
+          revision,
+          written,
+          unpublished,
+          release,
+        },
         options,
       )
     } catch (err) {

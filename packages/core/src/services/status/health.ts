@@ -126,16 +126,12 @@ export class HealthMonitor implements Startable {
 
   /** The pins that are in a condition, including those in progress, in key order. */
   async *list(condition: Condition, { after, skip = 0, ...options }: PinListOptions): AsyncIterable<readonly Pin[]> {
-    const { replicas, adminStates } = this.#deps
-    using survey = await replicas.survey(options.signal ? { signal: options.signal } : {})
-    const inMaintenance = adminStates.peers('maintenance')
+    using survey = await this.#deps.replicas.survey(options.signal ? { signal: options.signal } : {})
     const start = after === undefined ? undefined : cidToBytes(after)
     let skipped = 0
     let total = 0
     for await (const chunk of survey.exceptions({ inKeyOrder: true })) {
-      const wanted = chunk.filter((observed) =>
-        conditionsOf(observed, survey.domains, inMaintenance).includes(condition),
-      )
+      const wanted = chunk.filter((observed) => conditionsOf(observed, survey.domains).includes(condition))
       total += wanted.length
       yield wanted
         .map(({ pin }) => pin)
@@ -176,8 +172,7 @@ export class HealthMonitor implements Startable {
     const askedAt = clock.monotonic()
     using survey = await replicas.survey(options)
     const startedAt = clock.monotonic()
-    const inMaintenance = adminStates.peers('maintenance')
-    const tally = await tallyOf({ ...this.#deps, newPins: this.#newPins }, survey, inMaintenance, this.#latest)
+    const tally = await tallyOf({ ...this.#deps, newPins: this.#newPins }, survey, this.#latest)
     this.#newPins.keepOnly(tally.waiting, askedAt)
     const { counts, listed, exceptions } = tally
     const now = clock.monotonic()

@@ -59,13 +59,18 @@ export function replicationByStatus(deps: ReplicationDeps, pin: Pin, info: Globa
   return replication.isStored ? replication : { ...replication, isStored: isStored(deps, pin, info) }
 }
 
-/** Also counts the replicas of an earlier write of the pin, and those that former peers keep while it moves. */
+/** Also counts the replicas that unreachable peers have confirmed, and those that former peers keep while the pin moves. */
 function isStored(deps: ReplicationDeps, pin: Pin, info: GlobalPinInfo): boolean {
   const all = replicasOf(deps, pin, info)
-  for (const [peer, report] of deps.replicas.reports)
+  const { reports, lastConfirmed } = deps.replicas
+  for (const [peer, report] of reports)
     if (!isAllocatedTo(pin, peer) && report.stateOf(pin) === 'retained')
       all.push({ peer, name: peer, state: 'pinned', node: report.ipfsId })
-  return replicationOf(minimumOf(pin), all).isStored
+  const isHeld = ({ peer, state }: PeerReplica) => state === 'unreachable' && lastConfirmed.held(peer, pin)
+  return replicationOf(
+    minimumOf(pin),
+    all.map((each) => (isHeld(each) ? { ...each, state: 'pinned' } : each)),
+  ).isStored
 }
 
 /** Whether a pin is replicated, also on its trusted peers alone. A stranger's word is no reason to delete anything. */

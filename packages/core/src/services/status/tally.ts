@@ -53,17 +53,13 @@ export function conditionAskedBy(options: PinListOptions): Condition | undefined
 }
 
 /** What is wrong with a pin's replicas (docs/internals/replication.md#health). */
-export function conditionsOf(
-  observed: ObservedPin,
-  domains: FailureDomains,
-  inMaintenance: readonly PeerId[],
-): readonly Condition[] {
-  const { pin, replicas } = observed
-  const count = countOf(observed, inMaintenance)
+export function conditionsOf(observed: ObservedPin, domains: FailureDomains): readonly Condition[] {
+  const { pin, replicas, excused = [] } = observed
+  const count = countOf(observed)
   if (isUnderReplicated(count)) return count.confirmed === 0 ? ['underReplicated', 'unavailable'] : ['underReplicated']
   if (isEverywhere(pin)) return []
   const isExcused = (peer: PeerId) =>
-    replicas.get(peer) === 'unknown' && inMaintenance.includes(peer) && pin.allocations.includes(peer)
+    replicas.get(peer) === 'unknown' && excused.includes(peer) && pin.allocations.includes(peer)
   const holders = [...replicas.keys()].filter((peer) => isConfirmed(replicas.get(peer)) || isExcused(peer))
   const max = pin.replicationFactorMax
   const conditions: Condition[] = holders.length < Math.min(max, domains.poolSize) ? ['degraded'] : []
@@ -76,21 +72,16 @@ export function conditionsOf(
  * Counts the pins in each condition from the members' replica reports. A condition of a new pin is no fault if the
  * replicas that are on their way will end it. Returns `last` if the inputs are unchanged.
  */
-export async function tallyOf(
-  deps: TallyDeps,
-  survey: Survey,
-  inMaintenance: readonly PeerId[],
-  last?: Tally,
-): Promise<Tally> {
+export async function tallyOf(deps: TallyDeps, survey: Survey, last?: Tally): Promise<Tally> {
   const now = deps.clock.monotonic()
-  const fingerprint = `${survey.fingerprint} ${inMaintenance}`
+  const { fingerprint } = survey
   if (last?.fingerprint === fingerprint && now < last.expiresAt) return last
   const [counts, listed] = [{ ...NONE }, { ...NONE }]
   const unfetched = { faulty: 0, inProgress: 0 }
   const example: Tally['example'] = {}
   const [cids, waiting] = [new CidSet(), new Set<CidText>()]
   const tally = { cids, waiting, example, exceptions: 0, fingerprint, expiresAt: Number.POSITIVE_INFINITY }
-  const judge = (observed: ObservedPin) => conditionsOf(observed, survey.domains, inMaintenance)
+  const judge = (observed: ObservedPin) => conditionsOf(observed, survey.domains)
   const faultsOf = (observed: ObservedPin, conditions: readonly Condition[]): readonly Condition[] => {
     const youngUntil = deps.newPins.youngUntil(observed.pin.cid)
     if (youngUntil === undefined) return conditions

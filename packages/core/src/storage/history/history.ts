@@ -11,7 +11,7 @@ import {
   pinOf,
 } from '@cluster/interface'
 import type { Level } from '@cluster/pinset'
-import { isPart, LevelBatch } from '@cluster/pinset'
+import { decodePinRecord, isPart, LevelBatch } from '@cluster/pinset'
 import { flushDriveCache } from '@cluster/runtime/files'
 import { lru } from '@cluster/runtime/lru'
 import * as z from 'zod'
@@ -78,6 +78,7 @@ export class History implements StateJournal {
   readonly #recent = lru<true>(RECENT_MAX)
   #onChange = () => {}
   #serial = 0
+  #onPin: ((pin: Pin, before: Pin | undefined) => void) | undefined
   readonly #onEntersOrLeaves: ((cid: CidText, pin: Pin | undefined) => void)[] = []
 
   private constructor(deps: HistoryDeps, level: Level, meta: Meta, gracePeriods: GracePeriodStore) {
@@ -120,6 +121,11 @@ export class History implements StateJournal {
   /** Adds a listener that is called when a CID enters the pinset, or leaves it (without `pin`). */
   onEntersOrLeaves(listener: (cid: CidText, pin: Pin | undefined) => void): void {
     this.#onEntersOrLeaves.push(listener)
+  }
+
+  /** Sets the listener that is called when a pin is written, with the pin that it overwrites. */
+  onPin(listener: (pin: Pin, before: Pin | undefined) => void): void {
+    this.#onPin = listener
   }
 
   /** Returns a new serial number. It distinguishes operations that this peer starts in the same millisecond. */
@@ -188,6 +194,7 @@ export class History implements StateJournal {
     const meta = this.#meta
     if (before === undefined || write.pin === undefined)
       for (const listener of this.#onEntersOrLeaves) listener(cid, write.pin)
+    if (write.pin !== undefined) this.#onPin?.(write.pin, before && decodePinRecord(before, cid))
     // After a crash, raft may replay a log entry that is already recorded. Skip it: recording it again would restart
     // its grace period, which a purge may have ended in the meantime.
     if (index <= meta.through && this.#hasEntryFor(write)) return

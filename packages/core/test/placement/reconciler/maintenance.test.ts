@@ -1,4 +1,4 @@
-import { type PinOptions, pinOf } from '@cluster/interface'
+import { type PinOptions, PinType, pinOf } from '@cluster/interface'
 import { afterEach, describe, expect, it } from 'vitest'
 import { LastConfirmed } from '../../../src/replication/replicas/last-confirmed.ts'
 import { cidOf } from '../../support/cids.ts'
@@ -16,7 +16,7 @@ const on = (...peers: string[]) => ({
 const pin = (cid: string, options: Partial<PinOptions>) => world.run(world.first.cluster.pin(pinOf(cid, options)))
 const allocationsOf = (cid: string) => world.first.state.pins.get(cid)?.allocations.toSorted()
 const underReplicated = async () =>
-  (await world.run(Array.fromAsync(world.peer(1).cluster.pins(undefined, { isUnderReplicated: true }))))
+  (await world.run(Array.fromAsync(world.peer(1).cluster.pins(PinType.all, { isUnderReplicated: true }))))
     .flat()
     .map(({ cid }) => cid)
 
@@ -60,12 +60,13 @@ describe.each([
     expect(await underReplicated()).toEqual([])
   })
 
-  it('counts as missing under disable_repinning, until recover replaces it', async () => {
+  it('counts as missing under disable_repinning, until recover replaces the stopped peer', async () => {
     await start({ disableRepinning: true })
     await stop()
     await world.clock.advance(60_000)
     expect(await underReplicated()).toEqual([missing])
     expect((await world.run(world.first.cluster.status(missing))).replicas).toEqual({ confirmed: 1, required: 2 })
+    world.crash(2)
     await world.run(Array.fromAsync(world.first.cluster.recoverAll()))
     await world.clock.advance(30_000)
     expect([allocationsOf(held), allocationsOf(missing)]).toEqual([
