@@ -79,12 +79,13 @@ export class Bitswap {
   /**
    * Like `fetch`, but passes the block to `use` and resolves with its result. Prefer it for many large blocks. A promise
    * that has waited for the network is in V8's old generation, so a block that it resolves with is freed only by a
-   * major garbage collection. `asks` selects the untrusted nodes that get the want too.
+   * major garbage collection. `asks` selects the untrusted nodes that get the want too. `sender` is the node that has
+   * sent the block, unless `announce` has brought it.
    */
   fetchWith<T>(
     cid: CID,
     signal: AbortSignal,
-    use: (data: Uint8Array) => Promise<T>,
+    use: (data: Uint8Array, sender?: string) => Promise<T>,
     asks?: (node: string) => boolean,
   ): Promise<T> {
     return this.#fetcher.fetch(cid, signal, use, asks)

@@ -23,7 +23,7 @@ interface PendingFetch extends Wanted {
   readonly mayAsk: (source: Source) => boolean
   /** The nodes that reported having the block. */
   readonly holders: Set<Source>
-  readonly found: (data: Uint8Array) => void
+  readonly found: (data: Uint8Array, sender?: string) => void
   /**
    * The remote node that received the want-block request. If that node does not have the block yet, it will send the
    * block once the block becomes available there.
@@ -46,17 +46,22 @@ export class Fetcher {
   }
 
   /** Waits until a node sends the block. Only one call per block may be in flight. */
-  fetch<T>(cid: CID, signal: AbortSignal, use: (data: Uint8Array) => Promise<T>, asks?: AsksStranger): Promise<T> {
+  fetch<T>(
+    cid: CID,
+    signal: AbortSignal,
+    use: (data: Uint8Array, sender?: string) => Promise<T>,
+    asks?: AsksStranger,
+  ): Promise<T> {
     signal.throwIfAborted()
     const { promise, resolve, reject } = Promise.withResolvers<T>()
     const abort = () => {
       this.#end(pending)
       reject(signal.reason)
     }
-    const found = (data: Uint8Array) => {
+    const found = (data: Uint8Array, sender?: string) => {
       signal.removeEventListener('abort', abort)
       this.#end(pending)
-      resolve(Promise.resolve(data).then(use))
+      resolve(Promise.resolve(data).then((block) => use(block, sender)))
     }
     signal.addEventListener('abort', abort, { once: true })
     const mayAsk = (source: Source) => source.getsAllWants || asks?.(source.id) === true
@@ -99,7 +104,7 @@ export class Fetcher {
       const pending = this.#fetches.get(keyOf(cid))
       if (pending === undefined) continue
       source.delivered(pending.key)
-      pending.found(data)
+      pending.found(data, source.id)
     }
     for (const { cid, has } of presences) {
       const key = keyOf(cid)

@@ -89,6 +89,22 @@ it('fetches from an origin that cannot be dialed but connects by itself, also a 
   expect(await Promise.all([earlier, node.want('file', strangers)])).toEqual([{ size: 4 }, { size: 4 }])
 })
 
+it.each(['before', 'after'])(
+  'a node that connects %s a broadcast gets that want, and then the others of its pin',
+  async (when) => {
+    const [node, client] = await Promise.all([start([], { network: 'fetching' }), start(['upload', 'root', 'leaf'])])
+    const connect = () => client.connect(node.address, signal).then(() => eventually(() => node.hasStrangers))
+    const strangers = new Set<string>()
+    void node.want('upload', new Set())
+    const blocks = [node.want('root', strangers), node.want('leaf', strangers)]
+    if (when === 'before') await connect()
+    node.broadcast(cidOf('root'), strangers)
+    if (when === 'after') await connect()
+    expect(await Promise.all(blocks)).toEqual([{ size: 4 }, { size: 4 }])
+    expect(client.lookups).not.toContain('upload')
+  },
+)
+
 it('a private node does not dial an unlisted origin', async () => {
   const [node, origin] = await Promise.all([start([], { network: 'private' }), start([])])
   await expect(node.dialSource(origin.address, new Set(), signal)).rejects.toThrow('peering')

@@ -49,6 +49,8 @@ interface Want {
   waiters: number
   /** The strangers that get the want: one set for each waiter that has any. */
   strangers: ReadonlySet<PeerId>[]
+  /** Those of the sets whose waiters let every connected node get the want. */
+  broadcasts: Set<Set<PeerId>>
   controller: AbortController
 }
 
@@ -182,6 +184,17 @@ export class Exchange {
   }
 
   /**
+   * Sends one pending want of a pin to all nodes that are connected or connect later, such as the client of a pinning
+   * service that has named no origin. Only the node that sends the block joins `strangers`, and gets the other wants.
+   */
+  broadcast(cid: CID, strangers: Set<PeerId>): void {
+    const want = this.#wants.get(keyOf(cid))
+    if (want === undefined || want.broadcasts.has(strangers)) return
+    want.broadcasts.add(strangers)
+    for (const node of this.peers) this.#bitswap.refresh(node)
+  }
+
+  /**
    * Dials an origin or a provider once, and adds it to the strangers of a pin. It is added even if the dial fails,
    * because a node behind NAT may connect by itself, as the clients of a pinning service do.
    */
@@ -247,7 +260,7 @@ export class Exchange {
    * Like `fetch`, but returns the bytes only if they have links to follow, so that a leaf's memory is freed sooner (see
    * `Bitswap.fetchWith`). Throws IPFS_REJECTED if the links cannot be read. `strangers` are asked too (see `ask`).
    */
-  fetchForWalk(cid: CID, isLeaf: boolean, signal: AbortSignal, strangers?: ReadonlySet<PeerId>): Promise<WalkedBlock> {
+  fetchForWalk(cid: CID, isLeaf: boolean, signal: AbortSignal, strangers?: Set<PeerId>): Promise<WalkedBlock> {
     return this.#whenStored(cid, signal, strangers, (data) =>
       isLeaf || linksOf(cid, data).length === 0 ? { size: data.length } : { size: data.length, data },
     )
@@ -256,7 +269,7 @@ export class Exchange {
   async #whenStored<T>(
     cid: CID,
     signal: AbortSignal,
-    strangers: ReadonlySet<PeerId> | undefined,
+    strangers: Set<PeerId> | undefined,
     resultOf: (data: Uint8Array) => T,
   ): Promise<T> {
     signal.throwIfAborted()
@@ -272,7 +285,10 @@ export class Exchange {
       await unlessAborted(want.stored, signal)
       return resultOf(want.data)
     } finally {
-      if (strangers) want.strangers.splice(want.strangers.indexOf(strangers), 1)
+      if (strangers) {
+        want.strangers.splice(want.strangers.indexOf(strangers), 1)
+        want.broadcasts.delete(strangers)
+      }
       if (--want.waiters === 0) {
         this.#wants.delete(key)
         want.data = NO_DATA
@@ -283,17 +299,19 @@ export class Exchange {
 
   #want(cid: CID, key: BlockKey, strangers: Want['strangers']): Want {
     const controller = new AbortController()
-    const store = async (data: Uint8Array) => {
+    const broadcasts: Want['broadcasts'] = new Set()
+    const store = async (data: Uint8Array, sender?: PeerId) => {
+      if (sender !== undefined) for (const set of broadcasts) this.ask(set, sender)
       await this.#options.repo.put([{ key, data }])
       this.#bitswap.announce({ key, data })
       want.data = data
     }
-    const asks = (node: PeerId) => strangers.some((set) => set.has(node))
+    const asks = (node: PeerId) => broadcasts.size > 0 || strangers.some((set) => set.has(node))
     const stored = this.#bitswap.fetchWith(cid, controller.signal, store, asks)
     // Callers that wait for the block receive any error themselves. This handler only prevents an unhandled rejection
     // when no caller is waiting any more.
     stored.catch(() => {})
-    const want: Want = { stored, data: NO_DATA, waiters: 0, strangers, controller }
+    const want: Want = { stored, data: NO_DATA, waiters: 0, strangers, broadcasts, controller }
     this.#wants.set(key, want)
     return want
   }

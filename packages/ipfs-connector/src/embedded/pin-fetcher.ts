@@ -20,9 +20,9 @@ export interface PinFetcherDeps {
   readonly network: (() => Promise<Network | undefined>) | undefined
 }
 
-/** Fetches the missing blocks of one pin, and searches for providers while it is stalled. Disposal ends the search. */
+/** Fetches the missing blocks of one pin, and searches while it is stalled. Disposal ends the search. */
 export class PinFetcher implements Disposable {
-  /** The pin's providers and origins. */
+  /** The pin's providers and origins, and the connected nodes that have sent one of its blocks. */
   readonly strangers = new Set<PeerId>()
   readonly #root: CID
   readonly #options: PinCallOptions
@@ -30,6 +30,8 @@ export class PinFetcher implements Disposable {
   readonly #wanted = new Set<CID>()
   #watching: AbortController | undefined
   #search: Search | undefined
+  /** The last block for which all connected nodes were asked. */
+  #broadcast: CID | undefined
   #received = 0
 
   constructor(root: CID, options: PinCallOptions, deps: PinFetcherDeps) {
@@ -68,7 +70,8 @@ export class PinFetcher implements Disposable {
       const received = this.#received
       await pause(clock, STALL_MS, signal)
       const [oldest] = this.#wanted
-      if (oldest === undefined || this.#received !== received || this.#search?.isDue === false) continue
+      if (oldest === undefined || this.#received !== received) continue
+      if (oldest === this.#broadcast && this.#search?.isDue === false) continue
       try {
         if (await this.#options.maySearch?.(oldest.toString())) await this.#find(oldest, signal)
         else await pause(clock, REFUSAL_MS, signal)
@@ -83,6 +86,8 @@ export class PinFetcher implements Disposable {
   async #find(missing: CID, signal: AbortSignal): Promise<void> {
     if (!this.#wanted.has(missing)) return
     const { exchange, network } = this.#deps
+    exchange.broadcast(missing, this.strangers)
+    this.#broadcast = missing
     this.#search ??= (await network?.())?.search({
       blocks: this.#wanted,
       signal,
