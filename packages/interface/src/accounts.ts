@@ -144,8 +144,8 @@ export interface RequestApi {
   replace(id: string, wanted: WantedPin, options?: ChangeOptions): Promise<PinRequest>
   /**
    * Makes a CID the current version of the named pin `wanted.name`. An older version is released once `keep` newer ones
-   * are pinned. `keep` defaults to that of the previous version, or 1. `path` is the path that has resolved to the CID:
-   * a file inside an upload is not searched for on the IPFS network.
+   * are pinned. `keep` defaults to that of the previous version, or 1. `path` is the path that has resolved to the CID.
+   * The cluster ignores it.
    */
   set(
     wanted: WantedPin,

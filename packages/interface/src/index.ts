@@ -249,6 +249,7 @@ export type {
   ReplicaSource,
   ResolvedName,
   ResolveNameOptions,
+  ResolveOptions,
   ResumableRead,
   StateChange,
   StateReader,

@@ -150,7 +150,7 @@ export interface PinCallOptions extends PinLocalOptions {
   /** Pins only content that is stored locally. Throws CONTENT_NOT_HERE immediately if any block is missing. */
   readonly isOffline?: boolean
   /**
-   * Decides whether the node may reveal the CIDs of this pin to the IPFS network, in order to find providers. The node
+   * Decides whether the node may reveal the CIDs of this pin to the IPFS network, to connected nodes and routers. The node
    * calls it when a want has had no answer for about a second. Without it, the node does not search. `block` is the
    * CID of that want. A refusal is not final, so the node asks again while the pin is stalled.
    */
@@ -267,6 +267,14 @@ export interface GcOptions extends BlockPutOptions {
 export interface ConnectOptions extends AbortOptions {
   /** If true, IPFS stays connected to the given peers and sends them all of its block requests. */
   readonly isLasting?: boolean
+}
+
+export interface ResolveOptions extends AbortOptions {
+  /**
+   * Set this for a path that is about to be pinned or unpinned. An embedded node then searches the IPFS network for
+   * its directories, unless its root may be an upload. Default: only members are asked.
+   */
+  readonly searches?: boolean
 }
 
 export interface ResolveNameOptions extends AbortOptions {
@@ -393,7 +401,7 @@ export interface IpfsConnector extends Startable {
   /** Milliseconds without a new block after which a pin fails (`pin_timeout`). 0 or missing: no limit. */
   readonly pinTimeoutMs?: number
   /** The CID that a path (`/ipfs/…`, `/ipns/…`, `/ipld/…`) points to. */
-  resolve(path: string, options?: AbortOptions): Promise<CidText>
+  resolve(path: string, options?: ResolveNameOptions): Promise<CidText>
   /**
    * Looks up `/ipns/KEY` or `/ipns/DOMAIN`, with an optional sub-path, bypassing the node's cache of names. Throws
    * BAD_REQUEST if the name is invalid.
@@ -661,7 +669,7 @@ export interface ClusterApi extends AdminApi, OperatorApi, ReplicaApi, HistoryAp
   /** The totals over all repositories. Unreachable peers are omitted. */
   repoStat(options?: AbortOptions): Promise<RepoStat>
   /** The CID that a path (`/ipfs/…`, `/ipns/…`, `/ipld/…`) points to. */
-  resolve(path: string, options?: AbortOptions): Promise<CidText>
+  resolve(path: string, options?: ResolveOptions): Promise<CidText>
   /** The file at a path. Throws IPFS_FAILED if there is none. */
   fileAt?(path: string, options?: AbortOptions): Promise<ContentFile>
   /** The DAG at a path, of any codec. Throws PATH_NOT_FOUND if a segment of the path does not exist. */

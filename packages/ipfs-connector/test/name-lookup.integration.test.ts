@@ -2,15 +2,14 @@ import { createSocket } from 'node:dgram'
 import { Resolver } from 'node:dns/promises'
 import { once } from 'node:events'
 import { stream, tree } from '@cluster/connector-kit/testing'
-import { eventually, VirtualClock } from '@cluster/testkit'
+import { eventually } from '@cluster/testkit'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { dnsAnswer, newName, serve } from './name-servers.ts'
 import { startNode, tempFolder } from './nodes.ts'
 
 const [A, B] = [tree('a'), tree('b')]
 const FETCHING = { network: 'fetching', routers: [], bootstrap: [], allow_private_addresses: true }
-const start = async (config = {}, clock?: VirtualClock) =>
-  startNode(await tempFolder(), { ...FETCHING, ...config }, clock)
+const start = async (config = {}) => startNode(await tempFolder(), { ...FETCHING, ...config })
 
 async function serveDns(path: string) {
   const links = new Map([['site.test', path]])
@@ -56,26 +55,15 @@ it('takes the newest record of all routers', async () => {
   expect(await node.resolveName('/ipns/site.test')).toEqual({ cid: B.root, records: [{ key, sequence: 2n }] })
 })
 
-it('finds the directories of a sub-path at a provider, if it may search', async () => {
+it.each(['/ipns/site.test', `/ipfs/${A.root}`])('finds the directories below %s at a provider', async (top) => {
   await serveDns(`/ipfs/${A.root}`)
   const provider = await start({ network: 'public' })
   await provider.blockPut(stream(A.blocks))
   const { id: ID, addresses: Addrs } = await provider.id()
   const router = await serve((_, response) => response.end(JSON.stringify({ Providers: [{ ID, Addrs }] })))
   const node = await start({ routers: [router] })
-  const { cid } = await node.resolveName('/ipns/site.test/leaf-00001', { maySearch: async (root) => root === A.root })
+  const cid = await node.resolve(`${top}/leaf-00001`, { maySearch: async (root) => root === A.root })
   expect(cid).toBe(A.leaves[1]?.cid)
-})
-
-it('says what to pin if it may not search for a sub-path', async () => {
-  await serveDns(`/ipfs/${A.root}`)
-  const clock = new VirtualClock()
-  const node = await start({}, clock)
-  const maySearch = async () => {
-    setImmediate(() => clock.advance(15_000))
-    return false
-  }
-  await expect(node.resolveName('/ipns/site.test/leaf-00001', { maySearch })).rejects.toThrow(`Pin ${A.root} first`)
 })
 
 it.each(['private', undefined])('refuses names if network is %s', async (network) => {

@@ -11,6 +11,7 @@
  */
 
 import {
+  ADMIN_ACCOUNT,
   type CidText,
   ClusterError,
   ownPinOf,
@@ -56,6 +57,12 @@ export const asOwnPin = (given: Pin): Pin => withoutRequesters(withoutNamedPins(
 export const isRequested = (effective: Pin): boolean => requestersOf(effective).length > 0
 
 export const isOnlyRequested = (effective: Pin): boolean => ownPinOf(effective) === undefined
+
+/** An account that can edit the pin, if the administrator has neither a pin nor a request of its CID. */
+export function editingAccountOf(effective: Pin): string | undefined {
+  const accounts = requestersOf(effective)
+  return isOnlyRequested(effective) && !accounts.includes(ADMIN_ACCOUNT) ? accounts[0] : undefined
+}
 
 /** The own pin, if an unpin or an expiry may remove it. Requests for sharded content rely on its shards. */
 export const removablePinOf = (effective: Pin): Pin | undefined =>

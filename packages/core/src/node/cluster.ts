@@ -50,6 +50,7 @@ import type {
   ReplicaHealth,
   RepoGc,
   RepoStat,
+  ResolveOptions,
   RestoredPin,
   RestoreOptions,
   Scope,
@@ -65,7 +66,6 @@ import type {
 } from '@cluster/interface'
 import { pinOf } from '@cluster/interface'
 import type { Evaluation } from '@cluster/interface/health'
-import type { IpfsPort } from '../common/ipfs/index.ts'
 import type { LocalOption } from '../common/rpc/remote-peers.ts'
 import type { LiveSettings } from '../common/settings/cluster.ts'
 import type { MonitorService } from '../membership/monitor/index.ts'
@@ -119,7 +119,6 @@ import type { Tasks } from './tasks.ts'
 type Api = Required<ClusterApi>
 
 export interface ClusterDeps {
-  readonly ipfs: Pick<IpfsPort, 'resolve'>
   readonly version: string
   readonly host: Pick<HostInfo, 'bandwidth'>
   readonly adminStates: AdminStates
@@ -329,11 +328,11 @@ export class Cluster implements ClusterApi, Startable {
   }
 
   async pinPathDryRun(path: string, pinOptions: PinOptions, options?: AbortOptions): Promise<Pin> {
-    return this.#deps.pins.plan(pinOf(await this.resolve(path, options), pinOptions), { ...options, path })
+    return this.#deps.pins.plan(pinOf(await this.resolve(path, { ...options, searches: true }), pinOptions), options)
   }
 
   async pinPath(path: string, pinOptions: PinOptions, options?: ChangeOptions): Promise<Pin> {
-    return this.#deps.pins.pin(pinOf(await this.resolve(path, options), pinOptions), { ...options, path })
+    return this.#deps.pins.pin(pinOf(await this.resolve(path, { ...options, searches: true }), pinOptions), options)
   }
 
   replace(from: CidText, pin: Pin, options?: ChangeOptions): Promise<Pin> {
@@ -345,7 +344,7 @@ export class Cluster implements ClusterApi, Startable {
   }
 
   async unpinPath(path: string, options?: ChangeOptions): Promise<Pin> {
-    return this.unpin(await this.resolve(path, options), options)
+    return this.unpin(await this.resolve(path, { ...options, searches: true }), options)
   }
 
   pins(filter: number, options?: PinListOptions): AsyncIterable<readonly SizedPin[]> {
@@ -445,8 +444,8 @@ export class Cluster implements ClusterApi, Startable {
     return totalRepoStat(this.#deps.repoStatDeps, options)
   }
 
-  resolve(path: string, options?: AbortOptions): Promise<CidText> {
-    return this.#deps.ipfs.resolve(path, options)
+  resolve(path: string, options?: ResolveOptions): Promise<CidText> {
+    return this.#deps.pins.resolve(path, options)
   }
 
   fileAt(path: string, options?: AbortOptions): Promise<ContentFile> {

@@ -1,6 +1,5 @@
 import { ADMIN_ACCOUNT, followedPath, type ResolvedName, type ResolveNameOptions } from '@cluster/interface'
-import { assert, expect, it } from 'vitest'
-import { adminVersions } from '../../src/services/accounts/following.ts'
+import { assert, expect, it, vi } from 'vitest'
 import { AccountRequests } from '../../src/services/accounts/view/requests.ts'
 import { cidOf } from '../support/cids.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
@@ -106,9 +105,14 @@ it.each([
     return answer.promise
   }
   await run(asked.promise)
-  const change = what === 'set' ? requests.set({ name, cid: cid(1) }) : requests.remove(id)
-  answer.resolve(record(2))
-  await change
+  assert(requests instanceof AccountRequests)
+  const { store } = requests.deps
+  const commitAll = store.commitAll.bind(store)
+  vi.spyOn(store, 'commitAll').mockImplementationOnce((...args) => {
+    answer.resolve(record(2))
+    return commitAll(...args)
+  })
+  await (what === 'set' ? requests.set({ name, cid: cid(1) }) : requests.remove(id))
   await rounds()
   expect(await cids()).toEqual(expected)
 })
@@ -151,23 +155,4 @@ it('keeps a version that undo has brought back when only the sequence number cha
   await publish(2, 9)
   await publish(3, 8)
   expect([await cids(), await failures()]).toEqual([[2, 1].map(cid), [expect.stringContaining('9 was seen before')]])
-})
-
-it('gives no search mark to a version below a pin that may be an upload', async () => {
-  const { ipfs, requests, rounds, publish } = await setUp(5)
-  assert(requests instanceof AccountRequests)
-  Object.assign(ipfs, { canSearch: true })
-  const mark = () => adminVersions(requests.deps, name)[0]?.metadata['pin-search']
-  await publish(2)
-  expect(mark()).toBe('auto')
-  const belowUpload = (n: number) => async () => {
-    await ipfs.maySearch?.(cid(1))
-    return record(n)
-  }
-  ipfs.answer = belowUpload(3)
-  await rounds()
-  expect(mark()).toBeUndefined()
-  ipfs.answer = belowUpload(4)
-  await requests.follow?.(PATH, { name })
-  expect(mark()).toBeUndefined()
 })

@@ -1,5 +1,12 @@
-import { type ClusterApi, defaultPinOptions, type Pin, type PinCallOptions, PinKey, pinOf } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
+import {
+  type ClusterApi,
+  defaultPinOptions,
+  type Pin,
+  type PinCallOptions,
+  PinKey,
+  pinOf,
+  type ResolveNameOptions,
+} from '@cluster/interface'
 import { describe, expect, it } from 'vitest'
 import { ALL, account, backupOf, flat, once, ROOT } from '../accounts/support.ts'
 import { cidOf } from '../support/cids.ts'
@@ -13,6 +20,14 @@ const [a, b] = [cidOf('a'), cidOf('b')]
 class EmptyIpfs extends FakeIpfs {
   canSearch = true
   readonly calls = new Map<string, PinCallOptions>()
+
+  /** Whether the directories of the last path could be searched for. */
+  isPathSearched = false
+
+  override async resolve(path: string, options?: ResolveNameOptions): Promise<string> {
+    this.isPathSearched = (await options?.maySearch?.(path.split('/')[2] ?? '')) ?? false
+    return super.resolve(path)
+  }
 
   override pin(pin: Pin, options: PinCallOptions = {}): Promise<void> {
     if (options.maySearch) this.stuck.add(pin.cid)
@@ -64,18 +79,50 @@ describe.each(['cluster', 'alice'] as const)('through %s', (who) => {
     expect(await maySearch(cid)).toBe(true)
   })
 
-  it('an upload is not searched for after its removal, or by its other CID version', async () => {
-    const { [who]: api, maySearch } = await setUp()
-    const cid = await upload(api)
-    const twin = parseCid(cid).toV1().toString()
-    await api.pin(pinOf(twin))
-    expect([twin === cid, await maySearch(twin)]).toEqual([false, false])
-    // This scans the history before it has the upload.
+  it.each([`/ipfs/${b}/file`, '/ipns/docs.example/file'])(
+    '%s is searched for, unless it is only read',
+    async (path) => {
+      const { [who]: api, ipfs, maySearch } = await setUp()
+      ipfs.paths.set(path, a)
+      await api.pinPath(path, defaultPinOptions())
+      expect([ipfs.isPathSearched, await maySearch(a)]).toEqual([true, true])
+      await api.resolve(path)
+      expect(ipfs.isPathSearched).toBe(false)
+      await api.unpinPath(path)
+      expect(ipfs.isPathSearched).toBe(true)
+    },
+  )
+
+  it('a path does not reveal the upload at its root', async () => {
+    const { [who]: api, ipfs } = await setUp()
+    const path = `/ipfs/${await upload(api)}/file`
+    ipfs.paths.set(path, a)
+    await api.pinPath(path, defaultPinOptions())
+    expect(ipfs.isPathSearched).toBe(false)
+  })
+
+  it('a pin that was made on a private node is searched for once the node is fetching', async () => {
+    const { [who]: api, ipfs, maySearch } = await setUp()
+    Object.assign(ipfs, { canSearch: false, access: {} })
     await api.pin(pinOf(a))
+    ipfs.canSearch = true
     expect(await maySearch(a)).toBe(true)
-    await api.unpin(cid)
-    await api.pin(pinOf(cid))
-    expect(await maySearch(cid)).toBe(false)
+  })
+
+  it('pinning again through a peer with Kubo keeps the mark', async () => {
+    const { [who]: api, ipfs, maySearch } = await setUp()
+    await api.pin(pinOf(a))
+    ipfs.canSearch = false
+    await api.pin(pinOf(a, { name: 'again' }))
+    expect(await maySearch(a)).toBe(true)
+  })
+
+  it('the command that allows a search selects the owner of the pin', async () => {
+    const { [who]: api, cluster, maySearch } = await setUp()
+    const cid = await upload(api)
+    await maySearch(cid)
+    const command = `\`ipfs-cluster-ctl ${who === 'alice' ? '--account alice ' : ''}pin edit ${cid} `
+    await until(async () => expect((await cluster.explain(cid)).peers[0]?.fix).toContain(command))
   })
 })
 
@@ -100,20 +147,13 @@ it('an undo does not make an upload a pin by CID', async () => {
   expect((await cluster.pinGet(cid)).metadata).toEqual({})
 })
 
-it('a path into an upload is not searched for', async () => {
-  const { cluster, ipfs, maySearch } = await setUp()
-  const path = `/ipfs/${await upload(cluster)}/file`
-  ipfs.paths.set(path, a)
-  await cluster.pinPath(path, defaultPinOptions())
-  await cluster.pinPath(`/ipfs/${b}`, defaultPinOptions())
-  expect([await maySearch(a), await maySearch(b)]).toEqual([false, true])
-})
-
-it('a path below a name is not searched for, but the name itself is', async () => {
-  const { cluster, ipfs, maySearch } = await setUp()
-  ipfs.paths.set('/ipns/docs.example/file', a).set('/ipns/docs.example', b)
-  for (const path of ipfs.paths.keys()) await cluster.pinPath(path, defaultPinOptions())
-  expect([await maySearch(a), await maySearch(b)]).toEqual([false, true])
+it('an update neither marks an upload, nor keeps a new CID from being searched for', async () => {
+  const { cluster, maySearch } = await setUp()
+  const cid = await upload(cluster)
+  await cluster.pin(pinOf(a, { metadata: { [PinKey.search]: 'always' } }))
+  await cluster.pin(pinOf(cid, { pinUpdate: a }))
+  await cluster.pin(pinOf(b, { pinUpdate: cid }))
+  expect(await Promise.all([cid, b].map(maySearch))).toEqual([false, true])
 })
 
 it('a client declines the mark with `never`, which is not stored', async () => {
@@ -138,7 +178,7 @@ it('content that was never fetched is a warning, and a lost upload is critical',
   expect(await conditions()).toEqual(['critical: 1 pin is unavailable', 'warning: 2 pins are not fetched yet'])
 })
 
-it('a node that cannot search stores no mark, and an account sees none', async () => {
+it('a node without `network` stores no mark, and an account sees none', async () => {
   const { cluster, alice, ipfs } = await setUp()
   expect((await alice.requests.create({ cid: b })).metadata).toEqual({})
   await alice.pin(pinOf(b, { metadata: { k: 'v' } }))

@@ -84,6 +84,18 @@ it('says why the cluster allows no search', async () => {
   expect((await seen())?.error).toMatch(/^the IPFS network was not searched: the content may be an upload/)
 })
 
+it.each(['private', 'unconfigured'] as const)('names both steps to a search if the node is %s', async (outcome) => {
+  await stall({ search: { outcome } })
+  expect((await seen())?.fix).toMatch(/network to "fetching".*also run `ipfs-cluster-ctl pin edit \w+ --metadata/)
+  await world.run(
+    Array.fromAsync(world.first.cluster.editPins({ cids: [cid] }, { metadata: { 'pin-search': 'always' } })),
+  )
+  await settle()
+  call.onSearch?.({ search: { outcome } })
+  await world.clock.advance(6_000)
+  expect((await seen())?.fix).toMatch(/^[^`]*network to "fetching"[^`]*$/)
+})
+
 it('does not hide another error behind the reason', async () => {
   await stall({ search: found(0) })
   call.fail(new ClusterError('IPFS_FAILED', { why: 'broken' }))

@@ -34,12 +34,11 @@ import { Exchange, type WalkedBlock } from './exchange.ts'
 import { GarbageCollector } from './garbage-collector.ts'
 import { expectRepository, identify } from './identity.ts'
 import { loadKey } from './key.ts'
-import { lookUpName } from './name-lookup.ts'
+import { lookUpName, type NameLookup, resolveSubPath } from './name-lookup.ts'
 import type { Network } from './network/network.ts'
 import { connectOrigins } from './origins.ts'
 import { PinFetcher } from './pin-fetcher.ts'
 import { DAG_PB, Repo } from './repo.ts'
-import { resolvePath, unsearchedDeadline } from './resolve.ts'
 import { freeBytesIn } from './store/space.ts'
 import type { StoredBlock } from './store/stored-block.ts'
 
@@ -371,29 +370,32 @@ export class EmbeddedConnector implements IpfsConnector {
     })
   }
 
-  async resolve(path: string, options: AbortOptions = {}): Promise<CidText> {
+  async resolve(path: string, options: ResolveNameOptions = {}): Promise<CidText> {
     const known = plainPath(path)
     if (known.cid !== undefined) return known.cid
-    using deadline = this.#requestDeadline(`resolve ${path}`, options)
-    if (known.path.startsWith('/ipns/')) {
-      const lookup = this.#nameLookups.run(() => this.resolveName(known.path, { signal: deadline.signal }))
-      return (await unlessAborted(lookup, deadline.signal)).cid
-    }
-    using limit = this.canSearch ? unsearchedDeadline(known.path, this.#clock, deadline.signal) : undefined
-    return await resolvePath(known.path, (cid) => this.#get(cid, (limit ?? deadline).signal))
+    const ms = this.#config.ipfs_request_timeout
+    const why = `cannot resolve ${path}: no node has sent its directories within ${formatGoDuration(ms)}. Check the path, and start a node that has the content`
+    using deadline = this.#deadline(ms, () => new ClusterError('IPFS_FAILED', { why }), options)
+    const { signal } = deadline
+    if (!known.path.startsWith('/ipns/')) return await resolveSubPath(known.path, this.#lookupOf(signal, options))
+    const lookup = this.#nameLookups.run(() => this.resolveName(known.path, { ...options, signal }))
+    return (await unlessAborted(lookup, signal)).cid
   }
 
   async resolveName(path: string, options: ResolveNameOptions = {}): Promise<ResolvedName> {
     using deadline = this.#requestDeadline(`resolve ${path}`, options)
-    return await lookUpName(path, {
-      clock: this.#clock,
-      signal: deadline.signal,
+    return await lookUpName(path, this.#lookupOf(deadline.signal, options))
+  }
+
+  #lookupOf(signal: AbortSignal, { maySearch }: ResolveNameOptions): NameLookup {
+    return {
+      signal,
       canSearch: this.canSearch,
-      maySearch: options.maySearch,
+      maySearch,
       network: () => this.#network(),
       readLocal: (cid) => this.#readLocal(cid),
       fetcherOf: (root, search) => this.#fetcherOf(root, search),
-    })
+    }
   }
 
   async blockPut(blocks: AsyncIterable<Block>, options: BlockPutOptions = {}): Promise<void> {

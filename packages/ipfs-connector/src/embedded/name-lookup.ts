@@ -1,13 +1,12 @@
 import { type NameSource, resolveName, rootOf } from '@cluster/connector-kit'
-import { type CidText, type Clock, ClusterError, type PinCallOptions, type ResolvedName } from '@cluster/interface'
+import { type CidText, ClusterError, type PinCallOptions, type ResolvedName } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import type { CID } from 'multiformats/cid'
 import type { Network } from './network/network.ts'
 import type { PinFetcher } from './pin-fetcher.ts'
-import { resolvePath, unsearchedDeadline } from './resolve.ts'
+import { resolvePath } from './resolve.ts'
 
 export interface NameLookup {
-  readonly clock: Clock
   readonly signal: AbortSignal
   readonly canSearch: boolean
   readonly maySearch: ((root: CidText) => Promise<boolean>) | undefined
@@ -16,12 +15,11 @@ export interface NameLookup {
   fetcherOf(root: CID, options: PinCallOptions): PinFetcher
 }
 
-async function resolveSubPath(path: string, lookup: NameLookup): Promise<CidText> {
-  const root = rootOf(path)
-  const isSearched = (await lookup.maySearch?.(root)) ?? false
-  using deadline = isSearched ? undefined : unsearchedDeadline(path, lookup.clock, lookup.signal)
-  const { signal } = deadline ?? lookup
-  using fetcher = lookup.fetcherOf(parseCid(root), { maySearch: async () => isSearched })
+/** Resolves `/ipfs/CID/…`, and searches for its directories as for those of a pin of that CID. */
+export async function resolveSubPath(path: string, lookup: NameLookup): Promise<CidText> {
+  const { signal, maySearch } = lookup
+  const root = parseCid(rootOf(path))
+  using fetcher = lookup.fetcherOf(root, maySearch ? { maySearch: () => maySearch(root.toString()) } : {})
   return await resolvePath(path, async (cid) => {
     signal.throwIfAborted()
     // A walk may leave out the data of a leaf, which it has stored.

@@ -1,6 +1,4 @@
-import { rootOf } from '@cluster/connector-kit'
-import { type CidText, type Clock, ClusterError, errorText } from '@cluster/interface'
-import { Deadline } from '@cluster/runtime'
+import { type CidText, ClusterError, errorText } from '@cluster/interface'
 import { walkPath } from 'ipfs-unixfs-exporter'
 import { CID } from 'multiformats/cid'
 
@@ -9,16 +7,6 @@ import { CID } from 'multiformats/cid'
  * and in quadratic time.
  */
 const SHARD_LEVELS_MAX = 64
-const UNSEARCHED_MS = 15_000
-
-/** Limits the wait for the directories of a path that is not searched for. Users of a node that searches expect a search. */
-export function unsearchedDeadline(path: string, clock: Clock, signal: AbortSignal): Deadline {
-  const expired = () =>
-    new ClusterError('IPFS_FAILED', {
-      why: `cannot resolve ${path}: no peer has sent its directories within ${UNSEARCHED_MS / 1_000} s, and the IPFS network was not searched. Pin ${rootOf(path)} first, or pin the CID at the end of the path`,
-    })
-  return new Deadline(clock, UNSEARCHED_MS, { signal, expired })
-}
 
 /**
  * Resolves an /ipfs or /ipld path to a CID. The path can traverse any kind of UnixFS directory, and dag-cbor. Throws

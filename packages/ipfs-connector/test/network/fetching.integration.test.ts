@@ -97,6 +97,16 @@ it.each(['/ipfs/kad/1.0.0', '/ipfs/lan/kad/1.0.0'])('pins what a stranger has an
   expect(await node.blockSizes([block.cid])).toEqual([block.data.length])
 })
 
+it('asks a connected node that no router names, but only for a pin that may be searched for', async () => {
+  const [node, client] = await Promise.all([fetching({}), startNode(await tempFolder())])
+  const upload = rawBlock('upload')
+  await client.blockPut(stream([block, upload]))
+  await client.connectSwarms((await node.id()).addresses)
+  node.pin(pinOf(upload.cid), { maySearch: async () => false }).catch(() => {})
+  await node.pin(pinOf(block.cid), { maySearch })
+  expect(await node.blockSizes([block.cid, upload.cid])).toEqual([block.data.length, undefined])
+})
+
 it('joins through the one live bootstrap peer, which has an RSA key like the public ones', async () => {
   const dead = `${(await serve(() => {})).address}/p2p/${await newId()}`
   const provider = await announce([dead, ...(await dhtServer(undefined, 'RSA'))])
@@ -206,8 +216,12 @@ it('joins the DHT through a node that is connected already', async () => {
 
 it('fails with a way out if no peer can resolve a path', async () => {
   const clock = new VirtualClock()
-  const node = await startNode(await tempFolder(), { network: 'fetching', routers: [], bootstrap: [] }, clock)
+  const node = await startNode(
+    await tempFolder(),
+    { network: 'fetching', routers: [], bootstrap: [], ipfs_request_timeout: '20s' },
+    clock,
+  )
   const root = CID.createV1(cbor.code, CID.parse(block.cid).multihash)
   const resolved = node.resolve(`/ipfs/${root}/file`)
-  await Promise.all([expect(resolved).rejects.toThrow(`Pin ${root} first`), clock.advance(15_000)])
+  await Promise.all([expect(resolved).rejects.toThrow('directories within 20s. Check the path'), clock.advance(20_000)])
 })

@@ -112,7 +112,9 @@ export const pinRemove: Command = (exchange, { api, clock, limit }) => {
   const write = exchange.args.length > 1 ? { ...limit, by: { ...exchange.requester, group: randomUUID() } } : limit
   return forEachPath(exchange, clock, async (path) => {
     if (isAny) return (await api.unpinPath(path, write).catch(notPinned)).cid
-    const { cid, mode } = await api.pinGet(await api.resolve(path, limit), limit).catch(notPinned)
+    const { cid, mode } = await api
+      .pinGet(await api.resolve(path, { ...limit, searches: true }), limit)
+      .catch(notPinned)
     if (mode === 'recursive') throw new ClusterError('PIN_INVALID', { why: `${cid} is pinned recursively` })
     return (await api.unpin(cid, write)).cid
   })
@@ -133,7 +135,7 @@ export const pinUpdate: Command = async (exchange, deps) => {
   const toPath = pathOf('error parsing "to-path" argument', to)
   const { api, limit } = deps
   const unpinsOld = parameters.is('unpin', true)
-  const pinUpdate = await api.resolve(fromPath, limit)
+  const pinUpdate = await api.resolve(fromPath, { ...limit, searches: true })
   const signal = AbortSignal.any([exchange.disconnected, ...(limit.signal === undefined ? [] : [limit.signal])])
   const { cid } = unpinsOld
     ? await replacePin(deps, pinUpdate, toPath, signal)

@@ -65,7 +65,7 @@ async function targetOf(api: CompleteApi, { cid, path }: { cid?: string; path?: 
   if (cid && !path) return { cid: parseCidText(cid), path: undefined }
   if (cid || !path) throw badRequest('a named pin needs either the parameter cid or path')
   const parsed = pathOf('path', path)
-  return { cid: await api.resolve(parsed, { signal }), path: parsed }
+  return { cid: await api.resolve(parsed, { signal, searches: true }), path: parsed }
 }
 
 function pathOf(parameter: string, path: string): string {

@@ -55,7 +55,8 @@ export function historyHandlers(api: CompleteApi, clock: Clock) {
         // A peer without bulk writes refuses here, before the query is parsed.
         const { bulk } = api
         const options = { ...optionsOf(ROUTES.bulk, query), signal, by: request }
-        const lines = bulkLinesOf(stream, { clock, knownPeers, resolve: (path) => api.resolve(path, { signal }) })
+        const resolve = (path: string) => api.resolve(path, { signal, searches: true })
+        const lines = bulkLinesOf(stream, { clock, knownPeers, resolve })
         const end = { type: 'end' as const, changes: 0, failed: 0 }
         const apply = (input: AsyncIterable<BulkLine>) => bulk(input, options)
         for await (const results of mayBeProxied(request.raw) ? withHeldResults(lines, apply) : apply(lines)) {

@@ -51,7 +51,7 @@ export const completeConnector = (ipfs: IpfsConnector, clock: Clock): ConnectorP
 
   mayUnpin: () => !ipfs.keepsPins,
   progressTimeoutMs: () => ipfs.pinTimeoutMs ?? 0,
-  searchesNetwork: () => Boolean(ipfs.canSearch),
+  needsSearchMarks: () => Boolean(ipfs.canSearch) || ipfs.access !== undefined,
   announcesRoots: () => ipfs.canProvide === true && ipfs.provide !== undefined,
   accessControl: () => ipfs.access,
 

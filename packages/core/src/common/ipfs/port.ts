@@ -45,8 +45,11 @@ interface Settings {
   mayUnpin(): boolean
   /** How long a pin may go without a new block (`pin_timeout`). 0 means no limit. */
   progressTimeoutMs(): number
-  /** Whether the node searches the IPFS network for the pins that `maySearch` allows. */
-  searchesNetwork(): boolean
+  /**
+   * Whether the node searches only for the pins that `maySearch` allows, or is private and may do so later. Otherwise
+   * new pins get no search mark, and so look like Go's.
+   */
+  needsSearchMarks(): boolean
   /** Whether the peer is to call `provide` for the roots of its pins. */
   announcesRoots(): boolean
   /** Defined if the node exchanges blocks freely only with the nodes of members. */

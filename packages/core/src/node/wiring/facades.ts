@@ -22,12 +22,11 @@ export interface FacadeInputs {
 export function wireCluster(inputs: FacadeInputs): Cluster {
   const { version, host } = inputs.common
   const { adminStates, peerNames, invitations } = inputs.membership
-  const { sender, watchedIpfs } = inputs.storage
+  const { sender } = inputs.storage
   const { peers, monitoring, placement, status, pins, blocks, sites, takedowns, accounts } = inputs.services
   const { peersDeps, undoDeps, bulkDeps, addDeps, filesDeps, gcDeps, verifyDeps, repoStatDeps } = inputs.services
   return new Cluster(
     {
-      ipfs: watchedIpfs,
       version,
       host,
       adminStates,

@@ -5,7 +5,7 @@ import { LatestReports } from '../../replication/replicas/report.ts'
 import { ReplicaRetention } from '../../replication/retention/index.ts'
 import { Adoption } from '../../storage/adoption/adoption.ts'
 import { removedCids } from '../../storage/history/removed-cids.ts'
-import { SearchPolicy } from '../../storage/search/policy.ts'
+import { searchRefusal } from '../../storage/search/policy.ts'
 import type { ControlledTracker } from '../../storage/tracker/controlled-tracker.ts'
 import { StatePinTracker } from '../../storage/tracker/pin-tracker.ts'
 import { trackerBehind } from '../gated-tracker.ts'
@@ -30,7 +30,6 @@ interface RetentionParts {
 }
 
 export interface TrackerParts extends Omit<RetentionParts, 'retention'> {
-  readonly search: SearchPolicy
   readonly ungatedTracker: StatePinTracker
   /** The tracker as users and other peers ask it: it waits until this peer has caught up. */
   readonly gatedTracker: ControlledTracker
@@ -40,7 +39,7 @@ export interface TrackerParts extends Omit<RetentionParts, 'retention'> {
 /** The tracker, and the parts that it asks before it searches for content or drops a replica. */
 export function wireTracker(inputs: TrackerInputs, blocks: BlockParts): TrackerParts {
   const { ports, config } = inputs
-  const { self, clock, remote, isConnected, consensus, history, adminRecords, members } = inputs.common
+  const { self, clock, remote, consensus, history, members } = inputs.common
   const { others, gate, pinset, view, policy, needs, rawIpfs } = inputs.common
   const { operations, guardedIpfs } = inputs.capacity
   const { identity, links } = inputs.membership
@@ -52,20 +51,6 @@ export function wireTracker(inputs: TrackerInputs, blocks: BlockParts): TrackerP
   // The disk may have lost a write, or the directory may be an old copy, and no other peer would bring that write back.
   const mayHaveLostWrites = () => policy.commitsAlone || isOnlyMember()
   const holders = sourcesOf({ self, members, remote, clock })
-  const search = new SearchPolicy({
-    self,
-    state: pinset,
-    ipfs: guardedIpfs,
-    history,
-    consensus,
-    others,
-    isConnected,
-    adminRecords,
-    policy,
-    ledger,
-    remote,
-    clock,
-  })
   const ungatedTracker = new StatePinTracker(operations, {
     self,
     identity,
@@ -75,7 +60,7 @@ export function wireTracker(inputs: TrackerInputs, blocks: BlockParts): TrackerP
     retention,
     grace: history,
     needs,
-    search,
+    searchRefusal: (cid) => searchRefusal({ state: pinset, consensus, policy }, cid),
     policy,
     removedCids: async () => (mayHaveLostWrites() ? removedCids({ history, ledger, view }, {}) : undefined),
     sources: {
@@ -109,7 +94,7 @@ export function wireTracker(inputs: TrackerInputs, blocks: BlockParts): TrackerP
       logger,
     })
   const gatedTracker = trackerBehind(gate, ungatedTracker)
-  return { reports, remoteReplicas, search, ungatedTracker, gatedTracker, adoption }
+  return { reports, remoteReplicas, ungatedTracker, gatedTracker, adoption }
 }
 
 function wireRetention(inputs: TrackerInputs, { ledger, blockStore }: BlockParts): RetentionParts {

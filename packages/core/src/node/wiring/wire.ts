@@ -93,13 +93,12 @@ async function load(parts: readonly { load(): Promise<void> }[], trash: Capacity
 function followPinset(inputs: FacadeInputs): () => void {
   const { traced, pinset } = inputs.common
   const { capacity } = inputs.capacity
-  const { blockStore, search, ungatedTracker } = inputs.storage
+  const { blockStore, ungatedTracker } = inputs.storage
   const { blocks, provider } = inputs.services
   return pinset.onChange((applied) => {
     traced?.forgetFormer(applied)
     capacity.apply(applied)
     blocks.apply(applied)
-    search.apply(applied)
     ungatedTracker.apply(applied)
     blockStore.apply(applied)
     provider?.apply(applied)

@@ -5,7 +5,6 @@ import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
 import type { AdminStates } from '../../membership/peers/index.ts'
 import type { Placement } from '../../replication/placement/index.ts'
 import type { ReplicaChecker } from '../../storage/blocks/index.ts'
-import type { SearchPolicy } from '../../storage/search/policy.ts'
 import type { ControlledTracker } from '../../storage/tracker/controlled-tracker.ts'
 import type { AddDeps, FilesDeps } from '../content/index.ts'
 import type { PinService, PinsDeps } from '../pins/index.ts'
@@ -25,7 +24,6 @@ export type AccountServiceDeps = PinsDeps &
     readonly checker: Pick<ReplicaChecker, 'check' | 'poll'>
     readonly tracker: Pick<ControlledTracker, 'status' | 'explain' | 'isRepairing'>
     readonly ipfs: Pick<IpfsPort, 'holdsBlocks' | 'pinLsCid' | 'acceptsAnyDag' | 'progressTimeoutMs' | 'resolveName'>
-    readonly search: Pick<SearchPolicy, 'holders'>
     readonly remote: Pick<RemotePeers, 'progress' | 'overview'>
     readonly sites: { of(account: string): Omit<SiteApi, 'grant'> }
     /** Shared with the overview, which reports it. The name follower keeps it up to date. */

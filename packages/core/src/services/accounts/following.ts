@@ -7,7 +7,6 @@ import { queryRequests, type StoredRequest } from '@cluster/accounts'
 import {
   type AbortOptions,
   ADMIN_ACCOUNT,
-  type CidText,
   ClusterError,
   followedPath,
   isClusterError,
@@ -16,7 +15,7 @@ import {
   type WantedPin,
 } from '@cluster/interface'
 import { callAll, within } from '@cluster/runtime'
-import { markOf, type Provenance } from '../../storage/search/mark.ts'
+import { pathSearch } from '../../storage/search/policy.ts'
 import type { AccountDeps } from './deps.ts'
 import { type Put, recordOfPin } from './plan.ts'
 import { pinOfRequest } from './shapes.ts'
@@ -81,26 +80,8 @@ export async function assertCanFollow(
   }
 }
 
-/** `parent` is set if the path leads below a pin that may be an upload. */
-export async function lookUp(
-  deps: Pick<AccountDeps, 'clock' | 'consensus' | 'search' | 'state'> & {
-    ipfs: Pick<AccountDeps['ipfs'], 'resolveName'>
-  },
-  path: string,
-  options: AbortOptions,
-): Promise<ResolvedName & Pick<Provenance, 'parent'>> {
-  const { ipfs, clock, state, search } = deps
-  let parent: CidText | undefined
-  // An internal DNSLink may point to an upload, whose CID must not leave the cluster.
-  const maySearch = async (root: CidText) => {
-    const pin = await state.get(root)
-    const mark = pin === undefined ? 'auto' : await markOf(deps, pin)
-    if (mark === undefined) parent = root
-    return mark === 'always' || (mark === 'auto' && (await search.holders.refusal(root, options)) === undefined)
-  }
-  const resolved = await within(clock, LOOKUP_TIMEOUT_MS, options, (to) => ipfs.resolveName(path, { ...to, maySearch }))
-  return { ...resolved, parent }
-}
+export const lookUp = (deps: AccountDeps, path: string, options: AbortOptions): Promise<ResolvedName> =>
+  within(deps.clock, LOOKUP_TIMEOUT_MS, options, (to) => deps.ipfs.resolveName(path, { ...to, ...pathSearch(deps) }))
 
 /** The reserved metadata of a version that was looked up. Throws IPFS_FAILED if `current` has seen a newer record. */
 export function marksOf(

@@ -25,12 +25,12 @@ export interface WriteDeps {
   readonly settings: ClusterSettings
   readonly policy: ConsensusPolicy
   readonly state: StateReader
-  readonly consensus: Reads & Writes & Pick<ConsensusSession, 'divergence' | 'accountLog'>
+  readonly consensus: Reads & Writes & Pick<ConsensusSession, 'divergence' | 'accountLog' | 'status'>
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly placement: Pick<Placement, 'allocate' | 'asRequested' | 'holdersToKeep' | 'reserve'>
   readonly history: History
   readonly capacity: Pick<Capacity, 'sizes' | 'assertStateRoom'>
-  readonly ipfs: Pick<IpfsPort, 'blockGet' | 'id' | 'searchesNetwork'>
+  readonly ipfs: Pick<IpfsPort, 'blockGet' | 'id' | 'needsSearchMarks' | 'resolve'>
   readonly clock: Clock
   readonly logger: Logger
 }

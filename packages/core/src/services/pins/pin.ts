@@ -23,7 +23,7 @@ import { assertNoRecord, assertSameOwner } from '../../common/record-pins.ts'
 import { replicationFault } from '../../common/settings/cluster.ts'
 import { isPast, now } from '../../common/time.ts'
 import { asOperation, parseOperation } from '../../storage/history/operation.ts'
-import { markedMetadata, ownMark, type Provenance } from '../../storage/search/mark.ts'
+import { catchUpIfNew, markedMetadata, type Provenance } from '../../storage/search/mark.ts'
 import type { WriteDeps } from './deps.ts'
 
 export const refuse = (why: string): ClusterError<'PIN_INVALID'> => new ClusterError('PIN_INVALID', { why })
@@ -31,6 +31,7 @@ export const refuse = (why: string): ClusterError<'PIN_INVALID'> => new ClusterE
 /** Pins a CID, or updates its options (docs/internals/go/cluster.md#pinning). Returns the pin as submitted. */
 export async function pinCid(deps: WriteDeps, request: Pin, options: ChangeOptions & Provenance = {}): Promise<Pin> {
   const { consensus, placement, capacity } = deps
+  if (!options.isUpload) await catchUpIfNew(deps, request.cid, options)
   const { pin, gained, size, existing } = await planPin(deps, request, options)
   placement.reserve(gained, size)
   const replaced = overwrittenOptions(existing, pin, options)
@@ -87,7 +88,7 @@ export async function planPin(
   const metadata = options.isRestore
     ? wanted.metadata
     : {
-        ...(await markedMetadata(deps, wanted, { stored: effective, asked: ownMark(given) }, options)),
+        ...(await markedMetadata(deps, wanted, { stored: effective, asked: given.metadata }, options)),
         ...keptPublication(given.metadata, existing, deps.clock.now()),
       }
   const pin = checkPin(deps, withFactors(deps, { ...wanted, metadata }), existing)

@@ -6,6 +6,7 @@ import {
   ClusterError,
   type Pin,
   type PinListOptions,
+  type ResolveOptions,
   type SizedPin,
   type StateChange,
 } from '@cluster/interface'
@@ -14,6 +15,7 @@ import { mayBeTopOnly } from '../../common/cluster-dag.ts'
 import { untilKnown } from '../../common/first-sync.ts'
 import { listWithVersions, showAllNames, showNames } from '../../common/named-pins.ts'
 import type { Provenance } from '../../storage/search/mark.ts'
+import { pathSearch } from '../../storage/search/policy.ts'
 import { conditionAskedBy, type StatusService } from '../status/index.ts'
 import type { BulkDeps, ExpiryDeps } from './deps.ts'
 import { unpinExpired } from './expiry/expiry.ts'
@@ -69,12 +71,16 @@ export class PinService {
     await consensus.readBarrier(options)
   }
 
+  resolve(path: string, { searches, ...options }: ResolveOptions = {}): Promise<CidText> {
+    return this.#deps.ipfs.resolve(path, { ...options, ...(searches && pathSearch(this.#deps)) })
+  }
+
   pin(pin: Pin, options?: ChangeOptions & Provenance): Promise<Pin> {
     return pinCid(this.#deps, this.#deps.placement.asRequested(pin), options)
   }
 
   /** Returns the pin that `pin` would write. */
-  async plan(pin: Pin, options?: AbortOptions & Provenance): Promise<Pin> {
+  async plan(pin: Pin, options?: AbortOptions): Promise<Pin> {
     return (await planPin(this.#deps, pin, options)).pin
   }
 

@@ -1,6 +1,6 @@
 import type { Capacity } from '../../capacity/capacity.ts'
 import { mayHold, type ObservedPin } from '../../replication/replicas/observed.ts'
-import { type MarkDeps, markOf } from '../../storage/search/mark.ts'
+import { isMarked, type MarkDeps } from '../../storage/search/mark.ts'
 
 export interface UnfetchedDeps extends Pick<MarkDeps, 'consensus'> {
   readonly capacity: Pick<Capacity, 'sizes'>
@@ -15,6 +15,6 @@ export async function countUnfetched(deps: UnfetchedDeps, observed: readonly Obs
   if (pins.length === 0) return 0
   const sizes = await deps.capacity.sizes.known.cached(pins)
   let count = 0
-  for (const [i, pin] of pins.entries()) if (sizes[i] === undefined && (await markOf(deps, pin)) !== undefined) count++
+  for (const [i, pin] of pins.entries()) if (sizes[i] === undefined && (await isMarked(deps, pin))) count++
   return count
 }

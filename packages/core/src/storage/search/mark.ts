@@ -4,71 +4,83 @@
  */
 
 import { queryRequests, Tables } from '@cluster/accounts'
-import { type CidText, type ConsensusSession, type Pin, PinKey, PinType, type StateReader } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
+import {
+  type AbortOptions,
+  type CidText,
+  type Clock,
+  type ConsensusSession,
+  type PeerId,
+  type Pin,
+  PinKey,
+  PinType,
+  type StateReader,
+} from '@cluster/interface'
+import { within } from '@cluster/runtime'
+import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
 import type { IpfsPort } from '../../common/ipfs/index.ts'
 import { isRequested } from '../../common/own-pins.ts'
 
-/** The cluster sets `auto`. Only a user sets `always`. */
-type Mark = 'auto' | 'always'
+/** A leader that takes longer is probably gone. The write then waits for the next one, and reports its own errors. */
+const CATCH_UP_MS = 2_000
 
 export interface MarkDeps {
   readonly state: Pick<StateReader, 'get'>
   readonly consensus: Pick<ConsensusSession, 'accountLog'>
-  readonly ipfs: Pick<IpfsPort, 'searchesNetwork'>
+  readonly ipfs: Pick<IpfsPort, 'needsSearchMarks'>
 }
 
-/** Where the CID of a pin comes from, unless a user has simply named it. */
+/** Where the CID of a pin comes from, unless a user has named it. */
 export interface Provenance {
   readonly isUpload?: boolean
-  /** The path that has resolved to the CID. */
-  readonly path?: string | undefined
-  /** The CID below which it was found, if `path` does not tell. */
-  readonly parent?: CidText | undefined
 }
 
-export function ownMark({ metadata }: Pick<Pin, 'metadata'>): Mark | undefined {
-  const value = metadata[PinKey.search]
-  return value === 'auto' || value === 'always' ? value : undefined
-}
+/** The cluster sets `auto`, and a user `always`. Both allow a search. */
+const hasOwnMark = ({ metadata }: Pick<Pin, 'metadata'>): boolean =>
+  metadata[PinKey.search] === 'auto' || metadata[PinKey.search] === 'always'
 
-/** The strongest mark of an effective pin and the requests behind it. */
-export async function markOf({ consensus }: Pick<MarkDeps, 'consensus'>, pin: Pin): Promise<Mark | undefined> {
+/** Whether an effective pin, or a request behind it, has the mark. */
+export async function isMarked({ consensus }: Pick<MarkDeps, 'consensus'>, pin: Pin): Promise<boolean> {
   const rows = consensus.accountLog?.rows
-  if (rows === undefined || !isRequested(pin)) return ownMark(pin)
+  if (hasOwnMark(pin)) return true
+  if (rows === undefined || !isRequested(pin)) return false
   const accounts = new Set(new Tables(rows).needs(pin.cid).map(([account]) => account))
   const { requests } = await queryRequests(rows, [...accounts].sort(), { cids: [pin.cid] })
-  const marks = [pin, ...requests].map(ownMark)
-  return marks.includes('always') ? 'always' : marks.find(Boolean)
+  return requests.some(hasOwnMark)
 }
 
-const BELOW_NAME = /^\/ipns\/[^/]+\/+[^/]/
-
-/** The CID in `/ipfs/CID/more`. Undefined for any other path. */
-const parentIn = (path: string): string | undefined => /^(?:\/ip(?:fs|ld)\/)?([^/]+)\/+[^/]/.exec(path)?.[1]
-
 /**
- * Returns the metadata to store for a pin or a request. `stored` is the effective pin of its CID, and `asked` is the
- * mark that the client has sent.
+ * Returns the metadata to store for a pin or a request. `stored` is the effective pin of its CID. `asked` is what the
+ * client has sent, whereas the metadata of `pin` may be copied from another pin.
  */
 export async function markedMetadata(
   deps: MarkDeps,
   pin: Pin,
-  { stored, asked }: { readonly stored: Pin | undefined; readonly asked: Mark | undefined },
-  { isUpload, path = '', parent = parentIn(path) }: Provenance,
+  { stored, asked }: { readonly stored: Pin | undefined; readonly asked: Pin['metadata'] },
+  { isUpload }: Provenance,
 ): Promise<Pin['metadata']> {
   const { [PinKey.search]: given, ...others } = pin.metadata
   if (given === 'never') return others
-  const plain = ownMark(pin) === undefined ? pin.metadata : others
+  const plain = hasOwnMark(pin) ? others : pin.metadata
   if (isUpload || pin.type !== PinType.data) return plain
-  if (asked === 'always') return { ...plain, [PinKey.search]: asked }
-  if (!deps.ipfs.searchesNetwork()) return plain
-  // The root behind the name is unknown here. A peer has its directories, so it may be an upload.
-  if (stored === undefined && BELOW_NAME.test(path)) return plain
-  // Only a CID that is new to the cluster gets the mark by itself. Any other inherits it.
-  if (stored !== undefined || parent !== undefined) {
-    const source = stored ?? (await deps.state.get(parseCid(parent ?? '').toString()))
-    if (source === undefined || (await markOf(deps, source)) === undefined) return plain
-  }
-  return { [PinKey.search]: 'auto', ...plain }
+  if (asked[PinKey.search] === 'always') return { ...plain, [PinKey.search]: 'always' }
+  // A pin without the mark may be an upload, so pinning its CID again must not add one.
+  const getsMark = stored === undefined ? deps.ipfs.needsSearchMarks() : await isMarked(deps, stored)
+  return getsMark ? { [PinKey.search]: 'auto', ...plain } : plain
+}
+
+interface CatchUpDeps extends Omit<MarkDeps, 'consensus'> {
+  readonly self: PeerId
+  readonly consensus: Pick<ConsensusSession, 'status'>
+  readonly policy: Pick<ConsensusPolicy, 'catchUp'>
+  readonly clock: Clock
+}
+
+/** Call this before a user's pin. A follower would take an upload that it has yet to apply for a new CID, and mark it. */
+export async function catchUpIfNew(deps: CatchUpDeps, cid: CidText, options: AbortOptions): Promise<void> {
+  if (!deps.ipfs.needsSearchMarks()) return
+  const { leader = deps.self } = deps.consensus.status()
+  if (leader === deps.self || (await deps.state.get(cid)) !== undefined) return
+  await within(deps.clock, CATCH_UP_MS, options, (to) => deps.policy.catchUp(to)).catch(() =>
+    options.signal?.throwIfAborted(),
+  )
 }

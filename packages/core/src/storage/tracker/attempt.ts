@@ -13,12 +13,13 @@ import {
 } from '@cluster/interface'
 import { hasRoot, isPinned, isRootPinned } from '../../common/ipfs/index.ts'
 import { pinnedHere } from '../../common/pinned-here.ts'
-import type { SearchQuestion, TrackerDeps, TrackerEvents } from './deps.ts'
+import type { TrackerDeps, TrackerEvents } from './deps.ts'
 import { confirms } from './ledger.ts'
 import type { LossCheck } from './loss-check.ts'
 import { isUpdate, type Operation } from './operation.ts'
 import type { IpfsRequest } from './request.ts'
 import { type Outcome, type Run, recordProgress } from './run.ts'
+import { isOff } from './search-text.ts'
 import { recordSearch, stallReasonOf } from './stall.ts'
 
 /** Timeout for a batched request, so that one large pin does not block the others in its batch. */
@@ -166,10 +167,14 @@ async function makePin(deps: AttemptDeps, pin: Pin, run: Run, signal: AbortSigna
     signal,
     isOffline: run.isOffline,
     onProgress,
-    onSearch: (report: SearchReport) => recordSearch(run, report),
+    onSearch(report: SearchReport) {
+      recordSearch(run, report)
+      // Such a node never asks, but the advice to turn its search on depends on the answer.
+      if (report.search && isOff(report.search)) void maySearch(deps, run, cid)
+    },
     wantedAt: run.queuedAt,
     waiting: deps.operations.queue.pins,
-    maySearch: (block?: CidText) => maySearch(deps, run, { cid, block, signal }),
+    maySearch: () => maySearch(deps, run, cid),
   }
   if (needs.needsRoot(pin) && !(await isRootPinned(ipfs, cid, { signal })))
     await ipfs.pin(pinOf(cid, { mode: 'direct', origins: pin.origins }), options)
@@ -177,12 +182,11 @@ async function makePin(deps: AttemptDeps, pin: Pin, run: Run, signal: AbortSigna
   await ledger.pinned(pin)
 }
 
-async function maySearch({ search }: AttemptDeps, run: Run, question: SearchQuestion): Promise<boolean> {
-  if (search === undefined) return false
+async function maySearch({ searchRefusal }: AttemptDeps, run: Run, cid: CidText): Promise<boolean> {
+  if (searchRefusal === undefined) return false
   try {
-    run.searchRefusal = await search.refusal(question)
+    run.searchRefusal = await searchRefusal(cid)
   } catch (err) {
-    if (question.signal.aborted) return false
     const cause = `this peer cannot tell whether the content is an upload: ${errorText(err)}`
     run.searchRefusal = { cause, fix: 'run `ipfs-cluster-service doctor` on this peer' }
   }

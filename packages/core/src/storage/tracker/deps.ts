@@ -6,7 +6,8 @@ import type { GuardedIpfs } from '../../common/ipfs/index.ts'
 import type { Identity, MemberHoldings } from '../../membership/peers/index.ts'
 import type { TrackerConfig } from './config.ts'
 import type { Ledger } from './ledger.ts'
-import type { Outcome, Run } from './run.ts'
+import type { Outcome } from './run.ts'
+import type { Refusal } from './search-text.ts'
 
 export interface TrackerDeps {
   readonly self: PeerId
@@ -22,18 +23,11 @@ export interface TrackerDeps {
   readonly needs: PinNeeds
   readonly sources: Sources
   /** Says why IPFS must not search the network for a pin. Without it, no search is allowed. */
-  readonly search?: { refusal(question: SearchQuestion): Promise<Run['searchRefusal']> }
+  readonly searchRefusal?: (cid: CidText) => Promise<Refusal | undefined>
   readonly policy: Pick<ConsensusPolicy, 'sync' | 'startsUnsynced'>
   readonly clock: Clock
   readonly logger: Logger
   readonly config: TrackerConfig
-}
-
-export interface SearchQuestion {
-  readonly cid: CidText
-  /** The block that no connected node has sent. The default is the root. */
-  readonly block?: CidText | undefined
-  readonly signal: AbortSignal
 }
 
 /** Decides whether an IPFS pin may be removed, and removes it. The rules are in `replication/retention/replicas.ts`. */

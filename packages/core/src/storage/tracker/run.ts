@@ -1,6 +1,6 @@
 import type { Clock, Pin, PinProgress } from '@cluster/interface'
 import type { RequestShare } from './request.ts'
-import type { Reason } from './search-text.ts'
+import type { Reason, Refusal } from './search-text.ts'
 
 /**
  * A pin that receives no block for this long counts as stalled. It keeps running, but no longer counts against the
@@ -15,7 +15,9 @@ const UNREPORTED_STALL_AFTER_MS = 120_000
 /** What is known about the sources of a pin. It explains something only if the pin stalls. */
 export interface SourceReasons {
   readonly origins?: Reason | undefined
-  readonly refusal?: Reason | undefined
+  readonly refusal?: Refusal | undefined
+  /** The node is configured never to search, as `search` says. */
+  readonly isOff?: boolean
   /** The last result of a search. */
   readonly search?: Reason
   /** A search has started. */
@@ -40,7 +42,7 @@ export interface Run {
   stalled: boolean
   sources?: SourceReasons
   /** Why the cluster does not let IPFS search for the pin. */
-  searchRefusal?: Reason | undefined
+  searchRefusal?: Refusal | undefined
   /** An unpin request was sent. An abort might not stop it, so the next attempt for the CID waits for its end. */
   isUnpinning: boolean
   /** The attempt ends because the pin has made no progress for `pin_timeout`, summed over all its attempts. */

@@ -8,6 +8,12 @@ export interface Reason {
   readonly fix: string
 }
 
+/** Why the cluster allows no search for a pin. */
+export interface Refusal extends Reason {
+  /** What a user can run to allow it. */
+  readonly override?: string
+}
+
 const LISTED_MAX = 3
 const TEXT_MAX = 160
 const EMBEDDED = 'ipfs_connector.embedded'
@@ -79,7 +85,15 @@ const OUTCOMES = {
   },
 } satisfies Record<string, Reason>
 
-export const refusalReason = ({ cause, fix }: Reason): Reason => ({ cause: `${NOT_SEARCHED}: ${cause}`, fix })
+export const isOff = ({ outcome }: ProviderSearch): boolean => outcome === 'unconfigured' || outcome === 'private'
+
+/** `off` says why the node would not search either. The fix then has to name both steps. */
+export function refusalReason({ cause, fix, override }: Refusal, off?: Reason): Reason {
+  if (override === undefined) return { cause: `${NOT_SEARCHED}: ${cause}`, fix }
+  if (off === undefined)
+    return { cause: `${NOT_SEARCHED}: ${cause}`, fix: `${fix}. If the CID is public, run ${override}` }
+  return { ...off, fix: `${off.fix}. With "fetching", also run ${override} if the CID is public: ${cause}` }
+}
 
 export function searchReason(search: ProviderSearch): Reason {
   if (search.outcome === 'answered') return providersReason(search.providers, search.unreachable)

@@ -3,12 +3,13 @@
 import type { SearchReport } from '@cluster/interface'
 import type { Operation } from './operation.ts'
 import { type Run, type SourceReasons, stallOf } from './run.ts'
-import { dialReason, joinReasons, type Reason, refusalReason, searchReason } from './search-text.ts'
+import { dialReason, isOff, joinReasons, type Reason, refusalReason, searchReason } from './search-text.ts'
 
 export function recordSearch(run: Run, { search, origins }: SearchReport): void {
   run.sources = {
     ...run.sources,
     ...(search && { [search.outcome === 'searching' ? 'pending' : 'search']: searchReason(search) }),
+    ...(search && { isOff: isOff(search) }),
     ...(origins && { origins: dialReason('origin', origins) }),
   }
 }
@@ -27,10 +28,11 @@ function reasonOf(
   sources: SourceReasons = {},
 ): Reason | undefined {
   const { origins, refusal, search, pending } = sources
-  const reasons = [origins, refusal ? refusalReason(refusal) : (search ?? pending)].flatMap((each) => each ?? [])
+  const searched = refusal ? refusalReason(refusal, sources.isOff ? search : undefined) : (search ?? pending)
+  const reasons = [origins, searched].flatMap((each) => each ?? [])
   if (reasons.length === 0) return undefined
   const hasRoot = progress.mostBlocks > 0 || (state.phase === 'running' && state.run.blocks !== 0)
-  if (holder !== undefined && !hasRoot && !refusal?.cause.includes(holder))
+  if (holder !== undefined && !hasRoot)
     reasons.unshift({
       cause: `the member ${holder} has the root block, but its IPFS node has not sent it`,
       fix: 'check with `ipfs-cluster-ctl health graph` that the IPFS nodes of both peers are connected',

@@ -16,7 +16,7 @@ export function wireAccounts(
   const { credentials, peerSet, gate, pinset, gatedPinset, view, changes, policy, steadyClock } = inputs.common
   const { capacity } = inputs.capacity
   const { adminStates, monitor, peerNames } = inputs.membership
-  const { reader, sender, search, gatedTracker, checker, watchedIpfs } = inputs.storage
+  const { reader, sender, gatedTracker, checker, watchedIpfs } = inputs.storage
   return new AccountService({
     self,
     version,
@@ -39,7 +39,6 @@ export function wireAccounts(
     checker,
     sender,
     reader,
-    search,
     placement,
     status,
     pins,

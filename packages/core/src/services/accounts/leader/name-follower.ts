@@ -106,13 +106,13 @@ export class NameFollower {
     const [current] = versions
     // What a user has done during the lookup is newer than its result.
     if (current === undefined || current.createdAt !== asked?.createdAt || followedPath(current) !== path) return
-    const { cid, parent } = resolved
+    const { cid } = resolved
     const metadata = { ...current.metadata, ...marksOf(path, resolved, current) }
     const isNew = cid !== current.cid
     if (!isNew && isDeepStrictEqual(metadata, current.metadata)) return
     const { mode, origins, expireAt } = pinOfRequest(current)
     const wanted = { cid, name, mode, origins, expireAt, metadata }
-    const planned = await this.#requests.planVersion(wanted, { ...options, parent })
+    const planned = await this.#requests.planVersion(wanted, options)
     // A new sequence number is nothing to undo, and no reason to apply `keep` to versions that a user has restored.
     const staysFrozen = !isNew && deps.store.tables.named(ADMIN_ACCOUNT, name).isFrozen
     const put = staysFrozen ? withMetadata(deps, current, metadata) : { ...planned, operation: undefined }

@@ -33,7 +33,7 @@ import { overwrittenOptions } from '../../../common/overwrites.ts'
 import { keptPublication } from '../../../common/published.ts'
 import { decodePing } from '../../../membership/peers/index.ts'
 import { asOperation, parseOperation } from '../../../storage/history/operation.ts'
-import { markedMetadata, ownMark, type Provenance } from '../../../storage/search/mark.ts'
+import { catchUpIfNew, markedMetadata, type Provenance } from '../../../storage/search/mark.ts'
 import { accountOf } from '../admin.ts'
 import type { AccountDeps } from '../deps.ts'
 import {
@@ -62,7 +62,7 @@ import { pinOfRequest, publicPage, publicRequest } from '../shapes.ts'
 const ID = /^[0-9a-f]{32}$/
 const PAGE = 1_000
 
-type VersionOptions = { readonly keep?: number | undefined } & ChangeOptions & Provenance
+type VersionOptions = { readonly keep?: number | undefined } & ChangeOptions
 
 type PlanOptions = { isDryRun?: boolean | undefined; allocations?: readonly PeerId[] } & ChangeOptions & Provenance
 
@@ -114,12 +114,14 @@ export class AccountRequests implements RequestApi {
 
   async create(wanted: WantedPin, options: ChangeOptions = {}): Promise<PinRequest> {
     await this.begin(['pin'], options)
+    await catchUpIfNew(this.deps, wanted.cid, options)
     return this.#write(await this.#plan(freshId(this.deps), wanted, 'create', options), options)
   }
 
   async replace(id: string, wanted: WantedPin, options: ChangeOptions = {}): Promise<PinRequest> {
     await this.begin(['pin', 'unpin'], options)
     const old = await this.#find(id, options)
+    await catchUpIfNew(this.deps, wanted.cid, options)
     // A replacement gets as many replicas as the old request, unless it asks otherwise or the quota was lowered.
     const { replication = Number.POSITIVE_INFINITY } = this.deps.store.account(this.name).quota
     const { replicationFactorMin, replicationFactorMax } = old
@@ -143,7 +145,7 @@ export class AccountRequests implements RequestApi {
     await deps.policy.catchUp(options)
     const version = withoutFollowing({ ...wanted, cid: resolved.cid })
     const metadata = { ...version.metadata, ...marksOf(path, resolved, followingVersion(deps, name)) }
-    const put = await this.planVersion({ ...version, metadata }, { ...options, parent: resolved.parent })
+    const put = await this.planVersion({ ...version, metadata }, options)
     return this.#write(put, options)
   }
 
@@ -292,7 +294,7 @@ export class AccountRequests implements RequestApi {
     const metadata = keepsMetadata
       ? pin.metadata
       : {
-          ...(await markedMetadata(deps, pin, { stored: await deps.state.get(pin.cid), asked: ownMark(pin) }, options)),
+          ...(await markedMetadata(deps, pin, { stored: await deps.state.get(pin.cid), asked: pin.metadata }, options)),
           ...keptPublication(pin.metadata, overwritten, deps.clock.now()),
         }
     const allocations = options.allocations ?? (await place(deps, name, pin, { ...options, preferred, isWrapped }))

@@ -15,7 +15,7 @@ import {
 } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { RPC_PROTOCOL } from '../../../membership/peers/index.ts'
-import type { Provenance } from '../../../storage/search/mark.ts'
+import { catchUpIfNew } from '../../../storage/search/mark.ts'
 import { add, addBlocks, addCar, dagAt, entriesAt, fileAt } from '../../content/index.ts'
 import { applyChanges, editPins, undoOperation } from '../../pins/index.ts'
 import { conditionAskedBy } from '../../status/index.ts'
@@ -82,7 +82,8 @@ export function accountView(
     version: () => version,
     stateAge: () => consensus.stateAge(),
     readBarrier: (options) => pins.readBarrier(options),
-    resolve: (path, options) => deps.ipfs.resolve(path, options),
+    resolve: (path, options) =>
+      pins.resolve(path, requests.has('pin') || requests.has('unpin') ? options : { ...options, searches: false }),
     changes(options = {}) {
       requests.need('read')
       return feed.read(requests, options)
@@ -188,10 +189,11 @@ function writes(requests: AccountRequests): Writes {
   const { deps } = requests
   const resolve = (scope: 'pin' | 'unpin', path: string, options: AbortOptions = {}) => {
     requests.need(scope)
-    return deps.ipfs.resolve(path, options)
+    return deps.pins.resolve(path, { ...options, searches: true })
   }
-  const pin = async (wanted: Pin, options: ChangeOptions & Provenance = {}) => {
+  const pin = async (wanted: Pin, options: ChangeOptions = {}) => {
     await requests.begin(['pin'], options)
+    await catchUpIfNew(deps, wanted.cid, options)
     return pinOfRequest(await requests.commit(await requests.planPlain(wanted, options), options))
   }
   const pinDryRun = async (wanted: Pin, options: AbortOptions = {}) => {
@@ -214,8 +216,7 @@ function writes(requests: AccountRequests): Writes {
     pin,
     pinDryRun,
     unpin,
-    pinPath: async (path, wanted, options) =>
-      pin(pinOf(await resolve('pin', path, options), wanted), { ...options, path }),
+    pinPath: async (path, wanted, options) => pin(pinOf(await resolve('pin', path, options), wanted), options),
     pinPathDryRun: async (path, wanted, options) =>
       pinDryRun(pinOf(await resolve('pin', path, options), wanted), options),
     unpinPath: async (path, options) => unpin(await resolve('unpin', path, options), options),
