@@ -171,9 +171,10 @@ export class PeerConnections implements Startable {
   /** Calls `listener` for each new connection. Returns a function that removes the listener. */
   onConnect(listener: (peer: PeerId) => void): () => void {
     const { libp2p } = this.#deps
-    const notify = ({ detail }: CustomEvent<Libp2pPeerId>) => listener(detail.toString())
-    libp2p.addEventListener('peer:connect', notify)
-    return () => libp2p.removeEventListener('peer:connect', notify)
+    const notify = ({ detail }: CustomEvent<Connection>) => listener(detail.remotePeer.toString())
+    // `peer:connect` would miss a peer that has restarted before its former connection has timed out.
+    libp2p.addEventListener('connection:open', notify)
+    return () => libp2p.removeEventListener('connection:open', notify)
   }
 
   /** The error for each address in the last failed dial. Empty if no address is known, undefined if no dial failed. */
