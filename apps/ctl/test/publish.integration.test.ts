@@ -319,18 +319,16 @@ describe('publish', () => {
     expect(api.pinset.size).toBe(0)
   })
 
-  it.each(['siteError', 'setError'] as const)('fails after a %s while a member is down', async (step) => {
-    const { api, state, publish } = await start()
-    const down = { ...(await api.id()), error: 'connection refused' }
-    Object.assign(api, {
-      async *peers() {
-        yield down
-      },
-    })
-    state[step] = new ClusterError('ACCOUNTS_UNSUPPORTED', { why: 'a member cannot be asked' })
-    expect(await publish()).toMatchObject({ code: 2, stdout: '', stderr: expect.stringContaining('cannot be asked') })
-    expect(api.pinset.size).toBe(0)
-  })
+  it.each(['siteError', 'setError'] as const)(
+    'fails after a %s if the release of a member is unknown',
+    async (step) => {
+      const { api, state, publish } = await start()
+      state[step] = new ClusterError('RELEASE_UNKNOWN', { peers: ['garage'] })
+      const stderr = expect.stringMatching(/garage.*start each peer named once/s)
+      expect(await publish()).toMatchObject({ code: 2, stdout: '', stderr })
+      expect(api.pinset.size).toBe(0)
+    },
+  )
 
   it('refuses a backup or a long export before the upload, alone or in a directory, but not similar text', async () => {
     const { state, folder, ctl, publish } = await start()

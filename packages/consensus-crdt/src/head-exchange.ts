@@ -1,6 +1,6 @@
 import type { MerkleCrdt } from '@cluster/crdt'
 import { type AbortOptions, ClusterError, type PeerId } from '@cluster/interface'
-import { lacksMethod } from '@cluster/rpc'
+import { ifSupported } from '@cluster/rpc'
 import { callAll, Loop } from '@cluster/runtime'
 import * as z from 'zod'
 import type { CrdtContext } from './context.ts'
@@ -86,13 +86,10 @@ export class HeadExchange {
     for (const peer of this.#replies.keys()) if (!connected.includes(peer)) this.#replies.delete(peer)
     const due = connected.filter((peer) => !this.#replies.has(peer) || (sync.isWaiting && this.#isWaiting(peer)))
     const ask = async (peer: PeerId, call: AbortOptions) => {
-      try {
-        this.#take(peer, await handshake(peer, HEADS_REQUEST, call))
-      } catch (err) {
-        // Go peers lack the handshake.
-        if (!lacksMethod(err)) throw err
-        this.#replies.set(peer, 'unsupported')
-      }
+      const text = await ifSupported(handshake(peer, HEADS_REQUEST, call))
+      // Go peers lack the handshake.
+      if (text === undefined) this.#replies.set(peer, 'unsupported')
+      else this.#take(peer, text)
     }
     for await (const result of callAll(due, ask, { clock, signal, limitMs: CALL_TIMEOUT_MS }))
       if ('error' in result) logger.debug('cannot ask a peer for its heads', { peer: result.peer, err: result.error })

@@ -167,7 +167,8 @@ export interface RequestApi {
 
 /**
  * Accounts and their tokens (docs/operations/accounts.md). The methods do not check who is calling: that is the job of
- * the HTTP APIs. The first write throws ACCOUNTS_UNSUPPORTED unless every member supports accounts.
+ * the HTTP APIs. The first write throws ACCOUNTS_UNSUPPORTED unless every member supports accounts, and
+ * RELEASE_UNKNOWN if that is not known of one that is down.
  */
 export interface AccountsApi {
   /** Whether an account has ever been created. */

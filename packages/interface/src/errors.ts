@@ -148,6 +148,11 @@ export const ERRORS: ErrorTable = {
     text: ({ why }) => why,
     fix: 'accounts and named pins need raft, and members that all run a release that supports them. Upgrade, start or remove any peers named',
   },
+  RELEASE_UNKNOWN: {
+    text: ({ peers }) =>
+      `cannot start using accounts or named pins: no running member knows whether ${peers.join(', ')} can apply them`,
+    fix: 'start each peer named once, so that the others record its release, or remove it with `ipfs-cluster-ctl peers rm`',
+  },
   ACCOUNT_NOT_FOUND: {
     text: ({ account }) => `account ${JSON.stringify(account)} does not exist`,
     fix: 'list the accounts with `ipfs-cluster-ctl accounts ls`',

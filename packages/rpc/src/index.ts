@@ -55,7 +55,7 @@ export {
 } from './methods.ts'
 export { type StreamOpenerDeps, streamOpener } from './open-stream.ts'
 export type { CallOptions } from './outgoing-call.ts'
-export { lacksMethod, NOT_FOUND } from './remote-error.ts'
+export { ifSupported, lacksMethod, NOT_FOUND } from './remote-error.ts'
 export { cid, maybeCid, maybePeerId, multiaddr, peerId, requiredCid, requiredPeerId, time } from './scalars.ts'
 export { type IncomingCall, RpcServer, type RpcServerDeps } from './server.ts'
 export type { StreamTimeouts } from './timeouts.ts'

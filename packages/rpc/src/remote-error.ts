@@ -17,6 +17,10 @@ export const NOT_FOUND = "rpc: can't find"
 export const lacksMethod = (err: unknown): boolean =>
   isClusterError(err, 'RPC_NOT_AUTHORIZED') || (isClusterError(err, 'RPC_FAILED') && err.data.why.includes(NOT_FOUND))
 
+/** Resolves to undefined if `call` fails because the peer lacks the method. */
+export const ifSupported = <T>(call: Promise<T>): Promise<T | undefined> =>
+  call.catch((err: unknown) => (lacksMethod(err) ? undefined : Promise.reject(err)))
+
 export const notAuthorized = (method: string): Failure => ({
   // The message is the same as Go's, although Go callers only check the error type.
   error: `client does not have permissions to call ${method}`,

@@ -16,7 +16,7 @@ import {
   replicationOf,
   type StateReader,
 } from '@cluster/interface'
-import { lacksMethod } from '@cluster/rpc'
+import { ifSupported } from '@cluster/rpc'
 import { within } from '@cluster/runtime'
 import type { Outcome } from './deliverer.ts'
 import { eventId, eventOf, type WebhookEvent } from './events.ts'
@@ -89,14 +89,12 @@ async function ask(deps: PinsDeps, peer: PeerId, all: readonly Watched[], option
   if (all.length === 0) return
   const questions = all.map(({ pin: { cid, mode } }) => ({ cid, mode }))
   const call = async (to: AbortOptions) => {
-    try {
-      for (const [i, { status, isUnreachable }] of (await remote.progress(peer, questions, to)).entries())
-        all[i]?.states.set(peer, isUnreachable ? 'unreachable' : status)
-    } catch (err) {
-      if (!lacksMethod(err)) throw err
-      // Go peers and releases before 1.0.0 (format 3) only report one pin at a time.
-      for (const { pin, states } of all) states.set(peer, replicaOf(peer, await remote.status(peer, pin.cid, to)).state)
-    }
+    const progress = await ifSupported(remote.progress(peer, questions, to))
+    for (const [i, { status, isUnreachable }] of progress?.entries() ?? [])
+      all[i]?.states.set(peer, isUnreachable ? 'unreachable' : status)
+    if (progress !== undefined) return
+    // Go peers and releases before 1.0.0 (format 3) only report one pin at a time.
+    for (const { pin, states } of all) states.set(peer, replicaOf(peer, await remote.status(peer, pin.cid, to)).state)
   }
   await within(clock, TIMEOUT_MS, options, call).catch((err: unknown) => {
     options.signal?.throwIfAborted()

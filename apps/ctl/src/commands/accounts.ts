@@ -29,7 +29,8 @@ An account sees and changes only its own pins. It gets access through the tokens
 of "tokens create". Limits that are not given are unlimited.
 
 The first account ends anonymous access to all APIs of all peers, including the
-IPFS proxy. Creating it therefore needs a user from basic_auth_credentials.
+IPFS proxy. Creating it therefore needs a user from basic_auth_credentials. A
+peer that is down or cut off follows when it reconnects.
 
 $ ipfs-cluster-ctl accounts create alice --max-pins 1000 --max-bytes 10GB`
   static override flags = quotaFlags
@@ -43,6 +44,7 @@ $ ipfs-cluster-ctl accounts create alice --max-pins 1000 --max-bytes 10GB`
     if (!areAccountsEnabled)
       process.stderr.write(
         'This is the first account, so anonymous access has ended on all APIs of all peers, including the IPFS proxy. ' +
+          'A peer that is down or cut off follows when it reconnects. ' +
           'Every client now needs a password or a token ("ipfs-cluster-ctl tokens create").\n',
       )
   }

@@ -60,6 +60,7 @@ const EXPLAINED: ReadonlySet<ErrorCode> = new Set([
   'PEER_NEEDED',
   'PIN_REQUESTED',
   'QUOTA_EXCEEDED',
+  'RELEASE_UNKNOWN',
   'TAKEDOWN_NOT_FOUND',
 ])
 const UNTRUSTED = /self.signed certificate|unable to (verify the first|get local issuer) certificate/

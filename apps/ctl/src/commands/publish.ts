@@ -46,7 +46,6 @@ import { NO_GATEWAY, NO_SUBDOMAINS, requireCidUrls, requireSiteUrl, SUBDOMAINS_F
 import { StatusLine } from '../status-line.ts'
 import { requireGateway } from '../unknown-route.ts'
 import { UploadProgress } from '../upload-progress.ts'
-import type { Session } from './base-command.ts'
 import { waitWithProgress } from './pin/status-after.ts'
 import { ignoreFlags, replicationFlag, UploadCommand } from './upload-command.ts'
 
@@ -92,12 +91,6 @@ const hasAddress = (site: WantedSite | undefined): boolean => (site?.host ?? sit
 /** Otherwise an ordinary pin may stand in for the site, which scripts for gateways that serve all pins rely on. */
 const needsSite = ({ gateway }: Job, site: WantedSite | undefined): boolean =>
   hasAddress(site) || site?.hasListings === false || gateway.isPublishedOnly === true
-
-/** A raft cluster also refuses its first named pin while a member is down, which is no reason to do without the site. */
-async function isMemberDown({ client }: Session): Promise<boolean> {
-  const peers = await Array.fromAsync(client.peers())
-  return peers.some(({ error }) => error !== '')
-}
 
 export class Publish extends UploadCommand {
   static override summary = 'Upload a website or a file, and print its URL on the gateway'
@@ -176,7 +169,7 @@ $ ipfs-cluster-ctl sites rollback blog`
     try {
       plan = await planOf(job, wanted, flags.keep)
     } catch (err) {
-      if (!isUnsupported(err) || needsSite(job, wanted) || (await isMemberDown(job))) throw err
+      if (!isUnsupported(err) || needsSite(job, wanted)) throw err
       return this.#asOrdinaryPin(job, wanted.name, err.message)
     }
     try {
@@ -212,7 +205,7 @@ $ ipfs-cluster-ctl sites rollback blog`
       version = await job.client.setNamedPin(name, upload.cid, options, { keep })
     } catch (err) {
       // Only the first use of named pins finds out whether every member has them.
-      if (isUnsupported(err) && !needsSite(job, site) && !(await isMemberDown(job)))
+      if (isUnsupported(err) && !needsSite(job, site))
         return finishOrdinaryPin(job, { ...upload, existed: true }, name, err.message)
       if (!upload.existed) await discardIfRefused(job, upload.cid, err)
       throw err

@@ -1,14 +1,9 @@
 import type { Clock, PeerId } from '@cluster/interface'
-import { lacksMethod } from '@cluster/rpc'
+import { ifSupported } from '@cluster/rpc'
 import { within } from '@cluster/runtime'
 import type { RaftRemote } from '../remote.ts'
 
 const RPC_TIMEOUT_MS = 30_000
-
-/** Use this in `catch` for a call that Go peers and releases before 1.0.0 do not implement. */
-export function unlessUnsupported(err: unknown): undefined {
-  if (!lacksMethod(err)) throw err
-}
 
 /** Requests the cluster id from a peer. Returns undefined for Go peers, which have none. */
 export const clusterIdOf = (
@@ -16,7 +11,7 @@ export const clusterIdOf = (
   peer: PeerId,
   signal: AbortSignal,
 ): Promise<string | undefined> =>
-  within(clock, RPC_TIMEOUT_MS, { signal }, (call) => remote.clusterId(peer, call)).catch(unlessUnsupported)
+  ifSupported(within(clock, RPC_TIMEOUT_MS, { signal }, (call) => remote.clusterId(peer, call)))
 
 /**
  * Whether two cluster ids match. An undefined id matches any id. Ids are compared because equal peersets do not imply

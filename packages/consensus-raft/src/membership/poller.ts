@@ -1,8 +1,9 @@
 import { type Clock, errorText, type Logger, type PeerId, type Timer } from '@cluster/interface'
 import type { LogStatus } from '@cluster/raft'
+import { ifSupported } from '@cluster/rpc'
 import { inRotation, Loop, nearestFirst, PEER_TIMEOUT_MS, pause, within } from '@cluster/runtime'
 import type { RaftRemote } from '../remote.ts'
-import { clusterIdOf, unlessUnsupported } from './cluster-id.ts'
+import { clusterIdOf } from './cluster-id.ts'
 import type { LogStatuses } from './log-statuses.ts'
 import { type Answer, type Answers, type Claim, type Mismatch, type OwnView, verdictOf } from './verdict.ts'
 
@@ -86,7 +87,7 @@ export class MembershipPoller {
     for (let polls = 0; ; ) {
       const step = verdictOf({ ...own, claim, answers, polls })
       if (step.type === 'ask-pinset') {
-        const theirs = await remote.comparePinset(claim.peer, step.ours, { signal }).catch(unlessUnsupported)
+        const theirs = await ifSupported(remote.comparePinset(claim.peer, step.ours, { signal }))
         claim = { ...claim, pinset: theirs ?? 'unsupported' }
       } else if (step.type === 'ask-peers') {
         if (polls === 0) onCredible?.()

@@ -5,6 +5,7 @@ import {
   ClusterError,
   errorText,
   isClusterError,
+  isOneOf,
   type PeerId,
   type Rows,
   type SessionHooks,
@@ -14,19 +15,25 @@ import { within } from '@cluster/runtime'
 import { encodeAccountCommand, isAccountCommand } from '../log/account-command.ts'
 import type { RaftRemote } from '../remote.ts'
 
-const PROBE_TIMEOUT_MS = 5_000
+/** Long enough for the other members to be asked about one that does not respond. */
+const QUERY_TIMEOUT_MS = 8_000
 
 const UPGRADE = JSON.stringify({ type: 'version', version: ACCOUNTS_VERSION } satisfies Command)
 const UPGRADE_ENTRY = Buffer.from(encodeAccountCommand(UPGRADE))
 
 type Propose<T> = (commands: readonly string[]) => Promise<T>
 
+/** The first account of a cluster switches the version with the members that are up. The operator's command needs all. */
+interface Scope {
+  readonly needsAll: boolean
+}
+
 const createsAccount = (command: string): boolean => JSON.parse(command)?.type === 'account'
 
 export interface AccountSupportDeps {
   readonly raft: Pick<RaftNode, 'id' | 'status' | 'appliedIndex' | 'entriesAfter'>
   readonly state: { readonly rows: Rows }
-  readonly remote: Pick<RaftRemote, 'accountSupport' | 'accountsVersion'>
+  readonly remote: Partial<Pick<RaftRemote, 'accountSupport' | 'accountsVersion' | 'clusterId'>>
   readonly requireCredentials?: SessionHooks['requireCredentials']
   readonly prepareAccountsUpgrade?: SessionHooks['prepareAccountsUpgrade']
   readonly clock: Clock
@@ -50,8 +57,9 @@ export class AccountSupport {
   }
 
   /**
-   * Runs `propose`. The first command needs all members to support accounts. Before the first account, they must also
-   * require credentials, since any of them could miss the commit. Throws ACCOUNTS_UNSUPPORTED.
+   * Runs `propose`. The first command needs all members to support accounts; for one that is down, its last known
+   * release counts. Before the first account, those that are up must require credentials, since any of them could miss
+   * the commit. Throws ACCOUNTS_UNSUPPORTED, RELEASE_UNKNOWN.
    */
   async proposing<T>(commands: readonly string[], propose: Propose<T>, options: AbortOptions): Promise<T> {
     const request = commands.length === 1 ? commands[0] : undefined
@@ -60,16 +68,16 @@ export class AccountSupport {
       throw new ClusterError('ACCOUNTS_UNSUPPORTED', {
         why: 'this needs data format 4: upgrade all peers, and run `ipfs-cluster-ctl finalize-upgrade`',
       })
-    if (request === UPGRADE_REQUEST || request === FINALIZE_REQUEST) return this.#upgrade(propose, options)
+    if (request === UPGRADE_REQUEST || request === FINALIZE_REQUEST)
+      return this.#upgrade(propose, { needsAll: request === FINALIZE_REQUEST }, options)
     if (this.#tables.isEnabled || (this.#tables.isInUse && !commands.some(createsAccount))) return propose(commands)
     this.#starting++
     try {
       const peers = this.#peers()
-      const why = await faultsOf(peers, (peer) => this.#faultOf(peer, options), options)
-      if (why) throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why: `cannot use accounts or named pins: ${why}` })
+      if (!this.#tables.isInUse) await this.#assertAccounts(peers, options)
       // A second round, so that the usual refusals change nothing.
-      const open =
-        commands.some(createsAccount) && (await faultsOf(peers, (peer) => this.#close(peer, options), options))
+      const close = unlessDown((peer) => this.#close(peer, options))
+      const open = commands.some(createsAccount) && (await faultsOf(peers, close, options))
       if (open)
         throw new ClusterError('ACCOUNTS_UNSUPPORTED', {
           why: `cannot create the first account: ${open}. The other members already require credentials, so repeat the command`,
@@ -99,8 +107,15 @@ export class AccountSupport {
         this.#upgrading > 0 ||
         raft.entriesAfter(raft.appliedIndex).some(({ data }) => UPGRADE_ENTRY.equals(data))
       if (isUpgraded)
-        await this.#prepareUpgrade([peer], `this cluster uses version ${ACCOUNTS_VERSION} of accounts`, options)
+        await this.#prepareUpgrade(
+          [peer],
+          `this cluster uses version ${ACCOUNTS_VERSION} of accounts`,
+          { needsAll: true },
+          options,
+        )
       await admit()
+      // This has the release recorded before the peer can go down. After a failure, its next ping does.
+      this.#faultOf(peer, {}).catch(() => undefined)
     } finally {
       this.#entering.splice(this.#entering.indexOf(peer), 1)
     }
@@ -113,17 +128,18 @@ export class AccountSupport {
   }
 
   /** Switches the cluster to the latest version of the accounts. Throws ACCOUNTS_UNSUPPORTED. */
-  async #upgrade<T>(propose: Propose<T>, options: AbortOptions): Promise<T> {
+  async #upgrade<T>(propose: Propose<T>, scope: Scope, options: AbortOptions): Promise<T> {
     if (this.#tables.version >= ACCOUNTS_VERSION) return propose([UPGRADE])
     const what = `this needs version ${ACCOUNTS_VERSION} of accounts on all members`
     // While a member is known to stand in the way, these attempts must not keep other peers of its release from joining.
     await this.#assertSupport(this.#peers(), what, options)
+    if (scope.needsAll) await this.#assertUp(this.#peers(), what, options)
     this.#upgrading++
     try {
       const prepared = new Set<PeerId>()
       // Another leader may have added a member in the meantime.
       for (let peers = this.#peers(); peers.length > 0; peers = this.#peers().filter((peer) => !prepared.has(peer))) {
-        await this.#prepareUpgrade(peers, what, options)
+        await this.#prepareUpgrade(peers, what, scope, options)
         for (const peer of peers) prepared.add(peer)
       }
       return await propose([UPGRADE])
@@ -133,10 +149,28 @@ export class AccountSupport {
   }
 
   /** A prepared peer can no longer be downgraded, so none is prepared unless all support the version. */
-  async #prepareUpgrade(peers: readonly PeerId[], what: string, options: AbortOptions): Promise<void> {
+  async #prepareUpgrade(peers: readonly PeerId[], what: string, scope: Scope, options: AbortOptions): Promise<void> {
     await this.#assertSupport(peers, what, options)
     const prepare = async (peer: PeerId) => void (await this.#deps.prepareAccountsUpgrade?.(peer, options))
-    const why = await faultsOf(peers, prepare, options)
+    const why = await faultsOf(peers, scope.needsAll ? prepare : unlessDown(prepare), options)
+    if (why) throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why: `${what}, but ${why}` })
+  }
+
+  async #assertAccounts(peers: readonly PeerId[], options: AbortOptions): Promise<void> {
+    const unknown: PeerId[] = []
+    const ask = (peer: PeerId) => this.#faultOf(peer, options).catch(() => void unknown.push(peer))
+    const why = await faultsOf(peers, ask, options)
+    if (why) throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why: `cannot use accounts or named pins: ${why}` })
+    if (unknown.length > 0) throw new ClusterError('RELEASE_UNKNOWN', { peers: unknown.sort() })
+  }
+
+  /** A recorded release does not show that a member is up. */
+  async #assertUp(peers: readonly PeerId[], what: string, options: AbortOptions): Promise<void> {
+    const { raft, remote, clock } = this.#deps
+    const ask = async (peer: PeerId): Promise<undefined> => {
+      if (peer !== raft.id) await within(clock, QUERY_TIMEOUT_MS, options, async (to) => remote.clusterId?.(peer, to))
+    }
+    const why = await faultsOf(peers, ask, options)
     if (why) throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why: `${what}, but ${why}` })
   }
 
@@ -144,7 +178,7 @@ export class AccountSupport {
     const { raft, remote, clock } = this.#deps
     const ask = async (peer: PeerId) => {
       if (peer === raft.id) return undefined
-      const version = await within(clock, PROBE_TIMEOUT_MS, options, async (to) => remote.accountsVersion?.(peer, to))
+      const version = await within(clock, QUERY_TIMEOUT_MS, options, async (to) => remote.accountsVersion?.(peer, to))
       // Releases before 1.1.0 report no version.
       return (version ?? 1) < ACCOUNTS_VERSION ? `${peer} runs an earlier release` : undefined
     }
@@ -159,11 +193,19 @@ export class AccountSupport {
   async #faultOf(peer: PeerId, options: AbortOptions): Promise<string | undefined> {
     const { raft, remote, clock } = this.#deps
     if (peer === raft.id) return undefined
-    const support = await within(clock, PROBE_TIMEOUT_MS, options, async (to) => remote.accountSupport?.(peer, to))
+    const support = await within(clock, QUERY_TIMEOUT_MS, options, async (to) => remote.accountSupport?.(peer, to))
     if (support === 'supported') return undefined
     return `${peer} ${support === 'go' ? 'is a Go peer' : 'runs an earlier release'}`
   }
 }
+
+/** Skips a member that does not respond. It is prepared when it connects, like one that has lost its disk. */
+const unlessDown =
+  (prepare: (peer: PeerId) => Promise<undefined>) =>
+  (peer: PeerId): Promise<undefined> =>
+    prepare(peer).catch((err: unknown) =>
+      isOneOf(err, ['PEER_UNREACHABLE', 'RPC_LOST']) ? undefined : Promise.reject(err),
+    )
 
 /** Asks all peers at once, and joins their faults into one text. */
 async function faultsOf(

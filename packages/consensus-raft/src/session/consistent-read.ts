@@ -1,6 +1,6 @@
 import { type AbortOptions, type Clock, ClusterError, isClusterError, isOneOf, type PeerId } from '@cluster/interface'
 import type { RaftNode } from '@cluster/raft'
-import { lacksMethod } from '@cluster/rpc'
+import { ifSupported } from '@cluster/rpc'
 import { Deadline } from '@cluster/runtime'
 import type { RaftRemote } from '../remote.ts'
 import type { Membership } from './membership.ts'
@@ -56,12 +56,9 @@ async function leaderIndex(deps: ConsistentReadDeps, deadline: Deadline): Promis
 async function indexOf(deps: ConsistentReadDeps, leader: PeerId, options: AbortOptions): Promise<number> {
   const { raft, remote, membership } = deps
   if (leader === raft.id) return ownReadIndex(raft, options)
-  try {
-    return await whileLeader(membership, leader, options, (call) => remote.readIndex(leader, call))
-  } catch (err) {
-    if (lacksMethod(err)) throw new ClusterError('NO_CONSISTENT_READ', { leader }, { cause: err })
-    throw err
-  }
+  const index = await ifSupported(whileLeader(membership, leader, options, (call) => remote.readIndex(leader, call)))
+  if (index === undefined) throw new ClusterError('NO_CONSISTENT_READ', { leader })
+  return index
 }
 
 /**

@@ -40,7 +40,7 @@ export interface RaftConsensusDeps extends AutopilotDeps {
   readonly raft: RaftNode
   readonly membership: Membership
   readonly state: Pick<PinState, 'get' | 'onChange' | 'rows'>
-  readonly remote: Omit<RaftRemote, 'id' | 'clusterId' | 'peerAdd' | 'comparePinset'>
+  readonly remote: Omit<RaftRemote, 'id' | 'clusterId' | 'peerAdd' | 'comparePinset'> & AccountSupportDeps['remote']
   readonly clock: Clock
   readonly logger: Logger
   readonly tracing?: Tracing | undefined

@@ -9,7 +9,7 @@ import {
   type QuorumStatus,
 } from '@cluster/interface'
 import { failureTolerance, type MemberHealth, type RaftNode, type VoterProfile, type VotersInput } from '@cluster/raft'
-import { lacksMethod } from '@cluster/rpc'
+import { ifSupported } from '@cluster/rpc'
 import { within } from '@cluster/runtime'
 import * as z from 'zod'
 import { type VoterLimit, type VoterRecord, voterLimit } from '../storage/voter-record.ts'
@@ -189,14 +189,12 @@ export class VoterPolicy {
 
   async #profileFrom(peer: PeerId, message: string): Promise<VoterProfile> {
     const { clock, ask } = this.#deps
-    let text: string
-    try {
-      text = await within(clock, RPC_TIMEOUT_MS, this.#stop, (call) => ask(peer, message, call))
-    } catch (err) {
-      // Go peers lack the handshake, and releases before 1.0.0 (format 3) lack it or reject this message.
-      if (lacksMethod(err) || isClusterError(err, 'BAD_REQUEST')) return { votes: 'always', tags: {} }
-      throw err
-    }
+    const asking = within(clock, RPC_TIMEOUT_MS, this.#stop, (call) => ask(peer, message, call))
+    // Go peers lack the handshake, and releases before 1.0.0 (format 3) lack it or reject this message.
+    const text = await ifSupported(asking).catch((err: unknown) => {
+      if (!isClusterError(err, 'BAD_REQUEST')) throw err
+    })
+    if (text === undefined) return { votes: 'always', tags: {} }
     const { limit, neverVote, tags } = parse(reply, text)
     this.#update({ limit: later(this.#record.limit, limit) })
     return { votes: neverVote ? 'never' : 'any', tags }

@@ -1,6 +1,6 @@
 import { Tables } from '@cluster/accounts'
 import { type AbortOptions, ClusterError, isClusterError, type PeerId, type SessionHooks } from '@cluster/interface'
-import { lacksMethod } from '@cluster/rpc'
+import { ifSupported } from '@cluster/rpc'
 import type { RaftRemote } from '../remote.ts'
 import type { RaftSession } from '../session/session.ts'
 
@@ -23,11 +23,11 @@ export const credentialsGuard =
       throw new ClusterError('ACCOUNTS_UNSUPPORTED', {
         why: `this cluster uses version ${version} of accounts, but ${peer} runs an earlier release`,
       })
-    if (!isEnabled) return
+    if (!isEnabled || requireCredentials === undefined) return
     try {
-      await requireCredentials?.(peer, options)
+      await ifSupported(requireCredentials(peer, options))
     } catch (err) {
       // A peer that already serves a second cluster refuses, but needs the status to give that cluster up.
-      if (!isClusterError(err, 'ACCOUNTS_UNSUPPORTED') && !lacksMethod(err)) throw err
+      if (!isClusterError(err, 'ACCOUNTS_UNSUPPORTED')) throw err
     }
   }

@@ -1,10 +1,11 @@
-import { parseCommand, UPGRADE_REQUEST } from '@cluster/accounts'
+import { FINALIZE_REQUEST, parseCommand, UPGRADE_REQUEST } from '@cluster/accounts'
+import { ClusterError } from '@cluster/interface'
 import { VirtualClock } from '@cluster/testkit'
 import { expect, it, vi } from 'vitest'
 import { encodeAccountCommand } from '../../src/log/account-command.ts'
 import { AccountSupport, type AccountSupportDeps } from '../../src/session/account-support.ts'
 
-/** The name of each peer says what it runs. */
+/** The name of each peer says what it runs. `down` has a record of the latest release, and `unknown` has none. */
 function leaderOf(
   members: readonly string[],
   { isInUse = false, log = [] as readonly Uint8Array[], prepared = [] as string[] } = {},
@@ -16,15 +17,21 @@ function leaderOf(
     status: () => ({ configuration, committedConfiguration: configuration }),
     entriesAfter: () => log.map((data) => ({ data })),
   }
+  const reach = async (peer: string) => {
+    if (peer === 'down') throw new ClusterError('PEER_UNREACHABLE', { peer, attempts: [] })
+  }
+  const isLatest = (peer: string) => peer === 'latest' || peer === 'down'
   return new AccountSupport({
     raft,
     state: { rows: { get: (key: string) => (isInUse && key === 'on' ? 'true' : undefined) } },
     remote: {
       accountSupport: async (peer: string) =>
-        peer === 'down' ? Promise.reject(new Error('no reply')) : peer === 'latest' ? 'supported' : peer,
-      accountsVersion: async (peer: string) => (peer === 'latest' ? 2 : 1),
+        peer === 'unknown' ? Promise.reject(new Error('no reply')) : isLatest(peer) ? 'supported' : peer,
+      accountsVersion: async (peer: string) => (isLatest(peer) ? 2 : 1),
+      clusterId: reach,
     },
-    prepareAccountsUpgrade: async (peer: string) => prepared.push(peer),
+    requireCredentials: reach,
+    prepareAccountsUpgrade: (peer: string) => reach(peer).then(() => prepared.push(peer)),
     clock: new VirtualClock(),
   } as unknown as AccountSupportDeps)
 }
@@ -37,12 +44,29 @@ it('refuses the first command, and names each member that could not apply it', a
   expect(propose).not.toHaveBeenCalled()
 })
 
-it('refuses the first account while a member is down, even after named pins', async () => {
-  const leader = leaderOf(['down'], { isInUse: true })
+it('refuses the first command if the release of a member is unknown', async () => {
   const propose = vi.fn()
-  await expect(leader.proposing(['{"type":"account"}'], propose, {})).rejects.toThrow('down cannot be asked')
-  await leader.proposing(['{"type":"put"}'], propose, {})
-  expect(propose).toHaveBeenCalledOnce()
+  await expect(leaderOf(['unknown', 'down']).proposing([], propose, {})).rejects.toMatchObject({
+    code: 'RELEASE_UNKNOWN',
+    data: { peers: ['unknown'] },
+  })
+  expect(propose).not.toHaveBeenCalled()
+})
+
+it.each(['{"type":"put"}', '{"type":"account"}', UPGRADE_REQUEST])(
+  'proposes %s while a member is down',
+  async (text) => {
+    const propose = vi.fn()
+    await leaderOf(['down', 'latest']).proposing([text], propose, {})
+    expect(propose).toHaveBeenCalledOnce()
+  },
+)
+
+it('finalize-upgrade prepares no member while one is down', async () => {
+  const prepared: string[] = []
+  const finalizing = leaderOf(['down', 'latest'], { prepared }).proposing([FINALIZE_REQUEST], vi.fn(), {})
+  await expect(finalizing).rejects.toThrow('down cannot be asked')
+  expect(prepared).toEqual([])
 })
 
 it.each([

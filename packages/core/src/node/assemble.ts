@@ -15,12 +15,12 @@ import type { TagsConfig } from '../membership/monitor/informer/config.ts'
 import { TagsInformer } from '../membership/monitor/informer/tags.ts'
 import { MetricStore } from '../membership/monitor/metric-store.ts'
 import { AdminRecords } from '../membership/peers/admin-states.ts'
-import type { CredentialPolicy } from '../services/accounts/index.ts'
 import { History } from '../storage/history/history.ts'
 import { memoryHistoryStores } from '../storage/history/stores.ts'
 import { TracedPins } from '../storage/tracker/traced-pins.ts'
 import type { Cluster } from './cluster.ts'
 import type { PeerPorts, PeerSettings } from './peer-adapters.ts'
+import type { Opened } from './wiring/common.ts'
 import { type Parts, wire } from './wiring/wire.ts'
 
 /** An assembled peer. Even before `startTasks`, it replicates the pinset and serves the requests that it can. */
@@ -45,7 +45,7 @@ export async function assemblePeer<Session extends ConsensusSession>(
   adapters: PeerPorts,
   settings: PeerSettings,
   open: (hooks: SessionHooks) => Promise<Session>,
-  credentials: CredentialPolicy,
+  { credentials, releases }: Pick<Opened, 'credentials' | 'releases'>,
 ): Promise<{ peer: AssembledPeer<Session>; policy: ConsensusPolicy }> {
   const traced = adapters.tracing && new TracedPins(adapters.tracing)
   let ownTags = settings.tags?.tags ?? {}
@@ -64,7 +64,8 @@ export async function assemblePeer<Session extends ConsensusSession>(
       isRetired: (peer) => adminRecords.isRetired(peer),
     }),
   )
-  const opened = { consensus: session, history, metricStore, adminRecords, traced, credentials, isRestart }
+  await releases.open(session.peers, adapters.peerReleases)
+  const opened = { consensus: session, history, metricStore, adminRecords, traced, credentials, releases, isRestart }
   const wired = await wire(adapters, settings, opened)
   const { cluster, parts } = wired
   const running: Startable[] = []
@@ -79,6 +80,7 @@ export async function assemblePeer<Session extends ConsensusSession>(
   })
   const stop = async () => {
     for (const part of wired.streams) await part.stop()
+    await releases.stop()
     await session.stop()
     wired.unsubscribe()
     await started()
@@ -108,9 +110,14 @@ export async function assemblePeer<Session extends ConsensusSession>(
       cluster.configure(next)
     },
     async start() {
+      // A ping announces a new member, and this peer's own is the regular occasion to repeat failed queries.
+      parts.monitor.onMetric(({ name, peer }) => {
+        if (name === 'ping') releases.refresh(peer === adapters.self ? undefined : [peer])
+      })
       await parts.trustedNodes.start()
       await parts.monitor.start()
       await session.start()
+      releases.refresh()
     },
     startTasks() {
       starting = startTasks()

@@ -8,10 +8,10 @@ import {
 import type { SessionHooks } from '@cluster/interface'
 import type { Configuration, RaftNode } from '@cluster/raft'
 import { ipfsPortOf } from '../common/ipfs/index.ts'
-import { completeRemotePeers } from '../common/rpc/supplied.ts'
 import { type AssembledPeer, assemblePeer } from './assemble.ts'
 import { credentialPolicyOf } from './credentials.ts'
 import type { PeerAdapters, PeerSettings } from './peer-adapters.ts'
+import { remotePeersOf } from './releases.ts'
 
 export type { PeerAdapters, PeerSettings }
 
@@ -42,21 +42,19 @@ export async function composePeer(
   settings: PeerSettings,
   bootstrap: Configuration | undefined,
 ): Promise<ComposedPeer> {
+  const { self, isConnected, connections, clock, logger } = supplied
+  const { remote, releases } = remotePeersOf(supplied.remote, { self, isConnected, connections, clock, logger })
   const adapters = {
     ...supplied,
     ipfs: ipfsPortOf(supplied.ipfs, supplied.clock),
-    remote: completeRemotePeers(supplied.remote),
+    remote,
     pubsubOf: () => supplied.pubsub,
   }
   const { peerWatchIntervalMs } = settings.cluster
-  const credentials = credentialPolicyOf(supplied, {
-    self: supplied.self,
-    remote: adapters.remote,
-    clock: supplied.clock,
-  })
+  const credentials = credentialPolicyOf(supplied, { self, remote, clock })
   const open = (hooks: SessionHooks) =>
     openRaftSession(adapters, { ...settings, peerWatchIntervalMs }, hooks, bootstrap)
-  const assembled = await assemblePeer(adapters, settings, open, credentials)
+  const assembled = await assemblePeer(adapters, settings, open, { credentials, releases })
   const { session, internals: _, ...peer } = assembled.peer
   return { ...peer, ...raftComponentsOf(session) }
 }

@@ -71,9 +71,11 @@ export async function libp2pNetwork(options: Libp2pNetworkOptions): Promise<Clus
   const idOf = (peer: PeerId) =>
     within(clock, ID_TIMEOUT_MS, { signal: stopping.signal }, (call) => createRemotePeers(client).id(peer, call))
   const isOurs = whileConnected(libp2p, client.isOurs, stopping.signal)
-  // A starting Go peer serves Raft before RPC, and panics if it applies a log entry in between.
+  let guard: ((peer: PeerId, signal: AbortSignal) => Promise<void>) | undefined
   const beforeReplication = async (peer: PeerId, signal: AbortSignal) => {
+    // A starting Go peer serves Raft before RPC, and panics if it applies a log entry in between.
     if (!isOurs(peer)) await (await openStream(peer, CLUSTER_RPC_PROTOCOL, { signal })).close()
+    await guard?.(peer, signal)
   }
   return {
     self,
@@ -89,6 +91,9 @@ export async function libp2pNetwork(options: Libp2pNetworkOptions): Promise<Clus
       logger: logger.child('raftlib'),
     }),
     addresses: () => libp2p.getMultiaddrs().map((address) => withPeerId(address.toString(), self)),
+    guardReplication(check) {
+      guard = check
+    },
     serve: (service) => new RpcServer({ ...rpc, ...service, libp2p, logger: logger.child('p2p-gorpc') }),
     async start() {
       await managed?.start()

@@ -12,6 +12,7 @@ import type { Capacity } from '../capacity/capacity.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { IpfsPort } from '../common/ipfs/index.ts'
 import { HOLDINGS } from '../common/rpc/holdings.ts'
+import type { MemberReleases } from '../common/rpc/member-releases.ts'
 import type { LocalPeer } from '../common/rpc/remote-peers.ts'
 import type { MonitorService } from '../membership/monitor/index.ts'
 import type { PeersDeps } from '../membership/peers/deps.ts'
@@ -56,6 +57,7 @@ export interface LocalPeerDeps {
   readonly policy: ConsensusPolicy
   readonly consensus: ConsensusSession
   readonly credentials: CredentialPolicy
+  readonly releases: Pick<MemberReleases, 'recorded'>
   readonly needs: PinNeeds
   readonly host: Pick<HostInfo, 'webhooks'>
   readonly capacity: Capacity
@@ -100,6 +102,7 @@ export const localPeerOf = (deps: LocalPeerDeps): LocalPeer => {
     },
     info: (options) => ownInfo(peersDeps, options),
     peers: (options) => allPeers(peersDeps, options),
+    recordedRelease: async (peer) => deps.releases.recorded(peer),
     links: (silent, options) => ownLinks(peersDeps, silent, options),
     peerAdd: (added, { from, ...options }) => peers.addFor(from, added, options),
     peerRemove: (removed, { from, ...options }) =>

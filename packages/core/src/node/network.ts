@@ -22,6 +22,8 @@ export interface ClusterNetwork extends PeerNetwork, Startable {
   readonly raftTransport: RaftTransport & { offer?(): Promise<void> }
   /** This peer's addresses, each ending in `/p2p/ID`. */
   addresses(): readonly string[]
+  /** Sets a check that runs before a stream for log entries or a snapshot is opened. If it rejects, none is. */
+  guardReplication?(guard: (peer: PeerId, signal: AbortSignal) => Promise<void>): void
   /** Creates the RPC server. */
   serve(service: RpcService): Startable
 }

@@ -15,6 +15,7 @@ import type { SizeStore } from '../capacity/size-store.ts'
 import type { StateDisk } from '../capacity/state-disk.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { IpfsPort } from '../common/ipfs/index.ts'
+import type { ReleaseStore } from '../common/rpc/member-releases.ts'
 import type { RemotePeers } from '../common/rpc/remote-peers.ts'
 import type { SuppliedRemotePeers } from '../common/rpc/supplied.ts'
 import type { ClusterSettings } from '../common/settings/cluster.ts'
@@ -64,6 +65,8 @@ export interface PeerAdapters extends RaftAdapters {
   upkeep?: AdminStateStore
   /** Persists the names of the peers. If this store is omitted, a restart forgets the names of those that are down. */
   peerNames?: PeerNameStore
+  /** Persists what each member runs. If this store is omitted, a restart forgets that of the members that are down. */
+  peerReleases?: ReleaseStore
   /**
    * Persists the last wall-clock time that the peer trusted. If this store is omitted, a restarted peer cannot notice
    * that its clock was set ahead.

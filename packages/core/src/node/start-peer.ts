@@ -1,13 +1,20 @@
 import { join } from 'node:path'
-import { type AbortOptions, type Clock, ClusterError, type ConsensusSession, errorText } from '@cluster/interface'
+import {
+  type AbortOptions,
+  type Clock,
+  ClusterError,
+  type ConsensusSession,
+  errorText,
+  type PeerId,
+} from '@cluster/interface'
 import { metricCodec } from '@cluster/rpc'
 import { Stops, silentLogger, systemClock, systemRandom, unlessAborted } from '@cluster/runtime'
 import { releaseBallastToOpen } from '../capacity/ballast.ts'
 import { FolderDisk, type StateDisk } from '../capacity/state-disk.ts'
 import { ipfsPortOf } from '../common/ipfs/index.ts'
+import type { MemberReleases } from '../common/rpc/member-releases.ts'
 import { peerHandlers } from '../common/rpc/rpc-handlers.ts'
 import { createRemotePeers } from '../common/rpc/rpc-remote-peers.ts'
-import { completeRemotePeers } from '../common/rpc/supplied.ts'
 import { checkRepository, recordRepository } from '../storage/adoption/repository.ts'
 import { type AssembledPeer, assemblePeer } from './assemble.ts'
 import { credentialPolicyOf } from './credentials.ts'
@@ -20,6 +27,7 @@ import { type ClusterNetwork, standaloneNetwork } from './network.ts'
 import type { PeerPorts } from './peer-adapters.ts'
 import { PeerFacts } from './peer-facts.ts'
 import type { ConsensusContext, ConsensusFactory, PeerOptions } from './peer-options.ts'
+import { remotePeersOf, replicationGuard } from './releases.ts'
 import { storesIn } from './stores.ts'
 import { WebhooksSlot } from './webhooks-slot.ts'
 
@@ -61,8 +69,8 @@ export async function startPeer<Session extends ConsensusSession>(
   const release = await hold(options)
   let peer: Peer<Session>
   try {
-    const context = await contextOf(options, { clock, random, logger }, stops)
-    const { opened, policy, provider, offered } = await open(options, context, consensus, { stops, signal })
+    const { context, releases } = await contextOf(options, { clock, random, logger }, stops)
+    const { opened, policy, provider, offered } = await open(options, context, consensus, { releases, stops, signal })
     const { ready, stopped, stop, fail } = new Lifecycle({
       self: context.self,
       clock,
@@ -103,18 +111,23 @@ async function hold({ folder, keepAlive = true }: PeerOptions): Promise<() => vo
   }
 }
 
-async function contextOf(options: PeerOptions, platform: Platform, stops: Stops): Promise<ConsensusContext> {
+async function contextOf(options: PeerOptions, platform: Platform, stops: Stops) {
   const network = options.network ?? (await networkOf(options, platform))
   stops.add(() => network.stop())
-  const { settings } = options
-  return {
+  const { settings, self = network.self, connections = network.connections } = options
+  const { isConnected = (peer: PeerId) => network.connections.isConnected(peer) } = options
+  const supplied = options.remote ?? createRemotePeers(network.client)
+  const { remote, releases } = remotePeersOf(supplied, { ...platform, self, isConnected, connections })
+  stops.add(() => releases.stop())
+  const context: ConsensusContext = {
     ...platform,
-    self: options.self ?? network.self,
+    self,
     network,
-    remote: completeRemotePeers(options.remote ?? createRemotePeers(network.client)),
+    remote,
     handshake: (peer, message, call) => network.client.call(peer, 'Consensus.Standing', message, call),
     settings: { ...defaultSettings, ...settings, cluster: { ...defaultSettings.cluster, ...settings?.cluster } },
   }
+  return { context, releases }
 }
 
 async function networkOf(
@@ -132,7 +145,7 @@ async function open<Session extends ConsensusSession>(
   options: PeerOptions,
   context: ConsensusContext,
   consensus: ConsensusFactory<Session>,
-  { stops, signal }: { stops: Stops; signal: AbortSignal },
+  { releases, stops, signal }: { releases: MemberReleases; stops: Stops; signal: AbortSignal },
 ) {
   const { self, network, remote, settings, clock, logger } = context
   const { listeners } = options
@@ -206,8 +219,10 @@ async function open<Session extends ConsensusSession>(
     // IPFS often shares the state disk, where it would use up the space of the released ballast.
     freeBytes: async (call: AbortOptions) => (stateDisk?.shortage === undefined ? freeBytes(call) : 0n),
   }
-  const { peer: opened, policy } = await assemblePeer(ports, settings, (hooks) => provider.open(hooks), credentials)
+  const early = { credentials, releases }
+  const { peer: opened, policy } = await assemblePeer(ports, settings, (hooks) => provider.open(hooks), early)
   stops.add(() => opened.stop())
+  network.guardReplication?.(replicationGuard(opened.session, releases, logger.child('cluster')))
   await recordRepository({ ipfs, ledger: ports.ledger, logger }, folder, repository)
   if (disk) stops.add(() => disk.stop())
   await disk?.start()
@@ -220,12 +235,8 @@ async function open<Session extends ConsensusSession>(
   stops.add(() => webhooks.stop())
   signal.throwIfAborted()
   const facts = new PeerFacts({ ipfs: options.ipfs, freeBytes, stateFolder: folder?.path, clock })
-  return {
-    opened,
-    policy,
-    provider,
-    offered: { ...context, version: ports.version, folder: options.folder, facts, webhooks },
-  }
+  const offered = { ...context, version: ports.version, folder: options.folder, facts, webhooks }
+  return { opened, policy, provider, offered }
 }
 
 const healthFactsOf = async (disk: StateDisk | undefined, options: PeerOptions, webhooks: WebhooksSlot) => ({

@@ -2,6 +2,7 @@ import { join } from 'node:path'
 import type { Clock, DataFolder, Logger } from '@cluster/interface'
 import { LevelSizeStore } from '../capacity/level-size-store.ts'
 import { pendingCollectionFile } from '../capacity/pending-collection.ts'
+import { releasesFile } from '../common/rpc/releases-file.ts'
 import { adminStateFile } from '../membership/peers/admin-state-file.ts'
 import { peerNamesFile } from '../membership/peers/peer-names-file.ts'
 import { trustedTimeFile } from '../services/pins/expiry/trusted-time-file.ts'
@@ -22,6 +23,7 @@ type Stores = Pick<
   | 'trustedTime'
   | 'adminStates'
   | 'peerNames'
+  | 'peerReleases'
   | 'scrub'
   | 'verified'
   | 'pendingCollection'
@@ -41,6 +43,7 @@ export function storesIn(folder: DataFolder | undefined, { clock, logger }: { cl
     trustedTime: trustedTimeFile(folder.path),
     adminStates: adminStateFile(folder.path),
     peerNames: peerNamesFile(folder.path),
+    peerReleases: releasesFile(folder.path),
     scrub: scrubFile(folder.path),
     verified: verifiedFile(folder.path),
     pendingCollection: pendingCollectionFile(folder.path),

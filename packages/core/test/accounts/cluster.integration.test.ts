@@ -1,3 +1,5 @@
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { pinOf } from '@cluster/interface'
 import { systemClock } from '@cluster/runtime'
 import { eventually } from '@cluster/testkit'
@@ -62,14 +64,54 @@ it('a revocation reaches every peer, and a peer without a leader stops accepting
   expect(() => other.authenticate(kept.token)).toThrow(expect.objectContaining({ code: 'TOKENS_SUSPENDED' }))
 })
 
-it('the first account needs an authenticated user, and every member to be reachable', async () => {
-  const peers = await LibraryPeer.three()
-  const down = peers.find(({ running }) => !running.raft.isLeader)
-  const { accounts } = peers.find((peer) => peer !== down)?.running.cluster ?? {}
-  await expect(accounts?.create('alice')).rejects.toMatchObject({ code: 'ACCESS_DENIED' })
-  await down?.stop()
-  await expect(accounts?.create('alice', {}, ROOT)).rejects.toThrow(`${down?.id} cannot be asked`)
-  expect(accounts).toMatchObject({ isEnabled: false, requiresCredentials: false })
+it('the first account needs an authenticated user, but not every member', async () => {
+  const [first, second, down] = await LibraryPeer.three()
+  const { accounts } = first.running.cluster
+  await down.stop()
+  await expect(accounts.create('alice')).rejects.toMatchObject({ code: 'ACCESS_DENIED' })
+  await accounts.create('alice', {}, ROOT)
+  expect(second.running.cluster.accounts.requiresCredentials).toBe(true)
+  await expect(accounts.setSuspended('alice', true), 'needs format 4').resolves.toBeDefined()
+  const [onCredentialsRequired, onAccountsUpgrade] = [vi.fn(async () => {}), vi.fn(async () => {})]
+  const { cluster } = await down.start({ onCredentialsRequired, onAccountsUpgrade })
+  expect(cluster.accounts.requiresCredentials).toBe(true)
+  expect(onCredentialsRequired).toHaveBeenCalled()
+  await eventually(() => expect(onAccountsUpgrade).toHaveBeenCalled())
+})
+
+it('the first named pin needs a record of a member that is down, which any running member may have kept', async () => {
+  const [first, second, down] = await LibraryPeer.three()
+  const file = (peer: LibraryPeer) => join(peer.folder, 'raft/peer-releases.json')
+  await eventually(() => expect(readFileSync(file(first), 'utf8')).toContain(down.id))
+  const kept = readFileSync(file(first))
+  await down.stop()
+  const setWith = async (files: (peer: LibraryPeer) => string | Buffer) => {
+    await Promise.all([first.stop(), second.stop()])
+    for (const peer of [first, second]) writeFileSync(file(peer), files(peer))
+    await Promise.all([first.start(), second.start()])
+    return first.running.cluster.viewOf('admin', ALL).requests.set({ name: 'site', cid: a })
+  }
+  await expect(setWith(() => '{"peers":')).rejects.toMatchObject({
+    code: 'RELEASE_UNKNOWN',
+    data: { peers: [down.id] },
+  })
+  await expect(setWith((peer) => (peer === first ? kept : ''))).resolves.toMatchObject({ name: 'site' })
+  expect(await second.running.internals.releases.of(down.id)).toBe('1.2.0')
+})
+
+it('a member that returns with a release without accounts gets no log entries until it is upgraded', async () => {
+  const [first, second, last] = await LibraryPeer.three()
+  await last.stop()
+  await first.running.cluster.viewOf('admin', ALL).requests.set({ name: 'site', cid: a })
+  const answers = [first, second].map(({ running }) =>
+    vi.spyOn(running.internals.releases, 'of').mockResolvedValue('go'),
+  )
+  const { state, ready } = await last.start({ waitUntilReady: false })
+  await eventually(() => expect(first.logged + second.logged).toContain(`${last.id} gets no log entries: it runs Go`))
+  expect(await state.get(a)).toBeUndefined()
+  for (const answer of answers) answer.mockRestore()
+  await ready
+  expect(await state.get(a)).toBeDefined()
 })
 
 it('the first account is created only once every member has recorded that it requires credentials', async () => {

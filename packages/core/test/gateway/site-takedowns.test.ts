@@ -1,7 +1,5 @@
 import { ADMIN_ACCOUNT, addOptionsOf, PinType } from '@cluster/interface'
-import { VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
-import { outdatedPeers } from '../../src/services/gateway/takedowns/outdated-peers.ts'
 import { siteKeysOf } from '../../src/services/gateway/takedowns/site-roots.ts'
 import { ALL, account, flat, once } from '../accounts/support.ts'
 import { reaches, virtualPeer } from '../support/virtual-peer.ts'
@@ -126,16 +124,6 @@ it.each([false, true])('the records of release 1.1.0 go and return together; rep
   const [{ operation = '' } = {}] = await cluster.operations({ limit: 1 })
   await flat(cluster.undo(operation))
   expect(blocked(...paths)).toEqual(paths)
-})
-
-it('names the members that apply only a part of a takedown, even if another is down', async () => {
-  const features = async (peer: string) => {
-    if (peer === 'down') throw new Error('unreachable')
-    return peer === 'new' ? ['accounts', 'site-takedowns'] : ['accounts']
-  }
-  const peerSet = { storagePeers: () => ['self', 'down', 'new', 'old'] }
-  const deps = { self: 'self', peerSet, remote: { features }, clock: new VirtualClock() }
-  expect(await outdatedPeers(deps, {})).toEqual(['old'])
 })
 
 it('a host is also a subdomain of the longest domain', () =>

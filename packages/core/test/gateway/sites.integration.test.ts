@@ -298,10 +298,10 @@ it('one of several concurrent claims through three peers wins, and is served wit
   expect(await cluster.gatewaySource.resolveSite(BLOG)).toBe(a)
 })
 
-it('a dry run fails while a member may not support named pins', async () => {
+it('a dry run fails if a member does not support named pins', async () => {
   const peers = await LibraryPeer.three()
   const followers = peers.filter(({ running }) => running.cluster.peerStatus().role !== 'leader')
-  await followers[0]?.stop()
+  for (const { running } of peers) running.internals.releases.of = async () => 'go'
   const dryRun = followers[1]?.running.cluster.sites.set({ name: 'blog' }, { isDryRun: true })
   await expect(dryRun).rejects.toEqual(refusal('ACCOUNTS_UNSUPPORTED'))
 })

@@ -8,11 +8,9 @@ import { World } from '../support/world.ts'
 const [pinned, stored, absent] = [cidOf('pinned'), cidOf('stored'), cidOf('absent')]
 const { signal } = new AbortController()
 let world: World
-let refusals: number
 
 beforeEach(async () => {
   world = await World.start(2)
-  refusals = 0
   for (const cid of [pinned, stored]) world.peer(1).ipfs.blocks.set(cid, Uint8Array.of(1))
   await world.first.cluster.pin(pinOf(pinned))
   await settle()
@@ -27,7 +25,6 @@ const asking = (changes: Partial<SourcesDeps['remote']>) => {
   return () => sources.holdings(world.peer(1).id, [pinned, stored, absent], { signal })
 }
 const refuse = async (): Promise<never> => {
-  refusals++
   throw new ClusterError('RPC_NOT_AUTHORIZED', { method: 'unknown' })
 }
 
@@ -44,12 +41,8 @@ it('does not fall back if the query of a member fails', async () => {
   await expect(asking({ holdings })()).rejects.toThrow('unexpected')
 })
 
-it('falls back to statuses for a Go peer, and does not repeat rejected calls', async () => {
-  const ask = asking({ holdings: refuse, blockGet: refuse })
-  expect(await ask()).toEqual(['pin', 'none', 'none'])
-  refusals = 0
-  expect(await ask()).toEqual(['pin', 'none', 'none'])
-  expect(refusals).toBe(0)
+it('falls back to statuses for a Go peer', async () => {
+  expect(await asking({ holdings: refuse, blockGet: refuse })()).toEqual(['pin', 'none', 'none'])
 })
 
 it('a member that is down yields no result, so that it is queried again', async () => {

@@ -255,9 +255,9 @@ describe('a pause', () => {
 
   it('does not claim success if the coordinator is an earlier release', async () => {
     await start(3)
-    for (const index of [0, 1]) world.peer(index).deps.adminStates.merge = () => {}
     world.leader = first
-    const { cluster } = world.peer(2)
+    const { cluster, deps } = world.peer(2)
+    deps.releases.of = async () => '1.0.0-format3'
     await expect(world.run(cluster.movesPause())).rejects.toThrow(`${first} moves the pins`)
     expect(await world.run(cluster.moves())).toMatchObject({ isPaused: true, ignoredBy: [first] })
   })

@@ -1,6 +1,7 @@
-import { ClusterError, type PeerId, pinOf } from '@cluster/interface'
+import { type PeerId, pinOf } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
 import { afterEach, describe, expect, it, vi } from 'vitest'
+import { actAs } from '../support/act-as.ts'
 import { cidOf } from '../support/cids.ts'
 import { PEERS, type Peer, World } from '../support/world.ts'
 
@@ -9,12 +10,9 @@ const LIMIT_SECONDS = 20
 let world: World
 afterEach(() => world.stop())
 
-function actAsGo({ local, deps }: Peer): void {
-  const refuse = () => {
-    throw new ClusterError('RPC_NOT_AUTHORIZED', { method: 'unknown' })
-  }
-  Object.assign(local, { replicaReport: refuse, explain: refuse, blockGet: refuse })
-  deps.adminStates.merge = () => {}
+function actAsGo(peer: Peer): void {
+  actAs(world, peer, 'go')
+  peer.deps.adminStates.merge = () => {}
 }
 
 function slowDown({ pinMs = 0, readMs = 0 }): void {

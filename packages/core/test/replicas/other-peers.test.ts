@@ -1,5 +1,6 @@
 import { ClusterError, pinOf } from '@cluster/interface'
 import { afterEach, describe, expect, it } from 'vitest'
+import { actAs } from '../support/act-as.ts'
 import { cidOf } from '../support/cids.ts'
 import { PEERS, World } from '../support/world.ts'
 
@@ -9,10 +10,6 @@ afterEach(() => world.stop())
 
 const onThird = { replicationFactorMin: 1, replicationFactorMax: 1, userAllocations: [PEERS[2]] }
 
-const refuse = () => {
-  throw new ClusterError('RPC_FAILED', { why: "rpc: can't find method" })
-}
-
 describe.each([
   ['a Go peer', 'go'],
   ['a peer of an earlier release', 'earlier'],
@@ -20,8 +17,7 @@ describe.each([
   async function start(): Promise<void> {
     world = await World.start(3)
     const third = world.peer(2)
-    third.local.replicaReport = refuse
-    if (kind === 'go') Object.assign(third.local, { explain: refuse, blockGet: refuse })
+    actAs(world, third, kind === 'go' ? 'go' : '1.0.0-format2')
     await world.clock.advance(1_000)
     third.deps.adminStates.merge = () => {}
   }

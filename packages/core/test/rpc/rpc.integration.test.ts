@@ -188,6 +188,9 @@ class RecordingPeer implements LocalPeer {
   async invitations() {
     return [{ id: 'a1', peer: PEERS[0], state: 'used', expiresAt: 5, uses: 1, usedBy: [PEERS[1]] } as const]
   }
+  async recordedRelease() {
+    return '1.1.0'
+  }
   async prepareAccountsUpgrade() {
     return undefined
   }
@@ -497,6 +500,7 @@ describe('peer RPC', () => {
     await expect(remote.requireCredentials(to)).resolves.toBeUndefined()
     await expect(remote.prepareAccountsUpgrade(to)).resolves.toBeUndefined()
     expect(await remote.accountsVersion(to)).toBe(2)
+    expect([await remote.releaseOf(to), await remote.recordedRelease(to, to)]).toEqual(['1.2.0', '1.1.0'])
     expect(await remote.features(to)).toContain('site-takedowns')
     expect(await remote.webhooks(to, 'events')).toBe('about events')
     expect(await remote.overview(to)).toEqual(OVERVIEW)

@@ -14,7 +14,7 @@ export const RAFT_PROTOCOL = '/raft/1.0.0/rpc'
 export interface Libp2pTransportDeps {
   readonly libp2p: Pick<Libp2p, 'peerId' | 'handle' | 'unhandle' | 'addEventListener' | 'removeEventListener'>
   readonly openStream: OpenStream
-  /** Runs before a stream for log entries is opened. If it rejects, the peer counts as unreachable. */
+  /** Runs before a stream for log entries or a snapshot is opened. If it rejects, the peer counts as unreachable. */
   readonly beforeReplication?: (peer: NodeId, signal: AbortSignal) => Promise<void>
   readonly clock: Clock
   readonly logger: Logger
@@ -130,7 +130,7 @@ export class Libp2pTransport implements RaftTransport {
     const sending = sendSnapshot(request, source, {
       clock: this.#deps.clock,
       timeoutMs: this.#limits.timeoutMs,
-      open: (opening) => this.#deps.openStream(request.to, RAFT_PROTOCOL, { signal: opening }),
+      open: (opening) => this.#open(request.to, opening, this.#deps.beforeReplication),
       signal: signal === undefined ? this.#stopping.signal : AbortSignal.any([this.#stopping.signal, signal]),
     })
       .finally(() => source.close())
@@ -173,16 +173,18 @@ export class Libp2pTransport implements RaftTransport {
     return new Lane({
       clock: this.#deps.clock,
       limits: this.#limits,
-      open: async (signal) => {
-        if (beforeOpen) await beforeOpen(peer, signal)
-        return this.#deps.openStream(peer, RAFT_PROTOCOL, { signal })
-      },
+      open: (signal) => this.#open(peer, signal, beforeOpen),
       onResponse: (response) => this.#report(() => this.#responded(response)),
       onUnreachable: (request, why) => {
         this.#deps.logger.debug('raft request failed', { peer, type: request.type, why: why.message })
         this.#report(() => this.#unreachable(request.to, request.id))
       },
     })
+  }
+
+  async #open(peer: NodeId, signal: AbortSignal, before: Libp2pTransportDeps['beforeReplication']): Promise<Stream> {
+    if (before) await before(peer, signal)
+    return this.#deps.openStream(peer, RAFT_PROTOCOL, { signal })
   }
 
   /** Runs the `report` callback, unless the transport has stopped. */

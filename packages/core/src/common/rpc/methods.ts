@@ -431,6 +431,15 @@ export const peerMethods = defineMethods({
     access: 'open',
     replyBytesMax: 4_096,
   }),
+  /** Returns what another member ran when the peer last heard of it, if it knows. Release 1.2.0 lacks this method. */
+  'Cluster.RecordedRelease': unary({
+    ...small,
+    as: 'recordedRelease',
+    arg: requiredPeerId(),
+    reply: maybeText,
+    access: 'trusted',
+    replyBytesMax: 1_024,
+  }),
   /** Ends anonymous access to the peer's APIs. A peer that is starting or joining serves it too, and knows no members. */
   'Cluster.RequireCredentials': unary({
     ...small,

@@ -1,6 +1,7 @@
 import type { AbortOptions, Block, LogOptions, PeerId, PeerInfo, Pin, PinInfo, StatusFilter } from '@cluster/interface'
 import type { Answers, CallerOptions, Callers } from '@cluster/rpc'
 import type { PeerMethods } from './methods.ts'
+import type { Release } from './release.ts'
 import type { ReportChunk, ReportRequest } from './replica-report.ts'
 import type { BatchMessage } from './uploads.ts'
 
@@ -29,6 +30,8 @@ export interface RemotePeers extends Callers<PeerMethods> {
   logCommands(peer: PeerId, commands: readonly string[], options?: AbortOptions): Promise<Committed>
   /** The optional log commands and records that the peer can apply. */
   features(peer: PeerId, options?: AbortOptions): Promise<readonly string[]>
+  /** What the peer runs. In a running peer, this and the next two read the record of `MemberReleases`. */
+  releaseOf(peer: PeerId, options?: AbortOptions): Promise<Release>
   accountSupport(peer: PeerId, options?: AbortOptions): Promise<'supported' | 'earlier' | 'go'>
   /** The latest version of the accounts that the peer supports, or 0. */
   accountsVersion(peer: PeerId, options?: AbortOptions): Promise<number>

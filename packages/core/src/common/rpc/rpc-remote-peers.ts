@@ -1,8 +1,9 @@
 import type { LogOptions } from '@cluster/interface'
 import { type AbortOptions, type Block, ClusterError, type PeerId, type Pin } from '@cluster/interface'
-import { callers, lacksMethod, type RpcClient } from '@cluster/rpc'
+import { callers, ifSupported, type RpcClient } from '@cluster/rpc'
 import { oneByOne } from '@cluster/runtime'
 import { type PeerMethods, peerMethods, UNCONDITIONAL } from './methods.ts'
+import { accountQueries, queryRelease } from './release.ts'
 import type { RemotePeers } from './remote-peers.ts'
 
 export type PeerClient = Pick<RpcClient<PeerMethods>, 'call' | 'stream' | 'isOurs'> &
@@ -10,8 +11,11 @@ export type PeerClient = Pick<RpcClient<PeerMethods>, 'call' | 'stream' | 'isOur
 
 /** Implements `RemotePeers` over the cluster RPC. */
 export function createRemotePeers(client: PeerClient): RemotePeers {
-  return {
+  const releaseOf: RemotePeers['releaseOf'] = (peer, options) => queryRelease(remote, peer, options)
+  const remote: RemotePeers = {
     ...callers(client, peerMethods),
+    ...accountQueries(releaseOf),
+    releaseOf,
     isGo: (peer) => !client.isOurs(peer),
     async info(peer, options) {
       if (!client.isOurs(peer)) return client.call(peer, 'Cluster.ID', undefined, options)
@@ -33,32 +37,16 @@ export function createRemotePeers(client: PeerClient): RemotePeers {
     logPin: (peer, pin, options) => log(client, peer, 'pin', pin, options),
     logUnpin: (peer, pin, options) => log(client, peer, 'unpin', pin, options),
     // Go peers and releases before 1.0.0 (format 3) lack `LogEntries`, `LogCommands` and `Features`.
-    logEntries: (peer, entries, options) =>
-      client.call(peer, 'Consensus.LogEntries', entries, options).catch((err: unknown) => {
-        if (!lacksMethod(err)) throw err
-        return undefined
-      }),
-    logCommands: (peer, commands, options) =>
-      client.call(peer, 'Consensus.LogCommands', commands, options).catch((err: unknown) => {
-        if (!lacksMethod(err)) throw err
-        const why = `the leader ${peer} ${client.isOurs(peer) ? 'runs an earlier release' : 'is a Go peer'}`
-        throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why: `cannot use accounts or named pins: ${why}` })
-      }),
-    features: (peer, options) => client.call(peer, 'Consensus.Features', undefined, options),
-    async accountSupport(peer, options) {
-      return (await accountsVersion(client, peer, options)) > 0 ? 'supported' : client.isOurs(peer) ? 'earlier' : 'go'
+    logEntries: (peer, entries, options) => ifSupported(client.call(peer, 'Consensus.LogEntries', entries, options)),
+    async logCommands(peer, commands, options) {
+      const committed = await ifSupported(client.call(peer, 'Consensus.LogCommands', commands, options))
+      if (committed !== undefined) return committed
+      const why = `the leader ${peer} ${client.isOurs(peer) ? 'runs an earlier release' : 'is a Go peer'}`
+      throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why: `cannot use accounts or named pins: ${why}` })
     },
-    accountsVersion: (peer, options) => accountsVersion(client, peer, options),
+    features: (peer, options) => client.call(peer, 'Consensus.Features', undefined, options),
   }
-}
-
-/** The version of the accounts that a peer supports: 0 for Go peers and releases before 1.0.0 (format 3). */
-async function accountsVersion(client: PeerClient, peer: PeerId, options?: AbortOptions): Promise<number> {
-  const features = await client.call(peer, 'Consensus.Features', undefined, options).catch((err: unknown) => {
-    if (!lacksMethod(err)) throw err
-  })
-  if (features?.includes('accounts-v2') || features?.includes('accounts-v2-held')) return 2
-  return features?.includes('accounts') ? 1 : 0
+  return remote
 }
 
 async function log(
@@ -70,14 +58,9 @@ async function log(
 ): Promise<void> {
   // The plain call drops the condition and the grace period, so a leader that is not identified has to be asked.
   if ((decidedAt ?? trace ?? operation) !== undefined && (client.mayBeOurs ?? client.isOurs)(peer)) {
-    try {
-      const decision = { type, pin, decidedAt: decidedAt ?? UNCONDITIONAL, trace, operation }
-      await client.call(peer, 'Consensus.LogDecision', decision, options)
-      return
-    } catch (err) {
-      // Go peers and release 0.0.0 lack `LogDecision`.
-      if (!lacksMethod(err)) throw err
-    }
+    const decision = { type, pin, decidedAt: decidedAt ?? UNCONDITIONAL, trace, operation }
+    // Go peers and release 0.0.0 lack `LogDecision`.
+    if (await ifSupported(client.call(peer, 'Consensus.LogDecision', decision, options).then(() => true))) return
   }
   // A Go leader omits an empty expiry from its log, and Go peers then give the pin that of an earlier one, and unpin it
   // (docs/internals/go/raft.md#omitted-fields). The Unix epoch is not omitted, and every peer stores it as no expiry.

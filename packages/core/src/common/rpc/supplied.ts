@@ -2,6 +2,7 @@ import { type AbortOptions, ClusterError, type PeerId } from '@cluster/interface
 import { type CallerOptions, NOT_FOUND } from '@cluster/rpc'
 import { withMethods } from '@cluster/runtime'
 import { peerMethods } from './methods.ts'
+import { queryRelease } from './release.ts'
 import type { LocalPeer, RemotePeers } from './remote-peers.ts'
 import type { ReceivedBatchMessage } from './uploads.ts'
 
@@ -23,7 +24,7 @@ export interface SuppliedLocalPeer extends Pick<LocalPeer, Mandatory>, Partial<O
 }
 
 /** The error of a peer that does not have a method. Every caller of a later method has a fallback for it. */
-const lacking = (name: string) => new ClusterError('RPC_FAILED', { why: `${NOT_FOUND} method ${name}` })
+export const lacking = (name: string) => new ClusterError('RPC_FAILED', { why: `${NOT_FOUND} method ${name}` })
 
 const refusals = {
   ...Object.fromEntries(
@@ -46,16 +47,23 @@ function completed<T extends object>(supplied: Partial<T>, fallbacks: Partial<T>
   return (missing.length === 0 ? supplied : withMethods<object>(supplied, Object.fromEntries(missing))) as T
 }
 
-export const completeRemotePeers = (remote: SuppliedRemotePeers): RemotePeers =>
-  completed<RemotePeers>(remote, {
+export function completeRemotePeers(remote: SuppliedRemotePeers): RemotePeers {
+  const complete: RemotePeers = completed<RemotePeers>(remote, {
     isGo: () => false,
     info: (peer, options) => remote.id(peer, options),
     logEntries: async () => undefined,
     logCommands: () => Promise.reject(lacking('Consensus.LogCommands')),
     features: () => Promise.reject(lacking('Consensus.Features')),
+    async releaseOf(peer, options) {
+      const release = await queryRelease(complete, peer, options)
+      // Without `features`, the later releases cannot be told from the first two.
+      return release === 'go' || remote.features !== undefined ? release : '1.2.0'
+    },
     accountSupport: async () => 'earlier',
     accountsVersion: async () => 0,
   })
+  return complete
+}
 
 export const completeLocalPeer = (local: SuppliedLocalPeer): LocalPeer =>
   completed<LocalPeer>(local, {

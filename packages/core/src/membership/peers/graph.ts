@@ -1,6 +1,6 @@
 import type { AbortOptions, ConnectGraph, PeerId } from '@cluster/interface'
-import { lacksMethod } from '@cluster/rpc'
 import { callAll, PEER_TIMEOUT_MS, within } from '@cluster/runtime'
+import { linksOf } from '../../common/rpc/fallbacks.ts'
 import type { PeerLinks } from '../../common/rpc/peer-links.ts'
 import type { Link } from './connectivity.ts'
 import type { PeersDeps } from './deps.ts'
@@ -23,14 +23,10 @@ export async function connectGraph(deps: PeersDeps, options: AbortOptions = {}):
   const request = (peer: PeerId, silent: readonly PeerId[], to: AbortOptions) =>
     peer === self ? ownLinks(deps, silent, to) : remote.links(peer, silent, to)
   const call = async (peer: PeerId, to: AbortOptions) => {
-    try {
-      links.set(peer, await within(clock, PEER_TIMEOUT_MS, to, (limited) => request(peer, [], limited)))
-      unchecked.push(peer)
-    } catch (err) {
-      // Go peers and releases before 1.0.0 (format 3) lack `Links`.
-      if (!lacksMethod(err)) throw err
-      links.set(peer, await linksByPeerList(deps, peer, to))
-    }
+    const { isChecked, ...listed } =
+      peer === self ? { ...(await ownLinks(deps, [], to)), isChecked: false } : await linksOf(deps, peer, to)
+    links.set(peer, listed)
+    if (!isChecked) unchecked.push(peer)
   }
   await Array.fromAsync(callAll(members, call, { clock, limitMs: TIMEOUT_MS, ...options }))
   // A frozen peer keeps its connections open. So a connection to a peer that has not replied counts only if a call
@@ -95,16 +91,4 @@ export async function indirectLinks(
   return peers.flatMap((one) =>
     peers.filter((other) => one < other && lacks(one, other) && lacks(other, one)).map((other): Link => [one, other]),
   )
-}
-
-/** The fallback for Go peers and releases before 1.0.0 (format 3), which makes the peer call every other member. */
-async function linksByPeerList({ remote, clock }: PeersDeps, peer: PeerId, options: AbortOptions): Promise<PeerLinks> {
-  const swarm = within(clock, PEER_TIMEOUT_MS, options, (to) => remote.swarmPeers(peer, to)).catch(() => [])
-  const peers = await Array.fromAsync(remote.peers(peer, options))
-  const own = peers.find(({ id }) => id === peer)
-  return {
-    peername: own?.peername ?? '',
-    peers: peers.filter(({ id, error }) => id !== peer && error === '').map(({ id }) => id),
-    ipfs: own?.ipfs.id === undefined || own.ipfs.error !== '' ? undefined : { id: own.ipfs.id, swarm: await swarm },
-  }
 }

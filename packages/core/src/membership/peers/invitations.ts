@@ -10,7 +10,7 @@ import {
   type PeerId,
   type PeerSet,
 } from '@cluster/interface'
-import { lacksMethod } from '@cluster/rpc'
+import { ifSupported } from '@cluster/rpc'
 import { callAll } from '@cluster/runtime'
 import { assertWritable, type WritableDeps } from '../../common/consensus.ts'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
@@ -54,10 +54,10 @@ export class InvitationService {
     const { remote, clock } = this.#deps
     const invitations = [...(await this.listHere())]
     const unreachable: PeerId[] = []
-    const list = (peer: PeerId, call: AbortOptions) => remote.invitations(peer, call)
+    const list = (peer: PeerId, call: AbortOptions) => ifSupported(remote.invitations(peer, call))
     for await (const reply of callAll(this.#others(), list, { ...options, clock })) {
-      if ('value' in reply) invitations.push(...reply.value)
-      else if (!lacksMethod(reply.error)) unreachable.push(reply.peer)
+      if ('value' in reply) invitations.push(...(reply.value ?? []))
+      else unreachable.push(reply.peer)
     }
     return { invitations: invitations.sort((a, b) => a.expiresAt - b.expiresAt), unreachable: unreachable.sort() }
   }
@@ -70,11 +70,11 @@ export class InvitationService {
     const { remote, clock } = this.#deps
     const own = await this.revokeHere(id, options)
     if (own !== undefined) return own
-    const revoke = (peer: PeerId, call: AbortOptions) => remote.revokeInvitation(peer, id, call)
+    const revoke = (peer: PeerId, call: AbortOptions) => ifSupported(remote.revokeInvitation(peer, id, call))
     const unreachable: PeerId[] = []
     for await (const reply of callAll(this.#others(), revoke, { clock, signal: options.signal })) {
       if ('value' in reply && reply.value !== undefined) return reply.value
-      if ('error' in reply && !lacksMethod(reply.error)) unreachable.push(reply.peer)
+      if ('error' in reply) unreachable.push(reply.peer)
     }
     if (unreachable.length > 0) throw new ClusterError('REVOCATION_UNCONFIRMED', { id, peers: unreachable.sort() })
     throw new ClusterError('INVITATION_NOT_FOUND', { id })

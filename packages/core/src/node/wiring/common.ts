@@ -3,6 +3,7 @@ import { ChangeFeed } from '@cluster/pinset'
 import { type ConsensusPolicy, policyOf } from '../../common/consensus-policy.ts'
 import type { IpfsPort } from '../../common/ipfs/index.ts'
 import { FailureLog } from '../../common/rpc/failure-log.ts'
+import type { MemberReleases } from '../../common/rpc/member-releases.ts'
 import type { ClusterSettings } from '../../common/settings/cluster.ts'
 import type { MetricStore } from '../../membership/monitor/metric-store.ts'
 import type { AdminRecords } from '../../membership/peers/index.ts'
@@ -26,6 +27,7 @@ export interface Opened {
   readonly adminRecords: AdminRecords
   readonly traced: TracedPins | undefined
   readonly credentials: CredentialPolicy
+  readonly releases: MemberReleases
   /** Whether the pinset had been written before this start. */
   readonly isRestart: boolean
 }

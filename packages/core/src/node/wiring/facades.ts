@@ -89,7 +89,7 @@ function wireTasks(inputs: FacadeInputs): Tasks {
 
 /** The API for other peers. */
 export function wireLocalPeer(inputs: FacadeInputs): LocalPeer {
-  const { self, version, clock, host, consensus, credentials, gatedPinset, policy, needs } = inputs.common
+  const { self, version, clock, host, consensus, credentials, releases, gatedPinset, policy, needs } = inputs.common
   const { capacity } = inputs.capacity
   const { links, invitations } = inputs.membership
   const { blockStore, gatedTracker, adoption, checker, watchedIpfs } = inputs.storage
@@ -107,6 +107,7 @@ export function wireLocalPeer(inputs: FacadeInputs): LocalPeer {
     policy,
     consensus,
     credentials,
+    releases,
     needs,
     host,
     capacity,

@@ -1,7 +1,8 @@
 import { type AbortOptions, ClusterError, type Moves, type PeerId } from '@cluster/interface'
-import { callAll, pause } from '@cluster/runtime'
+import { pause } from '@cluster/runtime'
 import { assertWritable } from '../../common/consensus.ts'
-import { adminRecord, NEVER_EXPIRES, WHOLE_CLUSTER } from '../../membership/peers/index.ts'
+import { type MembersBeforeDeps, membersBefore } from '../../common/rpc/fallbacks.ts'
+import { NEVER_EXPIRES, WHOLE_CLUSTER } from '../../membership/peers/index.ts'
 import type { PlacementDeps } from './deps.ts'
 import { Estimator, RATE_FROM_MS } from './estimator.ts'
 import { moversOf } from './reconciler/coordinator.ts'
@@ -11,13 +12,15 @@ import { planRebalance } from './reconciler/rebalancing.ts'
 
 const THROTTLES = ['pause', 'limit'] as const
 
+export type MoveControlDeps = PlacementDeps & MembersBeforeDeps
+
 /** Reports, pauses and limits the background copying (docs/reference/peer-operations.md#moves). */
 export class MoveControl {
-  readonly #deps: PlacementDeps
+  readonly #deps: MoveControlDeps
   /** Shared by all callers, so that a client that polls gets a rate over a longer time. */
   readonly #estimator = new Estimator()
 
-  constructor(deps: PlacementDeps) {
+  constructor(deps: MoveControlDeps) {
     this.#deps = deps
   }
 
@@ -81,24 +84,11 @@ export class MoveControl {
     })
   }
 
-  /**
-   * Returns the peers that move pins, but know neither the pause nor the limit. A replica report starts with the admin
-   * records of its peer, merged with those of the request. A release before 1.1.0 leaves out the kinds that it cannot
-   * read.
-   */
+  /** Returns the peers that move pins, but know neither the pause nor the limit. */
   async #ignoring(options: AbortOptions): Promise<readonly PeerId[]> {
-    const { self, adminStates, remote, clock } = this.#deps
-    if (!THROTTLES.some((what) => adminStates.has(what, WHOLE_CLUSTER))) return []
-    const isThrottle = (note: unknown) => THROTTLES.some((what) => what === adminRecord.safeParse(note).data?.what)
-    const notes = adminStates.records.filter(isThrottle)
-    const knows = async (peer: PeerId, to: AbortOptions) => {
-      for await (const chunk of remote.replicaReport(peer, { index: 0, isVerified: false, notes }, to))
-        return chunk.type === 'head' && chunk.notes.some(isThrottle)
-      return false
-    }
-    // A record that is not shared yet cannot be echoed.
-    const others = notes.length === 0 ? [] : moversOf(this.#deps).filter((peer) => peer !== self)
-    const replies = await Array.fromAsync(callAll(others, knows, { clock, ...options }))
-    return replies.flatMap((reply) => ('value' in reply && !reply.value ? [reply.peer] : [])).sort()
+    const deps = this.#deps
+    if (!THROTTLES.some((what) => deps.adminStates.has(what, WHOLE_CLUSTER))) return []
+    const movers = moversOf(deps)
+    return (await membersBefore(deps, '1.1.0', options)).filter((peer) => movers.includes(peer))
   }
 }

@@ -28,7 +28,7 @@ import {
 import type { PlacementDeps } from './deps.ts'
 import { drainPeer } from './drain.ts'
 import { keptOnlyBy } from './kept-content.ts'
-import { MoveControl } from './moves.ts'
+import { MoveControl, type MoveControlDeps } from './moves.ts'
 import { checkPeer } from './peer-check.ts'
 import { type RebalanceOptions, rebalance } from './rebalance.ts'
 import { Reconciler } from './reconciler/reconciler.ts'
@@ -46,7 +46,7 @@ export class Placement {
   readonly moves: MoveControl
   readonly #deps: PlacementDeps
 
-  constructor(deps: PlacementDeps) {
+  constructor(deps: PlacementDeps & MoveControlDeps) {
     this.#deps = deps
     this.reconciler = new Reconciler(deps)
     this.moves = new MoveControl(deps)

@@ -1,7 +1,7 @@
 /** Without a leader, a write is acknowledged while only one peer has it. It would be lost with that peer's disk. */
 
 import { type AbortOptions, type Clock, errorText, type PeerId } from '@cluster/interface'
-import { lacksMethod } from '@cluster/rpc'
+import { ifSupported } from '@cluster/rpc'
 import { callAll, Deadline, pause, timedOutAfter, unlessAborted } from '@cluster/runtime'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
 import type { PlacementDeps } from './deps.ts'
@@ -46,15 +46,16 @@ export async function shareWrites(
   using deadline = new Deadline(clock, WAIT_MS, { signal: options.signal, expired: () => timedOutAfter(WAIT_MS) })
   const to = { signal: deadline.signal }
   try {
-    const version = await (peer === self ? sealBatch(deps, to) : unlessAborted(remote.sealBatch(peer, to), to.signal))
+    const sealing = peer === self ? sealBatch(deps, to) : unlessAborted(remote.sealBatch(peer, to), to.signal)
+    const version = await ifSupported(sealing)
+    // Go peers and releases before 1.1.0 cannot be asked.
+    if (version === undefined) return undefined
     while (!(await (peer === self ? isFetched(deps, to) : policy.sync.includes(version))))
       await pause(clock, POLL_MS, to.signal)
     await deps.policy.catchUp(to)
     return undefined
   } catch (err) {
     options.signal?.throwIfAborted()
-    // Go peers and releases before 1.1.0 cannot be asked.
-    if (lacksMethod(err)) return undefined
     return `only ${peer} may have its latest changes of the pinset (${errorText(err)}): check that it is connected to a trusted peer, and try again`
   }
 }

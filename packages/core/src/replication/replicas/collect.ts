@@ -1,9 +1,9 @@
 import { type AbortOptions, type Clock, errorText, isOneOf, TrackerStatus } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
 import { CidSet } from '@cluster/pinset'
-import { lacksMethod } from '@cluster/rpc'
 import { Deadline, timedOutAfter, unlessAborted, untilAborted } from '@cluster/runtime'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
+import { reportIfSupported } from '../../common/rpc/fallbacks.ts'
 import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
 import type { ReportRequest } from '../../common/rpc/replica-report.ts'
 import type { AdminStates } from '../../membership/peers/index.ts'
@@ -22,15 +22,12 @@ const UNREACHABLE_TIMEOUT_MS = 2_000
  */
 const VERIFY_TIMEOUT_MS = 600_000
 
-/** The CID of empty content. */
-const EMPTY_CID = 'bafkqaaa'
-
 const IN_PROGRESS = TrackerStatus.pinQueued | TrackerStatus.pinning | TrackerStatus.pinError
 
 export interface CollectDeps {
   /** Requests a peer's replica report. Unlike `remote`, this also accepts the local peer's ID. */
   readonly replicaReport: RemotePeers['replicaReport']
-  readonly remote: Pick<RemotePeers, 'statusAll' | 'id' | 'explain'>
+  readonly remote: Pick<RemotePeers, 'statusAll' | 'id' | 'releaseOf'>
   readonly adminStates: Pick<AdminStates, 'merge'>
   readonly policy: ConsensusPolicy
   readonly clock: Clock
@@ -47,13 +44,8 @@ export async function collect(deps: CollectDeps, report: Report, asked: CollectO
   using limit = report.isUntrusted ? timeout(deps.clock, IDLE_TIMEOUT_MS, asked) : undefined
   const options = limit === undefined ? asked : { ...asked, signal: limit.signal }
   try {
-    await readReport(deps, report, options).catch((err: unknown) => {
-      // Go peers and releases before 1.0.0 (format 3) lack `ReplicaReport`.
-      if (report.isReachable || !lacksMethod(err)) throw err
-      report.isReachable = true
-      report.kind = 'earlier'
-      return readStatuses(deps, report, options)
-    })
+    await readReport(deps, report, options)
+    if (!report.isReachable) await readStatuses(deps, report, options)
   } catch (err) {
     asked.signal?.throwIfAborted()
     report.isReachable ||= isOneOf(err, ['STARTING', 'CATCHING_UP'])
@@ -68,7 +60,8 @@ async function readReport({ replicaReport, adminStates, clock }: CollectDeps, re
   using first = timeout(clock, wasUnreachable ? UNREACHABLE_TIMEOUT_MS : IDLE_TIMEOUT_MS, idle)
   const { signal } = first
   const stop = AbortSignal.any([signal, idle.signal])
-  for await (const chunk of untilAborted(replicaReport(report.peer, request, { signal: stop }), stop)) {
+  const chunks = reportIfSupported(() => replicaReport(report.peer, request, { signal: stop }))
+  for await (const chunk of untilAborted(chunks, stop)) {
     first.end()
     idle.restart()
     report.isReachable = true
@@ -96,15 +89,14 @@ async function readReport({ replicaReport, adminStates, clock }: CollectDeps, re
 async function readStatuses({ remote, clock }: CollectDeps, report: Report, options: CollectOptions) {
   const { peer } = report
   const { isVerified } = options.request
+  report.isReachable = true
+  report.kind = 'earlier'
   using idle = idleTimeout(clock, options)
   using first = timeout(clock, IDLE_TIMEOUT_MS, idle)
   const { ipfs } = await unlessAborted(remote.id(peer, { signal: first.signal }), first.signal)
   if (ipfs.error !== '') throw new Error(`its IPFS is unreachable: ${ipfs.error}`)
   report.ipfsId = ipfs.id
-  // Find out whether the peer runs Go or a release before 1.0.0 (format 3). Both reject `ReplicaReport` with the same
-  // error, but only Go also rejects `Explain`.
-  const explained = unlessAborted(remote.explain(peer, EMPTY_CID, { signal: first.signal }), first.signal)
-  if (await explained.then(() => false, lacksMethod)) report.kind = 'go'
+  if ((await unlessAborted(remote.releaseOf(peer, first), first.signal)) === 'go') report.kind = 'go'
   const filter = isVerified ? IN_PROGRESS | TrackerStatus.pinned | TrackerStatus.unexpectedlyUnpinned : IN_PROGRESS
   if (isVerified) report.pinned = new CidSet()
   for await (const infos of untilAborted(remote.statusAll(peer, filter, { signal: idle.signal }), idle.signal)) {

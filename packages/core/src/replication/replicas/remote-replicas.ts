@@ -1,5 +1,5 @@
 import type { AbortOptions, CidText, Clock, Logger, PeerId, PinInfo, Startable, StateReader } from '@cluster/interface'
-import { lacksMethod } from '@cluster/rpc'
+import { ifSupported } from '@cluster/rpc'
 import { PEER_TIMEOUT_MS, unlessAborted, within } from '@cluster/runtime'
 import { ExpiringSet } from '../../common/expiring-set.ts'
 import { POLL_MAX_MS, POLL_WAIT_MS, PolledTasks } from '../../common/polled-tasks.ts'
@@ -48,13 +48,12 @@ export class RemoteReplicas implements ReplicaProbe, Startable {
 
   async read(peer: PeerId, request: ReadRequest, options: AbortOptions): Promise<ReadResult> {
     const { remote, clock } = this.#deps
-    try {
-      return await within(clock, PEER_TIMEOUT_MS, options, (to) => remote.readReplica(peer, request, to))
-    } catch (err) {
+    const read = (to: AbortOptions) => ifSupported(remote.readReplica(peer, request, to))
+    const result = await within(clock, PEER_TIMEOUT_MS, options, read).catch((): ReadResult => {
       options.signal?.throwIfAborted()
-      // Go peers and releases before 1.1.0 lack `ReadReplica`.
-      return lacksMethod(err) ? this.#pollVerify(peer, request, options) : 'unknown'
-    }
+      return 'unknown'
+    })
+    return result ?? this.#pollVerify(peer, request, options)
   }
 
   async #pollVerify(peer: PeerId, request: ReadRequest, options: AbortOptions): Promise<ReadResult> {
@@ -82,16 +81,13 @@ export class RemoteReplicas implements ReplicaProbe, Startable {
    */
   async #verify(peer: PeerId, { cid, maxDepth }: ReadRequest, options: AbortOptions): Promise<ReadResult> {
     const deps = this.#deps
-    try {
-      const check = await callWhileResponsive(deps, peer, options, (to) => deps.remote.verifyLocal(peer, { cid }, to))
-      // The root's pin does not depend on the rest, which the peer may still be fetching or be unable to pin.
-      if (maxDepth === 0 && (await deps.state.get(cid))?.maxDepth !== 0) return 'intact'
-      if (check.faults.length > 0) return 'damaged'
-      const isRead = check.pins > check.pending && (check.blocks > 0 || check.notChecked === undefined)
-      return check.error === '' && isRead ? 'intact' : 'unknown'
-    } catch (err) {
-      if (lacksMethod(err)) return 'intact'
-      throw err
-    }
+    const verify = (to: AbortOptions) => ifSupported(deps.remote.verifyLocal(peer, { cid }, to))
+    const check = await callWhileResponsive(deps, peer, options, verify)
+    if (check === undefined) return 'intact'
+    // The root's pin does not depend on the rest, which the peer may still be fetching or be unable to pin.
+    if (maxDepth === 0 && (await deps.state.get(cid))?.maxDepth !== 0) return 'intact'
+    if (check.faults.length > 0) return 'damaged'
+    const isRead = check.pins > check.pending && (check.blocks > 0 || check.notChecked === undefined)
+    return check.error === '' && isRead ? 'intact' : 'unknown'
   }
 }

@@ -5,14 +5,17 @@ import {
   ClusterError,
   type ConsensusSession,
   errorText,
+  isClusterError,
   type PeerId,
 } from '@cluster/interface'
-import type { IncomingCall } from '@cluster/rpc'
-import { lacksMethod } from '@cluster/rpc'
-import { within } from '@cluster/runtime'
+import { type IncomingCall, ifSupported } from '@cluster/rpc'
+import { Deadline, timedOutAfter, unlessAborted } from '@cluster/runtime'
 import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
 
 const TIMEOUT_MS = 5_000
+
+const unreachable = (peer: PeerId, err: unknown): ClusterError =>
+  new ClusterError('PEER_UNREACHABLE', { peer, attempts: [{ address: `/p2p/${peer}`, error: errorText(err) }] })
 
 export interface CredentialPolicyDeps {
   readonly self: PeerId
@@ -55,8 +58,8 @@ export class CredentialPolicy {
 
   /** Resolves once `peer`, which may be this one, refuses anonymous requests for good. */
   async requireOf(peer: PeerId, options: AbortOptions = {}): Promise<void> {
-    const { self, remote, clock, onCredentialsRequired } = this.#deps
-    if (peer !== self) return within(clock, TIMEOUT_MS, options, (to) => remote.requireCredentials(peer, to))
+    const { self, remote, onCredentialsRequired } = this.#deps
+    if (peer !== self) return this.#call(peer, options, (to) => remote.requireCredentials(peer, to))
     this.#isRequired = true
     for (const listener of this.#listeners.splice(0)) listener()
     await onCredentialsRequired?.()
@@ -67,8 +70,8 @@ export class CredentialPolicy {
    * clients.
    */
   async prepareUpgradeOf(peer: PeerId, options: AbortOptions = {}): Promise<void> {
-    const { self, remote, clock, onAccountsUpgrade } = this.#deps
-    if (peer !== self) return within(clock, TIMEOUT_MS, options, (to) => remote.prepareAccountsUpgrade(peer, to))
+    const { self, remote, onAccountsUpgrade } = this.#deps
+    if (peer !== self) return this.#call(peer, options, (to) => remote.prepareAccountsUpgrade(peer, to))
     this.#preparation ??= onAccountsUpgrade?.().catch((err: unknown) => {
       this.#preparation = undefined
       throw err
@@ -101,23 +104,35 @@ export class CredentialPolicy {
     if (name === 'Cluster.RequireCredentials' || name === 'Cluster.PrepareAccountsV2') return undefined
     const known = this.#confirmations.get(connection)
     if (known !== undefined) return known
-    const prepare = () => (this.#isUpgraded ? this.prepareUpgradeOf(from) : undefined)
-    const confirmation = this.requireOf(from)
-      .then(prepare)
-      .catch((err: unknown) => {
-        this.#confirmations.delete(connection)
-        if (lacksMethod(err))
-          throw new ClusterError('ACCOUNTS_UNSUPPORTED', {
-            why: `this cluster uses accounts, but ${from} does not support ${this.#isUpgraded ? 'their current version' : 'them'}`,
-          })
-        // The caller retries after this error, and knows that nothing was written.
-        throw new ClusterError('PEER_UNREACHABLE', {
-          peer: from,
-          attempts: [{ address: `/p2p/${from}`, error: errorText(err) }],
-        })
-      })
+    const confirmation = this.#confirm(from).catch((err: unknown) => {
+      this.#confirmations.delete(connection)
+      throw err
+    })
     this.#confirmations.set(connection, confirmation)
     return confirmation
+  }
+
+  /** A timeout is PEER_UNREACHABLE, which tells a peer that is down from one that has failed to do as asked. */
+  async #call(peer: PeerId, { signal }: AbortOptions, call: (options: AbortOptions) => Promise<void>): Promise<void> {
+    const expired = () => unreachable(peer, timedOutAfter(TIMEOUT_MS))
+    using deadline = new Deadline(this.#deps.clock, TIMEOUT_MS, { signal, expired })
+    await unlessAborted(call({ signal: deadline.signal }), deadline.signal)
+  }
+
+  async #confirm(peer: PeerId): Promise<void> {
+    const prepare = async () => {
+      await this.requireOf(peer)
+      if (this.#isUpgraded) await this.prepareUpgradeOf(peer)
+      return true
+    }
+    const isPrepared = await ifSupported(prepare()).catch((err: unknown) => {
+      // The caller retries after this error, and knows that nothing was written.
+      throw isClusterError(err, 'PEER_UNREACHABLE') ? err : unreachable(peer, err)
+    })
+    if (!isPrepared)
+      throw new ClusterError('ACCOUNTS_UNSUPPORTED', {
+        why: `this cluster uses accounts, but ${peer} does not support ${this.#isUpgraded ? 'their current version' : 'them'}`,
+      })
   }
 }
 

@@ -24,7 +24,7 @@ export type AccountServiceDeps = PinsDeps &
     readonly checker: Pick<ReplicaChecker, 'check' | 'poll'>
     readonly tracker: Pick<ControlledTracker, 'status' | 'explain' | 'isRepairing'>
     readonly ipfs: Pick<IpfsPort, 'holdsBlocks' | 'pinLsCid' | 'acceptsAnyDag' | 'progressTimeoutMs' | 'resolveName'>
-    readonly remote: Pick<RemotePeers, 'progress' | 'overview'>
+    readonly remote: Pick<RemotePeers, 'progress' | 'releaseOf'>
     readonly sites: { of(account: string): Omit<SiteApi, 'grant'> }
     /** Shared with the overview, which reports it. The name follower keeps it up to date. */
     readonly following: NonNullable<PeerHealthFacts['following']>

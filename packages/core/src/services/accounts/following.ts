@@ -9,12 +9,12 @@ import {
   ADMIN_ACCOUNT,
   ClusterError,
   followedPath,
-  isClusterError,
   PinKey,
   type ResolvedName,
   type WantedPin,
 } from '@cluster/interface'
-import { callAll, within } from '@cluster/runtime'
+import { within } from '@cluster/runtime'
+import { membersBefore } from '../../common/rpc/fallbacks.ts'
 import { pathSearch } from '../../storage/search/policy.ts'
 import type { AccountDeps } from './deps.ts'
 import { type Put, recordOfPin } from './plan.ts'
@@ -26,7 +26,6 @@ const MARKS_MAX = 1_000
 /** A DNSLink can move between keys, so the sequence numbers of former ones are kept too. */
 const SEQUENCES_MAX = 32
 const LOOKUP_TIMEOUT_MS = 180_000
-const PROBE_TIMEOUT_MS = 5_000
 const MARK = { [PinKey.following]: 'true' }
 
 const refusal = (path: string, why: string): ClusterError =>
@@ -61,23 +60,17 @@ export async function assertCanFollow(
   { account, name, path }: Readonly<Record<'account' | 'name' | 'path', string>>,
   options: AbortOptions,
 ): Promise<void> {
-  const { self, store, consensus, peerSet, remote, clock } = deps
   if (account !== ADMIN_ACCOUNT)
     throw refusal(path, 'only administrators can. Set the name to this path whenever you want its current content')
   if (!/^\/ipns\/[^/]/.test(path)) throw refusal(path, 'only /ipns/KEY and /ipns/DOMAIN can change')
-  await store.assertSupported(options)
+  await deps.store.assertSupported(options)
   const others = (await markedNames(deps, options)).filter((each) => each !== name && followingVersion(deps, each))
   if (others.length >= FOLLOWED_MAX)
     throw refusal(path, `${FOLLOWED_MAX} names follow a path already, which is the maximum. Set one of them to a CID`)
-  const peers = peerSet.storagePeers().filter((peer) => peer !== self)
-  const limits = { clock, limitMs: PROBE_TIMEOUT_MS, ...options }
-  for await (const reply of callAll(peers, (peer, to) => remote.overview(peer, to), limits)) {
-    // Releases before 1.2.0 do not report `following`.
-    if ('value' in reply ? reply.value.following === undefined : isClusterError(reply.error, 'RPC_FAILED'))
-      throw refusal(path, `${reply.peer} runs an earlier release, which would not look it up. Upgrade that peer`)
-    // If a member that is down now leads with a release before 1.2.0 later, that is a health condition.
-    if ('error' in reply && reply.peer === consensus.status().leader) throw reply.error
-  }
+  // If a member whose release is unknown leads with one before 1.2.0 later, that is a health condition.
+  const [outdated] = await membersBefore(deps, '1.2.0', options)
+  if (outdated !== undefined)
+    throw refusal(path, `${outdated} runs an earlier release, which would not look it up. Upgrade that peer`)
 }
 
 export const lookUp = (deps: AccountDeps, path: string, options: AbortOptions): Promise<ResolvedName> =>

@@ -10,8 +10,8 @@ import {
   type PeerSet,
   type RepoGc,
 } from '@cluster/interface'
-import { lacksMethod } from '@cluster/rpc'
 import { assertWritable } from '../../common/consensus.ts'
+import { collectGarbageOn } from '../../common/rpc/fallbacks.ts'
 import type { LocalOption, RemotePeers } from '../../common/rpc/remote-peers.ts'
 import { callWhileResponsive } from '../../common/rpc/responsive.ts'
 import type { OwnIdentity, PeerNames } from '../../membership/peers/index.ts'
@@ -77,15 +77,9 @@ const nameOf = ({ peerNames }: GcDeps, peer: PeerId): string => peerNames.nameOf
 async function collectOn(deps: GcDeps, peer: PeerId, options: CollectOptions): Promise<RepoGc> {
   try {
     if (peer === deps.self) return await collectLocalGarbage(deps, options)
-    return await callWhileResponsive(deps, peer, options, async (to) => {
-      try {
-        if (options.isForced) return { ...(await deps.remote.repoGcForced(peer, to)), isForced: true }
-      } catch (err) {
-        // Go peers and releases before 1.1.0 have only the ordinary collection.
-        if (!lacksMethod(err)) throw err
-      }
-      return deps.remote.repoGcLocal(peer, to)
-    })
+    return await callWhileResponsive(deps, peer, options, (to) =>
+      collectGarbageOn(deps.remote, peer, options.isForced, to),
+    )
   } catch (err) {
     options.signal?.throwIfAborted()
     return { peer, peername: nameOf(deps, peer), keys: [], more: 0, error: errorText(err) }

@@ -12,13 +12,13 @@ import {
   type StateReader,
 } from '@cluster/interface'
 import { CONDITIONS, type Evaluation, emptyOverview, evaluate, type PeerHealthFacts } from '@cluster/interface/health'
-import { lacksMethod } from '@cluster/rpc'
 import { callAll } from '@cluster/runtime'
 import type { Capacity } from '../../capacity/capacity.ts'
 import { defaultReserve, min } from '../../capacity/space.ts'
 import { usableBytesOf } from '../../capacity/usable.ts'
 import { Cached } from '../../common/cached.ts'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
+import { overviewOf } from '../../common/rpc/fallbacks.ts'
 import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
 import type { ClusterSettings } from '../../common/settings/cluster.ts'
 import { type AdminStates, peerStateOf } from '../../membership/peers/index.ts'
@@ -176,17 +176,10 @@ export class Overview {
     return reports
   }
 
-  /** A peer that refuses the overview call, or lacks it like Go and release 0.0.0, is asked only for its identity. */
   async #ask(peer: PeerId, options: AbortOptions): Promise<PeerHealthFacts> {
     const { remote, policy } = this.#deps
-    try {
-      const { settings, ...reported } = await remote.overview(peer, options)
-      return { ...reported, peer, error: '', settings: policy.distrusts(peer) ? undefined : settings }
-    } catch (err) {
-      if (!lacksMethod(err)) throw err
-      const { peername, version, error, ipfs } = await remote.id(peer, options)
-      return { ...emptyOverview(peer, peername), version, error, ipfsError: ipfs.error }
-    }
+    const overview = await overviewOf(remote, peer, options)
+    return policy.distrusts(peer) ? { ...overview, settings: undefined } : overview
   }
 
   /** The overview of a peer that has sent none. */

@@ -1,5 +1,5 @@
 import type { AbortOptions, PeerId, Pin, RestoredPin } from '@cluster/interface'
-import { lacksMethod } from '@cluster/rpc'
+import { ifSupported } from '@cluster/rpc'
 import { PEER_TIMEOUT_MS, within } from '@cluster/runtime'
 import { HOLDINGS, HOLDINGS_MAX, type Holding } from '../../common/rpc/holdings.ts'
 import { callWhileResponsive } from '../../common/rpc/responsive.ts'
@@ -7,7 +7,7 @@ import type { UndoDeps } from './deps.ts'
 
 export type Content = Pick<Pin, 'cid' | 'maxDepth'>
 type Finding = Pick<RestoredPin, 'content' | 'contentNote'>
-/** `silent`: the call has failed. `unread`: the peer lacks the method. */
+/** `silent`: the call has failed. `unread`: the peer lacks the method, as Go and releases before 1.2.0 may. */
 type NoAnswer = 'silent' | 'unread'
 /** What each peer has of one pin. */
 type Answers = Map<PeerId, Holding | NoAnswer>
@@ -62,13 +62,11 @@ export class ContentCheck {
         peer === self
           ? Promise.all(cids.map((cid) => tracker.holding(cid, to)))
           : Array.from(await remote.holdings(peer, cids, to), (byte) => HOLDINGS[byte])
-      const holdings = this.#failed.has(peer)
-        ? undefined
-        : await within(clock, PEER_TIMEOUT_MS, this.#options, ask).catch(
-            (err: unknown) => void this.#failed.set(peer, this.#noAnswer(err)),
-          )
+      const holdings =
+        this.#failed.get(peer) ?? (await this.#answerOf(within(clock, PEER_TIMEOUT_MS, this.#options, ask)))
+      if (typeof holdings === 'string') this.#failed.set(peer, holdings)
       for (const [i, [, answers]] of batch.entries())
-        answers.set(peer, holdings?.[i] ?? this.#failed.get(peer) ?? 'silent')
+        answers.set(peer, typeof holdings === 'string' ? holdings : (holdings[i] ?? 'silent'))
     }
   }
 
@@ -89,22 +87,24 @@ export class ContentCheck {
     const failure = this.#failed.get(peer)
     if (failure !== undefined) return failure
     const startedAt = clock.monotonic()
-    try {
-      if (peer === self) return await hasContent(this.#deps, content, this.#options)
-      return await callWhileResponsive(this.#deps, peer, this.#options, (to) => remote.hasContent(peer, content, to))
-    } catch (err) {
-      const answer = this.#noAnswer(err)
-      // A quick failure may concern only this content.
-      if (clock.monotonic() - startedAt >= PEER_TIMEOUT_MS) this.#failed.set(peer, answer)
-      return answer
-    }
+    const answer = await this.#answerOf(
+      peer === self
+        ? hasContent(this.#deps, content, this.#options)
+        : callWhileResponsive(this.#deps, peer, this.#options, (to) => remote.hasContent(peer, content, to)),
+    )
+    // A quick failure may concern only this content.
+    if (typeof answer === 'string' && clock.monotonic() - startedAt >= PEER_TIMEOUT_MS) this.#failed.set(peer, answer)
+    return answer
   }
 
-  #noAnswer(err: unknown): NoAnswer {
-    this.#options.signal?.throwIfAborted()
-    this.#deps.logger.debug('cannot ask a peer for restored content', { err })
-    // `HasContent` exists since release 1.2.0, and `Holdings` since 1.0.0 (format 3). Go peers have neither.
-    return lacksMethod(err) ? 'unread' : 'silent'
+  async #answerOf<T>(call: Promise<T>): Promise<T | NoAnswer> {
+    try {
+      return (await ifSupported(call)) ?? 'unread'
+    } catch (err) {
+      this.#options.signal?.throwIfAborted()
+      this.#deps.logger.debug('cannot ask a peer for restored content', { err })
+      return 'silent'
+    }
   }
 
   #explain(answers: Answers): Finding {

@@ -15,7 +15,7 @@ export interface UndoDeps {
   readonly history: History
   readonly consensus: Reads & Pick<ConsensusSession, 'accountLog' | 'divergence' | 'stateAge' | 'status'>
   readonly peerSet: Pick<PeerSet, 'storagePeers' | 'voters'>
-  readonly remote: Pick<RemotePeers, 'hasContent' | 'history' | 'holdings' | 'purge' | 'version'>
+  readonly remote: Pick<RemotePeers, 'hasContent' | 'history' | 'holdings' | 'purge' | 'releaseOf' | 'version'>
   readonly tracker: Pick<ControlledTracker, 'holding' | 'released'>
   readonly checker: Pick<ReplicaChecker, 'check'>
   readonly peerNames: Pick<PeerNames, 'nameOf'>

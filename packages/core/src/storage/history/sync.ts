@@ -1,30 +1,16 @@
 import { type AbortOptions, assertNotDiverged, type CidText, type PeerId } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
-import { lacksMethod } from '@cluster/rpc'
-import { callAll, PEER_TIMEOUT_MS, within } from '@cluster/runtime'
+import { ifSupported } from '@cluster/rpc'
+import { PEER_TIMEOUT_MS, within } from '@cluster/runtime'
 import type { HistoryPage, HistoryRequest } from '../../common/rpc/history.ts'
 import type { UndoDeps } from './deps.ts'
 import { bufferOf, decodeEntry, encodeEntry, entryKey, formerPin } from './entry.ts'
 import { isStartedBy } from './grace-periods.ts'
 
 const PAGE_BYTES = 1 << 20
-const PROBE_TIMEOUT_MS = 2_000
 const LOGGED_MAX = 1_000
 const DIVERGED = 'a raft snapshot removed pins that have no unpin in the history'
 const LOST = 'no peer has the history that says why some pins were removed'
-
-/**
- * Returns the members that run Go or a release before 1.0.0 (format 3), and so keep no history. Members that time out
- * are not included.
- */
-export async function peersWithoutHistory(deps: UndoDeps, options: AbortOptions): Promise<readonly PeerId[]> {
-  const { peerSet, remote, clock, self } = deps
-  const lacks = (peer: PeerId, to: AbortOptions) =>
-    remote.history(peer, { after: 0, through: 0 }, to).then(() => false, lacksMethod)
-  const others = peerSet.storagePeers().filter((peer) => peer !== self)
-  const replies = await Array.fromAsync(callAll(others, lacks, { ...options, clock, limitMs: PROBE_TIMEOUT_MS }))
-  return replies.filter((reply) => 'value' in reply && reply.value).map(({ peer }) => peer)
-}
 
 /**
  * Returns the next page of history entries in a range, for a peer that skipped those entries by installing a snapshot.
@@ -68,16 +54,15 @@ export async function fillGap(deps: UndoDeps, options: AbortOptions): Promise<bo
   let isComplete = false
   for (const peer of others) {
     try {
-      const last = await fetchFrom(deps, peer, gap, options)
-      truncated.push(...last.truncated)
-      isComplete = last.isComplete
+      // Go peers and releases before 1.0.0 (format 3) keep no history, which is an answer too.
+      const last = await ifSupported(fetchFrom(deps, peer, gap, options))
+      truncated.push(...(last?.truncated ?? []))
+      isComplete = last?.isComplete ?? false
       if (isComplete) break
       replied.add(peer)
     } catch (err) {
       options.signal?.throwIfAborted()
-      // Go peers and releases before 1.0.0 (format 3) keep no history.
-      if (lacksMethod(err)) replied.add(peer)
-      else logger.debug('cannot fetch the history', { peer, err })
+      logger.debug('cannot fetch the history', { peer, err })
     }
   }
   const { voters } = policy.logPeers()

@@ -7,7 +7,7 @@ import {
   type StateChange,
   type StateReader,
 } from '@cluster/interface'
-import { lacksMethod } from '@cluster/rpc'
+import { ifSupported } from '@cluster/rpc'
 import { callAll, Deadline, pause, Semaphore, unlessAborted, within } from '@cluster/runtime'
 import { lru } from '@cluster/runtime/lru'
 import type { CID } from 'multiformats/cid'
@@ -160,6 +160,7 @@ export class Locator {
           if (!this.#refusing.had(reply.peer)) search.unanswered.add(reply.peer)
           continue
         }
+        if (reply.value === undefined) continue
         search.unanswered.delete(reply.peer)
         if (reply.value.isRuledOut) search.ruledOut.add(reply.peer)
         if (reply.value.isIndexing) search.indexing.add(reply.peer)
@@ -172,7 +173,8 @@ export class Locator {
     })
   }
 
-  async #call(peer: PeerId, cid: CID): Promise<BlockOwners> {
+  /** Resolves to undefined for Go peers and releases before 1.1.0, which cannot tell which pins own a block. */
+  async #call(peer: PeerId, cid: CID): Promise<BlockOwners | undefined> {
     const { self, remote, clock } = this.#deps
     const wasSilent = this.#silent.has(peer)
     using deadline = new Deadline(clock, wasSilent ? SILENT_TIMEOUT_MS : REPLY_TIMEOUT_MS)
@@ -180,14 +182,13 @@ export class Locator {
     try {
       const asking =
         peer === self ? this.#local.answer(cid, { signal }) : remote.blockOwners(peer, cid.toString(), { signal })
-      const reply = await unlessAborted(asking, signal)
+      const reply = await ifSupported(unlessAborted(asking, signal))
       this.#silent.delete(peer)
-      this.#refusing.delete(peer)
+      if (reply === undefined) this.#refusing.add(peer)
+      else this.#refusing.delete(peer)
       return reply
     } catch (err) {
-      // Go peers and releases before 1.1.0 cannot tell which pins own a block.
-      if (lacksMethod(err)) this.#refusing.add(peer)
-      else if (deadline.hasPassed && !wasSilent) this.#silent.add(peer)
+      if (deadline.hasPassed && !wasSilent) this.#silent.add(peer)
       throw err
     }
   }

@@ -10,6 +10,7 @@ import {
   type TakedownApi,
 } from '@cluster/interface'
 import { assertWritable } from '../../../common/consensus.ts'
+import { type MembersBeforeDeps, membersBefore } from '../../../common/rpc/fallbacks.ts'
 import { asOperation } from '../../../storage/history/operation.ts'
 import { type AddDeps, add } from '../../content/index.ts'
 import {
@@ -27,7 +28,6 @@ import { type BlockedPath, parseBlockedPath } from './blocked-paths.ts'
 import type { LoaderDeps } from './list-loader.ts'
 import { LIST_BYTES_MAX, parseList } from './list-parser.ts'
 import { LiveDenylist } from './live-denylist.ts'
-import { type OutdatedPeersDeps, outdatedPeers } from './outdated-peers.ts'
 import { badRequest, pathOf, quoted } from './paths.ts'
 import { type Found, SiteLookup, type SiteLookupDeps } from './site-lookup.ts'
 import { SiteRoots } from './site-roots.ts'
@@ -40,7 +40,7 @@ const LISTS_MAX = 32
 const CIDS_MAX = 200
 const LIST_NAME = /^[A-Za-z0-9][\w.-]{0,63}$/
 
-export type TakedownDeps = SiteLookupDeps & LoaderDeps & OutdatedPeersDeps & AddDeps & { readonly state: StateReader }
+export type TakedownDeps = SiteLookupDeps & LoaderDeps & MembersBeforeDeps & AddDeps & { readonly state: StateReader }
 
 const shown = ({ path, reason, createdAt, site, files }: Block): Takedown => ({
   path,
@@ -135,7 +135,8 @@ export class TakedownService implements TakedownApi {
       const why = `the path is now blocked on the site, but the file's own CID is not, so repeat the takedown (${failure})`
       throw new ClusterError('CONTENT_UNAVAILABLE', { cid: path.text, why })
     }
-    const outdated = block.site === undefined ? [] : await outdatedPeers(this.#deps, options)
+    // Earlier releases apply only one path of a site's takedown.
+    const outdated = block.site === undefined ? [] : await membersBefore(this.#deps, '1.2.0', options)
     return { ...shown(block), ...(outdated.length > 0 && { outdatedPeers: outdated }) }
   }
 

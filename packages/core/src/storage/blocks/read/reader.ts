@@ -11,7 +11,7 @@ import {
   type ReplicaSource,
 } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
-import { lacksMethod } from '@cluster/rpc'
+import { ifSupported } from '@cluster/rpc'
 import { Deadline, nearestFirst, unlessAborted } from '@cluster/runtime'
 import { lru } from '@cluster/runtime/lru'
 import { type Demand, ReadBudget } from '@cluster/runtime/read-budget'
@@ -209,19 +209,22 @@ export class BlockReader {
     const call = async (peer: PeerId, signal: AbortSignal) => {
       const startedAt = clock.monotonic()
       try {
-        const data = await this.#ask(session, peer, cid, demand, signal)
-        this.#refusing.delete(peer)
-        if (data === undefined) lacking.push(peer)
-        return data
+        const reply = await ifSupported(this.#ask(session, peer, cid, demand, signal).then((data) => ({ data })))
+        if (reply !== undefined) {
+          this.#refusing.delete(peer)
+          if (reply.data === undefined) lacking.push(peer)
+          return reply.data
+        }
+        // Go peers and release 0.0.0 do not serve blocks.
+        skipped.add(peer)
       } catch (err) {
         if (signal.aborted || isClusterError(err, 'BUSY')) return undefined
         // A repair goes on after a block that nobody has, and must not wait for a dead peer at each.
         const silentMs = Math.min(clock.monotonic() - startedAt, this.#linkTo(peer).silentMs)
-        // Go peers and release 0.0.0 do not serve blocks.
-        if (lacksMethod(err) || (reach === 'others' && silentMs >= OTHER_TIMEOUT_MS)) skipped.add(peer)
-        this.#slow.add(peer)
-        return undefined
+        if (reach === 'others' && silentMs >= OTHER_TIMEOUT_MS) skipped.add(peer)
       }
+      this.#slow.add(peer)
+      return undefined
     }
     const asked = peers.filter((peer) => !skipped.has(peer))
     const data = await firstResult(asked, { clock, call, isOverdue: this.#isOverdue, signal: demand.signal })

@@ -1,5 +1,5 @@
 import { type AbortOptions, type Block, type CidText, isClusterError, type PeerId } from '@cluster/interface'
-import { lacksMethod } from '@cluster/rpc'
+import { ifSupported } from '@cluster/rpc'
 import { Channel, PEER_TIMEOUT_MS, unlessAborted, within } from '@cluster/runtime'
 import { callWhileResponsive } from '../../../common/rpc/responsive.ts'
 import { BATCH_BLOCKS, type BatchMessage, type BeginUpload, BLOCK_STATE } from '../../../common/rpc/uploads.ts'
@@ -159,9 +159,9 @@ export class Destination {
     this.#route = 'lease'
     await this.#run(async () => {
       // Go peers and releases before 1.1.0 have no leases, and 1.1.0 lacks `StoreAll`.
-      const reply = await begin().catch((err: unknown) => (lacksMethod(err) ? 'none' : Promise.reject(err)))
-      if (reply !== 'fetch') this.#source = undefined
-      if (reply === 'none') this.#route = 'stream'
+      const lease = await ifSupported(begin().then((reply) => ({ canFetch: reply === 'fetch' })))
+      if (!lease?.canFetch) this.#source = undefined
+      if (lease === undefined) this.#route = 'stream'
     })
   }
 

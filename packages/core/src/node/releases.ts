@@ -1,0 +1,42 @@
+import { Tables } from '@cluster/accounts'
+import { ClusterError, type ConsensusSession, type Logger, type PeerId } from '@cluster/interface'
+import { withReleases } from '../common/rpc/fallbacks.ts'
+import { MemberReleases, type MemberReleasesDeps } from '../common/rpc/member-releases.ts'
+import { accountsVersionOf } from '../common/rpc/release.ts'
+import type { RemotePeers } from '../common/rpc/remote-peers.ts'
+import { completeRemotePeers, type SuppliedRemotePeers } from '../common/rpc/supplied.ts'
+
+/** The client for calls to other peers, with its record of their releases. */
+export function remotePeersOf(
+  supplied: SuppliedRemotePeers,
+  deps: Omit<MemberReleasesDeps, 'remote'>,
+): { readonly remote: RemotePeers; readonly releases: MemberReleases } {
+  const remote = completeRemotePeers(supplied)
+  const releases = new MemberReleases({ ...deps, remote, logger: deps.logger.child('cluster') })
+  // A program's own client knows best which methods it can call.
+  return { remote: supplied.releaseOf === undefined ? remote : withReleases(remote, releases), releases }
+}
+
+/**
+ * Keeps the log from a member that would skip some of its commands, as after a downgrade while it was down. Without
+ * those entries, it cannot be elected either.
+ */
+export function replicationGuard(
+  { accountLog }: Pick<ConsensusSession, 'accountLog'>,
+  releases: Pick<MemberReleases, 'of'>,
+  logger: Logger,
+): (peer: PeerId, signal: AbortSignal) => Promise<void> {
+  const refused = new Set<PeerId>()
+  return async (peer, signal) => {
+    if (accountLog === undefined) return
+    const { isInUse, version } = new Tables(accountLog.rows)
+    if (!isInUse) return
+    // Only a member that is known to be unfit is refused, so that a failing RPC cannot cost the quorum.
+    const release = await releases.of(peer, { signal }).catch(() => undefined)
+    if (release === undefined || accountsVersionOf(release) >= version) return void refused.delete(peer)
+    const why = `${peer} gets no log entries: it runs ${release === 'go' ? 'Go' : 'an earlier release'}, which cannot apply this cluster's accounts or named pins`
+    if (!refused.has(peer)) logger.error(`${why}. Fix: upgrade that peer, or remove it`)
+    refused.add(peer)
+    throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why })
+  }
+}

@@ -1,0 +1,144 @@
+import { ClusterError, type PeerId } from '@cluster/interface'
+import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
+import { expect, it } from 'vitest'
+import { holdingsOf, membersBefore } from '../../src/common/rpc/fallbacks.ts'
+import type { ReleaseRecords } from '../../src/common/rpc/member-releases.ts'
+import { RELEASES, type Release } from '../../src/common/rpc/release.ts'
+import { createRemotePeers, type PeerClient } from '../../src/common/rpc/rpc-remote-peers.ts'
+import { lacking } from '../../src/common/rpc/supplied.ts'
+import { remotePeersOf } from '../../src/node/releases.ts'
+
+const GO = { 'PinTracker.Status': { status: 0 } }
+const FIRST = { ...GO, 'Consensus.ClusterID': 'id' }
+const SECOND = { ...FIRST, 'Consensus.ComparePinset': { index: 0, digest: '' } }
+const later = (...features: string[]) => ({ ...SECOND, 'Consensus.Features': features })
+/** The replies of each release to the methods that it has. */
+const REPLIES: Record<Release, Record<string, unknown>> = {
+  go: GO,
+  '0.0.0': FIRST,
+  '1.0.0-format2': SECOND,
+  '1.0.0-format3': later('accounts'),
+  '1.1.0': later('accounts', 'accounts-v2'),
+  '1.2.0': later('accounts', 'accounts-v2-held', 'site-takedowns'),
+}
+
+/** A peer whose other members are `a`, `b` and `c`. Those in `running` are connected. */
+async function start(running: Record<PeerId, Release>, disk: { records: ReleaseRecords } = { records: {} }) {
+  const calls: string[] = []
+  const state = { isStarting: false, delay: Promise.resolve(), known: {} as Record<PeerId, Release> }
+  const call = async (peer: PeerId, name: string) => {
+    calls.push(`${peer} ${name}`)
+    const release = running[peer]
+    await state.delay
+    if (release === undefined) throw new ClusterError('PEER_UNREACHABLE', { peer, attempts: [] })
+    if (name === 'Cluster.RecordedRelease') return state.known[peer]
+    if (!(name in REPLIES[release])) throw lacking(name)
+    if (state.isStarting && name !== 'Consensus.Features') throw new ClusterError('STARTING', {})
+    return REPLIES[release][name]
+  }
+  let onConnect = (_peer: PeerId) => {}
+  const clock = new VirtualClock()
+  const { remote, releases } = remotePeersOf(createRemotePeers({ call, isOurs: () => true } as unknown as PeerClient), {
+    self: 'self',
+    isConnected: (peer) => peer in running,
+    connections: {
+      onConnect(listener) {
+        onConnect = listener
+        return () => {}
+      },
+    },
+    clock,
+    logger: new MemoryLogger(),
+  })
+  const members = ['self', 'a', 'b', 'c']
+  const peerSet = { storagePeers: () => members, isTrusted: (peer: PeerId) => members.includes(peer) }
+  await releases.open(peerSet, {
+    read: async () => disk.records,
+    write: async (records) => void Object.assign(disk, { records }),
+  })
+  const connect = async (peer: PeerId, release: Release) => {
+    running[peer] = release
+    onConnect(peer)
+    await settle()
+  }
+  return { remote, releases, calls, state, connect, members, deps: { self: 'self', peerSet, remote, clock } }
+}
+
+it.each(RELEASES)('recognizes %s, also while it is starting', async (release) => {
+  const { remote, state } = await start({ a: release, b: release })
+  expect(await remote.releaseOf('a')).toBe(release)
+  state.isStarting = true
+  expect(await remote.releaseOf('b')).toBe(release)
+})
+
+it('asks a member once per connection, and so notices a downgrade and an upgrade', async () => {
+  const { remote, calls, connect } = await start({})
+  for (const release of ['1.2.0', 'go', '1.1.0'] as const) {
+    await connect('a', release)
+    calls.length = 0
+    expect([await remote.releaseOf('a'), calls]).toEqual([release, []])
+  }
+})
+
+it('discards an answer that was on its way when the member connected again', async () => {
+  const { remote, state, connect } = await start({})
+  const { promise, resolve } = Promise.withResolvers<void>()
+  state.delay = promise
+  await connect('a', '1.2.0')
+  state.delay = Promise.resolve()
+  await connect('a', 'go')
+  resolve()
+  await settle()
+  expect(await remote.releaseOf('a')).toBe('go')
+})
+
+it('knows a member that is down after a restart, without a call, but asks one that is up', async () => {
+  const disk = { records: {} }
+  const before = await start({}, disk)
+  for (const peer of ['a', 'b']) await before.connect(peer, '1.1.0')
+  const { remote, calls } = await start({ b: 'go' }, disk)
+  expect([await remote.accountsVersion('a'), calls]).toEqual([2, []])
+  expect(await remote.accountSupport('b')).toBe('go')
+})
+
+it('neither asks nor saves a stranger, until it is a member', async () => {
+  const disk = { records: {} }
+  const { remote, releases, calls, connect, members } = await start({}, disk)
+  await connect('d', '1.2.0')
+  expect(calls).toEqual([])
+  await remote.releaseOf('d')
+  await settle()
+  expect(disk.records).toEqual({})
+  members.push('d')
+  releases.refresh()
+  await settle()
+  expect(disk.records).toEqual({ d: '1.2.0' })
+})
+
+it('takes the oldest release that the others have recorded for a member that it has never met', async () => {
+  const { remote, state } = await start({ a: '1.2.0', b: '1.2.0' })
+  await expect(remote.releaseOf('c')).rejects.toMatchObject({ code: 'PEER_UNREACHABLE' })
+  state.known = { a: '1.2.0', b: '1.0.0-format3' }
+  expect(await remote.releaseOf('c')).toBe('1.0.0-format3')
+})
+
+it('uses the record of a connected member that does not respond', async () => {
+  const { remote, state, deps } = await start({ a: '1.2.0' }, { records: { a: '1.1.0' } })
+  state.delay = new Promise(() => {})
+  const release = remote.releaseOf('a')
+  await deps.clock.advance(3_000)
+  expect(await release).toBe('1.1.0')
+})
+
+it('falls back before a member has been asked, and afterwards sends it no call that it lacks', async () => {
+  const { remote, calls, connect } = await start({ a: 'go' })
+  expect(await holdingsOf(remote, 'a', ['cid'], {})).toEqual(['none'])
+  await connect('a', 'go')
+  calls.length = 0
+  expect([await holdingsOf(remote, 'a', ['cid'], {}), calls]).toEqual([['none'], ['a PinTracker.Status']])
+})
+
+it('names the members of earlier releases, also if they are down, and leaves out unknown ones', async () => {
+  const { deps } = await start({ a: '1.2.0' }, { records: { b: '1.1.0' } })
+  expect(await membersBefore(deps, '1.2.0', {})).toEqual(['b'])
+})
