@@ -55,3 +55,12 @@ it('does not ask the members for each block of outside content, but again when I
   fetchBlock.mockRejectedValue(new ClusterError('PEER_FULL', { why: 'full' }))
   expect(await read(cid)).toBe(data)
 })
+
+it('names the holders that do not respond when IPFS does not find a block either', async () => {
+  const { reader, remote, fetchBlock, clock } = setUp()
+  remote.mockRejectedValue(new ClusterError('PEER_UNREACHABLE', { peer: 'other', attempts: [] }))
+  fetchBlock.mockReturnValue(new Promise(() => {}))
+  const failed = expect(reader.open('network', pin)(cid)).rejects.toThrow(/do not respond: other$/)
+  await clock.advance(0)
+  await Promise.all([failed, clock.advance(30_000)])
+})

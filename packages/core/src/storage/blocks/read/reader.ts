@@ -176,16 +176,30 @@ export class BlockReader {
     })
     const found = early ?? (await this.#fromPeers(session, cid, demand))
     if (found instanceof Uint8Array) return found
-    const data = await (fetched ?? this.#fromNetwork(session, cid, demand))
+    const data = await (fetched ?? this.#fromNetwork(session, cid, demand, found.unanswered))
     session.networkBlocks = NETWORK_BLOCKS
     return data
   }
 
   /** A search takes no room in a window, where content that nobody has would hold up the rest. */
-  async #fromNetwork(session: Session, cid: CID, { signal }: Demand): Promise<Uint8Array> {
+  async #fromNetwork(
+    session: Session,
+    cid: CID,
+    { signal }: Demand,
+    unanswered: readonly PeerId[] = [],
+  ): Promise<Uint8Array> {
     const { ipfs, clock } = this.#deps
+    const down = unanswered.filter((peer) => !this.#refusing.had(peer))
+    const cause = down.length > 0 && {
+      why: `the peers that should have it, or their IPFS nodes, do not respond: ${down.join(', ')}`,
+    }
     const expired = () =>
-      new ClusterError('IPFS_NO_PROGRESS', { cid: `${cid}`, afterMs: NETWORK_TIMEOUT_MS, asked: ipfs.sourceCount() })
+      new ClusterError('IPFS_NO_PROGRESS', {
+        cid: `${cid}`,
+        afterMs: NETWORK_TIMEOUT_MS,
+        asked: ipfs.sourceCount(),
+        ...cause,
+      })
     using deadline = new Deadline(clock, NETWORK_TIMEOUT_MS, { signal, expired })
     return await unlessAborted(this.#throughIpfs(session, cid, { signal: deadline.signal }), deadline.signal)
   }
