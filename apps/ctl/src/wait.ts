@@ -5,6 +5,7 @@ import {
   type Pin,
   type PinRequest,
   type Replication,
+  replicaOf,
   replicasIn,
   replicationOf,
   TrackerStatus,
@@ -95,9 +96,15 @@ export function noteSkipped(info: GlobalPinInfo): void {
 
 const UNDER_WAY = TrackerStatus.pinQueued | TrackerStatus.pinning | TrackerStatus.unpinQueued | TrackerStatus.unpinning
 
-/** The number of peers that are pinning or unpinning a CID, or are about to. */
-export const busyPeers = ({ peerMap }: GlobalPinInfo): number =>
-  [...peerMap.values()].filter(({ status }) => status & UNDER_WAY).length
+/**
+ * The number of peers that are pinning or unpinning a CID, or are about to. A peer whose IPFS is down keeps the pin
+ * queued, and does not count if the pin is replicated without it.
+ */
+export function busyPeers({ peerMap, replication }: GlobalPinInfo): number {
+  const busy = [...peerMap].filter(([, { status }]) => status & UNDER_WAY)
+  if (replication?.status !== 'pinned') return busy.length
+  return busy.filter(([peer, reported]) => replicaOf(peer, reported).state !== 'unreachable').length
+}
 
 /** Whether a retry has failed. A peer that is unreachable does not count if the pin is replicated without it. */
 export function hasFailed({ peerMap, replication }: GlobalPinInfo): boolean {

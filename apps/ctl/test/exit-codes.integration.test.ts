@@ -4,6 +4,7 @@ import {
   pinOf,
   type RepoGc,
   type RestoredPin,
+  replicasIn,
   replicationOf,
   TrackerStatus,
 } from '@cluster/interface'
@@ -35,6 +36,21 @@ describe.each(['pin add', 'status', 'recover'])('%s --wait, while a peer is abse
     const info = await api.status(A)
     vi.spyOn(api, 'status').mockResolvedValue({ ...info, replication })
     expect(await run(...command.split(' '), '--wait', A)).toMatchObject({ code, stderr: expect.stringMatching(text) })
+  })
+})
+
+it('recover --wait does not wait for a peer whose IPFS is down, if the pin is replicated without it', async () => {
+  const { api, run } = await start()
+  await api.pin(pinOf(A))
+  const { message: error } = new ClusterError('IPFS_UNREACHABLE', { address: 'there', why: 'connection refused' })
+  const pinned = await api.status(A)
+  const queued = { status: TrackerStatus.pinQueued, error }
+  const peerMap = new Map([...pinned.peerMap].map(([id, peer]) => [id, id === OTHER ? { ...peer, ...queued } : peer]))
+  const info = { ...pinned, peerMap, replication: replicationOf(1, replicasIn({ peerMap })) }
+  for (const method of ['recover', 'status'] as const) vi.spyOn(api, method).mockResolvedValue(info)
+  expect(await run('recover', '--wait-timeout', '1ms', A)).toMatchObject({
+    code: 0,
+    stderr: 'warning: did not wait for unreachable peers: two\n',
   })
 })
 
