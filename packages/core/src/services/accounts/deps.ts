@@ -1,4 +1,4 @@
-import type { AbortOptions, ConsensusSession, PeerId, Random, SiteApi } from '@cluster/interface'
+import type { AbortOptions, ConsensusSession, Random, SiteApi } from '@cluster/interface'
 import type { PeerHealthFacts } from '@cluster/interface/health'
 import type { IpfsPort } from '../../common/ipfs/index.ts'
 import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
@@ -29,7 +29,6 @@ export type AccountServiceDeps = PinsDeps &
     /** Shared with the overview, which reports it. The name follower keeps it up to date. */
     readonly following: NonNullable<PeerHealthFacts['following']>
     readonly credentials: CredentialPolicy
-    readonly isConnected: (peer: PeerId) => boolean
     readonly random: Random
     /** Resolves when this peer has caught up after its start. */
     readonly whenReadable: (options: AbortOptions) => Promise<void>

@@ -62,9 +62,7 @@ export async function observe(
   options: AbortOptions,
 ): Promise<readonly Report[]> {
   const { self, state, store, peerSet, monitor } = deps
-  const isUp = (peer: PeerId) =>
-    peer === self || deps.isConnected(peer) || monitor.latest('ping').some((ping) => ping.peer === peer)
-  const live = peerSet.storagePeers().filter(isUp)
+  const live = peerSet.storagePeers().filter((peer) => peer === self || deps.placement.isUp(peer))
   const nodes = new Map(live.map((peer) => [peer, decodePing(monitor.latestOf('ping', peer)?.value).ipfsId]))
   const findings = new Map<StoredRequest, Finding>()
   const asked: [Watched, readonly PeerId[]][] = []
