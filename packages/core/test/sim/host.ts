@@ -51,7 +51,7 @@ const RESTART_MS = 3_000
 
 /** One process of the cluster daemon, from its start to its exit. */
 export interface Process {
-  readonly endpoint: Endpoint
+  readonly endpoint: Endpoint & { readonly clock: ProcessClock }
   readonly ended: PromiseWithResolvers<void>
   readonly starting: AbortController
   connector?: Connector
@@ -116,7 +116,7 @@ export class Host {
   start(): void {
     if (this.process !== undefined || this.isDead) return
     const world = this.#world
-    const endpoint: Endpoint = {
+    const endpoint: Process['endpoint'] = {
       id: this.id,
       clock: new ProcessClock(world.scheduler, world.random.int(-500, 500)),
       latencyMs: world.random.pick([1, 2, 10, 40, 120]),

@@ -1,14 +1,13 @@
-import type { PeerId } from '@cluster/interface'
+import type { Clock, PeerId } from '@cluster/interface'
 import { MemoryNetwork, type RaftTransport } from '@cluster/raft'
 import type { CID } from 'multiformats/cid'
 import type { PubSub } from '../../src/membership/monitor/pubsub.ts'
 import type { RpcService } from '../../src/node/network.ts'
-import type { ProcessClock } from './scheduler.ts'
 
 /** A process on the network. */
 export interface Endpoint {
   readonly id: PeerId
-  readonly clock: ProcessClock
+  readonly clock: Clock
   /** The latency of everything that the process sends. It is constant, so that messages stay in order. */
   readonly latencyMs: number
   /** Set once the process serves RPCs. */
