@@ -5,7 +5,7 @@ import { Deadline, timedOutAfter, unlessAborted, untilAborted } from '@cluster/r
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
 import { reportIfSupported } from '../../common/rpc/fallbacks.ts'
 import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
-import type { ReportRequest } from '../../common/rpc/replica-report.ts'
+import { IPFS_DOWN, type ReportRequest } from '../../common/rpc/replica-report.ts'
 import type { AdminStates } from '../../membership/peers/index.ts'
 import { cannotStore } from '../../storage/tracker/cannot-store.ts'
 import { type Report, stateOfStatus } from './report.ts'
@@ -94,7 +94,7 @@ async function readStatuses({ remote, clock }: CollectDeps, report: Report, opti
   using idle = idleTimeout(clock, options)
   using first = timeout(clock, IDLE_TIMEOUT_MS, idle)
   const { ipfs } = await unlessAborted(remote.id(peer, { signal: first.signal }), first.signal)
-  if (ipfs.error !== '') throw new Error(`its IPFS is unreachable: ${ipfs.error}`)
+  if (ipfs.error !== '') throw new Error(IPFS_DOWN + ipfs.error)
   report.ipfsId = ipfs.id
   if ((await unlessAborted(remote.releaseOf(peer, first), first.signal)) === 'go') report.kind = 'go'
   const filter = isVerified ? IN_PROGRESS | TrackerStatus.pinned | TrackerStatus.unexpectedlyUnpinned : IN_PROGRESS
