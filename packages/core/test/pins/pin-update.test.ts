@@ -2,7 +2,7 @@ import { IpfsPinStatus, PinType, pinOf } from '@cluster/interface'
 import { settle } from '@cluster/testkit'
 import { afterEach, describe, expect, it } from 'vitest'
 import { cidOf } from '../support/cids.ts'
-import { World } from '../support/world.ts'
+import { PEERS, World } from '../support/world.ts'
 
 const a = cidOf('a')
 const b = cidOf('b')
@@ -26,6 +26,15 @@ describe('pin update', () => {
       metadata: { k: 'v' },
     })
     expect(state.pins.has(a)).toBe(true)
+  })
+
+  it('replaces a peer of the old pin that is down', async () => {
+    world = await World.start(3)
+    const { cluster } = world.first
+    await cluster.pin(pinOf(a, { ...factors(2), userAllocations: [PEERS[0], PEERS[2]] }))
+    await world.clock.advance(5_000)
+    world.crash(2)
+    expect((await cluster.pin(pinOf(b, { pinUpdate: a }))).allocations).toEqual([PEERS[0], PEERS[1]])
   })
 
   it('does not reduce the depth, expiry or replication of an existing pin of the new CID', async () => {

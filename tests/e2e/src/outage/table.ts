@@ -56,11 +56,7 @@ export const TABLE: Readonly<Record<string, readonly Row[]>> = {
   ],
   'pin:update': [
     { given: [UNPINNED], line: `pin update ${WAIT} $EVERYWHERE $CID`, effect: isPinned('$CID') },
-    {
-      given: [UNPINNED],
-      line: `pin update ${SHORT_WAIT} $TWICE $CID`,
-      needsPeer: { why: 'the new pin gets the allocations of the old one', code: WAIT_FAILS },
-    },
+    { given: [UNPINNED], line: `pin update ${WAIT} $TWICE $CID`, effect: isPinned('$CID') },
   ],
   'pin:ls': [{ line: 'pin ls --consistent', prints: ['$EVERYWHERE', '$TWICE'] }],
   'pin:edit': [

@@ -27,7 +27,7 @@ export interface WriteDeps {
   readonly state: StateReader
   readonly consensus: Reads & Writes & Pick<ConsensusSession, 'divergence' | 'accountLog' | 'status'>
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
-  readonly placement: Pick<Placement, 'allocate' | 'asRequested' | 'holdersToKeep' | 'reserve'>
+  readonly placement: Pick<Placement, 'allocate' | 'asRequested' | 'holdersToKeep' | 'isUp' | 'reserve'>
   readonly history: History
   readonly capacity: Pick<Capacity, 'sizes' | 'assertStateRoom'>
   readonly ipfs: Pick<IpfsPort, 'blockGet' | 'id' | 'needsSearchMarks' | 'resolve'>

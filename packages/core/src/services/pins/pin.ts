@@ -97,19 +97,21 @@ export async function planPin(
   const asGiven = { pin: { ...pin, timestamp }, gained: [], existing }
   const everywhere = pin.replicationFactorMin < 0
   if (everywhere || pin.type === PinType.meta) return asGiven
-  // The pin of an upload arrives with the allocations chosen when the upload started. Drop any of those peers that has
-  // left the cluster since.
+  // The pin of an upload arrives with the peers that took it, and an update with those of the old pin. Drop any that has
+  // left the cluster, and any that is down and would get the pin only by the update.
   const members = new Set(deps.peerSet.storagePeers())
-  const preset = pin.allocations.filter((peer) => members.has(peer))
+  const inCluster = pin.allocations.filter((peer) => members.has(peer))
+  const isInherited = (peer: PeerId) => from !== undefined && !effective?.allocations.includes(peer)
+  const preset = inCluster.filter((peer) => !isInherited(peer) || deps.placement.isUp(peer))
   if (preset.length > 0 && preset.length === pin.allocations.length) return asGiven
   const before = preset.length > 0 ? preset : (effective?.allocations ?? [])
   try {
     const { allocations, gained, size } = await planAllocation(deps, pin, before, options)
     return { pin: { ...pin, allocations, timestamp }, gained, size, existing }
   } catch (err) {
-    // A peer that received the upload has left the cluster, and no other peer can replace it. Keep the original
-    // allocations rather than fail, because the content is already stored.
-    if (preset.length > 0 && isClusterError(err, 'NOT_ENOUGH_PEERS')) return asGiven
+    // No other peer can replace the dropped ones. Keep the original allocations rather than fail, because the content is
+    // already stored.
+    if (inCluster.length > 0 && isClusterError(err, 'NOT_ENOUGH_PEERS')) return asGiven
     throw err
   }
 }
