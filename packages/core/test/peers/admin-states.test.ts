@@ -88,7 +88,8 @@ describe('a peer in maintenance', () => {
   it('keeps its pins and raises no alerts while offline, and counts as failed once maintenance ends', async () => {
     world = await World.start(4)
     for (let i = 0; i < 20; i++) await world.first.cluster.pin(pinOf(cidOf(`pin ${i}`), factors(2)))
-    await settle()
+    // Until the peer has confirmed its replicas.
+    await world.clock.advance(5_000)
     const held = () => [...world.first.state.pins.values()].filter((pin) => pin.allocations.includes(PEERS[3])).length
     const before = held()
     expect(before).toBeGreaterThan(0)
