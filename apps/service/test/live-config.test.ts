@@ -140,7 +140,7 @@ it('a reload warns if it leaves the peer without a tag that allocation needs', a
     configOf({ 'allocator.balanced.allocate_by': [`tag:${tag}`], 'informer.tags.tags': tags })
   const { reload } = running(spreadBy('rack', { rack: '1' }))
   expect((await reload(() => spreadBy('rack', { region: 'eu' }))).warnings).toEqual([
-    expect.stringMatching(/"tag:rack".*Fix: add "rack"/),
+    expect.stringMatching(/"tag:rack".*Fix: unless that is intended, add "rack"/),
   ])
   expect((await reload(() => spreadBy('region', { region: 'eu' }))).warnings).toEqual([
     expect.stringMatching(/"tag:rack".*Fix: restart/),
