@@ -202,7 +202,7 @@ describe('a destination that stops during an upload', () => {
     vi.spyOn(world.peer(1).local, 'storeBatch').mockImplementation((...args) => {
       if (++batches < count) return storeBatch(...args)
       world.crash(1)
-      return Promise.reject(new Error('stopped'))
+      return Promise.reject(new ClusterError('STOPPED', {}))
     })
   }
   const allocationsOf = ({ root }: Dag) => world.first.state.pins.get(root)?.allocations.toSorted()
@@ -239,7 +239,7 @@ describe('a destination that stops during an upload', () => {
 
   it('fails the upload if it had the only copy of blocks that are no longer in memory', async () => {
     stopAtBatch(5)
-    await expect(add(huge, on(1))).rejects.toThrow('failed to put block on all destinations')
+    await expect(add(huge, on(1))).rejects.toThrow(/^failed to put block on all destinations.*Run the command again/)
     expect(world.first.state.count).toBe(0)
   })
 

@@ -1,11 +1,13 @@
 import { randomUUID } from 'node:crypto'
-import { ClusterError, errorText, isClusterError, type PeerId } from '@cluster/interface'
+import { ClusterError, errorText, isClusterError, isOneOf, type PeerId } from '@cluster/interface'
 import type { BeginUpload } from '../../../common/rpc/uploads.ts'
 import type { SendDeps } from './deps.ts'
 import { Destination } from './destination.ts'
 
 /** Failed destinations are replaced at most this often, since the cause may be the upload itself. */
 const ROUNDS_MAX = 3
+const OUTAGES = ['PEER_UNREACHABLE', 'RPC_LOST', 'STOPPED', 'IPFS_UNREACHABLE'] as const
+const RETRY_NOTE = '. Run the command again, which sends the upload to a peer that is up'
 
 export interface Vacancies {
   /** The number of destinations to replace. */
@@ -137,7 +139,8 @@ export class DestinationSet {
     const failures = this.all.map(({ failure }) => failure)
     const reasons = new Set(failures.map((failure) => errorText(failure)))
     const isFull = failures.some((failure) => isClusterError(failure, 'PEER_FULL'))
-    const note = isFull ? (this.#terms.fullNote ?? '') : ''
+    const canRetry = this.#terms.replace !== undefined && failures.every((failure) => isOneOf(failure, OUTAGES))
+    const note = isFull ? (this.#terms.fullNote ?? '') : canRetry ? RETRY_NOTE : ''
     throw new ClusterError(
       isFull ? 'PEER_FULL' : 'IPFS_FAILED',
       { why: `failed to put block on all destinations: ${[...reasons].join('; ')}${note}` },

@@ -30,7 +30,7 @@ const DEDUP_WINDOW = 2
 
 /**
  * The blocks of an upload up to this size stay in memory until it is stored, so that it survives the loss of all its
- * destinations. As many are in flight anyway.
+ * destinations. It is the most that a fast upload has in flight.
  */
 const REPLAY_BYTES = 3 * BATCH_BYTES
 type Step = (destination: Destination) => Promise<void>
