@@ -27,6 +27,7 @@ import type { AdminStateStore } from '../membership/peers/admin-states.ts'
 import type { HostInfo } from '../membership/peers/deps.ts'
 import type { PeerNameStore } from '../membership/peers/peer-names.ts'
 import type { PeerConnections } from '../membership/peers/trusted-nodes.ts'
+import type { ConfirmationStore } from '../replication/replicas/last-confirmed.ts'
 import type { TrashStore } from '../replication/retention/index.ts'
 import type { TrustedTimeStore } from '../services/pins/expiry/steady-clock.ts'
 import type { AdoptionStore } from '../storage/adoption/store.ts'
@@ -67,6 +68,8 @@ export interface PeerAdapters extends RaftAdapters {
   peerNames?: PeerNameStore
   /** Persists what each member runs. If this store is omitted, a restart forgets that of the members that are down. */
   peerReleases?: ReleaseStore
+  /** Persists which replicas the members that are down had. If this store is omitted, a restart forgets that. */
+  confirmations?: ConfirmationStore
   /**
    * Persists the last wall-clock time that the peer trusted. If this store is omitted, a restarted peer cannot notice
    * that its clock was set ahead.

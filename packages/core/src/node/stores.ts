@@ -5,6 +5,7 @@ import { pendingCollectionFile } from '../capacity/pending-collection.ts'
 import { releasesFile } from '../common/rpc/releases-file.ts'
 import { adminStateFile } from '../membership/peers/admin-state-file.ts'
 import { peerNamesFile } from '../membership/peers/peer-names-file.ts'
+import { confirmationsFile } from '../replication/replicas/confirmations-file.ts'
 import { trustedTimeFile } from '../services/pins/expiry/trusted-time-file.ts'
 import { adoptionStore } from '../storage/adoption/folder-store.ts'
 import { scrubFile, verifiedFile } from '../storage/blocks/index.ts'
@@ -24,6 +25,7 @@ type Stores = Pick<
   | 'adminStates'
   | 'peerNames'
   | 'peerReleases'
+  | 'confirmations'
   | 'scrub'
   | 'verified'
   | 'pendingCollection'
@@ -44,6 +46,7 @@ export function storesIn(folder: DataFolder | undefined, { clock, logger }: { cl
     adminStates: adminStateFile(folder.path),
     peerNames: peerNamesFile(folder.path),
     peerReleases: releasesFile(folder.path),
+    confirmations: confirmationsFile(folder.path),
     scrub: scrubFile(folder.path),
     verified: verifiedFile(folder.path),
     pendingCollection: pendingCollectionFile(folder.path),

@@ -2,13 +2,15 @@ import { Connectivity } from '../../membership/peers/index.ts'
 import { BalancedAllocator } from '../../replication/placement/allocator/balanced.ts'
 import { InFlight } from '../../replication/placement/allocator/in-flight.ts'
 import type { AllocationDeps } from '../../replication/placement/deps.ts'
+import { LastConfirmed } from '../../replication/replicas/last-confirmed.ts'
 import { ReplicaObserver } from '../../replication/replicas/observer.ts'
-import type { PeerSettings } from '../peer-adapters.ts'
+import type { PeerPorts, PeerSettings } from '../peer-adapters.ts'
 import type { CommonParts } from './common.ts'
 import type { MembershipParts } from './membership.ts'
 import type { StorageParts } from './storage.ts'
 
 export interface ReplicationInputs {
+  readonly ports: Pick<PeerPorts, 'confirmations'>
   readonly config: Pick<PeerSettings, 'allocateBy'>
   readonly common: CommonParts
   readonly membership: MembershipParts
@@ -23,7 +25,7 @@ export interface ReplicationParts extends Pick<AllocationDeps, 'inFlight' | 'met
 
 /** The view of all peers' replicas and links, and the state from which pins are allocated. */
 export function wireReplication(inputs: ReplicationInputs): ReplicationParts {
-  const { self, clock, random, remote, host, isConnected, settings } = inputs.common
+  const { self, clock, random, remote, host, isConnected, settings, logger } = inputs.common
   const { consensus, history, peerSet, pinset, gatedPinset, policy, rawIpfs } = inputs.common
   const { adminStates, identity, monitor } = inputs.membership
   const { reports, remoteReplicas, ungatedTracker, checker } = inputs.storage
@@ -43,6 +45,7 @@ export function wireReplication(inputs: ReplicationInputs): ReplicationParts {
     checker,
     allocator,
     reports,
+    lastConfirmed: new LastConfirmed({ confirmations: inputs.ports.confirmations, logger }),
     remoteReplicas,
     remote,
     isConnected,

@@ -42,9 +42,16 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
   const capacity = await wireCapacity({ ports, config, common })
   const membership = wireMembership({ ports, config, common, capacity })
   const storage = wireStorage({ ports, config, common, capacity, membership })
-  const replication = wireReplication({ config, common, membership, storage })
+  const replication = wireReplication({ ports, config, common, membership, storage })
   await load(
-    [membership.adminStates, membership.peerNames, common.steadyClock, storage.verified, storage.checker],
+    [
+      membership.adminStates,
+      membership.peerNames,
+      common.steadyClock,
+      storage.verified,
+      storage.checker,
+      replication.replicas.lastConfirmed,
+    ],
     capacity.trash,
   )
   const services = wireServices({ ports, common, capacity, membership, storage, replication })
@@ -71,6 +78,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
       services.blocks,
       storage.checker,
       storage.verified,
+      replication.replicas.lastConfirmed,
       services.reclaimer,
       capacity.trash ?? [],
       capacity.capacity,

@@ -1,6 +1,23 @@
-import { isAllocatedTo, millisOf, type PeerId, type Pin } from '@cluster/interface'
+import { type CidText, isAllocatedTo, type Logger, millisOf, type PeerId, type Pin } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
-import type { Report } from './report.ts'
+import { Report } from './report.ts'
+
+export interface StoredConfirmation {
+  readonly peer: PeerId
+  /** The member held the pins from before this time, in Unix milliseconds, except for those in `lacking`. */
+  readonly at: number
+  readonly lacking: readonly CidText[]
+}
+
+export interface ConfirmationStore {
+  read(): Promise<readonly StoredConfirmation[]>
+  write(confirmations: readonly StoredConfirmation[]): Promise<void>
+}
+
+export interface LastConfirmedDeps {
+  readonly confirmations: ConfirmationStore | undefined
+  readonly logger: Logger
+}
 
 interface Confirmation {
   /** When the survey started, in Unix milliseconds. */
@@ -12,9 +29,35 @@ interface Confirmation {
   gained?: CidSet
 }
 
-/** The replicas that each member had when it last confirmed them to this peer. */
+/** The replicas that each member had when it last confirmed them to this peer. Those of absent members outlast a restart. */
 export class LastConfirmed {
+  readonly #deps: LastConfirmedDeps
   readonly #confirmations = new Map<PeerId, Confirmation>()
+  /** The peers in the store, or undefined once this peer has stopped. */
+  #saved: string | undefined = ''
+  #saving = Promise.resolve()
+
+  constructor(deps: LastConfirmedDeps) {
+    this.#deps = deps
+  }
+
+  async load(): Promise<void> {
+    try {
+      for (const { peer, at, lacking } of (await this.#deps.confirmations?.read()) ?? []) {
+        const report = Object.assign(new Report(peer, lacking.length), { error: '' })
+        for (const cid of lacking) report.add(cid, 'unchecked')
+        this.#confirmations.set(peer, { at, report })
+      }
+      this.#saved = `${[...this.#confirmations.keys()]}`
+    } catch (err) {
+      this.#deps.logger.warn('cannot read which replicas the absent peers had', { err })
+    }
+  }
+
+  stop(): Promise<void> {
+    this.#saved = undefined
+    return this.#saving
+  }
 
   /** Call this with the reports of each survey, which started at `at`. `offline` are the peers without a report that may return. */
   record(reports: ReadonlyMap<PeerId, Report>, at: number, offline: readonly PeerId[]): void {
@@ -22,6 +65,7 @@ export class LastConfirmed {
       if (!reports.has(peer) && !offline.includes(peer)) this.#confirmations.delete(peer)
     for (const [peer, report] of reports)
       if (report.confirms && !report.isBehind) this.#confirmations.set(peer, { at, report })
+    this.#save([...this.#confirmations].filter(([peer]) => !reports.get(peer)?.confirms))
   }
 
   /** Call this when a pin is written, with the pin that it overwrites. */
@@ -37,12 +81,30 @@ export class LastConfirmed {
   }
 
   /**
-   * Whether a member held a pin. If it has confirmed nothing since this peer started, it is presumed to hold its pins from
+   * Whether a member held a pin. If it has stopped while this peer was not running, it is presumed to hold its pins from
    * before `presumedAt`.
    */
   held(peer: PeerId, pin: Pin, presumedAt = Number.NEGATIVE_INFINITY): boolean {
     const last = this.#confirmations.get(peer)
     return last === undefined ? predates(pin, presumedAt) : wasHeld(last, pin)
+  }
+
+  /** Writes only when a member has gone or returned. */
+  #save(absent: readonly (readonly [PeerId, Confirmation])[]): void {
+    const { confirmations, logger } = this.#deps
+    const peers = `${absent.map(([peer]) => peer)}`
+    if (this.#saved === undefined || this.#saved === peers) return
+    this.#saved = peers
+    // A member that lacked too many pins to list has confirmed none.
+    const stored = absent.map(([peer, { at, report }]) => ({
+      peer,
+      at: report.deviating === undefined ? 0 : at,
+      lacking: [...(report.deviating ?? [])],
+    }))
+    // A failing disk is reported by the stores that matter more.
+    this.#saving = this.#saving
+      .then(() => confirmations?.write(stored))
+      .catch((err: unknown) => logger.debug('cannot save which replicas the absent peers had', { err }))
   }
 }
 

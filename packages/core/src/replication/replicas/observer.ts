@@ -21,7 +21,7 @@ import { type CollectDeps, collect } from './collect.ts'
 import { anyCopyGuard, DepartureReads } from './departure-reads.ts'
 import { type DomainsDeps, domainsOf } from './domains.ts'
 import { ReplicaGuard, type ReplicaProbe } from './guard.ts'
-import { LastConfirmed } from './last-confirmed.ts'
+import type { LastConfirmed } from './last-confirmed.ts'
 import { LastSeen } from './last-seen.ts'
 import { type OwnReplicaDeps, readOwnReplica } from './own-replica.ts'
 import { discountSharedNodes, type LatestReports, Report } from './report.ts'
@@ -42,6 +42,7 @@ export interface ObserverDeps extends OwnReplicaDeps, DomainsDeps {
   readonly remote: CollectDeps['remote'] & Pick<RemotePeers, 'replicaReport'>
   readonly remoteReplicas: ReplicaProbe
   readonly reports: LatestReports
+  readonly lastConfirmed: LastConfirmed
   readonly ipfs: ReporterDeps['ipfs'] & Pick<IpfsPort, 'pinLsCid'>
   readonly identity: Pick<OwnIdentity, 'current'>
   readonly adminStates: AdminStates
@@ -82,7 +83,7 @@ export class ReplicaObserver {
   /** The same for copies that the guard does not count, such as those of content outside the pinset. */
   readonly keptContentReads: DepartureReads
   readonly lastSeen: LastSeen
-  readonly lastConfirmed = new LastConfirmed()
+  readonly lastConfirmed: LastConfirmed
   readonly #deps: ObserverDeps
   readonly #surveyDeps: SurveyDeps
   readonly #collectDeps: CollectDeps
@@ -112,6 +113,7 @@ export class ReplicaObserver {
   constructor(deps: ObserverDeps) {
     const { self, state, log, remote, reports, identity, adminStates, monitor, policy, clock } = deps
     this.#deps = deps
+    this.lastConfirmed = deps.lastConfirmed
     this.reporter = new Reporter({ ...deps, appliedIndex: () => log.appliedIndex(), role: () => this.#role() })
     const probe = probeOfAll(deps)
     const members = () => this.#members()

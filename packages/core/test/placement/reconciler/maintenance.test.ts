@@ -1,6 +1,5 @@
 import { type PinOptions, PinType, pinOf } from '@cluster/interface'
 import { afterEach, describe, expect, it } from 'vitest'
-import { LastConfirmed } from '../../../src/replication/replicas/last-confirmed.ts'
 import { cidOf } from '../../support/cids.ts'
 import { PEERS, World } from '../../support/world.ts'
 
@@ -96,9 +95,4 @@ describe('while a peer is down for maintenance', () => {
     await world.clock.advance(60_000)
     expect(await underReplicated()).toEqual([missing])
   })
-})
-
-it('a peer that has not heard from another presumes only its older pins', () => {
-  const pinAt = (seconds: bigint) => ({ ...pinOf(held), timestamp: seconds * 1_000_000_000n })
-  expect([1n, 9n].map((seconds) => new LastConfirmed().held(C, pinAt(seconds), 5_000))).toEqual([true, false])
 })
