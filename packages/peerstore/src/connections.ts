@@ -14,6 +14,7 @@ import {
   type Timer,
 } from '@cluster/interface'
 import { unlessAborted } from '@cluster/runtime'
+import { lru } from '@cluster/runtime/lru'
 import type { Connection, Libp2p, PeerId as Libp2pPeerId, Stream } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
@@ -102,6 +103,8 @@ export class PeerConnections implements Startable {
   readonly #failures = new Map<PeerId, readonly DialAttempt[]>()
   /** When the direct dials of each peer began to fail, on the monotonic clock. */
   readonly #failingSince = new Map<PeerId, number>()
+  /** Parsing an ID takes longer than the lookup of its connections, which every allocation makes for every member. */
+  readonly #parsedIds = lru<Libp2pPeerId>(1_000)
   #started = false
   readonly #stopping = new AbortController()
   readonly #foreign: ForeignProtocols
@@ -228,8 +231,10 @@ export class PeerConnections implements Startable {
    * dead but still looks open.
    */
   #connection(peer: PeerId): Connection | undefined {
+    const id = this.#parsedIds.get(peer) ?? peerIdFromString(peer)
+    this.#parsedIds.set(peer, id)
     const usable = this.#deps.libp2p
-      .getConnections(peerIdFromString(peer))
+      .getConnections(id)
       .filter(({ status, limits }) => status === 'open' && limits === undefined)
     return usable.findLast(({ direct }) => direct) ?? usable.at(-1)
   }
