@@ -7,19 +7,9 @@ import { ClientError } from './client-error.ts'
 import type { Session } from './commands/base-command.ts'
 import { noteFollowing } from './following.ts'
 import { escapeForTerminal } from './format/escape.ts'
-import { undoHint } from './format/restored.ts'
 import { shellWord } from './format/shell.ts'
-import {
-  asVersion,
-  distinctPins,
-  isVersion,
-  lookUp,
-  type Named,
-  quoted,
-  removalOf,
-  requestsNamed,
-} from './pin-names.ts'
-import { note, sitesOf } from './publish/sites.ts'
+import { isVersion, lookUp, type Named, quoted, requestsNamed } from './pin-names.ts'
+import { sitesOf } from './publish/sites.ts'
 import {
   discardIfRefused,
   removeTemporaryPin,
@@ -97,9 +87,7 @@ export async function planVersion(
       await removeTemporaryPin(uploader, cid)
       if (timeoutMs !== undefined) await waitForRequest(session.client, version, timeoutMs)
       const named = await lookUp(session, name)
-      if (named === undefined || named.pins.every(isVersion)) return
-      requireNewest(named, cid)
-      await releaseOlderPins(session, named, keep)
+      if (named !== undefined) requireNewest(named, cid)
     },
   }
 }
@@ -112,25 +100,4 @@ function requireNewest({ name, pins: [newest] }: Named, cid: CidText): void {
     '',
     `the version is stored, but ${quoted(name)} still stands for ${other}, a newer pin that was added without --keep. Fix: rename that pin with "pin edit", or remove it with "pin rm ${shellWord(name)} --cid ${other}"`,
   )
-}
-
-/** The cluster releases only versions. This applies its rule to the pins that got the name without --keep. */
-async function releaseOlderPins(session: Session, named: Named, keep: number): Promise<void> {
-  const kept = new Set<CidText>()
-  let [replicated, oldestKept] = [0, 0]
-  for (const pin of distinctPins(named)) {
-    if (replicated >= keep && pin.addedAt < oldestKept) break
-    kept.add(pin.cid)
-    oldestKept = pin.addedAt
-    if ((await asVersion(session, pin)).status === 'pinned') replicated++
-  }
-  const older = named.pins.filter((pin) => !isVersion(pin) && !kept.has(pin.cid))
-  if (older.length === 0) return
-  let operation: string | undefined
-  for await (const step of session.client.bulk(older.map(removalOf), { command: 'unpin' })) {
-    const what = `${step.cid}, an older pin of ${quoted(named.name)}`
-    note(escapeForTerminal(step.error === '' ? `released ${what}` : `warning: cannot release ${what}: ${step.error}`))
-    operation ??= step.operation
-  }
-  if (operation !== undefined) note(undoHint(operation))
 }

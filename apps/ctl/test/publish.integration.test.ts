@@ -452,14 +452,12 @@ describe('add --keep', () => {
     expect([code, stderr, api.pinset.has(B)]).toEqual([1, expect.stringContaining(`still stands for ${B}`), true])
   })
 
-  it('releases no earlier pin while the version is not replicated', async () => {
+  it('releases no pin that got the name without --keep', async () => {
     const { api, state, folder, ctl } = await start()
     await api.pin(pinOf(B, { name: 'blog' }))
-    for (const status of ['pinning', 'pinned'] as const) {
-      state.newVersion = { status, createdAt: 4e12 }
-      const { stderr } = await ctl(`add -r --name blog --keep 1 ${folder}`)
-      expect([api.pinset.has(B), stderr.includes(`released ${B}`)]).toEqual([status === 'pinning', status === 'pinned'])
-    }
+    state.newVersion = { createdAt: 4e12 }
+    const { code } = await ctl(`add -r --name blog --keep 1 --wait ${folder}`)
+    expect([code, api.pinset.has(B)]).toEqual([0, true])
   })
 
   it.each([

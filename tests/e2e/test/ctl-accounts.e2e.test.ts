@@ -199,12 +199,12 @@ it.each(['', '--account deployer '])(
     await add('second', '--name diary --keep 2')
     expect(await ctl('pin versions -q diary')).toBe(`${shared}\n${plain}`)
     const newest = await add('third', '--name diary --keep 2')
-    expect(await ctl('pin versions -q diary')).toBe(`${newest}\n${shared}`)
+    expect(await ctl('pin versions -q diary')).toBe(`${newest}\n${shared}\n${plain}`)
     const removal = await ctl('pin rm --yes diary')
     const left = await ctl('pin ls')
     expect([plain, `${shared} | mine`, newest].map((text) => left.includes(text))).toEqual([false, true, false])
     await ctl(undoIn(removal))
-    expect(await ctl('pin versions -q diary')).toBe(`${newest}\n${shared}`)
+    expect(await ctl('pin versions -q diary')).toBe(`${newest}\n${shared}\n${plain}`)
   },
 )
 

@@ -43,8 +43,8 @@ well as from web URLs (accessed with a GET request), pipes and standard input
 ("-"). Several arguments are wrapped in a directory, as with --wrap-with-directory.
 
 Other commands take --name in place of the CID, and use the newest pin with that
-name. With --keep, older ones are released once that many newer ones are
-replicated, and "pin versions" lists the rest. A backup is one command:
+name. With --keep, the pin is a version of that name, and is released once that
+many newer versions are replicated. A backup is one command:
 
 $ ipfs-cluster-ctl add -r --hidden --preserve-mode --preserve-mtime --name docs --keep 7 --wait ~/Documents
 
