@@ -1,20 +1,86 @@
-import { readFileSync } from 'node:fs'
+import { existsSync, lstatSync, readFileSync, realpathSync } from 'node:fs'
+import { basename, dirname, join, resolve, sep } from 'node:path'
 import { decodeLossy, errorText } from '@cluster/interface'
 import ignore from 'ignore'
 import { ClientError } from './client-error.ts'
+import { escapeForTerminal } from './format/escape.ts'
 
-/** Whether a file is ignored. The path is relative to the added directory, and directories end with a slash. */
-export type Ignores = (path: string) => boolean
+/**
+ * Whether a file is ignored. The path is relative to the added directory `root`, which may be omitted if there is only
+ * one. Directories end with a slash.
+ */
+export type Ignores = (path: string, root?: string) => boolean
 
-/** Loads .gitignore-style rules: first from the file, if given, then from `rules`. Throws ClientError. */
-export function ignoresOf(rulesPath: string | undefined, rules: readonly string[]): Ignores {
-  // Do not use the `ignore` library when there are no rules, because that library caches every path in memory.
-  if (rulesPath === undefined && rules.length === 0) return () => false
-  const all = ignore({ ignorecase: false })
-  if (rulesPath !== undefined) all.add(readRules(rulesPath))
-  all.add(rules)
-  return (path) => all.ignores(path)
+export interface IgnoreRules {
+  readonly ignores: Ignores
+  /** Call this after the directories have been read. Returns a line for each rule of the command line that has matched nothing. */
+  warnings(): readonly string[]
 }
+
+/**
+ * Loads .gitignore-style rules for the directories `roots`: first from the file, if given, then from `rules`. One of those
+ * may also be a path below a root, as the shell completes it. Throws ClientError.
+ */
+export function ignoreRulesOf(
+  rulesPath: string | undefined,
+  rules: readonly string[],
+  roots: readonly string[],
+): IgnoreRules {
+  // Do not use the `ignore` library when there are no rules, because that library caches every path in memory.
+  if (rulesPath === undefined && rules.length === 0) return { ignores: () => false, warnings: () => [] }
+  const fromFile = rulesPath === undefined ? [] : readRules(rulesPath)
+  const unmatched = new Set(rules)
+  const matcherOf = (patterns: readonly string[]) => ignore({ ignorecase: false }).add(patterns)
+  const matchersOf = (root: string) => {
+    const given = rules.map((rule) => ({ rule, patterns: [rule, ...anchored(rule, root)] }))
+    return {
+      all: matcherOf([...fromFile, ...given.flatMap(({ patterns }) => patterns)]),
+      each: given.map(({ rule, patterns }) => ({ rule, own: matcherOf(patterns.map(withoutNegation)) })),
+    }
+  }
+  const matchers = new Map<string, ReturnType<typeof matchersOf>>()
+  return {
+    ignores(path, root = roots[0] ?? '.') {
+      const current = matchers.get(root) ?? matchersOf(root)
+      matchers.set(root, current)
+      const { ignored, unignored } = current.all.test(path)
+      for (const { rule, own } of ignored || unignored ? current.each : [])
+        if (unmatched.has(rule) && own.ignores(path)) unmatched.delete(rule)
+      return ignored
+    },
+    warnings: () =>
+      [...unmatched].map((rule) => escapeForTerminal(`warning: --ignore ${JSON.stringify(rule)} matches nothing`)),
+  }
+}
+
+const withoutNegation = (rule: string): string => rule.replace(/^!/, '')
+
+/** If a rule is a path below `root`, returns the pattern for it. */
+function anchored(rule: string, root: string): readonly string[] {
+  // A name may begin with "!".
+  const path = exists(rule) ? rule : withoutNegation(rule)
+  const full = resolve(path)
+  // Either path may lead through a symbolic link.
+  const paths = [full, join(realPath(dirname(full)), basename(full))]
+  const prefixes = [resolve(root), realPath(root)].map((each) => join(each, sep))
+  const [below] = paths.flatMap((each) =>
+    prefixes.flatMap((prefix) => (each.startsWith(prefix) ? each.slice(prefix.length).replaceAll(sep, '/') : [])),
+  )
+  if (!below || path === '') return []
+  // The shell also puts a slash after a link to a directory, which is no directory to `add`.
+  const pattern = exists(path) ? below.replace(/[\\*?[\] ]/g, '\\$&') : below + (path.endsWith('/') ? '/' : '')
+  return [`${path === rule ? '' : '!'}/${pattern}`]
+}
+
+function exists(path: string): boolean {
+  try {
+    return lstatSync(path) !== undefined
+  } catch {
+    return false
+  }
+}
+
+const realPath = (path: string): string => (existsSync(path) ? realpathSync(path) : resolve(path))
 
 /** Refuses a rule that cannot be decoded, because the files that it names would be uploaded. */
 function readRules(path: string): readonly string[] {

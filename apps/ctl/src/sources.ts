@@ -79,7 +79,11 @@ export const linkWarnings = (paths: readonly string[]): readonly string[] =>
 export async function* sourcesOf(paths: readonly string[], options: SourceOptions): AsyncIterable<AddSource> {
   for (const path of paths) {
     if (isUrl(path) || isStream(path)) yield { type: 'file', path: nameOf(path), content: contentOf(path) }
-    else yield* walk(withoutSlash(path), nameOf(path), '', options)
+    else
+      yield* walk(withoutSlash(path), nameOf(path), '', {
+        ...options,
+        ignores: (below) => options.ignores(below, path),
+      })
   }
 }
 

@@ -1,14 +1,15 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { expect, it, onTestFinished } from 'vitest'
-import { ignoresOf } from '../src/ignore-rules.ts'
+import { dirname, join, relative } from 'node:path'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { ignoreRulesOf } from '../src/ignore-rules.ts'
+import { sourcesOf } from '../src/sources.ts'
 
 function ignoredBy(content: Buffer): readonly string[] {
   const folder = mkdtempSync(join(tmpdir(), 'rules-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   writeFileSync(join(folder, 'rules'), content)
-  return ['secret', 'a.log', 'page'].filter(ignoresOf(join(folder, 'rules'), []))
+  return ['secret', 'a.log', 'page'].filter((path) => ignoreRulesOf(join(folder, 'rules'), [], []).ignores(path))
 }
 
 it.each([
@@ -25,4 +26,50 @@ it.each([
   ['appended UTF-16', Buffer.from('secret\r\n', 'utf16le')],
 ])('refuses a rule in %s, which would match nothing', (_, rule) => {
   expect(() => ignoredBy(Buffer.concat([Buffer.from('*.log\n'), rule]))).toThrow('line 2 is not UTF-8')
+})
+
+describe('a rule on the command line', () => {
+  const FILES = ['a/drafts/x', 'a/page', 'a/[old] *.txt', 'a/sub/drafts', 'b/drafts/x']
+
+  /** Adds two folders, with rules in which `DIR` is their parent. Returns the files that are left out, and the warnings. */
+  async function add(rules: readonly string[], spell = (path: string) => path) {
+    const folder = mkdtempSync(join(tmpdir(), 'rules-'))
+    onTestFinished(() => rmSync(folder, { recursive: true }))
+    for (const file of FILES) {
+      mkdirSync(dirname(join(folder, file)), { recursive: true })
+      writeFileSync(join(folder, file), '')
+    }
+    symlinkSync('.', join(folder, 'alias'))
+    const roots = ['a', 'b'].map((name) => join(folder, name))
+    const given = rules.map((rule) => rule.replace('DIR', spell(folder)))
+    const { ignores, warnings } = ignoreRulesOf(undefined, given, roots)
+    const sources = await Array.fromAsync(sourcesOf(roots, { recursive: true, hidden: false, ignores }))
+    return { omitted: FILES.filter((file) => !sources.some(({ path }) => path === file)), warnings: warnings() }
+  }
+
+  it.each([
+    ['absolute', (path: string) => path],
+    ['relative', (path: string) => relative('.', path)],
+    ['relative with a dot', (path: string) => `./${relative('.', path)}`],
+    ['through a link', (path: string) => join(path, 'alias')],
+  ])('may be a path, %s, and then leaves out only that entry', async (_, spell) => {
+    for (const rule of ['DIR/a/drafts', 'DIR/a/drafts/'])
+      expect(await add([rule], spell)).toEqual({ omitted: ['a/drafts/x'], warnings: [] })
+  })
+
+  it.each([
+    ['a name with the characters of patterns', ['DIR/a/[old] *.txt'], ['a/[old] *.txt']],
+    ['a pattern below a path', ['DIR/a/p*'], ['a/page']],
+    ['an exception', ['drafts', '!DIR/a/drafts'], ['a/sub/drafts', 'b/drafts/x']],
+    ['a .gitignore rule', ['/drafts'], ['a/drafts/x', 'b/drafts/x']],
+  ])('may be %s', async (_, rules, omitted) => {
+    expect(await add(rules)).toEqual({ omitted, warnings: [] })
+  })
+
+  it('is reported if it matches nothing', async () => {
+    expect(await add(['page', 'draft'])).toEqual({
+      omitted: ['a/page'],
+      warnings: ['warning: --ignore "draft" matches nothing'],
+    })
+  })
 })

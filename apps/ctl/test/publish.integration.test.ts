@@ -120,6 +120,17 @@ describe('publish', () => {
     expect([cidVersion, Math.round((millisOf(expireAt) - Date.now()) / 3_600_000)]).toEqual([1, 1])
   })
 
+  it('leaves out a path that is given to --ignore, and warns of a rule that matches nothing', async () => {
+    const { folder, publish, ctl } = await start()
+    const warning = 'warning: --ignore "draft" matches nothing\n'
+    expect((await publish(`--ignore ${folder}/index.html`)).stderr).toContain('has no content to publish')
+    expect(await publish('--name blog --ignore draft')).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining(warning),
+    })
+    expect(await ctl(`add -r --ignore draft ${folder}`)).toMatchObject({ code: 0, stderr: warning })
+  })
+
   it('suggests a lower --keep at a quota, and has the upload judged by it', async () => {
     const { state, publish } = await start()
     await publish()

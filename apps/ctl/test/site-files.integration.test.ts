@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { needs } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
-import { ignoresOf } from '../src/ignore-rules.ts'
+import { ignoreRulesOf } from '../src/ignore-rules.ts'
 import { type SiteFiles, siteFiles } from '../src/publish/site-files.ts'
 
-const PLAIN = { hidden: false, ignores: ignoresOf(undefined, []) }
+const PLAIN = { hidden: false, ignores: ignoreRulesOf(undefined, [], []).ignores }
 
 function folderWith(...files: string[]): string {
   const root = mkdtempSync(join(tmpdir(), 'ctl-site-'))
@@ -24,7 +24,7 @@ function linked(root: string, links: Record<string, string>): string {
   return root
 }
 
-const ignoring = (...rules: string[]) => ({ ...PLAIN, ignores: ignoresOf(undefined, rules) })
+const ignoring = (...rules: string[]) => ({ ...PLAIN, ignores: ignoreRulesOf(undefined, rules, []).ignores })
 
 async function contentsOf(site: SiteFiles) {
   const contents: Record<string, string> = {}
@@ -79,7 +79,9 @@ it('a _redirects file that the gateway would reject is refused, unless it is ign
   expect(() => siteFiles(root, PLAIN)).not.toThrow()
   truncateSync(join(root, '_redirects'), 1_000_000)
   expect(() => siteFiles(root, PLAIN)).toThrow('"_redirects" is invalid')
-  expect(() => siteFiles(root, { ...PLAIN, ignores: ignoresOf(undefined, ['/_redirects']) })).not.toThrow()
+  expect(() =>
+    siteFiles(root, { ...PLAIN, ignores: ignoreRulesOf(undefined, ['/_redirects'], []).ignores }),
+  ).not.toThrow()
 })
 
 it('unsupported rules are named, also behind a link', () => {

@@ -8,7 +8,7 @@ import { ClientError } from '../client-error.ts'
 import { awaitOwnSecond, defaultName, pinKeepingName, warnIfNotNewest } from '../default-name.ts'
 import { addWaitFlags, pinOptionFlags } from '../flags.ts'
 import { addedText } from '../format/text.ts'
-import { ignoresOf } from '../ignore-rules.ts'
+import { ignoreRulesOf } from '../ignore-rules.ts'
 import type { Output } from '../output.ts'
 import { allocationsArgument } from '../peer-arguments.ts'
 import { checkSources, contentOf, isUrl, linkWarnings, nameOf, sourcesOf } from '../sources.ts'
@@ -149,7 +149,7 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
     if (options.format === 'car' && options.wrap)
       throw new ClientError('', 'only a single CAR file can be added and wrap-with-directory is not supported')
     if (flags.nocopy) throw noCopyError(paths)
-    const ignores = ignoresOf(flags['ignore-rules-path'], flags.ignore)
+    const { ignores, warnings } = ignoreRulesOf(flags['ignore-rules-path'], flags.ignore, paths)
     await checkSources(paths, flags)
     if (options.format !== 'car') for (const warning of linkWarnings(paths)) process.stderr.write(`${warning}\n`)
     if (flags.wait) await requireReadScope(session, '--wait')
@@ -191,6 +191,7 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
       if (line.isVisible && !flags.quiet && !flags.quieter && progress.summary !== '')
         process.stderr.write(`${progress.summary}\n`)
       if (skipped > 0) process.stderr.write(`${skippedText(skipped)}\n`)
+      warnings().forEach(onWarning)
       if (options.noPin || last?.cid === undefined) return
       const timeoutMs = flags.wait ? flags['wait-timeout'] : undefined
       if (version !== undefined) return await version.finish(last.cid, progress.bytesRead, timeoutMs)

@@ -15,7 +15,7 @@ import { ClientError } from '../client-error.ts'
 import { pinOptionFlags, waitTimeoutFlag } from '../flags.ts'
 import { noteFollowing } from '../following.ts'
 import { escapeError } from '../format/escape.ts'
-import { ignoresOf } from '../ignore-rules.ts'
+import { ignoreRulesOf } from '../ignore-rules.ts'
 import { allocationsArgument } from '../peer-arguments.ts'
 import { quoted, requestsNamed } from '../pin-names.ts'
 import { type SiteFiles, siteFiles } from '../publish/site-files.ts'
@@ -139,8 +139,9 @@ $ ipfs-cluster-ctl sites rollback blog`
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Publish)
     const wanted = siteArgument(flags)
-    const ignores = ignoresOf(flags['ignore-rules-path'], flags.ignore)
-    const files = siteFiles(requiredArgument(args.path, 'a file or directory'), { hidden: flags.hidden, ignores })
+    const path = requiredArgument(args.path, 'a file or directory')
+    const { ignores, warnings } = ignoreRulesOf(flags['ignore-rules-path'], flags.ignore, [path])
+    const files = siteFiles(path, { hidden: flags.hidden, ignores })
     const session = await this.session(flags)
     const gateway = await requireGateway(session.client.gateway())
     if (gateway.url === undefined) throw new ClientError('', NO_GATEWAY)
@@ -160,7 +161,7 @@ $ ipfs-cluster-ctl sites rollback blog`
       userAllocations: await allocationsArgument(session.client, flags.allocations),
       timeoutMs: flags['wait-timeout'],
     }
-    for (const text of files.notes) note(text)
+    for (const text of [...warnings(), ...files.notes]) note(text)
     if (wanted === undefined) return this.#asOrdinaryPin(job, '', 'there is no --name')
     if (needsSite(job, wanted)) await requireRaft(job, 'a site', 'omit --name and its flags, to get the URL of the CID')
     else if ((await job.client.ready()).sync !== undefined)

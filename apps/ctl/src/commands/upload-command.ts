@@ -35,7 +35,7 @@ export const ignoreFlags = {
   ignore: Flags.string({
     multiple: true,
     default: [],
-    description: 'Skip files in added directories that match this .gitignore rule. Can be repeated',
+    description: 'Skip this path, or the files in added directories that match this .gitignore rule. Can be repeated',
   }),
   'ignore-rules-path': Flags.string({ description: 'File with .gitignore rules, one per line' }),
 }
