@@ -171,12 +171,16 @@ describe('publish', () => {
     expect(state.uploads).toMatchObject([{ userAllocations: [OTHER] }])
   })
 
-  it('does not turn the named pin of a backup into a site, unless an address is given', async () => {
-    const { state, publish } = await start()
+  it('does not turn the named pin of a backup into a site, even with an address', async () => {
+    const { state, publish, ctl } = await start()
     state.versions = [versionOf(B)]
-    expect(await publish()).toMatchObject({ code: 1, stderr: expect.stringContaining('choose another --name') })
+    for (const flags of ['', ' --subdomain blog', ' --domain example.org'])
+      expect(await publish(`--name blog${flags}`)).toMatchObject({
+        code: 1,
+        stderr: expect.stringContaining('choose another --name'),
+      })
     expect([state.uploads, state.sites]).toEqual([[], []])
-    expect(await publish('--name blog --subdomain blog')).toMatchObject({ code: 0 })
+    expect(await ctl('sites add blog')).toMatchObject({ code: 0 })
     expect(await publish()).toMatchObject({ code: 0 })
   })
 
@@ -259,7 +263,7 @@ describe('publish', () => {
     async (flags) => {
       const domains = ['example.net', 'cdn.example.net']
       const { state, ctl, publish } = await start({ url: 'https://example.net', hasSubdomains: true, domains })
-      state.versions = [versionOf(B)]
+      state.versions = [versionOf(B, { metadata: { [PinKey.fromPublish]: 'true' } })]
       state.sites = [{ host: 'taken.example.net', account: ADMIN_ACCOUNT, name: 'other' }]
       const refusal = { code: 1, stdout: '', stderr: expect.stringContaining('has no URL') }
       expect([await publish(`--name blog ${flags}`), await ctl(`sites add blog ${flags}`)]).toEqual([refusal, refusal])

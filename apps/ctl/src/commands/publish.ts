@@ -284,10 +284,10 @@ async function planOf(job: Job, wanted: WantedSite, keep: number | undefined): P
   const isPublished = sites.length > 0
   if (label !== undefined && !hasSubdomains) throw new ClientError('', `${NO_SUBDOMAINS}. Fix: ${SUBDOMAINS_FIX}`)
   const site = label !== undefined || host !== undefined || (hasSubdomains && !isPublished) ? wanted : undefined
-  if (!isPublished && !hasAddress(wanted) && versions.some(({ metadata }) => !(PinKey.fromPublish in metadata)))
+  if (!isPublished && versions.some(({ metadata }) => !(PinKey.fromPublish in metadata)))
     throw new ClientError(
       '',
-      `the named pin ${quoted(name)} holds other content and is not a site. Publishing would displace its versions, and make future ones public. Fix: choose another --name, or confirm with ${hasSubdomains ? '--subdomain or ' : ''}--domain`,
+      `the named pin ${quoted(name)} holds other content and is not a site. Publishing would displace its versions, and make future ones public. Fix: choose another --name. To make all of its versions public on purpose, use "sites add"`,
     )
   if (site !== undefined) await requireSiteUrl(job, gateway, [await setSite(job, site, { isDryRun: true })])
   else if (!isPublished && hasListings === false)
