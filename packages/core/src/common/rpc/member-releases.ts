@@ -1,7 +1,7 @@
 import type { AbortOptions, Clock, Logger, PeerId, PeerNetwork, PeerSet } from '@cluster/interface'
 import { callAll, unlessAborted, within } from '@cluster/runtime'
 import { lru } from '@cluster/runtime/lru'
-import { oldestOf, type Release } from './release.ts'
+import { isBefore, oldestOf, type Release } from './release.ts'
 import type { RemotePeers } from './remote-peers.ts'
 
 const QUERY_TIMEOUT_MS = 3_000
@@ -67,6 +67,11 @@ export class MemberReleases {
   /** What a peer ran when this one last heard of it. Makes no call. */
   recorded(peer: PeerId): Release | undefined {
     return this.#records.get(peer)?.release
+  }
+
+  /** Whether a peer is recorded as running Go or a release before `release`. */
+  isBefore(peer: PeerId, release: Release): boolean {
+    return isBefore(this.recorded(peer) ?? release, release)
   }
 
   /** What a connected peer runs, if it has been asked since it connected. Makes no call. */

@@ -123,17 +123,6 @@ export class Connectivity {
     )
   }
 
-  /** Whether a peer ran Go or a release before 1.1.0 when it sent its latest ping, which may have expired. */
-  lastReportedNoLinks(peer: PeerId): boolean {
-    const ping = this.#deps.monitor.latestOf('ping', peer)
-    return ping !== undefined && linksReportOf(ping.value) === undefined
-  }
-
-  /** Whether a live peer runs Go or a release before 1.1.0. */
-  reportsNoLinks(peer: PeerId): boolean {
-    return this.#deps.monitor.isValid('ping', peer) && this.reportOf(peer) === undefined
-  }
-
   /**
    * Whether a third peer reaches `peer`. If there is none, or one that does not say what it reaches, a ping of `peer`
    * is the evidence, since some peer has relayed it.

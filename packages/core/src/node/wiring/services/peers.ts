@@ -58,7 +58,7 @@ export function wirePeers(inputs: ServiceInputs): PeerParts {
     isInSync: () => replicas.reporter.isInSync,
     linksReport: () => ({
       ...connectivity.report(),
-      coordinator: appointeeOf({ self, replicas, policy, consensus, connectivity }),
+      coordinator: appointeeOf({ self, replicas, policy, consensus, connectivity, releases: inputs.common.releases }),
     }),
     clock,
     logger,

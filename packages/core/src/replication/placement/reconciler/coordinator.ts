@@ -3,7 +3,7 @@ import { RECONCILER_ROLES } from '../../../common/rpc/replica-report.ts'
 import type { Report } from '../../replicas/report.ts'
 import type { MoveDeps } from '../deps.ts'
 
-type Deps = Pick<MoveDeps, 'self' | 'consensus' | 'policy' | 'connectivity' | 'replicas'>
+type Deps = Pick<MoveDeps, 'self' | 'consensus' | 'policy' | 'connectivity' | 'replicas' | 'releases'>
 
 /** The members that could coordinate and whose settings allow the most reallocation, sorted by ID. */
 function candidatesOf({ connectivity, replicas }: Deps): readonly PeerId[] {
@@ -26,8 +26,8 @@ export function appointeeOf(deps: Deps): PeerId | undefined {
 /**
  * Whether a member has the reconciler of release 1.0.0 (format 3), which knows neither the leader's role nor domains.
  */
-export const hasEarlierReconciler = ({ replicas, connectivity }: Deps): boolean =>
-  replicas.reports.values().some(({ peer, role }) => role !== 'none' && connectivity.reportsNoLinks(peer))
+export const hasEarlierReconciler = ({ replicas, releases }: Deps): boolean =>
+  replicas.reports.values().some(({ peer, role }) => role !== 'none' && releases.isBefore(peer, '1.1.0'))
 
 /**
  * Returns the coordinator, the one peer that reallocates pins: the leader, or the peer that it appoints. Without a

@@ -11,11 +11,11 @@ import { type Desired, type Plan, plan } from './plan.ts'
 
 /** Whether to restore pins that have their minimum. That can wait for a better time, unless an operator asks for it. */
 function mayRestore(deps: MoveDeps): boolean {
-  const { settings, adminStates, replicas, connectivity } = deps
+  const { settings, adminStates, replicas, releases } = deps
   if (adminStates.has('rebalance', WHOLE_CLUSTER)) return true
   const isUpgrading =
     hasEarlierReconciler(deps) ||
-    replicas.reports.values().some(({ peer, isReachable }) => !isReachable && connectivity.lastReportedNoLinks(peer))
+    replicas.reports.values().some(({ peer, isReachable }) => !isReachable && releases.isBefore(peer, '1.1.0'))
   return !settings.disableRepinning && hasHeardAll(deps) && !isUpgrading
 }
 
