@@ -12,14 +12,13 @@ import {
   PinType,
   type Replica,
   type RowWrite,
-  replicaOf,
   replicationOf,
   type StateReader,
 } from '@cluster/interface'
-import { ifSupported } from '@cluster/rpc'
 import { within } from '@cluster/runtime'
 import type { Outcome } from './deliverer.ts'
 import { eventId, eventOf, type WebhookEvent } from './events.ts'
+import { replicaStates } from './fallbacks.ts'
 
 export interface PinsDeps {
   readonly pinset: Pick<StateReader, 'get'>
@@ -87,14 +86,10 @@ export async function observePins(
 async function ask(deps: PinsDeps, peer: PeerId, all: readonly Watched[], options: AbortOptions): Promise<void> {
   const { remote, clock, logger } = deps
   if (all.length === 0) return
-  const questions = all.map(({ pin: { cid, mode } }) => ({ cid, mode }))
+  const pins = all.map(({ pin }) => pin)
   const call = async (to: AbortOptions) => {
-    const progress = await ifSupported(remote.progress(peer, questions, to))
-    for (const [i, { status, isUnreachable }] of progress?.entries() ?? [])
-      all[i]?.states.set(peer, isUnreachable ? 'unreachable' : status)
-    if (progress !== undefined) return
-    // Go peers and releases before 1.0.0 (format 3) only report one pin at a time.
-    for (const { pin, states } of all) states.set(peer, replicaOf(peer, await remote.status(peer, pin.cid, to)).state)
+    let i = 0
+    for await (const state of replicaStates(remote, peer, pins, to)) all[i++]?.states.set(peer, state)
   }
   await within(clock, TIMEOUT_MS, options, call).catch((err: unknown) => {
     options.signal?.throwIfAborted()

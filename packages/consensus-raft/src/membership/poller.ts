@@ -1,9 +1,8 @@
 import { type Clock, errorText, type Logger, type PeerId, type Timer } from '@cluster/interface'
 import type { LogStatus } from '@cluster/raft'
-import { ifSupported } from '@cluster/rpc'
 import { inRotation, Loop, nearestFirst, PEER_TIMEOUT_MS, pause, within } from '@cluster/runtime'
+import { clusterIdOf, pinsetPointOf } from '../fallbacks.ts'
 import type { RaftRemote } from '../remote.ts'
-import { clusterIdOf } from './cluster-id.ts'
 import type { LogStatuses } from './log-statuses.ts'
 import { type Answer, type Answers, type Claim, type Mismatch, type OwnView, verdictOf } from './verdict.ts'
 
@@ -87,8 +86,7 @@ export class MembershipPoller {
     for (let polls = 0; ; ) {
       const step = verdictOf({ ...own, claim, answers, polls })
       if (step.type === 'ask-pinset') {
-        const theirs = await ifSupported(remote.comparePinset(claim.peer, step.ours, { signal }))
-        claim = { ...claim, pinset: theirs ?? 'unsupported' }
+        claim = { ...claim, pinset: await pinsetPointOf(remote, claim.peer, step.ours, { signal }) }
       } else if (step.type === 'ask-peers') {
         if (polls === 0) onCredible?.()
         if (polls === 2) logger.warn('waiting for a majority of the voters to confirm whether this peer was removed')

@@ -1,7 +1,7 @@
 import { type AbortOptions, type Clock, ClusterError, isClusterError, isOneOf, type PeerId } from '@cluster/interface'
 import type { RaftNode } from '@cluster/raft'
-import { ifSupported } from '@cluster/rpc'
 import { Deadline } from '@cluster/runtime'
+import { readIndexOf } from '../fallbacks.ts'
 import type { RaftRemote } from '../remote.ts'
 import type { Membership } from './membership.ts'
 import { whileLeader } from './while-leader.ts'
@@ -56,9 +56,7 @@ async function leaderIndex(deps: ConsistentReadDeps, deadline: Deadline): Promis
 async function indexOf(deps: ConsistentReadDeps, leader: PeerId, options: AbortOptions): Promise<number> {
   const { raft, remote, membership } = deps
   if (leader === raft.id) return ownReadIndex(raft, options)
-  const index = await ifSupported(whileLeader(membership, leader, options, (call) => remote.readIndex(leader, call)))
-  if (index === undefined) throw new ClusterError('NO_CONSISTENT_READ', { leader })
-  return index
+  return whileLeader(membership, leader, options, (call) => readIndexOf(remote, leader, call))
 }
 
 /**

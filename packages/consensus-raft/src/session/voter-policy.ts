@@ -3,15 +3,14 @@ import {
   type Clock,
   ClusterError,
   errorText,
-  isClusterError,
   type Logger,
   type PeerId,
   type QuorumStatus,
 } from '@cluster/interface'
 import { failureTolerance, type MemberHealth, type RaftNode, type VoterProfile, type VotersInput } from '@cluster/raft'
-import { ifSupported } from '@cluster/rpc'
 import { within } from '@cluster/runtime'
 import * as z from 'zod'
+import { voterReplyOf } from '../fallbacks.ts'
 import { type VoterLimit, type VoterRecord, voterLimit } from '../storage/voter-record.ts'
 
 /** How a peer stores the cluster's limit, and reaches the `VoterPolicy` of other peers. */
@@ -190,10 +189,7 @@ export class VoterPolicy {
   async #profileFrom(peer: PeerId, message: string): Promise<VoterProfile> {
     const { clock, ask } = this.#deps
     const asking = within(clock, RPC_TIMEOUT_MS, this.#stop, (call) => ask(peer, message, call))
-    // Go peers lack the handshake, and releases before 1.0.0 (format 3) lack it or reject this message.
-    const text = await ifSupported(asking).catch((err: unknown) => {
-      if (!isClusterError(err, 'BAD_REQUEST')) throw err
-    })
+    const text = await voterReplyOf(asking)
     if (text === undefined) return { votes: 'always', tags: {} }
     const { limit, neverVote, tags } = parse(reply, text)
     this.#update({ limit: later(this.#record.limit, limit) })

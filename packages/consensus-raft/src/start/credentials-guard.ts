@@ -1,6 +1,6 @@
 import { Tables } from '@cluster/accounts'
-import { type AbortOptions, ClusterError, isClusterError, type PeerId, type SessionHooks } from '@cluster/interface'
-import { ifSupported } from '@cluster/rpc'
+import { type AbortOptions, ClusterError, type PeerId, type SessionHooks } from '@cluster/interface'
+import { credentialsRequiredIfAble } from '../fallbacks.ts'
 import type { RaftRemote } from '../remote.ts'
 import type { RaftSession } from '../session/session.ts'
 
@@ -24,10 +24,5 @@ export const credentialsGuard =
         why: `this cluster uses version ${version} of accounts, but ${peer} runs an earlier release`,
       })
     if (!isEnabled || requireCredentials === undefined) return
-    try {
-      await ifSupported(requireCredentials(peer, options))
-    } catch (err) {
-      // A peer that already serves a second cluster refuses, but needs the status to give that cluster up.
-      if (!isClusterError(err, 'ACCOUNTS_UNSUPPORTED')) throw err
-    }
+    await credentialsRequiredIfAble(requireCredentials(peer, options))
   }

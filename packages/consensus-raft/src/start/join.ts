@@ -14,7 +14,8 @@ import {
 import { parsePeerAddress, usableFrom } from '@cluster/peerstore'
 import { type LogStatus, RAFT_PROTOCOL } from '@cluster/raft'
 import { pause, within } from '@cluster/runtime'
-import { clusterIdOf, isSameClusterId } from '../membership/cluster-id.ts'
+import { clusterIdOf } from '../fallbacks.ts'
+import { isSameClusterId } from '../membership/cluster-id.ts'
 import type { RaftRemote } from '../remote.ts'
 
 export const RETRY_MS = 500

@@ -1,7 +1,7 @@
 import { ClusterError } from '@cluster/interface'
 import { VirtualClock } from '@cluster/testkit'
 import { expect, test } from 'vitest'
-import { clusterIdOf } from '../../src/membership/cluster-id.ts'
+import { clusterIdOf } from '../../src/fallbacks.ts'
 
 function idAfter(why: string): Promise<string | undefined> {
   const remote = { clusterId: () => Promise.reject(new ClusterError('RPC_FAILED', { why })) }

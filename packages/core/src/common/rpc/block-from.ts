@@ -2,6 +2,7 @@ import { hasKnownHash, isDataOf } from '@cluster/connector-kit'
 import type { AbortOptions, PeerId } from '@cluster/interface'
 import type { CID } from 'multiformats/cid'
 import { type IpfsPort, storedBlock } from '../ipfs/index.ts'
+import { callOrDefault } from './fallbacks.ts'
 import type { RemotePeers } from './remote-peers.ts'
 
 export interface BlockFromDeps {
@@ -16,9 +17,10 @@ export async function blockFrom(
   peer: PeerId,
   cid: CID,
   options: AbortOptions,
-): Promise<Uint8Array | undefined> {
+): Promise<Uint8Array | undefined | 'unsupported'> {
   // The connector checks the hash of an offline read.
   if (peer === self) return storedBlock(ipfs, cid.toString(), options)
-  const data = await remote.blockGet(peer, cid.toString(), options)
+  const data = await callOrDefault(remote, 'blockGet', peer, cid.toString(), options)
+  if (data === 'unsupported') return data
   return (hasKnownHash(cid) ? isDataOf(cid, data) : data.length > 0) ? data : undefined
 }

@@ -49,7 +49,42 @@ const SINCE = {
   storeAll: '1.2.0',
 } as const satisfies Partial<Record<keyof RemotePeers, Release>>
 
+/** The reply that stands in for that of a peer without the method. */
+const DEFAULTS = {
+  // Such a peer has no invitations, orphans or history.
+  invitations: [],
+  revokeInvitation: undefined,
+  orphans: [],
+  history: { entries: [], hasMore: false, isComplete: false, truncated: [] },
+  // It has no leases, and takes an upload as one stream of blocks.
+  beginUpload: 'stream',
+  storeAll: 'stream',
+  // Any other reply would claim something that the peer has not checked or done.
+  blockGet: 'unsupported',
+  blockOwners: 'unsupported',
+  hasContent: 'unsupported',
+  holdings: 'unsupported',
+  purge: 'unsupported',
+  readReplica: 'unsupported',
+  sealBatch: 'unsupported',
+  verifyLocal: 'unsupported',
+} as const satisfies Partial<Record<keyof RemotePeers, unknown>>
+
 const RELEASE_TIMEOUT_MS = 2_000
+
+/** Calls a method that some peers lack. For those, it resolves to the method's row in `DEFAULTS`. */
+export function callOrDefault<Name extends keyof typeof DEFAULTS>(
+  remote: Remote<NoInfer<Name>>,
+  name: Name,
+  ...args: Parameters<RemotePeers[Name]>
+): Promise<Awaited<ReturnType<RemotePeers[Name]>> | (typeof DEFAULTS)[Name]> {
+  const call: Promise<Awaited<ReturnType<RemotePeers[Name]>>> = Reflect.apply(remote[name], remote, args)
+  return call.catch((err: unknown) => (lacksMethod(err) ? DEFAULTS[name] : Promise.reject(err)))
+}
+
+/** Whether a peer has carried out the calls that prepare it for accounts. It is unfit for them if it lacks one. */
+export const isPreparedBy = async (calls: Promise<void>): Promise<boolean> =>
+  (await ifSupported(calls.then(() => true))) ?? false
 
 /** Answers questions about releases from the records, and sends a connected peer no call that it is known to lack. */
 export function withReleases(remote: RemotePeers, releases: MemberReleases): RemotePeers {

@@ -10,10 +10,10 @@ import {
   type PeerId,
   type PeerSet,
 } from '@cluster/interface'
-import { ifSupported } from '@cluster/rpc'
 import { callAll } from '@cluster/runtime'
 import { assertWritable, type WritableDeps } from '../../common/consensus.ts'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
+import { callOrDefault } from '../../common/rpc/fallbacks.ts'
 import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
 import type { HostInfo } from './deps.ts'
 
@@ -54,9 +54,9 @@ export class InvitationService {
     const { remote, clock } = this.#deps
     const invitations = [...(await this.listHere())]
     const unreachable: PeerId[] = []
-    const list = (peer: PeerId, call: AbortOptions) => ifSupported(remote.invitations(peer, call))
+    const list = (peer: PeerId, call: AbortOptions) => callOrDefault(remote, 'invitations', peer, call)
     for await (const reply of callAll(this.#others(), list, { ...options, clock })) {
-      if ('value' in reply) invitations.push(...(reply.value ?? []))
+      if ('value' in reply) invitations.push(...reply.value)
       else unreachable.push(reply.peer)
     }
     return { invitations: invitations.sort((a, b) => a.expiresAt - b.expiresAt), unreachable: unreachable.sort() }
@@ -70,7 +70,7 @@ export class InvitationService {
     const { remote, clock } = this.#deps
     const own = await this.revokeHere(id, options)
     if (own !== undefined) return own
-    const revoke = (peer: PeerId, call: AbortOptions) => ifSupported(remote.revokeInvitation(peer, id, call))
+    const revoke = (peer: PeerId, call: AbortOptions) => callOrDefault(remote, 'revokeInvitation', peer, id, call)
     const unreachable: PeerId[] = []
     for await (const reply of callAll(this.#others(), revoke, { clock, signal: options.signal })) {
       if ('value' in reply && reply.value !== undefined) return reply.value

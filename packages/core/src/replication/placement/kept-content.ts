@@ -10,8 +10,8 @@ import {
   PinType,
   pinOf,
 } from '@cluster/interface'
-import { ifSupported } from '@cluster/rpc'
 import { PEER_TIMEOUT_MS, within } from '@cluster/runtime'
+import { callOrDefault } from '../../common/rpc/fallbacks.ts'
 import { HOLDINGS_MAX } from '../../common/rpc/holdings.ts'
 import { ORPHANS_MAX } from '../../common/rpc/orphans.ts'
 import { sourcesOf } from '../../membership/peers/index.ts'
@@ -76,10 +76,8 @@ async function orphansOf(
   if (peer !== self && !isConnected(peer)) return { cids: [] }
   try {
     const cids = await within(clock, timeoutMs, options, (to) =>
-      peer === self ? firstOrphans(orphans, to) : ifSupported(remote.orphans(peer, to)),
+      peer === self ? firstOrphans(orphans, to) : callOrDefault(remote, 'orphans', peer, to),
     )
-    // Go peers and releases before 1.1.0 cannot list their orphans.
-    if (cids === undefined) return { cids: [] }
     const doubt = `it has ${ORPHANS_MAX} orphans or more, which is too many to check: \`pin import\` its orphans.txt, or remove them`
     return cids.length < ORPHANS_MAX ? { cids } : { cids, doubt }
   } catch (err) {

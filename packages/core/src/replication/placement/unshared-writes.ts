@@ -1,9 +1,9 @@
 /** Without a leader, a write is acknowledged while only one peer has it. It would be lost with that peer's disk. */
 
 import { type AbortOptions, type Clock, errorText, type PeerId } from '@cluster/interface'
-import { ifSupported } from '@cluster/rpc'
 import { callAll, Deadline, pause, timedOutAfter, unlessAborted } from '@cluster/runtime'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
+import { callOrDefault } from '../../common/rpc/fallbacks.ts'
 import type { PlacementDeps } from './deps.ts'
 import { moversOf } from './reconciler/coordinator.ts'
 
@@ -28,7 +28,8 @@ export async function sealBatch(
 export async function publishMoves(deps: PlacementDeps, options: AbortOptions): Promise<void> {
   const { self, policy, remote, clock } = deps
   const movers = moversOf(deps).filter((peer) => policy.mayHaveUnsharedWrites(peer))
-  const seal = (peer: PeerId, to: AbortOptions) => (peer === self ? sealBatch(deps, to) : remote.sealBatch(peer, to))
+  const seal = (peer: PeerId, to: AbortOptions) =>
+    peer === self ? sealBatch(deps, to) : callOrDefault(remote, 'sealBatch', peer, to)
   for await (const _ of callAll(movers, seal, { ...options, clock }));
 }
 
@@ -47,9 +48,8 @@ export async function shareWrites(
   const to = { signal: deadline.signal }
   try {
     const sealing = peer === self ? sealBatch(deps, to) : unlessAborted(remote.sealBatch(peer, to), to.signal)
-    const version = await ifSupported(sealing)
-    // Go peers and releases before 1.1.0 cannot be asked.
-    if (version === undefined) return undefined
+    const version = await sealing
+    if (version === 'unsupported') return undefined
     while (!(await (peer === self ? isFetched(deps, to) : policy.sync.includes(version))))
       await pause(clock, POLL_MS, to.signal)
     await deps.policy.catchUp(to)

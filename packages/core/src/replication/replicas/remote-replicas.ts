@@ -1,8 +1,8 @@
 import type { AbortOptions, CidText, Clock, Logger, PeerId, PinInfo, Startable, StateReader } from '@cluster/interface'
-import { ifSupported } from '@cluster/rpc'
 import { PEER_TIMEOUT_MS, unlessAborted, within } from '@cluster/runtime'
 import { ExpiringSet } from '../../common/expiring-set.ts'
 import { POLL_MAX_MS, POLL_WAIT_MS, PolledTasks } from '../../common/polled-tasks.ts'
+import { callOrDefault } from '../../common/rpc/fallbacks.ts'
 import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
 import type { ReadRequest, ReadResult } from '../../common/rpc/replica-read.ts'
 import { callWhileResponsive } from '../../common/rpc/responsive.ts'
@@ -48,12 +48,12 @@ export class RemoteReplicas implements ReplicaProbe, Startable {
 
   async read(peer: PeerId, request: ReadRequest, options: AbortOptions): Promise<ReadResult> {
     const { remote, clock } = this.#deps
-    const read = (to: AbortOptions) => ifSupported(remote.readReplica(peer, request, to))
+    const read = (to: AbortOptions) => callOrDefault(remote, 'readReplica', peer, request, to)
     const result = await within(clock, PEER_TIMEOUT_MS, options, read).catch((): ReadResult => {
       options.signal?.throwIfAborted()
       return 'unknown'
     })
-    return result ?? this.#pollVerify(peer, request, options)
+    return result === 'unsupported' ? this.#pollVerify(peer, request, options) : result
   }
 
   async #pollVerify(peer: PeerId, request: ReadRequest, options: AbortOptions): Promise<ReadResult> {
@@ -81,9 +81,9 @@ export class RemoteReplicas implements ReplicaProbe, Startable {
    */
   async #verify(peer: PeerId, { cid, maxDepth }: ReadRequest, options: AbortOptions): Promise<ReadResult> {
     const deps = this.#deps
-    const verify = (to: AbortOptions) => ifSupported(deps.remote.verifyLocal(peer, { cid }, to))
+    const verify = (to: AbortOptions) => callOrDefault(deps.remote, 'verifyLocal', peer, { cid }, to)
     const check = await callWhileResponsive(deps, peer, options, verify)
-    if (check === undefined) return 'intact'
+    if (check === 'unsupported') return 'intact'
     // The root's pin does not depend on the rest, which the peer may still be fetching or be unable to pin.
     if (maxDepth === 0 && (await deps.state.get(cid))?.maxDepth !== 0) return 'intact'
     if (check.faults.length > 0) return 'damaged'

@@ -8,8 +8,9 @@ import {
   isClusterError,
   type PeerId,
 } from '@cluster/interface'
-import { type IncomingCall, ifSupported } from '@cluster/rpc'
+import type { IncomingCall } from '@cluster/rpc'
 import { Deadline, timedOutAfter, unlessAborted } from '@cluster/runtime'
+import { isPreparedBy } from '../../common/rpc/fallbacks.ts'
 import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
 
 const TIMEOUT_MS = 5_000
@@ -123,9 +124,8 @@ export class CredentialPolicy {
     const prepare = async () => {
       await this.requireOf(peer)
       if (this.#isUpgraded) await this.prepareUpgradeOf(peer)
-      return true
     }
-    const isPrepared = await ifSupported(prepare()).catch((err: unknown) => {
+    const isPrepared = await isPreparedBy(prepare()).catch((err: unknown) => {
       // The caller retries after this error, and knows that nothing was written.
       throw isClusterError(err, 'PEER_UNREACHABLE') ? err : unreachable(peer, err)
     })

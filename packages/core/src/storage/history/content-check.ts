@@ -1,14 +1,14 @@
 import type { AbortOptions, PeerId, Pin, RestoredPin } from '@cluster/interface'
-import { ifSupported } from '@cluster/rpc'
 import { PEER_TIMEOUT_MS, within } from '@cluster/runtime'
+import { callOrDefault } from '../../common/rpc/fallbacks.ts'
 import { HOLDINGS, HOLDINGS_MAX, type Holding } from '../../common/rpc/holdings.ts'
 import { callWhileResponsive } from '../../common/rpc/responsive.ts'
 import type { UndoDeps } from './deps.ts'
 
 export type Content = Pick<Pin, 'cid' | 'maxDepth'>
 type Finding = Pick<RestoredPin, 'content' | 'contentNote'>
-/** `silent`: the call has failed. `unread`: the peer lacks the method, as Go and releases before 1.2.0 may. */
-type NoAnswer = 'silent' | 'unread'
+/** `silent`: the call has failed. `unsupported`: the peer lacks the method, as Go and releases before 1.2.0 may. */
+type NoAnswer = 'silent' | 'unsupported'
 /** What each peer has of one pin. */
 type Answers = Map<PeerId, Holding | NoAnswer>
 
@@ -58,10 +58,11 @@ export class ContentCheck {
     for (let at = 0; at < items.length; at += HOLDINGS_MAX) {
       const batch = items.slice(at, at + HOLDINGS_MAX)
       const cids = batch.map(([{ cid }]) => cid)
-      const ask = async (to: AbortOptions): Promise<readonly (Holding | undefined)[]> =>
-        peer === self
-          ? Promise.all(cids.map((cid) => tracker.holding(cid, to)))
-          : Array.from(await remote.holdings(peer, cids, to), (byte) => HOLDINGS[byte])
+      const ask = async (to: AbortOptions): Promise<readonly (Holding | undefined)[] | NoAnswer> => {
+        if (peer === self) return Promise.all(cids.map((cid) => tracker.holding(cid, to)))
+        const bytes = await callOrDefault(remote, 'holdings', peer, cids, to)
+        return bytes === 'unsupported' ? bytes : Array.from(bytes, (byte) => HOLDINGS[byte])
+      }
       const holdings =
         this.#failed.get(peer) ?? (await this.#answerOf(within(clock, PEER_TIMEOUT_MS, this.#options, ask)))
       if (typeof holdings === 'string') this.#failed.set(peer, holdings)
@@ -90,7 +91,9 @@ export class ContentCheck {
     const answer = await this.#answerOf(
       peer === self
         ? hasContent(this.#deps, content, this.#options)
-        : callWhileResponsive(this.#deps, peer, this.#options, (to) => remote.hasContent(peer, content, to)),
+        : callWhileResponsive(this.#deps, peer, this.#options, (to) =>
+            callOrDefault(remote, 'hasContent', peer, content, to),
+          ),
     )
     // A quick failure may concern only this content.
     if (typeof answer === 'string' && clock.monotonic() - startedAt >= PEER_TIMEOUT_MS) this.#failed.set(peer, answer)
@@ -99,7 +102,7 @@ export class ContentCheck {
 
   async #answerOf<T>(call: Promise<T>): Promise<T | NoAnswer> {
     try {
-      return (await ifSupported(call)) ?? 'unread'
+      return await call
     } catch (err) {
       this.#options.signal?.throwIfAborted()
       this.#deps.logger.debug('cannot ask a peer for restored content', { err })
@@ -108,8 +111,8 @@ export class ContentCheck {
   }
 
   #explain(answers: Answers): Finding {
-    const { unread, silent, root } = Object.groupBy(answers, ([, answer]) => answer)
-    if (unread)
+    const { unsupported, silent, root } = Object.groupBy(answers, ([, answer]) => answer)
+    if (unsupported)
       return {
         content: 'unchecked',
         contentNote: 'the content was not checked: a peer that may have it does not support the check',

@@ -7,10 +7,10 @@ import {
   errorText,
   type Purged,
 } from '@cluster/interface'
-import { ifSupported } from '@cluster/rpc'
 import { callAll } from '@cluster/runtime'
 import { assertWritable } from '../../common/consensus.ts'
 import { logPurge } from '../../common/log-lines.ts'
+import { callOrDefault } from '../../common/rpc/fallbacks.ts'
 import { callWhileResponsive } from '../../common/rpc/responsive.ts'
 import type { UndoDeps } from './deps.ts'
 import { completeHistory, formerPins } from './queries.ts'
@@ -33,14 +33,14 @@ export async function purgeAll(
   const call = (peer: string, to: AbortOptions) =>
     peer === self
       ? purgeHere(deps, operation, to)
-      : callWhileResponsive(deps, peer, to, (watched) => ifSupported(remote.purge(peer, operation, watched)))
+      : callWhileResponsive(deps, peer, to, (watched) => callOrDefault(remote, 'purge', peer, operation, watched))
   const results: Purged[] = []
   // Without a membership, a peer that is offline is not listed, but keeps the content all the same.
   const peers = [...new Set([...peerSet.storagePeers(), ...(deps.policy.sync.offlinePeers?.() ?? [])])]
   for await (const reply of callAll(peers, call, { ...options, clock, limitMs: PURGE_TIMEOUT_MS })) {
     const { peer } = reply
     if ('error' in reply) results.push({ peer, pins: 0, error: errorText(reply.error) })
-    else if (reply.value !== undefined) results.push({ peer, pins: reply.value, error: '' })
+    else if (reply.value !== 'unsupported') results.push({ peer, pins: reply.value, error: '' })
   }
   return results.sort((a, b) => (a.peer < b.peer ? -1 : 1))
 }

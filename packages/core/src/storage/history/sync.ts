@@ -1,7 +1,7 @@
 import { type AbortOptions, assertNotDiverged, type CidText, type PeerId } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
-import { ifSupported } from '@cluster/rpc'
 import { PEER_TIMEOUT_MS, within } from '@cluster/runtime'
+import { callOrDefault } from '../../common/rpc/fallbacks.ts'
 import type { HistoryPage, HistoryRequest } from '../../common/rpc/history.ts'
 import type { UndoDeps } from './deps.ts'
 import { bufferOf, decodeEntry, encodeEntry, entryKey, formerPin } from './entry.ts'
@@ -54,10 +54,9 @@ export async function fillGap(deps: UndoDeps, options: AbortOptions): Promise<bo
   let isComplete = false
   for (const peer of others) {
     try {
-      // Go peers and releases before 1.0.0 (format 3) keep no history, which is an answer too.
-      const last = await ifSupported(fetchFrom(deps, peer, gap, options))
-      truncated.push(...(last?.truncated ?? []))
-      isComplete = last?.isComplete ?? false
+      const last = await fetchFrom(deps, peer, gap, options)
+      truncated.push(...last.truncated)
+      isComplete = last.isComplete
       if (isComplete) break
       replied.add(peer)
     } catch (err) {
@@ -108,7 +107,9 @@ async function fetchFrom(
   let isComplete = true
   for (let after = first; ; ) {
     const request = { after, through }
-    const page = await within(clock, PEER_TIMEOUT_MS, options, (to) => remote.history(peer, request, to))
+    const page = await within(clock, PEER_TIMEOUT_MS, options, (to) =>
+      callOrDefault(remote, 'history', peer, request, to),
+    )
     isComplete &&= page.isComplete
     for (const { index, value, heldMs } of page.entries) {
       if (index <= after || index > through) throw new RangeError(`log index ${index} is outside the requested range`)

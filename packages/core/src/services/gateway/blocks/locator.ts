@@ -7,13 +7,13 @@ import {
   type StateChange,
   type StateReader,
 } from '@cluster/interface'
-import { ifSupported } from '@cluster/rpc'
 import { callAll, Deadline, pause, Semaphore, unlessAborted, within } from '@cluster/runtime'
 import { lru } from '@cluster/runtime/lru'
 import type { CID } from 'multiformats/cid'
 import type { ConsensusPolicy } from '../../../common/consensus-policy.ts'
 import { ExpiringSet } from '../../../common/expiring-set.ts'
 import type { BlockOwner, BlockOwners } from '../../../common/rpc/block-owners.ts'
+import { callOrDefault } from '../../../common/rpc/fallbacks.ts'
 import type { RemotePeers } from '../../../common/rpc/remote-peers.ts'
 import { HolderSets } from './holder-sets.ts'
 import type { OwnerLookup } from './owner-lookup.ts'
@@ -160,7 +160,7 @@ export class Locator {
           if (!this.#refusing.had(reply.peer)) search.unanswered.add(reply.peer)
           continue
         }
-        if (reply.value === undefined) continue
+        if (reply.value === 'unsupported') continue
         search.unanswered.delete(reply.peer)
         if (reply.value.isRuledOut) search.ruledOut.add(reply.peer)
         if (reply.value.isIndexing) search.indexing.add(reply.peer)
@@ -173,18 +173,19 @@ export class Locator {
     })
   }
 
-  /** Resolves to undefined for Go peers and releases before 1.1.0, which cannot tell which pins own a block. */
-  async #call(peer: PeerId, cid: CID): Promise<BlockOwners | undefined> {
+  async #call(peer: PeerId, cid: CID): Promise<BlockOwners | 'unsupported'> {
     const { self, remote, clock } = this.#deps
     const wasSilent = this.#silent.has(peer)
     using deadline = new Deadline(clock, wasSilent ? SILENT_TIMEOUT_MS : REPLY_TIMEOUT_MS)
     const { signal } = deadline
     try {
       const asking =
-        peer === self ? this.#local.answer(cid, { signal }) : remote.blockOwners(peer, cid.toString(), { signal })
-      const reply = await ifSupported(unlessAborted(asking, signal))
+        peer === self
+          ? this.#local.answer(cid, { signal })
+          : callOrDefault(remote, 'blockOwners', peer, cid.toString(), { signal })
+      const reply = await unlessAborted(asking, signal)
       this.#silent.delete(peer)
-      if (reply === undefined) this.#refusing.add(peer)
+      if (reply === 'unsupported') this.#refusing.add(peer)
       else this.#refusing.delete(peer)
       return reply
     } catch (err) {

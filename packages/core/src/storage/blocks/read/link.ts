@@ -48,10 +48,7 @@ export class Link {
   }
 
   /** Throws BUSY if too many reads wait. */
-  async run<T extends Uint8Array | undefined>(
-    request: Request,
-    read: (options: { signal: AbortSignal }) => Promise<T>,
-  ): Promise<T> {
+  async run<T>(request: Request, read: (options: { signal: AbortSignal }) => Promise<T>): Promise<T> {
     const { bytes, timeoutMs, signal } = request
     signal?.throwIfAborted()
     if (this.#waiting.size === 0 && this.#fits(request)) this.#bytes += bytes
@@ -61,7 +58,7 @@ export class Link {
     this.#running.add(deadline)
     try {
       const data = await unlessAborted(read({ signal: deadline.signal }), deadline.signal)
-      this.#replied(deadline, startedAt, data?.length ?? 0)
+      this.#replied(deadline, startedAt, data instanceof Uint8Array ? data.length : 0)
       return data
     } finally {
       if (deadline.hasPassed && this.silentMs >= timeoutMs) this.#failWaiting(timeoutMs)

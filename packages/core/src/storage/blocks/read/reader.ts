@@ -11,7 +11,6 @@ import {
   type ReplicaSource,
 } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
-import { ifSupported } from '@cluster/rpc'
 import { Deadline, nearestFirst, unlessAborted } from '@cluster/runtime'
 import { lru } from '@cluster/runtime/lru'
 import { type Demand, ReadBudget } from '@cluster/runtime/read-budget'
@@ -223,13 +222,12 @@ export class BlockReader {
     const call = async (peer: PeerId, signal: AbortSignal) => {
       const startedAt = clock.monotonic()
       try {
-        const reply = await ifSupported(this.#ask(session, peer, cid, demand, signal).then((data) => ({ data })))
-        if (reply !== undefined) {
+        const data = await this.#ask(session, peer, cid, demand, signal)
+        if (data !== 'unsupported') {
           this.#refusing.delete(peer)
-          if (reply.data === undefined) lacking.push(peer)
-          return reply.data
+          if (data === undefined) lacking.push(peer)
+          return data
         }
-        // Go peers and release 0.0.0 do not serve blocks.
         skipped.add(peer)
       } catch (err) {
         if (signal.aborted || isClusterError(err, 'BUSY')) return undefined
@@ -274,7 +272,7 @@ export class BlockReader {
     const timeoutMs = this.#mayHold(session, peer) ? HOLDER_TIMEOUT_MS : OTHER_TIMEOUT_MS
     const request = { bytes: hint.bytes, timeoutMs, demand, signal }
     const data = await this.#linkTo(peer).run(request, (to) => blockFrom(this.#deps, peer, cid, to))
-    if (data !== undefined) {
+    if (data instanceof Uint8Array) {
       hint.peer = peer
       // One small block between the chunks of a file lowers the estimate only by half.
       hint.bytes = Math.max(CALL_BYTES_MIN, data.length, Math.floor(request.bytes / 2))

@@ -1,12 +1,19 @@
 import type { Clock, Monitor, PeerId, PeerSet } from '@cluster/interface'
 import type { ConsensusPolicy } from '../../../common/consensus-policy.ts'
 import type { FailureLog } from '../../../common/rpc/failure-log.ts'
+import { callOrDefault } from '../../../common/rpc/fallbacks.ts'
 import type { RemotePeers } from '../../../common/rpc/remote-peers.ts'
 import { livePeers } from '../../../membership/peers/index.ts'
 import type { BlockStore } from '../store/store.ts'
 
 type StoreMethod = 'missingBlocks' | 'storeAll' | 'beginUpload' | 'storeBatch' | 'completeDags' | 'endUpload'
-export type Store = Pick<BlockStore, StoreMethod>
+type OpeningMethod = 'storeAll' | 'beginUpload'
+/** A peer without leases answers the call that opens an upload with `stream`. */
+export type Store = Pick<BlockStore, Exclude<StoreMethod, OpeningMethod>> & {
+  [Name in OpeningMethod]: (
+    ...args: Parameters<BlockStore[Name]>
+  ) => Promise<Awaited<ReturnType<BlockStore[Name]>> | 'stream'>
+}
 
 export interface SendDeps {
   readonly self: PeerId
@@ -25,8 +32,8 @@ export const storeOn = ({ self, store, remote }: SendDeps, peer: PeerId): Store 
     ? store
     : {
         missingBlocks: (blocks, options) => remote.missingBlocks(peer, blocks, options),
-        storeAll: (request, options) => remote.storeAll(peer, request, options),
-        beginUpload: (request, options) => remote.beginUpload(peer, request, options),
+        storeAll: (request, options) => callOrDefault(remote, 'storeAll', peer, request, options),
+        beginUpload: (request, options) => callOrDefault(remote, 'beginUpload', peer, request, options),
         storeBatch: (messages, options) => remote.storeBatch(peer, messages, options),
         completeDags: (request, options) => remote.completeDags(peer, request, options),
         endUpload: (request, options) => remote.endUpload(peer, request, options),

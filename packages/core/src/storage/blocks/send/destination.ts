@@ -1,5 +1,4 @@
 import { type AbortOptions, type Block, type CidText, isClusterError, type PeerId } from '@cluster/interface'
-import { ifSupported } from '@cluster/rpc'
 import { Channel, PEER_TIMEOUT_MS, unlessAborted, within } from '@cluster/runtime'
 import { callWhileResponsive } from '../../../common/rpc/responsive.ts'
 import { BATCH_BLOCKS, type BatchMessage, type BeginUpload, BLOCK_STATE } from '../../../common/rpc/uploads.ts'
@@ -158,10 +157,9 @@ export class Destination {
     if (this.#route !== undefined) return
     this.#route = 'lease'
     await this.#run(async () => {
-      // Go peers and releases before 1.1.0 have no leases, and 1.1.0 lacks `StoreAll`.
-      const lease = await ifSupported(begin().then((reply) => ({ canFetch: reply === 'fetch' })))
-      if (!lease?.canFetch) this.#source = undefined
-      if (lease === undefined) this.#route = 'stream'
+      const reply = await begin()
+      if (reply !== 'fetch') this.#source = undefined
+      if (reply === 'stream') this.#route = 'stream'
     })
   }
 
