@@ -1,5 +1,4 @@
 import { BYTE_HASHES } from './buzhash-table.ts'
-import { BytesReader } from './bytes-reader.ts'
 
 const MIN = 128 * 1024
 const MAX = 512 * 1024
@@ -8,19 +7,26 @@ const WINDOW = 32
 
 /** Content-defined chunking with a rolling hash over the last 32 bytes, identical to Kubo's `buzhash`. */
 export async function* buzhash(source: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
-  const reader = new BytesReader(source)
-  let rest = Buffer.alloc(0)
-  try {
-    for (;;) {
-      const buffer = Buffer.concat([rest, await reader.read(MAX - rest.length)])
-      if (buffer.length === 0) return
-      const end = buffer.length < MIN ? buffer.length : boundary(buffer)
-      yield buffer.subarray(0, end)
-      rest = buffer.subarray(end)
-    }
-  } finally {
-    await reader.close()
+  let buffer = Buffer.alloc(0)
+  let filled = 0
+  function* cut() {
+    const end = filled < MIN ? filled : boundary(buffer.subarray(0, filled))
+    yield buffer.subarray(0, end)
+    buffer.copyWithin(0, end, filled)
+    filled -= end
   }
+  for await (const piece of source)
+    for (let at = 0; at < piece.length; ) {
+      const part = piece.subarray(at, at + MAX - filled)
+      // Most files are small and have one piece, so the buffer gets its full size only for a second one.
+      if (filled + part.length > buffer.length)
+        buffer = filled === 0 ? Buffer.allocUnsafe(part.length) : Buffer.concat([buffer], MAX)
+      buffer.set(part, filled)
+      filled += part.length
+      at += part.length
+      if (filled === MAX) yield* cut()
+    }
+  while (filled > 0) yield* cut()
 }
 
 function boundary(buffer: Uint8Array): number {

@@ -61,12 +61,14 @@ export const balanced: Layout = async (source, make, { rawLeaves, maxFileLinks =
     return parentOf(make, children, ifLast && !(await chunks.hasMore()) ? ifLast : undefined)
   }
   let first = await chunks.take()
-  if (metadata) {
+  if (metadata && (!rawLeaves || first.length === 0)) {
     // Only looking ahead tells whether this leaf is the root, and that invalidates the chunk.
     first = Buffer.from(first)
     if (!(await chunks.hasMore())) return make.unixFs(new UnixFS({ type: 'file', data: first }), [], metadata)
   }
   let root = await leafOf(make, rawLeaves, 'file', first)
+  // A raw leaf gets a parent for its metadata, so that a new time does not store the bytes again.
+  if (metadata && !(await chunks.hasMore())) return parentOf(make, [root], metadata)
   for (let depth = 1; await chunks.hasMore(); depth++) root = await fill(depth, [root], metadata)
   return root
 }

@@ -1,5 +1,12 @@
-import { type AddedOutput, type AddOptions, type AddSource, ClusterError, encodeFileName } from '@cluster/interface'
-import { cidFromBytes } from '@cluster/interface/forms'
+import {
+  type AddedOutput,
+  type AddOptions,
+  type AddSource,
+  ClusterError,
+  type DagLink,
+  encodeFileName,
+} from '@cluster/interface'
+import { cidFromBytes, cidToBytes } from '@cluster/interface/forms'
 import { UnixFS } from 'ipfs-unixfs'
 import type { Chunker } from './chunkers.ts'
 import { DirectoryTree } from './directory-tree.ts'
@@ -31,6 +38,7 @@ export interface ImportDeps {
    * Sends one output (a result or a progress report) to the client. Resolves when there is room for the next output.
    */
   emit: (output: Omit<AddedOutput, 'allocations'>) => Promise<void>
+  link?: ((dag: DagLink) => void) | undefined
 }
 
 /**
@@ -60,10 +68,12 @@ export async function importSources(deps: ImportDeps, sources: AsyncIterable<Add
       continue
     }
     const node = await importEntry(deps, source, wrap ? path : path.slice(1))
+    const cid = cidFromBytes(node.cid)
+    if (source.type === 'file' && deps.link) source.onImported?.({ cid, size: Number(node.size) })
     // An unnamed entry, such as a form field, is named after its CID, as in Kubo.
-    if (inTree) tree.add(path.length === 0 ? [cidFromBytes(node.cid.bytes)] : path, node)
+    if (inTree) tree.add(path.length === 0 ? [cid] : path, node)
     else roots.push(node)
-    await deps.emit({ name: path.join('/'), cid: cidFromBytes(node.cid.bytes), bytes: undefined, size: node.size })
+    await deps.emit({ name: path.join('/'), cid, bytes: undefined, size: node.size })
   }
   if (wrap) roots.push(await closeTree(deps, tree, ''))
   else await finishTop()
@@ -88,19 +98,24 @@ async function closeTree({ make, emit, options }: ImportDeps, tree: DirectoryTre
     // The directory with the empty path is reported only if the upload is wrapped in a directory. Otherwise it is an
     // artificial parent of the top-level directories, and not part of the upload.
     if (path !== '' || isRoot)
-      await emit({ name: path, cid: cidFromBytes(node.cid.bytes), bytes: undefined, size: node.size })
+      await emit({ name: path, cid: cidFromBytes(node.cid), bytes: undefined, size: node.size })
     if (isRoot) return node
   }
   throw new ClusterError('INTERNAL', { why: `no directory ${root} in the upload` })
 }
 
 /** Builds the DAG of a file or symlink. `below` is its path within the top-level directory, for progress reports. */
-function importEntry(
+async function importEntry(
   deps: ImportDeps,
   source: Exclude<AddSource, { type: 'directory' }>,
   below: readonly string[],
 ): Promise<Node> {
-  const { make, chunker, options } = deps
+  const { make, chunker, options, link } = deps
+  if (source.type === 'file' && source.stored && link) {
+    link(source.stored)
+    // Only the nodes of a file need the `fileSize` of their children.
+    return { cid: cidToBytes(source.stored.cid), size: BigInt(source.stored.size), fileSize: 0n }
+  }
   const metadata = metadataOf(source, options)
   if (source.type === 'symlink')
     return make.unixFs(new UnixFS({ type: 'symlink', data: encodeFileName(source.target) }), [], metadata)

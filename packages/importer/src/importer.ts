@@ -19,6 +19,8 @@ export interface ImportSink {
   readonly emit: ImportDeps['emit']
   /** Returns a buffer of exactly `size` bytes for a leaf, which `put` then receives. It lets a sink reuse memory. */
   readonly allocate?: Allocate
+  /** Receives the `stored` DAG of a file instead of its blocks. Without this function, every file is read. */
+  readonly link?: ImportDeps['link']
 }
 
 export interface ImportedRoot {
@@ -43,18 +45,14 @@ export function createImporter(given: Partial<ImportOptions> = {}): Importer {
   const { cidVersion, maxFileLinks: links } = options
   if (links !== undefined && !(Number.isInteger(links) && links >= 2 && links <= FILE_LINKS_MAX))
     refuse(`max-file-links is ${links}: it must be between 2 and ${FILE_LINKS_MAX}`)
-  if (options.rawLeaves && (options.preserveMode || options.preserveMtime))
-    refuse(
-      'raw-leaves cannot be used with preserve-mode or preserve-mtime, which a raw block cannot store: turn it off',
-    )
   const hasher = hasherNamed(options.hashFunction)
   if (cidVersion === 0 && hasher.code !== 0x12)
     refuse(`invalid cid: invalid v0 prefix: with ${options.hashFunction}, cid-version has to be 1`)
   const chunker = parseChunker(options.chunker)
-  return async (sources, { put, emit, allocate }) => {
+  return async (sources, { put, emit, allocate, link }) => {
     const make = new NodeMaker(hasher, cidVersion, put, allocate)
-    const roots = await importSources({ make, chunker, options, emit }, sources)
+    const roots = await importSources({ make, chunker, options, emit, link }, sources)
     if (roots.length === 0) refuse('nothing to add: the upload is empty')
-    return roots.map(({ cid, size }) => ({ cid: cidFromBytes(cid.bytes), size: Number(size) }))
+    return roots.map(({ cid, size }) => ({ cid: cidFromBytes(cid), size: Number(size) }))
   }
 }

@@ -18,7 +18,8 @@ export type Allocate = (size: number) => Uint8Array
 
 /** A built node, with the sizes that its parent needs to link to it. */
 export interface Node {
-  cid: CID
+  /** In binary, since a `CID` takes a kilobyte, and the nodes of all files stay in memory. */
+  cid: Uint8Array
   /** Cumulative size of the block and all its descendants (`Tsize`). */
   size: bigint
   /** Bytes of file content under this node. */
@@ -51,7 +52,7 @@ export class NodeMaker {
     const cid = CID.createV1(raw.code, this.#hasher.digest(data))
     await this.#put(cid, data)
     const size = BigInt(data.length)
-    return { cid, size, fileSize: size }
+    return { cid: cid.bytes, size, fileSize: size }
   }
 
   /** Builds a UnixFS node from one chunk: either a single-block file, or a leaf of a larger file. */
@@ -76,11 +77,11 @@ export class NodeMaker {
     return { cid, size, fileSize: data.fileSize() }
   }
 
-  async #putDagPb(block: Uint8Array): Promise<CID> {
+  async #putDagPb(block: Uint8Array): Promise<Uint8Array> {
     const digest = this.#hasher.digest(block)
     const cid = this.#cidVersion === 0 ? CID.createV0(create(SHA2_256, digest.digest)) : CID.createV1(DAG_PB, digest)
     await this.#put(cid, block)
-    return cid
+    return cid.bytes
   }
 }
 
@@ -89,9 +90,10 @@ export class NodeMaker {
  * that are UTF-8.
  */
 export const linkBytes = ({ name, node }: NamedLink): Uint8Array => {
-  const field = (tag: number, bytes: ArrayLike<number>) => [tag, ...varintOf(bytes.length), ...Array.from(bytes)]
-  const size = [0x18, ...varintOf(Number(node.size))]
-  return Uint8Array.from(field(0x12, [...field(0x0a, node.cid.bytes), ...field(0x12, encodeFileName(name)), ...size]))
+  const field = (tag: number, bytes: Uint8Array) => [Uint8Array.of(tag), varintOf(bytes.length), bytes]
+  const size = [Uint8Array.of(0x18), varintOf(Number(node.size))]
+  const link = Buffer.concat([...field(0x0a, node.cid), ...field(0x12, encodeFileName(name)), ...size])
+  return Buffer.concat(field(0x12, link))
 }
 
 const LEAF_TYPES = { raw: 0, file: 2 } as const

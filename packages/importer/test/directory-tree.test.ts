@@ -9,7 +9,7 @@ const maker = () => new NodeMaker(hasherNamed('sha2-256'), 0, async () => {})
 
 it('yields to the event loop while building a huge directory', async () => {
   const tree = new DirectoryTree()
-  for (let i = 0; i < 8_000; i++) tree.add([`${i}.json`], { cid, size: 21n, fileSize: 13n })
+  for (let i = 0; i < 8_000; i++) tree.add([`${i}.json`], { cid: cid.bytes, size: 21n, fileSize: 13n })
   let turns = 0
   let done = false
   const count = () => {
@@ -26,7 +26,7 @@ it('yields to the event loop while building a huge directory', async () => {
 it('builds nested directories of any depth', async () => {
   const tree = new DirectoryTree()
   const path = Array.from({ length: 3_000 }, () => 'd')
-  tree.add([...path, 'file'], { cid, size: 21n, fileSize: 13n })
+  tree.add([...path, 'file'], { cid: cid.bytes, size: 21n, fileSize: 13n })
   const made = await Array.fromAsync(tree.close(maker()))
   expect(made).toHaveLength(path.length + 1)
   expect(made[0]?.path).toBe(path.join('/'))

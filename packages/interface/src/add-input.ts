@@ -123,6 +123,11 @@ function copyMetadata({ mode, mtime }: Fields, source: AddSource, options: Parti
   if (options.preserveMtime && mtime !== undefined) source.mtime = timeOf(mtime, JSON.stringify(source.path))
 }
 
+const reuseOf = ({ stored, onImported }: Fields): object => ({
+  ...(isObject(stored) && { stored }),
+  ...(typeof onImported === 'function' && { onImported }),
+})
+
 function sourceOf(entry: unknown, options: PartialAddOptions): AddSource {
   if (isChunk(entry) || isBlob(entry)) return fileOf(undefined, entry)
   if (!isObject(entry) || tagOf(entry) !== 'Object' || isIterable(entry))
@@ -131,7 +136,8 @@ function sourceOf(entry: unknown, options: PartialAddOptions): AddSource {
   if (path !== undefined && typeof path !== 'string') throw invalid(`a path that is ${typeText(path)}`, 'pass a string')
   const name = path ? JSON.stringify(path) : 'an entry without a path'
   if (type === undefined) rejectUnknownKeys(entry, name, options)
-  if (type === 'file' || (type === undefined && 'content' in entry)) return fileOf(path, content)
+  if (type === 'file') return { ...reuseOf(entry), ...fileOf(path, content) }
+  if (type === undefined && 'content' in entry) return fileOf(path, content)
   if (type === undefined && path) return { type: 'directory', path }
   if (path !== undefined) {
     if (type === 'directory') return { type, path }
@@ -177,7 +183,7 @@ export async function* addSourcesOf(input: AddInput, options: PartialAddOptions 
     if (isStream && isChunk(entry)) throw byteStream()
     const source = sourceOf(entry, options)
     if (isObject(entry)) copyMetadata(entry, source, options)
-    // Entries with a `type` may repeat a name on purpose, as in `ipfs-cluster-ctl add -r a/photos b/photos`.
+    // Entries with a `type` may repeat a name on purpose, to pin two directories of one name.
     if (!wrap && !(isObject(entry) && entry.type === source.type)) guard(source)
     yield source
   }

@@ -228,6 +228,7 @@ export type {
   ClusterApi,
   ConnectOptions,
   Consensus,
+  DagLink,
   DecidePin,
   FileMetadata,
   GcOptions,

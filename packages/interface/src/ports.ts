@@ -489,10 +489,24 @@ export interface FileMetadata {
   mtime?: { readonly secs: number; readonly nsecs?: number | undefined } | undefined
 }
 
+/** What a directory needs to link to a DAG. `size` is that of all its blocks. */
+export interface DagLink {
+  readonly cid: CidText
+  readonly size: number
+}
+
+/** Lets an incremental upload skip files that the cluster has. Any other upload ignores these members. */
+interface FileReuse {
+  /** Is linked in place of the file, whose content is not read. The upload fails if the cluster lacks any part of it. */
+  stored?: DagLink | undefined
+  /** Receives the DAG of the file, which includes its mode and time, for `stored` in a later upload. */
+  onImported?: ((dag: DagLink) => void) | undefined
+}
+
 /** An entry of an upload. For a `path` or `target` that is not UTF-8, use `decodeFileName`. */
 export type AddSource = FileMetadata &
   (
-    | { type: 'file'; path: string; content: AsyncIterable<Uint8Array> }
+    | ({ type: 'file'; path: string; content: AsyncIterable<Uint8Array> } & FileReuse)
     | { type: 'directory'; path: string }
     | { type: 'symlink'; path: string; target: string }
   )
@@ -513,7 +527,7 @@ export interface AddOptions extends PinOptions {
   hashFunction: string
   cidVersion: 0 | 1
   noCopy: boolean
-  /** Stores the `mode` of each entry. As in Kubo, this changes the CIDs, and rules out raw leaves. */
+  /** Stores the `mode` of each entry. As in Kubo, this changes the CIDs, and turns raw leaves off by default. */
   preserveMode?: boolean | undefined
   /** Stores the `mtime` of each entry, with the same effects. */
   preserveMtime?: boolean | undefined

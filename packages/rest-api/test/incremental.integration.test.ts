@@ -1,5 +1,5 @@
-import { hasherNamed } from '@cluster/importer'
-import { type AddOptions, ClusterError, type UploadPart } from '@cluster/interface'
+import { createImporter, hasherNamed } from '@cluster/importer'
+import { type AddOptions, ClusterError, type DagLink, type UploadPart } from '@cluster/interface'
 import { eventually, freePorts } from '@cluster/testkit'
 import { varint } from 'multiformats'
 import { CID } from 'multiformats/cid'
@@ -323,10 +323,41 @@ describe('modes and times', () => {
     [{ mode: -1 }, BOTH, 'its mode is -1'],
     [{ mtime: new Date(Number.NaN) }, BOTH, 'not a time'],
     [{ mode: 0o600 }, { preserveMtime: true }, 'Set preserveMode'],
-    [{}, { ...BOTH, rawLeaves: true }, 'raw-leaves cannot'],
     [{}, { ...BOTH, format: 'car' }, 'imported unchanged'],
   ] as const)('are never dropped silently: %j with %j', async (metadata, options, message) => {
     const { add } = await setUp()
     await expect(add({ content: 'a', ...metadata }, options)).rejects.toThrow(message)
   })
+})
+
+test('with raw leaves, a new time does not change the block that holds the bytes of a small file', async () => {
+  const blocksAt = async (secs: number) => {
+    const blocks: { cid: string; bytes: number }[] = []
+    const source = { type: 'file', path: 'a', content: reusing(LARGE.subarray(0, 5_000)), mtime: { secs } } as const
+    await createImporter({ rawLeaves: true, preserveMtime: true })(ReadableStream.from([source]), {
+      put: async (cid, { length }) => void blocks.push({ cid: `${cid}`, bytes: length }),
+      emit: async () => {},
+    })
+    return blocks
+  }
+  const [before, after] = [await blocksAt(1), await blocksAt(2)]
+  expect(after[0]).toEqual({ cid: before[0]?.cid, bytes: 5_000 })
+  expect(after[1]?.cid).not.toBe(before[1]?.cid)
+})
+
+test.each([
+  ['is not read by an incremental upload', true],
+  ['is sent in a plain upload', false],
+])('a stored file %s, and gives the same CIDs', async (_, isIncremental) => {
+  const { add } = await setUp()
+  const file = { type: 'file', path: 'top/large' } as const
+  let stored: DagLink | undefined
+  const first = await add({ ...file, content: reusing(LARGE), onImported: (dag) => (stored = dag) })
+  let isRead = false
+  async function* content() {
+    isRead = true
+    yield LARGE
+  }
+  expect(await add({ ...file, content: content(), stored }, {}, { isIncremental })).toEqual(first)
+  expect(isRead).toBe(!isIncremental)
 })

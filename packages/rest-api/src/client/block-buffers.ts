@@ -1,24 +1,32 @@
 /** Smaller buffers cost the garbage collector little. */
 const REUSED_MIN = 64 * 1024
+/** Capacities are multiples of this, so that content-defined chunks find a buffer too. */
+const STEP = 32 * 1024
+const FREE_BYTES_MAX = 16 * 1024 * 1024
 
 /**
  * Reuses the memory of large blocks. With a new buffer for each, garbage collection would take longer than reading and
- * hashing them. Only buffers of one size are kept, since most blocks of a large file have the same.
+ * hashing them.
  */
 export class BlockBuffers {
   readonly #lent = new WeakSet<Uint8Array>()
-  #free: Uint8Array[] = []
+  /** Oldest first. */
+  readonly #free: ArrayBufferLike[] = []
 
   readonly allocate = (size: number): Uint8Array => {
-    const buffer = (this.#free.at(-1)?.length === size && this.#free.pop()) || Buffer.allocUnsafe(size)
-    if (size >= REUSED_MIN) this.#lent.add(buffer)
-    return buffer
+    if (size < REUSED_MIN) return Buffer.allocUnsafe(size)
+    const capacity = Math.ceil(size / STEP) * STEP
+    const at = this.#free.findLastIndex(({ byteLength }) => byteLength === capacity)
+    const [memory = Buffer.allocUnsafeSlow(capacity).buffer] = at < 0 ? [] : this.#free.splice(at, 1)
+    const block = Buffer.from(memory, 0, size)
+    this.#lent.add(block)
+    return block
   }
 
   /** Takes back blocks that nothing reads any more. Those that `allocate` did not return are ignored. */
   release(blocks: readonly Uint8Array[]): void {
-    const lent = blocks.filter((block) => this.#lent.delete(block))
-    const usual = lent[lent.length >> 1]?.length
-    this.#free = [...this.#free, ...lent].filter(({ length }) => length === usual)
+    for (const block of blocks) if (this.#lent.delete(block)) this.#free.push(block.buffer)
+    let bytes = this.#free.reduce((sum, { byteLength }) => sum + byteLength, 0)
+    while (bytes > FREE_BYTES_MAX) bytes -= this.#free.shift()?.byteLength ?? bytes
   }
 }

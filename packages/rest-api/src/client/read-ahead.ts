@@ -5,7 +5,7 @@ const ENTRY_BYTES = 128
 /** Keeping a tiny piece takes far more memory than its bytes. */
 const PIECE_BYTES_MIN = 16
 
-/** Sources as one flat sequence: each file is followed by its bytes, and then by `end`. */
+/** Sources as one flat sequence: each file that is not `stored` is followed by its bytes, and then by `end`. */
 type Piece = AddSource | Uint8Array | 'end'
 type Next = () => Promise<IteratorResult<Piece, void>>
 
@@ -24,10 +24,14 @@ export interface ReadAhead {
   close(): void
 }
 
+/** A `stored` file makes any upload large, because only an incremental one can leave it unread. */
+const weightOf = (source: AddSource): number =>
+  source.type === 'file' && source.stored ? Number.POSITIVE_INFINITY : ENTRY_BYTES + source.path.length
+
 async function* piecesOf(sources: AsyncIterable<AddSource> | Iterable<AddSource>): AsyncGenerator<Piece, void> {
   for await (const source of sources) {
     yield source
-    if (source.type !== 'file') continue
+    if (source.type !== 'file' || source.stored) continue
     yield* source.content
     yield 'end'
   }
@@ -41,7 +45,7 @@ async function* sourcesOf(next: Next): AsyncIterable<AddSource> {
   for (let { value } = await next(); value !== undefined; { value } = await next()) {
     // These belong to a file that the reader has not finished.
     if (value === 'end' || ArrayBuffer.isView(value)) continue
-    yield value.type === 'file' ? { ...value, content: contentOf(next) } : value
+    yield value.type === 'file' && !value.stored ? { ...value, content: contentOf(next) } : value
   }
 }
 
@@ -72,7 +76,7 @@ export async function readAhead(
         left -= Math.max(value.length, PIECE_BYTES_MIN)
         // The source may reuse its buffer for the next piece.
         if (left > 0) read[read.length - 1] = Promise.resolve({ value: Buffer.from(value) })
-      } else if (value !== 'end') left -= ENTRY_BYTES + value.path.length
+      } else if (value !== 'end') left -= weightOf(value)
     }
   } finally {
     clearTimeout(timer)

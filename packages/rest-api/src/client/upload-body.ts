@@ -108,6 +108,7 @@ class UploadBody {
     try {
       const roots = await build(this.#sources(), {
         allocate: this.#buffers.allocate,
+        link: ({ size }) => this.#count({ built: size, skipped: size }),
         put: (cid, data) => {
           this.#lastBuilt = { cid: cidFromBytes(cid.bytes), data }
           this.#count({ built: data.length })

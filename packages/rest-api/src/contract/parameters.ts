@@ -149,13 +149,10 @@ export const ADD_OPTIONS: readonly Parameter[] = [
   string('hash', 'name of the multihash function'),
   integer('cid-version', 'CID version: 0 (default) or 1'),
   boolean('raw-leaves', 'store leaves as raw blocks; the default for CID version 1'),
-  boolean(
-    'preserve-mode',
-    'store the mode in the field name of each part, as in `file?mode=0644`; not with raw leaves',
-  ),
+  boolean('preserve-mode', 'store the mode in the field name of each part, as in `file?mode=0644`'),
   boolean(
     'preserve-mtime',
-    'store the time in the field name of each part, as in `file?mtime=1700000000&mtime-nsecs=5`; not with raw leaves',
+    'store the time in the field name of each part, as in `file?mtime=1700000000&mtime-nsecs=5`',
   ),
   integer('max-file-links', 'maximum links per node of a file: 2 to 16384; the default is 174'),
   string(
