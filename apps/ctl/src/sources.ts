@@ -1,20 +1,13 @@
-import { existsSync, fstatSync, lstatSync, readFileSync, realpathSync, type Stats } from 'node:fs'
-import { type FileHandle, open, readdir, readlink } from 'node:fs/promises'
-import { basename, dirname, join, resolve } from 'node:path'
+import { existsSync, fstatSync, readFileSync, realpathSync } from 'node:fs'
+import { type FileHandle, open } from 'node:fs/promises'
+import { basename, resolve } from 'node:path'
 import { crc32 } from 'node:zlib'
-import {
-  type AddSource,
-  decodeFileName,
-  encodeFileName,
-  errorText,
-  type FileMetadata,
-  publicUrl,
-} from '@cluster/interface'
+import { type AddSource, errorText, type FileMetadata, publicUrl } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import { get } from '@cluster/runtime/http'
 import { ClientError } from './client-error.ts'
 import { escapeForTerminal } from './format/escape.ts'
-import type { Ignores } from './ignore-rules.ts'
+import { type Entry, nativePath, statOf, type WalkOptions, walk, withoutSlash } from './walk.ts'
 
 /**
  * Chunk size for reading files. A file smaller than this is read in a single call, which is ten times faster than
@@ -23,17 +16,15 @@ import type { Ignores } from './ignore-rules.ts'
 const READ_BYTES = 1024 * 1024
 const SECOND_NS = 1_000_000_000n
 
-export interface SourceOptions {
+export interface SourceOptions extends WalkOptions {
   recursive: boolean
-  hidden: boolean
-  ignores: Ignores
-  /** Called for each entry that is left out only because it is hidden. A directory counts once. */
-  onHidden?: () => void
   'preserve-mode'?: boolean
   'preserve-mtime'?: boolean
   /** Receives a line for each file whose mode cannot be preserved. */
   onWarning?: (text: string) => void
 }
+
+export class FileChangedError extends ClientError {}
 
 export const isUrl = (path: string): boolean => /^https?:\/\//.test(path)
 
@@ -46,12 +37,9 @@ export const isStdin = (path: string): boolean => ['-', '/dev/stdin', '/dev/fd/0
 export const isStream = (path: string): boolean =>
   isStdin(path) || /^\/(dev|proc\/self)\/fd\/\d+$/.test(path) || statOf(withoutSlash(path)).isFIFO()
 
-/** The path for system calls. As a string, it would lose the bytes that are not UTF-8. */
-export const nativePath = (path: string): Buffer => Buffer.from(encodeFileName(path))
-
 /**
- * Validates the paths before anything is sent. Throws ClientError for a missing path, or a directory without
- * `--recursive`.
+ * Validates the paths before anything is sent. Throws ClientError for a missing path, a directory without
+ * `--recursive`, or two paths that would get the same name.
  */
 export async function checkSources(paths: readonly string[], { recursive }: Pick<SourceOptions, 'recursive'>) {
   const stdins = paths.filter(isStdin)
@@ -64,84 +52,52 @@ export async function checkSources(paths: readonly string[], { recursive }: Pick
     if (found.isDirectory() && !recursive)
       throw new ClientError('', `${path} is a directory, but Recursive option is not set`)
   }
+  for (const [name, same] of Map.groupBy(paths, nameOf))
+    if (same.length > 1)
+      throw new ClientError(
+        '',
+        escapeForTerminal(
+          `${same.map(publicUrl).join(' and ')} would both be stored as "${name}". Fix: add each by itself, or a directory that holds both`,
+        ),
+      )
 }
 
 /** A user who names a symbolic link probably means its target, but as in Go, only the link is added. */
 export const linkWarnings = (paths: readonly string[]): readonly string[] =>
   paths
-    .filter((path) => !isUrl(path) && !isStream(path) && statOf(withoutSlash(path)).isSymbolicLink())
+    .filter((path) => isLocal(path) && statOf(withoutSlash(path)).isSymbolicLink())
     .map((path) => {
       const fix = existsSync(path) ? `. To store the content, add ${realpathSync(path)}` : ''
       return escapeForTerminal(`warning: ${path} is a symbolic link, and only the link is stored${fix}`)
     })
 
-/** Yields the files at the given paths and URLs. Directory entries are sorted by name, as in `ipfs add`. */
+export const isLocal = (path: string): boolean => !isUrl(path) && !isStream(path)
+
+/** Yields the files at the given paths and URLs. */
 export async function* sourcesOf(paths: readonly string[], options: SourceOptions): AsyncIterable<AddSource> {
   for (const path of paths) {
-    if (isUrl(path) || isStream(path)) yield { type: 'file', path: nameOf(path), content: contentOf(path) }
-    else
-      yield* walk(withoutSlash(path), nameOf(path), '', {
-        ...options,
-        ignores: (below) => options.ignores(below, path),
-      })
+    if (isLocal(path)) for (const entry of walk(path, options)) yield sourceOf(entry, options)
+    else yield { type: 'file', path: nameOf(path), content: contentOf(path) }
   }
 }
 
-/**
- * Removes a trailing slash. With the slash, the OS would follow a symbolic link, but the link itself must be added to
- * IPFS.
- */
-const withoutSlash = (path: string): string => join(dirname(path), basename(path))
-
-/**
- * Yields the file at `path`, or the directory and its contents. `below` is the same path relative to the directory
- * named on the command line; ignore rules are matched against it.
- */
-async function* walk(path: string, name: string, below: string, options: SourceOptions): AsyncIterable<AddSource> {
-  const found = statOf(path)
-  const metadata = metadataOf(path, found, options)
-  if (found.isSymbolicLink())
-    yield {
-      type: 'symlink',
-      path: name,
-      target: decodeFileName(await readlink(nativePath(path), 'buffer')),
-      ...metadata,
-    }
-  else if (found.isDirectory()) {
-    yield { type: 'directory', path: name, ...metadata }
-    const { hidden, ignores, onHidden } = options
-    const entries = (await readdir(nativePath(path), { withFileTypes: true, encoding: 'buffer' }))
-      .map((entry) => ({ name: decodeFileName(entry.name), isDirectory: entry.isDirectory() }))
-      .filter((entry) => !ignores(`${below}${entry.name}${entry.isDirectory ? '/' : ''}`))
-      .map((entry) => entry.name)
-    for (const entry of entries.sort()) {
-      if (entry.startsWith('.') && !hidden) onHidden?.()
-      else yield* walk(join(path, entry), `${name}/${entry}`, `${below}${entry}/`, options)
-    }
-  } else if (found.isFile())
-    yield {
-      type: 'file',
-      path: name,
-      content: fileContent(path, found.size),
-      ...metadata,
-    }
-  else {
-    const fix = below === '' ? '' : '. Fix: leave it out with --ignore'
-    throw new ClientError('', `${escapeForTerminal(path)} is neither a file, a directory nor a symbolic link${fix}`)
-  }
+export function sourceOf(entry: Entry, options: SourceOptions): AddSource {
+  const { name: path, stats, target } = entry
+  const metadata = metadataOf(entry, options)
+  if (target !== undefined) return { type: 'symlink', path, target, ...metadata }
+  if (stats.isDirectory()) return { type: 'directory', path, ...metadata }
+  return { type: 'file', path, content: fileContent(entry.path, Number(stats.size)), ...metadata }
 }
 
-function metadataOf(path: string, found: Stats, options: SourceOptions): FileMetadata | undefined {
-  const mode = options['preserve-mode'] ? found.mode & 0o7777 : undefined
-  if (mode === 0 && found.isFile())
+function metadataOf({ path, stats }: Entry, options: SourceOptions): FileMetadata | undefined {
+  const mode = options['preserve-mode'] ? Number(stats.mode) & 0o7777 : undefined
+  if (mode === 0 && stats.isFile())
     options.onWarning?.(
       `warning: ${escapeForTerminal(path)} has the mode 0000, which IPFS does not store: it will be restored as 0644`,
     )
   if (!options['preserve-mtime']) return mode === undefined ? undefined : { mode }
-  // Only this slower kind of stat has exact nanoseconds.
-  const { mtimeNs } = lstatSync(nativePath(path), { bigint: true })
-  const nsecs = ((mtimeNs % SECOND_NS) + SECOND_NS) % SECOND_NS
-  return { mode, mtime: { secs: Number((mtimeNs - nsecs) / SECOND_NS), nsecs: Number(nsecs) } }
+  const nsecs = ((stats.mtimeNs % SECOND_NS) + SECOND_NS) % SECOND_NS
+  return { mode, mtime: { secs: Number((stats.mtimeNs - nsecs) / SECOND_NS), nsecs: Number(nsecs) } }
 }
 
 export const fileContent = (path: string, size: number): AsyncIterable<Uint8Array> =>
@@ -156,7 +112,7 @@ export function contentOf(path: string): AsyncIterable<Uint8Array> {
 
 /**
  * Reads a file chunk by chunk, reusing one buffer. A stream would allocate a new buffer for each chunk, and those
- * allocations would take half the time of a large upload. Throws ClientError if the bytes that were read have changed
+ * allocations would take half the time of a large upload. Throws FileChangedError if the bytes that were read have changed
  * by the end, because they may be a mixture of two versions. Appending to the file is harmless.
  */
 async function* readLarge(path: string): AsyncIterable<Uint8Array> {
@@ -177,7 +133,7 @@ async function* readLarge(path: string): AsyncIterable<Uint8Array> {
   const after = await file.stat()
   if (after.mtimeMs === before.mtimeMs && after.size === before.size) return
   if (length < before.size || (await checksumOf(file, length)) !== checksum)
-    throw new ClientError(
+    throw new FileChangedError(
       '',
       `${escapeForTerminal(path)} changed while it was being read. Fix: run the command again when nothing is writing to it`,
     )
@@ -212,19 +168,5 @@ async function* download(url: string): AsyncIterable<Uint8Array> {
       0,
       `Get "${url}": ${errorText(err)}`.replaceAll(url, () => publicUrl(url)),
     )
-  }
-}
-
-/** Stats a path synchronously, which is ten times faster than the async call for thousands of small files. */
-function statOf(path: string): Stats {
-  try {
-    return lstatSync(nativePath(path))
-  } catch (err) {
-    const isMissing = err instanceof Error && 'code' in err && err.code === 'ENOENT'
-    const why = isMissing ? 'no such file or directory' : errorText(err)
-    // Node replaces the bytes of its arguments that are not UTF-8.
-    const fix =
-      isMissing && path.includes('\ufffd') ? '. If the name is not UTF-8, add the directory that holds it' : ''
-    throw new ClientError('', `lstat ${path}: ${why}${fix}`)
   }
 }

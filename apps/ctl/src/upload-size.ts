@@ -1,9 +1,9 @@
-import { fstatSync, statSync } from 'node:fs'
-import { dirname, join, resolve } from 'node:path'
+import { fstatSync } from 'node:fs'
 import { setImmediate } from 'node:timers/promises'
 import type { AddOptions } from '@cluster/interface'
 import { distinctSizeOf, type SizedFile } from './distinct-size.ts'
-import { isStdin, isStream, isUrl, nativePath, type SourceOptions, sourcesOf } from './sources.ts'
+import { isLocal, isStdin, type SourceOptions } from './sources.ts'
+import { nativePath, walk } from './walk.ts'
 
 /** Minimum upload size for which a size hint is sent. Smaller uploads fit in the space that every peer keeps free. */
 const HINT_FROM = 1_000_000
@@ -15,17 +15,11 @@ const ENTRIES_MAX = 20_000
 /** Files are examined synchronously, so the upload gets a turn after this many. */
 const ENTRIES_PER_TURN = 500
 
-const isLocal = (path: string): boolean => !isUrl(path) && !isStream(path)
-
 /** Yields the size of each entry that is added for local paths, which is 0 for directories and links. */
-async function* sizesOf(paths: readonly string[], options: SourceOptions): AsyncIterable<SizedFile> {
-  for (const path of paths) {
-    const parent = dirname(resolve(path))
-    for await (const source of sourcesOf([path], options)) {
-      const native = nativePath(join(parent, source.path))
-      yield { path: native, size: source.type === 'file' ? statSync(native).size : 0 }
-    }
-  }
+function* sizesOf(paths: readonly string[], options: SourceOptions): Iterable<SizedFile> {
+  for (const root of paths)
+    for (const { path, stats } of walk(root, options))
+      yield { path: nativePath(path), size: stats.isFile() ? Number(stats.size) : 0 }
 }
 
 /**
@@ -40,7 +34,7 @@ export async function sizeHintsOf(
 ): Promise<Pick<AddOptions, 'sizeHint' | 'distinctSize'>> {
   const files: SizedFile[] = []
   try {
-    for await (const file of sizesOf(paths.filter(isLocal), options)) if (files.push(file) >= ENTRIES_MAX) break
+    for (const file of sizesOf(paths.filter(isLocal), options)) if (files.push(file) >= ENTRIES_MAX) break
     const sizeHint = files.reduce((sum, { size }) => sum + size, 0)
     if (sizeHint < HINT_FROM) return {}
     return { sizeHint, distinctSize: format === 'car' ? undefined : distinctSizeOf(files, chunker) }
@@ -64,7 +58,7 @@ export async function totalSizeOf(
     const others = paths.filter((path) => !isStdin(path))
     if (stdin?.isFile() === false || !others.every(isLocal)) return undefined
     let bytes = stdin?.size ?? 0
-    for await (const { size } of sizesOf(others, options)) {
+    for (const { size } of sizesOf(others, options)) {
       bytes += size
       if (++entries % ENTRIES_PER_TURN === 0) await setImmediate()
       signal?.throwIfAborted()

@@ -30,6 +30,12 @@ describe('add -r', () => {
     },
   )
 
+  it('refuses two arguments with the same last name, which would be merged', async () => {
+    const { add, root } = await setUp('shop/data/orders', 'wiki/data/pages')
+    const { code, stdout, stderr } = await add(`${root}/shop/data`, `${root}/wiki/data/`)
+    expect([code, stdout, stderr]).toEqual([1, '', expect.stringContaining('would both be stored as "data"')])
+  })
+
   it('warns that an argument is a symbolic link, whose target is not stored', async () => {
     const { add, root } = await setUp('disk/a')
     symlinkSync('disk', join(root, 'link'))

@@ -9,7 +9,7 @@ import { decodeFileName, errorText } from '@cluster/interface'
 import { ClientError } from '../client-error.ts'
 import type { Ignores } from '../ignore-rules.ts'
 import { quoted } from '../pin-names.ts'
-import { nativePath } from '../sources.ts'
+import { nativePath } from '../walk.ts'
 
 /** These hold credentials and history. Some file systems ignore the case of names. */
 export const PRIVATE = /^\.(git|env|envrc|env\..*)$/i

@@ -1,0 +1,96 @@
+/** Lists local files. All calls are synchronous, which is ten times faster for thousands of small files. */
+
+import { type BigIntStats, lstatSync, readdirSync, readlinkSync } from 'node:fs'
+import { basename, dirname, join, resolve } from 'node:path'
+import { decodeFileName, encodeFileName, errorText, isObject } from '@cluster/interface'
+import { ClientError } from './client-error.ts'
+import { escapeForTerminal } from './format/escape.ts'
+import type { Ignores } from './ignore-rules.ts'
+
+export interface WalkOptions {
+  hidden: boolean
+  ignores: Ignores
+  /** Called for each entry that is left out only because it is hidden. A directory counts once. */
+  onHidden?: () => void
+  /** If set, an entry that cannot be added is passed here and left out. Otherwise, the walk throws. */
+  onFault?: (path: string, err: unknown) => void
+}
+
+/** A file, directory or symbolic link. */
+export interface Entry {
+  /** On the local disk. */
+  readonly path: string
+  /** The path in the upload. */
+  readonly name: string
+  readonly stats: BigIntStats
+  readonly target?: string
+}
+
+/** The error for a socket, a pipe or a device. */
+export class SpecialFileError extends ClientError {}
+
+/** The path for system calls. As a string, it would lose the bytes that are not UTF-8. */
+export const nativePath = (path: string): string | Buffer =>
+  path.isWellFormed() ? path : Buffer.from(encodeFileName(path))
+
+/**
+ * Removes a trailing slash. With the slash, the OS would follow a symbolic link, but the link itself must be added to
+ * IPFS.
+ */
+export const withoutSlash = (path: string): string => join(dirname(path), basename(path))
+
+/** The code of a failed system call, also from the error of `statOf`. */
+export const errnoOf = (err: unknown): unknown => (isObject(err) ? (err.code ?? errnoOf(err.cause)) : undefined)
+
+/** Only the bigint kind of stat has exact nanoseconds and inodes. Throws ClientError. */
+export function statOf(path: string): BigIntStats {
+  try {
+    return lstatSync(nativePath(path), { bigint: true })
+  } catch (cause) {
+    const isMissing = errnoOf(cause) === 'ENOENT'
+    const why = isMissing ? 'no such file or directory' : errorText(cause)
+    // Node replaces the bytes of its arguments that are not UTF-8.
+    const fix =
+      isMissing && path.includes('\ufffd') ? '. If the name is not UTF-8, add the directory that holds it' : ''
+    throw Object.assign(new ClientError('', `lstat ${path}: ${why}${fix}`), { cause })
+  }
+}
+
+/** Yields the entry at `root` and all below it, parents first. Entries are sorted by name, as in `ipfs add`. */
+export function* walk(root: string, options: WalkOptions): Generator<Entry> {
+  /** `below` is the path relative to `root`, against which ignore rules are matched. */
+  function* visit(path: string, name: string, below: string): Generator<Entry> {
+    let entry: Entry
+    let children: readonly string[] = []
+    try {
+      entry = entryOf(path, name, below === '')
+      if (entry.stats.isDirectory()) children = childrenOf(path, (child) => options.ignores(below + child, root))
+    } catch (err) {
+      if (options.onFault === undefined) throw err
+      return options.onFault(path, err)
+    }
+    yield entry
+    for (const child of children) {
+      if (child.startsWith('.') && !options.hidden) options.onHidden?.()
+      else yield* visit(join(path, child), `${name}/${child}`, `${below}${child}/`)
+    }
+  }
+  yield* visit(withoutSlash(root), basename(resolve(root)), '')
+}
+
+function entryOf(path: string, name: string, isRoot: boolean): Entry {
+  const stats = statOf(path)
+  if (stats.isFile() || stats.isDirectory()) return { path, name, stats }
+  if (stats.isSymbolicLink())
+    return { path, name, stats, target: decodeFileName(readlinkSync(nativePath(path), 'buffer')) }
+  const fix = isRoot ? '' : '. Fix: leave it out with --ignore'
+  throw new SpecialFileError('', `${escapeForTerminal(path)} is neither a file, a directory nor a symbolic link${fix}`)
+}
+
+const childrenOf = (path: string, ignores: Ignores): readonly string[] =>
+  readdirSync(nativePath(path), { withFileTypes: true, encoding: 'buffer' })
+    .flatMap((child) => {
+      const name = decodeFileName(child.name)
+      return ignores(child.isDirectory() ? `${name}/` : name) ? [] : name
+    })
+    .sort()
