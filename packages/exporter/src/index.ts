@@ -17,6 +17,7 @@
 
 export { carOf } from './car-export.ts'
 export type { DagBlock, GetBlock } from './depth-first.ts'
+export { listingOf, type Tree } from './listing.ts'
 export { type ResolvedPath, resolvePath, statOf } from './paths.ts'
 export { tarOf } from './tar-export.ts'
 export { type DirectoryLink, dagSizeOf, directoryEntries, fileContent, nodeOf, type UnixFsNode } from './unixfs.ts'

@@ -2,11 +2,36 @@ import type { CidText } from './pin.ts'
 
 /** A UnixFS file or directory, as listed in a directory or resolved from a path. */
 export interface ContentEntry {
+  /** In a recursive listing, the path below the listed directory. Bytes that are not UTF-8 appear as U+FFFD. */
   readonly name: string
   readonly cid: CidText
   /** The file size in bytes. For a directory, the cumulative size of its DAG. */
   readonly size: bigint
   readonly isFolder: boolean
+  /** Set if the name is not UTF-8: the name as `decodeFileName` returns it. */
+  readonly exactName?: string | undefined
+  /** The cumulative size that the link to the entry declares (`Tsize`). Releases up to 1.2.0 list no optional member. */
+  readonly dagSize?: bigint | undefined
+  /** The POSIX permissions, if they are stored. */
+  readonly mode?: number | undefined
+  /** The modification time, if it is stored: whole seconds since 1970, and the nanoseconds after them. */
+  readonly mtime?: { readonly secs: number; readonly nsecs: number } | undefined
+  /** Set for a symlink. */
+  readonly target?: string | undefined
+  /** Like `exactName`, for the target. */
+  readonly exactTarget?: string | undefined
+  /** How the entry differs from the `base` of the listing. With `metadata`, only its mode or time does. */
+  readonly change?: 'added' | 'removed' | 'modified' | 'metadata' | undefined
+}
+
+/** Selects the entries of a listing. */
+export interface FolderOptions {
+  /** Each directory is followed by all that is below it. */
+  readonly isRecursive?: boolean | undefined
+  /** The listing starts with the directory itself, under the name `.`, even if it does not differ from `base`. */
+  readonly includesSelf?: boolean | undefined
+  /** An IPFS path to compare with. Only the entries that differ are listed, at any depth. */
+  readonly base?: string | undefined
 }
 
 /** A file that can be read. */

@@ -81,7 +81,7 @@ export type {
   Readiness,
   SessionHooks,
 } from './consensus.ts'
-export type { ByteRange, CarOptions, ContentDag, ContentEntry, ContentFile } from './content.ts'
+export type { ByteRange, CarOptions, ContentDag, ContentEntry, ContentFile, FolderOptions } from './content.ts'
 export * from './deprecated.ts'
 export { distinctReplicas } from './distinct-replicas.ts'
 export { assertNotDiverged, divergedError } from './divergence.ts'

@@ -1,6 +1,6 @@
 import type { AccessToken, AccountsApi, RequestApi, Scope } from './accounts.ts'
 import type { AdminApi } from './admin.ts'
-import type { ContentDag, ContentEntry, ContentFile } from './content.ts'
+import type { ContentDag, ContentEntry, ContentFile, FolderOptions } from './content.ts'
 import type { PinExplanation } from './explain.ts'
 import type { GatewayInfo, GatewaySource, SiteApi, TakedownApi } from './gateway.ts'
 import type { HistoryApi } from './history.ts'
@@ -689,7 +689,7 @@ export interface ClusterApi extends AdminApi, OperatorApi, ReplicaApi, HistoryAp
   /** The DAG at a path, of any codec. Throws PATH_NOT_FOUND if a segment of the path does not exist. */
   dagAt?(path: string, options?: AbortOptions): Promise<ContentDag>
   /** The entries of the directory at a path. For a file, the only entry is the file itself. */
-  entriesAt?(path: string, options?: AbortOptions): AsyncIterable<readonly ContentEntry[]>
+  entriesAt?(path: string, options?: FolderOptions & AbortOptions): AsyncIterable<readonly ContentEntry[]>
 
   connectGraph(options?: AbortOptions): Promise<ConnectGraph>
   /** A summary of every peer. Does not list pins. */

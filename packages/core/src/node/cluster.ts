@@ -19,6 +19,7 @@ import type {
   ContentEntry,
   ContentFile,
   DrainOptions,
+  FolderOptions,
   GatewayInfo,
   GatewaySource,
   GcProgress,
@@ -456,7 +457,7 @@ export class Cluster implements ClusterApi, Startable {
     return dagAt(this.#deps.filesDeps, path, options)
   }
 
-  entriesAt(path: string, options?: AbortOptions): AsyncIterable<readonly ContentEntry[]> {
+  entriesAt(path: string, options?: FolderOptions & AbortOptions): AsyncIterable<readonly ContentEntry[]> {
     return entriesAt(this.#deps.filesDeps, path, options)
   }
 

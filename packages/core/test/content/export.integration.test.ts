@@ -116,7 +116,7 @@ it('lists a directory, or a file in it, without the content of the files', async
     { name: 'small', size: 5n, isFolder: false, cid: small.toString() },
   ])
   expect(await Array.fromAsync(entriesAt(deps, `/ipfs/${root}/small`))).toEqual([
-    [{ name: 'small', size: 5n, isFolder: false, cid: small.toString() }],
+    [{ name: 'small', size: 5n, dagSize: 5n, isFolder: false, cid: small.toString() }],
   ])
 })
 

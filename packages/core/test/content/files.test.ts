@@ -63,3 +63,20 @@ it.each(['the reader aborts', 'a block fails'])('fails only the read, not the pr
   await expect(reading()).rejects.toMatchObject({ name: 'ClusterError' })
   await settle()
 })
+
+it('lists stored modes, times and targets, and names that are not UTF-8', async () => {
+  const { cluster } = world.first
+  const mtime = { secs: -5, nsecs: 999_999_999 }
+  const sources = upload(
+    { type: 'directory', path: 'd', mode: 0o755, mtime },
+    { ...file('d/a\udcff', 'a'), mode: 0o644, mtime },
+    { type: 'symlink', path: 'd/link', target: 'a\udcff' },
+  )
+  const added = await collect(cluster.add(sources, addOptions({ preserveMode: true, preserveMtime: true })))
+  const [a, link, top] = added.map(({ cid, size }) => ({ cid, dagSize: size }))
+  expect((await Array.fromAsync(cluster.entriesAt(`/ipfs/${top?.cid}`, { includesSelf: true }))).flat()).toEqual([
+    { ...top, name: '.', isFolder: true, size: top?.dagSize, mode: 0o755, mtime },
+    { ...a, name: 'a\ufffd', exactName: 'a\udcff', isFolder: false, size: 1n, mode: 0o644, mtime },
+    { ...link, name: 'link', isFolder: false, size: 2n, target: 'a\ufffd', exactTarget: 'a\udcff' },
+  ])
+})

@@ -6,6 +6,7 @@ import type {
   ClusterOverview,
   ConfigValue,
   ContentEntry,
+  FolderOptions,
   GlobalPinInfo,
   InviteOptions,
   MetricHistory,
@@ -191,7 +192,7 @@ interface DeclaredCalls
   unpin(cid: CidText, options?: RemovalOptions): Promise<Pin>
   unpinPath(path: string, options?: RemovalOptions): Promise<Pin>
   /** Lists the directory at an IPFS path. For a file, yields just that file. Go peers respond with 404. */
-  folder(path: string, options?: CallOptions): AsyncIterable<ContentEntry>
+  folder(path: string, options?: FolderOptions & CallOptions): AsyncIterable<ContentEntry>
   /** `isForced` also deletes the blocks of pins without a confirmed replica. A peer's result says whether it did. */
   repoGc(options?: { readonly isForced?: boolean } & LocalOptions): Promise<readonly RepoGc[]>
   /** The time series of a numeric metric on each peer. Go peers respond with 404. */

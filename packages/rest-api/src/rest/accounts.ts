@@ -68,7 +68,7 @@ async function targetOf(api: CompleteApi, { cid, path }: { cid?: string; path?: 
   return { cid: await api.resolve(parsed, { signal, searches: true }), path: parsed }
 }
 
-function pathOf(parameter: string, path: string): string {
+export function pathOf(parameter: string, path: string): string {
   const [, namespace = '', ...rest] = (contentPath(path) ?? '').split('/')
   if (!isPathNamespace(namespace))
     throw badRequest(`parameter ${parameter} invalid: ${JSON.stringify(path)} is not a path such as /ipfs/CID/a`)

@@ -1,10 +1,13 @@
 // Selects the response to `GET /content`, as the IPFS path gateway and trustless gateway specifications define it.
-import { type CarOptions, ClusterError, type ContentDag, type ContentFile } from '@cluster/interface'
+import { type CarOptions, ClusterError, type ContentDag, type ContentEntry, type ContentFile } from '@cluster/interface'
 import { CONTENT_TYPES } from '../contract/content-types.ts'
+import { ROUTES } from '../contract/routes.ts'
 import type { CompleteApi } from '../http/complete-api.ts'
 import type { Query } from '../http/query.ts'
 import type { RestRequest } from '../http/rest-request.ts'
+import { pathOf } from './accounts.ts'
 import type { Download } from './download.ts'
+import { optionsOf } from './options.ts'
 
 const FORMATS = ['car', 'raw', 'tar'] as const
 
@@ -113,4 +116,13 @@ export async function downloadOf(api: CompleteApi, path: string, request: RestRe
   const file = await api.fileToDownload(path, { signal })
   if (file) return fileDownload(file)
   throw badRequest(`${path} is not a file: download it with "ipfs-cluster-ctl get", ?format=tar or ?format=car`)
+}
+
+export function listingOf(
+  api: CompleteApi,
+  path: string,
+  { query, signal }: RestRequest,
+): AsyncIterable<readonly ContentEntry[]> {
+  const { base, ...options } = optionsOf(ROUTES.folder, query)
+  return api.entriesAt(path, { ...options, base: base && pathOf('base', base), signal })
 }

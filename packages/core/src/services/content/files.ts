@@ -1,17 +1,5 @@
 import { setMaxListeners } from 'node:events'
-import {
-  carOf,
-  type DagBlock,
-  type DirectoryLink,
-  dagSizeOf,
-  directoryEntries,
-  fileContent,
-  type GetBlock,
-  nodeOf,
-  resolvePath,
-  statOf,
-  tarOf,
-} from '@cluster/exporter'
+import { carOf, dagSizeOf, fileContent, type GetBlock, listingOf, nodeOf, resolvePath, tarOf } from '@cluster/exporter'
 import {
   type AbortOptions,
   type ByteRange,
@@ -21,18 +9,15 @@ import {
   type ContentEntry,
   type ContentFile,
   errorText,
+  type FolderOptions,
   isClusterError,
   type StateReader,
 } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { type Demand, Priority } from '@cluster/runtime/read-budget'
 import type { CID } from 'multiformats/cid'
-import * as raw from 'multiformats/codecs/raw'
 import type { IpfsPort } from '../../common/ipfs/index.ts'
 import type { BlockReader } from '../../storage/blocks/index.ts'
-
-/** Directory entries per chunk of a listing. */
-const CHUNK = 20
 
 export interface FilesDeps {
   readonly reader: Pick<BlockReader, 'open' | 'budget'>
@@ -111,49 +96,20 @@ async function open({ reader, pinset, ipfs }: FilesDeps, path: string, options: 
 }
 
 /** Lists the directory at a path. For a file, the only entry is the file itself. */
-export const entriesAt = (deps: FilesDeps, path: string, options: AbortOptions = {}) =>
+export const entriesAt = (deps: FilesDeps, path: string, options: FolderOptions & AbortOptions = {}) =>
   withPathInErrors(path, list(deps, path, options))
 
-async function* list(deps: FilesDeps, path: string, options: AbortOptions): AsyncIterable<readonly ContentEntry[]> {
-  const found = await open(deps, path, options).catch(asIpfsFailure)
-  const get: GetBlock = (cid) => found.readBlock(cid, options)
-  const entryOf = async (name: string, block: DagBlock): Promise<ContentEntry> => ({
-    name,
-    cid: block.cid.toString(),
-    ...(await statOf(block, options)),
-  })
-  const parent = found.blocks.at(-1)
-  const ownLink = parent && nodeOf(parent).links.find(({ Hash }) => found.cid.equals(Hash))
-  const file = rawEntry(found.name, found.cid, ownLink?.Tsize)
-  if (file !== undefined) {
-    yield [file]
-    return
+async function* list(
+  deps: FilesDeps,
+  path: string,
+  { base, ...options }: FolderOptions & AbortOptions,
+): AsyncIterable<readonly ContentEntry[]> {
+  const treeAt = async (at: string) => {
+    const { readBlock, ...found } = await open(deps, at, options).catch(asIpfsFailure)
+    return { ...found, get: (cid: CID) => readBlock(cid, { signal: options.signal }) }
   }
-  const target = await found.readTarget()
-  const own = await entryOf(found.name, target)
-  if (!own.isFolder) {
-    yield [own]
-    return
-  }
-  let links: DirectoryLink[] = []
-  const stat = async ({ cid, name, size }: DirectoryLink): Promise<ContentEntry> => {
-    // Only the root block tells a dag-pb file from a directory.
-    const entry =
-      rawEntry(name.toString(), cid, size) ?? (await entryOf(name.toString(), { cid, bytes: await get(cid) }))
-    return entry.isFolder ? { ...entry, size: BigInt(size) } : entry
-  }
-  for await (const link of directoryEntries(get, nodeOf(target))) {
-    links.push(link)
-    if (links.length < CHUNK) continue
-    yield await Promise.all(links.map(stat))
-    links = []
-  }
-  if (links.length > 0) yield await Promise.all(links.map(stat))
+  yield* listingOf(await treeAt(path), { ...options, base: base === undefined ? undefined : await treeAt(base) })
 }
-
-/** A raw block is a file, and its link has its size, unless the link omits that optional field. */
-const rawEntry = (name: string, cid: CID, size = 0): ContentEntry | undefined =>
-  cid.code === raw.code && size > 0 ? { name, cid: cid.toString(), size: BigInt(size), isFolder: false } : undefined
 
 async function* withPathInErrors<T>(path: string, items: AsyncIterable<T>): AsyncIterable<T> {
   try {

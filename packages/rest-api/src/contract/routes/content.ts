@@ -1,7 +1,7 @@
 /** Uploads and downloads. */
 
-import type { AddedOutput, ContentEntry } from '@cluster/interface'
-import { ADD_OPTIONS, PIN_OPTIONS, string } from '../parameters.ts'
+import { type AddedOutput, type ContentEntry, decodeFileName, encodeFileName } from '@cluster/interface'
+import { ADD_OPTIONS, option, PIN_OPTIONS, string } from '../parameters.ts'
 import { one, route, stream } from '../route.ts'
 import * as s from '../schema.ts'
 
@@ -23,12 +23,32 @@ export const addedOutput = s.named('AddedOutput', () =>
   }),
 )
 
+/** A file name that is not UTF-8, which not every JSON parser would keep in a string. */
+const base64Name = s.convert<string, string>(
+  s.string,
+  (name) => btoa(Array.from(encodeFileName(name), (byte) => String.fromCharCode(byte)).join('')),
+  (text) => decodeFileName(Uint8Array.from(atob(text), (char) => char.charCodeAt(0))),
+)
+
 const contentEntry = s.named('ContentEntry', () =>
   s.object<ContentEntry>({
     name: s.string,
     cid: s.cid,
     size: s.doc(s.bigint, 'size in bytes; for a directory, the size of all its content plus IPFS overhead'),
     isFolder: s.boolean,
+    exactName: s.keyed('name_base64', s.optional(base64Name, 'the bytes of a name that is not UTF-8')),
+    dagSize: s.optional(s.bigint, 'the cumulative size that the link to the entry declares (`Tsize`)'),
+    mode: s.optional(s.count, 'the POSIX permissions, if they are stored'),
+    mtime: s.optional(
+      s.object<NonNullable<ContentEntry['mtime']>>({ secs: s.int64, nsecs: s.count }),
+      'the modification time since 1970, if it is stored',
+    ),
+    target: s.optional(s.string, 'the target of a symlink'),
+    exactTarget: s.keyed('target_base64', s.optional(base64Name, 'the bytes of a target that is not UTF-8')),
+    change: s.optional(
+      s.oneOf(['added', 'removed', 'modified', 'metadata']),
+      'how the entry differs from `base`; with `metadata`, only its mode or time does',
+    ),
   }),
 )
 
@@ -89,6 +109,17 @@ export const CONTENT_ROUTES = {
     'read',
     'List the directory at an IPFS path. For a file, lists just that file.',
     stream(contentEntry),
-    { isPrivate: true },
+    {
+      query: [
+        option.boolean('recursive', 'isRecursive', 'Also list all that is below each directory, with paths as names.'),
+        option.boolean('self', 'includesSelf', 'Start with the directory itself, under the name `.`.'),
+        option.string(
+          'base',
+          'base',
+          'An IPFS path to compare with. Lists only the entries that differ, at any depth.',
+        ),
+      ],
+      isPrivate: true,
+    },
   ),
 } as const

@@ -238,7 +238,8 @@ function downloads(requests: AccountRequests): Required<Pick<ClusterApi, 'fileAt
     fileAt: async (path, options) => fileAt(deps, await ownPath(path, options), options),
     dagAt: async (path, options) => dagAt(deps, await ownPath(path, options), options),
     async *entriesAt(path, options) {
-      yield* entriesAt(deps, await ownPath(path, options), options)
+      const base = options?.base === undefined ? undefined : await ownPath(options.base, options)
+      yield* entriesAt(deps, await ownPath(path, options), { ...options, base })
     },
   }
 }

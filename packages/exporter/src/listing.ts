@@ -1,0 +1,162 @@
+// Walks two trees side by side. A plain listing is a comparison with nothing.
+import type { ContentEntry, FolderOptions } from '@cluster/interface'
+import { CID } from 'multiformats/cid'
+import * as raw from 'multiformats/codecs/raw'
+import type { DagBlock, GetBlock } from './depth-first.ts'
+import { changeOf, entryOf, type Found } from './entry.ts'
+import type { ResolvedPath } from './paths.ts'
+import { type Item, inRounds, READS_PER_ROUND } from './rounds.ts'
+import { directoryLinks, nodeOf, prefixLengthOf, shardNodeOf, type UnixFsNode } from './unixfs.ts'
+
+/** The approximate memory of a link or an entry, besides its strings. */
+const ITEM_BYTES = 512
+
+/** The result of `resolvePath`, and the source of the blocks below it. */
+export interface Tree extends Pick<ResolvedPath, 'cid' | 'name' | 'blocks'> {
+  readonly get: GetBlock
+}
+
+type Options = Omit<FolderOptions, 'base'> & { readonly base?: Tree | undefined }
+type Items = readonly Item<ContentEntry>[]
+
+/** In its strings, and in paths, each character is a byte. A CID object would keep the parent block in memory. */
+interface Link {
+  readonly tree: Tree
+  readonly cid: string
+  readonly name: string
+  readonly size: number | undefined
+  /** A raw block is a file, and its link has its size, unless the link omits that optional field. */
+  readonly needsBlock: boolean
+  /** Only in a HAMT. */
+  readonly bucket?: string | undefined
+  readonly shardOf?: CID | undefined
+}
+
+const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1')
+const cidOf = ({ cid }: Link): CID => CID.decode(new Uint8Array(Buffer.from(cid, 'latin1')))
+const isShard = ({ shardOf }: Link): boolean => shardOf !== undefined
+
+const linkOf = (tree: Tree, cid: CID, name: Buffer, size: number | undefined): Link => ({
+  tree,
+  cid: textOf(cid.bytes),
+  name: name.toString('latin1'),
+  size,
+  needsBlock: cid.code !== raw.code || !size,
+})
+
+function rootOf(tree: Tree): Link {
+  const parent = tree.blocks.at(-1)
+  const size = parent && nodeOf(parent).links.find(({ Hash }) => tree.cid.equals(Hash))?.Tsize
+  return linkOf(tree, tree.cid, Buffer.from(tree.name), size)
+}
+
+interface Opened extends Found {
+  readonly link: Link
+}
+
+function open(link: Link, block: DagBlock | undefined): Opened {
+  const node = block && (link.shardOf ? shardNodeOf(block, link.shardOf) : nodeOf(block))
+  return { link, cid: block?.cid ?? cidOf(link), size: link.size, node }
+}
+
+const isDirectory = (opened: Opened): opened is Opened & { node: UnixFsNode } => opened.node?.type === 'directory'
+
+function linksIn(opened: Opened): Link[] {
+  if (!isDirectory(opened)) return []
+  const { node, link } = opened
+  const prefixLength = node.unixFs && prefixLengthOf(node.unixFs)
+  return directoryLinks(node).map(({ cid, name, size, shardOf }, i) => ({
+    ...linkOf(link.tree, cid, name, size),
+    bucket: node.links[i]?.Name?.slice(0, prefixLength),
+    shardOf,
+    ...(shardOf && { needsBlock: true }),
+  }))
+}
+
+/** A step that holds `links`, and opens the first `count` of them for `next`. */
+function stepOf(
+  path: string,
+  links: readonly Link[],
+  count: number,
+  next: (opened: readonly Opened[]) => Promise<Items> | Items,
+): Item<ContentEntry> {
+  const wanted = links.slice(0, count)
+  return {
+    bytes: links.reduce((sum, { cid, name }) => sum + ITEM_BYTES + cid.length + name.length, path.length),
+    reads: wanted.filter(({ needsBlock }) => needsBlock).length,
+    async read() {
+      const blocks = await Promise.all(wanted.map(blockOf))
+      return async () => next(wanted.map((link, i) => open(link, blocks[i])))
+    },
+  }
+}
+
+async function blockOf(link: Link): Promise<DagBlock | undefined> {
+  if (!link.needsBlock) return undefined
+  const cid = cidOf(link)
+  return { cid, bytes: await link.tree.get(cid) }
+}
+
+/** Whether these are one link of each tree. */
+const isPair = (links: readonly Link[]): boolean => links.length === 2 && links[0]?.tree !== links[1]?.tree
+const isShared = (links: readonly Link[]): boolean =>
+  isPair(links) && links[0]?.cid === links[1]?.cid && links[0]?.name === links[1]?.name
+
+/** Returns the steps for some links of a directory. For each name among or below them, they cover both trees. */
+function match(options: Options, prefix: string, links: readonly Link[]): Items {
+  if (isShared(links)) return []
+  if (links.length > 1 && links.every(({ tree }) => tree === links[0]?.tree))
+    return links.flatMap((link) => match(options, prefix, [link]))
+  const shards = links.filter(isShard)
+  if (shards.length > 0) {
+    const sorted = [...shards, ...links.filter((link) => !isShard(link))]
+    const count = Math.min(shards.length, READS_PER_ROUND)
+    return [stepOf(prefix, sorted, count, (opened) => descend(options, prefix, opened, sorted.slice(count)))]
+  }
+  return [...Map.groupBy(links, ({ name }) => name)]
+    .filter(([, same]) => !isShared(same))
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .flatMap(([name, same]) =>
+      // A malformed directory can repeat a name.
+      (isPair(same) ? [same] : same.map((link) => [link])).map((group) =>
+        stepOf(prefix, group, group.length, (opened) => visit(options, prefix + name, opened)),
+      ),
+    )
+}
+
+/** Continues with the links in blocks of a directory, and with `rest`. */
+function descend(options: Options, prefix: string, blocks: readonly Opened[], rest: readonly Link[] = []): Items {
+  const links = [...blocks.flatMap(linksIn), ...rest]
+  const [a, b] = blocks.map(({ node }) => node?.unixFs)
+  // HAMTs of the same fanout have a name in the same bucket. Any other pair is matched once all its shards are read.
+  const isAligned =
+    rest.length === 0 && isPair(blocks.map(({ link }) => link)) && a?.type === b?.type && a?.fanout === b?.fanout
+  const groups = isAligned ? [...Map.groupBy(links, ({ bucket }) => bucket).values()] : [links]
+  return groups.flatMap((group) => match(options, prefix, group))
+}
+
+/** Returns the entry at a path, which is undefined for the root, and the steps below it. */
+async function visit(options: Options, path: string | undefined, opened: readonly Opened[]): Promise<Items> {
+  const { base, includesSelf, isRecursive } = options
+  const before = opened.find(({ link }) => link.tree === base)
+  const after = opened.find((each) => each !== before)
+  if (before && after && isDirectory(before) !== isDirectory(after))
+    return [...(await visit(options, path, [before])), ...(await visit(options, path, [after]))]
+  const shown = after ?? before
+  if (shown === undefined) return []
+  const isRoot = path === undefined
+  const below = isRoot || isRecursive || base ? descend(options, isRoot ? '' : `${path}/`, opened) : []
+  const change = base && changeOf(before, after)
+  const isListed = base ? change !== undefined : !(isRoot && isDirectory(shown))
+  if (!isListed && !(isRoot && includesSelf)) return below
+  const name = path ?? (isDirectory(shown) ? '.' : shown.link.name)
+  const result = { ...(await entryOf(Buffer.from(name, 'latin1'), shown)), ...(change && { change }) }
+  return [{ result, bytes: ITEM_BYTES + name.length + shown.link.cid.length + (result.target?.length ?? 0) }, ...below]
+}
+
+/** Lists a directory in depth-first order, in chunks. A file lists itself. What `base` shares with it is not read. */
+export function listingOf(tree: Tree, options: Options = {}): AsyncIterable<readonly ContentEntry[]> {
+  // Links are told apart by their tree, which may also be the base.
+  const roots = [...(options.base ? [options.base] : []), { ...tree }].map(rootOf)
+  return inRounds(stepOf('', roots, roots.length, (opened) => visit(options, undefined, opened)))
+}
