@@ -44,6 +44,8 @@ export const MEANINGS: Readonly<Record<ErrorCode, string>> = {
   QUOTA_EXCEEDED: 'the request would take the account over its quota',
   RATE_LIMITED: 'the account has exceeded its request rate',
   REQUEST_NOT_FOUND: 'the account has no pin request with this ID',
+  VERSION_REFUSED: 'an upload with `keep` is empty, has several roots, or has the name of a website',
+  NAME_CHANGED: 'the name of an upload does not stand for the CID in `if-current`',
   PIN_REQUESTED: 'the CID cannot be unpinned, because accounts request it',
   UNAUTHORIZED: 'the credentials are missing or wrong',
   FOREIGN_PAGE: 'the request comes from a web page whose origin is not allowed',

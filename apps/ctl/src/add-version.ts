@@ -2,36 +2,21 @@
 
 import { lstatSync } from 'node:fs'
 import { resolve } from 'node:path'
-import type { AddOptions, CidText } from '@cluster/interface'
+import type { AddedOutput, AddOptions } from '@cluster/interface'
+import { RestError } from '@cluster/rest-api/client'
 import { ClientError } from './client-error.ts'
 import type { Session } from './commands/base-command.ts'
-import { noteFollowing } from './following.ts'
-import { escapeForTerminal } from './format/escape.ts'
-import { shellWord } from './format/shell.ts'
-import { isVersion, lookUp, type Named, quoted, requestsNamed } from './pin-names.ts'
-import { sitesOf } from './publish/sites.ts'
-import {
-  discardIfRefused,
-  removeTemporaryPin,
-  requireRaft,
-  requireScopes,
-  uploadOptions,
-  VERSION_SCOPES,
-} from './publish/upload-pin.ts'
+import { newestVersion, noteFollowing } from './following.ts'
+import { escapeError } from './format/escape.ts'
+import { quoted } from './pin-names.ts'
+import { requireRaft, requireScopes, VERSION_SCOPES } from './requirements.ts'
 import { isStream, type SourceOptions } from './sources.ts'
 import { totalSizeOf } from './upload-size.ts'
-import { waitForRequest } from './wait.ts'
-
-type Wanted = Pick<
-  AddOptions,
-  'name' | 'metadata' | 'expireAt' | 'replicationFactorMin' | 'replicationFactorMax' | 'userAllocations' | 'noPin'
->
+import { versionIdOf, waitForRequest } from './wait.ts'
 
 export interface VersionPlan {
-  /** The options that the upload gets in place of the user's. */
-  readonly upload: Partial<AddOptions>
-  /** Makes the version. Waits for its replicas if `timeoutMs` is set. */
-  finish(cid: CidText, bytesRead: number, timeoutMs: number | undefined): Promise<void>
+  /** Call this with the last output of the upload. Waits for the replicas if `timeoutMs` is set. */
+  finish(root: AddedOutput, timeoutMs: number | undefined): Promise<void>
 }
 
 const emptyError = (what: string): ClientError =>
@@ -40,64 +25,40 @@ const emptyError = (what: string): ClientError =>
     `${what} is empty, and would displace a good version. Fix: check the path, and that its disk is mounted`,
   )
 
-/** Undefined if there is a stream or a URL. Throws ClientError for a folder without data, such as a bare mount point. */
-export async function versionSize(paths: readonly string[], options: SourceOptions): Promise<number | undefined> {
-  let total: number | undefined = 0
+/** Throws ClientError for a folder without data, such as a bare mount point. The peer sees only the whole upload. */
+async function requireContent(paths: readonly string[], options: SourceOptions): Promise<void> {
   for (const path of paths) {
     const bytes = await totalSizeOf([path], options)
     const found = bytes === 0 && !isStream(path) ? lstatSync(resolve(path)) : undefined
     if (found?.isDirectory()) throw emptyError(quoted(path))
     if (found?.isSymbolicLink())
       throw new ClientError('', `${quoted(path)} is a symbolic link, and has no content. Fix: add its target`)
-    total = total === undefined || bytes === undefined ? undefined : total + bytes
   }
-  return total
 }
 
-/** Checks all that can be checked before the upload. Throws ClientError. */
+/** Throws ClientError for paths, flags or credentials that cannot make a version. */
 export async function planVersion(
   session: Session,
-  wanted: Wanted,
-  { keep, bytes, nowMs }: { readonly keep: number; readonly bytes: number | undefined; readonly nowMs: number },
+  { name, noPin }: Pick<AddOptions, 'name' | 'noPin'>,
+  paths: readonly string[],
+  sources: SourceOptions,
 ): Promise<VersionPlan> {
-  const { name, metadata, expireAt, replicationFactorMin, replicationFactorMax } = wanted
+  await requireContent(paths, sources)
   if (name === '') throw new ClientError('', '--keep needs --name')
-  if (wanted.noPin) throw new ClientError('', '--keep and --no-pin cannot be combined')
-  const uploader = { ...session, account: await requireScopes(session, '--keep', VERSION_SCOPES) }
-  const { account, versions } = await requestsNamed(session, name)
-  if ((await sitesOf(session, { account, name })).length > 0)
-    throw new ClientError(
-      '',
-      `${quoted(name)} is a website, which would serve this content. Fix: choose another --name, or use "publish"`,
-    )
+  if (noPin) throw new ClientError('', '--keep and --no-pin cannot be combined')
+  await requireScopes(session, '--keep', VERSION_SCOPES)
   await requireRaft(session, '--keep', 'omit --keep, and remove older pins with "pin rm"')
+  const previous = await newestVersion(session, name)
   return {
-    upload: await uploadOptions(session, wanted, { name, keep, previous: versions[0], bytes, nowMs }),
-    async finish(cid, bytesRead, timeoutMs) {
-      if (bytesRead === 0) {
-        await removeTemporaryPin(uploader, cid)
-        throw emptyError('the input')
-      }
-      const options = { metadata, expireAt, replicationFactorMin, replicationFactorMax }
-      const version = await session.client.setNamedPin(name, cid, options, { keep }).catch(async (err: unknown) => {
-        await discardIfRefused(uploader, cid, err)
-        throw err
-      })
-      noteFollowing(versions[0], 'no longer follows')
-      await removeTemporaryPin(uploader, cid)
-      if (timeoutMs !== undefined) await waitForRequest(session.client, version, timeoutMs)
-      const named = await lookUp(session, name)
-      if (named !== undefined) requireNewest(named, cid)
+    async finish(root, timeoutMs) {
+      const id = versionIdOf(root)
+      noteFollowing(previous, 'no longer follows')
+      if (timeoutMs !== undefined) await waitForRequest(session.client, { id }, timeoutMs)
     },
   }
 }
 
-/** A version that is repeated keeps its time, so it stays behind a pin that has got the name since. */
-function requireNewest({ name, pins: [newest] }: Named, cid: CidText): void {
-  if (newest === undefined || isVersion(newest) || newest.cid === cid) return
-  const other = escapeForTerminal(newest.cid)
-  throw new ClientError(
-    '',
-    `the version is stored, but ${quoted(name)} still stands for ${other}, a newer pin that was added without --keep. Fix: rename that pin with "pin edit", or remove it with "pin rm ${shellWord(name)} --cid ${other}"`,
-  )
+/** Empty input and the name of a website are faults of the command line, and have its exit code. */
+export function asUsageError(err: unknown): never {
+  throw err instanceof RestError && err.code === 'VERSION_REFUSED' ? new ClientError('', escapeError(err.message)) : err
 }

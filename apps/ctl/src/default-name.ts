@@ -1,24 +1,15 @@
 /** The name that `add` gives a pin. */
 
-import { setTimeout as delay } from 'node:timers/promises'
-import {
-  type AddOptions,
-  type CidText,
-  isUnsetTime,
-  nanosOf,
-  PinKey,
-  type PinOptions,
-  PinType,
-  pinViews,
-} from '@cluster/interface'
+import { type CidText, isUnsetTime, PinKey, type PinOptions, pinViews } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import type { Session } from './commands/base-command.ts'
 import { escapeForTerminal } from './format/escape.ts'
 import { quoted, requestsIfAny } from './pin-names.ts'
 import { note } from './publish/sites.ts'
-import { missingScopes, unlessGone } from './publish/upload-pin.ts'
 import { allRequests } from './request-pages.ts'
+import { missingScopes } from './requirements.ts'
 import { isStream, isUrl, nameOf } from './sources.ts'
+import { unlessGone } from './unless-gone.ts'
 
 /**
  * The name of the only file or folder, or undefined if there is no default. Empty if that name has versions: a site or
@@ -57,25 +48,6 @@ export async function pinKeepingName({ client }: Session, cid: CidText, upload: 
     !isUnsetTime(expireAt) ||
     [replicationFactorMin, replicationFactorMax, userAllocations.length, Object.keys(metadata).length].some(Boolean)
   if (hasOptions || !isUnsetTime(own?.expireAt)) await client.pin(cid, { ...options, name: kept })
-}
-
-/**
- * The pinset stores whole seconds. So if the name has got a pin in this second, the next one is the newest only after a
- * wait. The pins of accounts have unique times.
- */
-export async function awaitOwnSecond(
-  { client, caller }: Session,
-  { name, noPin }: Pick<AddOptions, 'name' | 'noPin'>,
-): Promise<void> {
-  try {
-    if (name === '' || noPin || (await caller())?.account !== undefined) return
-    const second = Math.floor(Date.now() / 1_000) * 1_000
-    const recent = client.allocations(PinType.data | PinType.meta, { name, after: nanosOf(second), limit: 1 })
-    if ((await Array.fromAsync(recent)).length > 0) await delay(Math.max(0, second + 1_001 - Date.now()))
-  } catch (err) {
-    // A Go peer cannot search, and the upload reports any other fault.
-    if (!(err instanceof RestError)) throw err
-  }
 }
 
 /** On a peer of 1.1.0 or earlier, or with --keep-existing, an account's pin keeps its time when it is added again. */

@@ -74,7 +74,7 @@ export const waitForStatus = (client: Status, options: WaitOptions, watch = real
 /** Waits until a pin request is pinned. Throws ClientError if it fails, or on timeout. */
 export const waitForRequest = (
   client: Pick<RestClient, 'request' | 'status'>,
-  { id }: PinRequest,
+  { id }: Pick<PinRequest, 'id'>,
   timeoutMs: number,
 ): Promise<PinRequest> =>
   poll(timeoutMs, realStopwatch, async (signal) => {
@@ -86,6 +86,12 @@ export const waitForRequest = (
     if (info !== undefined) noteSkipped(info)
     return request
   })
+
+/** The request to wait for after an upload with `keep`. A custom `ClusterApi` may have ignored that option. */
+export function versionIdOf({ version }: { readonly version?: string }): string {
+  if (version !== undefined) return version
+  throw new ClientError('uploading', 'the peer has made no version. Fix: select another peer with --host')
+}
 
 /** Names the peers that a successful wait has left out. */
 export function noteSkipped(info: GlobalPinInfo): void {

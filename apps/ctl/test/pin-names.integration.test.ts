@@ -80,20 +80,6 @@ describe('a name in place of a CID', () => {
     expect(JSON.parse((await ctl('pin get --json site')).stdout)).toMatchObject({ cid: B })
   })
 
-  it('gets its next upload in a later second than its newest pin', async () => {
-    const { api, host } = await setUp('site', 'site')
-    const add = api.add.bind(api)
-    const seconds: number[] = []
-    api.add = (...args) => {
-      const second = Math.floor(Date.now() / 1_000)
-      seconds.push(second)
-      api.pinset.set(A, { ...pinOf(A, { name: 'site' }), timestamp: nanosOf(second * 1_000) })
-      return add(...args)
-    }
-    for (let i = 0; i < 3; i++) await runProgram(['--host', host, 'add', '--name', 'site', import.meta.filename])
-    expect(new Set(seconds).size).toBe(3)
-  })
-
   it('is refused if no pin is the newest', async () => {
     const { api, ctl } = await setUp('site', 'site')
     for (const [cid, pin] of api.pinset) api.pinset.set(cid, { ...pin, timestamp: nanosOf(1e12) })

@@ -7,8 +7,6 @@ import {
   type AddSource,
   ClusterError,
   type GatewayInfo,
-  isPublished,
-  millisOf,
   PinKey,
   type PinRequest,
   pinOf,
@@ -21,7 +19,7 @@ import {
 import { withTrailer } from '@cluster/runtime/backup'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { runProgram } from './run-program.ts'
-import { OTHER, startCluster } from './server.ts'
+import { startCluster } from './server.ts'
 import { fakeTerminalOutput } from './terminal.ts'
 
 const [A, B, C] = ['354', '35a', '35e'].map(
@@ -52,8 +50,8 @@ async function start(gateway: GatewayInfo = { url: 'http://localhost:8080', hasS
     versions: [] as PinRequest[],
     sites: [] as Site[],
     uploads: [] as AddOptions[],
-    /** The `keep` of each new version, and whether its content was pinned at that moment. */
-    sets: [] as { keep: number | undefined; wasPinned: boolean }[],
+    /** The `keep` of each new version. */
+    sets: [] as { keep: number | undefined }[],
     newVersion: {} as Partial<PinRequest>,
     setError: undefined as Error | undefined,
     siteError: undefined as Error | undefined,
@@ -63,7 +61,7 @@ async function start(gateway: GatewayInfo = { url: 'http://localhost:8080', hasS
     get: async (id) => state.versions.find((each) => each.id === id) ?? versionOf(id),
     async set({ cid, metadata = {}, replicationFactorMin = 0 }, { keep } = {}) {
       if (state.setError) throw state.setError
-      state.sets.push({ keep, wasPinned: api.pinset.has(cid) })
+      state.sets.push({ keep })
       const version = versionOf(cid, { metadata, replicationFactorMin, ...state.newVersion })
       state.versions = [version, ...state.versions.filter((each) => each.cid !== cid)]
       return version
@@ -98,6 +96,12 @@ async function start(gateway: GatewayInfo = { url: 'http://localhost:8080', hasS
     async *add(sources: AsyncIterable<AddSource>, options: AddOptions) {
       for await (const source of sources) if (source.type === 'file') await Array.fromAsync(source.content)
       state.uploads.push(options)
+      const { keep } = options
+      if (keep !== undefined) {
+        const { id } = await requests.set({ ...options, cid: A }, { keep: keep === 'inherit' ? undefined : keep })
+        yield { name: '', cid: A, bytes: undefined, size: undefined, version: id }
+        return
+      }
       const existed = options.keepExisting === true && api.pinset.has(A)
       if (!existed) await api.pin(pinOf(A, options))
       yield { name: '', cid: A, bytes: undefined, size: undefined, existed }
@@ -111,13 +115,12 @@ async function start(gateway: GatewayInfo = { url: 'http://localhost:8080', hasS
 }
 
 describe('publish', () => {
-  it('holds the upload with a pin that expires until it is a version, and prints only the URL', async () => {
+  it('uploads a version, and prints only the URL', async () => {
     const { api, state, publish } = await start()
     expect(await publish()).toEqual({ code: 0, stdout: URL_OF_BLOG, stderr: `"blog" is now ${A}\n` })
-    expect(state.sets).toEqual([{ keep: 3, wasPinned: true }])
+    expect(state.sets).toEqual([{ keep: 3 }])
     expect(api.pinset.size).toBe(0)
-    const [{ cidVersion, expireAt = 0n } = {}] = state.uploads
-    expect([cidVersion, Math.round((millisOf(expireAt) - Date.now()) / 3_600_000)]).toEqual([1, 1])
+    expect(state.uploads).toMatchObject([{ cidVersion: 1, expireAt: undefined }])
   })
 
   it('leaves out a path that is given to --ignore, and warns of a rule that matches nothing', async () => {
@@ -137,7 +140,7 @@ describe('publish', () => {
     state.setError = new ClusterError('QUOTA_EXCEEDED', { quota: 'bytes', limit: 1, needed: 2 })
     expect((await publish()).stderr).toContain('--keep 1')
     expect((await publish('--name blog --keep 1')).stderr).not.toContain('--keep')
-    expect(state.uploads.map(({ metadata }) => metadata[PinKey.uploadKeep])).toEqual(['3', undefined, '1'])
+    expect(state.uploads.map(({ keep }) => keep)).toEqual([3, 'inherit', 1])
   })
 
   it('keeps the number of versions and the address of a name, unless it is told otherwise', async () => {
@@ -161,14 +164,6 @@ describe('publish', () => {
     const before = await api.pin(pinOf(A, { name: 'mine' }))
     expect((await publish(flags)).code).toBe(0)
     expect(api.pinset.get(A)).toEqual(before)
-  })
-
-  it('sends a new version to the peers of the previous one, which have most of its blocks', async () => {
-    const { api, state, publish } = await start()
-    state.versions = [versionOf(B, { metadata: { published: 'true' } })]
-    api.pinset.set(B, { ...pinOf(B, { replicationFactorMin: 1, replicationFactorMax: 1 }), allocations: [OTHER] })
-    await publish('--name blog --replication 1')
-    expect(state.uploads).toMatchObject([{ userAllocations: [OTHER] }])
   })
 
   it('does not turn the named pin of a backup into a site, even with an address', async () => {
@@ -195,16 +190,6 @@ describe('publish', () => {
     const { state, publish } = await start()
     state.siteError = new ClusterError('BAD_REQUEST', { why: 'the name cannot be a subdomain' })
     expect((await publish('--name my_site')).stderr).toContain('(see --subdomain and --domain)')
-  })
-
-  it('cleans up after a run that was interrupted', async () => {
-    const { api, state, publish } = await start()
-    state.setError = new Error('the peer is gone')
-    expect(await publish()).toMatchObject({ code: 2, stdout: '' })
-    expect(api.pinset.get(A)?.expireAt).toBeDefined()
-    state.setError = undefined
-    expect((await publish()).code).toBe(0)
-    expect(api.pinset.size).toBe(0)
   })
 
   it('leaves nothing behind if the version is refused', async () => {
@@ -274,9 +259,9 @@ describe('publish', () => {
   it('publishes the CID of a version only if it has no site', async () => {
     const { state, publish } = await start({ url: 'http://10.0.0.1', hasSubdomains: false, isPublishedOnly: true })
     await publish()
-    expect(state.versions.map(isPublished)).toEqual([true])
+    expect(state.uploads[0]?.metadata).toHaveProperty(PinKey.published, 'true')
     await publish('--name blog --domain example.org')
-    expect(state.versions.map(isPublished)).toEqual([false])
+    expect(state.uploads[1]?.metadata).not.toHaveProperty(PinKey.published)
     state.sites = [{ subdomain: 'blog', account: ADMIN_ACCOUNT, name: 'blog' }]
     expect(await publish()).toMatchObject({ code: 1, stdout: '' })
   })
@@ -450,21 +435,25 @@ describe('sites', () => {
 })
 
 describe('add --keep', () => {
-  it('leaves no second pin, even that of an interrupted run', async () => {
+  it('uploads a version, and makes no other pin', async () => {
     const { api, state, folder, ctl } = await start()
-    state.setError = new Error('interrupted')
-    expect((await ctl(`add -r --name blog --keep 7 ${folder}`)).code).not.toBe(0)
-    expect(api.pinset.get(A)?.expireAt).toBeDefined()
-    state.setError = undefined
     expect((await ctl(`add -r --name blog --keep 7 ${folder}`)).code).toBe(0)
-    expect([state.sets, api.pinset.size]).toEqual([[{ keep: 7, wasPinned: true }], 0])
+    expect([state.sets, api.pinset.size]).toEqual([[{ keep: 7 }], 0])
   })
 
-  it('fails if the name still stands for other content', async () => {
-    const { api, folder, ctl } = await start()
-    await api.pin(pinOf(B, { name: 'blog' }))
-    const { code, stderr } = await ctl(`add -r --name blog --keep 1 ${folder}`)
-    expect([code, stderr, api.pinset.has(B)]).toEqual([1, expect.stringContaining(`still stands for ${B}`), true])
+  it('exits with 1 if the peer refuses the content or the name', async () => {
+    const { state, folder, ctl } = await start()
+    state.setError = new ClusterError('VERSION_REFUSED', { why: 'it is a website' })
+    const stderr = expect.stringContaining('is a website')
+    expect(await ctl(`add -r --name blog --keep 1 ${folder}`)).toMatchObject({ code: 1, stderr })
+  })
+
+  it('has incomplete versions shown by "pin versions"', async () => {
+    const { state, ctl } = await start()
+    state.versions = [versionOf(A, { metadata: { [PinKey.incomplete]: 'true' } }), versionOf(B)]
+    expect((await ctl('pin versions blog')).stdout).toMatch(/Incomplete: yes\n.*Keep: 5\n$/)
+    fakeTerminalOutput()
+    expect((await ctl('pin versions blog')).stdout).toContain('PINNED (incomplete)')
   })
 
   it('releases no pin that got the name without --keep', async () => {
@@ -477,12 +466,10 @@ describe('add --keep', () => {
 
   it.each([
     ['', 'needs --name'],
-    ['--name blog ', 'is a website'],
     ['--name docs --no-pin ', 'cannot be combined'],
     ['--name docs --ignore * ', 'is empty'],
   ])('refuses %j before the upload', async (flags, why) => {
     const { state, folder, ctl } = await start()
-    state.sites.push({ subdomain: 'blog', account: ADMIN_ACCOUNT, name: 'blog' })
     expect(await ctl(`add -r --keep 2 ${flags}${folder}`)).toMatchObject({
       code: 1,
       stderr: expect.stringContaining(why),

@@ -99,6 +99,8 @@ export const EXIT_CODES: Readonly<Record<ErrorCode, ExitCode>> = {
   QUOTA_EXCEEDED: EXIT.refused,
   RATE_LIMITED: EXIT.refused,
   REQUEST_NOT_FOUND: EXIT.refused,
+  VERSION_REFUSED: EXIT.refused,
+  NAME_CHANGED: EXIT.refused,
   PIN_REQUESTED: EXIT.refused,
   PATH_NOT_FOUND: EXIT.refused,
   CONTENT_NOT_FOUND: EXIT.refused,

@@ -61,7 +61,11 @@ export function outdatedByUpload(tables: Tables, upload: Upload): readonly Store
   const asked = Number(upload.metadata[PinKey.uploadKeep])
   const isValid = Number.isInteger(asked) && asked >= 1 && asked <= KEEP_MAX
   const keep = isValid ? asked : tables.named(upload.account, name).keep
-  const versions = versionsOf(tables, upload.account, name)
+  return outdatedByNext(versionsOf(tables, upload.account, name), keep)
+}
+
+/** Those of a name's versions that are outdated once a new one with this `keep` is pinned. */
+export function outdatedByNext(versions: readonly StoredRequest[], keep: number): readonly StoredRequest[] {
   const found = new Set(outdated<Version>([{ status: 'pinned', keep }, ...versions], keep))
   return versions.filter((version) => found.has(version))
 }

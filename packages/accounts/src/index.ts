@@ -25,9 +25,9 @@ export {
   UPGRADE_REQUEST,
   versionOf,
 } from './commands.ts'
-export { outdatedByUpload } from './displaced.ts'
+export { outdatedByNext, outdatedByUpload, versionsOf } from './displaced.ts'
 export { subjectOfKey } from './keys.ts'
-export { ifUnchanged, preconditionOf } from './preconditions.ts'
+export { ifSameVersions, ifUnchanged, preconditionOf } from './preconditions.ts'
 export { matchesQuery, queryRequests, type StoredPage } from './query.ts'
 export { bytesFreedBy } from './quota.ts'
 export {

@@ -1,5 +1,5 @@
 /**
- * Makes a command depend on the request that it was planned from. The leader checks the precondition before it proposes
+ * Makes a command depend on the state that it was planned from. The leader checks the precondition before it proposes
  * the command. The state machine ignores it, so all releases apply the log alike.
  */
 
@@ -13,6 +13,8 @@ import type { Tables } from './tables.ts'
 const precondition = z.object({ account: accountName, id: recordId, options: z.string(), createdAt: time.optional() })
 type Precondition = z.infer<typeof precondition>
 
+const seenVersions = z.object({ account: accountName, name: z.string(), versions: z.array(time).readonly() })
+
 type Seen = RequestRecord & Pick<StoredRequest, 'state'>
 
 const digestOf = (request: Seen): string =>
@@ -25,10 +27,28 @@ export function ifUnchanged(seen: Seen, command: Command, { ignoresTime = false 
   return { ...command, precondition: expected }
 }
 
+/**
+ * The command is refused with NAME_CHANGED unless the name has exactly these versions. A leader of 1.2.0 cannot check
+ * that. With `isRequired`, it gets a precondition that never holds, and so refuses the command with BAD_REQUEST.
+ */
+export function ifSameVersions(seen: z.infer<typeof seenVersions>, command: Command, { isRequired = false } = {}) {
+  const impossible: Precondition = { account: seen.account, id: '0'.repeat(32), options: '' }
+  return { ...command, preconditionOfName: seen, ...(isRequired && { precondition: impossible }) }
+}
+
+const checkOfVersions =
+  ({ account, name, versions }: z.infer<typeof seenVersions>) =>
+  (tables: Tables): Refusal | undefined => {
+    if (tables.named(account, name).versions.join() === versions.join()) return undefined
+    return { code: 'NAME_CHANGED', data: { name, cid: tables.requestAt(account, versions[0] ?? 0)?.cid ?? '' } }
+  }
+
 /** The precondition of a command in JSON, as a function that returns the refusal if it does not hold. */
 export function preconditionOf(json: string): ((tables: Tables) => Refusal | undefined) | undefined {
   // Few commands have one, and parsing all would slow down bulk changes.
-  const found: unknown = json.includes('"precondition"') ? JSON.parse(json).precondition : undefined
+  if (!json.includes('"precondition')) return undefined
+  const { precondition: found, preconditionOfName }: Record<string, unknown> = JSON.parse(json)
+  if (preconditionOfName !== undefined) return checkOfVersions(seenVersions.parse(preconditionOfName))
   if (found === undefined) return undefined
   const { account, id, options, createdAt } = precondition.parse(found)
   return (tables) => {

@@ -57,6 +57,8 @@ export const ERROR_DATA = {
   QUOTA_EXCEEDED: z.object({ quota: z.enum(['pins', 'bytes', 'replication']), limit: z.number(), needed: z.number() }),
   RATE_LIMITED: z.object({ limit: z.number(), retryAfterMs: z.number() }),
   REQUEST_NOT_FOUND: z.object({ id: z.string() }),
+  VERSION_REFUSED: z.object({ why: z.string() }),
+  NAME_CHANGED: z.object({ name: z.string(), cid: z.string() }),
   PIN_REQUESTED: z.object({ cid: z.string(), accounts: z.array(z.string()) }),
   UNAUTHORIZED: none,
   FOREIGN_PAGE: z.object({ origin: z.string(), allow: z.string() }),

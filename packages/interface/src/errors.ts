@@ -205,6 +205,14 @@ export const ERRORS: ErrorTable = {
     text: ({ id }) => `pin request ${JSON.stringify(id)} not found`,
     fix: 'list the requests with `ipfs-cluster-ctl requests ls`',
   },
+  VERSION_REFUSED: {
+    text: ({ why }) => why,
+    fix: 'check the name and the content of the upload',
+  },
+  NAME_CHANGED: {
+    text: ({ name, cid }) => `${JSON.stringify(name)} no longer stands for ${cid}, so no version was added`,
+    fix: 'apply the change to the current version',
+  },
   PIN_REQUESTED: {
     text: ({ cid, accounts }) =>
       accounts.every((account) => account === ADMIN_ACCOUNT)

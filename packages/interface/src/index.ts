@@ -141,6 +141,7 @@ export { isObject } from './json-object.ts'
 export { rejectUnknownPinOptions } from './known-options.ts'
 export { announceListenAddresses, isAmong, selfDialGater } from './listening.ts'
 export type { MoveCount, MoveProgress, Moves } from './moves.ts'
+export { currentPins, type NameHolder, nameHolderOf } from './name-resolution.ts'
 export { ObjectReader } from './object-reader.ts'
 export type { ClusterOverview, MetricHistory, PeerOverview, PeerWork, ScrubStatus } from './overview.ts'
 export {
@@ -200,6 +201,7 @@ export {
 } from './pin.ts'
 export type { PinEdit, PinSelection } from './pin-edit.ts'
 export {
+  isIncompleteVersion,
   isPublished,
   isRecord,
   isReservedKey,

@@ -41,6 +41,9 @@ const ADD_OPTIONS: Keys<AddOptions> = {
   hamtSizeEstimation: true,
   keepExisting: true,
   verify: true,
+  keep: true,
+  isIncomplete: true,
+  ifCurrent: true,
 }
 
 /**
@@ -61,6 +64,7 @@ const RESULT_KEYS: Keys<SizedPin> & Keys<GlobalPinInfo> & Keys<AddedOutput> = {
   replication: true,
   bytes: true,
   existed: true,
+  version: true,
 }
 
 /**

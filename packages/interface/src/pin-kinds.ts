@@ -30,7 +30,9 @@ export const PinKey = {
   search: 'pin-search',
   /** The roots and unfinished adds that need a shard or a cluster DAG. */
   neededBy: 'shard-needed-by',
-  /** The named pin that a temporary upload is for. If it expires within a week, the quota judges it like a version. */
+  /** `true`: this version lacks files that its folder had. */
+  incomplete: 'pin-incomplete',
+  /** The named pin that a temporary upload of ctl 1.1.0 or 1.2.0 is for. If it expires within a week, the quota judges it like a version. */
   uploadFor: 'publish-upload',
   /** The `keep` that this version will have. The default is that of the name. */
   uploadKeep: 'publish-keep',
@@ -74,6 +76,9 @@ export function wordsOf({ cid, metadata }: Marked, key: string): readonly string
 }
 
 export const isPublished = ({ cid, metadata }: Marked): boolean => metadata[PinKey.published] === cid
+
+export const isIncompleteVersion = ({ metadata }: Pick<Pin, 'metadata'>): boolean =>
+  metadata[PinKey.incomplete] === 'true'
 
 /** Whether the pin stores a site, a takedown or a denylist. A pin that only accounts request never does. */
 export const isRecord = (pin: Pick<Pin, 'cid' | 'metadata'>): boolean =>

@@ -549,6 +549,15 @@ export interface AddOptions extends PinOptions {
   keepExisting?: boolean | undefined
   /** Makes the receiving peers read and repair all their copies of the blocks, even those that they have verified recently. */
   verify?: boolean | undefined
+  /**
+   * Makes the root a version of the named pin `name`, which keeps this many versions. With `inherit`, it keeps as many
+   * as before, or 1. Needs raft.
+   */
+  keep?: number | 'inherit' | undefined
+  /** With `keep`: the version lacks files, so it never releases the last complete one. */
+  isIncomplete?: boolean | undefined
+  /** With `keep`: the version is an edit of this CID. Fails with NAME_CHANGED unless the name still stands for it. */
+  ifCurrent?: CidText | undefined
 }
 
 export interface AddedOutput {
@@ -559,6 +568,8 @@ export interface AddedOutput {
   allocations: readonly PeerId[] | undefined
   /** Set on an extra, last output if `keepExisting` has kept the pin of this root. */
   existed?: true
+  /** With `keep`, set on the last output: the ID of the version's pin request, whose status tells when it is replicated. */
+  version?: string
 }
 
 /** A block without its data. */
@@ -578,7 +589,7 @@ export type UploadPart =
   /** Blocks of this total size were left out. */
   | { readonly type: 'skipped'; readonly bytes: number }
   /** An item for the response, which the peer completes with the allocations. */
-  | { readonly type: 'output'; readonly output: Omit<AddedOutput, 'allocations' | 'existed'> }
+  | { readonly type: 'output'; readonly output: Omit<AddedOutput, 'allocations' | 'existed' | 'version'> }
   /** The last part, without which nothing is pinned. */
   | { readonly type: 'end'; readonly roots: readonly CidText[] }
 

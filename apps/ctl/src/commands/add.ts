@@ -2,10 +2,10 @@ import { Flags } from '@cluster/cli'
 import type { AddedOutput, AddOptions, CidText } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { ROUTES } from '@cluster/rest-api/contract'
-import { planVersion, versionSize } from '../add-version.ts'
+import { asUsageError, planVersion } from '../add-version.ts'
 import { expireArgument, metadataArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
-import { awaitOwnSecond, defaultName, pinKeepingName, warnIfNotNewest } from '../default-name.ts'
+import { defaultName, pinKeepingName, warnIfNotNewest } from '../default-name.ts'
 import { addWaitFlags, pinOptionFlags } from '../flags.ts'
 import { addedText } from '../format/text.ts'
 import { ignoreRulesOf } from '../ignore-rules.ts'
@@ -154,20 +154,12 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
     if (options.format !== 'car') for (const warning of linkWarnings(paths)) process.stderr.write(`${warning}\n`)
     if (flags.wait) await requireReadScope(session, '--wait')
     const userAllocations = await allocationsArgument(client, flags.allocations)
-    const wanted = { ...options, userAllocations }
     const { keep } = flags
-    const version =
-      keep === undefined
-        ? undefined
-        : await planVersion(session, wanted, {
-            keep,
-            bytes: await versionSize(paths, { ...flags, ignores }),
-            nowMs: this.now(),
-          })
+    const wanted = { ...options, userAllocations, keep }
+    const version = keep === undefined ? undefined : await planVersion(session, wanted, paths, { ...flags, ignores })
     const name = this.isGiven('name') || options.noPin ? undefined : await defaultName(session, paths)
-    const naming = name === undefined ? version?.upload : { name, keepExisting: true }
+    const naming = name === undefined ? {} : { name, keepExisting: true }
     const hinted = { ...wanted, ...naming, ...(await sizeHintsOf(paths, { ...flags, ignores }, options)) }
-    await awaitOwnSecond(session, hinted)
     const line = new StatusLine()
     const progress = new UploadProgress(line)
     const ended = new AbortController()
@@ -187,14 +179,14 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
         ? client.addCar(progress.content(contentOf(first), first), hinted, { ...call, fileName: nameOf(first) })
         : client.add(progress.sources(sourcesOf(paths, { ...flags, ignores, onHidden, onWarning })), hinted, call)
     try {
-      const last = await this.resumable(progress, line, printAdded(added, out, line, flags))
+      const last = await this.resumable(progress, line, printAdded(added, out, line, flags)).catch(asUsageError)
       if (line.isVisible && !flags.quiet && !flags.quieter && progress.summary !== '')
         process.stderr.write(`${progress.summary}\n`)
       if (skipped > 0) process.stderr.write(`${skippedText(skipped)}\n`)
       warnings().forEach(onWarning)
       if (options.noPin || last?.cid === undefined) return
       const timeoutMs = flags.wait ? flags['wait-timeout'] : undefined
-      if (version !== undefined) return await version.finish(last.cid, progress.bytesRead, timeoutMs)
+      if (version !== undefined) return await version.finish(last, timeoutMs)
       if (last.existed && !options.keepExisting) await pinKeepingName(session, last.cid, hinted)
       await warnIfNotNewest(session, hinted.name, last.cid)
       if (timeoutMs !== undefined) await this.#wait(client, last.cid, options.replicationFactorMin, timeoutMs)

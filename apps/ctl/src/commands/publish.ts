@@ -1,11 +1,15 @@
 import { Args, Flags } from '@cluster/cli'
 import {
+  type AddedOutput,
   type AddOptions,
   type CidText,
   type GatewayInfo,
+  isUnsetTime,
+  kindOf,
   PinKey,
   type PinOptions,
   type PinRequest,
+  pinViews,
   type Site,
   type WantedSite,
 } from '@cluster/interface'
@@ -32,20 +36,14 @@ import {
   waitUntilServed,
   wantedSite,
 } from '../publish/sites.ts'
-import {
-  discardIfRefused,
-  removeTemporaryPin,
-  requireRaft,
-  requireScopes,
-  type Uploader,
-  uploadOptions,
-  uploadPinOf,
-  VERSION_SCOPES,
-} from '../publish/upload-pin.ts'
 import { NO_GATEWAY, NO_SUBDOMAINS, requireCidUrls, requireSiteUrl, SUBDOMAINS_FIX, urlsOf } from '../publish/urls.ts'
+import { requireRaft, requireScopes, VERSION_SCOPES } from '../requirements.ts'
 import { StatusLine } from '../status-line.ts'
 import { requireGateway } from '../unknown-route.ts'
+import { unlessGone } from '../unless-gone.ts'
 import { UploadProgress } from '../upload-progress.ts'
+import { versionIdOf } from '../wait.ts'
+import type { Session } from './base-command.ts'
 import { waitWithProgress } from './pin/status-after.ts'
 import { ignoreFlags, replicationFlag, UploadCommand } from './upload-command.ts'
 
@@ -55,7 +53,7 @@ const DEFAULT_KEEP = 3
 type Replication = Pick<PinOptions, 'replicationFactorMin' | 'replicationFactorMax'>
 
 /** What every step of a publication needs. */
-interface Job extends Uploader {
+interface Job extends Session {
   readonly gateway: GatewayInfo
   readonly files: SiteFiles
   readonly replication: Replication
@@ -64,11 +62,8 @@ interface Job extends Uploader {
   readonly timeoutMs: number
 }
 
-interface Upload {
-  readonly cid: CidText
-  /** Whether the content had a pin, which the upload has kept as it was. */
-  readonly existed: boolean
-}
+/** The result for the root. */
+type Upload = AddedOutput & { readonly cid: CidText }
 
 /** What is to happen to a named pin. */
 interface Plan {
@@ -145,13 +140,9 @@ $ ipfs-cluster-ctl sites rollback blog`
     const session = await this.session(flags)
     const gateway = await requireGateway(session.client.gateway())
     if (gateway.url === undefined) throw new ClientError('', NO_GATEWAY)
+    await requireScopes(session, 'publish', wanted || gateway.isPublishedOnly ? VERSION_SCOPES : ['read', 'add'])
     const job: Job = {
       ...session,
-      account: await requireScopes(
-        session,
-        'publish',
-        wanted || gateway.isPublishedOnly ? VERSION_SCOPES : ['read', 'add'],
-      ),
       gateway,
       files,
       replication: {
@@ -187,33 +178,26 @@ $ ipfs-cluster-ctl sites rollback blog`
 
   async #asOrdinaryPin(job: Job, name: string, why: string): Promise<void> {
     requireCidUrls(job.gateway)
-    const upload = await this.#upload(job, async () => ({ name }))
+    const upload = await this.#upload(job, { name, keepExisting: true })
     await finishOrdinaryPin(job, upload, name, why)
   }
 
   async #asVersion(job: Job, plan: Plan): Promise<void> {
     const { name, keep, site, previous } = plan
-    const given = { ...job.replication, userAllocations: job.userAllocations }
-    const upload = await this.#upload(job, (bytes) =>
-      uploadOptions(job, given, { name, keep, previous, bytes, nowMs: this.now() }),
-    )
     // Listings end before the new version is served, and start after it, so that they show no other version.
     if (plan.hasListings === false) await setListings(job, name, plan.existing, false)
-    let version: PinRequest
+    const byCid = !plan.hasSite && job.gateway.isPublishedOnly && { [PinKey.published]: 'true' }
+    const metadata = { [PinKey.fromPublish]: 'true', ...byCid }
+    let upload: Upload
     try {
-      const byCid = !plan.hasSite && job.gateway.isPublishedOnly && { [PinKey.published]: upload.cid }
-      const options = { ...job.replication, metadata: { [PinKey.fromPublish]: 'true', ...byCid } }
-      version = await job.client.setNamedPin(name, upload.cid, options, { keep })
+      upload = await this.#upload(job, { name, keep: keep ?? 'inherit', metadata })
     } catch (err) {
       // Only the first use of named pins finds out whether every member has them.
-      if (isUnsupported(err) && !needsSite(job, site))
-        return finishOrdinaryPin(job, { ...upload, existed: true }, name, err.message)
-      if (!upload.existed) await discardIfRefused(job, upload.cid, err)
+      if (isUnsupported(err) && !needsSite(job, site)) return this.#asOrdinaryPin(job, name, err.message)
       throw err
     }
+    const version = { id: versionIdOf(upload), name, cid: upload.cid }
     noteFollowing(previous, 'no longer follows')
-    // The version holds the same CID, so the content stays pinned throughout.
-    await removeTemporaryPin(job, upload.cid)
     const within = sharedTimeout(job.timeoutMs)
     const pinned = await within('waiting for the replicas', (ms) => waitForVersion(job, version, ms))
     if (site !== undefined) await job.client.setSite(site)
@@ -226,7 +210,7 @@ $ ipfs-cluster-ctl sites rollback blog`
     printPublished(job, urls.length > 0 ? urls : cidUrls(job, pinned.cid), pinned)
   }
 
-  async #upload(job: Job, pinFor: (bytes: number) => Promise<Partial<AddOptions>>): Promise<Upload> {
+  async #upload(job: Job, pin: Partial<AddOptions>): Promise<Upload> {
     const { client, files, replication, userAllocations } = job
     const line = new StatusLine()
     const progress = new UploadProgress(line)
@@ -235,18 +219,17 @@ $ ipfs-cluster-ctl sites rollback blog`
     const options: Partial<AddOptions> = {
       ...replication,
       userAllocations,
-      ...(await pinFor(bytes)),
+      ...pin,
       cidVersion: 1,
       rawLeaves: true,
       recursive: true,
       hidden: true,
-      keepExisting: true,
       sizeHint: bytes,
     }
     const added = client.add(progress.sources(files.sources()), options, { onProgress: progress.onBlocks })
     const root = async () => {
       let last: Upload | undefined
-      for await (const { cid, existed = false } of added) if (cid !== undefined) last = { cid, existed }
+      for await (const { cid, ...output } of added) if (cid !== undefined) last = { ...output, cid }
       if (last === undefined) throw new ClientError('uploading', 'the peer has not reported a CID')
       return last
     }
@@ -323,11 +306,12 @@ async function markPublished({ client }: Job, cid: CidText): Promise<void> {
 
 async function finishOrdinaryPin(job: Job, { cid, existed }: Upload, name: string, why: string): Promise<void> {
   const { client, replication, userAllocations, timeoutMs } = job
-  const kept = existed ? await uploadPinOf(job, cid) : undefined
+  const stored = existed ? await client.allocation(cid).catch(unlessGone) : undefined
+  const kept = stored && pinViews(stored).own
   // In crdt mode, a pin that was just made may not be visible yet.
-  if (existed && (kept === undefined || kept.isTemporary))
+  if (existed && (kept === undefined || kindOf(kept) === 'upload'))
     await client.pin(cid, { ...replication, userAllocations, name })
-  else if (kept?.expires)
+  else if (!isUnsetTime(kept?.expireAt))
     note('warning: this content was pinned already, and its URL stops working when that pin expires')
   const minimum = await client.allocation(cid).then(
     (pin) => pin.replicationFactorMin,

@@ -1,4 +1,11 @@
-import { type AccessToken, type Account, type AccountRemoval, nanosOf, type PinRequest } from '@cluster/interface'
+import {
+  type AccessToken,
+  type Account,
+  type AccountRemoval,
+  isIncompleteVersion,
+  nanosOf,
+  type PinRequest,
+} from '@cluster/interface'
 import type { WhoAmI } from '@cluster/rest-api/client'
 import { countOf, humanBytes } from './human.ts'
 import { sizeText } from './replicas.ts'
@@ -81,5 +88,6 @@ export function requestText(request: PinRequest): string {
     ...(keep === undefined ? [] : [`Keep: ${keep}`]),
     // There is no "Final: no", because a release before 1.1.0 does not report that a failure is final.
     ...(request.isFinal ? ['Final: yes'] : []),
+    ...(isIncompleteVersion(request) ? ['Incomplete: yes'] : []),
   ].join(' | ')
 }

@@ -98,7 +98,11 @@ export function sharedTimeout(timeoutMs: number) {
 }
 
 /** Waits until a version is replicated. Throws ClientError, which says what becomes of the version. */
-export async function waitForVersion({ client }: Session, version: PinRequest, timeoutMs: number): Promise<PinRequest> {
+export async function waitForVersion(
+  { client }: Session,
+  version: Pick<PinRequest, 'id' | 'name' | 'cid'>,
+  timeoutMs: number,
+): Promise<PinRequest> {
   try {
     return await waitForRequest(client, version, timeoutMs)
   } catch (err) {

@@ -410,7 +410,7 @@ export class Cluster implements ClusterApi, Startable {
 
   /** Takes the input and options of the REST client's `add`. Nothing happens until the result is iterated. */
   add(input: AddInput, addOptions?: PartialAddOptions, options?: ChangeOptions): AsyncIterable<AddedOutput> {
-    return addInput(this.#deps.addDeps, input, addOptions, options)
+    return addInput(this.#deps.addDeps, this.#deps.accounts.upload, input, addOptions, options)
   }
 
   addCar(
@@ -418,7 +418,7 @@ export class Cluster implements ClusterApi, Startable {
     addOptions?: PartialAddOptions,
     options?: ChangeOptions,
   ): AsyncIterable<AddedOutput> {
-    return addInput(this.#deps.addDeps, { content: car }, { ...addOptions, format: 'car' }, options)
+    return this.add({ content: car }, { ...addOptions, format: 'car' }, options)
   }
 
   missingBlocks(blocks: readonly BlockRef[], options?: AbortOptions): Promise<readonly CidText[]> {
@@ -430,7 +430,8 @@ export class Cluster implements ClusterApi, Startable {
     addOptions: AddOptions,
     options?: ChangeOptions,
   ): AsyncIterable<AddedOutput> {
-    return addBlocks(this.#deps.addDeps, parts, addOptions, options)
+    const { accounts, addDeps } = this.#deps
+    return accounts.upload(addOptions, options ?? {}, (...planned) => addBlocks(addDeps, parts, ...planned))
   }
 
   repoGc(options?: { isForced?: boolean } & LocalOption): Promise<readonly RepoGc[]> {

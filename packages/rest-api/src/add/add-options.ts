@@ -1,9 +1,16 @@
 import { type AddOptions, addOptionsOf, type Clock, ClusterError } from '@cluster/interface'
-import { METADATA_FORMAT } from '../contract/part-name.ts'
+import { METADATA_FORMAT, VERSION_SUFFIX } from '../contract/part-name.ts'
 import { booleanIn } from '../http/booleans.ts'
+import { parseCidText } from '../http/ids.ts'
 import type { KnownPeers } from '../http/peer-parameters.ts'
 import { parsePinOptions } from '../http/pin-options.ts'
 import type { Query } from '../http/query.ts'
+
+const FORMAT_ALIASES = new Map<string | undefined, AddOptions['format']>([
+  [METADATA_FORMAT, 'unixfs'],
+  [`unixfs${VERSION_SUFFIX}`, 'unixfs'],
+  [`car${VERSION_SUFFIX}`, 'car'],
+])
 
 const invalid = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
@@ -21,6 +28,14 @@ const versionOf = (query: Query): number | undefined => {
   if (!text) return undefined
   if (!/^[+-]?\d{1,10}$/.test(text))
     throw invalid(`parameter cid-version invalid: ${JSON.stringify(text)} is neither 0 nor 1`)
+  return Number(text)
+}
+
+const keepOf = (query: Query): AddOptions['keep'] => {
+  const text = query.get('keep')
+  if (text === undefined || text === 'inherit') return text
+  if (!/^\d{1,10}$/.test(text))
+    throw invalid(`parameter keep invalid: ${JSON.stringify(text)} is neither a whole number nor inherit`)
   return Number(text)
 }
 
@@ -63,7 +78,8 @@ const lateErrorOf = (version: number | undefined, options: AddOptions): ClusterE
  * followed by the allowed values.
  */
 export const parseAddOptions = (query: Query, clock: Clock, peers?: KnownPeers): ParsedAdd => {
-  const format = query.get('format') === METADATA_FORMAT ? 'unixfs' : choiceOf(query, 'format', ['unixfs', 'car'])
+  const format = FORMAT_ALIASES.get(query.get('format')) ?? choiceOf(query, 'format', ['unixfs', 'car'])
+  const current = query.get('if-current')
   const layout = choiceOf(query, 'layout', ['balanced', 'trickle'])
   const is = (name: string) => booleanIn(query, name)
   const version = versionOf(query)
@@ -92,6 +108,9 @@ export const parseAddOptions = (query: Query, clock: Clock, peers?: KnownPeers):
     distinctSize: sizeHintOf(query.get('distinct-size')),
     keepExisting: is('keep-existing') || undefined,
     verify: is('verify') || undefined,
+    keep: keepOf(query),
+    isIncomplete: is('incomplete') || undefined,
+    ifCurrent: current === undefined ? undefined : parseCidText(current),
   })
   return { options, lateError: lateErrorOf(version, options) }
 }

@@ -212,7 +212,16 @@ const collect = async (
   } catch (err) {
     await abandon(request, res, clock)
     // If the response is not streamed, Go's errors all get status 500 (docs/internals/go/rest.md#responses-to-an-add).
-    if (isOneOf(err, ['QUOTA_EXCEEDED', 'PEER_FULL', 'UPLOAD_TOO_LARGE', 'TOKEN_INVALID']))
+    if (
+      isOneOf(err, [
+        'QUOTA_EXCEEDED',
+        'PEER_FULL',
+        'UPLOAD_TOO_LARGE',
+        'TOKEN_INVALID',
+        'NAME_CHANGED',
+        'VERSION_REFUSED',
+      ])
+    )
       return responder.reject(res, err, RESPONSE_HEADERS)
     return responder.json(res, 500, responder.failure(errorText(err)), RESPONSE_HEADERS)
   }

@@ -36,11 +36,11 @@ import { AllocationNames } from './allocation-names.ts'
 import { type BulkCalls, bulkCalls } from './bulk-calls.ts'
 import { type ContentCalls, contentCalls, pathParams } from './content-calls.ts'
 import { type CallOptions, Exchange, type ReadOptions, type RemovalOptions } from './exchange.ts'
+import { withFormatHint } from './format-refusal.ts'
 import { type GatewayCalls, gatewayCalls } from './gateway-calls.ts'
 import { type HistoryCalls, historyCalls } from './history-calls.ts'
 import { type Endpoint, parseHost } from './host.ts'
 import { withDryRunCheck } from './known-options.ts'
-import { withMetadataHint } from './metadata-refusal.ts'
 import { type OperatorCalls, operatorCalls } from './operator-calls.ts'
 import { plainUpload, type Upload, type Uploader, type UploadOptions } from './plain-upload.ts'
 import { type RouteCalls, routeCalls } from './route-calls.ts'
@@ -335,9 +335,9 @@ export function clientWith(uploader: Uploader, options: ClientOptions): RestClie
     ...historyCalls(calls),
     ...contentCalls(exchange),
     peerAdd: (peer, o) => exchange.one('peerAdd', { ...o, body: JSON.stringify({ peer_id: peer }) }),
-    add: (input, add = {}, o) => withMetadataHint(upload(addSourcesOf(input, add), add, o), add),
+    add: (input, add = {}, o) => withFormatHint(upload(addSourcesOf(input, add), add, o), add),
     addCar: (content, add = {}, { fileName = add.name || 'archive.car', ...o } = {}) =>
-      upload([{ type: 'file', path: fileName, content }], { ...add, format: 'car' }, o),
+      withFormatHint(upload([{ type: 'file', path: fileName, content }], { ...add, format: 'car' }, o), add),
     allocations: (filter, o = {}) =>
       exchange.stream('allocations', {
         ...callOf(o),

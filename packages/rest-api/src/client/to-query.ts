@@ -1,7 +1,7 @@
 import type { AddOptions, PinOptions } from '@cluster/interface'
 import { formatTime, rejectUnknownPinOptions } from '@cluster/interface'
 import { isOption, type Option } from '../contract/parameters.ts'
-import { METADATA_FORMAT } from '../contract/part-name.ts'
+import { METADATA_FORMAT, VERSION_SUFFIX } from '../contract/part-name.ts'
 import type { Route } from '../contract/route.ts'
 
 export type Entry = readonly [string, string | number | bigint | boolean | undefined]
@@ -42,8 +42,10 @@ const pinEntries = (options: Partial<PinOptions>): readonly Entry[] => [
   ...metadataEntries(options.metadata),
 ]
 
-export const formatOf = ({ format, preserveMode, preserveMtime }: Partial<AddOptions>): string | undefined =>
-  (preserveMode || preserveMtime) && (format ?? 'unixfs') === 'unixfs' ? METADATA_FORMAT : format
+export function formatOf({ format, preserveMode, preserveMtime, keep }: Partial<AddOptions>): string | undefined {
+  if (keep !== undefined) return `${format ?? 'unixfs'}${VERSION_SUFFIX}`
+  return (preserveMode || preserveMtime) && (format ?? 'unixfs') === 'unixfs' ? METADATA_FORMAT : format
+}
 
 const addEntries = (options: Partial<AddOptions>): readonly Entry[] => [
   ...pinEntries(options),
@@ -70,6 +72,9 @@ const addEntries = (options: Partial<AddOptions>): readonly Entry[] => [
   ['distinct-size', options.distinctSize],
   ['keep-existing', options.keepExisting],
   ['verify', options.verify],
+  ['keep', options.keep],
+  ['incomplete', options.isIncomplete || undefined],
+  ['if-current', options.ifCurrent],
 ]
 
 /**

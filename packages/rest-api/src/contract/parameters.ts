@@ -142,7 +142,7 @@ export const PIN_OPTIONS: readonly Parameter[] = [
 export const ADD_OPTIONS: readonly Parameter[] = [
   string(
     'format',
-    'unixfs (default) or car; unixfs-1.5 is the same as unixfs, but peers that would ignore `preserve-mode` and `preserve-mtime` refuse it',
+    'unixfs (default) or car; unixfs-1.5 is the same as unixfs, but peers that would ignore `preserve-mode` and `preserve-mtime` refuse it; likewise, peers that would ignore `keep` refuse unixfs-version and car-version',
   ),
   string('layout', 'balanced (default) or trickle'),
   string('chunker', 'chunking algorithm: size-N, rabin, rabin-N, rabin-MIN-AVG-MAX or buzhash'),
@@ -172,6 +172,9 @@ export const ADD_OPTIONS: readonly Parameter[] = [
     'verify',
     'make the receiving peers read and repair their copies of the blocks, even those verified in the last 7 days; not with `local`',
   ),
+  string('keep', 'make the root a version of the named pin `name`, and keep this many versions: 1 to 100, or inherit'),
+  boolean('incomplete', 'with `keep`: the version lacks files, and never releases the last complete one'),
+  string('if-current', 'with `keep`: fail with NAME_CHANGED unless the name still stands for this CID'),
   boolean('nocopy', 'reference the files instead of copying them; not supported'),
   boolean('shard', 'split the content into shards, each with its own pin and allocations'),
   integer(

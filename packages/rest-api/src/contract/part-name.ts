@@ -34,3 +34,6 @@ export function parsePartName(name: string, options: Pick<AddOptions, 'preserveM
     ...(secs && { mtime: { secs: Number(secs), nsecs: Number(nsecs) } }),
   }
 }
+
+/** Appended to the format of an upload with `keep`, for the same reason: releases up to 1.2.0 would make a plain pin. */
+export const VERSION_SUFFIX = '-version'

@@ -1,5 +1,5 @@
 import { Args, Flags } from '@cluster/cli'
-import { nanosOf, type PinRequest } from '@cluster/interface'
+import { isIncompleteVersion, nanosOf, type PinRequest } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { pathArgument, pinOptionsArgument, requiredArgument } from '../../arguments.ts'
@@ -38,7 +38,8 @@ const COLUMNS: readonly Column<PinRequest>[] = [
   { header: 'SIZE', cell: ({ size }) => (size === undefined ? '' : humanBytes(BigInt(size))) },
   {
     header: 'STATUS',
-    cell: ({ status, error }) => `${status.toUpperCase()}${error ? `: ${error}` : ''}`,
+    cell: ({ status, error, metadata }) =>
+      `${status.toUpperCase()}${isIncompleteVersion({ metadata }) ? ' (incomplete)' : ''}${error ? `: ${error}` : ''}`,
     isText: true,
   },
 ]

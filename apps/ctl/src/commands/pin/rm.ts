@@ -6,7 +6,7 @@ import { ClientError } from '../../client-error.ts'
 import { filterFlag, statusFlags } from '../../flags.ts'
 import { escapeStrings } from '../../format/escape.ts'
 import { removeTargets, type Target, targetOf } from '../../name-removal.ts'
-import { unlessGone } from '../../publish/upload-pin.ts'
+import { unlessGone } from '../../unless-gone.ts'
 import { BaseCommand } from '../base-command.ts'
 import { printAfter, requireReadScope, waitWithProgress } from './status-after.ts'
 

@@ -3,7 +3,7 @@
  * version takes the mark from the others, so that removing a version never makes a name follow again.
  */
 
-import { queryRequests, type StoredRequest } from '@cluster/accounts'
+import { queryRequests, type StoredRequest, versionsOf } from '@cluster/accounts'
 import {
   type AbortOptions,
   ADMIN_ACCOUNT,
@@ -33,7 +33,7 @@ const refusal = (path: string, why: string): ClusterError =>
 
 /** The versions of an administrator's named pin, newest first. */
 export const adminVersions = ({ store: { tables } }: AccountDeps, name: string): readonly StoredRequest[] =>
-  tables.named(ADMIN_ACCOUNT, name).versions.flatMap((at) => tables.requestAt(ADMIN_ACCOUNT, at) ?? [])
+  versionsOf(tables, ADMIN_ACCOUNT, name)
 
 /** The newest version of a name, if the name follows a path. */
 export function followingVersion(deps: AccountDeps, name: string): StoredRequest | undefined {
@@ -115,5 +115,5 @@ export function unmarkOthers(deps: AccountDeps, put: Put): readonly Put[] {
     return mark === undefined || version.id === put.request.id ? [] : [withMetadata(deps, version, metadata)]
   })
   // Only `restore` leaves a version in its place, but it suspends `keep` until the newest version is written again.
-  return puts.length === 0 ? [] : [...puts, { ...put, operation: undefined }]
+  return puts.length === 0 ? [] : [...puts, { ...put, operation: undefined, replaces: undefined }]
 }

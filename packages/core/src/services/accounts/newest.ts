@@ -1,6 +1,7 @@
-import { ifUnchanged, queryRequests, type StoredRequest } from '@cluster/accounts'
-import type { AbortOptions } from '@cluster/interface'
+import { ifSameVersions, ifUnchanged, type StoredRequest } from '@cluster/accounts'
+import { type AbortOptions, currentPins } from '@cluster/interface'
 import type { AccountDeps } from './deps.ts'
+import { holdersOf } from './names.ts'
 import type { Put } from './plan.ts'
 
 /**
@@ -8,19 +9,28 @@ import type { Put } from './plan.ts'
  * the name has gone to other content since. Returns the request as it is then stored.
  */
 export async function makeNewest(
-  { store, clock }: AccountDeps,
+  deps: AccountDeps,
   put: Put,
   request: StoredRequest,
   options: AbortOptions,
 ): Promise<StoredRequest> {
-  const { account, name } = put.request
-
+  const { store, clock } = deps
+  const { account, name, keep } = put.request
   if (name === '') return request
-  const [newest = request] = (await queryRequests(store.rows, [account], { name, limit: 1 }, options)).requests
-  if (newest.cid === request.cid) return request
+  const [newest] = currentPins(await holdersOf(deps, account, name, options))
+  if (newest === undefined || newest.cid === request.cid) return request
+  // The log orders the versions of a name, so that one was set after this one.
+  if (keep !== undefined && store.tables.named(account, name).versions[0] !== request.createdAt) return request
   const createdAt = Math.max(Math.round(clock.now()), store.tables.usage(account).latest + 1)
   const renewal: Put = { type: 'put', how: 'restore', request: { ...request, createdAt }, allocations: [] }
+  const seen = { account, name, versions: store.tables.named(account, name).versions }
   // After a concurrent change the renewal is refused, and that change stands.
-  const [outcome] = await store.commitAll([ifUnchanged(request, renewal)], options)
-  return outcome?.request ?? request
+  const commands =
+    keep === undefined
+      ? [ifUnchanged(request, renewal)]
+      : // `restore` suspends `keep` until the version is written again.
+        [renewal, { ...renewal, how: 'update' } as const].map((each) =>
+          ifSameVersions(seen, ifUnchanged(request, each)),
+        )
+  return (await store.commitAll(commands, options)).at(-1)?.request ?? request
 }

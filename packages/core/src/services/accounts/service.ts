@@ -1,6 +1,7 @@
 import type { AccessToken, AccountsApi, AccountView, PinEdit, Scope, Startable } from '@cluster/interface'
-import { ADMIN_ACCOUNT } from '@cluster/interface'
+import { ADMIN_ACCOUNT, SCOPES } from '@cluster/interface'
 import { lru } from '@cluster/runtime/lru'
+import type { AdminUpload } from '../content/index.ts'
 import type { AccountEdit, AccountRestore, AccountUndo } from '../pins/index.ts'
 import { Accounts } from './admin.ts'
 import type { AccountDeps, AccountServiceDeps } from './deps.ts'
@@ -18,7 +19,7 @@ import { AccountsUpgrade } from './upgrade.ts'
 import { RequestFeed } from './view/events.ts'
 import { AccountRequests } from './view/requests.ts'
 import { addWithToken } from './view/token-upload.ts'
-import type { RunningBytes } from './view/uploads.ts'
+import { adminUpload, type RunningBytes } from './view/uploads.ts'
 import { accountView } from './view/view.ts'
 
 const VIEWS_MAX = 10_000
@@ -30,6 +31,7 @@ export class AccountService {
   readonly restore: AccountRestore
   readonly history: HistoryView
   readonly undo: AccountUndo
+  readonly upload: AdminUpload
   /** The background tasks. There are none if the consensus provider has no accounts. */
   readonly tasks: readonly Startable[]
   readonly #deps: AccountDeps
@@ -47,6 +49,7 @@ export class AccountService {
     this.restore = accountRestore(deps)
     this.history = adminHistory(deps)
     this.undo = accountUndo(deps)
+    this.upload = adminUpload(new AccountRequests(deps, ADMIN_ACCOUNT, SCOPES))
     this.#feed = new RequestFeed(deps)
     this.tasks = deps.consensus.accountLog
       ? [

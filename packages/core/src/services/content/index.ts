@@ -1,6 +1,6 @@
 /** Adds, reads, verifies and garbage-collects content. */
 
-export { add, addCar } from './adder/add.ts'
+export { type AdminUpload, add, addCar } from './adder/add.ts'
 export type { AddDeps } from './adder/deps.ts'
 export { addBlocks } from './adder/incremental.ts'
 export { addInput } from './adder/input.ts'

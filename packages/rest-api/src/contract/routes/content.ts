@@ -20,6 +20,7 @@ export const addedOutput = s.named('AddedOutput', () =>
     size: s.omitEmpty(s.orUndefined(s.bigint)),
     allocations: s.omitEmpty(s.orUndefined(s.strings(s.peerId))),
     existed: s.optional(s.onlyTrue),
+    version: s.optional(s.string, 'with `keep`, on the last line: the ID of the pin request of the version'),
   }),
 )
 

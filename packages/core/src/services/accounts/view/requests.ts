@@ -7,6 +7,7 @@ import {
   type StoredRequest,
   targetOf,
   versionNames,
+  versionsOf,
 } from '@cluster/accounts'
 import {
   type AbortOptions,
@@ -149,23 +150,28 @@ export class AccountRequests implements RequestApi {
     return this.#write(put, options)
   }
 
-  async planVersion(wanted: WantedPin, options: VersionOptions): Promise<Put> {
+  async planVersion(wanted: WantedPin, options: VersionOptions & PlanOptions): Promise<Put> {
     const { tables } = this.deps.store
     const { name } = wanted
     if (!name) throw new ClusterError('BAD_REQUEST', { why: 'a named pin needs a name' })
     // An outdated `keep` could release versions.
     await this.deps.policy.catchUp(options)
-    const named = tables.named(this.name, name)
-    const [newest] = named.versions
-    const current = newest === undefined ? undefined : tables.requestAt(this.name, newest)
-    // The version that lowered `keep` may have been removed since, for example by a restore.
-    const keep = checkKeep(options.keep ?? Math.max(named.keep, current?.keep ?? 0))
+    const [current] = versionsOf(tables, this.name, name)
+    const keep = this.keepOf(name, options.keep)
     // Sharded content has the factors of its shards.
     const isSharded = (await this.deps.state.get(wanted.cid))?.type === PinType.meta
     const factors = isSharded ? {} : inheritedFactors(wanted, current, this.deps.store.account(this.name).quota)
     const put = await this.#plan(versionId(this.name, wanted), { ...wanted, ...factors }, 'update', options, current)
     const upload = this.inMode(wanted.cid, 'recursive')?.id
     return { ...put, upload, request: { ...put.request, keep } }
+  }
+
+  /** The `keep` of the next version of a name. Throws BAD_REQUEST. */
+  keepOf(name: string, asked: number | undefined): number {
+    const { tables } = this.deps.store
+    const { keep, versions } = tables.named(this.name, name)
+    // The version that lowered `keep` may have been removed since, for example by a restore.
+    return checkKeep(asked ?? Math.max(keep, tables.requestAt(this.name, versions[0] ?? 0)?.keep ?? 0))
   }
 
   async remove(id: string, options: ChangeOptions = {}): Promise<PinRequest> {
@@ -187,10 +193,15 @@ export class AccountRequests implements RequestApi {
     return this.#plan(plainId(this.name, wanted), wanted, this.has('unpin') ? 'update' : 'extend', options)
   }
 
-  async commit(put: Put, options: ChangeOptions): Promise<StoredRequest> {
+  /** `guarded` adds a precondition to a command. */
+  async commit(
+    put: Put,
+    options: ChangeOptions,
+    guarded = (command: Command): Command => command,
+  ): Promise<StoredRequest> {
     // Setting a version again is a rollback, which the user has asked for.
     const before = put.request.keep === undefined ? this.#listed(put.request.id) : undefined
-    const { request } = await this.deps.store.commit(put, options, unmarkOthers(this.deps, put))
+    const { request } = await this.deps.store.commit(guarded(put), options, unmarkOthers(this.deps, put).map(guarded))
     if (request === undefined) throw new ClusterError('INTERNAL', { why: 'a request was committed without a result' })
     // The leader may have added a marked version while `put` was on its way. It adds none after `put`.
     const late = unmarkOthers(this.deps, put)
@@ -200,7 +211,7 @@ export class AccountRequests implements RequestApi {
     logPinned(this.deps, pin, options)
     const replaced = overwrittenOptions(before && pinOfRequest(before), pin, options)
     if (replaced.length > 0) options.by?.onOverwrite?.(pin.cid, replaced, parseOperation(put.operation ?? '')?.id)
-    return before === undefined ? request : makeNewest(this.deps, put, request, options)
+    return before === undefined && request.keep === undefined ? request : makeNewest(this.deps, put, request, options)
   }
 
   async removeAll(requests: readonly StoredRequest[], options: ChangeOptions): Promise<void> {

@@ -33,7 +33,9 @@ class SeparateRequests extends AccountRequests {
   }
 }
 
-function checkOptions({ replicationFactorMin, replicationFactorMax, origins, metadata }: AddOptions): void {
+function checkOptions({ replicationFactorMin, replicationFactorMax, origins, metadata, keep }: AddOptions): void {
+  if (keep !== undefined)
+    throw new ClusterError('BAD_REQUEST', { why: 'an upload token cannot make a version: omit keep' })
   if (replicationFactorMin || replicationFactorMax || origins.length > 0 || PinKey.uploadFor in metadata)
     throw new ClusterError('BAD_REQUEST', {
       why: `an upload token cannot set the replication, origins or the metadata key ${PinKey.uploadFor}: omit them`,

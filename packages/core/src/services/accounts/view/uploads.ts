@@ -13,11 +13,12 @@ import { isIdentity } from '@cluster/interface/forms'
 import { Deadline, unlessAborted } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { sizeFromRoot } from '../../../capacity/root-size.ts'
-import type { UploadOwner } from '../../content/index.ts'
+import type { AdminUpload, UploadOwner } from '../../content/index.ts'
 import { checkedPin, recordOfPin, withoutPeers } from '../plan.ts'
 import { pinOfRequest } from '../shapes.ts'
 import type { AccountRequests } from './requests.ts'
 import { uploadLimit } from './upload-limit.ts'
+import { beginVersion } from './version-upload.ts'
 
 /** For each account, the bytes of its running uploads through this peer. They share what is left of its quota. */
 export type RunningBytes = Map<string, number>
@@ -74,15 +75,16 @@ export const decodableOnly = (owner: UploadOwner, what: string): UploadOwner => 
 export async function* upload(
   requests: AccountRequests,
   running: RunningBytes,
-  { addOptions, options }: { readonly addOptions: AddOptions; readonly options: ChangeOptions },
+  { addOptions: given, options }: { readonly addOptions: AddOptions; readonly options: ChangeOptions },
   run: (addOptions: AddOptions, owner: UploadOwner) => AsyncIterable<AddedOutput>,
 ): AsyncGenerator<AddedOutput> {
   const { deps, name } = requests
   const { store } = deps
   await requests.begin(['add'], options)
   for (const [option, text] of REFUSED)
-    if (addOptions[option])
-      throw new ClusterError('BAD_REQUEST', { why: `an account cannot add with the option ${text}` })
+    if (given[option]) throw new ClusterError('BAD_REQUEST', { why: `an account cannot add with the option ${text}` })
+  const version = await beginVersion(requests, given, options)
+  const addOptions = version?.addOptions ?? given
   const wanted = recordOfPin(deps, name, '', checkedPin(deps, name, { ...addOptions, cid: '' }))
   const { replicationFactorMin, replicationFactorMax } = wanted
   let own = 0
@@ -98,12 +100,13 @@ export async function* upload(
   const limit = await uploadLimit(
     store,
     name,
-    { othersBytes, displaced: outdatedByUpload(store.tables, wanted) },
+    { othersBytes, displaced: version?.displaced ?? outdatedByUpload(store.tables, wanted) },
     options,
   )
   const owner: UploadOwner = {
     ...limit,
     name,
+    preferred: version?.preferred,
     onBlock(block) {
       last = block
       count(block.length)
@@ -121,8 +124,10 @@ export async function* upload(
           : { size, isSizeFinal: true as const }
       // From here on, the state machine counts these bytes.
       count(-Math.min(own, sized.size))
+      if (version !== undefined) return version.commit(pin, sized)
       const put = await requests.planPlain(pin, { ...options, allocations: pin.allocations, isUpload: true })
       await requests.commit({ ...put, request: { ...put.request, ...sized } }, options)
+      return undefined
     },
   }
   try {
@@ -135,3 +140,19 @@ export async function* upload(
     count(-own)
   }
 }
+
+/** Runs an administrator's upload, which has no quota, and is a request only if it is a version. */
+export const adminUpload = (requests: AccountRequests): AdminUpload =>
+  async function* (addOptions, options, run) {
+    const version = await beginVersion(requests, addOptions, options)
+    if (version === undefined) return yield* run(addOptions, options)
+    const owner: UploadOwner = {
+      name: '',
+      preferred: version.preferred,
+      bytesMax: Number.MAX_SAFE_INTEGER,
+      assertFits() {},
+      onBlock() {},
+      pin: (root) => version.commit(root),
+    }
+    yield* run(version.addOptions, { ...options, owner })
+  }

@@ -11,6 +11,13 @@ import { Upload } from './upload.ts'
 
 export type UploadOptions = ChangeOptions & { readonly owner?: UploadOwner }
 
+/** Calls `run` with the options that an administrator's upload needs to become a version, if it asks for that. */
+export type AdminUpload = (
+  addOptions: AddOptions,
+  options: ChangeOptions,
+  run: (addOptions: AddOptions, options: UploadOptions) => AsyncIterable<AddedOutput>,
+) => AsyncIterable<AddedOutput>
+
 /** Adds files. Their blocks are sent to the allocated peers during the upload, and the root is pinned at the end. */
 export async function* add(
   deps: AddDeps,

@@ -24,7 +24,9 @@ export async function commitRoot(job: Job, wanted: Pin, { cid, ...sized }: Root)
     await outputs.push({ name: '', cid, bytes: undefined, size: undefined, allocations, existed: true })
     return existing
   }
-  const pin = await (owner?.pin(wanted, sized).then(() => wanted) ?? deps.pins.pin(wanted, options))
+  const version = await owner?.pin(wanted, sized)
+  if (version !== undefined) await outputs.reportVersion(cid, version)
+  const pin = owner === undefined ? await deps.pins.pin(wanted, options) : wanted
   // The other peers have the only copy, and protect it from garbage collection only briefly unless they see the pin.
   if (!isAllocatedTo(pin, deps.self)) deps.policy.sync.publish()
   if (sized.size !== undefined) deps.capacity.sizes.known.record(pin, sized.size)

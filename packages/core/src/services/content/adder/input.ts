@@ -11,7 +11,7 @@ import {
   rejectUnknownPinOptions,
 } from '@cluster/interface'
 import type { PeerNames } from '../../../membership/peers/index.ts'
-import { add, addCar, type UploadOptions } from './add.ts'
+import { type AdminUpload, add, addCar, type UploadOptions } from './add.ts'
 import type { AddDeps } from './deps.ts'
 import { refuse } from './job.ts'
 
@@ -22,6 +22,7 @@ const CHOICES: Readonly<Record<string, readonly unknown[]>> = {
   layout: ['balanced', 'trickle'],
   cidVersion: [0, 1],
   keepExisting: [true, false],
+  isIncomplete: [true, false],
   verify: [true, false],
   preserveMode: [true, false],
   preserveMtime: [true, false],
@@ -58,11 +59,20 @@ async function* copied(content: AsyncIterable<Uint8Array>): AsyncIterable<Uint8A
 /** Adds what the REST client takes: any input, partial options and peers by name. */
 export async function* addInput(
   deps: InputDeps,
+  upload: AdminUpload,
   input: AddInput,
   given?: PartialAddOptions,
-  options?: UploadOptions,
+  options: UploadOptions = {},
 ): AsyncIterable<AddedOutput> {
-  const addOptions = optionsOf(deps, given)
+  yield* upload(optionsOf(deps, given), options, (...planned) => addInFormat(deps, input, ...planned))
+}
+
+async function* addInFormat(
+  deps: AddDeps,
+  input: AddInput,
+  addOptions: AddOptions,
+  options: UploadOptions,
+): AsyncIterable<AddedOutput> {
   const sources = addSourcesOf(input, addOptions)
   if (addOptions.format !== 'car') return yield* add(deps, sources, addOptions, options)
   let isEmpty = true

@@ -3,6 +3,7 @@ import {
   type BlockRef,
   type CidText,
   ClusterError,
+  type PeerId,
   type Pin,
   type Requester,
 } from '@cluster/interface'
@@ -13,9 +14,11 @@ import type { Imported, Outputs } from './outputs.ts'
 /** With `isDeclared`, the size is what a client's root block says, which may be false. */
 export type Root = { cid: CidText; size?: number; isDeclared?: boolean }
 
-/** The account that an upload belongs to. */
+/** The account that an upload belongs to. The administrators own only versions, under an empty name. */
 export interface UploadOwner {
   readonly name: string
+  /** Peers that probably have most of the content. */
+  readonly preferred?: readonly PeerId[] | undefined
   /** The most that the DAGs of the upload may contain. */
   readonly bytesMax: number
   /** Set if a refusal is likely. All results then wait for the commit, so that the refusal can have an HTTP status. */
@@ -26,8 +29,8 @@ export interface UploadOwner {
   onBlock(block: Uint8Array, cid: CID): void
   /** The recursive pin that `pin` would overwrite. */
   existing?(cid: string): Pin | undefined
-  /** Takes the place of the administrator's pin. The root of a CAR file has no size. */
-  pin(pin: Pin, root: Omit<Root, 'cid'>): Promise<void>
+  /** Takes the place of the administrator's pin. The root of a CAR file has no size. Returns the ID of a version. */
+  pin(pin: Pin, root: Omit<Root, 'cid'>): Promise<string | undefined> | Promise<void>
 }
 
 /** One request to add content. */

@@ -1,4 +1,4 @@
-import type { AddedOutput, AddOptions, PeerId } from '@cluster/interface'
+import type { AddedOutput, AddOptions, CidText, PeerId } from '@cluster/interface'
 import { Channel } from '@cluster/runtime'
 
 /** An item of the importer: the result for a file or directory, or progress, which has no CID. */
@@ -61,6 +61,13 @@ export class Outputs implements AsyncIterable<AddedOutput> {
   reallocate(from: Allocations, allocations: Allocations): void {
     for (const [i, item] of this.#held.entries())
       if (item.allocations === from) this.#held[i] = { ...item, allocations }
+  }
+
+  /** Adds the ID to the root's result. The client of an incremental upload may have sent none. */
+  async reportVersion(cid: CidText, version: string): Promise<void> {
+    const last = this.#held.at(-1)
+    if (last?.cid === cid) this.#held[this.#held.length - 1] = { ...last, version }
+    else await this.push({ name: '', cid, bytes: undefined, size: undefined, allocations: undefined, version }, true)
   }
 
   /** Call this after the commit. */

@@ -10,6 +10,7 @@ import { dagBlocks } from './dag-blocks.ts'
 import type { Job, Root, Sink } from './job.ts'
 import type { Imported } from './outputs.ts'
 import { allocatedAsStored, type Destinations, fallbackOf, placementOf, replacementsOf } from './placement.ts'
+import { assertFitForVersion } from './version-root.ts'
 
 /** The longest that blocks and results wait for the allocation, and the most results. A client may be waiting for one. */
 const HEAD_MS = 500
@@ -109,6 +110,7 @@ export class Upload implements Sink {
     const cids = roots.map(({ cid }) => cid)
     await this.flush(cids, { isWhole: true })
     if (this.#transfer?.isPartial) await this.complete(cids)
+    if (job.addOptions.keep !== undefined) await assertFitForVersion(job, roots)
     // Content that is not pinned need not be a whole DAG.
     if (!job.addOptions.noPin) await this.replaceFailed(cids)
     const { allocations, pinFor } = await this.finalPlacement()
@@ -146,7 +148,7 @@ export class Upload implements Sink {
 
   /** Returns the peers that have the content. `root` is known if the head is the whole upload. */
   async #allocate(root: CidText | undefined): Promise<readonly PeerId[]> {
-    const { deps, addOptions, incremental, signal } = this.#job
+    const { deps, addOptions, owner, incremental, signal } = this.#job
     const { blocks, bytes } = this.#head
     try {
       // Asking the peers would take longer than sending a small upload.
@@ -156,7 +158,9 @@ export class Upload implements Sink {
       const holders = await deps.sender.holdersOf(sample, { signal })
       // With `local`, the other peers are no destinations, so no fallback could replace a full one.
       const isUsable = (peer: PeerId) => !addOptions.local || !deps.capacity.isFull(peer)
-      const preferred = [...new Set([...(pin?.allocations ?? []), ...holders])].filter(isUsable)
+      const preferred = [...new Set([...(pin?.allocations ?? []), ...(owner?.preferred ?? []), ...holders])].filter(
+        isUsable,
+      )
       this.#placement = await placementOf(deps, addOptions, { signal, preferred })
       const size = root !== undefined && incremental === undefined ? bytes : addOptions.sizeHint
       this.#fallback = await fallbackOf(deps, addOptions, this.#placement, { signal, preferred, size })
