@@ -59,7 +59,7 @@ const PROGRAM: Omit<Program, 'commands'> = {
     ...PLUGINS_TOPIC,
   },
   groups: {
-    'Add and read content': ['add', 'ls', 'cat', 'get'],
+    'Add and read content': ['add', 'ls', 'diff', 'cat', 'get'],
     'Publish websites': ['publish', 'sites', 'denylist'],
     'Manage pins': ['pin', 'status', 'recover', 'verify'],
     'Back up and undo': ['backup', 'restore', 'history', 'undo'],

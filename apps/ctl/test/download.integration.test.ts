@@ -14,7 +14,7 @@ import {
 import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type ByteRange, ClusterError, type ContentDag } from '@cluster/interface'
+import { type ByteRange, ClusterError, type ContentDag, type ContentEntry } from '@cluster/interface'
 import { freePort } from '@cluster/testkit'
 import { Header, type HeaderData } from 'tar'
 import { expect, it, onTestFinished } from 'vitest'
@@ -41,7 +41,9 @@ async function serve(...parts: readonly (Buffer | Error)[]) {
   const folder = mkdtempSync(join(tmpdir(), 'get-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const { api, host } = await startCluster()
-  async function* archive() {
+  const downloads: unknown[] = []
+  async function* archive(options?: unknown) {
+    downloads.push(options)
     for (const part of parts) {
       if (!(part instanceof Error)) yield part
       else throw part
@@ -59,7 +61,13 @@ async function serve(...parts: readonly (Buffer | Error)[]) {
   Object.assign(api, { dagAt })
   const run = (...words: string[]) => runProgram(['-l', host, ...words])
   const target = join(folder, 'out')
-  return { folder, target, run, get: (...flags: string[]) => run('get', '-o', target, ...flags, A) }
+  const list = (...entries: ContentEntry[]) =>
+    Object.assign(api, {
+      async *entriesAt() {
+        yield entries
+      },
+    })
+  return { folder, target, run, list, downloads, get: (...flags: string[]) => run('get', '-o', target, ...flags, A) }
 }
 
 it('cat prints files and ranges, and keeps errors out of them', async () => {
@@ -117,7 +125,7 @@ it('get saves a directory with symlinks and any names', async () => {
   expect([readlinkSync(`${target}/l`), readdirSync(folder)]).toEqual(['../x', ['out']])
   rmSync(`${target}/l`)
   symlinkSync('elsewhere', `${target}/l`)
-  expect(await get('--force')).toMatchObject({ code: 1, stderr: expect.stringContaining('already exists') })
+  expect([(await get('--force')).code, readlinkSync(`${target}/l`)]).toEqual([0, '../x'])
 })
 
 it.each([
@@ -179,7 +187,7 @@ it('get merges a directory into an existing one, and changes nothing if an entry
   const files = () => readdirSync(target, { recursive: true }).sort()
   mkdirSync(target)
   symlinkSync(folder, join(target, 'd'))
-  expect((await get('--force')).code).toBe(1)
+  expect((await get()).code).toBe(1)
   expect([readdirSync(folder), readdirSync(target)]).toEqual([['out'], ['d']])
   rmSync(join(target, 'd'))
   mkdirSync(join(target, 'd'))
@@ -188,6 +196,56 @@ it('get merges a directory into an existing one, and changes nothing if an entry
   expect(files()).toEqual(['d', 'd/b', 'd/c'])
   expect(await get('--force')).toMatchObject({ code: 0, stdout: `saved ${target}\n` })
   expect([files(), readFileSync(join(target, 'd/b'), 'utf8')]).toEqual([['a', 'd', 'd/b', 'd/c'], 'b'])
+})
+
+const listed = (name: string, isFolder = false): ContentEntry => ({ name, isFolder, cid: A, size: 1n, dagSize: 1n })
+const LISTING = [listed('.', true), listed('a'), listed('d', true), listed('d/b')]
+const TREE = [TOP, entry('r/a', 'File', 'a'), entry('r/d', 'Directory'), entry('r/d/b', 'File', 'b'), END]
+
+it.each([[[]], [['--force']], [['--missing']]])('get %j finds a conflict before it downloads', async (flags) => {
+  const { target, get, list, downloads } = await serve(...TREE)
+  list(...LISTING)
+  mkdirSync(join(target, 'd/b'), { recursive: true })
+  expect(await get(...flags)).toMatchObject({ code: 1, stderr: expect.stringContaining('d/b already exists') })
+  expect(downloads).toEqual([])
+})
+
+it('get --missing asks only for what is missing, by its exact name', async () => {
+  const { target, get, list, downloads } = await serve(...TREE)
+  list(...LISTING, { ...listed('\ufffd'), exactName: '\udcff' })
+  mkdirSync(target)
+  writeFileSync(join(target, 'a'), 'mine')
+  expect(await get('--missing')).toMatchObject({ code: 0, stderr: '' })
+  list(...LISTING)
+  expect(await get('--missing')).toMatchObject({ code: 0, stdout: `nothing is missing in ${target}\n` })
+  expect(downloads).toEqual([{ paths: ['d', '\udcff'] }])
+})
+
+it('get --missing keeps existing files with a peer that cannot list a tree', async () => {
+  const { target, get, list } = await serve(...TREE)
+  list({ ...listed('a'), dagSize: undefined })
+  mkdirSync(target)
+  writeFileSync(join(target, 'a'), 'mine')
+  expect(await get('--missing')).toMatchObject({ code: 0, stderr: expect.stringContaining('all is downloaded') })
+  expect(['a', 'd/b'].map((name) => readFileSync(join(target, name), 'utf8'))).toEqual(['mine', 'b'])
+})
+
+it('get replaces symlinks only with --force, and never writes through them', async () => {
+  const { folder, target, get, list } = await serve(...TREE)
+  list(...LISTING)
+  mkdirSync(target)
+  symlinkSync('../outside', join(target, 'a'))
+  symlinkSync('..', join(target, 'd'))
+  expect([(await get('--missing')).code, (await get('--force')).code]).toEqual([1, 0])
+  expect(['a', 'd/b'].map((name) => readFileSync(join(target, name), 'utf8'))).toEqual(['a', 'b'])
+  expect(readdirSync(folder)).toEqual(['out'])
+})
+
+it('get refuses a listing with a name outside the target', async () => {
+  const { target, get, list } = await serve(...TREE)
+  list(...LISTING, listed('..', true), listed('../x'))
+  mkdirSync(target)
+  expect(await get('--missing')).toMatchObject({ code: 1, stderr: expect.stringContaining('unsafe') })
 })
 
 const stored = (mode: number, secs: number) => ({ mode, mtime: new Date(secs * 1000) })

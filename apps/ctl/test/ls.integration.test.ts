@@ -1,25 +1,28 @@
-import { ClusterError, type ContentEntry } from '@cluster/interface'
+import { ClusterError, type ContentEntry, type FolderOptions, pinOf } from '@cluster/interface'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { ReplayServer } from './replay.ts'
 import { runProgram } from './run-program.ts'
 import { startCluster } from './server.ts'
 
 const A = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
+const B = 'QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn'
+const TOP = { name: '.', cid: A, size: 5n, dagSize: 5n, isFolder: true }
 const FOLDER = { name: 'photos', cid: A, size: 1_234_567n, isFolder: true }
 const FILE = { name: 'a\n\x1b[31m.txt', cid: A, size: 5n, isFolder: false }
 
 async function serve(...chunks: readonly (ContentEntry | Error)[]) {
-  const { api, host } = await startCluster()
+  const { api, clock, host } = await startCluster()
   const paths: string[] = []
-  async function* entriesAt(path: string) {
-    paths.push(path)
+  async function* entriesAt(path: string, { base }: FolderOptions) {
+    paths.push(...(base ? [base] : []), path)
     for (const chunk of chunks) {
       if (chunk instanceof Error) throw chunk
       yield [chunk]
     }
   }
   Object.assign(api, { entriesAt })
-  return { paths, ls: (...words: string[]) => runProgram(['-l', host, 'ls', ...words]) }
+  const diff = (...words: string[]) => runProgram(['-l', host, 'diff', ...words])
+  return { api, clock, paths, diff, ls: (...words: string[]) => runProgram(['-l', host, 'ls', ...words]) }
 }
 
 describe('ls', () => {
@@ -43,6 +46,17 @@ describe('ls', () => {
     expect(await ls(A)).toMatchObject({ code: 2, stdout: expect.stringMatching(/photos\n.*a block is missing/s) })
   })
 
+  it('shows modes, times and links in a pipe only with --long', async () => {
+    const link = { ...TOP, name: 'd/l', isFolder: false, target: 'a\n', mtime: { secs: 86_400, nsecs: 1 } }
+    const { ls } = await serve(TOP, { ...TOP, name: 'd', mode: 0o750 }, link)
+    expect((await ls('-r', A)).stdout).toBe(`dir       5 B  ${A}  d\nfile      5 B  ${A}  d/l\n`)
+    expect((await ls('-r', '--long', A)).stdout.split('\n')).toEqual([
+      `dir   0750      5 B  -                    ${A}  d`,
+      `link  -         5 B  1970-01-02 00:00:00  ${A}  d/l -> a\\n`,
+      '',
+    ])
+  })
+
   it('needs exactly one path', async () => {
     const { ls, paths } = await serve()
     expect(await ls()).toMatchObject({ code: 1, stderr: expect.stringContaining('"pin ls"') })
@@ -58,5 +72,32 @@ describe('ls', () => {
       code: 2,
       stdout: expect.stringContaining('cannot list directories: it is a Go peer or an older release'),
     })
+  })
+})
+
+describe('diff', () => {
+  it('marks each path that differs', async () => {
+    const changes = ['added', 'removed', 'modified', 'metadata'] as const
+    const { diff, paths } = await serve(
+      TOP,
+      ...changes.map((change, i) => ({ ...TOP, name: `${i}`, isFolder: i === 0, change })),
+    )
+    expect(await diff(`${B}/a&b`, A)).toEqual({ code: 0, stdout: '+  0/\n-  1\nM  2\nU  3\n', stderr: '' })
+    expect(paths).toEqual([`/ipfs/${B}/a&b`, `/ipfs/${A}`])
+  })
+
+  it('compares a path in the last two versions of a name', async () => {
+    const { api, clock, diff, paths } = await serve(TOP, { ...TOP, name: 'd', change: 'added' })
+    await api.pin(pinOf(A, { name: 'docs' }))
+    expect(await diff('docs')).toMatchObject({ code: 1, stderr: expect.stringContaining('no earlier version') })
+    await clock.advance(2_000)
+    await api.pin(pinOf(B, { name: 'docs' }))
+    expect(JSON.parse((await diff('--json', 'docs/x')).stdout)).toMatchObject({ name: 'd', change: 'added' })
+    expect(paths).toEqual([`/ipfs/${A}/x`, `/ipfs/${B}/x`])
+  })
+
+  it.each([[[]], [[FILE]]])('does not take the plain listing of an older peer for "no changes"', async (entries) => {
+    const { diff } = await serve(...entries)
+    expect(await diff(A, B)).toMatchObject({ code: 2, stdout: expect.stringContaining('older release') })
   })
 })

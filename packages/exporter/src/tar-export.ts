@@ -1,11 +1,28 @@
 import type { CID } from 'multiformats/cid'
+import { identity } from 'multiformats/hashes/identity'
 import { Header, type HeaderData } from 'tar'
 import { DepthFirstWalk, type GetBlock } from './depth-first.ts'
+import { PathSelection } from './path-selection.ts'
 import { type DirectoryLink, directoryLinks, fileBlocks, nodeOf, shardNodeOf, type UnixFsNode } from './unixfs.ts'
 
 const RECORD = 512
 const SLASH = Buffer.from('/')
 const UP = Buffer.from('../')
+/** The entries that wait while their first chunks are fetched, and the size of their blocks and paths. */
+const AHEAD_ENTRIES = 16
+const AHEAD_BYTES = 32 << 10
+
+interface TarOptions {
+  /** A file named `../a` goes into the parent directory, if that is part of the archive. */
+  readonly allowsParentNames?: boolean
+  /** Only these relative paths, what is below them, and the directories on the way. Each must exist. */
+  readonly paths?: readonly string[] | undefined
+}
+
+interface Entry {
+  readonly node: UnixFsNode
+  readonly path: Buffer
+}
 
 interface Directory {
   readonly cid: CID
@@ -14,6 +31,8 @@ interface Directory {
   readonly pathLength: number
   /** The entries so far. */
   readonly names: Set<string>
+  /** Set if only some of the entries are wanted. */
+  readonly selection: PathSelection | undefined
 }
 
 /** Only the root is in no directory. */
@@ -22,19 +41,53 @@ type Link = Omit<DirectoryLink, 'size'> & { readonly directory?: Directory }
 /**
  * Streams a UnixFS DAG as a tar archive. Entries without a modification time get `now`, and only they have a ctime,
  * which tells them from stored times. A name with a slash is an error.
- * With `allowsParentNames`, a file named `../a` goes into the parent directory instead, if that is part of the archive.
  */
 export async function* tarOf(
   get: GetBlock,
   root: UnixFsNode,
   now: Date,
-  { allowsParentNames = false } = {},
+  options: TarOptions = {},
 ): AsyncGenerator<Uint8Array> {
+  for await (const { node, path } of withChunksAhead(get, entriesOf(get, root, options)))
+    yield* entryOf(get, node, path, now)
+  yield new Uint8Array(2 * RECORD)
+}
+
+/** A small file may keep its bytes in a leaf below its root, which would otherwise take a round trip for each file. */
+async function* withChunksAhead({ prefetch }: GetBlock, entries: AsyncIterable<Entry>): AsyncGenerator<Entry> {
+  if (prefetch === undefined) return yield* entries
+  const chunksOf = ({ node: { type, links } }: Entry): CID[] =>
+    type === 'file' && links[0] && links[0].Hash.multihash.code !== identity.code ? [links[0].Hash] : []
+  const waiting: Entry[] = []
+  const isFull = () =>
+    waiting.length >= AHEAD_ENTRIES ||
+    waiting.reduce((sum, { node, path }) => sum + node.bytes.length + path.length, 0) > AHEAD_BYTES
+  for await (const entry of entries) {
+    waiting.push(entry)
+    prefetch(chunksOf(entry))
+    while (waiting[0] && (chunksOf(waiting[0]).length === 0 || isFull())) yield* waiting.splice(0, 1)
+  }
+  yield* waiting
+}
+
+async function* entriesOf(
+  get: GetBlock,
+  root: UnixFsNode,
+  { allowsParentNames = false, paths }: TarOptions,
+): AsyncGenerator<Entry> {
+  const selected = paths && new PathSelection(paths)
   /** The path of the latest directory. */
   let path: Buffer = Buffer.from(root.cid.toString())
+  const topLength = path.length + SLASH.length
   const walk = new DepthFirstWalk<Link>(get, { cid: root.cid, bytes: root.bytes, name: path, shardOf: undefined })
   const enter = (node: UnixFsNode, directory: Directory): void => {
-    const links = directoryLinks(node).map((link) => ({ ...link, directory }))
+    const { selection, pathLength } = directory
+    const isWanted = ({ name }: DirectoryLink) =>
+      selection?.leadsTo(Buffer.concat([path.subarray(0, pathLength), SLASH, name]).toString('latin1', topLength)) ??
+      true
+    const links = directoryLinks(node)
+      .filter((link) => link.shardOf || isWanted(link))
+      .map((link) => ({ ...link, directory }))
     walk.descend([...links.filter(({ shardOf }) => !shardOf), ...links.filter(({ shardOf }) => shardOf)])
   }
   for await (const { name, shardOf, directory, ...block } of walk) {
@@ -44,12 +97,15 @@ export async function* tarOf(
     }
     const node = nodeOf(block)
     const entryPath = directory ? addEntry(directory, path, name, allowsParentNames && node.type === 'file') : path
-    yield* entryOf(get, node, entryPath, now)
+    const isSelected = selected?.see(entryPath.toString('latin1', topLength))
+    yield { node, path: entryPath }
     if (node.type !== 'directory') continue
     path = entryPath
-    enter(node, { cid: node.cid, parent: directory, pathLength: path.length, names: new Set() })
+    const inherited = directory ? directory.selection : selected
+    const selection = isSelected ? undefined : inherited
+    enter(node, { cid: node.cid, parent: directory, pathLength: path.length, names: new Set(), selection })
   }
-  yield new Uint8Array(2 * RECORD)
+  selected?.checkAllSeen()
 }
 
 async function* entryOf(get: GetBlock, node: UnixFsNode, path: Buffer, now: Date): AsyncGenerator<Uint8Array> {

@@ -69,6 +69,9 @@ export interface ContentDag {
   readonly file: ContentFile | undefined
   /** A CARv1 with the blocks along the path, followed by those of the DAG in depth-first order. */
   car(options?: CarOptions): AsyncIterable<Uint8Array>
-  /** A tar archive of a UnixFS DAG. Its top entry is named after the CID. */
-  tar(): AsyncIterable<Uint8Array>
+  /**
+   * A tar archive of a UnixFS DAG. Its top entry is named after the CID. `paths` limits it to these relative paths, what
+   * is below them, and the directories on the way.
+   */
+  tar(options?: { readonly paths?: readonly string[] | undefined }): AsyncIterable<Uint8Array>
 }

@@ -26,6 +26,7 @@ const INPUTS = new Map<Route, { query?: string; body?: string }>([
   [ROUTES.unblockPath, { query: `path=${CID}` }],
   [ROUTES.add, { body: FILE }],
   [ROUTES.missingBlocks, { body: '{"blocks":[]}' }],
+  [ROUTES.tar, { body: '{"paths":[]}' }],
   [ROUTES.editPins, { body: '{"filter":{},"set":{"name":"a"}}' }],
   [ROUTES.peerAdd, { body: JSON.stringify({ peer_id: PEER }) }],
   [ROUTES.createAccount, { body: '{"name":"acme"}' }],

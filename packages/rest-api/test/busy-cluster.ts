@@ -75,6 +75,7 @@ const BODIES: Readonly<Record<NonNullable<Route['body']>, string | Uint8Array>> 
 
 const JSON_BODIES: Readonly<Record<string, string>> = {
   '/blocks/missing': MISSING,
+  '/tar/:namespace/*': '{"paths":["a"]}',
   '/bulk/edit': '{"filter":{},"set":{"name":"a"}}',
   '/tokens/upload': '{"account":"acme","max_bytes":1}',
 }
@@ -200,14 +201,14 @@ export const busyCluster = async (): Promise<BusyCluster> => {
       { type: 'replaced', index: 3 },
     ]
   }
+  async function* read() {
+    yield Buffer.from('text')
+  }
+  const file = { ...ENTRY, read }
   return Object.assign(withAccounts(api), {
     ...busyGateway(),
-    fileAt: async () => ({
-      ...ENTRY,
-      read: async function* () {
-        yield Buffer.from('text')
-      },
-    }),
+    fileAt: async () => file,
+    dagAt: async () => ({ ...ENTRY, block: Buffer.from('text'), file, car: read, tar: read }),
     async *entriesAt() {
       yield [ENTRY, { ...ENTRY, isFolder: true }]
     },

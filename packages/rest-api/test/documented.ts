@@ -52,7 +52,7 @@ const LISTS = new Set(
 
 /** Splits a response body into the values to validate, according to its content type. */
 const valuesOf = (name: string, type: string, body: string): unknown[] => {
-  if (type === 'application/octet-stream') return [body]
+  if (type === 'application/octet-stream' || type === 'application/x-tar') return [body]
   if (type === 'text/event-stream') return [...body.matchAll(/^data: (.*)$/gm)].map(([, data = '']) => JSON.parse(data))
   const isList = type === 'application/x-ndjson' || (LISTS.has(name) && type === 'application/json')
   const texts = isList ? body.split('\n').filter((line) => line !== '') : [body]

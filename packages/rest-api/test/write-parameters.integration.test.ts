@@ -28,6 +28,7 @@ const WITHOUT_PARAMETERS: readonly Route[] = [
   ROUTES.createToken,
   ROUTES.createUploadToken,
   ROUTES.missingBlocks,
+  ROUTES.tar,
 ]
 const BOOLEANS = WRITES.flatMap((route) =>
   route.query.filter(({ type }) => type === 'boolean').map((parameter) => ({ ...route, parameter, ...parameter })),

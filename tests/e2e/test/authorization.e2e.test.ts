@@ -98,6 +98,7 @@ function restAttempt(
   const json: Readonly<Record<string, object>> = {
     blocks: { blocks: [{ cid, size: 1 }] },
     bulk: { cids: [cid], set: { metadata: { edited: 'yes' } } },
+    tar: { paths: [] },
     tokens: { account: 'victim', max_bytes: 100 },
   }
   const bodies = {
@@ -154,7 +155,7 @@ const CASES: readonly Case[] = [
       title: `REST ${route.method} ${route.path}`,
       port: 'rest',
       access: route.access,
-      isRead: route.method === 'GET',
+      isRead: route.method === 'GET' || route === ROUTES.tar,
       attempt: (target) => restAttempt(route, target),
     }),
   ),

@@ -1,10 +1,14 @@
+import { existsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { posix } from 'node:path'
 import { Args, Flags } from '@cluster/cli'
-import { DownloadError } from '../client-error.ts'
+import type { RestClient } from '@cluster/rest-api/client'
+import { ClientError, DownloadError } from '../client-error.ts'
+import type { Existing } from '../download/conflicts.ts'
 import { toStdout } from '../download/output.ts'
+import { planDownload } from '../download/plan.ts'
 import { withProgress } from '../download/progress.ts'
-import { save } from '../download/save.ts'
+import { type Place, placeOf, save } from '../download/save.ts'
 import { escapeForTerminal } from '../format/escape.ts'
 import { resolveContent } from '../pin-names.ts'
 import { StatusLine } from '../status-line.ts'
@@ -19,7 +23,9 @@ start with the name of a pin, as in website/index.html.
 
 If --output is an existing directory, a file is saved in it, and the entries of
 a directory are added to it, as with "ipfs get". Nothing appears before the
-download is complete, and nothing is replaced unless you use --force.
+download is complete, and nothing is replaced unless you use --force. Conflicts
+are found before the download. To bring back deleted files, and leave all others
+as they are, use --missing.
 
 Content added with --preserve-mode and --preserve-mtime gets its permissions
 and times back. As with tar, the umask applies: run "umask 0" first to restore
@@ -38,12 +44,15 @@ already exist keep their permissions.
     format: Flags.option({ options: ['car', 'tar', 'raw'] as const })({
       description: 'save a CAR, a tar archive or the root block, instead of the files',
     }),
-    force: Flags.boolean({ description: 'replace existing files. Directories are never replaced' }),
+    force: Flags.boolean({ description: 'replace existing files and symlinks. Directories are never replaced' }),
+    missing: Flags.boolean({ description: 'download only what does not exist yet, and keep all that does' }),
   }
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Get)
-    const { format } = flags
+    const { format, force, missing } = flags
+    if (missing && (force || flags.output === '-'))
+      throw new ClientError('', '--missing keeps existing files, and cannot be combined with --force or "--output -"')
     const session = await this.session(flags)
     const { client, out } = session
     const { path, named } = await resolveContent(session, args.path ?? '')
@@ -51,19 +60,43 @@ already exist keep their permissions.
     const name = `${posix.basename(posix.normalize(typed))}${format ? `.${format}` : ''}`
     const target = flags.output || `./${name}`
     if (target === '-') return toStdout(path, format ? client.download(path, { format }) : client.cat(path))
-    const { untar } = await import('../download/untar.ts')
-    const chunks = withProgress(new StatusLine(), (onSize) =>
-      client.download(path, { format: format ?? 'tar', onSize }),
-    )
-    const options = { isForced: flags.force, name: flags.output ? name : undefined }
-    const output = await save(target, options, (to, onFile) => {
-      if (!format) return untar(chunks, to, onFile)
-      onFile()
-      return writeFile(to, chunks, { flush: true })
-    }).catch((err: unknown) => {
+    const existing = force ? 'replace' : missing ? 'keep' : 'refuse'
+    let saved: string | undefined
+    try {
+      const place = placeOf(target, flags.output || missing ? name : undefined)
+      saved = await download(client, path, { format, place, existing })
+    } catch (err) {
       throw new DownloadError(`saving ${target}`, err)
-    })
+    }
+    const output = saved ?? target
     if (out.isJson) out.json(JSON.stringify({ path, output }))
-    else out.line(`saved ${escapeForTerminal(output)}`)
+    else out.line(`${saved ? 'saved' : 'nothing is missing in'} ${escapeForTerminal(output)}`)
   }
+}
+
+interface Download {
+  readonly format: 'car' | 'tar' | 'raw' | undefined
+  readonly place: Place
+  readonly existing: Existing
+}
+
+/** Returns the path of the result, or undefined if nothing is missing. */
+async function download(
+  client: RestClient,
+  path: string,
+  { format, place, existing }: Download,
+): Promise<string | undefined> {
+  const isPlanned = !format && (place.directory !== undefined || (existing === 'keep' && existsSync(place.file)))
+  const { paths, bytes } = isPlanned ? await planDownload(client, path, place, existing) : {}
+  if (paths?.length === 0) return undefined
+  const { untar } = await import('../download/untar.ts')
+  const chunks = withProgress(new StatusLine(), (onSize) => {
+    if (bytes !== undefined) onSize(bytes)
+    return client.download(path, { format: format ?? 'tar', paths, onSize })
+  })
+  return save(place, existing, (to, onFile) => {
+    if (!format) return untar(chunks, to, onFile)
+    onFile()
+    return writeFile(to, chunks, { flush: true })
+  })
 }

@@ -28,6 +28,7 @@ export const COMMANDS: Readonly<Record<string, () => Promise<Program['commands']
   'peers:upkeep': async () => (await import('./peers/upkeep.ts')).PeersUpkeep,
   add: async () => (await import('./add.ts')).Add,
   ls: async () => (await import('./ls.ts')).Ls,
+  diff: async () => (await import('./diff.ts')).Diff,
   cat: async () => (await import('./cat.ts')).Cat,
   get: async () => (await import('./get.ts')).Get,
   publish: async () => (await import('./publish.ts')).Publish,

@@ -1,8 +1,10 @@
-import { Args } from '@cluster/cli'
+import { Args, Flags } from '@cluster/cli'
 import type { ContentEntry } from '@cluster/interface'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { requiredArgument } from '../arguments.ts'
+import { treeAt } from '../download/tree.ts'
 import { humanBytes } from '../format/human.ts'
+import { localTime } from '../format/time.ts'
 import { resolvePath } from '../pin-names.ts'
 import { requireRoute } from '../unknown-route.ts'
 import { BaseCommand } from './base-command.ts'
@@ -14,6 +16,9 @@ This command prints the type, size, CID and name of each entry. A file lists
 itself. The size of a directory includes everything below it. With --json, sizes
 are in bytes.
 
+On a terminal, or with --long, it also prints the stored permissions and times
+(in UTC), and the targets of symlinks. Otherwise, a symlink has the type "file".
+
 The peer reads one block per entry for its type and size, except for raw entries:
 files of one block that were added with --cid-version 1 or --raw-leaves.
 
@@ -21,6 +26,10 @@ To list the pins of the cluster, use "pin ls".`
   static override argsUsage = '<CID|Path|Name>'
   static override args = { path: Args.string() }
   static override strict = true
+  static override flags = {
+    recursive: Flags.boolean({ char: 'r', description: 'also list all that is below each directory' }),
+    long: Flags.boolean({ allowNo: true, description: 'show permissions, times and symlinks. Default on a terminal' }),
+  }
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Ls)
@@ -28,14 +37,26 @@ To list the pins of the cluster, use "pin ls".`
     const session = await this.session(flags)
     const { client, out } = session
     const path = await resolvePath(session, text)
+    const entries = flags.recursive ? withoutTop(treeAt(client, path)) : client.folder(path)
     // Go peers and release 0.0.0 lack the route.
     await requireRoute(
-      'cannot list directories',
-      out.stream(client.folder(path), ROUTES.folder.answer.codec, entryText),
+      `cannot list directories${flags.recursive ? ' recursively' : ''}`,
+      out.stream(entries, ROUTES.folder.answer.codec, (flags.long ?? process.stdout.isTTY) ? longText : entryText),
     )
   }
+}
+
+async function* withoutTop(entries: AsyncIterable<ContentEntry>): AsyncIterable<ContentEntry> {
+  for await (const entry of entries) if (entry.name !== '.') yield entry
 }
 
 /** The columns have fixed widths and the name comes last, so that each entry can be printed as it arrives. */
 const entryText = ({ isFolder, size, cid, name }: ContentEntry): string =>
   `${isFolder ? 'dir ' : 'file'}  ${humanBytes(size).padStart(7)}  ${cid}  ${name}`
+
+function longText({ isFolder, mode, size, mtime, cid, name, target }: ContentEntry): string {
+  const [type, suffix] = target === undefined ? [isFolder ? 'dir ' : 'file', ''] : ['link', ` -> ${target}`]
+  const permissions = mode?.toString(8).padStart(4, '0') ?? '-   '
+  const time = mtime ? localTime(BigInt(mtime.secs) * 1_000_000_000n) : '-'
+  return [type, permissions, humanBytes(size).padStart(7), time.padEnd(19), cid, name + suffix].join('  ')
+}

@@ -1,5 +1,6 @@
-import { accessSync, chmodSync, constants, lstatSync, mkdtempSync, readdirSync, readlinkSync, statSync } from 'node:fs'
+import { accessSync, chmodSync, constants, lstatSync, mkdtempSync, readdirSync, statSync, unlinkSync } from 'node:fs'
 import { basename, dirname, sep } from 'node:path'
+import { actionAt, type Existing } from './conflicts.ts'
 import { childOf, discard, move, unlock } from './staged.ts'
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
@@ -12,39 +13,40 @@ function checkFileName(target: string): void {
     throw new Error('the content is a file, but the name ends with a slash: give --output the name of the file')
 }
 
-/** Throws unless `path` is free or may be replaced. `subject` names it in the error. */
-function checkFree(path: string | Buffer, subject: string, { isForced, isFile }: Replacement): void {
-  const existing = lstatSync(path, { throwIfNoEntry: false })
-  if (existing === undefined) return
-  const exists = `${subject} already exists: choose a new name with --output`
-  if (!existing.isFile() || !isFile) throw new Error(exists)
-  if (!isForced) throw new Error(`${exists}, or replace it with --force`)
+/** Where a download goes. */
+export interface Place {
+  /** The path of a file, or of a new directory. */
+  readonly file: string
+  /** Set if the target is an existing directory, into which a directory is merged. */
+  readonly directory?: string
 }
 
-interface Replacement {
-  readonly isForced: boolean
-  /** False if the new content is a directory. */
-  readonly isFile: boolean
-}
+/** With `name`, the target may be an existing directory. As with `ipfs get`, a file is then saved in it under that name. */
+export const placeOf = (target: string, name: string | undefined): Place =>
+  name !== undefined && isFolder(target)
+    ? { file: `${target}${target.endsWith(sep) ? '' : sep}${name}`, directory: target }
+    : { file: target }
 
-function checkTarget(target: string, isForced: boolean, subject = 'it'): void {
-  const parent = dirname(target)
+/** Returns whether `file` is to be written. Throws for a conflict. */
+function checkFile({ file, directory }: Place, isDirectory: boolean, existing: Existing): boolean {
+  if (directory !== undefined) return actionAt(file, isDirectory, existing) !== 'keep'
+  const parent = dirname(file)
   if (!isFolder(parent)) throw new Error(`there is no directory ${parent}: create it, or choose another with --output`)
   // With a trailing slash, lstat would not find a file.
-  checkFree(`${parent}${sep}${basename(target)}`, subject, { isForced, isFile: true })
+  const path = `${parent}${sep}${basename(file)}`
+  // A symlink that the user names, such as /dev/stdout, is not meant to be replaced.
+  if (lstatSync(path, { throwIfNoEntry: false })?.isFile() === false)
+    throw new Error('it already exists: choose a new name with --output')
+  return actionAt(path, isDirectory, existing, 'it') !== 'keep'
 }
-
-const isSameLink = (a: Buffer, b: Buffer): boolean =>
-  [a, b].every((path) => lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink()) &&
-  readlinkSync(a, 'buffer').equals(readlinkSync(b, 'buffer'))
 
 /** Yields the renames that merge the directory `from` into `to`. It follows no symlink. Names need not be UTF-8. */
 function* mergeOf(
   from: Buffer,
   to: Buffer,
-  isForced: boolean,
+  existing: Existing,
   enter: (directory: Buffer) => void,
-): Generator<readonly [from: Buffer, to: Buffer]> {
+): Generator<readonly [from: Buffer, to: Buffer, mustUnlink: boolean]> {
   if (statSync(to).dev !== statSync(from).dev)
     throw new Error(`${to} is on another file system: download its part of the content separately`)
   enter(to)
@@ -52,38 +54,25 @@ function* mergeOf(
   unlock(from)
   for (const name of readdirSync(from, 'buffer')) {
     const [source, target] = [childOf(from, name), childOf(to, name)]
-    const isFile = !lstatSync(source).isDirectory()
-    if (!isFile && lstatSync(target, { throwIfNoEntry: false })?.isDirectory())
-      yield* mergeOf(source, target, isForced, enter)
-    else if (!isForced || !isSameLink(source, target)) {
-      checkFree(target, target.toString(), { isForced, isFile })
-      yield [source, target]
-    }
+    const isDirectory = lstatSync(source).isDirectory()
+    const action = actionAt(target, isDirectory, existing)
+    if (action === 'merge') yield* mergeOf(source, target, existing, enter)
+    else if (action !== 'keep') yield [source, target, isDirectory && action === 'replace']
   }
 }
 
-export interface SaveOptions {
-  readonly isForced: boolean
-  /**
-   * If this is set, the target may be an existing directory. As with `ipfs get`, a file is then saved in it under this
-   * name, and a directory is merged into it.
-   */
-  readonly name?: string | undefined
-}
-
 /**
- * Lets `write` create a file or directory in a temporary directory, and moves it to `target` once it is complete. Only
- * a regular file is ever replaced, and only if `isForced`. `write` calls `onFile` before it writes anything but a
- * directory. Returns the path of the result.
+ * Lets `write` create a file or directory in a temporary directory, and moves it to its place once it is complete.
+ * `write` calls `onFile` before it writes anything but a directory. Returns the path of the result.
  */
 export async function save(
-  target: string,
-  { isForced, name }: SaveOptions,
+  place: Place,
+  existing: Existing,
   write: (path: string, onFile: () => void) => Promise<void>,
 ): Promise<string> {
-  const isInside = name !== undefined && isFolder(target)
-  const path = isInside ? `${target}${target.endsWith(sep) ? '' : sep}${name}` : target
-  const check = () => checkTarget(path, isForced, isInside ? path : undefined)
+  const { file: path, directory: target } = place
+  const isInside = target !== undefined
+  const check = (isDirectory = false) => checkFile(place, isDirectory, existing)
   if (!isInside) check()
   // An earlier download may have restored read-only directories. They are writable only until the end of this call.
   const modes = new Map<Buffer | string, number>()
@@ -91,7 +80,7 @@ export async function save(
     for (const [directory, mode] of [...modes].reverse()) chmodSync(directory, mode)
   }
   const enter = (directory: Buffer | string) => {
-    const mode = isForced ? unlock(directory) : undefined
+    const mode = existing === 'refuse' ? undefined : unlock(directory)
     if (mode !== undefined) modes.set(directory, mode)
   }
   if (isInside) enter(target)
@@ -105,15 +94,18 @@ export async function save(
   for (const signal of SIGNALS) process.once(signal, stop)
   try {
     const staged = `${folder}${sep}content`
-    await write(staged, () => (isInside ? check() : checkFileName(target)))
+    await write(staged, () => (isInside ? check() : checkFileName(path)))
     if (isInside && lstatSync(staged).isDirectory()) {
       // Find every conflict before the first rename, so that a refusal changes nothing.
-      for (const [from, to] of [...mergeOf(Buffer.from(staged), Buffer.from(target), isForced, enter)]) move(from, to)
+      for (const [from, to, mustUnlink] of [...mergeOf(Buffer.from(staged), Buffer.from(target), existing, enter)]) {
+        // A directory cannot be renamed over a symlink.
+        if (mustUnlink) unlinkSync(to)
+        move(from, to)
+      }
       return target
     }
     // Check again, because the download may have taken hours.
-    check()
-    move(staged, path)
+    if (check(lstatSync(staged).isDirectory())) move(staged, path)
     return path
   } finally {
     for (const signal of SIGNALS) process.off(signal, stop)

@@ -62,6 +62,9 @@ describe('an account', () => {
         bob.pinDryRun(pinOf(cid)).then((pin) => ({ ...pin, cid: '', timestamp: 0n })),
       ]).then((all) => all.map((each) => (each.status === 'rejected' ? each.reason.code : each.value)))
     expect(await probes(a)).toEqual(await probes(b))
+    await reaches(bob, (await bob.requests.create({ cid: c })).id, 'pinned')
+    const compared = flat(bob.entriesAt?.(`/ipfs/${c}`, { base: `/ipfs/${a}` }))
+    await expect(compared).rejects.toMatchObject({ code: 'PIN_NOT_FOUND' })
     const created = async (cid: string) => ({ ...(await bob.requests.create({ cid })), cid: '', id: '', createdAt: 0 })
     expect(await created(a)).toEqual(await created(b))
     await expect(bob.requests.remove(id)).rejects.toMatchObject({ code: 'REQUEST_NOT_FOUND' })

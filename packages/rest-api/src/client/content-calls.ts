@@ -15,6 +15,8 @@ export interface CatOptions extends CallOptions {
 export interface DownloadOptions extends CallOptions {
   /** `car` is the DAG with the blocks along the path, `tar` its files, and `raw` its root block. */
   readonly format: 'car' | 'tar' | 'raw'
+  /** Limits a `tar` to these relative paths and what is below them. Releases up to 1.2.0 respond with 404. */
+  readonly paths?: readonly string[] | undefined
   /** Receives the approximate number of bytes before the first chunk. */
   readonly onSize?: ((bytes: number) => void) | undefined
 }
@@ -69,14 +71,22 @@ async function* cat(exchange: Exchange, path: string, { offset = 0, length, sign
   }
 }
 
+function download(exchange: Exchange, path: string, { format, paths, onSize, signal }: DownloadOptions) {
+  const check = (response: TransportResponse) => {
+    const { header } = response
+    if (header('content-type') === CONTENT_TYPES.file) throw unsupported(`the format ${format}`)
+    checkType(response, CONTENT_TYPES[format])
+    const size = header('content-length') ?? header('x-dag-size')
+    if (size !== undefined) onSize?.(Number(size))
+  }
+  const call = { signal, params: pathParams(path) }
+  if (paths === undefined) return exchange.download({ ...call, query: queryText([['format', format]]) }, check)
+  if (format !== 'tar') throw new TypeError(`the format is ${format}, but must be tar to select paths`)
+  const headers = { 'content-type': 'application/json' }
+  return exchange.download({ ...call, headers, body: JSON.stringify({ paths }) }, check, 'tar')
+}
+
 export const contentCalls = (exchange: Exchange): ContentCalls => ({
   cat: (path, options) => cat(exchange, path, options),
-  download: (path, { format, onSize, signal }) =>
-    exchange.download({ signal, params: pathParams(path), query: queryText([['format', format]]) }, (response) => {
-      const { header } = response
-      if (header('content-type') === CONTENT_TYPES.file) throw unsupported(`the format ${format}`)
-      checkType(response, CONTENT_TYPES[format])
-      const size = header('content-length') ?? header('x-dag-size')
-      if (size !== undefined) onSize?.(Number(size))
-    }),
+  download: (path, options) => download(exchange, path, options),
 })

@@ -218,8 +218,12 @@ export class Exchange {
   }
 
   /** Yields the bytes of a download, unless `check` throws for its headers. Throws if the response is truncated. */
-  async *download(call: Call, check: (response: TransportResponse) => void): AsyncIterable<Uint8Array> {
-    const { response, endpoint } = await this.#send('file', call)
+  async *download(
+    call: Call,
+    check: (response: TransportResponse) => void,
+    name: 'file' | 'tar' = 'file',
+  ): AsyncIterable<Uint8Array> {
+    const { response, endpoint } = await this.#send(name, call)
     let bytes = 0
     try {
       for await (const chunk of response.body) {

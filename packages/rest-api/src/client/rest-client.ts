@@ -234,6 +234,7 @@ const WITHOUT_METHOD = [
   'verifyCid',
   'purgeAll',
   'file',
+  'tar',
   'live',
   'missingBlocks',
   'addBlocks',

@@ -100,7 +100,7 @@ const AGE: Json = {
   },
 }
 
-const successOf = ({ answer, query }: Route, components: Components): Json => {
+const successOf = ({ answer, method, query }: Route, components: Components): Json => {
   const value = ('codec' in answer && answer.codec.describe?.(components)) || {}
   const age = query.includes(CONSISTENT) ? AGE : {}
   switch (answer.kind) {
@@ -108,6 +108,10 @@ const successOf = ({ answer, query }: Route, components: Components): Json => {
       return { 204: { description: 'Success, no content.' } }
     case 'file': {
       const content = { 'application/octet-stream': { schema: { type: 'string', format: 'binary' } } }
+      if (method === 'POST')
+        return {
+          200: { description: 'The archive.', content: { 'application/x-tar': content['application/octet-stream'] } },
+        }
       const archives = ['application/vnd.ipld.car', 'application/vnd.ipld.raw', 'application/x-tar']
       const formats = Object.fromEntries(archives.map((type) => [type, content['application/octet-stream']]))
       return {

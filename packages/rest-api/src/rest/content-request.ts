@@ -1,12 +1,16 @@
 // Selects the response to `GET /content`, as the IPFS path gateway and trustless gateway specifications define it.
+
+import { createHash } from 'node:crypto'
 import { type CarOptions, ClusterError, type ContentDag, type ContentEntry, type ContentFile } from '@cluster/interface'
 import { CONTENT_TYPES } from '../contract/content-types.ts'
+import { TAR_BODY_BYTES_MAX } from '../contract/routes/content.ts'
 import { ROUTES } from '../contract/routes.ts'
 import type { CompleteApi } from '../http/complete-api.ts'
 import type { Query } from '../http/query.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import { pathOf } from './accounts.ts'
 import type { Download } from './download.ts'
+import { bodyOf } from './json-body.ts'
 import { optionsOf } from './options.ts'
 
 const FORMATS = ['car', 'raw', 'tar'] as const
@@ -116,6 +120,13 @@ export async function downloadOf(api: CompleteApi, path: string, request: RestRe
   const file = await api.fileToDownload(path, { signal })
   if (file) return fileDownload(file)
   throw badRequest(`${path} is not a file: download it with "ipfs-cluster-ctl get", ?format=tar or ?format=car`)
+}
+
+export async function partialTarOf(api: CompleteApi, path: string, request: RestRequest): Promise<Download> {
+  const { paths } = await bodyOf(ROUTES.tar, request, TAR_BODY_BYTES_MAX)
+  const dag = await api.dagAs('tar', path, { signal: request.signal })
+  const etag = `W/"${dag.cid}.x-tar.${createHash('sha256').update(JSON.stringify(paths)).digest('base64url')}"`
+  return { ...tarDownload({ cid: dag.cid, tar: () => dag.tar({ paths }) }), etag }
 }
 
 export function listingOf(

@@ -27,7 +27,7 @@ import type { Query } from '../http/query.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import { accountHandlers, requestHandlers } from './accounts.ts'
 import { adminHandlers } from './admin.ts'
-import { downloadOf, listingOf } from './content-request.ts'
+import { downloadOf, listingOf, partialTarOf } from './content-request.ts'
 import { gatewayHandlers } from './gateway.ts'
 import type { Handlers, TokenRoute } from './handler-types.ts'
 import { historyHandlers } from './history.ts'
@@ -252,6 +252,7 @@ export const createHandlers = (
       return api.missingBlocks(refs, { signal: request.signal })
     },
     file: (request) => downloadOf(api, pathOf(request), request),
+    tar: (request) => partialTarOf(api, pathOf(request), request),
     folder: (request) => listingOf(api, pathOf(request), request),
     overview: ({ signal }) => api.overview({ signal }),
     ...protectedPeerHandlers(api, peerOf),

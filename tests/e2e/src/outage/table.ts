@@ -47,7 +47,15 @@ export const TABLE: Readonly<Record<string, readonly Row[]>> = {
     },
   ],
   ls: [{ given: ['CID=add -Q -r --replication 1 --wait $DIR'], line: 'ls $CID', prints: 'index.html' }],
-  get: [{ line: 'get --output $OUT $TWICE', writes: 'TWICE' }],
+  diff: [{ given: ['CID=add -Q -r --replication 1 --wait $DIR'], line: 'diff $TWICE $CID', prints: 'index.html' }],
+  get: [
+    { line: 'get --output $OUT $TWICE', writes: 'TWICE' },
+    {
+      given: ['CID=add -Q -w --replication 1 --wait $FILE'],
+      line: 'get --missing --output $DIR $CID',
+      prints: 'saved',
+    },
+  ],
 
   'pin:add': [
     { given: [UNPINNED], line: `pin add ${WAIT} $CID`, effect: isPinned('$CID') },

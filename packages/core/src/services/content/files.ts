@@ -58,7 +58,7 @@ export async function dagAt(deps: FilesDeps, path: string, options: AbortOptions
       size: dagSizeOf(root),
       file: isFile ? { ...names, size: BigInt(root.size), isFolder: false, read } : undefined,
       car: (selection) => stream((get) => carOf(get, root, blocks, selection)),
-      tar: () => stream((get) => tarOf(get, root, new Date(deps.clock.now()))),
+      tar: (selection) => stream((get) => tarOf(get, root, new Date(deps.clock.now()), { paths: selection?.paths })),
     }
   } catch (err) {
     throw failed(path, err)

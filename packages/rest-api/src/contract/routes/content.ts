@@ -10,6 +10,9 @@ export const SYMLINK_BYTES_MAX = 64 * 1024
 /** Maximum number of blocks in a request to `POST /blocks/missing`, and the maximum length of their CIDs. */
 export const MISSING_BLOCKS_MAX = 1_024
 export const CID_CHARACTERS_MAX = 128
+/** Maximum number of paths in a request to `POST /tar`, and the maximum size of its body. */
+export const TAR_PATHS_MAX = 100_000
+export const TAR_BODY_BYTES_MAX = 8 << 20
 
 /** One line of the response to `POST /add`. Progress lines have no CID. */
 export const addedOutput = s.named('AddedOutput', () =>
@@ -104,6 +107,17 @@ export const CONTENT_ROUTES = {
     'Download the file at an IPFS path, or its DAG as an archive. Supports `Range`, `If-Range` and `If-None-Match`.',
     { kind: 'file' } as const,
     { query: DOWNLOAD_OPTIONS, isPrivate: true },
+  ),
+  tar: route(
+    'POST /tar/:namespace/*',
+    'read',
+    'Download some paths of the directory at an IPFS path as a tar archive.',
+    { kind: 'file' } as const,
+    {
+      body: 'json',
+      bodySchema: (z) => z.strictObject({ paths: z.array(z.string().min(1)).max(TAR_PATHS_MAX) }),
+      isPrivate: true,
+    },
   ),
   folder: route(
     'GET /folder/:namespace/*',
