@@ -45,6 +45,8 @@ export const MEANINGS: Readonly<Record<ErrorCode, string>> = {
   RATE_LIMITED: 'the account has exceeded its request rate',
   REQUEST_NOT_FOUND: 'the account has no pin request with this ID',
   VERSION_REFUSED: 'an upload with `keep` is empty, has several roots, or has the name of a website',
+  NAME_NOT_FOUND: 'the name stands for no content',
+  NAME_AMBIGUOUS: 'the times of the pins with a name do not tell which is the newest',
   NAME_CHANGED: 'the name of an upload does not stand for the CID in `if-current`',
   PIN_REQUESTED: 'the CID cannot be unpinned, because accounts request it',
   UNAUTHORIZED: 'the credentials are missing or wrong',

@@ -1,6 +1,6 @@
 /** The name that `add` gives a pin. */
 
-import { type CidText, isUnsetTime, PinKey, type PinOptions, pinViews } from '@cluster/interface'
+import { type CidText, isUnsetTime, PinKey, type PinOptions, PinType, pinViews } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import type { Session } from './commands/base-command.ts'
 import { escapeForTerminal } from './format/escape.ts'
@@ -20,11 +20,28 @@ export async function defaultName(session: Session, [path, ...others]: readonly 
     return undefined
   const name = nameOf(path).toWellFormed()
   if (name === '' || missingScopes(await session.caller(), ['read', 'pin']).length > 0) return undefined
-  if (!(await requestsIfAny(session, name))?.versions.length) return name
+  const { requests = [], versions = [] } = (await requestsIfAny(session, name)) ?? {}
+  if (versions.length === 0) {
+    if (requests.length > 0 || (await hasPlainPin(session, name)))
+      note(
+        `${quoted(name)} is already the name of a pin, which stays. The name goes to new content from this upload, and "pin versions" lists both.`,
+      )
+    return name
+  }
   note(
     `${quoted(name)} has versions, so this pin does not get that name. To add one, use --name and --keep, or "publish".`,
   )
   return ''
+}
+
+async function hasPlainPin({ client }: Session, name: string): Promise<boolean> {
+  try {
+    return (await Array.fromAsync(client.allocations(PinType.data | PinType.meta, { name, limit: 1 }))).length > 0
+  } catch (err) {
+    // A Go peer cannot search, so it resolves no names either. The upload reports any other fault.
+    if (err instanceof RestError) return false
+    throw err
+  }
 }
 
 /** Gives content that was pinned already the options of its new upload, but keeps its name if it has one. */

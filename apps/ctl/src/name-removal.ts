@@ -1,6 +1,6 @@
 /** `pin rm` with names. */
 
-import { ADMIN_ACCOUNT, type CidText, followedPath, PinKey, pinViews } from '@cluster/interface'
+import { ADMIN_ACCOUNT, type CidText, followedPath, nameHolderOf, PinKey, pinViews } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import { pathArgument } from './arguments.ts'
 import { isCompleteCid } from './cid-syntax.ts'
@@ -9,16 +9,7 @@ import type { Session } from './commands/base-command.ts'
 import { terminalConfirm } from './confirm.ts'
 import { noteFollowing } from './following.ts'
 import { countOf } from './format/human.ts'
-import {
-  distinctPins,
-  isVersion,
-  type NamedPin,
-  pinOfRequest,
-  quoted,
-  removalOf,
-  requestsNamed,
-  resolveName,
-} from './pin-names.ts'
+import { distinctPins, isVersion, type NamedPin, quoted, removalOf, requestsNamed, resolveName } from './pin-names.ts'
 import { sitesOf } from './publish/sites.ts'
 import { allRequests } from './request-pages.ts'
 import { printSteps } from './steps.ts'
@@ -59,7 +50,7 @@ async function versionsHolding({ client, caller }: Session, cid: CidText): Promi
   const requests = await Array.fromAsync(allRequests(client, { cids: [cid] }))
   const versions = requests.filter((request) => request.account === account && request.keep !== undefined)
   const risk = `${cid}, a version of ${versions.map(({ name }) => quoted(name)).join(' and ')}`
-  return versions.length === 0 ? undefined : { pins: versions.map(pinOfRequest), risk }
+  return versions.length === 0 ? undefined : { pins: versions.map(nameHolderOf), risk }
 }
 
 /** Removes all targets as one operation, and returns their CIDs. Throws ClientError without a needed confirmation. */

@@ -6,15 +6,18 @@ import {
   type CidText,
   cidTypoHint,
   contentPath,
+  currentPins,
   isUnsetTime,
   millisOf,
-  PinKey,
+  type NameHolder,
+  nameHolderOf,
+  namesInPath,
   type PinRequest,
   PinType,
+  pinToRead,
   pinViews,
   replicasIn,
   replicationOf,
-  type SizedPin,
 } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import { cidArgument, eachArgument, filePathArgument, pathArgument } from './arguments.ts'
@@ -28,11 +31,7 @@ import { isUnknownRoute } from './unknown-route.ts'
 
 type Connection = Pick<Session, 'client' | 'caller'>
 
-/** Versions and the pins of accounts are requests. An administrator's other pins are in the pinset. */
-export type NamedPin = { readonly cid: CidText; readonly addedAt: number } & (
-  | { readonly request: PinRequest; readonly pin?: undefined }
-  | { readonly pin: SizedPin; readonly request?: undefined }
-)
+export type NamedPin = NameHolder
 
 /** All that has one name. */
 export interface Named {
@@ -44,8 +43,6 @@ export interface Named {
 const CANDIDATES_MAX = 10
 /** The pins of a name are sorted in memory. */
 const PINS_MAX = 10_000
-/** Each part of a path that may be a name takes a lookup. */
-const SLASHES_MAX = 8
 
 export const quoted = (name: string): string => escapeForTerminal(JSON.stringify(name))
 
@@ -73,21 +70,13 @@ export const requestsIfAny = (session: Connection, name: string) =>
     if (!(err instanceof RestError && err.code === 'ACCOUNTS_UNSUPPORTED') && !isUnknownRoute(err)) throw err
   })
 
-export const pinOfRequest = (request: PinRequest): NamedPin => ({
-  cid: request.cid,
-  addedAt: request.createdAt,
-  request,
-})
-
 export async function lookUp(session: Connection, name: string): Promise<Named | undefined> {
   const { account = ADMIN_ACCOUNT, requests = [] } = (await requestsIfAny(session, name)) ?? {}
-  const pins = requests.map(pinOfRequest)
+  const pins = requests.map(nameHolderOf)
   if (account === ADMIN_ACCOUNT)
     for await (const listed of session.client.allocations(PinType.data | PinType.meta, { name })) {
       const pin = pinViews(listed).own
-      if (pin?.name !== name) continue
-      const addedAt = isUnsetTime(pin.timestamp) ? 0 : millisOf(pin.timestamp)
-      if (pins.push({ cid: pin.cid, addedAt, pin }) > PINS_MAX) throw tooMany(name)
+      if (pin?.name === name && pins.push(nameHolderOf(pin)) > PINS_MAX) throw tooMany(name)
     }
   return pins.length === 0 ? undefined : { name, pins: pins.sort((a, b) => b.addedAt - a.addedAt) }
 }
@@ -101,25 +90,19 @@ export const nonePinned = (name: string): ClientError =>
 
 /** What a name stands for: its newest pin, except for failed versions. Throws ClientError if there is none. */
 export function currentPin({ name, pins }: Named): NamedPin {
-  const current = pins.find(({ request }) => request?.keep === undefined || request.status !== 'failed')
+  const tied = currentPins(pins)
+  const [current] = tied
   if (current === undefined) throw nonePinned(name)
-  // The pinset stores whole seconds, and a guess could return outdated content.
-  const tied = pins.filter(({ pin, addedAt }) => pin && current.pin && addedAt === current.addedAt)
   if (tied.length <= 1) return current
   const lines = tied.slice(0, CANDIDATES_MAX).map(({ cid }) => escapeForTerminal(cid))
   const why = `the ${tied.length} newest pins named ${quoted(name)} were added in the same second`
   throw new ClientError('', [`${why}. Fix: use one of their CIDs:`, ...lines].join('\n  '))
 }
 
-/**
- * The pin to download. A followed path may point to content that never arrives, so its versions count once they are
- * pinned. A version that a user has set counts at once, since older content would be a wrong result.
- */
-function pinToRead(named: Named): NamedPin {
+function pinToDownload(named: Named): NamedPin {
   const current = currentPin(named)
-  if (current.request?.status === 'pinned' || !current.request?.metadata[PinKey.resolvedFrom]) return current
-  const pinned = named.pins.find(({ request }) => request?.status === 'pinned')
-  if (pinned === undefined) return current
+  const pinned = pinToRead(current, named.pins)
+  if (pinned === current) return current
   const why = `the newest version of ${quoted(named.name)} is not pinned yet`
   process.stderr.write(`warning: ${why}, so this is the earlier version ${escapeForTerminal(pinned.cid)}\n`)
   return pinned
@@ -143,12 +126,6 @@ export const removalOf = ({ cid, request }: NamedPin): BulkChange => ({
   request: request?.id,
 })
 
-/** The beginnings of a path that may be names, the longest first, since a name can contain slashes. */
-function namesIn(text: string): readonly string[] {
-  const ends = [...text.matchAll(/(?<=.)\//g)].slice(0, SLASHES_MAX).map(({ index }) => index)
-  return [text, ...ends.reverse().map((end) => text.slice(0, end))]
-}
-
 /**
  * Parses an argument that may start with a name. A CID is never looked up. Text that is no name goes to `parse`, whose
  * result or error stands. With `isWhole`, no path may follow the name, and `path` is empty for a name.
@@ -162,7 +139,7 @@ export async function resolveName(
   const [, namespace, root = ''] = (contentPath(text) ?? '').split('/')
   if (text === '' || isCompleteCid(root) || namespace === 'ipns' || /^\/ip(fs|ld)(\/|$)/.test(text))
     return { path: parse(text) }
-  const names = isWhole ? [text] : namesIn(text)
+  const names = isWhole ? [text] : namesInPath(text)
   let note = `No pin has that name either. To find a part of a name, use "pin ls --search ${shellWord(names.at(-1) ?? '')}".`
   try {
     for (const name of names) {
@@ -184,7 +161,7 @@ export async function resolveName(
 
 /** Like `resolveName`, for the commands that read content. */
 export const resolveContent = (session: Connection, text: string): ReturnType<typeof resolveName> =>
-  resolveName(session, text, filePathArgument, { select: pinToRead })
+  resolveName(session, text, filePathArgument, { select: pinToDownload })
 
 /** Returns the IPFS path for a CID, a path, a gateway URL, or the name of a pin with an optional path after it. */
 export const resolvePath = async (session: Connection, text: string): Promise<string> =>

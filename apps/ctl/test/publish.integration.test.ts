@@ -500,3 +500,10 @@ it('adding a copy of an old pin does not make that the newest of its name', asyn
   expect((await ctl(`add ${folder}/index.html`)).stderr).toContain('already pinned as "mine"')
   expect(api.pinset.get(A)).toEqual(old)
 })
+
+it('add says that its default name is that of another pin', async () => {
+  const { api, folder, ctl } = await start()
+  await api.pin(pinOf(B, { name: 'index.html' }))
+  fakeTerminalOutput()
+  expect((await ctl(`add ${folder}/index.html`)).stderr).toContain('"index.html" is already the name of a pin')
+})

@@ -209,6 +209,15 @@ export const ERRORS: ErrorTable = {
     text: ({ why }) => why,
     fix: 'check the name and the content of the upload',
   },
+  NAME_NOT_FOUND: {
+    text: ({ name }) => `no pin is named ${JSON.stringify(name)}, or all of its versions have failed`,
+    fix: 'find the name with `ipfs-cluster-ctl pin ls --search`',
+  },
+  NAME_AMBIGUOUS: {
+    text: ({ name, cids }) =>
+      `the newest pins named ${JSON.stringify(name)} were added in the same second: ${cids.join(', ')}`,
+    fix: 'use one of their CIDs',
+  },
   NAME_CHANGED: {
     text: ({ name, cid }) => `${JSON.stringify(name)} no longer stands for ${cid}, so no version was added`,
     fix: 'apply the change to the current version',

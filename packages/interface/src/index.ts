@@ -141,7 +141,14 @@ export { isObject } from './json-object.ts'
 export { rejectUnknownPinOptions } from './known-options.ts'
 export { announceListenAddresses, isAmong, selfDialGater } from './listening.ts'
 export type { MoveCount, MoveProgress, Moves } from './moves.ts'
-export { currentPins, type NameHolder, nameHolderOf } from './name-resolution.ts'
+export {
+  currentPins,
+  type NameHolder,
+  type NameTarget,
+  nameHolderOf,
+  namesInPath,
+  pinToRead,
+} from './name-resolution.ts'
 export { ObjectReader } from './object-reader.ts'
 export type { ClusterOverview, MetricHistory, PeerOverview, PeerWork, ScrubStatus } from './overview.ts'
 export {

@@ -2,7 +2,19 @@
 
 import type { PinRequest } from './accounts.ts'
 import type { SizedPin } from './pin.ts'
+import { PinKey, wordsOf } from './pin-kinds.ts'
 import { isUnsetTime, millisOf } from './time.ts'
+
+/** Each part of a path that may be a name takes a lookup. */
+const SLASHES_MAX = 8
+
+/** What a name stands for. */
+export interface NameTarget extends Pick<PinRequest, 'name' | 'cid'> {
+  /** When the content got the name, in Unix milliseconds. 0 if that is not known. */
+  readonly addedAt: number
+  /** Whether the name is that of a named pin. A newer pin with the name takes precedence over its versions. */
+  readonly hasVersions: boolean
+}
 
 /** A pin with a name. Versions and the pins of accounts are requests. An administrator's other pins are in the pinset. */
 export type NameHolder = Pick<PinRequest, 'cid'> & { readonly addedAt: number } & (
@@ -10,9 +22,15 @@ export type NameHolder = Pick<PinRequest, 'cid'> & { readonly addedAt: number } 
     | { readonly pin: SizedPin; readonly request?: undefined }
   )
 
+function exactTimeOf(pin: SizedPin): number | undefined {
+  const [text = ''] = wordsOf(pin, PinKey.addedAt) ?? []
+  return /^\d{1,13}$/.test(text) ? Number(text) : undefined
+}
+
 export function nameHolderOf(from: PinRequest | SizedPin): NameHolder {
   if ('createdAt' in from) return { cid: from.cid, addedAt: from.createdAt, request: from }
-  return { cid: from.cid, addedAt: isUnsetTime(from.timestamp) ? 0 : millisOf(from.timestamp), pin: from }
+  const stored = isUnsetTime(from.timestamp) ? 0 : millisOf(from.timestamp)
+  return { cid: from.cid, addedAt: Math.max(stored, exactTimeOf(from) ?? 0), pin: from }
 }
 
 /**
@@ -24,5 +42,23 @@ export function currentPins(holders: readonly NameHolder[]): readonly NameHolder
   const latest = usable.reduce((most, { addedAt }) => Math.max(most, addedAt), -Infinity)
   const newest = usable.filter(({ addedAt }) => addedAt === latest)
   const requested = newest.find(({ request }) => request !== undefined)
-  return requested === undefined ? newest : [requested]
+  if (requested !== undefined) return [requested]
+  // Only the first upload of a second lacks an exact time. A further such pin may have come after all uploads.
+  const ofSecond = usable.filter(({ pin, addedAt }) => pin && addedAt >= latest - (latest % 1_000))
+  return ofSecond.filter(({ pin }) => pin && exactTimeOf(pin) === undefined).length > 1 ? ofSecond : newest
+}
+
+/**
+ * The pin to download in place of the `current` one. A followed path may point to content that never arrives, so its
+ * versions count once they are pinned. A version that a user has set counts at once, since older content would be wrong.
+ */
+export function pinToRead(current: NameHolder, holders: readonly NameHolder[]): NameHolder {
+  if (current.request === undefined || !current.request.metadata[PinKey.resolvedFrom]) return current
+  return currentPins(holders.filter(({ request }) => request?.status === 'pinned'))[0] ?? current
+}
+
+/** The beginnings of a path that may be names, the longest first, since a name can contain slashes. */
+export function namesInPath(text: string): readonly string[] {
+  const ends = [...text.matchAll(/(?<=.)\//g)].slice(0, SLASHES_MAX).map(({ index }) => index)
+  return [text, ...ends.reverse().map((end) => text.slice(0, end))]
 }

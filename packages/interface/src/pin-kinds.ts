@@ -30,6 +30,8 @@ export const PinKey = {
   search: 'pin-search',
   /** The roots and unfinished adds that need a shard or a cluster DAG. */
   neededBy: 'shard-needed-by',
+  /** `CID UNIX_MS`: the exact time of an upload whose name has got another pin in the same second. */
+  addedAt: 'pin-added-at',
   /** `true`: this version lacks files that its folder had. */
   incomplete: 'pin-incomplete',
   /** The named pin that a temporary upload of ctl 1.1.0 or 1.2.0 is for. If it expires within a week, the quota judges it like a version. */
@@ -59,11 +61,12 @@ const USER_CHOICES: readonly string[] = [PinKey.placement, PinKey.published, Pin
 export const isReservedKey = (key: string): boolean =>
   Object.values<string>(PinKey).includes(key) && !USER_CHOICES.includes(key)
 
-/** Removes the search mark that the cluster or an import has added, for clients that compare metadata with what they have sent. */
+/** Removes the search mark and the exact time that the cluster has added, for clients that compare metadata with what they have sent. */
 export function withoutSearchMark(metadata: Pin['metadata']): Pin['metadata'] {
-  if (metadata[PinKey.search] !== 'auto' && metadata[PinKey.search] !== 'never') return metadata
-  const { [PinKey.search]: _, ...others } = metadata
-  return others
+  const isMarked = metadata[PinKey.search] === 'auto' || metadata[PinKey.search] === 'never'
+  if (!isMarked && metadata[PinKey.addedAt] === undefined) return metadata
+  const isAdded = (key: string) => key === PinKey.addedAt || (isMarked && key === PinKey.search)
+  return Object.fromEntries(Object.entries(metadata).filter(([key]) => !isAdded(key)))
 }
 
 /** A pin, a status or a pin request. */

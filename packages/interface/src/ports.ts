@@ -5,6 +5,7 @@ import type { PinExplanation } from './explain.ts'
 import type { GatewayInfo, GatewaySource, SiteApi, TakedownApi } from './gateway.ts'
 import type { HistoryApi } from './history.ts'
 import type { InvitationApi } from './invitation.ts'
+import type { NameTarget } from './name-resolution.ts'
 import type { OperatorApi } from './operator.ts'
 import type { ClusterOverview, MetricHistory } from './overview.ts'
 import type {
@@ -697,6 +698,11 @@ export interface ClusterApi extends AdminApi, OperatorApi, ReplicaApi, HistoryAp
   resolve(path: string, options?: ResolveOptions): Promise<CidText>
   /** The file at a path. Throws IPFS_FAILED if there is none. */
   fileAt?(path: string, options?: AbortOptions): Promise<ContentFile>
+  /**
+   * What the name of a pin stands for. `fileAt`, `dagAt` and `entriesAt` then also take `/name/NAME/PATH`. Throws
+   * NAME_NOT_FOUND, NAME_AMBIGUOUS.
+   */
+  resolveName?(name: string, options?: AbortOptions): Promise<NameTarget>
   /** The DAG at a path, of any codec. Throws PATH_NOT_FOUND if a segment of the path does not exist. */
   dagAt?(path: string, options?: AbortOptions): Promise<ContentDag>
   /** The entries of the directory at a path. For a file, the only entry is the file itself. */

@@ -3,6 +3,7 @@ import { VirtualClock } from '@cluster/testkit'
 import { describe, expect, test } from 'vitest'
 import { parseAddOptions } from '../src/add/add-options.ts'
 import { createClient } from '../src/client/index.ts'
+import { addOptionEntries, queryText } from '../src/client/to-query.ts'
 import { parseQuery } from '../src/http/query.ts'
 import { rawRequest, readingTrailers } from './raw-request.ts'
 import { fakeApi, startServer } from './server-for-test.ts'
@@ -221,6 +222,13 @@ describe('parameters', () => {
     })
   })
 
+  test('of a version go with a format that earlier peers refuse', () => {
+    const options = { format: 'car', keep: 'inherit', isIncomplete: true, ifCurrent: CID } as const
+    const query = queryText(addOptionEntries(options)).slice(1)
+    expect(query).toContain('format=car-version')
+    expect(parse(query).options).toMatchObject(options)
+  })
+
   test('derive dependent defaults', () => {
     expect(parse('cid-version=1').options.rawLeaves).toBe(true)
     expect(parse('cid-version=1&raw-leaves=F').options.rawLeaves).toBe(false)
@@ -235,6 +243,8 @@ describe('parameters', () => {
 
   test.each([
     ['format=zip', 'format parameter is invalid: "zip" is neither unixfs nor car'],
+    ['keep=', 'parameter keep invalid: "" is neither a whole number nor inherit'],
+    ['if-current=', 'invalid cid'],
     ['layout=tower', 'layout parameter is invalid: "tower" is neither balanced nor trickle'],
     ['cid-version=x', 'parameter cid-version invalid: "x" is neither 0 nor 1'],
     ['progress=maybe', 'parameter progress invalid: "maybe" is neither true nor false'],

@@ -207,6 +207,7 @@ export const busyCluster = async (): Promise<BusyCluster> => {
   const file = { ...ENTRY, read }
   return Object.assign(withAccounts(api), {
     ...busyGateway(),
+    resolveName: async (name: string) => ({ name, cid: ENTRY.cid, addedAt: 1_000, hasVersions: true }),
     fileAt: async () => file,
     dagAt: async () => ({ ...ENTRY, block: Buffer.from('text'), file, car: read, tar: read }),
     async *entriesAt() {

@@ -18,6 +18,7 @@ const setUp = async (age = AGE) => {
   await api.pin(pinOf(CID))
   api.calls.length = 0
   api.age = age
+  Object.assign(api, { resolveName: async (name: string) => ({ name, cid: CID, addedAt: 1_000, hasVersions: false }) })
   // Make the change feed finite, so that there is a complete response to check.
   api.changes = async function* () {
     yield [{ type: 'replaced', index: 1 }]

@@ -25,6 +25,8 @@ const LAST = 'last-event'
 
 /** What a request aims at. */
 interface Target {
+  /** The CID that `name` stands for. */
+  readonly version?: string
   readonly cid: string
   readonly request: string
   readonly operation: string
@@ -234,12 +236,13 @@ async function newTarget(): Promise<Target> {
     await Array.fromAsync(client.operations({ limit: 1 })),
     await client.requests({ cids: [cid] }),
   ]
-  await client.setNamedPin(`site-${made}`, cidOf(`site ${name}`), { metadata: { [SECRET]: SECRET } })
+  const version = cidOf(`site ${name}`)
+  await client.setNamedPin(`site-${made}`, version, { metadata: { [SECRET]: SECRET } })
   const host = `site-${made}.example`
   for (const granted of [host, `www.${host}`]) await adminOf(peer).grantHost(granted, 'victim')
   await client.setSite({ name: SECRET, host })
   const { id: token } = await adminOf(peer).createToken({ account: 'victim', scopes: ['read'], label: SECRET })
-  return { token, cid, operation, request: requests[0]?.id ?? '', name: `site-${made}`, host }
+  return { token, cid, version, operation, request: requests[0]?.id ?? '', name: `site-${made}`, host }
 }
 
 const without = (...scopes: readonly string[]): readonly Scope[] =>
@@ -297,7 +300,8 @@ afterAll(async () => {
 })
 
 const expectNothingIn = (text: string, who: string) => {
-  for (const secret of [SECRET, victim.cid, victim.request, victim.operation]) expect(text, who).not.toContain(secret)
+  for (const secret of [SECRET, victim.cid, victim.version, victim.request, victim.operation])
+    expect(text, who).not.toContain(secret)
 }
 
 describe('without the right credentials, nothing is revealed or changed', () => {
@@ -367,7 +371,8 @@ describe('the same request works', () => {
     const { status, body } = await send(route, target, route.access === 'upload' ? 'uploader' : 'victim')
     expect(status, body).toBeLessThan(300)
     expect(body).not.toMatch(/"stream_error":{"code"|"error":"[^"]/)
-    if (route.access === 'read') expect(body).toMatch(new RegExp(`${SECRET}|${victim.cid}|${victim.operation}`))
+    const own = [SECRET, victim.cid, victim.operation, victim.version]
+    if (route.access === 'read') expect(body).toMatch(new RegExp(own.join('|')))
     if (route.access.includes('unpin')) expect(await owned()).not.toEqual(before)
   })
 

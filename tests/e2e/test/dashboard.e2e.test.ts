@@ -201,6 +201,13 @@ describe('the dashboard', NEEDS_CHROMIUM, () => {
     for (const type of ['dragEnter', 'dragOver', 'drop'] as const)
       await devtools.send('Input.dispatchDragEvent', { type, x: x + 5, y: y + 5, data })
     expect(await added()).toBe(chosen)
+
+    await openAddPage()
+    await page
+      .getByLabel('Choose files')
+      .setInputFiles({ name: 'photos', mimeType: 'text/plain', buffer: Buffer.from('other photos') })
+    await see('Added')
+    await see(/The name “photos” goes to this upload/)
   })
 
   it('previews images and text, shows SVG as its source, and downloads a directory', async () => {

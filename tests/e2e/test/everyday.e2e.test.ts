@@ -27,6 +27,15 @@ it('a user keeps versions, restores a file, edits pins, deletes the largest and 
   expect(await readFile(at('key'), 'utf8')).toBe('night 8')
   expect((await stat(at('key'))).mode & 0o777).toBe(0o600)
 
+  const rest = (path: string, init?: RequestInit) => fetch(`${other.restUrl}${path}`, init)
+  expect(await (await rest('/names/documents')).json()).toMatchObject({ cid: nights[0], has_versions: true })
+  expect(await (await rest('/content/name/documents/key')).text()).toBe('night 8')
+  expect(await (await rest('/folder/name/documents')).json()).toMatchObject({ name: 'key' })
+  const body = new FormData()
+  body.append('file', new Blob(['an edit']), 'key')
+  const stale = await rest(`/add?name=documents&keep=7&if-current=${nights[1]}`, { method: 'POST', body })
+  expect([stale.status, stale.headers.get('x-cluster-error')]).toEqual([409, 'NAME_CHANGED'])
+
   const film = 'a frame '.repeat(10_000)
   await writeFile(at('film'), film)
   const cid = await ctl('add -Q --name film --metadata year=2026 --wait', at('film'))

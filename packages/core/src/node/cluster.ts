@@ -31,6 +31,7 @@ import type {
   MetricHistory,
   Moves,
   NamedPeer,
+  NameTarget,
   NewInvitation,
   PartialAddOptions,
   PeerAdminState,
@@ -65,7 +66,7 @@ import type {
   UploadPart,
   VerifyOptions,
 } from '@cluster/interface'
-import { pinOf } from '@cluster/interface'
+import { ADMIN_ACCOUNT, pinOf } from '@cluster/interface'
 import type { Evaluation } from '@cluster/interface/health'
 import type { LocalOption } from '../common/rpc/remote-peers.ts'
 import type { LiveSettings } from '../common/settings/cluster.ts'
@@ -107,7 +108,9 @@ import {
   applyChanges,
   backupOf,
   editPins,
+  ipfsPathOf,
   type PinService,
+  resolveName,
   restorePins,
   undoOperation,
 } from '../services/pins/index.ts'
@@ -450,16 +453,24 @@ export class Cluster implements ClusterApi, Startable {
     return this.#deps.pins.resolve(path, options)
   }
 
-  fileAt(path: string, options?: AbortOptions): Promise<ContentFile> {
-    return fileAt(this.#deps.filesDeps, path, options)
+  resolveName(name: string, options?: AbortOptions): Promise<NameTarget> {
+    return resolveName(this.#deps.bulkDeps, ADMIN_ACCOUNT, [name], options)
   }
 
-  dagAt(path: string, options?: AbortOptions): Promise<ContentDag> {
-    return dagAt(this.#deps.filesDeps, path, options)
+  async fileAt(path: string, options?: AbortOptions): Promise<ContentFile> {
+    return fileAt(this.#deps.filesDeps, await this.#ipfsPathOf(path, options), options)
   }
 
-  entriesAt(path: string, options?: FolderOptions & AbortOptions): AsyncIterable<readonly ContentEntry[]> {
-    return entriesAt(this.#deps.filesDeps, path, options)
+  async dagAt(path: string, options?: AbortOptions): Promise<ContentDag> {
+    return dagAt(this.#deps.filesDeps, await this.#ipfsPathOf(path, options), options)
+  }
+
+  async *entriesAt(path: string, options?: FolderOptions & AbortOptions): AsyncIterable<readonly ContentEntry[]> {
+    yield* entriesAt(this.#deps.filesDeps, await this.#ipfsPathOf(path, options), options)
+  }
+
+  #ipfsPathOf(path: string, options?: AbortOptions): Promise<string> {
+    return ipfsPathOf(this.#deps.bulkDeps, ADMIN_ACCOUNT, path, options)
   }
 
   gateway(): GatewayInfo {

@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { pinOf } from '@cluster/interface'
+import { type PartialAddOptions, pinOf } from '@cluster/interface'
 import { systemClock } from '@cluster/runtime'
 import { eventually } from '@cluster/testkit'
 import { expect, it, vi } from 'vitest'
@@ -25,6 +25,27 @@ it('concurrent requests through three peers cannot exceed the quota, and survive
   const { cluster } = await last.start()
   expect(await cidsOf(cluster.viewOf('alice', ALL))).toHaveLength(10)
   await eventually(async () => expect((await cluster.accounts.get('alice')).usage.pinned).toBe(10))
+})
+
+it('versions stay on their peer while it is up, and one of the edits that race through three peers wins', async () => {
+  const peers = await LibraryPeer.three()
+  const [first] = peers
+  const save = async ({ running }: LibraryPeer, content: string, options: PartialAddOptions = {}) =>
+    (await Array.fromAsync(running.cluster.add({ path: 'a', content }, { name: 'docs', keep: 2, ...options }))).at(-1)
+  for (const { id } of peers) {
+    await save(first, `on ${id}`, { ...factors(1), userAllocations: [id] })
+    expect(await save(first, `after ${id}`)).toMatchObject({ allocations: [id] })
+  }
+  const { cid: ifCurrent } = await first.running.cluster.resolveName('docs')
+  const edits = peers.map((peer) =>
+    save(peer, peer.id, { ifCurrent }).then(
+      () => 'done',
+      ({ code }) => code,
+    ),
+  )
+  expect((await Promise.all(edits)).sort()).toEqual(['NAME_CHANGED', 'NAME_CHANGED', 'done'])
+  await peers[2].stop()
+  expect((await save(first, 'without its peer'))?.allocations).not.toContain(peers[2].id)
 })
 
 it('a CID has the highest replication that is asked for, also after a request for all peers has ended', async () => {

@@ -5,18 +5,20 @@ import {
   isIncompleteVersion,
   isPublished,
   PinKey,
+  pinOf,
 } from '@cluster/interface'
 import { describe, expect, it } from 'vitest'
+import { cidOf } from '../support/cids.ts'
 import { addOptions } from '../support/uploads.ts'
-import { reaches, until, virtualPeer } from '../support/virtual-peer.ts'
-import { ALL, account, cidsOf, once } from './support.ts'
+import { pass, reaches, until, virtualPeer } from '../support/virtual-peer.ts'
+import { ALL, account, cidsOf, flat, once } from './support.ts'
 
 const file = (text: string, path = 'file'): AddSource => ({ type: 'file', path, content: once(text) })
 
 async function upload(api: ClusterApi, input: string | AddSource[], more: Partial<AddOptions> = {}) {
   const sources = ReadableStream.from(typeof input === 'string' ? [file(input)] : input)
   const outputs = await Array.fromAsync(api.add(sources, addOptions({ name: 'docs', keep: 3, ...more })))
-  const { cid = '', version = '' } = outputs.at(-1) ?? {}
+  const { cid = '', version = '' } = outputs.at(more.shard ? 0 : -1) ?? {}
   return { cid, version }
 }
 
@@ -138,4 +140,54 @@ it.each([3, undefined])('of two concurrent edits of a pin with keep %s, one is r
       ({ code }) => code,
     )
   expect((await Promise.all([edit('b'), edit('c')])).sort()).toEqual(['NAME_CHANGED', 'done'])
+})
+
+describe('a name', () => {
+  const PLAIN = { keep: undefined }
+
+  it('stands for the last of the uploads in one second', async () => {
+    const { cluster } = await start()
+    const uploads = [
+      ['a', PLAIN],
+      ['b', PLAIN],
+      ['a', PLAIN],
+      ['c', {}],
+      ['d', PLAIN],
+      ['c', {}],
+      ['e', { ...PLAIN, shard: true }],
+    ] as const
+    for (const [text, options] of uploads) {
+      const { cid } = await upload(cluster, text, options)
+      expect(await cluster.resolveName('docs'), text).toMatchObject({ cid })
+    }
+  })
+
+  it('is not guessed after a pin by CID in the same second', async () => {
+    const { cluster } = await start()
+    for (const text of 'ab') await upload(cluster, text, PLAIN)
+    await cluster.pin(pinOf(cidOf('c'), { name: 'docs' }))
+    await expect(cluster.resolveName('docs')).rejects.toMatchObject({ code: 'NAME_AMBIGUOUS' })
+  })
+
+  it('returns to an unchanged backup from a plain pin, which stays', async () => {
+    const { cluster, save } = await start()
+    await save('a', { keep: 1 })
+    await pass(2_000)
+    const plain = await upload(cluster, 'other', PLAIN)
+    await pass(2_000)
+    const cid = await save('a', { keep: 1 })
+    expect(await cluster.resolveName('docs')).toMatchObject({ cid, hasVersions: true })
+    const next = await save('b', { keep: 1 })
+    await until(async () => expect(await cidsOf(cluster)).toEqual([plain.cid, next].sort()))
+  })
+
+  it('starts a path, within the account of the caller', async () => {
+    const { cluster } = await start()
+    const alice = await account(cluster, 'alice')
+    await upload(cluster, [file('text', 'd/sub/admins')], { name: 'my/docs' })
+    await expect(alice.fileAt?.('/name/my/docs/sub/admins')).rejects.toMatchObject({ code: 'NAME_NOT_FOUND' })
+    await upload(alice, [file('text', 'd/sub/alices')], { name: 'my/docs' })
+    expect(await flat(cluster.entriesAt('/name/my/docs/sub'))).toMatchObject([{ name: 'admins' }])
+    expect(await flat(alice.entriesAt?.('/name/my/docs/sub'))).toMatchObject([{ name: 'alices' }])
+  })
 })

@@ -83,8 +83,8 @@ const Options = () => {
 const DropZone = () => {
   const [isOver, setOver] = useState(false)
   const form = useRef<HTMLFormElement>(null)
-  const start = (files: readonly SelectedFile[]) => {
-    if (files.length > 0 && form.current?.reportValidity()) startUpload(files, entered.value)
+  const start = async (files: readonly SelectedFile[]) => {
+    if (files.length > 0 && form.current?.reportValidity()) await startUpload(files, entered.value)
   }
   const choose = ({ currentTarget: input }: { currentTarget: HTMLInputElement }) => {
     const files = [...(input.files ?? [])].map((file) => ({ path: file.webkitRelativePath || file.name, file }))
@@ -218,7 +218,7 @@ const Result = ({ cid, isFile, existed }: { cid: string; isFile: boolean; existe
 )
 
 const Upload = (state: UploadState) => {
-  const { phase, sent, size, root, error, files } = state
+  const { phase, sent, size, root, error, files, nameNote } = state
   const title = { sending: t.sending, storing: t.storing, done: t.done, failed: t.failed }[phase]
   const isPlain = !entered.value.car && !entered.value['wrap-with-directory']
   const isRunning = phase === 'sending' || phase === 'storing'
@@ -241,6 +241,11 @@ const Upload = (state: UploadState) => {
           <button type="button" class="button" onClick={forgetUpload}>
             {t.again}
           </button>
+        </div>
+      )}
+      {nameNote !== undefined && error === undefined && !root?.existed && (
+        <div class="result">
+          <p class="banner">{nameNote}</p>
         </div>
       )}
       {isRunning && (

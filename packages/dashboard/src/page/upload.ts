@@ -2,6 +2,8 @@ import type { AddedOutput } from '@cluster/interface'
 import { parseJson, ROUTES } from '@cluster/rest-api/contract'
 import { signal } from '@preact/signals'
 import { exceededText } from './accounts/quota.ts'
+import { defaultName } from './default-name.ts'
+import { optionsIn } from './pin-values.ts'
 import { API, isUnreachable, needsLogin, server } from './server.ts'
 import { texts } from './texts.ts'
 import { type UploadValues, uploadQuery } from './upload-options.ts'
@@ -20,6 +22,8 @@ export interface UploadState {
   readonly sent: number
   readonly phase: 'sending' | 'storing' | 'done' | 'failed'
   readonly root?: AddedOutput
+  /** Says that the default name was in use. */
+  readonly nameNote?: string | undefined
   readonly error?: string
 }
 
@@ -38,20 +42,22 @@ const pathOf = (selected: SelectedFile): string => selected.path.split('/')[0] ?
  * Uploads files with XMLHttpRequest, because `fetch` reports no upload progress. The browser streams the files from
  * disk, so they may be of any size.
  */
-export function startUpload(files: readonly SelectedFile[], values: UploadValues): void {
+export async function startUpload(files: readonly SelectedFile[], values: UploadValues): Promise<void> {
   const size = files.reduce((sum, { file }) => sum + file.size, 0)
   const tops = new Set(files.map(pathOf))
   const form = new FormData()
   // Percent-encode the file names, because the server decodes the names that any client sends.
   for (const { path, file } of files) form.append('file', file, path.split('/').map(encodeURIComponent).join('/'))
   const [top = ''] = tops
-  const query = uploadQuery(values, tops.size === 1 ? top : texts.add.defaultName(files.length), tops.size)
+  const wanted = tops.size === 1 ? top : texts.add.defaultName(files.length)
+  const { name = '', nameNote } = optionsIn(values).name ? {} : await defaultName(wanted)
+  const query = uploadQuery(values, name, tops.size)
   const xhr = new XMLHttpRequest()
   request = xhr
   const update = (changes: Partial<UploadState>) => {
     if (upload.value !== undefined) upload.value = { ...upload.value, ...changes }
   }
-  upload.value = { files, size, sent: 0, phase: 'sending' }
+  upload.value = { files, size, sent: 0, phase: 'sending', nameNote }
   // The multipart headers make the body slightly larger than the files, so scale the progress.
   xhr.upload.onprogress = ({ loaded, total }) => update({ sent: total === 0 ? 0 : (loaded / total) * size })
   xhr.upload.onload = () => update({ sent: size, phase: 'storing' })

@@ -53,6 +53,8 @@ export interface AccountCalls {
   requests(query?: RequestQuery, options?: CallOptions): Promise<RequestPage>
   request(id: string, options?: CallOptions): Promise<PinRequest>
   removeRequest(id: string, options?: RemovalOptions): Promise<PinRequest>
+  /** What the name of a pin stands for, also in crdt mode. Needs a peer that is newer than 1.2.0. */
+  resolveName: RouteCalls['resolveName']
   /**
    * Makes `target`, a CID or an IPFS path, the current version of a named pin. An older version is released once `keep`
    * newer ones are pinned. `keep` defaults to that of the previous version, or 1. With `follows`, each later change of an
@@ -103,6 +105,7 @@ export const accountCalls = (exchange: Exchange, calls: RouteCalls) =>
     },
     request: async (id, o) => calls.request(segment(id), o),
     removeRequest: async (id, o) => calls.removeRequest(segment(id), o),
+    resolveName: async (name, o) => calls.resolveName(segment(name), o),
     setNamedPin: async (name, target, pin = {}, { keep, follows, signal } = {}) =>
       exchange.one('setNamedPin', {
         signal,

@@ -22,8 +22,8 @@ export interface DownloadOptions extends CallOptions {
 }
 
 /**
- * Methods that stream content from an IPFS path, such as `/ipfs/CID/a.txt`. The iteration throws if the download is cut
- * short. Go peers respond with 404.
+ * Methods that stream content from an IPFS path, such as `/ipfs/CID/a.txt`, or from `/name/NAME/a.txt`.
+ * The iteration throws if the download is cut short. Go peers respond with 404.
  */
 export interface ContentCalls {
   /** Streams a file, or a part of it. An offset after the end yields nothing. */

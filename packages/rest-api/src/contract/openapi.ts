@@ -36,19 +36,22 @@ const PATH_PARAMETERS: Readonly<Record<string, Json>> = {
   name: { description: 'name of the metric, pin or denylist', schema: { type: 'string' } },
   operation: { description: 'id of an operation in the history', schema: { type: 'string' } },
   id: { description: 'id of the invitation, token or pin request', schema: { type: 'string' } },
-  namespace: { description: 'path namespace', schema: { type: 'string', enum: PATH_NAMESPACES } },
   path: { description: 'the rest of the path; may contain slashes', schema: { type: 'string' } },
 }
 
 /** Converts `/pins/:hash` to `/pins/{hash}`. */
 const templateOf = ({ path }: Route): string => path.replace(/:(\w+)/g, '{$1}').replace('*', '{path}')
 
-const pathParameters = (template: string): readonly Json[] =>
-  [...template.matchAll(/\{(\w+)\}/g)].map(([, name = '']) => ({
+const pathParameters = (route: Route): readonly Json[] =>
+  [...templateOf(route).matchAll(/\{(\w+)\}/g)].map(([, name = '']) => ({
     name,
     in: 'path',
     required: true,
     ...(PATH_PARAMETERS[name] ?? { schema: { type: 'string' } }),
+    ...(name === 'namespace' && {
+      description: 'path namespace',
+      schema: { type: 'string', enum: route.namespaces ?? PATH_NAMESPACES },
+    }),
   }))
 
 const LINES =
@@ -189,7 +192,7 @@ const descriptionOf = ({ query }: Route): Json => {
 }
 
 const operationOf = (name: string, route: Route, components: Components): Json => {
-  const parameters = [...pathParameters(templateOf(route)), ...route.query.map(queryParameter)]
+  const parameters = [...pathParameters(route), ...route.query.map(queryParameter)]
   return {
     operationId: name,
     summary: route.text,

@@ -58,6 +58,8 @@ interface RouteDetails {
   readonly hasMetadataFilter?: true
   /** Other websites must not read the response, although the default CORS settings let them read the pinset. */
   readonly isPrivate?: true
+  /** The values of `:namespace`, if they are not those of an IPFS path. */
+  readonly namespaces?: readonly string[]
   readonly managesAccounts?: true
   readonly removesPeer?: true
   /** Exists only if the `ClusterApi` supports incremental uploads. */

@@ -166,6 +166,9 @@ export class CompleteApi implements Omit<Required<ClusterApi>, Indirect> {
   get overview() {
     return this.#bound(this.#api.overview ?? refuse('does not provide an overview'))
   }
+  get resolveName() {
+    return this.#bound(this.#api.resolveName ?? refuse('does not resolve names'))
+  }
   get fileAt() {
     return this.#bound(this.#api.fileAt ?? refuse(NO_CONTENT))
   }

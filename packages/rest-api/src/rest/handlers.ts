@@ -251,6 +251,8 @@ export const createHandlers = (
       const refs = blocks.map(({ cid, size }) => ({ cid: parsed('error decoding Cid', () => canonicalCid(cid)), size }))
       return api.missingBlocks(refs, { signal: request.signal })
     },
+    resolveName: (request) =>
+      reads.one(request, () => api.resolveName(request.params.name ?? '', { signal: request.signal })),
     file: (request) => downloadOf(api, pathOf(request), request),
     tar: (request) => partialTarOf(api, pathOf(request), request),
     folder: (request) => listingOf(api, pathOf(request), request),

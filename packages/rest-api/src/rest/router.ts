@@ -50,7 +50,10 @@ const takesPaths = ({ method, path }: Route): boolean => {
 const patternsOf = (route: Route): readonly (readonly [string, Params?])[] => {
   const { path } = route
   if (path.includes(':namespace')) {
-    return PATH_NAMESPACES.map((namespace) => [path.replace(':namespace', namespace), { namespace }])
+    return (route.namespaces ?? PATH_NAMESPACES).map((namespace) => [
+      path.replace(':namespace', namespace),
+      { namespace },
+    ])
   }
   if (path.includes(':hash') && !takesPaths(route)) return [[path], [path.replace(':hash', 'ipfs/:hash')]]
   // Register `/pins/ipfs/recover` and the like explicitly, because Go matches them as `/pins/{hash}/recover`. Fastify

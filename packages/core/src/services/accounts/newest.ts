@@ -1,8 +1,11 @@
 import { ifSameVersions, ifUnchanged, type StoredRequest } from '@cluster/accounts'
 import { type AbortOptions, currentPins } from '@cluster/interface'
+import { holdersOf } from '../pins/index.ts'
 import type { AccountDeps } from './deps.ts'
-import { holdersOf } from './names.ts'
 import type { Put } from './plan.ts'
+
+/** The clock of another peer may be ahead. A time far in the future would be passed on to all later requests. */
+const SKEW_MAX_MS = 60_000
 
 /**
  * A name means its newest pin, but a request that `put` has repeated keeps its creation time. This renews the time if
@@ -21,7 +24,8 @@ export async function makeNewest(
   if (newest === undefined || newest.cid === request.cid) return request
   // The log orders the versions of a name, so that one was set after this one.
   if (keep !== undefined && store.tables.named(account, name).versions[0] !== request.createdAt) return request
-  const createdAt = Math.max(Math.round(clock.now()), store.tables.usage(account).latest + 1)
+  const now = Math.round(clock.now())
+  const createdAt = Math.max(now, Math.min(newest.addedAt, now + SKEW_MAX_MS), store.tables.usage(account).latest + 1)
   const renewal: Put = { type: 'put', how: 'restore', request: { ...request, createdAt }, allocations: [] }
   const seen = { account, name, versions: store.tables.named(account, name).versions }
   // After a concurrent change the renewal is refused, and that change stands.

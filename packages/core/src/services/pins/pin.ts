@@ -25,6 +25,7 @@ import { isPast, now } from '../../common/time.ts'
 import { asOperation, parseOperation } from '../../storage/history/operation.ts'
 import { catchUpIfNew, markedMetadata, type Provenance } from '../../storage/search/mark.ts'
 import type { WriteDeps } from './deps.ts'
+import { asNewestOfName } from './names.ts'
 
 export const refuse = (why: string): ClusterError<'PIN_INVALID'> => new ClusterError('PIN_INVALID', { why })
 
@@ -32,8 +33,9 @@ export const refuse = (why: string): ClusterError<'PIN_INVALID'> => new ClusterE
 export async function pinCid(deps: WriteDeps, request: Pin, options: ChangeOptions & Provenance = {}): Promise<Pin> {
   const { consensus, placement, capacity } = deps
   if (!options.isUpload) await catchUpIfNew(deps, request.cid, options)
-  const { pin, gained, size, existing } = await planPin(deps, request, options)
+  const { pin: planned, gained, size, existing } = await planPin(deps, request, options)
   placement.reserve(gained, size)
+  const pin = options.isUpload ? await asNewestOfName(deps, planned, options) : planned
   const replaced = overwrittenOptions(existing, pin, options)
   const write = replaced.length > 0 ? asOperation(deps, 'pin', options) : asPinOperation(deps, options)
   await consensus.logPin(pin, write)

@@ -1,7 +1,14 @@
 /** Uploads and downloads. */
 
-import { type AddedOutput, type ContentEntry, decodeFileName, encodeFileName } from '@cluster/interface'
-import { ADD_OPTIONS, option, PIN_OPTIONS, string } from '../parameters.ts'
+import {
+  type AddedOutput,
+  type ContentEntry,
+  decodeFileName,
+  encodeFileName,
+  type NameTarget,
+  PATH_NAMESPACES,
+} from '@cluster/interface'
+import { ADD_OPTIONS, CONSISTENT, option, PIN_OPTIONS, string } from '../parameters.ts'
 import { one, route, stream } from '../route.ts'
 import * as s from '../schema.ts'
 
@@ -58,6 +65,17 @@ const contentEntry = s.named('ContentEntry', () =>
 
 const missingBlocks = s.named('MissingBlocks', () => s.wrapped('missing', s.strictList(s.cid)))
 
+const nameTarget = s.named('NameTarget', () =>
+  s.object<NameTarget>({
+    name: s.string,
+    cid: s.cid,
+    addedAt: s.withDefault(s.timeMs, 0),
+    hasVersions: s.doc(s.boolean, 'whether the name is that of a named pin'),
+  }),
+)
+
+const namespaces = [...PATH_NAMESPACES, 'name']
+
 const DOWNLOAD_OPTIONS = [
   string('format', '`car` for the DAG, `raw` for its root block, or `tar` for its files.'),
   string('dag-scope', 'The blocks in a CAR: `block`, `entity` or `all` (the default).'),
@@ -101,12 +119,16 @@ export const CONTENT_ROUTES = {
     { kind: 'add', codec: addedOutput } as const,
     { query: [...ADD_OPTIONS, ...PIN_OPTIONS], body: 'frames', isIncremental: true },
   ),
+  resolveName: route('GET /names/:name', 'read', 'Get the CID that the name of a pin stands for.', one(nameTarget), {
+    query: [CONSISTENT],
+    isPrivate: true,
+  }),
   file: route(
     'GET /content/:namespace/*',
     'read',
-    'Download the file at an IPFS path, or its DAG as an archive. Supports `Range`, `If-Range` and `If-None-Match`.',
+    'Download the file at an IPFS path or at `/name/NAME/PATH`, or its DAG as an archive. Supports `Range`, `If-Range` and `If-None-Match`.',
     { kind: 'file' } as const,
-    { query: DOWNLOAD_OPTIONS, isPrivate: true },
+    { query: DOWNLOAD_OPTIONS, isPrivate: true, namespaces },
   ),
   tar: route(
     'POST /tar/:namespace/*',
@@ -122,7 +144,7 @@ export const CONTENT_ROUTES = {
   folder: route(
     'GET /folder/:namespace/*',
     'read',
-    'List the directory at an IPFS path. For a file, lists just that file.',
+    'List the directory at an IPFS path or at `/name/NAME/PATH`. For a file, lists just that file.',
     stream(contentEntry),
     {
       query: [
@@ -135,6 +157,7 @@ export const CONTENT_ROUTES = {
         ),
       ],
       isPrivate: true,
+      namespaces,
     },
   ),
 } as const

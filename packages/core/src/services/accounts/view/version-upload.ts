@@ -24,8 +24,8 @@ import {
   type PinRequest,
 } from '@cluster/interface'
 import { membersBefore } from '../../../common/rpc/fallbacks.ts'
+import { holdersOf } from '../../pins/index.ts'
 import { withoutFollowing } from '../following.ts'
-import { holdersOf } from '../names.ts'
 import { checkedPin, versionId } from '../plan.ts'
 import { type Retention, retentionOfIncomplete } from '../retention.ts'
 import type { AccountRequests } from './requests.ts'

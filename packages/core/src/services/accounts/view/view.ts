@@ -17,7 +17,7 @@ import { parseCid } from '@cluster/interface/forms'
 import { RPC_PROTOCOL } from '../../../membership/peers/index.ts'
 import { catchUpIfNew } from '../../../storage/search/mark.ts'
 import { add, addBlocks, addCar, dagAt, entriesAt, fileAt } from '../../content/index.ts'
-import { applyChanges, editPins, undoOperation } from '../../pins/index.ts'
+import { applyChanges, editPins, ipfsPathOf, resolveName, undoOperation } from '../../pins/index.ts'
 import { conditionAskedBy } from '../../status/index.ts'
 import { accountEdit } from '../edit.ts'
 import { accountHistory } from '../history.ts'
@@ -223,11 +223,13 @@ function writes(requests: AccountRequests): Writes {
   }
 }
 
-function downloads(requests: AccountRequests): Required<Pick<ClusterApi, 'fileAt' | 'dagAt' | 'entriesAt'>> {
+function downloads(
+  requests: AccountRequests,
+): Required<Pick<ClusterApi, 'resolveName' | 'fileAt' | 'dagAt' | 'entriesAt'>> {
   const { deps } = requests
   const ownPath = async (path: string, options: AbortOptions = {}): Promise<string> => {
     await requests.begin(['read'], options)
-    const [, namespace, root = '', ...rest] = path.split('/')
+    const [, namespace, root = '', ...rest] = (await ipfsPathOf(deps, requests.name, path, options)).split('/')
     const cid = namespace === 'ipns' ? await deps.ipfs.resolve(`/ipns/${root}`, options) : parseCid(root).toString()
     const found = await requests.allFor(cid, options)
     if (found.some(isReadable)) return ['', namespace === 'ipns' ? 'ipfs' : namespace, cid, ...rest].join('/')
@@ -235,6 +237,10 @@ function downloads(requests: AccountRequests): Required<Pick<ClusterApi, 'fileAt
     throw new ClusterError('BAD_REQUEST', { why: `${cid} can be downloaded once it is pinned recursively` })
   }
   return {
+    async resolveName(name, options = {}) {
+      await requests.begin(['read'], options)
+      return resolveName(deps, requests.name, [name], options)
+    },
     fileAt: async (path, options) => fileAt(deps, await ownPath(path, options), options),
     dagAt: async (path, options) => dagAt(deps, await ownPath(path, options), options),
     async *entriesAt(path, options) {

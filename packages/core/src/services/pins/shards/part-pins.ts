@@ -3,6 +3,7 @@ import { PinType } from '@cluster/interface'
 import { needsOf, withNeeds } from '@cluster/pinset'
 import { readModifyWrite } from '../../../common/consensus.ts'
 import type { WriteDeps } from '../deps.ts'
+import { asNewestOfName } from '../names.ts'
 import { planPin } from '../pin.ts'
 import { assertReplaceable, unpinParts } from '../unpin.ts'
 import { assertCanShard, beginAdd, changePart, type PartChange } from './part-changes.ts'
@@ -69,7 +70,7 @@ export class PartPins {
       // Treat the stored pin as the result of an earlier add only if its cluster DAG differs. If the DAG is the same,
       // the current add may have written that pin itself, in an attempt whose response was lost.
       if (stored?.reference !== root.reference) former = stored
-      return (await planPin(deps, root, to)).pin
+      return asNewestOfName(deps, (await planPin(deps, root, to)).pin, to)
     }
     await readModifyWrite(deps, 'logPin', write, options)
     return former
