@@ -30,3 +30,11 @@ it('other code reads a pin through core/src/common/own-pins.ts, or in a client t
   expect(users).toContain('packages/interface/src/requested-pin.ts')
   expect(users.filter((file) => !ALLOWED.some((allowed) => allowed.test(file)))).toEqual([])
 })
+
+it('only the package interface decodes reserved metadata keys', () => {
+  const read = /\w\[PinKey\.\w+\](?! = )|PinKey\.\w+ in /
+  const sources = globSync('{packages,apps}/*/src/**/*.{ts,tsx}', { cwd: ROOT })
+  const readers = sources.filter((file) => read.test(readFileSync(join(ROOT, file), 'utf8')))
+  expect(readers).toContain('packages/interface/src/pin-kinds.ts')
+  expect(readers.filter((file) => !file.startsWith('packages/interface/'))).toEqual([])
+})

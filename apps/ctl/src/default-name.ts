@@ -1,6 +1,6 @@
 /** The name that `add` gives a pin. */
 
-import { type CidText, isUnsetTime, PinKey, type PinOptions, PinType, pinViews } from '@cluster/interface'
+import { type CidText, isUnsetTime, type PinOptions, PinType, pinMarks, pinViews } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import type { Session } from './commands/base-command.ts'
 import { escapeForTerminal } from './format/escape.ts'
@@ -57,7 +57,7 @@ export async function pinKeepingName({ client }: Session, cid: CidText, upload: 
   const options = { name, metadata, expireAt, replicationFactorMin, replicationFactorMax, userAllocations }
   const pin = await client.allocation(cid).catch(unlessGone)
   const own = pin && pinViews(pin).own
-  const kept = own?.name && !(PinKey.uploadFor in own.metadata) ? own.name : name
+  const kept = own?.name && pinMarks(own).uploadFor === undefined ? own.name : name
   if (kept === name) return void (await client.pin(cid, options))
   note(`This content is already pinned as ${quoted(kept)}, and keeps that name.`)
   // Pinning it again would make it the newest pin of a name that the user has not mentioned.

@@ -1,6 +1,6 @@
 /** `pin rm` with names. */
 
-import { ADMIN_ACCOUNT, type CidText, followedPath, nameHolderOf, PinKey, pinViews } from '@cluster/interface'
+import { ADMIN_ACCOUNT, type CidText, followedPath, nameHolderOf, pinMarks, pinViews } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import { pathArgument } from './arguments.ts'
 import { isCompleteCid } from './cid-syntax.ts'
@@ -45,7 +45,7 @@ async function versionsHolding({ client, caller }: Session, cid: CidText): Promi
     // The unpin reports its own error, and needs no permission to read.
     if (!(err instanceof RestError)) throw err
   })
-  if (pin === undefined || (pinViews(pin).own !== undefined && !(PinKey.versionOf in pin.metadata))) return undefined
+  if (pin === undefined || (pinViews(pin).own !== undefined && pinMarks(pin).versionOf === undefined)) return undefined
   const account = (await caller())?.account?.name ?? ADMIN_ACCOUNT
   const requests = await Array.fromAsync(allRequests(client, { cids: [cid] }))
   const versions = requests.filter((request) => request.account === account && request.keep !== undefined)

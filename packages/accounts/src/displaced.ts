@@ -1,6 +1,6 @@
 /** Which requests go away once another is pinned. */
 
-import { PinKey } from '@cluster/interface'
+import { pinMarks } from '@cluster/interface'
 import { KEEP_MAX, type RequestRecord, type StoredRequest } from './records.ts'
 import type { Tables } from './tables.ts'
 
@@ -52,13 +52,15 @@ export function outdatedBy(tables: Tables, version: StoredRequest, keep: number)
 
 /** The name of which a temporary upload is to become a version. */
 export const uploadTargetOf = ({ metadata, createdAt, expiresAt }: Upload): string | undefined =>
-  expiresAt !== undefined && expiresAt - createdAt <= UPLOAD_LIFETIME_MAX_MS ? metadata[PinKey.uploadFor] : undefined
+  expiresAt !== undefined && expiresAt - createdAt <= UPLOAD_LIFETIME_MAX_MS
+    ? pinMarks({ metadata }).uploadFor
+    : undefined
 
 /** The versions that are outdated once a temporary upload has become a pinned version. */
 export function outdatedByUpload(tables: Tables, upload: Upload): readonly StoredRequest[] {
   const name = uploadTargetOf(upload)
   if (name === undefined) return []
-  const asked = Number(upload.metadata[PinKey.uploadKeep])
+  const asked = pinMarks(upload).uploadKeep
   const isValid = Number.isInteger(asked) && asked >= 1 && asked <= KEEP_MAX
   const keep = isValid ? asked : tables.named(upload.account, name).keep
   return outdatedByNext(versionsOf(tables, upload.account, name), keep)

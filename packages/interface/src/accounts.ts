@@ -1,5 +1,5 @@
 import type { CidText, MultiaddrText, PinMode, PinOptions } from './pin.ts'
-import { PinKey } from './pin-kinds.ts'
+import { pinMarks } from './pin-kinds.ts'
 import type { AbortOptions, ChangeOptions } from './runtime.ts'
 
 /** What a token may do. `admin` makes it an administrator of the cluster, and includes all other scopes. */
@@ -254,6 +254,4 @@ export function inheritedFactors(
 
 /** The `/ipns/` path that a named pin follows, given its newest version. */
 export const followedPath = (version: Pick<PinRequest, 'account' | 'metadata'> | undefined): string | undefined =>
-  version?.account === ADMIN_ACCOUNT && version.metadata[PinKey.following] === 'true'
-    ? version.metadata[PinKey.resolvedFrom]
-    : undefined
+  version?.account === ADMIN_ACCOUNT && pinMarks(version).isFollowing ? pinMarks(version).resolvedFrom : undefined

@@ -2,7 +2,7 @@
 
 import type { PinRequest } from './accounts.ts'
 import type { SizedPin } from './pin.ts'
-import { PinKey, wordsOf } from './pin-kinds.ts'
+import { PinKey, pinMarks, wordsOf } from './pin-kinds.ts'
 import { isUnsetTime, millisOf } from './time.ts'
 
 /** Each part of a path that may be a name takes a lookup. */
@@ -53,7 +53,7 @@ export function currentPins(holders: readonly NameHolder[]): readonly NameHolder
  * versions count once they are pinned. A version that a user has set counts at once, since older content would be wrong.
  */
 export function pinToRead(current: NameHolder, holders: readonly NameHolder[]): NameHolder {
-  if (current.request === undefined || !current.request.metadata[PinKey.resolvedFrom]) return current
+  if (current.request === undefined || !pinMarks(current.request).resolvedFrom) return current
   return currentPins(holders.filter(({ request }) => request?.status === 'pinned'))[0] ?? current
 }
 

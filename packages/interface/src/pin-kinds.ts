@@ -78,6 +78,47 @@ export function wordsOf({ cid, metadata }: Marked, key: string): readonly string
   return words?.[0] === cid ? words.slice(1) : undefined
 }
 
+/** What the reserved keys say about a pin. `PinKey` explains each. Those that are bound to its CID go through `wordsOf`. */
+export interface PinMarks {
+  readonly recordKind: (typeof RECORD_KINDS)[number] | undefined
+  readonly recordKey: string | undefined
+  /** As it was sent: `isPublished` tells whether it applies. */
+  readonly published: string | undefined
+  readonly isFromPublish: boolean
+  readonly isPlacedByUser: boolean
+  readonly search: string | undefined
+  readonly neededBy: readonly string[] | undefined
+  readonly uploadFor: string | undefined
+  /** NaN if the key is missing or no number. */
+  readonly uploadKeep: number
+  readonly resolvedFrom: string | undefined
+  readonly sequences: readonly (readonly [key: string, sequence: bigint])[]
+  readonly isFollowing: boolean
+  readonly versionOf: string | undefined
+}
+
+function sequenceOf(word: string): PinMarks['sequences'] {
+  const [, key, sequence] = /^(\w+):(\d{1,20})$/.exec(word) ?? []
+  return key === undefined || sequence === undefined ? [] : [[key, BigInt(sequence)]]
+}
+
+/** Decodes the reserved keys. Other packages write them, but read them only through this one. Never throws. */
+export const pinMarks = ({ metadata }: Pick<Pin, 'metadata'>): PinMarks => ({
+  recordKind: RECORD_KINDS.find((kind) => kind === metadata[PinKey.recordKind]),
+  recordKey: metadata[PinKey.recordKey],
+  published: metadata[PinKey.published],
+  isFromPublish: metadata[PinKey.fromPublish] === 'true',
+  isPlacedByUser: metadata[PinKey.placement] === 'manual',
+  search: metadata[PinKey.search],
+  neededBy: metadata[PinKey.neededBy]?.split(' '),
+  uploadFor: metadata[PinKey.uploadFor],
+  uploadKeep: Number(metadata[PinKey.uploadKeep]),
+  resolvedFrom: metadata[PinKey.resolvedFrom],
+  sequences: metadata[PinKey.sequences]?.split(' ').flatMap(sequenceOf) ?? [],
+  isFollowing: metadata[PinKey.following] === 'true',
+  versionOf: metadata[PinKey.versionOf],
+})
+
 export const isPublished = ({ cid, metadata }: Marked): boolean => metadata[PinKey.published] === cid
 
 export const isIncompleteVersion = ({ metadata }: Pick<Pin, 'metadata'>): boolean =>

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import { type Pin, PinKey, PinType } from '@cluster/interface'
+import { type Pin, PinKey, PinType, pinMarks } from '@cluster/interface'
 
 const VERSION = 'version='
 const FORMER = 'former='
@@ -71,8 +71,8 @@ export const hasNeeds = (pin: Pin): boolean => tokensOf(pin) !== undefined
  * its value.
  */
 function tokensOf({ type, metadata }: Pin): readonly string[] | undefined {
-  const text = metadata[PinKey.neededBy]
-  return isPart({ type }) && text?.startsWith(VERSION) ? text.split(' ') : undefined
+  const tokens = isPart({ type }) ? pinMarks({ metadata }).neededBy : undefined
+  return tokens?.[0]?.startsWith(VERSION) ? tokens : undefined
 }
 
 const tokenValue = (tokens: readonly string[] | undefined, name: string): string | undefined =>

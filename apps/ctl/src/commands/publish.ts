@@ -9,6 +9,7 @@ import {
   PinKey,
   type PinOptions,
   type PinRequest,
+  pinMarks,
   pinViews,
   type Site,
   type WantedSite,
@@ -267,7 +268,7 @@ async function planOf(job: Job, wanted: WantedSite, keep: number | undefined): P
   const isPublished = sites.length > 0
   if (label !== undefined && !hasSubdomains) throw new ClientError('', `${NO_SUBDOMAINS}. Fix: ${SUBDOMAINS_FIX}`)
   const site = label !== undefined || host !== undefined || (hasSubdomains && !isPublished) ? wanted : undefined
-  if (!isPublished && versions.some(({ metadata }) => !(PinKey.fromPublish in metadata)))
+  if (!isPublished && versions.some((version) => !pinMarks(version).isFromPublish))
     throw new ClientError(
       '',
       `the named pin ${quoted(name)} holds other content and is not a site. Publishing would displace its versions, and make future ones public. Fix: choose another --name. To make all of its versions public on purpose, use "sites add"`,

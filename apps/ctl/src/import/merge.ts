@@ -6,6 +6,7 @@ import {
   PinKey,
   type PinOptions,
   PinType,
+  pinMarks,
   type UnixNanos,
   withoutSearchMark,
 } from '@cluster/interface'
@@ -47,7 +48,7 @@ export const optionsOf = (pin: Pin): PinOptions => ({
  */
 export function newOptionsOf(pin: Pin): PinOptions {
   const options = optionsOf(pin)
-  const mark = pin.metadata[PinKey.search] ?? (isUnsetTime(pin.timestamp) ? 'auto' : 'never')
+  const mark = pinMarks(pin).search ?? (isUnsetTime(pin.timestamp) ? 'auto' : 'never')
   return mark === 'never' ? { ...options, metadata: { ...options.metadata, [PinKey.search]: mark } } : options
 }
 

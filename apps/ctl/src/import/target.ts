@@ -1,9 +1,9 @@
 import {
   type CidText,
   type Pin,
-  PinKey,
   type PinOptions,
   PinType,
+  pinMarks,
   pinOf,
   pinViews,
   withoutSearchMark,
@@ -51,7 +51,7 @@ export class Target {
       throw err
     })
     this.#isCaughtUp = true
-    return pin?.metadata[PinKey.versionOf] === undefined ? pin : undefined
+    return pin && pinMarks(pin).versionOf === undefined ? pin : undefined
   }
 
   /** Resolves to the resulting pin in a dry run, and otherwise to the requested pin once it is committed. */
@@ -84,7 +84,7 @@ export class Target {
     for await (const pin of this.#client.allocations(PinType.data | PinType.meta)) {
       const own = known.has(pin.cid) ? undefined : pinViews(pin).own
       // The listed name may be that of a named pin, by which the user knows the content.
-      if (own !== undefined && own.metadata[PinKey.versionOf] === undefined) yield { ...own, name: pin.name }
+      if (own !== undefined && pinMarks(own).versionOf === undefined) yield { ...own, name: pin.name }
     }
   }
 

@@ -1,4 +1,4 @@
-import { type ChangeOptions, type Pin, PinKey, withoutSearchMark } from '@cluster/interface'
+import { type ChangeOptions, type Pin, pinMarks, withoutSearchMark } from '@cluster/interface'
 import { differingKeys } from '@cluster/pinset'
 
 const asGiven = (pin: Pin): Pin => ({ ...pin, metadata: withoutSearchMark(pin.metadata) })
@@ -8,6 +8,6 @@ const asGiven = (pin: Pin): Pin => ({ ...pin, metadata: withoutSearchMark(pin.me
  * temporary pin takes anything from the user.
  */
 export const overwrittenOptions = (before: Pin | undefined, after: Pin, { by }: ChangeOptions): readonly string[] =>
-  before === undefined || by?.onOverwrite === undefined || before.metadata[PinKey.uploadFor] !== undefined
+  before === undefined || by?.onOverwrite === undefined || pinMarks(before).uploadFor !== undefined
     ? []
     : differingKeys(asGiven(before), asGiven(after)).filter((key) => key !== 'mode')

@@ -1,4 +1,4 @@
-import { isPublished, nanosOf, type Pin, PinKey } from '@cluster/interface'
+import { isPublished, nanosOf, type Pin, PinKey, pinMarks } from '@cluster/interface'
 
 /**
  * The metadata that a pin inherits from the one that it overwrites. Pinning or adding content again replaces all of its
@@ -9,6 +9,7 @@ export function keptPublication(
   existing: Pin | undefined,
   nowMs: number,
 ): Pin['metadata'] | undefined {
-  if (existing === undefined || !isPublished(existing) || PinKey.published in asked) return undefined
+  if (existing === undefined || !isPublished(existing) || pinMarks({ metadata: asked }).published !== undefined)
+    return undefined
   return (existing.expireAt ?? Infinity) > nanosOf(nowMs) ? { [PinKey.published]: existing.cid } : undefined
 }

@@ -1,4 +1,12 @@
-import { type CidText, isRecord, type Pin, PinKey, type PinListOptions, RECORD_KINDS } from '@cluster/interface'
+import {
+  type CidText,
+  isRecord,
+  type Pin,
+  PinKey,
+  type PinListOptions,
+  pinMarks,
+  RECORD_KINDS,
+} from '@cluster/interface'
 
 type List<T> = (options: PinListOptions) => AsyncIterable<readonly T[]>
 
@@ -6,7 +14,7 @@ async function recordsAfter(list: List<Pin>, after: CidText | undefined): Promis
   let count = 0
   for (const kind of RECORD_KINDS)
     for await (const pins of list({ criteria: { metadata: [[PinKey.recordKind, kind]] }, ...(after && { after }) }))
-      count += pins.filter((pin) => isRecord(pin) && pin.metadata[PinKey.recordKind] === kind).length
+      count += pins.filter((pin) => isRecord(pin) && pinMarks(pin).recordKind === kind).length
   return count
 }
 

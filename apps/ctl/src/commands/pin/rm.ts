@@ -1,5 +1,5 @@
 import { Args, Flags } from '@cluster/cli'
-import { ADMIN_ACCOUNT, type Pin, PinKey, pinViews } from '@cluster/interface'
+import { ADMIN_ACCOUNT, type Pin, pinMarks, pinViews } from '@cluster/interface'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { cidArgument, eachArgument, readsList } from '../../arguments.ts'
 import { ClientError } from '../../client-error.ts'
@@ -11,7 +11,7 @@ import { BaseCommand } from '../base-command.ts'
 import { printAfter, requireReadScope, waitWithProgress } from './status-after.ts'
 
 function stillPinnedNote(pin: Pin): string | undefined {
-  const [{ requesters }, name] = [pinViews(pin), pin.metadata[PinKey.versionOf]]
+  const [{ requesters }, name] = [pinViews(pin), pinMarks(pin).versionOf]
   const accounts = requesters.filter((account) => account !== ADMIN_ACCOUNT)
   if (accounts.length > 0)
     return `The administrator's pin is removed, but the content stays pinned for the requests of accounts (${accounts.join(', ')}): see \`ipfs-cluster-ctl requests ls --cid ${pin.cid}\``

@@ -1,8 +1,8 @@
-import { type Allocator, type Monitor, type PeerId, type PeerSet, type Pin, PinKey } from '@cluster/interface'
+import { type Allocator, type Monitor, type PeerId, type PeerSet, type Pin, pinMarks } from '@cluster/interface'
 import type { ClusterSettings } from '../../common/settings/cluster.ts'
 import type { AdminStates } from '../../membership/peers/index.ts'
 
-export const isPlacedByUser = ({ metadata }: Pin): boolean => metadata[PinKey.placement] === 'manual'
+export const isPlacedByUser = (pin: Pin): boolean => pinMarks(pin).isPlacedByUser
 
 /** More than a cluster has peers, so that one more region outweighs any number of racks. */
 const LEVEL_WEIGHT = 1_024

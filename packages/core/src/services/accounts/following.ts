@@ -10,6 +10,7 @@ import {
   ClusterError,
   followedPath,
   PinKey,
+  pinMarks,
   type ResolvedName,
   type WantedPin,
 } from '@cluster/interface'
@@ -82,11 +83,7 @@ export function marksOf(
   { records }: ResolvedName,
   current: StoredRequest | undefined,
 ): Readonly<Record<string, string>> {
-  const seen = new Map<string, bigint>()
-  for (const word of current?.metadata[PinKey.sequences]?.split(' ') ?? []) {
-    const [, key, sequence] = /^(\w+):(\d{1,20})$/.exec(word) ?? []
-    if (key !== undefined && sequence !== undefined) seen.set(key, BigInt(sequence))
-  }
+  const seen = new Map(current && pinMarks(current).sequences)
   for (const { key, sequence } of records) {
     const known = seen.get(key) ?? 0n
     if (sequence < known)

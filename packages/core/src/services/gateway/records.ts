@@ -16,8 +16,8 @@ import {
   type Logger,
   type Pin,
   PinKey,
+  pinMarks,
   pinOf,
-  RECORD_KINDS,
   type StateReader,
 } from '@cluster/interface'
 import { cidFromBytes } from '@cluster/interface/forms'
@@ -75,8 +75,7 @@ export function recordCid(kind: Kind, key: string): CidText {
 export function recordOf(pin: Pin | undefined): GatewayRecord | undefined {
   if (pin === undefined || !isRecord(pin)) return undefined
   const { cid, metadata: fields, timestamp } = pin
-  const kind = RECORD_KINDS.find((each) => each === fields[PinKey.recordKind])
-  const key = fields[PinKey.recordKey]
+  const { recordKind: kind, recordKey: key } = pinMarks(pin)
   return kind === undefined || key === undefined ? undefined : { cid, kind, key, fields, timestamp }
 }
 

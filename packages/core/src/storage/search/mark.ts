@@ -13,6 +13,7 @@ import {
   type Pin,
   PinKey,
   PinType,
+  pinMarks,
   type StateReader,
 } from '@cluster/interface'
 import { within } from '@cluster/runtime'
@@ -35,8 +36,7 @@ export interface Provenance {
 }
 
 /** The cluster sets `auto`, and a user `always`. Both allow a search. */
-const hasOwnMark = ({ metadata }: Pick<Pin, 'metadata'>): boolean =>
-  metadata[PinKey.search] === 'auto' || metadata[PinKey.search] === 'always'
+const hasOwnMark = (pin: Pick<Pin, 'metadata'>): boolean => ['auto', 'always'].includes(pinMarks(pin).search ?? '')
 
 /** Whether an effective pin, or a request behind it, has the mark. */
 export async function isMarked({ consensus }: Pick<MarkDeps, 'consensus'>, pin: Pin): Promise<boolean> {
@@ -58,11 +58,11 @@ export async function markedMetadata(
   { stored, asked }: { readonly stored: Pin | undefined; readonly asked: Pin['metadata'] },
   { isUpload }: Provenance,
 ): Promise<Pin['metadata']> {
-  const { [PinKey.search]: given, ...others } = pin.metadata
-  if (given === 'never') return others
+  const { [PinKey.search]: _, ...others } = pin.metadata
+  if (pinMarks(pin).search === 'never') return others
   const plain = hasOwnMark(pin) ? others : pin.metadata
   if (isUpload || pin.type !== PinType.data) return plain
-  if (asked[PinKey.search] === 'always') return { ...plain, [PinKey.search]: 'always' }
+  if (pinMarks({ metadata: asked }).search === 'always') return { ...plain, [PinKey.search]: 'always' }
   // A pin without the mark may be an upload, so pinning its CID again must not add one.
   const getsMark = stored === undefined ? deps.ipfs.needsSearchMarks() : await isMarked(deps, stored)
   return getsMark ? { [PinKey.search]: 'auto', ...plain } : plain

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { type StoredRequest, subjectOfKey } from '@cluster/accounts'
-import { type AbortOptions, ADMIN_ACCOUNT, errorText, followedPath, PinKey, SCOPES } from '@cluster/interface'
+import { type AbortOptions, ADMIN_ACCOUNT, errorText, followedPath, PinKey, pinMarks, SCOPES } from '@cluster/interface'
 import { Loop } from '@cluster/runtime'
 import { inParallel } from '@cluster/runtime/parallel'
 import { IPNS_FOLLOW_INTERVAL_MS } from '../../../common/settings/cluster.ts'
@@ -129,7 +129,7 @@ export class NameFollower {
  * changes faster than it can be fetched would never be pinned.
  */
 function superseded(versions: readonly StoredRequest[]): readonly StoredRequest[] {
-  const unpinned = versions.filter(({ metadata, isSizeFinal }) => PinKey.resolvedFrom in metadata && !isSizeFinal)
+  const unpinned = versions.filter((version) => pinMarks(version).resolvedFrom !== undefined && !version.isSizeFinal)
   const spared = unpinned.findLast(({ status }) => status !== 'failed')
   return unpinned.filter((version) => version !== spared)
 }

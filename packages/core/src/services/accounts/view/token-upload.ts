@@ -7,6 +7,7 @@ import {
   type ClusterApi,
   ClusterError,
   PinKey,
+  pinMarks,
 } from '@cluster/interface'
 import type { UploadOwner } from '../../content/index.ts'
 import { add } from '../../content/index.ts'
@@ -36,7 +37,12 @@ class SeparateRequests extends AccountRequests {
 function checkOptions({ replicationFactorMin, replicationFactorMax, origins, metadata, keep }: AddOptions): void {
   if (keep !== undefined)
     throw new ClusterError('BAD_REQUEST', { why: 'an upload token cannot make a version: omit keep' })
-  if (replicationFactorMin || replicationFactorMax || origins.length > 0 || PinKey.uploadFor in metadata)
+  if (
+    replicationFactorMin ||
+    replicationFactorMax ||
+    origins.length > 0 ||
+    pinMarks({ metadata }).uploadFor !== undefined
+  )
     throw new ClusterError('BAD_REQUEST', {
       why: `an upload token cannot set the replication, origins or the metadata key ${PinKey.uploadFor}: omit them`,
     })

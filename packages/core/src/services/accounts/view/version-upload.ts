@@ -22,6 +22,7 @@ import {
   type Pin,
   PinKey,
   type PinRequest,
+  pinMarks,
 } from '@cluster/interface'
 import { membersBefore } from '../../../common/rpc/fallbacks.ts'
 import { holdersOf } from '../../pins/index.ts'
@@ -118,7 +119,7 @@ async function review({ requests, given, options }: Wanted, root?: CidText): Pro
   const { name, ifCurrent } = given
   await deps.policy.catchUp(options)
   const versions = versionsOf(deps.store.tables, account, name)
-  const sites = PinKey.fromPublish in given.metadata ? [] : await deps.sites.of(account).list(options)
+  const sites = pinMarks(given).isFromPublish ? [] : await deps.sites.of(account).list(options)
   if (sites.some((site) => site.name === name))
     throw new ClusterError('VERSION_REFUSED', {
       why: `${JSON.stringify(name)} is a website, which would serve this content. Fix: choose another name, or use "publish"`,
@@ -147,7 +148,7 @@ async function commit({ requests, given, options }: Wanted, plan: Plan, root: Pi
   const { keep, replaces, surplus } = plan.retention
   const { [PinKey.incomplete]: _, ...metadata }: Record<string, string> = given.metadata
   if (plan.isIncomplete) metadata[PinKey.incomplete] = 'true'
-  if (metadata[PinKey.published] === 'true') metadata[PinKey.published] = cid
+  if (pinMarks(given).published === 'true') metadata[PinKey.published] = cid
   const version = withoutFollowing({ ...given, cid, metadata, userAllocations: [] })
   const put = await requests.planVersion(version, { ...options, keep, allocations, isUpload: true })
   const seen = { account: requests.name, name: given.name, versions: plan.versions.map(({ createdAt }) => createdAt) }

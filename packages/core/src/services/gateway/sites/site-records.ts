@@ -1,7 +1,7 @@
 /** What the record of a site holds, and which version it serves. */
 
 import { isHolding, type StoredRequest, type Tables } from '@cluster/accounts'
-import { type CidText, millisOf, PinKey, type Site, type SiteAddress } from '@cluster/interface'
+import { type CidText, millisOf, pinMarks, type Site, type SiteAddress } from '@cluster/interface'
 import type { AccountStore } from '../../accounts/index.ts'
 import type { Entry, GatewayRecord } from '../records.ts'
 import { textOf } from './addresses.ts'
@@ -98,7 +98,8 @@ export const firstVersionAt = (tables: Tables, claim: Claim & { readonly name: s
 export function sinceOf(tables: Tables, claim: Claim): number {
   const { account, name = '', since = Number.POSITIVE_INFINITY, isSinceLate } = claim
   const last = isSinceLate ? tables.named(account, name).versions.find((createdAt) => createdAt < since) : undefined
-  return last !== undefined && tables.requestAt(account, last)?.metadata[PinKey.fromPublish] === 'true' ? last : since
+  const version = last === undefined ? undefined : tables.requestAt(account, last)
+  return version !== undefined && pinMarks(version).isFromPublish ? version.createdAt : since
 }
 
 /** The version that is served, and then the most recent ones that were published at this address before it. */

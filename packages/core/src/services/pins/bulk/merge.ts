@@ -1,6 +1,6 @@
 /** What a merge does with the administrator's pins (docs/reference/backups.md#merging). */
 
-import { type AbortOptions, kindOf, type Pin, PinKey } from '@cluster/interface'
+import { type AbortOptions, kindOf, type Pin, PinKey, pinMarks } from '@cluster/interface'
 import { isPart } from '@cluster/pinset'
 import { ownPin, ownPins } from '../../../common/own-pins.ts'
 import { formerPins } from '../../../storage/history/queries.ts'
@@ -28,8 +28,7 @@ function conflictOf(ours: Pin | undefined, theirs: Pin): string | undefined {
 /** Identifies one write of a pin. A CID that the other side has pinned again, or for longer, has another key. */
 const keyOf = ({ cid, timestamp, expireAt }: Pin): Uint8Array => Buffer.from(`${cid} ${timestamp} ${expireAt}`)
 
-const listNameOf = (pin: Pin): string | undefined =>
-  kindOf(pin) === 'denylist' ? pin.metadata[PinKey.recordKey] : undefined
+const listNameOf = (pin: Pin): string | undefined => (kindOf(pin) === 'denylist' ? pinMarks(pin).recordKey : undefined)
 
 /** Returns a function that turns the steps of a restore into those of a merge. It indexes the history in `level`. */
 export async function pinMerger(
