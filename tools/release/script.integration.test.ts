@@ -15,11 +15,11 @@ it('runs the program matching its invoked name with the bundled Node, even throu
   await mkdir(join(place, 'elsewhere'))
   await writeScripts(join(place, 'node'), place, 'lib/ipfs-cluster')
   symlinkSync(join(place, 'bin/ipfs-cluster-ctl'), join(place, 'elsewhere/ipfs-cluster-ctl'))
-  for (const [file, program, flags = '', app = program] of [
+  for (const [file, program, flags, app = program] of [
     ['bin/ipfs-cluster-service', 'service', `${nodeFlags().join(' ')} `],
     ['bin/ipfs-cluster-follow', 'follow', `${nodeFlags().join(' ')} `, 'service'],
-    ['bin/ipfs-cluster-ctl', 'ctl'],
-    ['elsewhere/ipfs-cluster-ctl', 'ctl'],
+    ['bin/ipfs-cluster-ctl', 'ctl', `${nodeFlags('ctl').join(' ')} `],
+    ['elsewhere/ipfs-cluster-ctl', 'ctl', `${nodeFlags('ctl').join(' ')} `],
   ] as const)
     expect(execFileSync(join(place, file), ['a b'], { encoding: 'utf8' })).toBe(
       `${flags}${place}/bin/../lib/ipfs-cluster/apps/${app}/bin/ipfs-cluster-${program}.cjs a b\n`,

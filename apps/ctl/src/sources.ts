@@ -1,4 +1,4 @@
-import { existsSync, fstatSync, readFileSync, realpathSync } from 'node:fs'
+import { closeSync, existsSync, fstatSync, openSync, readSync, realpathSync } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
 import { basename, resolve } from 'node:path'
 import { crc32 } from 'node:zlib'
@@ -10,7 +10,7 @@ import { escapeForTerminal } from './format/escape.ts'
 import { type Entry, nativePath, statOf, type WalkOptions, walk, withoutSlash } from './walk.ts'
 
 /**
- * Chunk size for reading files. A file smaller than this is read in a single call, which is ten times faster than
+ * Chunk size for reading files. A file smaller than this is read synchronously, which is ten times faster than
  * opening a stream.
  */
 const READ_BYTES = 1024 * 1024
@@ -101,7 +101,7 @@ function metadataOf({ path, stats }: Entry, options: SourceOptions): FileMetadat
 }
 
 export const fileContent = (path: string, size: number): AsyncIterable<Uint8Array> =>
-  size <= READ_BYTES ? readWhole(path) : readLarge(path)
+  size <= READ_BYTES ? readSmall(path) : readLarge(path)
 
 /** Reads a file, a stream or a URL. */
 export function contentOf(path: string): AsyncIterable<Uint8Array> {
@@ -145,8 +145,24 @@ async function checksumOf(file: FileHandle, length: number): Promise<number> {
   return checksum
 }
 
-async function* readWhole(path: string): AsyncIterable<Uint8Array> {
-  yield readFileSync(nativePath(path))
+/** The buffer of the last small file, for the next one. */
+let spare: Buffer | undefined
+
+async function* readSmall(path: string): AsyncIterable<Uint8Array> {
+  const file = openSync(nativePath(path), 'r')
+  const buffer = spare ?? Buffer.allocUnsafeSlow(READ_BYTES + 1)
+  spare = undefined
+  try {
+    // A file that has not grown is read to its end before the first pause, in which it could change.
+    for (let filled = buffer.length; filled === buffer.length; ) {
+      filled = 0
+      for (let read = 1; read > 0; filled += read) read = readSync(file, buffer, filled, buffer.length - filled, null)
+      yield buffer.subarray(0, filled)
+    }
+  } finally {
+    closeSync(file)
+  }
+  spare = buffer
 }
 
 /** Returns the file name under which a path or a URL is added. `-` has none, as in `ipfs add`. */

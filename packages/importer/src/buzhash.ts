@@ -5,9 +5,13 @@ const MAX = 512 * 1024
 const MASK = (1 << 17) - 1
 const WINDOW = 32
 
+/** The buffer of the last finished file, for the next one. */
+let spare: Buffer | undefined
+
 /** Content-defined chunking with a rolling hash over the last 32 bytes, identical to Kubo's `buzhash`. */
 export async function* buzhash(source: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
-  let buffer = Buffer.alloc(0)
+  const buffer = spare ?? Buffer.allocUnsafeSlow(MAX)
+  spare = undefined
   let filled = 0
   function* cut() {
     const end = filled < MIN ? filled : boundary(buffer.subarray(0, filled))
@@ -18,15 +22,13 @@ export async function* buzhash(source: AsyncIterable<Uint8Array>): AsyncIterable
   for await (const piece of source)
     for (let at = 0; at < piece.length; ) {
       const part = piece.subarray(at, at + MAX - filled)
-      // Most files are small and have one piece, so the buffer gets its full size only for a second one.
-      if (filled + part.length > buffer.length)
-        buffer = filled === 0 ? Buffer.allocUnsafe(part.length) : Buffer.concat([buffer], MAX)
       buffer.set(part, filled)
       filled += part.length
       at += part.length
       if (filled === MAX) yield* cut()
     }
   while (filled > 0) yield* cut()
+  spare = buffer
 }
 
 function boundary(buffer: Uint8Array): number {

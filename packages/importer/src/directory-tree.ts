@@ -10,8 +10,18 @@ const EMPTY_BYTES = 4
 
 type Estimation = AddOptions['hamtSizeEstimation']
 
+/** The node of a file, as `SIZE CID`. All of them stay in memory, where a string takes far less room. */
+type Packed = string
+
+const pack = ({ cid, size }: Node): Packed => [size, Buffer.from(cid).toString('base64')].join(' ')
+
+function unpack(packed: Packed): Node {
+  const [size = '', cid = ''] = packed.split(' ')
+  return { cid: Buffer.from(cid, 'base64'), size: BigInt(size), fileSize: 0n }
+}
+
 class Directory {
-  readonly children = new Map<string, Directory | Node>()
+  readonly children = new Map<string, Directory | Packed>()
   metadata: Uint8Array | undefined
 }
 
@@ -33,7 +43,7 @@ export class DirectoryTree {
     const { children } = this.#reach(path.slice(0, -1))
     if (children.has(name))
       throw new ClusterError('BAD_REQUEST', { why: `directory already has entry by that name: ${path.join('/')}` })
-    children.set(name, node)
+    children.set(name, pack(node))
   }
 
   /** Builds the nodes of all directories, children first. The last one is the root, with an empty path. */
@@ -85,7 +95,7 @@ function pendingDirectory(name: string, path: string, directory: Directory): Pen
   const directories: { name: string; child: Directory }[] = []
   for (const [name, child] of directory.children) {
     if (child instanceof Directory) directories.push({ name, child })
-    else links.push({ name, node: child })
+    else links.push({ name, node: unpack(child) })
   }
   return { name, path, links, metadata: directory.metadata, below: sorted(directories).values() }
 }

@@ -17,7 +17,7 @@ export interface ImportSink {
   readonly put: PutBlock
   /** Receives an item for each file and directory, after its blocks, and with `progress` also progress reports. */
   readonly emit: ImportDeps['emit']
-  /** Returns a buffer of exactly `size` bytes for a leaf, which `put` then receives. It lets a sink reuse memory. */
+  /** Returns a buffer of exactly `size` bytes for a block, which `put` then receives. It lets a sink reuse memory. */
   readonly allocate?: Allocate
   /** Receives the `stored` DAG of a file instead of its blocks. Without this function, every file is read. */
   readonly link?: ImportDeps['link']

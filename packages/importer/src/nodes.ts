@@ -18,7 +18,7 @@ export type Allocate = (size: number) => Uint8Array
 
 /** A built node, with the sizes that its parent needs to link to it. */
 export interface Node {
-  /** In binary, since a `CID` takes a kilobyte, and the nodes of all files stay in memory. */
+  /** In binary. */
   cid: Uint8Array
   /** Cumulative size of the block and all its descendants (`Tsize`). */
   size: bigint
@@ -47,8 +47,7 @@ export class NodeMaker {
 
   /** Builds a raw block from a chunk. A raw block always gets a CIDv1. */
   async raw(chunk: Uint8Array): Promise<Node> {
-    const data = this.#allocate(chunk.length)
-    data.set(chunk)
+    const data = this.#copy(chunk)
     const cid = CID.createV1(raw.code, this.#hasher.digest(data))
     await this.#put(cid, data)
     const size = BigInt(data.length)
@@ -71,10 +70,16 @@ export class NodeMaker {
       if (links.length > LINKS_PER_YIELD) await yieldToEventLoop()
     }
     const message = metadata ? Buffer.concat([data.marshal(), metadata]) : data.marshal()
-    const block = Buffer.concat([...parts, encode({ Data: message, Links: [] })])
+    const block = this.#copy(Buffer.concat([...parts, encode({ Data: message, Links: [] })]))
     const cid = await this.#putDagPb(block)
     const size = links.reduce((sum, { node }) => sum + node.size, BigInt(block.length))
     return { cid, size, fileSize: data.fileSize() }
+  }
+
+  #copy(bytes: Uint8Array): Uint8Array {
+    const block = this.#allocate(bytes.length)
+    block.set(bytes)
+    return block
   }
 
   async #putDagPb(block: Uint8Array): Promise<Uint8Array> {

@@ -1,32 +1,39 @@
-/** Smaller buffers cost the garbage collector little. */
-const REUSED_MIN = 64 * 1024
-/** Capacities are multiples of this, so that content-defined chunks find a buffer too. */
-const STEP = 32 * 1024
-const FREE_BYTES_MAX = 16 * 1024 * 1024
+/** The largest leaf fits into one slab. */
+const SLAB_BYTES = 2 * 1024 * 1024
 
 /**
- * Reuses the memory of large blocks. With a new buffer for each, garbage collection would take longer than reading and
- * hashing them.
+ * Reuses the memory of blocks, which it cuts from slabs in turn. With a new buffer for each, garbage collection would take
+ * longer than reading and hashing them.
  */
 export class BlockBuffers {
-  readonly #lent = new WeakSet<Uint8Array>()
-  /** Oldest first. */
+  /** For each slab, the number of its blocks that are in use. The open slab counts one more. */
+  readonly #users = new WeakMap<ArrayBufferLike, number>()
   readonly #free: ArrayBufferLike[] = []
+  #open: ArrayBufferLike | undefined
+  #used = 0
 
   readonly allocate = (size: number): Uint8Array => {
-    if (size < REUSED_MIN) return Buffer.allocUnsafe(size)
-    const capacity = Math.ceil(size / STEP) * STEP
-    const at = this.#free.findLastIndex(({ byteLength }) => byteLength === capacity)
-    const [memory = Buffer.allocUnsafeSlow(capacity).buffer] = at < 0 ? [] : this.#free.splice(at, 1)
-    const block = Buffer.from(memory, 0, size)
-    this.#lent.add(block)
-    return block
+    if (size > SLAB_BYTES) return Buffer.allocUnsafe(size)
+    if (this.#open === undefined || this.#used + size > SLAB_BYTES) {
+      if (this.#open !== undefined) this.#count(this.#open, -1)
+      this.#open = this.#free.pop() ?? Buffer.allocUnsafeSlow(SLAB_BYTES).buffer
+      this.#users.set(this.#open, 1)
+      this.#used = 0
+    }
+    this.#count(this.#open, 1)
+    this.#used += size
+    return Buffer.from(this.#open, this.#used - size, size)
   }
 
-  /** Takes back blocks that nothing reads any more. Those that `allocate` did not return are ignored. */
+  /** Takes back blocks that nothing reads any more, each once. Those that `allocate` did not return are ignored. */
   release(blocks: readonly Uint8Array[]): void {
-    for (const block of blocks) if (this.#lent.delete(block)) this.#free.push(block.buffer)
-    let bytes = this.#free.reduce((sum, { byteLength }) => sum + byteLength, 0)
-    while (bytes > FREE_BYTES_MAX) bytes -= this.#free.shift()?.byteLength ?? bytes
+    for (const { buffer } of blocks) this.#count(buffer, -1)
+  }
+
+  #count(slab: ArrayBufferLike, change: number): void {
+    const users = this.#users.get(slab)
+    if (users === undefined) return
+    this.#users.set(slab, users + change)
+    if (users + change === 0) this.#free.push(slab)
   }
 }
