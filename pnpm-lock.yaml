@@ -97,6 +97,9 @@ importers:
       '@cluster/gateway':
         specifier: workspace:*
         version: link:../../packages/gateway
+      '@cluster/importer':
+        specifier: workspace:*
+        version: link:../../packages/importer
       '@cluster/interface':
         specifier: workspace:*
         version: link:../../packages/interface

@@ -34,7 +34,7 @@ export class SilentExit extends Error {
 
 /**
  * The exit codes of Go's ipfs-cluster-ctl (docs/internals/go/cli.md#exit-codes-of-ipfs-cluster-ctl), plus the verdicts of
- * `peers check` (`unsafe`) and of `health` (`warning`, `critical`).
+ * `peers check` (`unsafe`) and of `health` (`warning`, `critical`), and that of a backup that lacks files.
  */
 export const EXIT = {
   ok: 0,
@@ -44,5 +44,6 @@ export const EXIT = {
   unsafe: 4,
   warning: 4,
   critical: 5,
+  incomplete: 6,
   waitTimeout: 62,
 } as const

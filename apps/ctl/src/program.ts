@@ -45,6 +45,7 @@ const PROGRAM: Omit<Program, 'commands'> = {
   topics: {
     peers: 'List and manage IPFS Cluster peers',
     pin: 'Pin and unpin and list items in IPFS Cluster',
+    files: 'Add, replace or remove one path in a stored folder',
     sites: 'Serve named pins as websites, and roll them back',
     denylist: 'Block content on the gateways of all peers',
     moves: 'Show, pause or limit the copying of pins between peers',
@@ -59,10 +60,10 @@ const PROGRAM: Omit<Program, 'commands'> = {
     ...PLUGINS_TOPIC,
   },
   groups: {
-    'Add and read content': ['add', 'ls', 'diff', 'cat', 'get'],
+    'Add and read content': ['add', 'files', 'ls', 'diff', 'cat', 'get'],
     'Publish websites': ['publish', 'sites', 'denylist'],
     'Manage pins': ['pin', 'status', 'recover', 'verify'],
-    'Back up and undo': ['backup', 'restore', 'history', 'undo'],
+    'Back up and undo': ['save', 'backup', 'restore', 'history', 'undo'],
     'Operate the cluster': ['peers', 'rebalance', 'moves', 'config', 'ipfs', 'finalize-upgrade'],
     'Monitor the cluster': ['health', 'dashboard', 'id', 'version', 'log'],
     'Share the cluster': ['accounts', 'tokens', 'requests'],

@@ -11,7 +11,7 @@ export interface WalkOptions {
   hidden: boolean
   ignores: Ignores
   /** Called for each entry that is left out only because it is hidden. A directory counts once. */
-  onHidden?: () => void
+  onHidden?: ((path: string) => void) | undefined
   /** If set, an entry that cannot be added is passed here and left out. Otherwise, the walk throws. */
   onFault?: (path: string, err: unknown) => void
 }
@@ -71,7 +71,7 @@ export function* walk(root: string, options: WalkOptions): Generator<Entry> {
     }
     yield entry
     for (const child of children) {
-      if (child.startsWith('.') && !options.hidden) options.onHidden?.()
+      if (child.startsWith('.') && !options.hidden) options.onHidden?.(join(path, child))
       else yield* visit(join(path, child), `${name}/${child}`, `${below}${child}/`)
     }
   }

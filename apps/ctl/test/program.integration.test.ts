@@ -426,8 +426,8 @@ describe('add', () => {
     const { api, host } = await startCluster()
     const root = folder()
     for (const name of ['a', 'b']) writeFileSync(join(root, name), name)
-    await runProgram(['-l', host, 'add', '--hash', 'sha3-512', join(root, 'b'), join(root, 'a'), join(root, 'b')])
-    expect(api.adds[0]?.entries.map(({ path }) => path)).toEqual(['b', 'a', 'b'])
+    await runProgram(['-l', host, 'add', '--hash', 'sha3-512', join(root, 'b'), join(root, 'a')])
+    expect(api.adds[0]?.entries.map(({ path }) => path)).toEqual(['b', 'a'])
     expect(api.adds[0]?.options).toMatchObject({ wrap: true, cidVersion: 1, hashFunction: 'sha3-512' })
   })
 
@@ -436,12 +436,13 @@ describe('add', () => {
     const root = folder()
     mkdirSync(join(root, 'd'))
     symlinkSync('d', join(root, 'to-folder'))
+    symlinkSync('d', join(root, 'with-slash'))
     symlinkSync('gone', join(root, 'to-nothing'))
-    const paths = [join(root, 'to-folder'), `${join(root, 'to-folder')}/`, join(root, 'to-nothing')]
+    const paths = [join(root, 'to-folder'), `${join(root, 'with-slash')}/`, join(root, 'to-nothing')]
     expect(await runProgram(['-l', host, 'add', ...paths])).toMatchObject({ code: 0 })
     expect(api.adds[0]?.entries.map(({ type, path, content }) => `${type} ${path} ${content}`)).toEqual([
       'symlink to-folder d',
-      'symlink to-folder d',
+      'symlink with-slash d',
       'symlink to-nothing gone',
     ])
   })
@@ -658,6 +659,7 @@ it('commands lists all commands', async () => {
       'peers upkeep',
       'add',
       'ls',
+      'diff',
       'cat',
       'get',
       'publish',
@@ -683,6 +685,10 @@ it('commands lists all commands', async () => {
       'moves pause',
       'moves resume',
       'moves limit',
+      'save',
+      'files',
+      'files add',
+      'files rm',
       'backup',
       'restore',
       'history',

@@ -1,5 +1,8 @@
+import { once } from 'node:events'
 import { mkdtemp, symlink, writeFile } from 'node:fs/promises'
+import { createServer } from 'node:net'
 import { join } from 'node:path'
+import { needsUnprivileged, UNPRIVILEGED } from '@cluster/testkit'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { TestCluster } from '../src/cluster.ts'
 import { CTL, runCommand } from '../src/command.ts'
@@ -40,7 +43,7 @@ async function cron(script?: string): Promise<string> {
   return stdout + stderr
 }
 
-const versions = async (name = 'documents') => (await peer.ctlOk('pin', 'versions', '-q', name)).trim().split('\n')
+const versions = async (name = 'Documents') => (await peer.ctlOk('pin', 'versions', '-q', name)).trim().split('\n')
 
 /** Runs the commands of a restore in a new directory, and returns the restored folder. */
 async function restore(commands: readonly string[]): Promise<string> {
@@ -58,7 +61,7 @@ beforeAll(async () => {
   await symlink(CTL, join(home, 'ipfs-cluster-ctl'))
   // With two versions instead of seven, the third night already releases one.
   page = (await pageText('nightly-backup'))
-    .replaceAll('--keep 7', '--keep 2')
+    .replaceAll('ctl save', 'ctl save --keep 2')
     .replaceAll('http://127.0.0.1:9094', peer.restUrl)
     .replaceAll('/usr/local/bin', home)
   await writeFile(join(home, 'nightly-backup'), blocksIn(page, 'bash')[0] ?? '', { mode: 0o700 })
@@ -101,6 +104,61 @@ it('a restore has the hidden files, modes and times, and an older version its co
   await run(`diff -r Documents ${folder}`)
   expect(await run(`stat -c '%a %Y' ${folder}/../diary`)).toBe('600 1000000000\n')
   expect(await peer.ctlOk('cat', `${(await versions())[1]}/diary`)).toContain('Tuesday')
+})
+
+it('the cron line fits on a screen', async () => {
+  const lines = blocksIn(await pageText('nightly-backup'), 'crontab')
+    .join('')
+    .split('\n')
+  expect(Math.max(...lines.map(({ length }) => length))).toBeLessThanOrEqual(80)
+})
+
+it('a socket is named in the log, and is no failure', async () => {
+  await using socket = createServer().listen(join(home, 'Documents/s'))
+  await once(socket, 'listening')
+  expect(await cron()).toBe('')
+  expect(await run('cat save.log')).toContain('Documents/s: it is a socket')
+})
+
+it(
+  'nights with unreadable entries store the rest, and keep the last complete version',
+  needsUnprivileged(),
+  async () => {
+    const [complete] = await versions()
+    await run('mkdir -m 0 Documents/lost+found', 'chmod 0 Documents/.hidden')
+    for (const day of ['Thursday', 'Friday', 'Saturday']) {
+      await run(`echo ${day} > Documents/diary`)
+      const words = ['--host', peer.restUrl, 'save', '--keep', '2', join(home, 'Documents')]
+      const { code, stderr } = await runCommand(CTL, words, { enter: UNPRIVILEGED })
+      expect([code, stderr]).toEqual([6, expect.stringMatching(/\.hidden.*permission denied.*lost\+found/s)])
+    }
+    await run('rmdir Documents/lost+found', 'chmod 644 Documents/.hidden')
+    expect(await peer.ctlOk('cat', 'Documents/diary')).toContain('Saturday')
+    expect(await versions()).toEqual([expect.any(String), complete])
+  },
+)
+
+it('another folder of the same name does not become a version', async () => {
+  await run('mkdir -p usb/Documents', 'echo other > usb/Documents/file')
+  const { code, stderr } = await peer.ctl('save', join(home, 'usb/Documents'))
+  expect([code, stderr]).toEqual([1, expect.stringContaining('already the name of the backup of')])
+})
+
+it('edits give the CID that the edited folder has, and concurrent ones are all applied', async () => {
+  await run('mkdir -p site/sub', 'echo 1 > site/sub/old', `echo 2 > site/$(printf 'caf\\351')`, 'ln -s sub site/link')
+  await run(
+    'touch -d @5.25 site site/sub',
+    'ipfs-cluster-ctl save site',
+    'echo 3 | tee site/sub/a site/sub/b site/sub/c',
+  )
+  await Promise.all([
+    ...['a', 'b', 'c'].map((name) => peer.ctlOk('files', 'add', join(home, 'site/sub', name), 'site/sub/')),
+    peer.ctlOk('files', 'rm', 'site/sub/old'),
+  ])
+  const offline = 'ipfs-cluster-ctl --host /ip4/127.0.0.1/tcp/1 save --only-hash site'
+  const cid = await run('rm site/sub/old', 'touch -d @5.25 site/sub', offline)
+  expect((await versions('site'))[0]).toBe(cid.trim())
+  expect((await peer.ctl('files', 'add', join(home, 'site/sub/a'), 'site/sub')).stderr).toContain('--force')
 })
 
 it('the encrypted backup is restored only with the key, and a failed night makes no version', async () => {

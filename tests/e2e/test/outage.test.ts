@@ -8,7 +8,7 @@ it('every command of ctl has a row in the table of outages', async () => {
   const isAlias = (command: object) =>
     classes.has(Object.getPrototypeOf(command)) &&
     'prototype' in command &&
-    !Object.hasOwn(Object(command.prototype), 'run')
+    Object.getOwnPropertyNames(Object(command.prototype)).length === 1
   const ids = Object.entries(commands).flatMap(([id, command]) => (isAlias(command) ? [] : id))
   expect(Object.keys(TABLE).sort()).toEqual(ids.sort())
 })

@@ -6,6 +6,7 @@ const OFFLINE: readonly Row[] = []
 const PINNED = 'CID=add -Q --replication 2 --name $NAME --wait $FILE'
 const UNPINNED = 'CID=add -Q --no-pin $FILE'
 const VERSION = 'CID=add -Q --name $NAME --keep 2 --wait $FILE'
+const SAVED = 'save --name $NAME --wait-timeout 20s $DIR'
 const SITE = 'publish --name $NAME $DIR'
 const ACCOUNT = 'accounts create $NAME'
 const TOKEN = 'TOKEN=tokens create $NAME --label laptop'
@@ -92,6 +93,21 @@ export const TABLE: Readonly<Record<string, readonly Row[]>> = {
     { line: 'verify', prints: ['$HERE', '$OTHER'], needsPeer: { why: 'only it can read its replicas', code: 1 } },
   ],
 
+  save: [{ line: SAVED, effect: { line: 'cat $NAME/index.html', prints: '$NAME' } }],
+  'files:add': [
+    {
+      given: [SAVED],
+      line: `files add ${WAIT} $FILE $NAME/new`,
+      effect: { line: 'ls $NAME', prints: ['index.html', 'new'] },
+    },
+  ],
+  'files:rm': [
+    {
+      given: [SAVED, 'files add $FILE $NAME/new'],
+      line: `files rm ${WAIT} $NAME/index.html`,
+      effect: isPinned('$OUTPUT'),
+    },
+  ],
   backup: [{ line: 'backup $OUT', writes: '$TWICE' }],
   restore: [
     {

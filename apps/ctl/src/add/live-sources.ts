@@ -1,0 +1,180 @@
+/** Reads folders that are in use, for a backup (docs/internals/content.md#backups). */
+
+import { accessSync, closeSync, constants, openSync } from 'node:fs'
+import { relative } from 'node:path'
+import { type AddSource, errorText } from '@cluster/interface'
+import { ClientError } from '../client-error.ts'
+import { escapeForTerminal } from '../format/escape.ts'
+import { quoted } from '../pin-names.ts'
+import { FileChangedError, isLocal, type SourceOptions, sourceOf, sourcesOf } from '../sources.ts'
+import { type Entry, errnoOf, nativePath, SpecialFileError, statOf, walk, withoutSlash } from '../walk.ts'
+import { cacheFolder, type FileCache, fingerprintOf } from './file-cache.ts'
+
+/** After these errors, the entry that was listed no longer exists. */
+const VANISHED: readonly unknown[] = ['ENOENT', 'ENOTDIR', 'EISDIR']
+
+const emptyError = (what: string): ClientError =>
+  new ClientError(
+    '',
+    `${what} is empty, and would displace a good version. Fix: check the path, and that its disk is mounted`,
+  )
+
+export class LiveSources {
+  /** The existing entries that are left out. */
+  readonly unreadable = new Set<string>()
+  /** Set if `read` has failed, but another call would get further. */
+  mustRestart = false
+  readonly #paths: readonly string[]
+  readonly #options: SourceOptions
+  readonly #warned = new Set<string>()
+
+  constructor(paths: readonly string[], options: SourceOptions) {
+    this.#paths = paths
+    this.#options = options
+  }
+
+  /**
+   * Finds the unreadable entries, which the peer must know of when the upload starts, and returns the size of the others.
+   * Throws ClientError for a path without data, such as a bare mount point.
+   */
+  scan(): number {
+    let total = 0
+    for (const root of this.#paths.filter(isLocal)) {
+      let bytes = 0
+      const faults = this.unreadable.size
+      for (const { path, stats } of this.#walk(root))
+        if (stats.isFile() && this.#mayRead(path)) bytes += Number(stats.size)
+      const stats = statOf(withoutSlash(root))
+      if (stats.isSymbolicLink())
+        throw new ClientError('', `${quoted(root)} is a symbolic link, and has no content. Fix: add its target`)
+      if (bytes === 0 && stats.isDirectory() && this.unreadable.size === faults) throw emptyError(quoted(root))
+      total += bytes
+    }
+    if (total === 0 && this.unreadable.size > 0)
+      throw new ClientError('', 'no file can be read, so no version was made. Fix: check the permissions, and the disk')
+    return total
+  }
+
+  /** Throws at its end, before the peer commits, if the version would be wrong. */
+  async *read(cache?: FileCache): AsyncIterable<AddSource> {
+    const wasComplete = this.unreadable.size === 0
+    this.mustRestart = false
+    cache?.beginUpload()
+    for (const root of this.#paths) {
+      if (!isLocal(root)) {
+        yield* sourcesOf([root], this.#options)
+        continue
+      }
+      const before = folderIdOf(root)
+      for (const entry of this.#walk(root)) {
+        const source = sourceOf(entry, this.#options)
+        if (source.type === 'file') yield* this.#file(entry, { ...source, ...cache?.reuseOf(entry, Date.now()) })
+        else yield source
+      }
+      // All its remaining files have then "vanished".
+      if (folderIdOf(root) !== before)
+        throw new ClientError(
+          '',
+          `${quoted(root)} was moved or unmounted while it was being read. Fix: run the command again`,
+        )
+    }
+    this.mustRestart ||= wasComplete && this.unreadable.size > 0
+    if (this.mustRestart)
+      throw new ClientError(
+        '',
+        'files became unreadable during the upload, so no version was made. Fix: check the disk, and run the command again',
+      )
+  }
+
+  *#walk(root: string): Iterable<Entry> {
+    const { hidden, onHidden, ignores: byRules } = this.#options
+    // The cache changes with each backup, so a folder that holds it would never be unchanged.
+    const cache = `${relative(root, cacheFolder())}/`
+    const ignores = (path: string) => path === cache || byRules(path, root)
+    for (const entry of walk(root, { hidden, ignores, onHidden, onFault: (path, err) => this.#skip(path, err) }))
+      if (!(entry.stats.isFile() && this.unreadable.has(entry.path))) yield entry
+  }
+
+  /** Opening each file would make a virus scanner or a cloud drive fetch it. */
+  #mayRead(path: string): boolean {
+    try {
+      accessSync(nativePath(path), constants.R_OK)
+      return true
+    } catch {
+      return this.#canOpen(path)
+    }
+  }
+
+  /** `access` ignores the capabilities of a backup user, such as CAP_DAC_READ_SEARCH. */
+  #canOpen(path: string): boolean {
+    try {
+      closeSync(openSync(nativePath(path), constants.O_RDONLY | constants.O_NONBLOCK))
+      return true
+    } catch (err) {
+      this.#skip(path, err)
+      return false
+    }
+  }
+
+  /** Reads the first chunk ahead, since an entry cannot be withdrawn from an upload. */
+  async *#file(entry: Entry, source: Extract<AddSource, { type: 'file' }>): AsyncIterable<AddSource> {
+    const chunks = source.content[Symbol.asyncIterator]()
+    try {
+      const first = source.stored ? undefined : await chunks.next()
+      yield { ...source, content: this.#content(entry, chunks, first) }
+    } catch (err) {
+      this.#skip(entry.path, err)
+    } finally {
+      await chunks.return?.()
+    }
+  }
+
+  async *#content(
+    entry: Entry,
+    chunks: AsyncIterator<Uint8Array>,
+    first: IteratorResult<Uint8Array> | undefined,
+  ): AsyncIterable<Uint8Array> {
+    try {
+      for (let next = first ?? (await chunks.next()); !next.done; next = await chunks.next()) yield next.value
+      if (!hasChanged(entry)) return
+    } catch (err) {
+      if (!(err instanceof FileChangedError)) {
+        // The upload goes on, so that one restart covers all bad files.
+        this.mustRestart = true
+        return this.#skip(entry.path, err)
+      }
+    }
+    this.#warn(`${entry.path} changed while it was being read, and is stored as read`)
+  }
+
+  #skip(path: string, err: unknown): void {
+    if (err instanceof SpecialFileError) this.#warn(`skipped ${path}: it is a socket, a pipe or a device`)
+    else if (VANISHED.includes(errnoOf(err))) this.#warn(`skipped ${path}: it has vanished`)
+    else {
+      if (!this.unreadable.has(path)) this.#warn(`skipped ${path}: it cannot be read (${reasonOf(err)})`)
+      this.unreadable.add(path)
+    }
+  }
+
+  #warn(text: string): void {
+    if (!this.#warned.has(text)) this.#options.onWarning?.(escapeForTerminal(`warning: ${text}`))
+    this.#warned.add(text)
+  }
+}
+
+/** Node's message also has the system call and the path. */
+const reasonOf = (err: unknown): string => /\bE[A-Z]+: ([^,]+),/.exec(errorText(err))?.[1] ?? errorText(err)
+
+function folderIdOf(path: string): string | undefined {
+  const stats = statOf(withoutSlash(path))
+  return stats.isDirectory() ? `${stats.dev} ${stats.ino}` : undefined
+}
+
+function hasChanged({ path, stats }: Entry): boolean {
+  try {
+    return fingerprintOf(statOf(path)) !== fingerprintOf(stats)
+  } catch {
+    // A file that was deleted meanwhile has still been read whole.
+    return false
+  }
+}

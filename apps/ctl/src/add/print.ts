@@ -1,0 +1,37 @@
+import type { AddedOutput } from '@cluster/interface'
+import { ROUTES } from '@cluster/rest-api/contract'
+import { addedText } from '../format/text.ts'
+import type { Output } from '../output.ts'
+import type { StatusLine } from '../status-line.ts'
+
+/** Prints the added items, either as they arrive or all at the end. Returns the last item, which is the root. */
+export async function printAdded(
+  added: AsyncIterable<AddedOutput>,
+  out: Output,
+  line: StatusLine,
+  { quiet, quieter, 'no-stream': noStream }: { quiet: boolean; quieter: boolean; 'no-stream': boolean },
+): Promise<AddedOutput | undefined> {
+  const { codec } = ROUTES.add.answer
+  const text = (item: AddedOutput) => (quiet || quieter ? (item.cid ?? '') : addedText(item))
+  const buffered: AddedOutput[] = []
+  let last: AddedOutput | undefined
+  let kept: AddedOutput | undefined
+  for await (const item of added) {
+    // This extra item only repeats the root.
+    if (item.existed) {
+      kept = item
+      continue
+    }
+    last = item
+    if (noStream && !quieter) buffered.push(item)
+    else if (!quieter) {
+      line.clear()
+      await out.item(item, codec, text)
+    }
+  }
+  line.clear()
+  if (quieter && last !== undefined) buffered.push(last)
+  if (noStream && out.isJson) out.json(`[${buffered.map((item) => codec.encode(item)).join()}]`)
+  else for (const item of buffered) await out.item(item, codec, text)
+  return kept ?? last
+}

@@ -1,0 +1,40 @@
+/** The steps before and after an upload that becomes a version of a name. */
+
+import type { AddedOutput, AddOptions } from '@cluster/interface'
+import { RestError } from '@cluster/rest-api/client'
+import { ClientError } from '../client-error.ts'
+import type { Session } from '../commands/base-command.ts'
+import { newestVersion, noteFollowing } from '../following.ts'
+import { escapeError } from '../format/escape.ts'
+import { requireRaft, requireScopes, VERSION_SCOPES } from '../requirements.ts'
+import { versionIdOf, waitForRequest } from '../wait.ts'
+
+export interface VersionPlan {
+  /** Call this with the last output of the upload. Waits for the replicas if `timeoutMs` is set. */
+  finish(root: AddedOutput, timeoutMs: number | undefined): Promise<void>
+}
+
+/** Throws ClientError for flags or credentials that cannot make a version. `what` is the flag or command that asks for one. */
+export async function planVersion(
+  session: Session,
+  { name, noPin }: Pick<AddOptions, 'name' | 'noPin'>,
+  what: string,
+): Promise<VersionPlan> {
+  if (name === '') throw new ClientError('', `${what} needs --name`)
+  if (noPin) throw new ClientError('', `${what} and --no-pin cannot be combined`)
+  await requireScopes(session, what, VERSION_SCOPES)
+  await requireRaft(session, what, 'use "add" without --keep, and remove older pins with "pin rm"')
+  const previous = await newestVersion(session, name)
+  return {
+    async finish(root, timeoutMs) {
+      const id = versionIdOf(root)
+      noteFollowing(previous, 'no longer follows')
+      if (timeoutMs !== undefined) await waitForRequest(session.client, { id }, timeoutMs)
+    },
+  }
+}
+
+/** Empty input and the name of a website are faults of the command line, and have its exit code. */
+export function asUsageError(err: unknown): never {
+  throw err instanceof RestError && err.code === 'VERSION_REFUSED' ? new ClientError('', escapeError(err.message)) : err
+}

@@ -1,0 +1,85 @@
+import { hostname } from 'node:os'
+import { resolve } from 'node:path'
+import { Flags } from '@cluster/cli'
+import type { AddOptions } from '@cluster/interface'
+import { type AddFlags, addFlags, BACKUP_CHUNKER } from '../add/flags.ts'
+import { ClientError } from '../client-error.ts'
+import { escapeForTerminal } from '../format/escape.ts'
+import { shellWord } from '../format/shell.ts'
+import { isVersion, lookUp, quoted } from '../pin-names.ts'
+import { isLocal, nameOf } from '../sources.ts'
+import { Add, type Naming } from './add.ts'
+import type { Session } from './base-command.ts'
+
+/** The metadata key for the machine and the path of a backup. */
+const SAVED_FROM = 'saved-from'
+
+const DEFAULTS: Readonly<Record<string, unknown>> = {
+  recursive: true,
+  hidden: true,
+  'preserve-mode': true,
+  'preserve-mtime': true,
+  'raw-leaves': true,
+  'cid-version': 1,
+  chunker: BACKUP_CHUNKER,
+  keep: 7,
+  wait: true,
+  'wait-timeout': 6 * 3_600_000,
+  quieter: true,
+} satisfies Partial<AddFlags>
+
+/** The help lists only these flags. */
+const LISTED: readonly string[] = ['keep', 'ignore', 'ignore-rules-path', 'reread', 'verify', 'replication']
+
+const flags = Object.entries(addFlags).map(([name, flag]) => [
+  name,
+  { ...flag, hidden: !LISTED.includes(name), ...(name in DEFAULTS && { default: DEFAULTS[name] }) },
+])
+
+export class Save extends Add {
+  static override summary = 'Back up a folder, and keep its last seven versions'
+  static override description = `
+Stores a folder or file as a new version of its name, waits until that is
+replicated, and prints its CID. Needs raft. It takes all flags of "add", and has
+these defaults; turn one off as in --hidden=false:
+
+  -r -Q --hidden --preserve-mode --preserve-mtime
+  --raw-leaves --cid-version 1 --chunker buzhash
+  --keep 7 --wait --wait-timeout 6h
+
+A file is read only if its size, times or inode have changed since the last run.
+
+Sockets, pipes, devices and files that vanish are skipped, and a file that
+changes is stored as it was read. Each is named on standard error. If an entry
+cannot be read, the rest is stored, the last complete version is kept, and the
+exit code is 6.`
+
+  static override flags = {
+    ...(Object.fromEntries(flags) as typeof addFlags),
+    name: Flags.string({ char: 'n', default: '', description: "The name of the backup. Default: the folder's name" }),
+  }
+
+  protected override readonly versionCause = 'save'
+
+  /** Two folders often have the same last name, and the versions of one must not release those of the other. */
+  protected override async naming(
+    session: Session,
+    paths: readonly string[],
+    options: Partial<AddOptions>,
+  ): Promise<Naming> {
+    const [path] = paths
+    if (path === undefined || paths.length > 1 || !isLocal(path)) return {}
+    const source = `${hostname()}:${resolve(path)}`
+    const metadata = { ...options.metadata, [SAVED_FROM]: source }
+    const name = nameOf(path)
+    if (this.isGiven('name') || name === '') return { metadata }
+    const named = await lookUp(session, name)
+    const earlier = named?.pins.find(isVersion)?.request?.metadata[SAVED_FROM]
+    if (named === undefined || earlier === source) return { name, metadata }
+    const owner = earlier === undefined ? 'other content' : `the backup of ${escapeForTerminal(earlier)}`
+    throw new ClientError(
+      '',
+      `${quoted(name)} is already the name of ${owner}. Fix: choose another --name or, if this is the same folder, add --name ${shellWord(name)}`,
+    )
+  }
+}

@@ -1,0 +1,202 @@
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs'
+import { open } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createImporter } from '@cluster/importer'
+import { type AddSource, type GlobalPinInfo, TrackerStatus } from '@cluster/interface'
+import { RestError } from '@cluster/rest-api/client'
+import fc from 'fast-check'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { type Backup, backUp } from '../src/add/backup.ts'
+import { cacheFolder } from '../src/add/file-cache.ts'
+import { LiveSources } from '../src/add/live-sources.ts'
+import { statOf } from '../src/walk.ts'
+
+const ALL = ['a', 'b', 'sub/c']
+const LARGE = Buffer.alloc(2_500_000)
+let home: string
+const at = (path = '') => join(home, 'docs', path)
+
+beforeEach(() => {
+  home = mkdtempSync(join(tmpdir(), 'live-backup-'))
+  mkdirSync(at('sub'), { recursive: true })
+  for (const name of ALL) writeFileSync(at(name), name)
+  vi.stubEnv('XDG_CACHE_HOME', join(home, 'cache'))
+  const later = Date.now() + 3_600_000
+  vi.spyOn(Date, 'now').mockReturnValue(later)
+})
+afterEach(() => {
+  vi.restoreAllMocks()
+  vi.unstubAllEnvs()
+  rmSync(home, { recursive: true })
+})
+
+interface Night extends Partial<Pick<Backup, 'options' | 'rereads' | 'host'>> {
+  /** Runs once, when the first file has been opened. */
+  readonly meanwhile?: () => void
+  readonly statuses?: readonly TrackerStatus[]
+  readonly hasLostBlocks?: boolean
+}
+
+/** Returns what the committed attempt has read. */
+async function night({ meanwhile, statuses = [TrackerStatus.pinned], hasLostBlocks, ...changes }: Night = {}) {
+  const result = { read: [] as string[], warnings: [] as string[], isIncomplete: false }
+  const onWarning = (text: string) => void result.warnings.push(text.replace(`${at()}/`, ''))
+  const live = new LiveSources([at()], { recursive: true, hidden: true, ignores: () => false, onWarning })
+  const pending = [meanwhile]
+  async function* watched(sources: AsyncIterable<AddSource>) {
+    for await (const source of sources) {
+      if (source.type === 'file') pending.pop()?.()
+      if (source.type === 'file' && !source.stored) result.read.push(source.path.slice('docs/'.length))
+      yield source
+    }
+  }
+  const link = () => {
+    if (hasLostBlocks) throw new RestError(400, 'the upload is incomplete', 'BAD_REQUEST')
+  }
+  const upload: Backup['upload'] = async (sources, options) => {
+    Object.assign(result, { read: [], isIncomplete: options.isIncomplete })
+    const [root] = await createImporter(options)(watched(sources), { put: async () => {}, emit: async () => {}, link })
+    return { name: '', cid: root?.cid, bytes: undefined, size: undefined, allocations: [] }
+  }
+  const peerMap = new Map(statuses.map((status, i) => [`peer${i}`, { status, error: '' }]))
+  const client = { status: async () => ({ peerMap, allocations: [] }) as unknown as GlobalPinInfo }
+  live.scan()
+  const last = await backUp({
+    client,
+    host: 'here',
+    paths: [at()],
+    live,
+    options: {},
+    rereads: false,
+    onWarning,
+    upload,
+    ...changes,
+  })
+  return { ...result, cid: last?.cid }
+}
+
+describe('the next night', () => {
+  it('reads only what has changed, also with a peer down, and gets the CID of a full read', async () => {
+    const { cid } = await night()
+    expect(await night({ statuses: [TrackerStatus.pinned, TrackerStatus.clusterError] })).toMatchObject({
+      read: [],
+      cid,
+    })
+    writeFileSync(at('b'), 'longer')
+    const changed = await night()
+    expect(changed.read).toEqual(['b'])
+    expect(await night({ rereads: true })).toMatchObject({ read: ALL, cid: changed.cid })
+  })
+
+  it('notices a change that has kept the size and the modification time', async () => {
+    utimesSync(at('b'), 5, 5)
+    await night()
+    const { ctimeNs } = statOf(at('b'))
+    writeFileSync(at('b'), 'B')
+    await expect
+      .poll(() => {
+        utimesSync(at('b'), 5, 5)
+        return statOf(at('b')).ctimeNs
+      })
+      .not.toBe(ctimeNs)
+    expect((await night()).read).toEqual(['b'])
+  })
+
+  it('does not trust the times of a file that was read in the tick of its last write', async () => {
+    const later = Date.now()
+    vi.spyOn(Date, 'now').mockReturnValue(Number(statOf(at('b')).ctimeMs) + 5)
+    await night()
+    vi.spyOn(Date, 'now').mockReturnValue(later)
+    expect((await night()).read).toContain('b')
+    expect((await night()).read).toEqual([])
+  })
+
+  it.each<[string, Night]>([
+    ['the last version is unpinned', { statuses: [TrackerStatus.unpinned] }],
+    ['a replica is damaged', { statuses: [TrackerStatus.pinned, TrackerStatus.pinError] }],
+    ['the cluster has lost blocks unnoticed', { hasLostBlocks: true }],
+    ['it goes to another cluster', { host: 'there' }],
+    ['it builds other DAGs', { options: { rawLeaves: true } }],
+  ])('reads everything if %s', async (_, changes) => {
+    await night()
+    expect((await night(changes)).read).toEqual(ALL)
+  })
+
+  it('gets the same CID with any damage to the cache', async () => {
+    const { cid } = await night()
+    const file = join(cacheFolder(), readdirSync(cacheFolder()).join())
+    const good = readFileSync(file)
+    const property = fc.asyncProperty(fc.nat(good.length - 1), fc.boolean(), async (index, isCut) => {
+      writeFileSync(file, isCut ? good.subarray(0, index) : good.map((byte, i) => (i === index ? byte ^ 1 : byte)))
+      expect((await night()).cid).toBe(cid)
+    })
+    await fc.assert(property, { numRuns: 25 })
+  })
+
+  it('leaves out its own cache', async () => {
+    vi.stubEnv('XDG_CACHE_HOME', at('.cache'))
+    await night()
+    expect((await night()).read).toEqual([])
+  })
+
+  it('succeeds if the cache cannot be written', async () => {
+    vi.stubEnv('XDG_CACHE_HOME', at('a'))
+    expect((await night()).warnings).toEqual([expect.stringContaining('XDG_CACHE_HOME')])
+  })
+})
+
+describe('while a folder is read', () => {
+  it('a file or directory that vanishes is named, and leaves the version complete', async () => {
+    const meanwhile = () => {
+      for (const name of ['b', 'sub']) rmSync(at(name), { recursive: true })
+    }
+    expect(await night({ meanwhile })).toMatchObject({
+      read: ['a'],
+      isIncomplete: false,
+      warnings: ['warning: skipped b: it has vanished', 'warning: skipped sub: it has vanished'],
+    })
+  })
+
+  it.each([10, LARGE.length])(
+    'a file of %i bytes that changes is stored, named, and read again later',
+    async (size) => {
+      writeFileSync(at('a'), LARGE.subarray(0, size))
+      expect(await night({ meanwhile: () => writeFileSync(at('a'), Buffer.alloc(size + 1, 1)) })).toMatchObject({
+        read: ALL,
+        isIncomplete: false,
+        warnings: ['warning: a changed while it was being read, and is stored as read'],
+      })
+      expect((await night()).read).toEqual(['a'])
+    },
+  )
+
+  it('a file with a bad sector is left out, not cut short, and makes the version incomplete', async () => {
+    writeFileSync(at('a'), LARGE)
+    await using file = await open(at('a'))
+    const meanwhile = () =>
+      vi.spyOn(Object.getPrototypeOf(file), 'read').mockRejectedValue(new Error('EIO: i/o error, read'))
+    expect(await night({ meanwhile })).toMatchObject({
+      read: ['b', 'sub/c'],
+      isIncomplete: true,
+      warnings: ['warning: skipped a: it cannot be read (i/o error)'],
+    })
+  })
+
+  it('an unmount makes no version', async () => {
+    const meanwhile = () => {
+      renameSync(at(), join(home, 'away'))
+      mkdirSync(at())
+    }
+    await expect(night({ meanwhile })).rejects.toThrow('was moved or unmounted')
+  })
+})
