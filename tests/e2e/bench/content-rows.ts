@@ -24,7 +24,7 @@ export interface Content {
 }
 
 /** Returns a source of incompressible bytes that depend only on the seed. */
-function noise(seed: string): (length: number) => Buffer<ArrayBuffer> {
+export function noise(seed: string): (length: number) => Buffer<ArrayBuffer> {
   const cipher = createCipheriv('aes-256-ctr', createHash('sha256').update(seed).digest(), Buffer.alloc(16))
   return (length) => Buffer.from(cipher.update(Buffer.alloc(length)))
 }

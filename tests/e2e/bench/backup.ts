@@ -1,0 +1,117 @@
+import { spawnSync } from 'node:child_process'
+import { mkdirSync, readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { parseArgs } from 'node:util'
+import { TestCluster } from '../src/cluster.ts'
+import { CTL, runCommand } from '../src/command.ts'
+import { untilIdle } from './clusters.ts'
+import { printHead, printRow, rotated, spread } from './comparison.ts'
+import { noise } from './content-rows.ts'
+import { timed } from './process-stats.ts'
+
+/**
+ * Backs up a changing folder with `save` to one embedded peer, and with restic to a local repository. Prints the table of
+ * docs/reference/performance.md#backups. Needs a build, restic and GNU time.
+ *
+ * `pnpm bench backup [--rounds N] [--files N] [--mebibytes N] [--only backup]`
+ */
+const { values } = parseArgs({
+  options: {
+    rounds: { type: 'string', default: '3' },
+    files: { type: 'string', default: '5000' },
+    mebibytes: { type: 'string', default: '256' },
+    only: { type: 'string', default: 'backup' },
+  },
+  strict: false,
+})
+const [ROUNDS, FILES] = [Number(values.rounds), Number(values.files)]
+const MIB = 2 ** 20
+const LARGE_MIB = Number(values.mebibytes) / 4
+const SMALL_BYTES = 10_000
+const FILES_PER_FOLDER = 100
+
+const filesIn = (folder: string): string[] =>
+  readdirSync(folder, { recursive: true, withFileTypes: true }).flatMap((entry) =>
+    entry.isFile() ? join(entry.parentPath, entry.name) : [],
+  )
+
+const bytesIn = (folder: string): number =>
+  filesIn(folder).reduce((sum, file) => sum + (statSync(file, { throwIfNoEntry: false })?.size ?? 0), 0)
+
+/** What happens to the folder before each night. */
+const NIGHTS: Readonly<Record<string, (folder: string, next: (bytes: number) => Buffer) => void>> = {
+  'the first night'(folder, next) {
+    for (let n = 0; n < FILES; n++) {
+      const parent = join(folder, `${Math.floor(n / FILES_PER_FOLDER)}`)
+      mkdirSync(parent, { recursive: true })
+      writeFileSync(join(parent, `${n}`), next(SMALL_BYTES))
+    }
+    for (let n = 0; n < 4; n++) writeFileSync(join(folder, `large${n}`), next(LARGE_MIB * MIB))
+  },
+  'no change'() {},
+  'one file changed': (folder, next) => writeFileSync(join(folder, '0/0'), next(SMALL_BYTES)),
+  [`one byte inserted into ${LARGE_MIB} MiB`](folder, next) {
+    const file = join(folder, 'large0')
+    writeFileSync(file, Buffer.concat([next(1), readFileSync(file)]))
+  },
+  'every file touched'(folder) {
+    for (const file of filesIn(folder)) utimesSync(file, new Date(), new Date())
+  },
+}
+
+type Sample = { readonly night: string; readonly side: string } & Record<'s' | 'MiB added' | 'peak MB', number>
+
+async function runRound(round: number): Promise<Sample[]> {
+  await using cluster = await TestCluster.create()
+  const peer = await cluster.addPeer()
+  await cluster.startFixed()
+  const at = (name: string) => join(cluster.folder, name)
+  const env = { XDG_CACHE_HOME: at('cache'), RESTIC_REPOSITORY: at('restic'), RESTIC_PASSWORD: 'benchmark' }
+  /** Returns the peak memory in MB. */
+  const run = async (...words: string[]): Promise<number> => {
+    const { code, stderr } = await runCommand('time', ['-f', '%M', ...words], { env, timeoutMs: 3_600_000 })
+    if (code !== 0) throw new Error(`${words.join(' ')}: ${stderr}`)
+    return (Number(stderr.trim().split('\n').at(-1)) * 1024) / 1e6
+  }
+  await run('restic', 'init')
+  const sides = [
+    { side: 'save', store: peer.setup.folder, words: [CTL, '--host', peer.restUrl, 'save'] },
+    { side: 'restic', store: at('restic'), words: ['restic', 'backup'] },
+  ]
+  const next = noise(`backup ${round}`)
+  const samples: Sample[] = []
+  for (const [night, change] of Object.entries(NIGHTS)) {
+    change(at('files'), next)
+    spawnSync('sync', ['-f', cluster.folder])
+    for (const { side, store, words } of rotated(sides, round)) {
+      await untilIdle(cluster)
+      const before = bytesIn(store)
+      const { ms, value } = await timed(() => run(...words, at('files')))
+      samples.push({ night, side, s: ms / 1_000, 'MiB added': (bytesIn(store) - before) / MIB, 'peak MB': value })
+    }
+  }
+  await run(CTL, '--host', peer.restUrl, 'get', '-o', at('restored'), 'files')
+  await run('diff', '-rq', at('files'), at('restored'))
+  return samples
+}
+
+async function main(): Promise<void> {
+  const missing = ['restic', 'time'].filter((program) => spawnSync(program, ['--help']).error)
+  if (missing.length > 0) return console.error(`not measuring backups: install ${missing.join(' and ')}`)
+  const samples: Sample[] = []
+  for (let round = 0; round < ROUNDS; round++) samples.push(...(await runRound(round)))
+  const columns = (['s', 'MiB added', 'peak MB'] as const).flatMap((unit) =>
+    ['save', 'restic'].map((side) => ({ side, unit })),
+  )
+  printHead(
+    ROUNDS,
+    columns.map(({ side, unit }) => `${side}, ${unit}`),
+  )
+  for (const [night, all] of Map.groupBy(samples, ({ night }) => night))
+    printRow([
+      night,
+      ...columns.map(({ side, unit }) => spread(all.flatMap((each) => (each.side === side ? each[unit] : [])))),
+    ])
+}
+
+if (String(values.only).split(',').includes('backup')) await main()
