@@ -7,6 +7,7 @@ import {
   cidTypoHint,
   contentPath,
   currentPins,
+  isIncompleteVersion,
   isUnsetTime,
   millisOf,
   type NameHolder,
@@ -99,8 +100,17 @@ export function currentPin({ name, pins }: Named): NamedPin {
   throw new ClientError('', [`${why}. Fix: use one of their CIDs:`, ...lines].join('\n  '))
 }
 
+export const isIncomplete = ({ request }: NamedPin): boolean => request !== undefined && isIncompleteVersion(request)
+
+function warnOfIncomplete({ name, pins }: Named): void {
+  const complete = pins.find((pin) => isVersion(pin) && !isIncomplete(pin) && pin.request?.status === 'pinned')
+  const other = complete === undefined ? '' : `; the last complete one is ${escapeForTerminal(complete.cid)}`
+  process.stderr.write(`warning: the newest version of ${quoted(name)} lacks files that could not be read${other}\n`)
+}
+
 function pinToDownload(named: Named): NamedPin {
   const current = currentPin(named)
+  if (isIncomplete(current)) warnOfIncomplete(named)
   const pinned = pinToRead(current, named.pins)
   if (pinned === current) return current
   const why = `the newest version of ${quoted(named.name)} is not pinned yet`

@@ -195,7 +195,7 @@ export const ERRORS: ErrorTable = {
   QUOTA_EXCEEDED: {
     text: ({ quota, limit, needed }) =>
       `quota exceeded: the limit for ${quota} is ${limit}, and the account would need ${needed < 0 ? 'all peers' : `at least ${needed}`}`,
-    fix: 'remove pins or ask for less, or have an administrator raise the quota (`ipfs-cluster-ctl accounts update`)',
+    fix: 'remove pins, keep fewer versions or ask for less, or have an administrator raise the quota (`ipfs-cluster-ctl accounts update`)',
   },
   RATE_LIMITED: {
     text: ({ limit }) => `too many requests: the account's limit is ${limit} per second`,

@@ -34,6 +34,8 @@ export const PinKey = {
   addedAt: 'pin-added-at',
   /** `true`: this version lacks files that its folder had. */
   incomplete: 'pin-incomplete',
+  /** `HOST:PATH`: `save` has made this version. Its name cannot become a site. */
+  savedFrom: 'pin-saved-from',
   /** The named pin that a temporary upload of ctl 1.1.0 or 1.2.0 is for. If it expires within a week, the quota judges it like a version. */
   uploadFor: 'publish-upload',
   /** The `keep` that this version will have. The default is that of the name. */
@@ -85,6 +87,7 @@ export interface PinMarks {
   /** As it was sent: `isPublished` tells whether it applies. */
   readonly published: string | undefined
   readonly isFromPublish: boolean
+  readonly savedFrom: string | undefined
   readonly isPlacedByUser: boolean
   readonly search: string | undefined
   readonly neededBy: readonly string[] | undefined
@@ -108,6 +111,7 @@ export const pinMarks = ({ metadata }: Pick<Pin, 'metadata'>): PinMarks => ({
   recordKey: metadata[PinKey.recordKey],
   published: metadata[PinKey.published],
   isFromPublish: metadata[PinKey.fromPublish] === 'true',
+  savedFrom: metadata[PinKey.savedFrom],
   isPlacedByUser: metadata[PinKey.placement] === 'manual',
   search: metadata[PinKey.search],
   neededBy: metadata[PinKey.neededBy]?.split(' '),

@@ -128,13 +128,15 @@ it(
     await run('mkdir -m 0 Documents/lost+found', 'chmod 0 Documents/.hidden')
     for (const day of ['Thursday', 'Friday', 'Saturday']) {
       await run(`echo ${day} > Documents/diary`)
-      const words = ['--host', peer.restUrl, 'save', '--keep', '2', join(home, 'Documents')]
+      const words = ['--host', peer.restUrl, 'save', join(home, 'Documents')]
       const { code, stderr } = await runCommand(CTL, words, { enter: UNPRIVILEGED })
       expect([code, stderr]).toEqual([6, expect.stringMatching(/\.hidden.*permission denied.*lost\+found/s)])
     }
     await run('rmdir Documents/lost+found', 'chmod 644 Documents/.hidden')
     expect(await peer.ctlOk('cat', 'Documents/diary')).toContain('Saturday')
     expect(await versions()).toEqual([expect.any(String), complete])
+    const { code, stderr } = await peer.ctl('get', 'Documents', '--missing', '-o', join(home, 'Documents'))
+    expect([code, stderr]).toEqual([6, expect.stringContaining(`the last complete one is ${complete}`)])
   },
 )
 

@@ -45,6 +45,8 @@ export async function openFolder(
     const [self, ...entries]: ContentEntry[] = await Array.fromAsync(
       client.folder(`/ipfs/${directory}`, { includesSelf: true }),
     )
+    if (self?.dagSize !== undefined && !self.isFolder)
+      throw new ClientError('', 'that name stands for a file, not a folder')
     if (self?.name !== '.') throw new ClientError('', 'this peer cannot edit folders. Fix: upgrade it, or use another')
     kept.push({ type: 'directory', path: at, mode: self.mode, mtime: self.mtime })
     existing = entries.find(({ name, exactName = name }) => exactName === wanted)

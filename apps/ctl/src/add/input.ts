@@ -28,7 +28,7 @@ export class Input {
   static async open(paths: readonly string[], flags: InputFlags): Promise<Input> {
     const input = new Input(paths, flags)
     await checkSources(paths, flags)
-    if (!input.#isCar) linkWarnings(paths).forEach(input.warn)
+    if (!input.#isCar && !input.live) linkWarnings(paths).forEach(input.warn)
     input.#liveBytes = input.live?.scan() ?? 0
     return input
   }

@@ -1,6 +1,6 @@
 /** Reads folders that are in use, for a backup (docs/internals/content.md#backups). */
 
-import { accessSync, closeSync, constants, openSync } from 'node:fs'
+import { accessSync, closeSync, constants, existsSync, openSync, realpathSync } from 'node:fs'
 import { relative } from 'node:path'
 import { type AddSource, errorText } from '@cluster/interface'
 import { ClientError } from '../client-error.ts'
@@ -46,7 +46,10 @@ export class LiveSources {
         if (stats.isFile() && this.#mayRead(path)) bytes += Number(stats.size)
       const stats = statOf(withoutSlash(root))
       if (stats.isSymbolicLink())
-        throw new ClientError('', `${quoted(root)} is a symbolic link, and has no content. Fix: add its target`)
+        throw new ClientError(
+          '',
+          `${quoted(root)} is a symbolic link, and has no content. Fix: add its target${existsSync(root) ? `, ${quoted(realpathSync(root))}` : ''}`,
+        )
       if (bytes === 0 && stats.isDirectory() && this.unreadable.size === faults) throw emptyError(quoted(root))
       total += bytes
     }

@@ -15,7 +15,7 @@ import { requireReadScope, waitWithProgress } from './pin/status-after.ts'
 import { UploadCommand } from './upload-command.ts'
 
 type Flags = AddFlags & GlobalFlags
-export type Naming = Partial<Pick<AddOptions, 'name' | 'keepExisting' | 'metadata'>>
+export type Naming = Partial<Pick<AddOptions, 'name' | 'keepExisting' | 'metadata' | 'keep'>>
 type Options = ReturnType<typeof addOptions>
 
 export class Add extends UploadCommand {

@@ -1,5 +1,5 @@
 import { Flags } from '@cluster/cli'
-import { type AddOptions, type ContentEntry, nanosOf, PinKey } from '@cluster/interface'
+import { type AddOptions, type ContentEntry, nanosOf, PinKey, pinMarks } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import type { Interfaces } from '@oclif/core'
 import { isEntryName, type OpenedFolder, openFolder } from '../add/edit.ts'
@@ -67,6 +67,10 @@ abstract class EditCommand extends UploadCommand {
         })
         const last = await this.resumable(progress, line, printAdded(added, out, line, ROOT_ONLY))
         input?.reportOmissions()
+        if (pin.request && pinMarks(pin.request).savedFrom)
+          process.stderr.write(
+            `warning: ${quoted(name)} is a backup, so its next version will lack this edit, unless you make it in the saved folder too\n`,
+          )
         return last && (await version.finish(last, flags.wait ? flags['wait-timeout'] : undefined))
       } catch (err) {
         line.clear()
@@ -95,7 +99,7 @@ async function locate(
 
 /** New entries are stored like the folder. The version keeps the user's metadata and the expiry, but is never published. */
 function optionsOf({ cid, request, pin }: NamedPin, { metadata: { mtime } }: OpenedFolder): Partial<AddOptions> {
-  const marks: readonly string[] = Object.values(PinKey)
+  const marks: readonly string[] = Object.values(PinKey).filter((key) => key !== PinKey.savedFrom)
   return {
     metadata: Object.fromEntries(Object.entries((request ?? pin).metadata).filter(([key]) => !marks.includes(key))),
     expireAt: request?.expiresAt === undefined ? pin?.expireAt : nanosOf(request.expiresAt),

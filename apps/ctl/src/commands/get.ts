@@ -3,14 +3,14 @@ import { writeFile } from 'node:fs/promises'
 import { posix } from 'node:path'
 import { Args, Flags } from '@cluster/cli'
 import type { RestClient } from '@cluster/rest-api/client'
-import { ClientError, DownloadError } from '../client-error.ts'
+import { ClientError, DownloadError, EXIT, SilentExit } from '../client-error.ts'
 import type { Existing } from '../download/conflicts.ts'
 import { toStdout } from '../download/output.ts'
 import { planDownload } from '../download/plan.ts'
 import { withProgress } from '../download/progress.ts'
 import { type Place, placeOf, save } from '../download/save.ts'
 import { escapeForTerminal } from '../format/escape.ts'
-import { resolveContent } from '../pin-names.ts'
+import { currentPin, isIncomplete, resolveContent } from '../pin-names.ts'
 import { StatusLine } from '../status-line.ts'
 import { BaseCommand } from './base-command.ts'
 
@@ -71,6 +71,8 @@ already exist keep their permissions.
     const output = saved ?? target
     if (out.isJson) out.json(JSON.stringify({ path, output }))
     else out.line(`${saved ? 'saved' : 'nothing is missing in'} ${escapeForTerminal(output)}`)
+    if (named?.name === typed.replace(/\/+$/, '') && isIncomplete(currentPin(named)))
+      throw new SilentExit(EXIT.incomplete)
   }
 }
 

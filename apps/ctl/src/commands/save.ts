@@ -1,7 +1,7 @@
 import { hostname } from 'node:os'
 import { resolve } from 'node:path'
 import { Flags } from '@cluster/cli'
-import type { AddOptions } from '@cluster/interface'
+import { type AddOptions, PinKey, pinMarks } from '@cluster/interface'
 import { type AddFlags, addFlags, BACKUP_CHUNKER } from '../add/flags.ts'
 import { ClientError } from '../client-error.ts'
 import { escapeForTerminal } from '../format/escape.ts'
@@ -10,9 +10,6 @@ import { isVersion, lookUp, quoted } from '../pin-names.ts'
 import { isLocal, nameOf } from '../sources.ts'
 import { Add, type Naming } from './add.ts'
 import type { Session } from './base-command.ts'
-
-/** The metadata key for the machine and the path of a backup. */
-const SAVED_FROM = 'saved-from'
 
 const DEFAULTS: Readonly<Record<string, unknown>> = {
   recursive: true,
@@ -47,6 +44,7 @@ these defaults; turn one off as in --hidden=false:
   --raw-leaves --cid-version 1 --chunker buzhash
   --keep 7 --wait --wait-timeout 6h
 
+A name that has versions keeps as many as before, unless you give --keep.
 A file is read only if its size, times or inode have changed since the last run.
 
 Sockets, pipes, devices and files that vanish are skipped, and a file that
@@ -67,15 +65,18 @@ exit code is 6.`
     paths: readonly string[],
     options: Partial<AddOptions>,
   ): Promise<Naming> {
-    const [path] = paths
-    if (path === undefined || paths.length > 1 || !isLocal(path)) return {}
-    const source = `${hostname()}:${resolve(path)}`
-    const metadata = { ...options.metadata, [SAVED_FROM]: source }
-    const name = nameOf(path)
-    if (this.isGiven('name') || name === '') return { metadata }
+    const [path = ''] = paths
+    const isNamed = this.isGiven('name')
+    const name = isNamed || paths.length > 1 || !isLocal(path) ? options.name : nameOf(path)
+    if (!name) return {}
+    const source = `${hostname()}:${isLocal(path) ? resolve(path) : '-'}`
     const named = await lookUp(session, name)
-    const earlier = named?.pins.find(isVersion)?.request?.metadata[SAVED_FROM]
-    if (named === undefined || earlier === source) return { name, metadata }
+    const versions = named?.pins.filter(isVersion).flatMap(({ request }) => request ?? []) ?? []
+    const earlier = versions.map((version) => pinMarks(version).savedFrom).find(Boolean)
+    // A run by hand must not shorten the retention of a scheduled backup.
+    const keep = this.isGiven('keep') || versions.length === 0 ? options.keep : 'inherit'
+    if (isNamed || named === undefined || earlier === source)
+      return { name, keep, metadata: { ...options.metadata, [PinKey.savedFrom]: source } }
     const owner = earlier === undefined ? 'other content' : `the backup of ${escapeForTerminal(earlier)}`
     throw new ClientError(
       '',

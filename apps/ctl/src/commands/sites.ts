@@ -142,7 +142,8 @@ $ ipfs-cluster-ctl sites rollback blog`
     await within('waiting for the replicas', (ms) => waitForVersion(session, version, ms))
     const sites = hasSite ? await within('waiting for the site', (ms) => waitUntilServed(session, version, ms)) : []
     note(`${quoted(name)} is now ${cid}`)
-    if (!hasSite) note(`warning: ${quoted(name)} has no site. Fix: run "sites add ${shellWord(name)}"`)
+    if (!hasSite)
+      note(`warning: ${quoted(name)} has no site. To make its versions public, run "sites add ${shellWord(name)}"`)
     printPublished(session, await urlsOf(session, gateway, sites), version)
   }
 }

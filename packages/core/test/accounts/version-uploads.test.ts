@@ -49,6 +49,12 @@ it('an upload becomes a version that inherits its options, and leaves no other p
   expect((await admin.requests.list({})).requests[0]).toMatchObject({ keep: 2, replicationFactorMax: 1 })
 })
 
+it('a backup cannot become a site, not even after a rollback', async () => {
+  const { cluster, admin, save } = await start()
+  await admin.requests.set({ name: 'docs', cid: await save('a', { metadata: { [PinKey.savedFrom]: 'laptop:/docs' } }) })
+  await expect(cluster.sites.set({ name: 'docs' })).rejects.toThrow('is a backup')
+})
+
 it('a version can be published by its CID', async () => {
   const { admin, save } = await start()
   await save('a', { metadata: { [PinKey.published]: 'true' } })
@@ -104,6 +110,14 @@ describe('incomplete versions', () => {
     for (const word of uploads.split(' ')) await save(word.charAt(0), { keep, isIncomplete: word.endsWith('?') })
     expect(await versions()).toBe(left)
     await until(async () => expect(await cidsOf(cluster)).toHaveLength(left.split(' ').length))
+  })
+
+  it('stay incomplete after a rollback', async () => {
+    const { admin, save, versions } = await start()
+    await save('a')
+    await admin.requests.set({ name: 'docs', cid: await save('b', { isIncomplete: true }) })
+    await save('c', { keep: 2, isIncomplete: true })
+    expect(await versions()).toBe('c? a')
   })
 
   it('follow a lower keep', async () => {

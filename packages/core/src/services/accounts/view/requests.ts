@@ -20,6 +20,7 @@ import {
   type MultiaddrText,
   type PeerId,
   type Pin,
+  PinKey,
   type PinMode,
   type PinRequest,
   PinType,
@@ -59,6 +60,9 @@ import {
   withShardFactors,
 } from '../plan.ts'
 import { pinOfRequest, publicPage, publicRequest } from '../shapes.ts'
+
+/** These describe the content of a version, so a rollback to it keeps them. */
+const BACKUP_KEYS: readonly string[] = [PinKey.incomplete, PinKey.savedFrom]
 
 const ID = /^[0-9a-f]{32}$/
 const PAGE = 1_000
@@ -134,7 +138,13 @@ export class AccountRequests implements RequestApi {
 
   async set(wanted: WantedPin, options: VersionOptions = {}): Promise<PinRequest> {
     await this.begin(['pin', 'unpin'], options)
-    return this.#write(await this.planVersion(withoutFollowing(wanted), options), options)
+    const put = await this.planVersion(withoutFollowing(wanted), options)
+    const before = Object.entries(this.#listed(put.request.id)?.metadata ?? {})
+    const metadata = {
+      ...put.request.metadata,
+      ...Object.fromEntries(before.filter(([key]) => BACKUP_KEYS.includes(key))),
+    }
+    return this.#write({ ...put, request: { ...put.request, metadata } }, options)
   }
 
   async follow(path: string, wanted: Omit<WantedPin, 'cid'>, options: VersionOptions = {}): Promise<PinRequest> {

@@ -1,3 +1,4 @@
+import { versionsOf } from '@cluster/accounts'
 import {
   type AbortOptions,
   ADMIN_ACCOUNT,
@@ -5,6 +6,7 @@ import {
   type CidText,
   ClusterError,
   type GatewaySource,
+  pinMarks,
   type Site,
   type SiteAddress,
   type SiteApi,
@@ -109,6 +111,10 @@ export class SiteService {
     if (name === '' || !name.isWellFormed() || Buffer.byteLength(name) > NAME_BYTES_MAX)
       throw new ClusterError('BAD_REQUEST', {
         why: `a site needs a named pin with a name of 1 to ${NAME_BYTES_MAX} bytes`,
+      })
+    if (versionsOf(this.#store.tables, account, name).some((version) => pinMarks(version).savedFrom !== undefined))
+      throw new ClusterError('BAD_REQUEST', {
+        why: `${JSON.stringify(name)} is a backup, and a site would make its files public, the hidden ones too. Fix: "publish" the folder under another name`,
       })
     const address = addressFor(account, wanted)
     const owner = { account, generation: this.#generationOf(account), name }
