@@ -15,13 +15,15 @@ it('runs the program matching its invoked name with the bundled Node, even throu
   await mkdir(join(place, 'elsewhere'))
   await writeScripts(join(place, 'node'), place, 'lib/ipfs-cluster')
   symlinkSync(join(place, 'bin/ipfs-cluster-ctl'), join(place, 'elsewhere/ipfs-cluster-ctl'))
-  for (const [file, program, flags, app = program] of [
+  for (const [file, program, flags = '', app = program] of [
     ['bin/ipfs-cluster-service', 'service', `${nodeFlags().join(' ')} `],
     ['bin/ipfs-cluster-follow', 'follow', `${nodeFlags().join(' ')} `, 'service'],
-    ['bin/ipfs-cluster-ctl', 'ctl', `${nodeFlags('ctl').join(' ')} `],
-    ['elsewhere/ipfs-cluster-ctl', 'ctl', `${nodeFlags('ctl').join(' ')} `],
+    ['bin/ipfs-cluster-ctl', 'ctl'],
+    ['elsewhere/ipfs-cluster-ctl', 'ctl'],
   ] as const)
     expect(execFileSync(join(place, file), ['a b'], { encoding: 'utf8' })).toBe(
       `${flags}${place}/bin/../lib/ipfs-cluster/apps/${app}/bin/ipfs-cluster-${program}.cjs a b\n`,
     )
+  const backup = execFileSync(join(place, 'bin/ipfs-cluster-ctl'), ['save', 'folder'], { encoding: 'utf8' })
+  expect(backup).toContain(nodeFlags('ctl').join(' '))
 })

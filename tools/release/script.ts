@@ -10,7 +10,8 @@ import { nodeFlags } from './node-flags.ts'
 const script = (home: string): string => `#!/bin/sh
 app=service program=service flags='${nodeFlags().join(' ')}'
 case \${0##*/} in
-  ipfs-cluster-ctl) app=ctl program=ctl flags='${nodeFlags('ctl').join(' ')}' ;;
+  ipfs-cluster-ctl) app=ctl program=ctl flags='${nodeFlags('ctl').join(' ')}'
+    case " $* " in *' save '* | *'-keep '* | *-keep=*) ;; *) flags= ;; esac ;;
   ipfs-cluster-follow) program=follow ;;
 esac
 file=$0

@@ -8,7 +8,6 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { nodeFlags } from '../../../tools/release/node-flags.ts'
 
 const { values } = parseArgs({ options: { runs: { type: 'string', default: '25' } }, strict: false })
 const RUNS = Number(values.runs)
@@ -29,8 +28,8 @@ const { port } = server.address() as AddressInfo
 const bin = join(import.meta.dirname, '../bin/ipfs-cluster-ctl.cjs')
 const commands: Readonly<Record<string, readonly string[]>> = {
   'node -e 0': ['-e', '0'],
-  'ctl --version': [...nodeFlags('ctl'), bin, '--version'],
-  'ctl id': [...nodeFlags('ctl'), bin, '--host', `/ip4/127.0.0.1/tcp/${port}`, 'id'],
+  'ctl --version': [bin, '--version'],
+  'ctl id': [bin, '--host', `/ip4/127.0.0.1/tcp/${port}`, 'id'],
 }
 const times = new Map<string, number[]>(Object.keys(commands).map((name) => [name, []]))
 // Round 0 is a warm-up that fills V8's compile cache.
