@@ -44,7 +44,7 @@ export const MEANINGS: Readonly<Record<ErrorCode, string>> = {
   QUOTA_EXCEEDED: 'the request would take the account over its quota',
   RATE_LIMITED: 'the account has exceeded its request rate',
   REQUEST_NOT_FOUND: 'the account has no pin request with this ID',
-  VERSION_REFUSED: 'an upload with `keep` is empty, has several roots, or has the name of a website',
+  VERSION_REFUSED: 'an upload with `keep` is empty, has several roots, or has the name of a website or of a backup',
   NAME_NOT_FOUND: 'the name stands for no content',
   NAME_AMBIGUOUS: 'the times of the pins with a name do not tell which is the newest',
   NAME_CHANGED: 'the name of an upload does not stand for the CID in `if-current`',

@@ -34,7 +34,7 @@ export async function planVersion(
   }
 }
 
-/** Empty input and the name of a website are faults of the command line, and have its exit code. */
+/** Empty input and the name of a website or a backup are faults of the command line, and have its exit code. */
 export function asUsageError(err: unknown): never {
   throw err instanceof RestError && err.code === 'VERSION_REFUSED' ? new ClientError('', escapeError(err.message)) : err
 }

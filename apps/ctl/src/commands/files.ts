@@ -69,7 +69,7 @@ abstract class EditCommand extends UploadCommand {
         input?.reportOmissions()
         if (pin.request && pinMarks(pin.request).savedFrom)
           process.stderr.write(
-            `warning: ${quoted(name)} is a backup, so its next version will lack this edit, unless you make it in the saved folder too\n`,
+            `warning: ${quoted(name)} is a backup: this edit counts as one of its versions, and the next one will lack it, unless you make it in the saved folder too\n`,
           )
         return last && (await version.finish(last, flags.wait ? flags['wait-timeout'] : undefined))
       } catch (err) {

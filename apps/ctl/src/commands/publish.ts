@@ -268,11 +268,15 @@ async function planOf(job: Job, wanted: WantedSite, keep: number | undefined): P
   const isPublished = sites.length > 0
   if (label !== undefined && !hasSubdomains) throw new ClientError('', `${NO_SUBDOMAINS}. Fix: ${SUBDOMAINS_FIX}`)
   const site = label !== undefined || host !== undefined || (hasSubdomains && !isPublished) ? wanted : undefined
-  if (!isPublished && versions.some((version) => !pinMarks(version).isFromPublish))
+  const marks = versions.map(pinMarks)
+  if (!isPublished && marks.some(({ isFromPublish }) => !isFromPublish)) {
+    const isBackup = marks.some(({ savedFrom }) => savedFrom !== undefined)
+    const otherFix = isBackup ? '' : '. To make all of its versions public on purpose, use "sites add"'
     throw new ClientError(
       '',
-      `the named pin ${quoted(name)} holds other content and is not a site. Publishing would displace its versions, and make future ones public. Fix: choose another --name. To make all of its versions public on purpose, use "sites add"`,
+      `the named pin ${quoted(name)} holds other content and is not a site. Publishing would displace its versions, and make future ones public. Fix: choose another --name${otherFix}`,
     )
+  }
   if (site !== undefined) await requireSiteUrl(job, gateway, [await setSite(job, site, { isDryRun: true })])
   else if (!isPublished && hasListings === false)
     throw new ClientError('', `--no-listing needs a site, but ${NO_SUBDOMAINS}. Fix: ${SUBDOMAINS_FIX}`)

@@ -55,6 +55,13 @@ it('a backup cannot become a site, not even after a rollback', async () => {
   await expect(cluster.sites.set({ name: 'docs' })).rejects.toThrow('is a backup')
 })
 
+it('an upload that is no backup cannot release the versions of one', async () => {
+  const { save, versions } = await start()
+  await save('a', { metadata: { text: 'a', [PinKey.savedFrom]: 'laptop:/docs' } })
+  await expect(save('other', { keep: 1 })).rejects.toThrow('is the backup of laptop:/docs')
+  expect(await versions()).toBe('a')
+})
+
 it('a version can be published by its CID', async () => {
   const { admin, save } = await start()
   await save('a', { metadata: { [PinKey.published]: 'true' } })

@@ -124,6 +124,11 @@ async function review({ requests, given, options }: Wanted, root?: CidText): Pro
     throw new ClusterError('VERSION_REFUSED', {
       why: `${JSON.stringify(name)} is a website, which would serve this content. Fix: choose another name, or use "publish"`,
     })
+  const savedFrom = versions.map((version) => pinMarks(version).savedFrom).find(Boolean)
+  if (savedFrom !== undefined && pinMarks(given).savedFrom === undefined && ifCurrent === undefined)
+    throw new ClusterError('VERSION_REFUSED', {
+      why: `${JSON.stringify(name)} is the backup of ${savedFrom}, whose versions this upload would release. Fix: choose another name, or use "save"`,
+    })
   const [current, tied] = ifCurrent === undefined ? [] : currentPins(await holdersOf(deps, account, name, options))
   // The name stands for the root if a commit was repeated because its reply was lost.
   if (
