@@ -1,5 +1,6 @@
 import { existsSync, lstatSync, readFileSync, realpathSync } from 'node:fs'
 import { basename, dirname, join, resolve, sep } from 'node:path'
+import { homeFolder } from '@cluster/cli'
 import { decodeLossy, errorText } from '@cluster/interface'
 import ignore from 'ignore'
 import { ClientError } from './client-error.ts'
@@ -13,7 +14,7 @@ export type Ignores = (path: string, root?: string) => boolean
 
 export interface IgnoreRules {
   readonly ignores: Ignores
-  /** Call this after the directories have been read. Returns a line for each rule of the command line that has matched nothing. */
+  /** Call this after the directories have been read. Names the rules of the command line that match nothing, or more than their path. */
   warnings(): readonly string[]
 }
 
@@ -30,12 +31,18 @@ export function ignoreRulesOf(
   if (rulesPath === undefined && rules.length === 0) return { ignores: () => false, warnings: () => [] }
   const fromFile = rulesPath === undefined ? [] : readRules(rulesPath)
   const unmatched = new Set(rules)
+  /** The first other entry that the name of an existing path has matched as a pattern. */
+  const namesakes = new Map<string, string>()
   const matcherOf = (patterns: readonly string[]) => ignore({ ignorecase: false }).add(patterns)
   const matchersOf = (root: string) => {
     const given = rules.map((rule) => ({ rule, patterns: [rule, ...anchored(rule, root)] }))
     return {
       all: matcherOf([...fromFile, ...given.flatMap(({ patterns }) => patterns)]),
-      each: given.map(({ rule, patterns }) => ({ rule, own: matcherOf(patterns.map(withoutNegation)) })),
+      each: given.map(({ rule, patterns }) => ({
+        rule,
+        own: matcherOf(patterns.map(withoutNegation)),
+        asPath: patterns.length > 1 && exists(rule) ? matcherOf(patterns.slice(1)) : undefined,
+      })),
     }
   }
   const matchers = new Map<string, ReturnType<typeof matchersOf>>()
@@ -44,21 +51,45 @@ export function ignoreRulesOf(
       const current = matchers.get(root) ?? matchersOf(root)
       matchers.set(root, current)
       const { ignored, unignored } = current.all.test(path)
-      for (const { rule, own } of ignored || unignored ? current.each : [])
-        if (unmatched.has(rule) && own.ignores(path)) unmatched.delete(rule)
+      for (const { rule, own, asPath } of ignored || unignored ? current.each : []) {
+        if (!own.ignores(path)) continue
+        unmatched.delete(rule)
+        if (ignored && asPath?.ignores(path) === false && !namesakes.has(rule)) namesakes.set(rule, path)
+      }
       return ignored
     },
     warnings: () =>
-      [...unmatched].map((rule) => escapeForTerminal(`warning: --ignore ${JSON.stringify(rule)} matches nothing`)),
+      [
+        ...unmatched.values().map((rule) => `${JSON.stringify(rule)} matches nothing`),
+        ...namesakes.entries().map(([rule, path]) => {
+          const [given, other, only] = [rule, path, `./${rule}`].map((text) => JSON.stringify(text))
+          return `${given} also leaves out ${other}. To leave out only that path, use ${only}`
+        }),
+      ].map((text) => escapeForTerminal(`warning: --ignore ${text}`)),
   }
 }
+
+/**
+ * Takes the rules that name an argument out of both lists, as in `~/P/* --ignore ~/P/secret`. A bare name is a pattern,
+ * which applies only below the arguments, as in Kubo. Throws ClientError if no argument is left.
+ */
+export function withoutIgnored(paths: readonly string[], rules: readonly string[]) {
+  const names = (rule: string, path: string) => /\/./.test(rule) && resolve(withHome(rule)) === resolve(path)
+  const left = paths.filter((path) => !rules.some((rule) => names(rule, path)))
+  if (left.length === 0) throw new ClientError('', '--ignore leaves out every argument')
+  return { paths: left, rules: rules.filter((rule) => !paths.some((path) => names(rule, path))) }
+}
+
+/** Shells do not expand the tilde in `--ignore=~/path`. */
+const withHome = (path: string): string => path.replace(/^~(?=\/)/, () => homeFolder(process.env))
 
 const withoutNegation = (rule: string): string => rule.replace(/^!/, '')
 
 /** If a rule is a path below `root`, returns the pattern for it. */
 function anchored(rule: string, root: string): readonly string[] {
   // A name may begin with "!".
-  const path = exists(rule) ? rule : withoutNegation(rule)
+  const isNegated = rule.startsWith('!') && !exists(rule)
+  const path = withHome(isNegated ? withoutNegation(rule) : rule)
   const full = resolve(path)
   // Either path may lead through a symbolic link.
   const paths = [full, join(realPath(dirname(full)), basename(full))]
@@ -69,7 +100,7 @@ function anchored(rule: string, root: string): readonly string[] {
   if (!below || path === '') return []
   // The shell also puts a slash after a link to a directory, which is no directory to `add`.
   const pattern = exists(path) ? below.replace(/[\\*?[\] ]/g, '\\$&') : below + (path.endsWith('/') ? '/' : '')
-  return [`${path === rule ? '' : '!'}/${pattern}`]
+  return [`${isNegated ? '!' : ''}/${pattern}`]
 }
 
 function exists(path: string): boolean {

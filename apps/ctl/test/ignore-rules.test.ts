@@ -1,8 +1,8 @@
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
-import { describe, expect, it, onTestFinished } from 'vitest'
-import { ignoreRulesOf } from '../src/ignore-rules.ts'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { ignoreRulesOf, withoutIgnored } from '../src/ignore-rules.ts'
 import { sourcesOf } from '../src/sources.ts'
 
 function ignoredBy(content: Buffer): readonly string[] {
@@ -64,6 +64,26 @@ describe('a rule on the command line', () => {
     ['a .gitignore rule', ['/drafts'], ['a/drafts/x', 'b/drafts/x']],
   ])('may be %s', async (_, rules, omitted) => {
     expect(await add(rules)).toEqual({ omitted, warnings: [] })
+  })
+
+  it('may start with a tilde that the shell has left', async () => {
+    onTestFinished(() => void vi.unstubAllEnvs())
+    const atHome = (folder: string) => vi.stubEnv('HOME', folder) && '~'
+    expect(await add(['DIR/a/drafts'], atHome)).toEqual({ omitted: ['a/drafts/x'], warnings: [] })
+  })
+
+  it('is reported if it is a path, and also matches other entries of that name', () => {
+    const { ignores, warnings } = ignoreRulesOf(undefined, ['package.json'], ['.'])
+    expect([ignores('package.json'), warnings()]).toEqual([true, []])
+    expect([ignores('sub/package.json'), warnings()]).toEqual([true, [expect.stringContaining('"./package.json"')]])
+  })
+
+  it('leaves out the argument whose path it is, unless it is a bare name', () => {
+    expect(withoutIgnored(['P/a', 'P/secret', 'b'], ['./P/secret/', 'b'])).toEqual({
+      paths: ['P/a', 'b'],
+      rules: ['b'],
+    })
+    expect(() => withoutIgnored(['P/a'], ['P/a'])).toThrow('every argument')
   })
 
   it('is reported if it matches nothing', async () => {

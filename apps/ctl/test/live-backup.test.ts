@@ -200,3 +200,9 @@ describe('while a folder is read', () => {
     await expect(night({ meanwhile })).rejects.toThrow('was moved or unmounted')
   })
 })
+
+it('warns of an argument that lies in another', () => {
+  const onWarning = vi.fn()
+  new LiveSources([at(), at('b')], { recursive: true, hidden: true, ignores: () => false, onWarning }).scan()
+  expect(onWarning.mock.calls).toEqual([[expect.stringContaining(`${at('b')} is an argument, and also lies in`)]])
+})

@@ -1,6 +1,6 @@
 import type { AddOptions, AddSource } from '@cluster/interface'
 import { skippedText } from '../commands/upload-command.ts'
-import { type IgnoreRules, ignoreRulesOf } from '../ignore-rules.ts'
+import { type IgnoreRules, ignoreRulesOf, withoutIgnored } from '../ignore-rules.ts'
 import { checkSources, contentOf, isLocal, linkWarnings, nameOf, type SourceOptions, sourcesOf } from '../sources.ts'
 import { StatusLine } from '../status-line.ts'
 import { sizeHintsOf, totalSizeOf } from '../upload-size.ts'
@@ -25,8 +25,9 @@ export class Input {
   #liveBytes = 0
 
   /** Throws ClientError. */
-  static async open(paths: readonly string[], flags: InputFlags): Promise<Input> {
-    const input = new Input(paths, flags)
+  static async open(given: readonly string[], flags: InputFlags): Promise<Input> {
+    const { paths, rules } = withoutIgnored(given, flags.ignore)
+    const input = new Input(paths, { ...flags, ignore: [...rules] })
     await checkSources(paths, flags)
     if (!input.#isCar && !input.live) linkWarnings(paths).forEach(input.warn)
     input.#liveBytes = input.live?.scan() ?? 0

@@ -1,7 +1,7 @@
 /** Reads folders that are in use, for a backup (docs/internals/content.md#backups). */
 
 import { accessSync, closeSync, constants, existsSync, openSync, realpathSync } from 'node:fs'
-import { relative } from 'node:path'
+import { join, relative, resolve, sep } from 'node:path'
 import { type AddSource, errorText } from '@cluster/interface'
 import { ClientError } from '../client-error.ts'
 import { escapeForTerminal } from '../format/escape.ts'
@@ -38,6 +38,10 @@ export class LiveSources {
    * Throws ClientError for a path without data, such as a bare mount point.
    */
   scan(): number {
+    for (const path of nestedIn(this.#paths.filter(isLocal)))
+      this.#warn(
+        `${path} is an argument, and also lies in another. If it comes from a pattern for --ignore, quote that`,
+      )
     let total = 0
     for (const root of this.#paths.filter(isLocal)) {
       let bytes = 0
@@ -163,6 +167,14 @@ export class LiveSources {
     if (!this.#warned.has(text)) this.#options.onWarning?.(escapeForTerminal(`warning: ${text}`))
     this.#warned.add(text)
   }
+}
+
+/** The shell turns `save DIR --ignore DIR/*.key` into such arguments, so that all keys but the first are stored. */
+function nestedIn(paths: readonly string[]): readonly string[] {
+  const folders = paths.filter((path) => folderIdOf(path) !== undefined)
+  return paths.filter((path) =>
+    folders.some((each) => each !== path && resolve(path).startsWith(join(resolve(each), sep))),
+  )
 }
 
 /** Node's message also has the system call and the path. */
