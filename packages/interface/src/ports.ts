@@ -249,6 +249,11 @@ export interface GcOptions extends BlockPutOptions {
    */
   readonly spare?: (() => AsyncIterable<CidText>) | undefined
   /**
+   * Returns the DAGs that have become needed since the last call, and whose stored blocks are kept. Call it just before
+   * each deletion, until it returns none.
+   */
+  readonly takeNeeded?: (() => readonly Pick<Pin, 'cid' | 'maxDepth'>[]) | undefined
+  /**
    * Gives up the blocks below an unreadable block of a pin, which cannot be told from garbage, and ends only when the
    * removed blocks are gone from the disk. Without it, such a pin makes the collection fail before it deletes anything.
    */
@@ -382,6 +387,11 @@ export interface IpfsConnector extends Startable {
   readonly canKeepBlocks?: boolean
   /** True if `repoGc` supports `spare`. If not, `auto_gc` has no effect. */
   readonly canSpareRoots?: boolean
+  /**
+   * True if `repoGc` supports `takeNeeded`, and keeps the blocks that are written or pinned while it runs. If not, the
+   * peer pauses pins and uploads for a collection.
+   */
+  readonly collectsConcurrently?: boolean
   /** True if `repoGc` blocks until all running pin requests have finished. */
   readonly pinsHoldUpGc: boolean
   /** True if the node runs in this process, and so pins all content that the cluster can decode. */

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import { truncate } from 'node:fs/promises'
 import { join } from 'node:path'
-import { pinOf } from '@cluster/interface'
+import { type Pin, pinOf } from '@cluster/interface'
 import { node, rawBlock, stream } from '@cluster/ipfs-connector/testing'
 import { NEEDS_ROOT } from '@cluster/testkit'
 import { expect, it, onTestFinished, vi } from 'vitest'
@@ -52,6 +52,20 @@ it('spares what is stored below a root, and deletes nothing if that root is corr
   vi.spyOn(Repo.prototype, 'get').mockResolvedValueOnce(undefined)
   await expect(Array.fromAsync(ipfs.repoGc({ spare }))).rejects.toMatchObject({ code: 'GC_MUST_WAIT' })
   expect(await Array.fromAsync(ipfs.repoGc())).toHaveLength(2)
+})
+
+it('keeps a DAG that becomes needed after the sweep has begun', async () => {
+  const ipfs = await startNode(await tempFolder())
+  const garbage = Array.from({ length: 600 }, (_, i) => rawBlock(`garbage ${i}`))
+  const leaf = rawBlock('leaf')
+  const root = node({ leaf })
+  await ipfs.blockPut(stream([...garbage, leaf, root]))
+  const needed: Pin[] = []
+  let removed = 0
+  for await (const _ of ipfs.repoGc({ takeNeeded: () => needed.splice(0) }))
+    if (removed++ === 0) needed.push(pinOf(root.cid))
+  expect(removed).toBe(garbage.length)
+  await ipfs.pin(pinOf(root.cid), { isOffline: true })
 })
 
 it('does not rewrite a pack for a few bytes while there is space', async () => {

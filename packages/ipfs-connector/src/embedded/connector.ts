@@ -92,6 +92,7 @@ export class EmbeddedConnector implements IpfsConnector {
   readonly canProvide: boolean
   readonly canKeepBlocks = true
   readonly canSpareRoots = true
+  readonly collectsConcurrently = true
   readonly isEmbedded = true
   readonly listsAtOnce = true
   readonly keepsPins: boolean
@@ -448,8 +449,9 @@ export class EmbeddedConnector implements IpfsConnector {
   }
 
   async readBack(pin: Pick<Pin, 'cid' | 'maxDepth'>, options: ReadBackOptions = {}): Promise<ReadBack> {
-    const { repo, exchange } = this.#mounted
+    const { repo, exchange, gc } = this.#mounted
     using deadline = this.#deadline(0, () => new Error('no limit'), options)
+    await gc.afterRemoval()
     return await readBack(diskOf(repo, exchange, this.#clock), pin, { ...options, signal: deadline.signal })
   }
 

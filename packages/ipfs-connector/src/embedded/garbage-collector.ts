@@ -1,5 +1,5 @@
 import { type BlockKey, isDataOf, keyOf, linksOf, type Walk, walkDag } from '@cluster/connector-kit'
-import { ClusterError, type GcOptions } from '@cluster/interface'
+import { ClusterError, type GcOptions, type Pin } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import type { CID } from 'multiformats/cid'
 import { KeySet } from './key-set.ts'
@@ -7,6 +7,12 @@ import { DAG_PB, type Repo } from './repo.ts'
 
 /** Up to this many blocks without links are remembered, so that pins which share them do not look them up again. */
 const REMEMBERED_LEAVES = 65_536
+
+/** The blocks that a collection keeps, and those whose descendants it has marked. */
+interface Marks {
+  readonly marked: KeySet
+  readonly walked: Set<string>
+}
 
 /**
  * The garbage collector. Besides pinned blocks, it must keep blocks needed by operations in progress, such as an add or
@@ -30,8 +36,6 @@ export class GarbageCollector {
     return {
       hold: async (key) => {
         keys.add(key)
-        // The collector may be deleting this block right now. Wait for the deletion to finish, so that the caller can
-        // then reliably check whether the block exists.
         await this.#removing
       },
       [Symbol.dispose]: () => {
@@ -39,6 +43,11 @@ export class GarbageCollector {
         if (this.#collecting) this.#ended.push(keys)
       },
     }
+  }
+
+  /** Waits for the deletion that is under way. Before it has ended, a block that is about to be gone can still be read. */
+  async afterRemoval(): Promise<void> {
+    await this.#removing
   }
 
   /**
@@ -49,15 +58,19 @@ export class GarbageCollector {
     this.#collecting = true
     try {
       using sweep = await this.#repo.sweeper.begin(signal)
-      const pinned = await this.#pinned(signal, options)
+      const marks = await this.#markPinned(signal, options)
+      const takeNeeded = () => options.takeNeeded?.() ?? []
       // Rebuilding the index brings back the blocks, but not their pins.
       if (indexVersion !== undefined && indexVersion !== (await this.#repo.sweeper.indexVersion())) {
         const why = 'garbage collection aborted: the index of the repository was damaged, and may lack pins. Try again'
         throw new ClusterError('IPFS_FAILED', { why })
       }
-      for await (const keys of sweep.candidates((key) => !pinned.has(key))) {
+      for await (const keys of sweep.candidates((key) => !marks.marked.has(key))) {
+        // Nothing may be awaited between the last of these calls and the deletion.
+        for (let dags = takeNeeded(); dags.length > 0; dags = takeNeeded())
+          for (const dag of dags) await this.#markStored(dag, marks, signal, options)
         signal.throwIfAborted()
-        const removed = keys.filter((key) => !this.#isHeld(key))
+        const removed = keys.filter((key) => !marks.marked.has(key) && !this.#isHeld(key))
         if (removed.length === 0) continue
         this.#removing = this.#repo.remove(removed)
         await this.#removing
@@ -79,33 +92,34 @@ export class GarbageCollector {
    * Finds all pinned blocks by walking the DAG of every pin. Keeping a reference count per block would avoid the walk,
    * but would make pinning slower.
    */
-  async #pinned(signal: AbortSignal, { isForced, recover, spare }: GcOptions): Promise<KeySet> {
-    const marked = new KeySet()
-    const walked = new Set<string>()
+  async #markPinned(signal: AbortSignal, { isForced, recover, spare }: GcOptions): Promise<Marks> {
+    const marks = { marked: new KeySet(), walked: new Set<string>() }
     for await (const pins of this.#repo.pins()) {
       for (const { cid, depth } of pins) {
-        // The descendants of a block that a depth-limited pin has visited are not necessarily marked.
-        const unreadable = await this.#mark(
-          { root: parseCid(cid), depth, signal },
-          marked,
-          depth < 0 ? walked : new Set(),
-          { recover: isForced ? recover : undefined },
-        )
+        const unreadable = await this.#mark({ root: parseCid(cid), depth, signal }, marks, {
+          recover: isForced ? recover : undefined,
+        })
         // Only a forced collection may delete the blocks below an unreadable one, and any unmarked block may be one.
         if (unreadable === undefined || isForced) continue
         const why = `the pin of ${cid} lacks block ${unreadable}, so the blocks below it would be deleted. Wait for the repair, add the content again, or unpin it (if it is in orphans.txt: \`pin add\`, then \`pin rm\`); \`ipfs gc --force\` deletes them`
         throw new ClusterError('GC_MUST_WAIT', { why })
       }
     }
-    for await (const cid of spare?.() ?? []) {
-      const unreadable = await this.#mark({ root: parseCid(cid), depth: -1, signal }, marked, walked, {
-        mayBePartial: true,
-      })
-      if (unreadable === undefined) continue
-      const why = `block ${unreadable} of the removed ${cid} is corrupt, so the blocks below it would be deleted within their grace period. \`ipfs gc\` deletes them`
-      throw new ClusterError('GC_MUST_WAIT', { why })
-    }
-    return marked
+    for await (const cid of spare?.() ?? []) await this.#markStored({ cid, maxDepth: -1 }, marks, signal, { isForced })
+    return marks
+  }
+
+  /** Marks what is stored of a DAG that is not pinned. */
+  async #markStored(
+    { cid, maxDepth: depth }: Pick<Pin, 'cid' | 'maxDepth'>,
+    marks: Marks,
+    signal: AbortSignal,
+    { isForced }: GcOptions,
+  ): Promise<void> {
+    const unreadable = await this.#mark({ root: parseCid(cid), depth, signal }, marks, { mayBePartial: true })
+    if (unreadable === undefined || isForced) return
+    const why = `block ${unreadable} of ${cid} is corrupt, so the blocks below it would be deleted while they may still be needed. \`ipfs gc --force\` deletes them`
+    throw new ClusterError('GC_MUST_WAIT', { why })
   }
 
   /**
@@ -115,8 +129,7 @@ export class GarbageCollector {
    */
   async #mark(
     pin: Pick<Walk, 'root' | 'depth' | 'signal'>,
-    marked: KeySet,
-    walked: Set<string>,
+    { marked, walked }: Marks,
     { recover, mayBePartial }: { readonly recover?: GcOptions['recover']; readonly mayBePartial?: boolean },
   ): Promise<CID | undefined> {
     let unreadable: CID | undefined
