@@ -6,10 +6,7 @@ import type { PendingCollection } from './pending-collection.ts'
 const DEBOUNCE_MS = 500
 /** The delay before a failed collection is retried, and between two checks of the pins whose blocks had to stay. */
 const RETRY_MS = 60_000
-/**
- * The pause between two garbage collections is this multiple of the time that the last one took. The pause is needed
- * because pinning and uploading have to wait while a collection runs.
- */
+/** The pause between two collections is this multiple of the time that the last one took, since each walks all pins. */
 const PAUSE_FACTOR = 10
 
 export interface ReclaimerDeps {

@@ -75,6 +75,7 @@ const depsOf = (parts: Parts) => ({
   ipfs: parts.watchedIpfs,
   tracker: parts.gatedTracker,
   store: parts.blockStore,
+  collections: parts.blockStore.collections,
   orphans: parts.adoption,
 })
 

@@ -31,6 +31,7 @@ export function ipfsPortOf(connector: IpfsConnector, clock: Clock = systemClock)
     fetchesUploads: () => adapter().fetchesUploads(connector),
     leaseProtection: (lease) => adapter().leaseProtection(connector, lease),
     awaitCollectable: (pinning, options) => adapter().awaitCollectable(connector, pinning, options),
+    collectsConcurrently: () => adapter().collectsConcurrently(connector),
     pauseForCollection: (pinning, options) => adapter().pauseForCollection(connector, pinning, options),
     protectsRemains: (pin, options) => adapter().protectsRemains(connector, pin, options),
     spaceLimit: (space) => adapter().spaceLimit(connector, space),

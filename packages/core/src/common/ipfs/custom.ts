@@ -26,6 +26,7 @@ export const customAdapter: Adapter = {
   async awaitCollectable(connector, pinning, options) {
     if (connector.pinsHoldUpGc) await pinning.awaitRunning('pins', options)
   },
+  collectsConcurrently: () => false,
   pauseForCollection: (connector, pinning, options) => pinning.pause({ untilIdle: connector.pinsHoldUpGc, ...options }),
   protectsRemains: async () => false,
   spaceLimit: (_, { free }) => free,

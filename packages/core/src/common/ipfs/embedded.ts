@@ -16,6 +16,9 @@ export const embeddedAdapter = (base: Adapter): Adapter => ({
   // The node never collects unasked, so a short lease saves itself the synced writes of a pin.
   leaseProtection: (connector, lease) =>
     lease?.isShort && connector.canKeepBlocks ? 'keep' : base.leaseProtection(connector, lease),
+  collectsConcurrently: (connector) => connector.collectsConcurrently === true,
+  pauseForCollection: async (connector, pinning, options) =>
+    connector.collectsConcurrently ? () => {} : base.pauseForCollection(connector, pinning, options),
   // The node keeps all that is left of its own pins, and knows whether a corrupt block has links.
   protectsRemains: hasPinRecord,
   workingSpace: (capacity) => (capacity / 2n < COMPACTION_BYTES ? capacity / 2n : COMPACTION_BYTES),

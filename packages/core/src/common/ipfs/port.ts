@@ -105,6 +105,8 @@ export interface KindPort {
   leaseProtection(lease?: { readonly isShort: boolean }): 'pin' | 'keep' | 'none'
   /** Waits for the pins that would hold up a collection, while new ones still start. */
   awaitCollectable(pinning: Pinning, options: AbortOptions): Promise<void>
+  /** Whether pins and uploads go on during a collection, which is then told what they need. */
+  collectsConcurrently(): boolean
   /** Pauses pinning as far as a collection needs it. Returns the function that resumes it. */
   pauseForCollection(pinning: Pinning, options: AbortOptions): Promise<() => void>
   /** Whether a collection keeps what is left of an incomplete pin without being told to. */

@@ -23,7 +23,7 @@ export interface BlockParts {
 /** The parts that store, read and send blocks. */
 export function wireBlocks(inputs: BlockInputs): BlockParts {
   const { ports } = inputs
-  const { self, clock, remote, isConnected, logger, peerSet } = inputs.common
+  const { self, clock, remote, isConnected, logger, history, peerSet } = inputs.common
   const { members, pinset, policy, failureLog, rawIpfs } = inputs.common
   const { operations, trash, capacity, guardedIpfs } = inputs.capacity
   const { adminStates, monitor, links } = inputs.membership
@@ -46,6 +46,7 @@ export function wireBlocks(inputs: BlockInputs): BlockParts {
     clock,
     logger: ports.logger.child('pintracker'),
   })
+  history.onEntersOrLeaves((_, pin) => pin && blockStore.collections.keep(pin))
   const reader = new BlockReader({
     self,
     ipfs: rawIpfs,

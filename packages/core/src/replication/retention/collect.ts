@@ -34,7 +34,7 @@ export interface CollectDeps extends UnconfirmedDeps, LostPinsDeps {
   readonly policy: ConsensusPolicy
   readonly pins: { pinClusterDags(options: AbortOptions): Promise<void> }
   readonly tracker: Pick<ControlledTracker, 'awaitRunning' | 'pause' | 'pinLocalContent'>
-  readonly store: Pick<BlockStore, 'beginCollection' | 'hold'>
+  readonly store: Pick<BlockStore, 'beginCollection' | 'collections' | 'hold'>
   readonly reader: Pick<BlockReader, 'copiesOf'>
   readonly checker: Pick<ReplicaChecker, 'hasAllBlocks' | 'repair'>
   readonly capacity: { room(options: AbortOptions): Promise<number> }
@@ -54,7 +54,7 @@ export interface CollectOptions extends AbortOptions, Pick<UnconfirmedOptions, '
 
 /**
  * Deletes the blocks that no pin or upload needs (docs/internals/content.md#garbage-collection). If any step before that fails,
- * nothing is deleted. Pins and uploads go on while it waits for a download, a leader or another member.
+ * nothing is deleted. Pins and uploads wait only while a node collects that cannot do so concurrently.
  */
 export async function* collectBlocks(
   deps: CollectDeps,
@@ -69,7 +69,8 @@ export async function* collectBlocks(
   const pauseAndPin = async () => {
     const resume = await ipfs.pauseForCollection(tracker, options)
     held.defer(resume)
-    return { resume, unpinned: await tracker.pinLocalContent(options) }
+    const onRunning = (cid: CidText) => store.collections.keep({ cid, maxDepth: -1 })
+    return { resume, unpinned: await tracker.pinLocalContent({ ...options, onRunning }) }
   }
   await catchUpOrThrow(deps, options)
   await deps.pins.pinClusterDags(options)
@@ -80,7 +81,7 @@ export async function* collectBlocks(
   await collection.endDueLeases({ ...options, endsInterrupted })
   const survey = isForced || !policy.confirmsBeforeDeleting ? undefined : held.use(await deps.replicas.survey(options))
   let paused = await pauseAndPin()
-  // The tracker stays paused, since a download would add blocks that this list lacks.
+  // A paused tracker stays so, since a download would add blocks that this list lacks.
   const unconfirmed = survey === undefined ? [] : await blocksToKeep(deps, survey, { ...options, isFull })
   // The steps above can take long, and more writes may have been announced meanwhile.
   if (!policy.sync.isSynced) {
@@ -103,7 +104,8 @@ export async function* collectBlocks(
     if (before !== undefined) after ??= repoSize(deps, options)
     held.dispose()
   }
-  const gcOptions = { ...options, onHold, onSwept, indexVersion, isForced, recover, spare }
+  const { takeNeeded } = collection
+  const gcOptions = { ...options, onHold, onSwept, indexVersion, isForced, recover, spare, takeNeeded }
   yield* sweep(deps, { keep, leased, unpinned: paused.unpinned }, gcOptions)
   if (before === undefined) return
   const left = await (after ?? repoSize(deps, options))
@@ -172,7 +174,6 @@ async function blocksToKeep(
   const blocks = byPin.flatMap(([, stored]) => stored)
   deps.logger.info('garbage collection keeps the blocks of pins that have no confirmed replica', {
     pins: byPin.length,
-    blocks: blocks.length,
     example: cid,
   })
   return blocks

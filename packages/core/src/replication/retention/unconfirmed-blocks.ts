@@ -15,7 +15,7 @@ import type { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import type { IpfsPort } from '../../common/ipfs/index.ts'
 import { decodableLinks } from '../../common/links.ts'
-import type { ReplicaChecker } from '../../storage/blocks/index.ts'
+import type { BlockStore, ReplicaChecker } from '../../storage/blocks/index.ts'
 import type { PinNeeds } from '../../storage/tracker/deps.ts'
 import { hadReplica, type Ledger } from '../../storage/tracker/ledger.ts'
 import { confirmedOf, mayHold, type ObservedPin } from '../replicas/observed.ts'
@@ -31,7 +31,8 @@ export interface UnconfirmedDeps {
   readonly ledger: Pick<Ledger, 'get'>
   readonly checker: Pick<ReplicaChecker, 'hasAllBlocks'>
   readonly needs: Pick<PinNeeds, 'needsRoot'>
-  readonly ipfs: Pick<IpfsPort, 'blockGet' | 'readBack' | 'protectsRemains'>
+  readonly store: Pick<BlockStore, 'collections'>
+  readonly ipfs: Pick<IpfsPort, 'blockGet' | 'readBack' | 'protectsRemains' | 'collectsConcurrently'>
 }
 
 export interface UnconfirmedOptions extends AbortOptions {
@@ -50,7 +51,7 @@ export async function unconfirmedBlocks(
   earlier: Survey,
   { isFull, onKept, ...options }: UnconfirmedOptions,
 ): Promise<ReadonlyMap<CidText, readonly CidText[]>> {
-  const { replicas, ledger, needs, ipfs } = deps
+  const { replicas, ledger, needs, store, ipfs } = deps
   const kept = new Map<CidText, readonly CidText[]>()
   const survey = earlier.with(await replicas.ownReport(options))
   const keep = async (observed: ObservedPin) => {
@@ -60,7 +61,11 @@ export async function unconfirmedBlocks(
     const isNew = !wasWhole && wasNeverComplete(deps, survey, observed)
     const isGivenUp = isFull && isNew && !(await deps.checker.hasAllBlocks(pin, options))
     if (isGivenUp && !needs.needsRoot(pin)) return
-    const blocks = await storedBlocks(ipfs, isGivenUp ? { ...pin, maxDepth: 0 } : pin, { ...options, wasWhole })
+    const root = { ...pin, maxDepth: 0 }
+    // A concurrent collection walks the DAG itself, since its download goes on. It cannot tell that a block is lost.
+    store.collections.keep(isGivenUp ? root : pin)
+    const isWalked = !isGivenUp && (wasWhole || !ipfs.collectsConcurrently())
+    const blocks = await storedBlocks(ipfs, isWalked ? pin : root, { ...options, wasWhole })
     if (blocks.length === 0) return
     kept.set(pin.cid, blocks)
     if (!isNew) onKept?.(pin.cid)

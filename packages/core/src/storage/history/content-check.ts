@@ -14,8 +14,10 @@ type Answers = Map<PeerId, Holding | NoAnswer>
 
 const NAMED_PEERS_MAX = 3
 
-/** Whether this peer's IPFS node has all blocks of the content, in the pinset or not. */
-export async function hasContent({ checker }: UndoDeps, content: Content, options: AbortOptions): Promise<boolean> {
+/** Whether this peer's IPFS node has all blocks of the content, in the pinset or not. No running collection can refute that. */
+export async function hasContent(deps: UndoDeps, content: Content, options: AbortOptions): Promise<boolean> {
+  const { collections, checker } = deps
+  await collections.protect(content, options)
   const how = { depth: 'whole', priority: 'verify', client: 'undo', failsIfIdle: true } as const
   const { verdict } = await checker.check(content, { ...options, ...how })
   return verdict === 'intact'

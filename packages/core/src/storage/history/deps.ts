@@ -5,7 +5,7 @@ import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
 import type { IpfsPort } from '../../common/ipfs/index.ts'
 import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
 import type { PeerNames } from '../../membership/peers/index.ts'
-import type { ReplicaChecker } from '../blocks/index.ts'
+import type { Collections, ReplicaChecker } from '../blocks/index.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
 import type { History } from './history.ts'
 
@@ -18,6 +18,7 @@ export interface UndoDeps {
   readonly remote: Pick<RemotePeers, 'hasContent' | 'history' | 'holdings' | 'purge' | 'releaseOf' | 'version'>
   readonly tracker: Pick<ControlledTracker, 'holding' | 'released'>
   readonly checker: Pick<ReplicaChecker, 'check'>
+  readonly collections: Pick<Collections, 'protect'>
   readonly peerNames: Pick<PeerNames, 'nameOf'>
   readonly capacity: Pick<Capacity, 'sizes' | 'own'>
   readonly ipfs: Pick<IpfsPort, 'blockGet'>

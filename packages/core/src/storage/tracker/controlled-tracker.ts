@@ -12,6 +12,6 @@ export interface ControlledTracker extends PinTracker {
   holding(cid: string, options: AbortOptions): Promise<Holding>
   awaitRunning(kind: 'pins' | 'unpins', options: AbortOptions): Promise<void>
   pause(options: { untilIdle: boolean } & AbortOptions): Promise<() => void>
-  pinLocalContent(options: AbortOptions): Promise<readonly string[]>
+  pinLocalContent(options: { onRunning?(cid: string): void } & AbortOptions): Promise<readonly string[]>
   released: ReleasedPins
 }

@@ -261,10 +261,14 @@ export class StatePinTracker implements PinTracker, Startable {
 
   /**
    * Pins all content that is allocated to this peer and already stored locally. Garbage collection would otherwise
-   * delete that content, which may be the only replica. Call this after `pause`, with an up-to-date pinset. Returns
-   * the CIDs that IPFS cannot pin with the blocks that it has. Throws GC_MUST_WAIT.
+   * delete that content, which may be the only replica. Call this with an up-to-date pinset. Returns
+   * the CIDs that IPFS cannot pin with the blocks that it has, and passes those that it is pinning already to
+   * `onRunning`. Throws GC_MUST_WAIT.
    */
-  async pinLocalContent(options: AbortOptions): Promise<readonly CidText[]> {
+  async pinLocalContent({
+    onRunning,
+    ...options
+  }: { onRunning?(cid: CidText): void } & AbortOptions): Promise<readonly CidText[]> {
     await this.#comparison.complete(options).catch((err: unknown) => {
       options.signal?.throwIfAborted()
       this.#assertNoOverflow()
@@ -292,6 +296,8 @@ export class StatePinTracker implements PinTracker, Startable {
           failure,
         )
       }
+      if (createsPin(operation.target) && this.#operations.isCurrent(operation) && runOf(operation) !== undefined)
+        onRunning?.(operation.cid)
     })
     throwIfEnded()
     this.#assertNoOverflow()

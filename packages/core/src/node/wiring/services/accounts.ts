@@ -37,6 +37,7 @@ export function wireAccounts(
     monitor,
     peerNames,
     checker,
+    collections: inputs.storage.blockStore.collections,
     sender,
     reader,
     placement,

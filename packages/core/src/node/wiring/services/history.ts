@@ -11,7 +11,7 @@ export function wireHistory(inputs: ServiceInputs): HistoryParts {
   const { self, clock, remote, logger, consensus, history, peerSet, policy, steadyClock } = inputs.common
   const { capacity } = inputs.capacity
   const { peerNames } = inputs.membership
-  const { gatedTracker, checker, watchedIpfs } = inputs.storage
+  const { blockStore, gatedTracker, checker, watchedIpfs } = inputs.storage
   const undoDeps: UndoDeps = {
     self,
     ipfs: watchedIpfs,
@@ -21,6 +21,7 @@ export function wireHistory(inputs: ServiceInputs): HistoryParts {
     consensus,
     peerSet,
     checker,
+    collections: blockStore.collections,
     peerNames,
     capacity,
     remote,

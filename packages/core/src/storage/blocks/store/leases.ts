@@ -1,5 +1,6 @@
 import { type CidText, type Clock, ClusterError, type Logger, type StateChange } from '@cluster/interface'
 import type { BeginUpload } from '../../../common/rpc/uploads.ts'
+import type { Collections } from './collections.ts'
 import type { LeaseNode, LeaseNodes } from './lease-nodes.ts'
 import type { StoredTerms } from './node-format.ts'
 import { coversUpload, isBeingPinned, isSettled, type Root, type RootDeps, rootOf } from './pending-roots.ts'
@@ -51,6 +52,10 @@ export interface LeasesDeps extends RootDeps {
   readonly logger: Logger
 }
 
+interface Collecting {
+  readonly collections: Pick<Collections, 'keep'>
+}
+
 /** The terms of an upload that cannot be resumed, and whose sender has no way to ask for a full check. */
 export const plainTerms = (upload: string): BeginUpload => ({
   upload,
@@ -67,7 +72,7 @@ export const plainTerms = (upload: string): BeginUpload => ({
  * Once the sender has been answered, only a pinset that has caught up since can end the lease.
  */
 export class Leases {
-  readonly #deps: LeasesDeps
+  readonly #deps: LeasesDeps & Collecting
   readonly #nodes: Pick<LeaseNodes, 'retain' | 'release'>
   readonly #leases = new Map<string, Lease>()
   /** The pending roots by their CIDs, oldest first. */
@@ -75,7 +80,7 @@ export class Leases {
   /** The pinset has every pin that was committed before this monotonic time. A short lease runs out by it. */
   #caughtUpAt = Number.NEGATIVE_INFINITY
 
-  constructor(deps: LeasesDeps, nodes: Pick<LeaseNodes, 'retain' | 'release'>) {
+  constructor(deps: LeasesDeps & Collecting, nodes: Pick<LeaseNodes, 'retain' | 'release'>) {
     this.#deps = deps
     this.#nodes = nodes
     deps.operations.on('done', (cid) => {
@@ -145,6 +150,7 @@ export class Leases {
     this.#nodes.retain(node)
     lease.nodes.push(node)
     for (const cid of kept) lease.kept.push(cid)
+    this.#deps.collections.keep({ cid: node.cid, maxDepth: -1 })
   }
 
   /** Lets the pins of `roots` take over from a lease. Without roots, it ends at once. */

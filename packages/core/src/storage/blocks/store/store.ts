@@ -29,6 +29,7 @@ import {
 } from '../../../common/rpc/uploads.ts'
 import { confirms, hadReplica, type Ledger } from '../../tracker/ledger.ts'
 import type { VerifiedBlocks } from '../verified.ts'
+import { Collections, type RunningCollection } from './collections.ts'
 import { WriteGate } from './gate.ts'
 import { GroupCommit } from './group-commit.ts'
 import { LeaseNodes } from './lease-nodes.ts'
@@ -62,29 +63,32 @@ export interface BlockStoreDeps extends LeasesDeps, WriterDeps {
 type WriteOptions = Pick<Batch, 'isHashed'> & AbortOptions
 
 /** The store's part in a garbage collection. Disposing of it lets writes in again. */
-export interface Collection extends Disposable {
+export interface Collection extends RunningCollection {
   /** Call this once the pinset has caught up. `endsInterrupted` also gives up the uploads that could be resumed. */
   endDueLeases(options: { readonly endsInterrupted: boolean } & AbortOptions): Promise<void>
-  /** Call this last before IPFS collects. Returns the leased blocks that no pin protects. Throws GC_MUST_WAIT. */
+  /**
+   * Call this last before IPFS collects. Writes go on if it collects concurrently. Returns the leased blocks that no pin
+   * protects. Throws GC_MUST_WAIT.
+   */
   holdWrites(options: AbortOptions): Promise<readonly CidText[]>
 }
 
 /** Stores the blocks of uploads, each batch under a lease (docs/internals/content.md#how-an-upload-travels). */
 export class BlockStore implements Startable {
+  readonly collections: Collections
   readonly #deps: BlockStoreDeps & { readonly gate: WriteGate; readonly leases: Leases; readonly copies: StoredCopies }
   readonly #nodes: LeaseNodes
   readonly #groups: GroupCommit<Batch>
   readonly #sweeps: Loop
   readonly #catchUps: Loop
   #recovery: Promise<void> | undefined
-  /** Resolves when the running collection has ended. */
-  #collection: Promise<void> | undefined
 
   constructor(deps: BlockStoreDeps) {
     const { clock, logger } = deps
     this.#nodes = new LeaseNodes(deps)
     const gate = new WriteGate(clock)
-    const leases = new Leases(deps, this.#nodes)
+    this.collections = new Collections(deps.ipfs)
+    const leases = new Leases({ ...deps, collections: this.collections }, this.#nodes)
     this.#deps = { ...deps, gate, leases, copies: new StoredCopies({ ...deps, gate }) }
     this.#groups = new GroupCommit((batches, options) => writeBatches(this.#deps, batches, options), clock)
     const run = async () => {
@@ -248,18 +252,12 @@ export class BlockStore implements Startable {
   }
 
   /** Call this before a collection catches up with the pinset. It waits for the previous one, and blocks nothing. */
-  async beginCollection({ signal }: AbortOptions): Promise<Collection> {
+  async beginCollection(starting: AbortOptions): Promise<Collection> {
     const { leases, gate, ipfs, clock } = this.#deps
-    await unlessAborted(this.#recover(), signal)
-    while (this.#collection !== undefined) await unlessAborted(this.#collection, signal)
-    const { promise, resolve } = Promise.withResolvers<void>()
-    this.#collection = promise
+    await unlessAborted(this.#recover(), starting.signal)
     const held = new DisposableStack()
-    held.defer(() => {
-      this.#collection = undefined
-      resolve()
-      this.#catchUps.trigger()
-    })
+    held.defer(() => this.#catchUps.trigger())
+    const { takeNeeded } = held.use(await this.collections.begin(starting))
     const onCaughtUp = leases.beforeCatchUp()
     const endDueLeases: Collection['endDueLeases'] = async ({ endsInterrupted, ...options }) => {
       await onCaughtUp()
@@ -269,14 +267,14 @@ export class BlockStore implements Startable {
       )
     }
     const holdWrites: Collection['holdWrites'] = async (options) => {
-      await gate.close(held, options)
+      if (takeNeeded === undefined) await gate.close(held, options)
       const { kept } = leases
       const why =
         'files are being added on this peer, and its connector can neither unpin nor keep blocks. Try again when the uploads have ended'
       if (kept.length > 0) ipfs.assertCanKeepBlocks(why)
       return kept
     }
-    return { endDueLeases, holdWrites, [Symbol.dispose]: () => held.dispose() }
+    return { endDueLeases, holdWrites, takeNeeded, [Symbol.dispose]: () => held.dispose() }
   }
 
   async #catchUp(signal: AbortSignal): Promise<undefined> {
@@ -286,7 +284,7 @@ export class BlockStore implements Startable {
     try {
       await unlessAborted(policy.catchUp({ signal }), signal)
       // A running collection has caught up earlier, and may know nothing of the pins that would end these leases.
-      if (this.#collection === undefined) await onCaughtUp()
+      if (!this.collections.isRunning) await onCaughtUp()
     } catch (err) {
       logger.debug('leases stay until the pinset has caught up', { err })
     }
