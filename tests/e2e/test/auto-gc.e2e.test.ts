@@ -17,11 +17,11 @@ it('new embedded peers keep a removal on a full disk, and free it by themselves 
   expect((await peer.ctl('add', second)).stdout).toContain('kept for undo, which `ipfs-cluster-ctl ipfs gc` frees')
   expect((await peer.ctl('ipfs', 'gc')).stderr).toMatch(new RegExp(`^${peer.name}: freed 1[2-9] MB`))
 
-  await addAndRemove(second)
   await peer.kill()
   await peer.configure({ 'cluster.removal_grace_period': '1s' })
   peer.start()
   await peer.ready()
+  await addAndRemove(second)
   await within(20_000, [peer], async () => expect(peer.log).toContain('whose grace period has ended'))
   expect((await peer.ctl('ipfs', 'gc')).stderr).toContain('freed 0 B')
 })

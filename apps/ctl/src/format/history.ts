@@ -4,13 +4,23 @@ import { localTime } from './time.ts'
 
 const timeText = (ms: number): string => `${localTime(nanosOf(ms))} UTC`
 
-const operationLine = ({ operation, time, command, user, heldUntil }: OperationInfo, what: readonly string[]): string =>
+function stateOf({
+  isUndone,
+  heldUntil,
+  keptUntil,
+}: Pick<OperationInfo, 'isUndone' | 'heldUntil' | 'keptUntil'>): readonly string[] {
+  if (isUndone) return ['undone']
+  if (heldUntil !== undefined) return [`content held until ${timeText(heldUntil)}`]
+  return keptUntil === undefined ? [] : [`content kept until ${timeText(keptUntil)} or "ipfs gc"`]
+}
+
+const operationLine = ({ operation, time, command, user, ...rest }: OperationInfo, what: readonly string[]): string =>
   [
     operation,
     timeText(time),
     `${command || 'through a Go peer'}${user === '' ? '' : ` by ${user}`}`,
     ...what,
-    ...(heldUntil === undefined ? [] : [`content held until ${timeText(heldUntil)}`]),
+    ...stateOf(rest),
   ].join(' | ')
 
 /** The names are left out for scripts, which rely on the position of each column. */

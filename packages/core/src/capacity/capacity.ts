@@ -21,7 +21,7 @@ export interface CapacityDeps extends Omit<SizeServiceDeps, 'store' | 'livePeers
   /** Whether a peer is a member with a valid ping. This is called for every ping. */
   isLive: (peer: PeerId) => boolean
   random: Random
-  trash?: OwnSpaceDeps['trash']
+  autoGc?: OwnSpaceDeps['autoGc']
   stateDisk?: StateDisk | undefined
 }
 
@@ -54,7 +54,7 @@ export class Capacity implements Startable {
       logger,
     })
     this.members = new MemberSpace(metrics, deps.isLive, clock)
-    this.own = new OwnSpace({ trash: deps.trash, clock, logger })
+    this.own = new OwnSpace({ autoGc: deps.autoGc, clock, logger })
     this.garbage = new Garbage(() => config?.gc_when_full !== false && ipfs.mayUnpin())
     this.assertStateRoom = () => assertStateRoom({ self, stateDisk })
     this.own.stateDiskHas(stateDisk?.shortage)

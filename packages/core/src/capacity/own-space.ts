@@ -19,14 +19,14 @@ const WHY_MAX = 400
 export interface OwnSpaceDeps {
   clock: Clock
   logger: Logger
-  trash?: { readonly sparesContent: boolean } | undefined
+  autoGc?: { readonly sparesContent: boolean } | undefined
 }
 
 /** The space report that this peer publishes to the other peers. */
 export class OwnSpace {
   readonly #clock: Clock
   readonly #logger: Logger
-  readonly #trash: OwnSpaceDeps['trash']
+  readonly #autoGc: OwnSpaceDeps['autoGc']
   readonly #listeners = new Set<() => void>()
   #space: Space | undefined
   #noSpace: NonNullable<SpaceReport['no_space']> = []
@@ -36,8 +36,8 @@ export class OwnSpace {
   #timer: Timer | undefined
   #warnedAt = Number.NEGATIVE_INFINITY
 
-  constructor({ clock, logger, trash }: OwnSpaceDeps) {
-    this.#trash = trash
+  constructor({ clock, logger, autoGc }: OwnSpaceDeps) {
+    this.#autoGc = autoGc
     this.#clock = clock
     this.#logger = logger
   }
@@ -60,7 +60,7 @@ export class OwnSpace {
       ...(this.isReadOnly && { is_full: true, read_only: this.#whyReadOnly }),
       ...(this.#stateShortage !== undefined && { state_shortage: this.#stateShortage }),
       ...(this.#held && { held: this.#held }),
-      ...(this.#trash?.sparesContent && { spares: true }),
+      ...(this.#autoGc?.sparesContent && { spares: true }),
       ...(recent.length > 0 && { no_space: recent }),
     }
   }
@@ -106,7 +106,7 @@ export class OwnSpace {
   }
 
   get heldNote(): string {
-    return heldNote({ held: this.#held, spares: this.#trash?.sparesContent })
+    return heldNote({ held: this.#held, spares: this.#autoGc?.sparesContent })
   }
 
   #fullChanged(): void {

@@ -17,14 +17,14 @@ export interface ReclaimerDeps {
     isAnyCollectable(kept: readonly CidText[], options: AbortOptions): Promise<boolean>
   }
   /** Set with `auto_gc`. */
-  trash?: { readonly checkIntervalMs: number; isDue(options: AbortOptions): Promise<boolean> } | undefined
+  autoGc?: { readonly checkIntervalMs: number; isDue(options: AbortOptions): Promise<boolean> } | undefined
   pending?: PendingCollection | undefined
   clock: Clock
   logger: Logger
 }
 
 /**
- * Runs the collections that `Garbage` wants or the trash is due for, and retries them until they succeed. A collection
+ * Runs the collections that `Garbage` wants or `auto_gc` is due for, and retries them until they succeed. A collection
  * keeps the blocks of a pin without a confirmed replica, such as one that is just being reallocated, so a full peer
  * repeats it once those blocks can go.
  */
@@ -34,7 +34,7 @@ export class Reclaimer implements Startable {
   #kept: readonly CidText[] = []
   #notBefore = Number.NEGATIVE_INFINITY
   /** Separate from `#notBefore`, so that a routine collection never delays one that a full disk needs. */
-  #trashNotBefore = Number.NEGATIVE_INFINITY
+  #routineNotBefore = Number.NEGATIVE_INFINITY
   #timer: Timer | undefined
   #running: Promise<void> | undefined
   #isFailing = false
@@ -49,7 +49,7 @@ export class Reclaimer implements Startable {
   }
 
   async start(): Promise<void> {
-    if (this.#deps.trash) this.#schedule(DEBOUNCE_MS)
+    if (this.#deps.autoGc) this.#schedule(DEBOUNCE_MS)
     if (this.#deps.pending?.read()) this.#deps.capacity.garbage.roomNeeded()
   }
 
@@ -79,15 +79,15 @@ export class Reclaimer implements Startable {
   }
 
   async #run(): Promise<void> {
-    const { capacity, content, trash, logger } = this.#deps
+    const { capacity, content, autoGc, logger } = this.#deps
     const { garbage } = capacity
     const { signal } = this.#control
     try {
-      // This comes first, since it also saves the age of the trash. A full disk is collected even if it fails.
-      const isDue = await trash?.isDue({ signal }).catch((err: unknown) => garbage.isWanted || Promise.reject(err))
+      // A full disk is collected even if this fails.
+      const isDue = await autoGc?.isDue({ signal }).catch((err: unknown) => garbage.isWanted || Promise.reject(err))
       if (garbage.isWanted || (this.#kept.length > 0 && (await content.isAnyCollectable(this.#kept, { signal }))))
         await this.#collect(signal)
-      else if (isDue) await this.#collectTrash(signal)
+      else if (isDue) await this.#collectDue(signal)
       else this.#isFailing = false
     } catch (err) {
       if (!signal.aborted && !this.#isFailing)
@@ -99,17 +99,17 @@ export class Reclaimer implements Startable {
     this.#running = undefined
     if (garbage.isBeingFreed) this.#schedule(DEBOUNCE_MS)
     else if (garbage.isWanted || this.#kept.length > 0) this.#schedule(RETRY_MS)
-    else if (trash) this.#schedule(trash.checkIntervalMs)
+    else if (autoGc) this.#schedule(autoGc.checkIntervalMs)
   }
 
-  async #collectTrash(signal: AbortSignal): Promise<void> {
+  async #collectDue(signal: AbortSignal): Promise<void> {
     const { capacity, content, clock, logger } = this.#deps
     const startedAt = clock.monotonic()
-    if (startedAt < this.#trashNotBefore) return
+    if (startedAt < this.#routineNotBefore) return
     try {
       await content.collectUnattended({ signal, isFull: false })
     } finally {
-      this.#trashNotBefore = clock.monotonic() + PAUSE_FACTOR * (clock.monotonic() - startedAt)
+      this.#routineNotBefore = clock.monotonic() + PAUSE_FACTOR * (clock.monotonic() - startedAt)
     }
     this.#isFailing = false
     capacity.own.changed()

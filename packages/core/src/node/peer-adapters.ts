@@ -81,7 +81,7 @@ export interface PeerAdapters extends RaftAdapters {
   verified?: VerifiedStore
   /** If this store is omitted, a restart forgets that the peer was about to collect garbage. */
   pendingCollection?: PendingCollection
-  /** If this store is omitted, `autoGc` frees nothing for a grace period after each restart. */
+  /** @deprecated The history has the grace periods. What release 1.2.0 has left in this store is moved there. */
   trash?: TrashStore
   /** Caches the content sizes of pins. If this store is omitted, a restart forgets the sizes. */
   sizes?: SizeStore

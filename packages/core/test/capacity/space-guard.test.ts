@@ -92,7 +92,7 @@ class SmallIpfs extends FakeIpfs {
 
 function setup(
   change: (ipfs: SmallIpfs) => Partial<
-    Omit<CapacityDeps, 'ipfs'> & { ipfs: IpfsConnector } & Pick<ReclaimerDeps, 'pending' | 'trash'> & {
+    Omit<CapacityDeps, 'ipfs'> & { ipfs: IpfsConnector } & Pick<ReclaimerDeps, 'pending' | 'autoGc'> & {
         collect(): Promise<void>
       }
   > = () => ({}),

@@ -1,4 +1,5 @@
-import { pinOf } from '@cluster/interface'
+import { type BulkChange, pinOf } from '@cluster/interface'
+import { pause } from '@cluster/runtime'
 import { afterEach, expect, it, vi } from 'vitest'
 import { defaultHistorySettings } from '../../src/common/settings/history.ts'
 import { DagIpfs } from '../support/dag-ipfs.ts'
@@ -47,6 +48,50 @@ it.each(['a removed pin', 'a removed pin that IPFS had lost', 'an upload without
   },
 )
 
+it.each(['by itself', 'in bulk'])(
+  'frees a pin that was removed %s at the one deadline that the history shows',
+  async (how) => {
+    const { cluster, node, add, runOutOfRoom } = await start()
+    const cid = await add('removed')
+    const keptUntil = expect.closeTo(world.clock.now() + GRACE_MS, -4)
+    if (how === 'by itself') await cluster.unpin(cid)
+    else await world.run(Array.fromAsync(cluster.bulk(ReadableStream.from<BulkChange>([{ type: 'unpin', cid }]))))
+    const heldUntil = how === 'in bulk' ? keptUntil : undefined
+    expect(await cluster.operations()).toMatchObject([{ keptUntil, heldUntil }])
+    await world.clock.advance(GRACE_MS - 5_000)
+    await runOutOfRoom()
+    expect(node.has(cid)).toBe(true)
+    await world.clock.advance(GRACE_MS / 2)
+    expect(node.has(cid)).toBe(false)
+    expect((await cluster.operations())[0]).not.toHaveProperty('keptUntil')
+  },
+)
+
+it('gives a pin that is removed again a new deadline, and a purge ends that', async () => {
+  const { cluster, node, add, runOutOfRoom } = await start()
+  const cid = await add('removed')
+  await cluster.unpin(cid)
+  await world.clock.advance(GRACE_MS - 5_000)
+  await cluster.pin(pinOf(cid))
+  await world.clock.advance(1_000)
+  await cluster.unpin(cid)
+  await world.clock.advance(GRACE_MS - 5_000)
+  expect(node.has(cid)).toBe(true)
+  await world.run(cluster.purge())
+  await runOutOfRoom()
+  expect(node.has(cid)).toBe(false)
+})
+
+it('ignores a jump of the system clock past the deadline', async () => {
+  const { cluster, node, add, runOutOfRoom } = await start()
+  const cid = await add('removed')
+  await cluster.unpin(cid)
+  world.setAheadMs = 10 * GRACE_MS
+  await world.clock.advance(GRACE_MS / 2)
+  await runOutOfRoom()
+  expect(node.has(cid)).toBe(true)
+})
+
 it('does not sweep after an add, an undone removal, or an explicit collection', async () => {
   const { cluster, node, add, sweeps } = await start()
   const [undone, freed] = [await add('undone'), await add('freed')]
@@ -67,4 +112,20 @@ it('without the setting, collects only on a full disk, and spares nothing', asyn
   await cluster.unpin(await add('recent'))
   await runOutOfRoom()
   expect(node.bytes).toBe(0)
+})
+
+it('an undo waits for a collection that pauses pinning, and reports what that has deleted', async () => {
+  const { cluster, ipfs, node, add } = await start(false)
+  await cluster.unpin(await add('removed'))
+  const [{ operation = '' } = {}] = await cluster.operations()
+  ipfs.repoGc = async function* () {
+    await pause(world.clock, 5_000)
+    node.collect()
+    yield* []
+  }
+  const collection = cluster.repoGc()
+  await world.clock.advance(1_000)
+  const steps = await world.run(Array.fromAsync(cluster.undo(operation, { checksContent: true })))
+  expect(steps.flat()).toMatchObject([{ content: 'gone' }])
+  await world.run(collection)
 })

@@ -39,10 +39,11 @@ export class Catalog {
   }
 
   /** The blocks that a node can reach from a root, which excludes those below one that it lacks. */
-  storedUnder(cid: CidText, stored: ReadonlyMap<CidText, unknown>): readonly Block[] {
+  storedUnder(cid: CidText, stored: ReadonlyMap<CidText, unknown>, depth: number): readonly Block[] {
     const [block] = this.blocksUnder(cid, 1)
     if (block === undefined || !stored.has(block.cid)) return []
-    return [block, ...(this.#links.get(cid) ?? []).flatMap((link) => this.storedUnder(link, stored))]
+    const links = depth === 0 ? [] : (this.#links.get(cid) ?? [])
+    return [block, ...links.flatMap((link) => this.storedUnder(link, stored, depth - 1))]
   }
 
   #lookUp(text: CidText): Block | undefined {

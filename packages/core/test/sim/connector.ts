@@ -21,25 +21,27 @@ import {
 import { pause } from '@cluster/runtime'
 import type { SeededRandom } from '@cluster/testkit'
 import { type Catalog, isLeaseNode } from './catalog.ts'
+import type { DeadlineOracle } from './deadline-oracle.ts'
 import type { Environment, Machine } from './environment.ts'
 import { checkCollection } from './gc-oracle.ts'
 import type { IpfsNode } from './ipfs-node.ts'
 import type { MoveOracle } from './move-oracle.ts'
 import type { Network } from './network.ts'
 import type { Oracle } from './oracle.ts'
-import type { TrashOracle } from './trash-oracle.ts'
 
 export interface IpfsEnvironment extends Environment {
   readonly random: SeededRandom
   readonly network: Network
   readonly oracle: Oracle
   readonly moves: MoveOracle
-  readonly trash: TrashOracle | undefined
+  readonly deadlines: DeadlineOracle | undefined
   readonly catalog: Catalog
   trace(line: string): void
 }
 
 const REQUEST_MS = 3
+/** How long an embedded node marks, and how long a pin may meanwhile take to reach its blocks. */
+const MARK_MS = 2_000
 const SEARCH_MS = 3_000
 const PIN_TIMEOUT_MS = 120_000
 
@@ -53,12 +55,15 @@ export class Connector implements IpfsConnector {
   readonly canKeepBlocks: boolean
   readonly isEmbedded: boolean
   readonly canSpareRoots: boolean
+  readonly collectsConcurrently: boolean
   readonly #world: IpfsEnvironment
   readonly #host: Machine
   readonly #node: IpfsNode
   readonly #clock: Clock
   /** The blocks of each running request that will end with a pin. No collection deletes them. */
   readonly #pinning = new Set<readonly Block[]>()
+  /** While an embedded node collects: the blocks that it has marked, and those that were written or pinned since. */
+  #marked: Set<CidText> | undefined
 
   constructor(world: IpfsEnvironment, host: Machine, clock: Clock) {
     this.#world = world
@@ -68,8 +73,13 @@ export class Connector implements IpfsConnector {
     this.pinsHoldUpGc = host.ipfs.spec.pinsHoldUpGc
     this.isEmbedded = host.ipfs.spec.isEmbedded === true
     this.canSpareRoots = this.isEmbedded
+    this.collectsConcurrently = this.isEmbedded
     // Most nodes can, but a connector that a user supplies need not.
     this.canKeepBlocks = host.ipfs.spec.isDiskVisible || this.pinsHoldUpGc
+  }
+
+  get isCollecting(): boolean {
+    return this.#marked !== undefined
   }
 
   async start(): Promise<void> {}
@@ -84,12 +94,14 @@ export class Connector implements IpfsConnector {
   async pin({ cid, maxDepth }: Root, options: PinCallOptions = {}): Promise<void> {
     await this.#wait(options)
     if (this.#isPinned(cid)) return
+    if (this.#marked !== undefined) await this.#wait(options, this.#world.random.pick([0, MARK_MS, MARK_MS]))
     const blocks = this.#world.catalog.blocksUnder(cid, maxDepth)
     this.#pinning.add(blocks)
     try {
       let bytes = 0
       for (const [i, block] of blocks.entries()) {
         if (!this.#node.blocks.has(block.cid)) await this.#fetch(cid, block.cid, options)
+        this.#marked?.add(block.cid)
         bytes += block.data.length
         options.onProgress?.({ blocks: i + 1, bytes })
       }
@@ -168,24 +180,39 @@ export class Connector implements IpfsConnector {
   async *repoGc(options: GcOptions = {}): AsyncIterable<GcKey> {
     await this.#wait(options)
     while (this.pinsHoldUpGc && this.#pinning.size > 0) await this.#wait(options, 1_000)
-    // As in the embedded node, the pins are read before the roots to spare.
-    const spared = options.spare && [
-      ...this.#node.pins.keys(),
-      ...this.#node.leases,
-      ...(await Array.fromAsync(options.spare())),
-    ]
-    const garbage = this.sweep(this.canKeepBlocks ? options.keep : [], spared)
-    if (this.isEmbedded) options.onSwept?.()
+    const keep = this.canKeepBlocks ? options.keep : []
+    const garbage = this.isEmbedded ? await this.#markAndSweep(keep, options) : this.sweep(keep)
     for (const key of garbage) yield { key, error: '' }
   }
 
+  /** Follows the order of the embedded node: it reads the pins, then the roots to spare, and last what has become needed. */
+  async #markAndSweep(keep: readonly CidText[] = [], options: GcOptions): Promise<readonly CidText[]> {
+    const { catalog } = this.#world
+    const { blocks, pins, leases, depths } = this.#node
+    const marked = new Set(keep)
+    const mark = (cid: CidText, depth = -1) => {
+      for (const block of catalog.storedUnder(cid, blocks, depth)) marked.add(block.cid)
+    }
+    this.#marked = marked
+    try {
+      for (const cid of [...pins.keys(), ...leases]) mark(cid, depths.get(cid))
+      for await (const cid of options.spare?.() ?? []) mark(cid)
+      await this.#wait(options, MARK_MS)
+      for (const { cid, maxDepth } of options.takeNeeded?.() ?? []) mark(cid, maxDepth)
+      const garbage = this.sweep([...marked])
+      options.onSwept?.()
+      return garbage
+    } finally {
+      this.#marked = undefined
+    }
+  }
+
   /** Deletes and returns the blocks that nothing protects. */
-  sweep(keep: readonly CidText[] = [], spared: readonly CidText[] = []): readonly CidText[] {
+  sweep(keep: readonly CidText[] = []): readonly CidText[] {
     const { catalog } = this.#world
     const { pins, leases, depths } = this.#node
     const pinned = [...pins.keys(), ...leases].map((cid) => catalog.blocksUnder(cid, depths.get(cid)))
     const needed = [...pinned, ...this.#pinning, ...keep.map((cid) => catalog.blocksUnder(cid, 0))]
-    for (const cid of spared) needed.push(catalog.storedUnder(cid, this.#node.blocks))
     const kept = new Set(needed.flat().map(({ cid }) => cid))
     const garbage = [...this.#node.blocks.keys()].filter((cid) => !kept.has(cid))
     if (garbage.length > 0) this.#assertWritable()
@@ -193,7 +220,7 @@ export class Connector implements IpfsConnector {
     for (const cid of garbage) this.#node.remove(cid)
     if (garbage.length > 0) this.#world.note('collections', `${this.#host.name} collects ${garbage.length} blocks`)
     this.#world.oracle.afterCollection(this.#host)
-    this.#world.trash?.afterCollection(this.#host, new Set(garbage))
+    this.#world.deadlines?.afterCollection(this.#host, new Set(garbage))
     return garbage
   }
 
@@ -205,7 +232,7 @@ export class Connector implements IpfsConnector {
     const { outages } = this.#node
     const stored: Block[] = []
     const pinsLast = !this.isEmbedded && options.pinsLast
-    if (pinsLast) this.#pinning.add(stored)
+    if (pinsLast || this.isEmbedded) this.#pinning.add(stored)
     try {
       for await (const sent of blocks) {
         const block = this.#world.catalog.add(sent)
@@ -215,6 +242,7 @@ export class Connector implements IpfsConnector {
       }
     } finally {
       this.#pinning.delete(stored)
+      for (const { cid } of stored) this.#marked?.add(cid)
     }
     const last = stored.at(-1)
     if (pinsLast && last !== undefined && this.#hasAll(last.cid)) this.#setPin(last.cid)
@@ -294,6 +322,7 @@ export class Connector implements IpfsConnector {
 
   #store(root: CidText, block: Block): void {
     if (!this.#node.isIntact(block.cid)) this.#assertWritable()
+    this.#marked?.add(block.cid)
     if (this.#node.store(block)) return
     this.#world.count('noSpaceErrors', `${this.#host.name} has no space for ${root}`)
     throw new ClusterError('IPFS_NO_SPACE', { cid: root, why: 'write /ipfs/blocks: no space left on device' })

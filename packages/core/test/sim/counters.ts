@@ -43,6 +43,8 @@ export const COUNTERS = [
   'shardedAdd',
   'incrementalAdd',
   'resumedAdd',
+  'versionAdd',
+  'undoneUploads',
   'forcedGc',
   'ownGc',
   // Other operator actions.
@@ -74,6 +76,7 @@ export const COUNTERS = [
   'oneWayLinks',
   'readOnlyDisks',
   'lostBlocks',
+  'flippedBits',
   // Actions of the cluster.
   'starts',
   'transfers',

@@ -63,10 +63,10 @@ export type Invariant =
    */
   | 'gc'
   /**
-   * With `auto_gc`, a removed upload keeps a complete copy for the grace period, and so does each replica that a peer
-   * unpins.
+   * With `auto_gc`, each replica of a removed upload is kept for one grace period, and freed before a second has passed.
+   * A moved replica is kept for one too.
    */
-  | 'trash'
+  | 'deadline'
   /**
    * No pin is removed that the complete input has. A damaged input changes nothing. When the command succeeds, the
    * pinset has the pins of the input with their options.

@@ -255,7 +255,7 @@ export class Host {
   }
 }
 
-function emptyStores(): Pick<PeerAdapters, 'ledger' | 'sizes' | 'history' | 'trash' | 'adminStates' | 'adoption'> {
+function emptyStores(): Pick<PeerAdapters, 'ledger' | 'sizes' | 'history' | 'adminStates' | 'adoption'> {
   let notes: readonly AdminRecord[] = []
   let stage: AdoptionStage | undefined
   return {
@@ -263,7 +263,6 @@ function emptyStores(): Pick<PeerAdapters, 'ledger' | 'sizes' | 'history' | 'tra
     sizes: new MemorySizeStore(),
     history: memoryHistoryStores(),
     // No run turns `auto_gc` off after it was on, so there is never anything to destroy.
-    trash: { ...memoryHistoryStores(), destroy: async () => {} },
     adminStates: {
       read: async () => notes,
       async write(next) {

@@ -240,9 +240,33 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   'collects-trash': {
     bug: 'an automatic collection ignores the grace period',
-    violates: ['trash'],
+    violates: ['deadline'],
     seed: 68,
-    edits: [{ file: 'services/content/gc.ts', right: 'spare: emptying?.spare', wrong: 'spare: undefined' }],
+    edits: [{ file: 'services/content/gc.ts', right: 'spare: collection?.spare', wrong: 'spare: undefined' }],
+  },
+  'halves-deadline': {
+    bug: 'the grace period of a single removal ends early',
+    violates: ['deadline'],
+    seed: 68,
+    edits: [
+      {
+        file: 'storage/history/history.ts',
+        right: 'clock.now() + this.#deps.settings.gracePeriodMs)',
+        wrong: 'clock.now() + this.#deps.settings.gracePeriodMs / 2)',
+      },
+    ],
+  },
+  'second-period': {
+    bug: 'the content of a bulk removal gets another grace period when it is unpinned',
+    violates: ['deadline'],
+    seed: 68,
+    edits: [{ file: 'replication/retention/replicas.ts', right: 'if (!removedAt ||', wrong: 'if (true ||' }],
+  },
+  'sweeps-restored': {
+    bug: 'a running collection does not learn of the pins that are restored meanwhile',
+    violates: ['add'],
+    seed: 68,
+    edits: [{ file: 'replication/retention/collect.ts', right: 'spare, takeNeeded }', wrong: 'spare }' }],
   },
   'trusts-pin-list': {
     bug: 'a listed replica counts without being read',

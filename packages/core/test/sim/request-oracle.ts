@@ -12,6 +12,7 @@ const SKEW_MS = 1_000
 interface RequestEnvironment extends Environment {
   readonly oracle: Oracle
   readonly clock: { now(): number }
+  dagOf(cid: CidText): { readonly size: number }
 }
 
 /** A committed request, with the times at which it was created, last written, and last had to wait for replicas. */
@@ -242,7 +243,7 @@ export class RequestOracle {
     const since = (before?.request.status === 'pinned' ? world.now : (before?.queuedAt ?? world.now)) - RACE_MS
     const held = world.hosts.filter(({ ipfs }) => ipfs.hasPinnedSince(cid, since)).length
     if (held < Math.max(1, min)) world.violate('status', `${textOf(after)} is pinned with ${held} of ${min} replicas`)
-    if (size !== undefined && size !== world.oracle.contents.get(cid)?.dag.size)
+    if (size !== undefined && size !== world.dagOf(cid).size)
       world.violate('quota', `${textOf(after)} is pinned with the wrong size ${size}`)
   }
 

@@ -116,7 +116,8 @@ async function playUploads(world: World): Promise<void> {
   const uploader = new Uploader(world)
   world.bootstrap(random.pick([1, 2, 3, 3, 3, 4]))
   await world.sleep(MINUTE)
-  if (world.trash === undefined) await uploader.collectDuringEachKind()
+  if (world.deadlines === undefined) await uploader.collectDuringEachKind()
+  else await uploader.awaitDeadlines()
   await uploader.addToLaggingPeer(faults)
   // A crdt write is on one disk when it is acknowledged, so a fault can hide it from the peers that have the blocks.
   const faultChance = world.isCrdt ? 0 : random.pick([0, 0.05, 0.1, 0.2])
@@ -128,7 +129,8 @@ async function playUploads(world: World): Promise<void> {
   await world.sleep(2 * MINUTE)
   world.trace('the faults end')
   faults.endAll()
-  await world.trash?.finish()
+  await world.deadlines?.finish()
+  await uploader.versions.checkRepairs()
   await uploader.checkSpace()
 }
 

@@ -3,10 +3,13 @@ import { pause } from '@cluster/runtime'
 import { request } from './command.ts'
 import { Connector } from './connector.ts'
 import type { Dag } from './dag.ts'
+import { GRACE_MS } from './deadline-oracle.ts'
 import type { Action, Faults } from './faults.ts'
 import { listPins } from './health.ts'
 import type { Host } from './host.ts'
+import { giveUp, remove, undo } from './removals.ts'
 import { addDag, type Sending, UPLOAD_KINDS, type UploadKind } from './uploads.ts'
+import { Versions } from './versions.ts'
 import { MINUTE, SECOND, type World } from './world.ts'
 
 const COLLECTIONS = ['gc', 'forcedGc', 'ownGc'] as const
@@ -30,6 +33,7 @@ type Route = { readonly via?: Host; readonly to?: Host }
 
 /** Runs uploads of every kind against collections of every kind, and checks the invariants `upload` and `lease`. */
 export class Uploader {
+  readonly versions: Versions
   readonly #world: World
   readonly #kinds: readonly UploadKind[]
   /** The files for which no command is running. */
@@ -37,16 +41,23 @@ export class Uploader {
 
   constructor(world: World) {
     this.#world = world
+    this.versions = new Versions(world)
     this.#kinds = UPLOAD_KINDS.filter((kind) => kind !== 'sharded' || !world.isCrdt)
   }
 
   get actions(): readonly Action[] {
-    const { random } = this.#world
+    const { random, deadlines } = this.#world
     return [
       [6, () => this.#addAnyhow(this.#newFile())],
       [3, () => this.#withIdle((file) => this.#addAnyhow(file))],
       [2, () => this.#withIdle((file) => this.#unpin(file))],
       [1, () => this.#withIdle((file) => this.#unpin(file, { addsAgain: true }))],
+      [
+        3,
+        () => this.#withIdle((file) => this.#removeAndUndo(file, deadlines ? random.pick([SECOND, GRACE_MS]) : SECOND)),
+      ],
+      [2, () => this.versions.save()],
+      [1, () => this.versions.flipBit()],
       [4, () => this.#collect(random.pick(this.#world.hosts), random.pick(COLLECTIONS))],
     ]
   }
@@ -70,6 +81,26 @@ export class Uploader {
     this.#checkLeases('every upload has succeeded')
   }
 
+  /** Call this while there are no faults. Each kind of removal must have freed its space before a second period ends, unless it is undone. */
+  async awaitDeadlines(): Promise<void> {
+    const world = this.#world
+    for (const isBulk of [false, true]) {
+      const dag = world.newDag()
+      await this.#add(dag, { kind: 'plain' })
+      await world.sleep(LEASE_END_MS)
+      await remove(world, world.random.pick(world.hosts), dag, { isBulk })
+      await world.sleep(2 * GRACE_MS - 5 * SECOND)
+      for (const { name, ipfs } of world.hosts)
+        if (ipfs.blocks.has(dag.cid)) world.violate('deadline', `${name} keeps ${dag.cid} long after its deadline`)
+    }
+    for (let times = 0; times < 3; times++) {
+      const file = { dag: world.newDag(), isSharded: false }
+      await this.#add(file.dag, { kind: 'plain', to: world.random.pick(world.hosts) })
+      await world.sleep(LEASE_END_MS)
+      await this.#removeAndUndo(file, GRACE_MS)
+    }
+  }
+
   /** Uploads to a peer that is cut off from the leader, and so learns late of the pin, and of an unpin before it. */
   async addToLaggingPeer(faults: Faults): Promise<void> {
     const world = this.#world
@@ -84,7 +115,7 @@ export class Uploader {
     faults.areLasting = true
     faults.breakLink(leader, to)
     if (await add(fresh)) world.count('laggingAdd')
-    this.#giveUp(repeated)
+    giveUp(world, repeated.dag)
     if (await request(world, via, 'unpin', (api, options) => api.unpin(repeated.dag.cid, options))) await add(repeated)
     await world.sleep(2 * MINUTE)
     faults.endAll()
@@ -188,18 +219,25 @@ export class Uploader {
 
   async #unpin(file: File, { addsAgain = false } = {}): Promise<void> {
     const world = this.#world
-    const { cid } = file.dag
-    const via = world.random.pick(world.hosts)
-    this.#giveUp(file)
-    world.trace(`> unpin ${cid} through ${via.name}`)
     // A failed unpin may take effect at any later time, so the file is not used again.
-    if (!(await request(world, via, `unpin ${cid}`, (api, options) => api.unpin(cid, options)))) return
+    if (!(await remove(world, world.random.pick(world.hosts), file.dag))) return
     if (addsAgain) await this.#addAnyhow(file)
     else this.#idle.add(file)
   }
 
-  #giveUp({ dag }: File): void {
-    if (this.#world.oracle.uploads.delete(dag)) this.#world.trash?.beforeRemoval(dag)
+  /** Aims the undo at a collection: one that it starts, or the automatic one after the deadline. */
+  async #removeAndUndo(file: File, afterMs: number): Promise<void> {
+    const world = this.#world
+    const { random } = world
+    const via = random.pick(world.hosts)
+    if (file.isSharded) return void this.#idle.add(file)
+    if (!(await remove(world, via, file.dag, { isBulk: random.chance(0.3) }))) return
+    const hasBegun = () => world.hosts.some(({ process }) => process?.connector?.isCollecting)
+    await world.sleep(afterMs)
+    for (const host of world.hosts) void this.#collect(host, random.pick(COLLECTIONS))
+    for (let ms = 0; world.deadlines && ms < GRACE_MS / 2 && !hasBegun(); ms += 250) await world.sleep(250)
+    await world.sleep(random.int(0, random.pick([20, SECOND])))
+    if (await undo(world, via, file.dag)) this.#idle.add(file)
   }
 
   async #collectAll(collection: Collection): Promise<void> {
@@ -215,7 +253,7 @@ export class Uploader {
   /** Returns the error, or an empty string. */
   async #collect(host: Host, collection: Collection, limitMs?: number): Promise<string> {
     const world = this.#world
-    if (world.trash?.isWatching) return ''
+    if (world.deadlines?.isWatching) return ''
     if (collection === 'ownGc') {
       if (host.ipfs.spec.isEmbedded || !host.ipfs.isUp) return ''
       world.count(collection, `> ${collection} on ${host.name}`)

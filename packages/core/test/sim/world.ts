@@ -8,6 +8,7 @@ import { defaultSettings } from '../../src/node/default-settings.ts'
 import { Catalog } from './catalog.ts'
 import type { Counter, Counts } from './counters.ts'
 import { CHUNK_BYTES, type Dag, dagOf, FILE_CHUNKS } from './dag.ts'
+import { DeadlineOracle, GRACE_MS } from './deadline-oracle.ts'
 import type { Invariant, Machine } from './environment.ts'
 import { Host } from './host.ts'
 import type { IpfsSpec } from './ipfs-node.ts'
@@ -17,7 +18,6 @@ import { Oracle } from './oracle.ts'
 import { RequestOracle } from './request-oracle.ts'
 import { ProcessClock, Scheduler } from './scheduler.ts'
 import { hasAutoGc, hasLastingFaults, hasUploads, SCRIPTED_SEED, usesCrdt } from './seeds.ts'
-import { GRACE_MS, TrashOracle } from './trash-oracle.ts'
 
 export const SECOND = 1_000
 export const MINUTE = 60 * SECOND
@@ -45,7 +45,7 @@ export class World {
   readonly requests = new RequestOracle(this)
   readonly moves = new MoveOracle(this)
   /** Set in a run with `auto_gc`. */
-  readonly trash: TrashOracle | undefined
+  readonly deadlines: DeadlineOracle | undefined
   readonly isCrdt: boolean
   readonly isScripted: boolean
   readonly settings: PeerSettings
@@ -79,7 +79,7 @@ export class World {
     this.random = new Reseedable(seed)
     this.#onLine = onLine
     this.#hasUploads = hasUploads(seed)
-    this.trash = hasAutoGc(seed) ? new TrashOracle(this) : undefined
+    this.deadlines = hasAutoGc(seed) ? new DeadlineOracle(this) : undefined
     this.isCrdt = usesCrdt(seed)
     this.isScripted = seed === SCRIPTED_SEED
     this.#domains = this.random.pick([[''], [''], ['eu', 'us'], ['eu', 'us'], ['eu', 'us', 'asia']])
@@ -106,7 +106,8 @@ export class World {
   }
 
   addHost(initialPeers?: () => readonly Host[]): Host {
-    const randomSpec = () => (this.#hasUploads ? ampleSpecOf(this.random, this.trash ? 1 : 0.4) : specOf(this.random))
+    const randomSpec = () =>
+      this.#hasUploads ? ampleSpecOf(this.random, this.deadlines ? 1 : 0.4) : specOf(this.random)
     const spec = this.isScripted ? SLOW_SPEC : randomSpec()
     const inTurn = this.#domains[this.hosts.length % this.#domains.length] ?? ''
     const host = new Host(this, spec, this.random.chance(0.8) ? inTurn : this.random.pick(this.#domains), initialPeers)
@@ -120,7 +121,7 @@ export class World {
   settingsOf({ name, domain }: Machine): PeerSettings {
     const { settings } = this
     const tags = { metric_ttl: 30 * SECOND, tags: { [this.#tag]: domain || 'default' } }
-    const autoGc = this.trash && { autoGc: true, history: { ...defaultHistorySettings, gracePeriodMs: GRACE_MS } }
+    const autoGc = this.deadlines && { autoGc: true, history: { ...defaultHistorySettings, gracePeriodMs: GRACE_MS } }
     return { ...settings, tags, cluster: { ...settings.cluster, ...autoGc, peername: name } }
   }
 

@@ -33,7 +33,8 @@ async function previewOf(operation: string, signal: AbortSignal): Promise<UndoTa
   return tally
 }
 
-const isHeld = ({ heldUntil = 0 }: OperationSummary): boolean => heldUntil > Date.now()
+const stateOf = ({ isUndone, heldUntil = 0, keptUntil = heldUntil }: OperationSummary): string | false =>
+  isUndone ? t.undone : keptUntil > Date.now() && t.held(dateTime(keptUntil))
 
 const UndoDialog = ({ summary, onClose }: { summary: OperationSummary; onClose: () => void }) => {
   const { operation } = summary
@@ -85,11 +86,7 @@ const effectOf = ({ unpinned, overwritten }: OperationSummary): string =>
   t.other
 
 const detailsOf = (summary: OperationSummary): string =>
-  [
-    dateTime(summary.time),
-    `${summary.command} ${summary.user && t.by(summary.user)}`.trim(),
-    isHeld(summary) && t.held(dateTime(summary.heldUntil ?? 0)),
-  ]
+  [dateTime(summary.time), `${summary.command} ${summary.user && t.by(summary.user)}`.trim(), stateOf(summary)]
     .filter(Boolean)
     .join(' · ')
 
@@ -133,6 +130,7 @@ export const HistoryPage = () => {
                 type="button"
                 class="button"
                 aria-label={t.undoOf(summary.operation)}
+                disabled={summary.isUndone}
                 onClick={() => setChosen(summary)}
               >
                 {t.undo}

@@ -111,6 +111,7 @@ export const pinTexts = {
     overwritten: (n: number) => `Changed ${pins(n)}`,
     other: 'Other changes',
     by: (user: string) => `by ${user}`,
+    undone: 'undone',
     held: (until: string) => `content kept until ${until}`,
     undo: 'Undo…',
     undoOf: (operation: string) => `Undo operation ${operation}`,

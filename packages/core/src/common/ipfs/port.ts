@@ -70,7 +70,7 @@ interface Capabilities {
   indexesBlocks(): boolean
   /** Whether the node is known to store the blocks of its pins, so that routine reads of them are worthwhile. */
   holdsBlocks(): boolean
-  /** Whether `auto_gc` can work: the node unpins, and a collection spares the trash. */
+  /** Whether `auto_gc` can work: the node unpins, and a collection can spare unpinned roots. */
   canAutoCollect(): boolean
   /** Throws GC_MUST_WAIT for the reason `why`, unless `repoGc` supports `keep`. */
   assertCanKeepBlocks(why: string): void

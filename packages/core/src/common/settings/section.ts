@@ -93,7 +93,7 @@ export const clusterKeys = z.object({
   ),
   removal_grace_period: about(
     durationAtLeast(0, 'must not be negative').meta({ hidden: true }).prefault(formatGoDuration(history.gracePeriodMs)),
-    'How long this peer protects the content of a bulk removal from garbage collection, and all unpinned content from `auto_gc`. `0s` turns this protection off.',
+    'How long after a removal this peer keeps the content for an undo. `ipfs gc` deletes that of a single pin sooner. `0s` turns this protection off.',
   ),
   auto_gc: about(
     z.boolean().meta({ hidden: true }).prefault(false),

@@ -25,7 +25,7 @@ export function wireBlocks(inputs: BlockInputs): BlockParts {
   const { ports } = inputs
   const { self, clock, remote, isConnected, logger, history, peerSet } = inputs.common
   const { members, pinset, policy, failureLog, rawIpfs } = inputs.common
-  const { operations, trash, capacity, guardedIpfs } = inputs.capacity
+  const { operations, autoGc, capacity, guardedIpfs } = inputs.capacity
   const { adminStates, monitor, links } = inputs.membership
   const ledger = new Ledger(ports.ledger, pinset)
   const verified = new VerifiedBlocks({ ipfs: rawIpfs, store: ports.verified, clock, logger })
@@ -41,7 +41,7 @@ export function wireBlocks(inputs: BlockInputs): BlockParts {
     policy,
     capacity,
     operations,
-    trash,
+    autoGc,
     isLeaving: () => adminStates.has('leave', self) || !members().includes(self),
     clock,
     logger: ports.logger.child('pintracker'),

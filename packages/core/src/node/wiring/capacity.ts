@@ -1,8 +1,7 @@
 import { Capacity } from '../../capacity/capacity.ts'
 import type { GuardedIpfs } from '../../common/ipfs/index.ts'
 import { defaultHistorySettings } from '../../common/settings/history.ts'
-import { Trash } from '../../replication/retention/index.ts'
-import { memoryHistoryStores } from '../../storage/history/stores.ts'
+import { AutoGc } from '../../replication/retention/index.ts'
 import { Operations } from '../../storage/tracker/operations.ts'
 import type { PeerPorts, PeerSettings } from '../peer-adapters.ts'
 import type { CommonParts } from './common.ts'
@@ -16,13 +15,13 @@ export interface CapacityInputs {
 export interface CapacityParts {
   readonly operations: Operations
   /** Undefined unless this peer frees space by itself. */
-  readonly trash: Trash | undefined
+  readonly autoGc: AutoGc | undefined
   readonly capacity: Capacity
   /** IPFS whose pins stop at the reserve and are traced, and whose failed writes are noticed. */
   readonly guardedIpfs: GuardedIpfs
 }
 
-/** The space of the IPFS node, and the pending operations and the trash, on which its measurements depend. */
+/** The space of the IPFS node, and the pending operations and removed content, on which its measurements depend. */
 export async function wireCapacity(inputs: CapacityInputs): Promise<CapacityParts> {
   const { ports, config } = inputs
   const { self, clock, random, remote, history, metricStore } = inputs.common
@@ -35,10 +34,10 @@ export async function wireCapacity(inputs: CapacityInputs): Promise<CapacityPart
     clock,
     logger: ports.logger.child('pintracker'),
   })
-  const trash = await openTrash(inputs)
+  const autoGc = await openAutoGc(inputs)
   const capacity = new Capacity({
     self,
-    trash,
+    autoGc,
     state: pinset,
     ipfs: rawIpfs,
     sizes: ports.sizes,
@@ -58,18 +57,25 @@ export async function wireCapacity(inputs: CapacityInputs): Promise<CapacityPart
     logger: ports.logger.child('diskinfo'),
   })
   operations.on('done', (cid) => capacity.sizes.completed(cid))
-  return { operations, trash, capacity, guardedIpfs: traced?.ipfs(capacity.ipfs) ?? capacity.ipfs }
+  return { operations, autoGc, capacity, guardedIpfs: traced?.ipfs(capacity.ipfs) ?? capacity.ipfs }
 }
 
-async function openTrash({ ports, config, common }: CapacityInputs): Promise<Trash | undefined> {
-  const { rawIpfs, clock } = common
-  if (!config.cluster.autoGc || !rawIpfs.canAutoCollect()) return void (await ports.trash?.destroy())
+async function openAutoGc({ ports, config, common }: CapacityInputs): Promise<AutoGc | undefined> {
+  const { history, pinset, rawIpfs, clock, steadyClock } = common
+  if (!config.cluster.autoGc || !rawIpfs.canAutoCollect()) {
+    history.autoGc = undefined
+    await Promise.all([history.flush(), ports.trash?.destroy()])
+    return undefined
+  }
   const { gracePeriodMs } = config.cluster.history ?? defaultHistorySettings
-  return Trash.open({
-    store: ports.trash ?? memoryHistoryStores(),
+  return AutoGc.open({
+    history,
+    state: pinset,
+    trash: ports.trash,
     gracePeriodMs,
     ipfs: rawIpfs,
     clock,
+    steadyClock,
     logger: ports.logger.child('diskinfo'),
   })
 }

@@ -99,7 +99,7 @@ export function wireTracker(inputs: TrackerInputs, blocks: BlockParts): TrackerP
 
 function wireRetention(inputs: TrackerInputs, { ledger, blockStore }: BlockParts): RetentionParts {
   const { self, clock, remote, history, others, pinset, gatedPinset, policy, needs } = inputs.common
-  const { trash, guardedIpfs } = inputs.capacity
+  const { autoGc, guardedIpfs } = inputs.capacity
   const { adminStates, identity } = inputs.membership
   const reports = new LatestReports()
   const remoteReplicas = new RemoteReplicas({ state: gatedPinset, remote, clock, logger: inputs.ports.logger })
@@ -120,7 +120,7 @@ function wireRetention(inputs: TrackerInputs, { ledger, blockStore }: BlockParts
     ipfs: guardedIpfs,
     store: blockStore,
     ledger,
-    trash,
+    autoGc,
     needs,
     grace: history,
     policy,

@@ -43,17 +43,15 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
   const membership = wireMembership({ ports, config, common, capacity })
   const storage = wireStorage({ ports, config, common, capacity, membership })
   const replication = wireReplication({ ports, config, common, membership, storage })
-  await load(
-    [
-      membership.adminStates,
-      membership.peerNames,
-      common.steadyClock,
-      storage.verified,
-      storage.checker,
-      replication.replicas.lastConfirmed,
-    ],
-    capacity.trash,
-  )
+  const stored = [
+    membership.adminStates,
+    membership.peerNames,
+    common.steadyClock,
+    storage.verified,
+    storage.checker,
+    replication.replicas.lastConfirmed,
+  ]
+  for (const part of stored) await part.load()
   const services = wireServices({ ports, common, capacity, membership, storage, replication })
   const groups = { common, capacity, membership, storage, replication, services }
   const cluster = wireCluster(groups)
@@ -80,21 +78,10 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
       storage.verified,
       replication.replicas.lastConfirmed,
       services.reclaimer,
-      capacity.trash ?? [],
       capacity.capacity,
       membership.monitor,
       membership.adminStates,
-    ].flat(),
-  }
-}
-
-/** Reads the stored state. A failure closes the trash, the only part that is open by then. */
-async function load(parts: readonly { load(): Promise<void> }[], trash: CapacityParts['trash']): Promise<void> {
-  try {
-    for (const part of parts) await part.load()
-  } catch (err) {
-    await trash?.stop()
-    throw err
+    ],
   }
 }
 

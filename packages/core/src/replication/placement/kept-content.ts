@@ -45,7 +45,7 @@ export async function keptOnlyBy(
   const { cids, doubt } = await orphansOf(deps, peer, scanTimeoutMs, options)
   const [forUndo, orphans] = [new PinTally(), new PinTally()]
   const onFailed = (pin: Pin) => {
-    const period = deps.history.gracePeriods.get(pin.cid)
+    const period = deps.history.gracePeriods.getPinned(pin.cid)
     if (period !== undefined) {
       const until = period.until === 0 ? '' : ` until ${new Date(period.until).toISOString()}`
       forUndo.add(pin, `kept for the undo of ${period.operations.join(', ')}${until}`)
@@ -122,13 +122,13 @@ async function* keptBy(
   }
 
   await history.flush()
-  for await (const chunk of history.gracePeriods.list(options)) {
+  for await (const chunk of history.gracePeriods.listPinned(options)) {
     const pins = chunk.flatMap(([cid, { type, maxDepth }]) =>
       type === PinType.meta ? [] : { ...pinOf(cid), maxDepth },
     )
     for (const batch of batchesOf(pins)) yield await located((await heldBy(peer, batch)) ?? batch)
   }
-  const rest = orphans.filter((cid) => history.gracePeriods.get(cid) === undefined)
+  const rest = orphans.filter((cid) => history.gracePeriods.getPinned(cid) === undefined)
   for (const batch of batchesOf(rest.map((cid) => pinOf(cid)))) yield await located(batch)
 }
 

@@ -12,7 +12,7 @@
  *    without a confirmed replica, unless it is forced, or the disk is full with a download that was never complete.
  *    It also keeps those of orphans and of content in its grace period, if IPFS has lost their pins.
  *    Even a forced one keeps a whole shard that is allocated here, which Kubo may be unable to pin yet.
- *    With `auto_gc`, paths 1 to 3 put what they give up in the `Trash`, which the reclaimer's collections spare.
+ *    With `auto_gc`, what paths 1 to 3 give up has a grace period, during which the reclaimer's collections spare it.
  *
  * A crdt follower confirms no other replicas in 1 and 4 (`confirmsBeforeDeleting`). Paths 1 and 2 touch only pins that
  * the `Ledger` owns. Besides the tracker, `storage/adoption/` records pins there: those of Go peers and of an earlier membership.
@@ -28,7 +28,8 @@
  * administrator sends through the proxy. The connectors remove nothing unasked.
  */
 
+export { AutoGc } from './auto-gc.ts'
 export { type CollectDeps, type CollectOptions, collectBlocks } from './collect.ts'
+export type { TrashStore } from './former-trash.ts'
 export { hasContentToHandOver, ReplicaRetention, type ReplicaRetentionDeps } from './replicas.ts'
-export { Trash, type TrashStore } from './trash.ts'
 export { isAnyCollectable } from './unconfirmed-blocks.ts'

@@ -8,7 +8,7 @@ import { storedBlocks } from './unconfirmed-blocks.ts'
 export interface LostPinsDeps {
   readonly history: {
     readonly gracePeriods: {
-      list(options: AbortOptions): AsyncIterable<readonly (readonly [CidText, Pick<Pin, 'maxDepth'>])[]>
+      listPinned(options: AbortOptions): AsyncIterable<readonly (readonly [CidText, Pick<Pin, 'maxDepth'>])[]>
     }
     flush(): Promise<void>
   }
@@ -41,7 +41,7 @@ async function* keptOutsidePinset(
   options: AbortOptions,
 ): AsyncGenerator<Pin> {
   await history.flush()
-  for await (const chunk of history.gracePeriods.list(options))
+  for await (const chunk of history.gracePeriods.listPinned(options))
     for (const [cid, { maxDepth }] of chunk) if (isPin(await ledger.get(cid))) yield { ...pinOf(cid), maxDepth }
   // In any other node, an orphan without a pin is one that the operator has removed.
   if (ipfs.isPrivate()) for await (const cid of orphans?.list(options) ?? []) yield pinOf(cid)

@@ -14,13 +14,13 @@ import type { PinNeeds, Retention, TrackerDeps, UnpinOptions } from '../../stora
 import { confirms, hadReplica, isDamaged } from '../../storage/tracker/ledger.ts'
 import type { Outcome } from '../../storage/tracker/run.ts'
 import type { Cover } from '../replicas/guard.ts'
-import type { Trash } from './trash.ts'
+import type { AutoGc } from './auto-gc.ts'
 
 export interface ReplicaRetentionDeps extends Pick<TrackerDeps, 'self' | 'state' | 'ledger' | 'grace' | 'needs'> {
   readonly policy: Pick<ConsensusPolicy, 'sync' | 'catchUp' | 'confirmsBeforeDeleting'>
   readonly ipfs: Pick<IpfsPort, 'unpin' | 'mayUnpin' | 'ownerOf' | 'pinLsCid'>
   readonly store: Pick<BlockStore, 'hold'>
-  readonly trash?: Pick<Trash, 'add' | 'whenSaved'> | undefined
+  readonly autoGc?: Pick<AutoGc, 'removedAt' | 'spare' | 'whenSaved'> | undefined
   /** Counts the other peers that hold a pin, or its root block, and how many must before this peer drops its replica. */
   readonly handover: (pin: Pin, options: { isRootOnly: boolean } & AbortOptions) => Promise<Cover>
 }
@@ -112,14 +112,14 @@ export class ReplicaRetention implements Retention {
   }
 
   async unpin(cid: CidText, { signal, mayReappear, onUnpin }: UnpinOptions): Promise<Outcome> {
-    const { ledger, ipfs, grace, store, trash } = this.#deps
+    const { ledger, ipfs, grace, store } = this.#deps
     const pin = await this.#syncedPin(cid, signal)
     const reason = await this.whyRetained(cid, pin, signal)
     if (reason === 'allocated') return { type: 'outdated', pin }
     if (typeof reason === 'object')
       throw new ClusterError('COPIES_PENDING', { cid, held: reason.handover.held, needed: reason.handover.needed })
     // If IPFS has lost the pin, its blocks may still be there.
-    if (trash && (reason === undefined || reason === 'not-owned')) await putIn(trash, cid, signal)
+    if (reason === undefined || reason === 'not-owned') await this.#spare(cid, pin === undefined, signal)
     if (reason === undefined) {
       await ledger.unpinning(cid)
       // The reasons that can have arisen during that write. A change of the pinset aborts the signal.
@@ -137,15 +137,25 @@ export class ReplicaRetention implements Retention {
    * before the tracker has carried out the unpin.
    */
   async dropRecursive(cid: CidText, signal: AbortSignal): Promise<boolean> {
-    const { ledger, ipfs, policy, store, trash } = this.#deps
+    const { ledger, ipfs, policy, store } = this.#deps
     if (!(await isPinnedRecursively(ipfs, cid, { signal }))) return true
     if (!(await ledger.ownsPin(ipfs, cid, { signal }))) throw new ClusterError('PINNED_BY_USER', { cid })
-    if (trash) await putIn(trash, cid, signal)
+    await this.#spare(cid, false, signal)
     // A write that makes the pin recursive again aborts this attempt.
     if (!policy.sync.isSynced) await policy.catchUp({ signal }).then(() => signal.throwIfAborted())
     if (this.keepsWhole(cid)) return false
     await ipfs.unpin(cid, { signal, onHold: store.hold, keepsBlock: true })
     return true
+  }
+
+  /** A removal has started the grace period already, unless this peer has skipped it, and knows only an earlier one. */
+  async #spare(cid: CidText, isRemoved: boolean, signal: AbortSignal): Promise<void> {
+    const { autoGc, ledger } = this.#deps
+    if (autoGc === undefined) return
+    const removedAt = isRemoved ? autoGc.removedAt(cid) : undefined
+    if (!removedAt || ledger.isRequestedAfter(cid, removedAt)) autoGc.spare(cid)
+    await autoGc.whenSaved(cid)
+    signal.throwIfAborted()
   }
 
   /**
@@ -163,12 +173,6 @@ export class ReplicaRetention implements Retention {
       if (wasSynced && sync.isSynced) return pin
     }
   }
-}
-
-async function putIn(trash: Pick<Trash, 'add' | 'whenSaved'>, cid: CidText, signal: AbortSignal): Promise<void> {
-  trash.add(cid)
-  await trash.whenSaved(cid)
-  signal.throwIfAborted()
 }
 
 /** Whether a departing peer has anything to hand over: all blocks, or the root of a direct pin that became recursive. */

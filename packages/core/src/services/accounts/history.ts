@@ -1,6 +1,6 @@
 /** The history as users see it. Former pins and former requests are stored apart, and are listed together here. */
 
-import { type Former, scanHistory, targetOf } from '@cluster/accounts'
+import { differingOptions, type Former, isListed, scanHistory, targetOf } from '@cluster/accounts'
 import {
   type AbortOptions,
   ADMIN_ACCOUNT,
@@ -14,9 +14,9 @@ import {
   pinOf,
 } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
-import { isPart, keyOfRecord } from '@cluster/pinset'
+import { differingKeys, isPart, keyOfRecord } from '@cluster/pinset'
 import { yieldToEventLoop } from '@cluster/runtime'
-import { ownPins } from '../../common/own-pins.ts'
+import { ownPin, ownPins } from '../../common/own-pins.ts'
 import { formerPin, type StoredEntry } from '../../storage/history/entry.ts'
 import { isStartedBy } from '../../storage/history/grace-periods.ts'
 import { type Operation, parseOperation } from '../../storage/history/operation.ts'
@@ -35,7 +35,12 @@ interface Change {
   readonly change: HistoryEntry['change'] | 'account'
   readonly pin: Pin
   readonly heldUntil: number | undefined
+  readonly keptUntil: number | undefined
+  /** Whether the pin is as it was before the change, be it through `undo` or otherwise. */
+  isUndone(): Promise<boolean>
 }
+
+const NO_DEADLINE = { heldUntil: undefined, keptUntil: undefined } as const
 
 type Filter = HistoryFilter & AbortOptions
 /** Yields the changes that one caller may see, newest first. It applies at least the filter's `operation`. */
@@ -54,7 +59,7 @@ export const accountHistory = (requests: AccountRequests): HistoryView =>
     for await (const chunk of scanHistory(deps.store.rows, { account, operation }, options))
       yield chunk
         .flatMap(({ former }) => (former.request && former.generation === createdAt ? ofFormer(deps, former) : []))
-        .map((change) => ({ ...change, operation: { ...change.operation, user: '' }, heldUntil: undefined }))
+        .map((change) => ({ ...change, operation: { ...change.operation, user: '' }, ...NO_DEADLINE }))
   })
 
 export class HistoryView {
@@ -67,11 +72,13 @@ export class HistoryView {
   async *entries(filter: Filter = {}): AsyncGenerator<readonly HistoryEntry[]> {
     const { cid, name } = filter
     for await (const chunk of this.#source(filter)) {
-      const found = chunk.flatMap((each) => {
+      const found: HistoryEntry[] = []
+      for (const each of chunk) {
         const { change, pin } = each
         const matches = (cid ?? pin.cid) === pin.cid && (name ?? pin.name) === pin.name
-        return matches && change !== 'account' && !isTemporary(each) ? [{ ...infoOf(each), change, pin }] : []
-      })
+        if (matches && change !== 'account' && !isTemporary(each))
+          found.push({ ...infoOf(each), ...stateOf(each, await each.isUndone()), change, pin })
+      }
       if (found.length > 0) yield found
     }
   }
@@ -85,14 +92,19 @@ export class HistoryView {
   > {
     const wanted = search ? await this.#search(search, limit, options) : undefined
     const found = new Map<string, OperationSummary>()
+    const undone = new Map<string, boolean>()
     for await (const chunk of this.#source(options))
       for (const change of chunk) {
         const { id, hasGrace } = change.operation
         if (wanted?.has(id) === false || (!found.has(id) && found.size >= limit) || isTemporary(change)) continue
         // An interrupted bulk removal may have unpinned only shards. It must be listed, so that it can be undone.
         if (hasGrace || !isPart(change.pin)) found.set(id, withChange(found.get(id), change))
+        if (!isPart(change.pin) && undone.get(id) !== false) undone.set(id, await change.isUndone())
       }
-    return [...found.values()]
+    return Array.from(found, ([id, { keptUntil, ...summary }]) => ({
+      ...summary,
+      ...stateOf({ keptUntil }, undone.get(id)),
+    }))
   }
 
   /** A summary also counts the pins that do not match, so the operations are selected in a pass of their own. */
@@ -117,6 +129,12 @@ const infoOf = ({ operation: { id, command, user, time }, heldUntil }: Change): 
   heldUntil,
 })
 
+const stateOf = (
+  { keptUntil }: Pick<Change, 'keptUntil'>,
+  isUndone = false,
+): Pick<OperationInfo, 'keptUntil' | 'isUndone'> =>
+  isUndone ? { isUndone } : { ...(keptUntil !== undefined && { keptUntil }) }
+
 function withChange(later: OperationSummary | undefined, earlier: Change): OperationSummary {
   const { unpinned = 0, overwritten = 0, names = [], heldUntil = earlier.heldUntil } = later ?? {}
   const change = isPart(earlier.pin) ? undefined : earlier.change
@@ -126,6 +144,7 @@ function withChange(later: OperationSummary | undefined, earlier: Change): Opera
     ...later,
     ...infoOf(earlier),
     heldUntil,
+    keptUntil: later?.keptUntil ?? earlier.keptUntil,
     unpinned: unpinned + Number(change === 'unpin'),
     overwritten: overwritten + Number(change === 'overwrite'),
     ...(isNew && (names.length < NAMES_MAX ? { names: [name, ...names] } : { hasMoreNames: true })),
@@ -175,7 +194,11 @@ async function adminsEntries({ store }: AccountDeps, operation: string | undefin
 
 /** An entry without an own pin only starts the grace period of a request, which has an entry of its own. */
 const ofEntry = (deps: AccountDeps, entry: StoredEntry): Change[] =>
-  ownPins([formerPin(entry)]).map((pin) => changeOf(deps, entry, pin, pin.cid))
+  ownPins([formerPin(entry)]).map((pin) => ({
+    ...changeOf(deps, entry, pin, pin.cid),
+    isUndone: () =>
+      ownPin(deps.state, pin.cid).then((now) => now !== undefined && differingKeys(now, pin).length === 0),
+  }))
 
 function ofFormer(deps: AccountDeps, former: Former | undefined): Change[] {
   const operation = former && parseOperation(former.operation)
@@ -186,20 +209,32 @@ function ofFormer(deps: AccountDeps, former: Former | undefined): Change[] {
         operation,
         change: 'account',
         pin: pinOf('', { name: `account ${former.account.name}` }),
-        heldUntil: undefined,
+        ...NO_DEADLINE,
+        isUndone: async () => former.change === 'unpin' && deps.store.find(former.account.name) !== undefined,
       },
     ]
   const { change, request } = former
-  return [changeOf(deps, { operation, change }, pinOfRequest(request), targetOf(request).cid)]
+  const isUndone = async () => {
+    const now = deps.store.tables.request(request.account, request.id)
+    return now !== undefined && isListed(now) && (change === 'unpin' || differingOptions(now, request).length === 0)
+  }
+  return [{ ...changeOf(deps, { operation, change }, pinOfRequest(request), targetOf(request).cid), isUndone }]
 }
 
 function changeOf(
-  { history }: AccountDeps,
+  { history, clock }: AccountDeps,
   { operation, change }: Pick<StoredEntry, 'operation' | 'change'>,
   pin: Pin,
   held: CidText,
-): Change {
+): Omit<Change, 'isUndone'> {
   const period = history.gracePeriods.get(held)
-  const isHeld = period !== undefined && period.until > 0 && isStartedBy(period, { operation, change })
-  return { operation, change, pin, heldUntil: isHeld ? period.until : undefined }
+  if (!period?.until || !isStartedBy(period, { operation, change })) return { operation, change, pin, ...NO_DEADLINE }
+  const { until, isPinned } = period
+  return {
+    operation,
+    change,
+    pin,
+    heldUntil: isPinned ? until : undefined,
+    keptUntil: until > clock.now() ? until : undefined,
+  }
 }

@@ -15,7 +15,7 @@ import { collectGarbageOn } from '../../common/rpc/fallbacks.ts'
 import type { LocalOption, RemotePeers } from '../../common/rpc/remote-peers.ts'
 import { callWhileResponsive } from '../../common/rpc/responsive.ts'
 import type { OwnIdentity, PeerNames } from '../../membership/peers/index.ts'
-import { type CollectDeps, type CollectOptions, collectBlocks, type Trash } from '../../replication/retention/index.ts'
+import { type AutoGc, type CollectDeps, type CollectOptions, collectBlocks } from '../../replication/retention/index.ts'
 
 export interface GcDeps extends CollectDeps {
   readonly identity: OwnIdentity
@@ -24,7 +24,7 @@ export interface GcDeps extends CollectDeps {
   readonly remote: Pick<RemotePeers, 'repoGcLocal' | 'repoGcForced' | 'version'>
   readonly peerNames: Pick<PeerNames, 'nameOf'>
   readonly capacity: CollectDeps['capacity'] & { readonly own: { readonly heldBytes: number | undefined } }
-  readonly trash?: Pick<Trash, 'beginCollection'> | undefined
+  readonly autoGc?: Pick<AutoGc, 'beginCollection'> | undefined
 }
 
 /**
@@ -99,15 +99,15 @@ export async function collectLocalGarbage(
   const bytes: Pick<RepoGc, 'freedBytes' | 'heldBytes'> = {}
   const onFreed = isAutomatic ? undefined : (freedBytes: number) => void Object.assign(bytes, { freedBytes })
   try {
-    const emptying = deps.trash?.beginCollection({ ...options, isAutomatic })
-    for await (const key of collectBlocks(deps, { ...options, spare: emptying?.spare, onFreed })) {
+    const collection = deps.autoGc?.beginCollection({ ...options, isAutomatic })
+    for await (const key of collectBlocks(deps, { ...options, spare: collection?.spare, onFreed })) {
       if (keys.length < KEYS_MAX) keys.push(key)
       else {
         more++
         error ||= key.error
       }
     }
-    await emptying?.end()
+    await collection?.end()
     const { heldBytes } = deps.capacity.own
     if (heldBytes !== undefined && (await hasGracePeriods(deps, options))) bytes.heldBytes = Math.round(heldBytes)
   } catch (err) {
@@ -126,7 +126,7 @@ export async function collectLocalGarbage(
 }
 
 /**
- * Collects garbage on this peer, except for what its trash spares. Returns the pins whose blocks a later collection may
+ * Collects garbage on this peer, except for what is in its grace period. Returns the pins whose blocks a later collection may
  * free. Throws if the collection fails.
  */
 export async function collectUnattended(
@@ -142,6 +142,6 @@ export async function collectUnattended(
 
 /** The size of the held content is measured in the background, and may be from before a purge. */
 async function hasGracePeriods({ history }: GcDeps, options: AbortOptions): Promise<boolean> {
-  for await (const _ of history.gracePeriods.list(options)) return true
+  for await (const _ of history.gracePeriods.listPinned(options)) return true
   return false
 }

@@ -179,7 +179,7 @@ function checkPin({ clock, history }: WriteDeps, pin: Pin, existing: Pin | undef
       `cannot repin a CID which is already pinned in recursive mode (new pin is pinned as ${modeOfDepth(pin.maxDepth)}).` +
         ' Unpin it first.',
     )
-  const held = pin.maxDepth === 0 && existing === undefined ? history.gracePeriods.get(pin.cid) : undefined
+  const held = pin.maxDepth === 0 && existing === undefined ? history.gracePeriods.getPinned(pin.cid) : undefined
   if (held !== undefined && held.maxDepth !== 0)
     throw refuse(
       `a direct pin would drop the content of ${pin.cid}, which is kept so that its removal can be undone.` +

@@ -4,11 +4,13 @@ import { CidSet, isPart } from '@cluster/pinset'
 import { bufferOf, type StoredEntry } from './entry.ts'
 
 /**
- * A grace period keeps an unpinned CID pinned in IPFS, so that the unpin can be undone. Others may have the
- * CID in the pinset meanwhile, directly or on other peers.
+ * A grace period keeps the content of a removed root until one deadline, so that the removal can be undone. Others may
+ * have the CID in the pinset meanwhile, directly or on other peers.
  */
 export interface GracePeriod {
-  /** The log index of the latest unpin. */
+  /** Whether the root stays pinned in IPFS, so that no collection deletes it. Otherwise only automatic ones spare it. */
+  readonly isPinned: boolean
+  /** The log index of the latest unpin, or 0 if none has started the period. */
   readonly index: number
   /** The IDs of the operations that can be undone. There are several if several parties had pinned the CID. */
   readonly operations: readonly string[]
@@ -28,20 +30,31 @@ export const isStartedBy = (
   { change, operation }: Pick<StoredEntry, 'change' | 'operation'>,
 ): boolean => change === 'unpin' && operations.includes(operation.id)
 
+const bothPinned = (earlier: GracePeriod, later: GracePeriod): GracePeriod => ({
+  ...(later.index >= earlier.index ? later : earlier),
+  operations: [...new Set([...earlier.operations, ...later.operations])],
+  isForRequest: later.isForRequest || earlier.isForRequest,
+  maxDepth: later.maxDepth === 0 ? earlier.maxDepth : later.maxDepth,
+})
+
 const RANGE = { gt: Buffer.from('h'), lt: Buffer.from('i') }
 const CHUNK = 500
 
 const keyOf = (cid: CidText): Uint8Array => Buffer.from(`h${cid}`, 'latin1')
 
-const encode = ({ index, operations, until, maxDepth, type, isForRequest }: GracePeriod): Uint8Array =>
-  Buffer.from(`${index} ${operations.join()} ${until} ${maxDepth} ${type} ${Number(isForRequest)}`)
+/** Releases up to 1.2.0 omit and ignore the last field. */
+const encode = ({ index, operations, until, maxDepth, type, isForRequest, isPinned }: GracePeriod): Uint8Array =>
+  Buffer.from(`${index} ${operations.join()} ${until} ${maxDepth} ${type} ${Number(isForRequest)} ${Number(isPinned)}`)
 
 function decode(value: Uint8Array): GracePeriod {
-  const [index, operations = '', until, maxDepth, code, isForRequest] = bufferOf(value).toString('latin1').split(' ')
+  const [index, operations = '', until, maxDepth, code, isForRequest, isPinned] = bufferOf(value)
+    .toString('latin1')
+    .split(' ')
   const type = Object.values(PinType).find((known) => known === Number(code)) ?? PinType.data
   return {
+    isPinned: isPinned !== '0',
     index: Number(index),
-    operations: operations.split(','),
+    operations: operations.split(',').filter(Boolean),
     isForRequest: isForRequest === '1',
     until: Number(until),
     maxDepth: Number(maxDepth),
@@ -49,18 +62,23 @@ function decode(value: Uint8Array): GracePeriod {
   }
 }
 
-/**
- * The unpinned CIDs that IPFS keeps for a grace period, so that the unpin can be undone. `History` writes changes to
- * this set in the same batch as its entries.
- */
+/** What is known of the periods without a lookup. It may cover some that have ended. */
+class Summary {
+  readonly cids = new CidSet()
+  earliestUnpinned = Infinity
+
+  add(cid: CidText, { isPinned, until }: GracePeriod): void {
+    this.cids.add(cid)
+    if (!isPinned) this.earliestUnpinned = Math.min(this.earliestUnpinned, until)
+  }
+}
+
+/** One record for each root in its grace period. `History` writes changes in the same batch as its entries. */
 export class GracePeriodStore {
   readonly #level: Level
-  /**
-   * A superset of the CIDs that are in their grace period. Checking this set first avoids a database lookup for most
-   * pins.
-   */
-  readonly #known = new CidSet()
-  /** The roots of sharded content that are in their grace period, with the log index of their unpin. */
+  #summary = new Summary()
+  readonly #rebuilding = new Set<Summary>()
+  /** The roots of sharded content that are pinned for their grace period, with the log index of their unpin. */
   readonly #roots = new Map<CidText, number>()
   /** Changes that are not on disk yet. An undefined value deletes the CID's entry. */
   readonly #unwritten = new Map<CidText, GracePeriod | undefined>()
@@ -79,8 +97,23 @@ export class GracePeriodStore {
     return this.#unwritten.size > 0
   }
 
+  isUnwritten(cid: CidText): boolean {
+    return this.#unwritten.has(cid)
+  }
+
+  /** No period that is not pinned ends earlier. */
+  get earliestUnpinned(): number {
+    return this.#summary.earliestUnpinned
+  }
+
+  getPinned(cid: CidText): GracePeriod | undefined {
+    const period = this.get(cid)
+    return period?.isPinned ? period : undefined
+  }
+
   get(cid: CidText): GracePeriod | undefined {
-    if (this.#known.size === 0 || !this.#known.has(cid)) return undefined
+    const { cids } = this.#summary
+    if (cids.size === 0 || !cids.has(cid)) return undefined
     if (this.#unwritten.has(cid)) return this.#unwritten.get(cid)
     const value = this.#level.getSync(keyOf(cid))
     return value && decode(value)
@@ -94,13 +127,8 @@ export class GracePeriodStore {
   /** Starts a grace period. If the CID has one, the result keeps as much as either does, and for as long. */
   add(cid: CidText, period: GracePeriod): void {
     const other = this.get(cid) ?? period
-    this.set(cid, {
-      ...(period.index >= other.index ? period : other),
-      operations: [...new Set([...other.operations, ...period.operations])],
-      isForRequest: period.isForRequest || other.isForRequest,
-      until: Math.max(period.until, other.until),
-      maxDepth: period.maxDepth === 0 ? other.maxDepth : period.maxDepth,
-    })
+    const merged = other.isPinned ? (period.isPinned ? bothPinned(other, period) : other) : period
+    this.set(cid, { ...merged, until: Math.max(period.until, other.until) })
   }
 
   /**
@@ -111,9 +139,23 @@ export class GracePeriodStore {
     return isPart(period) && this.#roots.values().some((index) => index < period.index)
   }
 
-  #track(cid: CidText, { type, index }: GracePeriod): void {
-    this.#known.add(cid)
-    if (type === PinType.meta) this.#roots.set(cid, index)
+  #track(cid: CidText, period: GracePeriod): void {
+    for (const summary of [this.#summary, ...this.#rebuilding]) summary.add(cid, period)
+    if (period.isPinned && period.type === PinType.meta) this.#roots.set(cid, period.index)
+    else this.#roots.delete(cid)
+  }
+
+  /** Frees the memory of the periods that have ended, and brings `earliestUnpinned` up to date. */
+  async summarize(options: AbortOptions): Promise<void> {
+    const summary = new Summary()
+    this.#rebuilding.add(summary)
+    try {
+      for (const [cid, period] of this.#unwritten) if (period !== undefined) summary.add(cid, period)
+      for await (const chunk of this.list(options)) for (const [cid, period] of chunk) summary.add(cid, period)
+      this.#summary = summary
+    } finally {
+      this.#rebuilding.delete(summary)
+    }
   }
 
   /**
@@ -137,6 +179,13 @@ export class GracePeriodStore {
     }
     return () => {
       for (const [cid, period] of changes) if (this.#unwritten.get(cid) === period) this.#unwritten.delete(cid)
+    }
+  }
+
+  async *listPinned(options?: AbortOptions): AsyncGenerator<readonly (readonly [CidText, GracePeriod])[]> {
+    for await (const chunk of this.list(options)) {
+      const pinned = chunk.filter(([, { isPinned }]) => isPinned)
+      if (pinned.length > 0) yield pinned
     }
   }
 

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util'
 import type { PinWrite, StateJournal } from '@cluster/interface'
 import {
   type AbortOptions,
@@ -27,6 +28,15 @@ const META_KEY = Buffer.from('m')
 const CHUNK = 500
 const TRUNCATED_MAX = 100
 const RECENT_MAX = 1_000
+const UNPINNED: GracePeriod = {
+  isPinned: false,
+  index: 0,
+  operations: [],
+  isForRequest: false,
+  until: 0,
+  type: PinType.data,
+  maxDepth: -1,
+}
 
 const Meta = z.object({
   /** The history covers all log entries after this index, except for the range in `gap`. */
@@ -44,8 +54,21 @@ const Meta = z.object({
    * dropped some of their entries.
    */
   truncated: z.array(z.string()),
+  /**
+   * Present if every root that this peer has unpinned got a grace period, as `auto_gc` needs. Releases up to 1.2.0 drop
+   * it. The times are in Unix milliseconds.
+   */
+  autoGc: z
+    .object({
+      /** Roots that were unpinned without a record may be in their grace period until then. */
+      notBefore: z.number().optional(),
+      /** From then on, a collection has something to free. */
+      dueAt: z.number().optional(),
+    })
+    .optional(),
 })
 type Meta = z.infer<typeof Meta>
+export type AutoGcState = Readonly<NonNullable<Meta['autoGc']>>
 
 export interface HistoryDeps {
   readonly stores: HistoryStores
@@ -62,7 +85,7 @@ export interface EntryRange extends AbortOptions {
 
 /**
  * The undo history (docs/operations/undo.md). It stores the pins that were unpinned or overwritten, keyed by log index,
- * and the grace periods of bulk removals. `PinState` flushes the history before writing the pinset to disk. So if a
+ * and the grace periods of removed roots. `PinState` flushes the history before writing the pinset to disk. So if a
  * crash loses a history entry, raft replays the log entry and recreates it.
  */
 export class History implements StateJournal {
@@ -137,22 +160,32 @@ export class History implements StateJournal {
     return this.#meta.gap
   }
 
+  get autoGc(): AutoGcState | undefined {
+    return this.#meta.autoGc
+  }
+
+  /** While this is set, every removal starts a grace period. */
+  set autoGc(state: AutoGcState | undefined) {
+    this.#isMetaChanged ||= state !== this.#meta.autoGc
+    this.#meta.autoGc = state
+  }
+
   /**
-   * Whether IPFS must keep an unpinned CID so that the unpin can be undone. While history entries are missing, this is
+   * Whether IPFS must keep the pin of a removed CID, so that the unpin can be undone. While history entries are missing, this is
    * true for every CID, because a missing entry could start a grace period for any of them.
    */
   isInGracePeriod(cid: CidText): boolean {
-    return this.#meta.gap !== undefined || this.gracePeriods.get(cid) !== undefined
+    return this.#meta.gap !== undefined || this.gracePeriods.getPinned(cid) !== undefined
   }
 
   /** Returns the former pin of a CID in its grace period, with only the fields that IPFS needs. */
   formerPin(cid: CidText): Pin | undefined {
-    const period = this.gracePeriods.get(cid)
+    const period = this.gracePeriods.getPinned(cid)
     return period && { ...pinOf(cid), maxDepth: period.maxDepth }
   }
 
   graceIndex(cid: CidText): number | undefined {
-    return this.gracePeriods.get(cid)?.index
+    return this.gracePeriods.getPinned(cid)?.index
   }
 
   endGrace(cid: CidText): void {
@@ -205,10 +238,29 @@ export class History implements StateJournal {
     const own = ownChangeOf(write, before)
     if (this.#takesOverGracePeriod(cid, own) && this.gracePeriods.end(cid, index)) this.#onChange()
     const entry = before && entryOf(write, before, own, Math.round(this.#deps.clock.now()))
-    if (entry === undefined) return
-    this.#put(entry)
-    this.#recent.set(entry.operation.id, true)
-    if (entry.change === 'unpin') this.#beginGrace(cid, entry)
+    if (entry !== undefined) {
+      this.#put(entry)
+      this.#recent.set(entry.operation.id, true)
+      if (entry.change === 'unpin' && this.#pinForGrace(cid, entry)) return
+    }
+    if (before === undefined || write.pin !== undefined || meta.autoGc === undefined) return
+    const operation = entry?.operation ?? parseOperation(write.operation ?? '')
+    this.gracePeriods.add(cid, {
+      ...UNPINNED,
+      index,
+      operations: operation ? [operation.id] : [],
+      until: this.#deadline,
+    })
+  }
+
+  /** Has automatic collections spare a root until a deadline, unless it is pinned for a grace period anyway. */
+  spare(cid: CidText, until = this.#deadline): void {
+    const period = this.gracePeriods.get(cid) ?? UNPINNED
+    if (!period.isPinned) this.gracePeriods.add(cid, { ...period, until })
+  }
+
+  get #deadline(): number {
+    return Math.round(this.#deps.clock.now() + this.#deps.settings.gracePeriodMs)
   }
 
   /** An index alone does not identify a write: a crdt store that has lost its latest writes reuses their indexes. */
@@ -235,17 +287,8 @@ export class History implements StateJournal {
    * already has one.
    */
   keepUnexplained(cid: CidText, index: number): boolean {
-    const { clock, settings } = this.#deps
-    if (this.gracePeriods.get(cid) !== undefined) return false
-    const until = Math.round(clock.now() + settings.gracePeriodMs)
-    this.gracePeriods.set(cid, {
-      index,
-      operations: ['snapshot'],
-      isForRequest: false,
-      until,
-      type: PinType.data,
-      maxDepth: -1,
-    })
+    if (this.gracePeriods.getPinned(cid) !== undefined) return false
+    this.gracePeriods.set(cid, { ...UNPINNED, isPinned: true, index, operations: ['snapshot'], until: this.#deadline })
     return true
   }
 
@@ -288,7 +331,7 @@ export class History implements StateJournal {
   }
 
   /**
-   * Ends the grace periods that `matches` selects, and yields the CIDs that have none left, in chunks. Shards are handled
+   * Ends the grace periods that `matches` selects, and yields the CIDs that IPFS may unpin as a result, in chunks. Shards are handled
    * last, because several roots can share a shard. The shard must be kept while any of those roots is still in its grace
    * period.
    */
@@ -312,17 +355,40 @@ export class History implements StateJournal {
     }
   }
 
-  /** Returns whether the CID's last grace period has ended. */
+  /** Returns whether the CID no longer has to stay pinned. */
   #release(cid: CidText, listed: GracePeriod, matches: (period: GracePeriod, operation: string) => boolean): boolean {
     const { gracePeriods } = this
+    const { autoGc } = this.#meta
+    if (!listed.isPinned && autoGc === undefined && !gracePeriods.getPinned(cid)) gracePeriods.end(cid, listed.index)
     const isDue = (period: GracePeriod, operation: string) => period.until === 0 || matches(period, operation)
     const period = listed.operations.some((operation) => isDue(listed, operation)) ? gracePeriods.get(cid) : undefined
     if (period?.index !== listed.index) return false
     const operations = period.operations.filter((operation) => !isDue(period, operation))
     if (operations.length > 0) gracePeriods.set(cid, { ...period, operations })
-    else if (!gracePeriods.mayBeShared(period)) return gracePeriods.end(cid, period.index)
-    else if (period.until !== 0) gracePeriods.set(cid, { ...period, until: 0 })
+    else if (!gracePeriods.mayBeShared(period)) {
+      const until = Math.min(period.until, Math.round(this.#deps.clock.now()))
+      // The record outlasts the pin, since a root that is unpinned without one gets a new period.
+      if (autoGc !== undefined && until > 0) gracePeriods.set(cid, { ...UNPINNED, index: period.index, until })
+      else gracePeriods.end(cid, period.index)
+      return period.isPinned
+    } else if (period.until !== 0) gracePeriods.set(cid, { ...period, until: 0 })
     return false
+  }
+
+  /** Deletes the records of the unpinned roots that `isOver` selects. */
+  async forgetUnpinned(
+    isOver: (cid: CidText, period: GracePeriod) => Promise<boolean>,
+    options: AbortOptions,
+  ): Promise<void> {
+    const { gracePeriods } = this
+    await this.flush()
+    for await (const chunk of gracePeriods.list(options)) {
+      for (const [cid, period] of chunk)
+        if (!period.isPinned && (await isOver(cid, period)) && isDeepStrictEqual(gracePeriods.get(cid), period))
+          gracePeriods.end(cid, period.index)
+      await this.flush()
+    }
+    await gracePeriods.summarize(options)
   }
 
   /** Drops the oldest entries that exceed the limits. Returns how many were dropped early because of the size limit. */
@@ -366,13 +432,14 @@ export class History implements StateJournal {
    * later.
    */
   #takesOverGracePeriod(cid: CidText, { before, after }: OwnChange): boolean {
-    const period = this.gracePeriods.get(cid)
+    const period = this.gracePeriods.getPinned(cid)
     if (period === undefined) return false
     const covers = (pin: Pin | undefined) => pin !== undefined && (pin.maxDepth !== 0 || period.maxDepth === 0)
     return covers(before) ? !period.isForRequest : covers(after)
   }
 
-  #beginGrace(cid: CidText, entry: StoredEntry): void {
+  /** Returns whether the removal keeps its root pinned for a grace period. */
+  #pinForGrace(cid: CidText, entry: StoredEntry): boolean {
     const { gracePeriodMs } = this.#deps.settings
     const { index, operation, recordedAt } = entry
     const pin = formerPin(entry, cid)
@@ -380,9 +447,10 @@ export class History implements StateJournal {
     // While history entries are missing, assume that any shard may belong to a root that is in its grace period.
     const mayBeShared =
       this.gracePeriods.mayBeShared({ type, index }) || (isPart({ type }) && this.#meta.gap !== undefined)
-    if (gracePeriodMs === 0 || !(operation.hasGrace || mayBeShared)) return
+    if (gracePeriodMs === 0 || !(operation.hasGrace || mayBeShared)) return false
     this.gracePeriods.add(cid, gracePeriodOf(entry, pin, operation.hasGrace ? recordedAt + gracePeriodMs : 0))
     this.#onChange()
+    return true
   }
 
   async #write(): Promise<void> {
@@ -409,6 +477,7 @@ export class History implements StateJournal {
 }
 
 const gracePeriodOf = ({ index, operation }: StoredEntry, pin: Pin, until: number): GracePeriod => ({
+  isPinned: true,
   index,
   operations: [operation.id],
   isForRequest: isOnlyRequested(pin),

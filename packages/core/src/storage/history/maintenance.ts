@@ -83,7 +83,7 @@ export class HistoryMaintenance implements Startable {
     let nextExpiry = Number.POSITIVE_INFINITY
     this.#nextExpiry = 0
     await history.flush()
-    for await (const chunk of history.gracePeriods.list(options)) {
+    for await (const chunk of history.gracePeriods.listPinned(options)) {
       const pins: Pin[] = []
       for (const [cid, period] of chunk) {
         const { until, maxDepth } = period

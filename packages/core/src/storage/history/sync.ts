@@ -27,7 +27,7 @@ export async function historyPage(
   for await (const chunk of history.entries({ ...options, after, through })) {
     for (const entry of chunk) {
       if (bytes >= PAGE_BYTES) return { entries, hasMore: true, isComplete, truncated: [] }
-      const period = history.gracePeriods.get(formerPin(entry).cid)
+      const period = history.gracePeriods.getPinned(formerPin(entry).cid)
       const heldMs = period !== undefined && isStartedBy(period, entry) ? Math.max(period.until - clock.now(), 1) : 0
       const value = bufferOf(encodeEntry(entry)).toString('base64')
       entries.push({ index: entry.index, value, heldMs })

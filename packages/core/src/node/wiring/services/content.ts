@@ -74,7 +74,7 @@ export function wireContent(
 export function wireCollection(inputs: ServiceInputs, pins: GcDeps['pins']): CollectionParts {
   const { ports } = inputs
   const { self, clock, remote, logger, consensus, history, peerSet, gatedPinset, policy, needs } = inputs.common
-  const { trash, capacity } = inputs.capacity
+  const { autoGc, capacity } = inputs.capacity
   const { identity, peerNames } = inputs.membership
   const { ledger, blockStore, reader, gatedTracker, adoption, checker, watchedIpfs } = inputs.storage
   const { replicas } = inputs.replication
@@ -91,7 +91,7 @@ export function wireCollection(inputs: ServiceInputs, pins: GcDeps['pins']): Col
     history,
     needs,
     capacity,
-    trash,
+    autoGc,
     identity,
     peerNames,
     ledger,
@@ -105,7 +105,7 @@ export function wireCollection(inputs: ServiceInputs, pins: GcDeps['pins']): Col
   }
   const reclaimer = new Reclaimer({
     capacity,
-    trash,
+    autoGc,
     content: {
       collectUnattended: (options) => collectUnattended(gcDeps, options),
       isAnyCollectable: (kept, options) => isAnyCollectable(gcDeps, kept, options),

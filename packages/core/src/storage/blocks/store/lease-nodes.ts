@@ -23,7 +23,7 @@ export interface LeaseNode {
 export interface LeaseNodesDeps {
   readonly ipfs: Pick<IpfsPort, 'unpinTemporary' | 'blockGet' | 'indexVersion'>
   readonly ledger: Pick<Ledger, 'get' | 'list' | 'forget'>
-  readonly trash?: { whenSaved(cid: CidText): Promise<void> } | undefined
+  readonly autoGc?: { whenSaved(cid: CidText): Promise<void> } | undefined
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -104,12 +104,12 @@ export class LeaseNodes {
 
   /** Rejects only if this peer stops. */
   async #remove({ cid, isPinned, written }: LeaseNode): Promise<void> {
-    const { ipfs, ledger, trash, clock } = this.#deps
+    const { ipfs, ledger, autoGc, clock } = this.#deps
     const { signal } = this.#stopped
     const request = () => ipfs.unpinTemporary(cid, { signal })
     const unpin = () => this.#retry(cid, () => this.#inLane(request))
-    // An unpin that overtook the write would leave the node pinned for good. The trash takes over first.
-    const saved = trash && this.#retry(cid, () => trash.whenSaved(cid))
+    // An unpin that overtook the write would leave the node pinned for good. A grace period takes over first.
+    const saved = autoGc && this.#retry(cid, () => autoGc.whenSaved(cid))
     const ended = unlessAborted(saved?.then(() => written) ?? written, signal)
     if (isPinned) await track(this.#unpins, ended.then(unpin))
     if (!(await ended) && isPinned) await pause(clock, LATE_PIN_MS, signal).then(unpin)

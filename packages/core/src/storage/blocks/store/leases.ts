@@ -47,7 +47,9 @@ export interface LeasesDeps extends RootDeps {
     on(event: 'done', listener: (cid: CidText) => void): unknown
   }
   readonly capacity: { readonly uploads: { end(lease: Lease): void } }
-  readonly trash?: { add(cid: CidText): void; addLeftovers(): void; whenSaved(cid: CidText): Promise<void> } | undefined
+  readonly autoGc?:
+    | { spare(cid: CidText): void; addLeftovers(): void; whenSaved(cid: CidText): Promise<void> }
+    | undefined
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -174,8 +176,8 @@ export class Leases {
     if (this.#leases.get(lease.upload) !== lease) return
     this.#leases.delete(lease.upload)
     this.#deps.capacity.uploads.end(lease)
-    if (mayBeWanted(lease)) for (const { cid } of lease.nodes) this.#deps.trash?.add(cid)
-    else if (lease.roots === undefined && lease.bytes > 0) this.#deps.trash?.addLeftovers()
+    if (mayBeWanted(lease)) for (const { cid } of lease.nodes) this.#deps.autoGc?.spare(cid)
+    else if (lease.roots === undefined && lease.bytes > 0) this.#deps.autoGc?.addLeftovers()
     for (const root of lease.roots ?? []) this.#forget(lease, root)
     for (const node of lease.nodes) this.#nodes.release(node)
   }

@@ -1,0 +1,119 @@
+import { existsSync } from 'node:fs'
+import { mkdir, mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { type AddSource, PinType } from '@cluster/interface'
+import { MemoryLogger, VirtualClock } from '@cluster/testkit'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { defaultHistorySettings } from '../../src/common/settings/history.ts'
+import { trashFolder } from '../../src/node/trash-folder.ts'
+import { AutoGc } from '../../src/replication/retention/index.ts'
+import { History } from '../../src/storage/history/history.ts'
+import { levelHistoryStores, plansIn } from '../../src/storage/history/stores.ts'
+import { ALL, flat, once } from '../accounts/support.ts'
+import { cidOf } from '../support/cids.ts'
+import { DagIpfs } from '../support/dag-ipfs.ts'
+import { FakeIpfs } from '../support/fake-ipfs.ts'
+import { addOptions } from '../support/uploads.ts'
+import { now, pass, reaches, run, virtualPeer } from '../support/virtual-peer.ts'
+
+const GRACE_MS = 8_000
+const settings = { ...defaultHistorySettings, gracePeriodMs: GRACE_MS }
+const [a, b, c] = [cidOf('a'), cidOf('b'), cidOf('c')]
+
+describe('a data directory', () => {
+  async function folder() {
+    const path = await mkdtemp(join(tmpdir(), 'deadline-'))
+    onTestFinished(() => rm(path, { recursive: true }))
+    const historyPath = join(path, 'history')
+    const clock = new VirtualClock()
+    const logger = new MemoryLogger()
+    const write = async (store: string, records: Record<string, string>) => {
+      await using level = await levelHistoryStores(store).open(() => {})
+      for (const [key, value] of Object.entries(records)) await level.put(Buffer.from(key), Buffer.from(value))
+    }
+    const start = async <T>(work: (autoGc: AutoGc, history: History) => Promise<T>) => {
+      const trash = trashFolder({ path, historyPath })
+      const history = await History.open({ stores: levelHistoryStores(historyPath), settings, clock, logger })
+      const ipfs = Object.assign(new FakeIpfs(), { blockSizes: async () => [1] })
+      const deps = { history, trash, ipfs, clock, logger, steadyClock: clock, gracePeriodMs: GRACE_MS }
+      const autoGc = await AutoGc.open({ ...deps, state: { get: async () => undefined } })
+      return work(autoGc, history).finally(() => history.close())
+    }
+    /** The files of release 1.2.0, which has run for 100 s: `c` is held for undo, and `a` and `b` are in the trash. */
+    const writeFormer = async ({ isComplete }: { isComplete: boolean }) => {
+      await write(historyPath, { [`h${c}`]: `7 0123456789ab ${clock.now() + 500} -1 ${PinType.data} 0` })
+      await write(join(path, 'trash'), { '!': '{"now":100000}', [a]: '99000', [b]: 'garbled' })
+      if (isComplete) await mkdir(join(plansIn(historyPath), 'trash-is-complete'), { recursive: true })
+    }
+    return { path, clock, start, writeFormer }
+  }
+
+  const spared = async (autoGc: AutoGc) =>
+    Array.fromAsync(autoGc.beginCollection({ isAutomatic: true }).spare?.() ?? [])
+
+  it('that has blocks of unknown age is not collected for one period, also across a restart', async () => {
+    const { clock, start } = await folder()
+    await start(async () => clock.advance(GRACE_MS - 1))
+    await start(async (autoGc) => {
+      await expect(spared(autoGc)).rejects.toMatchObject({ code: 'GC_MUST_WAIT' })
+      await clock.advance(GRACE_MS / 4)
+      expect([await autoGc.isDue({}), await spared(autoGc)]).toEqual([true, []])
+      await autoGc.beginCollection({ isAutomatic: true }).end()
+      expect(await autoGc.isDue({})).toBe(false)
+    })
+  })
+
+  it('remembers a deadline, and then that a collection is due', async () => {
+    const { clock, start } = await folder()
+    await start(async (autoGc) => {
+      await autoGc.beginCollection({ isAutomatic: false }).end()
+      autoGc.spare(a)
+    })
+    await clock.advance(GRACE_MS - 1)
+    expect(await start(spared)).toEqual([a])
+    await clock.advance(GRACE_MS)
+    for (const _ of [1, 2]) expect(await start((autoGc) => autoGc.isDue({}))).toBe(true)
+  })
+
+  it('of release 1.2.0 keeps each root for as long as that release would have', async () => {
+    const { path, clock, start, writeFormer } = await folder()
+    await writeFormer({ isComplete: true })
+    const leftMs = async (_: AutoGc, { gracePeriods }: History) =>
+      [a, b, c].map((cid) => (gracePeriods.get(cid)?.until ?? 0) - clock.now())
+    for (const _ of [1, 2]) expect(await start(leftMs)).toEqual([GRACE_MS - 1_000, GRACE_MS, GRACE_MS + 500])
+    expect(await start(async (_, history) => [a, c].map((cid) => history.isInGracePeriod(cid)))).toEqual([false, true])
+    expect((await start(spared)).sort()).toEqual([a, b, c].sort())
+    expect(existsSync(join(path, 'trash'))).toBe(false)
+  })
+
+  it('whose trash another release has not kept is not collected for one period', async () => {
+    const { start, writeFormer } = await folder()
+    await writeFormer({ isComplete: false })
+    await expect(start(spared)).rejects.toMatchObject({ code: 'GC_MUST_WAIT' })
+  })
+})
+
+it('seven versions, one in each grace period, need room for nine, and the history has the deadline of each', async () => {
+  const ipfs = new FakeIpfs()
+  const node = new DagIpfs(ipfs)
+  const { cluster } = await virtualPeer({ ipfs, settings: { cluster: { autoGc: true, history: settings } } })
+  const admin = cluster.viewOf('admin', ALL)
+  const copies: number[] = []
+  const cids: string[] = []
+  for (let night = 0; night < 13; night++) {
+    const endOfNight = now() + GRACE_MS
+    const source: AddSource = { type: 'file', path: 'backup', content: once(`night ${night}`) }
+    const upload = cluster.add(ReadableStream.from([source]), addOptions({ name: 'docs', keep: 7 }))
+    const { cid = '', version = '' } = (await run(Array.fromAsync(upload))).at(-1) ?? {}
+    cids.push(cid)
+    copies.push(cids.filter((each) => node.has(each)).length)
+    await reaches(admin, version, 'pinned')
+    await pass(endOfNight - now())
+  }
+  expect(Math.max(...copies)).toBe(9)
+  const [newest, older] = await cluster.operations()
+  expect([newest?.keptUntil, older?.keptUntil]).toEqual([(newest?.time ?? 0) + GRACE_MS, undefined])
+  await run(flat(cluster.undo(newest?.operation ?? '')))
+  expect(await cluster.operations()).toMatchObject({ 0: { isUndone: true }, 1: { operation: older?.operation } })
+})
