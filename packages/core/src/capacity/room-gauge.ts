@@ -60,6 +60,11 @@ export class RoomGauge {
     return this.#room
   }
 
+  /** The stored bytes at the last measurement. */
+  get used(): number {
+    return this.#used
+  }
+
   /** The room that IPFS would have if it were empty. Infinite if unknown. */
   get capacity(): number {
     return this.#room + this.#used

@@ -49,7 +49,7 @@ const REMEMBERED_MAX = 10_000
 export interface SpaceGuardDeps extends SamplerDeps {
   self: PeerId
   ipfs: IpfsPort
-  gauge: Pick<RoomGauge, 'recent' | 'now' | 'last' | 'capacity' | 'text'>
+  gauge: Pick<RoomGauge, 'recent' | 'now' | 'last' | 'used' | 'capacity' | 'text'>
   garbage: Pick<Garbage, 'mayExist' | 'abandoned' | 'roomNeeded'>
   sizes: Pick<PinSizes, 'cached' | 'record'>
   /** Called the first time that there is not enough space for a pin. It is not called again when the pin is retried. */
@@ -62,11 +62,13 @@ export interface SpaceGuardDeps extends SamplerDeps {
 interface Stop {
   /** The available bytes required before the pin is retried. */
   readonly needs: number
+  /** If `needs` is a new estimate of the missing bytes: how many bytes IPFS stored when it was made. */
+  readonly used?: number | undefined
   readonly hasFilledDisk: boolean
   readonly why: string
 }
 
-interface Refusal extends Pick<Stop, 'needs'> {
+interface Refusal extends Pick<Stop, 'needs' | 'used'> {
   readonly size: number | undefined
   /** How many times the pin has filled the disk. */
   readonly failures: number
@@ -159,8 +161,10 @@ export class SpaceGuard {
     const needs = refusal !== undefined && clock.monotonic() < refusal.until ? refusal.needs : 1
     const refuse = (why: string) => this.#refuse(pin, { needs, hasFilledDisk: false, why }, options)
     let room = await gauge.recent(options)
-    if (room < needs) room = await gauge.now(options)
-    if (room < needs) return refuse(shortage(needs, room))
+    // Whatever IPFS has stored since the estimate may be part of this pin, such as another version of it.
+    const isShort = () => room < Math.max(1, needs - Math.max(0, gauge.used - (refusal?.used ?? gauge.used)))
+    if (isShort()) room = await gauge.now(options)
+    if (isShort()) return refuse(shortage(needs, room))
 
     const isRetry = refusal !== undefined && refusal.failures > 0
     const fetch: Fetch = { pin, roomAtStart: room, isRetry, size: undefined, hasProgress: false, isShared: false }
@@ -284,8 +288,9 @@ export class SpaceGuard {
     if (size === undefined || size <= (await gauge.recent(options))) return undefined
     const room = await gauge.now(options)
     if (size <= room) return undefined
+    const { used } = gauge
     const needs = await estimateMissingBytes(this.#deps, { cid, size, fetchBytesMax: room / 4 }, options)
-    return needs > room ? { needs, hasFilledDisk: false, why: shortage(needs, room) } : undefined
+    return needs > room ? { needs, used, hasFilledDisk: false, why: shortage(needs, room) } : undefined
   }
 
   async #sizeOf(pin: Pin, options: AbortOptions): Promise<number | undefined> {
@@ -318,18 +323,18 @@ export class SpaceGuard {
     throw new ClusterError('IPFS_NO_SPACE', { cid, why: stop.why + this.#deps.note() })
   }
 
-  async #remember(pin: Pin, { needs, hasFilledDisk, why }: Stop): Promise<void> {
+  async #remember(pin: Pin, { needs, used, hasFilledDisk, why }: Stop): Promise<void> {
     const { sizes, clock, onNoSpace } = this.#deps
     const { cid } = pin
     const before = this.#refusals.get(cid)
     const isKnown = before !== undefined && clock.monotonic() < before.until
     if (!isKnown) onNoSpace(pin, why)
-    if (isKnown && needs === before.needs && !hasFilledDisk) return
+    if (isKnown && needs === before.needs && used === undefined && !hasFilledDisk) return
     const [size] = await sizes.cached([pin])
     const failures = (before?.failures ?? 0) + Number(hasFilledDisk)
     const shouldFit = hasFilledDisk && size !== undefined && size < needs
     const forMs = shouldFit ? Math.min(REMEMBER_MS, FIRST_BACKOFF_MS * 2 ** (failures - 2)) : REMEMBER_MS
-    this.#refusals.set(cid, { size, failures, needs, until: clock.monotonic() + forMs })
+    this.#refusals.set(cid, { size, failures, needs, used, until: clock.monotonic() + forMs })
   }
 }
 

@@ -23,7 +23,7 @@ it('stops a download at the reserve while its size check waits for a block', asy
     onNoSpace,
     note: () => '',
     random: { next: () => 0 },
-    gauge: { recent: async () => room, now: async () => room, last: room, capacity: room, text: '' },
+    gauge: { recent: async () => room, now: async () => room, used: 0, last: room, capacity: room, text: '' },
     garbage: { mayExist() {}, abandoned() {}, roomNeeded() {} },
     sizes: { cached: async () => [1e12], record() {} },
   })

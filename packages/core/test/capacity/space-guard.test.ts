@@ -168,6 +168,15 @@ describe('a pin whose root declares more than the available space', () => {
     expect(await pin(large)).toBeUndefined()
   })
 
+  it('is judged again once another version has brought most of its blocks', async () => {
+    const { ipfs, pin } = setup()
+    const older = ipfs.offer(await fileDag('a', 300_000))
+    const newer = ipfs.offer(await fileDag('a', 301_000))
+    for (const version of [older, newer]) expect(await pin(version)).toMatchObject(NO_SPACE)
+    ipfs.limit = 400_000
+    for (const version of [older, newer]) expect(await pin(version)).toBeUndefined()
+  })
+
   it('is rejected if it would only fit by using the reserve', async () => {
     const { ipfs, pin } = setup(() => ({ config: { reserve_bytes: 100_000 } }))
     expect(await pin(ipfs.offer(await fileDag('a', 180_000)))).toMatchObject(NO_SPACE)
