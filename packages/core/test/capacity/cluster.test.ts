@@ -137,12 +137,11 @@ describe('allocation', () => {
   it('stops counting bytes when they have arrived', async () => {
     await disks(1_000, 100_000, 1_000)
     const { deps } = world.first
-    const fits = (size: number) => () => candidatesFor(deps, pinOf(cidOf('a')), { count: 1, excluded: new Map(), size })
-    deps.inFlight.add(fits(50_000)(), 50_000)
-    expect(fits(46_000)).toThrow('it has room for 45 kB, and the pin needs 46 kB')
+    deps.inFlight.add([B], 50_000)
+    expect(deps.placement.rooms().get(B)).toBe(45_000)
     world.peer(1).ipfs.repo = { repoSize: 50_000n, storageMax: 100_000n }
     await world.clock.advance(15_000)
-    expect(fits(45_000)()).toEqual([B])
+    expect(deps.placement.rooms().get(B)).toBe(45_000)
   })
 
   it('does not reject an add because of its size hint, and keeps the peers that have space', async () => {
@@ -159,15 +158,11 @@ describe('allocation', () => {
     expect(await world.first.cluster.pin(pinOf(dag.cid, factors(1, 3)))).toMatchObject({ allocations: [C] })
   })
 
-  it('reports why each member is not a candidate', async () => {
-    await disks(10_000, 10_000, 10_000)
+  it('offers a replica to the peers with room, and otherwise to those without', async () => {
+    await disks(10_000, 10_000, 20_000)
     const request = { count: 3, excluded: new Map([[A, 'it holds the pin']]) }
-    const candidates = (size?: number) => candidatesFor(world.first.deps, pinOf(cidOf('a')), { ...request, size })
-    expect(candidates().toSorted()).toEqual([B, C].toSorted())
-    expect(candidates(9_500)).toHaveLength(2)
-    expect(() => candidates(9_600)).toThrow(
-      `${A} (it holds the pin), ${B} (it has room for 9.5 kB, and the pin needs 9.6 kB)`,
-    )
+    const candidates = (size: number) => candidatesFor(world.first.deps, pinOf(cidOf('a')), { ...request, size })
+    expect([9_500, 9_600, 20_000].map(candidates)).toEqual([[C, B], [C], [C, B]])
   })
 })
 

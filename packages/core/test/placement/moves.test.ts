@@ -111,7 +111,7 @@ describe('a drain', () => {
     await world.clock.advance(2_000)
     const { deps } = world.first
     using survey = await world.run(deps.replicas.survey())
-    const departure = await assessDeparture(deps, survey, third, {})
+    const departure = await assessDeparture({ ...deps, versions: deps.placement.versions }, survey, third, {})
     expect(departure).toMatchObject({ uncovered: { count: 0 }, movable: 1, arriving: 1, backlog: { bytes: MB } })
   })
 

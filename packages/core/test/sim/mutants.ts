@@ -186,7 +186,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     edits: [
       {
         file: 'replication/placement/allocator/balance.ts',
-        right: 'if (domains.spreadOf(withPeerReplaced(allocations, from, to)) >= domains.spreadOf(allocations))',
+        right:
+          'if (parts.every((peers) => domains.spreadOf(withPeerReplaced(peers, from, to)) >= domains.spreadOf(peers)))',
         wrong: '',
       },
       {

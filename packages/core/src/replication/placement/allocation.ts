@@ -21,6 +21,11 @@ export interface AllocationHints {
   readonly preferred?: readonly PeerId[]
 }
 
+interface Holders {
+  /** The peers that keep the pin. Candidates in other failure domains come first. */
+  readonly holders?: readonly PeerId[] | undefined
+}
+
 /**
  * Allocates a pin, preferring peers with room for `size` bytes. Metrics are typically missing right after a start, so
  * it asks for them before it skips a peer that the user named, resorts to one that is down, or fails for lack of candidates.
@@ -53,16 +58,17 @@ const downPeers = (deps: AllocationDeps, except: readonly PeerId[] = []): Exclud
  * Allocates a pin, using `size` only as a hint: the size may be overestimated, and some of the content may already be
  * stored. There are up to three attempts to find enough peers with free space. The second ignores the space that
  * running downloads will take, and the third ignores `size`. A peer is never excluded for lack of space if it already
- * has the pin or the user requested it.
+ * has the pin or blocks of it, or the user requested it. Only the receiver knows what it lacks, so only it can refuse.
  */
 function allocateBySize(
   deps: AllocationDeps,
   pin: Pin,
   current: readonly PeerId[],
-  { size, preferred = [] }: AllocationHints,
+  { size, preferred = [], holders }: AllocationHints & Holders,
   excluded: Excluded,
 ): readonly PeerId[] {
-  if (size === undefined) return allocateNow(deps, pin, current, excluded, { preferred })
+  const hints = { preferred, holders }
+  if (size === undefined) return allocateNow(deps, pin, current, excluded, hints)
   const lacking = (isPendingCounted: boolean) =>
     [...withoutRoom(deps, size, { isPendingCounted })].filter(
       ([peer]) => ![...current, ...pin.userAllocations, ...preferred].includes(peer),
@@ -70,13 +76,13 @@ function allocateBySize(
   const tooSmall = new Map(lacking(false))
   for (const rejected of [lacking(true), tooSmall]) {
     try {
-      return allocateNow(deps, pin, current, new Map([...rejected, ...excluded]), { preferred })
+      return allocateNow(deps, pin, current, new Map([...rejected, ...excluded]), hints)
     } catch (err) {
       if (!isClusterError(err, 'NOT_ENOUGH_PEERS')) throw err
     }
   }
   const withRoom = deps.peerSet.storagePeers().filter((peer) => !tooSmall.has(peer))
-  return allocateNow(deps, { ...pin, userAllocations: withRoom }, current, excluded, { preferred })
+  return allocateNow(deps, { ...pin, userAllocations: withRoom }, current, excluded, hints)
 }
 
 /** Allocates a pin using only the metrics already known. `excluded` maps ineligible peers to the reason. */
@@ -85,7 +91,7 @@ export function allocateNow(
   pin: Pin,
   current: readonly PeerId[],
   excluded: Excluded = new Map(),
-  { holders, preferred = [] }: { holders?: readonly PeerId[] | undefined } & Pick<AllocationHints, 'preferred'> = {},
+  { holders, preferred = [] }: Holders & Pick<AllocationHints, 'preferred'> = {},
 ): readonly PeerId[] {
   const { allocator, monitor, peerSet, inFlight, capacity, settings, adminStates, connectivity, replicas } = deps
   const members = peerSet.storagePeers()
@@ -146,15 +152,11 @@ export function withPlacement(deps: AllocationDeps, pin: Pin): Pin {
   return isManual ? { ...pin, metadata: { ...pin.metadata, [PinKey.placement]: 'manual' } } : pin
 }
 
-export interface CandidateRequest {
+export interface CandidateRequest extends AllocationHints, Holders {
   /** At least 1. */
   readonly count: number
   /** Peers that must not be chosen, with the reason. Holders of the pin are candidates unless they are listed here. */
   readonly excluded: Excluded
-  /** The peers that keep the pin. Candidates in other failure domains come first. */
-  readonly holders?: readonly PeerId[]
-  /** The pin's size in bytes, or undefined if it is unknown. */
-  readonly size: number | undefined
 }
 
 /**
@@ -164,17 +166,13 @@ export interface CandidateRequest {
 export function candidatesFor(
   deps: AllocationDeps,
   pin: Pin,
-  { count, excluded, holders, size }: CandidateRequest,
+  { count, excluded, ...hints }: CandidateRequest,
 ): readonly PeerId[] {
-  const rejected = new Map([
-    ...(size === undefined ? [] : withoutRoom(deps, size, { isPendingCounted: true })),
-    ...excluded,
-  ])
-  return allocateNow(deps, { ...pin, replicationFactorMin: 1, replicationFactorMax: count }, [], rejected, { holders })
+  return allocateBySize(deps, { ...pin, replicationFactorMin: 1, replicationFactorMax: count }, [], hints, excluded)
 }
 
 export const bestCandidates = (deps: AllocationDeps, count: number): readonly PeerId[] =>
-  candidatesOrNone(deps, pinOf(''), { count, excluded: new Map(), size: undefined })
+  candidatesOrNone(deps, pinOf(''), { count, excluded: new Map() })
 
 /** Like `candidatesFor`, but only among the members that are up. If those are too few, it first asks for missing metrics. */
 export async function replacementsFor(
@@ -205,7 +203,7 @@ export const roomsLeft = ({ capacity, inFlight }: AllocationDeps): ReadonlyMap<P
   new Map([...capacity.members.rooms()].map(([peer, room]) => [peer, room - inFlight.pendingBytes(peer, room)]))
 
 /** The members that have no room for `size` bytes, with the reason. */
-function withoutRoom(
+export function withoutRoom(
   deps: AllocationDeps,
   size: number,
   { isPendingCounted }: { isPendingCounted: boolean },

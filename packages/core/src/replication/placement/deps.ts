@@ -28,6 +28,7 @@ import type { PinNeeds } from '../../storage/tracker/deps.ts'
 import type { ReplicaObserver } from '../replicas/observer.ts'
 import type { UpDeps } from '../replicas/up.ts'
 import type { InFlight } from './allocator/in-flight.ts'
+import type { Versions } from './versions.ts'
 
 /** For choosing the peers of a pin. */
 export interface AllocationDeps extends UpDeps {
@@ -60,13 +61,14 @@ export interface MoveDeps extends AllocationDeps {
   readonly releases: Pick<MemberReleases, 'isBefore'>
   readonly checker: Pick<ReplicaChecker, 'hasAllBlocks'>
   readonly needs: PinNeeds
+  readonly versions: Versions
   readonly ipfs: Pick<IpfsPort, 'blockGet' | 'pinLsCid' | 'repoStat'>
   readonly remote: Pick<RemotePeers, 'id' | 'blockGet' | 'storesWhole' | 'repoStat'>
 }
 
 /** For removing peers, too. */
 export interface PlacementDeps extends MoveDeps {
-  readonly consensus: Reads & Writes & Pick<ConsensusSession, 'divergence'>
+  readonly consensus: Reads & Writes & Pick<ConsensusSession, 'divergence' | 'accountLog'>
   readonly peerSet: Pick<PeerSet, 'storagePeers' | 'voters' | 'isTrusted' | 'remove' | 'removalRefusal'>
   readonly peers: Pick<PeerService, 'indirectLinks'>
   readonly addresses: Pick<PeerAddresses, 'forget'>

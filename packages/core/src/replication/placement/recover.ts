@@ -1,5 +1,6 @@
 import { type AbortOptions, ClusterError, type PeerId } from '@cluster/interface'
 import { NEVER_EXPIRES } from '../../membership/peers/index.ts'
+import type { ObservedPin } from '../replicas/observed.ts'
 import type { MoveDeps } from './deps.ts'
 import { throttleOf } from './reconciler/pending-copies.ts'
 import { Planner } from './reconciler/planner.ts'
@@ -22,16 +23,13 @@ export async function evictLostPeers(deps: MoveDeps, options: AbortOptions): Pro
     using survey = await replicas.survey(options)
     const planner = new Planner(deps, survey, { evictsAll: true })
     const lost = new Set<PeerId>()
-    for await (const chunk of survey.exceptions()) {
-      const check = async (observed: (typeof chunk)[number]) => {
-        const { pin, excused } = observed
-        const peers = pin.allocations.filter((peer) => planner.dispositions.isLost(peer) && !excused?.includes(peer))
-        if (peers.every((peer) => lost.has(peer)) || !(await planner.final(observed, options)).move?.added.length)
-          return
-        for (const peer of peers) lost.add(peer)
-      }
-      await Promise.all(chunk.map(check))
+    const check = (observed: ObservedPin) => {
+      const { pin, excused } = observed
+      const peers = pin.allocations.filter((peer) => planner.dispositions.isLost(peer) && !excused?.includes(peer))
+      if (peers.every((peer) => lost.has(peer)) || !planner.draft(observed).move?.added.length) return
+      for (const peer of peers) lost.add(peer)
     }
+    for await (const chunk of survey.exceptions()) chunk.forEach(check)
     if (lost.size === 0) return
     // Reallocation needs a leader. `catchUp` throws if there is none, so that this loop fails instead of waiting
     // silently.

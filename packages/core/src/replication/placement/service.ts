@@ -35,6 +35,7 @@ import { Reconciler } from './reconciler/reconciler.ts'
 import { evictLostPeers } from './recover.ts'
 import { leaveOrStay, removalOf, removePeer } from './removal.ts'
 import { retire } from './retirement.ts'
+import { Versions } from './versions.ts'
 
 /** A drain or removal only warns about orphans, which must not hold it up. `peers check --wipe` waits longer. */
 const WARNING_TIMEOUT_MS = 2_000
@@ -44,9 +45,12 @@ export class Placement {
   /** The background task that makes all moves. */
   readonly reconciler: Reconciler
   readonly moves: MoveControl
+  readonly versions: Versions
   readonly #deps: PlacementDeps
 
-  constructor(deps: PlacementDeps & MoveControlDeps) {
+  constructor(given: Omit<PlacementDeps & MoveControlDeps, 'versions'>) {
+    this.versions = new Versions(given)
+    const deps = { ...given, versions: this.versions }
     this.#deps = deps
     this.reconciler = new Reconciler(deps)
     this.moves = new MoveControl(deps)

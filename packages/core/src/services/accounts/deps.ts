@@ -19,7 +19,7 @@ export type AccountServiceDeps = PinsDeps &
     readonly version: string
     readonly adminStates: Pick<AdminStates, 'has'>
     readonly pins: PinService
-    readonly placement: Pick<Placement, 'bestCandidates' | 'isUp'>
+    readonly placement: Pick<Placement, 'bestCandidates' | 'isUp' | 'versions'>
     readonly status: Pick<StatusService, 'ofPin'>
     readonly checker: Pick<ReplicaChecker, 'check' | 'poll'>
     readonly tracker: Pick<ControlledTracker, 'status' | 'explain' | 'isRepairing'>

@@ -129,8 +129,10 @@ export interface PlaceOptions extends AbortOptions {
   readonly isDryRun?: boolean | undefined
   /** Set for a request that already has a wrapper. */
   readonly isWrapped?: true | undefined
-  /** Peers that probably have the content, or most of it. */
-  readonly preferred?: readonly PeerId[] | undefined
+  /** The peers that a restored request had. They count as named by the user. */
+  readonly restoredTo?: readonly PeerId[] | undefined
+  /** The request that this one follows, and probably shares most blocks with. */
+  readonly former?: RequestRecord | undefined
 }
 
 /** Chooses the peers for a request. Throws NOT_ENOUGH_PEERS. */
@@ -149,11 +151,16 @@ export async function place(
   const stored = isWrapped ? await state.get(cid) : plain
   if (isCovered(deps, account, { ...pin, cid })) return stored?.allocations ?? []
   const current = stored !== undefined && isEverywhere(stored) ? peerSet.storagePeers() : (stored?.allocations ?? [])
-  const request = { ...pin, userAllocations: options.preferred ?? [] }
+  const request = { ...pin, userAllocations: options.restoredTo ?? [] }
+  const { versions } = placement
+  const preferred = versions.holdersOf(await versions.pinsOf({ account, name: pin.name }, options.former))
   // A holder that is away could not confirm the request. It keeps its allocation, since the log merges them.
   const present = current.filter((peer) => placement.isUp(peer) || !deps.adminStates.has('maintenance', peer))
-  const { allocations, gained, size } = await planAllocation(deps, request, present, options).catch(withoutPeers)
-  if (!options.isDryRun) placement.reserve(gained, size)
+  const hints = { ...options, preferred }
+  const { allocations, gained, size } = await planAllocation(deps, request, present, hints).catch(withoutPeers)
+  if (options.isDryRun) return allocations
+  placement.reserve(gained, size)
+  if (stored !== undefined) versions.intend(stored, allocations)
   return allocations
 }
 

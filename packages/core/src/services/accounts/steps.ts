@@ -112,7 +112,7 @@ export function restoreSteps(deps: AccountDeps, { isAdmin }: { readonly isAdmin:
       if (ifMissing && renamed !== undefined) return { commands: [], result: { change: 'keep' } }
       const pin = pinOfRequest(line.request)
       // The former peers may still have the content.
-      const placing = { ...options, preferred: line.allocations, isWrapped: line.request.isWrapped }
+      const placing = { ...options, restoredTo: line.allocations, isWrapped: line.request.isWrapped }
       const { allocations, isUnderReplicated } = await orWithOneReplica(pin.replicationFactorMin, async (min) => ({
         allocations: await place(deps, line.request.account, { ...pin, replicationFactorMin: min }, placing),
         isUnderReplicated: min < pin.replicationFactorMin,

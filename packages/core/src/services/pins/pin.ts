@@ -60,6 +60,8 @@ export interface PlanOptions extends ChangeOptions, Provenance {
   readonly size?: Promise<number | undefined> | undefined
   /** The pin comes from a backup or the history, so it may replace a site or a takedown. */
   readonly isRestore?: boolean
+  /** Peers that have blocks of the content, best first. */
+  readonly preferred?: readonly PeerId[]
 }
 
 /**

@@ -54,9 +54,13 @@ export class Balance {
 
   /**
    * Returns the move of a pin that improves the balance most, or undefined if none does. With `isFromFull`, only full
-   * peers are sources.
+   * peers are sources. If several pins move as one, `allocations` has the peers of all, and `parts` those of each.
    */
-  best(allocations: readonly PeerId[], bytes: number, { isFromFull = false } = {}): Move | undefined {
+  best(
+    allocations: readonly PeerId[],
+    bytes: number,
+    { isFromFull = false, parts = [allocations] } = {},
+  ): Move | undefined {
     const { full, domains } = this.#facts
     const sources = allocations.filter((peer) => this.#loads.has(peer) && (!isFromFull || full.has(peer)))
     if (bytes === 0 || sources.length === 0) return undefined
@@ -68,7 +72,7 @@ export class Balance {
         // A pin that is smaller than the gap reduces the sum of the squared excesses. So the moves come to an end, and
         // none can undo another.
         if (gap <= bytes + TOLERANCE * (this.#goals.get(to) ?? 0) || gap <= (best?.gap ?? 0)) continue
-        if (domains.spreadOf(withPeerReplaced(allocations, from, to)) >= domains.spreadOf(allocations))
+        if (parts.every((peers) => domains.spreadOf(withPeerReplaced(peers, from, to)) >= domains.spreadOf(peers)))
           best = { from, to, gap }
       }
     }
@@ -76,10 +80,10 @@ export class Balance {
   }
 
   /** Updates the loads as if the move were done. */
-  apply({ from, to }: Move, bytes: number): void {
+  apply({ from, to }: Move, bytes: number, pins = 1): void {
     const [source, target] = [this.#loadOf(from), this.#loadOf(to)]
-    this.#loads.set(from, { pins: source.pins - 1, bytes: source.bytes - bytes })
-    this.#loads.set(to, { pins: target.pins + 1, bytes: target.bytes + bytes })
+    this.#loads.set(from, { pins: source.pins - pins, bytes: source.bytes - bytes })
+    this.#loads.set(to, { pins: target.pins + pins, bytes: target.bytes + bytes })
   }
 
   #loadOf(peer: PeerId): Load {

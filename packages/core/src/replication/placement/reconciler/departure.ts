@@ -17,7 +17,7 @@ import type { Plan } from './plan.ts'
 import { Planner } from './planner.ts'
 import { mayRetain, UnreportedContent } from './unreported.ts'
 
-/** Maximum number of pins examined individually, to get their size or to recheck their replicas. */
+/** Maximum number of pins examined individually, to recheck their replicas. */
 export const EXAMINED_MAX = 1_000
 const SOURCES_SHOWN = 16
 
@@ -75,9 +75,7 @@ export async function assessDeparture(
   const [short, uncovered, stuck, last] = [new PinTally(), new PinTally(), new PinTally(), new PinTally()]
   const waiting: CidText[] = []
   const backlog = new PendingCopies(deps)
-  let examined = 0
 
-  const needsSize = ({ move }: Plan) => (move?.added.length ?? 0) > 0 && examined++ < EXAMINED_MAX
   const countMove = (observed: ObservedPin, { move, shortage }: Plan, isAwaited: boolean) => {
     if (isAwaited || move !== undefined) backlog.add(observed, move)
     if (!observed.pin.allocations.includes(peer)) return
@@ -87,7 +85,7 @@ export async function assessDeparture(
     if (isArriving) counts.arriving++
     if (shortage !== undefined || (move?.added.length ?? 0) > 0) counts.unplaced++
   }
-  const assess = async (observed: ObservedPin) => {
+  const assess = (observed: ObservedPin) => {
     const { pin } = observed
     const isListed = pin.allocations.includes(peer)
     const holds = isOnDisk(guard, observed, peer)
@@ -98,8 +96,7 @@ export async function assessDeparture(
     if (isShort) short.add(pin, `not enough peers: it needs ${cover.needed}, and ${others} would be left`)
     const whyLast = holds ? whyLastReplica(deps, observed, peer) : undefined
     if (whyLast !== undefined) last.add(pin, whyLast)
-    const draft = planner.draft(observed)
-    const plan = needsSize(draft) ? await planner.final(observed, options) : draft
+    const plan = planner.draft(observed)
     const isAwaited = holds && !(isShort && skipsShort)
     countMove(observed, plan, isAwaited)
     if (!isAwaited || isCovered(cover)) return
@@ -113,7 +110,7 @@ export async function assessDeparture(
   const max = readsAll ? Number.POSITIVE_INFINITY : SOURCES_SHOWN
   const unreported = new UnreportedContent(deps, survey.reports.get(peer), max)
   for await (const chunk of readsAll ? survey.all() : survey.exceptions()) {
-    await Promise.all((await unreported.mark(chunk, options)).map(assess))
+    for (const observed of await unreported.mark(chunk, options)) assess(observed)
     await backlog.flush(options)
   }
   return {

@@ -136,15 +136,19 @@ export class CopyGate {
 
   /** Like `isOpen`, but also counts the copy as started. */
   admit(copy: Copy, size: number | undefined): boolean {
-    const { pin, targets, isRepair } = copy
     if (!this.isOpen(copy)) return false
-    if (targets.length === 0) return true
+    this.start(copy, size)
+    return true
+  }
+
+  /** Counts a copy as started, even if the gate is closed. */
+  start({ pin, targets, isRepair }: Copy, size: number | undefined): void {
+    if (targets.length === 0) return
     this.#sizer.record(size)
     const running = { bytes: size ?? this.#sizer.mean, isRepair, activeAt: this.#deps.clock.monotonic() }
     this.#running.set(pin.cid, running)
     for (const peer of targets) this.#count(peer, running)
     if (throttleOf(this.#deps).limit !== undefined) this.#credit -= running.bytes * targets.length
-    return true
   }
 
   /** Call this if an admitted copy was not written. Otherwise a pin that is never written could use up the limit. */

@@ -3,11 +3,12 @@ import { hasEmbeddedNode, WHOLE_CLUSTER } from '../../../membership/peers/index.
 import { isCovered } from '../../replicas/guard.ts'
 import { mayHold, type ObservedPin } from '../../replicas/observed.ts'
 import type { Survey } from '../../replicas/survey.ts'
-import { candidatesFor } from '../allocation.ts'
+import { type AllocationHints, candidatesFor } from '../allocation.ts'
 import type { MoveDeps } from '../deps.ts'
 import { hasEarlierReconciler } from './coordinator.ts'
 import { Dispositions, hasHeardAll } from './dispositions.ts'
-import { type Desired, type Plan, plan } from './plan.ts'
+import { type Desired, type Move, type Plan, plan } from './plan.ts'
+import { largestOf } from './units.ts'
 
 /** Whether to restore pins that have their minimum. That can wait for a better time, unless an operator asks for it. */
 function mayRestore(deps: MoveDeps): boolean {
@@ -74,27 +75,41 @@ export class Planner {
     return this.dispositions.awaited
   }
 
-  /** Plans cheaply, to see whether a pin needs a move. It ignores the pin's size, so the targets are provisional. */
+  /** Plans cheaply, to see whether a pin needs a move. It ignores sizes and versions, so the targets are provisional. */
   draft(observed: ObservedPin): Plan {
     return this.#plan(observed, (pin, request) => {
       const key = `${request.count} ${request.excluded.toSorted()} ${request.holders.toSorted()}`
-      const chosen = this.#chosen.get(key) ?? this.#choose(undefined)(pin, request)
+      const chosen = this.#chosen.get(key) ?? this.#choose({})(pin, request)
       this.#chosen.set(key, chosen)
       return chosen
     })
   }
 
   /**
-   * Plans a pin's move, taking the pin's size into account. `use` is called synchronously once the target peers are
-   * chosen. The caller can thus reserve space on them before another pin is planned.
+   * Plans a pin's move, taking its size and its other versions into account. `start` is called synchronously once the
+   * targets are chosen. If it returns true, the move is booked before another pin is planned.
    */
-  async final(observed: ObservedPin, options: AbortOptions, use?: (plan: Plan, size?: number) => void): Promise<Plan> {
+  async final(
+    observed: ObservedPin,
+    options: AbortOptions,
+    start?: (move: Move, size: number | undefined) => boolean,
+  ): Promise<Plan> {
+    const { capacity, versions, inFlight } = this.#deps
+    const { pin } = observed
     const draft = this.draft(observed)
     if (!draft.move?.added.length) return draft
-    const size = await this.#deps.capacity.sizeOf(observed.pin, options)
-    const sized = this.#plan(observed, this.#choose(size))
-    use?.(sized, size)
-    return sized
+    const [size, named] = await Promise.all([capacity.sizeOf(pin, options), versions.nameOf(pin, options)])
+    const others = (await versions.pinsOf(named)).filter(({ cid }) => cid !== pin.cid)
+    const sizes = start ? await Promise.all(others.map((other) => capacity.sizeOf(other, options))) : []
+    const planned = this.#plan(observed, this.#choose({ size, preferred: versions.holdersOf(others) }))
+    const { move } = planned
+    if (move === undefined || !start?.(move, size)) return planned
+    if (named !== undefined) versions.intend(pin, move.allocations)
+    for (const peer of move.added) {
+      const shared = largestOf(others.map((other, i) => (versions.holdersOf([other]).includes(peer) ? sizes[i] : 0)))
+      inFlight.add([peer], (size ?? 0) - (shared ?? 0))
+    }
+    return planned
   }
 
   #plan(observed: ObservedPin, choose: Desired['choose']): Plan {
@@ -139,7 +154,7 @@ export class Planner {
     return { move: move.added.length + removed.length === 0 ? undefined : rest, shortage }
   }
 
-  #choose(size: number | undefined): Desired['choose'] {
+  #choose(hints: AllocationHints): Desired['choose'] {
     return (pin, { count, excluded: taken, holders }) => {
       const reasonOf = (peer: PeerId) => {
         if (pin.allocations.includes(peer)) return 'the pin is allocated to it already'
@@ -148,7 +163,7 @@ export class Planner {
       const excluded = new Map(taken.map((peer) => [peer, reasonOf(peer)]))
       for (const { peer, confirms, error } of this.#survey.reports.values()) if (!confirms) excluded.set(peer, error)
       try {
-        return candidatesFor(this.#deps, pin, { count, excluded, holders, size })
+        return candidatesFor(this.#deps, pin, { count, excluded, holders, ...hints })
       } catch (err) {
         if (!isClusterError(err, 'NOT_ENOUGH_PEERS')) throw err
         return { why: errorText(err) }

@@ -1,11 +1,12 @@
-import type { AbortOptions, PeerId } from '@cluster/interface'
+import type { AbortOptions, PeerId, Pin } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
 import { WHOLE_CLUSTER } from '../../../membership/peers/index.ts'
 import type { Survey } from '../../replicas/survey.ts'
 import type { MoveDeps } from '../deps.ts'
 import type { Copy, CopyGate } from './gate.ts'
-import { lackOfRoom, mustWait, planRebalance, type Transfer, transfer } from './rebalancing.ts'
+import { lackOfRoom, mustWait, pinsToMove, planRebalance, type Transfer, transfer } from './rebalancing.ts'
 import { DUTY_CYCLE, MOVES_PER_SECOND, runMoves } from './runner.ts'
+import { largestOf } from './units.ts'
 
 export const REBALANCE_PER_SECOND = 32
 /**
@@ -31,7 +32,10 @@ interface Round {
 const isComplete = ({ queue, lacksRoom, isLast, moved }: Round): boolean =>
   queue.length === 0 && !lacksRoom && (isLast || moved === 0)
 
-const copyOf = ({ pin, to }: Transfer): Copy => ({ pin, targets: [to], isRepair: false })
+const copyOf = (pin: Pin, to: PeerId): Copy => ({ pin, targets: [to], isRepair: false })
+
+const pinCountOf = (transfers: Iterable<Transfer>): number =>
+  [...transfers].reduce((sum, { pins }) => sum + pins.length, 0)
 
 /** Executes a rebalance that an operator has requested. It works in rounds, each planned from the current pinset. */
 export class Rebalancer {
@@ -83,8 +87,8 @@ export class Rebalancer {
     const { transfers, count, stuck } = await planRebalance(this.#deps, survey, options)
     const now = clock.monotonic()
     return {
-      queue: transfers.filter(({ pin, to }) => !this.#visited.get(to)?.has(pin.cid)),
-      isLast: count === transfers.length,
+      queue: transfers.filter(({ pins, to }) => !pins.some(({ cid }) => this.#visited.get(to)?.has(cid))),
+      isLast: count === pinCountOf(transfers),
       moved: 0,
       lacksRoom: stuck.count > 0,
       usedUntil: now,
@@ -97,27 +101,50 @@ export class Rebalancer {
     const deps = this.#deps
     const now = deps.clock.monotonic()
     const from = Math.max(round.usedUntil, now - SLICE_MS)
-    const open = round.queue.filter((next) => this.#gate.isOpen(copyOf(next)))
-    const due = open.slice(0, Math.floor(((now - from) / 1_000) * perSecond))
+    let allowed = Math.floor(((now - from) / 1_000) * perSecond)
+    const due: Transfer[] = []
+    for (const next of round.queue) {
+      if (!this.#isOpen(next) || allowed <= 0) continue
+      due.push(next)
+      allowed -= next.pins.length
+    }
     const handled = new Set(due)
     const postponed: Transfer[] = []
     const execute = async (next: Transfer) => {
-      const size = await deps.capacity.sizeOf(next.pin, options)
+      const pins = await pinsToMove(deps, next)
+      const sizes = await Promise.all(pins.map((pin) => deps.capacity.sizeOf(pin, options)))
       if (mustWait(deps, next)) postponed.push(next)
-      else if (lackOfRoom(deps, next, size) !== undefined) round.lacksRoom = true
-      else if (!this.#gate.admit(copyOf(next), size)) handled.delete(next)
-      else if (await transfer(deps, next, size, options)) {
-        for (const peer of [next.from, next.to]) {
-          const cids = this.#visited.get(peer) ?? new CidSet()
-          this.#visited.set(peer, cids)
-          cids.add(next.pin.cid)
-        }
-        return true
-      } else this.#gate.refund(copyOf(next))
+      else if (lackOfRoom(deps, next.to, largestOf(sizes)) !== undefined) round.lacksRoom = true
+      else if (!this.#isOpen(next)) handled.delete(next)
+      else if (deps.replicas.reports.get(next.from)?.confirms) return this.#start({ ...next, pins }, sizes, options)
       return false
     }
     round.moved += await runMoves(deps, due, Math.max(perSecond, MOVES_PER_SECOND), execute, options)
-    round.usedUntil = from + (handled.size / perSecond) * 1_000
+    round.usedUntil = from + (pinCountOf(handled) / perSecond) * 1_000
     round.queue = [...round.queue.filter((next) => !handled.has(next)), ...postponed]
+  }
+
+  #isOpen({ pins: [pin], to }: Transfer): boolean {
+    return pin !== undefined && this.#gate.isOpen(copyOf(pin, to))
+  }
+
+  /** Writes all pins of a unit at once, so that neither the gate nor a stop separates them. Returns whether any moves. */
+  async #start(next: Transfer, sizes: readonly (number | undefined)[], options: AbortOptions): Promise<boolean> {
+    const { pins, from, to } = next
+    this.#deps.inFlight.add([to], largestOf(sizes))
+    const move = async (pin: Pin, i: number) => {
+      this.#gate.start(copyOf(pin, to), sizes[i])
+      if (!(await transfer(this.#deps, pin, next, options))) {
+        this.#gate.refund(copyOf(pin, to))
+        return false
+      }
+      for (const peer of [from, to]) {
+        const cids = this.#visited.get(peer) ?? new CidSet()
+        this.#visited.set(peer, cids)
+        cids.add(pin.cid)
+      }
+      return true
+    }
+    return (await Promise.all(pins.map(move))).includes(true)
   }
 }

@@ -7,34 +7,34 @@ import {
   type PeerId,
   type PeerShare,
   type Pin,
+  pinOf,
 } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
 import { callAll } from '@cluster/runtime'
 import type { FailureDomains } from '../../replicas/domains.ts'
 import type { ObservedPin } from '../../replicas/observed.ts'
 import type { Survey } from '../../replicas/survey.ts'
-import { candidatesFor } from '../allocation.ts'
-import { Balance, type BalanceFacts, type Load, withPeerReplaced } from '../allocator/balance.ts'
+import { needsReplicas } from '../../replicas/suspects.ts'
+import { candidatesFor, withoutRoom } from '../allocation.ts'
+import { Balance, type BalanceFacts, type Load, type Move, withPeerReplaced } from '../allocator/balance.ts'
 import type { MoveDeps } from '../deps.ts'
 import { freshMetrics } from '../fresh-metrics.ts'
 import { PinTally } from './blocked-pins.ts'
 import { factorsOf } from './plan.ts'
 import { writeAllocations } from './runner.ts'
 import { Sizer } from './sizer.ts'
+import { peersOf, type Unit, unitsOf } from './units.ts'
 
 /** Maximum number of moves kept in memory. The rest are planned again when these are done. */
 const PLANNED_MAX = 20_000
 /** Maximum number of moves that are checked against the target's room while planning. */
 const EXAMINED_MAX = 1_000
 
-export interface Transfer {
-  readonly pin: Pin
-  readonly from: PeerId
-  readonly to: PeerId
-}
+/** The move of a unit. `pins` are those that the source has. */
+export type Transfer = Unit & Move
 
 export interface RebalancePlan {
-  /** The total number of moves. `transfers` holds the first ones. */
+  /** The total number of pins to move. `transfers` holds the first ones. */
   readonly count: number
   readonly bytes: number
   readonly transfers: readonly Transfer[]
@@ -45,8 +45,8 @@ export interface RebalancePlan {
 
 /**
  * Plans moves to the peers that have few bytes relative to their capacity, starting with the pins of full peers. Only
- * fully replicated pins are moved. With `checksRoom`, planning is slower, but a pin that is too large for its target
- * peer is replaced by another pin.
+ * units whose pins are all fully replicated are moved. With `checksRoom`, planning is slower, but a unit that is too
+ * large for its target peer is replaced by another one.
  */
 export async function planRebalance(
   deps: MoveDeps,
@@ -59,34 +59,41 @@ export async function planRebalance(
   const balance = new Balance(facts)
   const transfers: Transfer[] = []
   const total = { count: 0, bytes: 0 }
-  const unfit = new Map<CidText, { pin: Pin; bytes: number; why: string }>()
+  const unfit = new Map<CidText, { unit: Unit; bytes: number; why: string }>()
   const taken = new CidSet()
-  const consider = (pin: Pin, size: number | undefined, isFromFull: boolean) => {
+  const bestOf = (unit: Unit, bytes: number, isFromFull = false): Transfer | undefined => {
+    const parts = unit.pins.map(({ allocations }) => allocations)
+    const move = balance.best(peersOf(parts), bytes, { isFromFull, parts })
+    return move && { ...move, named: unit.named, pins: unit.pins.filter((pin) => pin.allocations.includes(move.from)) }
+  }
+  const consider = (unit: Unit, size: number | undefined, isFromFull: boolean) => {
     const bytes = size ?? mean
-    const move = balance.best(pin.allocations, bytes, { isFromFull })
-    if (move === undefined || unfit.size === EXAMINED_MAX) return
-    if (isFromFull) taken.add(pin.cid)
-    const why = checksRoom && total.count < EXAMINED_MAX && lackOfRoom(deps, { pin, ...move }, size)
-    if (why) return void unfit.set(pin.cid, { pin, bytes, why })
-    balance.apply(move, bytes)
+    const key = unit.pins[0]?.cid ?? ''
+    const next = taken.has(key) ? undefined : bestOf(unit, bytes, isFromFull)
+    if (next === undefined || unfit.size === EXAMINED_MAX) return
+    if (isFromFull) taken.add(key)
+    const why = checksRoom && total.count < EXAMINED_MAX && lackOfRoom(deps, next.to, size)
+    if (why) return void unfit.set(key, { unit, bytes, why })
+    balance.apply(next, bytes, next.pins.length)
+    if (total.count < PLANNED_MAX) transfers.push(next)
     total.bytes += bytes
-    if (total.count++ < PLANNED_MAX) transfers.push({ pin, ...move })
+    total.count += next.pins.length
   }
   for (const isFromFull of facts.full.size > 0 ? [true, false] : [false]) {
-    for await (const chunk of survey.all()) {
-      const pins = chunk.filter((observed) => isMovable(deps, observed)).map(({ pin }) => pin)
-      const sizes = await sizer.sizesOf(pins, options)
-      for (const [i, pin] of pins.entries()) if (!taken.has(pin.cid)) consider(pin, sizes[i], isFromFull)
+    for await (const units of unitsOf(deps, sizer, options)) {
+      const observed = await survey.observe(units.flatMap(({ pins }) => pins).filter(needsReplicas))
+      const movable = new Set(observed.filter((each) => isMovable(deps, each)).map(({ pin }) => pin))
+      for (const unit of units) if (unit.pins.every((pin) => movable.has(pin))) consider(unit, unit.size, isFromFull)
     }
   }
   taken.clear()
   const peers = balance.shares
   const stuck = new PinTally()
-  for (const { pin, bytes, why } of unfit.values()) {
-    const move = balance.best(pin.allocations, bytes)
-    if (move === undefined) continue
-    balance.apply(move, bytes)
-    stuck.add(pin, why)
+  for (const { unit, bytes, why } of unfit.values()) {
+    const next = bestOf(unit, bytes)
+    if (next === undefined) continue
+    balance.apply(next, bytes, next.pins.length)
+    for (const pin of next.pins) stuck.add(pin, why)
   }
   return { ...total, transfers, peers, stuck: stuck.result }
 }
@@ -116,30 +123,32 @@ export function mustWait(deps: MoveDeps, { from, to }: Transfer): boolean {
   return !hasMetrics && replicas.reports.get(to)?.kind === 'current' && !capacity.isFull(to)
 }
 
-/**
- * Starts to move a pin from one peer to another. The source goes to the end of the allocations, where `plan` removes it
- * once the target has the pin. Returns false if the pin's allocations have changed or the source peer has failed. The
- * pin keeps its timestamp, so that the target peer still fetches newly created pins first.
- */
-export async function transfer(
-  deps: MoveDeps,
-  { pin, from, to }: Transfer,
-  size: number | undefined,
-  options: AbortOptions,
-): Promise<boolean> {
-  const { replicas, inFlight } = deps
-  if (!replicas.reports.get(from)?.confirms) return false
-  inFlight.add([to], size)
-  return writeAllocations(deps, pin, { allocations: [...withPeerReplaced(pin.allocations, from, to), from] }, options)
+/** The pins of a planned move, and the versions that their name has got on the same peers since. */
+export async function pinsToMove({ versions }: MoveDeps, { pins, named }: Transfer): Promise<readonly Pin[]> {
+  const placeOf = ({ allocations }: Pin) => allocations.toSorted().join()
+  const [cids, places] = [new Set(pins.map(({ cid }) => cid)), new Set(pins.map(placeOf))]
+  return [...pins, ...(await versions.pinsOf(named)).filter((pin) => !cids.has(pin.cid) && places.has(placeOf(pin)))]
 }
 
-/** Returns why the target cannot accept the pin, or undefined if it can. */
-export function lackOfRoom(deps: MoveDeps, { pin, to }: Transfer, size: number | undefined): string | undefined {
+/**
+ * Starts to move a pin from one peer to another. The source goes to the end of the allocations, where `plan` removes it
+ * once the target has the pin. Returns false if the pin's allocations have changed. The pin keeps its timestamp, so
+ * that the target peer still fetches newly created pins first.
+ */
+export const transfer = (deps: MoveDeps, pin: Pin, { from, to }: Move, options: AbortOptions): Promise<boolean> =>
+  writeAllocations(deps, pin, { allocations: [...withPeerReplaced(pin.allocations, from, to), from] }, options)
+
+/**
+ * Returns why a target cannot accept a unit, or undefined if it can. It has none of the unit's versions, and nothing
+ * depends on the move, so it is not asked to try more than it has room for.
+ */
+export function lackOfRoom(deps: MoveDeps, to: PeerId, size: number | undefined): string | undefined {
   const report = deps.replicas.reports.get(to)
   if (!report?.confirms) return `${to} confirms no replicas: ${report?.error ?? 'it is not a member'}`
-  const others = deps.peerSet.storagePeers().filter((other) => other !== to)
+  const excluded = new Map(size === undefined ? [] : withoutRoom(deps, size, { isPendingCounted: true }))
+  for (const other of deps.peerSet.storagePeers()) if (other !== to) excluded.set(other, 'not the target')
   try {
-    candidatesFor(deps, pin, { count: 1, excluded: new Map(others.map((other) => [other, 'not the target'])), size })
+    candidatesFor(deps, pinOf(''), { count: 1, excluded })
     return undefined
   } catch (err) {
     if (!isClusterError(err, 'NOT_ENOUGH_PEERS')) throw err
@@ -153,21 +162,22 @@ export const stayingOf = (pin: Pin, domains: FailureDomains): readonly PeerId[] 
 
 /** Sums up what is allocated to each of these peers, as if the running moves were complete. */
 async function loadsOf(
-  { state }: MoveDeps,
+  deps: MoveDeps,
   { domains }: Survey,
   peers: readonly PeerId[],
   sizer: Sizer,
   options: AbortOptions,
 ): Promise<ReadonlyMap<PeerId, Load>> {
   const sums = new Map(peers.map((peer) => [peer, { pins: 0, bytes: 0, unsized: 0 }]))
-  for await (const chunk of state.list(options)) {
-    const pins = chunk.filter(({ allocations }) => allocations.length > 0)
-    const sizes = await sizer.sizesOf(pins, options)
-    for (const [i, pin] of pins.entries()) {
-      for (const sum of stayingOf(pin, domains).flatMap((peer) => sums.get(peer) ?? [])) {
-        sum.pins++
-        sum.bytes += sizes[i] ?? 0
-        if (sizes[i] === undefined) sum.unsized++
+  for await (const units of unitsOf(deps, sizer, options)) {
+    for (const { pins, size } of units) {
+      const parts = pins.map((pin) => stayingOf(pin, domains))
+      for (const peer of peersOf(parts)) {
+        const sum = sums.get(peer)
+        if (sum === undefined) continue
+        sum.pins += parts.filter((staying) => staying.includes(peer)).length
+        sum.bytes += size ?? 0
+        if (size === undefined) sum.unsized++
       }
     }
   }

@@ -45,9 +45,9 @@ export async function reconcilePin(
   { gate, ...options }: AbortOptions & { readonly gate?: CopyGate },
 ): Promise<boolean> {
   let isDelayed = false
-  const { move } = await planner.final(observed, options, (plan, size) => {
-    isDelayed = plan.move !== undefined && gate?.admit(copyOf(plan.move), size) === false
-    if (!isDelayed) deps.inFlight.add(plan.move?.added ?? [], size)
+  const { move } = await planner.final(observed, options, (planned, size) => {
+    isDelayed = gate?.admit(copyOf(planned), size) === false
+    return !isDelayed
   })
   if (move === undefined || isDelayed) return false
   const { pin } = observed

@@ -305,7 +305,6 @@ export class AccountRequests implements RequestApi {
     const pin: Pin = checkedPin(deps, name, await withShardFactors(deps, name, wanted))
     // A token that publishes a CID can then read it from a gateway.
     if (isPublished(pin)) this.need('read')
-    const preferred = former && (await deps.state.get(targetOf(former).cid))?.allocations
     const before = deps.store.tables.request(name, id)
     const isWrapped = before?.isWrapped
     // An extension keeps the former metadata only if it brings none.
@@ -318,7 +317,7 @@ export class AccountRequests implements RequestApi {
           ...(await markedMetadata(deps, pin, { stored: await deps.state.get(pin.cid), asked: pin.metadata }, options)),
           ...keptPublication(pin.metadata, overwritten, deps.clock.now()),
         }
-    const allocations = options.allocations ?? (await place(deps, name, pin, { ...options, preferred, isWrapped }))
+    const allocations = options.allocations ?? (await place(deps, name, pin, { ...options, former, isWrapped }))
     const operation = how === 'create' ? undefined : asOperation(deps, 'pin', options).operation
     return {
       type: 'put',

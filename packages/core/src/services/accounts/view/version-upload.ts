@@ -6,7 +6,6 @@ import {
   outdatedByNext,
   type RequestRecord,
   type StoredRequest,
-  targetOf,
   versionsOf,
 } from '@cluster/accounts'
 import {
@@ -39,7 +38,7 @@ type Sized = Pick<RequestRecord, 'size' | 'isSizeFinal'>
 export interface VersionUpload {
   /** With the replication factors that the version inherits. */
   readonly addOptions: AddOptions
-  /** The peers of the previous version, which have most blocks of this one. */
+  /** The peers of the other versions, which have most blocks of this one. */
   readonly preferred: readonly PeerId[]
   /** The versions whose room in the quota the upload may use. */
   readonly displaced: readonly StoredRequest[]
@@ -67,7 +66,7 @@ export async function beginVersion(
   options: ChangeOptions,
 ): Promise<VersionUpload | undefined> {
   const { deps, name: account } = requests
-  const { store, placement, capacity } = deps
+  const { store, placement } = deps
   const { name, ifCurrent } = given
   if (given.keep === undefined) {
     if (given.isIncomplete || ifCurrent !== undefined) throw badRequest('incomplete and if-current need keep')
@@ -84,12 +83,12 @@ export async function beginVersion(
   const factors = inheritedFactors(given, previous, store.account(account).quota)
   const addOptions = { ...given, ...factors, keepExisting: undefined }
   checkedPin(deps, account, { ...addOptions, cid: '', userAllocations: [] })
-  const held = previous && (await deps.state.get(targetOf(previous).cid))
+  const others = await placement.versions.pinsOf({ account, name }, previous)
   // `planVersion` inherits only from versions, and an edit may start from a plain pin.
   const wanted = { requests, given: edited === undefined ? given : addOptions, options }
   return {
     addOptions,
-    preferred: held?.allocations.filter((peer) => placement.isUp(peer) && !capacity.isFull(peer)) ?? [],
+    preferred: placement.versions.holdersOf(others),
     // The state machine gives no credit for a version that is replaced.
     displaced: retention.replaces === undefined ? outdatedByNext(versions, retention.keep) : [],
     async commit(root, sized = {}) {
