@@ -74,7 +74,16 @@ export class DepthFirstWalk<T extends { readonly cid: CID }> implements AsyncIte
     }
   }
 
-  async *[Symbol.asyncIterator](): AsyncGenerator<T & DagBlock> {
+  [Symbol.asyncIterator](): AsyncGenerator<T & DagBlock> {
+    return this.blocks((_, err) => {
+      throw err
+    })
+  }
+
+  /** Yields the result of `onError` in place of a block that cannot be read. */
+  async *blocks<Failed extends { readonly why: string }>(
+    onError: (link: T, err: unknown) => Failed,
+  ): AsyncGenerator<(T & DagBlock) | Failed> {
     yield this.#root
     for (let next = this.#stack.pop(); next !== undefined; next = this.#stack.pop()) {
       const read = this.#isSkipped(next.link.cid) ? undefined : this.#read(next)
@@ -82,7 +91,13 @@ export class DepthFirstWalk<T extends { readonly cid: CID }> implements AsyncIte
       if (read === undefined) continue
       await this.#readAhead()
       this.#inlineDepth = next.inlineDepth
-      yield { ...next.link, bytes: await read }
+      let block: (T & DagBlock) | Failed
+      try {
+        block = { ...next.link, bytes: await read }
+      } catch (err) {
+        block = onError(next.link, err)
+      }
+      yield block
     }
   }
 

@@ -7,6 +7,7 @@ import { changeOf, entryOf, type Found } from './entry.ts'
 import type { ResolvedPath } from './paths.ts'
 import { type Item, inRounds, READS_PER_ROUND } from './rounds.ts'
 import { directoryLinks, nodeOf, prefixLengthOf, shardNodeOf, type UnixFsNode } from './unixfs.ts'
+import { whyUnreadable } from './unreadable.ts'
 
 /** The approximate memory of a link or an entry, besides its strings. */
 const ITEM_BYTES = 512
@@ -52,9 +53,12 @@ function rootOf(tree: Tree): Link {
 
 interface Opened extends Found {
   readonly link: Link
+  /** Set if the block cannot be read. */
+  readonly error?: string
 }
 
-function open(link: Link, block: DagBlock | undefined): Opened {
+function open(link: Link, block: DagBlock | { readonly error: string } | undefined): Opened {
+  if (block && 'error' in block) return { ...open(link, undefined), ...block }
   const node = block && (link.shardOf ? shardNodeOf(block, link.shardOf) : nodeOf(block))
   return { link, cid: block?.cid ?? cidOf(link), size: link.size, node }
 }
@@ -75,6 +79,7 @@ function linksIn(opened: Opened): Link[] {
 
 /** A step that holds `links`, and opens the first `count` of them for `next`. */
 function stepOf(
+  { skipsUnreadable, base }: Options,
   path: string,
   links: readonly Link[],
   count: number,
@@ -85,7 +90,8 @@ function stepOf(
     bytes: links.reduce((sum, { cid, name }) => sum + ITEM_BYTES + cid.length + name.length, path.length),
     reads: wanted.filter(({ needsBlock }) => needsBlock).length,
     async read() {
-      const blocks = await Promise.all(wanted.map(blockOf))
+      const unreadable = (err: unknown) => ({ error: whyUnreadable(err, skipsUnreadable && !base) })
+      const blocks = await Promise.all(wanted.map((link) => blockOf(link).catch(unreadable)))
       return async () => next(wanted.map((link, i) => open(link, blocks[i])))
     },
   }
@@ -111,7 +117,11 @@ function match(options: Options, prefix: string, links: readonly Link[]): Items 
   if (shards.length > 0) {
     const sorted = [...shards, ...links.filter((link) => !isShard(link))]
     const count = Math.min(shards.length, READS_PER_ROUND)
-    return [stepOf(prefix, sorted, count, (opened) => descend(options, prefix, opened, sorted.slice(count)))]
+    const next = async (opened: readonly Opened[]) => [
+      ...(await unreadableShards(prefix, opened)),
+      ...descend(options, prefix, opened, sorted.slice(count)),
+    ]
+    return [stepOf(options, prefix, sorted, count, next)]
   }
   return [...Map.groupBy(links, ({ name }) => name)]
     .filter(([, same]) => !isShared(same))
@@ -119,9 +129,19 @@ function match(options: Options, prefix: string, links: readonly Link[]): Items 
     .flatMap(([name, same]) =>
       // A malformed directory can repeat a name.
       (isPair(same) ? [same] : same.map((link) => [link])).map((group) =>
-        stepOf(prefix, group, group.length, (opened) => visit(options, prefix + name, opened)),
+        stepOf(options, prefix, group, group.length, (opened) => visit(options, prefix + name, opened)),
       ),
     )
+}
+
+/** The names in such a shard are unknown, so its directory stands for them. */
+function unreadableShards(prefix: string, shards: readonly Opened[]): Promise<Items> {
+  const name = Buffer.from(prefix.slice(0, -1) || '.', 'latin1')
+  const itemOf = async (shard: Opened) => ({
+    result: { ...(await entryOf(name, shard)), isFolder: true, error: shard.error },
+    bytes: ITEM_BYTES + name.length,
+  })
+  return Promise.all(shards.filter(({ error }) => error !== undefined).map(itemOf))
 }
 
 /** Continues with the links in blocks of a directory, and with `rest`. */
@@ -150,7 +170,12 @@ async function visit(options: Options, path: string | undefined, opened: readonl
   const isListed = base ? change !== undefined : !(isRoot && isDirectory(shown))
   if (!isListed && !(isRoot && includesSelf)) return below
   const name = path ?? (isDirectory(shown) ? '.' : shown.link.name)
-  const result = { ...(await entryOf(Buffer.from(name, 'latin1'), shown)), ...(change && { change }) }
+  const { error } = shown
+  const result = {
+    ...(await entryOf(Buffer.from(name, 'latin1'), shown)),
+    ...(change && { change }),
+    ...(error && { error }),
+  }
   return [{ result, bytes: ITEM_BYTES + name.length + shown.link.cid.length + (result.target?.length ?? 0) }, ...below]
 }
 
@@ -158,5 +183,6 @@ async function visit(options: Options, path: string | undefined, opened: readonl
 export function listingOf(tree: Tree, options: Options = {}): AsyncIterable<readonly ContentEntry[]> {
   // Links are told apart by their tree, which may also be the base.
   const roots = [...(options.base ? [options.base] : []), { ...tree }].map(rootOf)
-  return inRounds(stepOf('', roots, roots.length, (opened) => visit(options, undefined, opened)))
+  // Without the root, there is nothing to go on with.
+  return inRounds(stepOf({}, '', roots, roots.length, (opened) => visit(options, undefined, opened)))
 }

@@ -4,6 +4,7 @@ import { Header, type HeaderData } from 'tar'
 import { DepthFirstWalk, type GetBlock } from './depth-first.ts'
 import { PathSelection } from './path-selection.ts'
 import { type DirectoryLink, directoryLinks, fileBlocks, nodeOf, shardNodeOf, type UnixFsNode } from './unixfs.ts'
+import { whyUnreadable } from './unreadable.ts'
 
 const RECORD = 512
 const SLASH = Buffer.from('/')
@@ -11,18 +12,25 @@ const UP = Buffer.from('../')
 /** The entries that wait while their first chunks are fetched, and the size of their blocks and paths. */
 const AHEAD_ENTRIES = 16
 const AHEAD_BYTES = 32 << 10
+const ZEROS_BYTES = 256 << 10
 
 interface TarOptions {
   /** A file named `../a` goes into the parent directory, if that is part of the archive. */
   readonly allowsParentNames?: boolean
   /** Only these relative paths, what is below them, and the directories on the way. Each must exist. */
   readonly paths?: readonly string[] | undefined
+  /**
+   * Goes on if `get` throws CONTENT_UNAVAILABLE, and marks the entry with a hard link to the error message. UnixFS has no
+   * hard links, and an extractor that does not know the marker fails at it. A file that has begun is first filled with
+   * zeros. The marker of a directory that has begun means that some of its entries are left out.
+   */
+  readonly skipsUnreadable?: boolean | undefined
 }
 
-interface Entry {
-  readonly node: UnixFsNode
-  readonly path: Buffer
-}
+type Entry = { readonly path: Buffer } & (
+  | { readonly node: UnixFsNode }
+  | { readonly node?: undefined; readonly why: string }
+)
 
 interface Directory {
   readonly cid: CID
@@ -48,20 +56,23 @@ export async function* tarOf(
   now: Date,
   options: TarOptions = {},
 ): AsyncGenerator<Uint8Array> {
-  for await (const { node, path } of withChunksAhead(get, entriesOf(get, root, options)))
-    yield* entryOf(get, node, path, now)
+  for await (const entry of withChunksAhead(get, entriesOf(get, root, options)))
+    if (entry.node === undefined) yield markerOf(entry.path, entry.why)
+    else yield* entryOf(get, entry.node, entry.path, now, options)
   yield new Uint8Array(2 * RECORD)
 }
 
 /** A small file may keep its bytes in a leaf below its root, which would otherwise take a round trip for each file. */
 async function* withChunksAhead({ prefetch }: GetBlock, entries: AsyncIterable<Entry>): AsyncGenerator<Entry> {
   if (prefetch === undefined) return yield* entries
-  const chunksOf = ({ node: { type, links } }: Entry): CID[] =>
-    type === 'file' && links[0] && links[0].Hash.multihash.code !== identity.code ? [links[0].Hash] : []
+  const chunksOf = ({ node }: Entry): CID[] => {
+    const first = node?.type === 'file' ? node.links[0]?.Hash : undefined
+    return first && first.multihash.code !== identity.code ? [first] : []
+  }
   const waiting: Entry[] = []
   const isFull = () =>
     waiting.length >= AHEAD_ENTRIES ||
-    waiting.reduce((sum, { node, path }) => sum + node.bytes.length + path.length, 0) > AHEAD_BYTES
+    waiting.reduce((sum, { node, path }) => sum + (node?.bytes.length ?? 0) + path.length, 0) > AHEAD_BYTES
   for await (const entry of entries) {
     waiting.push(entry)
     prefetch(chunksOf(entry))
@@ -73,7 +84,7 @@ async function* withChunksAhead({ prefetch }: GetBlock, entries: AsyncIterable<E
 async function* entriesOf(
   get: GetBlock,
   root: UnixFsNode,
-  { allowsParentNames = false, paths }: TarOptions,
+  { allowsParentNames = false, paths, skipsUnreadable }: TarOptions,
 ): AsyncGenerator<Entry> {
   const selected = paths && new PathSelection(paths)
   /** The path of the latest directory. */
@@ -90,7 +101,19 @@ async function* entriesOf(
       .map((link) => ({ ...link, directory }))
     walk.descend([...links.filter(({ shardOf }) => !shardOf), ...links.filter(({ shardOf }) => shardOf)])
   }
-  for await (const { name, shardOf, directory, ...block } of walk) {
+  let isWhole = true
+  const unreadable = ({ name, shardOf, directory }: Link, err: unknown) => {
+    const why = whyUnreadable(err, skipsUnreadable)
+    isWhole = false
+    const isEntry = directory !== undefined && shardOf === undefined
+    return { why, path: isEntry ? addEntry(directory, path, name, false) : path.subarray(0, directory?.pathLength) }
+  }
+  for await (const found of walk.blocks(unreadable)) {
+    if ('why' in found) {
+      yield found
+      continue
+    }
+    const { name, shardOf, directory, ...block } = found
     if (directory !== undefined && shardOf !== undefined) {
       enter(shardNodeOf(block, shardOf), directory)
       continue
@@ -105,10 +128,17 @@ async function* entriesOf(
     const selection = isSelected ? undefined : inherited
     enter(node, { cid: node.cid, parent: directory, pathLength: path.length, names: new Set(), selection })
   }
-  selected?.checkAllSeen()
+  // A path that has not been seen may be below an unreadable block.
+  if (isWhole) selected?.checkAllSeen()
 }
 
-async function* entryOf(get: GetBlock, node: UnixFsNode, path: Buffer, now: Date): AsyncGenerator<Uint8Array> {
+async function* entryOf(
+  get: GetBlock,
+  node: UnixFsNode,
+  path: Buffer,
+  now: Date,
+  options: TarOptions,
+): AsyncGenerator<Uint8Array> {
   const { mode, mtime } = node.unixFs ?? {}
   const fields = (usual: number) => ({
     // UnixFS stores no owners, so setuid and setgid would grant the rights of the user who extracts the archive.
@@ -121,12 +151,35 @@ async function* entryOf(get: GetBlock, node: UnixFsNode, path: Buffer, now: Date
     yield headerOf({ ...fields(0o777), type: 'SymbolicLink' }, path, Buffer.from(node.data))
   } else if (node.type === 'file') {
     yield headerOf({ ...fields(0o644), type: 'File', size: node.size }, path)
-    for await (const { data } of fileBlocks(get, node)) yield data
-    yield paddingOf(node.size)
+    yield* contentOf(get, node, path, options)
   } else {
     yield headerOf({ ...fields(0o755), type: 'Directory' }, path)
   }
 }
+
+async function* contentOf(
+  get: GetBlock,
+  file: UnixFsNode,
+  path: Buffer,
+  options: TarOptions,
+): AsyncGenerator<Uint8Array> {
+  let left = file.size
+  try {
+    for await (const { data } of fileBlocks(get, file)) {
+      left -= data.length
+      yield data
+    }
+    yield paddingOf(file.size)
+  } catch (err) {
+    const why = whyUnreadable(err, options.skipsUnreadable)
+    // The header has promised the size.
+    for (; left > 0; left -= ZEROS_BYTES) yield new Uint8Array(Math.min(left, ZEROS_BYTES))
+    yield paddingOf(file.size)
+    yield markerOf(path, why)
+  }
+}
+
+const markerOf = (path: Buffer, why: string): Uint8Array => headerOf({ type: 'Link' }, path, Buffer.from(why))
 
 /** Adds a name to its directory, and returns the path of the entry. `path` starts with that of the directory. */
 function addEntry(directory: Directory, path: Buffer, name: Buffer, allowsParent: boolean): Buffer {

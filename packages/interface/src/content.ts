@@ -22,6 +22,11 @@ export interface ContentEntry {
   readonly exactTarget?: string | undefined
   /** How the entry differs from the `base` of the listing. With `metadata`, only its mode or time does. */
   readonly change?: 'added' | 'removed' | 'modified' | 'metadata' | undefined
+  /**
+   * Only with `skipsUnreadable`: why a block of the entry cannot be read. If `isFolder` is set, the directory has been
+   * listed before, and lacks some entries. Otherwise the type of the entry is unknown.
+   */
+  readonly error?: string | undefined
 }
 
 /** Selects the entries of a listing. */
@@ -32,6 +37,8 @@ export interface FolderOptions {
   readonly includesSelf?: boolean | undefined
   /** An IPFS path to compare with. Only the entries that differ are listed, at any depth. */
   readonly base?: string | undefined
+  /** An entry whose block no peer returns is listed with an `error`, and the listing goes on. Not with `base`. */
+  readonly skipsUnreadable?: boolean | undefined
 }
 
 /** A file that can be read. */
@@ -71,7 +78,11 @@ export interface ContentDag {
   car(options?: CarOptions): AsyncIterable<Uint8Array>
   /**
    * A tar archive of a UnixFS DAG. Its top entry is named after the CID. `paths` limits it to these relative paths, what
-   * is below them, and the directories on the way.
+   * is below them, and the directories on the way. With `skipsUnreadable`, the archive marks the entries with a block
+   * that no peer returns, and goes on (docs/reference/apis.md#damaged-content).
    */
-  tar(options?: { readonly paths?: readonly string[] | undefined }): AsyncIterable<Uint8Array>
+  tar(options?: {
+    readonly paths?: readonly string[] | undefined
+    readonly skipsUnreadable?: boolean | undefined
+  }): AsyncIterable<Uint8Array>
 }

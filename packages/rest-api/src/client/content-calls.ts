@@ -1,8 +1,9 @@
 import { cleanPath } from '../contract/clean-path.ts'
 import { CONTENT_TYPES } from '../contract/content-types.ts'
+import { ROUTES } from '../contract/routes.ts'
 import type { CallOptions, Exchange } from './exchange.ts'
 import { RestError } from './rest-error.ts'
-import { queryText } from './to-query.ts'
+import { optionEntries, queryText } from './to-query.ts'
 import type { TransportResponse } from './transport.ts'
 
 export interface CatOptions extends CallOptions {
@@ -17,6 +18,11 @@ export interface DownloadOptions extends CallOptions {
   readonly format: 'car' | 'tar' | 'raw'
   /** Limits a `tar` to these relative paths and what is below them. Releases up to 1.2.0 respond with 404. */
   readonly paths?: readonly string[] | undefined
+  /**
+   * A `tar` marks the entries with a block that no peer returns, and goes on (docs/reference/apis.md#damaged-content).
+   * Releases up to 1.2.0 ignore this, and break the connection at such a block.
+   */
+  readonly skipsUnreadable?: boolean | undefined
   /** Receives the approximate number of bytes before the first chunk. */
   readonly onSize?: ((bytes: number) => void) | undefined
 }
@@ -71,7 +77,8 @@ async function* cat(exchange: Exchange, path: string, { offset = 0, length, sign
   }
 }
 
-function download(exchange: Exchange, path: string, { format, paths, onSize, signal }: DownloadOptions) {
+function download(exchange: Exchange, path: string, options: DownloadOptions) {
+  const { format, paths, skipsUnreadable, onSize, signal } = options
   const check = (response: TransportResponse) => {
     const { header } = response
     if (header('content-type') === CONTENT_TYPES.file) throw unsupported(`the format ${format}`)
@@ -80,10 +87,12 @@ function download(exchange: Exchange, path: string, { format, paths, onSize, sig
     if (size !== undefined) onSize?.(Number(size))
   }
   const call = { signal, params: pathParams(path) }
-  if (paths === undefined) return exchange.download({ ...call, query: queryText([['format', format]]) }, check)
+  const query = optionEntries(ROUTES.tar, { skipsUnreadable })
+  if (paths === undefined)
+    return exchange.download({ ...call, query: queryText([['format', format], ...query]) }, check)
   if (format !== 'tar') throw new TypeError(`the format is ${format}, but must be tar to select paths`)
   const headers = { 'content-type': 'application/json' }
-  return exchange.download({ ...call, headers, body: JSON.stringify({ paths }) }, check, 'tar')
+  return exchange.download({ ...call, query: queryText(query), headers, body: JSON.stringify({ paths }) }, check, 'tar')
 }
 
 export const contentCalls = (exchange: Exchange): ContentCalls => ({

@@ -1,6 +1,6 @@
 // Selects the response to `GET /content`, as the IPFS path gateway and trustless gateway specifications define it.
 
-import { createHash } from 'node:crypto'
+import { createHash, randomUUID } from 'node:crypto'
 import { type CarOptions, ClusterError, type ContentDag, type ContentEntry, type ContentFile } from '@cluster/interface'
 import { CONTENT_TYPES } from '../contract/content-types.ts'
 import { TAR_BODY_BYTES_MAX } from '../contract/routes/content.ts'
@@ -107,6 +107,16 @@ export const tarDownload = (dag: Archived<'tar'>): Download => ({
   read: () => dag.tar(),
 })
 
+/** Both routes that serve a tar have this option. */
+const skipsUnreadable = (query: Query): boolean => optionsOf(ROUTES.tar, query).skipsUnreadable
+
+/** A marked archive differs once the damage is repaired, so a cache must never reuse it. */
+const markedTarDownload = (dag: Archived<'tar'>, paths?: readonly string[]): Download => ({
+  ...tarDownload(dag),
+  read: () => dag.tar({ paths, skipsUnreadable: true }),
+  etag: `W/"${randomUUID()}"`,
+})
+
 export async function downloadOf(api: CompleteApi, path: string, request: RestRequest): Promise<Download> {
   const { query, signal } = request
   const accepted = acceptedFormats(request.header('accept'), FORMATS, CONTENT_TYPES)
@@ -115,7 +125,8 @@ export async function downloadOf(api: CompleteApi, path: string, request: RestRe
   if (format) {
     const dag = await api.dagAs(format, path, { signal })
     if (car) return carDownload(dag, car)
-    return format === 'raw' ? rawDownload(dag) : tarDownload(dag)
+    if (format === 'raw') return rawDownload(dag)
+    return skipsUnreadable(query) ? markedTarDownload(dag) : tarDownload(dag)
   }
   const file = await api.fileToDownload(path, { signal })
   if (file) return fileDownload(file)
@@ -125,6 +136,7 @@ export async function downloadOf(api: CompleteApi, path: string, request: RestRe
 export async function partialTarOf(api: CompleteApi, path: string, request: RestRequest): Promise<Download> {
   const { paths } = await bodyOf(ROUTES.tar, request, TAR_BODY_BYTES_MAX)
   const dag = await api.dagAs('tar', path, { signal: request.signal })
+  if (skipsUnreadable(request.query)) return { ...markedTarDownload(dag, paths), dagSize: undefined }
   const etag = `W/"${dag.cid}.x-tar.${createHash('sha256').update(JSON.stringify(paths)).digest('base64url')}"`
   return { ...tarDownload({ cid: dag.cid, tar: () => dag.tar({ paths }) }), etag }
 }

@@ -27,7 +27,7 @@ export interface FilesDeps {
   readonly clock: Clock
 }
 
-type Read = (cid: CID, demand: Demand) => Promise<Uint8Array>
+type Read = (cid: CID, demand: Demand, isSkippable?: boolean) => Promise<Uint8Array>
 
 /** Returns the file at a path. Throws IPFS_FAILED if the path does not exist or is a directory. */
 export async function fileAt(deps: FilesDeps, path: string, options: AbortOptions = {}): Promise<ContentFile> {
@@ -46,8 +46,11 @@ export async function dagAt(deps: FilesDeps, path: string, options: AbortOptions
   try {
     const { name, blocks, readTarget, readBlock } = await open(deps, path, options)
     const block = await readTarget()
-    const stream = (write: (get: GetBlock) => AsyncIterable<Uint8Array>) =>
-      withPathInErrors(path, download(deps, readBlock, write, options))
+    const stream = (write: (get: GetBlock) => AsyncIterable<Uint8Array>, isSkippable = false) =>
+      withPathInErrors(
+        path,
+        download(deps, (cid, demand) => readBlock(cid, demand, isSkippable), write, options),
+      )
     const root = nodeOf(block)
     const read = (range?: ByteRange) => stream((get) => fileContent(get, root, range))
     const names = { name, cid: block.cid.toString() }
@@ -58,7 +61,8 @@ export async function dagAt(deps: FilesDeps, path: string, options: AbortOptions
       size: dagSizeOf(root),
       file: isFile ? { ...names, size: BigInt(root.size), isFolder: false, read } : undefined,
       car: (selection) => stream((get) => carOf(get, root, blocks, selection)),
-      tar: (selection) => stream((get) => tarOf(get, root, new Date(deps.clock.now()), { paths: selection?.paths })),
+      tar: ({ paths, skipsUnreadable } = {}) =>
+        stream((get) => tarOf(get, root, new Date(deps.clock.now()), { paths, skipsUnreadable }), skipsUnreadable),
     }
   } catch (err) {
     throw failed(path, err)
@@ -106,7 +110,7 @@ async function* list(
 ): AsyncIterable<readonly ContentEntry[]> {
   const treeAt = async (at: string) => {
     const { readBlock, ...found } = await open(deps, at, options).catch(asIpfsFailure)
-    return { ...found, get: (cid: CID) => readBlock(cid, { signal: options.signal }) }
+    return { ...found, get: (cid: CID) => readBlock(cid, { signal: options.signal }, options.skipsUnreadable) }
   }
   yield* listingOf(await treeAt(path), { ...options, base: base === undefined ? undefined : await treeAt(base) })
 }

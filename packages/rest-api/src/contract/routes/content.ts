@@ -60,6 +60,7 @@ const contentEntry = s.named('ContentEntry', () =>
       s.oneOf(['added', 'removed', 'modified', 'metadata']),
       'how the entry differs from `base`; with `metadata`, only its mode or time does',
     ),
+    error: s.optional(s.string, 'with `skip-unreadable`: why the entry, or a part of the directory, cannot be read'),
   }),
 )
 
@@ -76,11 +77,18 @@ const nameTarget = s.named('NameTarget', () =>
 
 const namespaces = [...PATH_NAMESPACES, 'name']
 
+const SKIP_UNREADABLE = option.boolean(
+  'skip-unreadable',
+  'skipsUnreadable',
+  'In a tar or a listing, mark the entries with a block that no peer returns, and go on.',
+)
+
 const DOWNLOAD_OPTIONS = [
   string('format', '`car` for the DAG, `raw` for its root block, or `tar` for its files.'),
   string('dag-scope', 'The blocks in a CAR: `block`, `entity` or `all` (the default).'),
   string('entity-bytes', 'Limits a CAR to a range of a file, such as `0:1023` or `-1024:*`.'),
   string('car-dups', '`y` repeats a block in a CAR wherever it is linked. Default: `n`.'),
+  SKIP_UNREADABLE,
 ]
 
 export const CONTENT_ROUTES = {
@@ -136,6 +144,7 @@ export const CONTENT_ROUTES = {
     'Download some paths of the directory at an IPFS path as a tar archive.',
     { kind: 'file' } as const,
     {
+      query: [SKIP_UNREADABLE],
       body: 'json',
       bodySchema: (z) => z.strictObject({ paths: z.array(z.string().min(1)).max(TAR_PATHS_MAX) }),
       isPrivate: true,
@@ -155,6 +164,7 @@ export const CONTENT_ROUTES = {
           'base',
           'An IPFS path to compare with. Lists only the entries that differ, at any depth.',
         ),
+        SKIP_UNREADABLE,
       ],
       isPrivate: true,
       namespaces,

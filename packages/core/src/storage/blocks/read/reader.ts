@@ -71,7 +71,23 @@ type Reach = 'local' | 'others' | 'cluster' | 'network'
  * the peers that cannot be asked. Throws CONTENT_UNAVAILABLE if a peer has not answered, and with the reach `network`
  * the errors of IPFS.
  */
-type ReadBlock<Absent = undefined> = (cid: CID, demand?: Demand) => Promise<Uint8Array | Absent>
+type ReadBlock = (cid: CID, demand?: Demand) => Promise<Uint8Array | undefined>
+
+/**
+ * With `isSkippable`, the caller can go on without the block. The read then throws CONTENT_UNAVAILABLE if a holder has
+ * answered that it lacks the block, and no other source returns it. Any other error is an outage.
+ */
+type SearchBlock = (cid: CID, demand?: Demand, isSkippable?: boolean) => Promise<Uint8Array>
+
+/** What the possible holders of a block have answered, if no peer has returned it. */
+interface Miss {
+  /** Those that have not said that they lack it. */
+  readonly unanswered: readonly PeerId[]
+  readonly hasAnswer: boolean
+}
+
+/** IPFS has returned a block that does not match its CID. */
+class CorruptBlockError extends Error {}
 
 interface LocalMiss {
   readonly cid: CidText
@@ -93,6 +109,10 @@ interface Session {
   readonly skipped: Pick<ExpiringSet, 'has' | 'add'>
   /** The number of blocks for which IPFS is asked first. */
   networkBlocks: number
+  /** Set once IPFS has searched in vain for a skippable block. The next ones must not take a timeout each. */
+  hasGivenUp: boolean
+  /** The peers that have timed out since then, or during a repair. They are not asked either. */
+  readonly silent: Set<PeerId>
 }
 
 /**
@@ -125,18 +145,20 @@ export class BlockReader {
   }
 
   /** Returns a reader for the blocks of one DAG. Without its pin, any member may hold them. */
-  open(reach: 'network', pin?: Pin): ReadBlock<never>
+  open(reach: 'network', pin?: Pin): SearchBlock
   open(reach: Reach, pin?: Pin): ReadBlock
   open(reach: Reach, pin?: Pin): ReadBlock {
     const hint = (pin && this.#hints.get(pin.cid)) ?? { peer: undefined, bytes: CALL_BYTES_MIN }
     if (pin !== undefined) this.#hints.set(pin.cid, hint)
     // A repair has no other source, so each attempt tries every peer again.
     const skipped = reach === 'others' ? new Set<PeerId>() : this.#refusing
-    const session: Session = { reach, pin, hint, skipped, networkBlocks: 0 }
-    return async (cid, demand = {}) => {
+    const session: Session = { reach, pin, hint, skipped, networkBlocks: 0, hasGivenUp: false, silent: new Set() }
+    return async (cid, demand = {}, isSkippable = false) => {
       demand.signal?.throwIfAborted()
       if (isIdentity(cid)) return cid.multihash.digest
-      return reach === 'network' ? this.#fromAnywhere(session, cid, demand) : this.#fromCluster(session, cid, demand)
+      return reach === 'network'
+        ? this.#fromAnywhere(session, cid, demand, isSkippable)
+        : this.#fromCluster(session, cid, demand)
     }
   }
 
@@ -168,16 +190,28 @@ export class BlockReader {
     }
   }
 
-  async #fromAnywhere(session: Session, cid: CID, demand: Demand): Promise<Uint8Array> {
+  async #fromAnywhere(session: Session, cid: CID, demand: Demand, isSkippable: boolean): Promise<Uint8Array> {
     const fetched = session.networkBlocks-- > 0 ? this.#fromNetwork(session, cid, demand) : undefined
     const early = await fetched?.catch(() => {
       session.networkBlocks = 0
     })
     const found = early ?? (await this.#fromPeers(session, cid, demand))
     if (found instanceof Uint8Array) return found
-    const data = await (fetched ?? this.#fromNetwork(session, cid, demand, found.unanswered))
-    session.networkBlocks = NETWORK_BLOCKS
-    return data
+    const { unanswered, hasAnswer } = found
+    const maySkip = isSkippable && hasAnswer
+    // Only IPFS can ask a Go peer.
+    if (maySkip && session.hasGivenUp && !unanswered.some((peer) => this.#refusing.had(peer)))
+      throw noCopy(cid, unanswered)
+    try {
+      const data = await (fetched ?? this.#fromNetwork(session, cid, demand, unanswered))
+      session.networkBlocks = NETWORK_BLOCKS
+      return data
+    } catch (err) {
+      const isTimeout = isClusterError(err, 'IPFS_NO_PROGRESS')
+      if (!maySkip || !(isTimeout || err instanceof CorruptBlockError || isClusterError(err, 'PEER_FULL'))) throw err
+      session.hasGivenUp ||= isTimeout
+      throw noCopy(cid, unanswered, err)
+    }
   }
 
   /** A search takes no room in a window, where content that nobody has would hold up the rest. */
@@ -208,15 +242,14 @@ export class BlockReader {
     // Kubo returns a block from its disk without checking it.
     if (isIntact(cid, data)) return data
     this.#onLocalMiss({ cid: cid.toString(), pin: pin?.cid })
-    throw new Error(
+    throw new CorruptBlockError(
       `block ${cid} is corrupt on this peer, and no other peer has returned a copy: bring back a peer that has one, or add the content again`,
     )
   }
 
-  /** Returns the block, or else the possible holders that have not said that they lack it. */
-  async #fromPeers(session: Session, cid: CID, demand: Demand): Promise<Uint8Array | { unanswered: PeerId[] }> {
+  async #fromPeers(session: Session, cid: CID, demand: Demand): Promise<Uint8Array | Miss> {
     const { clock } = this.#deps
-    const { reach, skipped } = session
+    const { reach, skipped, silent } = session
     const peers = this.#candidates(session, cid)
     const lacking: PeerId[] = []
     const call = async (peer: PeerId, signal: AbortSignal) => {
@@ -233,15 +266,18 @@ export class BlockReader {
         if (signal.aborted || isClusterError(err, 'BUSY')) return undefined
         // A repair goes on after a block that nobody has, and must not wait for a dead peer at each.
         const silentMs = Math.min(clock.monotonic() - startedAt, this.#linkTo(peer).silentMs)
-        if (reach === 'others' && silentMs >= OTHER_TIMEOUT_MS) skipped.add(peer)
+        if ((reach === 'others' || session.hasGivenUp) && silentMs >= OTHER_TIMEOUT_MS) silent.add(peer)
       }
       this.#slow.add(peer)
       return undefined
     }
-    const asked = peers.filter((peer) => !skipped.has(peer))
+    const asked = peers.filter((peer) => !skipped.has(peer) && !silent.has(peer))
     const data = await firstResult(asked, { clock, call, isOverdue: this.#isOverdue, signal: demand.signal })
     demand.signal?.throwIfAborted()
-    return data ?? { unanswered: peers.filter((peer) => this.#mayHold(session, peer) && !lacking.includes(peer)) }
+    if (data !== undefined) return data
+    const holders = peers.filter((peer) => this.#mayHold(session, peer))
+    const unanswered = holders.filter((peer) => !lacking.includes(peer))
+    return { unanswered, hasAnswer: unanswered.length < holders.length }
   }
 
   /** The likeliest peers first. A meta pin has no allocations, so any member may hold a block of sharded content. */
@@ -294,6 +330,11 @@ export class BlockReader {
     this.#links.set(peer, link)
     return link
   }
+}
+
+function noCopy(cid: CID, unanswered: readonly PeerId[], cause?: unknown): ClusterError {
+  const others = unanswered.length > 0 ? `, but these may have one and do not respond: ${unanswered.join(', ')}` : ''
+  return unavailable(cid, `no reachable peer has an intact copy of this block${others}`, cause)
 }
 
 /** The cause stays out of the message, which strangers read. */
