@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { type BlockRef, ClusterError, type UploadPart } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { isInterruption } from '../src/commands/upload-command.ts'
@@ -57,6 +58,31 @@ describe('add -r', () => {
     expect(stderr).toContain('pipe is neither a file, a directory nor a symbolic link. Fix: leave it out with --ignore')
     expect(await add('--ignore', 'pipe')).toMatchObject({ code: 0, stderr: '' })
   })
+})
+
+it('add sends a block that the cluster has lost after claiming it, and prints each entry once', async () => {
+  const { api, root, add } = await setUp('a')
+  writeFileSync(join(root, 'b'), Buffer.alloc(2 << 20))
+  const sent: string[][] = []
+  let lost: string | undefined
+  Object.assign(api, {
+    async missingBlocks(blocks: readonly BlockRef[]) {
+      lost ??= blocks[0]?.cid
+      return sent.length === 0 ? [] : [lost]
+    },
+    async *addBlocks(parts: AsyncIterable<UploadPart>) {
+      const all = await Array.fromAsync(parts)
+      const outputs = all.flatMap((part) => (part.type === 'output' ? [part.output] : []))
+      sent.push(all.flatMap((part) => (part.type === 'block' ? [part.cid] : [])))
+      yield* outputs.slice(0, -1)
+      if (!sent.flat().includes(lost ?? ''))
+        throw new ClusterError('BAD_REQUEST', { why: `the upload is incomplete: it lacks block ${lost}` })
+      yield* outputs.slice(-1)
+    },
+  })
+  const { code, stdout, stderr } = await add('-q')
+  expect([code, sent.length, stdout.trim().split('\n').length]).toEqual([0, 2, 3])
+  expect(stderr).toBe(`warning: no reachable peer has an intact copy of block ${lost}, so the input is read again\n`)
 })
 
 it('add --replication sets both factors and overrides them, as in pin add', async () => {

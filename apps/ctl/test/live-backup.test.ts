@@ -40,7 +40,9 @@ afterEach(() => {
   rmSync(home, { recursive: true })
 })
 
-interface Night extends Partial<Pick<Backup, 'options' | 'rereads' | 'host'>> {
+const lacks = (cid: string) => new RestError(400, `the upload is incomplete: it lacks block ${cid}`, 'BAD_REQUEST')
+
+interface Night extends Partial<Pick<Backup, 'options' | 'rereads' | 'host' | 'upload'>> {
   /** Runs once, when the first file has been opened. */
   readonly meanwhile?: () => void
   readonly statuses?: readonly TrackerStatus[]
@@ -61,7 +63,7 @@ async function night({ meanwhile, statuses = [TrackerStatus.pinned], hasLostBloc
     }
   }
   const link = () => {
-    if (hasLostBlocks) throw new RestError(400, 'the upload is incomplete', 'BAD_REQUEST')
+    if (hasLostBlocks) throw lacks('Qm')
   }
   const upload: Backup['upload'] = async (sources, options) => {
     Object.assign(result, { read: [], isIncomplete: options.isIncomplete })
@@ -153,6 +155,18 @@ describe('the next night', () => {
     vi.stubEnv('XDG_CACHE_HOME', at('a'))
     expect((await night()).warnings).toEqual([expect.stringContaining('XDG_CACHE_HOME')])
   })
+})
+
+it.each([
+  ['sends a block again that the cluster has lost', [lacks('a'), lacks('b')], 3, true],
+  ['gives up if the cluster keeps losing blocks', [...'abcde'].map(lacks), 4, false],
+  ['gives up if sending a block has not helped', [lacks('a'), lacks('a')], 2, false],
+  ['does not repeat a refused upload', [new RestError(400, 'no', 'BAD_REQUEST')], 1, false],
+])('a backup without a cache %s', async (_, errors, attempts, succeeds) => {
+  const upload = vi.fn<Backup['upload']>()
+  for (const err of errors) upload.mockRejectedValueOnce(err)
+  const [{ status }] = await Promise.allSettled([night({ upload })])
+  expect([upload.mock.calls.length, status === 'fulfilled']).toEqual([attempts, succeeds])
 })
 
 describe('while a folder is read', () => {

@@ -6,19 +6,16 @@ import {
   type AddOptions,
   type AddSource,
   type CidText,
-  type ErrorCode,
   errorText,
   replicasIn,
 } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { escapeForTerminal } from '../format/escape.ts'
 import { isLocal } from '../sources.ts'
+import { withResends } from './attempts.ts'
 import { FileCache } from './file-cache.ts'
 import type { LiveSources } from './live-sources.ts'
 
-const ATTEMPTS_MAX = 4
-/** A peer responds with one of these if it cannot get a block that the upload links to. */
-const LACKS_BLOCKS: readonly (ErrorCode | undefined)[] = ['BAD_REQUEST', 'CONTENT_UNAVAILABLE']
 /** The options that decide the DAG of a file. */
 const DAG_OPTIONS = [
   'chunker',
@@ -47,23 +44,22 @@ export async function backUp(backup: Backup): Promise<AddedOutput | undefined> {
   const { client, host, paths, live, options, onWarning } = backup
   const cache = new FileCache([host, paths.map((path) => resolve(path)), DAG_OPTIONS.map((key) => options[key])])
   // A stream can be read only once, so its upload must not depend on a cache that may be stale.
-  const attemptsMax = paths.every(isLocal) ? ATTEMPTS_MAX : 1
-  if (backup.rereads || attemptsMax === 1 || !(await isIntact(client, cache.root))) cache.clear()
-  for (let attempt = 1; ; attempt++) {
-    try {
-      const last = await backup.upload(live.read(cache), { ...options, isIncomplete: live.unreadable.size > 0 })
-      if (last?.cid !== undefined)
-        await cache.save(last.cid, Date.now()).catch((err: unknown) => {
-          const fix = 'Fix: set XDG_CACHE_HOME to a writable directory'
-          onWarning(escapeForTerminal(`warning: the next backup must read the files again: ${errorText(err)}. ${fix}`))
-        })
-      return last
-    } catch (err) {
-      const isStale = !cache.isEmpty && err instanceof RestError && LACKS_BLOCKS.includes(err.code)
-      if (attempt === attemptsMax || !(isStale || live.mustRestart)) throw err
-      if (isStale) cache.clear()
-    }
+  const isRepeatable = paths.every(isLocal)
+  if (backup.rereads || !isRepeatable || !(await isIntact(client, cache.root))) cache.clear()
+  const prepareResend = () => {
+    cache.clear()
+    return isRepeatable
   }
+  const last = await withResends(
+    { onWarning, prepareResend, mustRestart: () => isRepeatable && live.mustRestart },
+    () => backup.upload(live.read(cache), { ...options, isIncomplete: live.unreadable.size > 0 }),
+  )
+  if (last?.cid !== undefined)
+    await cache.save(last.cid, Date.now()).catch((err: unknown) => {
+      const fix = 'Fix: set XDG_CACHE_HOME to a writable directory'
+      onWarning(escapeForTerminal(`warning: the next backup must read the files again: ${errorText(err)}. ${fix}`))
+    })
+  return last
 }
 
 /** Whether a running peer has the DAG, and none knows of damage that the local files could repair. */

@@ -1,20 +1,26 @@
+import { crc32 } from 'node:zlib'
 import type { AddedOutput } from '@cluster/interface'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { addedText } from '../format/text.ts'
 import type { Output } from '../output.ts'
 import type { StatusLine } from '../status-line.ts'
 
-/** Prints the added items, either as they arrive or all at the end. Returns the last item, which is the root. */
+/**
+ * Prints the added items, either as they arrive or all at the end. Returns the last item, which is the root. `printed`
+ * keeps a checksum of each, so that another attempt at the same upload does not repeat them.
+ */
 export async function printAdded(
   added: AsyncIterable<AddedOutput>,
   out: Output,
   line: StatusLine,
   { quiet, quieter, 'no-stream': noStream }: { quiet: boolean; quieter: boolean; 'no-stream': boolean },
+  printed: number[] = [],
 ): Promise<AddedOutput | undefined> {
   const { codec } = ROUTES.add.answer
   const text = (item: AddedOutput) => (quiet || quieter ? (item.cid ?? '') : addedText(item))
   const buffered: AddedOutput[] = []
   let last: AddedOutput | undefined
+  let index = 0
   let kept: AddedOutput | undefined
   for await (const item of added) {
     // This extra item only repeats the root.
@@ -25,6 +31,10 @@ export async function printAdded(
     last = item
     if (noStream && !quieter) buffered.push(item)
     else if (!quieter) {
+      const checksum = crc32(`${item.cid} ${item.name}`)
+      const isRepeated = printed[index] === checksum
+      printed[index++] = checksum
+      if (isRepeated) continue
       line.clear()
       await out.item(item, codec, text)
     }

@@ -1,5 +1,6 @@
 import { type AddedOutput, type AddOptions, type AddSource, type CidText, errorText } from '@cluster/interface'
 import type { RestClient } from '@cluster/rest-api/client'
+import { withResends } from '../add/attempts.ts'
 import { type Backup, backUp } from '../add/backup.ts'
 import { type AddFlags, addFlags, addOptions } from '../add/flags.ts'
 import { Input } from '../add/input.ts'
@@ -8,7 +9,7 @@ import { asUsageError, planVersion } from '../add/version.ts'
 import { ClientError, EXIT } from '../client-error.ts'
 import { defaultName, pinKeepingName, warnIfNotNewest } from '../default-name.ts'
 import { allocationsArgument } from '../peer-arguments.ts'
-import { isUrl } from '../sources.ts'
+import { isLocal, isUrl } from '../sources.ts'
 import { UploadProgress } from '../upload-progress.ts'
 import { type GlobalFlags, outputOf, type Session } from './base-command.ts'
 import { requireReadScope, waitWithProgress } from './pin/status-after.ts'
@@ -58,6 +59,9 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
 
   /** How messages refer to what makes the upload a version. */
   protected readonly versionCause: string = '--keep'
+  readonly #printed: number[] = []
+  /** Whether the latest attempt has left out blocks. */
+  #hasSkipped = false
 
   async run(): Promise<void> {
     const { argv, flags } = await this.parse(this.constructor as typeof Add)
@@ -98,8 +102,10 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
     const upload: Backup['upload'] = (sources, final) =>
       this.#upload(session, input, { sources, options: final }, flags)
     const { host } = this.effectiveFlags(flags)
+    const isRepeatable = paths.every(isLocal)
+    const attempts = { onWarning: input.warn, prepareResend: () => isRepeatable && this.#hasSkipped }
     const last = await (live === undefined
-      ? upload(input.sources(), options)
+      ? withResends(attempts, () => upload(input.sources(), options))
       : backUp({ client, host, paths, live, options, upload, rereads: flags.reread, onWarning: input.warn }))
     input.reportOmissions()
     if (given.noPin || last?.cid === undefined) return
@@ -124,10 +130,17 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
       void input.totalSize(ended.signal).then((total) => {
         progress.total = total
       })
-    const call = { isIncremental: !flags['no-incremental'], onProgress: progress.onBlocks }
+    this.#hasSkipped = false
+    const onProgress: typeof progress.onBlocks = (blocks) => {
+      this.#hasSkipped = blocks.skippedBytes > 0
+      progress.onBlocks(blocks)
+    }
+    const call = { isIncremental: !flags['no-incremental'], onProgress }
     try {
       const added = client.add(progress.sources(sources), options, call)
-      const last = await this.resumable(progress, line, printAdded(added, out, line, flags)).catch(asUsageError)
+      const last = await this.resumable(progress, line, printAdded(added, out, line, flags, this.#printed)).catch(
+        asUsageError,
+      )
       if (line.isVisible && !flags.quiet && !this.isGiven('quieter') && progress.summary !== '')
         input.warn(progress.summary)
       return last
