@@ -34,7 +34,7 @@ export class SilentExit extends Error {
 
 /**
  * The exit codes of Go's ipfs-cluster-ctl (docs/internals/go/cli.md#exit-codes-of-ipfs-cluster-ctl), plus the verdicts of
- * `peers check` (`unsafe`) and of `health` (`warning`, `critical`), and that of a backup that lacks files.
+ * `peers check` (`unsafe`) and of `health` (`warning`, `critical`), and that of a backup or a download that lacks files.
  */
 export const EXIT = {
   ok: 0,

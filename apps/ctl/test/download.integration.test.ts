@@ -136,7 +136,8 @@ it.each([
   ['a file over a symlink', 'EEXIST', [entry('r/l', 'SymbolicLink', '../../x'), entry('r/l', 'File', 'a'), END]],
   ['a directory over a symlink', 'EEXIST', [entry('r/l', 'SymbolicLink', '../..'), entry('r/l', 'Directory'), END]],
   ['a duplicate', 'EEXIST', [entry('r/a', 'File', 'a'), entry('r/a', 'File', 'b'), END]],
-  ['a hard link', 'unsupported', [entry('r/a', 'Link', '../x'), END]],
+  ['a pipe', 'unsupported', [entry('r/a', 'FIFO'), END]],
+  ['a marker outside the target', 'unsafe', [entry('r/../x', 'Link', 'why'), END]],
   ['a missing end marker', 'cut short', [entry('r/a', 'File', 'a')]],
   ['a broken connection', 'error saving', [entry('r/a', 'File', 'a'), new Error('lost')]],
 ])('get fails and leaves nothing behind for %s', async (_, message, parts) => {
@@ -218,7 +219,7 @@ it('get --missing asks only for what is missing, by its exact name', async () =>
   expect(await get('--missing')).toMatchObject({ code: 0, stderr: '' })
   list(...LISTING)
   expect(await get('--missing')).toMatchObject({ code: 0, stdout: `nothing is missing in ${target}\n` })
-  expect(downloads).toEqual([{ paths: ['d', '\udcff'] }])
+  expect(downloads).toEqual([{ paths: ['d', '\udcff'], skipsUnreadable: true }])
 })
 
 it('get --missing keeps existing files with a peer that cannot list a tree', async () => {
@@ -246,6 +247,70 @@ it('get refuses a listing with a name outside the target', async () => {
   list(...LISTING, listed('..', true), listed('../x'))
   mkdirSync(target)
   expect(await get('--missing')).toMatchObject({ code: 1, stderr: expect.stringContaining('unsafe') })
+})
+
+const marker = (path: string) => entry(path, 'Link', 'no copy')
+const DAMAGED = [
+  TOP,
+  entry('r/a', 'File', 'a'),
+  entry('r/big', 'File', 'b\0\0'),
+  marker('r/big'),
+  entry('r/d', 'Directory'),
+  entry('r/d/b', 'File', 'b'),
+  marker('r/d'),
+  marker('r/sub'),
+  entry('r/z', 'File', 'z'),
+]
+const filesIn = (folder: string) => readdirSync(folder, { recursive: true }).sort()
+
+it('get saves all but the unreadable entries, names them, and fails', async () => {
+  const { target, get } = await serve(...DAMAGED, END)
+  const { code, stdout, stderr } = await get()
+  expect([code, stdout, filesIn(target)]).toEqual([6, `saved the rest in ${target}\n`, ['a', 'd', 'd/b', 'z']])
+  expect(stderr.split('\n')).toEqual([
+    'not saved: big: no copy',
+    'not saved: some entries of d: no copy',
+    'not saved: sub: no copy',
+    expect.stringMatching(/3 entries could not be read. Fix: .* with --missing$/),
+    '',
+  ])
+})
+
+it('get --force keeps a file whose stored copy is unreadable', async () => {
+  const { target, get } = await serve(...DAMAGED, END)
+  mkdirSync(target)
+  for (const name of ['a', 'big']) writeFileSync(join(target, name), 'mine')
+  expect((await get('--force')).code).toBe(6)
+  expect(['a', 'big'].map((name) => readFileSync(join(target, name), 'utf8'))).toEqual(['a', 'mine'])
+})
+
+it.each([
+  ['its only file is unreadable', 'no copy. Fix:', [entry('r', 'File', '\0'), marker('r'), END]],
+  ['the connection breaks before a marker', 'cut short', [...DAMAGED.slice(0, 3), new Error('stopped')]],
+])('get saves nothing if %s', async (_, message, parts) => {
+  const { folder, get } = await serve(...parts)
+  const { code, stderr } = await get()
+  expect([code, stderr, readdirSync(folder)]).toEqual([1, expect.stringContaining(message), []])
+  expect(stderr).not.toContain('not saved')
+})
+
+it('get --missing names what the listing cannot read, unless a file is there, and asks only for the rest', async () => {
+  const { target, get, list, downloads } = await serve(TOP, marker('r'), entry('r/a', 'File', 'a'), END)
+  const unreadable = [listed('.', true), listed('gone'), listed('mine'), listed('sub')]
+  list(listed('.', true), listed('a'), ...unreadable.map((each) => ({ ...each, error: 'no copy' })))
+  mkdirSync(join(target, 'sub'), { recursive: true })
+  writeFileSync(join(target, 'mine'), '')
+  const named = ['some entries of .', 'gone', 'sub'].map((what) => `not saved: ${what}: no copy\n`).join('')
+  const failed = { code: 6, stderr: expect.stringMatching(`^${named}error`) }
+  expect(await get('--missing')).toMatchObject(failed)
+  expect(await get('--missing')).toMatchObject({ ...failed, stdout: '' })
+  expect(downloads).toEqual([{ paths: ['a'], skipsUnreadable: true }])
+})
+
+it('get --format tar does not accept an archive with unreadable entries', async () => {
+  const { get, downloads } = await serve(...TREE)
+  await get('--format', 'tar')
+  expect(downloads).toEqual([undefined])
 })
 
 const stored = (mode: number, secs: number) => ({ mode, mtime: new Date(secs * 1000) })

@@ -42,7 +42,7 @@ The exit code is 0 whether or not they differ.`
 }
 
 async function printChanges({ client, out }: Session, base: string, path: string): Promise<void> {
-  for await (const entry of treeAt(client, path, base))
+  for await (const entry of treeAt(client, path, { base }))
     if (entry.change !== undefined) await out.item(entry, ROUTES.folder.answer.codec, changeText)
 }
 

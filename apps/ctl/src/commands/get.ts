@@ -9,6 +9,7 @@ import { toStdout } from '../download/output.ts'
 import { planDownload } from '../download/plan.ts'
 import { withProgress } from '../download/progress.ts'
 import { type Place, placeOf, save } from '../download/save.ts'
+import { Unsaved } from '../download/unsaved.ts'
 import { escapeForTerminal } from '../format/escape.ts'
 import { currentPin, isIncomplete, resolveContent } from '../pin-names.ts'
 import { StatusLine } from '../status-line.ts'
@@ -26,6 +27,9 @@ a directory are added to it, as with "ipfs get". Nothing appears before the
 download is complete, and nothing is replaced unless you use --force. Conflicts
 are found before the download. To bring back deleted files, and leave all others
 as they are, use --missing.
+
+If no peer has an intact copy of a block, the files that need it are named on
+standard error, all others are saved, and the exit code is 6.
 
 Content added with --preserve-mode and --preserve-mtime gets its permissions
 and times back. As with tar, the umask applies: run "umask 0" first to restore
@@ -61,43 +65,54 @@ already exist keep their permissions.
     const target = flags.output || `./${name}`
     if (target === '-') return toStdout(path, format ? client.download(path, { format }) : client.cat(path))
     const existing = force ? 'replace' : missing ? 'keep' : 'refuse'
+    const line = new StatusLine()
+    const unsaved = new Unsaved(line)
     let saved: string | undefined
     try {
       const place = placeOf(target, flags.output || missing ? name : undefined)
-      saved = await download(client, path, { format, place, existing })
+      saved = await download(client, path, { format, place, existing, line, unsaved })
     } catch (err) {
       throw new DownloadError(`saving ${target}`, err)
     }
     const output = saved ?? target
-    if (out.isJson) out.json(JSON.stringify({ path, output }))
-    else out.line(`${saved ? 'saved' : 'nothing is missing in'} ${escapeForTerminal(output)}`)
+    if (out.isJson) out.json(JSON.stringify({ path, output, unsaved: unsaved.count || undefined }))
+    else if (saved || unsaved.count === 0) out.line(`${verbOf(saved, unsaved)} ${escapeForTerminal(output)}`)
+    if (unsaved.count > 0) throw unsaved.error(output, existing)
     if (named?.name === typed.replace(/\/+$/, '') && isIncomplete(currentPin(named)))
       throw new SilentExit(EXIT.incomplete)
   }
+}
+
+function verbOf(saved: string | undefined, { count }: Unsaved): string {
+  if (saved === undefined) return 'nothing is missing in'
+  return count === 0 ? 'saved' : 'saved the rest in'
 }
 
 interface Download {
   readonly format: 'car' | 'tar' | 'raw' | undefined
   readonly place: Place
   readonly existing: Existing
+  readonly line: StatusLine
+  readonly unsaved: Unsaved
 }
 
-/** Returns the path of the result, or undefined if nothing is missing. */
+/** Returns the path of the result, or undefined if there is nothing to download. */
 async function download(
   client: RestClient,
   path: string,
-  { format, place, existing }: Download,
+  { format, place, existing, line, unsaved }: Download,
 ): Promise<string | undefined> {
   const isPlanned = !format && (place.directory !== undefined || (existing === 'keep' && existsSync(place.file)))
-  const { paths, bytes } = isPlanned ? await planDownload(client, path, place, existing) : {}
+  const { paths, bytes, unreadable } = isPlanned ? await planDownload(client, path, place, existing) : {}
+  unreadable?.forEach(unsaved.add)
   if (paths?.length === 0) return undefined
   const { untar } = await import('../download/untar.ts')
-  const chunks = withProgress(new StatusLine(), (onSize) => {
+  const chunks = withProgress(line, (onSize) => {
     if (bytes !== undefined) onSize(bytes)
-    return client.download(path, { format: format ?? 'tar', paths, onSize })
+    return client.download(path, { format: format ?? 'tar', paths, skipsUnreadable: !format, onSize })
   })
   return save(place, existing, (to, onFile) => {
-    if (!format) return untar(chunks, to, onFile)
+    if (!format) return untar(chunks, to, onFile, unsaved.add)
     onFile()
     return writeFile(to, chunks, { flush: true })
   })

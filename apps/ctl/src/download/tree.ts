@@ -1,4 +1,4 @@
-import type { ContentEntry } from '@cluster/interface'
+import type { ContentEntry, FolderOptions } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 
 /** Releases up to 1.2.0 refuse or ignore the options of a listing. `isUnknownRoute` holds for this error. */
@@ -11,10 +11,14 @@ async function listsTrees(client: RestClient, path: string): Promise<boolean> {
 }
 
 /** Yields the entry at a path, and then all below it that differ from `base`, in one request. */
-export async function* treeAt(client: RestClient, path: string, base?: string): AsyncGenerator<ContentEntry> {
+export async function* treeAt(
+  client: RestClient,
+  path: string,
+  options: Pick<FolderOptions, 'base' | 'skipsUnreadable'> = {},
+): AsyncGenerator<ContentEntry> {
   let isEmpty = true
   try {
-    for await (const entry of client.folder(path, { includesSelf: true, isRecursive: true, base })) {
+    for await (const entry of client.folder(path, { includesSelf: true, isRecursive: true, ...options })) {
       if (entry.dagSize === undefined) throw unsupported()
       isEmpty = false
       yield entry

@@ -1,5 +1,7 @@
-import { chmod, lstat, lutimes, mkdir, symlink, writeFile } from 'node:fs/promises'
+import { chmod, lstat, lutimes, mkdir, symlink, unlink, writeFile } from 'node:fs/promises'
 import { Header } from 'tar'
+import { escapeForTerminal } from '../format/escape.ts'
+import { REPAIR_FIX, type Unreadable } from './unsaved.ts'
 
 const RECORD = 512
 /** Far more than any file system allows. */
@@ -66,12 +68,14 @@ async function nextEntry(reader: Reader): Promise<Entry | undefined> {
  * Extracts a peer's tar archive, whose top entry becomes `destination`. Nothing can be written elsewhere: an entry is
  * only created directly in a directory that this call has made, and never over or through something that exists. The
  * extractor of the `tar` package is not used, because it decodes names as UTF-8 and replaces duplicates.
- * `onFile` is called before anything is written if the top entry is not a directory.
+ * `onFile` is called before anything is written if the top entry is not a directory. `onUnreadable` is called for
+ * each entry that the peer has marked with a hard link (docs/reference/apis.md#damaged-content).
  */
 export async function untar(
   archive: AsyncIterable<Uint8Array>,
   destination: string,
   onFile: () => void,
+  onUnreadable: (entry: Unreadable) => void,
 ): Promise<void> {
   const chunks = archive[Symbol.asyncIterator]()
   const reader = new Reader(chunks)
@@ -89,6 +93,19 @@ export async function untar(
     await create(reader, top, pathOf(top), true)
     for (let entry = await nextEntry(reader); entry !== undefined; entry = await nextEntry(reader)) {
       const { path } = entry
+      const isMarker = entry.header.type === 'Link'
+      const begun = isMarker ? open.findLast((each) => each.path === path) : undefined
+      if (begun !== undefined) {
+        const isPartial = begun.header.type === 'Directory'
+        if (!isPartial && begun === top) throw new Error(`${escapeForTerminal(entry.target.toString())}. ${REPAIR_FIX}`)
+        if (!isPartial) {
+          // The peer has filled the file with zeros. Only a directory can be followed by other open entries.
+          open.pop()
+          await unlink(pathOf(begun))
+        }
+        onUnreadable(unreadableOf(entry, top, isPartial))
+        continue
+      }
       const slash = path.lastIndexOf('/')
       const parent = open.findLastIndex(
         (each) => each.header.type === 'Directory' && each.path === path.slice(0, slash),
@@ -96,8 +113,11 @@ export async function untar(
       if (slash < 0 || parent < 0 || /^\.{0,2}$/.test(path.slice(slash + 1)))
         throw new Error(`the name ${JSON.stringify(Buffer.from(path, 'latin1').toString())} is unsafe`)
       await finishFrom(parent + 1)
-      await create(reader, entry, pathOf(entry), false)
-      open.push(entry)
+      if (isMarker) onUnreadable(unreadableOf(entry, top, false))
+      else {
+        await create(reader, entry, pathOf(entry), false)
+        open.push(entry)
+      }
     }
     await reader.bytes(RECORD)
     await finishFrom(0)
@@ -105,6 +125,12 @@ export async function untar(
     await chunks.return?.()
   }
 }
+
+const unreadableOf = ({ path, target }: Entry, top: Entry, isPartial: boolean): Unreadable => ({
+  path: Buffer.from(path.slice(top.path.length + 1), 'latin1').toString() || '.',
+  why: target.toString(),
+  isPartial,
+})
 
 /** Applies what has to wait until an entry has all its content: its time, and the owner's permissions on a directory. */
 async function finish({ header }: Entry, path: Buffer): Promise<void> {
