@@ -1,7 +1,8 @@
-import { type BulkChange, type CidText, nanosOf, type Pin, pinOf } from '@cluster/interface'
+import { ADMIN_ACCOUNT, type BulkChange, type CidText, nanosOf, type Pin, pinOf } from '@cluster/interface'
 import { isPart, withNeeds } from '@cluster/pinset'
 import { describe, expect, it } from 'vitest'
 import { memoryHistoryStores } from '../../src/storage/history/stores.ts'
+import { ALL } from '../accounts/support.ts'
 import { cidOf } from '../support/cids.ts'
 import { addOptions, file, upload } from '../support/uploads.ts'
 import { each, Peers } from './peers.ts'
@@ -181,6 +182,20 @@ describe('the grace period', () => {
     await peers.run(peers.at(0).cluster.purge())
     await peers.run(peers.at(0).cluster.repoGc())
     expect(ipfs.kept).toEqual([])
+  })
+
+  it('is not given to a version that was released while the peer was off', async () => {
+    const peers = await Peers.start(3)
+    const { requests } = peers.at(0).cluster.viewOf(ADMIN_ACCOUNT, ALL)
+    const [old, next] = [cidOf('old'), cidOf('next')]
+    await peers.run(requests.set({ name: 'docs', cid: old }, { keep: 1 }))
+    await peers.pass(5_000)
+    await peers.stop(2)
+    await peers.run(requests.set({ name: 'docs', cid: next }))
+    await peers.pass(60_000)
+    await peers.resume(2)
+    await peers.pass(10_000)
+    expect([...peers.ipfs(2).pinned.keys()]).toEqual([next])
   })
 
   it('does not outlast an undo that a peer has skipped with a snapshot', async () => {

@@ -128,6 +128,8 @@ export class Uploader {
     // The shards of a killed add are unpinned by a periodic sync, and a failed pin is retried after up to ten minutes.
     for (let tries = 0; tries === 0 || (leftover !== undefined && tries < 8); tries++) {
       await world.sleep(LEASE_END_MS)
+      for (const host of world.hosts.slice(0, 1))
+        await request(world, host, 'purge', async (api, options) => api.purge?.(options))
       await this.#collectAll('forcedGc')
       leftover = (await this.#leftovers().next()).value
     }

@@ -1,3 +1,4 @@
+import { scanHistory, targetOf } from '@cluster/accounts'
 import { type AbortOptions, assertNotDiverged, type CidText, type PeerId } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
 import { PEER_TIMEOUT_MS, within } from '@cluster/runtime'
@@ -6,6 +7,7 @@ import type { HistoryPage, HistoryRequest } from '../../common/rpc/history.ts'
 import type { UndoDeps } from './deps.ts'
 import { bufferOf, decodeEntry, encodeEntry, entryKey, formerPin } from './entry.ts'
 import { isStartedBy } from './grace-periods.ts'
+import { parseOperation } from './operation.ts'
 
 const PAGE_BYTES = 1 << 20
 const LOGGED_MAX = 1_000
@@ -66,10 +68,10 @@ export async function fillGap(deps: UndoDeps, options: AbortOptions): Promise<bo
   }
   const { voters } = policy.logPeers()
   const hasMajority = 2 * voters.filter((peer) => replied.has(peer)).length > voters.length
-  if (isComplete && gap.after > 0) await keepUnexplained(deps, gap.through, DIVERGED, options)
+  if (isComplete && gap.after > 0) await keepUnexplained(deps, gap, DIVERGED, options)
   // A peer that commits alone may have lost the pins too, so its tracker makes them orphans, which do not expire.
   if (!isComplete && hasMajority && gap.after === 0 && !policy.commitsAlone)
-    await keepUnexplained(deps, gap.through, LOST, options)
+    await keepUnexplained(deps, gap, LOST, options)
   if (isComplete || hasMajority) await history.closeGap(gap.through, { isComplete, truncated })
   return history.gap === undefined
 }
@@ -80,14 +82,21 @@ export async function fillGap(deps: UndoDeps, options: AbortOptions): Promise<bo
  * divergence can go unnoticed if disks were rolled back and the two pinsets could not be compared. It also
  * happens if this peer has lost its history, with the grace periods, and no other peer can replace it.
  */
-async function keepUnexplained(deps: UndoDeps, index: number, why: string, options: AbortOptions): Promise<void> {
-  const { history, tracker, logger } = deps
+async function keepUnexplained(deps: UndoDeps, gap: HistoryRequest, why: string, options: AbortOptions): Promise<void> {
+  const { history, consensus, tracker, logger } = deps
   const unpinned = new CidSet()
   for await (const chunk of history.entries(options))
     for (const entry of chunk) if (entry.change === 'unpin') unpinned.add(formerPin(entry).cid)
+  // A released version, or any other request whose content is not held, is only in the history of its account.
+  const rows = consensus.accountLog?.rows
+  for await (const chunk of rows ? scanHistory(rows, {}, options) : [])
+    for (const { index, former } of chunk) {
+      const isSkipped = index > gap.after && former.change === 'unpin' && !parseOperation(former.operation)?.hasGrace
+      if (isSkipped && former.request !== undefined) unpinned.add(targetOf(former.request).cid)
+    }
   const found = { pins: 0, cids: [] as CidText[] }
   for await (const cid of tracker.released.unwanted(options)) {
-    if (unpinned.has(cid) || !history.keepUnexplained(cid, index)) continue
+    if (unpinned.has(cid) || !history.keepUnexplained(cid, gap.through)) continue
     if (++found.pins <= LOGGED_MAX) found.cids.push(cid)
   }
   unpinned.clear()
