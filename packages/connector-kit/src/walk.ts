@@ -1,9 +1,16 @@
+import { FingerprintSet } from '@cluster/runtime/fingerprints'
 import type { CID } from 'multiformats/cid'
 import { type BlockKey, keyOf } from './block-key.ts'
 import { isLeaf, linksOf } from './links.ts'
 
 /** Number of blocks visited concurrently; enough to hide most of the network latency. */
 const CONCURRENCY = 32
+/** A decoded link takes about this many bytes of memory, and ten times fewer in its block. */
+const LINK_BYTES = 512
+/** While more links than this wait for their visit, further parents wait in their encoded form. */
+const MAX_PENDING = 1_024
+/** No DAG that can be stored is deeper. */
+const MAX_DEPTH = 2 ** 32 - 1
 
 export interface Walk {
   root: CID
@@ -16,37 +23,53 @@ export interface Walk {
    * block fails.
    */
   visit: (cid: CID, key: BlockKey, isLeaf: boolean, signal: AbortSignal) => Promise<Uint8Array | undefined>
-  /** Returns the links to follow. By default all are followed, and an undecodable block fails the walk. */
+  /**
+   * Returns the links to follow. By default all are followed, and an undecodable block fails the walk. It is called
+   * again for a block that had to wait, and then only the second result is followed.
+   */
   links?: (cid: CID, data: Uint8Array) => readonly CID[]
   /** Maximum number of visits at a time. */
   concurrency?: number
 }
 
+interface Pending {
+  readonly cid: CID
+  /** Number of levels to visit below the block. */
+  readonly left: number
+  /** Set if the block has been visited, and its links have not. */
+  readonly data?: Uint8Array
+}
+
 /**
  * Visits a DAG's blocks concurrently. Visits start in runs, once half of the earlier ones have ended, so that they can
- * share their lookups, requests and writes. If one throws, the rest are aborted and the error is rethrown.
+ * share their lookups, requests and writes. If one throws, the rest are aborted and the error is rethrown. A walk
+ * takes 15 bytes of memory per block, or 19 if its depth is limited.
  */
 export async function walkDag({ root, depth, visit, links = linksOf, ...walk }: Walk): Promise<void> {
   const { concurrency = CONCURRENCY } = walk
   const failed = new AbortController()
   const signal = AbortSignal.any([walk.signal, failed.signal])
-  const pending = [{ cid: root, left: depth < 0 ? Number.POSITIVE_INFINITY : depth }]
-  /**
-   * For each block, the depth to which the DAG below it has already been visited. The outer map is keyed by codec,
-   * because the same bytes may have links under one codec and none under another.
-   */
-  const reached = new Map<number, Map<BlockKey, number>>()
+  const pending: Pending[] = [{ cid: root, left: depth < 0 ? MAX_DEPTH : Math.min(depth, MAX_DEPTH) }]
+  /** With a limited depth, a block's rank is the depth to which the DAG below it has already been visited. */
+  const reached = new FingerprintSet({ isRanked: depth >= 0 })
 
-  const step = async (cid: CID, left: number): Promise<void> => {
+  const follow = (found: readonly CID[], left: number): void => {
+    for (const cid of found) pending.push({ cid, left: left - 1 })
+  }
+
+  const step = async ({ cid, left, data: visited }: Pending): Promise<void> => {
+    if (visited !== undefined) return follow(links(cid, visited), left)
     const key = keyOf(cid)
-    const depths = reached.get(cid.code) ?? new Map<BlockKey, number>()
-    const before = depths.get(key)
-    if (before !== undefined && before >= left) return
-    reached.set(cid.code, depths.set(key, left))
+    // The same bytes may have links under one codec and none under another.
+    if (!reached.add(`${cid.code} ${key}`, left)) return
     const leaf = left === 0 || isLeaf(cid)
     const data = await visit(cid, key, leaf, signal)
     if (leaf || data === undefined) return
-    for (const link of links(cid, data)) pending.push({ cid: link, left: left - 1 })
+    const found = links(cid, data)
+    const isSmallerEncoded = data.length < found.length * LINK_BYTES
+    if (pending.length > MAX_PENDING && found.length > concurrency && isSmallerEncoded)
+      pending.push({ cid, left, data })
+    else follow(found, left)
   }
 
   const idle = Promise.withResolvers<void>()
@@ -56,7 +79,7 @@ export async function walkDag({ root, depth, visit, links = linksOf, ...walk }: 
       const next = pending.pop()
       if (next === undefined) break
       running++
-      step(next.cid, next.left).then(onEnded, onFailed)
+      step(next).then(onEnded, onFailed)
     }
   }
   const onEnded = (): void => {
