@@ -1,4 +1,3 @@
-import { hash } from 'node:crypto'
 import { truncate } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type Pin, pinOf } from '@cluster/interface'
@@ -6,7 +5,6 @@ import { node, rawBlock, stream } from '@cluster/ipfs-connector/testing'
 import { NEEDS_ROOT } from '@cluster/testkit'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { GarbageCollector } from '../src/embedded/garbage-collector.ts'
-import { KeySet } from '../src/embedded/key-set.ts'
 import { Repo, type RepoOptions } from '../src/embedded/repo.ts'
 import { headerBytesOf } from '../src/embedded/store/pack-format.ts'
 import { freeBytesIn, MIB } from '../src/embedded/store/space.ts'
@@ -148,11 +146,26 @@ it('keeps a block that is stored again, or for the first time, during a collecti
   expect(repo.size).toBe(8)
 })
 
-it('the marks of a large collection miss no key, and claim hardly any other', () => {
-  const keyOf = (i: number) => hash('sha256', `${i}`, 'base64url')
-  const keys = Array.from({ length: 100_000 }, (_, i) => keyOf(i))
-  const marked = new KeySet()
-  for (const key of keys) marked.add(key)
-  expect(keys.filter((key) => !marked.has(key))).toEqual([])
-  expect(Array.from({ length: 20_000 }, (_, i) => keyOf(-1 - i)).filter((key) => marked.has(key))).toEqual([])
+it('keeps what operations hold, whether they began before the collection or during it, and have ended or not', async () => {
+  const { repo } = await open(await tempFolder())
+  const blocks = ['before', 'during', 'running', 'released'].map((text) => stored(rawBlock(text)))
+  const [before = '', during = '', running = '', released = ''] = blocks.map(({ key }) => key)
+  await repo.put(blocks)
+  const gc = new GarbageCollector(repo)
+  const holding = async (key: string) => {
+    const work = gc.begin()
+    await work.hold(key)
+    return work
+  }
+  using _running = await holding(running)
+  const early = await holding(before)
+  ;(await holding(released))[Symbol.dispose]()
+  const pins = repo.pins.bind(repo)
+  vi.spyOn(repo, 'pins').mockImplementationOnce(async function* () {
+    for (const work of [early, await holding(during)]) work[Symbol.dispose]()
+    yield* pins()
+  })
+  const { signal } = new AbortController()
+  expect(await Array.fromAsync(gc.collect(signal))).toEqual([released])
+  expect(await Array.fromAsync(gc.collect(signal))).toEqual([before, during])
 })

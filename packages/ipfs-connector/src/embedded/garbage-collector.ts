@@ -1,7 +1,9 @@
 import { type BlockKey, isDataOf, keyOf, linksOf, type Walk, walkDag } from '@cluster/connector-kit'
 import { ClusterError, type GcOptions, type Pin } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
+import { FingerprintSet } from '@cluster/runtime/fingerprints'
 import type { CID } from 'multiformats/cid'
+import * as raw from 'multiformats/codecs/raw'
 import { KeySet } from './key-set.ts'
 import { DAG_PB, type Repo } from './repo.ts'
 
@@ -11,7 +13,7 @@ const REMEMBERED_LEAVES = 65_536
 /** The blocks that a collection keeps, and those whose descendants it has marked. */
 interface Marks {
   readonly marked: KeySet
-  readonly walked: Set<string>
+  readonly walked: FingerprintSet
 }
 
 /**
@@ -21,9 +23,9 @@ interface Marks {
  */
 export class GarbageCollector {
   readonly #repo: Repo
-  readonly #work = new Set<Set<BlockKey>>()
-  #ended: Set<BlockKey>[] = []
-  #collecting = false
+  readonly #work = new Set<KeySet>()
+  /** The blocks that the running collection keeps. */
+  #marked: KeySet | undefined
   #removing: Promise<void> | undefined
 
   constructor(repo: Repo) {
@@ -31,17 +33,15 @@ export class GarbageCollector {
   }
 
   begin(): Work {
-    const keys = new Set<BlockKey>()
+    const keys = new KeySet()
     this.#work.add(keys)
     return {
       hold: async (key) => {
         keys.add(key)
+        this.#marked?.add(key)
         await this.#removing
       },
-      [Symbol.dispose]: () => {
-        this.#work.delete(keys)
-        if (this.#collecting) this.#ended.push(keys)
-      },
+      [Symbol.dispose]: () => void this.#work.delete(keys),
     }
   }
 
@@ -55,22 +55,26 @@ export class GarbageCollector {
    * collection may run at a time.
    */
   async *collect(signal: AbortSignal, { indexVersion, ...options }: GcOptions = {}): AsyncGenerator<BlockKey> {
-    this.#collecting = true
+    const marks = { marked: new KeySet(), walked: new FingerprintSet() }
+    // What is held from now on is marked, so the operations that begin later cost the sweep nothing.
+    this.#marked = marks.marked
+    const kept = [marks.marked, ...this.#work]
+    const isGarbage = (key: BlockKey) => !kept.some((keys) => keys.has(key))
     try {
       using sweep = await this.#repo.sweeper.begin(signal)
-      const marks = await this.#markPinned(signal, options)
+      await this.#markPinned(marks, signal, options)
       const takeNeeded = () => options.takeNeeded?.() ?? []
       // Rebuilding the index brings back the blocks, but not their pins.
       if (indexVersion !== undefined && indexVersion !== (await this.#repo.sweeper.indexVersion())) {
         const why = 'garbage collection aborted: the index of the repository was damaged, and may lack pins. Try again'
         throw new ClusterError('IPFS_FAILED', { why })
       }
-      for await (const keys of sweep.candidates((key) => !marks.marked.has(key))) {
+      for await (const keys of sweep.candidates(isGarbage)) {
         // Nothing may be awaited between the last of these calls and the deletion.
         for (let dags = takeNeeded(); dags.length > 0; dags = takeNeeded())
           for (const dag of dags) await this.#markStored(dag, marks, signal, options)
         signal.throwIfAborted()
-        const removed = keys.filter((key) => !marks.marked.has(key) && !this.#isHeld(key))
+        const removed = keys.filter(isGarbage)
         if (removed.length === 0) continue
         this.#removing = this.#repo.remove(removed)
         await this.#removing
@@ -78,22 +82,15 @@ export class GarbageCollector {
       }
     } finally {
       this.#removing = undefined
-      this.#collecting = false
-      this.#ended = []
+      this.#marked = undefined
     }
-  }
-
-  #isHeld(key: BlockKey): boolean {
-    for (const keys of this.#work) if (keys.has(key)) return true
-    return this.#ended.some((keys) => keys.has(key))
   }
 
   /**
    * Finds all pinned blocks by walking the DAG of every pin. Keeping a reference count per block would avoid the walk,
    * but would make pinning slower.
    */
-  async #markPinned(signal: AbortSignal, { isForced, recover, spare }: GcOptions): Promise<Marks> {
-    const marks = { marked: new KeySet(), walked: new Set<string>() }
+  async #markPinned(marks: Marks, signal: AbortSignal, { isForced, recover, spare }: GcOptions): Promise<void> {
     for await (const pins of this.#repo.pins()) {
       for (const { cid, depth } of pins) {
         const unreadable = await this.#mark({ root: parseCid(cid), depth, signal }, marks, {
@@ -106,7 +103,6 @@ export class GarbageCollector {
       }
     }
     for await (const cid of spare?.() ?? []) await this.#markStored({ cid, maxDepth: -1 }, marks, signal, { isForced })
-    return marks
   }
 
   /** Marks what is stored of a DAG that is not pinned. */
@@ -155,7 +151,9 @@ export class GarbageCollector {
     const links: Walk['links'] = (cid, data) => {
       const found = linksOf(cid, data)
       remember(cid, keyOf(cid), found.length > 0)
-      return found
+      // A raw block needs no visit, so the walk need not remember it.
+      for (const link of found) if (link.code === raw.code) marked.add(keyOf(link))
+      return found.filter((link) => link.code !== raw.code)
     }
     await walkDag({ ...pin, visit, links })
     return unreadable

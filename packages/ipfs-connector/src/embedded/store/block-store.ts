@@ -1,7 +1,9 @@
 import { join } from 'node:path'
 import { type BlockKey, cidOfKey, isDataOf } from '@cluster/connector-kit'
 import { type Clock, ClusterError, type Logger } from '@cluster/interface'
+import { FingerprintSet } from '@cluster/runtime/fingerprints'
 import type { CID } from 'multiformats/cid'
+import type { KeySet } from '../key-set.ts'
 import { BlockIndex, type Location } from './block-index.ts'
 import type { Change, Database } from './database.ts'
 import { endOf } from './pack-format.ts'
@@ -62,13 +64,13 @@ export class BlockStore {
   /** Two recounts at a time would each correct the same error. */
   readonly recounts = new Turns()
   /** The running sweep, with the blocks that have been stored since it began. */
-  sweep: { readonly newKeys: Set<BlockKey>; readonly ended: Promise<void> } | undefined
+  sweep: { readonly newKeys: KeySet; readonly ended: Promise<void> } | undefined
   /** The records that are not durable, and so not in the index. */
   readonly #unsynced = new Map<BlockKey, Location>()
   #unsyncedBytes = 0
   #lastLoss: unknown
-  /** Corrupt blocks that have not been replaced yet. */
-  readonly #corrupt = new Set<BlockKey>()
+  /** Corrupt blocks that have not been replaced yet. After the loss of a disk, that can be all of them. */
+  readonly #corrupt = new FingerprintSet()
   readonly #put = this.turns.batched<Put>((puts) => this.#store(puts))
 
   constructor(deps: BlockStoreDeps) {

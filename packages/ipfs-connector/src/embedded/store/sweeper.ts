@@ -1,5 +1,6 @@
 import type { BlockKey } from '@cluster/connector-kit'
 import { ClusterError, isClusterError } from '@cluster/interface'
+import { KeySet } from '../key-set.ts'
 import { type BlockStore, isSamePlace } from './block-store.ts'
 import { compact, isShortOfSpace, type PackUsage, recordsOf, rewrite, survey } from './compaction.ts'
 import { TABLE } from './database.ts'
@@ -43,7 +44,7 @@ export class Sweeper {
     // A compaction would move garbage to packs that the sweep has passed. The sweep finds its remaining work again.
     await this.stop()
     await this.#assertIntactIndex()
-    const newKeys = new Set<BlockKey>()
+    const newKeys = new KeySet()
     const end = Promise.withResolvers<void>()
     store.sweep = { newKeys, ended: end.promise }
     return {
