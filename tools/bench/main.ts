@@ -28,6 +28,7 @@ const BENCHES: Readonly<Record<string, readonly string[]>> = {
   crdt: ['tests/e2e/bench/crdt.ts'],
   large: ['tests/e2e/bench/large-state.ts'],
   fill: ['tests/e2e/bench/fill.ts'],
+  blocks: ['packages/ipfs-connector/bench/blocks.ts'],
   raft: ['packages/raft/bench/main.ts'],
   pins: [
     'tests/e2e/bench/pinning.ts',
