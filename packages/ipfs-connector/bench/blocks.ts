@@ -112,20 +112,17 @@ async function* rowsOf(shape: string, count: number): AsyncGenerator<string> {
   await ipfs.start()
   stack.defer(() => ipfs.stop())
   const { pin, blocks, garbage } = await fill(ipfs, shape, count)
-  const atLastBlock = (sample: () => void) => (progress: { readonly blocks?: number | undefined }) => {
-    if (progress.blocks === blocks) sample()
-  }
   const steps: Record<string, Parameters<typeof measure>[0]> = {
-    pin: (sample) => ipfs.pin(pin, { isOffline: true, onProgress: atLastBlock(sample) }),
+    pin: (sample) => ipfs.pin(pin, { isOffline: true, onProgress: (done) => done.blocks === blocks && sample() }),
     async collect(sample) {
       let removed = 0
       for await (const _ of ipfs.repoGc()) if (removed++ === 0) sample()
       // Rare false positives keep garbage.
       assert(removed <= garbage && removed >= garbage * 0.999, `removed ${removed} of ${garbage} blocks`)
     },
-    async scrub(sample) {
-      const read = await ipfs.readBack(pin, { isWhole: true, onProgress: atLastBlock(sample) })
-      assert.deepEqual([read.blocks, read.bad], [blocks, 0])
+    async scrub() {
+      assert(await ipfs.scanBlocks({ from: [], onRead: async () => {}, onBad: (cid) => assert.fail(`${cid} is bad`) }))
+      assert.equal((await ipfs.readBack(pin, { isWhole: true, skipsLeaves: true, pass: {} })).bad, 0)
     },
   }
   for (const [step, run] of Object.entries(steps)) {
