@@ -21,6 +21,8 @@ export interface BlockDisk {
   clock: Clock
   /** Reads a block from disk. The returned bytes may be corrupt. */
   read(cid: CID, signal: AbortSignal): Promise<Uint8Array | ReadFailure>
+  /** Whether a block is stored, has no links to follow and is not known to be corrupt. It is not read. */
+  hasLeaf?(cid: CID, isLeaf: boolean): Promise<boolean>
   /** Replaces corrupt or missing blocks with intact ones. Each block is written atomically. */
   replace(blocks: readonly CidBlock[], signal: AbortSignal): Promise<ReplaceFailure | undefined>
   /** Makes the node fetch a missing block from the network and store it. */

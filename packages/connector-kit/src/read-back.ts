@@ -2,11 +2,13 @@ import { randomInt } from 'node:crypto'
 import { errorText, type Pin, type ReadBack, type ReadBackOptions } from '@cluster/interface'
 import { cidFromBytes, isIdentity, parseCid } from '@cluster/interface/forms'
 import type { CID } from 'multiformats/cid'
-import { type BlockDisk, inspect } from './block-disk.ts'
+import { type BlockDisk, type BlockFault, inspect } from './block-disk.ts'
+import { DamagedPaths } from './damaged-paths.ts'
 import { hasKnownHash } from './hashes.ts'
 import { hasKnownCodec, linksOf } from './links.ts'
+import { PassMemory, type Reached } from './read-pass.ts'
 import { Repair } from './repair.ts'
-import { resumableWalk } from './resumable-walk.ts'
+import { resumableWalk, SKIPPED } from './resumable-walk.ts'
 import { type Walk, walkDag } from './walk.ts'
 
 /** A walk pauses while more than half of its visits wait, as those of a repair do for blocks that no node has. */
@@ -25,6 +27,9 @@ export async function readBack(
     copiesOf,
     onProgress,
     onIntact,
+    pass,
+    skipsLeaves = false,
+    maxPaths = 0,
     signal = new AbortController().signal,
   }: ReadBackOptions,
 ): Promise<ReadBack> {
@@ -46,7 +51,14 @@ export async function readBack(
       onStoring: () => onProgress?.({ blocks: undefined, bytes: undefined }),
     })
 
-  const links = (cid: CID, data: Uint8Array): readonly CID[] => {
+  const memory = pass && isWhole ? PassMemory.of(pass) : undefined
+  const paths = maxPaths > 0 ? new DamagedPaths(disk, maxPaths) : undefined
+  const reached = new WeakMap<CID, Reached>()
+  /** The blocks that were bad or could not be checked, and so are never remembered. */
+  const unverified = new WeakSet<CID>()
+  const nodeOf = (cid: CID): Reached => reached.get(cid) ?? { cid, open: 0 }
+
+  const decode = (cid: CID, data: Uint8Array): readonly CID[] => {
     try {
       if (hasKnownCodec(cid)) return linksOf(cid, data)
       result.notChecked ??= `the links of block ${cid} were not followed: codec 0x${cid.code.toString(16)} is not supported`
@@ -55,29 +67,62 @@ export async function readBack(
       // ours.
       result.notChecked ??= `the links of a block were not followed: ${errorText(err)}`
     }
+    unverified.add(cid)
     return []
   }
 
-  const visit = async (cid: CID, isLeaf: boolean, signal: AbortSignal): Promise<Uint8Array | undefined> => {
-    if (isIdentity(cid)) return cid.multihash.digest
-    let data = await inspect(disk, cid, signal)
-    if (data instanceof Uint8Array) onIntact?.(cidFromBytes(cid.bytes))
-    else {
-      const fault = data
-      if (!fault.isMissing) result.hasCorruptBlock = true
-      if (repair === undefined) return void onFailed(fault.why)
-      const copy = await repair.replace(fault, signal)
-      if (copy === undefined) return undefined
-      // Store a repaired parent before repairing its children. While the parent is corrupt, IPFS cannot follow its
-      // links and may garbage-collect the children.
-      if (!isLeaf && links(cid, copy).length > 0) await repair.flush()
-      data = copy
+  const links = (cid: CID, data: Uint8Array): readonly CID[] => {
+    if (data === SKIPPED) return []
+    const found = decode(cid, data)
+    if (memory === undefined && paths === undefined) return found
+    const parent = nodeOf(cid)
+    // A walk of limited depth does not see whole subtrees.
+    parent.open = unverified.has(cid) || (maxDepth >= 0 && found.length > 0) ? Number.POSITIVE_INFINITY : found.length
+    for (const link of found) reached.set(link, { cid: link, parent, open: 0 })
+    if (parent.open === 0) remember(cid, false)
+    return found
+  }
+
+  const remember = (cid: CID, isLeaf: boolean): void => {
+    memory?.add(cid, isLeaf)
+    memory?.close(nodeOf(cid))
+  }
+
+  /** Returns an intact copy of the block, if it can be repaired. */
+  const onFault = async (fault: BlockFault, isLeaf: boolean, signal: AbortSignal): Promise<Uint8Array | undefined> => {
+    const { cid } = fault
+    if (!fault.isMissing) result.hasCorruptBlock = true
+    unverified.add(cid)
+    if (repair === undefined) {
+      onFailed(fault.why)
+      return void (await paths?.add(nodeOf(cid), signal))
     }
+    const copy = await repair.replace(fault, signal)
+    // Store a repaired parent before repairing its children. While the parent is corrupt, IPFS cannot follow its
+    // links and may garbage-collect the children.
+    if (copy !== undefined && !isLeaf && decode(cid, copy).length > 0) await repair.flush()
+    return copy
+  }
+
+  const visit = async (cid: CID, isLeaf: boolean, signal: AbortSignal): Promise<Uint8Array | undefined> => {
+    if (isIdentity(cid) && !isLeaf) return cid.multihash.digest
+    if (isIdentity(cid) || memory?.has(cid, isLeaf) || (skipsLeaves && (await disk.hasLeaf?.(cid, isLeaf)))) {
+      memory?.close(nodeOf(cid))
+      return SKIPPED
+    }
+    const read = await memory?.inspect(disk, cid, signal)
+    const found = read?.found ?? (await inspect(disk, cid, signal))
+    if (found instanceof Uint8Array) onIntact?.(cidFromBytes(cid.bytes))
+    const data = found instanceof Uint8Array ? found : await onFault(found, isLeaf, signal)
+    if (data === undefined) return undefined
     if (!hasKnownHash(cid)) {
+      unverified.add(cid)
       const { code, size } = cid.multihash
       result.notChecked ??= `block ${cid} was not compared with its hash: hash function 0x${code.toString(16)} with ${size} bytes of output is not supported`
     }
+    if (isLeaf && !unverified.has(cid)) remember(cid, true)
     repair?.progressed()
+    if (read?.isShared) return data
     result.blocks++
     result.bytes += data.length
     if (!repair?.isStoring) onProgress?.({ blocks: result.blocks, bytes: result.bytes })
@@ -95,7 +140,7 @@ export async function readBack(
     resumable ? resumableWalk(walk, resumable) : { ...walk, ...(repair && { concurrency: REPAIR_CONCURRENCY }) },
   )
   await repair?.flush()
-  return { ...result, repaired: result.mended }
+  return { ...result, repaired: result.mended, ...(paths && result.bad > 0 && { damagedPaths: paths.all }) }
 }
 
 const pickRandom = (links: readonly CID[]): readonly CID[] => {

@@ -5,6 +5,9 @@ import type { Walk } from './walk.ts'
 /** Deeper blocks share the position of their ancestor, which keeps positions small in a long chain of blocks. */
 const POSITION_LENGTH_MAX = 32
 
+/** What a visit returns for an intact subtree that it has not read. */
+export const SKIPPED = new Uint8Array()
+
 /**
  * Makes a walk visit one block at a time, depth first, and skip what precedes `from`. A position lists the indexes of
  * the links that lead to a block. The walk ends at the first block without data, so that no position lies beyond it.
@@ -21,7 +24,7 @@ export function resumableWalk(walk: Required<Omit<Walk, 'concurrency'>>, { from,
       const data = hasEnded ? undefined : await walk.visit(cid, ...rest)
       const position = positions.get(cid) ?? []
       if (data === undefined) hasEnded = true
-      else await onBlock(data.length, isAncestor(position) ? from : position)
+      else if (data !== SKIPPED) await onBlock(data.length, isAncestor(position) ? from : position)
       return data
     },
     links(cid, data) {

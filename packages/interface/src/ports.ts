@@ -180,6 +180,19 @@ export interface ResumableRead {
   onBlock(bytes: number, position: readonly number[]): Promise<void>
 }
 
+/** Any object. It identifies a series of reads, and a connector may remember what they found for as long as it lives. */
+export type ReadPass = object
+
+export interface ScanOptions extends AbortOptions {
+  /** The last position that an earlier scan reported. If it is empty, the scan starts at the beginning. */
+  readonly from: readonly number[]
+  /** Called after some blocks have been verified. The scan goes on when the result has resolved. */
+  onRead(bytes: number, position: readonly number[]): Promise<void>
+  /** Called for each corrupt block. Only the multihash of `cid` counts. */
+  onBad(cid: CidText): void
+  onIntact?(cid: CidText): void
+}
+
 export interface ReadBackOptions extends PinCallOptions {
   /** Reads every block. By default only one random path from the root to a leaf is read. */
   readonly isWhole?: boolean
@@ -189,6 +202,12 @@ export interface ReadBackOptions extends PinCallOptions {
   readonly resumable?: ResumableRead
   /** May be called for each block whose copy on disk was intact. */
   readonly onIntact?: (cid: CidText) => void
+  /** For use with `isWhole`. What other reads of this pass have found intact may be skipped, and is then not counted. */
+  readonly pass?: ReadPass
+  /** The caller has run `scanBlocks`. A leaf may then be skipped if it is stored and not known to be corrupt. */
+  readonly skipsLeaves?: boolean
+  /** Asks for up to this many `damagedPaths`. */
+  readonly maxPaths?: number
 }
 
 /** The result of reading the blocks of a pin from the disk. */
@@ -204,6 +223,8 @@ export interface ReadBack {
   why: string
   /** Set if a stored block is corrupt. Corruption is a fault even during pinning, when missing blocks are normal. */
   hasCorruptBlock?: true
+  /** The files and directories that have bad blocks, as paths within the pin. The root is `/`. */
+  damagedPaths?: readonly string[]
   /**
    * Why a block's hash could not be verified or its links could not be followed. Missing if all blocks were checked.
    */
@@ -438,6 +459,12 @@ export interface IpfsConnector extends Startable {
    * method, the peer does not scrub, and uses `blockGet` and `blockPut` when it has to verify or repair a replica.
    */
   readBack?(pin: Pick<Pin, 'cid' | 'maxDepth'>, options?: ReadBackOptions): Promise<ReadBack>
+  /**
+   * Verifies all stored blocks in the order in which they lie on disk, and reports the corrupt ones to `onBadBlock` too.
+   * Resolves to true only if every block that stayed stored has been read. Otherwise, and without this method, a scrub
+   * reads the blocks pin by pin.
+   */
+  scanBlocks?(options: ScanOptions): Promise<boolean>
   /**
    * Calls the listener when the node finds that a block it had stored is corrupt or gone. The peer then finds and
    * repairs the pins of that block. Only the multihash of `cid` counts. `isNew` says that the node took the block for
