@@ -160,7 +160,7 @@ it('does not hide the truncation of its active pack by appending to it', async (
   expect(await connector.blockSizes([lost.cid, next.cid])).toEqual([undefined, next.data.length])
 })
 
-it('tells the sizes of blocks, and pins fresh leaves, without reading them', async () => {
+it('tells the sizes of blocks, and pins stored leaves, without reading them', async () => {
   const clock = new VirtualClock()
   const connector = await startNode(await tempFolder(), {}, clock)
   const data = dagPb.encode({ Data: new Uint8Array(1_000), Links: [] })
@@ -172,8 +172,7 @@ it('tells the sizes of blocks, and pins fresh leaves, without reading them', asy
   expect(sizes).toEqual([data.length, undefined, 6])
   await connector.pin(pinOf(first.cid))
   expect(read).toHaveBeenCalledTimes(1)
-  // A block that has been on the disk for some time is verified again.
   await clock.advance(2 * 60 * 60 * 1_000)
   await connector.pin(pinOf(second.cid))
-  expect(read).toHaveBeenCalledTimes(3)
+  expect(read).toHaveBeenCalledTimes(2)
 })

@@ -23,13 +23,14 @@ import {
   type RepoStat,
   type ResolvedName,
   type ResolveNameOptions,
+  type ScanOptions,
   type Timer,
 } from '@cluster/interface'
 import { canonicalCid, isIdentity, parseCid } from '@cluster/interface/forms'
 import { Deadline, pause, Semaphore, silentLogger, systemClock, unlessAborted, untilAborted } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { bytesOf, type EmbeddedConfig } from './config.ts'
-import { diskOf } from './disk.ts'
+import { diskOf, leafBytes } from './disk.ts'
 import { Exchange, type WalkedBlock } from './exchange.ts'
 import { GarbageCollector } from './garbage-collector.ts'
 import { expectRepository, identify } from './identity.ts'
@@ -38,14 +39,12 @@ import { lookUpName, type NameLookup, resolveSubPath } from './name-lookup.ts'
 import type { Network } from './network/network.ts'
 import { connectOrigins } from './origins.ts'
 import { PinFetcher } from './pin-fetcher.ts'
-import { DAG_PB, Repo } from './repo.ts'
+import { Repo } from './repo.ts'
 import { freeBytesIn } from './store/space.ts'
 import type { StoredBlock } from './store/stored-block.ts'
 
 /** Blocks are buffered up to this size and then stored in one write. */
 const WRITE_BYTES = 1024 * 1024
-/** A pin does not read the leaves that were verified and stored this recently. */
-const FRESH_MS = 60 * 60 * 1_000
 /** The blocks that a pin fetches at a time. It asks for the next run when half of them have arrived. */
 const PIN_CONCURRENCY = 64
 const DIAL_TIMEOUT_MS = 10_000
@@ -230,7 +229,7 @@ export class EmbeddedConnector implements IpfsConnector {
     const visit: Walk['visit'] = async (cid, key, isLeaf, signal) => {
       await work.hold(key)
       // If the pin may be corrupt (`isSuspect`), read even its leaf blocks, since only reading reveals corruption.
-      const unread = isSuspect ? undefined : await this.#leafBytes(cid, key, isLeaf, isHeld ? Infinity : FRESH_MS)
+      const unread = isSuspect ? undefined : await leafBytes(repo, cid, key, isLeaf)
       const block = unread === undefined ? await get(cid, isLeaf, signal) : undefined
       deadline.restart()
       progress.blocks++
@@ -455,6 +454,11 @@ export class EmbeddedConnector implements IpfsConnector {
     return await readBack(diskOf(repo, exchange, this.#clock), pin, { ...options, signal: deadline.signal })
   }
 
+  async scanBlocks(options: ScanOptions): Promise<boolean> {
+    using deadline = this.#deadline(0, () => new Error('no limit'), options)
+    return await this.#mounted.repo.scan({ ...options, signal: deadline.signal })
+  }
+
   onBadBlock(listener: (block: BadBlock) => void): () => void {
     this.#badBlockListeners.add(listener)
     if (this.#unheard !== undefined) listener(this.#unheard)
@@ -550,13 +554,6 @@ export class EmbeddedConnector implements IpfsConnector {
     const node = this.#running
     node.repo.assertInPlace()
     return node
-  }
-
-  /** The bytes that a stored leaf adds to the progress of a pin, or undefined if the block has to be read or fetched. */
-  async #leafBytes(cid: CID, key: string, isLeaf: boolean, maxAgeMs: number): Promise<number | undefined> {
-    const { repo } = this.#running
-    if (isLeaf) return isIdentity(cid) || (await repo.has(key)) ? 0 : undefined
-    return cid.code === DAG_PB ? await repo.leafSize(key, maxAgeMs) : undefined
   }
 
   /** Reads a block locally, or fetches it from another node. */

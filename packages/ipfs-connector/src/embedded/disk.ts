@@ -1,7 +1,15 @@
 import { type BlockDisk, keyOf } from '@cluster/connector-kit'
 import type { Clock } from '@cluster/interface'
+import { isIdentity } from '@cluster/interface/forms'
+import type { CID } from 'multiformats/cid'
 import type { Exchange } from './exchange.ts'
-import type { Repo } from './repo.ts'
+import { DAG_PB, type Repo } from './repo.ts'
+
+/** The bytes that a stored leaf adds to the progress of a pin, or undefined if the block has to be read or fetched. */
+export async function leafBytes(repo: Repo, cid: CID, key: string, isLeaf: boolean): Promise<number | undefined> {
+  if (isLeaf) return isIdentity(cid) || (await repo.has(key)) ? 0 : undefined
+  return cid.code === DAG_PB ? await repo.leafSize(key) : undefined
+}
 
 /**
  * Block-level access to the embedded repository. The repository treats a corrupt block as missing, so writing or
@@ -10,6 +18,7 @@ import type { Repo } from './repo.ts'
 export const diskOf = (repo: Repo, exchange: Exchange, clock: Clock): BlockDisk => ({
   clock,
   read: async (cid) => (await repo.get(keyOf(cid))) ?? 'missing',
+  hasLeaf: async (cid, isLeaf) => (await leafBytes(repo, cid, keyOf(cid), isLeaf)) !== undefined,
   async replace(blocks) {
     const { outset } = repo
     await repo.put(blocks.map(({ cid, data }) => ({ key: keyOf(cid), data })))

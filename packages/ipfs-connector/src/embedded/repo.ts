@@ -1,6 +1,6 @@
 import { randomInt } from 'node:crypto'
 import type { BlockKey } from '@cluster/connector-kit'
-import { type Clock, ClusterError, type Logger } from '@cluster/interface'
+import { type Clock, ClusterError, type Logger, type ScanOptions } from '@cluster/interface'
 import { silentLogger, systemClock } from '@cluster/runtime'
 import { makeFolder, onDisk } from '@cluster/runtime/files'
 import { decodePin, dropOrphans, encodePin, type StoredPin } from './pin-record.ts'
@@ -10,6 +10,7 @@ import { Maintenance, progressLog } from './store/maintenance.ts'
 import { migrateBack } from './store/migration.ts'
 import { placeGuard } from './store/place.ts'
 import { load, reindex } from './store/recovery.ts'
+import { scanPacks } from './store/scan.ts'
 import { Ballast } from './store/space.ts'
 import type { StoredBlock } from './store/stored-block.ts'
 import { Sweeper } from './store/sweeper.ts'
@@ -211,11 +212,10 @@ export class Repo {
     return keys.map((key, i) => (lost.has(key) ? undefined : sizes[i]))
   }
 
-  /** The size of a block that has no links as dag-pb, and was stored at most `maxAgeMs` ago. It is not read. */
-  async leafSize(key: BlockKey, maxAgeMs: number): Promise<number | undefined> {
+  /** The size of a block that has no links as dag-pb, and is not known to be corrupt. It is not read. */
+  async leafSize(key: BlockKey): Promise<number | undefined> {
     this.#assertOpen()
-    const leaf = await this.#store.leaf(key)
-    return leaf && this.#store.deps.clock.now() - leaf.leafSince * 1_000 <= maxAgeMs ? leaf.length : undefined
+    return (await this.#store.leaf(key))?.length
   }
 
   /** Whether a block had no links as dag-pb when it was stored. The index knows that even if the block is corrupt now. */
@@ -228,6 +228,12 @@ export class Repo {
   async get(key: BlockKey): Promise<Uint8Array | undefined> {
     this.#assertOpen()
     return await this.#store.get(key)
+  }
+
+  /** Verifies all blocks, pack by pack. Returns false if it cannot tell that it has read them all. */
+  async scan(options: ScanOptions): Promise<boolean> {
+    this.#assertOpen()
+    return await scanPacks(this.#store, options)
   }
 
   /** The data must match the keys. Like all writes, throws IPFS_NO_SPACE, IPFS_READ_ONLY or DISK_FAILED. */

@@ -18,7 +18,7 @@ import type { BlockKey } from '@cluster/connector-kit'
 const MAGIC = Buffer.from([0xb1, 0x0c, 0x4b, 0x01])
 const FIXED_BYTES = 13
 const MAX_KEY_BYTES = 255
-const MAX_HEADER_BYTES = FIXED_BYTES + MAX_KEY_BYTES
+export const MAX_HEADER_BYTES = FIXED_BYTES + MAX_KEY_BYTES
 /** Small records are read this many bytes at a time. After a large one, only the next header is read. */
 const WINDOW_BYTES = 128 * 1024
 const LARGE_BYTES = 16 * 1024
@@ -51,7 +51,8 @@ export function headerOf(record: PackRecord): Buffer {
   return header
 }
 
-function recordAt(bytes: Buffer, pack: number, start: number): PackRecord | undefined {
+/** The record whose header begins `bytes`, if it is valid at the offset `start`. */
+export function recordAt(bytes: Buffer, pack: number, start: number): PackRecord | undefined {
   if (bytes.length < FIXED_BYTES || MAGIC.compare(bytes, 0, MAGIC.length) !== 0) return undefined
   const key = bytes.toString('latin1', FIXED_BYTES, FIXED_BYTES + bytes.readUInt8(12))
   const record = { key, pack, offset: start + headerBytesOf(key), length: bytes.readUInt32LE(4) }
