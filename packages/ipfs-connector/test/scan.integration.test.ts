@@ -1,10 +1,10 @@
 import { readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Block, ScanOptions } from '@cluster/interface'
-import { rawBlock } from '@cluster/ipfs-connector/testing'
+import { type Block, pinOf, type ScanOptions } from '@cluster/interface'
+import { node, rawBlock, stream } from '@cluster/ipfs-connector/testing'
 import { expect, it, onTestFinished } from 'vitest'
 import { Repo } from '../src/embedded/repo.ts'
-import { packBytes, spyOnFiles, stored, tempFolder } from './nodes.ts'
+import { packBytes, spyOnFiles, startNode, stored, tempFolder } from './nodes.ts'
 
 /** A repository with three packs of four blocks each. */
 async function threePacks(blockBytes = 100_000) {
@@ -82,4 +82,15 @@ it('ends although blocks keep arriving', async () => {
   const { repo, blocks, blockOf, scan } = await threePacks()
   const onRead: ScanOptions['onRead'] = (_, position) => repo.put([stored(blockOf(`${position}`))])
   expect(await scan({ onRead })).toMatchObject({ isComplete: true, intact: cidsOf(blocks) })
+})
+
+it('finds a block that the index lacks without reading the leaves', async () => {
+  const connector = await startNode(await tempFolder())
+  const [raw, dagPb, missing] = [rawBlock('raw'), node({}), rawBlock('missing')]
+  const root = node({ raw, dagPb, missing })
+  await connector.blockPut(stream([raw, dagPb, root]))
+  const read = await spyOnFiles('read')
+  const found = await connector.readBack(pinOf(root.cid), { isWhole: true, skipsLeaves: true })
+  expect(found).toMatchObject({ bad: 1, why: `block ${missing.cid} is missing` })
+  expect(read).toHaveBeenCalledTimes(1)
 })

@@ -47,6 +47,7 @@ export const completeConnector = (ipfs: IpfsConnector, clock: Clock): ConnectorP
   blockSizes: (cids, options) => ipfs.blockSizes?.(cids, options) ?? sizesByReading(ipfs, cids, options),
   freeBytes: async (options) => ipfs.freeBytes?.(options),
   readBack: (pin, options) => ipfs.readBack?.(pin, options) ?? readBack(diskOf(ipfs, clock), pin, options ?? {}),
+  scanBlocks: async (options) => ipfs.scanBlocks?.(options) ?? false,
   onBadBlock: (listener) => ipfs.onBadBlock?.(listener) ?? (() => {}),
 
   mayUnpin: () => !ipfs.keepsPins,

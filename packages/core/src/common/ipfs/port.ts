@@ -31,6 +31,7 @@ interface Calls
     | 'blockGet'
     | 'blockSizes'
     | 'readBack'
+    | 'scanBlocks'
     | 'onBadBlock'
   > {
   // Nothing else can supply these results. Undefined means unknown.

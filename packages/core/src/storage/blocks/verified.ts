@@ -3,8 +3,8 @@ import { type CidText, type Clock, isOneOf, type Logger } from '@cluster/interfa
 import { parseCid } from '@cluster/interface/forms'
 import { CidSet } from '@cluster/pinset'
 import type { IpfsPort } from '../../common/ipfs/index.ts'
+import { TRUST_WINDOW_MS } from '../../common/trust-window.ts'
 
-const WINDOW_MS = 7 * 24 * 3_600_000
 /** A million blocks take 17 MB, and are 256 GiB of default chunks. A scrub leaves half of the room to uploads. */
 const BLOCKS_MAX = { upload: 2 ** 20, check: 2 ** 19 }
 
@@ -108,7 +108,7 @@ export class VerifiedBlocks {
 
   #current(): CidSet {
     const outages = this.#deps.ipfs.outageCount()
-    if (outages !== this.#outages || this.#deps.clock.monotonic() - this.#since >= WINDOW_MS) this.clear()
+    if (outages !== this.#outages || this.#deps.clock.monotonic() - this.#since >= TRUST_WINDOW_MS) this.clear()
     this.#outages = outages
     return this.#keys
   }

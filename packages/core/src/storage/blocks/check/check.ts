@@ -1,4 +1,4 @@
-import type { AbortOptions, Pin, ReadBack } from '@cluster/interface'
+import type { AbortOptions, Pin, ReadBack, ReadBackOptions } from '@cluster/interface'
 
 export type Replica = Pick<Pin, 'cid' | 'maxDepth'>
 
@@ -6,7 +6,7 @@ export type Replica = Pick<Pin, 'cid' | 'maxDepth'>
 export type Depth = 'root' | 'path' | 'whole'
 export type Priority = 'handover' | 'retention' | 'quota' | 'verify' | 'scrub'
 
-export interface CheckOptions extends AbortOptions {
+export interface CheckOptions extends AbortOptions, Pick<ReadBackOptions, 'pass' | 'skipsLeaves' | 'maxPaths'> {
   readonly depth: Depth
   readonly priority: Priority
   /** Accepts the result of a whole read that has ended within this time. By default the replica is read now. */
@@ -21,7 +21,7 @@ export interface CheckOptions extends AbortOptions {
   readonly failsIfIdle?: boolean
 }
 
-export interface CheckResult extends Pick<ReadBack, 'blocks' | 'bytes' | 'why' | 'notChecked'> {
+export interface CheckResult extends Pick<ReadBack, 'blocks' | 'bytes' | 'why' | 'notChecked' | 'damagedPaths'> {
   /** `damaged`: a repair has begun. `incomplete`: blocks are bad, but this peer does not claim to have a replica. */
   readonly verdict: 'intact' | 'damaged' | 'incomplete'
   /** Set if this is the result of an earlier read. */

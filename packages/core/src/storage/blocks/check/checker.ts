@@ -8,6 +8,7 @@ import {
   pinOf,
   type ReadBack,
   type ResumableRead,
+  type ScanOptions,
   type ScrubStatus,
   type Startable,
 } from '@cluster/interface'
@@ -28,7 +29,7 @@ import { CheckResults } from './results.ts'
 import { Scrubber, type ScrubberDeps } from './scrubber.ts'
 
 export type CheckerDeps = ScrubberDeps & {
-  readonly ipfs: Pick<IpfsPort, 'blockGet' | 'blockSizes' | 'onBadBlock' | 'expectStored'>
+  readonly ipfs: Pick<IpfsPort, 'blockGet' | 'blockSizes' | 'onBadBlock' | 'expectStored' | 'scanBlocks'>
   readonly tracker: Pick<ControlledTracker, 'holding' | 'repair'>
   readonly reader: Pick<BlockReader, 'copiesOf'>
   readonly verified: VerifiedBlocks
@@ -81,7 +82,10 @@ export class ReplicaChecker implements Startable {
     this.#budget = new DiskBudget(clock, () => scrubSettingsOf(settings).bytesPerSecond)
     this.#results = new CheckResults(clock)
     this.#polled = new PolledTasks(clock, POLLED_MAX)
-    this.#scrubber = new Scrubber(deps, (pin, options, resumable) => this.#run(pin, options, resumable))
+    this.#scrubber = new Scrubber(deps, {
+      check: (pin, options, resumable) => this.#run(pin, options, resumable),
+      scan: (options) => this.#scan(options),
+    })
     this.#reported = new ExpiringSet(clock, REPORT_INTERVAL_MS)
     this.#logged = new ExpiringSet(clock, LOG_INTERVAL_MS)
     // A repair can come upon bad blocks that no check has reported.
@@ -203,6 +207,15 @@ export class ReplicaChecker implements Startable {
     this.#logLoss('IPFS has lost a block; searching for its pins', { why })
   }
 
+  #scan(options: ScanOptions): Promise<boolean> {
+    const { ipfs, verified } = this.#deps
+    const onRead: ScanOptions['onRead'] = async (bytes, position) => {
+      await options.onRead(bytes, position)
+      await this.#budget.pace(bytes, options)
+    }
+    return ipfs.scanBlocks({ ...options, onRead, onIntact: verified.begin('check') })
+  }
+
   async #run(pin: Replica, options: CheckOptions, resumable?: ResumableRead): Promise<CheckResult> {
     const remember = this.#results.begin(pin, options)
     using _slot = await this.#queue.enter(options)
@@ -210,8 +223,8 @@ export class ReplicaChecker implements Startable {
     const result = { ...found, verdict: await this.#judge(pin, found, options) }
     // Blocks that can be read may still be garbage to the node.
     if (result.verdict === 'intact' && options.priority === 'handover') await this.#deps.ipfs.expectStored(pin, options)
-    // A resumed read has skipped blocks.
-    if (result.verdict === 'intact' && !resumable?.from.length) remember(result)
+    // A read that is part of a pass skips blocks, so it knows neither their present state nor the size of the pin.
+    if (result.verdict === 'intact' && options.pass === undefined) remember(result)
     if (options.priority === 'scrub') await this.#budget.pace(uncounted, options)
     else this.#budget.charge(uncounted)
     return result
@@ -220,7 +233,7 @@ export class ReplicaChecker implements Startable {
   /** `uncounted` are the bytes that did not count against the budget during the read. */
   async #read(pin: Replica, options: CheckOptions, resumable: ResumableRead | undefined) {
     const { ipfs, clock } = this.#deps
-    const { depth, priority, signal } = options
+    const { depth, priority, signal, pass, skipsLeaves = false, maxPaths = 0 } = options
     const idleMs = priority === 'handover' || options.failsIfIdle ? IDLE_MS : 0
     using idle = new Deadline(clock, idleMs, { signal, expired: () => timedOutAfter(idleMs) })
     let counted = 0
@@ -232,6 +245,9 @@ export class ReplicaChecker implements Startable {
     const found = await ipfs.readBack(depth === 'root' ? { cid: pin.cid, maxDepth: 0 } : pin, {
       isWhole: depth === 'whole',
       signal: idle.signal,
+      skipsLeaves,
+      maxPaths,
+      ...(pass && { pass }),
       onIntact: this.#deps.verified.begin('check'),
       ...(resumable && { resumable: { from: resumable.from, onBlock } }),
       onProgress: ({ bytes = counted }) => {
@@ -246,14 +262,16 @@ export class ReplicaChecker implements Startable {
 
   async #judge(pin: Replica, found: ReadBack, options: CheckOptions): Promise<CheckResult['verdict']> {
     if (found.bad === 0) return 'intact'
-    const { self, state } = this.#deps
+    const { self, state, tracker } = this.#deps
     this.#results.forget(pin.cid)
     if (found.hasCorruptBlock) this.#deps.verified.clear()
     // Orphans and content that is kept for undo are read too, but only the pinset is repaired.
     const stored = await state.get(pin.cid)
     if (stored === undefined || !pinnedHere(stored, self)) return 'incomplete'
     // IPFS does not refetch a block that it has, so a corrupt one makes every attempt to pin fail.
-    const isDamaged = found.hasCorruptBlock || (!options.hasFailed && (await this.#isListed(pin, options.depth)))
+    const isDamaged =
+      found.hasCorruptBlock ||
+      (options.hasFailed ? tracker.isRepairing(pin.cid) : await this.#isListed(pin, options.depth))
     if (!isDamaged) return 'incomplete'
     await this.repair(pin.cid, found.why)
     return 'damaged'

@@ -17,7 +17,6 @@ export function whyBehind(
   }
   if (intervalMs === 0) return undefined
   const interval = `scrub_interval (${formatGoDuration(intervalMs)})`
-  // A block that several pins share is stored once, but read for each of them.
   const bytes = Math.max(usedBytes, scrub?.bytes ?? 0, last?.bytes ?? 0)
   const needed = Math.ceil((bytes * 1_000) / intervalMs)
   if (needed > bytesPerSecond)

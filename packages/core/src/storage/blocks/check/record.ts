@@ -18,6 +18,16 @@ const scrub = z.object({
   startedAt: time,
   /** Whether a lost block started it, rather than `scrub_interval`. */
   isExtra: z.boolean(),
+  /** How far the node has scanned its disk, and once that has ended, whether it has read all blocks. */
+  scanPosition: z.array(count).optional(),
+  isScanned: z.boolean().optional(),
+  /** The first corrupt blocks of the scan, whose pins the scrub has yet to find. */
+  badBlocks: z.array(cid).optional(),
+  /**
+   * The current walk through the pinset: when it began, the timestamp of the oldest pins that it reads, and how many
+   * of the replicas that existed at its beginning it has not read.
+   */
+  round: z.object({ startedAt: time, since: time.optional(), unread: z.int() }).optional(),
   /** The last pin that it has begun, and how far it got if that pin is unfinished. */
   after: cid.optional(),
   position: z.array(count).optional(),

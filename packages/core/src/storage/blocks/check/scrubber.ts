@@ -5,11 +5,14 @@ import {
   type Clock,
   type ListOptions,
   type Logger,
+  millisOf,
   nanosOf,
   type PeerId,
   type Pin,
   type Random,
+  type ReadPass,
   type ResumableRead,
+  type ScanOptions,
   type ScrubStatus,
   type Startable,
   type StateReader,
@@ -43,7 +46,13 @@ export interface ScrubberDeps {
   readonly logger: Logger
 }
 
-type Check = (pin: Pin, options: CheckOptions, resumable?: ResumableRead) => Promise<CheckResult>
+/** Both keep within the limit for scrubs. */
+interface Reads {
+  check(pin: Pin, options: CheckOptions, resumable?: ResumableRead): Promise<CheckResult>
+  scan(options: ScanOptions): Promise<boolean>
+}
+
+type Round = NonNullable<Scrub['round']>
 
 /** `done`: the pin is intact, is being repaired, or has no replica here. */
 type Outcome = 'done' | 'unverifiable' | 'failed'
@@ -68,6 +77,12 @@ const RETRIES_MAX = 1_000
 const RETRY_INTERVAL_MS = HOUR_MS
 const SAVE_INTERVAL_MS = 10_000
 const BAD_BLOCKS_MAX = 10_000
+/** A scrub saves this many corrupt blocks. After a restart, the next scrub finds the pins of the others. */
+const SAVED_BLOCKS_MAX = 1_000
+/** How much older than the scrub a replacing pin may look, because of its peer's clock or the time to fetch it. */
+const TIMESTAMP_SLACK_MS = HOUR_MS
+
+const timeOf = ({ timestamp }: Pin): number => Math.floor(millisOf(timestamp ?? 0n))
 
 /**
  * Chooses the pins to check in the background, so that lost blocks are found while other peers still have them. A
@@ -76,7 +91,7 @@ const BAD_BLOCKS_MAX = 10_000
  */
 export class Scrubber implements Startable {
   readonly #deps: ScrubberDeps
-  readonly #check: Check
+  readonly #reads: Reads
   readonly #pathLoop: Loop
   readonly #scrubLoop: Loop
   /** For each pin under repair, the lost blocks that were counted and are not repaired yet. */
@@ -88,15 +103,17 @@ export class Scrubber implements Startable {
   #saving = Promise.resolve()
   /** A scrub waits for this, so that the more urgent reads get the whole limit. */
   #readingPaths: Promise<unknown> = Promise.resolve()
+  /** Lets the current scrub skip what it has read under another pin. A restart forgets that. */
+  #pass: ReadPass = {}
   #sampleFrom: ListOptions | undefined
   #isWideSampleDue = true
   #noQuickCheckUntil = Number.NEGATIVE_INFINITY
   #alerts: readonly Alert[] = []
   #isRunning = false
 
-  constructor(deps: ScrubberDeps, check: Check) {
+  constructor(deps: ScrubberDeps, reads: Reads) {
     this.#deps = deps
-    this.#check = check
+    this.#reads = reads
     const loop = { intervalMs: SAMPLE_INTERVAL_MS, clock: deps.clock, logger: deps.logger }
     const readPaths = (signal: AbortSignal) => {
       const reading = this.#readPaths(signal)
@@ -182,17 +199,23 @@ export class Scrubber implements Startable {
 
   /** Undefined if the IPFS node stores no blocks. */
   get status(): ScrubStatus | undefined {
-    const { settings, state, ipfs } = this.#deps
+    const { settings, ipfs } = this.#deps
     if (!ipfs.holdsBlocks()) return undefined
     const { scrub, last, corruptBlocks, repairedBlocks } = this.#record
     return {
       intervalMs: scrubSettingsOf(settings).intervalMs,
       completedAt: last && nanosOf(last.completedAt),
       unverifiablePins: last?.unverifiable ?? 0,
-      progress: scrub && Math.min(1, (scrub.passed - scrub.skipped) / Math.max(1, state.count)),
+      progress: scrub && Math.min(1, this.#progressOf(scrub)),
       corruptBlocks,
       repairedBlocks,
     }
+  }
+
+  #progressOf({ isScanned, scanPosition, bytes, passed, skipped }: Scrub): number {
+    const { state, capacity } = this.#deps
+    if (isScanned ?? scanPosition) return bytes / Math.max(1, Number(capacity.own.space?.used ?? 0))
+    return Math.max(0, Math.min(passed, state.count) - skipped) / Math.max(1, state.count)
   }
 
   get alerts(): readonly Alert[] {
@@ -273,31 +296,107 @@ export class Scrubber implements Startable {
     const { state, clock, logger } = this.#deps
     const record = this.#record
     const scrub = this.#dueScrub()
+    if (scrub !== record.scrub) this.#pass = {}
     record.scrub = scrub
     if (scrub === undefined) return
     if (scrub.retriedAt === undefined) {
-      const unfinished = scrub.after && scrub.position && (await state.get(scrub.after))
-      if (unfinished) await this.#scrubNext(scrub, unfinished, scrub.position ?? [], signal)
-      for await (const pin of this.#pins(scrub, signal)) {
-        if (this.#isTurnedOff(scrub)) return
-        await this.#scrubNext(scrub, pin, [], signal)
-      }
+      await this.#scan(scrub, signal)
+      await this.#readPins(scrub, signal)
+      if (this.#isTurnedOff(scrub)) return
       if (scrub.isExtra) record.extraEndedAt = clock.now()
     } else if (!this.#hasPassed(RETRY_INTERVAL_MS, scrub.retriedAt)) return
     for (const cid of scrub.retries) {
       const pin = await state.get(cid)
       if (pin !== undefined && !(await this.#readWhole(scrub, pin, [], signal))) continue
+      if (pin === undefined && scrub.round !== undefined) scrub.round.unread++
       scrub.retries = scrub.retries.filter((other) => other !== cid)
       scrub.skipped--
     }
     const { startedAt, bytes, unverifiable, skipped } = scrub
-    if (skipped > 0) scrub.retriedAt = clock.now()
+    if ((scrub.round?.unread ?? 0) > 0) scrub.retriedAt = undefined
+    else if (skipped > 0) scrub.retriedAt = clock.now()
     else {
+      this.#pass = {}
       record.scrub = undefined
       record.last = { startedAt, completedAt: clock.now(), bytes, unverifiable }
       if (bytes > 0) logger.info('the scrub is complete', { bytes, unverifiablePins: unverifiable })
     }
     await this.#save()
+  }
+
+  /** Has the node verify its blocks in the order of its disk, if it can. The walk through the pins then skips the leaves. */
+  async #scan(scrub: Scrub, signal: AbortSignal): Promise<void> {
+    const { ipfs, logger } = this.#deps
+    const record = this.#record
+    if (scrub.isScanned === undefined && scrub.after === undefined) {
+      const turnedOff = new AbortController()
+      const options: ScanOptions = {
+        from: scrub.scanPosition ?? [],
+        signal: AbortSignal.any([signal, turnedOff.signal]),
+        onBad(cid) {
+          scrub.badBlocks ??= []
+          if (scrub.badBlocks.length < SAVED_BLOCKS_MAX && !scrub.badBlocks.includes(cid)) scrub.badBlocks.push(cid)
+        },
+        onRead: (bytes, position) => {
+          if (this.#isTurnedOff(scrub)) turnedOff.abort()
+          scrub.scanPosition = [...position]
+          return this.#onRead(scrub, bytes, signal)
+        },
+      }
+      try {
+        scrub.isScanned = await this.#reads.scan(options)
+      } catch (err) {
+        if (turnedOff.signal.aborted) return
+        if (await this.#isOutage(err, signal)) throw err
+        logger.warn('cannot scan the IPFS repository, so the scrub reads it pin by pin', { err })
+        scrub.isScanned = false
+      }
+      if (!scrub.isScanned) scrub.bytes = 0
+    }
+    // A node forgets its corrupt blocks at a restart, and would let the walk skip them.
+    for (const cid of scrub.badBlocks ?? []) {
+      if ((await ipfs.readBack({ cid, maxDepth: 0 }, { signal })).bad > 0) continue
+      scrub.badBlocks = scrub.badBlocks?.filter((other) => other !== cid)
+      // The repairs of pins count their own blocks.
+      if (scrub.round !== undefined) continue
+      record.corruptBlocks++
+      record.repairedBlocks++
+    }
+  }
+
+  /**
+   * Walks through the pinset. A pin that is removed before it has been read may have left its blocks to a new pin
+   * behind the cursor, as a version does. So another round then reads the pins that have been added meanwhile.
+   */
+  async #readPins(scrub: Scrub, signal: AbortSignal): Promise<void> {
+    if (this.#isTurnedOff(scrub)) return
+    scrub.round ??= await this.#beginRound(undefined, signal)
+    for (let round = scrub.round; ; scrub.round = round) {
+      const unfinished = scrub.after && scrub.position && (await this.#deps.state.get(scrub.after))
+      if (unfinished) await this.#scrubNext(scrub, round, unfinished, scrub.position ?? [], signal)
+      for await (const pin of this.#pins(scrub, signal)) {
+        if (this.#isTurnedOff(scrub)) return
+        if (timeOf(pin) >= (round.since ?? Number.NEGATIVE_INFINITY))
+          await this.#scrubNext(scrub, round, pin, [], signal)
+      }
+      if (round.unread <= 0) return
+      // Later rounds must get shorter. Timestamps are rounded down to seconds.
+      const slackMs = round.since === undefined ? TIMESTAMP_SLACK_MS : 1_000
+      round = await this.#beginRound(Math.max(0, round.startedAt - slackMs), signal)
+      scrub.after = undefined
+      scrub.position = undefined
+    }
+  }
+
+  async #beginRound(since: number | undefined, signal: AbortSignal): Promise<Round> {
+    const round = { startedAt: this.#deps.clock.now(), since, unread: 0 }
+    for await (const pin of this.#pins({}, signal)) if (this.#isOwed(round, pin)) round.unread++
+    return round
+  }
+
+  /** Whether this is one of the replicas that the round set out to read. */
+  #isOwed({ startedAt, since = Number.NEGATIVE_INFINITY }: Round, pin: Pin): boolean {
+    return timeOf(pin) >= since && timeOf(pin) <= startedAt && pinnedHere(pin, this.#deps.self)
   }
 
   #dueScrub(): Scrub | undefined {
@@ -322,10 +421,13 @@ export class Scrubber implements Startable {
     return since === undefined || Math.abs(this.#deps.clock.now() - since) >= ms
   }
 
-  async #scrubNext(scrub: Scrub, pin: Pin, from: number[], signal: AbortSignal): Promise<void> {
+  async #scrubNext(scrub: Scrub, round: Round, pin: Pin, from: number[], signal: AbortSignal): Promise<void> {
     scrub.after = pin.cid
     scrub.position = from
-    if (!(await this.#readWhole(scrub, pin, from, signal)) && scrub.skipped++ < RETRIES_MAX) scrub.retries.push(pin.cid)
+    const isRead = await this.#readWhole(scrub, pin, from, signal)
+    const now = this.#isOwed(round, pin) ? await this.#deps.state.get(pin.cid) : undefined
+    if (now !== undefined && this.#isOwed(round, now)) round.unread--
+    if (!isRead && !scrub.retries.includes(pin.cid) && scrub.skipped++ < RETRIES_MAX) scrub.retries.push(pin.cid)
     scrub.position = undefined
     scrub.passed++
     await this.#saveIfDue()
@@ -333,36 +435,45 @@ export class Scrubber implements Startable {
 
   /** Returns false if IPFS failed to read the pin. */
   async #readWhole(scrub: Scrub, pin: Pin, from: readonly number[], signal: AbortSignal): Promise<boolean> {
-    const onBlock = async (bytes: number, position: readonly number[]): Promise<void> => {
-      scrub.bytes += bytes
+    const onBlock = (bytes: number, position: readonly number[]): Promise<void> => {
       // A retry has no position.
       scrub.position &&= [...position]
-      await this.#saveIfDue()
-      await unlessAborted(this.#readingPaths, signal)
+      return this.#onRead(scrub, bytes, signal)
     }
-    const outcome = await this.#visit(pin, signal, { from, onBlock })
+    const outcome = await this.#visit(pin, signal, { from, onBlock, skipsLeaves: scrub.isScanned === true })
     if (outcome === 'unverifiable') scrub.unverifiable++
     return outcome !== 'failed'
   }
 
+  async #onRead(scrub: Scrub, bytes: number, signal: AbortSignal): Promise<void> {
+    scrub.bytes += bytes
+    await this.#saveIfDue()
+    await unlessAborted(this.#readingPaths, signal)
+  }
+
+  /** An IPFS node that hangs or shuts down fails with all kinds of errors, which say nothing about the content. */
+  async #isOutage(err: unknown, signal: AbortSignal): Promise<boolean> {
+    return signal.aborted || isIpfsUnreachable(err) || (await this.#deps.identity.ipfsIdentity()).error !== ''
+  }
+
   /** Checks one path of a pin or, with `whole`, all its blocks. Throws only if IPFS is down or the signal fires. */
-  async #visit(pin: Pin, signal: AbortSignal, whole?: ResumableRead): Promise<Outcome> {
-    const { self, ipfs, tracker, identity, logger } = this.#deps
+  async #visit(pin: Pin, signal: AbortSignal, whole?: ResumableRead & { skipsLeaves: boolean }): Promise<Outcome> {
+    const { self, ipfs, tracker, logger } = this.#deps
     // A repair reads all blocks itself.
     if (!pinnedHere(pin, self) || tracker.isRepairing(pin.cid)) return 'done'
     const options = { priority: 'scrub', signal } as const
     try {
       // The tracker's status does not tell, because the tracker can queue a pin that IPFS has already completed.
       if (await isPinned(ipfs, pin, { signal })) {
-        const { notChecked } = await this.#check(pin, { ...options, depth: whole ? 'whole' : 'path' }, whole)
+        const how = whole && ({ depth: 'whole', pass: this.#pass, skipsLeaves: whole.skipsLeaves } as const)
+        const { notChecked } = await this.#reads.check(pin, { ...options, depth: 'path', ...how }, whole)
         return notChecked === undefined ? 'done' : 'unverifiable'
       }
       if ((await tracker.status(pin.cid, { signal })).status === TrackerStatus.pinError)
-        await this.#check(pin, { ...options, depth: 'path', hasFailed: true })
+        await this.#reads.check(pin, { ...options, depth: 'path', hasFailed: true })
       return 'done'
     } catch (err) {
-      // An IPFS node that hangs or shuts down fails with all kinds of errors, which say nothing about the pin.
-      if (signal.aborted || isIpfsUnreachable(err) || (await identity.ipfsIdentity()).error !== '') throw err
+      if (await this.#isOutage(err, signal)) throw err
       logger[whole ? 'warn' : 'debug']('cannot read a pin to verify it', { cid: pin.cid, err })
       return 'failed'
     }
