@@ -17,6 +17,7 @@ import type { TrackerDeps, TrackerEvents } from './deps.ts'
 import { confirms } from './ledger.ts'
 import type { LossCheck } from './loss-check.ts'
 import { isUpdate, type Operation } from './operation.ts'
+import type { RepairReads } from './repair-reads.ts'
 import type { IpfsRequest } from './request.ts'
 import { type Outcome, type Run, recordProgress } from './run.ts'
 import { isOff } from './search-text.ts'
@@ -27,6 +28,7 @@ const BATCH_MAX_MS = 10_000
 
 export interface AttemptDeps extends TrackerDeps {
   readonly lossCheck: Pick<LossCheck, 'disownIfLost'>
+  readonly repairReads: RepairReads
   readonly events: Pick<EventEmitter<TrackerEvents>, 'emit'>
   readonly operations: { readonly queue: { readonly pins: number } }
 }
@@ -53,6 +55,7 @@ export async function attempt(
   const { cid, target, mayReappear } = operation
   try {
     if (target.kind === 'pin') return await pinWanted(deps, { operation, run }, { signal, isForGc })
+    deps.repairReads.forget(cid)
     if (target.kind === 'protect') return await protect(deps, cid, run, signal)
     if (await deps.lossCheck.disownIfLost(cid)) return { type: 'done' }
     const onUnpin = () => {
@@ -211,16 +214,21 @@ async function repair(deps: AttemptDeps, pin: Pin, run: Run, signal: AbortSignal
   }
 }
 
-/** Reads all blocks of a pin and refetches the lost ones. Throws CONTENT_DAMAGED. */
+/** Finds the lost blocks of a pin and refetches them. Throws CONTENT_DAMAGED. */
 async function repairBlocks(deps: AttemptDeps, pin: Pin, run: Run, signal: AbortSignal): Promise<void> {
-  const { ipfs, sources, events, clock, logger } = deps
+  const { ipfs, sources, repairReads, events, clock, logger } = deps
   const { cid } = pin
   if (run.isOffline) throw new ClusterError('CONTENT_NOT_HERE', { cid })
   // A node that may store no blocks is only asked to pin again, since its repair could never succeed.
   if (!ipfs.holdsBlocks() && !(await hasRoot(ipfs, cid, { signal }))) return
   const onProgress = (progress: PinProgress) => recordProgress(run, progress, clock)
-  const found = await ipfs.readBack(pin, { isWhole: true, copiesOf: sources.copiesOf(pin), onProgress, signal })
-  const { bad, repaired = found.mended, why } = found
+  const options = { isWhole: true, copiesOf: sources.copiesOf(pin), onProgress, signal }
+  let reads = 0
+  const { bad, repaired, why } = await repairReads.run(cid, (pass) => {
+    // A second read counts its blocks from zero, which must not look like a stall.
+    if (reads++ > 0) onProgress({ blocks: undefined, bytes: undefined })
+    return ipfs.readBack(pin, { ...options, pass })
+  })
   events.emit('repair', cid, { repaired, bad })
   if (repaired > 0) logger.info('refetched blocks that IPFS had lost', { cid, blocks: repaired })
   if (bad > 0) throw new ClusterError('CONTENT_DAMAGED', { cid, blocks: bad, why })

@@ -35,6 +35,7 @@ import { createsPin, hasFailed, runOf } from './operation.ts'
 import type { Operations } from './operations.ts'
 import { OVERFLOW_TEXT } from './overflow.ts'
 import { ReleasedPins } from './released-pins.ts'
+import { RepairReads } from './repair-reads.ts'
 import { countWork } from './work.ts'
 import { Workers } from './workers.ts'
 
@@ -57,6 +58,7 @@ export class StatePinTracker implements PinTracker, Startable {
   readonly #watch: IpfsWatch
   readonly #comparison: Comparison
   readonly #lossCheck: LossCheck
+  readonly #repairReads: RepairReads
   readonly #holders: Holders
   readonly #workers: Workers
   readonly #goPins: ArrivingGoPins
@@ -75,7 +77,8 @@ export class StatePinTracker implements PinTracker, Startable {
     this.#comparison = comparison
     this.#lossCheck = lossCheck
     this.#holders = new Holders(parts)
-    this.#workers = new Workers(parts)
+    this.#repairReads = new RepairReads(deps.clock)
+    this.#workers = new Workers({ ...parts, repairReads: this.#repairReads })
     this.#goPins = new ArrivingGoPins(deps)
     this.#listing = parts
     this.released = new ReleasedPins(parts)
@@ -164,6 +167,7 @@ export class StatePinTracker implements PinTracker, Startable {
     const pin = await state.get(cid)
     if (pin === undefined || !pinnedHere(pin, self)) return
     if (!this.isRepairing(cid)) this.events.emit('damage', cid)
+    this.#repairReads.report(cid)
     // Queue the repair before recording the damage on disk, so that the CID stops counting as pinned even if that write
     // fails.
     this.#operations.repair(pin, { isKnown: false })
