@@ -18,7 +18,7 @@ it('verify reports the faults of each peer and exits with an error', async () =>
     code: 0,
     stdout: 'two: 1,200 pins, 1 block read back (262 kB): OK\n',
   })
-  const faults = [{ cid: A, name: 'a', why: 'a block is missing' }]
+  const faults = [{ cid: A, name: 'a', why: 'a block is missing', files: ['/x/1.jpg', '/a\nb'], hasMoreFiles: true }]
   checks.push(
     { ...intact, peername: 'one', pending: 3, faults, more: 5, error: '' },
     { ...intact, faults: [], error: 'no' },
@@ -28,6 +28,9 @@ it('verify reports the faults of each peer and exits with an error', async () =>
   expect(stdout.split('\n').slice(1)).toEqual([
     'one: 1,200 pins (3 still being pinned), 1 block read back (262 kB): 6 faults, being repaired; 3 pins not checked',
     `  > ${A} | a: a block is missing`,
+    '      damaged: /x/1.jpg',
+    '      damaged: /a\\nb',
+    '      and more files',
     '  > and 5 more',
     'two: 1,200 pins, 1 block read back (262 kB): ERROR: no',
     '',

@@ -5,6 +5,10 @@ export interface PinFault {
   cid: CidText
   name: string
   why: string
+  /** Up to 20 files and directories in which bad blocks were found, as paths within the pin. The root is `/`. */
+  files?: readonly string[]
+  /** Set if `files` is incomplete. */
+  hasMoreFiles?: boolean
 }
 
 /** The result of comparing the pinset with what the IPFS daemon of one peer holds. */

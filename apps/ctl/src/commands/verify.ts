@@ -12,7 +12,7 @@ export class Verify extends BaseCommand {
   static override description = `
 Each peer compares its allocated pins with the pins in its IPFS node, reads blocks
 from disk, and verifies their hashes. Missing and corrupt blocks are fetched from other
-peers; "status" shows the progress.
+peers; "status" shows the progress. Up to 20 damaged files are named for each item.
 
 With a CID, every block of that item is read. Without one, a sample of blocks from up to
 1,000 items is read. With --full, every block of every item is read, which can take hours.

@@ -37,7 +37,12 @@ function outcomeOf(check: PinsetCheck): string {
 }
 
 const pinLines = (mark: string, pins: readonly PinFault[], more: number): string[] => [
-  ...pins.map(({ cid, name, why }) => `  ${mark} ${cid}${name === '' ? '' : ` | ${name}`}: ${why}`),
+  ...pins.flatMap(({ cid, name, why, files = [], hasMoreFiles }) => [
+    `  ${mark} ${cid}${name === '' ? '' : ` | ${name}`}: ${why}`,
+    // The root alone says nothing new.
+    ...files.filter((path) => path !== '/').map((path) => `      damaged: ${path}`),
+    ...(hasMoreFiles ? ['      and more files'] : []),
+  ]),
   ...(more === 0 ? [] : [`  ${mark} and ${more.toLocaleString('en')} more`]),
 ]
 

@@ -53,7 +53,18 @@ export const replicaHealth = s.named('ReplicaHealth', () =>
   }),
 )
 
-export const pinFaults = s.list(s.object<PinFault>({ cid: s.cid, name: s.string, why: s.string }))
+export const pinFaults = s.list(
+  s.object<PinFault>({
+    cid: s.cid,
+    name: s.string,
+    why: s.string,
+    files: s.optional(
+      s.list(s.string),
+      'up to 20 damaged files and directories, as paths within the pin; only from verify',
+    ),
+    hasMoreFiles: s.optional(s.boolean, 'true if `files` is incomplete'),
+  }),
+)
 
 export const blockedPins = s.named('BlockedPins', () =>
   s.object<BlockedPins>({

@@ -1,7 +1,15 @@
 import type { PinsetCheck, VerifyOptions } from '@cluster/interface'
 import * as z from 'zod'
 
-const faults = z.array(z.object({ cid: z.string(), name: z.string(), why: z.string() }))
+const faults = z.array(
+  z.object({
+    cid: z.string(),
+    name: z.string(),
+    why: z.string(),
+    files: z.array(z.string()).exactOptional(),
+    hasMoreFiles: z.boolean().exactOptional(),
+  }),
+)
 const check = z.object({
   peer: z.string(),
   peername: z.string(),

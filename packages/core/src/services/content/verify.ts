@@ -13,6 +13,7 @@ import {
   type PinsetCheck,
   PinType,
   type Random,
+  type ReadPass,
   type ReplicaHealth,
   type StateReader,
   TrackerStatus,
@@ -39,7 +40,7 @@ export interface VerifyDeps {
   readonly state: StateReader
   readonly policy: ConsensusPolicy
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
-  readonly tracker: Pick<ControlledTracker, 'status' | 'statusAll' | 'recover'>
+  readonly tracker: Pick<ControlledTracker, 'status' | 'statusAll' | 'recover' | 'isRepairing'>
   readonly ipfs: Pick<IpfsPort, 'blockGet'>
   readonly checker: Pick<ReplicaChecker, 'check'>
   readonly remote: Pick<RemotePeers, 'verifyLocal' | 'version'>
@@ -54,6 +55,8 @@ export interface VerifyDeps {
 const SAMPLES = 1_000
 /** Maximum number of faults listed; the rest are only counted. */
 const FAULTS_MAX = 1_000
+/** Maximum number of damaged files listed for a pin, and for all pins of a peer. */
+const FILES_MAX = { pin: 20, peer: 1_000 }
 /** Maximum number of pins listed as examples of those that could not be checked. */
 const NOT_CHECKED_EXAMPLES = 10
 /** Per-peer timeout. Reading all of a peer's blocks can take days. */
@@ -166,6 +169,8 @@ export async function verifyHere(
   const notChecked = { count: 0, examples: [] as PinFault[] }
   const isRead = (): boolean => isWhole || cid !== undefined || random.next() * state.count < SAMPLES
   const settled = settler(deps.clock)
+  const pass: ReadPass | undefined = isWhole && cid === undefined ? {} : undefined
+  let filesLeft = FILES_MAX.peer
   const inspect = async (listed: PinInfo): Promise<void> => {
     // The listing is a snapshot, so a pin that it shows as missing may have been fetched or removed since.
     const isDoubtful = PENDING.has(listed.status) || listed.status === TrackerStatus.unexpectedlyUnpinned
@@ -179,6 +184,7 @@ export async function verifyHere(
       isRead: isRead(),
       isWhole: isWhole || cid !== undefined,
       client,
+      pass,
       check,
       options,
     })
@@ -186,8 +192,16 @@ export async function verifyHere(
     const entry = { cid: info.cid, name: info.name, why: finding.why }
     if (finding.type === 'not checked') {
       if (notChecked.count++ < NOT_CHECKED_EXAMPLES) notChecked.examples.push(entry)
-    } else if (faults.length < FAULTS_MAX) faults.push(entry)
-    else check.more++
+    } else if (faults.length < FAULTS_MAX) {
+      const { paths = [] } = finding
+      const files = paths.slice(0, Math.min(FILES_MAX.pin, filesLeft))
+      filesLeft -= files.length
+      faults.push({
+        ...entry,
+        ...(files.length > 0 && { files }),
+        ...(files.length < paths.length && { hasMoreFiles: true }),
+      })
+    } else check.more++
   }
   try {
     const infos = cid === undefined ? tracker.statusAll(0, options) : statusesOf(deps, cid, options)
@@ -220,6 +234,8 @@ interface Inspection {
   isRead: boolean
   isWhole: boolean
   client: symbol
+  /** With it, a block that several pins share is read once. */
+  pass: ReadPass | undefined
   check: PinsetCheck
   options: AbortOptions
 }
@@ -227,6 +243,7 @@ interface Inspection {
 interface Finding {
   readonly type: 'fault' | 'not checked'
   readonly why: string
+  readonly paths?: readonly string[] | undefined
 }
 
 /** Returns what is wrong with a pin, or why it could not be checked; undefined if no problem was found. */
@@ -237,10 +254,13 @@ async function findingOf(
 ): Promise<Finding | undefined> {
   const { tracker } = deps
   const hasFailed = status === TrackerStatus.unexpectedlyUnpinned || status === TrackerStatus.pinError
-  const found = hasFailed || status === TrackerStatus.pinned ? await readPin(deps, cid, hasFailed, inspect) : undefined
+  // An attempt to repair a pin can take minutes, and must not hide the damage meanwhile.
+  const isRead = hasFailed || status === TrackerStatus.pinned || tracker.isRepairing(cid)
+  const found = isRead ? await readPin(deps, cid, status !== TrackerStatus.pinned, inspect) : undefined
+  const paths = typeof found === 'object' ? found.damagedPaths : undefined
   if (hasFailed) {
     await tracker.recover(cid, inspect.options)
-    return { type: 'fault', why: error }
+    return { type: 'fault', why: error, paths }
   }
   if (found === undefined) return undefined
   if (typeof found === 'string') return { type: 'not checked', why: found }
@@ -249,7 +269,7 @@ async function findingOf(
     const pin = await deps.state.get(cid)
     if (pin === undefined || !pinnedHere(pin, deps.self)) return undefined
   }
-  if (found.verdict !== 'intact') return { type: 'fault', why: found.why }
+  if (found.verdict !== 'intact') return { type: 'fault', why: found.why, paths }
   return found.notChecked === undefined ? undefined : { type: 'not checked', why: found.notChecked }
 }
 
@@ -258,13 +278,14 @@ async function readPin(
   { state, checker }: VerifyDeps,
   cid: CidText,
   hasFailed: boolean,
-  { isRead, isWhole, client, check, options }: Inspection,
+  { isRead, isWhole, client, pass, check, options }: Inspection,
 ) {
   const pin = isRead ? await state.get(cid) : undefined
   if (pin === undefined) return undefined
   try {
     const depth = isWhole ? 'whole' : 'path'
-    const found = await checker.check(pin, { ...options, depth, priority: 'verify', client, hasFailed })
+    const how = { client, hasFailed, maxPaths: FILES_MAX.pin + 1, ...(pass && { pass }) }
+    const found = await checker.check(pin, { ...options, ...how, depth, priority: 'verify' })
     check.blocks += found.blocks
     check.bytes += found.bytes
     return found
