@@ -117,8 +117,7 @@ export async function readBack(
     if (data === undefined) return undefined
     if (!hasKnownHash(cid)) {
       unverified.add(cid)
-      const { code, size } = cid.multihash
-      result.notChecked ??= `block ${cid} was not compared with its hash: hash function 0x${code.toString(16)} with ${size} bytes of output is not supported`
+      result.notChecked ??= unknownHashOf(cid)
     }
     if (isLeaf && !unverified.has(cid)) remember(cid, true)
     repair?.progressed()
@@ -132,6 +131,7 @@ export async function readBack(
   const walk: Required<Omit<Walk, 'concurrency'>> = {
     root: parseCid(root),
     depth: maxDepth,
+    forgetsLeaves: memory !== undefined,
     signal,
     visit: (cid, _key, isLeaf, signal) => visit(cid, isLeaf, signal),
     links: isWhole ? links : (cid, data) => pickRandom(links(cid, data)),
@@ -141,6 +141,11 @@ export async function readBack(
   )
   await repair?.flush()
   return { ...result, repaired: result.mended, ...(paths && result.bad > 0 && { damagedPaths: paths.all }) }
+}
+
+function unknownHashOf(cid: CID): string {
+  const { code, size } = cid.multihash
+  return `block ${cid} was not compared with its hash: hash function 0x${code.toString(16)} with ${size} bytes of output is not supported`
 }
 
 const pickRandom = (links: readonly CID[]): readonly CID[] => {

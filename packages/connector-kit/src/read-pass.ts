@@ -1,8 +1,8 @@
 import type { ReadPass } from '@cluster/interface'
+import { FingerprintSet } from '@cluster/runtime/fingerprints'
 import type { CID } from 'multiformats/cid'
 import { type BlockDisk, type BlockFault, inspect } from './block-disk.ts'
 import { type BlockKey, keyOf } from './block-key.ts'
-import { FingerprintSet } from './fingerprint-set.ts'
 
 /** A block as a walk has reached it. */
 export interface Reached {

@@ -30,6 +30,8 @@ export interface Walk {
   links?: (cid: CID, data: Uint8Array) => readonly CID[]
   /** Maximum number of visits at a time. */
   concurrency?: number
+  /** For a visit that recognises the leaves itself. A leaf is then visited once for each link to it, and takes no memory. */
+  forgetsLeaves?: boolean
 }
 
 interface Pending {
@@ -46,7 +48,7 @@ interface Pending {
  * takes 15 bytes of memory per block, or 19 if its depth is limited.
  */
 export async function walkDag({ root, depth, visit, links = linksOf, ...walk }: Walk): Promise<void> {
-  const { concurrency = CONCURRENCY } = walk
+  const { concurrency = CONCURRENCY, forgetsLeaves = false } = walk
   const failed = new AbortController()
   const signal = AbortSignal.any([walk.signal, failed.signal])
   const pending: Pending[] = [{ cid: root, left: depth < 0 ? MAX_DEPTH : Math.min(depth, MAX_DEPTH) }]
@@ -61,11 +63,13 @@ export async function walkDag({ root, depth, visit, links = linksOf, ...walk }: 
     if (visited !== undefined) return follow(links(cid, visited), left)
     const key = keyOf(cid)
     // The same bytes may have links under one codec and none under another.
-    if (!reached.add(`${cid.code} ${key}`, left)) return
+    const id = `${cid.code} ${key}`
     const leaf = left === 0 || isLeaf(cid)
+    if (!(leaf && forgetsLeaves) && !reached.add(id, left)) return
     const data = await visit(cid, key, leaf, signal)
     if (leaf || data === undefined) return
     const found = links(cid, data)
+    if (found.length === 0 && forgetsLeaves) reached.delete(id)
     const isSmallerEncoded = data.length < found.length * LINK_BYTES
     if (pending.length > MAX_PENDING && found.length > concurrency && isSmallerEncoded)
       pending.push({ cid, left, data })

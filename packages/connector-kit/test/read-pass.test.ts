@@ -5,7 +5,6 @@ import { CID } from 'multiformats/cid'
 import { sha256 } from 'multiformats/hashes/sha2'
 import { expect, it } from 'vitest'
 import type { BlockDisk } from '../src/block-disk.ts'
-import { FingerprintSet } from '../src/fingerprint-set.ts'
 import { readBack } from '../src/read-back.ts'
 
 const DIRECTORY = Uint8Array.of(0x08, 1)
@@ -85,11 +84,4 @@ it('names each damaged file or directory once, also in sharded directories', asy
   expect((await read(v1, { maxPaths: 5 })).damagedPaths).toEqual(['/notes', '/photos/x.jpg'])
   expect((await read(v1, { maxPaths: 1 })).damagedPaths).toHaveLength(1)
   expect((await read(v2, { maxPaths: 5 })).damagedPaths).toEqual(['/'])
-})
-
-it('remembers exactly the added strings while its tables grow', () => {
-  const set = new FingerprintSet()
-  const texts = Array.from({ length: 40_000 }, (_, i) => `block ${i}`)
-  for (const text of texts.slice(0, 20_000)) set.add(text)
-  expect(texts.filter((text) => set.has(text))).toEqual(texts.slice(0, 20_000))
 })
