@@ -9,6 +9,7 @@ import { expiryOf, isHere, type PinLine, pinsetOf, unsettled } from './pinset.ts
 import { forceCollection, send } from './requests.ts'
 import type { Site } from './site.ts'
 import { leftovers } from './space.ts'
+import { discard } from './versions.ts'
 
 /** Time allowed for the cluster to converge. Failed pins are retried after 10, 30 and 60 s. */
 const SETTLE_MS = 180_000
@@ -163,14 +164,19 @@ async function adopt(soak: Soak, pinset: readonly PinLine[], unavailable: Readon
     if (pin.type !== 'pin' && pin.type !== 'meta-pin') continue
     if (item === undefined) throw new Error(`unexpected pin ${JSON.stringify(pin)}`)
     item.cid = pin.cid
-    const isGone =
-      unavailable.has(pin.cid) && (await send('DELETE', `${site?.peer.restUrl}/pins/${pin.cid}`)).answer === 'done'
+    const isGone = unavailable.has(pin.cid) && site !== undefined && (await remove(site, item))
     if (!isGone) roots.set(item, pin)
   }
   for (const item of soak.items) {
     const pin = roots.get(item)
+    if (pin !== undefined && item.mayBeReleased) continue
     item.pin.know(pin === undefined ? GONE : expiryOf(pin))
     item.isSolid = pin !== undefined && !unavailable.has(pin.cid)
   }
   soak.forget()
+}
+
+async function remove({ peer }: Site, item: Item): Promise<boolean> {
+  if (item.isVersion) return discard(peer, item)
+  return (await send('DELETE', `${peer.restUrl}/pins/${item.cid}`)).answer === 'done'
 }

@@ -33,7 +33,7 @@ export class Client {
   }
 
   async act(): Promise<void> {
-    const isFull = this.#soak.items.filter((item) => item.mayBePinned).length > PINNED_MAX
+    const isFull = this.#soak.items.filter((item) => item.mayBePinned && !item.isReserved).length > PINNED_MAX
     const action = this.#random.pick(this.#actions)
     await (isFull && action === this.add ? this.unpin() : action())
   }
@@ -161,9 +161,7 @@ export class Client {
     return items.length === 0 ? undefined : this.#random.pick(items)
   }
 
-  /** A random running peer. */
   get #peer(): Peer {
-    const running = this.#soak.sites.filter(({ peer }) => peer.running)
-    return this.#random.pick(running.length === 0 ? this.#soak.sites : running).peer
+    return this.#soak.anyPeer(this.#random)
   }
 }

@@ -18,7 +18,7 @@ export class Contents {
   }
 
   next(random: SeededRandom): Content {
-    const name = `${this.#tag} ${++this.#count}`
+    const name = this.name()
     const family = `family ${Math.floor(this.#count / CONTENTS_PER_GENERATION)}.${random.int(1, FAMILIES)}`
     const labels = [...labelsOf(family, random.int(0, 8)), ...labelsOf(name, random.int(1, 4))]
     return random.pick([
@@ -35,6 +35,11 @@ export class Contents {
 
   /** One small file. */
   text(): Content {
-    return texts(`${this.#tag} ${++this.#count}`, 1)
+    return texts(this.name(), 1)
+  }
+
+  /** A name that nothing else has. */
+  name(): string {
+    return `${this.#tag} ${++this.#count}`
   }
 }

@@ -21,6 +21,10 @@ export class Item {
   isSolid = false
   /** While this is true, other requests must not change the item. */
   isReserved = false
+  /** Whether it is pinned as a version of a name, which an unpin of its CID does not remove. */
+  isVersion = false
+  /** Whether a newer version may release it at any time, even while the cluster is idle. */
+  mayBeReleased = false
   readonly history: string[] = []
   readonly #users = new Map<Site, PossibleStates<UserPin>>()
 

@@ -1,6 +1,8 @@
-import type { Content } from '../src/contents.ts'
+import type { SeededRandom } from '@cluster/testkit'
+import { type Content, snapshot } from '../src/contents.ts'
+import type { Peer } from '../src/peer.ts'
 import { Contents } from './contents.ts'
-import type { Item } from './items.ts'
+import { Item } from './items.ts'
 import type { PinLine } from './pinset.ts'
 import type { Site } from './site.ts'
 
@@ -30,6 +32,22 @@ export class Soak {
 
   get kubos(): readonly Site[] {
     return this.sites.filter(({ kubo }) => kubo !== undefined)
+  }
+
+  /** A random running peer. */
+  anyPeer(random: SeededRandom): Peer {
+    const running = this.sites.filter(({ peer }) => peer.running)
+    return random.pick(running.length === 0 ? this.sites : running).peer
+  }
+
+  /** Adds a folder to the model. It is reserved until after the next check, so that no client hides its loss. */
+  hold(name: string, labels: readonly string[], { isVersion = false } = {}): Item {
+    const { content, cid } = snapshot(name, labels)
+    const item = new Item(content, cid)
+    item.isReserved = true
+    item.isVersion = isVersion
+    this.items.push(item)
+    return item
   }
 
   /** How many actions of each kind have succeeded. It shows how much a run without a fault has tested. */

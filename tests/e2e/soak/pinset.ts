@@ -48,6 +48,15 @@ async function commonPinset(sites: readonly Site[]): Promise<readonly PinLine[]>
     .map((line): PinLine => JSON.parse(line))
 }
 
+/** Waits for a short while until a peer has pinned a CID. Returns false if it has not. */
+export function isPinnedOn({ peer }: Site, cid: string): Promise<boolean> {
+  const isPinned = async () => {
+    const { peer_map: peers }: StatusLine = JSON.parse(await read(peer, `/pins/${cid}?local=true`))
+    return peers?.[peer.id]?.status === 'pinned'
+  }
+  return eventually(isPinned, { timeoutMs: 10_000, intervalMs: 100 }).catch(() => false)
+}
+
 const GOOD = ['pinned', 'remote', 'sharded']
 
 /**

@@ -1,6 +1,7 @@
 import { errorText } from '@cluster/interface'
 import { eventually } from '@cluster/testkit'
 import type { Peer } from '../src/peer.ts'
+import type { Machine } from '../src/stored-blocks.ts'
 import { collect, TIMEOUT_MS } from '../src/uploads.ts'
 import type { Answer } from './possible-states.ts'
 
@@ -43,16 +44,19 @@ export async function readLines<T>(peer: Peer, path: string): Promise<readonly T
   return lines.map((line): T => JSON.parse(line))
 }
 
-/** Forces a collection. Only the lack of a leader is a reason to try again. */
-export async function forceCollection({ peer }: { readonly peer: Peer }): Promise<void> {
+/** Runs a collection. Only the lack of a leader and a running automatic collection are reasons to try again. */
+export async function awaitCollection(machine: Machine, { isForced = false } = {}): Promise<void> {
   const attempt = () =>
-    collect({ peer }, { isForced: true }).catch((err: unknown) => {
-      if (errorText(err).includes('cannot catch up')) throw err
+    collect(machine, { isForced }).catch((err: unknown) => {
+      if (/cannot catch up|collection is already running/.test(errorText(err))) throw err
       return err
     })
   const failure = await eventually(attempt, ELECTION)
   if (failure !== undefined) throw failure
 }
+
+export const forceCollection = ({ peer }: { readonly peer: Peer }): Promise<void> =>
+  awaitCollection({ peer }, { isForced: true })
 
 export const lost = (err: unknown): Reply => ({ answer: 'lost', status: 0, body: String(err) })
 

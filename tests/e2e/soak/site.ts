@@ -4,8 +4,12 @@ import type { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { freePorts } from '../src/ports.ts'
 
+/** How long removed content is kept. */
+export const GRACE_MS = 10_000
+
 /** Shorter intervals than the defaults, which would make the soak wait for minutes. */
 const CONFIG = {
+  'cluster.removal_grace_period': `${GRACE_MS}ms`,
   'cluster.state_sync_interval': '2s',
   'cluster.pin_recover_interval': '30s',
   'cluster.monitor_ping_interval': '2s',
@@ -47,6 +51,7 @@ export class Site {
     const [port = 0] = await freePorts(1)
     await peer.configure({
       ...CONFIG,
+      'cluster.auto_gc': kind === 'embedded',
       [`${section}.connect_swarms_delay`]: '2s',
       [`${section}.pin_timeout`]: '15s',
       'observations.metrics': { enable_stats: true, prometheus_endpoint: `/ip4/127.0.0.1/tcp/${port}` },

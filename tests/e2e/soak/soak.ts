@@ -5,7 +5,6 @@ import { TestCluster } from '../src/cluster.ts'
 import { file, labelsOf } from '../src/contents.ts'
 import { untilLeasesEnd } from '../src/stored-blocks.ts'
 import {
-  collect,
   destinationOf,
   interrupt,
   RESUMABLE_CHUNKS,
@@ -15,6 +14,7 @@ import {
 } from '../src/uploads.ts'
 import { check } from './check.ts'
 import { Client } from './clients.ts'
+import { checkDeadlines } from './deadline.ts'
 import { type Explained, explain, faultText } from './explain.ts'
 import {
   collectGarbage,
@@ -25,11 +25,15 @@ import {
   restartPeers,
   START_MS,
 } from './faults.ts'
+import { Flips } from './flips.ts'
 import { ALWAYS, Item } from './items.ts'
 import { type Fault, Soak } from './model.ts'
+import { Undoer } from './removals.ts'
+import { awaitCollection } from './requests.ts'
 import { cpuMs, RESOURCES_HEADER, resourceRows } from './resources.ts'
 import { Site } from './site.ts'
 import { KuboUser } from './users.ts'
+import { Backup, endHolds } from './versions.ts'
 
 const CLUSTERS = {
   mixed: ['embedded', 'kubo', 'embedded'],
@@ -37,6 +41,9 @@ const CLUSTERS = {
   embedded: ['embedded', 'embedded', 'embedded'],
 } as const
 const CLIENTS = 5
+const UNDOERS = 3
+/** The share of the rounds after which the deadlines are checked again, with full nodes and a crash. */
+const DEADLINES_CHANCE = 0.25
 /** The duration of the load between two checks. */
 const ROUND_MS = 60_000
 /** Maximum number of faults to report. */
@@ -99,6 +106,13 @@ async function rounds(soak: Soak, end: number, options: SoakOptions): Promise<re
   const { ms, seed, cores, sparesFirst, log } = options
   const { sites } = soak
   const random = new SeededRandom(seed)
+  await untilAllocatable(
+    sites.map(({ peer }) => peer),
+    sites.length,
+  )
+  const deadlines = (killed?: Site) => limited('the check of the deadlines', checkDeadlines(soak, random, killed))
+  const early = await deadlines()
+  if (early.length > 0) return early
   await limited('the load without faults', useWithoutFaults(soak))
   log('every kind of upload has survived a collection')
   await Promise.all(sites.map(abandonUpload))
@@ -108,11 +122,17 @@ async function rounds(soak: Soak, end: number, options: SoakOptions): Promise<re
   const table = [RESOURCES_HEADER, await resourceRows(sites, 0)]
   const restarted = sparesFirst ? sites.slice(1) : sites
   for (let round = 1; round === 1 || performance.now() < end; round++) {
-    await limited('the load', use(soak, random, restarted, Math.min(ROUND_MS, ms)))
+    const flips = await limited('the flips', Flips.inject(soak, new SeededRandom(random.int(0, 2 ** 31))))
+    await limited('the load', use(soak, random, { restarted, flips, ms: Math.min(ROUND_MS, ms) }))
     log(`round ${round}; succeeded so far: ${soak.tally}`)
     if (random.chance(0.3)) await restartAll(restarted)
-    const faults = await limited('the check', check(soak))
+    const unrepaired = await limited('the repairs', flips.check())
+    const faults = unrepaired.length > 0 ? unrepaired : await limited('the check', check(soak))
     if (faults.length > 0) return faults
+    await limited('the removal of the versions', endHolds(soak, random))
+    const isDue = random.chance(DEADLINES_CHANCE) && performance.now() < end
+    const missed = isDue ? await deadlines(random.pick(restarted)) : []
+    if (missed.length > 0) return missed
     table.push(await resourceRows(sites, elapsed() / 60_000))
     if (cores === undefined) continue
     const used = cpuMs(sites) - cpuBefore
@@ -127,11 +147,7 @@ async function rounds(soak: Soak, end: number, options: SoakOptions): Promise<re
 async function useWithoutFaults({ sites, items }: Soak): Promise<void> {
   const [a, b] = sites
   if (a === undefined || b === undefined) throw new RangeError('a soak needs two peers')
-  await untilAllocatable(
-    sites.map(({ peer }) => peer),
-    sites.length,
-  )
-  const collectAll = () => Promise.all([collect(a), collect(b)])
+  const collectAll = () => Promise.all([awaitCollection(a), awaitCollection(b)])
   const uploads = [
     ...(await uploadEachKind(a, destinationOf(b), collectAll)),
     ...(await uploadEachKind(b, destinationOf(a), collectAll)),
@@ -151,24 +167,36 @@ async function abandonUpload(site: Site): Promise<void> {
   await interrupt(site.peer, to, file('abandoned', labels), () => untilStored(to, labels.slice(0, 1)))
 }
 
-async function use(soak: Soak, random: SeededRandom, restarted: readonly Site[], ms: number): Promise<void> {
+interface Round {
+  readonly restarted: readonly Site[]
+  readonly flips: Flips
+  readonly ms: number
+}
+
+async function use(soak: Soak, random: SeededRandom, { restarted, flips, ms }: Round): Promise<void> {
   const { sites, kubos } = soak
   const stop = new AbortController()
   const { signal } = stop
   const timer = setTimeout(() => stop.abort(), ms)
   const next = () => new SeededRandom(random.int(0, 2 ** 31))
+  // Kubo's own collector does not know of an undo, so a round has only one of the two on Kubo.
+  const hasOwnCollections = random.chance(0.7)
+  const undoSites = sites.filter(({ kubo }) => kubo === undefined || !hasOwnCollections)
   const actors = [
     ...Array.from({ length: CLIENTS }, () => new Client(soak, next())),
     ...(kubos.length > 0 ? [new KuboUser(soak, next())] : []),
+    new Backup(soak, next()),
+    ...Array.from({ length: undoSites.length > 0 ? UNDOERS : 0 }, () => new Undoer(soak, next(), undoSites, signal)),
+    { act: () => flips.act(signal) },
   ]
-  const act = async (actor: Client | KuboUser) => {
+  const act = async (actor: { act(): Promise<void> }) => {
     while (!signal.aborted) await actor.act()
   }
   // Each round omits some faults. With all of them at once, few uploads get as far as their commit.
   const faults = [
     // One job for each peer, since a collection with Kubo may wait for downloads during much of a round.
     ...sites.map((site) => [1, collectGarbage, [site]] as const),
-    [0.8, collectInKubo, kubos],
+    [Number(hasOwnCollections), collectInKubo, kubos],
     [0.8, restartPeers, restarted],
     [0.4, restartKubos, kubos],
     [0.3, freezePeers, sites],

@@ -2,6 +2,7 @@ import { hash } from 'node:crypto'
 import type { AddOptions, Block } from '@cluster/interface'
 import { CarBufferWriter } from '@ipld/car'
 import * as dagCbor from '@ipld/dag-cbor'
+import { varint } from 'multiformats'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import * as Digest from 'multiformats/hashes/digest'
@@ -45,6 +46,30 @@ export function texts(name: string, count: number): Content {
 export function folder(name: string, count: number): Content {
   const { files, options } = texts(name, count)
   return { name, files, cids: undefined, options: { ...options, wrap: true } }
+}
+
+const DAG_PB = 0x70
+const SNAPSHOT_FILE_BYTES = 20_000
+
+/** A folder with one file of one block for each label, and the CID that an add gives it. */
+export function snapshot(name: string, labels: readonly string[]): { content: Content; cid: string } {
+  const files = () =>
+    labels.map((label, n) => ({
+      name: `${n}`.padStart(3, '0'),
+      data: Buffer.alloc(SNAPSHOT_FILE_BYTES, hash('sha256', label, 'buffer')),
+    }))
+  const int = (value: number) => varint.encodeTo(value, new Uint8Array(varint.encodingLength(value)))
+  const field = (tag: number, ...parts: Uint8Array[]) => {
+    const bytes = Buffer.concat(parts)
+    return Buffer.concat([int(tag), int(bytes.length), bytes])
+  }
+  // dag-pb: links of a hash, a name and a size, and then the UnixFS type of a directory.
+  const links = files().map(({ name, data }) => {
+    const { bytes } = CID.parse(blockOf(data).cid)
+    return field(0x12, field(0x0a, bytes), field(0x12, Buffer.from(name)), int(0x18), int(data.length))
+  })
+  const { cid } = blockOf(Buffer.concat([...links, field(0x0a, Buffer.of(0x08, 1))]), DAG_PB)
+  return { content: { name, files, cids: undefined, options: { cidVersion: 1, rawLeaves: true, wrap: true } }, cid }
 }
 
 export const file = (name: string, labels: readonly string[], options: Partial<AddOptions> = {}): Content => ({

@@ -13,7 +13,7 @@ export const RESUMABLE_CHUNKS = 40
 
 const clients = new WeakMap<Peer, RestClient>()
 
-function clientOf(peer: Peer): RestClient {
+export function clientOf(peer: Peer): RestClient {
   const client = clients.get(peer) ?? createClient({ host: peer.restUrl, timeoutMs: TIMEOUT_MS })
   clients.set(peer, client)
   return client

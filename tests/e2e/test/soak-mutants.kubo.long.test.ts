@@ -5,6 +5,7 @@ import { runSoak } from '../soak/soak.ts'
 
 describe('the soak', { ...skipFor(await kuboMissing()), timeout: 900_000 }, () => {
   it.for([
+    { mutant: 'collects-trash', fault: /was deleted \d+ ms before its deadline/ },
     { mutant: 'empty-lease', fault: /is running, but block \w+ is missing/ },
     { mutant: 'keeps-interrupted', fault: /that no pin needs, including [1-9]\d* lease nodes/ },
   ])('catches the mutant $mutant', async ({ mutant, fault }) => {
