@@ -54,6 +54,8 @@ export const ownChangeOf = ({ cid, pin }: PinWrite, before: Uint8Array | undefin
 /** A client may send back a pin that an API has returned. All of its options then become the administrator's. */
 export const asOwnPin = (given: Pin): Pin => withoutRequesters(withoutNamedPins(given))
 
+export const requestingAccounts = (effective: Pin): readonly string[] => requestersOf(effective)
+
 export const isRequested = (effective: Pin): boolean => requestersOf(effective).length > 0
 
 export const isOnlyRequested = (effective: Pin): boolean => ownPinOf(effective) === undefined

@@ -8,11 +8,11 @@ import {
   type PeerId,
   type Pin,
   PinType,
-  requestersOf,
   type StateReader,
 } from '@cluster/interface'
 import { lru } from '@cluster/runtime/lru'
 import type { Capacity } from '../../capacity/capacity.ts'
+import { requestingAccounts } from '../../common/own-pins.ts'
 import { cannotStore } from '../../storage/tracker/cannot-store.ts'
 import type { ReplicaObserver } from '../replicas/observer.ts'
 import { isUp, type UpDeps } from '../replicas/up.ts'
@@ -43,7 +43,7 @@ export class Versions {
   async nameOf(pin: Pin, options: AbortOptions): Promise<NamedPin | undefined> {
     const rows = this.#deps.consensus.accountLog?.rows
     if (rows === undefined) return undefined
-    for (const account of requestersOf(pin)) {
+    for (const account of requestingAccounts(pin)) {
       const [name] = await versionNames(rows, account, pin.cid, options)
       if (name !== undefined) return { account, name }
     }

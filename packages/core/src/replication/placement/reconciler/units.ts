@@ -1,5 +1,6 @@
-import { type AbortOptions, type PeerId, type Pin, PinType, requestersOf } from '@cluster/interface'
+import { type AbortOptions, type PeerId, type Pin, PinType } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
+import { isRequested } from '../../../common/own-pins.ts'
 import type { MoveDeps } from '../deps.ts'
 import type { NamedPin } from '../versions.ts'
 import type { Sizer } from './sizer.ts'
@@ -39,7 +40,7 @@ export async function* unitsOf(
     for await (const chunk of state.list(options)) {
       const units: Unit[] = []
       for (const pin of chunk.filter(({ allocations }) => allocations.length > 0)) {
-        if (requestersOf(pin).length === 0) units.push({ pins: [pin], named: undefined })
+        if (!isRequested(pin)) units.push({ pins: [pin], named: undefined })
         else if (!seen.has(pin.cid)) units.push(await unitOf(pin))
       }
       const pins = units.flatMap((unit) => unit.pins)
