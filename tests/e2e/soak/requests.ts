@@ -44,11 +44,11 @@ export async function readLines<T>(peer: Peer, path: string): Promise<readonly T
   return lines.map((line): T => JSON.parse(line))
 }
 
-/** Runs a collection. Only the lack of a leader and a running automatic collection are reasons to try again. */
+/** Runs a collection. Only the lack of a leader is a reason to try again. */
 export async function awaitCollection(machine: Machine, { isForced = false } = {}): Promise<void> {
   const attempt = () =>
     collect(machine, { isForced }).catch((err: unknown) => {
-      if (/cannot catch up|collection is already running/.test(errorText(err))) throw err
+      if (errorText(err).includes('cannot catch up')) throw err
       return err
     })
   const failure = await eventually(attempt, ELECTION)

@@ -48,9 +48,10 @@ it('an embedded node takes uploads during a collection, and keeps what an undo r
   vi.spyOn(ipfs, 'pin').mockImplementation((...args) => collection.then(() => pin(...args)))
   const steps = (await Array.fromAsync(cluster.undo(operation, { checksContent: true }))).flat()
   expect(steps.map(({ cid, content }) => [cid, content])).toEqual([[restored, undefined]])
+  const next = cluster.repoGc()
   resumed.resolve()
 
-  expect(await collection).toMatchObject([{ error: '' }])
+  expect([await collection, await next]).toMatchObject([[{ error: '' }], [{ error: '' }]])
   const read = async (cid: string) => text((await cluster.fileAt(`/ipfs/${cid}`)).read())
   expect([await read(restored), await read(uploaded)]).toEqual(['restored content', 'uploaded meanwhile'])
   expect(await ipfs.blockSizes([garbage])).toEqual([undefined])

@@ -136,10 +136,12 @@ export class GarbageCollector {
       marked.add(key)
       if (isLeaf || walked.has(`${cid.code} ${key}`)) return undefined
       if (cid.code === DAG_PB && (await this.#repo.isLeaf(key))) return void remember(cid, key, false)
+      // This comes before the read, or a block that is being written would look corrupt.
+      if (mayBePartial && !isIdentity(cid) && !(await this.#repo.isIndexed(key))) return undefined
       const data = isIdentity(cid) ? cid.multihash.digest : await this.#repo.get(key)
       if (data !== undefined) return mayBePartial && !isDecodable(cid, data) ? undefined : data
       if (mayBePartial) {
-        if (await this.#repo.isIndexed(key)) unreadable ??= cid
+        unreadable ??= cid
         return undefined
       }
       this.#repo.reportDamage(`the pin of ${pin.root} lacks block ${cid}`, cid)

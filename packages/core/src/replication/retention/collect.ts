@@ -99,12 +99,14 @@ export async function* collectBlocks(
   const recover = recovery(deps)
   const before = onFreed && (await repoSize(deps, options))
   let after: Promise<number | undefined> | undefined
+  const { takeNeeded } = collection
   const onSwept = () => {
+    // Nothing is paused for a concurrent collection, and the next one must wait until it has freed its space.
+    if (takeNeeded !== undefined) return
     // Measured before writes resume.
     if (before !== undefined) after ??= repoSize(deps, options)
     held.dispose()
   }
-  const { takeNeeded } = collection
   const gcOptions = { ...options, onHold, onSwept, indexVersion, isForced, recover, spare, takeNeeded }
   yield* sweep(deps, { keep, leased, unpinned: paused.unpinned }, gcOptions)
   if (before === undefined) return

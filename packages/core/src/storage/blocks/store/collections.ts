@@ -21,8 +21,9 @@ export class Collections {
     this.#ipfs = ipfs
   }
 
-  get isRunning(): boolean {
-    return this.#running !== undefined
+  /** Whether a collection is running that learns of nothing after its start. */
+  get isExclusive(): boolean {
+    return this.#running !== undefined && this.#running.needed === undefined
   }
 
   /** Waits for the previous collection. Call this before the new one catches up with the pinset. */

@@ -283,8 +283,8 @@ export class BlockStore implements Startable {
     const onCaughtUp = leases.beforeCatchUp()
     try {
       await unlessAborted(policy.catchUp({ signal }), signal)
-      // A running collection has caught up earlier, and may know nothing of the pins that would end these leases.
-      if (!this.collections.isRunning) await onCaughtUp()
+      // Such a collection has caught up earlier, and may know nothing of the pins that would end these leases.
+      if (!this.collections.isExclusive) await onCaughtUp()
     } catch (err) {
       logger.debug('leases stay until the pinset has caught up', { err })
     }
