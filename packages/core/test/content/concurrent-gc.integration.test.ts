@@ -2,7 +2,9 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
+import { keyOf } from '@cluster/connector-kit'
 import type { GcOptions } from '@cluster/interface'
+import { parseCid } from '@cluster/interface/forms'
 import { EmbeddedConnector, embeddedConfig } from '@cluster/ipfs-connector/embedded'
 import { eventually } from '@cluster/testkit'
 import { expect, it, onTestFinished, vi } from 'vitest'
@@ -29,7 +31,7 @@ it('an embedded node takes uploads during a collection, and keeps what an undo r
   }
   const [garbage, restored] = [await add('GARBAGE!'), await add('restored content')]
   for (const cid of [garbage, restored]) await cluster.unpin(cid)
-  const [{ operation = '' } = {}] = await cluster.operations()
+  const [operation = '', previewed = ''] = (await cluster.operations()).map((each) => each.operation)
 
   // The collection stops when it has marked the pins.
   const [marked, resumed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
@@ -48,11 +50,13 @@ it('an embedded node takes uploads during a collection, and keeps what an undo r
   vi.spyOn(ipfs, 'pin').mockImplementation((...args) => collection.then(() => pin(...args)))
   const steps = (await Array.fromAsync(cluster.undo(operation, { checksContent: true }))).flat()
   expect(steps.map(({ cid, content }) => [cid, content])).toEqual([[restored, undefined]])
+  await Array.fromAsync(cluster.undo(previewed, { checksContent: true, isDryRun: true }))
   const next = cluster.repoGc()
   resumed.resolve()
 
   expect([await collection, await next]).toMatchObject([[{ error: '' }], [{ error: '' }]])
   const read = async (cid: string) => text((await cluster.fileAt(`/ipfs/${cid}`)).read())
   expect([await read(restored), await read(uploaded)]).toEqual(['restored content', 'uploaded meanwhile'])
-  expect(await ipfs.blockSizes([garbage])).toEqual([undefined])
+  // The dry run has kept nothing from the first collection.
+  expect((await collection)[0]?.keys.map(({ key }) => keyOf(parseCid(key)))).toContain(keyOf(parseCid(garbage)))
 })

@@ -4,7 +4,8 @@ import * as z from 'zod'
 export const readRequest = z.object({ cid: z.string(), maxDepth: z.int(), isWhole: z.boolean() })
 export type ReadRequest = z.infer<typeof readRequest>
 
-export const contentRequest = readRequest.omit({ isWhole: true })
+/** With `isDryRun`, no pin follows, so a running collection need not keep the content. */
+export const contentRequest = readRequest.omit({ isWhole: true }).extend({ isDryRun: z.boolean().optional() })
 
 /** `damaged`: the peer has begun a repair. `unknown`: it could not read, or does not have that pin. */
 export const readResult = z.enum(['intact', 'reading', 'damaged', 'unknown']).catch('unknown')

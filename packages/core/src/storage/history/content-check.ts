@@ -6,6 +6,7 @@ import { callWhileResponsive } from '../../common/rpc/responsive.ts'
 import type { UndoDeps } from './deps.ts'
 
 export type Content = Pick<Pin, 'cid' | 'maxDepth'>
+type Question = Content & { readonly isDryRun?: boolean | undefined }
 type Finding = Pick<RestoredPin, 'content' | 'contentNote'>
 /** `silent`: the call has failed. `unsupported`: the peer lacks the method, as Go and releases before 1.2.0 may. */
 type NoAnswer = 'silent' | 'unsupported'
@@ -14,10 +15,17 @@ type Answers = Map<PeerId, Holding | NoAnswer>
 
 const NAMED_PEERS_MAX = 3
 
-/** Whether this peer's IPFS node has all blocks of the content, in the pinset or not. No running collection can refute that. */
-export async function hasContent(deps: UndoDeps, content: Content, options: AbortOptions): Promise<boolean> {
+/**
+ * Whether this peer's IPFS node has all blocks of the content, in the pinset or not. Except in a dry run, a running
+ * collection does not delete them afterwards.
+ */
+export async function hasContent(
+  deps: UndoDeps,
+  { isDryRun, ...content }: Question,
+  options: AbortOptions,
+): Promise<boolean> {
   const { collections, checker } = deps
-  await collections.protect(content, options)
+  if (!isDryRun) await collections.protect(content, options)
   const how = { depth: 'whole', priority: 'verify', client: 'undo', failsIfIdle: true } as const
   const { verdict } = await checker.check(content, { ...options, ...how })
   return verdict === 'intact'
@@ -31,13 +39,22 @@ export class ContentCheck {
   readonly #deps: UndoDeps
   readonly #options: AbortOptions
   readonly #namesPeers: boolean
+  readonly #isDryRun: boolean
   /** These peers are not asked again, so that each costs one timeout at most. */
   readonly #failed = new Map<PeerId, NoAnswer>()
 
-  constructor(deps: UndoDeps, { namesPeers, signal }: { readonly namesPeers: boolean } & AbortOptions) {
+  constructor(
+    deps: UndoDeps,
+    {
+      namesPeers,
+      isDryRun = false,
+      signal,
+    }: { readonly namesPeers: boolean; readonly isDryRun?: boolean } & AbortOptions,
+  ) {
     this.#deps = deps
     this.#options = signal ? { signal } : {}
     this.#namesPeers = namesPeers
+    this.#isDryRun = isDryRun
   }
 
   /** Returns one finding for each item. It is empty if a peer has the content. */
@@ -90,11 +107,12 @@ export class ContentCheck {
     const failure = this.#failed.get(peer)
     if (failure !== undefined) return failure
     const startedAt = clock.monotonic()
+    const question = { ...content, isDryRun: this.#isDryRun }
     const answer = await this.#answerOf(
       peer === self
-        ? hasContent(this.#deps, content, this.#options)
+        ? hasContent(this.#deps, question, this.#options)
         : callWhileResponsive(this.#deps, peer, this.#options, (to) =>
-            callOrDefault(remote, 'hasContent', peer, content, to),
+            callOrDefault(remote, 'hasContent', peer, question, to),
           ),
     )
     // A quick failure may concern only this content.
