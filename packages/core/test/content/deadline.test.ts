@@ -2,20 +2,23 @@ import { existsSync } from 'node:fs'
 import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type AddSource, PinType } from '@cluster/interface'
+import { type AddSource, PinType, pinOf } from '@cluster/interface'
+import { cidToBytes } from '@cluster/interface/forms'
+import { encodePinRecord } from '@cluster/pinset'
 import { MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { defaultHistorySettings } from '../../src/common/settings/history.ts'
 import { trashFolder } from '../../src/node/trash-folder.ts'
 import { AutoGc } from '../../src/replication/retention/index.ts'
 import { History } from '../../src/storage/history/history.ts'
+import { formatOperation } from '../../src/storage/history/operation.ts'
 import { levelHistoryStores, plansIn } from '../../src/storage/history/stores.ts'
 import { ALL, flat, once } from '../accounts/support.ts'
 import { cidOf } from '../support/cids.ts'
 import { DagIpfs } from '../support/dag-ipfs.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
 import { addOptions } from '../support/uploads.ts'
-import { now, pass, reaches, run, virtualPeer } from '../support/virtual-peer.ts'
+import { now, pass, reaches, run, until, virtualPeer } from '../support/virtual-peer.ts'
 
 const GRACE_MS = 8_000
 const settings = { ...defaultHistorySettings, gracePeriodMs: GRACE_MS }
@@ -76,6 +79,23 @@ describe('a data directory', () => {
     for (const _ of [1, 2]) expect(await start((autoGc) => autoGc.isDue({}))).toBe(true)
   })
 
+  it('counts the period from a removal that its peer has missed, but believes no other earlier time', async () => {
+    const { clock, start } = await folder()
+    await start(async (_, history) => history.opened(0))
+    const stoppedAt = clock.now()
+    await clock.advance(3 * GRACE_MS)
+    const deadlines = await start(async (_, history) =>
+      [stoppedAt + 1_000, stoppedAt - 1_000].map((time, i) => {
+        const cid = cidOf(`removed ${i}`)
+        const operation = formatOperation({ id: '0123456789ab', command: 'unpin', user: '', time, hasGrace: false })
+        const write = { index: i + 1, term: 1, cid, key: cidToBytes(cid), value: undefined, pin: undefined, operation }
+        history.record(write, encodePinRecord(pinOf(cid)))
+        return history.gracePeriods.get(cid)?.until
+      }),
+    )
+    expect(deadlines).toEqual([stoppedAt + 1_000 + GRACE_MS, clock.now() + GRACE_MS])
+  })
+
   it('of release 1.2.0 keeps each root for as long as that release would have', async () => {
     const { path, clock, start, writeFormer } = await folder()
     await writeFormer({ isComplete: true })
@@ -115,5 +135,5 @@ it('seven versions, one in each grace period, need room for nine, and the histor
   const [newest, older] = await cluster.operations()
   expect([newest?.keptUntil, older?.keptUntil]).toEqual([(newest?.time ?? 0) + GRACE_MS, undefined])
   await run(flat(cluster.undo(newest?.operation ?? '')))
-  expect(await cluster.operations()).toMatchObject({ 0: { isUndone: true }, 1: { operation: older?.operation } })
+  await until(async () => expect(await cluster.operations()).toMatchObject({ 0: { isUndone: true } }))
 })

@@ -252,8 +252,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     edits: [
       {
         file: 'storage/history/history.ts',
-        right: 'clock.now() + this.#deps.settings.gracePeriodMs)',
-        wrong: 'clock.now() + this.#deps.settings.gracePeriodMs / 2)',
+        right: 'start + this.#deps.settings.gracePeriodMs)',
+        wrong: 'start + this.#deps.settings.gracePeriodMs / 2)',
       },
     ],
   },

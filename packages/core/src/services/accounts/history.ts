@@ -216,7 +216,9 @@ function ofFormer(deps: AccountDeps, former: Former | undefined): Change[] {
   const { change, request } = former
   const isUndone = async () => {
     const now = deps.store.tables.request(request.account, request.id)
-    return now !== undefined && isListed(now) && (change === 'unpin' || differingOptions(now, request).length === 0)
+    return (
+      now?.status === 'pinned' && isListed(now) && (change === 'unpin' || differingOptions(now, request).length === 0)
+    )
   }
   return [{ ...changeOf(deps, { operation, change }, pinOfRequest(request), targetOf(request).cid), isUndone }]
 }

@@ -37,22 +37,21 @@ const bothPinned = (earlier: GracePeriod, later: GracePeriod): GracePeriod => ({
   maxDepth: later.maxDepth === 0 ? earlier.maxDepth : later.maxDepth,
 })
 
-const RANGE = { gt: Buffer.from('h'), lt: Buffer.from('i') }
+/** Releases up to 1.2.0 take every record in the first range for a pinned root, and ignore the second. */
+const PINNED = { gt: Buffer.from('h'), lt: Buffer.from('i') }
+const UNPINNED = { gt: Buffer.from('u'), lt: Buffer.from('v') }
 const CHUNK = 500
 
-const keyOf = (cid: CidText): Uint8Array => Buffer.from(`h${cid}`, 'latin1')
+const keyOf = (cid: CidText, isPinned: boolean): Uint8Array => Buffer.from(`${isPinned ? 'h' : 'u'}${cid}`, 'latin1')
 
-/** Releases up to 1.2.0 omit and ignore the last field. */
-const encode = ({ index, operations, until, maxDepth, type, isForRequest, isPinned }: GracePeriod): Uint8Array =>
-  Buffer.from(`${index} ${operations.join()} ${until} ${maxDepth} ${type} ${Number(isForRequest)} ${Number(isPinned)}`)
+const encode = ({ index, operations, until, maxDepth, type, isForRequest }: GracePeriod): Uint8Array =>
+  Buffer.from(`${index} ${operations.join()} ${until} ${maxDepth} ${type} ${Number(isForRequest)}`)
 
-function decode(value: Uint8Array): GracePeriod {
-  const [index, operations = '', until, maxDepth, code, isForRequest, isPinned] = bufferOf(value)
-    .toString('latin1')
-    .split(' ')
+function decode(value: Uint8Array, isPinned: boolean): GracePeriod {
+  const [index, operations = '', until, maxDepth, code, isForRequest] = bufferOf(value).toString('latin1').split(' ')
   const type = Object.values(PinType).find((known) => known === Number(code)) ?? PinType.data
   return {
-    isPinned: isPinned !== '0',
+    isPinned,
     index: Number(index),
     operations: operations.split(',').filter(Boolean),
     isForRequest: isForRequest === '1',
@@ -61,6 +60,8 @@ function decode(value: Uint8Array): GracePeriod {
     type,
   }
 }
+
+type Chunk = readonly (readonly [CidText, GracePeriod])[]
 
 /** What is known of the periods without a lookup. It may cover some that have ended. */
 class Summary {
@@ -115,8 +116,11 @@ export class GracePeriodStore {
     const { cids } = this.#summary
     if (cids.size === 0 || !cids.has(cid)) return undefined
     if (this.#unwritten.has(cid)) return this.#unwritten.get(cid)
-    const value = this.#level.getSync(keyOf(cid))
-    return value && decode(value)
+    const read = (isPinned: boolean) => {
+      const value = this.#level.getSync(keyOf(cid, isPinned))
+      return value && decode(value, isPinned)
+    }
+    return read(true) ?? read(false)
   }
 
   set(cid: CidText, period: GracePeriod): void {
@@ -173,28 +177,34 @@ export class GracePeriodStore {
   /** Adds the buffered changes to a batch. Call the returned function once the batch is written. */
   writeTo(batch: LevelBatch): () => void {
     const changes = [...this.#unwritten]
-    for (const [cid, period] of changes) {
-      if (period === undefined) batch.del(keyOf(cid))
-      else batch.put(keyOf(cid), encode(period))
-    }
+    for (const [cid, period] of changes)
+      for (const isPinned of [true, false]) {
+        if (period?.isPinned === isPinned) batch.put(keyOf(cid, isPinned), encode(period))
+        else batch.del(keyOf(cid, isPinned))
+      }
     return () => {
       for (const [cid, period] of changes) if (this.#unwritten.get(cid) === period) this.#unwritten.delete(cid)
     }
   }
 
-  async *listPinned(options?: AbortOptions): AsyncGenerator<readonly (readonly [CidText, GracePeriod])[]> {
-    for await (const chunk of this.list(options)) {
-      const pinned = chunk.filter(([, { isPinned }]) => isPinned)
-      if (pinned.length > 0) yield pinned
-    }
+  listPinned(options: AbortOptions = {}): AsyncGenerator<Chunk> {
+    return this.#list([PINNED], options)
   }
 
   /** Lists the CIDs in their grace period as stored on disk, excluding buffered changes. */
-  async *list({ signal }: AbortOptions = {}): AsyncGenerator<readonly (readonly [CidText, GracePeriod])[]> {
-    await using iterator = this.#level.iterator(RANGE)
-    for (let chunk = await iterator.nextv(CHUNK); chunk.length > 0; chunk = await iterator.nextv(CHUNK)) {
-      signal?.throwIfAborted()
-      yield chunk.map(([key, value]) => [bufferOf(key).toString('latin1', 1), decode(value)] as const)
-    }
+  list(options: AbortOptions = {}): AsyncGenerator<Chunk> {
+    return this.#list([UNPINNED, PINNED], options)
+  }
+
+  async *#list(ranges: readonly (typeof PINNED)[], { signal }: AbortOptions): AsyncGenerator<Chunk> {
+    // The iterators are opened together, so that they miss no record that moves from one range to the other.
+    await using open = new AsyncDisposableStack()
+    for (const [range, iterator] of ranges.map((range) => [range, open.use(this.#level.iterator(range))] as const))
+      for (let chunk = await iterator.nextv(CHUNK); chunk.length > 0; chunk = await iterator.nextv(CHUNK)) {
+        signal?.throwIfAborted()
+        yield chunk.map(
+          ([key, value]) => [bufferOf(key).toString('latin1', 1), decode(value, range === PINNED)] as const,
+        )
+      }
   }
 }

@@ -21,7 +21,7 @@ import { isOnlyRequested, type OwnChange, ownChangeOf } from '../../common/own-p
 import type { HistorySettings } from '../../common/settings/history.ts'
 import { bufferOf, decodeEntry, encodeEntry, entryKey, entryOf, formerPin, type StoredEntry } from './entry.ts'
 import { type GracePeriod, GracePeriodStore } from './grace-periods.ts'
-import { parseOperation } from './operation.ts'
+import { type Operation, parseOperation } from './operation.ts'
 import type { HistoryStores } from './stores.ts'
 
 const META_KEY = Buffer.from('m')
@@ -44,6 +44,8 @@ const Meta = z.object({
   /** The last log index that was seen. */
   through: z.number(),
   bytes: z.number(),
+  /** When this record was written, in Unix milliseconds. */
+  savedAt: z.number().optional(),
   /**
    * The range of log entries that this peer skipped by installing a snapshot. Their history entries still have to be
    * fetched from other peers.
@@ -94,6 +96,8 @@ export class History implements StateJournal {
   readonly #deps: HistoryDeps
   readonly #level: Level
   readonly #meta: Meta
+  /** Covers the time for which this peer was off before this start, in Unix milliseconds. */
+  readonly #downtime: { readonly from: number; readonly to: number }
   /** Buffered writes by log index. Undefined deletes the entry. */
   #unwritten = new Map<number, Uint8Array | undefined>()
   #isMetaChanged = false
@@ -108,6 +112,7 @@ export class History implements StateJournal {
     this.#deps = deps
     this.#level = level
     this.#meta = meta
+    this.#downtime = { from: meta.savedAt ?? Infinity, to: deps.clock.now() }
     this.stores = deps.stores
     this.gracePeriods = gracePeriods
   }
@@ -243,24 +248,33 @@ export class History implements StateJournal {
       this.#recent.set(entry.operation.id, true)
       if (entry.change === 'unpin' && this.#pinForGrace(cid, entry)) return
     }
-    if (before === undefined || write.pin !== undefined || meta.autoGc === undefined) return
-    const operation = entry?.operation ?? parseOperation(write.operation ?? '')
-    this.gracePeriods.add(cid, {
-      ...UNPINNED,
-      index,
-      operations: operation ? [operation.id] : [],
-      until: this.#deadline,
-    })
+    if (before !== undefined && write.pin === undefined)
+      this.#spareRemoved(cid, index, entry?.operation ?? parseOperation(write.operation ?? ''))
+  }
+
+  #spareRemoved(cid: CidText, index: number, operation: Operation | undefined): void {
+    if (this.#meta.autoGc === undefined) return
+    const operations = operation === undefined ? [] : [operation.id]
+    this.gracePeriods.add(cid, { ...UNPINNED, index, operations, until: this.#deadlineOf(operation) })
   }
 
   /** Has automatic collections spare a root until a deadline, unless it is pinned for a grace period anyway. */
-  spare(cid: CidText, until = this.#deadline): void {
+  spare(cid: CidText, until = this.#deadlineOf()): void {
     const period = this.gracePeriods.get(cid) ?? UNPINNED
     if (!period.isPinned) this.gracePeriods.add(cid, { ...period, until })
   }
 
-  get #deadline(): number {
-    return Math.round(this.#deps.clock.now() + this.#deps.settings.gracePeriodMs)
+  /**
+   * A period starts now, so that a wrong clock on another peer cannot shorten it. The exception is a removal from this
+   * peer's downtime: otherwise the versions that it has missed would all take room for another period.
+   */
+  #deadlineOf(removal?: Operation): number {
+    const start = removal !== undefined && this.#wasOffDuring(removal) ? removal.time : this.#deps.clock.now()
+    return Math.round(start + this.#deps.settings.gracePeriodMs)
+  }
+
+  #wasOffDuring({ time }: Operation): boolean {
+    return time > this.#downtime.from && time < this.#downtime.to
   }
 
   /** An index alone does not identify a write: a crdt store that has lost its latest writes reuses their indexes. */
@@ -280,6 +294,12 @@ export class History implements StateJournal {
     const pin = formerPin(entry)
     const until = Math.round(this.#deps.clock.now() + Math.min(heldMs, this.#deps.settings.gracePeriodMs))
     if (heldMs > 0) this.gracePeriods.add(pin.cid, gracePeriodOf(entry, pin, until))
+    else if (entry.change === 'unpin') this.fillRemoval(pin.cid, index, entry.operation)
+  }
+
+  /** Dates a removal that this peer has skipped while it was off. Any other gets its deadline when it is unpinned. */
+  fillRemoval(cid: CidText, index: number, operation: Operation): void {
+    if (this.#wasOffDuring(operation)) this.#spareRemoved(cid, index, operation)
   }
 
   /**
@@ -288,7 +308,13 @@ export class History implements StateJournal {
    */
   keepUnexplained(cid: CidText, index: number): boolean {
     if (this.gracePeriods.getPinned(cid) !== undefined) return false
-    this.gracePeriods.set(cid, { ...UNPINNED, isPinned: true, index, operations: ['snapshot'], until: this.#deadline })
+    this.gracePeriods.set(cid, {
+      ...UNPINNED,
+      isPinned: true,
+      index,
+      operations: ['snapshot'],
+      until: this.#deadlineOf(),
+    })
     return true
   }
 
@@ -441,14 +467,14 @@ export class History implements StateJournal {
   /** Returns whether the removal keeps its root pinned for a grace period. */
   #pinForGrace(cid: CidText, entry: StoredEntry): boolean {
     const { gracePeriodMs } = this.#deps.settings
-    const { index, operation, recordedAt } = entry
+    const { index, operation } = entry
     const pin = formerPin(entry, cid)
     const { type } = pin
     // While history entries are missing, assume that any shard may belong to a root that is in its grace period.
     const mayBeShared =
       this.gracePeriods.mayBeShared({ type, index }) || (isPart({ type }) && this.#meta.gap !== undefined)
     if (gracePeriodMs === 0 || !(operation.hasGrace || mayBeShared)) return false
-    this.gracePeriods.add(cid, gracePeriodOf(entry, pin, operation.hasGrace ? recordedAt + gracePeriodMs : 0))
+    this.gracePeriods.add(cid, gracePeriodOf(entry, pin, operation.hasGrace ? this.#deadlineOf(operation) : 0))
     this.#onChange()
     return true
   }
@@ -467,7 +493,9 @@ export class History implements StateJournal {
       const written = this.gracePeriods.writeTo(batch)
       // Write with fsync: the pinset store and the raft log may be compacted at any time, independently of the history.
       const options = { sync: true }
-      await batch.put(META_KEY, Buffer.from(JSON.stringify(this.#meta))).write(options)
+      await batch
+        .put(META_KEY, Buffer.from(JSON.stringify({ ...this.#meta, savedAt: this.#deps.clock.now() })))
+        .write(options)
       await flushDriveCache(this.#level)
       written()
     } catch (err) {

@@ -83,17 +83,14 @@ export async function fillGap(deps: UndoDeps, options: AbortOptions): Promise<bo
  * happens if this peer has lost its history, with the grace periods, and no other peer can replace it.
  */
 async function keepUnexplained(deps: UndoDeps, gap: HistoryRequest, why: string, options: AbortOptions): Promise<void> {
-  const { history, consensus, tracker, logger } = deps
+  const { history, tracker, logger } = deps
   const unpinned = new CidSet()
   for await (const chunk of history.entries(options))
     for (const entry of chunk) if (entry.change === 'unpin') unpinned.add(formerPin(entry).cid)
-  // A released version, or any other request whose content is not held, is only in the history of its account.
-  const rows = consensus.accountLog?.rows
-  for await (const chunk of rows ? scanHistory(rows, {}, options) : [])
-    for (const { index, former } of chunk) {
-      const isSkipped = index > gap.after && former.change === 'unpin' && !parseOperation(former.operation)?.hasGrace
-      if (isSkipped && former.request !== undefined) unpinned.add(targetOf(former.request).cid)
-    }
+  for await (const { cid, index, operation } of endedRequests(deps, gap.after, options)) {
+    unpinned.add(cid)
+    history.fillRemoval(cid, index, operation)
+  }
   const found = { pins: 0, cids: [] as CidText[] }
   for await (const cid of tracker.released.unwanted(options)) {
     if (unpinned.has(cid) || !history.keepUnexplained(cid, gap.through)) continue
@@ -105,6 +102,17 @@ async function keepUnexplained(deps: UndoDeps, gap: HistoryRequest, why: string,
     `${why}: their content is kept for removal_grace_period. Pin them again, unless they were deliberately unpinned longer ago than history_retention`,
     found,
   )
+}
+
+/** A released version, or any other request whose content is not held, is only in the history of its account. */
+async function* endedRequests({ consensus }: UndoDeps, after: number, options: AbortOptions) {
+  const rows = consensus.accountLog?.rows
+  for await (const chunk of rows ? scanHistory(rows, {}, options) : [])
+    for (const { index, former } of chunk) {
+      const operation = index > after && former.change === 'unpin' ? parseOperation(former.operation) : undefined
+      if (operation?.hasGrace === false && former.request !== undefined)
+        yield { cid: targetOf(former.request).cid, index, operation }
+    }
 }
 
 async function fetchFrom(
