@@ -24,7 +24,7 @@ export interface ScrubStatus {
   readonly unverifiablePins: number
   /** The fraction of the pinset that the current scrub has covered. Undefined if no scrub is in progress. */
   readonly progress: number | undefined
-  /** Blocks that were found missing or corrupt, and how many of them were repaired. Both survive a restart. */
+  /** Blocks that were found missing or corrupt, once for each of their pins, and how many were repaired. Both survive a restart. */
   readonly corruptBlocks: number
   readonly repairedBlocks: number
 }

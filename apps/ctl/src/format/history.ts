@@ -9,7 +9,7 @@ function stateOf({
   heldUntil,
   keptUntil,
 }: Pick<OperationInfo, 'isUndone' | 'heldUntil' | 'keptUntil'>): readonly string[] {
-  if (isUndone) return ['undone']
+  if (isUndone) return ['undone in the pinset']
   if (heldUntil !== undefined) return [`content held until ${timeText(heldUntil)}`]
   return keptUntil === undefined ? [] : [`content kept until ${timeText(keptUntil)} or "ipfs gc"`]
 }

@@ -111,7 +111,7 @@ export const pinTexts = {
     overwritten: (n: number) => `Changed ${pins(n)}`,
     other: 'Other changes',
     by: (user: string) => `by ${user}`,
-    undone: 'undone',
+    undone: 'undone in the pinset',
     held: (until: string) => `content kept until ${until}`,
     undo: 'Undo…',
     undoOf: (operation: string) => `Undo operation ${operation}`,

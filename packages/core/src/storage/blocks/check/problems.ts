@@ -27,9 +27,7 @@ export function whyBehind(
 }
 
 /** Describes the recent loss of blocks, if there was one. */
-export function recentLoss({ corruptAt, corruptBlocks, repairedBlocks }: ScrubRecord, now: number): string | undefined {
+export function recentLoss({ corruptAt }: ScrubRecord, now: number): string | undefined {
   if (corruptAt === undefined || Math.abs(now - corruptAt) >= CORRUPT_ALERT_MS) return undefined
-  // A block is counted only once its pin has been found.
-  const totals = corruptBlocks > 0 ? ` (in total ${corruptBlocks} missing or corrupt, ${repairedBlocks} repaired)` : ''
-  return `IPFS has lost blocks in the last 24 hours${totals}. Check the disk of the IPFS repository, and drain the peer if the disk is failing`
+  return 'IPFS has lost blocks in the last 24 hours. Check the disk of the IPFS repository, and drain the peer if the disk is failing'
 }
