@@ -30,7 +30,8 @@ const WITHOUT_PARAMETERS: readonly Route[] = [
   ROUTES.missingBlocks,
   ROUTES.tar,
 ]
-const BOOLEANS = WRITES.flatMap((route) =>
+/** `POST /tar` writes nothing: its parameter only shapes the response. */
+const BOOLEANS = WRITES.filter((route) => route !== ROUTES.tar).flatMap((route) =>
   route.query.filter(({ type }) => type === 'boolean').map((parameter) => ({ ...route, parameter, ...parameter })),
 )
 

@@ -103,10 +103,11 @@ function* obstaclesOf(world: World, api: ClusterApi, pins: readonly Pin[]): Gene
       yield `${state} stays on ${namesOf(pinning)}`
   }
   for (const host of running) {
-    const { pins: held, blocks } = host.ipfs
+    const { pins: held, blocks, lostAt } = host.ipfs
     for (const cid of held.keys()) if (!byCid.has(cid)) yield `${host.name} keeps ${cid}, which was unpinned`
-    if (noteOf(host)?.isLeaving && ![...blocked].some((cid) => held.has(cid) || blocks.has(cid)))
-      yield `${host.name} does not leave`
+    // A peer that has lost a replica cannot tell whether blocks are left below the missing root.
+    const mayHold = (cid: string) => held.has(cid) || blocks.has(cid) || lostAt.has(cid)
+    if (noteOf(host)?.isLeaving && ![...blocked].some(mayHold)) yield `${host.name} does not leave`
   }
 }
 
