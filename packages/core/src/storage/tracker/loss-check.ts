@@ -33,13 +33,16 @@ export class LossCheck {
   async disownIfLost(cid: CidText): Promise<boolean> {
     const { state, ledger, ipfs, grace } = this.#deps
     if (this.#hasEnded || !ipfs.mayUnpin() || (await state.get(cid)) !== undefined) return false
-    const removedAt = grace.graceIndex(cid)
-    if (removedAt !== undefined && !ledger.isRequestedAfter(cid, removedAt)) return false
-    if ((await this.#removedCids())?.has(cid) !== false) return false
+    const isInGracePeriod = () => {
+      const removedAt = grace.graceIndex(cid)
+      return removedAt !== undefined && !ledger.isRequestedAfter(cid, removedAt)
+    }
+    if (isInGracePeriod() || (await this.#removedCids())?.has(cid) !== false) return false
     const entry = await ledger.get(cid)
     // A claim may stand for no pin at all.
     if (entry === undefined || (entry.state === 'requested' && entry.isAdopted)) return false
-    if (this.#hasEnded || this.#removedSince.has(cid)) return false
+    // A peer that fills its history may have started a grace period meanwhile.
+    if (this.#hasEnded || this.#removedSince.has(cid) || isInGracePeriod()) return false
     grace.endGrace(cid)
     await ledger.forget(cid)
     return true
