@@ -241,7 +241,7 @@ export class History implements StateJournal {
     this.#isMetaChanged ||= meta.through === 0
     meta.through = Math.max(meta.through, index)
     const own = ownChangeOf(write, before)
-    if (this.#takesOverGracePeriod(cid, own) && this.gracePeriods.end(cid, index)) this.#onChange()
+    if (this.#takesOverGracePeriod(cid, own)) this.#endPinned(cid, index)
     const entry = before && entryOf(write, before, own, Math.round(this.#deps.clock.now()))
     if (entry !== undefined) {
       this.#put(entry)
@@ -250,6 +250,14 @@ export class History implements StateJournal {
     }
     if (before !== undefined && write.pin === undefined)
       this.#spareRemoved(cid, index, entry?.operation ?? parseOperation(write.operation ?? ''))
+  }
+
+  /** The deadline stays, since this peer may have an unpinned copy that the new pin does not take over. */
+  #endPinned(cid: CidText, index: number): void {
+    const until = this.gracePeriods.get(cid)?.until
+    if (!this.gracePeriods.end(cid, index)) return
+    if (this.#meta.autoGc !== undefined && until) this.spare(cid, until)
+    this.#onChange()
   }
 
   #spareRemoved(cid: CidText, index: number, operation: Operation | undefined): void {
