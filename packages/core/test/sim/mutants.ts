@@ -225,12 +225,15 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     bug: 'an embedded node collects the blocks of a lease whose nodes are not pinned',
     violates: ['add'],
     seed: 48,
-    edits: [{ file: 'replication/retention/collect.ts', right: '[...keep, ...leased]', wrong: 'keep' }],
+    edits: [
+      { file: 'replication/retention/collect.ts', right: '[...keep, ...leased]', wrong: 'keep' },
+      { file: 'replication/retention/collect.ts', right: 'spare, takeNeeded }', wrong: 'spare }' },
+    ],
   },
   'keeps-interrupted': {
     bug: 'a forced collection leaves the leases of interrupted uploads',
     violates: ['lease'],
-    seed: 18,
+    seed: 58,
     edits: [
       {
         file: 'storage/blocks/store/leases.ts',
