@@ -58,5 +58,5 @@ it('an embedded node takes uploads during a collection, and keeps what an undo r
   const read = async (cid: string) => text((await cluster.fileAt(`/ipfs/${cid}`)).read())
   expect([await read(restored), await read(uploaded)]).toEqual(['restored content', 'uploaded meanwhile'])
   // The dry run has kept nothing from the first collection.
-  expect((await collection)[0]?.keys.map(({ key }) => keyOf(parseCid(key)))).toContain(keyOf(parseCid(garbage)))
+  expect((await collection)[0]?.keys.map(({ key }) => keyOf(parseCid(key ?? '')))).toContain(keyOf(parseCid(garbage)))
 })
