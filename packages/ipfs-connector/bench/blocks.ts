@@ -127,8 +127,8 @@ async function* rowsOf(shape: string, count: number): AsyncGenerator<string> {
   }
   for (const [step, run] of Object.entries(steps)) {
     const { ms, bytes } = await measure(run)
-    const figures = [ms / 1_000, (ms * 1_000) / blocks, bytes / 1e6, bytes / blocks].map((n) => n.toFixed(1))
-    yield `| ${[shape, count.toLocaleString('en'), step, ...figures].join(' | ')} |`
+    const columns = [ms / 1_000, (ms * 1_000) / blocks, bytes / 1e6, bytes / blocks].map((n) => n.toFixed(1))
+    yield `| ${[shape, count.toLocaleString('en'), step, ...columns].join(' | ')} |`
   }
 }
 
