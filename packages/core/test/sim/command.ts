@@ -23,7 +23,7 @@ export async function request<T>(
   const timer = process.endpoint.clock.schedule(limitMs, () => interrupt.abort(new Error('interrupted')))
   const ended = process.ended.promise.then(() => Promise.reject(new Error('the peer has exited')))
   try {
-    return { value: await Promise.race([work(api, interrupt), ended]) }
+    return { value: await Promise.race([work(api, { signal: interrupt.signal }), ended]) }
   } catch (err) {
     if (isBug(err)) world.violate('failure', `${label} throws ${err.stack}`)
     if (interrupt.signal.aborted) world.count('interruptions')

@@ -15,6 +15,9 @@ import { Tenants } from './tenants.ts'
 import { Uploader } from './uploader.ts'
 import { MINUTE, SECOND, World } from './world.ts'
 
+/** Several times the longest run, in virtual time. Without a limit, a command that hangs would go unreported. */
+const RUN_MAX_MS = 8 * 60 * MINUTE
+
 export interface Outcome {
   readonly violations: ReadonlyMap<Invariant, string>
   readonly counts: Counts
@@ -170,6 +173,7 @@ const weighted = (actions: readonly Action[]) =>
 
 async function watch(world: World, fatal: readonly Invariant[]): Promise<void> {
   while (!fatal.some((invariant) => world.violations.has(invariant))) {
+    if (world.now > RUN_MAX_MS) return world.violate('failure', 'the run does not end')
     await world.sleep(2 * SECOND)
     world.refreshMembers()
     world.moves.sample()
