@@ -230,6 +230,15 @@ export class Repo {
     return await this.#store.get(key)
   }
 
+  /**
+   * Like `get` for the first keys: at least one, and then as many as fit in `bytesMax`, up to 1,024 (fewer during a
+   * migration). Blocks that lie together in a pack are views of one buffer, so copy a block to keep it for long.
+   */
+  async getRun(keys: readonly BlockKey[], bytesMax: number): Promise<(Uint8Array | undefined)[]> {
+    this.#assertOpen()
+    return await this.#store.getRun(keys, bytesMax)
+  }
+
   /** Verifies all blocks, pack by pack. Returns false if it cannot tell that it has read them all. */
   async scan(options: ScanOptions): Promise<boolean> {
     this.#assertOpen()

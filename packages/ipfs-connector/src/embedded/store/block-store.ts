@@ -14,8 +14,9 @@ import { Turns } from './turns.ts'
 
 /** The most changes that wait in memory for the index to be written. */
 const MAX_BACKLOG = 8_192
-/** How many blocks of a release before 1.1.0 are read at a time for their sizes. Each can have several megabytes. */
+/** How many blocks of a release before 1.1.0 are read at a time. Each can have several megabytes. */
 const LEGACY_READS = 8
+const RUN_BLOCKS = 1_024
 
 /** `cid` identifies a corrupt or missing block. Without it, the database is damaged, which may affect any pin. */
 export type OnDamage = (why: string, cid?: CID, isNew?: boolean) => void
@@ -120,24 +121,39 @@ export class BlockStore {
     return location?.leafSince && !this.#corrupt.has(key) && !this.#isLost(key, location) ? location : undefined
   }
 
-  /** Returns undefined for a missing block, and also for a corrupt one so that it gets stored again. */
   async get(key: BlockKey): Promise<Uint8Array | undefined> {
-    const cid = cidOfKey(key)
-    for (let [found] = await this.#find([key]); found !== undefined; ) {
-      const data = await this.#read(found)
-      if (isDataOf(cid, data)) {
-        this.#corrupt.delete(key)
-        return data
-      }
-      this.deps.assertInPlace()
-      // The block may have been moved, replaced or removed during the read.
-      const [now] = await this.#find([key])
-      if (now !== undefined && isSamePlace(now, found)) {
-        this.#reportCorrupt(key)
-        break
-      }
-      found = now
+    return (await this.getRun([key], 0))[0]
+  }
+
+  /** See `Repo.getRun`. */
+  async getRun(keys: readonly BlockKey[], bytesMax: number): Promise<(Uint8Array | undefined)[]> {
+    const found = await this.#find(keys.slice(0, this.index.hasLegacy ? LEGACY_READS : RUN_BLOCKS))
+    let bytes = 0
+    const excess = found.findIndex((block, i) => {
+      bytes += block?.length ?? 0
+      return i > 0 && bytes > bytesMax
+    })
+    if (excess >= 0) found.length = excess
+    const read = await this.packs.readAll(found.filter((block) => block !== undefined && 'pack' in block))
+    const run: (Uint8Array | undefined)[] = []
+    for (const [i, block] of found.entries()) {
+      const key = keys[i] ?? ''
+      const data = block !== undefined && 'pack' in block ? read.get(block) : block
+      if (block === undefined || data === undefined) run.push(undefined)
+      else if (isDataOf(cidOfKey(key), data)) {
+        this.trust(key)
+        run.push(data)
+      } else run.push(await this.#getIfMoved(key, block))
     }
+    return run
+  }
+
+  /** A block that does not match its hash is corrupt, unless it was moved, replaced or removed during the read. */
+  async #getIfMoved(key: BlockKey, from: Location | Uint8Array): Promise<Uint8Array | undefined> {
+    this.deps.assertInPlace()
+    const [now] = await this.#find([key])
+    if (now === undefined || !isSamePlace(now, from)) return await this.get(key)
+    this.#reportCorrupt(key)
     return undefined
   }
 

@@ -24,6 +24,8 @@ const PACK_RECORDS = 65_536
 const MAX_READERS = 32
 /** More reads at a time would keep more files open, and make the peer's other disk work queue behind them. */
 const MAX_READS = 16
+/** Reading this many bytes between two blocks is cheaper than another read. */
+const MAX_GAP_BYTES = 4_096
 /** After these errors, the bytes are lost. Others, such as EMFILE, say nothing about them. */
 const LOST: ReadonlySet<unknown> = new Set(['ENOENT', 'EIO', 'EBADMSG'])
 const PACK_NAME = /^\d{8,}\.pack$/
@@ -35,6 +37,11 @@ interface Active {
   length: number
   syncedLength: number
   records: number
+}
+
+interface Span extends Extent {
+  length: number
+  readonly parts: Extent[]
 }
 
 /**
@@ -222,6 +229,22 @@ export class Packs {
     }
   }
 
+  /** Like `read` for each extent. Neighbors share one read, and get views of its buffer. */
+  async readAll(extents: readonly Extent[]): Promise<ReadonlyMap<Extent, Buffer>> {
+    const read = new Map<Extent, Buffer>()
+    const readSpan = async (span: Span): Promise<void> => {
+      const bytes = await this.read(span)
+      // One bad sector fails the whole read, but must not take the other blocks with it.
+      const isPartial = bytes.length < span.length && span.parts.length > 1
+      for (const part of span.parts) {
+        const from = part.offset - span.offset
+        read.set(part, isPartial ? await this.read(part) : bytes.subarray(from, from + part.length))
+      }
+    }
+    await Promise.all(spansOf(extents).map(readSpan))
+    return read
+  }
+
   /** `mayBeTorn`: the index does not know this part as durable. */
   async records(
     pack: number,
@@ -275,6 +298,19 @@ export class Packs {
       throw writeFailureOf(this.#folder, cause)
     }
   }
+}
+
+function spansOf(extents: readonly Extent[]): Span[] {
+  const spans: Span[] = []
+  for (const part of extents.toSorted((a, b) => a.pack - b.pack || a.offset - b.offset)) {
+    const { pack, offset, length } = part
+    const last = spans.at(-1)
+    if (last?.pack === pack && offset <= endOf(last) + MAX_GAP_BYTES) {
+      last.length = Math.max(last.length, endOf(part) - last.offset)
+      last.parts.push(part)
+    } else spans.push({ pack, offset, length, parts: [part] })
+  }
+  return spans
 }
 
 /** An open file outlasts its name, but its blocks would be gone after a restart. */
