@@ -32,8 +32,7 @@ export function resumableWalk(walk: Required<Omit<Walk, 'concurrency'>>, { from,
       const links = walk.links(cid, data)
       for (const [index, link] of links.entries())
         positions.set(link, position.length < POSITION_LENGTH_MAX ? [...position, index] : position)
-      // The walk takes the last link first.
-      return links.slice(isAncestor(position) ? from[position.length] : 0).reverse()
+      return links.slice(isAncestor(position) ? from[position.length] : 0)
     },
   }
 }

@@ -43,7 +43,7 @@ interface Pending {
 }
 
 /**
- * Visits a DAG's blocks concurrently. Visits start in runs, once half of the earlier ones have ended, so that they can
+ * Visits a DAG's blocks concurrently, roughly in depth-first order. Visits start in runs, once half of the earlier ones have ended, so that they can
  * share their lookups, requests and writes. If one throws, the rest are aborted and the error is rethrown. A walk
  * takes 15 bytes of memory per block, or 19 if its depth is limited.
  */
@@ -56,7 +56,7 @@ export async function walkDag({ root, depth, visit, links = linksOf, ...walk }: 
   const reached = new FingerprintSet({ isRanked: depth >= 0 })
 
   const follow = (found: readonly CID[], left: number): void => {
-    for (const cid of found) pending.push({ cid, left: left - 1 })
+    for (const cid of found.toReversed()) pending.push({ cid, left: left - 1 })
   }
 
   const step = async ({ cid, left, data: visited }: Pending): Promise<void> => {

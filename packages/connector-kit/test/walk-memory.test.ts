@@ -60,6 +60,6 @@ it('goes deeper below a block that it reaches again by a shorter path', async ()
     visited.push(cid)
     return dataOf(cid)
   }
-  await walkDag({ root: stored(shared, stored(shared)), depth: 2, signal, visit, concurrency: 1 })
+  await walkDag({ root: stored(stored(shared), shared), depth: 2, signal, visit, concurrency: 1 })
   expect(visited.slice(2).map(String)).toEqual([shared, shared, leaf].map(String))
 })
