@@ -29,7 +29,7 @@ export const hasKnownCodec = (cid: CID): boolean => isLeaf(cid) || READERS.has(c
 /**
  * An inline block contains all the inline blocks below it, so walking a chain of them takes quadratic time and memory.
  */
-const INLINE_DEPTH_MAX = 32
+export const INLINE_DEPTH_MAX = 32
 /** The level of each inline link that `linksOf` has found inside another inline block. The outermost has level 1. */
 const inlineDepths = new WeakMap<CID, number>()
 

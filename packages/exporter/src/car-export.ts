@@ -1,9 +1,9 @@
-import { linksOf } from '@cluster/connector-kit'
+import { linksOf, walkInOrder } from '@cluster/connector-kit'
 import type { CarOptions } from '@cluster/interface'
 import { blockLength, createWriter, headerLength } from '@ipld/car/buffer-writer'
 import type { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
-import { type DagBlock, DepthFirstWalk, type GetBlock } from './depth-first.ts'
+import type { DagBlock, GetBlock } from './blocks.ts'
 import { directoryBlocks, fileBlocks, nodeOf } from './unixfs.ts'
 
 /** Streams a CARv1 as the trustless gateway specification defines it. `path` has the blocks that lead to `root`. */
@@ -50,10 +50,13 @@ function select(
   return fileBlocks(get, node, { start: offsetOf(from), end: offsetOf(to) + 1 })
 }
 
-async function* allBlocks(get: GetBlock, root: DagBlock, isSent: (cid: CID) => boolean): AsyncGenerator<DagBlock> {
-  const walk = new DepthFirstWalk<{ readonly cid: CID }>(get, root, isSent)
-  for await (const block of walk) {
-    yield block
-    walk.descend(linksOf(block.cid, block.bytes).flatMap((cid) => (isSent(cid) ? [] : [{ cid }])))
-  }
-}
+const allBlocks = (get: GetBlock, root: DagBlock, isSent: (cid: CID) => boolean): AsyncGenerator<DagBlock> =>
+  walkInOrder(get, {
+    root: { cid: root.cid },
+    bytes: root.bytes,
+    open: ({ cid }, bytes) => ({
+      value: { cid, bytes },
+      links: linksOf(cid, bytes).flatMap((link) => (isSent(link) ? [] : [{ cid: link }])),
+    }),
+    isSkipped: ({ cid }) => isSent(cid),
+  })

@@ -15,8 +15,8 @@
  * ```
  */
 
+export type { DagBlock, GetBlock } from './blocks.ts'
 export { carOf } from './car-export.ts'
-export type { DagBlock, GetBlock } from './depth-first.ts'
 export { listingOf, type Tree } from './listing.ts'
 export { type ResolvedPath, resolvePath, statOf } from './paths.ts'
 export { tarOf } from './tar-export.ts'

@@ -2,7 +2,7 @@
 import type { ContentEntry, FolderOptions } from '@cluster/interface'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
-import type { DagBlock, GetBlock } from './depth-first.ts'
+import type { DagBlock, GetBlock } from './blocks.ts'
 import { changeOf, entryOf, type Found } from './entry.ts'
 import type { ResolvedPath } from './paths.ts'
 import { type Item, inRounds, READS_PER_ROUND } from './rounds.ts'

@@ -3,7 +3,7 @@
 import { murmur3128 } from '@multiformats/murmur3'
 import type { UnixFS } from 'ipfs-unixfs'
 import { CID } from 'multiformats/cid'
-import type { GetBlock } from './depth-first.ts'
+import type { GetBlock } from './blocks.ts'
 import { DATA_FIELD, fieldsOf, HASH_FIELD, LINKS_FIELD, NAME_FIELD, prefixLengthOf, unixFsOf } from './unixfs.ts'
 
 /** Each level of a HAMT consumes at least one bit of the hash of a name. */

@@ -4,16 +4,18 @@ import { ClusterError, encodeFileName } from '@cluster/interface'
 export class PathSelection {
   /** Unlike a tree of names, a sorted list takes no more memory than the paths. */
   readonly #sorted: readonly string[]
+  readonly #selected: ReadonlySet<string>
   readonly #unseen: Set<string>
 
   constructor(paths: readonly string[]) {
     this.#sorted = paths.map((path) => Buffer.from(encodeFileName(path)).toString('latin1')).sort()
+    this.#selected = new Set(this.#sorted)
     this.#unseen = new Set(this.#sorted)
   }
 
   /** Whether a path is selected, or on the way to one that is. */
   leadsTo(path: string): boolean {
-    if (this.#unseen.has(path)) return true
+    if (this.has(path)) return true
     const prefix = `${path}/`
     let [low, high] = [0, this.#sorted.length]
     while (low < high) {
@@ -24,9 +26,13 @@ export class PathSelection {
     return this.#sorted[low]?.startsWith(prefix) ?? false
   }
 
-  /** Notes that a path exists, and returns whether it is selected. */
-  see(path: string): boolean {
-    return this.#unseen.delete(path)
+  has(path: string): boolean {
+    return this.#selected.has(path)
+  }
+
+  /** Notes that a path exists. */
+  see(path: string): void {
+    this.#unseen.delete(path)
   }
 
   /** Throws PATH_NOT_FOUND unless all paths exist. */

@@ -4,7 +4,7 @@ import * as dagPb from '@ipld/dag-pb'
 import { exporter, walkPath } from 'ipfs-unixfs-exporter'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
-import type { DagBlock, GetBlock } from './depth-first.ts'
+import type { DagBlock, GetBlock } from './blocks.ts'
 import { directoryBlockOf, lookUp } from './lookup.ts'
 import { nodeOf } from './unixfs.ts'
 

@@ -1,12 +1,13 @@
 // Reads UnixFS DAGs. `ipfs-unixfs-exporter` is not used for downloads, because it decodes names as UTF-8, which loses
 // bytes, and because it does not handle the errors of its prefetches.
+import { walkInOrder } from '@cluster/connector-kit'
 import type { ByteRange } from '@cluster/interface'
 import * as dagPb from '@ipld/dag-pb'
 import { UnixFS } from 'ipfs-unixfs'
 import { varint } from 'multiformats'
 import type { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
-import { type DagBlock, DepthFirstWalk, type GetBlock } from './depth-first.ts'
+import type { DagBlock, GetBlock } from './blocks.ts'
 
 export interface UnixFsNode extends DagBlock {
   readonly type: 'file' | 'directory' | 'symlink' | 'other'
@@ -52,20 +53,19 @@ export function unixFsOf(data: Uint8Array): UnixFS | undefined {
 }
 
 /** Yields the blocks that are needed to read a range of a file. The `data` of each is its share of the range. */
-export async function* fileBlocks(
+export function fileBlocks(
   get: GetBlock,
   file: UnixFsNode,
   { start, end }: ByteRange = { start: 0, end: file.size },
 ): AsyncGenerator<DagBlock & { readonly data: Uint8Array }> {
-  const { cid, bytes, size } = file
-  const walk = new DepthFirstWalk<FilePart>(get, { cid, bytes, parent: cid, offset: 0, size })
-  for await (const { parent, offset, size, ...block } of walk) {
-    const part = block.cid === cid ? file : nodeOf(block)
-    if (part !== file && (part.type !== 'file' || part.size !== size))
-      throw new Error(`${part.cid} is not the file part of ${size} bytes that ${parent} declares`)
-    walk.descend(partsOf(part, offset).filter(({ offset, size }) => offset < end && offset + size > start))
-    yield { ...block, data: part.data.subarray(Math.max(start - offset, 0), Math.max(end - offset, 0)) }
+  const root: FilePart = { cid: file.cid, parent: file.cid, offset: 0, size: file.size }
+  const open = (link: FilePart, bytes: Uint8Array) => {
+    const { cid, offset } = link
+    const part = bytes === file.bytes && cid.equals(file.cid) ? file : partOf(link, bytes)
+    const data = part.data.subarray(Math.max(start - offset, 0), Math.max(end - offset, 0))
+    return { value: { cid, bytes, data }, links: partsOf(part, offset, { start, end }) }
   }
+  return walkInOrder(get, { root, bytes: file.bytes, open })
 }
 
 /** Streams a file, or a range of it. The chunks are views of its blocks. */
@@ -73,7 +73,7 @@ export async function* fileContent(get: GetBlock, file: UnixFsNode, range?: Byte
   for await (const { data } of fileBlocks(get, file, range)) if (data.length > 0) yield data
 }
 
-interface FilePart {
+export interface FilePart {
   readonly cid: CID
   readonly parent: CID
   /** Where the part starts in the whole file. */
@@ -81,15 +81,24 @@ interface FilePart {
   readonly size: number
 }
 
-function partsOf({ cid: parent, data, links, unixFs }: UnixFsNode, start: number): FilePart[] {
+/** Decodes the block of a part, and checks that it is what its parent declares. */
+export function partOf({ cid, parent, size }: FilePart, bytes: Uint8Array): UnixFsNode {
+  const part = nodeOf({ cid, bytes })
+  if (part.type !== 'file' || part.size !== size)
+    throw new Error(`${cid} is not the file part of ${size} bytes that ${parent} declares`)
+  return part
+}
+
+/** The parts right below a node that starts at `start` in its file, as far as they overlap the range. */
+export function partsOf({ cid: parent, data, links, unixFs }: UnixFsNode, start: number, range: ByteRange): FilePart[] {
   const sizes = unixFs?.blockSizes ?? []
   if (sizes.length !== links.length)
     throw new Error(`${parent} has ${links.length} links, but ${sizes.length} block sizes`)
   let next = start + data.length
-  return links.map(({ Hash: cid }, i) => {
+  return links.flatMap(({ Hash: cid }, i) => {
     const [offset, size] = [next, Number(sizes[i])]
     next += size
-    return { cid, parent, offset, size }
+    return offset < range.end && next > range.start ? [{ cid, parent, offset, size }] : []
   })
 }
 
@@ -139,14 +148,15 @@ export function shardNodeOf(block: DagBlock, shardOf: CID): UnixFsNode {
 }
 
 /** Yields the blocks of a directory. Only a HAMT has more than one. */
-export async function* directoryBlocks(get: GetBlock, directory: UnixFsNode): AsyncGenerator<DagBlock> {
-  const walk = new DepthFirstWalk<Pick<DirectoryLink, 'cid' | 'shardOf'>>(get, { ...directory, shardOf: undefined })
-  for await (const { cid, bytes, shardOf } of walk) {
-    const node = shardOf === undefined ? directory : shardNodeOf({ cid, bytes }, shardOf)
-    walk.descend(directoryLinks(node).filter((link) => link.shardOf !== undefined))
-    yield node
-  }
-}
+export const directoryBlocks = (get: GetBlock, directory: UnixFsNode): AsyncGenerator<DagBlock> =>
+  walkInOrder<Pick<DirectoryLink, 'cid' | 'shardOf'>, DagBlock>(get, {
+    root: { cid: directory.cid, shardOf: undefined },
+    bytes: directory.bytes,
+    open({ cid, shardOf }, bytes) {
+      const node = shardOf === undefined ? directory : shardNodeOf({ cid, bytes }, shardOf)
+      return { value: node, links: directoryLinks(node).filter((link) => link.shardOf !== undefined) }
+    },
+  })
 
 /** Yields the entries of a directory in the order of their links, without reading their blocks. */
 export async function* directoryEntries(get: GetBlock, directory: UnixFsNode): AsyncGenerator<DirectoryLink> {

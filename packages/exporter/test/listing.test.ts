@@ -120,15 +120,14 @@ it('archives only the selected paths, and fails if one does not exist', async ()
   await expect(archived(root, get, ['c', 'a/x'])).rejects.toMatchObject({ code: 'PATH_NOT_FOUND' })
 })
 
-it('archives small files without a round trip for each leaf', async () => {
-  const { counts, read } = distant()
-  const reads = new Map<string, Promise<Uint8Array>>()
-  const once = (cid: CID) => {
-    const block = reads.get(`${cid}`) ?? read(cid)
-    reads.set(`${cid}`, block)
-    return block
+it('archives small files in many directories without a round trip for each', async () => {
+  const counts = { trips: 0 }
+  const pull = (cids: readonly CID[]) => {
+    counts.trips++
+    return Promise.all(cids.map((cid) => get(cid)))
   }
-  const ahead = Object.assign(once, { prefetch: (cids: readonly CID[]) => void cids.map(once) })
-  expect(await archived(directory(many(320, (name) => file(name))), ahead)).toHaveLength(320)
-  expect(counts.trips).toBeLessThan(40)
+  const pulling = Object.assign((cid: CID) => get(cid), { readAhead: { pull, allow: () => Number.POSITIVE_INFINITY } })
+  const root = directory(many(200, (outer) => directory(many(5, (name) => file(outer + name)))))
+  expect(await archived(root, pulling)).toHaveLength(1_200)
+  expect(counts.trips).toBeLessThan(6)
 })

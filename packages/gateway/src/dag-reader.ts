@@ -1,6 +1,6 @@
 import { type GetBlock, nodeOf, resolvePath, type UnixFsNode } from '@cluster/exporter'
-import { type BlockReader, ClusterError, type Denylist, isClusterError } from '@cluster/interface'
-import { isIdentity, parseCid } from '@cluster/interface/forms'
+import { type BlockReader, ClusterError, type Denylist, isClusterError, type ReadAhead } from '@cluster/interface'
+import { cidFromBytes, isIdentity, parseCid } from '@cluster/interface/forms'
 import { yieldFairly } from '@cluster/rest-api/serving'
 import { lru } from '@cluster/runtime/lru'
 import type { ReadBudget } from '@cluster/runtime/read-budget'
@@ -62,8 +62,6 @@ interface ReadOptions {
 
 /** Reads the DAG of one request. Nothing that the denylist blocks comes out of it. */
 export class DagReader {
-  /** Reads a block that will be sent. */
-  readonly get: GetBlock
   readonly #target: Target
   readonly #denylist: Denylist
   readonly #cache: DagCache
@@ -83,18 +81,11 @@ export class DagReader {
     this.#signal = options.signal
     this.#openVersion = (root) =>
       DagReader.open(reading, { ...target, root: parseCid(root) }, { ...options, isCar: false })
-    const get = async (cid: CID) => {
-      this.#refuse(() => [...this.#sentPaths(), `/ipfs/${cid}`])
-      return this.#getAny(cid)
-    }
-    const isAllowed = (cid: string) => denylist.isEmpty || !denylist.blocks(`/ipfs/${cid}`)
-    // A walk names each block several times, and the denylist may have to hash a path to look it up.
-    let allowed: readonly string[] = []
-    const prefetch = (cids: readonly CID[]) => {
-      allowed = cids.map(String).filter((cid) => allowed.includes(cid) || isAllowed(cid))
-      this.#read?.prefetch?.(allowed)
-    }
-    this.get = Object.assign(get, { prefetch })
+  }
+
+  /** Reads the blocks that will be sent. */
+  get get(): GetBlock {
+    return this.#getter((cid) => this.#refuse(() => [...this.#sentPaths(), `/ipfs/${cid}`]))
   }
 
   /** Throws CONTENT_BLOCKED, and the errors of the source. */
@@ -165,11 +156,39 @@ export class DagReader {
   /** Returns the getter for an archive of everything below an entity. Throws CONTENT_BLOCKED if any of that is blocked. */
   getterBelow(entity: Entity): GetBlock {
     this.#refuse(() => this.#pathsOf(entity.names, entity), 'blocksBelow')
-    const get = async (cid: CID) => {
+    const { check } = this.get
+    return this.#getter((cid) => {
       this.#refuse(() => [`/ipfs/${cid}`], 'blocksBelow')
-      return this.get(cid)
+      check?.(cid)
+    })
+  }
+
+  /** A walk checks each block when its turn comes, so a takedown also stops the blocks that were read ahead. */
+  #getter(check: (cid: CID) => void): GetBlock {
+    const get = async (cid: CID) => {
+      check(cid)
+      return this.#getAny(cid)
     }
-    return Object.assign(get, { prefetch: this.get.prefetch })
+    const { readAhead } = this.#read ?? {}
+    if (readAhead !== undefined) {
+      const pull: ReadAhead<CID>['pull'] = async (cids, request) => {
+        await yieldFairly()
+        return readAhead.pull(
+          cids.map(({ bytes }) => cidFromBytes(bytes)),
+          request,
+        )
+      }
+      return Object.assign(get, { check, readAhead: { pull, allow: readAhead.allow.bind(readAhead) } })
+    }
+    const denylist = this.#denylist
+    const isAllowed = (cid: string) => denylist.isEmpty || !denylist.blocks(`/ipfs/${cid}`)
+    // A walk names each block several times, and the denylist may have to hash a path to look it up.
+    let allowed: readonly string[] = []
+    const prefetch = (cids: readonly CID[]) => {
+      allowed = cids.map(String).filter((cid) => allowed.includes(cid) || isAllowed(cid))
+      this.#read?.prefetch?.(allowed)
+    }
+    return Object.assign(get, { check, prefetch })
   }
 
   /** A blocked CID does not block the paths through it, so this does not ask the denylist. */

@@ -1,4 +1,5 @@
 import type { CidText } from './pin.ts'
+import type { ReadAhead } from './pull.ts'
 import type { AbortOptions, ChangeOptions } from './runtime.ts'
 
 /**
@@ -12,7 +13,9 @@ export type SiteAddress =
 /** Returns a block that has been checked against its CID. */
 export interface BlockReader {
   (cid: CidText, options?: AbortOptions): Promise<Uint8Array>
-  /** Names the blocks that will be asked for next. */
+  /** Reads runs of the blocks that will be needed next. */
+  readonly readAhead?: ReadAhead
+  /** Names the blocks that will be asked for next. It is not called if there is `readAhead`. */
   readonly prefetch?: (cids: readonly CidText[]) => void
   /**
    * Called before a response starts that may wait for its client, and that keeps this many copies of a block meanwhile.

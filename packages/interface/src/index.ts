@@ -272,6 +272,7 @@ export type {
   WriteOptions,
 } from './ports.ts'
 export { HIDDEN_VALUE, publicUrl } from './public-url.ts'
+export type { BlockRun, PullRequest, ReadAhead, ReadAheadClaim } from './pull.ts'
 export { replicationStatusOf, successorOf, withSuccessor } from './replacement.ts'
 export {
   type BlockedPins,

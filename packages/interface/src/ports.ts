@@ -24,6 +24,7 @@ import type {
 import type { NamedPeer } from './peer-names.ts'
 import type { PeerStatus, StateAge } from './peer-status.ts'
 import type { CidText, MultiaddrText, PeerId, Pin, PinOptions, SizedPin, UnixNanos } from './pin.ts'
+import type { BlockRun, ReadAhead } from './pull.ts'
 import type { ReplicaApi } from './replicas.ts'
 import type { AbortOptions, ChangeOptions, Startable } from './runtime.ts'
 import type { SearchReport } from './search.ts'
@@ -156,6 +157,8 @@ export interface PinCallOptions extends PinLocalOptions {
    * CID of that want. A refusal is not final, so the node asks again while the pin is stalled.
    */
   readonly maySearch?: (block?: CidText) => Promise<boolean>
+  /** The blocks of the other members, which a node may pull before it asks IPFS nodes. They are verified. */
+  readonly members?: ReadAhead | undefined
 }
 
 export interface PinLocalOptions extends AbortOptions {
@@ -454,6 +457,11 @@ export interface IpfsConnector extends Startable {
   freeBytes?(options?: AbortOptions): Promise<bigint | undefined>
   /** With `isOffline`, returns only an intact, locally stored block, and throws CONTENT_NOT_HERE otherwise. */
   blockGet(cid: CidText, options?: { readonly isOffline?: boolean } & AbortOptions): Promise<Uint8Array>
+  /**
+   * Like an offline `blockGet` of the first few CIDs. The run has at least one entry, and otherwise at most `bytesMax`
+   * bytes. Without this method, the peer calls `blockGet` for each block.
+   */
+  blockGetRun?(cids: readonly CidText[], options: { readonly bytesMax: number } & AbortOptions): Promise<BlockRun>
   /**
    * Reads a pin's blocks from disk and verifies their hashes. Throws only if nothing can be read. Without this
    * method, the peer does not scrub, and uses `blockGet` and `blockPut` when it has to verify or repair a replica.

@@ -1,32 +1,27 @@
 import { expect, it } from 'vitest'
 import { systemClock } from '../src/index.ts'
-import { ReadBudget } from '../src/read-budget.ts'
+import { Priority, ReadBudget } from '../src/read-budget.ts'
 
+const MIB = 1 << 20
 const CHUNK = new Uint8Array(256 << 10)
-const NEXT = ['1', '2', '3', '4', '5', '6', '7', '8']
 
-function setUp(budgetBytes = 512 << 20) {
+function setUp(budgetBytes = 512 * MIB) {
   const time = { now: 0 }
   const budget = new ReadBudget({ ...systemClock, monotonic: () => time.now })
   const open = () => {
     const control = new AbortController()
-    const reads: string[] = []
-    const source = async (cid: string) => {
-      reads.push(cid)
-      return cid === 'page' ? CHUNK.subarray(0, 100) : CHUNK
-    }
-    return { read: budget.open(source, { signal: control.signal, budgetBytes }), reads, control }
+    const source = async (cid: string) => (cid === 'page' ? CHUNK.subarray(0, 100) : CHUNK)
+    const claim = { bytes: 0, release: () => void Object.assign(claim, { bytes: 0 }) }
+    return { read: budget.open(source, { signal: control.signal, budgetBytes }), claim, control }
   }
-  /** Starts downloads whose clients take no more than the first chunk. */
+  /** Starts downloads that read up to 8 MiB ahead, and whose clients take no more than the first chunk. */
   const play = async (count: number) => {
     const players = []
     while (players.length < count) {
       const player = open()
-      await player.read('page')
-      player.reads.length = 0
-      player.read.prefetch?.(NEXT)
       await player.read('0')
       player.read.reserve?.(2)
+      player.claim.bytes = Math.min(8 * MIB, player.read.readAhead.allow(player.claim))
       players.push(player)
     }
     return players
@@ -36,7 +31,12 @@ function setUp(budgetBytes = 512 << 20) {
 
 it('admits hundreds of slow downloads, which share 32 MiB of read-ahead', async () => {
   const players = await setUp().play(600)
-  expect(players.flatMap(({ reads }) => reads)).toHaveLength(600 + 128)
+  expect(players.reduce((sum, { claim }) => sum + claim.bytes, 0)).toBe(32 * MIB)
+})
+
+it('lowers the shares of the running downloads when another starts', async () => {
+  const [first] = await setUp().play(5)
+  expect(first?.read.readAhead.allow(first.claim)).toBe((32 * MIB) / 5)
 })
 
 it('refuses only new long downloads when it is used up', async () => {
@@ -58,39 +58,34 @@ it('limits small downloads too', () => {
 })
 
 it('takes back all that a download held when it ends', async () => {
-  const { play } = setUp(4 << 20)
+  const { play } = setUp(16 * MIB)
   for (let i = 0; i < 50; i++) {
     const [player] = await play(1)
-    expect(player?.reads).toHaveLength(9)
+    expect(player?.claim.bytes).toBe(8 * MIB)
     player?.control.abort()
   }
 })
 
-it('gives the read-ahead of a paused download to another, and then reads its blocks one at a time', async () => {
+it('gives the read-ahead of paused downloads to another', async () => {
   const { play, time } = setUp()
-  const [paused] = await play(16)
+  const paused = await play(4)
   time.now += 2_000
-  expect((await play(1))[0]?.reads).toHaveLength(9)
-  paused?.read.prefetch?.(NEXT)
-  await paused?.read('1')
-  expect(paused?.reads.slice(9)).toEqual(['1'])
+  expect((await play(1))[0]?.claim.bytes).toBe(8 * MIB)
+  expect(paused.map(({ claim }) => claim.bytes / MIB)).toEqual([0, 0, 8, 8])
 })
 
-it('reads a block again if reading it ahead has failed', async () => {
-  const replies = [Promise.reject(new Error('down')), Promise.resolve(CHUNK)]
-  const read = new ReadBudget(systemClock).open(async () => replies.shift() ?? CHUNK, new AbortController())
-  read.prefetch?.(['1'])
-  await read('0')
-  await expect(read('1')).resolves.toBe(CHUNK)
-})
-
-it('reads ahead in runs of about half of the blocks that it is told of', async () => {
-  const { read, reads } = setUp().open()
-  const runs: number[] = []
-  for (let next = 0; next < 9; next++) {
-    read.prefetch?.(NEXT.map((_, i) => String(next + i)))
-    runs.push(reads.splice(0).length)
-    await read(String(next))
-  }
-  expect(runs).toEqual([8, 0, 0, 0, 4, 0, 0, 0, 4])
+it('raises the priority of a run once its download waits for it', async () => {
+  const request = { bytesMax: MIB, isNeeded: false }
+  const priorities: unknown[] = []
+  const { readAhead } = new ReadBudget(systemClock).open(async () => CHUNK, {
+    signal: new AbortController().signal,
+    async pull(_cids, _bytesMax, demand) {
+      priorities.push(demand.priority)
+      request.isNeeded = true
+      priorities.push(demand.priority)
+      return [CHUNK]
+    },
+  })
+  for (const _ of [0, 1]) await readAhead.pull(['0'], Object.assign(request, { isNeeded: false }))
+  expect(priorities).toEqual([Priority.ahead, Priority.small, Priority.ahead, Priority.needed])
 })

@@ -4,7 +4,6 @@ import {
   type Clock,
   ClusterError,
   type ConsensusSession,
-  isClusterError,
   type PeerId,
   type StateReader,
 } from '@cluster/interface'
@@ -13,6 +12,7 @@ import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { IpfsPort } from '../common/ipfs/index.ts'
 import { HOLDINGS } from '../common/rpc/holdings.ts'
 import type { MemberReleases } from '../common/rpc/member-releases.ts'
+import { RUN_BYTES } from '../common/rpc/pull.ts'
 import type { LocalPeer } from '../common/rpc/remote-peers.ts'
 import type { MonitorService } from '../membership/monitor/index.ts'
 import type { PeersDeps } from '../membership/peers/deps.ts'
@@ -48,7 +48,7 @@ import type { PinNeeds } from '../storage/tracker/deps.ts'
 
 export interface LocalPeerDeps {
   readonly state: Pick<StateReader, 'get'>
-  readonly ipfs: Pick<IpfsPort, 'blockGet' | 'pinLsCid' | 'repoStat' | 'swarmPeers'>
+  readonly ipfs: Pick<IpfsPort, 'blockGetRun' | 'pinLsCid' | 'repoStat' | 'swarmPeers'>
   readonly tracker: ControlledTracker
   readonly store: BlockStore
   readonly orphans: Orphans | undefined
@@ -94,6 +94,13 @@ export const localPeerOf = (deps: LocalPeerDeps): LocalPeer => {
       throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why: `${self} belongs to another cluster` })
     return deps.credentials
   }
+  const pullBlocks: LocalPeer['pullBlocks'] = async ({ cids, bytesMax }, options) => {
+    const run = await ipfs.blockGetRun(cids, { ...options, bytesMax: Math.min(bytesMax, RUN_BYTES) })
+    // The caller asks for the others again, one by one.
+    const cid = cids[run.indexOf(undefined)]
+    if (cid !== undefined) checker.reportBadBlock({ cid })
+    return run
+  }
   return {
     id(options) {
       // The caller may be about to reject a pin because it lacks this peer's metrics.
@@ -127,15 +134,8 @@ export const localPeerOf = (deps: LocalPeerDeps): LocalPeer => {
     invitations: () => deps.invitations.listHere(),
     revokeInvitation: (id, { from }) => deps.invitations.revokeHere(id, { by: { user: undefined, address: from } }),
     explain: (cid, options) => status.explainHere(cid, options),
-    async blockGet(cid, options) {
-      try {
-        return await ipfs.blockGet(cid, { ...options, isOffline: true })
-      } catch (err) {
-        if (!isClusterError(err, 'CONTENT_NOT_HERE')) throw err
-        checker.reportBadBlock({ cid })
-        return new Uint8Array()
-      }
-    },
+    pullBlocks,
+    blockGet: async (cid, options) => (await pullBlocks({ cids: [cid], bytesMax: 0 }, options))[0] ?? new Uint8Array(),
     blockOwners: (cid, options) => deps.blocks.ownersOf(cid, options),
     async storesWhole(cid, options) {
       const pin = await deps.state.get(cid)

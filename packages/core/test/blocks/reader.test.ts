@@ -1,4 +1,4 @@
-import { ClusterError, pinOf } from '@cluster/interface'
+import { type BlockRun, ClusterError, pinOf } from '@cluster/interface'
 import { VirtualClock } from '@cluster/testkit'
 import { expect, it, vi } from 'vitest'
 import { BlockReader } from '../../src/storage/blocks/index.ts'
@@ -11,7 +11,7 @@ const pin = { ...pinOf(`${cid}`), allocations: ['self', 'other'] }
 function setUp() {
   const clock = new VirtualClock()
   const local = vi.fn(() => Promise.reject(new ClusterError('CONTENT_NOT_HERE', { cid: pin.cid })))
-  const remote = vi.fn(async (): Promise<Uint8Array> => data)
+  const remote = vi.fn(async (): Promise<BlockRun> => [data])
   const fetchBlock = vi.fn(async () => data)
   const reader = new BlockReader({
     self: 'self',
@@ -19,7 +19,7 @@ function setUp() {
     isConnected: () => true,
     policy: { distrusts: () => false },
     ipfs: completeFake({ blockGet: local }),
-    remote: { blockGet: remote },
+    remote: { pullBlocks: remote, blockGet: () => Promise.reject(new Error('unused')) },
     fetchBlock,
     clock,
   })
@@ -49,7 +49,7 @@ it('waits for a silent peer once in each repair', async () => {
 it('does not ask the members for each block of outside content, but again when IPFS fails', async () => {
   const { reader, remote, fetchBlock } = setUp()
   const read = reader.open('network')
-  remote.mockResolvedValueOnce(new Uint8Array())
+  remote.mockResolvedValueOnce([undefined])
   for (let i = 0; i < 10; i++) await read(cid)
   expect(remote).toHaveBeenCalledOnce()
   fetchBlock.mockRejectedValue(new ClusterError('PEER_FULL', { why: 'full' }))

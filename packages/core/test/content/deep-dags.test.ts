@@ -12,13 +12,15 @@ beforeEach(() => {
 
 it('keeps a bounded number of the blocks that it has read ahead on its way down', async () => {
   const depth = 500
-  const root = chain(depth, leaf('first'), (previous, level) => cbor([previous, leaf(`entry ${level}`)]))
+  const root = chain(depth, leaf('first'), (previous, level) =>
+    cbor([previous, leaf(`entry ${level}`.padEnd(64 << 10))]),
+  )
   const car = (await open(root)).car()[Symbol.asyncIterator]()
   // The header, and the nodes down to the first entry.
   for (let n = 0; n < depth + 2; n++) await car.next()
   counts.reads = 0
   expect(await Array.fromAsync({ [Symbol.asyncIterator]: () => car })).toHaveLength(depth)
-  expect(counts.reads).toBeGreaterThanOrEqual(depth - 64)
+  expect(counts.reads).toBeGreaterThanOrEqual(depth - (12 << 20) / (64 << 10))
   expect(counts.reads).toBeLessThanOrEqual(depth)
 })
 

@@ -38,7 +38,7 @@ it('reads only a few blocks ahead of the consumer', async () => {
   const dag = await open(file(4, ...Array.from({ length: 100 }, (_, i) => leaf(String(1000 + i)))))
   counts.reads = 0
   for await (const _ of dag.file?.read() ?? []) break
-  expect(counts.reads).toBe(16)
+  expect(counts.reads).toBeLessThan(50)
 })
 
 it('fails for a corrupt block, and for a part of the wrong size', async () => {

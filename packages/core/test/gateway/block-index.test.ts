@@ -173,15 +173,17 @@ describe('the block index', () => {
 })
 
 describe('the block cache', () => {
-  it('is bounded, and keeps small blocks while a large file passes through', async () => {
+  it('keeps small blocks without their buffers, and no large ones', async () => {
     const cache = new BlockCache()
     const chunk = new Uint8Array(1 << 20)
     await cache.load('small', async () => chunk.subarray(0, 10))
-    for (let i = 0; i < 100; i++) await cache.load(`${i}`, async () => chunk)
-    expect([cache.get('small')?.buffer.byteLength, cache.get('80'), cache.get('99')?.length]).toEqual([
-      10,
-      undefined,
-      1 << 20,
-    ])
+    await cache.load('large', async () => chunk)
+    expect([cache.get('small')?.buffer.byteLength, cache.get('large')]).toEqual([10, undefined])
+  })
+
+  it('is bounded', async () => {
+    const cache = new BlockCache()
+    for (let i = 0; i < 300; i++) await cache.load(`${i}`, async () => new Uint8Array(100 << 10))
+    expect([cache.get('0'), cache.get('299')?.length]).toEqual([undefined, 100 << 10])
   })
 })

@@ -45,7 +45,7 @@ async function setUp(isLeaderless: boolean) {
     ...client,
     async call(peer, name, arg, options) {
       const index = world.members.indexOf(peer)
-      if (/BlockGet|BlockOwners/.test(name)) calls.push(`${name} ${index}`)
+      if (/PullBlocks|BlockGet|BlockOwners/.test(name)) calls.push(`${name} ${index}`)
       if (lacking.get(index)?.test(name)) throw new ClusterError('RPC_FAILED', { why: `${NOT_FOUND} method` })
       return client.call(peer, name, arg, options)
     },
@@ -105,7 +105,7 @@ describe.each([
       for (const form of [root, root.toV0(), asRaw(root)]) expect(await get(form)).toEqual(bytesOf(root))
       expect(await get(root.toV0(), a)).toEqual(bytesOf(a))
       expect(node(0).stored.size).toBe(0)
-      expect(new Set(calls)).toEqual(new Set(['IPFSConnector.BlockGet 1']))
+      expect(new Set(calls)).toEqual(new Set(['IPFSConnector.PullBlocks 1']))
     })
 
     it('a file that only has the name of a backup, even without its first chunk', async () => {
@@ -257,7 +257,7 @@ describe.each([
       expect(elapsedMs()).toBeLessThan(2_000)
       await expect(get(a)).rejects.toMatchObject(unavailable)
       expect(elapsedMs()).toBeLessThan(300)
-      expect(calls.filter((call) => call.includes('BlockGet'))).toEqual([])
+      expect(calls.filter((call) => call.includes('PullBlocks'))).toEqual([])
     })
 
     it('needs no answer from a silent peer while another has indexed each of its pins', async () => {
@@ -355,7 +355,7 @@ describe.each([
       expect(elapsedMs()).toBeLessThan(600)
       calls.length = 0
       await get(root, a)
-      expect(calls).toEqual([`IPFSConnector.BlockGet ${3 - first}`])
+      expect(calls).toEqual([`IPFSConnector.PullBlocks ${3 - first}`])
     })
 
     it("goes on if the peer's own IPFS hangs, and then avoids it", async () => {
@@ -398,6 +398,14 @@ describe.each([
       await expect(get(root, b)).rejects.toMatchObject(unavailable)
       await expect(get(incomplete, stranger)).rejects.toMatchObject(unavailable)
       expect(searched).toEqual([`${a}`, `${b}`])
+    })
+
+    it('asks a peer of an earlier release for single blocks', async () => {
+      const { pin, get, lacking, calls } = await setUp(isLeaderless)
+      lacking.set(1, /PullBlocks/)
+      await pin([1])
+      expect(await get(root, a)).toEqual(bytesOf(a))
+      expect(calls.at(-1)).toBe('IPFSConnector.BlockGet 1')
     })
 
     it('with isLocal returns no block of another peer, even a cached one', async () => {
@@ -473,7 +481,8 @@ describe('over a slow link', () => {
     const { open, world, run, sent, control } = await setUpLink()
     const [player, page] = [await open(media), await open(root)]
     for (const cid of [media, chunks[0]]) await run(player(`${cid}`))
-    player.prefetch?.(chunks.slice(1).map(String))
+    for (const cid of chunks.slice(1, -1))
+      player.readAhead?.pull([`${cid}`], { bytesMax: CHUNK, isNeeded: false }).catch(() => {})
     await settle()
     sent.length = 0
     await run(Promise.all([player(`${chunks[47]}`), page(`${a}`)]))

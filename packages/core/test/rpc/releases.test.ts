@@ -20,6 +20,7 @@ const REPLIES: Record<Release, Record<string, unknown>> = {
   '1.0.0-format3': later('accounts'),
   '1.1.0': later('accounts', 'accounts-v2'),
   '1.2.0': later('accounts', 'accounts-v2-held', 'site-takedowns'),
+  '1.3.0': later('accounts', 'accounts-v2', 'site-takedowns', 'pull-blocks'),
 }
 
 /** A peer whose other members are `a`, `b` and `c`. Those in `running` are connected. */

@@ -211,6 +211,10 @@ class RecordingPeer implements LocalPeer {
     this.#take('explain', cid)
     return EXPLANATION
   }
+  async pullBlocks({ cids }: { readonly cids: readonly string[] }) {
+    this.#take('pullBlocks', cids)
+    return [await this.blockGet(cids[0] ?? ''), undefined, new Uint8Array()]
+  }
   async blockGet(cid: string) {
     this.#take('blockGet', cid)
     // Return a 7 MiB block. An add can store a block this large, because a CAR may contain blocks above the chunker's
@@ -500,7 +504,7 @@ describe('peer RPC', () => {
     await expect(remote.requireCredentials(to)).resolves.toBeUndefined()
     await expect(remote.prepareAccountsUpgrade(to)).resolves.toBeUndefined()
     expect(await remote.accountsVersion(to)).toBe(2)
-    expect([await remote.releaseOf(to), await remote.recordedRelease(to, to)]).toEqual(['1.2.0', '1.1.0'])
+    expect([await remote.releaseOf(to), await remote.recordedRelease(to, to)]).toEqual(['1.3.0', '1.1.0'])
     expect(await remote.features(to)).toContain('site-takedowns')
     expect(await remote.webhooks(to, 'events')).toBe('about events')
     expect(await remote.overview(to)).toEqual(OVERVIEW)
@@ -537,6 +541,8 @@ describe('peer RPC', () => {
   test('returns a block, and the result of a verification', async () => {
     // `toEqual` is too slow for this many bytes.
     expect(Buffer.compare(await remote.blockGet(to, cidOf(1)), await local.blockGet(cidOf(1)))).toBe(0)
+    const run = await remote.pullBlocks(to, { cids: [1, 2, 3].map(cidOf), bytesMax: 1 })
+    expect(run.map((data) => data?.length)).toEqual([7 << 20, undefined, 0])
     expect(await remote.verifyLocal(to, {})).toEqual(await local.verifyLocal({}))
     await remote.verifyLocal(to, { cid: cidOf(1), isWhole: true })
     expect(local.calls).toContainEqual(['verifyLocal', { isWhole: false }])

@@ -7,7 +7,11 @@ export function actAs(world: World, peer: Peer, release: Extract<Release, 'go' |
   const refuse = () => {
     throw lacking('unknown')
   }
-  Object.assign(peer.local, { replicaReport: refuse }, release === 'go' && { explain: refuse, blockGet: refuse })
+  Object.assign(
+    peer.local,
+    { replicaReport: refuse },
+    release === 'go' && { explain: refuse, blockGet: refuse, pullBlocks: refuse },
+  )
   for (const { deps } of world.peers.values()) {
     const of = deps.releases.of.bind(deps.releases)
     deps.releases.of = async (id, options) => (id === peer.id ? release : of(id, options))

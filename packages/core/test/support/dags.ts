@@ -43,9 +43,19 @@ async function blockGet(cid: string): Promise<Uint8Array> {
 /** A single peer with an empty disk, whose IPFS node finds blocks with `fetchBlock`. */
 export function depsOf(clock: Clock, fetchBlock: (cid: string) => Promise<Uint8Array>) {
   const absent = (cid: string) => Promise.reject(new ClusterError('CONTENT_NOT_HERE', { cid }))
-  const ipfs = { blockGet: absent, sourceCount: () => 0, resolve: async (name: string) => name }
+  const ipfs = {
+    blockGetRun: async (cids: readonly string[]) => cids.map(() => undefined),
+    sourceCount: () => 0,
+    resolve: async (name: string) => name,
+  }
   const alone = { self: 'self', members: () => [], isConnected: () => false, policy: { distrusts: () => false } }
-  const reader = new BlockReader({ ...alone, ipfs, remote: { blockGet: absent }, fetchBlock, clock })
+  const reader = new BlockReader({
+    ...alone,
+    ipfs,
+    remote: { blockGet: absent, pullBlocks: absent },
+    fetchBlock,
+    clock,
+  })
   return { reader, pinset: { get: async () => undefined }, ipfs, clock }
 }
 export const deps = depsOf(systemClock, blockGet)

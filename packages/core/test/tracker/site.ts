@@ -50,6 +50,9 @@ export class Site {
   readonly logger = new MemoryLogger()
   /** How much of each CID's DAG the other cluster member holds. */
   readonly held = new Map<CidText, Holding>()
+  /** The sizes that the other member knows. */
+  readonly sizes = new Map<CidText, number>()
+  readonly fetchedTogether: (readonly CidText[])[] = []
   members = ['member']
   /** The members that were asked which content they hold. */
   readonly asked = new Set<string>()
@@ -134,7 +137,14 @@ export class Site {
 
   #newTracker(): TestTracker {
     const copies = () => (this.hasCopies ? [Uint8Array.of(1)] : [])
-    const sources: Sources = {
+    const sources: Partial<Sources> = {
+      sizes: async (_, cids) => cids.map((cid) => this.sizes.get(cid)),
+      fetchDags: async (cids) => {
+        this.fetchedTogether.push(cids)
+        if (!cids.every((cid) => this.ipfs.fetchable.has(cid))) return undefined
+        for (const cid of cids) this.ipfs.stuck.delete(cid)
+        return new DisposableStack()
+      },
       copiesOf: () =>
         async function* () {
           yield* copies()

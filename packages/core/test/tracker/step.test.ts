@@ -63,12 +63,19 @@ describe('the end of a run', () => {
   it.each<[string, number, Exclude<Outcome, { type: 'outdated' }>, object]>([
     ['done: nothing is left to do', 1, { type: 'done' }, { move: 'forget' }],
     ['preempted: does not count as an attempt', 1, { type: 'aborted' }, { move: 'queue', changes: { attempts: 0 } }],
-    ['failed in a batch: its root is checked', 1, { type: 'single' }, { changes: { attempts: 0, route: 'check' } }],
     ['IPFS is unreachable: it waits for IPFS', 1, { type: 'failed', err }, { move: 'outage' }],
     ['IPFS is repeatedly unreachable: it backs off', 3, { type: 'failed', err }, { move: 'backoff' }],
     ['failed', 1, { type: 'failed', err: new Error('no space') }, { move: 'backoff', error: { text: 'no space' } }],
   ])('%s', (_title, attempts, outcome, expected) => {
     expect(step(operation({ attempts }), { type: 'ended', run: run(), outcome })).toMatchObject(expected)
+  })
+
+  it.each([
+    ['an offline batch: its root is checked', true, { route: 'check' }],
+    ['a download of a batch: it is fetched alone', false, { findings: { isSingle: true } }],
+  ])('failed in %s', (_title, isOffline, changes) => {
+    const next = step(operation(), { type: 'ended', run: run({ isOffline }), outcome: { type: 'single' } })
+    expect(next).toMatchObject({ changes: { attempts: 0, ...changes } })
   })
 
   it('a stalled run counts as an attempt', () => {

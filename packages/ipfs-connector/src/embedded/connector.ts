@@ -4,6 +4,7 @@ import {
   type AbortOptions,
   type Block,
   type BlockPutOptions,
+  type BlockRun,
   type CidText,
   type Clock,
   ClusterError,
@@ -39,13 +40,14 @@ import { lookUpName, type NameLookup, resolveSubPath } from './name-lookup.ts'
 import type { Network } from './network/network.ts'
 import { connectOrigins } from './origins.ts'
 import { PinFetcher } from './pin-fetcher.ts'
+import { Pulls, pullDag } from './pull-dag.ts'
 import { Repo } from './repo.ts'
 import { freeBytesIn } from './store/space.ts'
 import type { StoredBlock } from './store/stored-block.ts'
 
 /** Blocks are buffered up to this size and then stored in one write. */
 const WRITE_BYTES = 1024 * 1024
-/** The blocks that a pin fetches at a time. It asks for the next run when half of them have arrived. */
+/** The blocks that a pin fetches from IPFS nodes at a time. It asks for the next run when half of them have arrived. */
 const PIN_CONCURRENCY = 64
 const DIAL_TIMEOUT_MS = 10_000
 /** How often the nodes in `peering` are dialed. libp2p's own reconnection gives up after a few attempts. */
@@ -103,6 +105,7 @@ export class EmbeddedConnector implements IpfsConnector {
   readonly #onDoubt: () => void
   readonly #relay: RelayOptions | undefined
   readonly #refetching = new Set<CidText>()
+  readonly #pulls = new Pulls()
   readonly #nameLookups = new Semaphore(MAX_NAME_LOOKUPS)
   readonly #stopping = new AbortController()
   readonly #badBlockListeners = new Set<(block: BadBlock) => void>()
@@ -223,7 +226,13 @@ export class EmbeddedConnector implements IpfsConnector {
       new ClusterError('IPFS_NO_PROGRESS', { cid, afterMs: this.#config.pin_timeout, asked: this.sourceCount() })
     using deadline = this.#deadline(this.#config.pin_timeout, stuck, options)
     using work = gc.begin()
-    const progress = { blocks: 0, bytes: 0 }
+    const { signal } = deadline
+    let progress = { blocks: 0, bytes: 0 }
+    const onBlock = (bytes: number) => {
+      deadline.restart()
+      progress = { blocks: progress.blocks + 1, bytes: progress.bytes + bytes }
+      options.onProgress?.(progress)
+    }
     const get = (cid: CID, isLeaf: boolean, signal: AbortSignal) =>
       this.#getForWalk(cid, isLeaf, signal, options, fetcher)
     const visit: Walk['visit'] = async (cid, key, isLeaf, signal) => {
@@ -231,14 +240,16 @@ export class EmbeddedConnector implements IpfsConnector {
       // If the pin may be corrupt (`isSuspect`), read even its leaf blocks, since only reading reveals corruption.
       const unread = isSuspect ? undefined : await leafBytes(repo, cid, key, isLeaf)
       const block = unread === undefined ? await get(cid, isLeaf, signal) : undefined
-      deadline.restart()
-      progress.blocks++
-      progress.bytes += block?.size ?? unread ?? 0
-      options.onProgress?.({ ...progress })
+      onBlock(block?.size ?? unread ?? 0)
       return block?.data
     }
-    await walkDag({ root, depth: pin.maxDepth, signal: deadline.signal, visit, concurrency: PIN_CONCURRENCY })
-    if (!isHeld) await repo.putPin(cid, pin.maxDepth, deadline.signal, outset)
+    const members = options.isOffline ? undefined : options.members
+    const pull = { repo, work, members, signal, onBlock, pulls: this.#pulls, store: this.#store }
+    if (isSuspect || pin.maxDepth >= 0 || !(await pullDag(pull, root))) {
+      progress = { blocks: 0, bytes: 0 }
+      await walkDag({ root, depth: pin.maxDepth, signal, visit, concurrency: PIN_CONCURRENCY })
+    }
+    if (!isHeld) await repo.putPin(cid, pin.maxDepth, signal, outset)
     this.#changed()
   }
 
@@ -399,18 +410,15 @@ export class EmbeddedConnector implements IpfsConnector {
   }
 
   async blockPut(blocks: AsyncIterable<Block>, options: BlockPutOptions = {}): Promise<void> {
-    const { repo, gc, exchange } = this.#running
+    const { repo, gc } = this.#running
     const { outset } = repo
     using work = gc.begin()
-    let buffered: StoredBlock[] = []
+    const buffered: StoredBlock[] = []
     let bytes = 0
     let empty = true
-    const store = async (): Promise<void> => {
-      const stored = buffered
-      buffered = []
+    const store = (): Promise<void> => {
       bytes = 0
-      if (stored.length > 0) await repo.put(stored)
-      exchange.announce(stored)
+      return this.#store(buffered.splice(0))
     }
     using deadline = this.#deadline(0, () => new Error('no limit'), options)
     for await (const { cid: text, data } of untilAborted(blocks, deadline.signal)) {
@@ -445,6 +453,20 @@ export class EmbeddedConnector implements IpfsConnector {
     const cid = parseCid(text)
     using deadline = this.#requestDeadline(`block/get ${text}`, options)
     return await (options.isOffline ? this.#getOffline : this.#get)(cid, deadline.signal)
+  }
+
+  async blockGetRun(
+    cids: readonly CidText[],
+    options: { readonly bytesMax: number } & AbortOptions,
+  ): Promise<BlockRun> {
+    options.signal?.throwIfAborted()
+    const parsed = cids.map((cid) => parseCid(cid))
+    const inline = parsed.findIndex(isIdentity)
+    if (inline === 0) return [parsed[0]?.multihash.digest]
+    return await this.#running.repo.getRun(
+      parsed.slice(0, inline < 0 ? undefined : inline).map(keyOf),
+      options.bytesMax,
+    )
   }
 
   async readBack(pin: Pick<Pin, 'cid' | 'maxDepth'>, options: ReadBackOptions = {}): Promise<ReadBack> {
@@ -554,6 +576,13 @@ export class EmbeddedConnector implements IpfsConnector {
     const node = this.#running
     node.repo.assertInPlace()
     return node
+  }
+
+  /** Stores verified blocks, and passes them on to whoever waits for them. */
+  readonly #store = async (blocks: readonly StoredBlock[]): Promise<void> => {
+    const { repo, exchange } = this.#running
+    if (blocks.length > 0) await repo.put(blocks)
+    exchange.announce(blocks)
   }
 
   /** Reads a block locally, or fetches it from another node. */

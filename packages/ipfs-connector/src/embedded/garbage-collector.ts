@@ -135,7 +135,7 @@ export class GarbageCollector {
     const visit: Walk['visit'] = async (cid, key, isLeaf, signal) => {
       marked.add(key)
       if (isLeaf || walked.has(`${cid.code} ${key}`)) return undefined
-      if (cid.code === DAG_PB && (await this.#repo.isLeaf(key))) return void remember(cid, key, false)
+      if (cid.code === DAG_PB && (await this.#repo.areLeaves([key]))[0]) return void remember(cid, key, false)
       // This comes before the read, or a block that is being written would look corrupt.
       if (mayBePartial && !isIdentity(cid) && !(await this.#repo.isIndexed(key))) return undefined
       const data = isIdentity(cid) ? cid.multihash.digest : await this.#repo.get(key)

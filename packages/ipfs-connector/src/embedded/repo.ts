@@ -15,7 +15,7 @@ import { Ballast } from './store/space.ts'
 import type { StoredBlock } from './store/stored-block.ts'
 import { Sweeper } from './store/sweeper.ts'
 
-/** The codec that `leafSize` and `isLeaf` are about. */
+/** The codec that `leafSize` and `areLeaves` are about. */
 export const DAG_PB = 0x70
 const EPOCH = `${TABLE.meta}epoch`
 const EPOCHS = 2 ** 32
@@ -218,10 +218,10 @@ export class Repo {
     return (await this.#store.leaf(key))?.length
   }
 
-  /** Whether a block had no links as dag-pb when it was stored. The index knows that even if the block is corrupt now. */
-  async isLeaf(key: BlockKey): Promise<boolean> {
+  /** Whether each block had no links as dag-pb when it was stored. The index knows that even if the block is corrupt now. */
+  async areLeaves(keys: readonly BlockKey[]): Promise<boolean[]> {
     this.#assertOpen()
-    return Boolean((await this.#store.locate([key]))[0]?.leafSince)
+    return (await this.#store.locate(keys)).map((location) => Boolean(location?.leafSince))
   }
 
   /** Returns undefined for a missing block, and also for a corrupt one so that it gets stored again. */

@@ -28,6 +28,7 @@ export function ipfsPortOf(connector: IpfsConnector, clock: Clock = systemClock)
     holdsOrphan: (cid, options) => adapter().holdsOrphan(connector, cid, options),
     acceptsAnyDag: () => adapter().acceptsAnyDag(connector),
     stopsWithPeer: () => adapter().stopsWithPeer(connector),
+    fetchesPinsTogether: () => adapter().fetchesPinsTogether(connector),
     fetchesUploads: () => adapter().fetchesUploads(connector),
     leaseProtection: (lease) => adapter().leaseProtection(connector, lease),
     awaitCollectable: (pinning, options) => adapter().awaitCollectable(connector, pinning, options),

@@ -3,6 +3,7 @@
 import { type BlockDisk, readBack } from '@cluster/connector-kit'
 import {
   type AbortOptions,
+  type BlockRun,
   type CidText,
   type Clock,
   ClusterError,
@@ -12,6 +13,10 @@ import {
 import type { CID } from 'multiformats/cid'
 import { storedBlock } from './lookups.ts'
 import type { ConnectorPort } from './port.ts'
+
+/** Without `blockGetRun`, the number of blocks that are read at a time, and the time after which a run ends. */
+const RUN_READS = 8
+const RUN_MS = 100
 
 export const completeConnector = (ipfs: IpfsConnector, clock: Clock): ConnectorPort => ({
   id: (...args) => ipfs.id(...args),
@@ -29,7 +34,8 @@ export const completeConnector = (ipfs: IpfsConnector, clock: Clock): ConnectorP
 
   async pinLocal(cids, options) {
     if (ipfs.pinLocal) return ipfs.pinLocal(cids, options)
-    for (const cid of cids) await ipfs.pin(pinOf(cid), { ...options, isOffline: true })
+    const pins = await Promise.allSettled(cids.map((cid) => ipfs.pin(pinOf(cid), { ...options, isOffline: true })))
+    for (const pin of pins) if (pin.status === 'rejected') throw pin.reason
   },
   unpinTemporary: (cid, options) => ipfs.unpinTemporary?.(cid, options) ?? ipfs.unpin(cid, options),
   // By omitting `ownerOf`, a connector declares that all pins are the cluster's. That does not say that one exists.
@@ -44,6 +50,7 @@ export const completeConnector = (ipfs: IpfsConnector, clock: Clock): ConnectorP
   indexVersion: async (options) => ipfs.indexVersion?.(options),
   resolveName: (path, options) => ipfs.resolveName?.(path, options) ?? refuse('follow', path, 'resolveName'),
   provide: (cid, options) => ipfs.provide?.(cid, options) ?? refuse('announce', cid, 'provide'),
+  blockGetRun: (cids, options) => ipfs.blockGetRun?.(cids, options) ?? runByReading(ipfs, clock, cids, options),
   blockSizes: (cids, options) => ipfs.blockSizes?.(cids, options) ?? sizesByReading(ipfs, cids, options),
   freeBytes: async (options) => ipfs.freeBytes?.(options),
   readBack: (pin, options) => ipfs.readBack?.(pin, options) ?? readBack(diskOf(ipfs, clock), pin, options ?? {}),
@@ -67,6 +74,26 @@ export const completeConnector = (ipfs: IpfsConnector, clock: Clock): ConnectorP
     if (!ipfs.canKeepBlocks) throw new ClusterError('GC_MUST_WAIT', { why })
   },
 })
+
+async function runByReading(
+  ipfs: IpfsConnector,
+  clock: Clock,
+  cids: readonly CidText[],
+  { bytesMax, ...options }: { readonly bytesMax: number } & AbortOptions,
+): Promise<BlockRun> {
+  const run: (Uint8Array | undefined)[] = []
+  const endsAt = clock.monotonic() + RUN_MS
+  let bytes = 0
+  do {
+    const next = cids.slice(run.length, run.length + RUN_READS)
+    for (const data of await Promise.all(next.map((cid) => storedBlock(ipfs, cid, options)))) {
+      bytes += data?.length ?? 0
+      if (run.length > 0 && bytes > bytesMax) return run
+      run.push(data)
+    }
+  } while (run.length < cids.length && clock.monotonic() < endsAt)
+  return run
+}
 
 async function sizesByReading(ipfs: IpfsConnector, cids: readonly CidText[], options?: AbortOptions) {
   const sizes: (number | undefined)[] = []

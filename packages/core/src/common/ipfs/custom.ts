@@ -17,6 +17,7 @@ export const customAdapter: Adapter = {
   holdsOrphan: isRootPinned,
   acceptsAnyDag: () => false,
   stopsWithPeer: () => false,
+  fetchesPinsTogether: (connector) => connector.pinLocal !== undefined,
   // A daemon fetches a batch for about what importing it costs, which saves both peers the transfer.
   fetchesUploads: () => true,
   leaseProtection(connector) {

@@ -16,6 +16,8 @@ export const embeddedAdapter = (base: Adapter): Adapter => ({
   holdsOrphan: hasRoot,
   acceptsAnyDag: () => true,
   stopsWithPeer: () => true,
+  // Concurrent pins share their syncs.
+  fetchesPinsTogether: () => true,
   fetchesUploads: () => false,
   // The node never collects unasked, so a short lease saves itself the synced writes of a pin.
   leaseProtection: (connector, lease) =>

@@ -29,6 +29,7 @@ interface Calls
     | 'provide'
     | 'blockPut'
     | 'blockGet'
+    | 'blockGetRun'
     | 'blockSizes'
     | 'readBack'
     | 'scanBlocks'
@@ -97,6 +98,8 @@ export interface KindPort {
   acceptsAnyDag(): boolean
   /** Whether the node is stopped whenever the peer is, so that it cannot crash unnoticed. */
   stopsWithPeer(): boolean
+  /** Whether the node fetches small pins faster as one DAG, and then pins them faster together. */
+  fetchesPinsTogether(): boolean
   /** Whether the node should fetch an upload's blocks from the sender's node, instead of getting them from its peer. */
   fetchesUploads(): boolean
   /**

@@ -5,6 +5,7 @@
 
 import {
   type AbortOptions,
+  type BlockRun,
   type CidText,
   type Clock,
   type PeerId,
@@ -47,6 +48,7 @@ const SINCE = {
   sealBatch: '1.1.0',
   hasContent: '1.2.0',
   storeAll: '1.2.0',
+  pullBlocks: '1.3.0',
 } as const satisfies Partial<Record<keyof RemotePeers, Release>>
 
 /** The reply that stands in for that of a peer without the method. */
@@ -64,6 +66,7 @@ const DEFAULTS = {
   blockOwners: 'unsupported',
   hasContent: 'unsupported',
   holdings: 'unsupported',
+  pullBlocks: 'unsupported',
   purge: 'unsupported',
   readReplica: 'unsupported',
   sealBatch: 'unsupported',
@@ -173,6 +176,30 @@ export async function holdingsOf(
     return root === undefined ? 'none' : 'root'
   }
   return (await ifSupported(lookUpHoldings(cids, holding))) ?? []
+}
+
+/** The sizes that a peer knows of whole DAGs. One without `PinSizes` knows none. */
+export async function dagSizesOn(
+  remote: Remote<'pinSizes'>,
+  peer: PeerId,
+  cids: readonly CidText[],
+  options: AbortOptions,
+): Promise<readonly (number | undefined)[]> {
+  const sizes = (await ifSupported(remote.pinSizes(peer, cids, options))) ?? []
+  return sizes.map((size) => (size && size.depth < 0 ? size.bytes : undefined))
+}
+
+/** Reads one block as a run. A peer without `PullBlocks` returns empty bytes for a block that it lacks. */
+export async function pullBlock(
+  remote: Remote<'pullBlocks' | 'blockGet'>,
+  peer: PeerId,
+  cid: CidText,
+  options: AbortOptions,
+): Promise<BlockRun | 'unsupported'> {
+  const run = await callOrDefault(remote, 'pullBlocks', peer, { cids: [cid], bytesMax: 0 }, options)
+  if (run !== 'unsupported') return run
+  const data = await callOrDefault(remote, 'blockGet', peer, cid, options)
+  return data === 'unsupported' ? data : [data]
 }
 
 /** A peer that cannot force a collection runs an ordinary one. */

@@ -35,6 +35,7 @@ import { decodePeerOverview, encodePeerOverview } from './peer-overview.ts'
 import { decodeLocalExplanation, encodeLocalExplanation } from './pin-explanation.ts'
 import { decodePinsetCheck, decodeVerifyOptions, encodePinsetCheck, encodeVerifyOptions } from './pinset-check.ts'
 import { progressReply, progressRequest } from './progress.ts'
+import { blockRun, RUN_BYTES, wantedRun } from './pull.ts'
 import { contentRequest, readRequest, readResult } from './replica-read.ts'
 import { decodeReportChunk, decodeReportRequest } from './replica-report.ts'
 import {
@@ -233,7 +234,16 @@ export const peerMethods = defineMethods({
     access: 'trusted',
     replyBytesMax: 1 << 20,
   }),
-  /** Returns a block if the peer has an intact copy, otherwise empty bytes. */
+  /** Returns the first few of the blocks, with nil for each of which the peer has no intact copy. */
+  'IPFSConnector.PullBlocks': unary({
+    as: 'pullBlocks',
+    isBatched: true,
+    arg: wantedRun,
+    reply: blockRun,
+    access: 'trusted',
+    replyBytesMax: RUN_BYTES + BLOCK_BYTES_MAX,
+  }),
+  /** For releases before 1.3.0. Returns a block if the peer has an intact copy, otherwise empty bytes. */
   'IPFSConnector.BlockGet': unary({
     ...small,
     as: 'blockGet',

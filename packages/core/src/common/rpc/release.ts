@@ -6,7 +6,7 @@ import type { PeerMethods } from './methods.ts'
  * What a peer can run, by the methods that it has: each release has all those of the former ones. The last entry also
  * stands for later releases. These names are stored and sent to other peers.
  */
-export const RELEASES = ['go', '0.0.0', '1.0.0-format2', '1.0.0-format3', '1.1.0', '1.2.0'] as const
+export const RELEASES = ['go', '0.0.0', '1.0.0-format2', '1.0.0-format3', '1.1.0', '1.2.0', '1.3.0'] as const
 export type Release = (typeof RELEASES)[number]
 
 export const isBefore = (release: Release, other: Release): boolean =>
@@ -42,6 +42,7 @@ export async function queryRelease(
   options?: AbortOptions,
 ): Promise<Release> {
   const features = await ifSupported(remote.features(peer, options))
+  if (features?.includes('pull-blocks')) return '1.3.0'
   if (features?.includes('site-takedowns')) return '1.2.0'
   if (features !== undefined) return features.includes('accounts-v2') ? '1.1.0' : '1.0.0-format3'
   if (!(await isServed(remote.clusterId(peer, options)))) return 'go'

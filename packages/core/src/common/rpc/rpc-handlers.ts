@@ -81,6 +81,7 @@ export function peerHandlers(
       'accounts',
       holdsUpgrade?.() ? 'accounts-v2-held' : 'accounts-v2',
       'site-takedowns',
+      'pull-blocks',
     ],
     'Consensus.Standing': async (theirs, { from }) => handshake(from, theirs),
   }

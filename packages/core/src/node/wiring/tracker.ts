@@ -1,3 +1,4 @@
+import { dagSizesOn } from '../../common/rpc/fallbacks.ts'
 import { sourcesOf } from '../../membership/peers/index.ts'
 import { ReplicaGuard } from '../../replication/replicas/guard.ts'
 import { RemoteReplicas } from '../../replication/replicas/remote-replicas.ts'
@@ -43,7 +44,7 @@ export function wireTracker(inputs: TrackerInputs, blocks: BlockParts): TrackerP
   const { others, gate, pinset, view, policy, needs, rawIpfs } = inputs.common
   const { operations, guardedIpfs } = inputs.capacity
   const { identity, links } = inputs.membership
-  const { ledger, reader } = blocks
+  const { ledger, reader, blockStore } = blocks
   const { reports, remoteReplicas, retention } = wireRetention(inputs, blocks)
   const logger = ports.logger.child('pintracker')
   // Without a log, the other peers are unknown at the start.
@@ -64,10 +65,12 @@ export function wireTracker(inputs: TrackerInputs, blocks: BlockParts): TrackerP
     policy,
     removedCids: async () => (mayHaveLostWrites() ? removedCids({ history, ledger, view }, {}) : undefined),
     sources: {
-      members: holders.members,
-      holdings: holders.holdings,
+      ...holders,
+      sizes: (...args) => dagSizesOn(remote, ...args),
       connect: (peer, options) => links.connectTo(peer, options),
       copiesOf: (pin) => reader.copiesOf(pin),
+      forPinning: (...args) => reader.forPinning(...args),
+      fetchDags: (...args) => blockStore.fetchDags(...args),
     },
     config: config.tracker,
     clock,

@@ -11,13 +11,14 @@ import {
   errorText,
   type FolderOptions,
   isClusterError,
+  type ReadAhead,
   type StateReader,
 } from '@cluster/interface'
-import { isIdentity, parseCid } from '@cluster/interface/forms'
+import { cidFromBytes, isIdentity, parseCid } from '@cluster/interface/forms'
 import { type Demand, Priority } from '@cluster/runtime/read-budget'
 import type { CID } from 'multiformats/cid'
 import type { IpfsPort } from '../../common/ipfs/index.ts'
-import type { BlockReader } from '../../storage/blocks/index.ts'
+import type { BlockReader, Pulling } from '../../storage/blocks/index.ts'
 
 export interface FilesDeps {
   readonly reader: Pick<BlockReader, 'open' | 'budget'>
@@ -27,7 +28,9 @@ export interface FilesDeps {
   readonly clock: Clock
 }
 
-type Read = (cid: CID, demand: Demand, isSkippable?: boolean) => Promise<Uint8Array>
+interface Source extends Pulling {
+  readonly read: (cid: CID, demand: Demand) => Promise<Uint8Array>
+}
 
 /** Returns the file at a path. Throws IPFS_FAILED if the path does not exist or is a directory. */
 export async function fileAt(deps: FilesDeps, path: string, options: AbortOptions = {}): Promise<ContentFile> {
@@ -49,7 +52,12 @@ export async function dagAt(deps: FilesDeps, path: string, options: AbortOptions
     const stream = (write: (get: GetBlock) => AsyncIterable<Uint8Array>, isSkippable = false) =>
       withPathInErrors(
         path,
-        download(deps, (cid, demand) => readBlock(cid, demand, isSkippable), write, options),
+        download(
+          deps,
+          { read: (cid, demand) => readBlock(cid, demand, isSkippable), pull: readBlock.pull },
+          write,
+          options,
+        ),
       )
     const root = nodeOf(block)
     const read = (range?: ByteRange) => stream((get) => fileContent(get, root, range))
@@ -72,7 +80,7 @@ export async function dagAt(deps: FilesDeps, path: string, options: AbortOptions
 /** Runs an export within the peer's budget, and cancels the blocks that it has requested ahead when it ends. */
 async function* download(
   { reader }: FilesDeps,
-  readBlock: Read,
+  source: Source,
   write: (get: GetBlock) => AsyncIterable<Uint8Array>,
   options: AbortOptions,
 ): AsyncIterable<Uint8Array> {
@@ -80,9 +88,14 @@ async function* download(
   const signal = AbortSignal.any([control.signal, ...(options.signal ? [options.signal] : [])])
   setMaxListeners(0, signal)
   try {
-    const read = reader.budget.open((cid, demand) => readBlock(parseCid(cid), demand), { signal })
+    const read = reader.budget.open((cid, demand) => source.read(parseCid(cid), demand), { signal, pull: source.pull })
     const get = async (cid: CID) => (isIdentity(cid) ? cid.multihash.digest : read(cid.toString()))
-    yield* write(Object.assign(get, { prefetch: (cids: readonly CID[]) => read.prefetch?.(cids.map(String)) }))
+    const pull: ReadAhead<CID>['pull'] = (cids, request) =>
+      read.readAhead.pull(
+        cids.map(({ bytes }) => cidFromBytes(bytes)),
+        request,
+      )
+    yield* write(Object.assign(get, { readAhead: { ...read.readAhead, pull } }))
   } finally {
     control.abort()
   }
@@ -92,7 +105,7 @@ async function* download(
 async function open({ reader, pinset, ipfs }: FilesDeps, path: string, options: AbortOptions) {
   const immutable = path.split('/')[1] === 'ipns' ? `/ipfs/${await ipfs.resolve(path, options)}` : path
   const root = parseCid(immutable.split('/').slice(2).find(Boolean) ?? '')
-  const readBlock: Read = reader.open('network', await pinset.get(root.toString()))
+  const readBlock = reader.open('network', await pinset.get(root.toString()))
   const get: GetBlock = (cid) => readBlock(cid, { signal: options.signal, priority: Priority.small })
   const { cid, name, blocks, isInside } = await resolvePath(get, immutable, options)
   if (isInside) throw new ClusterError('PATH_NOT_FOUND', { path })

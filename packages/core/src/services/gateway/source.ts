@@ -1,6 +1,7 @@
 import {
   type AbortOptions,
   assertNotDiverged,
+  type BlockRun,
   type CidText,
   ClusterError,
   type GatewaySource,
@@ -18,7 +19,7 @@ import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import { linkChunks } from '../../common/links.ts'
 import type { BlockOwner, BlockOwners } from '../../common/rpc/block-owners.ts'
-import type { BlockReader } from '../../storage/blocks/index.ts'
+import type { BlockReader, Pulling } from '../../storage/blocks/index.ts'
 import { FILE_DEPTH_MAX, firstPartOf, isBackupChunk } from './blocks/backups.ts'
 import { BlockCache } from './blocks/cache.ts'
 import { Locator, type LocatorDeps } from './blocks/locator.ts'
@@ -85,7 +86,11 @@ export class BlockSource implements Pick<GatewaySource, 'open' | 'openPublished'
       if (isRecursive(pin) && opened.owner.codec === opened.cid.code) return this.#read(cid, pin, isLocal, demand)
       return this.#readRoot(cid, ...(await this.#resolve(cid, false, signal)), isLocal, demand)
     }
-    return this.#withinBudget(read, options)
+    const pull: Pulling['pull'] = async (...args) => {
+      const pin = await this.#served.pinOf(opened.owner, includesRecords)
+      return pin && isRecursive(pin) && opened.owner.codec === opened.cid.code ? this.#pull(pin, isLocal, ...args) : []
+    }
+    return this.#withinBudget(read, pull, options)
   }
 
   /** Only the roots of recursive pins are published, so this never asks for an index of blocks. */
@@ -102,17 +107,19 @@ export class BlockSource implements Pick<GatewaySource, 'open' | 'openPublished'
       return pin
     }
     await publishedPin()
-    return this.#withinBudget(async (cid, demand = {}) => {
+    const read = async (cid: CidText, demand: Demand = {}) => {
       demand.signal?.throwIfAborted()
       return this.#read(cid, await publishedPin(), isLocal, demand)
-    }, options)
+    }
+    return this.#withinBudget(read, async (...args) => this.#pull(await publishedPin(), isLocal, ...args), options)
   }
 
   #withinBudget(
     read: (cid: CidText, demand?: Demand) => Promise<Uint8Array>,
+    pull: Pulling['pull'],
     { signal, budgetBytes }: OpenOptions,
   ): ReadBlock {
-    return signal && budgetBytes ? this.#deps.reader.budget.open(read, { signal, budgetBytes }) : read
+    return signal && budgetBytes ? this.#deps.reader.budget.open(read, { signal, budgetBytes, pull }) : read
   }
 
   /** Answers the gateway of another peer. */
@@ -178,6 +185,14 @@ export class BlockSource implements Pick<GatewaySource, 'open' | 'openPublished'
       return data
     }
     return isLocal ? load(demand) : this.#cache.load(text, load, demand)
+  }
+
+  /** The chunks of a backup are left out of a run, so that `#read` refuses them. Runs do not enter the cache. */
+  async #pull(pin: Pin, isLocal: boolean, ...[cids, ...rest]: Parameters<Pulling['pull']>): Promise<BlockRun> {
+    const cached = isLocal || cids.length > 1 ? undefined : this.#cache.get(cids[0] ?? '')
+    if (cached !== undefined) return [cached]
+    const run = await this.#deps.reader.open(isLocal ? 'local' : 'cluster', pin).pull(cids, ...rest)
+    return run.map((data) => (data && isBackupChunk(data) ? undefined : data))
   }
 
   /** A file's node goes by its first chunk, so that a backup is refused before the response starts. */

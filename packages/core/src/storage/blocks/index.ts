@@ -2,7 +2,7 @@
 
 export { ReplicaChecker } from './check/checker.ts'
 export { type ScrubStore, scrubFile } from './check/record.ts'
-export { BlockReader } from './read/reader.ts'
+export { BlockReader, type Pulling } from './read/reader.ts'
 export type { Vacancies } from './send/destination-set.ts'
 export { BlockSender } from './send/sender.ts'
 export type { Transfer } from './send/transfer.ts'

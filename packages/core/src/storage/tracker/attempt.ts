@@ -9,6 +9,7 @@ import {
   type Pin,
   type PinProgress,
   pinOf,
+  type ReadAhead,
   type SearchReport,
 } from '@cluster/interface'
 import { hasRoot, isPinned, isRootPinned } from '../../common/ipfs/index.ts'
@@ -18,13 +19,9 @@ import { confirms } from './ledger.ts'
 import type { LossCheck } from './loss-check.ts'
 import { isUpdate, type Operation } from './operation.ts'
 import type { RepairReads } from './repair-reads.ts'
-import type { IpfsRequest } from './request.ts'
 import { type Outcome, type Run, recordProgress } from './run.ts'
 import { isOff } from './search-text.ts'
 import { recordSearch, stallReasonOf } from './stall.ts'
-
-/** Timeout for a batched request, so that one large pin does not block the others in its batch. */
-const BATCH_MAX_MS = 10_000
 
 export interface AttemptDeps extends TrackerDeps {
   readonly lossCheck: Pick<LossCheck, 'disownIfLost'>
@@ -81,39 +78,6 @@ function timedOut(operation: Operation, data: ErrorData<'IPFS_NO_PROGRESS'>): Ou
   return { type: 'failed', err: new ClusterError('IPFS_NO_PROGRESS', { ...data, ...why }) }
 }
 
-/**
- * Pins several CIDs in one batched request, since the request overhead dominates for small pins. Their content must be
- * stored locally. `waiting` returns how many more batchable pins are queued. Never throws.
- */
-export async function attemptTogether(
-  { state, self, ledger, ipfs, clock }: AttemptDeps,
-  runs: readonly Running[],
-  request: IpfsRequest,
-  waiting: () => number,
-): Promise<readonly Outcome[]> {
-  const wanted: CidText[] = []
-  const outcomes: Outcome[] = []
-  const limit = clock.schedule(BATCH_MAX_MS, () => request.end())
-  try {
-    for (const { operation } of runs) {
-      const pin = await state.get(operation.cid)
-      const isWanted = pin !== undefined && pinnedHere(pin, self)
-      outcomes.push(isWanted ? { type: 'done' } : { type: 'outdated', pin })
-      if (isWanted) wanted.push(pin.cid)
-    }
-    const wantedAt = Math.max(...runs.map(({ run }) => run.queuedAt))
-    const pinAll = () => ipfs.pinLocal(wanted, { signal: request.signal, wantedAt, waiting: waiting() })
-    const damaged = wanted.length > 0 ? await ledger.whilePinning(wanted, pinAll) : []
-    for (const cid of damaged) outcomes[runs.findIndex(({ operation }) => operation.cid === cid)] = { type: 'damaged' }
-    return outcomes
-  } catch {
-    // IPFS does not report which pin failed, so each is retried individually.
-    return runs.map(({ run }) => ({ type: run.request.isAborted ? 'aborted' : 'single' }))
-  } finally {
-    limit.cancel()
-  }
-}
-
 async function pinWanted(
   deps: AttemptDeps,
   { operation, run }: Running,
@@ -133,7 +97,9 @@ async function pinWanted(
   if (!run.isOffline && holder !== undefined) await sources.connect(holder, { signal })
   const wasHeld = confirms(await ledger.get(cid), pin)
   try {
-    await makePin(deps, pin, run, signal)
+    const holders = () => (operation.findings.holder === undefined ? [] : [operation.findings.holder])
+    using members = run.isOffline ? undefined : sources.forPinning(pin, holders, { signal })
+    await makePin(deps, pin, run, { signal, members })
   } catch (err) {
     if (!wasHeld || !isClusterError(err, 'CONTENT_NOT_HERE') || !(await hasRoot(ipfs, cid, { signal }))) throw err
     // The replica has lost blocks. Unlike a download, a repair also replaces corrupt ones, and its error names them.
@@ -149,14 +115,20 @@ async function protect(deps: AttemptDeps, cid: CidText, run: Run, signal: AbortS
   const pin = await deps.state.get(cid)
   const former = pin ?? deps.grace.formerPin(cid)
   try {
-    if (former !== undefined) await makePin(deps, former, run, signal, pin !== undefined)
+    if (former !== undefined) await makePin(deps, former, run, { signal }, pin !== undefined)
   } catch (err) {
     if (!isUnpinnable(err)) throw err
   }
   return { type: 'outdated', pin }
 }
 
-async function makePin(deps: AttemptDeps, pin: Pin, run: Run, signal: AbortSignal, isInPinset = true): Promise<void> {
+async function makePin(
+  deps: AttemptDeps,
+  pin: Pin,
+  run: Run,
+  { signal, members }: { readonly signal: AbortSignal; readonly members?: ReadAhead | undefined },
+  isInPinset = true,
+): Promise<void> {
   const { ledger, retention, needs, ipfs, clock } = deps
   const { cid } = pin
   // The ledger goes on recording a recursive pin, so that a comparison after the grace period finds it.
@@ -168,6 +140,7 @@ async function makePin(deps: AttemptDeps, pin: Pin, run: Run, signal: AbortSigna
   const onProgress = (progress: PinProgress) => recordProgress(run, progress, clock)
   const options = {
     signal,
+    members,
     isOffline: run.isOffline,
     onProgress,
     onSearch(report: SearchReport) {
@@ -206,7 +179,8 @@ async function repair(deps: AttemptDeps, pin: Pin, run: Run, signal: AbortSignal
   } catch (err) {
     if (!isClusterError(err, 'CONTENT_DAMAGED')) throw err
     if ((await isPinned(deps.ipfs, pin, { signal })) || (await hasRoot(deps.ipfs, pin.cid, { signal }))) throw err
-    await makePin(deps, pin, run, signal).catch((cause: unknown) => {
+    using members = deps.sources.forPinning(pin, () => pin.allocations, { signal })
+    await makePin(deps, pin, run, { signal, members }).catch((cause: unknown) => {
       // IPFS_FAILED here means that the root block is corrupt. The earlier error names the remedy.
       throw isClusterError(cause, 'IPFS_FAILED') ? err : cause
     })

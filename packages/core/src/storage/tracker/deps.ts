@@ -1,6 +1,16 @@
 /** The tracker's ports. It reaches other components only through these, and reports to them by events. */
 
-import type { AbortOptions, CidText, Clock, Logger, PeerId, Pin, ReplicaSource, StateReader } from '@cluster/interface'
+import type {
+  AbortOptions,
+  CidText,
+  Clock,
+  Logger,
+  PeerId,
+  Pin,
+  ReadAhead,
+  ReplicaSource,
+  StateReader,
+} from '@cluster/interface'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
 import type { GuardedIpfs } from '../../common/ipfs/index.ts'
 import type { Identity, MemberHoldings } from '../../membership/peers/index.ts'
@@ -74,8 +84,21 @@ export interface PinNeeds {
 export interface Sources extends MemberHoldings {
   /** Makes IPFS request blocks from the node of `peer`. Resolves to false if it already does. Never rejects. */
   connect(peer: PeerId, options?: AbortOptions): Promise<boolean>
+  /** Asks `peer` for the sizes that it knows of whole DAGs. */
+  sizes(peer: PeerId, cids: readonly CidText[], options: AbortOptions): Promise<readonly (number | undefined)[]>
   /** Returns a source from which to refetch a pin's lost blocks. */
   copiesOf(pin: Pin): ReplicaSource
+  /** Returns a source from which IPFS may pull the blocks of pins. `holders` are asked first, and waited for. */
+  forPinning(
+    pin: Pin | undefined,
+    holders: () => readonly PeerId[],
+    options: { signal: AbortSignal },
+  ): ReadAhead & Disposable
+  /** Has IPFS fetch several DAGs as one. They are protected until the result is disposed of. Undefined if that fails. */
+  fetchDags(
+    roots: readonly CidText[],
+    options: { members: ReadAhead; bytesMax: number } & AbortOptions,
+  ): Promise<Disposable | undefined>
 }
 
 export interface TrackerEvents {

@@ -79,6 +79,8 @@ export interface Findings {
   readonly isDeferred: boolean
   /** A download from a member has stalled. From now on, a member counts as a source only if it has the whole pin. */
   readonly hasStalledAtMember: boolean
+  /** The pin is large, or its batch has failed, so it is fetched in a request of its own. */
+  readonly isSingle?: boolean
   /** The member that has reported having the content. */
   readonly holder?: PeerId
 }
@@ -180,6 +182,13 @@ export function shapeOf({ maxDepth, pinUpdate, origins }: Pin, needsRoot: boolea
 
 /** Whether a batched request can carry the options of the pin. */
 export const isPlain = (target: Target): boolean => target.kind === 'pin' && isSameShape(target.shape, PLAIN_SHAPE)
+
+/** Whether the pin may be fetched together with others: a member holds it, and nothing has gone wrong with it. */
+export const mayFetchTogether = ({ target, route, findings, isDamaged, fault }: Operation): boolean =>
+  route === 'member' &&
+  isPlain(target) &&
+  findings.holder !== undefined &&
+  !(findings.isSingle || findings.isDeferred || isDamaged || fault)
 
 /** Whether the target is a `pin update` from another CID, which IPFS performs without reading all of the content. */
 export const isUpdate = (target: Target): boolean => target.kind === 'pin' && target.shape.pinUpdate !== undefined

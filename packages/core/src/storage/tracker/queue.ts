@@ -1,6 +1,6 @@
 import { Backlog } from './backlog.ts'
 import { type Admits, type Choice, type End, FairQueue, LEVELS, type Level } from './fair-queue.ts'
-import { createsPin, type Operation, type Target } from './operation.ts'
+import { createsPin, mayFetchTogether, type Operation, type Target } from './operation.ts'
 
 export type QueueName = 'priority' | 'normal' | 'unpin'
 
@@ -49,7 +49,7 @@ export interface Turn extends Choice {
 /** The part of the queue that scheduling reads. None of it changes the queue. */
 export type QueueView = Pick<
   OperationQueue,
-  'maxSize' | 'batchable' | 'batchableInBulk' | 'isWaiting' | 'next' | 'nextLocal' | 'nextSingle'
+  'maxSize' | 'batchable' | 'batchableInBulk' | 'fetchable' | 'isWaiting' | 'next' | 'nextLocal' | 'nextSingle'
 >
 
 /** The operations that wait for a worker, in one `FairQueue` for each kind of worker. */
@@ -93,6 +93,11 @@ export class OperationQueue {
   /** The part of `batchable` that is bulk work. */
   get batchableInBulk(): number {
     return this.#pools.local.sizeAt(BULK) + this.#pools.local.sizeAt(OLD_BULK)
+  }
+
+  /** The number of queued pins that a member holds. */
+  get fetchable(): number {
+    return this.#pools.member.size
   }
 
   /** How full the queue for bulk work like `target` is. At 1, the caller must add no more: `push` refuses none. */
@@ -172,15 +177,17 @@ export class OperationQueue {
    * batch without losing their turn.
    */
   takeBatch(turn: Turn, max: number): readonly Operation[] {
-    const { level, end } = turn
+    const { pool, level, end } = turn
     const { account } = turn.operation.target
     const batch = [this.take(turn)]
+    // A download takes a slot of its account, which others must not get for free.
+    if (pool === 'member') return this.#fill(batch, max, { pool, account, levels: [level], end })
     // One pin without local content fails a whole batch, so single requests do not share theirs with bulk work.
     const alike = level === BULK || level === OLD_BULK ? [BULK, OLD_BULK] : [BATCHED, LATER]
-    this.#fill(batch, max, account, [level, ...alike], end)
+    this.#fill(batch, max, { pool, account, levels: [level, ...alike], end })
     for (const other of this.#pools.local.accounts()) {
       if (batch.length >= max) break
-      if (other !== account) this.#fill(batch, max, other, alike, 'oldest')
+      if (other !== account) this.#fill(batch, max, { pool, account: other, levels: alike, end: 'oldest' })
     }
     return batch
   }
@@ -197,16 +204,21 @@ export class OperationQueue {
     return { queue, position: this.#checking.has(operation) ? 0 : this.#pools[pool].positionOf(operation, level) }
   }
 
-  #fill(batch: Operation[], max: number, account: string, levels: readonly Level[], end: End): void {
-    const { local } = this.#pools
-    for (const level of levels) {
+  #fill(
+    batch: Operation[],
+    max: number,
+    from: { pool: Pool; account: string; levels: readonly Level[]; end: End },
+  ): Operation[] {
+    const queue = this.#pools[from.pool]
+    for (const level of from.levels) {
       while (batch.length < max) {
-        const next = local.peek(account, level, end)
-        if (next?.route !== 'batch') break
-        local.delete(next, level)
+        const next = queue.peek(from.account, level, from.end)
+        if (next === undefined || !(next.route === 'batch' || mayFetchTogether(next))) break
+        queue.delete(next, level)
         batch.push(next)
       }
     }
+    return batch
   }
 
   #turn(pool: Pool, account: string, how: Omit<Choice, 'operation' | 'end'>): Turn | undefined {

@@ -72,7 +72,7 @@ export type Outcome =
    */
   | { type: 'aborted'; why?: unknown }
   | { type: 'failed'; err: unknown }
-  /** A batched request has failed. IPFS does not report which pin caused that, so each pin is retried on its own. */
+  /** A batched request has failed. IPFS does not report which pin caused that, so each pin is retried on its own, as is one that is too large for a batch. */
   | { type: 'single' }
   /** An offline request has shown that IPFS lacks some of the content. */
   | { type: 'missing' }

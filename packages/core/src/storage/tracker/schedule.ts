@@ -1,4 +1,4 @@
-import type { Operation } from './operation.ts'
+import { mayFetchTogether, type Operation } from './operation.ts'
 import type { Pace } from './pace.ts'
 import type { QueueView, Turn } from './queue.ts'
 import type { Run } from './run.ts'
@@ -25,6 +25,8 @@ const BATCH_CONCURRENCY = 4
  * batches that are sent together can share those queries.
  */
 const ENOUGH_GATHERED = BATCH_MAX * BATCH_CONCURRENCY
+/** With fewer pins waiting for a member's content, the node that links them would cost more than it saves. */
+const FETCHED_TOGETHER_MIN = 8
 
 /** Where the content of a pin is expected. Each class has its own slots. */
 export type PinClass = 'local' | 'member' | 'search'
@@ -45,6 +47,8 @@ export interface ScheduleView {
   readonly hasSentBatch: boolean
   /** The connector can pin several CIDs in one request. */
   readonly canBatch: boolean
+  /** The connector can fetch several pins in one request. */
+  readonly canFetchTogether: boolean
   readonly arePinsPaused: boolean
   readonly isIpfsUnreachable: boolean
 }
@@ -127,8 +131,11 @@ function startFetch(view: ScheduleView, pool: 'member' | 'search'): Decision | u
   if (!queue.isWaiting(pool)) return undefined
   const slots = view.slots[pool]
   const admits = slots.admission()
-  if (!slots.isCrowded)
-    return start(queue.next(pool, admits, pool === 'member' ? slots.deferredAdmission() : undefined))
+  if (!slots.isCrowded) {
+    const turn = queue.next(pool, admits, pool === 'member' ? slots.deferredAdmission() : undefined)
+    const isBacklog = view.canFetchTogether && queue.fetchable >= FETCHED_TOGETHER_MIN
+    return turn && isBacklog && mayFetchTogether(turn.operation) ? { type: 'batch', turn, max: BATCH_MAX } : start(turn)
+  }
   const run = queue.isWaiting(pool, admits) ? slots.victim() : undefined
   return run && { type: 'preempt', run }
 }

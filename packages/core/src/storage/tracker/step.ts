@@ -160,6 +160,7 @@ function ended(operation: Operation, run: Pick<Run, 'stalled' | 'isOffline'>, ou
     case 'outdated':
       return { changes: replaced(operation, outcome.target), move: 'queue' }
     case 'single':
+      if (!run.isOffline) return { changes: { attempts, findings: { ...before, isSingle: true } }, move: 'reroute' }
       return { changes: { attempts, route: 'check' }, move: 'reroute' }
     case 'missing':
       return { changes: { attempts, ...missing(operation) }, move: 'reroute' }

@@ -2,7 +2,8 @@ import { type AbortOptions, isClusterError, type Timer } from '@cluster/interfac
 import { yieldToEventLoop } from '@cluster/runtime'
 import { hasRoot } from '../../common/ipfs/index.ts'
 import { isIpfsUnreachable } from '../../common/ipfs-unreachable.ts'
-import { type AttemptDeps, attempt, attemptTogether, type Running } from './attempt.ts'
+import { type AttemptDeps, attempt, type Running } from './attempt.ts'
+import { attemptTogether, fetchTogether } from './batch.ts'
 import type { IpfsWatch } from './ipfs-watch.ts'
 import type { Operation } from './operation.ts'
 import type { Operations } from './operations.ts'
@@ -128,7 +129,7 @@ export class Workers {
     let decision = schedule(this.#view(now, hasSentBatch))
     while (decision.type !== 'wait') {
       this.#carryOut(decision, now)
-      hasSentBatch ||= decision.type === 'batch'
+      hasSentBatch ||= decision.type === 'batch' && decision.turn.pool === 'local'
       decision = schedule(this.#view(now, hasSentBatch))
     }
     this.#wakeAt(decision.until)
@@ -146,6 +147,7 @@ export class Workers {
       startsInTick: this.#startsInTick,
       hasSentBatch,
       canBatch: this.#deps.ipfs.batchesPins(),
+      canFetchTogether: this.#deps.ipfs.fetchesPinsTogether(),
       arePinsPaused: this.paused,
       isIpfsUnreachable: this.#deps.watch.outage !== undefined,
     }
@@ -164,9 +166,10 @@ export class Workers {
       case 'batch': {
         const batch = queue.takeBatch(decision.turn, decision.max)
         const { isBulk } = decision.turn.operation.target
-        this.#pace = paceAfterBatch(this.#pace, { size: batch.length, isBulk }, now)
+        const pool = decision.turn.pool === 'member' ? 'member' : 'local'
+        if (pool === 'local') this.#pace = paceAfterBatch(this.#pace, { size: batch.length, isBulk }, now)
         this.#countStart()
-        void this.#run(batch, 'local')
+        void this.#run(batch, pool)
         break
       }
       case 'promote':
@@ -256,9 +259,9 @@ export class Workers {
     // Use `ipfs.pinLocal` only for batches of several pins, and a normal request for a single pin. The drawback of
     // `pinLocal` is that Kubo downloads any missing blocks if it has the root block.
     const outcomes =
-      runs.length > 1
-        ? await this.#runBatch(runs, request)
-        : [await attempt(this.#deps, first, { signal: request.signal, isForGc })]
+      runs.length === 1
+        ? [await attempt(this.#deps, first, { signal: request.signal, isForGc })]
+        : await (pool === 'local' ? this.#runBatch(runs, request) : fetchTogether(this.#deps, runs, request))
     for (const slots of Object.values(this.#slots)) slots.runs.delete(first.run)
     if (pool === 'local')
       this.#deps.operations.queue.isMissingContent = outcomes.some(

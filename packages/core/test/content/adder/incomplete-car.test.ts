@@ -117,7 +117,8 @@ it('fails with a retryable error while the peer that has a missing block is down
 
 it('is a bad request if IPFS cannot fetch a missing block from a Go peer either, also once that is down', async () => {
   const refusal = new ClusterError('RPC_NOT_AUTHORIZED', { method: 'IPFSConnector.BlockGet' })
-  vi.spyOn(world.peer(2).local, 'blockGet').mockRejectedValue(refusal)
+  for (const method of ['pullBlocks', 'blockGet'] as const)
+    vi.spyOn(world.peer(2).local, method).mockRejectedValue(refusal)
   const addIncomplete = () => add(root, [root, folder, x, z], { local: true })
   await expect(addIncomplete()).rejects.toMatchObject({ code: 'BAD_REQUEST' })
   await world.clock.advance(60_000)
@@ -127,7 +128,8 @@ it('is a bad request if IPFS cannot fetch a missing block from a Go peer either,
 
 it('has IPFS fetch a block if a peer cannot be asked for it, like a Go peer', async () => {
   const refusal = new ClusterError('RPC_NOT_AUTHORIZED', { method: 'IPFSConnector.BlockGet' })
-  vi.spyOn(world.peer(2).local, 'blockGet').mockRejectedValue(refusal)
+  for (const method of ['pullBlocks', 'blockGet'] as const)
+    vi.spyOn(world.peer(2).local, method).mockRejectedValue(refusal)
   const { ipfs } = world.first
   const blockGet = ipfs.blockGet.bind(ipfs)
   vi.spyOn(ipfs, 'blockGet').mockImplementation(async (cid, options) =>

@@ -5,8 +5,7 @@ import { type Demand, Priority } from '@cluster/runtime/read-budget'
 
 /** The chunks of a large file are larger than this, so they cannot evict directories and small files. */
 const SMALL_BYTES_MAX = 128 << 10
-const SMALL_CACHE_BYTES = 24 << 20
-const LARGE_CACHE_BYTES = 8 << 20
+const CACHE_BYTES = 24 << 20
 /** The approximate memory of an entry besides its data. */
 const ENTRY_BYTES = 300
 
@@ -22,14 +21,13 @@ interface Load {
 
 const ABANDONED = new Error('nobody waits for the block')
 
-/** Verified blocks in memory. Concurrent reads of one block share one load. */
+/** Small, verified blocks in memory. Concurrent reads of one block share one load. */
 export class BlockCache {
-  readonly #small = lru(SMALL_CACHE_BYTES, { weightOf })
-  readonly #large = lru(LARGE_CACHE_BYTES, { weightOf })
+  readonly #blocks = lru(CACHE_BYTES, { weightOf })
   readonly #loading = new Map<CidText, Load>()
 
   get(cid: CidText): Uint8Array | undefined {
-    return this.#small.get(cid) ?? this.#large.get(cid)
+    return this.#blocks.get(cid)
   }
 
   /** A load has the priority of its most urgent reader, and is cancelled when the last one leaves. */
@@ -62,9 +60,9 @@ export class BlockCache {
   }
 
   #put(cid: CidText, data: Uint8Array): Uint8Array {
-    if (data.length > SMALL_BYTES_MAX) this.#large.set(cid, data)
+    if (data.length > SMALL_BYTES_MAX) return data
     // A small block is often a view of a much larger network buffer, which it would keep in memory.
-    else this.#small.set(cid, data.buffer.byteLength > data.length + ENTRY_BYTES ? new Uint8Array(data) : data)
+    this.#blocks.set(cid, data.buffer.byteLength > data.length + ENTRY_BYTES ? new Uint8Array(data) : data)
     return data
   }
 }

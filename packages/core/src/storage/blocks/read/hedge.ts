@@ -8,8 +8,8 @@ export interface Hedging<T> {
   readonly clock: Clock
   /** Resolves to undefined if the peer has no result. Never rejects. */
   readonly call: (peer: PeerId, signal: AbortSignal) => Promise<T | undefined>
-  /** Whether to stop relying on a call that has run for this long. It may still win. */
-  readonly isOverdue: (peer: PeerId, elapsedMs: number) => boolean
+  /** Whether to stop relying on the call to a peer. It may still win. */
+  readonly isOverdue: (peer: PeerId) => boolean
   /** Ends the search without a result. */
   readonly signal: AbortSignal | undefined
 }
@@ -25,8 +25,8 @@ export function firstResult<T>(
   if (signal?.aborted) return Promise.resolve(undefined)
   const { promise, resolve } = Promise.withResolvers<T | undefined>()
   const control = new AbortController()
-  /** The calls in flight that are not overdue, with their start times. */
-  const awaited = new Map<PeerId, number>()
+  /** The calls in flight that are not overdue. */
+  const awaited = new Set<PeerId>()
   let [called, running, isOver] = [0, 0, false]
   let timer: Timer | undefined
   const finish = (result: T | undefined) => {
@@ -39,7 +39,7 @@ export function firstResult<T>(
   const onAbort = () => finish(undefined)
   const start = async (peer: PeerId) => {
     running++
-    awaited.set(peer, clock.monotonic())
+    awaited.add(peer)
     const result = await call(peer, control.signal)
     running--
     awaited.delete(peer)
@@ -48,7 +48,7 @@ export function firstResult<T>(
     else finish(result)
   }
   const check = () => {
-    for (const [peer, since] of awaited) if (isOverdue(peer, clock.monotonic() - since)) awaited.delete(peer)
+    for (const peer of awaited) if (isOverdue(peer)) awaited.delete(peer)
     advance()
   }
   const advance = () => {

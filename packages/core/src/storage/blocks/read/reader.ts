@@ -1,6 +1,8 @@
+import { setMaxListeners } from 'node:events'
 import { hasKnownHash, isIntact } from '@cluster/connector-kit'
 import {
   type AbortOptions,
+  type BlockRun,
   type CidText,
   type Clock,
   ClusterError,
@@ -8,9 +10,10 @@ import {
   isClusterError,
   type PeerId,
   type Pin,
+  type ReadAhead,
   type ReplicaSource,
 } from '@cluster/interface'
-import { isIdentity, parseCid } from '@cluster/interface/forms'
+import { cidFromBytes, isIdentity, parseCid } from '@cluster/interface/forms'
 import { Deadline, nearestFirst, unlessAborted } from '@cluster/runtime'
 import { lru } from '@cluster/runtime/lru'
 import { type Demand, ReadBudget } from '@cluster/runtime/read-budget'
@@ -19,9 +22,9 @@ import type { ConsensusPolicy } from '../../../common/consensus-policy.ts'
 import { ExpiringSet } from '../../../common/expiring-set.ts'
 import type { IpfsPort } from '../../../common/ipfs/index.ts'
 import { pinnedHere } from '../../../common/pinned-here.ts'
-import { type BlockFromDeps, blockFrom } from '../../../common/rpc/block-from.ts'
+import { type BlockFromDeps, blocksFrom, type Wanted } from '../../../common/rpc/block-from.ts'
 import { firstResult, HEDGE_MS } from './hedge.ts'
-import { Link, type Window } from './link.ts'
+import { Link, type Request, type Window } from './link.ts'
 
 const HOLDER_TIMEOUT_MS = 15_000
 /** For a peer that the pin is not allocated to. It has the block only during a move or an upload. */
@@ -30,27 +33,26 @@ const OTHER_TIMEOUT_MS = 2_000
 const NETWORK_TIMEOUT_MS = 30_000
 /** After a block that only IPFS has found, this many go to IPFS first, so that not each is asked of every member. */
 const NETWORK_BLOCKS = 64
-/** A peer that returns other blocks is busy rather than stuck, and gets this long. Hedging would add to the load. */
-const BUSY_HEDGE_MS = 2_000
+/** A run takes longer than one block, and costs more to ask for twice. */
+const RUN_HEDGE_MS = 1_000
+/** A pin asks at most this many members that are not known to hold it. */
+const GUESSED_MAX = 4
 const SLOW_TTL_MS = 10_000
 const REFUSAL_TTL_MS = 60_000
-/**
- * Raft's heartbeats queue behind the blocks on a peer's connection. A call counts as at least `CALL_BYTES_MIN`, so
- * reads take at most 32 of the RPC's 256 slots.
- */
-const REMOTE_WINDOW: Window = { min: 512 << 10, max: 4 << 20 }
+const REMOTE_WINDOW: Window = { min: 512 << 10, max: 8 << 20 }
 const LOCAL_WINDOW: Window = { min: 16 << 20, max: 16 << 20 }
 const IPFS_WINDOW: Window = { min: 4 << 20, max: 4 << 20 }
-const CALL_BYTES_MIN = 128 << 10
 const REMEMBERED_MAX = 4_096
 /** With these errors, IPFS has not searched for the block. */
 const NOT_SEARCHED = ['PEER_FULL', 'BUSY', 'IPFS_UNREACHABLE'] as const
+
+const ENDED = new Error('the pin has ended')
 
 export interface BlockReaderDeps extends BlockFromDeps {
   readonly members: () => readonly PeerId[]
   readonly isConnected: (peer: PeerId) => boolean
   readonly policy: Pick<ConsensusPolicy, 'distrusts'>
-  readonly ipfs: Pick<IpfsPort, 'blockGet' | 'sourceCount'>
+  readonly ipfs: Pick<IpfsPort, 'blockGetRun' | 'sourceCount'>
   /** Has IPFS fetch a block, which it then stores. Throws PEER_FULL. */
   readonly fetchBlock: (cid: CidText, options: AbortOptions) => Promise<Uint8Array>
   readonly clock: Clock
@@ -79,6 +81,11 @@ type ReadBlock = (cid: CID, demand?: Demand) => Promise<Uint8Array | undefined>
  */
 type SearchBlock = (cid: CID, demand?: Demand, isSkippable?: boolean) => Promise<Uint8Array>
 
+/** Returns a run from the first peer that has its first block, or an empty one. It never has IPFS fetch a block. */
+export interface Pulling {
+  readonly pull: (cids: readonly CidText[], bytesMax: number, demand: Demand) => Promise<BlockRun>
+}
+
 /** What the possible holders of a block have answered, if no peer has returned it. */
 interface Miss {
   /** Those that have not said that they lack it. */
@@ -94,17 +101,19 @@ interface LocalMiss {
   readonly pin: CidText | undefined
 }
 
-/** The peer that had the last block of a DAG, and the likely size of the next. */
+/** The peer that had the last block of a DAG. */
 interface Hint {
   peer: PeerId | undefined
-  bytes: number
 }
 
 /** The state of the reads of one DAG. */
 interface Session {
-  readonly reach: Reach
+  /** `pinning` is like `others`, but gives up early, since IPFS can fetch the blocks too. */
+  readonly reach: Reach | 'pinning'
   readonly pin: Pin | undefined
   readonly hint: Hint
+  /** For `pinning`: the members that have reported the content. */
+  readonly holders?: () => readonly PeerId[]
   /** The peers that are not asked. */
   readonly skipped: Pick<ExpiringSet, 'has' | 'add'>
   /** The number of blocks for which IPFS is asked first. */
@@ -129,6 +138,8 @@ export class BlockReader {
   readonly #slow: ExpiringSet
   /** Go peers, and in crdt mode the peers that do not trust this one. */
   readonly #refusing: ExpiringSet
+  /** Those, and releases before 1.3.0. */
+  readonly #refusingRuns: ExpiringSet
   #onLocalMiss: (miss: LocalMiss) => void = () => {}
 
   constructor(deps: BlockReaderDeps) {
@@ -137,6 +148,7 @@ export class BlockReader {
     this.#ipfsLink = new Link(deps.clock, IPFS_WINDOW)
     this.#slow = new ExpiringSet(deps.clock, SLOW_TTL_MS)
     this.#refusing = new ExpiringSet(deps.clock, REFUSAL_TTL_MS)
+    this.#refusingRuns = new ExpiringSet(deps.clock, REFUSAL_TTL_MS)
   }
 
   /** Sets the listener for the blocks of which this peer has no intact copy, whether or not it should have one. */
@@ -145,21 +157,34 @@ export class BlockReader {
   }
 
   /** Returns a reader for the blocks of one DAG. Without its pin, any member may hold them. */
-  open(reach: 'network', pin?: Pin): SearchBlock
-  open(reach: Reach, pin?: Pin): ReadBlock
-  open(reach: Reach, pin?: Pin): ReadBlock {
-    const hint = (pin && this.#hints.get(pin.cid)) ?? { peer: undefined, bytes: CALL_BYTES_MIN }
-    if (pin !== undefined) this.#hints.set(pin.cid, hint)
-    // A repair has no other source, so each attempt tries every peer again.
-    const skipped = reach === 'others' ? new Set<PeerId>() : this.#refusing
-    const session: Session = { reach, pin, hint, skipped, networkBlocks: 0, hasGivenUp: false, silent: new Set() }
-    return async (cid, demand = {}, isSkippable = false) => {
+  open(reach: 'network', pin?: Pin): SearchBlock & Pulling
+  open(reach: Reach, pin?: Pin): ReadBlock & Pulling
+  open(reach: Reach, pin?: Pin): ReadBlock & Pulling {
+    const session = this.#sessionOf(reach, pin)
+    const read = async (cid: CID, demand: Demand = {}, isSkippable = false) => {
       demand.signal?.throwIfAborted()
       if (isIdentity(cid)) return cid.multihash.digest
       return reach === 'network'
         ? this.#fromAnywhere(session, cid, demand, isSkippable)
         : this.#fromCluster(session, cid, demand)
     }
+    const pull: Pulling['pull'] = (...args) => this.#pull(session, ...args)
+    return Object.assign(read, { pull })
+  }
+
+  /** Returns the source from which a connector pulls the blocks of pins. Disposing of it cancels its reads. */
+  forPinning(
+    pin: Pin | undefined,
+    holders: () => readonly PeerId[],
+    options: { readonly signal: AbortSignal },
+  ): ReadAhead & Disposable {
+    const session = { ...this.#sessionOf('pinning', pin), holders }
+    const ended = new AbortController()
+    const signal = AbortSignal.any([options.signal, ended.signal])
+    setMaxListeners(0, signal)
+    const pull: Pulling['pull'] = (...args) => this.#pull(session, ...args)
+    const { readAhead } = this.budget.open(() => Promise.reject(ENDED), { signal, pull })
+    return { ...readAhead, [Symbol.dispose]: () => ended.abort(ENDED) }
   }
 
   /** Returns the source from which a connector repairs this peer's replica of a pin. */
@@ -171,8 +196,22 @@ export class BlockReader {
     }
   }
 
+  #sessionOf(reach: Session['reach'], pin: Pin | undefined): Session {
+    const hint = (pin && this.#hints.get(pin.cid)) ?? { peer: undefined }
+    if (pin !== undefined) this.#hints.set(pin.cid, hint)
+    // A repair has no other source, so each attempt tries every peer again.
+    const skipped = reach === 'others' ? new Set<PeerId>() : this.#refusing
+    return { reach, pin, hint, skipped, networkBlocks: 0, hasGivenUp: false, silent: new Set() }
+  }
+
+  async #pull(session: Session, cids: readonly CidText[], bytesMax: number, demand: Demand): Promise<BlockRun> {
+    if (session.networkBlocks > 0) return []
+    const found = await this.#fromPeers({ ...session, skipped: this.#refusingRuns }, cids, bytesMax, demand)
+    return 'unanswered' in found ? [] : found
+  }
+
   async #fromCluster(session: Session, cid: CID, demand: Demand): Promise<Uint8Array | undefined> {
-    const found = await this.#fromPeers(session, cid, demand)
+    const found = await this.#blockFromPeers(session, cid, demand)
     if (found instanceof Uint8Array) return found
     if (found.unanswered.length === 0) return undefined
     const refuses = (peer: PeerId) => this.#refusing.had(peer)
@@ -180,9 +219,12 @@ export class BlockReader {
     const mayFetch = session.pin === undefined || found.unanswered.some(refuses)
     if (session.reach !== 'cluster' || !mayFetch)
       throw unavailable(cid, 'a peer that may have the block does not respond')
-    const request = { bytes: CALL_BYTES_MIN, timeoutMs: HOLDER_TIMEOUT_MS, demand, signal: demand.signal }
+    const request = { bytesMax: 0, timeoutMs: HOLDER_TIMEOUT_MS, demand, signal: demand.signal }
     try {
-      return await this.#ipfsLink.run(request, (to) => this.#throughIpfs(session, cid, to))
+      const [data] = await this.#ipfsLink.run(request, async ({ signal }) => [
+        await this.#throughIpfs(session, cid, { signal }),
+      ])
+      return data
     } catch (cause) {
       demand.signal?.throwIfAborted()
       if (found.unanswered.every(refuses) && !NOT_SEARCHED.some((code) => isClusterError(cause, code))) return undefined
@@ -195,7 +237,7 @@ export class BlockReader {
     const early = await fetched?.catch(() => {
       session.networkBlocks = 0
     })
-    const found = early ?? (await this.#fromPeers(session, cid, demand))
+    const found = early ?? (await this.#blockFromPeers(session, cid, demand))
     if (found instanceof Uint8Array) return found
     const { unanswered, hasAnswer } = found
     const maySkip = isSkippable && hasAnswer
@@ -247,79 +289,84 @@ export class BlockReader {
     )
   }
 
-  async #fromPeers(session: Session, cid: CID, demand: Demand): Promise<Uint8Array | Miss> {
-    const { clock } = this.#deps
-    const { reach, skipped, silent } = session
-    const peers = this.#candidates(session, cid)
+  async #blockFromPeers(session: Session, cid: CID, demand: Demand): Promise<Uint8Array | Miss> {
+    const found = await this.#fromPeers(session, cidFromBytes(cid.bytes), 0, demand)
+    return 'unanswered' in found ? found : found[0]
+  }
+
+  async #fromPeers(session: Session, wanted: Wanted, bytesMax: number, demand: Demand): Promise<FoundRun | Miss> {
+    const { clock, self } = this.#deps
+    const { reach, pin, hint, skipped, silent } = session
+    const cids = typeof wanted === 'string' ? [wanted] : wanted
+    const peers = this.#candidates(session, cids)
     const lacking: PeerId[] = []
+    const requests = new Map<PeerId, Request>()
     const call = async (peer: PeerId, signal: AbortSignal) => {
       const startedAt = clock.monotonic()
+      const timeoutMs = this.#mayHold(session, peer) ? HOLDER_TIMEOUT_MS : OTHER_TIMEOUT_MS
+      const request = { bytesMax, timeoutMs, demand, signal }
+      requests.set(peer, request)
       try {
-        const data = await this.#ask(session, peer, cid, demand, signal)
-        if (data !== 'unsupported') {
-          this.#refusing.delete(peer)
-          if (data === undefined) lacking.push(peer)
-          return data
-        }
-        skipped.add(peer)
+        const run = await this.#linkTo(peer).run(request, (to) => blocksFrom(this.#deps, peer, wanted, to))
+        if (run === 'unsupported') return void skipped.add(peer)
+        this.#refusing.delete(peer)
+        const missed = peer === self ? cids[run.indexOf(undefined)] : undefined
+        if (missed !== undefined) this.#onLocalMiss({ cid: missed, pin: pin?.cid })
+        if (!isFound(run)) return void lacking.push(peer)
+        hint.peer = peer
+        return run
       } catch (err) {
         if (signal.aborted || isClusterError(err, 'BUSY')) return undefined
         // A repair goes on after a block that nobody has, and must not wait for a dead peer at each.
         const silentMs = Math.min(clock.monotonic() - startedAt, this.#linkTo(peer).silentMs)
         if ((reach === 'others' || session.hasGivenUp) && silentMs >= OTHER_TIMEOUT_MS) silent.add(peer)
+        return void this.#slow.add(peer)
       }
-      this.#slow.add(peer)
-      return undefined
+    }
+    const isOverdue = (peer: PeerId) => {
+      const request = requests.get(peer)
+      const isLate =
+        request !== undefined && this.#linkTo(peer).isOverdue(request, cids.length > 1 ? RUN_HEDGE_MS : HEDGE_MS)
+      if (isLate) this.#slow.add(peer)
+      return isLate
     }
     const asked = peers.filter((peer) => !skipped.has(peer) && !silent.has(peer))
-    const data = await firstResult(asked, { clock, call, isOverdue: this.#isOverdue, signal: demand.signal })
+    const run = await firstResult(asked, { clock, call, isOverdue, signal: demand.signal })
     demand.signal?.throwIfAborted()
-    if (data !== undefined) return data
+    if (run !== undefined) return run
     const holders = peers.filter((peer) => this.#mayHold(session, peer))
     const unanswered = holders.filter((peer) => !lacking.includes(peer))
     return { unanswered, hasAnswer: unanswered.length < holders.length }
   }
 
   /** The likeliest peers first. A meta pin has no allocations, so any member may hold a block of sharded content. */
-  #candidates({ reach, pin, hint }: Session, cid: CID): readonly PeerId[] {
+  #candidates(session: Session, cids: readonly CidText[]): readonly PeerId[] {
     const { self, members, isConnected, policy } = this.#deps
+    const { reach, pin, hint, holders } = session
     if (reach === 'local') return [self]
     const all = new Set([
       ...(pin !== undefined && pinnedHere(pin, self) ? [self] : []),
       ...(hint.peer === undefined ? [] : [hint.peer]),
+      ...(holders?.() ?? []),
       ...nearestFirst(pin?.allocations ?? [], self),
       self,
       ...members(),
     ])
-    if (reach === 'others') all.delete(self)
+    if (reach === 'others' || reach === 'pinning') all.delete(self)
     const isSlow = (peer: PeerId) => this.#slow.has(peer) || (peer !== self && !isConnected(peer))
     const { fast = [], slow = [] } = Object.groupBy(all, (peer) => (isSlow(peer) ? 'slow' : 'fast'))
-    return [...fast, ...slow].filter((peer) => peer === self || hasKnownHash(cid) || !policy.distrusts(peer))
+    const isWorthAsking = (peer: PeerId, i: number) =>
+      reach !== 'pinning' || this.#mayHold(session, peer) || i < Math.min(fast.length, GUESSED_MAX)
+    const isVerifiable = (peer: PeerId) =>
+      peer === self || !policy.distrusts(peer) || cids.every((cid) => hasKnownHash(parseCid(cid)))
+    return [...fast, ...slow].filter(isWorthAsking).filter(isVerifiable)
   }
 
   /** Whether the answer of a peer is worth waiting for. For content without a pin, IPFS is the likelier source. */
-  #mayHold({ reach, pin, hint }: Session, peer: PeerId): boolean {
+  #mayHold({ reach, pin, hint, holders }: Session, peer: PeerId): boolean {
     if (reach === 'others' || peer === hint.peer) return true
+    if (holders !== undefined) return holders().includes(peer)
     return pin === undefined ? reach !== 'network' : isAllocatedTo(pin, peer)
-  }
-
-  async #ask(session: Session, peer: PeerId, cid: CID, demand: Demand, signal: AbortSignal) {
-    const { pin, hint } = session
-    const timeoutMs = this.#mayHold(session, peer) ? HOLDER_TIMEOUT_MS : OTHER_TIMEOUT_MS
-    const request = { bytes: hint.bytes, timeoutMs, demand, signal }
-    const data = await this.#linkTo(peer).run(request, (to) => blockFrom(this.#deps, peer, cid, to))
-    if (data instanceof Uint8Array) {
-      hint.peer = peer
-      // One small block between the chunks of a file lowers the estimate only by half.
-      hint.bytes = Math.max(CALL_BYTES_MIN, data.length, Math.floor(request.bytes / 2))
-    } else if (peer === this.#deps.self) this.#onLocalMiss({ cid: cid.toString(), pin: pin?.cid })
-    return data
-  }
-
-  readonly #isOverdue = (peer: PeerId, elapsedMs: number): boolean => {
-    if (this.#linkTo(peer).silentMs < HEDGE_MS && elapsedMs < BUSY_HEDGE_MS) return false
-    this.#slow.add(peer)
-    return true
   }
 
   #linkTo(peer: PeerId): Link {
@@ -331,6 +378,9 @@ export class BlockReader {
     return link
   }
 }
+
+type FoundRun = readonly [Uint8Array, ...BlockRun]
+const isFound = (run: BlockRun): run is FoundRun => run[0] !== undefined
 
 function noCopy(cid: CID, unanswered: readonly PeerId[], cause?: unknown): ClusterError {
   const others = unanswered.length > 0 ? `, but these may have one and do not respond: ${unanswered.join(', ')}` : ''

@@ -9,6 +9,7 @@ import {
   IpfsPinStatus,
   isClusterError,
   type PeerId,
+  type ReadAhead,
   type Startable,
   type StateChange,
 } from '@cluster/interface'
@@ -202,6 +203,19 @@ export class BlockStore implements Startable {
       else links.push(parseCid(root))
     }
     return links.length === 0 || (await fetchDags(this.#deps, lease, { links, bytesMax }, options))
+  }
+
+  /** Has IPFS fetch the DAGs of several pins as one, and leases them until the result is disposed of. Undefined if that fails. */
+  async fetchDags(
+    roots: readonly CidText[],
+    { members, bytesMax, ...options }: { readonly members: ReadAhead; readonly bytesMax: number } & AbortOptions,
+  ): Promise<Disposable | undefined> {
+    const { leases } = this.#deps
+    using held = new DisposableStack()
+    const lease = held.adopt(leases.begin(plainTerms(randomUUID()), { isShort: true }), (it) => leases.release(it))
+    held.use(leases.use(lease))
+    const fetch = { links: roots.map((root) => parseCid(root)), bytesMax, members }
+    return (await fetchDags(this.#deps, lease, fetch, options)) ? held.move() : undefined
   }
 
   /**

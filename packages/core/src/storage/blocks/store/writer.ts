@@ -7,6 +7,7 @@ import {
   ClusterError,
   isOneOf,
   pinOf,
+  type ReadAhead,
 } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { Deadline } from '@cluster/runtime'
@@ -92,6 +93,7 @@ interface Fetch {
   readonly bytes?: number
   readonly bytesMax: number
   readonly stallMs?: number
+  readonly members?: ReadAhead | undefined
 }
 
 /**
@@ -109,7 +111,7 @@ export async function fetchDags(deps: Deps, lease: Lease, fetch: Fetch, options:
 async function tryFetch(
   deps: Deps,
   lease: Lease,
-  { links, bytes = 0, bytesMax, stallMs = STALL_MS }: Fetch,
+  { links, bytes = 0, bytesMax, stallMs = STALL_MS, members }: Fetch,
   options: AbortOptions,
 ): Promise<boolean | undefined> {
   const { ipfs, gate, capacity, clock } = deps
@@ -121,6 +123,7 @@ async function tryFetch(
       await ipfs.blockPut(each([node]), { signal })
       await ipfs.pin(pinOf(node.cid), {
         signal,
+        members,
         onProgress({ bytes: fetched = 0 }) {
           stall.restart()
           // Without a signal, a measurement cannot fail.

@@ -1,0 +1,323 @@
+import type { BlockRun, ReadAhead, ReadAheadClaim } from '@cluster/interface'
+import { isIdentity } from '@cluster/interface/forms'
+import { CID } from 'multiformats/cid'
+import { INLINE_DEPTH_MAX } from './links.ts'
+
+/** The size of a default chunk. It is the smallest run, and the least that a single read in flight counts as. */
+const CHUNK_BYTES = 256 << 10
+const RUN_BLOCKS_MAX = 1_024
+const RUNS_PER_WINDOW = 4
+/** A walk may hold this much at first, and as much more as it has yielded, since its consumer may leave or be slow. */
+const FIRST_HELD_BYTES = 6 << 20
+const HELD_BYTES_MAX = 12 << 20
+/** The rest is for blocks that were near until the links of an earlier block became known. */
+const WINDOW_SHARE = 2 / 3
+/** Without `readAhead`, the number of blocks that are read at a time, and that are held at most. */
+const PLAIN = { reads: 8, held: 64 }
+/** A getter with `prefetch` is told of the rest of this many blocks. */
+const PREFETCHED = 16
+/** The approximate memory of a link. */
+const LINK_BYTES = 300
+
+/** Where the blocks of a walk come from. */
+export interface BlockGetter {
+  /** Returns a block. It is also asked for identity CIDs, whose block is their digest. */
+  (cid: CID): Promise<Uint8Array>
+  /** With this, a walk reads runs of blocks, and calls the getter only for those that a run lacks. */
+  readonly readAhead?: ReadAhead<CID> | undefined
+  /** Called for each block when its turn comes, which may be long after its read. Throws to refuse it. */
+  readonly check?: ((cid: CID) => void) | undefined
+  /** Without `readAhead`, lowers the number of blocks that a walk reads at a time. It is asked at each block. */
+  readonly concurrency?: (() => number) | undefined
+  /** With this, the getter does the reading ahead: a walk only names the stored blocks that it will ask for next. */
+  readonly prefetch?: ((cids: readonly CID[]) => void) | undefined
+}
+
+interface Linked {
+  readonly cid: CID
+}
+
+export interface OrderedWalk<Link extends Linked, Value> {
+  readonly root: Link
+  /** The root's block, if the caller has it. */
+  readonly bytes?: Uint8Array
+  /**
+   * Decodes a block into the value to yield and the links to follow. It is called ahead of the block's turn, at which its
+   * error is thrown. If it is called again for a link, only the first links count.
+   */
+  open(link: Link, bytes: Uint8Array): { readonly value: Value; readonly links: readonly Link[] }
+  /** Asked until a link's turn, so it can depend on the values before. It must also hold for the links below. */
+  isSkipped?(link: Link): boolean
+  /** Returns the value to yield for a block that cannot be read. By default, the walk throws. */
+  onError?(link: Link, err: unknown): Value
+}
+
+interface Read {
+  readonly bytes: number
+  readonly request: { readonly bytesMax: number; isNeeded: boolean }
+  readonly ended: PromiseWithResolvers<void>
+  /** The last plan that has counted this read. */
+  plan: number
+}
+
+/** A link on the frontier, with its block once that has been read. */
+class Entry<Link extends Linked, Value> {
+  next: Entry<Link, Value> | undefined
+  /** The number of identity CIDs that this one is nested in, including itself. */
+  readonly inlineDepth: number
+  /** How the block is read. After a single read has failed ahead of its turn, it is read again in its turn. */
+  route: 'run' | 'single' | 'inTurn'
+  read: Read | undefined
+  data: Uint8Array | undefined
+  outcome: { readonly value: Value } | { readonly err: unknown; readonly isUnread?: true } | undefined
+  hasLinksListed = false
+  /** The memory that the block and its links count as. */
+  bytes = 0
+  plan = 0
+  /** The CID is a string until it is near: an object takes ten times the memory, and keeps the parent block alive. */
+  readonly #link: Omit<Link, 'cid'> & { cid: CID | string }
+
+  constructor(link: Link, parentDepth: number, canPull: boolean) {
+    this.inlineDepth = isIdentity(link.cid) ? parentDepth + 1 : 0
+    this.route = canPull && this.inlineDepth === 0 ? 'run' : 'single'
+    this.#link = { ...link, cid: Buffer.from(link.cid.bytes).toString('latin1') }
+  }
+
+  get link(): Link {
+    const link = this.#link
+    if (typeof link.cid === 'string') link.cid = CID.decode(new Uint8Array(Buffer.from(link.cid, 'latin1')))
+    return link as Link
+  }
+}
+
+/**
+ * Yields a value for each block of a DAG in depth-first order, and reads ahead across all its levels, so that neither
+ * small blocks nor small directories cost a round trip each. No part is recursive, so a DAG may have any depth.
+ */
+export function walkInOrder<Link extends Linked, Value>(
+  get: BlockGetter,
+  walk: OrderedWalk<Link, Value>,
+): AsyncGenerator<Value> {
+  return new Frontier(get, walk).values()
+}
+
+/**
+ * The links that are known and not yet yielded, in depth-first order. The **window** is their beginning, as far as the
+ * blocks that have arrived and the limits of the reads in flight fit into a number of bytes. All of it is being read.
+ */
+class Frontier<Link extends Linked, Value> implements ReadAheadClaim {
+  /** The blocks that have arrived, and the limits of the reads in flight. */
+  bytes = 0
+  readonly #get: BlockGetter
+  readonly #walk: OrderedWalk<Link, Value>
+  readonly #arrived = new Set<Entry<Link, Value>>()
+  #head: Entry<Link, Value> | undefined
+  #credit = FIRST_HELD_BYTES
+  /** The bytes that are yielded before the next plan. */
+  #untilPlan = 0
+  #plans = 0
+  /** As many blocks as the last run suggests will fit. The source enforces the limit, so this only saves requests. */
+  #runLength = RUN_BLOCKS_MAX
+  #singleBytes = CHUNK_BYTES
+
+  constructor(get: BlockGetter, walk: OrderedWalk<Link, Value>) {
+    this.#get = get
+    this.#walk = walk
+    this.#head = new Entry(walk.root, 0, get.readAhead !== undefined)
+    if (walk.bytes !== undefined) this.#arrive(this.#head, walk.bytes)
+  }
+
+  async *values(): AsyncGenerator<Value> {
+    try {
+      for (let entry = this.#head; entry !== undefined; entry = this.#head) {
+        if (this.#walk.isSkipped?.(entry.link)) this.#pass(entry)
+        else if (entry.outcome !== undefined) {
+          const value = this.#valueOf(entry.link, entry.outcome)
+          this.#pass(entry)
+          if (this.#untilPlan <= 0) this.#plan()
+          yield value
+        } else if (entry.read === undefined) this.#plan()
+        else {
+          entry.read.request.isNeeded = true
+          await entry.read.ended.promise
+        }
+      }
+    } finally {
+      this.#head = undefined
+      this.release()
+    }
+  }
+
+  release(): void {
+    if (this.#head?.read?.request.isNeeded) return
+    for (const entry of this.#arrived) this.#drop(entry)
+    this.#credit = 0
+  }
+
+  #valueOf(link: Link, outcome: NonNullable<Entry<Link, Value>['outcome']>): Value {
+    this.#get.check?.(link.cid)
+    if ('value' in outcome) return outcome.value
+    if (outcome.isUnread && this.#walk.onError) return this.#walk.onError(link, outcome.err)
+    throw outcome.err
+  }
+
+  #pass(entry: Entry<Link, Value>): void {
+    this.#head = entry.next
+    this.#credit = Math.min(this.#credit + entry.bytes, HELD_BYTES_MAX)
+    this.#untilPlan -= entry.bytes
+    this.#drop(entry)
+    entry.read = entry.next = undefined
+  }
+
+  #drop(entry: Entry<Link, Value>): void {
+    this.#arrived.delete(entry)
+    this.bytes -= entry.bytes
+    entry.bytes = 0
+    entry.data = entry.outcome = undefined
+  }
+
+  #arrive(entry: Entry<Link, Value>, data: Uint8Array): void {
+    entry.data = data
+    entry.bytes = this.#get.readAhead === undefined ? CHUNK_BYTES : data.length + LINK_BYTES
+    this.bytes += entry.bytes
+    this.#arrived.add(entry)
+  }
+
+  /** Decodes a block, and puts its links right after it. */
+  #open(entry: Entry<Link, Value>, data: Uint8Array): void {
+    try {
+      const { value, links } = this.#walk.open(entry.link, data)
+      const canPull = this.#get.readAhead !== undefined
+      const below = entry.hasLinksListed
+        ? []
+        : links.map((link) => new Entry<Link, Value>(link, entry.inlineDepth, canPull))
+      if (below.some(({ inlineDepth }) => inlineDepth > INLINE_DEPTH_MAX))
+        throw new Error(`inline blocks are nested more than ${INLINE_DEPTH_MAX} levels deep`)
+      for (const child of below.reverse()) [child.next, entry.next] = [entry.next, child]
+      entry.hasLinksListed = true
+      entry.outcome = { value }
+      const linkBytes = canPull ? links.length * LINK_BYTES : 0
+      entry.bytes += linkBytes
+      this.bytes += linkBytes
+    } catch (err) {
+      entry.outcome = { err }
+    }
+  }
+
+  #limits(): { readonly held: number; readonly window: number } {
+    const { readAhead, prefetch, concurrency } = this.#get
+    if (readAhead !== undefined) {
+      const held = Math.min(this.#credit, readAhead.allow(this))
+      return { held, window: held * WINDOW_SHARE }
+    }
+    const reads = prefetch === undefined ? Math.min(PLAIN.reads, concurrency?.() ?? PLAIN.reads) : 0
+    // The consumer has one more block.
+    return { held: PLAIN.held * CHUNK_BYTES, window: (reads - 1) * CHUNK_BYTES }
+  }
+
+  /** Starts the reads that the window lacks. The first link is read whatever the limits are. */
+  #plan(): void {
+    if (this.#head === undefined) return
+    const { held, window } = this.#limits()
+    const runBytes = Math.max(CHUNK_BYTES, Math.floor(window / RUNS_PER_WINDOW))
+    const bytesOf = ([first]: readonly Entry<Link, Value>[]) => (first?.route === 'run' ? runBytes : this.#singleBytes)
+    const reads = this.#missingReads(window, bytesOf)
+    const wanted = reads.reduce((sum, entries) => sum + bytesOf(entries), 0)
+    // Blocks far ahead must not take the room of a large file that comes before them.
+    for (const entry of wanted > 0 ? this.#arrived : []) {
+      if (this.bytes + wanted <= held) break
+      if (entry.plan !== this.#plans) this.#drop(entry)
+    }
+    for (const entries of reads)
+      if (entries[0] === this.#head || this.bytes + bytesOf(entries) <= held) void this.#read(entries, bytesOf(entries))
+    this.#untilPlan = this.#get.readAhead === undefined ? 0 : runBytes
+    if (this.#get.readAhead === undefined) this.#get.prefetch?.(this.#upcoming())
+  }
+
+  /** Goes through the window, opens its new blocks, and groups the links that are not being read. */
+  #missingReads(window: number, bytesOf: (read: readonly Entry<Link, Value>[]) => number): Entry<Link, Value>[][] {
+    const plan = ++this.#plans
+    const reads: Entry<Link, Value>[][] = []
+    let run: Entry<Link, Value>[] = []
+    for (let entry = this.#head, used = 0; entry !== undefined; entry = entry.next) {
+      const { data, read, route } = entry
+      const isUnread = data === undefined && read === undefined && entry.outcome === undefined
+      const extendsRun = isUnread && route === 'run' && run.length > 0 && run.length < this.#runLength
+      if (used >= window && entry !== this.#head && !extendsRun) break
+      entry.plan = plan
+      if (read !== undefined) {
+        if (read.plan !== plan) used += read.bytes
+        read.plan = plan
+      } else if (!isUnread) {
+        if (data !== undefined && entry.outcome === undefined) this.#open(entry, data)
+        used += entry.bytes
+      } else if (this.#isPostponed(entry)) used += LINK_BYTES
+      else if (extendsRun) run.push(entry)
+      else {
+        const entries = [entry]
+        if (route === 'run') run = entries
+        reads.push(entries)
+        used += bytesOf(entries)
+      }
+    }
+    return reads
+  }
+
+  #isPostponed(entry: Entry<Link, Value>): boolean {
+    return (entry.route === 'inTurn' && entry !== this.#head) || this.#walk.isSkipped?.(entry.link) === true
+  }
+
+  #upcoming(): CID[] {
+    const cids: CID[] = []
+    for (let entry = this.#head, left = PREFETCHED; entry !== undefined && left-- > 0; entry = entry.next)
+      if (entry.inlineDepth === 0 && !entry.read && !entry.data && !this.#isPostponed(entry)) cids.push(entry.link.cid)
+    return cids
+  }
+
+  async #read(entries: readonly Entry<Link, Value>[], bytes: number): Promise<void> {
+    const request = { bytesMax: bytes, isNeeded: false }
+    const read: Read = { bytes, request, ended: Promise.withResolvers(), plan: this.#plans }
+    for (const entry of entries) entry.read = read
+    this.bytes += bytes
+    const run = await (entries[0]?.route === 'run' ? this.#pull(entries, read) : this.#getSingly(entries, read))
+    this.bytes -= bytes
+    for (const [i, entry] of entries.entries()) {
+      // The link has been skipped meanwhile.
+      if (entry.read !== read || this.#head === undefined) continue
+      entry.read = undefined
+      const data = run[i]
+      if (data !== undefined) this.#arrive(entry, data)
+      else if (entry.route === 'run' && (i < run.length || run.length === 0)) entry.route = 'single'
+    }
+    try {
+      this.#plan()
+      read.ended.resolve()
+    } catch (err) {
+      // Only the getter's callbacks can throw. If nobody waits for this read, they do so again in the next plan.
+      if (request.isNeeded) read.ended.reject(err)
+    }
+  }
+
+  async #pull(entries: readonly Entry<Link, Value>[], { request }: Read): Promise<BlockRun> {
+    const cids = entries.map(({ link }) => link.cid)
+    // If the cause lasts, the single reads that follow report it.
+    const run = (await this.#get.readAhead?.pull(cids, request).catch(() => undefined)) ?? []
+    const bytes = run.reduce((sum, data) => sum + (data?.length ?? 0), 1)
+    const fitting = run.length < cids.length ? run.length : Math.floor((run.length * request.bytesMax) / bytes)
+    if (run.length > 0) this.#runLength = Math.min(Math.max(fitting, 1), RUN_BLOCKS_MAX)
+    return run
+  }
+
+  async #getSingly([entry]: readonly Entry<Link, Value>[], { request }: Read): Promise<BlockRun> {
+    if (entry === undefined) return []
+    try {
+      const data = await this.#get(entry.link.cid)
+      if (this.#get.readAhead !== undefined) this.#singleBytes = Math.max(this.#singleBytes, data.length)
+      return [data]
+    } catch (err) {
+      if (request.isNeeded || entry.route === 'inTurn') entry.outcome = { err, isUnread: true }
+      entry.route = 'inTurn'
+      return []
+    }
+  }
+}

@@ -1,0 +1,21 @@
+/** The call with which a peer pulls blocks from another (docs/internals/content.md#reading-blocks). */
+
+import type { CidText } from '@cluster/interface'
+import { array, bytesView, type Codec, field, nullable, struct, uint } from '@cluster/msgpack'
+import { requiredCid } from '@cluster/rpc'
+
+/** The limits of a run. Only its first block may exceed the bytes. */
+export const RUN_BLOCKS = 1_024
+export const RUN_BYTES = 4 << 20
+
+export interface WantedRun {
+  readonly cids: readonly CidText[]
+  readonly bytesMax: number
+}
+
+export const wantedRun: Codec<WantedRun> = struct('ugorji', {
+  cids: field('c', array(requiredCid(), { maxLength: RUN_BLOCKS })),
+  bytesMax: field('m', uint()),
+})
+
+export const blockRun = array(nullable(bytesView({ isImmutable: true })), { maxLength: RUN_BLOCKS })

@@ -1,0 +1,104 @@
+import { type BlockRun, type PeerId, pinOf } from '@cluster/interface'
+import { pause } from '@cluster/runtime'
+import { VirtualClock } from '@cluster/testkit'
+import { expect, it } from 'vitest'
+import type { WantedRun } from '../../src/common/rpc/pull.ts'
+import { lacking } from '../../src/common/rpc/supplied.ts'
+import { dagAt } from '../../src/services/content/files.ts'
+import { BlockReader } from '../../src/storage/blocks/index.ts'
+import { blocks, bytesOf, file, put } from '../support/dags.ts'
+
+const CHUNK = 256 << 10
+const chunks = Array.from({ length: 64 }, (_, i) => Buffer.alloc(CHUNK, i))
+const root = `${file(CHUNK, ...chunks.map((chunk) => put(0x55, chunk)))}`
+const pin = { ...pinOf(root), allocations: ['a', 'b'] }
+
+type Holder = (wanted: WantedRun, clock: VirtualClock) => Promise<BlockRun>
+
+function runOf({ cids, bytesMax }: WantedRun): Uint8Array[] {
+  const all = cids.map((cid) => blocks.get(cid) ?? new Uint8Array())
+  return all.slice(0, Math.max(1, Math.floor(bytesMax / CHUNK)))
+}
+const far: Holder = (wanted, clock) => pause(clock, 80).then(() => runOf(wanted))
+
+/** The first holder that is asked answers twice, and then behaves like `then`. */
+function setUp(then: Holder, other: Holder = far) {
+  const clock = new VirtualClock()
+  const calls: PeerId[] = []
+  const sent = { bytes: 0 }
+  const reader = new BlockReader({
+    self: 'self',
+    members: () => ['self', ...pin.allocations],
+    isConnected: () => true,
+    policy: { distrusts: () => false },
+    ipfs: { blockGetRun: async () => [undefined], sourceCount: () => 0 },
+    remote: {
+      async pullBlocks(peer, wanted) {
+        calls.push(peer)
+        const run = await (peer !== calls[0] ? other : calls.length > 2 ? then : far)(wanted, clock)
+        for (const data of run) sent.bytes += data?.length ?? 0
+        return run
+      },
+      blockGet: (_, cid) => pause(clock, 80).then(() => blocks.get(cid) ?? new Uint8Array()),
+    },
+    fetchBlock: () => Promise.reject(new Error('IPFS is not needed')),
+    clock,
+  })
+  const timed = async <T>(work: Promise<T>) => {
+    const start = clock.monotonic()
+    let ms: number | undefined
+    const ended = work.finally(() => (ms = clock.monotonic() - start))
+    await clock.advance(0)
+    while (ms === undefined) await clock.advance(40)
+    return { ms, value: await ended }
+  }
+  const download = async () => {
+    const deps = { reader, clock, pinset: { get: async () => pin }, ipfs: { resolve: async () => root } }
+    const { ms, value } = await timed(dagAt(deps, `/ipfs/${root}`).then(({ file }) => bytesOf(file?.read())))
+    expect(value.equals(Buffer.concat(chunks))).toBe(true)
+    return ms
+  }
+  return { reader, calls, sent, timed, download }
+}
+
+it('downloads 16 MiB from a distant peer in a few round trips, and each block once', async () => {
+  const { download, sent } = setUp(far)
+  expect(await download()).toBeLessThanOrEqual(10 * 80)
+  expect(sent.bytes).toBeLessThan(65 * CHUNK)
+})
+
+it.each<[string, Holder, number]>([
+  ['stalls', () => new Promise(() => {}), 2_500],
+  ['fails', () => Promise.reject(new Error('stream reset')), 1_200],
+  ['sends wrong bytes', async (wanted) => runOf(wanted).map(() => new Uint8Array(CHUNK).fill(255)), 1_200],
+  ['sends empty runs', async () => [], 1_200],
+  ['sends only the first block right', async (wanted) => runOf(wanted).map((data, i) => data.subarray(i)), 4_000],
+  ['trickles', (wanted, clock) => pause(clock, 14_000).then(() => runOf(wanted)), 2_500],
+])('another holder takes over from one that %s', async (_, holder, limitMs) => {
+  expect(await setUp(holder).download()).toBeLessThan(limitMs)
+})
+
+it('asks no second holder for every run on a slow line', async () => {
+  let freeAt = 0
+  const slow: Holder = async (wanted, clock) => {
+    const run = runOf(wanted)
+    freeAt = Math.max(freeAt, clock.monotonic()) + run.length * 1_300
+    await pause(clock, freeAt - clock.monotonic())
+    return run
+  }
+  expect(await setUp(slow, slow).download()).toBeLessThan(1.3 * 64 * 1_300)
+})
+
+it('downloads from holders of an earlier release, many blocks at a time', async () => {
+  const refuse: Holder = () => Promise.reject(lacking('IPFSConnector.PullBlocks'))
+  expect(await setUp(refuse, refuse).download()).toBeLessThanOrEqual(10 * 80)
+})
+
+it('leaves a pin to IPFS soon if no member has reported it, and then skips the silent ones', async () => {
+  const { reader, timed, calls } = setUp(far, () => new Promise(() => {}))
+  calls.push('nobody')
+  using members = reader.forPinning(pin, () => [], new AbortController())
+  const pull = () => timed(members.pull([root], { bytesMax: CHUNK, isNeeded: true }))
+  expect(await pull()).toEqual({ ms: expect.toSatisfy((ms) => ms < 2_500), value: [] })
+  expect(await pull()).toEqual({ ms: 0, value: [] })
+})

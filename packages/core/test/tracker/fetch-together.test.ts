@@ -1,0 +1,44 @@
+import { expect, it, onTestFinished } from 'vitest'
+import { Site } from './site.ts'
+
+/** Pins that a member holds, as for a peer that has just joined. The first requests take a second. */
+async function joinWith(count: number, sizeOf: (index: number) => number | undefined) {
+  const site = await Site.start()
+  onTestFinished(() => site.tracker.stop())
+  const cids = Array.from({ length: count }, (_, i) => site.onMember(`pin ${i}`))
+  for (const [i, cid] of cids.entries()) {
+    const size = sizeOf(i)
+    if (size !== undefined) site.sizes.set(cid, size)
+  }
+  const pinAll = async () => {
+    const released = Promise.withResolvers<void>()
+    const pin = site.ipfs.pin.bind(site.ipfs)
+    site.ipfs.pin = async (...args) => (args[1]?.isOffline ? pin(...args) : released.promise.then(() => pin(...args)))
+    site.pin(...cids)
+    await site.pass(1_000, 50)
+    released.resolve()
+    await site.pass(2_000, 50)
+    return [...(await site.deviations()).keys()]
+  }
+  return { site, cids, pinAll }
+}
+
+it('fetches small pins that wait for a member together', async () => {
+  const { site, pinAll } = await joinWith(200, () => 10_000)
+  expect(await pinAll()).toEqual([])
+  expect(site.fetchedTogether.length).toBeLessThanOrEqual(3)
+  expect(site.ipfs.fetches).toHaveLength(20)
+})
+
+it('fetches a pin alone if it is large, or its size is unknown', async () => {
+  const { site, cids, pinAll } = await joinWith(100, (i) => (i === 50 ? 1e9 : i === 51 ? undefined : 10_000))
+  expect(await pinAll()).toEqual([])
+  expect(site.ipfs.fetches.slice(20)).toEqual(cids.slice(50, 52))
+})
+
+it('fetches each pin alone after their batch has failed', async () => {
+  const { site, cids, pinAll } = await joinWith(100, () => 10_000)
+  site.ipfs.fetchable.delete(cids[50] ?? '')
+  expect(await pinAll()).toEqual([cids[50]])
+  expect(site.fetchedTogether).toHaveLength(1)
+})

@@ -1,0 +1,190 @@
+import { type BlockKey, hasKnownHash, isLeaf, keyOf, linksOf, walkInOrder } from '@cluster/connector-kit'
+import type { BlockRun, PullRequest, ReadAhead } from '@cluster/interface'
+import { cidFromBytes, isIdentity } from '@cluster/interface/forms'
+import { unlessAborted } from '@cluster/runtime'
+import { FingerprintSet } from '@cluster/runtime/fingerprints'
+import { lru } from '@cluster/runtime/lru'
+import type { CID } from 'multiformats/cid'
+import type { Work } from './garbage-collector.ts'
+import { DAG_PB, type Repo } from './repo.ts'
+import type { StoredBlock } from './store/stored-block.ts'
+
+/** Pulled blocks are stored in one write once they reach either limit. */
+const WRITE = { bytes: 2 << 20, blocks: 1_024 }
+/** As much as all walks may read ahead. */
+const UNWRITTEN_BYTES = 32 << 20
+const ENTRY_BYTES = 300
+/** The memory for reading ahead in a DAG that is stored here. */
+const LOCAL_AHEAD_BYTES = 3 << 20
+const MISSING = new Error('no member has supplied the block')
+
+/** The blocks that are on their way into the repository, so that versions which are pinned together pull each once. */
+export class Pulls {
+  readonly running = new Map<BlockKey, Promise<void>>()
+  readonly unwritten = lru<Uint8Array>(UNWRITTEN_BYTES, { weightOf: ({ length }) => length + ENTRY_BYTES })
+}
+
+export interface PullDeps {
+  readonly repo: Pick<Repo, 'sizes' | 'areLeaves' | 'getRun'>
+  readonly pulls: Pulls
+  readonly work: Work
+  readonly members: ReadAhead | undefined
+  readonly store: (blocks: readonly StoredBlock[]) => Promise<void>
+  /** Called for each block, whether it was pulled or found. */
+  readonly onBlock: (bytes: number) => void
+  readonly signal: AbortSignal
+}
+
+/**
+ * Walks a whole DAG, and pulls the blocks that the repository lacks from the members. They are stored in the order in
+ * which a download reads them. Returns false at the first block that no member supplies.
+ */
+export async function pullDag(deps: PullDeps, root: CID): Promise<boolean> {
+  const { members, signal, onBlock } = deps
+  using source = new Source(deps)
+  const readAhead: ReadAhead<CID> = { pull: source.pull, allow: (claim) => members?.allow(claim) ?? LOCAL_AHEAD_BYTES }
+  const reached = new FingerprintSet()
+  const open = ({ cid }: { readonly cid: CID }, data: Uint8Array) => {
+    const links = source.leafBytes.has(data) ? [] : linksOf(cid, data)
+    // The same bytes may have links under one codec and none under another.
+    const unreached = links.filter((link) => reached.add(`${link.code} ${keyOf(link)}`))
+    return { value: { cid, data }, links: unreached.map((link) => ({ cid: link })) }
+  }
+  const batch: StoredBlock[] = []
+  let bytes = 0
+  try {
+    for await (const { cid, data } of walkInOrder(Object.assign(source.get, { readAhead }), {
+      root: { cid: root },
+      open,
+    })) {
+      signal.throwIfAborted()
+      onBlock(source.leafBytes.get(data) ?? data.length)
+      if (!source.pulled.has(data)) continue
+      bytes += data.length
+      if (batch.push({ key: keyOf(cid), data }) < WRITE.blocks && bytes < WRITE.bytes) continue
+      bytes = 0
+      await source.write(batch.splice(0))
+    }
+    return true
+  } catch (err) {
+    signal.throwIfAborted()
+    if (err !== MISSING) throw err
+    return false
+  } finally {
+    if (batch.length > 0) await source.write(batch)
+  }
+}
+
+interface Wanted {
+  readonly cid: CID
+  readonly key: BlockKey
+}
+
+/** Reads runs from the repository, and what that lacks from the members. */
+class Source implements Disposable {
+  /** The blocks that are not stored yet. */
+  readonly pulled = new WeakSet<Uint8Array>()
+  /** A stored leaf is not read. An empty array stands for it, whose entry here has its size. */
+  readonly leafBytes = new WeakMap<Uint8Array, number>()
+  readonly #deps: PullDeps
+  /** What this source has added to `Pulls.unwritten`. Undefined once it is disposed of. */
+  #shared: Set<BlockKey> | undefined = new Set()
+  /** Set once all members were asked for a block in vain. They are asked for no more. */
+  #hasGivenUp = false
+
+  constructor(deps: PullDeps) {
+    this.#deps = deps
+  }
+
+  readonly get = async (cid: CID): Promise<Uint8Array> => {
+    const [data] = isIdentity(cid) ? [cid.multihash.digest] : await this.pull([cid], { bytesMax: 0, isNeeded: true })
+    if (data === undefined) throw MISSING
+    return data
+  }
+
+  readonly pull = async (cids: readonly CID[], request: PullRequest): Promise<BlockRun> => {
+    const { pulls, members, signal } = this.#deps
+    const { running } = pulls
+    const wanted = cids.map((cid) => ({ cid, key: keyOf(cid) }))
+    if (members === undefined) return this.#read(wanted, request)
+    const other = () => running.get(wanted[0]?.key ?? '')
+    for (let ended = other(); ended !== undefined; ended = other()) await unlessAborted(ended, signal)
+    const taken = wanted.findIndex(({ key }) => running.has(key))
+    const own = taken < 0 ? wanted : wanted.slice(0, taken)
+    const { promise, resolve } = Promise.withResolvers<void>()
+    for (const { key } of own) running.set(key, promise)
+    try {
+      return await this.#read(own, request)
+    } finally {
+      for (const { key } of own) running.delete(key)
+      resolve()
+    }
+  }
+
+  async write(blocks: readonly StoredBlock[]): Promise<void> {
+    await this.#deps.store(blocks)
+    for (const { key } of blocks) if (this.#shared?.delete(key)) this.#deps.pulls.unwritten.delete(key)
+  }
+
+  [Symbol.dispose](): void {
+    for (const key of this.#shared ?? []) this.#deps.pulls.unwritten.delete(key)
+    this.#shared = undefined
+  }
+
+  async #read(wanted: readonly Wanted[], request: PullRequest): Promise<BlockRun> {
+    const { repo, pulls, work, signal } = this.#deps
+    signal.throwIfAborted()
+    // A block leaves `unwritten` only after its write, so this comes before the lookup.
+    const unwritten = wanted.map(({ key }) => pulls.unwritten.get(key))
+    await Promise.all(wanted.map(({ key }) => work.hold(key)))
+    const sizes = await repo.sizes(wanted.map(({ key }) => key))
+    const mayBeLeaves = wanted.filter(({ cid }, i) => cid.code === DAG_PB && sizes[i] !== undefined)
+    const areLeaves = await repo.areLeaves(mayBeLeaves.map(({ key }) => key))
+    const leaves = new Set(mayBeLeaves.filter((_, i) => areLeaves[i]))
+    const blocks = new Map<Wanted, Uint8Array | undefined>()
+    const [inner, missing]: [Wanted[], Wanted[]] = [[], []]
+    for (const [i, block] of wanted.entries()) {
+      const [size, data] = [sizes[i], unwritten[i]]
+      if (size === undefined && data === undefined) missing.push(block)
+      else if (size === undefined) blocks.set(block, this.#asPulled(data))
+      else if (isLeaf(block.cid) || leaves.has(block)) blocks.set(block, this.#standInFor(size))
+      else inner.push(block)
+    }
+    const keys = inner.map(({ key }) => key)
+    const [read, pulled] = await Promise.all([
+      keys.length > 0 ? repo.getRun(keys, request.bytesMax) : [],
+      this.#pullMissing(missing, request),
+    ])
+    for (const [i, block] of inner.slice(0, read.length).entries()) blocks.set(block, read[i])
+    for (const [i, block] of missing.slice(0, pulled.length).entries()) blocks.set(block, this.#asPulled(pulled[i]))
+    const end = wanted.findIndex((block) => !blocks.has(block))
+    return wanted.slice(0, end < 0 ? undefined : end).map((block) => blocks.get(block))
+  }
+
+  async #pullMissing(missing: readonly Wanted[], request: PullRequest): Promise<BlockRun> {
+    const { members, pulls } = this.#deps
+    // The repository stores only verified blocks.
+    const isVerifiable = missing.length > 0 && missing.every(({ cid }) => hasKnownHash(cid))
+    const mayPull = members !== undefined && isVerifiable && !this.#hasGivenUp
+    const run = mayPull
+      ? await members.pull(
+          missing.map(({ cid }) => cidFromBytes(cid.bytes)),
+          request,
+        )
+      : []
+    this.#hasGivenUp ||= mayPull && run.length === 0
+    for (const [i, { key }] of missing.entries()) if (run[i] && this.#shared?.add(key)) pulls.unwritten.set(key, run[i])
+    return run.length === 0 ? missing.map(() => undefined) : run
+  }
+
+  #asPulled(data: Uint8Array | undefined): Uint8Array | undefined {
+    if (data !== undefined) this.pulled.add(data)
+    return data
+  }
+
+  #standInFor(size: number): Uint8Array {
+    const leaf = new Uint8Array()
+    this.leafBytes.set(leaf, size)
+    return leaf
+  }
+}

@@ -1,0 +1,69 @@
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { type Block, IpfsPinStatus, pinOf, type ReadAhead } from '@cluster/interface'
+import { node, rawBlock, stream, tree } from '@cluster/ipfs-connector/testing'
+import { describe, expect, it } from 'vitest'
+import { startNode, tempFolder } from './nodes.ts'
+
+/** Members that answer at most 50 blocks of a run. */
+function membersWith(blocks: readonly Block[]) {
+  const held = new Map(blocks.map(({ cid, data }) => [cid, data]))
+  const sent: string[] = []
+  const members: ReadAhead = {
+    async pull(cids) {
+      await new Promise(setImmediate)
+      const run = held.has(cids[0] ?? '') ? cids.slice(0, 50) : []
+      sent.push(...run.filter((cid) => held.has(cid)))
+      return run.map((cid) => held.get(cid))
+    },
+    allow: () => Number.POSITIVE_INFINITY,
+  }
+  return { members, sent }
+}
+
+describe('a pin of an embedded node', () => {
+  it('pulls what the node lacks from the members, and stores it in reading order', async () => {
+    const folder = await tempFolder()
+    const ipfs = await startNode(folder)
+    const { root, blocks, leaves } = tree('file', 200)
+    await ipfs.blockPut(stream(leaves.slice(0, 20)))
+    const { members, sent } = membersWith(blocks)
+    let progress = {}
+    await ipfs.pin(pinOf(root), { members, onProgress: (now) => (progress = now) })
+    expect(sent.toSorted()).toEqual([root, ...leaves.slice(20).map(({ cid }) => cid)].sort())
+    expect(progress).toEqual({ blocks: 201, bytes: blocks.reduce((sum, { data }) => sum + data.length, 0) })
+    expect(await ipfs.readBack(pinOf(root), { isWhole: true })).toMatchObject({ blocks: 201, bad: 0 })
+    const pack = await readFile(join(folder, 'repo/packs/00000001.pack'), 'latin1')
+    const stored = [...pack.matchAll(/file leaf (\d+)/g)].map(([, number]) => Number(number))
+    expect(stored).toEqual(leaves.map((_, i) => i))
+  })
+
+  it('pulls the blocks of seven versions once, if they are pinned at the same time', async () => {
+    const ipfs = await startNode(await tempFolder())
+    const shared = tree('shared', 300)
+    const changes = Array.from({ length: 7 }, (_, i) => rawBlock(`night ${i}`))
+    const versions = changes.map((change) => node({ change, rest: shared.blocks.at(-1) ?? change }))
+    const blocks = [...shared.blocks, ...changes, ...versions]
+    const { members, sent } = membersWith(blocks)
+    await Promise.all(versions.map(({ cid }) => ipfs.pin(pinOf(cid), { members })))
+    expect(sent.toSorted()).toEqual(blocks.map(({ cid }) => cid).sort())
+  })
+
+  it('fetches from other nodes what no member supplies', async () => {
+    const [ipfs, other] = [await startNode(await tempFolder()), await startNode(await tempFolder())]
+    const { root, blocks } = tree('partly held', 100)
+    // Only the members have the first leaves.
+    await other.blockPut(stream(blocks.slice(60)))
+    await ipfs.connectSwarms((await other.id()).addresses)
+    await ipfs.pin(pinOf(root), { members: membersWith(blocks.toSpliced(60, 1)).members })
+    expect(await ipfs.readBack(pinOf(root), { isWhole: true })).toMatchObject({ blocks: 101, bad: 0 })
+  })
+
+  it('is not made if the pulled blocks do not fit', async () => {
+    const ipfs = await startNode(await tempFolder(), { storage_max: '6kB' })
+    const { root, blocks } = tree('too large'.padEnd(100), 80)
+    const pinning = ipfs.pin(pinOf(root), { members: membersWith(blocks).members })
+    await expect(pinning).rejects.toMatchObject({ code: 'IPFS_NO_SPACE' })
+    expect(await ipfs.pinLsCid(pinOf(root))).toBe(IpfsPinStatus.unpinned)
+  })
+})
