@@ -43,6 +43,17 @@ async function readAsFormat1(folder: string) {
   }
 }
 
+it('does not vouch for a corrupt block of format 1 by moving it', async () => {
+  const folder = await format1Folder()
+  const [{ key } = { key: '' }] = LARGE.blocks.map(stored)
+  const level = new ClassicLevel(join(folder, 'repo'))
+  await level.put(`!blocks!${key}`, 'corrupt')
+  await level.close()
+  const { repo, logged } = await open(folder)
+  await logged('migrated')
+  expect([await repo.isIndexed(key), await repo.get(key)]).toEqual([true, undefined])
+})
+
 it('moves the blocks of format 1 to packs while they are in use, and frees their old space', async () => {
   const folder = await format1Folder()
   const { repo, log, logged } = await open(folder)

@@ -1,10 +1,20 @@
-import { readFile, writeFile } from 'node:fs/promises'
+import { hash } from 'node:crypto'
+import { cp, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { rawBlock } from '@cluster/ipfs-connector/testing'
+import { crc32 } from 'node:zlib'
+import { cidOfKey } from '@cluster/connector-kit'
+import { pinOf } from '@cluster/interface'
+import { rawBlock, stream } from '@cluster/ipfs-connector/testing'
+import { ClassicLevel } from 'classic-level'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Repo, type RepoOptions } from '../src/embedded/repo.ts'
 import { Database } from '../src/embedded/store/database.ts'
-import { spyOnFiles, stored, tempFolder } from './nodes.ts'
+import { spyOnFiles, startNode, stored, tempFolder } from './nodes.ts'
+
+vi.mock('node:crypto', async (original) => {
+  const crypto = await original<typeof import('node:crypto')>()
+  return { ...crypto, hash: vi.fn(crypto.hash) }
+})
 
 const BYTES = 1_000
 const texts = Array.from({ length: 20 }, (_, i) => `block ${i}`.padEnd(BYTES))
@@ -79,5 +89,104 @@ describe('a run of blocks', () => {
     read.mockRejectedValueOnce(error).mockRejectedValueOnce(error)
     expect(textsOf(await repo.getRun(keys, Infinity))).toEqual(texts.with(0, '').map((text) => text || undefined))
     expect(damages).toHaveLength(1)
+  })
+})
+
+describe('the checksum of a block', () => {
+  const hashesOf = async (work: () => Promise<unknown>): Promise<number> => {
+    vi.mocked(hash).mockClear()
+    await work()
+    return vi.mocked(hash).mock.calls.filter(([, data]) => typeof data !== 'string' && data.byteLength === BYTES).length
+  }
+  const hashesToRead = (repo: Repo) =>
+    hashesOf(async () => expect(textsOf(await repo.getRun(keys, Infinity))).toEqual(texts))
+
+  const scan = async (repo: Repo): Promise<string[]> => {
+    const bad: string[] = []
+    await repo.scan({ from: [], onRead: async () => {}, onBad: (cid) => bad.push(cid) })
+    return bad
+  }
+
+  const compact = async (repo: Repo): Promise<void> => {
+    const garbage = stored(rawBlock('garbage'))
+    await repo.put([garbage])
+    {
+      using sweep = await repo.sweeper.begin(new AbortController().signal)
+      for await (const found of sweep.candidates((key) => key === garbage.key)) await repo.remove(found)
+    }
+    await repo.sweeper.compact(true)
+  }
+
+  /** A repository whose index entries are changed. Their fields are pack, offset, length, leafSince and checksum. */
+  const withEntries = async (change: (fields: string[], all: string[][]) => string[]) => {
+    const { folder, repo } = await filled()
+    await repo.close()
+    const level = new ClassicLevel(folder)
+    const names = keys.map((key) => `!at!${key}`)
+    const all = (await level.getMany(names)).map((value = '') => value.split(' ').slice(0, -1))
+    for (const [i, name] of names.entries()) {
+      const text = change(all[i] ?? [], all).join(' ')
+      await level.put(name, `${text} ${crc32(name + text).toString(36)}`)
+    }
+    await level.close()
+    return await open(folder)
+  }
+
+  const histories: [string, number, () => ReturnType<typeof open>][] = [
+    ['was just stored', 0, filled],
+    ['was stored before a restart', 0, () => withEntries((fields) => fields)],
+    ['was stored by 1.2.0', keys.length, () => withEntries((fields) => fields.slice(0, 4))],
+    ['has a wrong checksum', keys.length, () => withEntries((fields) => fields.with(4, '1'))],
+    [
+      'was recovered after a crash',
+      0,
+      async () => {
+        const [{ folder, repo }, killed] = [await open(await tempFolder()), await tempFolder()]
+        await repo.put(blocks)
+        await cp(folder, killed, { recursive: true })
+        return await open(killed)
+      },
+    ],
+  ]
+
+  it.each(histories)('that %s leaves %i hashes to a reader, and lets no flipped bit pass', async (_, hashes, start) => {
+    const { folder, repo, damages } = await start()
+    expect([await hashesToRead(repo), damages]).toEqual([hashes, []])
+    expect(await hashesOf(() => repo.get(keys[0] ?? ''))).toBe(hashes / keys.length)
+    expect(await hashesOf(() => scan(repo))).toBe(keys.length)
+    for (const block of [0, 1, 2]) await flipBit(folder, block)
+    expect(await repo.get(keys[0] ?? '')).toBeUndefined()
+    expect(textsOf(await repo.getRun(keys.slice(1, 2), Infinity))).toEqual([undefined])
+    expect(await scan(repo)).toEqual(keys.slice(0, 3).map((key) => `${cidOfKey(key)}`))
+  })
+
+  it('moves with the block, and does not come to cover a bit that flipped before', async () => {
+    const { folder, repo } = await filled()
+    await flipBit(folder, 0)
+    await compact(repo)
+    await rm(join(folder, 'packs/00000001.pack'), { force: true })
+    const read = async () => expect(textsOf(await repo.getRun(keys, Infinity))).toEqual([undefined, ...texts.slice(1)])
+    expect(await hashesOf(read)).toBe(1)
+  })
+
+  it('exposes an entry that points at another block', async () => {
+    const { repo } = await withEntries((fields, [first]) => fields.with(1, first?.[1] ?? ''))
+    expect(textsOf(await repo.getRun(keys.slice(0, 2), Infinity))).toEqual([texts[0], undefined])
+  })
+
+  it.each(['scanBlocks', 'readBack'])('does not deceive %s, and is not believed afterwards', async (check) => {
+    const folder = await tempFolder()
+    const node = await startNode(folder)
+    const { cid } = rawBlock('right')
+    await node.blockPut(stream([{ cid, data: Buffer.from('wrong') }]), { isHashed: true })
+    const reported: string[] = []
+    node.onBadBlock((block) => reported.push(block.cid))
+    if (check === 'readBack') await node.readBack(pinOf(cid))
+    else await node.scanBlocks({ from: [], onRead: async () => {}, onBad: () => {} })
+    expect(reported).toEqual([cid])
+    await expect(node.blockGet(cid, { isOffline: true })).rejects.toMatchObject({ code: 'CONTENT_NOT_HERE' })
+    await node.stop()
+    const { repo } = await open(join(folder, 'repo'))
+    expect(await repo.get(stored(rawBlock('right')).key)).toBeUndefined()
   })
 })

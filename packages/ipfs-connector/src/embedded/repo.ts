@@ -4,7 +4,7 @@ import { type Clock, ClusterError, type Logger, type ScanOptions } from '@cluste
 import { silentLogger, systemClock } from '@cluster/runtime'
 import { makeFolder, onDisk } from '@cluster/runtime/files'
 import { decodePin, dropOrphans, encodePin, type StoredPin } from './pin-record.ts'
-import { BlockStore, type OnDamage } from './store/block-store.ts'
+import { BlockStore, type Check, type OnDamage } from './store/block-store.ts'
 import { type Change, Database, TABLE } from './store/database.ts'
 import { Maintenance, progressLog } from './store/maintenance.ts'
 import { migrateBack } from './store/migration.ts'
@@ -224,10 +224,13 @@ export class Repo {
     return (await this.#store.locate(keys)).map((location) => Boolean(location?.leafSince))
   }
 
-  /** Returns undefined for a missing block, and also for a corrupt one so that it gets stored again. */
-  async get(key: BlockKey): Promise<Uint8Array | undefined> {
+  /**
+   * Returns undefined for a missing block, and also for a corrupt one so that it gets stored again. By default, a block
+   * that matches its checksum is not hashed.
+   */
+  async get(key: BlockKey, check?: Check): Promise<Uint8Array | undefined> {
     this.#assertOpen()
-    return await this.#store.get(key)
+    return await this.#store.get(key, check)
   }
 
   /**
@@ -245,7 +248,10 @@ export class Repo {
     return await scanPacks(this.#store, options)
   }
 
-  /** The data must match the keys. Like all writes, throws IPFS_NO_SPACE, IPFS_READ_ONLY or DISK_FAILED. */
+  /**
+   * The caller must have verified the data against the keys, because reads trust a checksum of it. Like all writes,
+   * throws IPFS_NO_SPACE, IPFS_READ_ONLY or DISK_FAILED.
+   */
   async put(blocks: readonly StoredBlock[]): Promise<void> {
     this.#assertOpen()
     await this.#store.put(blocks)

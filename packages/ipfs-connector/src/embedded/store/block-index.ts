@@ -18,6 +18,11 @@ const NOT_JSON = 'see upgrading.md'
 export interface Location extends Extent {
   /** 0 if the block may have links as dag-pb. Otherwise the Unix time in seconds of its write, or 1 if unknown. */
   readonly leafSince: number
+  /**
+   * The CRC-32 of the data. It is only ever computed from bytes that matched the block's hash. Releases up to 1.2.0
+   * ignore it, and drop it when they move or replace the block.
+   */
+  readonly checksum: number | undefined
 }
 
 /** LevelDB does not verify what it reads, so each value has a checksum, which covers the key too. */
@@ -36,9 +41,12 @@ const decode = (key: string, value: string): number[] | undefined => {
 const locationOf = (key: BlockKey, value: string): Location | undefined => {
   const numbers = decode(TABLE.at + key, value)
   if (numbers === undefined) return undefined
-  const [pack = 0, offset = 0, length = 0, leafSince = 0] = numbers
-  return { pack, offset, length, leafSince }
+  const [pack = 0, offset = 0, length = 0, leafSince = 0, checksum] = numbers
+  return { pack, offset, length, leafSince, checksum }
 }
+
+const numbersOf = ({ pack, offset, length, leafSince, checksum }: Location): number[] =>
+  checksum === undefined ? [pack, offset, length, leafSince] : [pack, offset, length, leafSince, checksum]
 
 /**
  * Says where each block is. Changes take effect in memory, and `write` stores them all at once, with the total size. So
@@ -161,7 +169,7 @@ export class BlockIndex {
     const state = encode(STATE, [FORMAT, this.size, resumeAt ?? -1, Number(this.hasLegacy)])
     const changes: Change[] = []
     for (const [key, at] of this.#changed) {
-      changes.push(at ? encode(TABLE.at + key, [at.pack, at.offset, at.length, at.leafSince]) : [TABLE.at + key])
+      changes.push(at ? encode(TABLE.at + key, numbersOf(at)) : [TABLE.at + key])
       if (at === undefined && this.hasLegacy) changes.push([TABLE.blocks + key])
     }
     for (const pack of this.#changedPacks) {

@@ -1,4 +1,5 @@
 import { join } from 'node:path'
+import { crc32 } from 'node:zlib'
 import { type BlockKey, cidOfKey, isDataOf } from '@cluster/connector-kit'
 import { type Clock, ClusterError, type Logger } from '@cluster/interface'
 import { FingerprintSet } from '@cluster/runtime/fingerprints'
@@ -35,8 +36,7 @@ export interface BlockStoreDeps {
   readonly onIndexDamage: (why: string) => void
 }
 
-export interface NewRecord extends StoredBlock {
-  readonly leafSince: number
+export interface NewRecord extends StoredBlock, Pick<Location, 'leafSince' | 'checksum'> {
   /** 0 if the block is counted already, because this record replaces another copy. */
   readonly addedBytes: number
 }
@@ -45,6 +45,9 @@ interface Put {
   readonly blocks: readonly StoredBlock[]
   refusal?: ClusterError
 }
+
+/** What a read compares the data with. The hash stands in for a checksum that is missing or does not match. */
+export type Check = 'checksum' | 'hash'
 
 /** A block's place in a pack, or its data if it has not been migrated. */
 type Found = Location | Uint8Array | undefined
@@ -121,12 +124,16 @@ export class BlockStore {
     return location?.leafSince && !this.#corrupt.has(key) && !this.#isLost(key, location) ? location : undefined
   }
 
-  async get(key: BlockKey): Promise<Uint8Array | undefined> {
-    return (await this.getRun([key], 0))[0]
+  async get(key: BlockKey, check?: Check): Promise<Uint8Array | undefined> {
+    return (await this.getRun([key], 0, check))[0]
   }
 
   /** See `Repo.getRun`. */
-  async getRun(keys: readonly BlockKey[], bytesMax: number): Promise<(Uint8Array | undefined)[]> {
+  async getRun(
+    keys: readonly BlockKey[],
+    bytesMax: number,
+    check: Check = 'checksum',
+  ): Promise<(Uint8Array | undefined)[]> {
     const found = await this.#find(keys.slice(0, this.index.hasLegacy ? LEGACY_READS : RUN_BLOCKS))
     let bytes = 0
     const excess = found.findIndex((block, i) => {
@@ -140,21 +147,34 @@ export class BlockStore {
       const key = keys[i] ?? ''
       const data = block !== undefined && 'pack' in block ? read.get(block) : block
       if (block === undefined || data === undefined) run.push(undefined)
-      else if (isDataOf(cidOfKey(key), data)) {
-        this.trust(key)
-        run.push(data)
-      } else run.push(await this.#getIfMoved(key, block))
+      else if (check === 'checksum' && !this.#corrupt.has(key) && matchesChecksum(block, data)) run.push(data)
+      else run.push(await this.#verify(key, block, data))
     }
     return run
   }
 
-  /** A block that does not match its hash is corrupt, unless it was moved, replaced or removed during the read. */
-  async #getIfMoved(key: BlockKey, from: Location | Uint8Array): Promise<Uint8Array | undefined> {
+  /** Returns the data if it matches its hash. Otherwise the block is corrupt, or has left its place during the read. */
+  async #verify(key: BlockKey, from: Location | Uint8Array, data: Uint8Array): Promise<Uint8Array | undefined> {
+    if (isDataOf(cidOfKey(key), data)) {
+      this.trust(key)
+      return data
+    }
     this.deps.assertInPlace()
     const [now] = await this.#find([key])
-    if (now === undefined || !isSamePlace(now, from)) return await this.get(key)
+    if (now === undefined || !isSamePlace(now, from)) return await this.get(key, 'hash')
     this.#reportCorrupt(key)
+    if (matchesChecksum(from, data)) await this.#dropChecksum(key)
     return undefined
+  }
+
+  /** For a checksum that vouches for corrupt data. It would be believed again after a restart. */
+  #dropChecksum(key: BlockKey): Promise<void> {
+    return this.turns.run(async () => {
+      await this.syncPack()
+      const [location] = await this.locate([key])
+      if (location !== undefined) this.index.set(key, { ...location, checksum: undefined }, 0)
+      await this.flushToFree()
+    })
   }
 
   /** The data must match the keys. Puts that wait for the same turn share one lookup and one write. */
@@ -171,7 +191,7 @@ export class BlockStore {
       const lengths = await this.#lengths(keys)
       for (const [i, key] of keys.entries()) {
         this.index.set(key, undefined, -(lengths[i] ?? 0))
-        this.#corrupt.delete(key)
+        this.trust(key)
       }
       if (this.index.backlog >= MAX_BACKLOG) await this.flushToFree()
     })
@@ -187,8 +207,10 @@ export class BlockStore {
     if (records.length === 0) return
     if (this.packs.isFull || this.#unsynced.size + this.index.backlog >= MAX_BACKLOG) await this.flush()
     if (this.packs.isFull) await this.packs.seal()
-    for (const [{ key, leafSince, addedBytes }, { pack, offset, length }] of await this.packs.append(records)) {
-      this.#unsynced.set(key, { pack, offset, length, leafSince })
+    for (const [{ key, leafSince, checksum, addedBytes }, { pack, offset, length }] of await this.packs.append(
+      records,
+    )) {
+      this.#unsynced.set(key, { pack, offset, length, leafSince, checksum })
       this.#unsyncedBytes += addedBytes
     }
   }
@@ -243,7 +265,7 @@ export class BlockStore {
       for (const { key, data } of put.blocks) {
         const addedBytes = needed.get(key)
         if (addedBytes === undefined || records.has(key)) continue
-        own.set(key, { key, data, addedBytes, leafSince: isDagPbLeaf(data) ? now : 0 })
+        own.set(key, { key, data, addedBytes, leafSince: isDagPbLeaf(data) ? now : 0, checksum: crc32(data) })
       }
       const bytes = own.values().reduce((sum, { addedBytes }) => sum + addedBytes, 0)
       // Accept a write that adds no bytes even if the repository is over its limit, as after the limit was lowered.
@@ -258,7 +280,7 @@ export class BlockStore {
     if (size > this.size) await ballast.restore(size)
     await this.append([...records.values()])
     for (const key of records.keys()) {
-      this.#corrupt.delete(key)
+      this.trust(key)
       this.sweep?.newKeys.add(key)
     }
   }
@@ -312,6 +334,9 @@ export class BlockStore {
     return 'pack' in found ? await this.packs.read(found) : found
   }
 }
+
+const matchesChecksum = (found: Location | Uint8Array, data: Uint8Array): boolean =>
+  'pack' in found && found.checksum !== undefined && data.length === found.length && crc32(data) === found.checksum
 
 export const isSamePlace = (a: Pick<Location, 'pack' | 'offset'> | Uint8Array, b: typeof a): boolean =>
   'pack' in a && 'pack' in b ? a.pack === b.pack && a.offset === b.offset : 'pack' in a === 'pack' in b

@@ -1,4 +1,5 @@
 import { type BlockKey, cidOfKey } from '@cluster/connector-kit'
+import type { Location } from './block-index.ts'
 import { type BlockStore, isSamePlace, type NewRecord } from './block-store.ts'
 import type { Change } from './database.ts'
 import { headerBytesOf, type PackRecord, startOf } from './pack-format.ts'
@@ -135,7 +136,7 @@ async function readLast(
   await store.syncPack()
   const last = records.slice(-STEP_RECORDS).reverse()
   const locations = await store.locate(last.map(({ key }) => key))
-  const used: (PackRecord & { leafSince: number })[] = []
+  const used: (PackRecord & Location)[] = []
   let left = records.length
   let bytes = 0
   for (const [i, record] of last.entries()) {
@@ -143,7 +144,8 @@ async function readLast(
     if (location !== undefined && isSamePlace(location, record)) {
       if (used.length > 0 && bytes + record.length > maxBytes) break
       bytes += record.length
-      used.push({ ...record, leafSince: location.leafSince })
+      // The data is not verified here, so it keeps its old checksum.
+      used.push({ ...record, leafSince: location.leafSince, checksum: location.checksum })
     }
     left--
   }

@@ -68,9 +68,17 @@ async function moveNext(store: BlockStore, after: string, bytes: number): Promis
   await store.flush()
   const entries = await store.deps.db.firstBytes(TABLE.blocks, after, bytes)
   const locations = await store.locate(entries.map(([key]) => key))
-  // The data is not verified here. A corrupt block is moved as it is, and is found when it is read.
+  // The data is not verified here, so it gets no checksum. A corrupt block is found when it is read.
   const blocks = entries.filter(([key], i) => locations[i] === undefined && isValidKey(key))
-  await store.append(blocks.map(([key, data]) => ({ key, data, addedBytes: 0, leafSince: isDagPbLeaf(data) ? 1 : 0 })))
+  await store.append(
+    blocks.map(([key, data]) => ({
+      key,
+      data,
+      addedBytes: 0,
+      leafSince: isDagPbLeaf(data) ? 1 : 0,
+      checksum: undefined,
+    })),
+  )
   await store.flush(entries.map(([key]) => [TABLE.blocks + key]))
   return entries.at(-1)?.[0]
 }

@@ -1,4 +1,5 @@
-import { type BlockKey, cidOfKey, isIntact } from '@cluster/connector-kit'
+import { crc32 } from 'node:zlib'
+import { type BlockKey, cidOfKey, hasKnownHash, isIntact } from '@cluster/connector-kit'
 import { type BlockStore, isDagPbLeaf, isSamePlace } from './block-store.ts'
 import { type Extent, endOf, type PackRecord } from './pack-format.ts'
 
@@ -51,7 +52,8 @@ async function adopt(store: BlockStore, records: readonly PackRecord[]): Promise
     const data = await readIntact(store, key, record)
     if (data === undefined) continue
     const isCounted = other !== undefined || (store.index.hasLegacy && (await store.index.legacy(key)) !== undefined)
-    store.index.set(key, { ...extent, leafSince: isDagPbLeaf(data) ? 1 : 0 }, isCounted ? 0 : data.length)
+    const checksum = hasKnownHash(cidOfKey(key)) ? crc32(data) : undefined
+    store.index.set(key, { ...extent, leafSince: isDagPbLeaf(data) ? 1 : 0, checksum }, isCounted ? 0 : data.length)
     store.trust(key)
     adopted.add(key)
   }

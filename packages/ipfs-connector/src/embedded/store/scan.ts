@@ -61,7 +61,7 @@ async function verify(store: BlockStore, { key, data }: Scanned, { onIntact, onB
   const cid = cidOfKey(key)
   if (data !== undefined && isDataOf(cid, data)) store.trust(key)
   // Unlike the pack, `get` tells a corrupt block from one that has just been moved, and reports it.
-  else if ((await store.get(key)) === undefined) {
+  else if ((await store.get(key, 'hash')) === undefined) {
     if ((await store.locate([key]))[0] !== undefined) onBad(cid.toString())
     return
   }
