@@ -1,5 +1,6 @@
-import { hash } from 'node:crypto'
+import crypto from 'node:crypto'
 import { cp, readFile, rm, writeFile } from 'node:fs/promises'
+import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { cidOfKey } from '@cluster/connector-kit'
@@ -10,11 +11,6 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Repo, type RepoOptions } from '../src/embedded/repo.ts'
 import { Database } from '../src/embedded/store/database.ts'
 import { spyOnFiles, startNode, stored, tempFolder } from './nodes.ts'
-
-vi.mock('node:crypto', async (original) => {
-  const crypto = await original<typeof import('node:crypto')>()
-  return { ...crypto, hash: vi.fn(crypto.hash) }
-})
 
 const BYTES = 1_000
 const texts = Array.from({ length: 20 }, (_, i) => `block ${i}`.padEnd(BYTES))
@@ -94,9 +90,15 @@ describe('a run of blocks', () => {
 
 describe('the checksum of a block', () => {
   const hashesOf = async (work: () => Promise<unknown>): Promise<number> => {
-    vi.mocked(hash).mockClear()
-    await work()
-    return vi.mocked(hash).mock.calls.filter(([, data]) => typeof data !== 'string' && data.byteLength === BYTES).length
+    const hash = vi.spyOn(crypto, 'hash')
+    syncBuiltinESMExports()
+    try {
+      await work()
+      return hash.mock.calls.filter(([, data]) => typeof data !== 'string' && data.byteLength === BYTES).length
+    } finally {
+      hash.mockRestore()
+      syncBuiltinESMExports()
+    }
   }
   const hashesToRead = (repo: Repo) =>
     hashesOf(async () => expect(textsOf(await repo.getRun(keys, Infinity))).toEqual(texts))
