@@ -2,7 +2,7 @@ import { node, rawBlock } from '@cluster/ipfs-connector/testing'
 import { SeededRandom } from '@cluster/testkit'
 import { expect, it, vi } from 'vitest'
 import { Repo } from '../src/embedded/repo.ts'
-import { collect, packBytes, stored, tempFolder } from './nodes.ts'
+import { collect, packBytes, spyOnFiles, stored, tempFolder } from './nodes.ts'
 import { crash, type Moment, watch, writeFiles } from './power-cut.ts'
 import { type Dag, expectToSurvive, NO_LIMIT, type Promised } from './survival.ts'
 
@@ -50,6 +50,34 @@ it('a crash at any step of storing, pinning and collecting loses nothing that wa
     await collect(repo)
     expect([repo.size, await packBytes(copy)]).toEqual([0, 0])
   })
+})
+
+it('a crash loses nothing that was acknowledged if blocks are appended during each fsync', async () => {
+  const dags = ['a', 'b', 'c', 'd'].map((name): Dag => {
+    const block = rawBlock(name.padEnd(700))
+    return { root: block.cid, blocks: [block] }
+  })
+  const all = dags.flatMap(({ blocks }) => blocks)
+  const folder = await tempFolder()
+  const moments: [Moment, Promised][] = []
+  let promised: Promised = { blocks: [], pins: [] }
+  {
+    const datasync = await spyOnFiles('datasync')
+    using _ = watch(folder, (moment) => moments.push([moment, promised]))
+    const repo = await Repo.open(folder, NO_LIMIT)
+    await repo.put(all.slice(0, 1).map(stored))
+    for (const [i, dag] of dags.entries()) {
+      datasync.mockImplementationOnce(() => repo.put(all.slice(i + 1, i + 2).map(stored)))
+      // A sync alone does not write the index, so its blocks must lie beyond the length that the last pin has written.
+      const isPinned = i % 2 === 0
+      await (isPinned ? repo.putPin(dag.root, -1) : repo.sync())
+      promised = { blocks: all.slice(0, i + 1), pins: isPinned ? [...promised.pins, dag] : promised.pins }
+      const [last] = moments.at(-1) ?? []
+      if (last !== undefined) moments.push([last, promised])
+    }
+    await repo.close()
+  }
+  await expectToSurvive(moments, { all, dags }, async () => {})
 })
 
 it('a block that survived a kill in the page cache is made durable before a pin relies on it', async () => {

@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import type * as FsPromises from 'node:fs/promises'
-import { basename, dirname, join } from 'node:path'
+import { basename, join } from 'node:path'
 import type { SeededRandom } from '@cluster/testkit'
 import { ClassicLevel } from 'classic-level'
 import { onTestFinished, vi } from 'vitest'
@@ -17,12 +17,12 @@ export interface Moment {
   readonly listed: ReadonlySet<string>
 }
 
-let watched: { folder: string; after(step: string, path: string): void } | undefined
+let watched: { folder: string; after(step: string, path: string, synced?: Buffer): void } | undefined
 
 /** Wraps `node:fs/promises` for `vi.mock`, so that `watch` sees each step that changes a pack. */
 export function observed(fs: typeof FsPromises): typeof FsPromises {
-  const report = (step: string, path: unknown) => {
-    if (watched !== undefined && String(path).startsWith(watched.folder)) watched.after(step, String(path))
+  const report = (step: string, path: unknown, synced?: Buffer) => {
+    if (watched !== undefined && String(path).startsWith(watched.folder)) watched.after(step, String(path), synced)
   }
   const open: typeof fs.open = async (path, flags, mode) => {
     const file = await fs.open(path, flags, mode)
@@ -30,8 +30,10 @@ export function observed(fs: typeof FsPromises): typeof FsPromises {
     for (const step of ['writev', 'write', 'truncate', 'datasync', 'sync'] as const) {
       const original = file[step]
       const value = async (...args: unknown[]) => {
+        // An fsync promises nothing about what is written while it runs.
+        const synced = watched && step.endsWith('sync') && `${path}`.endsWith('.pack') ? readFileSync(path) : undefined
         const result: unknown = await Reflect.apply(original, file, args)
-        report(step, path)
+        report(step, path, synced)
         return result
       }
       Object.defineProperty(file, step, { value })
@@ -71,12 +73,12 @@ export function watch(folder: string, onMoment: (moment: Moment) => void): Dispo
   const durable = new Map(filesIn(packs, /./))
   let listed = new Set(durable.keys())
   let database = filesIn(folder, DATABASE)
-  const after = (step: string, path: string) => {
+  const after = (step: string, path: string, synced?: Buffer) => {
     const cached = filesIn(packs, /./)
     if (step === 'database') database = filesIn(folder, DATABASE)
     else if (step.endsWith('sync') && path === packs) listed = new Set(cached.keys())
     else if (step.endsWith('sync') && path === folder && !existsSync(packs)) listed = new Set()
-    else if (step.endsWith('sync') && dirname(path) === packs) durable.set(basename(path), readFileSync(path))
+    else if (synced !== undefined) durable.set(basename(path), synced)
     onMoment({ step: `${step} ${basename(path)}`, database, cached, durable: new Map(durable), listed })
   }
   watched = { folder, after }

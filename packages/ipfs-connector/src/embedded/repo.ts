@@ -66,8 +66,8 @@ export class Repo {
     this.assertInPlace = store.deps.assertInPlace
     this.#maintenance = new Maintenance(store, { ...store.deps, onReindexed })
     this.#sweeper = new Sweeper(store, () => this.#maintenance.hasIntactIndex())
-    this.#writePin = store.turns.batched((writes) => this.#writePins(writes))
-    this.#sync = store.turns.batched(() => store.syncPack())
+    this.#writePin = store.commits.batched((writes) => this.#writePins(writes))
+    this.#sync = store.commits.batched(() => store.syncPack())
   }
 
   /**
@@ -261,7 +261,7 @@ export class Repo {
   async sync(outset = this.outset): Promise<void> {
     this.#assertOpen()
     await this.#sync(undefined)
-    this.#assertNoLoss(outset)
+    this.#store.assertNoLossSince(outset.lastLoss)
   }
 
   async remove(keys: readonly BlockKey[]): Promise<void> {
@@ -311,7 +311,7 @@ export class Repo {
   putPin(cid: string, depth: number, signal?: AbortSignal, outset = this.outset): Promise<void> {
     const check = () => {
       signal?.throwIfAborted()
-      this.#assertNoLoss(outset)
+      this.#store.assertNoLossSince(outset.lastLoss)
     }
     return this.#changePin({ cid, record: encodePin(cid, depth, outset.epoch), check })
   }
@@ -338,13 +338,10 @@ export class Repo {
         write.refusal = { err }
       }
     }
-    const flush = () => store.flush(changes)
+    // The blocks that have been appended since the fsync belong to later pins.
+    const write = () => store.index.write(changes)
     // On a full disk, unpinning is the first step to free space.
-    await (writes.some(({ record }) => record === undefined) ? store.deps.ballast.retryWithRoom(flush) : flush())
-  }
-
-  #assertNoLoss(outset: Outset): void {
-    if (this.#store.lastLoss !== outset.lastLoss) throw this.#store.lastLoss
+    await (writes.some(({ record }) => record === undefined) ? store.deps.ballast.retryWithRoom(write) : write())
   }
 
   #assertOpen(): void {

@@ -11,7 +11,7 @@ import { endOf } from './pack-format.ts'
 import { Packs } from './packs.ts'
 import type { Ballast } from './space.ts'
 import type { StoredBlock } from './stored-block.ts'
-import { Turns } from './turns.ts'
+import { bothTurns, Turns } from './turns.ts'
 
 /** The most changes that wait in memory for the index to be written. */
 const MAX_BACKLOG = 8_192
@@ -57,25 +57,30 @@ type Found = Location | Uint8Array | undefined
  * rules make that safe at any crash: the index only gets records that are durable, and a pack only shrinks once the
  * stored index no longer needs that part.
  *
- * All writes take turns, and none gets one while the directory is not in place. `append`, `syncPack` and the flushes
- * are steps for a caller whose turn it is.
+ * All writes take turns, and none gets one while the directory is not in place. Puts and commits take separate turns,
+ * so that an fsync does not hold up the next append.
  */
 export class BlockStore {
   readonly deps: BlockStoreDeps
-  readonly turns = new Turns(() => this.deps.assertInPlace())
+  /** For puts, which append to the active pack and leave the index alone. */
+  readonly #appends = new Turns(() => this.deps.assertInPlace())
+  /** For `syncPack` and writes of the index. Puts go on meanwhile. */
+  readonly commits = new Turns(() => this.deps.assertInPlace())
+  /** For all other writes, which run alone. `append`, `syncPack` and the flushes are steps for such a caller. */
+  readonly turns = bothTurns(this.#appends, this.commits)
   readonly index: BlockIndex
   readonly packs: Packs
   /** Two recounts at a time would each correct the same error. */
   readonly recounts = new Turns()
   /** The running sweep, with the blocks that have been stored since it began. */
   sweep: { readonly newKeys: KeySet; readonly ended: Promise<void> } | undefined
-  /** The records that are not durable, and so not in the index. */
+  /** The records that are not durable, and so not in the index. All are in the active pack. */
   readonly #unsynced = new Map<BlockKey, Location>()
   #unsyncedBytes = 0
   #lastLoss: unknown
   /** Corrupt blocks that have not been replaced yet. After the loss of a disk, that can be all of them. */
   readonly #corrupt = new FingerprintSet()
-  readonly #put = this.turns.batched<Put>((puts) => this.#store(puts))
+  readonly #put = this.#appends.batched<Put>((puts) => this.#store(puts))
 
   constructor(deps: BlockStoreDeps) {
     this.deps = deps
@@ -205,31 +210,59 @@ export class BlockStore {
 
   async append(records: readonly NewRecord[]): Promise<void> {
     if (records.length === 0) return
-    if (this.packs.isFull || this.#unsynced.size + this.index.backlog >= MAX_BACKLOG) await this.flush()
+    await this.#makeRoom()
+    await this.#write(records, this.#lastLoss)
+  }
+
+  get #needsRoom(): boolean {
+    return this.packs.isFull || this.#unsynced.size + this.index.backlog >= MAX_BACKLOG
+  }
+
+  /** Neither a put nor a commit may run meanwhile. */
+  async #makeRoom(): Promise<void> {
+    if (this.#needsRoom) await this.flush()
     if (this.packs.isFull) await this.packs.seal()
-    for (const [{ key, leafSince, checksum, addedBytes }, { pack, offset, length }] of await this.packs.append(
-      records,
-    )) {
+  }
+
+  /** Throws if an fsync has failed since `lastLoss`: it has taken these records, or the blocks that were found instead. */
+  async #write(records: readonly NewRecord[], lastLoss: unknown): Promise<void> {
+    this.assertNoLossSince(lastLoss)
+    const placed = await this.packs.append(records)
+    this.assertNoLossSince(lastLoss)
+    for (const [{ key, leafSince, checksum, addedBytes }, { pack, offset, length }] of placed) {
       this.#unsynced.set(key, { pack, offset, length, leafSince, checksum })
       this.#unsyncedBytes += addedBytes
     }
   }
 
-  /** Makes all blocks durable. Those that the stored index lacks are found at the end of their pack after a crash. */
+  assertNoLossSince(lastLoss: unknown): void {
+    if (this.#lastLoss !== lastLoss) throw this.#lastLoss
+  }
+
+  /**
+   * Makes the blocks durable that have been stored so far. Those that the stored index lacks are found at the end of
+   * their pack after a crash, so the indexed length must not cover a record that is appended meanwhile.
+   */
   async syncPack(): Promise<void> {
     if (this.#unsynced.size === 0) return
+    const [records, bytes] = [[...this.#unsynced], this.#unsyncedBytes]
+    const last = this.#unsynced.values().reduce((last, location) => (location.offset > last.offset ? location : last))
     try {
-      const synced = await this.packs.sync()
-      if (synced !== undefined) this.index.setLength(synced.pack, synced.length)
-      for (const [key, location] of this.#unsynced) this.index.set(key, location, 0)
-      this.index.size += this.#unsyncedBytes
+      await this.packs.sync(endOf(last))
     } catch (err) {
       this.#lastLoss = err
-      throw err
-    } finally {
       this.#unsynced.clear()
       this.#unsyncedBytes = 0
+      await this.packs.abandon()
+      throw err
     }
+    this.index.setLength(last.pack, endOf(last))
+    for (const [key, location] of records) {
+      this.index.set(key, location, 0)
+      if (this.#unsynced.get(key) === location) this.#unsynced.delete(key)
+    }
+    this.index.size += bytes
+    this.#unsyncedBytes -= bytes
   }
 
   /** Makes all blocks durable, and then writes the index together with `others`. */
@@ -256,7 +289,11 @@ export class BlockStore {
 
   async #store(puts: readonly Put[]): Promise<void> {
     const { clock, maxSize, ballast } = this.deps
-    const needed = await this.#needed(puts.flatMap(({ blocks }) => blocks))
+    const lastLoss = this.#lastLoss
+    const needed = await this.#needed(
+      puts.flatMap(({ blocks }) => blocks),
+      lastLoss,
+    )
     const records = new Map<BlockKey, NewRecord>()
     const now = Math.max(Math.floor(clock.now() / 1_000), 1)
     let { size } = this
@@ -277,8 +314,10 @@ export class BlockStore {
       size += bytes
       for (const [key, record] of own) records.set(key, record)
     }
+    if (records.size === 0) return
+    if (this.#needsRoom) await this.commits.run(() => this.#makeRoom())
     if (size > this.size) await ballast.restore(size)
-    await this.append([...records.values()])
+    await this.#write([...records.values()], lastLoss)
     for (const key of records.keys()) {
       this.trust(key)
       this.sweep?.newKeys.add(key)
@@ -286,12 +325,15 @@ export class BlockStore {
   }
 
   /** Finds the blocks that have no intact copy, and the bytes that each adds to the total size. */
-  async #needed(blocks: readonly StoredBlock[]): Promise<Map<BlockKey, number>> {
+  async #needed(blocks: readonly StoredBlock[], lastLoss: unknown): Promise<Map<BlockKey, number>> {
     const found = await this.#find(blocks.map(({ key }) => key))
     const needed = new Map<BlockKey, number>()
     const compare = async ({ key, data }: StoredBlock, stored: Location | Uint8Array): Promise<void> => {
+      const copy = await this.#read(stored)
+      // A copy that a failed fsync has just lost is neither intact nor corrupt.
+      this.assertNoLossSince(lastLoss)
       // Comparing is much cheaper than hashing.
-      if (Buffer.compare(await this.#read(stored), data) === 0) return this.trust(key)
+      if (Buffer.compare(copy, data) === 0) return this.trust(key)
       needed.set(key, 0)
       if (!this.#corrupt.has(key)) this.#reportCorrupt(key)
     }

@@ -37,6 +37,8 @@ interface Active {
   length: number
   syncedLength: number
   records: number
+  /** The last append. */
+  writing?: Promise<void>
 }
 
 interface Span extends Extent {
@@ -46,8 +48,8 @@ interface Span extends Extent {
 
 /**
  * The pack files. Only the active pack grows. Once it is sealed, a pack can only shrink, so an extent never comes to
- * hold other data. Reads may run at any time, but the caller runs one write at a time. Writes throw IPFS_NO_SPACE,
- * IPFS_READ_ONLY or DISK_FAILED.
+ * hold other data. Reads may run at any time. The caller runs one write at a time, except that an `append` may overlap
+ * with `sync` and `abandon`. Writes throw IPFS_NO_SPACE, IPFS_READ_ONLY or DISK_FAILED.
  */
 export class Packs {
   readonly #folder: string
@@ -118,37 +120,44 @@ export class Packs {
         end = endOf(record)
         return [block, record] as const
       })
-      await writeAll(active.file, buffers, active.length, end).catch(async (err: unknown) => {
+      active.writing = writeAll(active.file, buffers, active.length, end).catch(async (err: unknown) => {
         // This only returns the space. If it fails, the next append overwrites the rest, or the next start cuts it off.
         await cutTo(active.file, active.length).catch(() => {})
         throw err
       })
+      await active.writing
       active.length = end
       active.records += blocks.length
       return placed
     })
   }
 
-  /**
-   * Makes the active pack durable, and returns its extent. If this throws, all that was appended since the last success
-   * is lost: the kernel has dropped it, and a second fsync would succeed all the same.
-   */
-  async sync(): Promise<Extent | undefined> {
-    const active = this.#active
-    if (active === undefined) return undefined
-    try {
+  /** Makes the first `length` bytes of the active pack durable. If this throws, call `abandon`. */
+  sync(length: number): Promise<void> {
+    return this.#onDisk(async () => {
+      const active = this.#active
+      if (active === undefined) throw new ClusterError('STOPPED', {})
       await active.file.datasync()
       if (isDeleted(active.file, this.#pathOf(active.pack)))
         throw new Error(`${this.#pathOf(active.pack)} has been deleted or replaced`)
       if (isTruncated(active)) throw new Error(`${this.#pathOf(active.pack)} has been truncated`)
       if (active.syncedLength === 0) await this.#syncFolders()
-    } catch (cause) {
-      await cutTo(active.file, active.syncedLength).catch(() => {})
-      await this.seal()
-      throw writeFailureOf(this.#folder, cause)
-    }
-    active.syncedLength = active.length
-    return { pack: active.pack, offset: 0, length: active.length }
+      active.syncedLength = length
+    })
+  }
+
+  /**
+   * Ends the active pack at once, and cuts off all that is not durable, including a running append. After a failed
+   * fsync, the kernel may have dropped any of it, and a second fsync would succeed all the same.
+   */
+  async abandon(): Promise<void> {
+    const active = this.#active
+    this.#active = undefined
+    if (active === undefined) return
+    // The caller reports the loss. If the file stays longer, the next start verifies the rest.
+    await Promise.allSettled([active.writing])
+    await cutTo(active.file, active.syncedLength).catch(() => {})
+    await active.file.close().catch(() => {})
   }
 
   /** Makes a pack durable that an earlier process may have left in the page cache. */

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { appendFile, readdir, rm, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ClusterError, isClusterError } from '@cluster/interface'
+import { Turns } from './turns.ts'
 import { writeFailureOf } from './write-failure.ts'
 
 export const MIB = 2 ** 20
@@ -29,6 +30,8 @@ const sizeOf = async (file: string): Promise<number> => (await stat(file).catch(
 export class Ballast {
   readonly #folder: string
   readonly #file: string
+  /** A put must not take the space back before the write for which it was released. */
+  readonly #turns = new Turns()
   #size = 0
 
   private constructor(folder: string) {
@@ -45,7 +48,11 @@ export class Ballast {
   }
 
   /** Grows the file to the size that `storedBytes` of blocks need. Throws IPFS_NO_SPACE. */
-  async restore(storedBytes: number): Promise<void> {
+  restore(storedBytes: number): Promise<void> {
+    return this.#turns.run(() => this.#grow(storedBytes))
+  }
+
+  async #grow(storedBytes: number): Promise<void> {
     const missing = Math.min(Math.floor(storedBytes / 8 / MIB) * MIB + 2 * MIB, COMPACTION_BYTES) - this.#size
     if (missing <= 0) return
     const free = await freeBytesIn(this.#folder)
@@ -83,8 +90,7 @@ export class Ballast {
       return await write()
     } catch (err) {
       if (this.#size === 0 || !isClusterError(err, 'IPFS_NO_SPACE')) throw err
-      await this.release()
-      return await write()
+      return await this.#turns.run(() => this.release().then(write))
     }
   }
 }

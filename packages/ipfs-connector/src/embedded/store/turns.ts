@@ -40,3 +40,9 @@ export class Turns {
     }
   }
 }
+
+/** Turns that exclude the tasks of both. A task of `inner` must never wait for `outer`. */
+export const bothTurns = (outer: Turns, inner: Turns): Pick<Turns, 'run' | 'runUnguarded'> => ({
+  run: (task) => outer.runUnguarded(() => inner.run(task)),
+  runUnguarded: (task) => outer.runUnguarded(() => inner.runUnguarded(task)),
+})
