@@ -19,8 +19,9 @@ export interface ReplaceFailure {
 /** Block-level access to an IPFS node's storage. */
 export interface BlockDisk {
   clock: Clock
-  /** Reads a block from disk. The returned bytes may be corrupt. */
+  /** Reads a block from disk. The returned bytes may be corrupt, unless `hashesReads` is set. */
   read(cid: CID, signal: AbortSignal): Promise<Uint8Array | ReadFailure>
+  readonly hashesReads?: boolean
   /** Whether a block is stored, has no links to follow and is not known to be corrupt. It is not read. */
   hasLeaf?(cid: CID, isLeaf: boolean): Promise<boolean>
   /** Replaces corrupt or missing blocks with intact ones. Each block is written atomically. */
@@ -48,12 +49,12 @@ const FAILURE_MESSAGES: Readonly<Record<ReadFailure, string>> = {
 
 /** Returns a block's bytes, or its fault. A block whose hash cannot be verified counts as intact. */
 export async function inspect(
-  disk: Pick<BlockDisk, 'read'>,
+  disk: Pick<BlockDisk, 'read' | 'hashesReads'>,
   cid: CID,
   signal: AbortSignal,
 ): Promise<Uint8Array | BlockFault> {
   const found = await disk.read(cid, signal)
-  if (typeof found !== 'string' && isIntact(cid, found)) return found
+  if (typeof found !== 'string' && (disk.hashesReads || isIntact(cid, found))) return found
   const failure = typeof found === 'string' ? found : 'corrupt'
   return { cid, isMissing: failure === 'missing', why: `block ${cid} ${FAILURE_MESSAGES[failure]}` }
 }

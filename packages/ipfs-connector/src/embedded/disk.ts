@@ -18,6 +18,7 @@ export async function leafBytes(repo: Repo, cid: CID, key: string, isLeaf: boole
 export const diskOf = (repo: Repo, exchange: Exchange, clock: Clock): BlockDisk => ({
   clock,
   read: async (cid) => (await repo.get(keyOf(cid), 'hash')) ?? 'missing',
+  hashesReads: true,
   hasLeaf: async (cid, isLeaf) => (await leafBytes(repo, cid, keyOf(cid), isLeaf)) !== undefined,
   async replace(blocks) {
     const { outset } = repo
