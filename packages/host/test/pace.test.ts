@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { Pace } from '../src/yamux/pace.ts'
+import { Pace, Starts } from '../src/yamux/pace.ts'
 
 // The pace reads the time itself.
 beforeEach(() => void vi.useFakeTimers())
@@ -9,7 +9,7 @@ const FRAME = 65_536
 const STREAM = 1
 
 const paceOf = (ping: () => Promise<number>, onRoom = () => {}) =>
-  new Pace({ ping, onRoom, latestRoundTrip: () => -1, log: () => undefined })
+  new Pace({ starts: new Starts(), ping, onRoom, latestRoundTrip: () => -1, log: () => undefined })
 
 it('a transfer continues after the link has become slow, even with no other traffic', async () => {
   // Start fast, so that a lot of data is in flight when the link slows down.
@@ -40,19 +40,19 @@ it('a steady flow of small batches does not trigger a ping for each', async () =
 it('the next transfer starts small after a time with only heartbeats', async () => {
   const pace = paceOf(async () => 1)
   for (let round = 0; round < 4; round++) await fillLimit(pace)
-  expect(pace.roomFor(STREAM, 1e9)).toBe(65_536)
+  expect(pace.roomFor(STREAM, 1e9)).toBe(233_600)
   for (let heartbeat = 0; heartbeat < 150; heartbeat++) {
     pace.sent(STREAM, 150)
     await vi.advanceTimersByTimeAsync(100)
   }
-  expect(pace.roomFor(STREAM, 1e9)).toBeLessThanOrEqual(4_096)
+  expect(pace.roomFor(STREAM, 1e9)).toBeLessThanOrEqual(14_600)
 })
 
 it.each([
-  ['keeps its limit after a slightly late response', 200, 65_536],
-  ['backs off after the first response that takes half a second', 510, 13_107],
+  ['keeps its limit after a slightly late response', 200, 233_600],
+  ['backs off after the first response that takes half a second', 510, 46_720],
 ])('a transfer %s', async (_, late, limit) => {
-  const answers = [1, 1, 1, 1]
+  const answers = [1, 1, 1, 1, 1]
   const pace = paceOf(async () => answers.shift() ?? late)
   for (let round = 0; round < 5; round++) await fillLimit(pace)
   expect(pace.roomFor(STREAM, 1e9)).toBe(limit)

@@ -12,7 +12,7 @@ import { AbstractMessageStream } from '@libp2p/utils'
 import { FrameScheduler } from './frame-scheduler.ts'
 import { type Bytes, frameOf, HeaderReader, parseFrame, RST } from './frames.ts'
 import type { KeepAlive, Watched } from './keep-alive.ts'
-import { Pace } from './pace.ts'
+import { Pace, Starts } from './pace.ts'
 import { FIRST_WINDOW, Windows } from './windows.ts'
 
 type YamuxFactory = ReturnType<ReturnType<typeof yamux>>
@@ -41,9 +41,10 @@ export const pacedYamux =
   () => {
     const streamOptions = { initialStreamWindowSize: FIRST_WINDOW, maxStreamWindowSize: LARGEST_WINDOW }
     const factory = yamux({ ...init, streamOptions })()
+    const starts = new Starts()
     return {
       protocol: factory.protocol,
-      createStreamMuxer: (connection) => new ShapedConnection(connection, factory, keepAlive).muxer,
+      createStreamMuxer: (connection) => new ShapedConnection(connection, factory, starts, keepAlive).muxer,
       [Symbol.toStringTag]: '@cluster/host/yamux',
       [serviceCapabilities]: ['@libp2p/stream-multiplexing'],
     }
@@ -56,10 +57,11 @@ class ShapedConnection extends AbstractMessageStream {
   readonly #windows: Windows
   readonly #scheduler: FrameScheduler
 
-  constructor(inner: MessageStream, factory: YamuxFactory, keepAlive: KeepAlive | undefined) {
+  constructor(inner: MessageStream, factory: YamuxFactory, starts: Starts, keepAlive: KeepAlive | undefined) {
     super({ log: inner.log, direction: inner.direction })
     this.#inner = inner
     const pace = new Pace({
+      starts,
       ping: () => this.muxer.ping(),
       latestRoundTrip: () => this.muxer.getRTT(),
       onRoom: () => this.#scheduler.resume(),
@@ -74,7 +76,7 @@ class ShapedConnection extends AbstractMessageStream {
       onSent: (id) => streamOf(id)?.onMuxerDrain(),
     })
     this.muxer = factory.createStreamMuxer(this)
-    this.#listen()
+    this.#listen(pace)
     if (keepAlive !== undefined) this.#watch(keepAlive)
   }
 
@@ -88,12 +90,13 @@ class ShapedConnection extends AbstractMessageStream {
     this.#inner.addEventListener('close', () => keepAlive.delete(watched))
   }
 
-  #listen(): void {
+  #listen(pace: Pace): void {
     const headers = new HeaderReader((header) => {
       this.#windows.received(header)
       if (header.flags & RST) this.#scheduler.drop(header.stream)
     })
     this.#inner.addEventListener('message', ({ data }) => {
+      pace.received(data.byteLength)
       for (const part of data instanceof Uint8Array ? [data] : data) headers.read(part)
       this.dispatchEvent(new StreamMessageEvent(data))
       this.#windows.keepOnly(this.muxer.streams)
