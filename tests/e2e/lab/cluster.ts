@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Kubo, NO_ROUTERS } from '@cluster/testkit'
-import { CTL } from '../src/command.ts'
+import { CTL, type Programs } from '../src/command.ts'
 import { Peer, type PeerSetup } from '../src/peer.ts'
 import { type Host, Lab } from './hosts.ts'
 
@@ -55,6 +55,8 @@ export interface LabOptions {
   readonly consensus?: 'crdt'
   /** Environment variables of every peer. */
   readonly env?: Readonly<Record<string, string>>
+  /** The executables to run, if the peers should run another release. */
+  readonly programs?: Programs
 }
 
 /** A cluster in which each peer has its own host: `await using cluster = await LabCluster.create()`. */
@@ -63,7 +65,8 @@ export class LabCluster implements AsyncDisposable {
   readonly lab: Lab
   /** The secret of the cluster. */
   readonly secret = randomBytes(32).toString('hex')
-  readonly #kubos: Kubo[] = []
+  /** The Kubos that the cluster has started. Their APIs are reachable only on their own hosts. */
+  readonly kubos: Kubo[] = []
   readonly #options: LabOptions
   readonly #folder: string
   #count = 0
@@ -129,7 +132,7 @@ export class LabCluster implements AsyncDisposable {
     const name = `go${++this.#count}`
     const host = await adding
     const { enter } = host.namespace
-    this.#kubos.push(await Kubo.start({ enter }))
+    this.kubos.push(await Kubo.start({ enter }))
     const ports = { cluster: CLUSTER, rest: await host.namespace.expose(REST), proxy: 0, pinsvc: 0, swarm: 0 }
     const setup = { name, folder: join(this.#folder, name), ports, secret: this.secret, ipfs: KUBO, enter }
     const peer = new LabPeer(host, { ...setup, env: { CLUSTER_MDNSINTERVAL: '0s' }, programs: { service, ctl: CTL } })
@@ -149,7 +152,7 @@ export class LabCluster implements AsyncDisposable {
   async #peerOn(adding: Promise<Host>, advertised: { announced?: number; swarm?: string } = {}): Promise<LabPeer> {
     const name = `peer${++this.#count}`
     const host = await adding
-    if (this.#hasKubo) this.#kubos.push(await Kubo.start({ enter: host.namespace.enter, announce: advertised.swarm }))
+    if (this.#hasKubo) this.kubos.push(await Kubo.start({ enter: host.namespace.enter, announce: advertised.swarm }))
     return this.#init(name, host, this.#hasKubo ? KUBO : 'embedded', advertised.announced)
   }
 
@@ -159,8 +162,8 @@ export class LabCluster implements AsyncDisposable {
     const folder = join(this.#folder, name)
     const { enter } = host.namespace
     const env = { ...BASE_ENV, ...this.#options.env }
-    const { consensus } = this.#options
-    const setup = { name, folder, ports, secret: this.secret, env, enter, consensus }
+    const { consensus, programs } = this.#options
+    const setup = { name, folder, ports, secret: this.secret, env, enter, consensus, programs }
     const peer = new LabPeer(host, { ...setup, ipfs })
     this.peers.push(peer)
     await peer.init()
@@ -169,7 +172,7 @@ export class LabCluster implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.peers.map((peer) => peer.kill()))
-    await Promise.all(this.#kubos.map((kubo) => kubo[Symbol.asyncDispose]()))
+    await Promise.all(this.kubos.map((kubo) => kubo[Symbol.asyncDispose]()))
     await this.lab[Symbol.asyncDispose]()
     await rm(this.#folder, { recursive: true, force: true })
   }

@@ -1,5 +1,6 @@
-import { type ChildProcess, spawn } from 'node:child_process'
+import { type ChildProcessByStdio, spawn } from 'node:child_process'
 import { once } from 'node:events'
+import type { Readable, Writable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import { Namespace } from './namespace.ts'
 
@@ -68,9 +69,6 @@ export class Host {
     await this.#bridge.run('ip', 'link', 'set', near, 'nomaster')
     await this.#bridge.run(...`ip link add ${this.#port} up master bridge type veth peer name ${far}`.split(' '))
     await this.#bridge.run('ip', 'link', 'set', far, 'up')
-    // Disable segmentation offload. The kernel would otherwise coalesce many TCP segments into one packet, and dropping
-    // that packet would lose them all.
-    await this.namespace.run('ip', 'link', 'set', 'eth0', 'gso_max_segs', '1')
     return [near, far]
   }
 }
@@ -79,7 +77,7 @@ export class Host {
 export class Lab implements AsyncDisposable {
   readonly #bridge: Namespace
   readonly #hosts: Host[] = []
-  #emulator: ChildProcess | undefined
+  #emulator: ChildProcessByStdio<Writable, Readable, null> | undefined
   #count = 0
 
   private constructor(bridge: Namespace) {
@@ -149,15 +147,26 @@ export class Lab implements AsyncDisposable {
    */
   async addLatency(milliseconds: number, loss: number): Promise<void> {
     const ends = await Promise.all(this.#hosts.map((host) => host.cut()))
+    // Disable segmentation offload. The kernel would otherwise coalesce many TCP segments into one packet, and dropping
+    // that packet would lose them all. Without loss, the offload saves most of the emulator's CPU time.
+    if (loss > 0)
+      for (const { namespace } of this.#hosts) await namespace.run('ip', 'link', 'set', 'eth0', 'gso_max_segs', '1')
     const [program, ...enter] = this.#bridge.enter
     // Each link gets half of the delay and loss, because a packet crosses two links between hosts.
-    const args = [`-delay=${milliseconds / 2}ms`, `-loss=${loss / 2}`, ...ends.flat()]
-    const emulator = spawn(program, [...enter, 'go', 'run', '-trimpath', EMULATOR, ...args], {
+    const args = [`-loss=${loss / 2}`, ...ends.flat()]
+    this.#emulator = spawn(program, [...enter, 'go', 'run', '-trimpath', EMULATOR, ...args], {
       stdio: ['pipe', 'pipe', 'inherit'],
     })
-    this.#emulator = emulator
-    const [started] = await Promise.race([once(emulator.stdout, 'data'), once(emulator, 'exit').then(() => [])])
-    if (started === undefined) throw new Error('the link emulator exited')
+    await this.changeLatency(milliseconds)
+  }
+
+  /** Changes the one-way latency that `addLatency` has set, as a new route would. Connections stay open. */
+  async changeLatency(milliseconds: number): Promise<void> {
+    const emulator = this.#emulator
+    if (emulator?.exitCode !== null) throw new Error('the link emulator is not running: call addLatency first')
+    emulator.stdin.write(`${milliseconds / 2}ms\n`)
+    const [echo] = await Promise.race([once(emulator.stdout, 'data'), once(emulator, 'exit').then(() => [])])
+    if (echo === undefined) throw new Error('the link emulator exited')
   }
 
   /** Sets DNS names, each with one IPv4 address or TXT record, on all hosts. */
@@ -167,7 +176,7 @@ export class Lab implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     if (this.#emulator?.exitCode === null) {
-      this.#emulator.stdin?.end()
+      this.#emulator.stdin.end()
       await once(this.#emulator, 'exit')
     }
     await Promise.all(

@@ -20,7 +20,9 @@ let names: Readonly<Record<string, string>> | undefined
 
 function forward(server: Server, port: number): void {
   server.on('connection', (near: Socket) => {
-    const far = connect({ port, host: '127.0.0.1' })
+    // Nagle's algorithm would delay small requests.
+    const far = connect({ port, host: '127.0.0.1', noDelay: true })
+    near.setNoDelay()
     // An error on one side also closes the other.
     near.on('error', () => undefined).on('close', () => far.destroy())
     far.on('error', () => undefined).on('close', () => near.destroy())

@@ -1,14 +1,16 @@
-// This program connects pairs of network interfaces like a long-distance link, adding latency and packet loss. It
-// prints a line once it has started, and exits when its standard input closes.
+// This program connects pairs of network interfaces like a long-distance link, adding latency and packet loss. Each
+// line of its standard input sets the latency per frame, such as "20ms", and is echoed once it is in effect. It exits
+// when its standard input closes.
 package main
 
 import (
+	"bufio"
 	"flag"
 	"fmt"
-	"io"
 	"log"
 	"math/rand"
 	"os"
+	"sync/atomic"
 	"syscall"
 	"time"
 	"unsafe"
@@ -24,6 +26,8 @@ const (
 	frameMax   = vnetHeader + 1<<16
 	// Maximum frames in flight. Any more are dropped, as in a router.
 	queueMax = 10_000
+	// Size of a socket's buffers. With the default, a burst would lose frames whenever this program waits for a CPU.
+	socketBuffer = 32 << 20
 )
 
 type frame struct {
@@ -31,8 +35,10 @@ type frame struct {
 	bytes []byte
 }
 
+// The latency per frame, in nanoseconds.
+var delay atomic.Int64
+
 func main() {
-	delay := flag.Duration("delay", 0, "latency per frame")
 	loss := flag.Float64("loss", 0, "fraction of frames to drop")
 	seed := flag.Int64("seed", 1, "random seed for choosing the dropped frames")
 	flag.Parse()
@@ -41,11 +47,17 @@ func main() {
 	}
 	for i := 0; i < flag.NArg(); i += 2 {
 		near, far := open(flag.Arg(i)), open(flag.Arg(i+1))
-		go carry(near, far, *delay, *loss, rand.New(rand.NewSource(*seed+int64(i))))
-		go carry(far, near, *delay, *loss, rand.New(rand.NewSource(*seed+int64(i+1))))
+		go carry(near, far, *loss, rand.New(rand.NewSource(*seed+int64(i))))
+		go carry(far, near, *loss, rand.New(rand.NewSource(*seed+int64(i+1))))
 	}
-	fmt.Println("joined")
-	_, _ = io.Copy(io.Discard, os.Stdin)
+	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
+		next, err := time.ParseDuration(lines.Text())
+		if err != nil {
+			log.Fatal(err)
+		}
+		delay.Store(int64(next))
+		fmt.Println(next)
+	}
 }
 
 // open returns a raw socket that receives and sends the frames of an interface.
@@ -57,6 +69,11 @@ func open(name string) int {
 	}
 	for _, option := range []int{packetVnetHdr, packetIgnoreOutgoing} {
 		if err := syscall.SetsockoptInt(socket, syscall.SOL_PACKET, option, 1); err != nil {
+			log.Fatal(err)
+		}
+	}
+	for _, option := range []int{syscall.SO_RCVBUFFORCE, syscall.SO_SNDBUFFORCE} {
+		if err := syscall.SetsockoptInt(socket, syscall.SOL_SOCKET, option, socketBuffer); err != nil {
 			log.Fatal(err)
 		}
 	}
@@ -77,7 +94,7 @@ func open(name string) int {
 	return socket
 }
 
-func carry(from, to int, delay time.Duration, loss float64, random *rand.Rand) {
+func carry(from, to int, loss float64, random *rand.Rand) {
 	queue := make(chan frame, queueMax)
 	go func() {
 		for next := range queue {
@@ -93,7 +110,7 @@ func carry(from, to int, delay time.Duration, loss float64, random *rand.Rand) {
 			continue
 		}
 		select {
-		case queue <- frame{time.Now().Add(delay), append([]byte{}, buffer[:length]...)}:
+		case queue <- frame{time.Now().Add(time.Duration(delay.Load())), append([]byte{}, buffer[:length]...)}:
 		default:
 		}
 	}
