@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process'
-import { mkdirSync, readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { TestCluster } from '../src/cluster.ts'
@@ -10,8 +10,8 @@ import { noise } from './content-rows.ts'
 import { timed } from './process-stats.ts'
 
 /**
- * Backs up a changing folder with `save` to one embedded peer, and with restic to a local repository. Prints the table of
- * docs/reference/performance.md#backups. Needs a build, restic and GNU time.
+ * Backs up a changing folder with `save` to one embedded peer, and with restic to a local repository, and restores it.
+ * Prints the table of docs/reference/performance.md#backups. Needs a build, restic and GNU time.
  *
  * `pnpm bench backup [--rounds N] [--files N] [--mebibytes N] [--only backup]`
  */
@@ -74,24 +74,42 @@ async function runRound(round: number): Promise<Sample[]> {
     return (Number(stderr.trim().split('\n').at(-1)) * 1024) / 1e6
   }
   await run('restic', 'init')
+  const ctl = [CTL, '--host', peer.restUrl]
+  const [files, restored] = [at('files'), at('restored')]
   const sides = [
-    { side: 'save', store: peer.setup.folder, words: [CTL, '--host', peer.restUrl, 'save'] },
-    { side: 'restic', store: at('restic'), words: ['restic', 'backup'] },
+    {
+      side: 'save',
+      store: peer.setup.folder,
+      save: [...ctl, 'save', files],
+      restore: [...ctl, 'get', '-o', restored, 'files'],
+      copy: restored,
+    },
+    {
+      side: 'restic',
+      store: at('restic'),
+      save: ['restic', 'backup', files],
+      restore: ['restic', 'restore', 'latest', '--target', restored],
+      copy: join(restored, files),
+    },
   ]
   const next = noise(`backup ${round}`)
   const samples: Sample[] = []
-  for (const [night, change] of Object.entries(NIGHTS)) {
-    change(at('files'), next)
+  const measure = async (night: string, { side, store }: (typeof sides)[number], words: readonly string[]) => {
     spawnSync('sync', ['-f', cluster.folder])
-    for (const { side, store, words } of rotated(sides, round)) {
-      await untilIdle(cluster)
-      const before = bytesIn(store)
-      const { ms, value } = await timed(() => run(...words, at('files')))
-      samples.push({ night, side, s: ms / 1_000, 'MiB added': (bytesIn(store) - before) / MIB, 'peak MB': value })
-    }
+    await untilIdle(cluster)
+    const before = bytesIn(store)
+    const { ms, value } = await timed(() => run(...words))
+    samples.push({ night, side, s: ms / 1_000, 'MiB added': (bytesIn(store) - before) / MIB, 'peak MB': value })
   }
-  await run(CTL, '--host', peer.restUrl, 'get', '-o', at('restored'), 'files')
-  await run('diff', '-rq', at('files'), at('restored'))
+  for (const [night, change] of Object.entries(NIGHTS)) {
+    change(files, next)
+    for (const side of rotated(sides, round)) await measure(night, side, side.save)
+  }
+  for (const side of rotated(sides, round)) {
+    await measure('restore', side, side.restore)
+    await run('diff', '-rq', files, side.copy)
+    rmSync(restored, { recursive: true })
+  }
   return samples
 }
 
