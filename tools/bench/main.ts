@@ -11,12 +11,14 @@ import '../test/offline.cjs'
 const BENCHES: Readonly<Record<string, readonly string[]>> = {
   compare: [
     'tests/e2e/bench/content.ts',
+    'tests/e2e/bench/distance.ts',
     'tests/e2e/bench/backup.ts',
     'tests/e2e/bench/gateway.ts',
     'tests/e2e/bench/compare.ts',
     'tests/e2e/bench/starvation.ts',
   ],
   content: ['tests/e2e/bench/content.ts'],
+  distance: ['tests/e2e/bench/distance.ts'],
   backup: ['tests/e2e/bench/backup.ts'],
   gateway: ['tests/e2e/bench/gateway.ts'],
   starvation: ['tests/e2e/bench/starvation.ts'],

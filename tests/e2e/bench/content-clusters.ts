@@ -1,10 +1,12 @@
 import { eventually, Kubo } from '@cluster/testkit'
-import { TestCluster } from '../src/cluster.ts'
+import { startFixed, TestCluster } from '../src/cluster.ts'
 import type { Programs } from '../src/command.ts'
+import type { Peer } from '../src/peer.ts'
 import type { BenchPeer } from './clusters.ts'
 import { createGoPeers } from './go-peers.ts'
+import type { Measured } from './process-stats.ts'
 
-const PEERS = 3
+export const PEERS = 3
 const READY_MS = 120_000
 
 /** One column of the comparison. */
@@ -22,10 +24,14 @@ interface Peers {
   join(): Promise<void>
 }
 
+interface BenchKubo extends Measured {
+  readonly url: string
+}
+
 /** Three raft peers with default settings and real IPFS nodes, and a fourth one that can join them. */
 export interface ContentCluster extends Peers, AsyncDisposable {
   /** The Kubo of each peer, including the fourth. Empty with embedded nodes. */
-  readonly kubos: readonly Kubo[]
+  readonly kubos: readonly BenchKubo[]
 }
 
 /** `env` is for the daemons of this implementation. */
@@ -35,7 +41,13 @@ export async function startContentCluster(side: Side, env: Record<string, string
   const { peers, join } = await (side.kind === 'go'
     ? startGoPeers(starting, side, kubos)
     : startOurPeers(starting, side, kubos, env))
-  // Go sends an upload only to the peers whose ping it has received.
+  await untilPinged(peers)
+  const running = starting.move()
+  return { peers, join, kubos, [Symbol.asyncDispose]: () => running.disposeAsync() }
+}
+
+/** Go sends an upload only to the peers whose ping it has received. */
+export async function untilPinged(peers: readonly BenchPeer[]): Promise<void> {
   for (const { restUrl } of peers) {
     const hasPings = async () => {
       const pings: unknown[] = JSON.parse(await (await fetch(`${restUrl}/monitor/metrics/ping`)).text())
@@ -43,8 +55,6 @@ export async function startContentCluster(side: Side, env: Record<string, string
     }
     await eventually(hasPings, { timeoutMs: READY_MS, intervalMs: 200 })
   }
-  const running = starting.move()
-  return { peers, join, kubos, [Symbol.asyncDispose]: () => running.disposeAsync() }
 }
 
 async function startKubos(stack: AsyncDisposableStack): Promise<Kubo[]> {
@@ -83,8 +93,13 @@ async function startOurPeers(
     const kubo = kubos[n]
     await cluster.addPeer({ programs, env, ipfs: kubo === undefined ? 'embedded' : { kubo: kubo.api } })
   }
-  const [members, joining] = [cluster.peers.slice(0, PEERS), cluster.peers.slice(PEERS)]
-  await cluster.startFixed(members)
+  return startMembers(cluster.peers)
+}
+
+/** Starts the first three of the initialized peers. */
+export async function startMembers<P extends Peer>(all: readonly P[]): Promise<Peers & { readonly peers: P[] }> {
+  const [members, joining] = [all.slice(0, PEERS), all.slice(PEERS)]
+  await startFixed(members, READY_MS)
   const peers = [...members]
   const join = async () => {
     for (const peer of joining) {
@@ -135,7 +150,7 @@ export async function untilPinned({ peers }: ContentCluster, cids: readonly stri
 
 /** Throws unless each peer's Kubo confirms what `untilPinned` was told. */
 export async function confirmInKubo({ peers, kubos }: ContentCluster, cids: readonly string[]): Promise<void> {
-  const confirm = async ({ url }: Kubo) => {
+  const confirm = async ({ url }: BenchKubo) => {
     const listed = await jsonLines<{ Cid: string }>(`${url}/pin/ls?type=recursive&stream=true`, { method: 'POST' })
     const pinned = new Set(listed.map(({ Cid }) => Cid))
     const missing = cids.find((cid) => !pinned.has(cid))

@@ -2,10 +2,11 @@ import { createCipheriv, createHash } from 'node:crypto'
 import { appendFile, mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { runCommand } from '../src/command.ts'
+import type { BenchPeer } from './clusters.ts'
 import { type ContentCluster, jsonLines, type Side, untilPinned } from './content-clusters.ts'
 
-const MIB = 2 ** 20
-const SMALL_BYTES = 10_000
+export const MIB = 2 ** 20
+export const SMALL_BYTES = 10_000
 const CLIENTS = 16
 
 export interface Sizes {
@@ -64,13 +65,17 @@ export interface Row {
   start(run: Run): Promise<readonly string[]>
 }
 
-async function add({ side, cluster }: Run, ...args: string[]): Promise<string[]> {
-  const host = `/ip4/127.0.0.1/tcp/${new URL(cluster.peers[0]?.restUrl ?? '').port}`
-  const command = ['--host', host, 'add', '-Q', ...args]
+/** Runs a command of the side's ctl that must succeed, and returns its output. */
+export async function ctl(side: Side, peer: BenchPeer | undefined, ...args: string[]): Promise<string> {
+  const command = ['--host', `/ip4/127.0.0.1/tcp/${new URL(peer?.restUrl ?? '').port}`, ...args]
   const { code, stdout, stderr } = await runCommand(side.programs.ctl, command, { timeoutMs: 3_600_000 })
   if (code !== 0) throw new Error(`${side.title}: ctl ${command.join(' ')} exited with code ${code}: ${stderr}`)
-  return [stdout.trim()]
+  return stdout.trim()
 }
+
+export const add = async ({ side, cluster }: Pick<Run, 'side' | 'cluster'>, ...args: string[]): Promise<string[]> => [
+  await ctl(side, cluster.peers[0], 'add', '-Q', ...args),
+]
 
 async function upload(url: string, file: Blob): Promise<string> {
   const body = new FormData()
@@ -81,13 +86,13 @@ async function upload(url: string, file: Blob): Promise<string> {
 }
 
 /** Uses the REST API, as an application would. A ctl for each upload would measure the start of a process. */
-async function uploadAll({ cluster, content }: Run): Promise<string[]> {
+export async function uploadAll(cluster: ContentCluster, files: readonly Blob[], clients: number): Promise<string[]> {
   const cids: string[] = []
-  const waiting = content.uploads.values()
+  const waiting = files.values()
   const client = async () => {
     for (const file of waiting) cids.push(await upload(`${cluster.peers[0]?.restUrl}/add`, file))
   }
-  await Promise.all(Array.from({ length: CLIENTS }, client))
+  await Promise.all(Array.from({ length: clients }, client))
   return cids
 }
 
@@ -127,7 +132,7 @@ export const rowsOf = ({ mebibytes, files, uploads }: Sizes): readonly Row[] => 
     name: 'uploads',
     bytes: uploads * SMALL_BYTES,
     title: `${uploads.toLocaleString('en')} uploads of 10 kB, ${CLIENTS} at a time`,
-    start: uploadAll,
+    start: ({ cluster, content }) => uploadAll(cluster, content.uploads, CLIENTS),
   },
   {
     name: 'join',

@@ -1,15 +1,13 @@
 import { execFile } from 'node:child_process'
-import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises'
+import { mkdir, rename, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { parseArgs, promisify } from 'node:util'
-import { eventually, kuboMissing } from '@cluster/testkit'
-import { CTL, SERVICE } from '../src/command.ts'
+import { promisify } from 'node:util'
+import { eventually } from '@cluster/testkit'
 import { untilIdle } from './clusters.ts'
-import { printHead, printRow, programsIn, rotated, spread } from './comparison.ts'
 import { type ContentCluster, confirmInKubo, type Side, startContentCluster, untilPinned } from './content-clusters.ts'
 import { type Content, type Row, type Run, rowsOf, warmUp, writeContent } from './content-rows.ts'
-import { goPrograms } from './go-peers.ts'
+import { count, isChosen, option, rowsToRun } from './options.ts'
 import {
   bytesRead,
   cpuMs,
@@ -19,6 +17,7 @@ import {
   memoryMb,
   timed,
 } from './process-stats.ts'
+import { chooseSides, type Results, type Round, runRound, startTable } from './sides.ts'
 
 /**
  * Adds content to three peers with real IPFS nodes, and measures the time until every node has the pin. Prints the
@@ -31,64 +30,14 @@ import {
  * - `--beside FOLDER` adds the programs of another built checkout, as `earlier-kubo` and `earlier-embedded`.
  * - `--profiles FOLDER` writes a CPU profile for each row and peer of ours. Profiling slows the peers down.
  */
-const GO_PROGRAMS = goPrograms()
-const { values } = parseArgs({
-  options: {
-    rounds: { type: 'string', default: '3' },
-    mebibytes: { type: 'string', default: '256' },
-    files: { type: 'string', default: '2000' },
-    uploads: { type: 'string', default: '500' },
-    only: { type: 'string' },
-    sides: { type: 'string' },
-    beside: { type: 'string' },
-    profiles: { type: 'string' },
-  },
-  // `pnpm bench` passes the same arguments to several benchmarks.
-  strict: false,
-})
-const count = (option: keyof typeof values): number => {
-  const value = Number(values[option])
-  if (Number.isInteger(value) && value > 0) return value
-  throw new RangeError(`--${option} must be a positive integer, not ${values[option]}`)
-}
-const ROUNDS = count('rounds')
-const SIZES = { mebibytes: count('mebibytes'), files: count('files'), uploads: count('uploads') }
-const PROFILES = typeof values.profiles === 'string' ? resolve(values.profiles) : undefined
-const isReported = (name: string): boolean => typeof values.only !== 'string' || values.only.split(',').includes(name)
+const ROUNDS = count('rounds', 3)
+const SIZES = { mebibytes: count('mebibytes', 256), files: count('files', 2_000), uploads: count('uploads', 500) }
+const profiles = option('profiles')
+const PROFILES = profiles === undefined ? undefined : resolve(profiles)
 const ALL_ROWS = rowsOf(SIZES)
-const REPORTED = ALL_ROWS.filter(({ name }) => isReported(name))
+const REPORTED = ALL_ROWS.filter(({ name }) => isChosen(name))
 /** Memory is measured after the chosen rows, or after all of them if it is the only choice. */
-const ROWS =
-  REPORTED.length === 0 && isReported('memory')
-    ? ALL_ROWS
-    : ALL_ROWS.filter((row) => REPORTED.some((each) => each === row || each.needs?.includes(row.name)))
-
-async function chooseSides(): Promise<Side[]> {
-  const variants = (prefix: string, title: string, programs: Side['programs']): Side[] => [
-    { name: `${prefix}kubo`, title: `${title} with Kubo`, kind: 'kubo', programs },
-    { name: `${prefix}embedded`, title: `${title}, embedded`, kind: 'embedded', programs },
-  ]
-  const all: Side[] = [
-    ...(GO_PROGRAMS ? [{ name: 'go', title: 'Go with Kubo', kind: 'go' as const, programs: GO_PROGRAMS }] : []),
-    ...variants('', 'ours', { service: SERVICE, ctl: CTL }),
-    ...(typeof values.beside === 'string' ? variants('earlier-', 'earlier', programsIn(values.beside)) : []),
-  ]
-  const available = all.map(({ name }) => name)
-  const names = typeof values.sides === 'string' ? values.sides.split(',') : available
-  const unknown = names.find((name) => !available.includes(name))
-  if (unknown !== undefined) {
-    const fix = `choose from ${available.join(', ')}; GO_CLUSTER_SERVICE and --beside add more`
-    throw new RangeError(`--sides: there is no side ${JSON.stringify(unknown)}: ${fix}`)
-  }
-  const chosen = all.filter(({ name }) => names.includes(name))
-  const missing = chosen.some(({ kind }) => kind !== 'embedded') ? await kuboMissing() : undefined
-  if (missing === undefined) return chosen
-  console.error(`measuring only embedded nodes: ${missing}`)
-  return chosen.filter(({ kind }) => kind === 'embedded')
-}
-
-/** The values of one side in one round, by the title of their line in the table. */
-type Results = Map<string, number>
+const ROWS = REPORTED.length === 0 && isChosen('memory') ? ALL_ROWS : rowsToRun(ALL_ROWS)
 
 /** Waits for background work, and flushes the page cache, so that the next row pays for neither. */
 async function settle(cluster: ContentCluster): Promise<void> {
@@ -154,11 +103,11 @@ async function measure(row: Row, run: Run, round: number): Promise<Results> {
     const total = read(run, row)
     if (total !== undefined) results.set(`${row.name}: ${title}`, total - (before.costs[i] ?? 0))
   }
-  await cutProfiles(run, isReported(row.name) ? `${side.name}-${row.name}-round${round}` : undefined)
+  await cutProfiles(run, isChosen(row.name) ? `${side.name}-${row.name}-round${round}` : undefined)
   return results
 }
 
-async function runSide(side: Side, content: Content, round: number): Promise<{ results: Results; cids: string }> {
+async function runSide(side: Side, content: Content, round: number) {
   const counter = `--require=${JSON.stringify(join(import.meta.dirname, 'count-gc.cjs'))}`
   const profiler = PROFILES === undefined ? '' : `--import=${import.meta.resolve('./profiler.ts')}`
   const env = {
@@ -180,64 +129,35 @@ async function runSide(side: Side, content: Content, round: number): Promise<{ r
   if (peer) results.set(MEMORY.peer, memoryMb(peer).all)
   results.set(MEMORY.peak, Math.max(...cluster.peers.map((each) => memoryMb(each).peak)))
   if (kubo) results.set(MEMORY.kubo, memoryMb(kubo).all)
-  return { results, cids: [...run.pinned].sort().join() }
+  const hosts = cluster.peers.map((each, n) => [each, ...cluster.kubos.slice(n, n + 1)].map(memoryMb))
+  const together = (key: 'all' | 'peak') => hosts.map((host) => host.reduce((sum, each) => sum + each[key], 0))
+  results.set(MEMORY.together, together('all')[0] ?? 0)
+  results.set(MEMORY.peaks, Math.max(...together('peak')))
+  return { results, pinned: run.pinned }
 }
 
 const MEMORY = {
   peer: 'memory of the first peer afterwards, MB',
   peak: 'memory: the highest peak of a peer, MB',
   kubo: 'memory: the first Kubo, MB',
+  together: 'memory of the first peer and its IPFS node afterwards, MB',
+  peaks: 'memory: the highest sum of the peaks of a peer and its IPFS node, MB',
 }
 
-/** All sides add the same content, each to a new cluster that runs alone. */
-async function runRound(sides: readonly Side[], round: number): Promise<Map<string, Results>> {
-  const folder = await mkdtemp(join(tmpdir(), 'bench-content-'))
-  try {
-    const content = await writeContent(folder, round, SIZES)
-    const bySide = new Map<string, Results>()
-    const pinsets = new Set<string>()
-    for (const side of rotated(sides, round)) {
-      const { results, cids } = await runSide(side, content, round)
-      if (pinsets.add(cids).size > 1) throw new Error(`${side.title} gave the same content other CIDs`)
-      bySide.set(side.name, results)
-    }
-    return bySide
-  } finally {
-    await rm(folder, { recursive: true })
+function report(sides: readonly Side[], rounds: readonly Round[]): void {
+  const { printTimes, printValues } = startTable(sides, rounds)
+  for (const row of REPORTED) {
+    printTimes(row)
+    for (const cost of [CLIENT_CPU, ...COSTS.map(([cost]) => cost)]) printValues(`${row.name}: ${cost}`)
   }
+  if (isChosen('memory')) for (const title of Object.values(MEMORY)) printValues(title)
 }
 
-function report(sides: readonly Side[], rounds: readonly Map<string, Results>[]): void {
-  const print = (title: string, sample: (round: Map<string, Results>, side: string) => number | undefined) => {
-    const cells = sides.map(({ name }) => spread(rounds.flatMap((round) => sample(round, name) ?? [])))
-    if (cells.some((cell) => cell !== '')) printRow([title, ...cells])
-  }
-  const printValues = (title: string) => print(title, (round, side) => round.get(side)?.get(title))
-  printHead(
-    ROUNDS,
-    sides.map(({ title }) => title),
-  )
-  for (const { name, title } of REPORTED) {
-    printValues(`${title}, s`)
-    // Compute ratios per round, since the speed of a shared machine varies from minute to minute.
-    const printRatio = (to: string, baseOf: (side: string) => string) =>
-      print(`${name}: ratio to ${to}`, (round, side) => {
-        const [own, base] = [side, baseOf(side)].map((each) => round.get(each)?.get(`${title}, s`))
-        return side !== 'go' && own && base ? own / base : undefined
-      })
-    printRatio('Go', () => 'go')
-    printRatio('the earlier build', (side) => `earlier-${side}`)
-    for (const cost of [CLIENT_CPU, ...COSTS.map(([cost]) => cost)]) printValues(`${name}: ${cost}`)
-  }
-  if (isReported('memory')) for (const title of Object.values(MEMORY)) printValues(title)
-}
-
-if (ROWS.length === 0) {
-  console.error(`skipping real content: --only names none of ${ALL_ROWS.map(({ name }) => name).join(', ')}, memory`)
-} else {
+if (ROWS.length > 0) {
   if (PROFILES !== undefined) await mkdir(PROFILES, { recursive: true })
   const sides = await chooseSides()
-  const rounds: Map<string, Results>[] = []
-  for (let round = 0; round < ROUNDS; round++) rounds.push(await runRound(sides, round))
+  const write = (folder: string, round: number) => writeContent(folder, round, SIZES)
+  const rounds: Round[] = []
+  for (let round = 0; round < ROUNDS; round++) rounds.push(await runRound(sides, round, { write, run: runSide }))
   report(sides, rounds)
 }

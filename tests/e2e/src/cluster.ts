@@ -18,6 +18,17 @@ const initialize = (peer: Peer, changes: Changes): Promise<void> =>
     ? quickInit(peer)
     : peer.init(changes.initArgs)
 
+/** Sets up a fixed peerset as documented, then starts all daemons concurrently. Resolves when all are ready. */
+export async function startFixed(peers: readonly Peer[], timeoutMs?: number): Promise<void> {
+  const ids = peers.map(({ id }) => id)
+  for (const peer of peers) {
+    await peer.writePeerstore(peers)
+    await peer.configure({ 'consensus.raft.init_peerset': ids })
+  }
+  for (const peer of peers) peer.start()
+  await Promise.all(peers.map((peer) => peer.ready(timeoutMs)))
+}
+
 /**
  * Peers that share a secret and a temporary directory, cleaned up at the end of the scope: `await using cluster = await
  * TestCluster.create()`.
@@ -83,15 +94,8 @@ export class TestCluster implements AsyncDisposable {
     return { announced: link.port }
   }
 
-  /** Sets up a fixed peerset as documented, then starts all daemons concurrently. Resolves when all are ready. */
-  async startFixed(peers: readonly Peer[] = this.peers, timeoutMs?: number): Promise<void> {
-    const ids = peers.map(({ id }) => id)
-    for (const peer of peers) {
-      await peer.writePeerstore(peers)
-      await peer.configure({ 'consensus.raft.init_peerset': ids })
-    }
-    for (const peer of peers) peer.start()
-    await Promise.all(peers.map((peer) => peer.ready(timeoutMs)))
+  startFixed(peers: readonly Peer[] = this.peers, timeoutMs?: number): Promise<void> {
+    return startFixed(peers, timeoutMs)
   }
 
   /** Writes all logs to a directory that is not cleaned up. */
