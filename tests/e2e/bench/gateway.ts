@@ -10,13 +10,14 @@ import type { Peer } from '../src/peer.ts'
 import { untilIdle } from './clusters.ts'
 import { printHead, printRow, rotated, spread } from './comparison.ts'
 import { load } from './http-load.ts'
+import { isChosen } from './options.ts'
 import { timed } from './process-stats.ts'
 
 /**
  * Reads the same content from Kubo's gateway and from ours. Prints the table of docs/reference/performance.md#gateway. Needs a
  * build, and the Go compiler for Kubo.
  *
- * `pnpm bench gateway [--rounds N] [--seconds N] [--mebibytes N]`
+ * `pnpm bench gateway [--rounds N] [--seconds N] [--mebibytes N] [--only gateway]`
  */
 const { values } = parseArgs({
   options: {
@@ -123,6 +124,8 @@ async function compare(): Promise<void> {
   for (const line of lines) printRow(line)
 }
 
-const missing = await kuboMissing()
-if (missing === undefined) await compare()
-else console.error(`skipping the gateway: ${missing}`)
+if (isChosen('gateway')) {
+  const missing = await kuboMissing()
+  if (missing === undefined) await compare()
+  else console.error(`skipping the gateway: ${missing}`)
+}
