@@ -10,6 +10,8 @@ import { NOT_FOUND, remoteError } from './remote-error.ts'
  * this time, batching is tried again, in case the peer was upgraded.
  */
 const RETRY_BATCHES_MS = 60_000
+/** What a message has left for its arguments, each of which takes up to 5 bytes for its length, as does their list. */
+const ARGS_BYTES_MAX = batchMethod.argBytesMax - 5 * (BATCH_CALLS_MAX + 1)
 
 interface Target<A = unknown, R = unknown> {
   readonly peer: PeerId
@@ -51,12 +53,26 @@ export class BatchSender {
   async #send(target: Target, calls: readonly Call[], options: AbortOptions): Promise<void> {
     const { method } = target
     const canBatch = calls.length > 1 && (this.#refusedUntil.get(target) ?? 0) <= this.#clock.monotonic()
-    const batch = new Map<Call, Uint8Array>()
+    let batch = new Map<Call, Uint8Array>()
+    let bytes = 0
     for (const call of calls) {
       const encoded = canBatch ? encodedIfSmall(method, call.arg) : undefined
-      if (encoded === undefined) void this.#sendAlone(target, call, options)
-      else batch.set(call, encoded)
+      if (encoded === undefined) {
+        void this.#sendAlone(target, call, options)
+        continue
+      }
+      bytes += encoded.length
+      if (bytes > ARGS_BYTES_MAX) {
+        void this.#sendBatch(target, batch, options)
+        batch = new Map()
+        bytes = encoded.length
+      }
+      batch.set(call, encoded)
     }
+    await this.#sendBatch(target, batch, options)
+  }
+
+  async #sendBatch(target: Target, batch: ReadonlyMap<Call, Uint8Array>, options: AbortOptions): Promise<void> {
     if (batch.size === 0) return
     try {
       await this.#sendTogether(target, batch, options)
@@ -101,7 +117,7 @@ export class BatchSender {
 function encodedIfSmall(method: Target['method'], arg: unknown): Uint8Array | undefined {
   try {
     const encoded = method.arg.encode(arg)
-    return encoded.length <= BATCHED_BYTES_MAX ? encoded : undefined
+    return encoded.length <= (method.batchedBytesMax ?? BATCHED_BYTES_MAX) ? encoded : undefined
   } catch {
     // Leave an argument that cannot be encoded out of the batch. Its call is then sent separately, and fails with the
     // encoding error.

@@ -21,7 +21,7 @@ import { type Failure, failureOf, serverFailure } from './remote-error.ts'
 /** Appended to a method name to mark a batch. No Go method can have such a name. */
 export const BATCH_MARK = '[]'
 export const BATCH_CALLS_MAX = 64
-/** Maximum argument size of a batched call, in bytes. A call with a larger argument is sent alone. */
+/** The default of a method's `batchedBytesMax`. */
 export const BATCHED_BYTES_MAX = 8 << 10
 
 /** A message of replies ends with the one that reaches this size. */

@@ -17,6 +17,8 @@ export interface UnaryMethod<A, R> {
    * its own reply or error.
    */
   readonly isBatched?: boolean
+  /** A call with a larger argument is sent alone. Default 8 KiB, and at most 512 KiB. */
+  readonly batchedBytesMax?: number
   readonly access: Access
   readonly arg: Codec<A>
   readonly reply: Codec<R>
@@ -59,7 +61,7 @@ export interface MethodOptions<A, R> {
 const SIZES = { argBytesMax: 1 << 20, replyBytesMax: 16 << 20 }
 
 export const unary = <A, R, const N extends string = never>(
-  options: MethodOptions<A, R> & { readonly as?: N; readonly isBatched?: boolean },
+  options: MethodOptions<A, R> & { readonly as?: N } & Pick<UnaryMethod<A, R>, 'isBatched' | 'batchedBytesMax'>,
 ): UnaryMethod<A, R> & { readonly as?: N } => ({ kind: 'unary', ...SIZES, ...options })
 
 export const streaming = <A, R>(options: MethodOptions<A, R>): StreamingMethod<A, R> => ({

@@ -8,14 +8,14 @@ import { type CallOptions, RpcClient, RpcServer, streamOpener, unary } from '../
 import { collect, PROTOCOL } from './echo.ts'
 import { nodes } from './nodes.ts'
 
-const upper = (isBatched: boolean) =>
-  unary({ arg: text(), reply: text(), access: 'trusted', isBatched, argBytesMax: 20_000 })
+const upper = (isBatched: boolean, sizes = {}) =>
+  unary({ arg: text(), reply: text(), access: 'trusted', isBatched, argBytesMax: 20_000, ...sizes })
 
-async function pair({ knowsBatches = true, isOurs = true, isTrusted = true } = {}) {
+async function pair({ knowsBatches = true, isOurs = true, isTrusted = true, sizes = {} } = {}) {
   const [local, remote] = await nodes(2)
   if (local === undefined || remote === undefined) throw new Error('two nodes are needed')
   const seen = { messages: 0, args: [] as string[], hanging: [] as AbortSignal[] }
-  const methods = { 'Echo.Upper': upper(knowsBatches) }
+  const methods = { 'Echo.Upper': upper(knowsBatches, sizes) }
   const server = new RpcServer({
     libp2p: remote,
     protocol: PROTOCOL,
@@ -38,7 +38,7 @@ async function pair({ knowsBatches = true, isOurs = true, isTrusted = true } = {
   })
   const clock = new VirtualClock()
   const client = new RpcClient({
-    methods: { 'Echo.Upper': upper(true) },
+    methods: { 'Echo.Upper': upper(true, sizes) },
     protocol: PROTOCOL,
     openStream: streamOpener({ libp2p: local }),
     speaks: () => isOurs,
@@ -61,6 +61,16 @@ test('an error, or an argument that is too large, fails only its own call', asyn
   const { all } = await pair()
   const outcomes = await all('a', 'busy', 'x'.repeat(10_000), 'x'.repeat(30_000), 'b')
   expect(outcomes).toEqual(['A', 'BUSY', 'X'.repeat(10_000), 'RPC_FAILED', 'B'])
+})
+
+test.each([
+  ['fill as few messages as they can', true, 2],
+  ['reach a peer of an earlier release', false, 5],
+])('arguments up to the limit of their method %s', async (_, knowsBatches, messages) => {
+  const { all, seen } = await pair({ knowsBatches, sizes: { argBytesMax: 400_000, batchedBytesMax: 400_000 } })
+  const args = [...'abcde'].map((letter) => letter.repeat(300_000))
+  expect((await all(...args)).map((reply) => reply.slice(-2))).toEqual(['AA', 'BB', 'CC', 'DD', 'EE'])
+  expect(seen.messages).toBe(messages)
 })
 
 test('a hanging call does not block the others, and is cancelled when its caller aborts', async () => {
