@@ -400,7 +400,7 @@ describe('small uploads', () => {
   it('share a write and a node in bounded groups, until the last of them has ended', async () => {
     const peer = new Peer()
     await Promise.all(files(100).map((block) => send(peer, block)))
-    expect(peer.ipfs.pinned.size).toBe(3)
+    expect(peer.ipfs.pinned.size).toBe(2)
     for (const { cid } of files(100)) if (cid !== two.cid) await peer.store.endUpload({ upload: cid, roots: [] })
     expect([await peer.keeps(two), peer.ipfs.pinned.size]).toEqual([true, 1])
   })
@@ -418,19 +418,20 @@ describe('small uploads', () => {
     expect(await peer.keeps(three)).toBe(true)
   })
 
-  it('wait at most a second for a write that hangs, and are cancelled alone', async () => {
+  it('do not wait for a write that hangs, and are cancelled alone', async () => {
     const peer = new Peer()
     vi.spyOn(peer.ipfs, 'blockPut').mockImplementationOnce((_, options) => unlessAborted(never, options?.signal))
-    const [hanging, waiting] = [new AbortController(), new AbortController()]
-    const statuses = statusesOf([send(peer, one, hanging), send(peer, two, waiting), send(peer, three)])
-    await settle()
-    waiting.abort()
-    await settle()
-    await peer.clock.advance(1_000)
-    expect([two, three].map(({ cid }) => peer.node.has(cid))).toEqual([false, true])
+    const [hanging, cancelled] = [new AbortController(), new AbortController()]
+    const first = statusesOf([send(peer, one, hanging)])
+    await vi.waitFor(() => expect(peer.ipfs.blockPut).toHaveBeenCalled(), { interval: 1 })
+    const { pin } = peer.ipfs
+    vi.spyOn(peer.ipfs, 'pin').mockImplementationOnce((...args) => {
+      cancelled.abort()
+      return pin(...args)
+    })
+    expect(await statusesOf([send(peer, two, cancelled), send(peer, three)])).toEqual(['rejected', 'fulfilled'])
     hanging.abort()
-    expect(await statuses).toEqual(['rejected', 'rejected', 'fulfilled'])
-    expect(await peer.keeps(three)).toBe(true)
+    expect([await first, await peer.keeps(three)]).toEqual([['rejected'], true])
   })
 })
 

@@ -46,6 +46,7 @@ import {
   blockRefs,
   completeDags,
   endUpload,
+  SHARED_BYTES,
   SMALL_BYTES,
   smallUpload,
 } from './uploads.ts'
@@ -272,6 +273,8 @@ export const peerMethods = defineMethods({
   /** Gives a small upload a lease of a minute, and stores all its blocks. Release 1.1.0 lacks this method. */
   'Upload.StoreAll': unary({
     as: 'storeAll',
+    isBatched: true,
+    batchedBytesMax: 2 * SHARED_BYTES,
     arg: smallUpload,
     reply: empty(),
     access: 'trusted',

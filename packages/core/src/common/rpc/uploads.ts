@@ -10,6 +10,8 @@ export const BATCH_BLOCKS = 1_024
 export const BATCH_BYTES = 8 * 1024 * 1024
 /** Maximum size of an upload that is stored in one call. */
 export const SMALL_BYTES = 1024 * 1024
+/** Maximum size of an upload that shares its message and its write with others. */
+export const SHARED_BYTES = 256 * 1024
 
 /** The states of a block on a peer. A reply has one byte for each block. */
 export const BLOCK_STATE = { present: 0, missing: 1, corrupt: 2 } as const

@@ -5,6 +5,7 @@ import { callOrDefault } from '../../../common/rpc/fallbacks.ts'
 import type { RemotePeers } from '../../../common/rpc/remote-peers.ts'
 import { livePeers } from '../../../membership/peers/index.ts'
 import type { BlockStore } from '../store/store.ts'
+import type { UploadGroups } from './groups.ts'
 
 type StoreMethod = 'missingBlocks' | 'storeAll' | 'beginUpload' | 'storeBatch' | 'completeDags' | 'endUpload'
 type OpeningMethod = 'storeAll' | 'beginUpload'
@@ -23,6 +24,7 @@ export interface SendDeps {
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly monitor: Pick<Monitor, 'latest' | 'latestOf'>
   readonly failureLog: FailureLog
+  readonly groups: UploadGroups
   readonly clock: Clock
 }
 

@@ -59,12 +59,12 @@ export class Destination {
 
   /** Stores a whole small upload in one round trip. */
   async sendAll(blocks: readonly Block[]): Promise<void> {
-    const { self, remote, clock } = this.#deps
+    const { self, remote, groups, clock } = this.#deps
     if (this.peer !== self && remote.isGo(this.peer)) this.#route = 'stream'
     this.#certainUntil = clock.monotonic() + CERTAIN_MS
-    await this.#open(() =>
-      this.#store.storeAll({ upload: this.#terms.upload, blocks }, { ...this.#call, isHashed: this.peer === self }),
-    )
+    const store = async () =>
+      this.#store.storeAll({ upload: this.#terms.upload, blocks }, { ...this.#call, isHashed: this.peer === self })
+    await this.#open(() => groups.send(this.peer, bytesOf(blocks), store, this.#call))
     if (this.#route === 'stream') await this.#sendToStream(blocks)
   }
 
@@ -194,8 +194,7 @@ export class Destination {
   /** Waits until the source has stored a batch that is worth fetching. */
   async #canFetch(batch: Batch): Promise<boolean> {
     const stored = this.#source === undefined ? undefined : this.#source.#stored.get(batch)
-    const bytes = batch.blocks.reduce((sum, { data }) => sum + data.length, 0)
-    if (stored === undefined || bytes < batch.blocks.length * FETCHED_BLOCK_BYTES) return false
+    if (stored === undefined || bytesOf(batch.blocks) < batch.blocks.length * FETCHED_BLOCK_BYTES) return false
     if (!(await within(this.#deps.clock, SOURCE_WAIT_MS, this.#call, () => stored).catch(() => false)))
       this.#source = undefined
     this.#moved()
@@ -248,4 +247,5 @@ const isFound = (storing: Promise<void>): Promise<boolean> =>
     (err: unknown) => (isClusterError(err, 'CONTENT_NOT_HERE') ? false : Promise.reject(err)),
   )
 
+const bytesOf = (blocks: readonly Block[]): number => blocks.reduce((sum, { data }) => sum + data.length, 0)
 const refsOf = (blocks: readonly Block[]) => blocks.map(({ cid, data }) => ({ cid, size: data.length }))

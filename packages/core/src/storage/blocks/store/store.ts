@@ -14,7 +14,7 @@ import {
   type StateChange,
 } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
-import { Loop, pause, unlessAborted, untilAborted, within } from '@cluster/runtime'
+import { Batches, Loop, pause, unlessAborted, untilAborted, within } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { UploadRoom } from '../../../capacity/upload-room.ts'
 import {
@@ -26,21 +26,22 @@ import {
   type BeginUpload,
   type CompleteDags,
   type EndUpload,
+  SHARED_BYTES,
   type SmallUpload,
 } from '../../../common/rpc/uploads.ts'
 import { confirms, hadReplica, type Ledger } from '../../tracker/ledger.ts'
 import type { VerifiedBlocks } from '../verified.ts'
 import { Collections, type RunningCollection } from './collections.ts'
 import { WriteGate } from './gate.ts'
-import { GroupCommit } from './group-commit.ts'
 import { LeaseNodes } from './lease-nodes.ts'
 import { type Lease, Leases, type LeasesDeps, plainTerms } from './leases.ts'
 import { refsOf, StoredCopies } from './stored-copies.ts'
-import { type Batch, fetchBatch, fetchDags, type WriterDeps, writeBatches } from './writer.ts'
+import { type Batch, fetchBatch, fetchDags, type WriterDeps, writeBatches, writeGroup } from './writer.ts'
 
-/** An upload within both limits shares its write with others. */
-const SHARED_BYTES = 256 * 1024
+/** An upload of more blocks shares its write with no other. */
 const SHARED_BLOCKS = 64
+/** Maximum number of uploads in one write. */
+const SHARED_UPLOADS = 64
 const SWEEP_INTERVAL_MS = 5_000
 /** The uploads that finish within this time share one request to the leader. */
 const CATCH_UP_PAUSE_MS = 250
@@ -79,7 +80,10 @@ export class BlockStore implements Startable {
   readonly collections: Collections
   readonly #deps: BlockStoreDeps & { readonly gate: WriteGate; readonly leases: Leases; readonly copies: StoredCopies }
   readonly #nodes: LeaseNodes
-  readonly #groups: GroupCommit<Batch>
+  /** The small uploads that arrive together, as their sender has grouped them. */
+  readonly #groups = new Batches<Batch, void>(SHARED_UPLOADS, (calls, options) =>
+    writeGroup(this.#deps, calls, options),
+  )
   readonly #sweeps: Loop
   readonly #catchUps: Loop
   #recovery: Promise<void> | undefined
@@ -91,7 +95,6 @@ export class BlockStore implements Startable {
     this.collections = new Collections(deps.ipfs)
     const leases = new Leases({ ...deps, collections: this.collections }, this.#nodes)
     this.#deps = { ...deps, gate, leases, copies: new StoredCopies({ ...deps, gate }) }
-    this.#groups = new GroupCommit((batches, options) => writeBatches(this.#deps, batches, options), clock)
     const run = async () => {
       leases.releaseExpired()
       await this.#recover()
@@ -330,7 +333,7 @@ export class BlockStore implements Startable {
       await capacity.uploads.admit({ upload: lease.upload, blocks: refs, restBytes }, options, async () => {
         if (refs.length === 0) return
         if (fetches) return fetchBatch(this.#deps, batch, options)
-        await (isShared ? this.#groups.write(batch, options) : writeBatches(this.#deps, [batch], options))
+        await (isShared ? this.#groups.call(batch, options) : writeBatches(this.#deps, [batch], options))
       })
     } catch (err) {
       // This peer is dropped from the upload, and is about to collect garbage, perhaps before the upload has ended.

@@ -5,12 +5,13 @@ import {
   type CidText,
   type Clock,
   ClusterError,
+  isClusterError,
   isOneOf,
   pinOf,
   type ReadAhead,
 } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
-import { Deadline } from '@cluster/runtime'
+import { type BatchedCall, Deadline } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { IpfsPort } from '../../../common/ipfs/index.ts'
 import type { Ledger } from '../../tracker/ledger.ts'
@@ -75,6 +76,26 @@ export function writeBatches(deps: Deps, batches: readonly Batch[], options: Abo
     }, options)
     for (const block of sent) if (corrupt.has(block.cid)) await copies.replace(block, options)
   })
+}
+
+/** Writes the batches of several uploads together. An error of one fails no other. */
+export async function writeGroup(
+  deps: Deps,
+  calls: readonly BatchedCall<Batch, void>[],
+  options: AbortOptions,
+): Promise<void> {
+  try {
+    await writeBatches(
+      deps,
+      calls.map(({ arg }) => arg),
+      options,
+    )
+    for (const call of calls) call.resolve()
+  } catch (err) {
+    if (calls.length === 1 || options.signal?.aborted || isClusterError(err, 'IPFS_UNREACHABLE')) throw err
+    // IPFS stops at the first block that it rejects, and only its message says which one that was.
+    await Promise.all(calls.map((call) => writeGroup(deps, [call], options).catch((own: unknown) => call.reject(own))))
+  }
 }
 
 /** Has IPFS fetch the omitted blocks of a batch. Throws CONTENT_NOT_HERE if the caller has to send them. */
