@@ -97,7 +97,9 @@ async function startOurPeers(
 }
 
 /** Starts the first three of the initialized peers. */
-export async function startMembers<P extends Peer>(all: readonly P[]): Promise<Peers & { readonly peers: P[] }> {
+export async function startMembers<P extends Peer>(
+  all: readonly P[],
+): Promise<Pick<Peers, 'join'> & { readonly peers: P[] }> {
   const [members, joining] = [all.slice(0, PEERS), all.slice(PEERS)]
   await startFixed(members, READY_MS)
   const peers = [...members]
