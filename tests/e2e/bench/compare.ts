@@ -15,10 +15,10 @@ import { cpuMs, memoryMb, timed } from './process-stats.ts'
  * Prints the table of docs/reference/performance.md#compared-with-go. Includes Go if GO_CLUSTER_SERVICE points to its
  * `ipfs-cluster-service`, with `ipfs-cluster-ctl` in the same directory. The implementations take turns. Needs a build.
  * `--beside FOLDER` adds the programs of another built checkout, to compare two releases.
- * `pnpm bench [--rounds N] [--seconds N] [--clients 1,64] [--only idle,ctl,pins,bulk,reads,failover]`.
+ * `pnpm bench [--rounds N] [--seconds N] [--clients 1,64] [--only idle,ctl,pins,first,bulk,reads,failover]`.
  */
 const GO_PROGRAMS = goPrograms()
-const ROWS = ['idle', 'ctl', 'pins', 'bulk', 'reads', 'failover']
+const ROWS = ['idle', 'ctl', 'pins', 'first', 'bulk', 'reads', 'failover']
 const { values } = parseArgs({
   options: {
     rounds: { type: 'string', default: '5' },
@@ -118,6 +118,23 @@ async function pins(clusters: readonly BenchCluster[], counts: readonly number[]
   }
 }
 
+const FIRST_PINS = 300
+
+/** The other rows follow a warm-up, but a peer runs its first pins before V8 has optimized their code. */
+async function firstPins(): Promise<void> {
+  const rounds = await inRounds(async (round) => {
+    await using running = new AsyncDisposableStack()
+    const clusters = (await startClusters()).map((cluster) => running.use(cluster))
+    return await ofEach(rotated(clusters, round), async (cluster) => {
+      for (const each of clusters) await untilIdle(each)
+      const { restUrl: url } = await cluster.leader()
+      const path = (n: number) => `/pins/${cidOf(`first ${n}`)}`
+      return (await load({ url, method: 'POST', connections: 1, count: FIRST_PINS, path })).perSecond
+    })
+  })
+  row(`the first ${FIRST_PINS} pins after a start, 1 client, pins/s`, rounds)
+}
+
 async function bulk(): Promise<void> {
   await using running = new AsyncDisposableStack()
   const clusters = (await startClusters()).map((cluster) => running.use(cluster))
@@ -187,5 +204,6 @@ if (['idle', 'ctl', 'pins', 'reads'].some((name) => wanted.has(name))) {
     for (const cluster of clusters) await cluster[Symbol.asyncDispose]()
   }
 }
+if (wanted.has('first')) await firstPins()
 if (wanted.has('bulk')) await bulk()
 if (wanted.has('failover')) await failover()

@@ -21,6 +21,7 @@ export const READS = {
  * first measurement.
  */
 export async function warmUp(cluster: BenchCluster): Promise<void> {
+  console.error(`warming up the peers: ${cluster.name}`)
   const { restUrl: url } = await cluster.leader()
   await load({ url, method: 'POST', connections: 16, count: HELD, path: (n) => `/pins/${HELD_CIDS[n % HELD]}` })
   // V8 needs a few seconds to optimize hot code.
