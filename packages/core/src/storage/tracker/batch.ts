@@ -42,6 +42,14 @@ export async function attemptTogether(
   }
 }
 
+/** Like `attemptTogether`, but only if IPFS has all the root blocks. Never throws. */
+export const attemptIfRootsAreHere: typeof attemptTogether = async (deps, runs, request, waiting) => {
+  const sizes = await deps.ipfs.blockSizes(cidsOf(runs), { signal: request.signal }).catch(() => undefined)
+  if (sizes?.every((size) => size !== undefined)) return attemptTogether(deps, runs, request, waiting)
+  // Each of the others may be an interrupted download, which would fail a batch.
+  return runs.map((_, i) => ({ type: sizes && sizes[i] === undefined ? 'missing' : 'single' }))
+}
+
 /** Fetches those of the pins that are small as one DAG, and then pins them together. Never throws. */
 export async function fetchTogether(
   deps: AttemptDeps,

@@ -132,6 +132,8 @@ export class Holders {
           const holding = holdings[i] ?? 'none'
           if (holding !== 'none' && this.#isOpen(operation)) this.#found(operation, holding, peer)
         }
+        // Only now, so that the pins of one reply can be fetched together.
+        this.#deps.operations.wake()
       } catch (err) {
         if (signal.aborted) return
         logger.debug('cannot ask another member which content it holds', { peer, err })
@@ -153,7 +155,6 @@ export class Holders {
     const run = runOf(operation)
     const isKnown = holding === 'root' && operation.findings.holder !== undefined
     operations.dispatch(operation, { type: 'found', holding, holder })
-    operations.wake()
     if (isKnown || run === undefined || run.isOffline) return
     // Kubo does not ask a newly connected node for content that it is already searching for, so restart the attempt.
     void sources.connect(holder).then((isNew) => {

@@ -3,7 +3,7 @@ import { yieldToEventLoop } from '@cluster/runtime'
 import { hasRoot } from '../../common/ipfs/index.ts'
 import { isIpfsUnreachable } from '../../common/ipfs-unreachable.ts'
 import { type AttemptDeps, attempt, type Running } from './attempt.ts'
-import { attemptTogether, fetchTogether } from './batch.ts'
+import { attemptIfRootsAreHere, attemptTogether, fetchTogether } from './batch.ts'
 import type { IpfsWatch } from './ipfs-watch.ts'
 import type { Operation } from './operation.ts'
 import type { Operations } from './operations.ts'
@@ -137,8 +137,9 @@ export class Workers {
 
   #view(now: number, hasSentBatch: boolean): ScheduleView {
     const { unpin, remote } = this.#unpins
+    const { ipfs, operations } = this.#deps
     return {
-      queue: this.#deps.operations.queue,
+      queue: operations.queue,
       slots: this.#slots,
       running: { unpin: unpin.size, remote: remote.size, check: this.#checks.size, batch: this.#batches },
       now,
@@ -146,11 +147,17 @@ export class Workers {
       tick: this.#tick,
       startsInTick: this.#startsInTick,
       hasSentBatch,
-      canBatch: this.#deps.ipfs.batchesPins(),
-      canFetchTogether: this.#deps.ipfs.fetchesPinsTogether(),
+      canBatch: ipfs.batchesPins() || this.#looksUpRoots,
+      canFetchTogether: ipfs.fetchesPinsTogether(),
       arePinsPaused: this.paused,
       isIpfsUnreachable: this.#deps.watch.outage !== undefined,
     }
+  }
+
+  /** While pins turn out to lack their content, as after a join, one lookup of many roots saves an attempt for each. */
+  get #looksUpRoots(): boolean {
+    const { ipfs, operations } = this.#deps
+    return operations.queue.isMissingContent && ipfs.fetchesPinsTogether() && ipfs.indexesBlocks()
   }
 
   #carryOut(decision: Exclude<Decision, { type: 'wait' }>, now: number): void {
@@ -283,7 +290,8 @@ export class Workers {
     // Give each concurrent batch its own event-loop iteration in which to read its pins from disk. Reading all 400 pins
     // in one iteration would stall the event loop for 10 ms.
     for (let before = this.#batches++; before > 0; before--) await yieldToEventLoop()
-    const outcomes = await attemptTogether(this.#deps, runs, request, () => this.#deps.operations.queue.batchable)
+    const pinAll = this.#looksUpRoots ? attemptIfRootsAreHere : attemptTogether
+    const outcomes = await pinAll(this.#deps, runs, request, () => this.#deps.operations.queue.batchable)
     this.#batches--
     return outcomes
   }
