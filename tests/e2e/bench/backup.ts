@@ -35,8 +35,11 @@ const filesIn = (folder: string): string[] =>
     entry.isFile() ? join(entry.parentPath, entry.name) : [],
   )
 
+/** Without the ballast files, one of which a peer writes a minute after its start. */
 const bytesIn = (folder: string): number =>
-  filesIn(folder).reduce((sum, file) => sum + (statSync(file, { throwIfNoEntry: false })?.size ?? 0), 0)
+  filesIn(folder)
+    .filter((file) => !file.endsWith('ballast'))
+    .reduce((sum, file) => sum + (statSync(file, { throwIfNoEntry: false })?.size ?? 0), 0)
 
 /** What happens to the folder before each night. */
 const NIGHTS: Readonly<Record<string, (folder: string, next: (bytes: number) => Buffer) => void>> = {
