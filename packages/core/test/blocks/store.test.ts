@@ -55,6 +55,7 @@ class Peer {
   #start(): BlockStore {
     const { ipfs, state, operations, clock } = this
     const store = new BlockStore({
+      reader: { forPinning: () => ({ pull: async () => [], allow: () => 0, [Symbol.dispose]() {} }) },
       self: 'me',
       ipfs: completeFake(ipfs),
       verified: new VerifiedBlocks({ ipfs: completeFake(), clock, logger: new MemoryLogger() }),

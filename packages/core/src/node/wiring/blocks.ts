@@ -29,24 +29,6 @@ export function wireBlocks(inputs: BlockInputs): BlockParts {
   const { adminStates, monitor, links } = inputs.membership
   const ledger = new Ledger(ports.ledger, pinset)
   const verified = new VerifiedBlocks({ ipfs: rawIpfs, store: ports.verified, clock, logger })
-  // Failed writes are noticed, but the guard would report the nodes of a lease as pins that do not fit.
-  const uploadIpfs = { ...rawIpfs, blockPut: guardedIpfs.blockPut }
-  const blockStore = new BlockStore({
-    self,
-    state: pinset,
-    ipfs: uploadIpfs,
-    ledger,
-    verified,
-    links,
-    policy,
-    capacity,
-    operations,
-    autoGc,
-    isLeaving: () => adminStates.has('leave', self) || !members().includes(self),
-    clock,
-    logger: ports.logger.child('pintracker'),
-  })
-  history.onEntersOrLeaves((_, pin) => pin && blockStore.collections.keep(pin))
   const reader = new BlockReader({
     self,
     ipfs: rawIpfs,
@@ -57,6 +39,25 @@ export function wireBlocks(inputs: BlockInputs): BlockParts {
     remote,
     clock,
   })
+  // Failed writes are noticed, but the guard would report the nodes of a lease as pins that do not fit.
+  const uploadIpfs = { ...rawIpfs, blockPut: guardedIpfs.blockPut }
+  const blockStore = new BlockStore({
+    self,
+    state: pinset,
+    ipfs: uploadIpfs,
+    ledger,
+    verified,
+    reader,
+    links,
+    policy,
+    capacity,
+    operations,
+    autoGc,
+    isLeaving: () => adminStates.has('leave', self) || !members().includes(self),
+    clock,
+    logger: ports.logger.child('pintracker'),
+  })
+  history.onEntersOrLeaves((_, pin) => pin && blockStore.collections.keep(pin))
   const sender = new BlockSender({ self, store: blockStore, remote, policy, peerSet, monitor, failureLog, clock })
   return { ledger, verified, blockStore, reader, sender }
 }

@@ -173,14 +173,10 @@ export class BlockReader {
   }
 
   /** Returns the source from which a connector pulls the blocks of pins. Disposing of it cancels its reads. */
-  forPinning(
-    pin: Pin | undefined,
-    holders: () => readonly PeerId[],
-    options: { readonly signal: AbortSignal },
-  ): ReadAhead & Disposable {
+  forPinning(pin: Pin | undefined, holders: () => readonly PeerId[], options: AbortOptions): ReadAhead & Disposable {
     const session = { ...this.#sessionOf('pinning', pin), holders }
     const ended = new AbortController()
-    const signal = AbortSignal.any([options.signal, ended.signal])
+    const signal = options.signal === undefined ? ended.signal : AbortSignal.any([options.signal, ended.signal])
     setMaxListeners(0, signal)
     const pull: Pulling['pull'] = (...args) => this.#pull(session, ...args)
     const { readAhead } = this.budget.open(() => Promise.reject(ENDED), { signal, pull })

@@ -30,6 +30,7 @@ import {
   type SmallUpload,
 } from '../../../common/rpc/uploads.ts'
 import { confirms, hadReplica, type Ledger } from '../../tracker/ledger.ts'
+import type { BlockReader } from '../read/reader.ts'
 import type { VerifiedBlocks } from '../verified.ts'
 import { Collections, type RunningCollection } from './collections.ts'
 import { WriteGate } from './gate.ts'
@@ -52,6 +53,7 @@ const RECURSIVE = { maxDepth: -1 }
 export interface BlockStoreDeps extends LeasesDeps, WriterDeps {
   readonly ledger: Ledger
   readonly verified: VerifiedBlocks
+  readonly reader: Pick<BlockReader, 'forPinning'>
   readonly links: { reaches(peer: PeerId, options: AbortOptions): Promise<boolean> }
   readonly policy: { catchUp(options: AbortOptions): Promise<void> }
   readonly capacity: WriterDeps['capacity'] & {
@@ -205,7 +207,8 @@ export class BlockStore implements Startable {
         lease.pinnedRoots.push(root)
       else links.push(parseCid(root))
     }
-    return links.length === 0 || (await fetchDags(this.#deps, lease, { links, bytesMax }, options))
+    using members = this.#deps.reader.forPinning(undefined, () => [], options)
+    return links.length === 0 || (await fetchDags(this.#deps, lease, { links, bytesMax, members }, options))
   }
 
   /** Has IPFS fetch the DAGs of several pins as one, and leases them until the result is disposed of. Undefined if that fails. */
