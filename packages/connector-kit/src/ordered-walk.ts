@@ -303,8 +303,10 @@ class Frontier<Link extends Linked, Value> implements ReadAheadClaim {
     // If the cause lasts, the single reads that follow report it.
     const run = (await this.#get.readAhead?.pull(cids, request).catch(() => undefined)) ?? []
     const bytes = run.reduce((sum, data) => sum + (data?.length ?? 0), 1)
-    const fitting = run.length < cids.length ? run.length : Math.floor((run.length * request.bytesMax) / bytes)
-    if (run.length > 0) this.#runLength = Math.min(Math.max(fitting, 1), RUN_BLOCKS_MAX)
+    const fitting = Math.floor((run.length * request.bytesMax) / bytes)
+    // A source may have a lower limit, such as that of a link which is still speeding up.
+    const most = run.length < cids.length ? 2 * run.length : RUN_BLOCKS_MAX
+    if (run.length > 0) this.#runLength = Math.max(1, Math.min(fitting, most, RUN_BLOCKS_MAX))
     return run
   }
 

@@ -78,6 +78,18 @@ it.each<[string, Holder, number]>([
   expect(await setUp(holder).download()).toBeLessThan(limitMs)
 })
 
+it('stays with the only holder after one late reply', async () => {
+  let delayMs = 1_500
+  const late: Holder = async (wanted, clock) => {
+    const ms = delayMs
+    delayMs = 80
+    return pause(clock, ms).then(() => runOf(wanted))
+  }
+  const { download, calls } = setUp(late, async () => [undefined])
+  await download()
+  expect(calls.slice(-5)).toEqual(Array(5).fill(calls[0]))
+})
+
 it('asks no second holder for every run on a slow line', async () => {
   let freeAt = 0
   const slow: Holder = async (wanted, clock) => {

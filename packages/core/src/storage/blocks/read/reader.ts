@@ -310,6 +310,8 @@ export class BlockReader {
         if (missed !== undefined) this.#onLocalMiss({ cid: missed, pin: pin?.cid })
         if (!isFound(run)) return void lacking.push(peer)
         hint.peer = peer
+        // However long it took, no other peer was faster.
+        this.#slow.delete(peer)
         return run
       } catch (err) {
         if (signal.aborted || isClusterError(err, 'BUSY')) return undefined
