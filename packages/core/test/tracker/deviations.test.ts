@@ -33,6 +33,17 @@ it('counts a replica as damaged, and not as a failed fetch, if IPFS has lost its
   expect(await site.deviationOf(cid)).toBe('damaged')
 })
 
+it('counts a lost replica as failing once its search has stalled, so that an unavailable pin is reported', async () => {
+  site.ipfs.pinned.delete(cid)
+  site.ipfs.blocks.delete(cid)
+  site.ipfs.stuck.add(cid)
+  await site.tracker.recover(cid)
+  await site.pass(1_000)
+  expect(await site.deviationOf(cid)).toBe('unchecked')
+  await site.pass(6_000)
+  expect(await site.deviationOf(cid)).toBe('failing')
+})
+
 describe('known damage', () => {
   beforeEach(async () => {
     site.ipfs.lost.add(cid)

@@ -78,7 +78,9 @@ async function ofOther(operation: Operation, ledger: TrackerDeps['ledger']): Pro
   if (operation.isDamaged) return fault === undefined ? 'repairing' : 'damaged'
   if (cannotStore(fault)) return fault
   if (!findings.isMissing) return fault !== undefined && attempts >= FAILING_ATTEMPTS ? 'failing' : 'unchecked'
-  if (hadReplica(await ledger.get(cid))) return fault === undefined ? 'unchecked' : 'failing'
   const run = runOf(operation)
+  // A lost replica for which neither a member nor a search has found a source is not on its way.
+  const hasNoSource = operation.route === 'search' && run?.stalled
+  if (hadReplica(await ledger.get(cid))) return fault === undefined && !hasNoSource ? 'unchecked' : 'failing'
   return fault ?? (run?.stalled || (findings.hasStalledAtMember && !run?.blocks) ? 'stalled' : 'fetching')
 }
