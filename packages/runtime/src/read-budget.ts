@@ -145,8 +145,8 @@ class Download {
       taken -= bytes - other.bytes
       if (other.bytes === 0) claims.delete(other)
     }
-    // A small download never uses its share.
-    const sharing = 1 + claims.keys().reduce((count, { bytes }) => count + Number(bytes > AHEAD_SHARE_MIN), 0)
+    // A small download never uses its share, and one is left for a download that starts.
+    const sharing = 2 + claims.keys().reduce((count, { bytes }) => count + Number(bytes > AHEAD_SHARE_MIN), 0)
     claims.set(claim, now)
     this.#claims.add(claim)
     return Math.max(0, Math.min(total - taken, Math.max(AHEAD_SHARE_MIN, total / sharing)))

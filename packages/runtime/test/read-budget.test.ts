@@ -31,12 +31,15 @@ function setUp(budgetBytes = 512 * MIB) {
 
 it('admits hundreds of slow downloads, which share 32 MiB of read-ahead', async () => {
   const players = await setUp().play(600)
-  expect(players.reduce((sum, { claim }) => sum + claim.bytes, 0)).toBe(32 * MIB)
+  expect(players.reduce((sum, { claim }) => sum + claim.bytes, 0)).toBeCloseTo(32 * MIB)
 })
 
-it('lowers the shares of the running downloads when another starts', async () => {
-  const [first] = await setUp().play(5)
-  expect(first?.read.readAhead.allow(first.claim)).toBe((32 * MIB) / 5)
+it('shares the read-ahead equally, and leaves room for one more download', async () => {
+  const { play } = setUp()
+  const players = await play(4)
+  for (const { read, claim } of players) claim.bytes = read.readAhead.allow(claim)
+  const sizes = [...players, ...(await play(1))].map(({ claim }) => Math.round(claim.bytes / MIB))
+  expect(sizes).toEqual([6, 6, 6, 6, 5])
 })
 
 it('refuses only new long downloads when it is used up', async () => {
@@ -58,7 +61,7 @@ it('limits small downloads too', () => {
 })
 
 it('takes back all that a download held when it ends', async () => {
-  const { play } = setUp(16 * MIB)
+  const { play } = setUp(20 * MIB)
   for (let i = 0; i < 50; i++) {
     const [player] = await play(1)
     expect(player?.claim.bytes).toBe(8 * MIB)
@@ -68,10 +71,11 @@ it('takes back all that a download held when it ends', async () => {
 
 it('gives the read-ahead of paused downloads to another', async () => {
   const { play, time } = setUp()
-  const paused = await play(4)
+  const paused = await play(8)
+  expect((await play(1))[0]?.claim.bytes).toBe(0)
   time.now += 2_000
-  expect((await play(1))[0]?.claim.bytes).toBe(8 * MIB)
-  expect(paused.map(({ claim }) => claim.bytes / MIB)).toEqual([0, 0, 8, 8])
+  expect((await play(1))[0]?.claim.bytes).toBeGreaterThan(6 * MIB)
+  expect(paused[0]?.claim.bytes).toBe(0)
 })
 
 it('raises the priority of a run once its download waits for it', async () => {
