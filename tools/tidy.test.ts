@@ -14,7 +14,7 @@ const ADAPTERS = [
   /^packages\/(testkit|runtime)\//,
   /^packages\/dashboard\/src\/(page\/|format\.ts$)/,
   /^packages\/core\/src\/node\/start-peer\.ts$/,
-  /^packages\/host\/src\/(mdns|address-changes)\.ts$/,
+  /^packages\/host\/src\/(mdns|address-changes|yamux\/pace)\.ts$/,
   /^packages\/peerstore\/src\/(dial-error|connections)\.ts$/,
   /^packages\/(ipfs|kubo)-connector\/src\//,
   /^packages\/rest-api\/src\/(client|http|add|libp2p)\//,

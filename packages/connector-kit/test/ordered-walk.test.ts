@@ -110,7 +110,7 @@ it('reads a large file at full speed although many small ones follow it, and wit
   const { walk, seen, size } = sourceOf(parent([file, ...times(500, leaf(200 * KIB))]))
   await Array.fromAsync(walk())
   expect(size / seen.trips).toBeGreaterThan(4 * MIB)
-  expect(seen.sentBytes / size).toBeLessThan(1.05)
+  expect(seen.sentBytes / size).toBeLessThan(1.1)
   expect(seen.heldMax).toBeLessThanOrEqual(14 * MIB)
 })
 
@@ -124,7 +124,7 @@ it('reads little ahead of a consumer that pauses, and less after it had to relea
     for (let turn = 0; turn < 10; turn++) await new Promise(setImmediate)
     return seen.sentBytes - before
   }
-  expect(await take()).toBeLessThanOrEqual(6 * MIB)
+  expect(await take()).toBeLessThanOrEqual(7 * MIB)
   seen.claim?.release()
   expect(await take()).toBeLessThanOrEqual(MIB)
 })

@@ -9,6 +9,7 @@ import { pacedYamux } from '../src/yamux/index.ts'
 import { drained } from './counted-stream.ts'
 
 beforeEach(() => void vi.useFakeTimers({ now: 0 }))
+const virtualNow = (): number => Number(vi.getMockedSystemTime())
 afterEach(() => void vi.useRealTimers())
 
 const MIB = 2 ** 20
@@ -21,9 +22,9 @@ const CHUNK = new Uint8Array(65_536)
 function wire(route: Route): (bytes: number, arrive: () => void) => void {
   let [freeAt, arrivesAt] = [0, 0]
   return (bytes, arrive) => {
-    freeAt = Math.max(freeAt, Date.now()) + bytes / route.rate
+    freeAt = Math.max(freeAt, virtualNow()) + bytes / route.rate
     arrivesAt = Math.max(arrivesAt, Math.ceil(freeAt + route.roundTrip / 2))
-    setTimeout(arrive, arrivesAt - Date.now())
+    setTimeout(arrive, arrivesAt - virtualNow())
   }
 }
 
@@ -44,8 +45,8 @@ class Route {
   async slowestHeartbeat(ms: number): Promise<number> {
     let slowest = 0
     const timer = setInterval(() => {
-      const at = Date.now()
-      this.out(100, () => this.back(100, () => (slowest = Math.max(slowest, Date.now() - at))))
+      const at = virtualNow()
+      this.out(100, () => this.back(100, () => (slowest = Math.max(slowest, virtualNow() - at))))
     }, 100)
     await vi.advanceTimersByTimeAsync(ms)
     clearInterval(timer)
@@ -92,10 +93,10 @@ async function connect(route: Route, [out, back] = [route.out, route.back]) {
     },
     /** Returns the milliseconds until `size` bytes have arrived. */
     async transfer(size: number) {
-      const [start, end] = [Date.now(), received + size]
+      const [start, end] = [virtualNow(), received + size]
       void write(size)
       while (received < end) await vi.advanceTimersByTimeAsync(10)
-      return Date.now() - start
+      return virtualNow() - start
     },
   }
 }

@@ -150,7 +150,7 @@ describe('garbage collection with pins still in flight', () => {
     await world.clock.advance(1_000)
     const collecting = cluster.repoGc({ local: true })
     await settle()
-    void collect(cluster.add(upload(file('one', 'one')), addOptions()))
+    await collect(cluster.add(upload(file('one', 'one')), addOptions()))
     await world.clock.advance(100)
     expect([...ipfs.pinned.keys()].filter((cid) => cid !== a && world.first.state.pins.has(cid))).toHaveLength(1)
     expect(ipfs.journal).not.toContain('gc')
