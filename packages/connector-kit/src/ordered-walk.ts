@@ -119,6 +119,8 @@ class Frontier<Link extends Linked, Value> implements ReadAheadClaim {
   /** As many blocks as the last run suggests will fit. The source enforces the limit, so this only saves requests. */
   #runLength = RUN_BLOCKS_MAX
   #singleBytes = CHUNK_BYTES
+  /** The number of single reads in flight. */
+  #singles = 0
 
   constructor(get: BlockGetter, walk: OrderedWalk<Link, Value>) {
     this.#get = get
@@ -279,7 +281,10 @@ class Frontier<Link extends Linked, Value> implements ReadAheadClaim {
     const read: Read = { bytes, request, ended: Promise.withResolvers(), plan: this.#plans }
     for (const entry of entries) entry.read = read
     this.bytes += bytes
-    const run = await (entries[0]?.route === 'run' ? this.#pull(entries, read) : this.#getSingly(entries, read))
+    const isRun = entries[0]?.route === 'run'
+    if (!isRun) this.#singles++
+    const run = await (isRun ? this.#pull(entries, read) : this.#getSingly(entries, read))
+    if (!isRun) this.#singles--
     this.bytes -= bytes
     for (const [i, entry] of entries.entries()) {
       // The link has been skipped meanwhile.
@@ -290,7 +295,8 @@ class Frontier<Link extends Linked, Value> implements ReadAheadClaim {
       else if (entry.route === 'run' && (i < run.length || run.length === 0)) entry.route = 'single'
     }
     try {
-      this.#plan()
+      // A plan goes through the whole window, which is too much for each single block.
+      if (isRun || this.#singles === 0) this.#plan()
       read.ended.resolve()
     } catch (err) {
       // Only the getter's callbacks can throw. If nobody waits for this read, they do so again in the next plan.
