@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type Block, IpfsPinStatus, pinOf, type ReadAhead } from '@cluster/interface'
+import { type Block, IpfsPinStatus, type PullRequest, pinOf, type ReadAhead } from '@cluster/interface'
 import { node, rawBlock, stream, tree } from '@cluster/ipfs-connector/testing'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { startNode, tempFolder } from './nodes.ts'
 
 /** Members that answer at most 50 blocks of a run. */
@@ -47,6 +47,31 @@ describe('a pin of an embedded node', () => {
     const { members, sent } = membersWith(blocks)
     await Promise.all(versions.map(({ cid }) => ipfs.pin(pinOf(cid), { members })))
     expect(sent.toSorted()).toEqual(blocks.map(({ cid }) => cid).sort())
+  })
+
+  it('makes a pull urgent that another version waits for', async () => {
+    const ipfs = await startNode(await tempFolder())
+    // After so large a block, each of the others is pulled alone.
+    const [large, next, shared] = [rawBlock('large'.padEnd(1 << 20)), rawBlock('next'), rawBlock('shared')]
+    const root = node({ large, next, shared })
+    const { members } = membersWith([root, large, next, shared])
+    const stalled = new Map<string, PullRequest>()
+    const thawed = Promise.withResolvers<void>()
+    const pull: ReadAhead['pull'] = async ([cid = ''], request) => {
+      if (cid === next.cid || cid === shared.cid) {
+        stalled.set(cid, request)
+        await thawed.promise
+      }
+      return members.pull([cid], request)
+    }
+    const pin = (cid: string) => ipfs.pin(pinOf(cid), { members: { ...members, pull } })
+    const pins = [pin(root.cid)]
+    const ahead = await vi.waitUntil(() => stalled.get(shared.cid), { timeout: 20_000 })
+    expect(ahead.isNeeded).toBe(false)
+    pins.push(pin(shared.cid))
+    await vi.waitUntil(() => ahead.isNeeded, { timeout: 20_000 })
+    thawed.resolve()
+    await Promise.all(pins)
   })
 
   it('fetches from other nodes what no member supplies', async () => {

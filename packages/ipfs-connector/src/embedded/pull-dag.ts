@@ -20,7 +20,8 @@ const MISSING = new Error('no member has supplied the block')
 
 /** The blocks that are on their way into the repository, so that versions which are pinned together pull each once. */
 export class Pulls {
-  readonly running = new Map<BlockKey, Promise<void>>()
+  /** `requests` are those of all the pins that wait for the pull. */
+  readonly running = new Map<BlockKey, { readonly ended: Promise<void>; readonly requests: PullRequest[] }>()
   readonly unwritten = lru<Uint8Array>(UNWRITTEN_BYTES, { weightOf: ({ length }) => length + ENTRY_BYTES })
 }
 
@@ -107,14 +108,23 @@ class Source implements Disposable {
     const { running } = pulls
     const wanted = cids.map((cid) => ({ cid, key: keyOf(cid) }))
     if (members === undefined) return this.#read(wanted, request)
-    const other = () => running.get(wanted[0]?.key ?? '')
-    for (let ended = other(); ended !== undefined; ended = other()) await unlessAborted(ended, signal)
+    const first = wanted[0]?.key ?? ''
+    for (let other = running.get(first); other !== undefined; other = running.get(first)) {
+      other.requests.push(request)
+      await unlessAborted(other.ended, signal)
+    }
     const taken = wanted.findIndex(({ key }) => running.has(key))
     const own = taken < 0 ? wanted : wanted.slice(0, taken)
     const { promise, resolve } = Promise.withResolvers<void>()
-    for (const { key } of own) running.set(key, promise)
+    const pull = { ended: promise, requests: [request] }
+    for (const { key } of own) running.set(key, pull)
     try {
-      return await this.#read(own, request)
+      return await this.#read(own, {
+        bytesMax: request.bytesMax,
+        get isNeeded() {
+          return pull.requests.some(({ isNeeded }) => isNeeded)
+        },
+      })
     } finally {
       for (const { key } of own) running.delete(key)
       resolve()
