@@ -1,4 +1,5 @@
-import type { CidText } from '@cluster/interface'
+import type { AbortOptions, CidText } from '@cluster/interface'
+import { within } from '@cluster/runtime'
 import { pinnedHere } from '../../common/pinned-here.ts'
 import type { AttemptDeps, Running } from './attempt.ts'
 import type { IpfsRequest } from './request.ts'
@@ -6,6 +7,7 @@ import type { Outcome } from './run.ts'
 
 /** Timeout for a batched request, so that one large pin does not block the others in its batch. */
 const BATCH_MAX_MS = 10_000
+const HOLDER_MS = 3_000
 /** A larger pin gains little from a batch, and reports its own progress. */
 const SMALL_PIN_BYTES = 256 << 10
 
@@ -63,11 +65,11 @@ export async function fetchTogether(
   try {
     const byHolder = Map.groupBy(runs, ({ operation }) => operation.findings.holder ?? '')
     const smallOf = async ([holder, held]: readonly [string, readonly Running[]]) => {
-      const [sizes] = await Promise.all([
-        sources.sizes(holder, cidsOf(held), { signal }),
-        sources.connect(holder, { signal }),
-      ])
-      return held.filter((_, i) => (sizes[i] ?? Number.POSITIVE_INFINITY) <= SMALL_PIN_BYTES)
+      const ask = (to: AbortOptions) =>
+        Promise.all([sources.sizes(holder, cidsOf(held), to), sources.connect(holder, to)])
+      // The pins of a silent holder are fetched alone.
+      const [sizes] = await within(clock, HOLDER_MS, { signal }, ask).catch(() => [])
+      return held.filter((_, i) => (sizes?.[i] ?? Number.POSITIVE_INFINITY) <= SMALL_PIN_BYTES)
     }
     const small = (await Promise.all(byHolder.entries().map(smallOf))).flat()
     using members = sources.forPinning(undefined, () => [...byHolder.keys()], { signal })
