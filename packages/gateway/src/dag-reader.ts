@@ -169,19 +169,18 @@ export class DagReader {
       check(cid)
       return this.#getAny(cid)
     }
+    const denylist = this.#denylist
+    const isAllowed = (cid: string) => denylist.isEmpty || !denylist.blocks(`/ipfs/${cid}`)
     const { readAhead } = this.#read ?? {}
     if (readAhead !== undefined) {
       const pull: ReadAhead<CID>['pull'] = async (cids, request) => {
         await yieldFairly()
-        return readAhead.pull(
-          cids.map(({ bytes }) => cidFromBytes(bytes)),
-          request,
-        )
+        const texts = cids.map(({ bytes }) => cidFromBytes(bytes))
+        const blocked = texts.findIndex((cid) => !isAllowed(cid))
+        return blocked === 0 ? [undefined] : readAhead.pull(blocked < 0 ? texts : texts.slice(0, blocked), request)
       }
       return Object.assign(get, { check, readAhead: { pull, allow: readAhead.allow.bind(readAhead) } })
     }
-    const denylist = this.#denylist
-    const isAllowed = (cid: string) => denylist.isEmpty || !denylist.blocks(`/ipfs/${cid}`)
     // A walk names each block several times, and the denylist may have to hash a path to look it up.
     let allowed: readonly string[] = []
     const prefetch = (cids: readonly CID[]) => {
