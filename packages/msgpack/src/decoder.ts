@@ -31,7 +31,7 @@ export class Decoder {
    */
   #scanned = 0
   #pending = 1
-  /** The least size of the next value, according to its headers so far. */
+  /** The expected size of the next value, according to its headers so far. */
   #declared = 0
   /** Whether the decoder has allocated the buffer, and so may append to it. */
   #own = false
@@ -98,7 +98,8 @@ export class Decoder {
       const size = shape.head + shape.body
       if (size > room) throw tooLarge(maxBytes)
       if (this.#scanned + size > this.#end) {
-        this.#declared = this.#scanned + size - this.#start
+        // The values that follow, such as the other blocks of an array, are likely to be as large as this one.
+        this.#declared = Math.min(this.#scanned + this.#pending * size - this.#start, maxBytes)
         return false
       }
       this.#scanned += size
