@@ -7,9 +7,8 @@ import { INLINE_DEPTH_MAX } from './links.ts'
 const CHUNK_BYTES = 256 << 10
 const RUN_BLOCKS_MAX = 1_024
 const RUNS_PER_WINDOW = 4
-/** A walk may hold this much at first, and as much more as it has yielded, since its consumer may leave or be slow. */
-const FIRST_HELD_BYTES = 6 << 20
-const HELD_BYTES_MAX = 12 << 20
+/** With more, blocks outlive V8's young generation, and each few megabytes cost a full garbage collection. */
+const HELD_BYTES_MAX = 6 << 20
 /** The rest is for blocks that were near until the links of an earlier block became known. */
 const WINDOW_SHARE = 2 / 3
 /** Without `readAhead`, the number of blocks that are read at a time, and that are held at most. */
@@ -112,7 +111,8 @@ class Frontier<Link extends Linked, Value> implements ReadAheadClaim {
   readonly #walk: OrderedWalk<Link, Value>
   readonly #arrived = new Set<Entry<Link, Value>>()
   #head: Entry<Link, Value> | undefined
-  #credit = FIRST_HELD_BYTES
+  /** After a release, the walk may hold only as much as it has yielded since, because its consumer is slow. */
+  #credit = HELD_BYTES_MAX
   /** The bytes that are yielded before the next plan. */
   #untilPlan = 0
   #plans = 0
@@ -244,8 +244,10 @@ class Frontier<Link extends Linked, Value> implements ReadAheadClaim {
     for (let entry = this.#head, used = 0; entry !== undefined; entry = entry.next) {
       const { data, read, route } = entry
       const isUnread = data === undefined && read === undefined && entry.outcome === undefined
-      const extendsRun = isUnread && route === 'run' && run.length > 0 && run.length < this.#runLength
-      if (used >= window && entry !== this.#head && !extendsRun) break
+      const hasRoom = run.length > 0 && run.length < this.#runLength
+      const extendsRun = isUnread && route === 'run' && hasRoom
+      // The last run counts in full, so it is filled up, also from the directories that follow.
+      if (used >= window && entry !== this.#head && !(isUnread ? extendsRun : hasRoom)) break
       entry.plan = plan
       if (read !== undefined) {
         if (read.plan !== plan) used += read.bytes
@@ -308,8 +310,8 @@ class Frontier<Link extends Linked, Value> implements ReadAheadClaim {
     const cids = entries.map(({ link }) => link.cid)
     // If the cause lasts, the single reads that follow report it.
     const run = (await this.#get.readAhead?.pull(cids, request).catch(() => undefined)) ?? []
-    const bytes = run.reduce((sum, data) => sum + (data?.length ?? 0), 1)
-    const fitting = Math.floor((run.length * request.bytesMax) / bytes)
+    const bytes = run.reduce((sum, data) => sum + (data?.length ?? 0), 0)
+    const fitting = Math.floor((run.length * request.bytesMax) / Math.max(bytes, 1))
     // A source may have a lower limit, such as that of a link which is still speeding up.
     const most = run.length < cids.length ? 2 * run.length : RUN_BLOCKS_MAX
     if (run.length > 0) this.#runLength = Math.max(1, Math.min(fitting, most, RUN_BLOCKS_MAX))

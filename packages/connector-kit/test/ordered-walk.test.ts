@@ -109,9 +109,9 @@ it('reads a large file at full speed although many small ones follow it, and wit
   const file = parent(times(4, parent(times(174, leaf(256 * KIB)))))
   const { walk, seen, size } = sourceOf(parent([file, ...times(500, leaf(200 * KIB))]))
   await Array.fromAsync(walk())
-  expect(size / seen.trips).toBeGreaterThan(4 * MIB)
+  expect(size / seen.trips).toBeGreaterThan(3.5 * MIB)
   expect(seen.sentBytes / size).toBeLessThan(1.1)
-  expect(seen.heldMax).toBeLessThanOrEqual(14 * MIB)
+  expect(seen.heldMax).toBeLessThanOrEqual(7 * MIB)
 })
 
 it('reads little ahead of a consumer that pauses, and less after it had to release that', async () => {

@@ -20,7 +20,7 @@ it('keeps a bounded number of the blocks that it has read ahead on its way down'
   for (let n = 0; n < depth + 2; n++) await car.next()
   counts.reads = 0
   expect(await Array.fromAsync({ [Symbol.asyncIterator]: () => car })).toHaveLength(depth)
-  expect(counts.reads).toBeGreaterThanOrEqual(depth - (12 << 20) / (64 << 10))
+  expect(counts.reads).toBeGreaterThanOrEqual(depth - (6 << 20) / (64 << 10))
   expect(counts.reads).toBeLessThanOrEqual(depth)
 })
 

@@ -10,7 +10,7 @@ import { DAG_PB, type Repo } from './repo.ts'
 import type { StoredBlock } from './store/stored-block.ts'
 
 /** Pulled blocks are stored in one write once they reach either limit. */
-const WRITE = { bytes: 2 << 20, blocks: 1_024 }
+const WRITE = { bytes: 1 << 20, blocks: 1_024 }
 /** As much as all walks may read ahead. */
 const UNWRITTEN_BYTES = 32 << 20
 const ENTRY_BYTES = 300

@@ -52,7 +52,7 @@ export class Link {
   constructor(clock: Clock, range: Window) {
     this.#clock = clock
     this.#range = range
-    this.#window = Math.max(range.min, range.max / 4)
+    this.#window = Math.max(range.min, range.max / 2)
   }
 
   /** The time since the last reply. */
