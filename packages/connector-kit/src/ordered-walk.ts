@@ -87,6 +87,10 @@ class Entry<Link extends Linked, Value> {
     if (typeof link.cid === 'string') link.cid = CID.decode(new Uint8Array(Buffer.from(link.cid, 'latin1')))
     return link as Link
   }
+
+  get isUnread(): boolean {
+    return this.data === undefined && this.read === undefined && this.outcome === undefined
+  }
 }
 
 /**
@@ -242,20 +246,14 @@ class Frontier<Link extends Linked, Value> implements ReadAheadClaim {
     const reads: Entry<Link, Value>[][] = []
     let run: Entry<Link, Value>[] = []
     for (let entry = this.#head, used = 0; entry !== undefined; entry = entry.next) {
-      const { data, read, route } = entry
-      const isUnread = data === undefined && read === undefined && entry.outcome === undefined
+      const { route, isUnread } = entry
       const hasRoom = run.length > 0 && run.length < this.#runLength
       const extendsRun = isUnread && route === 'run' && hasRoom
       // The last run counts in full, so it is filled up, also from the directories that follow.
       if (used >= window && entry !== this.#head && !(isUnread ? extendsRun : hasRoom)) break
       entry.plan = plan
-      if (read !== undefined) {
-        if (read.plan !== plan) used += read.bytes
-        read.plan = plan
-      } else if (!isUnread) {
-        if (data !== undefined && entry.outcome === undefined) this.#open(entry, data)
-        used += entry.bytes
-      } else if (this.#isPostponed(entry)) used += LINK_BYTES
+      if (!isUnread) used += this.#enterWindow(entry)
+      else if (this.#isPostponed(entry)) used += LINK_BYTES
       else if (extendsRun) run.push(entry)
       else {
         const entries = [entry]
@@ -265,6 +263,18 @@ class Frontier<Link extends Linked, Value> implements ReadAheadClaim {
       }
     }
     return reads
+  }
+
+  /** Opens a block that has arrived. Returns the bytes that it adds to the window, in which each read counts once. */
+  #enterWindow(entry: Entry<Link, Value>): number {
+    const { data, read } = entry
+    if (read === undefined) {
+      if (data !== undefined && entry.outcome === undefined) this.#open(entry, data)
+      return entry.bytes
+    }
+    const bytes = read.plan === this.#plans ? 0 : read.bytes
+    read.plan = this.#plans
+    return bytes
   }
 
   #isPostponed(entry: Entry<Link, Value>): boolean {
