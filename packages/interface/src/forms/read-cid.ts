@@ -7,6 +7,7 @@ import type { MultibaseCodec } from 'multiformats/bases/interface'
 import { CID } from 'multiformats/cid'
 import { cidTypoHint, isCommonCid } from '../cid-text.ts'
 import { ClusterError, errorText } from '../errors.ts'
+import { V0_TEXT_LENGTH, v0Bytes } from './cid-v0.ts'
 
 /** The bases accepted when parsing a CID. Output always uses the canonical base. */
 export const CID_BASES: readonly MultibaseCodec<string>[] = [
@@ -42,10 +43,14 @@ const SHOWN_MAX = 100
 
 const isCommon = (text: string): boolean => isCommonCid(text)
 
+/** Gets a CIDv0 behind the prefix of base58. The library's decoder explains an invalid one. */
+const v0Decoder = { decode: (text: string) => v0Bytes(text.slice(1)) ?? base58btc.decode(text) }
+
 const decode = (text: string): CID => {
   checkLength(text)
   if (text.length < 2) throw new TypeError('cid too short')
-  if ((text.length === 46 && text.startsWith('Qm')) || isCommon(text)) return CID.parse(text)
+  if (text.length === V0_TEXT_LENGTH && text.startsWith('Qm')) return CID.parse(text, v0Decoder)
+  if (isCommon(text)) return CID.parse(text)
   const decoder = baseByPrefix.get(text.charAt(0))
   if (decoder === undefined) throw new TypeError('selected encoding not supported')
   try {
