@@ -244,8 +244,9 @@ export class EmbeddedConnector implements IpfsConnector {
       return block?.data
     }
     const members = options.isOffline ? undefined : options.members
-    const pull = { repo, work, members, signal, onBlock, pulls: this.#pulls, store: this.#store }
-    if (isSuspect || pin.maxDepth >= 0 || !(await pullDag(pull, root))) {
+    const pull = { repo, work, signal, onBlock, pulls: this.#pulls, store: this.#store }
+    const canPull = members !== undefined && !isSuspect && pin.maxDepth < 0
+    if (!canPull || !(await pullDag({ ...pull, members }, root))) {
       progress = { blocks: 0, bytes: 0 }
       await walkDag({ root, depth: pin.maxDepth, signal, visit, concurrency: PIN_CONCURRENCY })
     }

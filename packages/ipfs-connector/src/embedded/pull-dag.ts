@@ -14,8 +14,6 @@ const WRITE = { bytes: 1 << 20, blocks: 1_024 }
 /** As much as all walks may read ahead. */
 const UNWRITTEN_BYTES = 32 << 20
 const ENTRY_BYTES = 300
-/** The memory for reading ahead in a DAG that is stored here. */
-const LOCAL_AHEAD_BYTES = 3 << 20
 const MISSING = new Error('no member has supplied the block')
 
 /** The blocks that are on their way into the repository, so that versions which are pinned together pull each once. */
@@ -26,10 +24,10 @@ export class Pulls {
 }
 
 export interface PullDeps {
-  readonly repo: Pick<Repo, 'sizes' | 'areLeaves' | 'getRun'>
+  readonly repo: Pick<Repo, 'stats' | 'getRun'>
   readonly pulls: Pulls
   readonly work: Work
-  readonly members: ReadAhead | undefined
+  readonly members: ReadAhead
   readonly store: (blocks: readonly StoredBlock[]) => Promise<void>
   /** Called for each block, whether it was pulled or found. */
   readonly onBlock: (bytes: number) => void
@@ -43,7 +41,7 @@ export interface PullDeps {
 export async function pullDag(deps: PullDeps, root: CID): Promise<boolean> {
   const { members, signal, onBlock } = deps
   using source = new Source(deps)
-  const readAhead: ReadAhead<CID> = { pull: source.pull, allow: (claim) => members?.allow(claim) ?? LOCAL_AHEAD_BYTES }
+  const readAhead: ReadAhead<CID> = { pull: source.pull, allow: (claim) => members.allow(claim) }
   const reached = new FingerprintSet()
   const open = ({ cid }: { readonly cid: CID }, data: Uint8Array) => {
     const links = source.leafBytes.has(data) ? [] : linksOf(cid, data)
@@ -104,10 +102,9 @@ class Source implements Disposable {
   }
 
   readonly pull = async (cids: readonly CID[], request: PullRequest): Promise<BlockRun> => {
-    const { pulls, members, signal } = this.#deps
+    const { pulls, signal } = this.#deps
     const { running } = pulls
     const wanted = cids.map((cid) => ({ cid, key: keyOf(cid) }))
-    if (members === undefined) return this.#read(wanted, request)
     const first = wanted[0]?.key ?? ''
     for (let other = running.get(first); other !== undefined; other = running.get(first)) {
       other.requests.push(request)
@@ -147,17 +144,15 @@ class Source implements Disposable {
     // A block leaves `unwritten` only after its write, so this comes before the lookup.
     const unwritten = wanted.map(({ key }) => pulls.unwritten.get(key))
     await Promise.all(wanted.map(({ key }) => work.hold(key)))
-    const sizes = await repo.sizes(wanted.map(({ key }) => key))
-    const mayBeLeaves = wanted.filter(({ cid }, i) => cid.code === DAG_PB && sizes[i] !== undefined)
-    const areLeaves = await repo.areLeaves(mayBeLeaves.map(({ key }) => key))
-    const leaves = new Set(mayBeLeaves.filter((_, i) => areLeaves[i]))
+    const stats = await repo.stats(wanted.map(({ key }) => key))
     const blocks = new Map<Wanted, Uint8Array | undefined>()
     const [inner, missing]: [Wanted[], Wanted[]] = [[], []]
     for (const [i, block] of wanted.entries()) {
-      const [size, data] = [sizes[i], unwritten[i]]
-      if (size === undefined && data === undefined) missing.push(block)
-      else if (size === undefined) blocks.set(block, this.#asPulled(data))
-      else if (isLeaf(block.cid) || leaves.has(block)) blocks.set(block, this.#standInFor(size))
+      const [stat, data] = [stats[i], unwritten[i]]
+      if (stat === undefined && data === undefined) missing.push(block)
+      else if (stat === undefined) blocks.set(block, this.#asPulled(data))
+      else if (isLeaf(block.cid) || (block.cid.code === DAG_PB && stat.isLeaf))
+        blocks.set(block, this.#standInFor(stat.size))
       else inner.push(block)
     }
     const keys = inner.map(({ key }) => key)
@@ -175,7 +170,7 @@ class Source implements Disposable {
     const { members, pulls } = this.#deps
     // The repository stores only verified blocks.
     const isVerifiable = missing.length > 0 && missing.every(({ cid }) => hasKnownHash(cid))
-    const mayPull = members !== undefined && isVerifiable && !this.#hasGivenUp
+    const mayPull = isVerifiable && !this.#hasGivenUp
     const run = mayPull
       ? await members.pull(
           missing.map(({ cid }) => cidFromBytes(cid.bytes)),

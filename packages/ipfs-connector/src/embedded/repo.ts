@@ -4,7 +4,7 @@ import { type Clock, ClusterError, type Logger, type ScanOptions } from '@cluste
 import { silentLogger, systemClock } from '@cluster/runtime'
 import { makeFolder, onDisk } from '@cluster/runtime/files'
 import { decodePin, dropOrphans, encodePin, type StoredPin } from './pin-record.ts'
-import { BlockStore, type Check, type OnDamage } from './store/block-store.ts'
+import { type BlockStat, BlockStore, type Check, type OnDamage } from './store/block-store.ts'
 import { type Change, Database, TABLE } from './store/database.ts'
 import { Maintenance, progressLog } from './store/maintenance.ts'
 import { migrateBack } from './store/migration.ts'
@@ -15,7 +15,7 @@ import { Ballast } from './store/space.ts'
 import type { StoredBlock } from './store/stored-block.ts'
 import { Sweeper } from './store/sweeper.ts'
 
-/** The codec that `leafSize` and `areLeaves` are about. */
+/** The codec that `stats` and `areLeaves` are about. */
 export const DAG_PB = 0x70
 const EPOCH = `${TABLE.meta}epoch`
 const EPOCHS = 2 ** 32
@@ -199,10 +199,14 @@ export class Repo {
     return (await this.#store.locate([key]))[0] !== undefined
   }
 
-  /** The size of each block, or undefined if it is missing or known to be corrupt. */
-  async sizes(keys: readonly BlockKey[]): Promise<(number | undefined)[]> {
+  /** Describes each block without reading it. Has undefined for a block that is missing or known to be corrupt. */
+  async stats(keys: readonly BlockKey[]): Promise<(BlockStat | undefined)[]> {
     this.#assertOpen()
-    return await this.#store.sizes(keys)
+    return await this.#store.stats(keys)
+  }
+
+  async sizes(keys: readonly BlockKey[]): Promise<(number | undefined)[]> {
+    return (await this.stats(keys)).map((stat) => stat?.size)
   }
 
   /** Like `sizes`, but also notices a pack that has been truncated or deleted since the start. */
@@ -210,12 +214,6 @@ export class Repo {
     const sizes = await this.sizes(keys)
     const lost = await this.#store.truncated(keys.filter((_, i) => sizes[i] !== undefined))
     return keys.map((key, i) => (lost.has(key) ? undefined : sizes[i]))
-  }
-
-  /** The size of a block that has no links as dag-pb, and is not known to be corrupt. It is not read. */
-  async leafSize(key: BlockKey): Promise<number | undefined> {
-    this.#assertOpen()
-    return (await this.#store.leaf(key))?.length
   }
 
   /** Whether each block had no links as dag-pb when it was stored. The index knows that even if the block is corrupt now. */

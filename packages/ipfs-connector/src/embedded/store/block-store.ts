@@ -41,6 +41,12 @@ export interface NewRecord extends StoredBlock, Pick<Location, 'leafSince' | 'ch
   readonly addedBytes: number
 }
 
+export interface BlockStat {
+  readonly size: number
+  /** Whether the block is known to have no links as dag-pb. */
+  readonly isLeaf: boolean
+}
+
 interface Put {
   readonly blocks: readonly StoredBlock[]
   refusal?: ClusterError
@@ -102,9 +108,9 @@ export class BlockStore {
   }
 
   /** Reads no pack. A block that is known to be corrupt counts as missing. */
-  async sizes(keys: readonly BlockKey[]): Promise<(number | undefined)[]> {
-    const lengths = await this.#lengths(keys)
-    return keys.map((key, i) => (this.#corrupt.has(key) ? undefined : lengths[i]))
+  async stats(keys: readonly BlockKey[]): Promise<(BlockStat | undefined)[]> {
+    const stats = await this.#stats(keys)
+    return keys.map((key, i) => (this.#corrupt.has(key) ? undefined : stats[i]))
   }
 
   /** Returns the blocks that lie beyond the end of their pack's file, and reports them as corrupt. */
@@ -121,12 +127,6 @@ export class BlockStore {
       if (endOf(location) > fileSize && (await this.get(key)) === undefined) lost.add(key)
     }
     return lost
-  }
-
-  /** The location of a block that has no links as dag-pb, and is not known to be corrupt. */
-  async leaf(key: BlockKey): Promise<Location | undefined> {
-    const [location] = await this.locate([key])
-    return location?.leafSince && !this.#corrupt.has(key) && !this.#isLost(key, location) ? location : undefined
   }
 
   async get(key: BlockKey, check?: Check): Promise<Uint8Array | undefined> {
@@ -193,9 +193,9 @@ export class BlockStore {
   remove(keys: readonly BlockKey[]): Promise<void> {
     return this.turns.run(async () => {
       await this.syncPack()
-      const lengths = await this.#lengths(keys)
+      const stats = await this.#stats(keys)
       for (const [i, key] of keys.entries()) {
-        this.index.set(key, undefined, -(lengths[i] ?? 0))
+        this.index.set(key, undefined, -(stats[i]?.size ?? 0))
         this.trust(key)
       }
       if (this.index.backlog >= MAX_BACKLOG) await this.flushToFree()
@@ -346,18 +346,18 @@ export class BlockStore {
     return needed
   }
 
-  async #lengths(keys: readonly BlockKey[]): Promise<(number | undefined)[]> {
+  async #stats(keys: readonly BlockKey[]): Promise<(BlockStat | undefined)[]> {
     const step = this.index.hasLegacy ? LEGACY_READS : keys.length
-    const lengths: (number | undefined)[] = []
+    const stats: (BlockStat | undefined)[] = []
     for (let i = 0; i < keys.length; i += step) {
       const some = keys.slice(i, i + step)
       for (const [j, found] of (await this.#find(some)).entries()) {
         const key = some[j] ?? ''
         if (found !== undefined && 'pack' in found && this.#isLost(key, found)) this.#corrupt.add(key)
-        lengths.push(found?.length)
+        stats.push(found && { size: found.length, isLeaf: 'pack' in found && found.leafSince > 0 })
       }
     }
-    return lengths
+    return stats
   }
 
   /** Whether the block was in the lost part of a pack. The index has such entries only until it is rebuilt. */
