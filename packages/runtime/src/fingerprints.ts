@@ -1,5 +1,7 @@
 import { hash, randomBytes } from 'node:crypto'
 
+/** The first strings are kept as they are, so that the many small sets cost neither hashes nor tables. */
+const PLAIN = { count: 4_096, length: 128 }
 /** Each table grows on its own, so that growing neither stalls the event loop nor needs twice the memory. */
 const TABLES = 1_024
 /** Double hashing takes 50 probes at this load, in return for tables that are nearly full. */
@@ -29,11 +31,14 @@ interface Table {
   tombstones: number
 }
 
-/** A set of strings that stores only their fingerprints, outside the heap. Unlike a `Set`, it has no limit of 2^24. */
+/** A set of strings that, once large, stores only fingerprints, outside the heap. Unlike a `Set`, it has no limit of 2^24. */
 export class FingerprintSet {
+  /** The first strings, with their ranks. */
+  readonly #plain = new Map<string, number>()
   readonly #tables: (Table | undefined)[] = []
   readonly #printWords: number
   readonly #slotWords: number
+  /** The number of fingerprints. */
   #size = 0
 
   constructor({ bytes = 14, isRanked = false }: FingerprintOptions = {}) {
@@ -42,14 +47,15 @@ export class FingerprintSet {
   }
 
   get size(): number {
-    return this.#size
+    return this.#plain.size + this.#size
   }
 
   has(text: string): boolean {
-    return this.#locate(text) !== undefined
+    return this.#plain.has(text) || this.#locate(text) !== undefined
   }
 
   delete(text: string): void {
+    if (this.#plain.delete(text)) return
     const found = this.#locate(text)
     if (found === undefined) return
     found.table.words[found.at] = TOMBSTONE
@@ -60,6 +66,15 @@ export class FingerprintSet {
 
   /** Returns whether the string is new or, in a ranked set, has a higher rank than before. A rank is below 2^32. */
   add(text: string, rank = 0): boolean {
+    const before = this.#plain.get(text)
+    const fits = this.#size === 0 && this.#plain.size < PLAIN.count && text.length <= PLAIN.length
+    if (before === undefined && !fits) return this.#addPrint(text, rank)
+    if (before !== undefined && (this.#slotWords === this.#printWords || rank <= before)) return false
+    this.#plain.set(text, rank)
+    return true
+  }
+
+  #addPrint(text: string, rank: number): boolean {
     const print = fingerprintOf(text)
     const index = tableOf(print)
     this.#tables[index] ??= { words: new Uint16Array(2 * this.#slotWords), slots: 2, size: 0, tombstones: 0 }

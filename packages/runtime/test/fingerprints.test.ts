@@ -25,6 +25,13 @@ it('forgets only the deleted strings, also while others are added', () => {
   expect(set.add('added 0')).toBe(true)
 })
 
+it('does not add a string twice when a deletion makes room among the first ones', () => {
+  const set = new FingerprintSet()
+  for (const text of texts('added', 5_000)) set.add(text)
+  set.delete('added 0')
+  expect([set.add('added 4999'), set.size]).toEqual([false, 4_999])
+})
+
 it('denies no string with short fingerprints', () => {
   const set = new FingerprintSet({ bytes: 4 })
   const added = texts('added', 20_000)
