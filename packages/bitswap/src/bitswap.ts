@@ -91,6 +91,14 @@ export class Bitswap {
     return this.#fetcher.fetch(cid, signal, use, asks)
   }
 
+  /**
+   * Resolves if every node that gets all wants answers that it lacks a block, at once if there is no such node. Call it
+   * right after `fetch`, once. It never settles otherwise.
+   */
+  whenMissing(cid: CID): Promise<void> {
+    return this.#fetcher.whenMissing(cid)
+  }
+
   /** Call this when `trustsNode` or an `asks` has a new answer for a node. Pending wants are sent and answered at once. */
   refresh(node: string): void {
     const partner = this.#partners.get(node)

@@ -30,6 +30,8 @@ interface PendingFetch extends Wanted {
    */
   chosen?: Source | undefined
   timer?: ReturnType<Clock['schedule']>
+  /** Called for each node that answers that it lacks the block. */
+  onLacking?: (source: Source) => void
 }
 
 /**
@@ -75,6 +77,19 @@ export class Fetcher {
     return promise
   }
 
+  /** See `Bitswap.whenMissing`. */
+  whenMissing(cid: CID): Promise<void> {
+    return new Promise((resolve) => {
+      const pending = this.#fetches.get(keyOf(cid))
+      if (pending === undefined) return
+      const unanswered = new Set(this.#sources.values().filter((source) => source.getsAllWants))
+      if (unanswered.size === 0) return resolve()
+      pending.onLacking = (source) => {
+        if (unanswered.delete(source) && unanswered.size === 0) resolve()
+      }
+    })
+  }
+
   /**
    * Adds a node and sends it the pending wants. Call this for each new connection, because a node that has restarted
    * has lost the wants that it was sent before.
@@ -114,6 +129,7 @@ export class Fetcher {
       // A stranger must not learn what is wanted by claiming to have it.
       if (has && pending.mayAsk(source)) pending.holders.add(source)
       else pending.holders.delete(source)
+      if (!has) pending.onLacking?.(source)
       if (!pending.chosen?.expects(key)) choose(fastest(pending.holders), pending)
     }
   }

@@ -220,19 +220,23 @@ export class EmbeddedConnector implements IpfsConnector {
       throw new ClusterError('IPFS_FAILED', { why: `pin: ${cid} already pinned recursively` })
     }
     this.#changed()
-    using fetcher = this.#fetcherOf(root, options)
-    if (!options.isOffline) this.#openSources(pin, fetcher.strangers, options)
     const stuck = () =>
       new ClusterError('IPFS_NO_PROGRESS', { cid, afterMs: this.#config.pin_timeout, asked: this.sourceCount() })
     using deadline = this.#deadline(this.#config.pin_timeout, stuck, options)
     using work = gc.begin()
     const { signal } = deadline
     let progress = { blocks: 0, bytes: 0 }
-    const onBlock = (bytes: number) => {
+    // On a slow line, one block can take longer than `pin_timeout`, so its bytes count as they arrive.
+    const report = () => {
       deadline.restart()
-      progress = { blocks: progress.blocks + 1, bytes: progress.bytes + bytes }
-      options.onProgress?.(progress)
+      options.onProgress?.({ blocks: progress.blocks, bytes: progress.bytes + fetcher.partialBytes })
     }
+    const onBlock = (bytes: number) => {
+      progress = { blocks: progress.blocks + 1, bytes: progress.bytes + bytes }
+      report()
+    }
+    using fetcher = this.#fetcherOf(root, options, report)
+    if (!options.isOffline) this.#openSources(pin, fetcher.strangers, options)
     const get = (cid: CID, isLeaf: boolean, signal: AbortSignal) =>
       this.#getForWalk(cid, isLeaf, signal, options, fetcher)
     const visit: Walk['visit'] = async (cid, key, isLeaf, signal) => {
@@ -499,10 +503,10 @@ export class EmbeddedConnector implements IpfsConnector {
     return await node.network
   }
 
-  #fetcherOf(root: CID, options: PinCallOptions): PinFetcher {
+  #fetcherOf(root: CID, options: PinCallOptions, onBytes?: () => void): PinFetcher {
     const { exchange } = this.#running
     const network = this.canSearch ? () => this.#network() : undefined
-    return new PinFetcher(root, options, { exchange, network, clock: this.#clock, logger: this.#logger })
+    return new PinFetcher(root, options, { exchange, network, onBytes, clock: this.#clock, logger: this.#logger })
   }
 
   #keepPeering(): void {

@@ -4,6 +4,7 @@ import { batchedWrites, buildLibp2p, listenersAmong, type RelayOptions, Relays }
 import { pacedYamux } from '@cluster/host/yamux'
 import { ClusterError, errorText, type MultiaddrText, type PeerId } from '@cluster/interface'
 import { pause, unlessAborted } from '@cluster/runtime'
+import { lru } from '@cluster/runtime/lru'
 import { identify } from '@libp2p/identify'
 import { type Connection, KEEP_ALIVE, type Libp2p, type PrivateKey } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
@@ -40,6 +41,9 @@ const RELAY_AFTER_MS = 2_000
 /** The connections that are left for trusted nodes, however many strangers connect. */
 const TRUSTED_CONNECTIONS = 300
 
+/** How many of the providers that have served earlier pins are asked for the next, over Bitswap and over HTTP each. */
+export const RECENT_PROVIDERS_MAX = 8
+
 const NO_DATA = new Uint8Array()
 
 interface Want {
@@ -62,6 +66,8 @@ export class Exchange {
   readonly #relays: Relays | undefined
   readonly #wants = new Map<BlockKey, Want>()
   readonly #listed: ReadonlySet<PeerId>
+  /** The strangers that have most recently sent a block. */
+  readonly #recentProviders = lru<true>(RECENT_PROVIDERS_MAX)
   #members: ReadonlySet<PeerId> = new Set()
 
   private constructor(libp2p: Host, relays: Relays | undefined, options: ExchangeOptions) {
@@ -183,6 +189,16 @@ export class Exchange {
     this.#bitswap.refresh(node)
   }
 
+  /** Adds the strangers that have served earlier pins to those of a pin. */
+  askRecentProviders(strangers: Set<PeerId>): void {
+    for (const node of this.#recentProviders.keys()) this.ask(strangers, node)
+  }
+
+  /** Resolves if all connected trusted nodes answer that they lack a block that is being fetched. */
+  whenMissing(cid: CID): Promise<void> {
+    return this.#bitswap.whenMissing(cid)
+  }
+
   /**
    * Sends one pending want of a pin to all nodes that are connected or connect later, such as the client of a pinning
    * service that has named no origin. Only the node that sends the block joins `strangers`, and gets the other wants.
@@ -301,7 +317,10 @@ export class Exchange {
     const controller = new AbortController()
     const broadcasts: Want['broadcasts'] = new Set()
     const store = async (data: Uint8Array, sender?: PeerId) => {
-      if (sender !== undefined) for (const set of broadcasts) this.ask(set, sender)
+      if (sender !== undefined) {
+        for (const set of broadcasts) this.ask(set, sender)
+        if (!this.isTrusted(sender)) this.#recentProviders.set(sender, true)
+      }
       await this.#options.repo.put([{ key, data }])
       this.#bitswap.announce({ key, data })
       want.data = data

@@ -18,6 +18,8 @@ export interface PinFetcherDeps {
   readonly logger: Logger
   /** Undefined if the node never searches. */
   readonly network: (() => Promise<Network | undefined>) | undefined
+  /** Called when more of the incomplete blocks has arrived. */
+  readonly onBytes?: (() => void) | undefined
 }
 
 /** Fetches the missing blocks of one pin, and searches while it is stalled. Disposal ends the search. */
@@ -28,6 +30,8 @@ export class PinFetcher implements Disposable {
   readonly #options: PinCallOptions
   readonly #deps: PinFetcherDeps
   readonly #wanted = new Set<CID>()
+  /** How many bytes of a wanted block have arrived over HTTP. */
+  readonly #partial = new Map<CID, number>()
   #watching: AbortController | undefined
   #search: Search | undefined
   /** The last block for which all connected nodes were asked. */
@@ -40,20 +44,28 @@ export class PinFetcher implements Disposable {
     this.#deps = deps
   }
 
+  /** The bytes that have arrived of the blocks that are still incomplete. */
+  get partialBytes(): number {
+    return this.#partial.values().reduce((sum, bytes) => sum + bytes, 0)
+  }
+
   async fetch(cid: CID, isLeaf: boolean, signal: AbortSignal): Promise<WalkedBlock> {
     signal.throwIfAborted()
-    if (this.#watching === undefined && this.#deps.network && this.#options.maySearch) {
-      this.#watching = new AbortController()
-      // The loop rejects when the pin ends.
-      this.#watch(this.#watching.signal).catch(() => {})
-    }
     const block = this.#deps.exchange.fetchForWalk(cid, isLeaf, signal, this.strangers)
     this.#wanted.add(cid)
+    if (this.#watching === undefined && this.#deps.network && this.#options.maySearch) {
+      this.#watching = new AbortController()
+      setMaxListeners(0, this.#watching.signal)
+      // The loop rejects when the pin ends. If the first step fails, the loop repeats it, and logs why.
+      this.#askRecentProviders(cid, this.#watching.signal).catch(() => {})
+      this.#watch(this.#watching.signal).catch(() => {})
+    }
     this.#search?.onWant()
     try {
       return await block
     } finally {
       this.#wanted.delete(cid)
+      this.#partial.delete(cid)
       this.#received++
       this.#search?.onBlock()
     }
@@ -63,9 +75,14 @@ export class PinFetcher implements Disposable {
     this.#watching?.abort()
   }
 
+  /** The pins of an import usually share a provider. It need not wait for a stall once the members have all said no. */
+  async #askRecentProviders(first: CID, signal: AbortSignal): Promise<void> {
+    await this.#deps.exchange.whenMissing(first)
+    if (await this.#options.maySearch?.(first.toString())) await this.#start(signal)
+  }
+
   async #watch(signal: AbortSignal): Promise<never> {
     const { clock, logger } = this.#deps
-    setMaxListeners(0, signal)
     for (;;) {
       const received = this.#received
       await pause(clock, STALL_MS, signal)
@@ -85,18 +102,30 @@ export class PinFetcher implements Disposable {
 
   async #find(missing: CID, signal: AbortSignal): Promise<void> {
     if (!this.#wanted.has(missing)) return
-    const { exchange, network } = this.#deps
-    exchange.broadcast(missing, this.strangers)
+    this.#deps.exchange.broadcast(missing, this.strangers)
     this.#broadcast = missing
-    this.#search ??= (await network?.())?.search({
+    await this.#start(signal)
+    // Many providers announce only roots.
+    this.#search?.find(missing.equals(this.#root) ? [missing] : [missing, this.#root])
+  }
+
+  /** Asks the providers that have served earlier pins, and prepares the search for others. */
+  async #start(signal: AbortSignal): Promise<void> {
+    const { exchange } = this.#deps
+    exchange.askRecentProviders(this.strangers)
+    const network = await this.#deps.network?.()
+    this.#search ??= network?.search({
       blocks: this.#wanted,
       signal,
+      onBytes: (cid, bytes) => {
+        if (bytes <= (this.#partial.get(cid) ?? 0)) return
+        this.#partial.set(cid, bytes)
+        this.#deps.onBytes?.()
+      },
       // The pending want stores the block, as if Bitswap had brought it.
       deliver: (cid, data) => exchange.announce([{ key: keyOf(cid), data }]),
       ask: (node) => exchange.ask(this.strangers, node),
       report: (search) => this.#options.onSearch?.({ search }),
     })
-    // Many providers announce only roots.
-    this.#search?.find(missing.equals(this.#root) ? [missing] : [missing, this.#root])
   }
 }

@@ -1,8 +1,8 @@
 import fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
 import { AddressGuard, isPublicIp } from '../../src/embedded/network/address-guard.ts'
+import { gatewayOf } from '../../src/embedded/network/addresses.ts'
 import { parseProviders } from '../../src/embedded/network/delegated-router.ts'
-import { gatewayOf } from '../../src/embedded/network/gateways.ts'
 
 const PUBLIC = '11.0.0.1'
 const records: Record<string, string[]> = {

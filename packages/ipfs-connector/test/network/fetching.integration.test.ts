@@ -1,6 +1,4 @@
-import { once } from 'node:events'
-import { createServer, type RequestListener, type ServerResponse } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import type { ServerResponse } from 'node:http'
 import { noise } from '@chainsafe/libp2p-noise'
 import { yamux } from '@chainsafe/libp2p-yamux'
 import { type ProviderSearch, pinOf, type SearchReport, withRequesters } from '@cluster/interface'
@@ -15,35 +13,15 @@ import { ping } from '@libp2p/ping'
 import { tcp } from '@libp2p/tcp'
 import { createLibp2p } from 'libp2p'
 import { CID } from 'multiformats/cid'
-import { sha256 } from 'multiformats/hashes/sha2'
 import { expect, it, onTestFinished } from 'vitest'
 import { embeddedConfig } from '../../src/embedded/config.ts'
 import { Exchange } from '../../src/embedded/exchange.ts'
 import { Network } from '../../src/embedded/network/network.ts'
 import { startNode, tempFolder } from '../nodes.ts'
+import { dagOf, fetching, gateway, maySearch, newId, routerOf, serve } from './servers.ts'
 
 const block = rawBlock('wanted')
 const listen = ['/ip4/127.0.0.1/tcp/0']
-const newId = async () => `${(await generateKeyPair('Ed25519')).publicKey}`
-
-async function serve(listener: RequestListener) {
-  const server = createServer(listener).listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  onTestFinished(() => server.close().closeAllConnections())
-  const { port } = server.address() as AddressInfo
-  const served = { url: `http://127.0.0.1:${port}`, address: `/dns4/localhost/tcp/${port}`, connections: 0 }
-  server.on('connection', () => served.connections++)
-  return served
-}
-
-const routerOf = async (Providers: object[]) => (await serve((_, res) => res.end(JSON.stringify({ Providers })))).url
-const gateway = async (listener: RequestListener) => ({
-  ID: await newId(),
-  Addrs: [`${(await serve(listener)).address}/http`],
-})
-const fetching = async (config: object) =>
-  startNode(await tempFolder(), { network: 'fetching', routers: [], bootstrap: [], ...config })
-const maySearch = async () => true
 
 /** Pins until a report names a failure. */
 async function failureWith(config: object, count = 1): Promise<ProviderSearch> {
@@ -142,10 +120,7 @@ it('uses a streamed provider at once, and ends the lookup with the pin', async (
 })
 
 it('fetches a DAG over reused HTTP connections, despite lying and silent providers', async () => {
-  const leaves = Array.from({ length: 100 }, (_, i) => rawBlock(`leaf ${i}`))
-  const data = cbor.encode(leaves.map(({ cid }) => CID.parse(cid)))
-  const root = { cid: `${CID.createV1(cbor.code, await sha256.digest(data))}`, data }
-  const blocks = [root, ...leaves]
+  const { root, blocks } = await dagOf(100)
   const honest = await serve(({ url }, res) =>
     res.end(blocks.find(({ cid }) => url === `/ipfs/${cid}?format=raw`)?.data),
   )

@@ -1,9 +1,11 @@
 import { buffer } from 'node:stream/consumers'
+import type { PeerId } from '@libp2p/interface'
 import { base36 } from 'multiformats/bases/base36'
 import type { CID } from 'multiformats/cid'
 import * as z from 'zod'
+import { boundAddresses } from './addresses.ts'
 import { atMost, type GuardedHttp } from './guarded-http.ts'
-import { boundAddresses, type Provider, type Router } from './router.ts'
+import type { Provider, Router } from './router.ts'
 
 const MAX_RESPONSE_BYTES = 1024 * 1024
 const MAX_RECORDS = 200
@@ -13,7 +15,8 @@ const NDJSON = 'application/x-ndjson'
 const IPNS_RECORD = 'application/vnd.ipfs.ipns-record'
 
 const recordSchema = z.object({ ID: z.string().regex(/^\w{1,128}$/), Addrs: z.array(z.string()).nullish() })
-const listSchema = z.object({ Providers: z.array(z.unknown()).nullish() })
+const records = z.array(z.unknown()).nullish()
+const listSchema = z.object({ Providers: records, Peers: records })
 
 /** A client of https://specs.ipfs.tech/routing/http-routing-v1/. */
 export class DelegatedRouter implements Router {
@@ -28,16 +31,24 @@ export class DelegatedRouter implements Router {
     this.#http = http
   }
 
-  async *findProviders(cid: CID, signal: AbortSignal): AsyncGenerator<Provider> {
-    const url = `${this.#base}/providers/${cid.toV1()}`
-    using response = await this.#http.get(url, `${NDJSON}, application/json`, signal, this.name)
-    if (response !== undefined) yield* parseProviders(response.body, response.contentType)
+  findProviders(cid: CID, signal: AbortSignal): AsyncGenerator<Provider> {
+    return this.#records(`providers/${cid.toV1()}`, signal)
+  }
+
+  async findPeer(id: PeerId, signal: AbortSignal): Promise<string[]> {
+    const found = await Array.fromAsync(this.#records(`peers/${id.toCID()}`, signal))
+    return boundAddresses(found.flatMap(({ addresses }) => addresses))
   }
 
   async *ipnsRecords(name: CID, signal: AbortSignal): AsyncGenerator<Uint8Array> {
     using response = await this.#http.get(`${this.#base}/ipns/${name.toString(base36)}`, IPNS_RECORD, signal, this.name)
     // Any other content type means that there is no record.
     if (response?.contentType?.startsWith(IPNS_RECORD)) yield await buffer(atMost(MAX_IPNS_BYTES, response.body))
+  }
+
+  async *#records(path: string, signal: AbortSignal): AsyncGenerator<Provider> {
+    using response = await this.#http.get(`${this.#base}/${path}`, `${NDJSON}, application/json`, signal, this.name)
+    if (response !== undefined) yield* parseProviders(response.body, response.contentType)
   }
 }
 
@@ -55,7 +66,7 @@ export async function* parseProviders(body: AsyncIterable<Uint8Array>, contentTy
 async function* listedRecords(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<unknown> {
   const { data } = listSchema.safeParse(jsonOf((await buffer(chunks)).toString()))
   if (data === undefined) throw new Error('the response is not a list of providers')
-  yield* data.Providers ?? []
+  yield* data.Providers ?? data.Peers ?? []
 }
 
 async function* streamedRecords(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<unknown> {

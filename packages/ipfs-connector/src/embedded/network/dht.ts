@@ -17,8 +17,9 @@ import { ipnsSelector } from 'ipns/selector'
 import { ipnsValidator } from 'ipns/validator'
 import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
+import { boundAddresses } from './addresses.ts'
 import type { Dialer } from './dialer.ts'
-import { boundAddresses, type Provider, type Router, Undialable } from './router.ts'
+import type { Provider, Router } from './router.ts'
 
 /** A query has this many paths, and each path this many requests in flight. */
 const ALPHA = 3
@@ -91,13 +92,13 @@ export class Dht implements Router {
           yield { id: `${id}`, addresses: boundAddresses(multiaddrs.map(String).sort()) }
   }
 
-  /** A provider record outlives the addresses that came with it. */
-  async addressesOf(id: PeerId, signal: AbortSignal): Promise<string[]> {
-    for await (const _ of this.#query(this.#kad.getClosestPeers(id.toMultihash().bytes, { signal }), signal)) {
-      const addresses = this.#heard.get(`${id}`) ?? []
-      if (addresses.length > 0) return addresses
-    }
-    throw new Undialable('no-address')
+  async findPeer(id: PeerId, signal: AbortSignal): Promise<string[]> {
+    const heard = () => this.#heard.get(`${id}`) ?? []
+    // The walk ends early only for a new address, because those heard before may be the ones that have just failed.
+    const before = new Set(heard())
+    for await (const _ of this.#query(this.#kad.getClosestPeers(id.toMultihash().bytes, { signal }), signal))
+      if (heard().some((address) => !before.has(address))) break
+    return heard()
   }
 
   async *ipnsRecords(name: CID, signal: AbortSignal): AsyncGenerator<Uint8Array> {

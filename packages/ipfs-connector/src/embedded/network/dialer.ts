@@ -5,8 +5,8 @@ import { multiaddr } from '@multiformats/multiaddr'
 import type { AddressGuard } from './address-guard.ts'
 
 const DIAL_TIMEOUT_MS = 15_000
-/** Fewer than libp2p runs at once, so that dials of members never wait for strangers. */
-const MAX_DIALS = 48
+/** A node has two dialers. Together they stay below libp2p's 100 dials, so that members never wait for strangers. */
+const MAX_DIALS = 40
 
 /** Dials by address only. A dial by peer ID would use whatever addresses the node has claimed through identify. */
 export class Dialer {
@@ -33,6 +33,9 @@ export class Dialer {
       const checked = (await this.#guard.dialable(`${id}`, addresses)).map((address) => multiaddr(address))
       return await this.#libp2p.dial(checked, options)
     }
-    return await this.#dials.run(() => within(this.#clock, DIAL_TIMEOUT_MS, signal ? { signal } : {}, dial))
+    await this.#dials.acquire(signal)
+    return await within(this.#clock, DIAL_TIMEOUT_MS, signal ? { signal } : {}, dial).finally(() =>
+      this.#dials.release(),
+    )
   }
 }

@@ -1,68 +1,75 @@
-import { buffer } from 'node:stream/consumers'
 import { isDataOf } from '@cluster/connector-kit'
 import type { Clock } from '@cluster/interface'
-import { within } from '@cluster/runtime'
+import { Deadline } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { atMost, type GuardedHttp } from './guarded-http.ts'
+import { atMost, type GuardedHttp, HttpStatusError } from './guarded-http.ts'
 
 /** The limit of the trustless gateway specification. */
 const MAX_BLOCK_BYTES = 2 * 1024 * 1024
-const BLOCK_TIMEOUT_MS = 30_000
+/** A download ends after this long without new bytes, as that specification suggests. */
+const SILENCE_MS = 30_000
 const MAX_GATEWAYS = 16
-/** The requests in flight above which a gateway gets only one. */
+/** The requests of a pin above which a gateway gets only one. */
 const MAX_REQUESTS = 8
-const HTTP_ADDRESS = /^\/(?:ip[46]|dns[46]?)\/([\w.:-]+)\/tcp\/(\d+)\/(http|https|tls\/http)(?:\/p2p\/\w+)?$/
-
-/** The URL of an HTTP multiaddress. */
-export function gatewayOf(address: string): string | undefined {
-  const [, host, port, protocol] = HTTP_ADDRESS.exec(address) ?? []
-  if (host === undefined) return undefined
-  return URL.parse(`${protocol === 'http' ? 'http' : 'https'}://${host.includes(':') ? `[${host}]` : host}:${port}`)
-    ?.origin
-}
+/** A gateway gets one more concurrent request for each block that arrives this soon, and one fewer for any other. */
+const FAST_MS = 2_000
+/** The statuses that concern one block. Some gateways answer 500 instead of 404. */
+const REFUSALS: ReadonlySet<number> = new Set([403, 410, 451, 500])
 
 /** The blocks that one pin is waiting for. */
 export interface Wanted {
   readonly blocks: ReadonlySet<CID>
   /** Fires when the pin ends. */
   readonly signal: AbortSignal
+  /** Reports how many bytes of a block one download has received so far. */
+  onBytes(cid: CID, bytes: number): void
   deliver(cid: CID, data: Uint8Array): void
+}
+
+export interface GatewaysDeps {
+  readonly http: Pick<GuardedHttp, 'get'>
+  readonly clock: Clock
+  onDelivered(url: string): void
 }
 
 interface Gateway {
   readonly url: string
-  readonly asked: WeakSet<CID>
-  readonly onFailure: (err: unknown) => void
+  asked: WeakSet<CID>
+  onFailure: ((err: unknown) => void) | undefined
   requests: number
-  hasDelivered: boolean
+  /** The concurrent requests that it may get. Zero after a failure. */
+  window: number
 }
 
 /**
  * Fetches the blocks of one pin from trustless gateways. An idle gateway is also asked for a block that another one is
- * working on, so a silent gateway delays nothing. One that fails is dropped until a search finds it again.
+ * working on, so a silent gateway delays nothing. One that fails pauses until a search finds it again, and then goes on
+ * with the blocks that it has not been asked for.
  */
 export class Gateways {
   readonly #wanted: Wanted
-  readonly #http: GuardedHttp
-  readonly #clock: Clock
+  readonly #deps: GatewaysDeps
   readonly #gateways = new Map<string, Gateway>()
   readonly #requested = new WeakSet<CID>()
   readonly #delivered = new WeakSet<CID>()
   #requests = 0
 
-  constructor(wanted: Wanted, http: GuardedHttp, clock: Clock) {
+  constructor(wanted: Wanted, deps: GatewaysDeps) {
     this.#wanted = wanted
-    this.#http = http
-    this.#clock = clock
+    this.#deps = deps
   }
 
-  add(url: string, onFailure: (err: unknown) => void): void {
-    // An idle gateway has none of the blocks that are missing, and gives up its place.
-    const all = [...this.#gateways.values()]
-    const idle = all.find((one) => one.requests === 0 && (one.url === url || all.length === MAX_GATEWAYS))
-    if (idle !== undefined) this.#gateways.delete(idle.url)
-    if (this.#gateways.has(url) || this.#gateways.size === MAX_GATEWAYS) return
-    this.#gateways.set(url, { url, onFailure, asked: new WeakSet(), requests: 0, hasDelivered: false })
+  add(url: string, onFailure?: (err: unknown) => void): void {
+    const gateway = this.#gateways.get(url) ?? { url, asked: new WeakSet(), onFailure, requests: 0, window: 0 }
+    gateway.onFailure = onFailure
+    gateway.window ||= 1
+    if (gateway.requests === 0 && this.#nextFor(gateway) === undefined) gateway.asked = new WeakSet()
+    this.#gateways.set(url, gateway)
+    if (this.#gateways.size > MAX_GATEWAYS) {
+      // An idle gateway has none of the blocks that are missing, and gives up its place.
+      const idle = this.#gateways.values().find(({ requests }) => requests === 0)
+      this.#gateways.delete(idle?.url ?? url)
+    }
     this.dispatch()
   }
 
@@ -74,30 +81,33 @@ export class Gateways {
         void this.#ask(gateway, cid)
   }
 
-  #nextFor({ requests, hasDelivered, asked }: Gateway): CID | undefined {
-    if (requests > 0 && (!hasDelivered || this.#requests >= MAX_REQUESTS)) return undefined
+  #nextFor({ requests, window, asked }: Gateway): CID | undefined {
+    if (requests >= window || (requests > 0 && this.#requests >= MAX_REQUESTS)) return undefined
     const open = [...this.#wanted.blocks].filter((cid) => !asked.has(cid) && !this.#delivered.has(cid))
     // Bitswap starts with the oldest wants.
     return open.findLast((cid) => !this.#requested.has(cid)) ?? (requests === 0 ? open[0] : undefined)
   }
 
   async #ask(gateway: Gateway, cid: CID): Promise<void> {
+    const { clock, onDelivered } = this.#deps
+    const started = clock.monotonic()
     gateway.asked.add(cid)
     this.#requested.add(cid)
     gateway.requests++
     this.#requests++
+    let isFast = false
     try {
-      const data = await within(this.#clock, BLOCK_TIMEOUT_MS, this.#wanted, ({ signal }) =>
-        this.#fetch(gateway.url, cid, signal),
-      )
-      gateway.hasDelivered = data !== undefined
+      const data = await this.#fetch(gateway.url, cid)
       if (data === undefined) return
+      isFast = clock.monotonic() - started < FAST_MS
       this.#delivered.add(cid)
       this.#wanted.deliver(cid, data)
+      onDelivered(gateway.url)
     } catch (err) {
-      if (this.#gateways.get(gateway.url) === gateway) this.#gateways.delete(gateway.url)
-      gateway.onFailure(err)
+      if (!(err instanceof HttpStatusError && REFUSALS.has(err.status))) gateway.window = 0
+      gateway.onFailure?.(err)
     } finally {
+      if (gateway.window > 0) gateway.window = Math.min(Math.max(gateway.window + (isFast ? 1 : -1), 1), MAX_REQUESTS)
       this.#requested.delete(cid)
       gateway.requests--
       this.#requests--
@@ -105,10 +115,28 @@ export class Gateways {
     }
   }
 
-  async #fetch(url: string, cid: CID, signal: AbortSignal): Promise<Uint8Array | undefined> {
-    using response = await this.#http.get(`${url}/ipfs/${cid.toV1()}?format=raw`, 'application/vnd.ipld.raw', signal)
-    if (response === undefined) return undefined
-    const data = await buffer(atMost(MAX_BLOCK_BYTES, response.body))
+  /** Undefined if the gateway lacks the block, or another source has sent it first. */
+  async #fetch(url: string, cid: CID): Promise<Uint8Array | undefined> {
+    const { http, clock } = this.#deps
+    const silent = () => new Error(`no data for ${SILENCE_MS / 1_000}s`)
+    using silence = new Deadline(clock, SILENCE_MS, { signal: this.#wanted.signal, expired: silent })
+    const chunks: Uint8Array[] = []
+    let bytes = 0
+    try {
+      const address = `${url}/ipfs/${cid.toV1()}?format=raw`
+      using response = await http.get(address, 'application/vnd.ipld.raw', silence.signal)
+      if (response === undefined) return undefined
+      for await (const chunk of atMost(MAX_BLOCK_BYTES, response.body)) {
+        if (!this.#wanted.blocks.has(cid)) return undefined
+        silence.restart()
+        chunks.push(chunk)
+        bytes += chunk.length
+        this.#wanted.onBytes(cid, bytes)
+      }
+    } catch (err) {
+      throw silence.hasPassed ? silent() : err
+    }
+    const data = Buffer.concat(chunks)
     if (!isDataOf(cid, data)) throw new Error(`it sent data that does not match ${cid}`)
     return data
   }

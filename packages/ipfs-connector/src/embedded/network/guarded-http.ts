@@ -6,6 +6,15 @@ import type { AddressGuard } from './address-guard.ts'
 
 const POOL = { keepAlive: true, maxFreeSockets: 8, timeout: 4_000 }
 
+export class HttpStatusError extends Error {
+  readonly status: number
+
+  constructor({ status, via }: GetResponse) {
+    super(`HTTP status ${status}${via}`)
+    this.status = status
+  }
+}
+
 /** HTTP requests to routers and providers. Every host passes the guard, also after a redirect. */
 export class GuardedHttp {
   readonly #guard: AddressGuard
@@ -24,7 +33,7 @@ export class GuardedHttp {
     if (response.status === 200) return response
     response[Symbol.dispose]()
     if (response.status === 404) return undefined
-    throw new Error(`HTTP status ${response.status}${response.via}`)
+    throw new HttpStatusError(response)
   }
 
   stop(): void {

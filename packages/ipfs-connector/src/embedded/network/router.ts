@@ -1,8 +1,6 @@
 import { type DialFailure, errorText } from '@cluster/interface'
+import type { PeerId } from '@libp2p/interface'
 import type { CID } from 'multiformats/cid'
-
-const MAX_ADDRESSES = 32
-const MAX_ADDRESS_LENGTH = 400
 
 /** A stranger's claim that a node has some content. */
 export interface Provider {
@@ -14,18 +12,11 @@ export interface Provider {
 export interface Router {
   readonly name: string
   findProviders(cid: CID, signal: AbortSignal): AsyncIterable<Provider>
+  /** The current addresses of a node, since a provider record outlives those that came with it. Empty if unknown. */
+  findPeer(id: PeerId, signal: AbortSignal): Promise<string[]>
   /** The caller must validate the records. */
   ipnsRecords(name: CID, signal: AbortSignal): AsyncIterable<Uint8Array>
 }
-
-const isNeverDialed = (address: string): boolean => /\/udp\/|\/p2p-circuit/.test(address)
-
-/** Bounds the addresses that a stranger lists. UDP and relays are dropped first. */
-export const boundAddresses = (addresses: readonly string[]): string[] =>
-  [...new Set(addresses)]
-    .filter((address) => address.length <= MAX_ADDRESS_LENGTH)
-    .sort((a, b) => Number(isNeverDialed(a)) - Number(isNeverDialed(b)))
-    .slice(0, MAX_ADDRESSES)
 
 /** No connection was attempted. */
 export class Undialable extends Error {

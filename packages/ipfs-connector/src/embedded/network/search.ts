@@ -1,13 +1,12 @@
-import { type Clock, type DialFailure, errorText, type ProviderSearch } from '@cluster/interface'
+import { type Clock, type DialFailure, errorText, type PeerId, type ProviderSearch } from '@cluster/interface'
 import { lru } from '@cluster/runtime/lru'
 import type { CID } from 'multiformats/cid'
-import { type Gateways, gatewayOf } from './gateways.ts'
-import { failureOf, type Provider, type Router } from './router.ts'
+import { gatewayOf } from './addresses.ts'
+import type { Gateways } from './gateways.ts'
+import { failureOf, type Provider, type Router, Undialable } from './router.ts'
 
 const FIRST_BACKOFF_MS = 2_000
 const MAX_BACKOFF_MS = 60_000
-/** The providers that are tried per lookup. The next lookup goes on with the others. */
-const PROVIDERS_PER_LOOKUP = 8
 const GATEWAYS_PER_PROVIDER = 2
 const MAX_PROVIDERS = 256
 
@@ -17,7 +16,8 @@ export interface SearchDeps {
   readonly clock: Clock
   /** Fires when the pin ends. */
   readonly signal: AbortSignal
-  lookUp(router: Router, cid: CID, onProvider: (provider: Provider) => void): Promise<void>
+  findProviders(router: Router, cid: CID, onProvider: (provider: Provider) => void): Promise<void>
+  findPeer(router: Router, id: PeerId): Promise<string[]>
   /** Dials a provider, and sends it the pin's wants. */
   connect(provider: Provider): Promise<void>
   report(search: ProviderSearch): void
@@ -25,22 +25,27 @@ export interface SearchDeps {
 
 interface RouterState {
   readonly router: Router
-  readonly tried: Set<string>
   dueAt: number
   backoffMs: number
   error?: string
+}
+
+interface ProviderState {
+  failure: DialFailure | undefined
+  /** Whether the routers have been asked for its address. Once per search spares them the dead providers. */
+  wasLookedUp: boolean
 }
 
 /** The search for one pin's providers. Each router has its own schedule, so a slow one delays no other. */
 export class Search {
   readonly #deps: SearchDeps
   readonly #states: RouterState[]
-  readonly #providers = lru<{ failure?: DialFailure }>(MAX_PROVIDERS)
+  readonly #providers = lru<ProviderState>(MAX_PROVIDERS)
   #isAnswered = false
 
   constructor(deps: SearchDeps) {
     this.#deps = deps
-    this.#states = deps.routers.map((router) => ({ router, tried: new Set(), dueAt: 0, backoffMs: FIRST_BACKOFF_MS }))
+    this.#states = deps.routers.map((router) => ({ router, dueAt: 0, backoffMs: FIRST_BACKOFF_MS }))
     this.#report()
   }
 
@@ -67,41 +72,29 @@ export class Search {
 
   async #ask(state: RouterState, cids: readonly CID[]): Promise<void> {
     state.dueAt = Number.POSITIVE_INFINITY
-    const untried = await Promise.all(cids.map((cid) => this.#lookUp(state, cid)))
-    if (!untried.includes(true) || state.tried.size >= MAX_PROVIDERS) state.tried.clear()
+    await Promise.all(cids.map((cid) => this.#lookUp(state, cid)))
     state.dueAt = this.#deps.clock.monotonic() + state.backoffMs
     state.backoffMs = Math.min(2 * state.backoffMs, MAX_BACKOFF_MS)
   }
 
-  /** Returns whether providers were left untried. */
-  async #lookUp(state: RouterState, cid: CID): Promise<boolean> {
-    let found = 0
+  async #lookUp(state: RouterState, cid: CID): Promise<void> {
     try {
-      await this.#deps.lookUp(state.router, cid, (provider) => {
-        // A false address for a provider must not hide its true one.
-        const claim = `${provider.id} ${provider.addresses}`
-        if (state.tried.has(claim) || ++found > PROVIDERS_PER_LOOKUP) return
-        state.tried.add(claim)
-        this.#use(provider)
-      })
+      await this.#deps.findProviders(state.router, cid, (provider) => void this.#use(provider))
       this.#isAnswered = true
     } catch (err) {
       state.error = `${state.router.name}: ${errorText(err)}`
     }
     this.#report()
-    return found > PROVIDERS_PER_LOOKUP
   }
 
   /** Prefers Bitswap, and falls back on HTTP if the dial fails or the provider is found again. */
-  #use(provider: Provider): void {
-    const { id, addresses } = provider
+  async #use({ id, addresses }: Provider): Promise<void> {
     const known = this.#providers.get(id)
-    const entry = known ?? {}
-    this.#providers.set(id, entry)
+    const state = known ?? { failure: undefined, wasLookedUp: false }
+    this.#providers.set(id, state)
     this.#isAnswered = true
     const settle = (failure?: DialFailure) => {
-      if (failure === undefined) delete entry.failure
-      else entry.failure = failure
+      state.failure = failure
       this.#report()
     }
     const urls = addresses.flatMap((address) => gatewayOf(address) ?? []).slice(0, GATEWAYS_PER_PROVIDER)
@@ -109,11 +102,27 @@ export class Search {
       for (const url of urls) this.#deps.gateways.add(url, (err) => settle(failureOf(url, err)))
     }
     if (known !== undefined) useHttp()
-    this.#deps.connect(provider).then(
-      () => settle(),
-      (err: unknown) => (urls.length > 0 ? useHttp() : settle(failureOf(id, err))),
-    )
     this.#report()
+    try {
+      if (addresses.length === 0) throw new Undialable('no-address')
+      await this.#deps.connect({ id, addresses })
+      settle()
+    } catch (err) {
+      if (urls.length > 0) return useHttp()
+      settle(failureOf(id, err))
+      if (state.wasLookedUp) return
+      state.wasLookedUp = true
+      await this.#useCurrentAddresses({ id, addresses })
+    }
+  }
+
+  /** Asks every router where a provider is now, and tries each answer that has a new address. */
+  async #useCurrentAddresses({ id, addresses: failed }: Provider): Promise<void> {
+    const ask = async (router: Router) => {
+      const addresses = await this.#deps.findPeer(router, id)
+      if (addresses.some((address) => !failed.includes(address))) await this.#use({ id, addresses })
+    }
+    await Promise.allSettled(this.#deps.routers.map(ask))
   }
 
   #report(): void {
