@@ -1,4 +1,3 @@
-import { statfs } from 'node:fs/promises'
 import { configValue, dialOrigins, isIntact, plainPath, readBack, resolveName, rootOf } from '@cluster/connector-kit'
 import {
   type AbortOptions,
@@ -30,6 +29,7 @@ import {
 } from '@cluster/interface'
 import { canonicalCid, parseCid } from '@cluster/interface/forms'
 import { type Batches, type Deadline, silentLogger, systemClock } from '@cluster/runtime'
+import { measureDisk } from '@cluster/runtime/files'
 import { inParallel } from '@cluster/runtime/parallel'
 import { multiaddr } from '@multiformats/multiaddr'
 import * as z from 'zod'
@@ -106,12 +106,12 @@ const notStored = (cid: CidText) =>
   })
 
 async function freeBytesIn(folder: string): Promise<bigint | undefined> {
-  const { blocks, bavail, bsize } = await statfs(folder, { bigint: true }).catch((cause: unknown) => {
+  const { total, free } = await measureDisk(folder).catch((cause: unknown) => {
     const why = `cannot measure the disk of Kubo's blocks: ${errorText(cause)}. Check ipfs_connector.ipfshttp.blocks_disk`
     throw new ClusterError('IPFS_FAILED', { why }, { cause })
   })
   // Some FUSE file systems report no sizes.
-  return blocks === 0n ? undefined : bavail * bsize
+  return total === 0 ? undefined : BigInt(free)
 }
 
 /** Connects to a Kubo daemon through its HTTP RPC API. */

@@ -1,5 +1,5 @@
-import { type Stats, statSync } from 'node:fs'
-import { type FileHandle, mkdir, open, realpath, rename, rm, stat } from 'node:fs/promises'
+import { type Stats, type StatsFs, statSync } from 'node:fs'
+import { type FileHandle, mkdir, open, realpath, rename, rm, stat, statfs } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
@@ -24,6 +24,15 @@ export async function onDisk<T>(file: string, run: () => Promise<T>): Promise<T>
 /** Like `onDisk`, for an operation that only reads. */
 export const fromDisk = <T>(file: string, read: () => Promise<T>): Promise<T> =>
   read().catch((err: unknown) => Promise.reject(isClusterError(err) ? err : readFailed(file, err)))
+
+/** The size of the disk that holds `path`, and what users other than root can still write to it, in bytes. */
+export async function measureDisk(path: string): Promise<{ readonly total: number; readonly free: number }> {
+  const { blocks, bavail, bsize, frsize }: StatsFs & { frsize?: number } = await statfs(path)
+  // The counts are in `frsize`, which older releases of Node do not report. `bsize` is the best size for a transfer: on
+  // virtiofs, as with Docker's bind mounts on a Mac, it is 256 times as large.
+  const unit = frsize || bsize
+  return { total: blocks * unit, free: bavail * unit }
+}
 
 /**
  * Creates a directory and its parents with mode 0700. An existing directory is left unchanged. Avoids Node's

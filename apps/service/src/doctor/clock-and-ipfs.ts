@@ -1,8 +1,9 @@
-import { readdir, stat, statfs } from 'node:fs/promises'
+import { readdir, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { errorText, isClusterError, type Logger } from '@cluster/interface'
 import { KuboConnector } from '@cluster/ipfs-connector'
 import { systemClock } from '@cluster/runtime'
+import { measureDisk } from '@cluster/runtime/files'
 import { describeNetwork } from '../config/ipfs-network.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import { WHOLE_DISK } from '../config/sections/ipfs.ts'
@@ -94,8 +95,7 @@ async function checkEmbedded({
 }): Promise<readonly Finding[]> {
   const existing = await nearestExistingFolder(folder)
   try {
-    const { bavail, bsize } = await statfs(existing)
-    const free = bavail * bsize
+    const { free } = await measureDisk(existing)
     const text = `embedded in ${folder}: ${gigabytes(free)} free on its disk`
     if (storage_max === WHOLE_DISK) return [pass('IPFS', text)]
     const limited = `${text}, storage_max is ${gigabytes(storage_max)}`

@@ -1,8 +1,9 @@
 import { randomFillSync } from 'node:crypto'
-import { appendFile, rm, stat, statfs } from 'node:fs/promises'
+import { appendFile, rm, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import type { Clock, Logger, Startable } from '@cluster/interface'
 import { Loop } from '@cluster/runtime'
+import { measureDisk } from '@cluster/runtime/files'
 import { BALLAST_FILE } from '@cluster/runtime/folder-swap'
 import { formatBytes } from './space.ts'
 
@@ -40,11 +41,9 @@ export async function diskSpaceOf(folder: string): Promise<DiskSpace> {
   const own = await nearestExisting(folder)
   const path = join(folder, BALLAST_FILE)
   const { size } = await stat(path).catch(() => ({ size: 0 }))
-  const { blocks, bavail, bsize } = await statfs(own.path)
-  const total = blocks * bsize
+  const { total, free: available } = await measureDisk(own.path)
   const fullSize = Math.min(Math.floor(total / BALLAST_DIVISOR / MB) * MB, BALLAST_MAX)
   const reserve = Math.min(Math.floor(total / RESERVE_DIVISOR), RESERVE_MAX)
-  const available = bavail * bsize
   const free = Math.max(available - Math.max(fullSize - size, 0), 0)
   return { free, reserve, isLow: free < reserve, available, ballast: { path, size, fullSize }, device: own.device }
 }

@@ -157,7 +157,7 @@ describe('the block index', () => {
   it('does not grow while the state disk is close to its reserve', async () => {
     const { start, pinsOf, logger } = setUp(root)
     // The reserve of this disk is 100 bytes.
-    const space = { ...(await fs.statfs(tmpdir())), bsize: 1, blocks: 4_000, bavail: 150 }
+    const space = { ...(await fs.statfs(tmpdir())), bsize: 1, frsize: 1, blocks: 4_000, bavail: 150 }
     const spy = vi.spyOn(fs, 'statfs').mockResolvedValue(space)
     syncBuiltinESMExports()
     onTestFinished(() => {

@@ -1,6 +1,7 @@
 import * as fs from 'node:fs'
-import { mkdir, open, readdir, rename, statfs, unlink } from 'node:fs/promises'
+import { mkdir, open, readdir, rename, unlink } from 'node:fs/promises'
 import { promisify } from 'node:util'
+import { measureDisk } from '@cluster/runtime/files'
 
 export interface OpenFile {
   /** Fills `into` from `position`. Returns the number of bytes read, which is short only at the end of the file. */
@@ -99,7 +100,7 @@ export const nodeFileSystem: FileSystem = {
   makeFolder: async (path) => void (await mkdir(path, { recursive: true })),
   rename,
   remove: unlink,
-  freeBytes: (path) => statfs(path).then(({ bavail, bsize }) => bavail * bsize),
+  freeBytes: async (path) => (await measureDisk(path)).free,
   syncFolder: async (path) => {
     const folder = await open(path, 'r')
     try {

@@ -1,7 +1,8 @@
 import { randomBytes } from 'node:crypto'
-import { appendFile, readdir, rm, stat, statfs } from 'node:fs/promises'
+import { appendFile, readdir, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ClusterError, isClusterError } from '@cluster/interface'
+import { measureDisk } from '@cluster/runtime/files'
 import { Turns } from './turns.ts'
 import { writeFailureOf } from './write-failure.ts'
 
@@ -9,10 +10,7 @@ export const MIB = 2 ** 20
 /** The most that LevelDB writes in a compaction before it deletes the inputs, with its log. */
 export const COMPACTION_BYTES = 32 * MIB
 
-export const freeBytesIn = async (folder: string): Promise<number> => {
-  const { bavail, bsize } = await statfs(folder)
-  return bavail * bsize
-}
+export const freeBytesIn = async (folder: string): Promise<number> => (await measureDisk(folder)).free
 
 /** The free space that LevelDB needs to open: it flushes its logs to tables, and writes a few small files. */
 export const bytesToOpen = async (folder: string): Promise<number> => {
