@@ -7,6 +7,7 @@ import * as z from 'zod'
 const ON_DISK: ReadonlySet<unknown> = new Set(['flatfs', 'levelds', 'badgerds', 'pebbleds'])
 const DEFAULT_SPEC = { type: 'flatfs', path: 'blocks' }
 const DEPTH_MAX = 16
+const REPO_DIR = '--repo-dir'
 
 const datastore = z.looseObject({
   type: z.string().optional(),
@@ -44,17 +45,31 @@ export function hasUnflushedBlocks(config: unknown): boolean {
   return store?.type === 'flatfs' && store.sync === false
 }
 
-/** `config` is the reply to `config/show`, if Kubo allows that call. `repoPath` is Kubo's `IPFS_PATH`, or empty. */
-export async function locateBlocks(config: unknown, repoPath: string): Promise<BlockLocation> {
+/** The value of `--repo-dir` in Kubo's command line, or an empty string. */
+export function repoDirIn(args: readonly string[]): string {
+  for (const [i, arg] of args.entries()) {
+    if (arg === REPO_DIR) return args[i + 1] ?? ''
+    if (arg.startsWith(`${REPO_DIR}=`)) return arg.slice(REPO_DIR.length + 1)
+  }
+  return ''
+}
+
+/**
+ * `config` is the reply to `config/show`, if Kubo allows that call. `ipfsPath` and `repoDir` are Kubo's `IPFS_PATH` and
+ * `--repo-dir`, or empty.
+ */
+export async function locateBlocks(config: unknown, ipfsPath: string, repoDir = ''): Promise<BlockLocation> {
   const { Identity, Datastore } = kuboConfig.safeParse(config).data ?? {}
   const path = blocksPathOf(Datastore?.Spec ?? DEFAULT_SPEC)
   if (path === undefined) return 'unknown'
-  const repo = repoPath || join(homedir(), '.ipfs')
+  const repo = repoDir || ipfsPath || join(homedir(), '.ipfs')
   if (Identity !== undefined && isAbsolute(repo) && (await peerIdIn(repo)) === Identity.PeerID) {
     const folder = resolve(repo, path)
     // A datastore is never empty. If it seems so, this process lacks a mount that Kubo has.
     return (await readdir(folder).catch(() => [])).length > 0 ? { folder } : 'unknown'
   }
+  // Kubo reports the disk of `IPFS_PATH` or `~/.ipfs`, whichever repository it uses.
+  if (repoDir !== '' && posix.join(repoDir, '/') !== (ipfsPath && posix.join(ipfsPath, '/'))) return 'unknown'
   const inRepo = posix.isAbsolute(path) ? posix.relative(repo, path) : posix.normalize(path)
   return inRepo.split('/')[0] === '..' ? 'unknown' : 'repository'
 }

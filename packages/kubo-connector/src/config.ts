@@ -61,7 +61,7 @@ export const ipfsHttpConfig = z.strictObject({
     .optional()
     .describe(
       "Any directory on the disk that holds Kubo's blocks, as this peer sees it, or `none` to go by `StorageMax` alone. " +
-        "Set it if the blocks are on another disk than Kubo's repository, and this peer cannot read that repository.",
+        "Set it if this peer cannot read Kubo's repository, and Kubo runs with `--repo-dir` or keeps its blocks on another disk.",
     ),
   authorization: z
     .string()

@@ -1,7 +1,7 @@
 import type { ClientRequest } from 'node:http'
 import type { Socket } from 'node:net'
 import { Semaphore } from '@cluster/runtime'
-import { HttpClient } from '@cluster/runtime/http'
+import { HttpClient, type HttpRequest } from '@cluster/runtime/http'
 import type { Endpoint } from './endpoint.ts'
 import { TransportError } from './transport-error.ts'
 
@@ -41,12 +41,12 @@ export class Pool {
     this.#permits = new Semaphore(connections)
   }
 
-  /** Starts a POST request once a connection is free. The caller must end it. `signal` only cancels the wait. */
-  async post(path: string, headers: Readonly<Record<string, string>>, signal: AbortSignal): Promise<ClientRequest> {
+  /** Starts a request once a connection is free. The caller must end it. `signal` only cancels the wait. */
+  async request(head: Pick<HttpRequest, 'method' | 'path' | 'headers'>, signal: AbortSignal): Promise<ClientRequest> {
     if (!this.#permits.tryAcquire()) await this.#permits.acquire(signal)
     try {
       if (this.#closed.aborted) throw new TransportError(this.#closed.reason)
-      const request = this.#client.request({ method: 'POST', path, headers })
+      const request = this.#client.request(head)
       if (!request.reusedSocket) request.once('socket', (socket) => this.#track(socket))
       return request.once('close', () => this.#permits.release())
     } catch (err) {

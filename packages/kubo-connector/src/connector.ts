@@ -33,7 +33,7 @@ import { measureDisk } from '@cluster/runtime/files'
 import { inParallel } from '@cluster/runtime/parallel'
 import { multiaddr } from '@multiformats/multiaddr'
 import * as z from 'zod'
-import { type BlockLocation, hasUnflushedBlocks, locateBlocks } from './block-location.ts'
+import { type BlockLocation, hasUnflushedBlocks, locateBlocks, repoDirIn } from './block-location.ts'
 import { BlockWriter, holdBlock, holdBlocks } from './blocks.ts'
 import { proxiedPin } from './cluster-proxy.ts'
 import type { IpfsHttpConfig } from './config.ts'
@@ -442,16 +442,18 @@ export class KuboConnector implements IpfsConnector {
   async freeBytes(options: AbortOptions = {}): Promise<bigint | undefined> {
     const { blocks_disk } = this.#config
     if (blocks_disk !== undefined) return blocks_disk === 'none' ? undefined : freeBytesIn(blocks_disk)
+    // Kubo also fails this call if it was started with `--repo-dir`, and its default repository does not exist.
     const reported = await this.#json('diag/sys', system, options).catch(unlessRefused)
-    if (reported === undefined) return undefined
     if (this.#location === undefined || this.#clock.monotonic() >= this.#location.until) {
       const config = await this.#json('config/show', z.unknown(), options).catch(unlessRefused)
-      const where = await locateBlocks(config, reported.environment?.IPFS_PATH ?? '')
+      const repoDir = repoDirIn(await this.#rpc.commandLine(options.signal))
+      const where = await locateBlocks(config, reported?.environment?.IPFS_PATH ?? '', repoDir)
       this.#location = { where, until: this.#clock.monotonic() + LOCATION_TTL_MS }
     }
     const { where } = this.#location
     if (where === 'unknown') return undefined
     if (where !== 'repository') return freeBytesIn(where.folder)
+    if (reported === undefined) return undefined
     // `free_space` includes space reserved for root. In Kubo 0.43, `total_space` is the space available to other users.
     return BigInt(Math.min(reported.diskinfo.free_space, reported.diskinfo.total_space))
   }

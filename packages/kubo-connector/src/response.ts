@@ -12,21 +12,23 @@ const HIGH_WATER = 64 * 1024
 const JOINED_BYTES = 16 * 1024
 
 export interface Request {
+  /** Default: POST. */
+  method?: 'GET'
   path: string
   headers: Readonly<Record<string, string>>
   body: Uint8Array | Readable | null
 }
 
 /**
- * Sends a POST request and resolves when the headers arrive. Rejects with a `TransportError`, the signal's reason, or
+ * Sends a request and resolves when the headers arrive. Rejects with a `TransportError`, the signal's reason, or
  * the error of the body's source.
  */
-export const post = async (
+export const send = async (
   pool: Pool,
-  { path, headers, body }: Request,
+  { method, path, headers, body }: Request,
   signal: AbortSignal,
 ): Promise<KuboResponse> => {
-  const request = await pool.post(path, headers, signal)
+  const request = await pool.request({ method: method ?? 'POST', path, headers }, signal)
   const response = new KuboResponse(request, signal)
   if (body === null) request.end()
   else if (body instanceof Uint8Array) request.end(body)

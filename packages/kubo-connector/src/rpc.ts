@@ -10,7 +10,7 @@ import { Circuit } from './circuit.ts'
 import { Pool } from './connections.ts'
 import type { Endpoint } from './endpoint.ts'
 import { JsonLines } from './json-lines.ts'
-import { type KuboResponse, post } from './response.ts'
+import { type KuboResponse, send } from './response.ts'
 import { TransportError } from './transport-error.ts'
 
 /**
@@ -22,6 +22,7 @@ const BURST_TIMEOUT_MS = 2_000
 /** How long pipelining stays disabled after pipelined requests fail. A proxy in front of Kubo may not support it. */
 const NO_BURSTS_MS = 60_000
 const PROBE_TIMEOUT_MS = 10_000
+const COMMAND_LINE_TIMEOUT_MS = 2_000
 /** Maximum size of a buffered response. Any block is smaller, and so is a list of 100,000 swarm peers. */
 const MAX_RESPONSE_BYTES = 64 * 1024 * 1024
 /** Yield to the event loop after this many bytes of a list. Node reads up to 2 MiB from a socket without yielding. */
@@ -177,6 +178,25 @@ export class KuboRpc {
     }
   }
 
+  /**
+   * The daemon's arguments, or none if they are not served. No RPC command reports `--repo-dir`: even `RepoPath` in
+   * `repo/stat` ignores it. A failure is no outage, since a reverse proxy may drop all requests outside `/api/v0`.
+   */
+  async commandLine(signal: AbortSignal | undefined): Promise<readonly string[]> {
+    const path = '/debug/pprof/cmdline'
+    using deadline = this.deadline(path, COMMAND_LINE_TIMEOUT_MS, signal)
+    try {
+      const request = { method: 'GET', path, headers: this.#headers, body: null } as const
+      const response = await send(this.#pools.long, request, deadline.signal)
+      const text = new TextDecoder().decode(await readAll(path, response))
+      return response.status === 200 ? text.split('\0') : []
+    } catch (err) {
+      signal?.throwIfAborted()
+      this.#options.log.debug('cannot read the command line of the IPFS daemon', { err })
+      return []
+    }
+  }
+
   /** Pipelines many requests (see burst.ts). Returns the raw responses, or an empty string on any failure. */
   async burst(paths: readonly string[]): Promise<string> {
     const { clock, log } = this.#options
@@ -204,7 +224,7 @@ export class KuboRpc {
     let response: KuboResponse
     let failure: ErrorResponse | undefined
     try {
-      response = await post(this.#pools[call.kind], request, signal)
+      response = await send(this.#pools[call.kind], request, signal)
       failure = await readError(call.path, response, this.#via)
     } catch (err) {
       throw this.#failureOf(call, err)
@@ -250,7 +270,7 @@ export class KuboRpc {
     using deadline = this.deadline('version', PROBE_TIMEOUT_MS)
     const request = { path: '/api/v0/version', headers: this.#headers, body: null }
     try {
-      const response = await post(this.#pools.short, request, deadline.signal)
+      const response = await send(this.#pools.short, request, deadline.signal)
       await readError('version', response, this.#via)
       response.close()
     } catch (err) {

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import { expect, it, onTestFinished } from 'vitest'
-import { blocksPathOf, hasUnflushedBlocks, locateBlocks } from '../src/block-location.ts'
+import { blocksPathOf, hasUnflushedBlocks, locateBlocks, repoDirIn } from '../src/block-location.ts'
 
 const mounting = (blocks: object) => ({
   type: 'mount',
@@ -37,6 +37,17 @@ it('uses a local directory only if it has the blocks of the same Kubo', async ()
   expect(await locateBlocks(configOf(flatfs('blocks')), repo)).toEqual({ folder })
   expect(await locateBlocks(configOf(flatfs('blocks'), 'another'), repo)).toBe('repository')
   expect(await locateBlocks(undefined, repo)).toBe('repository')
+  expect(await locateBlocks(configOf(flatfs('blocks')), '/no/such/repo', repo), '--repo-dir').toEqual({ folder })
+})
+
+it.each([
+  ['', ['daemon', '--repo-dir', '/no/such/repo'], 'unknown'],
+  ['', ['daemon', '--repo-dir=.'], 'unknown'],
+  ['/no/such/repo', ['--repo-dir=/no/such/other', 'daemon'], 'unknown'],
+  ['/no/such/repo', ['--repo-dir=/no/such/repo/', 'daemon'], 'repository'],
+  ['/no/such/repo', ['daemon', '--repo-dir='], 'repository'],
+])('with IPFS_PATH=%s and %j, the disk of a remote Kubo is: %s', async (ipfsPath, args, expected) => {
+  expect(await locateBlocks(configOf(flatfs('blocks')), ipfsPath, repoDirIn(['ipfs', ...args]))).toBe(expected)
 })
 
 it('accepts any JSON as a datastore spec', () => {

@@ -1,5 +1,8 @@
 import { createHash } from 'node:crypto'
+import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { getCACertificates, setDefaultCACertificates } from 'node:tls'
@@ -477,6 +480,18 @@ it('reports the disk space available to non-root users, if Kubo provides it', as
   expect(await kubo.freeBytes()).toBeUndefined()
   await fake.stopListening()
   await expect(kubo.freeBytes()).rejects.toMatchObject({ code: 'IPFS_UNREACHABLE' })
+})
+
+it('goes by the reported disk, without an outage, if a reverse proxy drops all but RPC calls', async () => {
+  const proxy = createServer((request, response) => {
+    if (request.url?.startsWith('/api/v0/')) response.end('{"diskinfo":{"free_space":7,"total_space":7}}')
+    else request.destroy()
+  }).listen(0, '127.0.0.1')
+  onTestFinished(() => proxy.close().closeAllConnections())
+  await once(proxy, 'listening')
+  const { kubo, log } = await open({ node_multiaddress: `/ip4/127.0.0.1/tcp/${(proxy.address() as AddressInfo).port}` })
+  expect(await kubo.freeBytes()).toBe(7n)
+  expect(log.lines.filter(({ level }) => level !== 'debug')).toEqual([])
 })
 
 it('measures the disk that blocks_disk names, or none', async () => {

@@ -33,8 +33,8 @@ describe('an error that is not one of the transport passes through, and leaves t
 
   it('when the stack overflows as a request starts', async () => {
     const { rpc, call, expectClosedCircuit } = await open()
-    const post = vi.spyOn(Pool.prototype, 'post').mockRejectedValueOnce(overflow)
-    onTestFinished(() => post.mockRestore())
+    const request = vi.spyOn(Pool.prototype, 'request').mockRejectedValueOnce(overflow)
+    onTestFinished(() => request.mockRestore())
     await expect(rpc.bytes(call('id'))).rejects.toBe(overflow)
     await expectClosedCircuit()
   })
