@@ -37,6 +37,15 @@ it('sees a changed or removed DNSLink at once', async () => {
   await expect(node.resolve('/ipns/site.test')).rejects.toThrow('_dnslink.site.test has no DNSLink')
 })
 
+it('advises Kubo for a name outside ordinary DNS, unless the DNS servers know it', async () => {
+  const { links } = await serveDns('')
+  const node = await start()
+  await expect(node.resolve('/ipns/site.eth')).rejects.toThrow('Run "ipfs resolve /ipns/site.eth" with Kubo')
+  await expect(node.resolve('/ipns/site.crypto')).rejects.toThrow('a resolver for .crypto in DNS.Resolvers')
+  links.set('site.eth', `/ipfs/${A.root}`)
+  expect(await node.resolve('/ipns/site.eth')).toBe(A.root)
+})
+
 it('cancels an unanswered DNS query when it stops', async () => {
   const { socket } = await serveDns('')
   const node = await start()

@@ -4,6 +4,8 @@ import { errorText } from '@cluster/interface'
 import { parseNamePath, quoted } from './path.ts'
 
 const NO_RECORD: readonly unknown[] = ['ENOTFOUND', 'ENODATA']
+/** The top-level domains outside ordinary DNS that Kubo's documentation names. Kubo resolves only `.eth` by default. */
+const OUTSIDE_DNS = /\.(?:eth|crypto|libre)$/
 
 function isPath(text: string): boolean {
   try {
@@ -28,6 +30,15 @@ export function dnsLinkIn(host: string, records: readonly (readonly string[])[])
   return path
 }
 
+function outsideDns(domain: string, ending: string, cause: unknown): Error {
+  const kubo = ending === '.eth' ? 'Kubo' : `a Kubo with a resolver for ${ending} in DNS.Resolvers`
+  return new Error(
+    `ordinary DNS has no ${ending} names, and an embedded node asks nothing else. ` +
+      `Run "ipfs resolve /ipns/${domain}" with ${kubo} and use that path, or run the peers with ${kubo}`,
+    { cause },
+  )
+}
+
 /** Asks the system's DNS servers for the path that a domain links to. */
 export async function lookUpDnsLink(domain: string, signal: AbortSignal): Promise<string> {
   signal.throwIfAborted()
@@ -36,6 +47,9 @@ export async function lookUpDnsLink(domain: string, signal: AbortSignal): Promis
   const resolver = new Resolver({ timeout: 3_000, tries: 2 })
   using _ = addAbortListener(signal, () => resolver.cancel())
   const records = await resolver.resolveTxt(host).catch((cause: unknown) => {
+    // The servers are asked all the same, because they may forward such names.
+    const [ending] = OUTSIDE_DNS.exec(domain) ?? []
+    if (ending !== undefined) throw outsideDns(domain, ending, cause)
     if (cause instanceof Error && 'code' in cause && NO_RECORD.includes(cause.code)) return []
     throw new Error(`the DNS lookup failed (${errorText(cause)}). Check the DNS servers of the peer's host`, { cause })
   })
