@@ -5,6 +5,7 @@ import {
   cidIn,
   cidTypoHint,
   contentPath,
+  isCompleteCid,
   isPathNamespace,
   nanosOf,
   type PinMode,
@@ -12,9 +13,18 @@ import {
   type UnixNanos,
 } from '@cluster/interface'
 import type { SelectionOptions } from '@cluster/rest-api/client'
-import { isCid } from './cid-syntax.ts'
 import { ClientError } from './client-error.ts'
 import { durationArgument } from './duration.ts'
+
+/** A CIDv1 of the usual length. The first character is the multibase prefix. */
+const LONG_V1 =
+  /^(b[a-z2-7]{20,}|B[A-Z2-7]{20,}|k[a-z0-9]{20,}|z[1-9A-HJ-NP-Za-km-z]{20,}|f[0-9a-f]{20,}|F[0-9A-F]{20,}|[mMuU][A-Za-z0-9+/_-]{20,}=*)$/
+
+/**
+ * Whether a string may be a CID, even if it lacks its end. A short one, as `ipfs add --inline` makes them, has to be
+ * decoded to tell it from a word such as `keywords`. The CID library would slow down the start of every command.
+ */
+const isCid = (text: string): boolean => LONG_V1.test(text) || isCompleteCid(text)
 
 /** Matches a string that starts with a multibase prefix. Input without such a prefix gets the same error as in Go. */
 const MULTIBASE = /^[079fFvVtTbBcChkKzZmMuU]/
@@ -39,7 +49,10 @@ export function cidArgument(input: string | undefined, doing = 'parsing cid'): C
 /** Parses a path, a CID (short for `/ipfs/CID`), or a gateway URL. */
 export function pathArgument(text = ''): string {
   const path = contentPath(text)?.replace(/(?<=^\/[^/]+\/[^/]+)\/$/, '')
-  if (path === undefined) throw new ClientError('', `${JSON.stringify(text)} is not a CID, a path or a gateway URL`)
+  if (path === undefined) {
+    const fix = /\bhttps?:/i.test(text) ? '. Fix: for a site with a DNSLink, write /ipns/HOST/PATH' : ''
+    throw new ClientError('', `${JSON.stringify(text)} is not a CID, a path or a gateway URL${fix}`)
+  }
   const [, namespace = '', root = ''] = path.split('/')
   if (!isPathNamespace(namespace) || root === '')
     throw new ClientError('', `invalid path ${JSON.stringify(path)}: path does not have enough components`)

@@ -1,8 +1,8 @@
 /** Finds the entries of the history that a CID or a name stands for, whether or not the pin still exists. */
 
 import type { HistoryEntry, HistoryFilter } from '@cluster/interface'
+import { isCompleteCid } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
-import { isCompleteCid } from './cid-syntax.ts'
 import { ClientError } from './client-error.ts'
 import type { Session } from './commands/base-command.ts'
 import { resolveCid } from './pin-names.ts'

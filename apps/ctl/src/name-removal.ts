@@ -1,9 +1,16 @@
 /** `pin rm` with names. */
 
-import { ADMIN_ACCOUNT, type CidText, followedPath, nameHolderOf, pinMarks, pinViews } from '@cluster/interface'
+import {
+  ADMIN_ACCOUNT,
+  type CidText,
+  followedPath,
+  isCompleteCid,
+  nameHolderOf,
+  pinMarks,
+  pinViews,
+} from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import { pathArgument } from './arguments.ts'
-import { isCompleteCid } from './cid-syntax.ts'
 import { ClientError } from './client-error.ts'
 import type { Session } from './commands/base-command.ts'
 import { terminalConfirm } from './confirm.ts'

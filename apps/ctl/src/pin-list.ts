@@ -1,8 +1,14 @@
-import { type BulkOptions, errorText, type PinOptions, type RestoredPin, Utf8Stream } from '@cluster/interface'
+import {
+  type BulkOptions,
+  errorText,
+  isCompleteCid,
+  type PinOptions,
+  type RestoredPin,
+  Utf8Stream,
+} from '@cluster/interface'
 import { type BulkPathChange, type RestClient, RestError } from '@cluster/rest-api/client'
 import { openRereadable } from '@cluster/runtime/rereadable'
 import { pathArgument } from './arguments.ts'
-import { isCompleteCid } from './cid-syntax.ts'
 import { ClientError } from './client-error.ts'
 import type { Session } from './commands/base-command.ts'
 import { type Confirm, terminalConfirm } from './confirm.ts'

@@ -7,6 +7,7 @@ import {
   cidTypoHint,
   contentPath,
   currentPins,
+  isCompleteCid,
   isIncompleteVersion,
   isUnsetTime,
   millisOf,
@@ -22,7 +23,6 @@ import {
 } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import { cidArgument, eachArgument, filePathArgument, pathArgument } from './arguments.ts'
-import { isCompleteCid } from './cid-syntax.ts'
 import { ClientError } from './client-error.ts'
 import type { Session } from './commands/base-command.ts'
 import { escapeForTerminal } from './format/escape.ts'

@@ -1,31 +1,15 @@
 /** The arguments of the `denylist` commands. */
 
 import { pipeline } from 'node:stream'
-import { contentPath, errorText, publicUrl } from '@cluster/interface'
+import { errorText, publicUrl, takedownPathInUrl } from '@cluster/interface'
 import { filePathArgument, requiredArgument } from './arguments.ts'
 import { ClientError } from './client-error.ts'
 import { quoted } from './pin-names.ts'
 import { contentOf } from './sources.ts'
 
-/** A subdomain gateway writes `my-site.org` as the single label `my--site-org`. */
-const hostOfLabel = (label: string): string => label.replace(/--?/g, (dashes) => (dashes === '-' ? '.' : '-'))
-
-/** Returns the path, with decoded names, that a CID, a path or a URL stands for. Throws ClientError. */
-export function takedownPath(text: string): string {
-  const url = /^\s*[a-z]+:\/\//i.test(text) ? URL.parse(text) : null
-  if (url === null) return filePathArgument(requiredArgument(text, 'a CID, a path or a URL'))
-  // A site is known by its host name.
-  const path = contentPath(text) ?? `/ipns/${url.hostname}${url.pathname}`
-  const [, label] = /^([^.]+)\.ipns\./.exec(url.hostname) ?? []
-  let decoded: string
-  try {
-    decoded = decodeURIComponent(label === undefined ? path : `/ipns/${hostOfLabel(label)}${url.pathname}`)
-  } catch {
-    throw new ClientError('', `${quoted(text)} has an invalid percent-encoding. Fix: pass the path instead of the URL`)
-  }
-  // The peer takes a final * for a wildcard.
-  return filePathArgument(/%2a\/*$/i.test(url.pathname) ? decoded.replace(/\*\/*$/, '%2A') : decoded)
-}
+/** Returns the path that a CID, a path or a URL stands for. Older peers misread URLs. Throws ClientError. */
+export const takedownPath = (text: string): string =>
+  filePathArgument(takedownPathInUrl(text) ?? requiredArgument(text, 'a CID, a path or a URL'))
 
 /** Reads a file, a URL or the standard input, and decompresses it if it is in the gzip format. Throws ClientError. */
 export async function denylistText(source: string): Promise<AsyncIterable<Uint8Array>> {

@@ -58,7 +58,7 @@ describe('a path', () => {
   it.each([
     [undefined, 'invalid path "/ipfs/": path does not have enough components'],
     ['/ipfs', 'path does not have enough components'],
-    ['https://example.com/', 'is not a CID, a path or a gateway URL'],
+    ['https://example.com/', 'is not a CID, a path or a gateway URL. Fix: for a site with a DNSLink'],
     ['/x/y', 'path does not have enough components'],
     ['notacid', 'invalid path "/ipfs/notacid": invalid cid: selected encoding not supported'],
   ])('is not %o', (text, why) => {

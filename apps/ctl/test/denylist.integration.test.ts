@@ -47,6 +47,7 @@ it.each([
   [`https://example.net/ipfs/${CID}/a%20b%2520.pdf?download=true#page`, `/ipfs/${CID}/a b%20.pdf`],
   [`http://${CID}.ipfs.localhost:8080/`, `/ipfs/${CID}`],
   ['https://Blog.example.net:8443/caf%C3%A9', '/ipns/blog.example.net/café'],
+  ['http://blog.ipfs.example.org/leak.txt', '/ipns/blog.ipfs.example.org/leak.txt'],
   ['https://example.org/a/%2A', '/ipns/example.org/a/%2A'],
   ['https://my--site-org.ipns.example.net/a', '/ipns/my-site.org/a'],
 ])('%s is the path %s', (given, path) => {
@@ -69,7 +70,7 @@ it('a URL is one takedown, with a warning if the peer finds no site, no file or 
 
 it('paths are blocked and unblocked, and none if one is invalid', async () => {
   const { ctl, calls } = await start()
-  expect((await ctl('add', CID, 'https://example.org/100%')).stderr).toContain('invalid percent-encoding')
+  expect((await ctl('add', CID, 'ftp://example.org/a')).stderr).toContain('is not a CID')
   expect((await ctl('add', CID, '--reason', 'ticket 7')).stdout).toMatch(/^\/ipfs\/\w+ \| .* \| Reason: ticket 7\n$/)
   await ctl('rm', 'https://example.org/a')
   expect((await ctl('rm', CID, '--list', 'bad')).code).toBe(1)

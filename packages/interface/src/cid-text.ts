@@ -21,42 +21,54 @@ export const hasV0Form = (text: string): boolean => V0.test(text)
 export const isCommonCid = (text: string): text is CidText =>
   COMMON_V1.test(text) || (hasV0Form(text) && text >= V0_FIRST && text <= V0_LAST)
 
-/** Whitespace, and invisible characters that come along when text is copied from a web page. */
-const PADDING = /^[\s\u200b-\u200f\u2060]$/
-/** Surrounding quotes: straight ones from `jq`, typographic ones (“„‘‚« ”’») from word processors, and Markdown's `<>`. */
-const QUOTED = /^(?:(["'`])(.*)\1|[<(\u201c\u201e\u2018\u201a\u00ab](.*)[>)\u201d\u201c\u2019\u2018\u00bb])$/s
+/** The peer's limit. Decoding takes quadratic time. */
+const CHARACTERS_MAX = 1_024
 
-const unquote = (input: string): string => {
-  let [start, end] = [0, input.length]
-  while (PADDING.test(input.charAt(start))) start++
-  while (end > start && PADDING.test(input.charAt(end - 1))) end--
-  const text = input.slice(start, end)
-  const [, , plain, other] = QUOTED.exec(text) ?? []
-  return plain ?? other ?? text
+const LOWER = 'abcdefghijklmnopqrstuvwxyz'
+const BASE36 = `0123456789${LOWER}`
+const BASE62 = `${LOWER.toUpperCase()}${LOWER}0123456789`
+/** The digits of the bases that the peer accepts, by multibase prefix. */
+const ALPHABETS: Readonly<Record<string, string>> = {
+  f: BASE36.slice(0, 16),
+  F: BASE36.slice(0, 16),
+  v: BASE36.slice(0, 32),
+  k: BASE36,
+  b: `${LOWER}234567`,
+  B: `${LOWER}234567`,
+  z: `123456789${BASE62.replace(/[IOl\d]/g, '')}`,
+  m: `${BASE62}+/`,
+  M: `${BASE62}+/`,
+  u: `${BASE62}-_`,
+  U: `${BASE62}-_`,
 }
 
-/**
- * Extracts the IPFS path from pasted input: a gateway URL, `ipfs://CID`, `dweb:/ipfs/CID`, `/ipfs/CID`, or a CID with
- * an optional subpath. Surrounding whitespace and quotes are ignored. Returns undefined for any other URL.
- */
-export function contentPath(input: string): string | undefined {
-  const text = unquote(input).replace(/^(?:dweb:|fs:|ipfs:)?\/?(?=ip[fn]s\/[^/])/i, '/')
-  const [, scheme = '', rest = ''] = /^([a-z]+):\/\/(.*)$/is.exec(text) ?? []
-  if (scheme === '') return text.startsWith('/') ? text : `/ipfs/${text}`
-  const [plain = ''] = rest.split(/[?#]/, 1)
-  if (/^ip[fn]s$/i.test(scheme)) return `/${scheme.toLowerCase()}/${plain}`
-  const [, host = '', path = ''] = /^([^/]*)(.*)$/s.exec(plain) ?? []
-  const [, root, space] = /^([^.]+)\.(ip[fn]s)\./.exec(host) ?? []
-  if (root !== undefined) return `/${space}/${root}${path}`
-  return /^\/(ipfs|ipns|ipld)\/[^/]/.test(path) ? path : undefined
+/** Decodes multibase text to hexadecimal, without leading zeros. */
+function hexOf(text: string): string | undefined {
+  const alphabet = ALPHABETS[text.charAt(0)]
+  if (alphabet === undefined || text.length > CHARACTERS_MAX) return undefined
+  const digits = (alphabet.length > BASE36.length ? text : text.toLowerCase()).slice(1).replace(/=+$/, '')
+  let value = 0n
+  for (const digit of digits) {
+    if (!alphabet.includes(digit)) return undefined
+    value = value * BigInt(alphabet.length) + BigInt(alphabet.indexOf(digit))
+  }
+  const bits = Math.log2(alphabet.length)
+  const padding = Number.isInteger(bits) ? (digits.length * bits) % 8 : 0
+  return (value >> BigInt(padding)).toString(16)
 }
 
-/** Extracts the CID from pasted input, such as a gateway URL. Input without a CID is returned unchanged. */
-export function cidIn(input: string): string {
-  if (isCommonCid(input)) return input
-  const [, cid] = /^\/ipfs\/([^/]+)\/?$/.exec(contentPath(input) ?? '') ?? []
-  return cid ?? input
+/** Version 1, the codec and the hash function as varints, the length of the digest as a varint, and the digest. */
+const V1_FIELDS = /^1(?:(?:[89a-f].)*[0-7].){2}((?:[89a-f].)?[0-7].)((?:..)*)$/
+
+function decodesAsV1(text: string): boolean {
+  const [, length, digest = ''] = V1_FIELDS.exec(hexOf(text) ?? '') ?? []
+  if (length === undefined) return false
+  const [low = 0, high = 0] = (length.match(/../g) ?? []).map((byte) => Number.parseInt(byte, 16))
+  return (low & 0x7f) + (high << 7) === digest.length / 2
 }
+
+/** Whether a string is a whole CID, in any base. */
+export const isCompleteCid = (text: string): boolean => hasV0Form(text) || decodesAsV1(text)
 
 const BASE58 = /[^1-9A-HJ-NP-Za-km-z]/
 const BASE32 = /[^a-z2-7]/

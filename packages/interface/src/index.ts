@@ -59,11 +59,10 @@ export {
   type RestoreOptions,
 } from './backup.ts'
 export {
-  cidIn,
   cidTypoHint,
-  contentPath,
   hasV0Form,
   isCommonCid,
+  isCompleteCid,
   isPathNamespace,
   PATH_NAMESPACES,
 } from './cid-text.ts'
@@ -82,6 +81,7 @@ export type {
   SessionHooks,
 } from './consensus.ts'
 export type { ByteRange, CarOptions, ContentDag, ContentEntry, ContentFile, FolderOptions } from './content.ts'
+export { cidIn, contentPath, takedownPathInUrl } from './content-path.ts'
 export * from './deprecated.ts'
 export { distinctReplicas } from './distinct-replicas.ts'
 export { assertNotDiverged, divergedError } from './divergence.ts'

@@ -49,6 +49,8 @@ const TABLE: readonly (readonly [string, number, ...string[]])[] = [
   [`POST /pins/https%3A%2F%2Fipfs.io%2Fipfs%2F${CID}%3Ffilename%3Da.txt/recover`, 200, `recover ${CID} false`],
   [`POST /pins/https://${CID_V1}.ipfs.dweb.link/`, 200, `pin ${CID_V1}`],
   [`POST /pins/https%3A%2F%2Fipfs.io%2Fipfs%2F${CID}%2Fa`, 500, `pinPath /ipfs/${CID}/a`],
+  [`POST /pins/https://ipfs.io/ipfs/${CID}/a%3F%2520%20`, 500, `pinPath /ipfs/${CID}/a?%20 `],
+  [`POST /pins/ipfs%3A%2F%2F${CID}%2Fa%2520b`, 500, `pinPath /ipfs/${CID}/a b`],
   [`DELETE /pins/%2fipfs%2f${CID}`, 404, `unpin ${CID}`],
   [`GET /pins/ipfs%3A%2F%2F${CID}`, 200, `status ${CID} false`],
   [`GET /pins/ipfs/${CID}`, 200, `status ${CID} false`],

@@ -1,6 +1,5 @@
 import { Args, Flags } from '@cluster/cli'
-import { type HistoryEntry, isUnsetTime, millisOf, PinType, type RestoredPin } from '@cluster/interface'
-import { isCompleteCid } from '../cid-syntax.ts'
+import { type HistoryEntry, isCompleteCid, isUnsetTime, millisOf, PinType, type RestoredPin } from '@cluster/interface'
 import { ClientError } from '../client-error.ts'
 import { terminalConfirm } from '../confirm.ts'
 import { escapeForTerminal, escapeStrings } from '../format/escape.ts'

@@ -1,4 +1,4 @@
-import { isCommonCid } from '@cluster/interface'
+import { contentPath, isCommonCid } from '@cluster/interface'
 import { canonicalCid } from '@cluster/interface/forms'
 import { cidArgument } from '../arguments.ts'
 
@@ -7,8 +7,10 @@ const CANDIDATES = /(?<![A-Za-z0-9])(?:(?:[Qq][Mm]|[Bb][Aa]|[fF]01|[kz])[A-Za-z0
 /** A CID at the end of a word, as when files without a final line break are concatenated. */
 const JOINED = /(?<=[A-Za-z0-9])(?:Qm\w{44}|baf[a-z2-7]{56})(?![A-Za-z0-9])/g
 const MISTYPED = /^[^\w,;|]*(?:qm|baf)[a-z0-9]{17}[^\s,;|]*$/i
-/** A URL or path that names content without a CID. */
-const IPNS = /^\S*\bipns[/:]\S+$/
+
+/** Whether a text is a URL or path that names content without a CID. */
+const isIpns = (text: string): boolean =>
+  /^\S*\bipns[/:]\S+$/.test(text) || (/^\S+$/.test(text) && contentPath(text)?.startsWith('/ipns/') === true)
 
 /** The canonical CID, if the whole text is a CID or its URL. */
 export function cidOf(text: string): string | undefined {
@@ -30,7 +32,7 @@ export function endsWithCid(text: string): boolean {
 
 /** Whether a text is meant as a CID, although it may be mistyped. A file name such as `CID.car` is not. */
 export const isCidLike = (text: string): boolean =>
-  (MISTYPED.test(text) && !/\.\w+$/.test(text)) || IPNS.test(text) || (text.search(CANDIDATES) >= 0 && isCid(text))
+  (MISTYPED.test(text) && !/\.\w+$/.test(text)) || isIpns(text) || (text.search(CANDIDATES) >= 0 && isCid(text))
 
 function* search(text: string): Generator<string> {
   const plain = text.replaceAll(/%2f|\\[nrt]/gi, ' ')

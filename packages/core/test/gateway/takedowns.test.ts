@@ -60,7 +60,15 @@ describe('a blocked path', () => {
     expect(await blocked(cluster, [...paths, '/ipns/localhost'])).toEqual(paths)
   })
 
-  it.each(['', 'nonsense', '/ipns/a b', 'ftp://example.org/x', 'https://example.org/100%', `${A}/x*`, `${A}/x/../y`])(
+  it.each([
+    ['http://blog.ipfs.example.org/a%20b', '/ipns/blog.ipfs.example.org/a b'],
+    ['https://my--site-org.ipns.example.net/100%', '/ipns/my-site.org/100%'],
+  ])('may be the URL %s', async (url, path) => {
+    const { cluster } = await virtualPeer()
+    expect(await cluster.takedowns.block(url)).toMatchObject({ path })
+  })
+
+  it.each(['', 'nonsense', '/ipns/a b', 'ftp://example.org/x', `${A}/x*`, `${A}/x/../y`])(
     'cannot be %j',
     async (path) => {
       const { cluster } = await virtualPeer()

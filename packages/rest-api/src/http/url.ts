@@ -34,16 +34,17 @@ const ADDRESS = /^\s*(\/ip[fn]s\/|[a-z]+:\/\/)/i
 /** Matches a route followed by an unescaped URL, such as `/pins/https://ipfs.io/ipfs/CID`. */
 const UNESCAPED_URL = /^(\/[a-z]+)\/([a-z]+:\/\/.+)$/i
 
-/**
- * If a path segment is a gateway or `ipfs://` URL, returns the CID or IPFS path in that URL. Other segments are
- * returned unchanged.
- */
+/** The CID or IPFS path in a gateway or `ipfs://` URL, encoded as a part of a request's path. */
+const contentOf = (address: string): string | undefined => {
+  const cid = cidIn(address)
+  const path = cid === address ? contentPath(address) : cid
+  return path && encodePath(path).replace(/^\/|\/$/g, '')
+}
+
+/** Replaces a path segment that is an escaped URL with its content. Other segments are returned unchanged. */
 const contentOfSegment = (encoded: string): string => {
   const written = decodePercent(encoded)
-  if (written === undefined || !ADDRESS.test(written)) return encoded
-  const cid = cidIn(written)
-  const path = cid === written ? contentPath(written) : cid
-  return path === undefined ? encoded : encodePath(path).replace(/^\//, '')
+  return written !== undefined && ADDRESS.test(written) ? (contentOf(written) ?? encoded) : encoded
 }
 
 /**
@@ -52,7 +53,7 @@ const contentOfSegment = (encoded: string): string => {
  */
 const withoutAddresses = (path: string): string => {
   const [, route, address] = UNESCAPED_URL.exec(path) ?? []
-  if (route !== undefined && address !== undefined) return `${route}/${contentOfSegment(address)}`
+  if (route !== undefined && address !== undefined) return `${route}/${contentOf(address) ?? address}`
   return /%2f/i.test(path) ? path.split('/').map(contentOfSegment).join('/') : path
 }
 

@@ -1,6 +1,6 @@
 /** The paths that administrators have blocked one by one. Each blocks everything below it. */
 
-import { contentPath } from '@cluster/interface'
+import { contentPath, takedownPathInUrl } from '@cluster/interface'
 import { canonicalCid } from '@cluster/interface/forms'
 import { badRequest, type ContentPath, PATH_MAX, percentDecoded, quoted, splitPath } from './paths.ts'
 
@@ -11,18 +11,11 @@ export interface BlockedPath extends ContentPath {
   readonly text: string
 }
 
-function sitePathOf(text: string): string | undefined {
-  const url = URL.parse(text)
-  if (url === null || !/^https?:$/.test(url.protocol)) return undefined
-  // A final %2A stays encoded, or it would be read as a wildcard.
-  const rest = percentDecoded(url.pathname.replace(/%2a\/*$/i, '%252A'))
-  return rest === undefined ? undefined : `/ipns/${url.hostname}/${rest}`
-}
-
 /** Parses a CID, a path, or a URL of a gateway or a site. Throws BAD_REQUEST. */
 export function parseBlockedPath(input: string): BlockedPath {
   if (input.length > PATH_MAX) throw badRequest(`the path has ${input.length} characters: the maximum is ${PATH_MAX}`)
-  const path = (contentPath(input.toWellFormed()) ?? sitePathOf(input))?.replace(/(?:\/+\*)+\/*$/, '')
+  const text = input.toWellFormed()
+  const path = (takedownPathInUrl(text) ?? contentPath(text))?.replace(/(?:\/+\*)+\/*$/, '')
   if (path === undefined) throw badRequest(`${quoted(input)} is not an IPFS path: for a site, write /ipns/HOST/path`)
   const { root, rest } = splitPath(path)
   if (rest.endsWith('*'))
