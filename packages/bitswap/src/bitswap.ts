@@ -21,6 +21,11 @@ export interface BitswapOptions {
   servesStrangers?: boolean
   /** Called when a block is served to a trusted node. */
   onServe?: () => void
+  /**
+   * Called whenever bytes of a block go to an untrusted node, or bytes of a wanted block come from one. Wants do not
+   * count, since nodes broadcast them.
+   */
+  onStrangerTransfer?: (node: string) => void
   clock: Clock
   logger: Logger
 }
@@ -30,6 +35,7 @@ interface Partner {
   source: Source
   responder: Responder
   deps: StreamDeps
+  onTransfer: () => void
 }
 
 /** Runs bitswap over a libp2p host's existing connections. It never dials, and stops when the connections close. */
@@ -138,18 +144,24 @@ export class Bitswap {
     const { repo, servesStrangers = false, onServe = () => {}, clock, logger } = this.#options
     const onError = (err: unknown) => logger.debug('block exchange failed', { peer: String(peer), err })
     const deps = { clock, onError }
-    // Send wantlist messages and blocks on separate streams, to avoid head-of-line blocking.
-    const newSender = () => sender(() => this.#newestConnection(peer), deps)
-    const responder = new Responder({ repo, send: newSender(), servesStrangers, onServe, onError })
     const id = String(peer)
+    const onTransfer = (): void => {
+      if (!partner.isTrusted) this.#options.onStrangerTransfer?.(id)
+    }
+    // Send wantlist messages and blocks on separate streams, to avoid head-of-line blocking.
+    const newSender = () => sender(() => this.#newestConnection(peer), deps, onTransfer)
+    const responder = new Responder({ repo, send: newSender(), servesStrangers, onServe, onError })
     const isTrusted = this.#options.trustsNode?.(id) ?? true
     responder.setTrusted(isTrusted)
     const source = new Source(newSender(), clock, {
       id,
       getsAllWants: (): boolean => partner.isTrusted || this.#handovers.has(id),
-      onDelivered: () => this.#handovers.extend(id),
+      onDelivered: () => {
+        this.#handovers.extend(id)
+        onTransfer()
+      },
     })
-    const partner: Partner = { isTrusted, source, responder, deps }
+    const partner: Partner = { isTrusted, source, responder, deps, onTransfer }
     return partner
   }
 
@@ -173,6 +185,7 @@ export class Bitswap {
     }
     const onPartialData = (bytes: number) => {
       source.onData()
+      if (source.next !== undefined) partner.onTransfer()
       if (!partner.isTrusted) this.#fromStrangers.add(stream, bytes)
     }
     await receive(stream, { onMessage, onPartialData }, deps)

@@ -24,9 +24,14 @@ export interface StreamDeps {
 
 /**
  * Returns a function that sends messages to one node over a long-lived stream. Opening a stream per message would cost
- * a round trip and start with a small flow-control window.
+ * a round trip and start with a small flow-control window. `onBlockBytes` is called when a message with blocks
+ * starts, and whenever the node has taken more of it.
  */
-export function sender(newest: () => Connection | undefined, { clock, onError }: StreamDeps): Send {
+export function sender(
+  newest: () => Connection | undefined,
+  { clock, onError }: StreamDeps,
+  onBlockBytes?: () => void,
+): Send {
   let open: { connection: Connection; stream: Stream } | undefined
   return async (message) => {
     // Always use the newest connection: if the remote node's address has changed, its older connections are dead.
@@ -38,7 +43,12 @@ export function sender(newest: () => Connection | undefined, { clock, onError }:
         open?.stream.close().catch(onError)
         open = { connection, stream: await connection.newStream(PROTOCOL, { signal: deadline.signal }) }
       }
-      await write(open.stream, encodeMessage(message), deadline.signal)
+      await write(
+        open.stream,
+        encodeMessage(message),
+        deadline.signal,
+        message.blocks?.length ? onBlockBytes : undefined,
+      )
     } catch (cause) {
       open?.stream.abort(new Error('failed to send a bitswap message', { cause }))
       onError(cause)
@@ -46,12 +56,18 @@ export function sender(newest: () => Connection | undefined, { clock, onError }:
   }
 }
 
-async function write(stream: Stream, bytes: Uint8ArrayList, signal: AbortSignal): Promise<void> {
+async function write(stream: Stream, bytes: Uint8ArrayList, signal: AbortSignal, onProgress = () => {}): Promise<void> {
+  onProgress()
   stream.send(lengthPrefixed.encode.single(bytes, { maxDataLength: MESSAGE_BYTES }))
   if (stream.writeBufferLength === 0) return
-  // Wait for `idle`, which fires once the whole message is written. `onDrain` would resolve as soon as there is room
-  // for part of it.
-  for await (const _ of on(stream, 'idle', { signal, close: ['close'] })) return
+  stream.addEventListener('drain', onProgress)
+  try {
+    // Wait for `idle`, which fires once the whole message is written. `onDrain` would resolve as soon as there is room
+    // for part of it.
+    for await (const _ of on(stream, 'idle', { signal, close: ['close'] })) return
+  } finally {
+    stream.removeEventListener('drain', onProgress)
+  }
 }
 
 export interface Receiver {

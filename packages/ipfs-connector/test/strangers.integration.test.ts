@@ -4,7 +4,7 @@ import { generateKeyPair } from '@libp2p/crypto/keys'
 import { CID } from 'multiformats/cid'
 import { expect, it, onTestFinished } from 'vitest'
 import { Exchange, type ExchangeOptions } from '../src/embedded/exchange.ts'
-import { limitStrangers } from '../src/embedded/strangers.ts'
+import { limitStrangers, STRANGER_CONNECTIONS_MAX } from '../src/embedded/strangers.ts'
 import { stored } from './nodes.ts'
 
 const { signal } = new AbortController()
@@ -141,9 +141,46 @@ it('a handover continues on a new connection, for as long as blocks arrive', asy
   }
 })
 
-it('a new stranger displaces the oldest idle one, and neither a member nor a source', async () => {
-  const [node, member, source, idle, fresh] = await Promise.all([start([]), start([]), start([]), start([]), start([])])
-  limitStrangers(node.libp2p, { isTrusted: (id) => id === member.id, sources: () => new Set([source.id]) }, 2)
-  for (const { address } of [member, source, idle, fresh]) await node.dialSource(address, new Set(), signal)
-  await eventually(() => expect(node.peers).toEqual([member.id, source.id, fresh.id]))
+it('a new stranger displaces the one that has been idle longest, and never a member', async () => {
+  const node = await start([])
+  const [member, busy, idle, fresh, last] = await Promise.all([start([]), start([]), start([]), start([]), start([])])
+  const markBusy = limitStrangers(node.libp2p, { isTrusted: (id) => id === member.id, clock: node.clock, max: 2 })
+  const dial = async ({ address }: { address: string }, afterMs: number) => {
+    await node.clock.advance(afterMs)
+    await node.dialSource(address, new Set(), signal)
+  }
+  markBusy(busy.id)
+  for (const other of [member, busy, idle]) await dial(other, 1_000)
+  await dial(fresh, 60_000)
+  await eventually(() => expect(node.peers).toEqual([member.id, busy.id, fresh.id]))
+  await dial(last, 1_000)
+  await eventually(() => expect(node.peers).toEqual([member.id, fresh.id, last.id]))
+})
+
+it('a reader, a provider and a node that was just asked outlast newer connections that carry no blocks', async () => {
+  const node = await start(['served'], { network: 'public' })
+  const [reader, provider, asked, asking, crowd] = await Promise.all([
+    start([]),
+    start(['fetched']),
+    start([]),
+    start([]),
+    start([]),
+  ])
+  const strangers = new Set<string>()
+  await node.dialSource(provider.address, strangers, signal)
+  await node.clock.advance(60_000)
+  await node.want('fetched', strangers)
+  await node.dialSource(asked.address, new Set(), signal)
+  for (const other of [reader, asking]) await other.connect(node.address, signal)
+  await Promise.all([reader, asking].map((other) => other.release(node.id)))
+  void asking.want('absent')
+  await reader.want('served')
+  const [kept, closed] = [[provider, asked, reader], [asking]].map((nodes) =>
+    nodes.flatMap(({ libp2p }) => node.libp2p.getConnections(libp2p.peerId)),
+  )
+  await node.clock.advance(1_000)
+  for (let i = 0; i < STRANGER_CONNECTIONS_MAX; i++)
+    await node.libp2p.dial(crowd.libp2p.getMultiaddrs(), { force: true })
+  expect(kept?.map(({ status }) => status)).toEqual(['open', 'open', 'open'])
+  expect(closed?.map(({ status }) => status)).toEqual(['aborted'])
 })

@@ -18,7 +18,7 @@ import { limitStrangers, STRANGER_CONNECTIONS_MAX } from './strangers.ts'
 type Components = Parameters<ServiceFactoryMap[string]>[0]
 type Host = Libp2p<{ internals: { components: Components } }>
 
-export interface ExchangeOptions extends Omit<BitswapOptions, 'trustsNode' | 'servesStrangers'> {
+export interface ExchangeOptions extends Omit<BitswapOptions, 'trustsNode' | 'servesStrangers' | 'onStrangerTransfer'> {
   /** Default: every node is trusted. */
   network?: 'private' | 'fetching' | 'public' | undefined
   /** The addresses of nodes that are always trusted. */
@@ -64,6 +64,7 @@ export class Exchange {
   readonly #bitswap: Bitswap
   readonly #options: ExchangeOptions
   readonly #relays: Relays | undefined
+  readonly #markBusy: (node: PeerId) => void
   readonly #wants = new Map<BlockKey, Want>()
   readonly #listed: ReadonlySet<PeerId>
   /** The strangers that have most recently sent a block. */
@@ -76,16 +77,13 @@ export class Exchange {
     this.#options = options
     this.#listed = new Set(options.peering?.flatMap((address) => nodeAt(address) ?? []))
     const isTrusted = (node: PeerId) => this.isTrusted(node)
+    this.#markBusy = limitStrangers(libp2p, { isTrusted, clock: options.clock })
     this.#bitswap = new Bitswap(libp2p, {
       ...options,
       trustsNode: isTrusted,
       servesStrangers: options.network === 'public',
+      onStrangerTransfer: this.#markBusy,
     })
-    const sources = () => {
-      const sets = new Set(this.#wants.values().flatMap((want) => want.strangers))
-      return new Set(sets.values().flatMap((set) => set.values()))
-    }
-    limitStrangers(libp2p, { isTrusted, sources })
   }
 
   /** Throws PORT_IN_USE, or BAD_REQUEST if it cannot listen on an address. */
@@ -186,6 +184,8 @@ export class Exchange {
   ask(strangers: Set<PeerId>, node: PeerId): void {
     if (this.#options.network === 'private' || strangers.has(node)) return
     strangers.add(node)
+    // Its first block is still to come.
+    this.#markBusy(node)
     this.#bitswap.refresh(node)
   }
 
