@@ -897,6 +897,12 @@ importers:
       '@multiformats/multiaddr':
         specifier: ^13.0.3
         version: 13.0.3
+      '@multiformats/multiaddr-matcher':
+        specifier: ^3.0.2
+        version: 3.0.2
+      '@multiformats/multiaddr-to-uri':
+        specifier: ^12.0.0
+        version: 12.0.0
       classic-level:
         specifier: ^3.0.0
         version: 3.0.0
@@ -1281,6 +1287,12 @@ importers:
 
   tests/e2e:
     devDependencies:
+      '@chainsafe/libp2p-noise':
+        specifier: 17.0.0
+        version: 17.0.0
+      '@chainsafe/libp2p-yamux':
+        specifier: 8.0.1
+        version: 8.0.1
       '@cluster/interface':
         specifier: workspace:*
         version: link:../../packages/interface
@@ -1299,6 +1311,15 @@ importers:
       '@ipld/dag-cbor':
         specifier: 10.0.2
         version: 10.0.2
+      '@libp2p/identify':
+        specifier: 4.1.14
+        version: 4.1.14
+      '@libp2p/tcp':
+        specifier: 11.0.28
+        version: 11.0.28
+      '@libp2p/utils':
+        specifier: 7.4.1
+        version: 7.4.1
       '@types/dns-packet':
         specifier: 5.6.5
         version: 5.6.5
@@ -1308,6 +1329,9 @@ importers:
       dns-packet:
         specifier: 5.6.1
         version: 5.6.1
+      libp2p:
+        specifier: 3.3.11
+        version: 3.3.11
       multiformats:
         specifier: 14.0.5
         version: 14.0.5

@@ -7,6 +7,10 @@ const SILENT_AFTER_MS = 3_000
 /** Dials one address, and resolves to the reason if that is known to have failed. Never rejects. */
 export type DialOrigin = (address: MultiaddrText) => Promise<Omit<DialFailure, 'node'> | undefined>
 
+/** A failure says most about a node if the node has answered through a relay, and least if nothing was dialed. */
+const mostTelling = (failures: readonly DialFailure[]): DialFailure | undefined =>
+  failures.find(({ reason }) => reason === 'relay-only') ?? failures.find(({ reason }) => reason !== 'transport')
+
 /** Dials the origins of a pin, and reports to `onSearch` each node that is unreachable at all its addresses. */
 export async function dialOrigins(
   { origins }: Pick<Pin, 'origins'>,
@@ -31,9 +35,8 @@ export async function dialOrigins(
     const dialAddress = async (node: MultiaddrText) => {
       const failure = await dial(node)
       if (failure === undefined) failures.delete(id)
-      // The failure of an address that was really dialed says most about the node.
       else if (failed.push({ node, ...failure }) === addresses.length)
-        failures.set(id, failed.find(({ reason }) => reason !== 'transport') ?? { node, ...failure })
+        failures.set(id, mostTelling(failed) ?? { node, ...failure })
       report()
     }
     await Promise.all(addresses.map(dialAddress))

@@ -7,9 +7,10 @@ export interface DialFailure {
    * - `private-address`: its usable addresses are private or loopback addresses, which are not allowed.
    * - `no-address`: no address is known for it.
    * - `untrusted`: a private IPFS node does not fetch from it.
+   * - `relay-only`: a relay reaches it, but carries no blocks, and no direct connection could be made.
    * - `failed`: the connection has failed.
    */
-  readonly reason: 'transport' | 'private-address' | 'no-address' | 'untrusted' | 'failed'
+  readonly reason: 'transport' | 'private-address' | 'no-address' | 'untrusted' | 'relay-only' | 'failed'
   /** Its addresses or, for `failed`, the error message. */
   readonly detail?: string
 }

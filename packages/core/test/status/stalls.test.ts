@@ -53,6 +53,7 @@ it.each<[SearchReport, RegExp, string]>([
   [{ search: found(0) }, /found no provider/, 'check the CID'],
   [{ search: found(2, { node: 'P', reason: 'transport' }) }, /provider P .*QUIC.*1 other provider/, 'Kubo'],
   [{ search: found(1, { node: 'P', reason: 'private-address' }) }, /provider P .*private/, 'allow_private_addresses'],
+  [{ search: found(1, { node: 'P', reason: 'relay-only' }) }, /provider P .*relay.*hole punching/, 'TCP port'],
   [{ origins: [{ node: 'O', reason: 'failed', detail: 'refused' }] }, /origin O cannot be dialed: refused/, 'firewall'],
 ])('explains the stall %j, and does not count it as a failure', async (report, cause, fix) => {
   await stall(report)

@@ -11,8 +11,10 @@ const ADDRESSES_MAX = 8
 const TIMEOUT_MS = 5_000
 
 export interface PunchOptions {
-  /** This machine's addresses as other members see them, such as `/ip4/11.0.0.2`. */
+  /** This machine's addresses as other nodes see them, such as `/ip4/11.0.0.2`. */
   readonly ips: readonly string[]
+  /** Whether an IP address of the other side may be dialed. Default: any that libp2p takes for public. */
+  readonly allows?: ((ip: string) => boolean) | undefined
   /** Receives each address before it is dialed. That object becomes the `remoteAddr` of the punched connection. */
   readonly holes: WeakSet<Multiaddr>
   readonly clock: Clock
@@ -58,13 +60,13 @@ export async function punchHole(
 /** Bypasses libp2p's dial queue, which drops the options that a simultaneous open needs. */
 async function dialFrom(
   { transportManager, upgrader }: Components,
-  { localPort, holes, clock }: Omit<PunchOptions, 'ips'> & { readonly localPort: number },
+  { localPort, allows, holes, clock }: Omit<PunchOptions, 'ips'> & { readonly localPort: number },
   address: Multiaddr,
   { remotePeer }: Connection,
   initiator: boolean,
 ): Promise<Connection> {
-  const [socket] = /^\/ip[46]\/[^/]+\/tcp\/\d+(?=\/p2p\/|$)/.exec(address.toString()) ?? []
-  const target = socket === undefined ? undefined : multiaddr(`${socket}/p2p/${remotePeer}`)
+  const [socket, ip = ''] = /^\/ip[46]\/([^/]+)\/tcp\/\d+(?=\/p2p\/|$)/.exec(address.toString()) ?? []
+  const target = socket === undefined || allows?.(ip) === false ? undefined : multiaddr(`${socket}/p2p/${remotePeer}`)
   const transport = target && transportManager.dialTransportForMultiaddr(target)
   if (target === undefined || transport === undefined) throw new Error(`cannot punch a hole to ${address}`)
   holes.add(target)

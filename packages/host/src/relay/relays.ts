@@ -43,11 +43,19 @@ const QUIET_BYTES = 8 * 1024
 const REPLACED_CHECKS_MAX = 600
 /** How long a connection through a relay with limits is kept for punching a hole. */
 const LIMITED_MS = 7_000
+/** The same for other nodes. Before it punches a hole, Kubo spends up to 10 s on dialing this host's public addresses. */
+const STRANGER_LIMITED_MS = 20_000
+
+/** Whether an IP address that the other side sends during hole punching may be dialed. */
+type AllowsIp = (ip: string) => boolean
+
+const circuitAddress = (relay: Connection, peer: PeerId): Multiaddr =>
+  relay.remoteAddr.encapsulate(`/p2p-circuit/p2p/${peer}`)
 
 /**
  * Connects members that cannot dial each other (docs/reference/networking.md#nat-and-reverse-proxies): through another
  * member's relay, and then directly if a dial or hole punching succeeds. Each of libp2p's modules is loaded at its first
- * use. Give `transport` to libp2p, which starts and stops it.
+ * use. Other nodes are reached only by `dialThrough`. Give `transport` to libp2p, which starts and stops it.
  */
 export class Relays {
   readonly #deps: RelaysDeps
@@ -59,6 +67,8 @@ export class Relays {
    */
   readonly #relayed = new Map<PeerId, 'unconfirmed' | 'undialable'>()
   readonly #holes = new WeakSet<Multiaddr>()
+  /** The circuits that `dialThrough` has opened. */
+  readonly #circuits = new WeakMap<Connection, { readonly relay: Connection; readonly allows: AllowsIp }>()
   readonly #listeners = new Set<() => void>()
   #components: Components | undefined
   #client: Promise<RelayClient> | undefined
@@ -123,7 +133,7 @@ export class Relays {
     for (const relay of this.#candidates(peer)) {
       const signal = AbortSignal.any([this.#stopping.signal, AbortSignal.timeout(DIAL_TIMEOUT_MS)])
       try {
-        return await this.#dialCircuit(relay.remoteAddr.encapsulate(`/p2p-circuit/p2p/${peer}`), signal)
+        return await this.#dialCircuit(circuitAddress(relay, peer), signal)
       } catch (err) {
         if (this.#stopping.signal.aborted) break
         this.#deps.logger.debug(`cannot reach ${peer} through ${relay.remotePeer}`, { err: errorText(err) })
@@ -132,6 +142,25 @@ export class Relays {
       }
     }
     return undefined
+  }
+
+  /**
+   * Connects to any node through a connected relay. If the relay limits the circuit, it waits until the node has dialed
+   * back or a hole is punched, and returns undefined if neither happens. It dials no address that `allows` refuses.
+   */
+  async dialThrough(
+    relay: Connection,
+    peer: PeerId,
+    options: { readonly allows: AllowsIp; readonly signal?: AbortSignal | undefined },
+  ): Promise<Connection | undefined> {
+    const { allows, signal = this.#stopping.signal } = options
+    const client = await this.#loadClient()
+    // Without a connection, libp2p's module would dial every address that the relay has claimed through identify.
+    if (!isDirect(relay)) throw new Error(`there is no direct connection to the relay ${relay.remotePeer}`)
+    const dialing = AbortSignal.any([signal, AbortSignal.timeout(DIAL_TIMEOUT_MS)])
+    const circuit = await client.dial(circuitAddress(relay, peer), dialing)
+    this.#circuits.set(circuit, { relay, allows })
+    return await this.#withoutLimits(circuit, signal)
   }
 
   get #host(): Components {
@@ -146,7 +175,8 @@ export class Relays {
     events.addEventListener('connection:open', ({ detail }) => this.#onOpen(detail), { signal })
     const handle = (protocol: string, handler: StreamHandler, maxInboundStreams: number) => {
       const forMembers = async (stream: Stream, connection: Connection) => {
-        if (this.#deps.isMember(`${connection.remotePeer}`)) await handler(stream, connection)
+        const isAwaited = protocol === DCUTR && this.#circuits.has(connection)
+        if (isAwaited || this.#deps.isMember(`${connection.remotePeer}`)) await handler(stream, connection)
         else stream.abort(new Error('only members may use a relay'))
       }
       return registrar.handle(protocol, forMembers, { maxInboundStreams, runOnLimitedConnection: protocol === DCUTR })
@@ -216,14 +246,19 @@ export class Relays {
   }
 
   async #dialCircuit(address: Multiaddr, signal: AbortSignal): Promise<Connection> {
-    const connection = await (await this.#loadClient()).dial(address, signal)
-    if (connection.limits === undefined) return connection
-    const peer = `${connection.remotePeer}`
-    while (connection.status === 'open' && this.#direct(peer).length === 0)
-      await pause(this.#deps.clock, CHECK_MS / 10, this.#stopping.signal)
-    const [direct] = this.#direct(peer)
-    if (direct === undefined) throw new Error('the relay limits time and data, as Go does, and hole punching failed')
-    return direct
+    const circuit = await (await this.#loadClient()).dial(address, signal)
+    const usable = await this.#withoutLimits(circuit, this.#stopping.signal)
+    if (usable === undefined) throw new Error('the relay limits time and data, as Go does, and hole punching failed')
+    return usable
+  }
+
+  /** The circuit if it has no limits, or else the direct connection that arises before the circuit closes. */
+  async #withoutLimits(circuit: Connection, signal: AbortSignal): Promise<Connection | undefined> {
+    if (circuit.limits === undefined) return circuit
+    const peer = `${circuit.remotePeer}`
+    while (circuit.status === 'open' && this.#direct(peer).length === 0)
+      await pause(this.#deps.clock, CHECK_MS / 10, signal)
+    return this.#direct(peer)[0]
   }
 
   #onIdentify({ connection, protocols, observedAddr }: IdentifyResult): void {
@@ -268,7 +303,8 @@ export class Relays {
   /** Go's relay ends a circuit after two minutes or 128 KiB, so nothing but hole punching runs on one. */
   async #punchOnly(limited: Connection): Promise<void> {
     if (limited.direction === 'inbound') this.#background(this.#punch(limited))
-    await pause(this.#deps.clock, LIMITED_MS, this.#stopping.signal)
+    const limitMs = this.#deps.isMember(`${limited.remotePeer}`) ? LIMITED_MS : STRANGER_LIMITED_MS
+    await pause(this.#deps.clock, limitMs, this.#stopping.signal)
     await limited.close()
   }
 
@@ -302,6 +338,8 @@ export class Relays {
   }
 
   async #dialDirectly({ remotePeer }: Connection): Promise<void> {
+    // A stranger could announce an address in this host's private network.
+    if (!this.#deps.isMember(`${remotePeer}`)) return
     const { peerStore, connectionManager } = this.#host
     const announced = (await peerStore.get(remotePeer)).addresses.map(({ multiaddr }) => `${multiaddr}`)
     const known = [...(this.#deps.addressesOf?.(`${remotePeer}`) ?? []), ...announced.filter((one) => !isLoopback(one))]
@@ -316,13 +354,17 @@ export class Relays {
   }
 
   async #punch(relayed: Connection, stream?: Stream): Promise<void> {
-    const members = this.#direct().filter(({ remotePeer }) => this.#deps.isMember(`${remotePeer}`))
-    const ips = new Set(members.flatMap((connection) => this.#identified.get(connection)?.ip ?? []))
-    if (relayed.direct || !this.#deps.isMember(`${relayed.remotePeer}`)) {
+    const circuit = this.#circuits.get(relayed)
+    if (relayed.direct || !(circuit || this.#deps.isMember(`${relayed.remotePeer}`))) {
       stream?.abort(new Error('hole punching needs a relayed connection to a member'))
       return
     }
+    const observers = circuit
+      ? [circuit.relay]
+      : this.#direct().filter(({ remotePeer }) => this.#deps.isMember(`${remotePeer}`))
+    const ips = new Set(observers.flatMap((connection) => this.#identified.get(connection)?.ip ?? []))
+    const options = { ips: [...ips], allows: circuit?.allows, holes: this.#holes, clock: this.#deps.clock }
     const { punchHole } = await import('./hole-punch.ts')
-    await punchHole(this.#host, { ips: [...ips], holes: this.#holes, clock: this.#deps.clock }, relayed, stream)
+    await punchHole(this.#host, options, relayed, stream)
   }
 }

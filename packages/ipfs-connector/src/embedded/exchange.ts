@@ -16,7 +16,7 @@ import type { StoredBlock } from './store/stored-block.ts'
 import { limitStrangers, STRANGER_CONNECTIONS_MAX } from './strangers.ts'
 
 type Components = Parameters<ServiceFactoryMap[string]>[0]
-type Host = Libp2p<{ internals: { components: Components } }>
+export type Host = Libp2p<{ internals: { components: Components; relays: Relays } }>
 
 export interface ExchangeOptions extends Omit<BitswapOptions, 'trustsNode' | 'servesStrangers' | 'onStrangerTransfer'> {
   /** Default: every node is trusted. */
@@ -44,6 +44,9 @@ const TRUSTED_CONNECTIONS = 300
 /** How many of the providers that have served earlier pins are asked for the next, over Bitswap and over HTTP each. */
 export const RECENT_PROVIDERS_MAX = 8
 
+/** A node without members' relays still dials providers through theirs. */
+const NO_MEMBERS: RelayOptions = { hop: false, isMember: () => false, isTrusted: () => false }
+
 const NO_DATA = new Uint8Array()
 
 interface Want {
@@ -63,7 +66,6 @@ export class Exchange {
   readonly #libp2p: Host
   readonly #bitswap: Bitswap
   readonly #options: ExchangeOptions
-  readonly #relays: Relays | undefined
   readonly #markBusy: (node: PeerId) => void
   readonly #wants = new Map<BlockKey, Want>()
   readonly #listed: ReadonlySet<PeerId>
@@ -71,8 +73,7 @@ export class Exchange {
   readonly #recentProviders = lru<true>(RECENT_PROVIDERS_MAX)
   #members: ReadonlySet<PeerId> = new Set()
 
-  private constructor(libp2p: Host, relays: Relays | undefined, options: ExchangeOptions) {
-    this.#relays = relays
+  private constructor(libp2p: Host, options: ExchangeOptions) {
     this.#libp2p = libp2p
     this.#options = options
     this.#listed = new Set(options.peering?.flatMap((address) => nodeAt(address) ?? []))
@@ -88,8 +89,8 @@ export class Exchange {
 
   /** Throws PORT_IN_USE, or BAD_REQUEST if it cannot listen on an address. */
   static async start(options: ExchangeOptions): Promise<Exchange> {
-    const { relay, clock, logger } = options
-    const relays = relay && new Relays({ ...relay, clock, logger })
+    const { relay = NO_MEMBERS, clock, logger } = options
+    const relays = new Relays({ ...relay, clock, logger })
     const { required } = listenersAmong(options.listen)
     const transports = { listen: options.listen, relays, logger }
     const libp2p = await buildLibp2p(transports, {
@@ -103,9 +104,9 @@ export class Exchange {
       streamMuxers: [pacedYamux()],
       connectionManager: { maxConnections: TRUSTED_CONNECTIONS + (options.network ? STRANGER_CONNECTIONS_MAX : 0) },
       // libp2p would start and stop the components a second time if they were a service themselves.
-      services: { identify: identify(), internals: (components: Components) => ({ components }) },
+      services: { identify: identify(), internals: (components: Components) => ({ components, relays }) },
     })
-    const exchange = new Exchange(libp2p, relays, options)
+    const exchange = new Exchange(libp2p, options)
     await exchange.#bitswap.start()
     try {
       await libp2p.start()
@@ -144,7 +145,7 @@ export class Exchange {
     return this.peers.filter((node) => this.isTrusted(node))
   }
 
-  get libp2p(): Libp2p {
+  get libp2p(): Host {
     return this.#libp2p
   }
 
@@ -240,10 +241,10 @@ export class Exchange {
    * connected through a relay. Resolves when all are connected, or all attempts have ended.
    */
   async relayUnlessDialed(addresses: readonly MultiaddrText[], dials: Promise<unknown>): Promise<void> {
-    const relays = this.#relays
+    const { relays } = this.#libp2p.services.internals
     const nodes = new Set(addresses.flatMap((address) => /\/p2p\/([^/]+)$/.exec(address)?.[1] ?? []))
     const missing = () => [...nodes].filter((node) => !this.peers.includes(node))
-    if (relays !== undefined) {
+    if (this.#options.relay !== undefined) {
       const waiting = new AbortController()
       await Promise.race([dials, pause(this.#options.clock, RELAY_AFTER_MS, waiting.signal)]).finally(() =>
         waiting.abort(),

@@ -9,7 +9,8 @@ import {
   type PinCallOptions,
   requestersOf,
 } from '@cluster/interface'
-import { type Deadline, unlessAborted } from '@cluster/runtime'
+import type { Deadline } from '@cluster/runtime'
+import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { EmbeddedConfig } from './config.ts'
 import type { Exchange } from './exchange.ts'
@@ -28,16 +29,28 @@ interface OriginDeps {
 const isOfAccount = (pin: Pin, address: MultiaddrText): boolean =>
   requestersOf(pin).some((account) => account !== ADMIN_ACCOUNT) && !ownPinOf(pin)?.origins.includes(address)
 
-/** Dials a node only at the public IP addresses to which `address` leads. */
-async function dialPublic({ libp2p, peers }: Exchange, node: PeerId, address: MultiaddrText, signal: AbortSignal) {
-  if (peers.includes(node)) return
-  const { AddressGuard } = await import('./network/address-guard.ts')
+/** Dials an origin as if it were a provider. `isGuarded` allows only the public IP addresses to which it leads. */
+async function dialLikeProvider(
+  { exchange, clock, strangers }: OriginDeps,
+  { node, address, isGuarded }: { node: PeerId; address: MultiaddrText; isGuarded: boolean },
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  // A node that cannot be dialed may connect by itself, as the clients of a pinning service do.
+  exchange.ask(strangers, node)
+  if (exchange.peers.includes(node)) return
+  const [{ AddressGuard }, { Dialer }] = await Promise.all([
+    import('./network/address-guard.ts'),
+    import('./network/dialer.ts'),
+  ])
   const guard = new AddressGuard(false)
-  const checked = await unlessAborted(guard.dialable(node, [address]), signal).finally(() => guard.stop())
-  await libp2p.dial(
-    checked.map((each) => multiaddr(each)),
-    { signal },
-  )
+  const dialer = new Dialer(exchange.libp2p, guard, clock)
+  try {
+    await (isGuarded
+      ? dialer.dialStranger(peerIdFromString(node), [address], signal)
+      : dialer.dialConfigured(address, signal))
+  } finally {
+    guard.stop()
+  }
 }
 
 /** Connects to the origins of a pin, and reports those that cannot be dialed. */
@@ -50,14 +63,13 @@ export function connectOrigins(pin: Pin, deps: OriginDeps, options: PinCallOptio
     if (node === exchange.id) return undefined
     if (network === 'private' && !exchange.isTrusted(node)) return { reason: 'untrusted' }
     try {
-      using deadline = deps.deadline()
-      const { signal } = deadline
-      if (guardsAccounts && isOfAccount(pin, address)) {
-        // A node with a private address may connect by itself, as the clients of a pinning service do.
-        exchange.ask(strangers, node)
-        await dialPublic(exchange, node, address, signal)
+      const isGuarded = guardsAccounts && isOfAccount(pin, address)
+      if (isGuarded || address.includes('/p2p-circuit')) {
+        await dialLikeProvider(deps, { node, address, isGuarded }, options.signal)
         return undefined
       }
+      using deadline = deps.deadline()
+      const { signal } = deadline
       // libp2p merges concurrent dials of one node, and fails them all if the first has no usable address.
       if (!(await exchange.libp2p.isDialable(multiaddr(address), { signal }))) {
         // The node may connect by itself.

@@ -37,7 +37,8 @@ export const joinReasons = (reasons: readonly Reason[]): Reason => ({
 
 const DIAL_FAILURES: Record<DialFailure['reason'], Reason> = {
   transport: {
-    cause: 'it has no direct TCP or WebSocket address, and the embedded node has no QUIC, WebTransport or WebRTC',
+    cause:
+      'neither it nor a relay of it has a TCP or WebSocket address, and the embedded node has no QUIC, WebTransport or WebRTC',
     fix: 'give a TCP or WebSocket address of that node with --origins, or run this peer with Kubo',
   },
   'private-address': {
@@ -48,6 +49,11 @@ const DIAL_FAILURES: Record<DialFailure['reason'], Reason> = {
   untrusted: {
     cause: 'a private node fetches only from members and listed nodes',
     fix: `list that node in ${EMBEDDED}.peering, and restart the peer`,
+  },
+  'relay-only': {
+    cause:
+      'it is reachable only through a relay that carries no blocks, it has not dialed back, and hole punching has failed',
+    fix: `open the TCP port of that node, or that of this peer's IPFS node (behind port forwarding, set ${EMBEDDED}.announce_multiaddress), or ${NAME_ORIGIN}`,
   },
   failed: {
     cause: 'the connection has failed',
