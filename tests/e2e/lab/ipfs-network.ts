@@ -1,4 +1,6 @@
+import { fork } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { eventually, Kubo } from '@cluster/testkit'
@@ -10,6 +12,9 @@ export interface KuboHost {
   readonly ip: string
   readonly id: string
 }
+
+/** The WebSocket listener is for a TLS proxy on the same host. */
+const SWARM = ['/ip4/0.0.0.0/tcp/4001', '/ip4/0.0.0.0/udp/4001/quic-v1', '/ip4/127.0.0.1/tcp/4002/ws']
 
 const addressOf = ({ ip, id }: KuboHost): string => `/ip4/${ip}/tcp/4001/p2p/${id}`
 
@@ -43,19 +48,27 @@ export class IpfsNetwork implements AsyncDisposable {
     return this.#lab.setNames(Object.assign(this.#names, names))
   }
 
-  /** Starts a node. The first is the bootstrap peer and the router. A walk of the DHT never connects to a client. */
-  async addKubo(role: 'dhtserver' | 'dhtclient'): Promise<KuboHost> {
+  /**
+   * Starts a node. The first is the bootstrap peer, the router and the relay. A walk of the DHT never connects to a
+   * client. A node behind NAT announces only relay addresses.
+   */
+  async addKubo(role: 'dhtserver' | 'dhtclient', { nat }: { nat?: 'kept' | 'random' } = {}): Promise<KuboHost> {
     const address = this.nextAddress()
-    const host = await this.#lab.addHost(address)
+    const host = await (nat ? this.#lab.addBehindNat(address, nat) : this.#lab.addHost(address))
+    const relays = this.#servers.slice(0, 1).map(addressOf)
     await this.serveNames()
     const kubo = await Kubo.start({
       enter: host.namespace.enter,
       config: {
         Routing: { Type: role },
-        Addresses: { Gateway: '/ip4/0.0.0.0/tcp/8080' },
+        Addresses: { Gateway: '/ip4/0.0.0.0/tcp/8080', Swarm: SWARM },
         Gateway: { ExposeRoutingAPI: true },
         // Ask every connected node for blocks, so that a node which sends none has refused.
-        Internal: { Bitswap: { BroadcastControl: { Enable: false } } },
+        Internal: {
+          Bitswap: { BroadcastControl: { Enable: false } },
+          Libp2pForceReachability: nat ? 'private' : 'public',
+        },
+        ...(nat && { Swarm: { RelayClient: { StaticRelays: relays } } }),
         // Without the sweep, `routing provide` returns only when the record is stored.
         Provide: { Strategy: 'roots', DHT: { SweepEnabled: false } },
       },
@@ -73,6 +86,8 @@ export class IpfsNetwork implements AsyncDisposable {
       }
       await eventually(knowsServers, { timeoutMs: 60_000 })
     }
+    if (nat)
+      await eventually(async () => `${await kubo.swarmAddresses()}`.includes('p2p-circuit'), { timeoutMs: 60_000 })
     if (role === 'dhtserver') this.#servers.push(node)
     return node
   }
@@ -80,6 +95,15 @@ export class IpfsNetwork implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.#kubos.map((kubo) => kubo[Symbol.asyncDispose]()))
   }
+}
+
+/** Runs a script of this folder on a host, sends it `setup`, and waits for its first message. */
+export async function runOn<Setup extends object>({ namespace }: Host, script: string, setup: Setup) {
+  const [execPath, ...enter] = namespace.enter
+  const child = fork(join(import.meta.dirname, script), { execPath, execArgv: [...enter, process.execPath] })
+  child.send(setup)
+  const [reply] = await once(child, 'message')
+  return { child, reply: String(reply) }
 }
 
 /** Adds a new file of several blocks to a node, and announces only its root. */
