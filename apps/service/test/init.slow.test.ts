@@ -200,6 +200,7 @@ it('init --ipfs embedded writes that section instead of ipfshttp', async () => {
       folder: 'ipfs',
       peering: [],
       network: 'fetching',
+      routers: ['https://delegated-ipfs.dev', 'https://cid.contact'],
       listen_multiaddress: ['/ip4/0.0.0.0/tcp/4001', '/ip6/::/tcp/4001'],
       announce_multiaddress: [],
       storage_max: '1PB',

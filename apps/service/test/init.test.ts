@@ -155,7 +155,19 @@ describe('the network of an embedded node', () => {
     expect(await init(folder, false, false, env, flags)).toContain(`network is ${network}`)
     const { embedded } = JSON.parse(readFileSync(join(folder, 'service.json'), 'utf8')).ipfs_connector
     expect(embedded.network).toBe(network)
-    expect(embedded).not.toHaveProperty('routers')
+    expect(embedded.routers).toEqual(['https://delegated-ipfs.dev', 'https://cid.contact'])
+    expect(embedded).not.toHaveProperty('bootstrap')
+  })
+
+  it.each([
+    ['', []],
+    ['[]', []],
+    ['http://127.0.0.1:1', ['http://127.0.0.1:1']],
+  ])('has only the routers of the variable %j', async (CLUSTER_EMBEDDED_ROUTERS, routers) => {
+    const folder = temporaryFolder()
+    await init(folder, false, false, { CLUSTER_EMBEDDED_ROUTERS }, { ipfs: 'embedded' })
+    const { embedded } = JSON.parse(readFileSync(join(folder, 'service.json'), 'utf8')).ipfs_connector
+    expect(embedded.routers).toEqual(routers)
   })
 
   it.each([

@@ -18,3 +18,4 @@
 
 export { type IpfsHttpConfig, ipfsHttpConfig, KuboConnector, type KuboConnectorOptions } from '@cluster/kubo-connector'
 export { bytesOf, type EmbeddedConfig, embeddedConfig, embeddedSection } from './embedded/config.ts'
+export { INITIAL_ROUTERS } from './embedded/network-defaults.ts'

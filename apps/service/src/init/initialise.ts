@@ -7,6 +7,7 @@ import { readSecret, UsageError } from '@cluster/cli'
 import { RaftFolder } from '@cluster/core'
 import { parseSecret } from '@cluster/host/section'
 import { ClusterError, errorText } from '@cluster/interface'
+import { INITIAL_ROUTERS } from '@cluster/ipfs-connector'
 import { systemClock } from '@cluster/runtime'
 import { onDisk, writeDurably } from '@cluster/runtime/files'
 import { lockFolder } from '@cluster/runtime/lock'
@@ -347,6 +348,10 @@ async function configOf(
   const warnings = offer === undefined ? [] : copySettings(file, offer, session)
   if (network !== undefined) setAt(file, NETWORK_PATH, network)
   const { setBy, problems, ignored } = applyEnvironment(file, session.env)
+  const node = valueAt(file, ['ipfs_connector', 'embedded'])
+  // A joining peer has copied the routers of its cluster, or their absence, unless the inviting peer has Kubo.
+  if (isObject(node) && node.network !== undefined && (offer === undefined || offer.ipfs === 'kubo'))
+    node.routers ??= [...INITIAL_ROUTERS]
   const gateway = valueAt(file, ['api', 'gateway'])
   // The schema has no default, so that files that predate this setting keep their behaviour.
   if (isObject(gateway)) gateway.serve ??= 'published'

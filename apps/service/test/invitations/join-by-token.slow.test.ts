@@ -131,6 +131,20 @@ it('a new peer inherits the secret and the cluster-wide settings, and joins even
   await expect.poll(() => other.members()).toContain(joined)
 })
 
+it('a new peer gets the routers of a new configuration only if it searches, and the inviting peer has no embedded node', async () => {
+  const embedded = { network: 'fetching', listen_multiaddress: ANY_PORT }
+  const [withoutRouters, withKubo] = await Promise.all([member({ ipfs_connector: { embedded } }), member()])
+  const routersAfter = async (inviter: TestPeer, network?: string) => {
+    const joiner = machine()
+    expect(await joiner.init((await clientOf(inviter).invite()).token, { ipfs: 'embedded', network })).toBe('ok')
+    return joiner.config().ipfs_connector.embedded.routers
+  }
+  expect(await routersAfter(withoutRouters)).toBeUndefined()
+  expect(await routersAfter(withoutRouters, 'public')).toBeUndefined()
+  expect(await routersAfter(withKubo)).toBeUndefined()
+  expect(await routersAfter(withKubo, 'fetching')).toContain('https://cid.contact')
+})
+
 it('a token that is expired, used, revoked or altered is refused with the reason, and nothing is written', async () => {
   const inviter = await member()
   const client = clientOf(inviter)

@@ -1,6 +1,6 @@
 import { ipfsHttpConfig } from '@cluster/kubo-connector'
 import * as z from 'zod'
-import { DEFAULT_ROUTERS } from './network-defaults.ts'
+import { DEFAULT_ROUTERS, INITIAL_ROUTERS } from './network-defaults.ts'
 
 const UNITS: Readonly<Record<string, number>> = {
   '': 1,
@@ -66,7 +66,7 @@ export const embeddedSection = z.strictObject({
       'TCP or WebSocket multiaddresses of IPFS nodes to stay connected to, each ending in `/p2p/ID`. Like the nodes of ' +
         'other peers, they are asked for blocks and may fetch any block.',
     ),
-  // The next four keys have no default in the schema, because `init` would write it, and 1.1.0 does not know them.
+  // The next four keys have no default in the schema, because `init` would always write it, and 1.1.0 does not know them.
   network: z
     .enum(['private', 'fetching', 'public'])
     .optional()
@@ -81,7 +81,7 @@ export const embeddedSection = z.strictObject({
     .max(ROUTERS_MAX)
     .optional()
     .describe(
-      `URLs of delegated routers, without \`/routing/v1\`. Absent: ${DEFAULT_ROUTERS.join(', ')}. Empty: none.`,
+      `URLs of delegated routers, without \`/routing/v1\`. \`init\` writes ${INITIAL_ROUTERS.join(' and ')}. Absent: ${DEFAULT_ROUTERS.join(', ')}. Empty: none.`,
     ),
   bootstrap: nodeAddresses
     .optional()

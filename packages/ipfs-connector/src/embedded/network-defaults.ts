@@ -1,7 +1,12 @@
-/** The public services that a node uses unless it is configured otherwise. `init` omits them, so a release can change them. */
+/** The public services that a node uses unless it is configured otherwise. */
 
+/** For a configuration without `routers`. Never add one: it would learn the CIDs of clusters that did not choose it. */
 export const DEFAULT_ROUTERS: readonly string[] = ['https://delegated-ipfs.dev']
 
+/** The `routers` of a new configuration. They have different operators. */
+export const INITIAL_ROUTERS: readonly string[] = ['https://delegated-ipfs.dev', 'https://cid.contact']
+
+/** `init` omits them, so a release can change them. */
 export const DEFAULT_BOOTSTRAP: readonly string[] = [
   '/dnsaddr/bootstrap.libp2p.io/p2p/QmNnooDu7bfjPFoTZYxMNLWUQJyrVwtbZg5gBMjTezGAJN',
   '/dnsaddr/bootstrap.libp2p.io/p2p/QmQCU2EcMqAqQPR2i9bChDtGNJchTbq5TbXJJ16u19uLTa',
