@@ -150,7 +150,16 @@ export {
   pinToRead,
 } from './name-resolution.ts'
 export { ObjectReader } from './object-reader.ts'
-export type { ClusterOverview, MetricHistory, PeerOverview, PeerWork, ScrubStatus } from './overview.ts'
+export {
+  type ClusterOverview,
+  type MetricHistory,
+  type PeerOverview,
+  type PeerWork,
+  ROUTING_KINDS,
+  ROUTING_STATES,
+  type RoutingStatus,
+  type ScrubStatus,
+} from './overview.ts'
 export {
   type Alert,
   type Bandwidth,

@@ -29,6 +29,21 @@ export interface ScrubStatus {
   readonly repairedBlocks: number
 }
 
+export const ROUTING_KINDS = ['router', 'bootstrap', 'dht'] as const
+export const ROUTING_STATES = ['unasked', 'asked', 'answered', 'failed'] as const
+
+/** The latest outcome of an embedded node's requests to a delegated router, a bootstrap peer or a DHT. */
+export interface RoutingStatus {
+  readonly kind: (typeof ROUTING_KINDS)[number]
+  /** The URL or multiaddress as configured, or the name of the DHT. */
+  readonly name: string
+  /** `asked`: no request has been answered or has failed yet. A bootstrap peer answers by accepting a connection. */
+  readonly state: (typeof ROUTING_STATES)[number]
+  /** The time of that outcome, in Unix milliseconds. */
+  readonly atMs?: number
+  readonly error?: string
+}
+
 /** A peer's summary of itself. It is cheap enough to poll every few seconds. */
 export interface PeerOverview {
   readonly peer: PeerId
@@ -50,6 +65,8 @@ export interface PeerOverview {
   readonly scrub?: ScrubStatus
   /** True if the peer has an embedded node that is `private` or `fetching`. */
   readonly refusesStrangers?: boolean
+  /** Only the peer that makes the overview has it, if its embedded node searches the IPFS network. */
+  readonly routing?: readonly RoutingStatus[]
   /** The peer's current alerts, except those about expired metrics. `peer` is the peer that an alert is about. */
   readonly alerts?: readonly { readonly name: string; readonly peer: PeerId; readonly value: string }[]
   /**

@@ -24,6 +24,7 @@ import {
   type RepoStat,
   type ResolvedName,
   type ResolveNameOptions,
+  type RoutingStatus,
   type ScanOptions,
   type Timer,
 } from '@cluster/interface'
@@ -42,6 +43,7 @@ import { connectOrigins } from './origins.ts'
 import { PinFetcher } from './pin-fetcher.ts'
 import { Pulls, pullDag } from './pull-dag.ts'
 import { Repo } from './repo.ts'
+import { RoutingLog } from './routing-log.ts'
 import { freeBytesIn } from './store/space.ts'
 import type { StoredBlock } from './store/stored-block.ts'
 
@@ -104,6 +106,7 @@ export class EmbeddedConnector implements IpfsConnector {
   readonly #onManyChanges: () => void
   readonly #onDoubt: () => void
   readonly #relay: RelayOptions | undefined
+  readonly #routingLog: RoutingLog
   readonly #refetching = new Set<CidText>()
   readonly #pulls = new Pulls()
   readonly #nameLookups = new Semaphore(MAX_NAME_LOOKUPS)
@@ -131,6 +134,7 @@ export class EmbeddedConnector implements IpfsConnector {
     this.pinTimeoutMs = config.pin_timeout
     this.#clock = clock
     this.#logger = log
+    this.#routingLog = new RoutingLog(config, clock)
     this.#onManyChanges = onManyChanges ?? (() => {})
     this.#onDoubt = onDoubt ?? (() => {})
   }
@@ -336,6 +340,11 @@ export class EmbeddedConnector implements IpfsConnector {
     return this.#node?.exchange.trustedPeers.length ?? 0
   }
 
+  /** How the routers, bootstrap peers and DHTs have answered since the start. Empty if the node never searches. */
+  routing(): readonly RoutingStatus[] {
+    return this.canSearch ? this.#routingLog.statuses : []
+  }
+
   /** Supports the few keys of Kubo's configuration that make sense here. */
   async configKey(path: string): Promise<unknown> {
     const { exchange } = this.#running
@@ -498,7 +507,7 @@ export class EmbeddedConnector implements IpfsConnector {
     if (!this.canSearch) return undefined
     const node = this.#running
     node.network ??= import('./network/network.ts').then(({ Network }) =>
-      Network.start(this.#config, node.exchange, this.#clock),
+      Network.start(this.#config, node.exchange, this.#clock, { routingLog: this.#routingLog, logger: this.#logger }),
     )
     return await node.network
   }

@@ -17,6 +17,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { embeddedConfig } from '../../src/embedded/config.ts'
 import { Exchange } from '../../src/embedded/exchange.ts'
 import { Network } from '../../src/embedded/network/network.ts'
+import { RoutingLog } from '../../src/embedded/routing-log.ts'
 import { startNode, tempFolder } from '../nodes.ts'
 import { dagOf, fetching, gateway, maySearch, newId, routerOf, serve } from './servers.ts'
 
@@ -60,8 +61,16 @@ async function announce(bootstrap: string[]): Promise<Exchange> {
     clock: systemClock,
     logger: silentLogger,
   })
-  const config = embeddedConfig.parse({ bootstrap, routers: [], allow_private_addresses: true })
-  const network = await Network.start(config, exchange, systemClock)
+  const config = embeddedConfig.parse({
+    folder: await tempFolder(),
+    bootstrap,
+    routers: [],
+    allow_private_addresses: true,
+  })
+  const network = await Network.start(config, exchange, systemClock, {
+    routingLog: new RoutingLog(config, systemClock),
+    logger: silentLogger,
+  })
   onTestFinished(() => network.stop().then(() => exchange.stop()))
   await network.provide(CID.parse(block.cid), new AbortController().signal)
   return exchange

@@ -7,17 +7,22 @@ import {
   isPeerId,
   type Peer,
   type PeerId,
+  type PeerInfo,
+  type Stream,
   start,
   stop,
   type Topology,
 } from '@libp2p/interface'
 import { type KadDHT, type KadDHTComponents, kadDHT, type QueryEvent } from '@libp2p/kad-dht'
+import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
 import { ipnsSelector } from 'ipns/selector'
 import { ipnsValidator } from 'ipns/validator'
 import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
+import type { RoutingLog } from '../routing-log.ts'
 import { boundAddresses } from './addresses.ts'
+import { type BackupPeers, MAX_BACKUP_PEERS } from './backup-peers.ts'
 import type { Dialer } from './dialer.ts'
 import type { Provider, Router } from './router.ts'
 
@@ -32,8 +37,10 @@ export interface DhtOptions {
   readonly name: string
   readonly protocol: string
   readonly bootstrap: readonly string[]
+  readonly backups: BackupPeers
   readonly components: Omit<KadDHTComponents, 'ping'>
   readonly dialer: Dialer
+  readonly routingLog: RoutingLog
 }
 
 /**
@@ -54,8 +61,14 @@ export class Dht implements Router {
   readonly #reached = lru<string>(MAX_KNOWN_NODES)
   /** Resolves when kad-dht has a node from which to start a query. It then tags that node in the peer store. */
   readonly #hasNode = Promise.withResolvers<void>()
+  readonly #stopping = new AbortController()
   #topology: Topology | undefined
   #joined: Promise<void> | undefined
+  #isJoining = false
+  #hasJoined = false
+  #hasSoughtBackups = false
+  /** Whether the last query ran out of nodes without an answer, as when a bootstrap peer no longer serves the DHT. */
+  #isUnanswered = false
 
   constructor(options: DhtOptions) {
     this.name = options.name
@@ -70,8 +83,8 @@ export class Dht implements Router {
       // Given no addresses, kad-dht does not dial every node that it hears of. It still keeps those that answer a query.
       peerInfoMapper: ({ id, multiaddrs }) => {
         this.#heard.set(`${id}`, boundAddresses([...multiaddrs.map(String), ...(this.#heard.get(`${id}`) ?? [])]))
-        const configured = this.#bootstrapAddresses.get(`${id}`)
-        return { id, multiaddrs: configured === undefined ? [] : [multiaddr(configured.trim())] }
+        const known = this.#bootstrapAddresses.get(`${id}`) ?? options.backups.addressOf(`${id}`)
+        return { id, multiaddrs: known === undefined ? [] : [multiaddr(known.trim())] }
       },
     })(this.#confined(options.components))
   }
@@ -81,7 +94,9 @@ export class Dht implements Router {
   }
 
   async stop(): Promise<void> {
+    this.#stopping.abort()
     await stop(this.#kad)
+    await this.#options.backups.whenSaved()
   }
 
   async *findProviders(cid: CID, signal: AbortSignal): AsyncGenerator<Provider> {
@@ -122,46 +137,98 @@ export class Dht implements Router {
   /** A query that has had answers ends without an error at its deadline: on a large DHT, some nodes are always dead. */
   async *#query(events: AsyncIterable<QueryEvent>, signal: AbortSignal): AsyncGenerator<QueryEvent> {
     let isAnswered = false
+    let named: readonly PeerInfo[] = []
     try {
       this.#joined ??= this.#join()
       await unlessAborted(this.#joined, signal)
       for await (const event of events) {
-        isAnswered ||= event.name === 'PEER_RESPONSE' && !event.from.equals(this.#options.components.peerId)
+        if (event.name === 'PEER_RESPONSE' && !event.from.equals(this.#options.components.peerId)) {
+          isAnswered = true
+          if (event.closer.length > 0) named = event.closer
+        }
         yield event
       }
+      this.#isUnanswered = !isAnswered
       if (!isAnswered) throw new Error('no DHT node answered')
     } catch (err) {
       if (isAnswered) return
-      this.#joined = undefined
+      if (!this.#isJoining) this.#joined = undefined
       throw err
+    } finally {
+      if (this.#options.backups.ids.length === 0) this.#findBackups(named)
     }
   }
 
+  /** A walk can end at a bootstrap peer: if that is closest to the key, or if a router has served the pin first. */
+  #findBackups(named: readonly PeerInfo[]): void {
+    if (this.#hasSoughtBackups || named.length === 0) return
+    this.#hasSoughtBackups = true
+    const options = { signal: this.#stopping.signal }
+    const greet = async ({ id }: PeerInfo) =>
+      (await this.#openStream(id, this.#options.protocol, options)).close(options)
+    // Those that fail are just not remembered.
+    void Promise.allSettled(named.slice(0, MAX_BACKUP_PEERS).map(greet))
+  }
+
   async #join(): Promise<void> {
-    const { bootstrap, dialer } = this.#options
-    const add = async (address: string) => {
-      const connection = await dialer.dialConfigured(address)
-      this.#bootstrapAddresses.set(`${connection.remotePeer}`, address)
+    const { bootstrap, backups } = this.#options
+    const { signal } = this.#stopping
+    this.#isJoining = true
+    const failure = await this.#addAny(bootstrap.map((address) => this.#dialBootstrap(address, signal)))
+    if (failure !== undefined || this.#isUnanswered)
+      await this.#addAny(backups.ids.map((id) => this.#connect(peerIdFromString(id), { signal })))
+    this.#isJoining = false
+    // The nodes of an earlier join may still answer.
+    if (!this.#hasJoined) {
+      this.#joined = undefined
+      const others = backups.ids.length === 0 ? '' : ', or any DHT server that answered earlier'
+      throw new Error(`cannot dial any bootstrap peer${others}: ${failure}`)
+    }
+    await this.#hasNode.promise
+  }
+
+  /** Gives kad-dht each node that is reached. Resolves at the first one, or with the first error if there is none. */
+  #addAny(dials: readonly Promise<Connection>[]): Promise<string | undefined> {
+    const add = async (dial: Promise<Connection>) => {
+      const connection = await dial
       // The host reports only new connections, and this one may be older than the DHT.
       await this.#topology?.onConnect?.(connection.remotePeer, connection)
+      this.#hasJoined = true
+      return undefined
     }
-    await Promise.any(bootstrap.map(add)).catch(({ errors }: AggregateError) => {
-      // The nodes of an earlier join may still answer.
-      if (this.#bootstrapAddresses.size === 0)
-        throw new Error(`cannot dial any bootstrap peer: ${errorText(errors[0])}`)
-    })
-    await this.#hasNode.promise
+    return Promise.any(dials.map(add)).catch(({ errors }: AggregateError) => errorText(errors[0]))
+  }
+
+  async #dialBootstrap(address: string, signal: AbortSignal | undefined): Promise<Connection> {
+    const { dialer, routingLog } = this.#options
+    const service = { kind: 'bootstrap', name: address } as const
+    const connection = await routingLog.observe(service, signal, () => dialer.dialConfigured(address, signal))
+    this.#bootstrapAddresses.set(`${connection.remotePeer}`, address)
+    return connection
   }
 
   async #connect(id: unknown, { signal }: AbortOptions = {}): Promise<Connection> {
     if (!isPeerId(id)) throw new Error('the DHT may dial only by peer ID')
-    const { dialer } = this.#options
+    const { dialer, backups } = this.#options
     const configured = this.#bootstrapAddresses.get(`${id}`)
-    if (configured !== undefined) return await dialer.dialConfigured(configured, signal)
-    const addresses = [this.#reached.get(`${id}`) ?? [], this.#heard.get(`${id}`) ?? []].flat()
+    if (configured !== undefined) return await this.#dialBootstrap(configured, signal)
+    const addresses = [
+      this.#reached.get(`${id}`) ?? backups.addressOf(`${id}`) ?? [],
+      this.#heard.get(`${id}`) ?? [],
+    ].flat()
     const connection = await dialer.dialStranger(id, addresses, signal)
     if (connection.direction === 'outbound') this.#reached.set(`${id}`, `${connection.remoteAddr}`)
     return connection
+  }
+
+  /** A node that accepts the protocol is a server of this DHT. */
+  async #openStream(id: unknown, protocol: string | string[], options?: AbortOptions): Promise<Stream> {
+    const connection = await this.#connect(id, options)
+    const stream = await connection.newStream(protocol, options)
+    const node = `${connection.remotePeer}`
+    const address = this.#reached.get(node)
+    if (address !== undefined && !this.#bootstrapAddresses.has(node)) this.#options.backups.add(node, address)
+    return stream
   }
 
   #confined(host: DhtOptions['components']): KadDHTComponents {
@@ -189,7 +256,7 @@ export class Dht implements Router {
       connectionManager: withMethods(host.connectionManager, {
         // libp2p would resolve the names. `Dialer` decides instead.
         isDialable: async () => true,
-        openStream: async (id, protocol, options) => (await this.#connect(id, options)).newStream(protocol, options),
+        openStream: (id, protocol, options) => this.#openStream(id, protocol, options),
       }),
       // The host's connection monitor already pings every connection.
       ping: { ping: async (id, options) => (await this.#connect(id, options)).rtt ?? 0 },

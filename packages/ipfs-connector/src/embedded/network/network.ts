@@ -42,9 +42,14 @@ export class Network {
   }
 
   /** Waits for no other node. */
-  static async start(config: EmbeddedConfig, exchange: Exchange, clock: Clock): Promise<Network> {
+  static async start(
+    config: EmbeddedConfig,
+    exchange: Exchange,
+    clock: Clock,
+    logs: Pick<RoutersDeps, 'routingLog' | 'logger'>,
+  ): Promise<Network> {
     const guard = new AddressGuard(config.allow_private_addresses ?? false)
-    const deps = { exchange, guard, http: new GuardedHttp(guard), clock }
+    const deps = { exchange, guard, http: new GuardedHttp(guard), clock, ...logs }
     return new Network(deps, await Routers.start(config, deps))
   }
 

@@ -1,11 +1,14 @@
-import { type Clock, ClusterError, errorText } from '@cluster/interface'
+import { join } from 'node:path'
+import { type Clock, ClusterError, errorText, type Logger } from '@cluster/interface'
 import { Deadline, timedOutAfter } from '@cluster/runtime'
 import type { PeerId } from '@libp2p/interface'
 import type { CID } from 'multiformats/cid'
 import type { EmbeddedConfig } from '../config.ts'
 import type { Exchange } from '../exchange.ts'
 import { DEFAULT_BOOTSTRAP, DEFAULT_ROUTERS } from '../network-defaults.ts'
+import type { RoutingLog, Service } from '../routing-log.ts'
 import type { AddressGuard } from './address-guard.ts'
+import { BackupPeers } from './backup-peers.ts'
 import { DelegatedRouter } from './delegated-router.ts'
 import type { Dht } from './dht.ts'
 import { Dialer } from './dialer.ts'
@@ -16,40 +19,55 @@ const LOOKUP_TIMEOUT_MS = 30_000
 const PROVIDE_TIMEOUT_MS = 180_000
 /** Kubo also stops at 16 records. */
 const MAX_IPNS_RECORDS = 16
-const WAN = { name: 'DHT', protocol: '/ipfs/kad/1.0.0' }
-const LAN = { name: 'LAN DHT', protocol: '/ipfs/lan/kad/1.0.0' }
+const WAN = { name: 'DHT', protocol: '/ipfs/kad/1.0.0', file: 'dht-peers.json' }
+const LAN = { name: 'LAN DHT', protocol: '/ipfs/lan/kad/1.0.0', file: 'lan-dht-peers.json' }
 
 export interface RoutersDeps {
   readonly exchange: Exchange
   readonly guard: AddressGuard
   readonly http: GuardedHttp
   readonly clock: Clock
+  readonly routingLog: RoutingLog
+  readonly logger: Logger
 }
 
 /** The delegated routers and the DHTs of a node. Every call has a deadline. */
 export class Routers {
   readonly all: readonly Router[]
   readonly #dhts: readonly Dht[]
-  readonly #clock: Clock
+  /** The configured URL of each delegated router. */
+  readonly #urls: ReadonlyMap<Router, string>
+  readonly #deps: RoutersDeps
 
-  private constructor(delegated: readonly Router[], dhts: readonly Dht[], clock: Clock) {
-    this.all = [...delegated, ...dhts]
+  private constructor(delegated: ReadonlyMap<Router, string>, dhts: readonly Dht[], deps: RoutersDeps) {
+    this.all = [...delegated.keys(), ...dhts]
+    this.#urls = delegated
     this.#dhts = dhts
-    this.#clock = clock
+    this.#deps = deps
   }
 
   /** Waits for no other node. */
-  static async start(config: EmbeddedConfig, { exchange, guard, http, clock }: RoutersDeps): Promise<Routers> {
+  static async start(config: EmbeddedConfig, deps: RoutersDeps): Promise<Routers> {
+    const { exchange, guard, http, clock, routingLog, logger } = deps
     const { routers = DEFAULT_ROUTERS, bootstrap = DEFAULT_BOOTSTRAP } = config
-    const delegated = routers.map((url) => new DelegatedRouter(url, http))
-    if (bootstrap.length === 0) return new Routers(delegated, [], clock)
+    const delegated = new Map(routers.map((url) => [new DelegatedRouter(url, http), url]))
+    if (bootstrap.length === 0) return new Routers(delegated, [], deps)
     const { Dht } = await import('./dht.ts')
     // The DHT has its own dialer, so that the walks for dead CIDs delay no dial of a provider.
     const dialer = new Dialer(exchange.libp2p, guard, clock)
     const kinds = config.allow_private_addresses ? [WAN, LAN] : [WAN]
-    const dhts = kinds.map((kind) => new Dht({ ...kind, bootstrap, components: exchange.components, dialer }))
+    const dhts: Dht[] = []
+    for (const { file, ...kind } of kinds) {
+      const backups = await BackupPeers.load({
+        file: join(config.folder, file),
+        bootstrap: config.bootstrap,
+        clock,
+        logger,
+      })
+      dhts.push(new Dht({ ...kind, bootstrap, backups, components: exchange.components, dialer, routingLog }))
+    }
     for (const dht of dhts) await dht.start()
-    return new Routers(delegated, dhts, clock)
+    return new Routers(delegated, dhts, deps)
   }
 
   async stop(): Promise<void> {
@@ -57,12 +75,15 @@ export class Routers {
   }
 
   findProviders(router: Router, cid: CID, onProvider: (provider: Provider) => void, outer: AbortSignal): Promise<void> {
-    return this.#timed(LOOKUP_TIMEOUT_MS, outer, async (signal) => {
-      for await (const provider of router.findProviders(cid, signal)) onProvider(provider)
+    return this.#observed(router, LOOKUP_TIMEOUT_MS, outer, async (signal, onAnswer) => {
+      for await (const provider of router.findProviders(cid, signal)) {
+        onAnswer()
+        onProvider(provider)
+      }
     })
   }
 
-  /** The addresses at which one router knows a node. */
+  /** The addresses at which one router knows a node. Not logged, since a working router need not support this. */
   findPeer(router: Router, id: PeerId, outer: AbortSignal): Promise<string[]> {
     return this.#timed(LOOKUP_TIMEOUT_MS, outer, (signal) => router.findPeer(id, signal))
   }
@@ -70,7 +91,7 @@ export class Routers {
   /** Announces a CID once. Throws IPFS_FAILED if no DHT node was told. */
   async provide(cid: CID, outer: AbortSignal): Promise<void> {
     await askAll(this.#dhts, outer, (dht) =>
-      this.#timed(PROVIDE_TIMEOUT_MS, outer, (signal) => dht.provide(cid, signal)),
+      this.#observed(dht, PROVIDE_TIMEOUT_MS, outer, (signal) => dht.provide(cid, signal)),
     )
   }
 
@@ -78,7 +99,7 @@ export class Routers {
   async ipnsRecords(name: CID, outer: AbortSignal): Promise<Uint8Array[]> {
     const records: Uint8Array[] = []
     await askAll(this.all, outer, (router) =>
-      this.#timed(LOOKUP_TIMEOUT_MS, outer, async (signal) => {
+      this.#observed(router, LOOKUP_TIMEOUT_MS, outer, async (signal) => {
         let count = 0
         for await (const record of router.ipnsRecords(name, signal)) {
           records.push(record)
@@ -89,10 +110,23 @@ export class Routers {
     return records
   }
 
+  #observed(
+    router: Router,
+    ms: number,
+    outer: AbortSignal,
+    work: (signal: AbortSignal, onAnswer: () => void) => Promise<void>,
+  ): Promise<void> {
+    const url = this.#urls.get(router)
+    const service: Service = url === undefined ? { kind: 'dht', name: router.name } : { kind: 'router', name: url }
+    return this.#deps.routingLog.observe(service, outer, (onAnswer) =>
+      this.#timed(ms, outer, (signal) => work(signal, onAnswer)),
+    )
+  }
+
   /** Unlike `within`, lets `work` succeed with what it has at the deadline. */
   async #timed<T>(ms: number, signal: AbortSignal, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
     signal.throwIfAborted()
-    using deadline = new Deadline(this.#clock, ms, { signal })
+    using deadline = new Deadline(this.#deps.clock, ms, { signal })
     return await work(deadline.signal).catch((err: unknown) =>
       Promise.reject(deadline.hasPassed ? timedOutAfter(ms) : err),
     )
