@@ -145,6 +145,14 @@ it('doctor names the peers that serve strangers while another refuses them', asy
   })
 })
 
+it('doctor warns of failed routers, which leave the cluster healthy', async () => {
+  const routing = [{ kind: 'router', name: 'own', state: 'failed', atMs: 0, error: 'refused' }] as const
+  expect(await verdictsAfter(facts({ routing }, [FIRST]))).toMatchObject({
+    health: { code: 0, status: 'healthy' },
+    doctor: [expect.stringMatching(/^WARN {2}routers: .* own failed at 1970\S+ \(refused\)/)],
+  })
+})
+
 it('a cluster without scrubs is told so, but stays healthy and sends no webhook', async () => {
   const text = expect.stringMatching(/Scrubs are off on peer1, so .*cluster.scrub_interval/)
   expect(await verdictsAfter(FAULTS.ClusterScrubsOff)).toMatchObject({

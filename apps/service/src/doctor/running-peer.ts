@@ -7,6 +7,7 @@ import { clientOf, credentialsProblem } from '../status/own-client.ts'
 import { syncText } from '../status/sync-text.ts'
 import { findingOf } from './conditions.ts'
 import { type Finding, pass, warn } from './finding.ts'
+import { routingFindings } from './routing.ts'
 import { scrubFindings } from './scrub.ts'
 import { sharingFindings } from './sharing.ts'
 import { voterFindings } from './voters.ts'
@@ -66,6 +67,7 @@ export async function checkRunningPeer(
     ...(raft ? voterFindings(status, raft) : []),
     ...overview.peers.flatMap(scrubFindings),
     ...sharingFindings(overview.peers),
+    ...overview.peers.flatMap(({ routing }) => routingFindings(routing)),
   ].filter(({ level, subject }) => level !== 'PASS' || !problems.some((problem) => problem.subject === subject))
   const verdict = 'level' in reply ? [reply] : verdictFindings(reply)
   return { findings: [...verdict, ...problems, ...details], isComplete: overview.conditions !== undefined }

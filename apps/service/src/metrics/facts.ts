@@ -16,7 +16,7 @@ export interface CertificateFacts {
 }
 
 export interface FactsDeps {
-  readonly ipfs: Pick<Ipfs, 'connector' | 'freeBytes'>
+  readonly ipfs: Pick<Ipfs, 'connector' | 'freeBytes' | 'routing'>
   readonly apis: { readonly certificates: readonly CertificateFacts[] }
   /** Returns the current configuration. */
   readonly config: () => ServiceConfig
@@ -55,8 +55,10 @@ export class DaemonFacts extends PeerFacts {
 
   async health(): Promise<Partial<PeerHealthFacts>> {
     const network = this.#deps.config().ipfs_connector.embedded?.network
+    const routing = this.#deps.ipfs.routing?.() ?? []
     return {
       ...((network === 'private' || network === 'fetching') && { refusesStrangers: true }),
+      ...(routing.length > 0 && { routing }),
       backup: await this.backup(),
       certificates: this.certificates().map(({ api, expiresMs }) => ({ api, expiresMs })),
       settings: sharedSettingDigests(this.#deps.config()),

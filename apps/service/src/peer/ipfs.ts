@@ -8,6 +8,7 @@ import {
   errorText,
   type IpfsConnector,
   type Logger,
+  type RoutingStatus,
 } from '@cluster/interface'
 import { KuboConnector } from '@cluster/ipfs-connector'
 import { silentLogger, systemClock, withMethods } from '@cluster/runtime'
@@ -21,6 +22,8 @@ export interface Ipfs {
   address: string
   /** Returns the free space on the disk that holds the blocks, or undefined if unknown. */
   freeBytes: (options?: AbortOptions) => Promise<bigint | undefined>
+  /** How the routers and bootstrap peers have answered an embedded node. */
+  routing?: () => readonly RoutingStatus[]
   /**
    * Resolves when other peers no longer need to fetch blocks from this IPFS node, so that this peer can exit. Resolves
    * immediately for Kubo, which keeps running after the peer exits.
@@ -79,6 +82,7 @@ export async function createIpfs(
     address: `the embedded node in ${folder}`,
     freeBytes: async () =>
       BigInt(own.device === state.device ? await connector.freeBytes() : (await diskSpaceOf(folder)).free),
+    routing: () => connector.routing(),
     whenUnneeded: (options) => connector.whenUnneeded(options),
     ...events,
   }

@@ -96,8 +96,8 @@ const overview = z.object({
   isLagging: z.boolean().optional(),
 })
 
-/** Encodes bigints as strings. */
-export const encodePeerOverview = (value: ReportedOverview): string =>
+/** Encodes bigints as strings. Leaves out `routing`, which only the peer's own `doctor` needs. */
+export const encodePeerOverview = ({ routing: _routing, ...value }: ReportedOverview): string =>
   JSON.stringify(value, (_, field: unknown) => (typeof field === 'bigint' ? String(field) : field))
 
 /** Throws if a field is missing or invalid. */

@@ -15,6 +15,9 @@ import {
   type PinsetDifference,
   type PinsetDivergence,
   type QuorumStatus,
+  ROUTING_KINDS,
+  ROUTING_STATES,
+  type RoutingStatus,
   type ScrubStatus,
   SYNC_STATES,
   type SyncStatus,
@@ -105,6 +108,17 @@ const scrub = s.object<ScrubStatus>({
   repairedBlocks: s.count,
 })
 
+const routingStatus = s.object<RoutingStatus>({
+  kind: s.withDefault(s.oneOf(ROUTING_KINDS), 'router'),
+  name: s.doc(s.string, 'the URL or multiaddress as configured, or the name of the DHT'),
+  state: s.doc(
+    s.withDefault(s.oneOf(ROUTING_STATES), 'asked'),
+    'the latest outcome since the peer started; `asked` if there is none yet',
+  ),
+  atMs: s.optional(s.float, 'its time, in Unix milliseconds'),
+  error: s.optional(s.string),
+})
+
 const peerAlert = s.object({ name: s.string, peer: s.string, value: s.string })
 
 const peerOverview = s.named('PeerOverview', () =>
@@ -125,6 +139,10 @@ const peerOverview = s.named('PeerOverview', () =>
     state: s.optional(s.oneOf(PEER_STATES)),
     scrub: s.optional(scrub),
     refusesStrangers: s.optional(s.boolean, 'true if the peer has an embedded node that is `private` or `fetching`'),
+    routing: s.optional(
+      s.list(routingStatus),
+      'the routers, bootstrap peers and DHTs of an embedded node that searches; only for the contacted peer',
+    ),
     alerts: s.optional(s.list(peerAlert), 'current alerts of the peer, except those about expired metrics'),
   }),
 )
