@@ -163,16 +163,21 @@ export class StatePinTracker implements PinTracker, Startable {
    * refetched from other peers.
    */
   async repair(cid: CidText): Promise<void> {
-    const { state, self } = this.#deps
+    const { state, self, ledger } = this.#deps
     const pin = await state.get(cid)
-    if (pin === undefined || !pinnedHere(pin, self)) return
+    if (pin === undefined) return
+    if (!pinnedHere(pin, self)) {
+      // A replica that only waits for its handover is not repaired, but must stop counting as confirmed.
+      if (confirms(await ledger.get(cid), pin)) await ledger.damaged(cid)
+      return
+    }
     if (!this.isRepairing(cid)) this.events.emit('damage', cid)
     this.#repairReads.report(cid)
     // Queue the repair before recording the damage on disk, so that the CID stops counting as pinned even if that write
     // fails.
     this.#operations.repair(pin, { isKnown: false })
     try {
-      await this.#deps.ledger.damaged(cid)
+      await ledger.damaged(cid)
     } finally {
       this.#operations.wake()
     }

@@ -267,12 +267,13 @@ export class ReplicaChecker implements Startable {
     if (found.hasCorruptBlock) this.#deps.verified.clear()
     // Orphans and content that is kept for undo are read too, but only the pinset is repaired.
     const stored = await state.get(pin.cid)
-    if (stored === undefined || !pinnedHere(stored, self)) return 'incomplete'
+    if (stored === undefined) return 'incomplete'
     // IPFS does not refetch a block that it has, so a corrupt one makes every attempt to pin fail.
     const isDamaged =
       found.hasCorruptBlock ||
       (options.hasFailed ? tracker.isRepairing(pin.cid) : await this.#isListed(pin, options.depth))
     if (!isDamaged) return 'incomplete'
+    if (!pinnedHere(stored, self)) return tracker.repair(pin.cid).then(() => 'incomplete')
     await this.repair(pin.cid, found.why)
     return 'damaged'
   }
