@@ -257,6 +257,18 @@ it('a retained replica is dropped within 30 s after the other peers confirm thei
   expect(site.ipfs.pinned.size).toBe(0)
 })
 
+it('a retained replica stops counting when a read finds it damaged, and stays until its handover', async () => {
+  site.confirmed = 0
+  site.allocate(cid, 'member')
+  await site.pass(1_000)
+  await site.tracker.repair(cid)
+  await site.pass(60_000)
+  expect([await site.deviationOf(cid), site.ipfs.pinned.size]).toEqual(['damaged', 1])
+  site.confirmed = 1
+  await site.pass(30_000)
+  expect([await site.deviationOf(cid), site.ipfs.pinned.size]).toEqual([undefined, 0])
+})
+
 it('a retained replica stops counting when a comparison finds that IPFS has lost it', async () => {
   site.confirmed = 0
   site.allocate(cid, 'member')
