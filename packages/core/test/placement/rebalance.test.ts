@@ -181,7 +181,8 @@ describe('rebalancing', () => {
     for (const { ipfs } of world.peers.values()) {
       const lookUp = ipfs.pinLsCid.bind(ipfs)
       vi.spyOn(ipfs, 'pinLsCid').mockImplementation((...args) => checked.promise.then(() => lookUp(...args)))
-      for (const cid of world.first.state.pins.keys()) ipfs.stuck.add(cid)
+      const pin = ipfs.pin.bind(ipfs)
+      vi.spyOn(ipfs, 'pin').mockImplementation((...args) => checked.promise.then(() => pin(...args)))
     }
     const { seen } = await run({}, 12).finally(checked.resolve)
     expect(seen.at(-1)?.left).toBe(seen[0]?.left)
