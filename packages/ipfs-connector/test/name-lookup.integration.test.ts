@@ -40,7 +40,7 @@ it('sees a changed or removed DNSLink at once', async () => {
 it('advises Kubo for a name outside ordinary DNS, unless the DNS servers know it', async () => {
   const { links } = await serveDns('')
   const node = await start()
-  await expect(node.resolve('/ipns/site.eth')).rejects.toThrow('Run "ipfs resolve /ipns/site.eth" with Kubo')
+  await expect(node.resolve('/ipns/site.eth')).rejects.toThrow('Run the peers with Kubo, or')
   await expect(node.resolve('/ipns/site.crypto')).rejects.toThrow('a resolver for .crypto in DNS.Resolvers')
   links.set('site.eth', `/ipfs/${A.root}`)
   expect(await node.resolve('/ipns/site.eth')).toBe(A.root)

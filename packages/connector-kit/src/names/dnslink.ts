@@ -30,11 +30,11 @@ export function dnsLinkIn(host: string, records: readonly (readonly string[])[])
   return path
 }
 
-function outsideDns(domain: string, ending: string, cause: unknown): Error {
+function outsideDns(ending: string, cause: unknown): Error {
   const kubo = ending === '.eth' ? 'Kubo' : `a Kubo with a resolver for ${ending} in DNS.Resolvers`
   return new Error(
     `ordinary DNS has no ${ending} names, and an embedded node asks nothing else. ` +
-      `Run "ipfs resolve /ipns/${domain}" with ${kubo} and use that path, or run the peers with ${kubo}`,
+      `Run the peers with ${kubo}, or for today's content, give the whole path to its "ipfs resolve" and use the result`,
     { cause },
   )
 }
@@ -49,7 +49,7 @@ export async function lookUpDnsLink(domain: string, signal: AbortSignal): Promis
   const records = await resolver.resolveTxt(host).catch((cause: unknown) => {
     // The servers are asked all the same, because they may forward such names.
     const [ending] = OUTSIDE_DNS.exec(domain) ?? []
-    if (ending !== undefined) throw outsideDns(domain, ending, cause)
+    if (ending !== undefined) throw outsideDns(ending, cause)
     if (cause instanceof Error && 'code' in cause && NO_RECORD.includes(cause.code)) return []
     throw new Error(`the DNS lookup failed (${errorText(cause)}). Check the DNS servers of the peer's host`, { cause })
   })
