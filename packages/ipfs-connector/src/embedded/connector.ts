@@ -40,7 +40,7 @@ import { loadKey } from './key.ts'
 import { lookUpName, type NameLookup, resolveSubPath } from './name-lookup.ts'
 import type { Network } from './network/network.ts'
 import { connectOrigins } from './origins.ts'
-import { PinFetcher } from './pin-fetcher.ts'
+import { PinFetcher, type PinFetcherDeps } from './pin-fetcher.ts'
 import { Pulls, pullDag } from './pull-dag.ts'
 import { Repo } from './repo.ts'
 import { RoutingLog } from './routing-log.ts'
@@ -239,7 +239,7 @@ export class EmbeddedConnector implements IpfsConnector {
       progress = { blocks: progress.blocks + 1, bytes: progress.bytes + bytes }
       report()
     }
-    using fetcher = this.#fetcherOf(root, options, report)
+    using fetcher = this.#fetcherOf(root, options, { onBytes: report, hasOrigins: pin.origins.length > 0 })
     if (!options.isOffline) this.#openSources(pin, fetcher.strangers, options)
     const get = (cid: CID, isLeaf: boolean, signal: AbortSignal) =>
       this.#getForWalk(cid, isLeaf, signal, options, fetcher)
@@ -512,10 +512,10 @@ export class EmbeddedConnector implements IpfsConnector {
     return await node.network
   }
 
-  #fetcherOf(root: CID, options: PinCallOptions, onBytes?: () => void): PinFetcher {
+  #fetcherOf(root: CID, options: PinCallOptions, own?: Pick<PinFetcherDeps, 'onBytes' | 'hasOrigins'>): PinFetcher {
     const { exchange } = this.#running
     const network = this.canSearch ? () => this.#network() : undefined
-    return new PinFetcher(root, options, { exchange, network, onBytes, clock: this.#clock, logger: this.#logger })
+    return new PinFetcher(root, options, { ...own, exchange, network, clock: this.#clock, logger: this.#logger })
   }
 
   #keepPeering(): void {

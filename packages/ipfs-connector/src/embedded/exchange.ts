@@ -49,6 +49,9 @@ const NO_MEMBERS: RelayOptions = { hop: false, isMember: () => false, isTrusted:
 
 const NO_DATA = new Uint8Array()
 
+/** `recent`: the strangers that have served earlier pins. */
+type Audience = 'all' | 'recent'
+
 interface Want {
   stored: Promise<void>
   /** The block, from when it is stored until the last waiter has it. */
@@ -56,8 +59,8 @@ interface Want {
   waiters: number
   /** The strangers that get the want: one set for each waiter that has any. */
   strangers: ReadonlySet<PeerId>[]
-  /** Those of the sets whose waiters let every connected node get the want. */
-  broadcasts: Set<Set<PeerId>>
+  /** Those of the sets whose waiters have broadcast the want. */
+  broadcasts: Map<Set<PeerId>, Audience>
   controller: AbortController
 }
 
@@ -190,24 +193,19 @@ export class Exchange {
     this.#bitswap.refresh(node)
   }
 
-  /** Adds the strangers that have served earlier pins to those of a pin. */
-  askRecentProviders(strangers: Set<PeerId>): void {
-    for (const node of this.#recentProviders.keys()) this.ask(strangers, node)
-  }
-
   /** Resolves if all connected trusted nodes answer that they lack a block that is being fetched. */
   whenMissing(cid: CID): Promise<void> {
     return this.#bitswap.whenMissing(cid)
   }
 
   /**
-   * Sends one pending want of a pin to all nodes that are connected or connect later, such as the client of a pinning
+   * Sends one pending want of a pin to nodes that are connected or connect later, such as the client of a pinning
    * service that has named no origin. Only the node that sends the block joins `strangers`, and gets the other wants.
    */
-  broadcast(cid: CID, strangers: Set<PeerId>): void {
+  broadcast(cid: CID, strangers: Set<PeerId>, audience: Audience = 'all'): void {
     const want = this.#wants.get(keyOf(cid))
-    if (want === undefined || want.broadcasts.has(strangers)) return
-    want.broadcasts.add(strangers)
+    if (want === undefined || want.broadcasts.get(strangers) === 'all') return
+    want.broadcasts.set(strangers, audience)
     for (const node of this.peers) this.#bitswap.refresh(node)
   }
 
@@ -316,17 +314,19 @@ export class Exchange {
 
   #want(cid: CID, key: BlockKey, strangers: Want['strangers']): Want {
     const controller = new AbortController()
-    const broadcasts: Want['broadcasts'] = new Set()
+    const broadcasts: Want['broadcasts'] = new Map()
     const store = async (data: Uint8Array, sender?: PeerId) => {
       if (sender !== undefined) {
-        for (const set of broadcasts) this.ask(set, sender)
+        for (const set of broadcasts.keys()) this.ask(set, sender)
         if (!this.isTrusted(sender)) this.#recentProviders.set(sender, true)
       }
       await this.#options.repo.put([{ key, data }])
       this.#bitswap.announce({ key, data })
       want.data = data
     }
-    const asks = (node: PeerId) => broadcasts.size > 0 || strangers.some((set) => set.has(node))
+    const asks = (node: PeerId) =>
+      broadcasts.values().some((audience) => audience === 'all' || this.#recentProviders.has(node)) ||
+      strangers.some((set) => set.has(node))
     const stored = this.#bitswap.fetchWith(cid, controller.signal, store, asks)
     // Callers that wait for the block receive any error themselves. This handler only prevents an unhandled rejection
     // when no caller is waiting any more.

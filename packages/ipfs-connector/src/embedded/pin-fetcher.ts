@@ -18,6 +18,8 @@ export interface PinFetcherDeps {
   readonly logger: Logger
   /** Undefined if the node never searches. */
   readonly network: (() => Promise<Network | undefined>) | undefined
+  /** Origins are slower to answer than members, and until a stall nobody else needs to learn the CID. */
+  readonly hasOrigins?: boolean
   /** Called when more of the incomplete blocks has arrived. */
   readonly onBytes?: (() => void) | undefined
 }
@@ -57,7 +59,7 @@ export class PinFetcher implements Disposable {
       this.#watching = new AbortController()
       setMaxListeners(0, this.#watching.signal)
       // The loop rejects when the pin ends. If the first step fails, the loop repeats it, and logs why.
-      this.#askRecentProviders(cid, this.#watching.signal).catch(() => {})
+      if (!this.#deps.hasOrigins) this.#askRecentProviders(cid, this.#watching.signal).catch(() => {})
       this.#watch(this.#watching.signal).catch(() => {})
     }
     this.#search?.onWant()
@@ -78,7 +80,9 @@ export class PinFetcher implements Disposable {
   /** The pins of an import usually share a provider. It need not wait for a stall once the members have all said no. */
   async #askRecentProviders(first: CID, signal: AbortSignal): Promise<void> {
     await this.#deps.exchange.whenMissing(first)
-    if (await this.#options.maySearch?.(first.toString())) await this.#start(signal)
+    if (!(await this.#options.maySearch?.(first.toString()))) return
+    this.#deps.exchange.broadcast(first, this.strangers, 'recent')
+    await this.#start(first, signal)
   }
 
   async #watch(signal: AbortSignal): Promise<never> {
@@ -104,15 +108,14 @@ export class PinFetcher implements Disposable {
     if (!this.#wanted.has(missing)) return
     this.#deps.exchange.broadcast(missing, this.strangers)
     this.#broadcast = missing
-    await this.#start(signal)
+    await this.#start(missing, signal)
     // Many providers announce only roots.
     this.#search?.find(missing.equals(this.#root) ? [missing] : [missing, this.#root])
   }
 
-  /** Asks the providers that have served earlier pins, and prepares the search for others. */
-  async #start(signal: AbortSignal): Promise<void> {
+  /** Prepares the search, and asks the gateways that have served earlier pins. */
+  async #start(missing: CID, signal: AbortSignal): Promise<void> {
     const { exchange } = this.#deps
-    exchange.askRecentProviders(this.strangers)
     const network = await this.#deps.network?.()
     this.#search ??= network?.search({
       blocks: this.#wanted,
@@ -127,5 +130,6 @@ export class PinFetcher implements Disposable {
       ask: (node) => exchange.ask(this.strangers, node),
       report: (search) => this.#options.onSearch?.({ search }),
     })
+    this.#search?.askRecentGateways(missing)
   }
 }

@@ -24,7 +24,7 @@ function fetchWithGaps(gapMs: number, count: number) {
   }
   const gateways = new Gateways(
     { blocks: wanted, signal: new AbortController().signal, onBytes() {}, deliver: (cid) => wanted.delete(cid) },
-    { http: { get }, clock, onDelivered() {} },
+    { http: { get }, clock, recent: new Map() },
   )
   gateways.add('http://gateway.test', (err) => seen.failures.push(errorText(err)))
   const after = async (ms: number) => {

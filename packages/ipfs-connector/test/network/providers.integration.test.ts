@@ -1,9 +1,11 @@
+import { once } from 'node:events'
 import type { RequestListener } from 'node:http'
+import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { type Block, type PinProgress, pinOf } from '@cluster/interface'
 import { rawBlock, stream } from '@cluster/ipfs-connector/testing'
 import { eventually } from '@cluster/testkit'
 import { peerIdFromString } from '@libp2p/peer-id'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { startNode, tempFolder } from '../nodes.ts'
 import { dagOf, fetching, gateway, maySearch, newId, serve } from './servers.ts'
 
@@ -92,6 +94,26 @@ it('looks a CID up while the lookups of 20 others get no answer', async () => {
   await expect(node.pin(pinOf(first.cid), { maySearch })).resolves.toBeUndefined()
 })
 
+it('dials the provider of a new pin before the stale records of a dead CID have timed out', async () => {
+  const silent = createServer((socket) => void sockets.push(socket.on('error', () => {}))).listen(0, '127.0.0.1')
+  const sockets: Socket[] = []
+  onTestFinished(() => {
+    for (const socket of sockets) socket.destroy()
+    silent.close()
+  })
+  await once(silent, 'listening')
+  const Addrs = [`/ip4/127.0.0.1/tcp/${(silent.address() as AddressInfo).port}`]
+  const stale = await Promise.all(Array.from({ length: 150 }, async () => ({ ID: await newId(), Addrs })))
+  const { node } = await routedBy({
+    [first.cid]: { Providers: stale },
+    [second.cid]: { Providers: [await nodeWith([second])] },
+  })
+  node.pin(pinOf(first.cid), { maySearch }).catch(() => {})
+  await eventually(() => sockets.length === 40)
+  await node.pin(pinOf(second.cid), { maySearch })
+  expect(sockets.length, 'only the preempted dial was repeated').toBeLessThanOrEqual(41)
+})
+
 describe('a provider that has served one pin', () => {
   it.each([
     ['Bitswap', () => nodeWith([first, second])],
@@ -121,5 +143,22 @@ describe('a provider that has served one pin', () => {
     await node.pin(pinOf(held.cid), { maySearch })
     await node.pin(pinOf(second.cid), { maySearch })
     expect(asked).toEqual([first.cid, second.cid])
+  })
+
+  it.each([
+    ['only of the root of a DAG that it lacks', false],
+    ['of nothing that an origin sends', true],
+  ])('hears %s', async (_, isOrigin) => {
+    const { root, blocks } = await dagOf(5)
+    const asked: string[] = []
+    const recent = await gateway((req, res) => {
+      asked.push(/\w{20,}/.exec(req.url ?? '')?.[0] ?? '')
+      serving([first])(req, res)
+    })
+    const source = await nodeWith(blocks)
+    const { node } = await routedBy({ [first.cid]: { Providers: [recent] }, [root.cid]: { Providers: [source] } })
+    await node.pin(pinOf(first.cid), { maySearch })
+    await node.pin(pinOf(root.cid, { origins: isOrigin ? source.Addrs : [] }), { maySearch })
+    expect(asked).toEqual(isOrigin ? [first.cid] : [first.cid, root.cid])
   })
 })

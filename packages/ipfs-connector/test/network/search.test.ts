@@ -15,7 +15,7 @@ async function searchFor(seconds: number, providers: Provider[], deps: Partial<S
   const lookups: number[] = []
   const search = new Search({
     routers: [{ name: 'router', findProviders: vi.fn(), findPeer: vi.fn(), ipnsRecords: vi.fn() }],
-    gateways: { add() {}, dispatch() {} },
+    gateways: { add() {}, askRecent() {}, dispatch() {} },
     clock,
     signal: new AbortController().signal,
     async findProviders(_router, _cid, onProvider) {

@@ -1,10 +1,11 @@
 import { type Clock, errorText } from '@cluster/interface'
-import { Semaphore, within } from '@cluster/runtime'
+import { within } from '@cluster/runtime'
 import type { Connection, PeerId } from '@libp2p/interface'
 import { CODE_P2P, multiaddr } from '@multiformats/multiaddr'
 import type { Host } from '../exchange.ts'
 import { type AddressGuard, isPublicIp } from './address-guard.ts'
 import { relayOf } from './addresses.ts'
+import { DialQueue } from './dial-queue.ts'
 import { Undialable } from './router.ts'
 
 const DIAL_TIMEOUT_MS = 15_000
@@ -18,7 +19,7 @@ export class Dialer {
   readonly #libp2p: Host
   readonly #guard: AddressGuard
   readonly #clock: Clock
-  readonly #dials = new Semaphore(MAX_DIALS)
+  readonly #dials = new DialQueue(MAX_DIALS)
 
   constructor(libp2p: Host, guard: AddressGuard, clock: Clock) {
     this.#libp2p = libp2p
@@ -31,16 +32,14 @@ export class Dialer {
     return await this.#connect(last?.code === CODE_P2P ? last.value : undefined, [address.trim()], signal)
   }
 
-  async dialStranger(id: PeerId, addresses: readonly string[], signal?: AbortSignal): Promise<Connection> {
+  /** Dials of a lower `rank` go first. */
+  async dialStranger(id: PeerId, addresses: readonly string[], outer?: AbortSignal, rank = 0): Promise<Connection> {
     const open = this.#libp2p.getConnections(id).find(({ status, limits }) => status === 'open' && !limits)
     if (open !== undefined) return open
-    await this.#dials.acquire(signal)
-    try {
+    return await this.#dials.run(rank, outer, async (signal) => {
       const checked = await this.#timed(signal, () => this.#guard.dialable(`${id}`, addresses))
       return await this.#connect(`${id}`, checked, signal)
-    } finally {
-      this.#dials.release()
-    }
+    })
   }
 
   /** Tries the direct addresses, and then one relay after another. */

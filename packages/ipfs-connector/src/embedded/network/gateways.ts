@@ -29,17 +29,29 @@ export interface Wanted {
 export interface GatewaysDeps {
   readonly http: Pick<GuardedHttp, 'get'>
   readonly clock: Clock
-  onDelivered(url: string): void
+  /** The URLs of the gateways that have most recently sent a block of any pin. */
+  readonly recent: { keys(): Iterable<string>; set(url: string, value: true): unknown }
 }
 
 interface Gateway {
   readonly url: string
   asked: WeakSet<CID>
+  /** For a gateway that no router has named: the one block that it is asked for, until it sends that. */
+  only: CID | undefined
   onFailure: ((err: unknown) => void) | undefined
   requests: number
   /** The concurrent requests that it may get. Zero after a failure. */
   window: number
 }
+
+const newGateway = (url: string): Gateway => ({
+  url,
+  asked: new WeakSet(),
+  only: undefined,
+  onFailure: undefined,
+  requests: 0,
+  window: 1,
+})
 
 /**
  * Fetches the blocks of one pin from trustless gateways. An idle gateway is also asked for a block that another one is
@@ -59,16 +71,26 @@ export class Gateways {
     this.#deps = deps
   }
 
-  add(url: string, onFailure?: (err: unknown) => void): void {
-    const gateway = this.#gateways.get(url) ?? { url, asked: new WeakSet(), onFailure, requests: 0, window: 0 }
-    gateway.onFailure = onFailure
-    gateway.window ||= 1
+  /** Adds a provider of the pin, or resumes it. */
+  add(url: string, onFailure: (err: unknown) => void): void {
+    const gateway = this.#gateways.get(url) ?? newGateway(url)
+    Object.assign(gateway, { onFailure, only: undefined, window: gateway.window || 1 })
     if (gateway.requests === 0 && this.#nextFor(gateway) === undefined) gateway.asked = new WeakSet()
-    this.#gateways.set(url, gateway)
+    this.#admit(gateway)
+  }
+
+  /** Asks the gateways that have served earlier pins for one block. Only one that sends it learns of the others. */
+  askRecent(cid: CID): void {
+    for (const url of [...this.#deps.recent.keys()])
+      if (!this.#gateways.has(url)) this.#admit({ ...newGateway(url), only: cid })
+  }
+
+  #admit(gateway: Gateway): void {
+    this.#gateways.set(gateway.url, gateway)
     if (this.#gateways.size > MAX_GATEWAYS) {
       // An idle gateway has none of the blocks that are missing, and gives up its place.
       const idle = this.#gateways.values().find(({ requests }) => requests === 0)
-      this.#gateways.delete(idle?.url ?? url)
+      this.#gateways.delete((idle ?? gateway).url)
     }
     this.dispatch()
   }
@@ -81,15 +103,17 @@ export class Gateways {
         void this.#ask(gateway, cid)
   }
 
-  #nextFor({ requests, window, asked }: Gateway): CID | undefined {
+  #nextFor({ requests, window, asked, only }: Gateway): CID | undefined {
     if (requests >= window || (requests > 0 && this.#requests >= MAX_REQUESTS)) return undefined
-    const open = [...this.#wanted.blocks].filter((cid) => !asked.has(cid) && !this.#delivered.has(cid))
+    const open = [...this.#wanted.blocks].filter(
+      (cid) => (only ?? cid) === cid && !asked.has(cid) && !this.#delivered.has(cid),
+    )
     // Bitswap starts with the oldest wants.
     return open.findLast((cid) => !this.#requested.has(cid)) ?? (requests === 0 ? open[0] : undefined)
   }
 
   async #ask(gateway: Gateway, cid: CID): Promise<void> {
-    const { clock, onDelivered } = this.#deps
+    const { clock, recent } = this.#deps
     const started = clock.monotonic()
     gateway.asked.add(cid)
     this.#requested.add(cid)
@@ -102,7 +126,8 @@ export class Gateways {
       isFast = clock.monotonic() - started < FAST_MS
       this.#delivered.add(cid)
       this.#wanted.deliver(cid, data)
-      onDelivered(gateway.url)
+      gateway.only = undefined
+      recent.set(gateway.url, true)
     } catch (err) {
       if (!(err instanceof HttpStatusError && REFUSALS.has(err.status))) gateway.window = 0
       gateway.onFailure?.(err)

@@ -28,7 +28,7 @@ export class Network {
   readonly #deps: RoutersDeps
   readonly #routers: Routers
   readonly #dialer: Dialer
-  /** The gateways that have most recently sent a block. `Exchange` remembers the nodes that have. */
+  /** `Exchange` remembers the nodes that have recently sent a block. */
   readonly #recentGateways = lru<true>(RECENT_PROVIDERS_MAX)
   /** The pins of one import often name the same providers, also the same dead ones. */
   readonly #dials = new SingleFlight<unknown>()
@@ -59,19 +59,19 @@ export class Network {
     await this.#routers.stop()
   }
 
-  /** Asks the gateways that have served other pins. No router is asked before `Search.find`. */
+  /** Asks nobody yet. */
   search(pin: SearchedPin): Search {
     const { exchange, http, clock } = this.#deps
     const { signal, report } = pin
-    const gateways = new Gateways(pin, { http, clock, onDelivered: (url) => this.#recentGateways.set(url, true) })
-    for (const url of this.#recentGateways.keys()) gateways.add(url)
+    // A pin's first dials go before the later ones of other pins, so stale records of dead CIDs delay no new pin.
+    let dials = 0
     return new Search({
       routers: this.#routers.all,
-      gateways,
+      gateways: new Gateways(pin, { http, clock, recent: this.#recentGateways }),
       clock,
       signal,
       report,
-      connect: (provider) => this.#connect(provider, pin),
+      connect: (provider) => this.#connect(provider, pin, dials++),
       findProviders: (router, cid, onProvider) =>
         this.#routers.findProviders(router, cid, (found) => found.id === exchange.id || onProvider(found), signal),
       findPeer: (router, id) => this.#findPeer(router, id, signal),
@@ -88,10 +88,10 @@ export class Network {
     return this.#routers.ipnsRecords(name, signal)
   }
 
-  async #connect({ id, addresses }: Provider, { signal, ask }: SearchedPin): Promise<void> {
+  async #connect({ id, addresses }: Provider, { signal, ask }: SearchedPin, rank: number): Promise<void> {
     const node = peerIdFromString(id)
     // The key has the addresses, because a false address for a provider must not hide its true one.
-    await this.#dials.run(`${id} ${addresses}`, signal, () => this.#dialer.dialStranger(node, addresses, signal))
+    await this.#dials.run(`${id} ${addresses}`, signal, () => this.#dialer.dialStranger(node, addresses, signal, rank))
     signal.throwIfAborted()
     ask(`${node}`)
   }

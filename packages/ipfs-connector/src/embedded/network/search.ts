@@ -12,7 +12,7 @@ const MAX_PROVIDERS = 256
 
 export interface SearchDeps {
   readonly routers: readonly Router[]
-  readonly gateways: Pick<Gateways, 'add' | 'dispatch'>
+  readonly gateways: Pick<Gateways, 'add' | 'askRecent' | 'dispatch'>
   readonly clock: Clock
   /** Fires when the pin ends. */
   readonly signal: AbortSignal
@@ -56,6 +56,10 @@ export class Search {
   /** Asks the routers that are neither busy nor backing off. */
   find(cids: readonly CID[]): void {
     for (const state of this.#due) void this.#ask(state, cids)
+  }
+
+  askRecentGateways(cid: CID): void {
+    this.#deps.gateways.askRecent(cid)
   }
 
   onWant(): void {
