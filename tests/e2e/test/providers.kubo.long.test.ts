@@ -1,20 +1,16 @@
-import { fork } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { once } from 'node:events'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { Kubo, kuboMissing, skipFor } from '@cluster/testkit'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { LabCluster, type LabPeer } from '../lab/cluster.ts'
-import { IpfsNetwork, type KuboHost } from '../lab/ipfs-network.ts'
+import { IpfsNetwork, type KuboHost, runOn } from '../lab/ipfs-network.ts'
 import { labObstacle } from '../lab/namespace.ts'
 import type { RouterSetup } from '../lab/router.ts'
 import { within } from '../src/checks.ts'
 import { cidOf, pin, pinnedEverywhere } from '../src/pins.ts'
 import { untilAllocatable } from '../src/uploads.ts'
 
-const ROUTER = fileURLToPath(new URL('../lab/router.ts', import.meta.url))
 const TEST_TIMEOUT_MS = 400_000
 
 describe('with one Kubo as the provider', skipFor((await labObstacle()) ?? (await kuboMissing())), () => {
@@ -35,11 +31,9 @@ describe('with one Kubo as the provider', skipFor((await labObstacle()) ?? (awai
   /** Starts a router that names one address of the provider, and returns its URL. */
   async function routerFor(cids: readonly string[], address: string): Promise<string> {
     const cidr = network.nextAddress()
-    const [execPath, ...enter] = (await cluster.lab.addHost(cidr)).namespace.enter
-    const router = fork(ROUTER, { execPath, execArgv: [...enter, process.execPath] })
     const Addrs = [`/ip4/${provider.ip}${address}`]
-    router.send({ port: 80, provider: { ID: provider.id, Addrs }, cids, missMs: 10_000 } satisfies RouterSetup)
-    await once(router, 'message')
+    const setup: RouterSetup = { port: 80, provider: { ID: provider.id, Addrs }, cids, missMs: 10_000 }
+    await runOn(await cluster.lab.addHost(cidr), 'router.ts', setup)
     return `http://${cidr.replace(/\/.*/, '')}`
   }
 
