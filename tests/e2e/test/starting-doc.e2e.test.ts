@@ -23,7 +23,7 @@ it('the commands in starting.md work as documented', async () => {
     return peer.ready()
   }
 
-  await inShell(first, `${next('init')} --ipfs embedded`)
+  await inShell(first, next('init --ipfs embedded'))
   await start(first, next('daemon'))
   const [invite, unit] = [next('peers invite'), next('daemon --join')]
   const spent = joinTokenIn(await inShell(first, invite))

@@ -1,7 +1,7 @@
 import { cp, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { kuboMissing, kuboProgram } from '@cluster/testkit'
+import { Kubo, kuboMissing, kuboProgram } from '@cluster/testkit'
 import { expect } from 'vitest'
 import { LabCluster, type LabPeer } from '../lab/cluster.ts'
 import { labObstacle } from '../lab/namespace.ts'
@@ -11,13 +11,15 @@ import { runCommand } from '../src/command.ts'
 import { CREATE_TENANT, joinTokenIn, listSites, PATH, WITH_GATEWAY } from '../src/guide-shell.ts'
 import { commandsOf, pageText } from '../src/pages.ts'
 
-type Json = { [key: string]: Json | string | number | boolean }
+type Json = { [key: string]: Json | string | string[] | number | boolean }
+
+const isSection = (value: Json[string] | undefined): value is Json => typeof value === 'object' && !Array.isArray(value)
 
 const merged = (into: Json, from: Json): Json => {
   const result = { ...into }
   for (const [key, value] of Object.entries(from)) {
     const old = result[key]
-    result[key] = typeof value === 'object' && typeof old === 'object' ? merged(old, value) : value
+    result[key] = isSection(value) && isSection(old) ? merged(old, value) : value
   }
   return result
 }
@@ -28,20 +30,27 @@ async function addKeys({ setup }: LabPeer, keys = ''): Promise<void> {
   await writeFile(file, JSON.stringify(merged(JSON.parse(await readFile(file, 'utf8')), JSON.parse(keys))))
 }
 
+type OnHost = { readonly setup: Pick<LabPeer['setup'], 'enter'> }
+
 const obstacle = (await labObstacle()) ?? (await kuboMissing())
 
 row('the tutorial builds a cluster and restores its pins, accounts and sites on a new machine', obstacle, async () => {
   await using resources = new AsyncDisposableStack()
-  const cluster = resources.use(await LabCluster.create({ ipfs: 'kubo' }))
+  const cluster = resources.use(await LabCluster.create())
+  // The other IPFS node, which outlives the three machines.
+  const { namespace: elsewhere } = await cluster.lab.addHost('10.0.0.9/24')
+  const survivor = resources.use(await Kubo.start({ enter: elsewhere.enter }))
   const workdir = await mkdtemp(join(tmpdir(), 'workdir-'))
   resources.defer(() => rm(workdir, { recursive: true }))
   await writeFile(join(workdir, 'notes.txt'), 'notes')
-  const text = (await pageText('whole-cluster')).replace('/mnt/backup', join(workdir, 'backup'))
-  const [settings, users, nightly] = [...text.matchAll(/```json\n([\s\S]*?)```/g)].map(([, json]) => json)
+  const text = (await pageText('whole-cluster'))
+    .replace('/mnt/backup', join(workdir, 'backup'))
+    .replace('NODE_ID', (await survivor.ipfs('id', '-f', '<id>')).trim())
+  const [settings, users, nightly, peering] = [...text.matchAll(/```json\n([\s\S]*?)```/g)].map(([, json]) => json)
   const kubo = await kuboProgram()
   const env: Record<string, string> = { PATH }
 
-  const run = async ({ setup }: LabPeer, program: string, ...args: readonly string[]): Promise<string> => {
+  const run = async ({ setup }: OnHost, program: string, ...args: readonly string[]): Promise<string> => {
     // Set the working directory with `env -C`, because entering a host's mount namespace resets it to `/`.
     const enter = [...(setup.enter ?? []), 'env', '-C', workdir]
     const { code, stdout, stderr } = await runCommand(program, args, { env, enter })
@@ -49,25 +58,28 @@ row('the tutorial builds a cluster and restores its pins, accounts and sites on 
     return stdout
   }
   const ctl = (peer: LabPeer, line: string) => run(peer, 'sh', '-c', line)
-  const ipfs = (peer: LabPeer, line: string) =>
-    run(peer, 'sh', '-c', line.replace(/^ipfs/, `${kubo} --api /ip4/127.0.0.1/tcp/5001`))
+  const ipfs = (line: string) =>
+    run({ setup: elsewhere }, 'sh', '-c', line.replace(/^ipfs/, `${kubo} --api /ip4/127.0.0.1/tcp/5001`))
   const started = async (peer: LabPeer, ...args: string[]) => {
     const ip = peer.tcpAddress.split('/')[2] ?? ''
     for (const name of ['cluster.pem', 'cluster.key', 'ca.pem'])
       await cp(join(workdir, name), join(peer.setup.folder, name))
     await addKeys(peer, settings?.replace('10.0.0.1', ip))
-    if (args.length === 0) await addKeys(peer, users)
+    if (args.length === 0) for (const keys of [users, peering]) await addKeys(peer, keys)
     // Each `init` generates its own secret. The gateway is for the tenant's site.
     await peer.configure({ 'cluster.secret': ip.slice(-1).repeat(64), ...WITH_GATEWAY })
     peer.start({ args })
     await within(30_000, [peer], async () => expect(peer.log).toContain('READY'))
   }
-  // addPeer starts IPFS and runs `init`, so those commands of the tutorial are no-ops below.
+  // addPeer runs `init`, so that command of the tutorial is a no-op below.
   const [first, second, third] = await Promise.all([1, 2, 3].map((n) => cluster.addPeer(`10.0.0.${n}/24`)))
   if (!first || !second || !third) throw new Error('expected three peers')
   const all = [first, second, third]
-  let [fresh, token, tenant] = [first, '', '']
+  let [fresh, token, tenant, notes] = [first, '', '', '']
   const addFresh = async () => {
+    // The survivor gets all content except for notes.txt, which the tutorial adds again.
+    const cids = (await ctl(first, 'ipfs-cluster-ctl pin ls')).match(/^\w+/gm) ?? []
+    for (const cid of cids) if (cid !== notes) await ipfs(`ipfs pin add ${cid}`)
     for (const peer of all) await peer.kill()
     fresh = await cluster.addPeer('10.0.0.4/24')
     await started(fresh)
@@ -89,9 +101,7 @@ row('the tutorial builds a cluster and restores its pins, accounts and sites on 
     ...['req -x509', 'req -newkey'].map((start) => [`openssl ${start}`, inShell] as const),
     ['echo "subjectAltName=', inShell],
     ['openssl x509 -req', inShell],
-    ['ipfs-cluster-service init', nothing],
-    ['ipfs init', nothing],
-    ['ipfs daemon', nothing],
+    ['ipfs-cluster-service init --ipfs embedded', nothing],
     ['ipfs-cluster-service daemon', () => started(first)],
     exportStep,
     [
@@ -104,7 +114,12 @@ row('the tutorial builds a cluster and restores its pins, accounts and sites on 
       'ipfs-cluster-service daemon --join TOKEN',
       () => Promise.all([second, third].map((peer) => started(peer, '--join', token))),
     ],
-    ['ipfs-cluster-ctl add --wait notes.txt', (line) => ctl(second, line)],
+    [
+      'ipfs-cluster-ctl add --wait notes.txt',
+      async (line) => {
+        notes = /^added (\w+)/.exec(await ctl(second, line))?.[1] ?? ''
+      },
+    ],
     [
       'ipfs-cluster-ctl --host /ip4/10.0.0.1/tcp/9094 status',
       async (line) => {
@@ -134,11 +149,8 @@ row('the tutorial builds a cluster and restores its pins, accounts and sites on 
     ],
     ['ipfs-cluster-ctl restore pins.backup', (line) => ctl(fresh, line)],
     [
-      'ipfs swarm connect /ip4/10.0.0.9/tcp/4001/p2p/12D3',
-      async () => {
-        const id = (await ipfs(first, 'ipfs id -f "<id>"')).trim()
-        await ipfs(fresh, `ipfs swarm connect /ip4/10.0.0.1/tcp/4001/p2p/${id}`)
-      },
+      'ipfs-cluster-ctl add --keep-existing notes.txt',
+      async (line) => expect(await ctl(fresh, line)).toContain(`added ${notes} `),
     ],
     [
       'ipfs-cluster-ctl status',
@@ -155,8 +167,7 @@ row('the tutorial builds a cluster and restores its pins, accounts and sites on 
   const [, cid = ''] = /the backup is pinned in the cluster\t\{"cid":"(\w+)"/.exec(first.log) ?? []
   const saved = await readFile(join(workdir, 'pins.backup'))
   await rm(join(workdir, 'pins.backup'))
-  for (const line of await commandsOf('backup'))
-    if (line.startsWith('ipfs ')) await ipfs(fresh, line.replace('CID', cid))
+  for (const line of await commandsOf('backup')) if (line.startsWith('ipfs ')) await ipfs(line.replace('CID', cid))
   expect(await readFile(join(workdir, 'pins.backup'))).toEqual(saved)
   expect(await readFile(join(workdir, 'pins.car'))).toSatisfy((car: Buffer) => car.includes(saved))
 })
