@@ -10,7 +10,8 @@ export interface Content extends Pick<Download, 'name' | 'type' | 'etag' | 'size
   readonly bytes?: Uint8Array | undefined
   /** Set if the content is a UnixFS file. */
   readonly cid?: CID
-  readonly encoding?: 'gzip'
+  /** Its `Content-Encoding`. */
+  readonly encoding?: string
 }
 
 /** Returns the first `end` bytes of a file, or all if it is shorter. */
@@ -59,6 +60,9 @@ export const withHeaders = (answer: Answer, headers: Answer['headers']): Answer 
   ...answer,
   headers: { ...answer.headers, ...headers },
 })
+
+export const varyingBy = (answer: Answer, names: readonly string[]): Answer =>
+  names.length === 0 ? answer : withHeaders(answer, { Vary: [answer.headers.Vary ?? [], names].flat().join(', ') })
 
 /** The errors whose message is about the request. Any other may name peers, addresses or files. */
 const PUBLIC_CODES: ReadonlySet<ErrorCode> = new Set([

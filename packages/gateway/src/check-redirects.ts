@@ -1,31 +1,89 @@
-import { applyRules, parseRedirects, REDIRECTS_BYTES_MAX, type Redirects, TOO_LARGE } from './redirects.ts'
+import { unescape as percentDecoded } from 'node:querystring'
+import { applyRules, isHiding, type Rule } from './redirects/match.ts'
+import { parseRedirects, REDIRECTS_BYTES_MAX, tooLarge } from './redirects/parse.ts'
 
-const parsed = (size: number, read: () => string): Redirects =>
-  size > REDIRECTS_BYTES_MAX ? TOO_LARGE : parseRedirects(read())
+export interface RedirectsCheck {
+  /** Why none of the rules applies. */
+  readonly problem: string | undefined
+  /** What a site cannot do as it is written. */
+  readonly warnings: readonly string[]
+  /** What goes wrong on the host of a CID, which follows the IPFS specification. */
+  readonly cidWarnings?: readonly string[]
+  /** Whether a rule answers for `/`. */
+  readonly hasHomeRule?: boolean
+}
+
+/** Returns the names in each URL of a file. */
+const urlsOf = (path: string): string[][] =>
+  Array.from(new Set([path, path.replace(/\.html$/, ''), path.replace(/(^|\/)index\.html$/, '')]), (url) =>
+    url === '' ? [] : url.split('/'),
+  )
+
+/** Returns each file that one of these rules matches for any visitor, with the line of the rule. */
+function filesMatching(rules: readonly Rule[], paths: readonly string[]): [path: string, line: number][] {
+  const general = rules.map(({ from, splat, line }) => ({ from, splat, line, to: '/', status: 200 }))
+  return (general.length > 0 ? paths : []).flatMap((path): [string, number][] => {
+    const line = urlsOf(path).flatMap((names) => applyRules(general, names)?.line ?? [])[0]
+    return line === undefined ? [] : [[path, line]]
+  })
+}
+
+const isUnconditional = ({ origin, query, conditions = [] }: Rule): boolean =>
+  origin === undefined && query === undefined && conditions.length === 0
+
+/** Names the valid rules that an earlier rule, a file or the lack of one keeps from working. */
+function* idleRules(rules: readonly Rule[], paths: readonly string[] | undefined): Iterable<string> {
+  const keyOf = (path: string) => path.normalize().split('/').filter(Boolean).join('/')
+  const files = new Map(paths?.flatMap((path) => urlsOf(path).map((names) => [keyOf(names.join('/')), path])))
+  let catchAll: Rule | undefined
+  for (const rule of rules.filter(({ unsupported }) => unsupported === undefined)) {
+    const { line, from, splat, to, status, isForced } = rule
+    const path = splat || from.some(({ isPlaceholder }) => isPlaceholder) ? undefined : from.map(({ text }) => text)
+    const file = path && files.get(path.join('/'))
+    const destination = keyOf(percentDecoded(to.replace(/[?#].*/, '')))
+    if (catchAll !== undefined)
+      yield `line ${line}: the rule never applies, since line ${catchAll.line} matches every path: move it up`
+    else if (file !== undefined && !isForced && files.get(destination) !== file)
+      yield `line ${line}: the file ${JSON.stringify(file)} is served instead, unless you write the status as ${status}!`
+    else if (paths && status === 200 && !/:|^\/\.netlify\//.test(to) && !files.has(destination))
+      yield `line ${line}: "to" is ${JSON.stringify(to)}, but the site has no such file`
+    if (isUnconditional(rule) && from.length === 0 && splat?.prefix === '' && splat.suffix === '') catchAll ??= rule
+  }
+}
 
 /**
- * Checks the `_redirects` file of a site. With a `problem`, none of its rules applies. Each warning names a line that
- * is not supported. `read` is not called for an oversized file.
+ * Checks the `_redirects` file of a site, and with `paths` also how its rules fit the site's files. `read` is not called
+ * for an oversized file.
  */
 export function checkRedirects(
   size: number,
-  read: () => string,
-): { readonly problem: string | undefined; readonly warnings: readonly string[] } {
-  const { rules, problem, warnings = [] } = parsed(size, read)
-  return { problem: rules === undefined ? problem : undefined, warnings }
+  read: () => Uint8Array | string,
+  paths?: readonly string[],
+): RedirectsCheck {
+  const { site, cid } = REDIRECTS_BYTES_MAX
+  const { rules, problem, warnings = [] } = size > site ? tooLarge(site) : parseRedirects(read())
+  if (rules === undefined) return { problem, warnings }
+  const rejection = size > cid ? tooLarge(cid).problem : problem
+  const cidWarnings = [
+    ...(rejection === undefined ? [] : [`no rule applies, and a missing path may be an error 500: ${rejection}`]),
+    ...filesMatching(rules.filter(isHiding), paths ?? []).map(
+      ([path, line]) => `${JSON.stringify(path)} is served although line ${line} hides it`,
+    ),
+  ]
+  return {
+    problem: undefined,
+    warnings: [...warnings, ...idleRules(rules, paths)],
+    cidWarnings,
+    hasHomeRule: applyRules(rules, []) !== undefined,
+  }
 }
 
-/** Returns the files that a site would serve although a forced rule matches them, each with the line of that rule. */
-export function filesDespiteRules(text: string, paths: readonly string[]): [path: string, line: number][] {
-  const forced = parseRedirects(text).rules?.filter(({ forcedAt }) => forcedAt !== undefined) ?? []
-  return paths.flatMap((path): [string, number][] => {
-    for (const url of new Set([path, path.replace(/\.html$/, ''), path.replace(/(^|\/)index\.html$/, '')])) {
-      const line = applyRules(forced, url === '' ? [] : url.split('/'))?.forcedAt
-      if (line !== undefined) return [[path, line]]
-    }
-    return []
-  })
-}
+/** Returns the files that a site would serve although an unsupported rule is meant to hide them, each with its line. */
+export const filesDespiteRules = (
+  file: Uint8Array | string,
+  paths: readonly string[],
+): [path: string, line: number][] =>
+  filesMatching(parseRedirects(file).rules?.filter(({ isMeantToHide }) => isMeantToHide) ?? [], paths)
 
 /** Returns the first thing that is wrong with a `_redirects` file, or undefined. `read` is not called for an oversized file. */
 export function redirectsProblem(size: number, read: () => string): string | undefined {

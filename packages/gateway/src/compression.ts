@@ -22,13 +22,13 @@ const LAST_DEFLATE_BLOCK = [3, 0]
 export const isCompressible = ({ type, size = 0 }: Content): boolean =>
   size >= BYTES_MIN && size <= BYTES_MAX && COMPRESSIBLE.test(type)
 
-export function acceptsGzip(header = ''): boolean {
+export function acceptsCoding(wanted: string, header = ''): boolean {
   const weights = new Map<string, number>()
   for (const item of header.toLowerCase().split(',')) {
     const [coding = '', weight = 'q=1'] = item.split(';')
     weights.set(coding.trim(), Number(weight.split('=')[1]))
   }
-  const weight = weights.get('gzip') ?? weights.get('*') ?? 0
+  const weight = weights.get(wanted) ?? weights.get('*') ?? 0
   return weight > 0 && weight >= (weights.get('identity') ?? 0)
 }
 

@@ -5,23 +5,15 @@ import { LRUCache } from 'lru-cache'
 import { type Answer, IMMUTABLE, redirect, refusal } from './answer.ts'
 import type { DagReader, Entity } from './dag-reader.ts'
 import { listingPage } from './pages.ts'
-import {
-  applyRules,
-  destinationOf,
-  isRedirect,
-  parseRedirects,
-  REDIRECTS_BYTES_MAX,
-  type Redirects,
-  TOO_LARGE,
-  withQuery,
-} from './redirects.ts'
+import { applyRules, destinationOf, isRedirect, locationOf } from './redirects/match.ts'
+import { parseRedirects, REDIRECTS_BYTES_MAX, type Redirects, tooLarge } from './redirects/parse.ts'
 import { type Context, codecAnswer, dagAnswer, fileAnswer, notAcceptable } from './representations.ts'
 import { isDagFormat } from './request.ts'
 import { encodePath, joinPath } from './url-path.ts'
 
 /** Parsed `_redirects` files by CID. The size is that of the files; their rules take about 30 times as much. */
 export const createRedirectsCache = () =>
-  new LRUCache<string, Redirects>({ maxSize: 8 * REDIRECTS_BYTES_MAX, max: 1000 })
+  new LRUCache<string, Redirects>({ maxSize: 4 * REDIRECTS_BYTES_MAX.site, max: 1000 })
 export type RedirectsCache = ReturnType<typeof createRedirectsCache>
 
 export const notFound = ({ target }: Context, names: readonly string[]) =>
@@ -75,14 +67,14 @@ export function described({ request, target }: Context, entity: Entity, answer: 
   return { ...answer, headers }
 }
 
-export async function redirectsOf(dag: DagReader, cache: RedirectsCache): Promise<Redirects> {
+export async function redirectsOf(dag: DagReader, cache: RedirectsCache, bytesMax: number): Promise<Redirects> {
   const { file } = (await findFile(dag, ['_redirects'])) ?? {}
   if (file === undefined) return { rules: [] }
-  if (file.size > REDIRECTS_BYTES_MAX) return TOO_LARGE
+  if (file.size > bytesMax) return tooLarge(bytesMax)
   const key = file.cid.toString()
   const known = cache.get(key)
   if (known !== undefined) return known
-  const parsed = parseRedirects(Buffer.concat(await Array.fromAsync(fileContent(dag.get, file))).toString())
+  const parsed = parseRedirects(Buffer.concat(await Array.fromAsync(fileContent(dag.get, file))))
   cache.set(key, parsed, { size: file.size + 1 })
   return parsed
 }
@@ -92,12 +84,12 @@ async function missingAnswer(context: Context, cache: RedirectsCache): Promise<A
   const { request, target, dag } = context
   // The rules need an origin of their own, and a client that verifies blocks must get the path that it asked for.
   if (target.origin === 'path' || isDagFormat(request.formats[0])) throw notFound(context, target.names)
-  const { rules = [], problem } = await redirectsOf(dag, cache)
+  const { rules = [], problem } = await redirectsOf(dag, cache, REDIRECTS_BYTES_MAX.cid)
   if (problem !== undefined) return refusal(500, `could not parse _redirects: ${problem}`)
   const rule = applyRules(rules, target.names)
   if (rule === undefined) throw notFound(context, target.names)
   if (rule.unsupported !== undefined) return refusal(rule.status, rule.unsupported)
-  if (isRedirect(rule.status)) return redirect(rule.status, withQuery(rule.to, request.search))
+  if (isRedirect(rule.status)) return redirect(rule.status, locationOf(rule, request.search))
   const names = destinationOf(rule)
   const entity = await dag.find(names)
   if (entity === undefined) throw notFound(context, names)

@@ -16,7 +16,7 @@ export function typeOfName(name: string): string | undefined {
 }
 
 /** The bytes that mark a file as binary in the WHATWG MIME Sniffing standard. */
-const isBinary = (byte: number): boolean => byte < 0x20 && ![0x09, 0x0a, 0x0c, 0x0d, 0x1b].includes(byte)
+export const isBinary = (byte: number): boolean => byte < 0x20 && ![0x09, 0x0a, 0x0c, 0x0d, 0x1b].includes(byte)
 
 const HTML = /^<(!doctype html|html|head|body|title|script|style|iframe|table|div|font|h1|br|a|b|p|!--)[\s>]/i
 

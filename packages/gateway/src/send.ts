@@ -69,10 +69,10 @@ const varyOf = (request: IncomingHttpHeaders): string =>
 function withSiteHeaders(headers: Answer['headers'], site: SiteHeaders): OutgoingHttpHeaders {
   const merged: OutgoingHttpHeaders = {}
   for (const [name, value] of Object.entries(headers))
-    if (name === 'Content-Type' || !site.has(name.toLowerCase())) merged[name] = value
+    if (name === 'Content-Type' || name === 'Content-Encoding' || !site.has(name.toLowerCase())) merged[name] = value
   for (const [name, values] of site) {
-    // The body's type already follows `_headers`.
-    if (name === 'content-type' || values.length === 0) continue
+    // The body's type and coding already follow `_headers`.
+    if (name === 'content-type' || name === 'content-encoding' || values.length === 0) continue
     merged[name] =
       name === 'set-cookie' ? [...values] : (name === 'vary' ? [headers.Vary, ...values] : values).join(', ')
   }
@@ -127,7 +127,7 @@ export async function send(deps: SendDeps, res: ServerResponse, answer: Answer, 
   const length = range === undefined ? body.size : range.end - range.start
   return sendBody(deps, { ...stream, bufferBytes: BUFFER_BYTES, onWrite }, (isWhole) => {
     if (length === undefined ? !isWhole : length > BUFFER_BYTES)
-      reserve(length === undefined ? COPIES[body.encoding ?? 'archive'] : COPIES.file)
+      reserve(length === undefined ? COPIES[answer.kind === 'file' ? 'gzip' : 'archive'] : COPIES.file)
     return startContent()
   })
 }

@@ -3,17 +3,34 @@ import { crc32 } from 'node:zlib'
 import { fileContent } from '@cluster/exporter'
 import { isClusterError } from '@cluster/interface'
 import { LRUCache } from 'lru-cache'
-import { type Answer, bytesOf, refusal } from './answer.ts'
+import type { CID } from 'multiformats/cid'
+import { type Answer, bytesOf, type Content, refusal, varyingBy } from './answer.ts'
 import { withDefaultCharset } from './charset.ts'
-import { acceptsGzip, Compressor, isCompressible } from './compression.ts'
+import { type Coding, Decompressor, ENCODED_HEAD_BYTES, isCoding, isEncoded } from './codings.ts'
+import { acceptsCoding, Compressor, isCompressible } from './compression.ts'
 import { withoutFileHeaders } from './headers/policy.ts'
 import { HEADERS_BYTES_MAX, type HeaderRule, headersFor, parseHeaders, RESPONSE_BYTES_MAX } from './headers/rules.ts'
+import { typeOfName } from './media-type.ts'
 import type { Context } from './representations.ts'
+
+/** The key is the CID object of a cached path, so an entry lasts as long as that does. */
+const checkedCodings = new WeakMap<CID, Partial<Record<Coding, boolean>>>()
+
+async function isStoredAs(coding: Coding, cid: CID, file: Content): Promise<boolean> {
+  const known = checkedCodings.get(cid) ?? {}
+  checkedCodings.set(cid, known)
+  known[coding] ??= isEncoded(coding, await bytesOf(file, ENCODED_HEAD_BYTES))
+  return known[coding]
+}
+
+const decodedType = ({ name }: Content): string =>
+  typeOfName(name.replace(/\.(gz|br|zst)$/i, '')) ?? 'application/octet-stream'
 
 export class SiteDelivery {
   /** By the root of the site. The size is that of the files; their rules take about 30 times as much. */
   readonly #rules = new LRUCache<string, readonly HeaderRule[]>({ maxSize: 8 * HEADERS_BYTES_MAX, max: 10_000 })
   readonly #compressor = new Compressor()
+  readonly #decompressor = new Decompressor()
 
   /** Calls `resolve` after it has read `_headers`, because a reader watches only its last file for a takedown. */
   async answer(context: Context, resolve: () => Promise<Answer>): Promise<Answer> {
@@ -29,17 +46,29 @@ export class SiteDelivery {
     // A single-page app answers for any missing path with its page, which must not be cached as that path.
     const isSubstitute = answer.status !== 200 || (answer.isFallback && body.type.startsWith('text/html'))
     const siteHeaders = isSubstitute ? withoutFileHeaders(matched) : matched
-    const type = siteHeaders.get('content-type')?.at(-1) ?? body.type.replace(/;.*/, '')
+    const declaredType = siteHeaders.get('content-type')?.at(-1)
     // A 304 cannot remove a header from a browser's copy, so other headers need another ETag.
     const etag =
       siteHeaders.size === 0 ? body.etag : `${body.etag.slice(0, -1)}.${crc32(JSON.stringify([...siteHeaders]))}"`
+    const accepts = (coding: string) => acceptsCoding(coding, request.headers['accept-encoding'])
+    const negotiated = (sent: Content) => varyingBy({ ...answer, siteHeaders, body: sent }, ['Accept-Encoding'])
+
+    const coding = matched.get('content-encoding')?.at(-1)
+    if (isCoding(coding) && (await isStoredAs(coding, body.cid, body))) {
+      const { name } = body
+      const type = declaredType ?? decodedType(body)
+      if (accepts(coding)) return negotiated({ ...body, type, etag, encoding: coding })
+      const read = () => this.#decompressor.decode(coding, name, body.read())
+      return negotiated({ name, type, etag: `${etag.slice(0, -1)}.identity"`, read })
+    }
+
+    const type = declaredType ?? body.type.replace(/;.*/, '')
     const file = { ...body, etag, type: await withDefaultCharset(type, body.cid, body) }
     if (!isCompressible(file) || siteHeaders.get('cache-control')?.some((value) => /no-transform/i.test(value)))
       return { ...answer, siteHeaders, body: file }
 
-    const isGzip = request.headers.range === undefined && acceptsGzip(request.headers['accept-encoding'])
-    const sent = isGzip ? await this.#compressor.compress(body.cid.toString(), file) : file
-    return { ...answer, headers: { ...answer.headers, Vary: 'Accept-Encoding' }, siteHeaders, body: sent }
+    const isGzip = request.headers.range === undefined && accepts('gzip')
+    return negotiated(isGzip ? await this.#compressor.compress(body.cid.toString(), file) : file)
   }
 
   async #rulesOf({ target, dag }: Context): Promise<readonly HeaderRule[]> {

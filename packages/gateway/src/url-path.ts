@@ -34,13 +34,14 @@ export const encodePath = (names: readonly string[]): string => names.map((name)
 /** Like `encodePath`, but leaves the names as they are. */
 export const joinPath = (names: readonly string[]): string => (names.length > 0 ? `/${names.join('/')}` : '')
 
+/** A name as it is, composed and decomposed. macOS treats these as one name, so a site's links may use any of them. */
+export const unicodeFormsOf = (name: string): string[] => [...new Set([name, name.normalize(), name.normalize('NFD')])]
+
 /** The paths under which a site serves a file: its own, and for a page, those without `.html` and `/index.html`. */
 export function urlPathsOf(names: readonly string[]): readonly string[] {
   const path = joinPath(names)
-  if (!/[^/]\.html$/.test(path)) return [path]
-  return [
-    path,
-    path.slice(0, -'.html'.length),
-    ...(names.at(-1) === 'index.html' ? [joinPath(names.slice(0, -1))] : []),
-  ]
+  const paths = [path]
+  if (/[^/]\.html$/.test(path)) paths.push(path.slice(0, -'.html'.length))
+  if (names.at(-1) === 'index.html') paths.push(joinPath(names.slice(0, -1)))
+  return paths.flatMap(unicodeFormsOf)
 }

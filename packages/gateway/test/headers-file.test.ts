@@ -24,6 +24,10 @@ it.each([
   ['/caf%C3%A9/:id/', '/café/%0D%0A;', ':splat|%0D%0A%3B'],
   ['https://:id.Example.net/*', '/a', 'a|blog'],
   ['https://example.net/*', '/a', undefined],
+  ['/a/* # note', '/a/b', 'b|:id'],
+  ['*.js', '/a/b.js', 'a/b|:id'],
+  ['/e\u0301/*', '/é/a', 'a|:id'],
+  ['/é/*', '/e\u0301/a', 'a|:id'],
 ])('matches %s against %s', (pattern, path, value) => {
   expect(applied(`${pattern}\n  X: :splat|:id`, path)).toEqual(value === undefined ? {} : { x: [value] })
 })
@@ -39,7 +43,7 @@ it.each([
   'Content-Length: 1',
   '! content-length',
   'Transfer_Encoding: chunked',
-  'Content-Encoding: br',
+  'Content-Encoding: gzip, br',
   'Clear-Site-Data: "cookies"',
   'Alt-Svc: clear',
   'NEL: {}',
@@ -52,6 +56,24 @@ it.each([
 ])('ignores and names %s, and keeps the other lines', (line) => {
   const file = `/*\n  ${line}\n  A: 1`
   expect([applied(file), problems(file)]).toEqual([{ a: ['1'] }, [expect.stringMatching(/^line 2: /)]])
+})
+
+it('lets a later rule override a header that has one value, and joins the lines of one rule', () => {
+  const all = '/*\n Cache-Control: public\n Cache-Control: max-age=9\n X-Frame-Options: DENY\n Link: </a>'
+  const file = `${all}\n/b\n Cache-Control: no-cache\n Cache-Control: private\n X-Frame-Options: SAMEORIGIN\n Link: </b>`
+  expect(applied(file)).toMatchObject({ 'cache-control': ['public', 'max-age=9'] })
+  expect(applied(file, '/b')).toEqual({
+    'cache-control': ['no-cache', 'private'],
+    'x-frame-options': ['SAMEORIGIN'],
+    link: ['</a>', '</b>'],
+  })
+})
+
+it.each([
+  ['max-age=9 # a "short" time', 'max-age=9'],
+  ['"a # b" </c#d> #fff', '"a # b" </c#d> #fff'],
+])('reads the value %s as %s', (written, value) => {
+  expect(applied(`/*\n X: ${written}`)).toEqual({ x: [value] })
 })
 
 it('confines cookies and HSTS to the host', () => {

@@ -1,9 +1,12 @@
 import { validateHeaderValue } from 'node:http'
+import { brotliCompressSync } from 'node:zlib'
 import { isClusterError } from '@cluster/interface'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { isEncoded } from '../src/codings.ts'
 import { sniffType } from '../src/media-type.ts'
-import { applyRules, parseRedirects, withQuery } from '../src/redirects.ts'
+import { applyRules, locationOf } from '../src/redirects/match.ts'
+import { parseRedirects } from '../src/redirects/parse.ts'
 import { parseRequest } from '../src/request.ts'
 import { gatewayInfoOf, gatewaySection } from '../src/section.ts'
 import { encodePath, namesOf } from '../src/url-path.ts'
@@ -62,7 +65,14 @@ describe('_redirects', () => {
     ['/:q /find?q=:q', '/a&b', '/find?q=a%26b'],
     ['/é /ü%20', '/%C3%A9', '/%C3%BC%20'],
     ['/:a/:a /b', '/', 'line 1: "from" has the same placeholder twice'],
-    ['\n/*/a /b', '/', 'line 2: "from" may have an asterisk only at its end'],
+    ['\n/*/* /b', '/', expect.stringContaining('line 2: "from" may have only one asterisk')],
+    ['/*/index.php /:splat', '/a/b/index.php', '/a/b'],
+    ['/ab*ba /:splat', '/aba', undefined],
+    ['# note\r/a /b#c 301 # moved\r', '/a', '/b#c'],
+    ['/a\u00a0/b\u00a0302', '/a', '/b'],
+    ['* index.html 200', '/a', '/index.html'],
+    ['/a/* 200!', '/a/b', '/a/b'],
+    ['/e\u0301/* /:splat', '/é/e\u0301', '/e%CC%81'],
     ['/a https://a.example 200', '/', expect.stringContaining('"to" must start with a slash')],
     ['/a javascript:x', '/', expect.stringContaining('"to" must start with a slash')],
   ])('%j sends %s to %s', (text, path, expected) => {
@@ -75,7 +85,7 @@ describe('_redirects', () => {
       fc.property(fc.constantFrom('/*', '/:a/*'), field, fc.array(name, { minLength: 1 }), (from, to, names) => {
         const parsed = parseRedirects(`${from} /${to}`)
         if (parsed.problem === undefined)
-          validateHeaderValue('location', withQuery(applyRules(parsed.rules ?? [], names)?.to ?? '\n', '?a'))
+          validateHeaderValue('location', locationOf(applyRules(parsed.rules ?? [], names) ?? { to: '\n' }, '?a'))
         parseRedirects(`${to} ${from}`)
       }),
     )
@@ -85,6 +95,29 @@ describe('_redirects', () => {
     fc.assert(
       fc.property(fc.array(name, { minLength: 1 }), fc.constantFrom('/:splat', '/:splat/:a', '/:a'), (names, to) => {
         expect(new URL(apply(`/:a/* ${to}`, names) ?? '', 'http://site.example').host).toBe('site.example')
+      }),
+    )
+  })
+
+  it('reads the same rules in any encoding and with any line ends', () => {
+    const word = fc.constantFrom('/é', '/*', '301!', '# a', 'a=:b', 'https://a.example/', 'Language=de', '')
+    const line = fc.array(word, { maxLength: 4 }).map((words) => words.join(' '))
+    fc.assert(
+      fc.property(fc.array(line), fc.constantFrom('\r', '\r\n'), (lines, end) => {
+        const text = `\ufeff${lines.join(end)}`
+        for (const bytes of [Buffer.from(text), Buffer.from(text, 'utf16le'), Buffer.from(text, 'utf16le').swap16()])
+          expect(parseRedirects(bytes)).toEqual(parseRedirects(lines.join('\n')))
+      }),
+    )
+  })
+
+  it('never lets the query choose the host, or leave the directory of the destination', () => {
+    const { rules = [] } = parseRedirects('/ a=:a /:a\n/ b=:b /open/:b 200')
+    fc.assert(
+      fc.property(textOf('/', '..', '\\', '%2e', '%2F', '%5C', 'a.example', '%09', '%ff'), (value) => {
+        const to = (name: string) => applyRules(rules, [], parseRequest(`/?${name}=${value}`, { host: 'h' }, false))?.to
+        expect(new URL(to('a') ?? '', 'http://site.example').host).toBe('site.example')
+        expect(namesOf(to('b') ?? '/open')[0]).toBe('open')
       }),
     )
   })
@@ -100,6 +133,14 @@ it('gives any bytes a media type', async () => {
       fc.uint8Array(),
       async (head) => void expect(await sniffType(head, head.length)).toMatch(/^\w+\/\w/),
     ),
+  )
+})
+
+it('tells Brotli, which has no signature, from the text that it holds', () => {
+  fc.assert(
+    fc.property(fc.string({ minLength: 1, maxLength: 200 }), (text) => {
+      expect([isEncoded('br', brotliCompressSync(text)), isEncoded('br', Buffer.from(text))]).toEqual([true, false])
+    }),
   )
 })
 

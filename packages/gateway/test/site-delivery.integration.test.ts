@@ -1,9 +1,11 @@
+import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
-import { gunzipSync } from 'node:zlib'
+import { brotliCompressSync, gunzipSync, gzipSync, zstdCompressSync } from 'node:zlib'
 import { ClusterError } from '@cluster/interface'
 import type { CID } from 'multiformats/cid'
 import { describe, expect, it } from 'vitest'
-import { acceptsGzip, Compressor } from '../src/compression.ts'
+import { Decompressor } from '../src/codings.ts'
+import { acceptsCoding, Compressor } from '../src/compression.ts'
 import { startGateway } from './support.ts'
 
 const host = 'own.example'
@@ -62,7 +64,7 @@ describe('compression', () => {
   it('follows the weights of Accept-Encoding', () => {
     const accepted = ['GZIP', '*', 'br, gzip; q=0.1']
     const refused = ['', 'br', 'gzip;q=0, *', 'gzip;q=0.5, identity', 'gzip;q=x']
-    expect([...accepted, ...refused].filter((header) => acceptsGzip(header))).toEqual(accepted)
+    expect([...accepted, ...refused].filter((header) => acceptsCoding('gzip', header))).toEqual(accepted)
   })
 
   it.each([5_000, 270_000])('only frames files of %i bytes once its queue is full', async (size) => {
@@ -78,6 +80,65 @@ describe('compression', () => {
     const results = await Promise.all(Array.from({ length: 40 }, compress))
     expect(results.filter(({ length }) => length < size / 2)).toHaveLength(32)
     expect(results.every((result) => gunzipSync(result).equals(bytes))).toBe(true)
+  })
+})
+
+describe('a file that is stored compressed', () => {
+  const text = textOf(600_000)
+
+  it.each([
+    ['gzip', 'a.js.gz', gzipSync(text)],
+    ['br', 'a.js.br', brotliCompressSync(text.slice(0, 50_000))],
+    ['zstd', 'a.js', zstdCompressSync(text)],
+  ])('is sent as %s to a client that accepts it, and decompressed for any other', async (coding, name, stored) => {
+    const { source, publish, begin, get } = await startSite()
+    const file = source.file([source.leaf(stored.subarray(0, 1)), source.leaf(stored.subarray(1))])
+    publish({ [name]: file, _headers: `/${name}\n Content-Encoding: ${coding}` })
+    const [path, accepting] = [`/${name}`, { host, 'accept-encoding': 'gzip, br, zstd' }]
+    const common = { 'content-type': 'text/javascript; charset=utf-8', vary: 'Accept, Accept-Encoding' }
+    const res = await begin(path, accepting)
+    expect(res.headers).toMatchObject({ ...common, 'content-encoding': coding })
+    expect((await buffer(res)).equals(stored)).toBe(true)
+    const resumed = { range: 'bytes=5-9', 'if-range': res.headers.etag }
+    const part = await begin(path, { ...accepting, ...resumed })
+    expect([part.headers['content-encoding'], await buffer(part)]).toEqual([coding, stored.subarray(5, 10)])
+    expect((await get(path, { ...accepting, 'if-none-match': res.headers.etag })).status).toBe(304)
+
+    const plain = await get(path, { host, ...resumed, 'if-none-match': res.headers.etag })
+    expect(plain).toMatchObject({ status: 200, headers: { ...common, 'accept-ranges': 'none' } })
+    expect(plain.text === (coding === 'br' ? text.slice(0, 50_000) : text)).toBe(true)
+    expect(plain.headers).not.toHaveProperty('content-encoding')
+    expect((await get(path, { host, 'if-none-match': plain.headers.etag })).status).toBe(304)
+  })
+
+  it.each(['gzip', 'br', 'zstd'])('is told from a plain file that is declared as %s', async (coding) => {
+    const files = { 'a.js': text, 'b.js': ';(() => {})()', '404.html': 'sorry' }
+    const { get, begin } = await startSite({ ...files, _headers: `/*\n Content-Encoding: ${coding}` })
+    const accepting = { host, 'accept-encoding': 'gzip, br, zstd' }
+    expect(gunzipSync(await buffer(await begin('/a.js', accepting))).toString() === text).toBe(true)
+    for (const path of ['/b.js', '/missing'])
+      expect((await get(path, accepting)).headers).not.toHaveProperty('content-encoding')
+  })
+
+  it('fails if it is damaged or taken down, and frees its decoder', async () => {
+    const { source, publish, get } = await startSite()
+    const stored = gzipSync('abc')
+    const [start, end] = [source.leaf(stored.subarray(0, 12)), source.leaf(stored.subarray(12))]
+    publish({ cut: start, whole: source.file([start, end]), _headers: '/*\n Content-Encoding: gzip' })
+    for (let n = 0; n < 20; n++) expect((await get('/cut', { host })).status).toBe(500)
+    expect((await get('/whole', { host })).text).toBe('abc')
+    source.rules.add(`/ipfs/${end}`)
+    expect((await get('/whole', { host })).status).toBe(410)
+  })
+
+  it('is decompressed for a limited number of clients at once', async () => {
+    const decompressor = new Decompressor()
+    const open = () => decompressor.decode('gzip', 'a', Readable.from([gzipSync(text)]))[Symbol.asyncIterator]()
+    const running = Array.from({ length: 16 }, open)
+    for (const one of running) await one.next()
+    await expect(open().next()).rejects.toMatchObject({ code: 'BUSY' })
+    for (const one of running) await one.return?.()
+    expect(Buffer.concat(await Array.fromAsync({ [Symbol.asyncIterator]: open }))).toHaveLength(text.length)
   })
 })
 

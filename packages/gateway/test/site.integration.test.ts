@@ -2,7 +2,8 @@ import fc from 'fast-check'
 import type { CID } from 'multiformats/cid'
 import { describe, expect, it } from 'vitest'
 import { checkRedirects } from '../src/check-redirects.ts'
-import { applyRules, parseRedirects } from '../src/redirects.ts'
+import { applyRules } from '../src/redirects/match.ts'
+import { parseRedirects } from '../src/redirects/parse.ts'
 import { startGateway } from './support.ts'
 
 const host = 'site.example'
@@ -152,15 +153,122 @@ it.each([
   }
 })
 
+describe('the rules of Netlify and Cloudflare Pages', () => {
+  const FILES = { 'index.html': 'home', 'a.html': 'a', dir: { 'index.html': 'dir' }, '404.html': 'sorry' }
+  const HTTP = { 'x-forwarded-proto': 'http' }
+  const HTTPS = { 'x-forwarded-proto': 'https' }
+  const UPGRADE = `http://${host}/* https://${host}/:splat 301!`
+
+  it.each<[string, string, string, Record<string, string>?]>([
+    ['/a /b 301', '/a', '200 a'],
+    ['/a /b 301!', '/a?c', '301 /b?c'],
+    ['/a /dir 200! # note', '/a', '200 dir'],
+    ['/a /a 200\n/* /b 302!', '/a', '200 a'],
+    ['/a /nothing 200!', '/a', '404 sorry'],
+    ['/* /a 503!', '/', '503 a'],
+    ['/a 410!', '/a.html', '410 sorry'],
+    ['/a.html /404.html 404!', '/a', '404 sorry'],
+    ['/dir/index.html /404.html 404!', '/dir/', '404 sorry'],
+    ['/dir /404.html 404!', '/dir/index', '404 sorry'],
+    ['https://Site.example/* https://www.site.example/:splat 301!', '/a', '301 https://www.site.example/a', HTTPS],
+    [`https://${host}/* https://www.site.example/:splat 301!`, '/a', '301 https://www.site.example/a'],
+    ['https://other.example/* /b 301!', '/a', '200 a'],
+    [UPGRADE, '/a', `301 https://${host}/a`, HTTP],
+    [UPGRADE, '/a', '200 a', HTTPS],
+    [UPGRADE, '/a', '200 a'],
+    [`/* https://${host}/:splat 301!`, '/a?b', '200 a', HTTPS],
+    ['/dir/ /dir 301!', '/dir/', '200 dir'],
+    ['/b /b/ 301\n/* /a 200', '/b', '301 /b/'],
+    ['/b /b/ 301\n/* /a 200', '/b/', '200 a'],
+    ['/shop id=:id /item/:id 302', '/shop?id=a+b', '302 /item/a%20b'],
+    ['/shop id=:id /item/:id 302', '/shop?id=1&c', '404 sorry'],
+    ['/shop?id=1 /one\n/shop /all', '/shop?id=2', '301 /all?id=2'],
+    ['/shop?id=1 /one\n/shop /all', '/shop?id=1', '301 /one'],
+    ['/ /de 302! Language=fr,de', '/', '302 /de', { 'accept-language': 'de-CH,en;q=0.8' }],
+    ['/ /de 302! Language=de', '/', '200 home', { 'accept-language': 'en,de' }],
+    ['/ /de 302! Language=de', '/', '200 home', { 'accept-language': 'de', cookie: 'nf_lang=en' }],
+    ['/ /a 200! Cookie=beta', '/', '200 a', { cookie: 'a=1; Beta=1' }],
+    ['/b /nz 302 Country=nz\n/b /all 302', '/b', '302 /all'],
+    ['/b /nz 302 Country=NZ', '/b', '302 /nz', { cookie: 'nf_country=nz' }],
+  ])('%j answers %s with %s', async (_redirects, path, expected, headers = {}) => {
+    expect(await (await start([{ ...FILES, _redirects }])).seen(path, headers)).toBe(expected)
+  })
+
+  it('may be larger on a site than on the host of a CID', async () => {
+    const { roots, seen } = await start([{ _redirects: `${'# padding\n'.repeat(10_000)}/b /c` }])
+    expect(await seen('/b')).toBe('301 /c')
+    expect(await seen('/b', { host: `${roots[0]}.ipfs.localhost` })).toMatch(/^500 .* cannot exceed 65536 bytes/)
+  })
+
+  it('tell caches which paths depend on a condition', async () => {
+    const { visit } = await start([{ ...FILES, 'index.html': 'x'.repeat(2000), _redirects: '/ /de 302! Language=de' }])
+    expect((await visit('/')).headers.vary).toBe('Accept, Cookie, Accept-Language, Accept-Encoding')
+    expect((await visit('/a')).headers.vary).toBe('Accept')
+  })
+
+  it.each(['/a /b 301!', '/a /b 301 # note', `https://${host}/a /b`, '/a c=:c /b', '/*.php /b', '/a /b 403'])(
+    'do not apply on the host of a CID: %s',
+    async (_redirects) => {
+      const { roots, seen } = await start([{ a: 'a', _redirects }])
+      const headers = { host: `${roots[0]}.ipfs.localhost` }
+      expect(await seen('/a', headers)).toBe('200 a')
+      expect(await seen('/c', headers)).toMatch(/^500 could not parse _redirects: line 1/)
+    },
+  )
+
+  it.each([
+    ['/ /en/ 302', '302 /en/', '404 plain'],
+    ['/* /200.html 200', '200 app', '200 app'],
+  ])('%s gives a site its home page, and so no listings', async (_redirects, home, directory) => {
+    const { seen } = await start([{ '200.html': 'app', data: { a: 'a' }, _redirects }])
+    expect([await seen('/'), await seen('/data/')]).toEqual([home, directory])
+    expect(await seen('/?format=tar')).toContain(home)
+  })
+
+  it('go before the listings that a site asks for, and leave none that shows a hidden file', async () => {
+    const tree = { a: { f: 'f' }, b: { f: 'f' } }
+    const moved = await start([{ ...tree, _redirects: '/a /b/ 302' }], { hasListings: true })
+    expect([await moved.seen('/a/'), await moved.seen('/b')]).toEqual(['302 /b/', '301 /b/'])
+    const hidden = await start([{ ...tree, _redirects: '/a/* 404!' }], { hasListings: true })
+    for (const path of ['/a/f', '/a/f?format=raw', '/', '/?format=tar'])
+      expect(await hidden.seen(path)).toBe('404 plain')
+  })
+
+  it('stop applying after their takedown, and leave the site up', async () => {
+    const { source, seen } = await start([{ ...FILES, _redirects: '/a /b 301!' }])
+    source.rules.add(`/ipns/${host}/_redirects`)
+    expect(await seen('/a')).toBe('200 a')
+  })
+})
+
+describe('a name with an accent', () => {
+  const [composed, decomposed] = ['%C3%A9', 'e%CC%81']
+  const TREE = { 'index.html': '', é: { 'e\u0301.html': 'page' }, 'é.svg': 'one', 'e\u0301.svg': 'two' }
+
+  it('is found in either Unicode form, the exact one first, but not on the host of a CID', async () => {
+    const { roots, seen } = await start([TREE])
+    for (const path of [`/${composed}/${composed}`, `/${decomposed}/${composed}.html`])
+      expect(await seen(path)).toBe('200 page')
+    expect([await seen(`/${composed}.svg`), await seen(`/${decomposed}.svg`)]).toEqual(['200 one', '200 two'])
+    expect(await seen(`/${composed}/${composed}.html`, { host: `${roots[0]}.ipfs.localhost` })).toMatch(/^404/)
+  })
+
+  it('is taken down in both forms', async () => {
+    const { source, visit } = await start([TREE])
+    source.rules.add(`/ipns/${host}/é/é.html`)
+    expect((await visit(`/${decomposed}/${decomposed}`)).status).toBe(410)
+  })
+})
+
 describe('an unsupported rule', () => {
   const PROXY = '/api/* https://api.example/:splat 200'
 
-  it.each([PROXY, '/api/* /b 301!', '/api/* /b 302 Country=nz'])('fails only its own paths: %s', async (line) => {
+  it.each([PROXY, '/api/* /b 304', '/api/* /b 302 Role=admin'])('fails only its own paths: %s', async (line) => {
     const _redirects = `${line}\n${SPA._redirects}`
     const { seen } = await start([{ ...SPA, _redirects }])
     expect(await seen('/api/a')).toMatch(/^501 .*line 1/)
     expect(await seen('/route')).toBe('200 home')
-    expect(checkRedirects(1, () => _redirects)).toEqual({ warnings: [expect.stringContaining('line 1')] })
+    expect(checkRedirects(1, () => _redirects).warnings).toEqual([expect.stringContaining('line 1')])
   })
 
   it('that the specification allows does the same on the host of a CID', async () => {

@@ -29,7 +29,7 @@ export function patternOf(text: string, separator: Pattern['separator']): Patter
     const [prefix = '', mark, suffix = '', ...more] = name.split(/(\*+|:[A-Za-z]\w*)/)
     if (more.length > 0) return 'a name in a path may have only one asterisk or placeholder'
     const placeholder = mark?.startsWith('*') ? 'splat' : mark?.slice(1)
-    parts.push({ prefix: decoded(prefix), placeholder, suffix: decoded(suffix) })
+    parts.push({ prefix: decoded(prefix).normalize(), placeholder, suffix: decoded(suffix).normalize() })
   }
   return { parts, splatAt: names.findIndex((name) => name.includes('*')), separator }
 }

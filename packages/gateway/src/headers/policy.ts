@@ -9,7 +9,6 @@ const anyOf = (...names: string[]) => new RegExp(`^(${names.join(' ').replaceAll
 const RESERVED: readonly (readonly [names: RegExp, why: string])[] = [
   [anyOf('basic-auth'), 'is not supported: the site is public, without a password'],
   [anyOf('location'), 'is set by the gateway: use _redirects'],
-  [anyOf('content-encoding'), 'is set by the gateway: publish the file uncompressed'],
   [
     anyOf(
       'connection keep-alive te trailer transfer-encoding upgrade http2-settings content-length content-range',
@@ -59,6 +58,18 @@ export function confined(name: string, value: string): { value: string; dropped:
   )
   return { value: kept.join(';').trim(), dropped: dropped.map((part) => part.trim()) }
 }
+
+const CACHE_CONTROL = anyOf('*cache-control')
+const SINGLE_VALUED = anyOf(
+  'content-type content-encoding content-disposition expires pragma refresh retry-after strict-transport-security',
+  'access-control-allow-origin access-control-allow-credentials access-control-max-age cross-origin-* origin-agent-cluster',
+  'referrer-policy service-worker-allowed sourcemap onion-location x-frame-options x-content-type-options',
+  'x-xss-protection x-dns-prefetch-control x-download-options x-permitted-cross-domain-policies x-ua-compatible',
+)
+
+/** Whether a value replaces the earlier ones. The lines of one rule may each give a part of `Cache-Control`. */
+export const replaces = (name: string, isFirstInRule: boolean): boolean =>
+  SINGLE_VALUED.test(name) || (isFirstInRule && CACHE_CONTROL.test(name))
 
 const ABOUT_FILE = anyOf('*cache-control expires content-type content-disposition')
 

@@ -1,7 +1,9 @@
 // The `_headers` file of a site: docs/reference/site-headers.md#the-_headers-file
 import { domainToASCII } from 'node:url'
+import { CODING_NAMES, isCoding } from '../codings.ts'
+import { encodingProblem, readLines } from '../lines.ts'
 import { capturesOf, type Pattern, PLACEHOLDER, patternOf } from './pattern.ts'
-import { confined, type SiteHeaders, takesPlaceholders, whyReserved } from './policy.ts'
+import { confined, replaces, type SiteHeaders, takesPlaceholders, whyReserved } from './policy.ts'
 
 /** The gateway ignores the lines of `_headers` that end after this many bytes. */
 export const HEADERS_BYTES_MAX = 64 * 1024
@@ -16,6 +18,8 @@ interface Header {
   readonly name: string
   /** Undefined removes the header. */
   readonly value: string | undefined
+  /** Whether the values of earlier lines are dropped. */
+  readonly isReplacing?: boolean
 }
 
 export interface HeaderRule {
@@ -27,9 +31,12 @@ export interface HeaderRule {
 const lineBytes = (name: string, value = ''): number => name.length + value.length + ': \r\n'.length
 
 /** Returns a rule without headers, or what is wrong with its path. */
-function ruleOf(line: string): HeaderRule | string {
+function ruleOf(text: string): HeaderRule | string {
+  const line = text.split(/\s#/, 1)[0]?.trimEnd() ?? ''
   const [, hostText, pathText = ''] = /^(?:https?:\/\/([^/]*))?(.*)$/is.exec(line) ?? []
-  if (/[?#]|:\s/.test(line)) return 'a path must be alone on its line, without a query or a comment'
+  if (/[?#]|:\s/.test(line)) return 'a path must be alone on its line, without a query or a fragment'
+  const problem = encodingProblem(line)
+  if (problem !== undefined) return problem
   if (hostText !== undefined && /^$|:\d+$/.test(hostText)) return 'a URL must have a host, and no port'
   const asciiHost = hostText?.replace(/[^.]+/g, (label) => (/[:*]|^\d+$/.test(label) ? label : domainToASCII(label)))
   const host = asciiHost === undefined ? undefined : patternOf(asciiHost, '.')
@@ -38,7 +45,9 @@ function ruleOf(line: string): HeaderRule | string {
   return typeof path === 'string' ? path : { host, path, headers: [] }
 }
 
-function headerOf(line: string): Header | undefined {
+function headerOf(text: string): Header | undefined {
+  // A value may have a number sign in quotes, in a URL or in a colour.
+  const line = text.replace(/"[^"]*"|\s#(\s.*|$)/gs, (part) => (part.startsWith('"') ? part : '')).trimEnd()
   const [, removed, name = removed, value] = /^(?:!\s*([a-z][\w-]*)|([a-z][\w-]*)\s*:(.*))$/is.exec(line) ?? []
   return name === undefined ? undefined : { name: name.toLowerCase(), value: value?.trim() }
 }
@@ -53,20 +62,20 @@ function addHeader({ headers }: HeaderRule, { name, value }: Header): string | u
   if (value === undefined) return void headers.push({ name, value })
   if (value === '') return `${name} has no value: to remove it, write "! ${name}"`
   if (/[^\t -~]/.test(value)) return `the value of ${name} must be printable ASCII`
-  const { value: allowed, dropped } = confined(name, value)
-  if (allowed !== '') headers.push({ name, value: allowed })
+  const isCodingHeader = name === 'content-encoding'
+  const { value: allowed, dropped } = confined(name, isCodingHeader ? value.toLowerCase() : value)
+  if (isCodingHeader && allowed !== 'identity' && !isCoding(allowed))
+    return `${name} is ${JSON.stringify(value)}, but must be one of: ${CODING_NAMES.join(', ')}`
+  const isReplacing = replaces(name, !headers.some((one) => one.name === name))
+  if (allowed !== '') headers.push({ name, value: allowed, isReplacing })
   return dropped.length > 0 ? `${name} loses "${dropped.join('; ')}", which could affect other sites` : undefined
 }
 
-function linesOf(bytes: Uint8Array): string[] {
-  // Windows PowerShell writes UTF-16 with a byte order mark.
-  const encoding = bytes[0] === 0xff ? 'utf-16le' : bytes[0] === 0xfe ? 'utf-16be' : 'utf-8'
-  return new TextDecoder(encoding).decode(bytes.subarray(0, HEADERS_BYTES_MAX)).split(/\r\n?|\n/)
-}
+const linesOf = (bytes: Uint8Array) => readLines(bytes.subarray(0, HEADERS_BYTES_MAX))
 
 /** Whether a `_headers` file has Netlify's `Basic-Auth`, even below an invalid path. */
 export const asksForPassword = (bytes: Uint8Array): boolean =>
-  linesOf(bytes).some((line) => /^\s*basic[-_]auth\b/i.test(line))
+  linesOf(bytes).lines.some(({ text }) => /^["']?basic[-_]auth\b/i.test(text))
 
 /** Never fails: a line that cannot apply is ignored, and named in `problems`. */
 export function parseHeaders(bytes: Uint8Array): { rules: HeaderRule[]; problems: string[] } {
@@ -75,7 +84,7 @@ export function parseHeaders(bytes: Uint8Array): { rules: HeaderRule[]; problems
   let rule: HeaderRule | undefined
   let ruleIndent = 0
   const add = (line: string, indent: number): string | undefined => {
-    if (/^(\/|https?:\/\/)/i.test(line)) {
+    if (/^(\/|https?:\/\/|\*(\.\w+)?$)/i.test(line)) {
       const parsed = rules.length < RULES_MAX ? ruleOf(line) : `the file has more than ${RULES_MAX} paths`
       rule = typeof parsed === 'string' ? undefined : parsed
       ruleIndent = indent
@@ -87,14 +96,14 @@ export function parseHeaders(bytes: Uint8Array): { rules: HeaderRule[]; problems
     if (indent <= ruleIndent) rule = undefined
     return 'a line must be a path that starts with a slash, "Name: value" or "! Name"'
   }
-  const lines = linesOf(bytes)
+  const { lines, count, otherKind } = linesOf(bytes)
   const isCut = bytes.length > HEADERS_BYTES_MAX
-  for (const [index, line] of (isCut ? lines.slice(0, -1) : lines).entries()) {
-    const problem = /^\s*(#|$)/.test(line) ? undefined : add(line.trim(), line.search(/\S/))
-    if (problem !== undefined) problems.push(`line ${index + 1}: ${problem}`)
+  for (const { number, text, indent } of lines) {
+    const problem = isCut && number === count ? undefined : add(text, indent)
+    if (problem !== undefined) problems.push(`line ${number}: ${problem}`)
   }
-  if (isCut) problems.push(`line ${lines.length} and all after it: the file exceeds ${HEADERS_BYTES_MAX} bytes`)
-  return { rules, problems }
+  if (isCut) problems.push(`line ${count} and all after it: the file exceeds ${HEADERS_BYTES_MAX} bytes`)
+  return { rules, problems: rules.length === 0 && otherKind !== undefined ? [otherKind] : problems }
 }
 
 /** Combines all rules that match. Returns undefined if the result is too large, since any header may be essential. */
@@ -105,22 +114,23 @@ export function headersFor(
 ): SiteHeaders | undefined {
   const result = new Map<string, string[]>()
   const labels = host.split('.')
+  const composed = names.map((name) => name.normalize())
   let [bytes, placeholders] = [0, 0]
   for (const rule of rules) {
     const ofHost = rule.host === undefined ? [] : capturesOf(rule.host, labels)
-    const ofPath = ofHost && capturesOf(rule.path, names)
+    const ofPath = ofHost && capturesOf(rule.path, composed)
     if (ofHost === undefined || ofPath === undefined) continue
     const captures = new Map([...ofHost, ...ofPath])
     const expand = (whole: string, word: string): string => {
       const capture = captures.get(word)
       return capture && ++placeholders <= PLACEHOLDERS_MAX ? capture() : whole
     }
-    for (const { name, value: template } of rule.headers) {
+    for (const { name, value: template, isReplacing } of rule.headers) {
       const value = takesPlaceholders(name) ? template?.replace(PLACEHOLDER, expand) : template
       bytes += lineBytes(name, value)
       if (bytes > RESPONSE_BYTES_MAX || placeholders > PLACEHOLDERS_MAX) return undefined
       // Browsers reject a list such as `same-origin, same-origin`.
-      const others = result.get(name)?.filter((one) => one !== value) ?? []
+      const others = isReplacing ? [] : (result.get(name)?.filter((one) => one !== value) ?? [])
       result.set(name, value === undefined ? [] : [...others, value])
     }
   }

@@ -1,0 +1,177 @@
+// Finds the rule of `_redirects` for a request.
+import { ClusterError } from '@cluster/interface'
+import type { GatewayRequest } from '../request.ts'
+import { encodeName, encodePath, namesOf } from '../url-path.ts'
+
+const DESTINATION_MAX = 8 * 1024
+export const PLACEHOLDER = /:([A-Za-z_][\w-]*)/g
+
+/** Its names are in Unicode's composed form. */
+export interface Pattern {
+  /** For each name of the path, the name itself or a placeholder. */
+  readonly from: readonly { readonly text: string; readonly isPlaceholder: boolean }[]
+  /** Set if the rule has an asterisk: what the rest of the path starts and ends with. */
+  readonly splat: { readonly prefix: string; readonly suffix: string } | undefined
+  /** An `https` rule also matches HTTP, which Netlify would first have redirected to HTTPS. */
+  readonly origin?: { readonly host: string; readonly isHttpOnly: boolean } | undefined
+  /** All parameters that the request has, each with its value or a placeholder. */
+  readonly query?: ReadonlyMap<string, string> | undefined
+}
+
+export interface Condition {
+  readonly name: 'language' | 'country' | 'cookie'
+  /** In lower case. One of them must match. */
+  readonly values: readonly string[]
+}
+
+export interface Action {
+  readonly to: string
+  readonly status: number
+  /** Whether the rule applies even where a file exists. */
+  readonly isForced?: boolean | undefined
+  readonly conditions?: readonly Condition[]
+  /** The error for the request, if the rule cannot be applied. */
+  readonly unsupported?: string
+  /** Whether an unsupported rule is meant to apply even where a file exists. */
+  readonly isMeantToHide?: boolean
+}
+
+export type Rule = Pattern & Action & { readonly line: number }
+
+type Names = readonly string[]
+type Values = Map<string, string>
+/** What the rules of a site may depend on, besides the path. */
+export type Visit = Pick<GatewayRequest, 'scheme' | 'host' | 'port' | 'hasFinalSlash' | 'search' | 'headers'>
+
+export const isRedirect = (status: number): boolean => status >= 300 && status < 400
+
+/** Whether a rule puts an error in the place of files. */
+export const isHiding = ({ isForced = false, status }: Action): boolean => isForced && status >= 400
+
+/** Returns the value of each placeholder, or undefined if the path does not match. */
+function pathValues({ from, splat }: Pattern, names: Names, composed: Names): Values | undefined {
+  if (splat === undefined ? names.length !== from.length : names.length < from.length) return undefined
+  if (!from.every(({ text, isPlaceholder }, i) => isPlaceholder || text === composed[i])) return undefined
+  const values = new Map(from.flatMap(({ text, isPlaceholder }, i) => (isPlaceholder ? [[text, names[i] ?? '']] : [])))
+  if (splat === undefined) return values
+  const { prefix, suffix } = splat
+  const rest = [names, composed]
+    .map((form) => form.slice(from.length).join('/'))
+    .find((text) => text.startsWith(prefix) && text.slice(prefix.length).endsWith(suffix))
+  return rest === undefined ? undefined : values.set('splat', rest.slice(prefix.length, rest.length - suffix.length))
+}
+
+/** Adds the values of the placeholders. Returns false if the query does not match. */
+function addQueryValues(values: Values, wanted: ReadonlyMap<string, string>, given: ReadonlyMap<string, string>) {
+  if (given.size !== wanted.size) return false
+  for (const [name, pattern] of wanted) {
+    const value = given.get(name)
+    // With a dot segment, a visitor could lead a rewrite to any file.
+    if (value === undefined || value.split('/').includes('..')) return false
+    if (pattern.startsWith(':')) values.set(pattern.slice(1), value)
+    else if (pattern !== value) return false
+  }
+  return true
+}
+
+const isAt = ({ origin }: Pattern, visit: Visit | undefined): boolean =>
+  origin === undefined || (origin.host === visit?.host && !(origin.isHttpOnly && visit.scheme === 'https'))
+
+/** Returns the values that a visitor has for each condition. As on Netlify, only the first language counts. */
+function traitsOf({ cookie = '', 'accept-language': accepted = '' }: Visit['headers']) {
+  const pairs = cookie.toLowerCase().split(';')
+  const cookies = new Map(pairs.map((pair) => [pair.split('=', 1)[0]?.trim(), pair.split('=', 2)[1]?.trim()]))
+  const language = cookies.get('nf_lang') ?? accepted.toLowerCase().split(/[,;]/, 1)[0]?.trim()
+  return {
+    cookie: new Set(cookies.keys()),
+    country: new Set([cookies.get('nf_country')]),
+    language: new Set([language, language?.split('-', 1)[0]]),
+  }
+}
+
+function expand(to: string, values: Values): string {
+  const pathEnd = to.search(/[?#]|$/)
+  const expanded = to.replace(PLACEHOLDER, (whole, word: string, at: number) => {
+    // A hyphen may be part of a placeholder, or follow one, as in `:year-:month`.
+    const name = values.has(word) ? word : (word.split('-', 1)[0] ?? '')
+    const value = values.get(name)
+    if (value === undefined) return whole
+    return (
+      value
+        .split('/')
+        .map(at < pathEnd ? encodeName : encodeURIComponent)
+        .join('/') + word.slice(name.length)
+    )
+  })
+  if (expanded.length > DESTINATION_MAX)
+    throw new ClusterError('BAD_REQUEST', {
+      why: `_redirects leads to a URL of more than ${DESTINATION_MAX} characters`,
+    })
+  // After an empty placeholder, a visitor could otherwise choose the host.
+  return to.startsWith('//') ? expanded : expanded.replace(/^\/+/, '/')
+}
+
+/** Says whether a redirect leads to the URL of the request, or to that URL with the other ending. */
+function returnOf(rule: Rule, names: Names, visit: Visit): 'same' | 'slash' | undefined {
+  const own = URL.parse(`${visit.scheme}://${visit.host}${visit.port}${encodePath(names)}/${visit.search}`)
+  const next = own && URL.parse(locationOf(rule, visit.search), own.href)
+  if (!own || next?.host !== own.host || next.search !== own.search) return undefined
+  if (next.pathname.replace(/\/?$/, '/') !== own.pathname) return undefined
+  // Behind a proxy that does not name the scheme, a visitor may have come by HTTPS already.
+  if (next.protocol !== own.protocol && 'x-forwarded-proto' in visit.headers) return undefined
+  return next.pathname.endsWith('/') === visit.hasFinalSlash ? 'same' : 'slash'
+}
+
+/** Applies a rule whose path matches. Returns undefined if it would only send a visitor in a circle. */
+function applied(rule: Rule, values: Values, names: Names, visit: Visit | undefined): Rule | undefined {
+  const match = { ...rule, to: expand(rule.to, values) }
+  const back = visit && isRedirect(rule.status) ? returnOf(match, names, visit) : undefined
+  if (back === 'same') return undefined
+  // A page that exists redirects to its own spelling, which a forced rule would undo.
+  return back === 'slash' ? { ...match, isForced: false } : match
+}
+
+/**
+ * Applies the first rule that matches. `to` is percent-encoded. Calls `onCondition` for each condition that the result
+ * depends on. Throws BAD_REQUEST.
+ */
+export function applyRules(
+  rules: readonly Rule[],
+  names: Names,
+  visit?: Visit,
+  onCondition?: (condition: Condition) => void,
+): Rule | undefined {
+  const composed = names.map((name) => name.normalize())
+  let query: ReadonlyMap<string, string> | undefined
+  let traits: ReturnType<typeof traitsOf> | undefined
+  const holds = (condition: Condition): boolean => {
+    onCondition?.(condition)
+    traits ??= traitsOf(visit?.headers ?? {})
+    const has = traits[condition.name]
+    return condition.values.some((value) => has.has(value))
+  }
+  for (const rule of rules) {
+    const values = isAt(rule, visit) ? pathValues(rule, names, composed) : undefined
+    if (values === undefined) continue
+    query ??= new Map(new URLSearchParams(visit?.search))
+    if (rule.query !== undefined && !addQueryValues(values, rule.query, query)) continue
+    const match = (rule.conditions ?? []).every(holds) ? applied(rule, values, names, visit) : undefined
+    if (match !== undefined) return match
+  }
+  return undefined
+}
+
+/** The names that a rewrite leads to. Throws BAD_REQUEST. */
+export const destinationOf = ({ to }: Action): string[] => namesOf(to.replace(/[?#].*/, ''))
+
+/**
+ * Where a redirect leads. Unless the rule has matched the query of the request, that is passed on, and its parameters
+ * replace those with the same name.
+ */
+export function locationOf({ to, query }: Pick<Rule, 'to' | 'query'>, search: string): string {
+  if (search.length <= 1 || query !== undefined) return to
+  const [, path, own = '', fragment] = /^([^?#]*)(?:\?([^#]*))?(.*)$/.exec(to) ?? []
+  const given = new URLSearchParams(search)
+  const kept = own.split('&').filter((pair) => [...new URLSearchParams(pair).keys()].some((name) => !given.has(name)))
+  return `${path}?${[...kept, search.slice(1)].join('&')}${fragment}`
+}
