@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { gzipSync } from 'node:zlib'
 import { needs } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
 import { ignoreRulesOf } from '../src/ignore-rules.ts'
@@ -100,16 +101,67 @@ it.each(['/*', 'misspelled/*'])('a password for %s is refused, unless it is in a
 })
 
 it.each([
-  ['/old /new 301!', 'old.html'],
-  ['/old/ /new 301!', 'old/index.html'],
-  ['/ /en/ 302!', 'index.html'],
-  ['/drafts/* /404.html 404!', 'drafts/a.pdf'],
+  ['/old https://example.org 200!', 'old.html'],
+  ['/old/ /new 3001!', 'old/index.html'],
+  ['https://example.org/ /login 302 Role=admin', 'index.html'],
   ['/admin/* 200 Role=admin', 'admin/a.pdf'],
 ])('the rule %s is refused while %s would be served instead', (rule, file) => {
-  const root = folderWith('new.html', file)
+  const root = folderWith('a.css', file)
   writeFileSync(join(root, '_redirects'), `/new /other 301\n${rule}\n`)
   expect(() => siteFiles(root, PLAIN)).toThrow(`"${file}" would be served despite line 2`)
   expect(siteFiles(root, ignoring(`/${file}`)).notes.join()).toContain('_redirects: line 2')
+})
+
+function siteWith(files: Record<string, string | Uint8Array>): SiteFiles {
+  const root = folderWith(...Object.keys(files))
+  for (const [path, content] of Object.entries(files)) writeFileSync(join(root, path), content)
+  return siteFiles(root, PLAIN)
+}
+
+it('rules that work on a site get no warning, except for the URL of a CID', () => {
+  const _redirects = '# note\rhttps://a.example/* https://b.example/:splat 301!\r/draft 404!\r/* /200.html 200 # app'
+  const { notes, siteOnly } = siteWith({
+    '200.html': 'app',
+    'draft.html': 'draft',
+    'a.js.gz': gzipSync('a'),
+    _redirects: Buffer.from(`\ufeff${_redirects}`, 'utf16le'),
+    _headers: '/*.gz\n Content-Encoding: gzip',
+  })
+  expect(notes).toEqual([])
+  expect(siteOnly.join()).toMatch(/no rule applies.*line 2.*"draft.html" is served although line 3 hides it/)
+})
+
+it.each<[string, string | Uint8Array, string]>([
+  ['_redirects', '[[redirects]]\nfrom = "/*"\nto = "/index.html"', 'the file is TOML'],
+  ['_headers', '[[headers]]\nfor = "/*"', 'the file is TOML'],
+  ['_redirects', '<!doctype html>\n<p>a</p>', 'the file is HTML'],
+  ['_headers', '{\n "a": 1\n}', 'the file is JSON'],
+  ['_redirects', '../_redirects', 'a symbolic link'],
+  ['_headers', gzipSync('/*'), 'compressed'],
+  ['_redirects', Buffer.of(0xff, 0xfe, 0, 0, 47, 0, 0, 0), 'UTF-32'],
+  ['_redirects', Buffer.from('/café /b', 'latin1'), 'line 1: the text is in a legacy encoding'],
+  ['_redirects/rules', '/a /b', '_redirects is a directory'],
+  ['_headers.txt', '/*', 'the rules in "_headers.txt" do not apply'],
+  ['public/_redirects', '/a /b', 'the rules in "public/_redirects" do not apply'],
+  ['netlify.toml', '[build]\n[[headers]]', 'Fix: write them in _headers'],
+  ['_worker.js/index.js', 'code', '_worker.js does not run'],
+  ['_redirects', '/ /en 302', 'line 1: the file "index.html" is served instead'],
+  ['_redirects', '/* / 200\n/a /b', 'line 2: the rule never applies'],
+  ['_redirects', '/* /app.html 200', 'the site has no such file'],
+  ['_redirects', '/a/* /.netlify/functions/:splat 200', 'a function or a service of Netlify'],
+  ['_redirects', '/a /nz 302 Country=nz', 'does not locate visitors'],
+  ['_redirects', '/a/* /b/*', 'write :splat'],
+  ['_redirects', '/a#b /c', 'has a fragment'],
+  ['_headers', '/*\n Content-Encoding: br', 'not stored as br, such as "index.html"'],
+  ['_headers', '/*\n Content-Security-Policy: a\n/*.html\n Content-Security-Policy: b', 'browsers enforce them all'],
+])('%s with %j is named once', (path, content, warning) => {
+  expect(siteWith({ 'index.html': 'home', [path]: content }).notes).toEqual([expect.stringContaining(warning)])
+})
+
+it('the rules in a netlify.toml next to the directory are named', () => {
+  const root = folderWith('dist/index.html')
+  writeFileSync(join(root, 'netlify.toml'), '[[redirects]]')
+  expect(siteFiles(join(root, 'dist'), PLAIN).notes).toEqual([expect.stringContaining('write them in _redirects')])
 })
 
 it('links inside the directory become copies of their targets', async () => {

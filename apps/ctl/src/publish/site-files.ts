@@ -1,7 +1,7 @@
 /** The files that `publish` uploads, and what it says about the others. */
 
-import { closeSync, lstatSync, openSync, readSync } from 'node:fs'
-import { basename, posix } from 'node:path'
+import { closeSync, lstatSync, openSync, readSync, statSync } from 'node:fs'
+import { basename, dirname, join, posix } from 'node:path'
 import { asksForPassword, checkHeaders, HEADERS_BYTES_MAX } from '@cluster/gateway/headers'
 import { checkRedirects, filesDespiteRules } from '@cluster/gateway/redirects'
 import { type AddSource, errorText } from '@cluster/interface'
@@ -19,6 +19,8 @@ import { PRIVATE, realPathOf, type Selection, type SiteEntries, type SiteEntry, 
 const INDEX = 'index.html'
 const REDIRECTS = '_redirects'
 const HEADERS = '_headers'
+/** Cloudflare's server code: a file or a directory. */
+const WORKER = '_worker.js'
 const LISTED_MAX = 20
 /** A generator writes all links in one style, so a sample of the pages shows it. */
 const PAGES_SAMPLED = 20
@@ -37,9 +39,10 @@ export interface SiteFiles {
   sources(): AsyncIterable<AddSource>
 }
 
-const listed = (texts: readonly string[], separator: string): string =>
-  texts.slice(0, LISTED_MAX).join(separator) +
-  (texts.length > LISTED_MAX ? `${separator}and ${texts.length - LISTED_MAX} more` : '')
+const shortened = (texts: readonly string[]): readonly string[] =>
+  texts.length > LISTED_MAX ? [...texts.slice(0, LISTED_MAX), `and ${texts.length - LISTED_MAX} more`] : texts
+
+const listed = (texts: readonly string[], separator: string): string => shortened(texts).join(separator)
 
 const fileAt = (entries: readonly SiteEntry[], wanted: string) => entries.find(({ path }) => path === wanted)?.file
 
@@ -66,20 +69,33 @@ function readPart(source: string, length: number, position = 0): Buffer {
 }
 
 const warningsAbout = (name: string, texts: readonly string[]): string[] =>
-  texts.map((text) => `warning: ${name}: ${escapeForTerminal(text)}`)
+  shortened(texts).map((text) => `warning: ${name}: ${escapeForTerminal(text)}`)
+
+const servedPaths = (entries: readonly SiteEntry[]): string[] =>
+  entries.flatMap(({ path, file }) => (file && path !== REDIRECTS && path !== HEADERS ? path : []))
 
 /** Returns warnings. Adds a problem if no rule would apply, and for each file that a rule would fail to hide. */
-function checkRedirectsFile({ entries, problems }: SiteEntries): string[] {
+function checkRedirectsFile({ entries, problems }: SiteEntries): {
+  warnings: string[]
+  siteOnly: string[]
+  hasHomeRule: boolean
+} {
   const redirects = fileAt(entries, REDIRECTS)
-  if (redirects === undefined) return []
-  const read = () => readPart(redirects.source, redirects.size).toString()
-  const { problem, warnings } = checkRedirects(redirects.size, read)
-  const served = entries.flatMap(({ path, file }) => (file && path !== REDIRECTS && path !== HEADERS ? path : []))
+  if (redirects === undefined) return { warnings: [], siteOnly: [], hasHomeRule: false }
+  const read = () => readPart(redirects.source, redirects.size)
+  const served = servedPaths(entries)
+  const { problem, warnings, cidWarnings = [], hasHomeRule = false } = checkRedirects(redirects.size, read, served)
   if (problem !== undefined) problems.set(REDIRECTS, `is invalid: ${problem}`)
   else
     for (const [path, line] of filesDespiteRules(read(), served))
-      problems.set(path, `would be served despite line ${line} of ${REDIRECTS}, as "!" and "Role=" are not supported`)
-  return warningsAbout(REDIRECTS, warnings)
+      problems.set(path, `would be served despite line ${line} of ${REDIRECTS}, which is not supported`)
+  return {
+    warnings: warningsAbout(REDIRECTS, warnings),
+    hasHomeRule,
+    siteOnly: shortened(cidWarnings).map(
+      (text) => `${REDIRECTS}: unlike on a site, at this URL ${escapeForTerminal(text)}`,
+    ),
+  }
 }
 
 /** Returns warnings. Throws ClientError for a password, where the usual advice to ignore the file would be harmful. */
@@ -92,7 +108,40 @@ function checkHeadersFile({ entries }: SiteEntries): string[] {
       '',
       `nothing was published: ${HEADERS} has Basic-Auth, but the gateway would serve the site without a password. Fix: remove that line, and leave out private files with --ignore /PATH`,
     )
-  return warningsAbout(HEADERS, checkHeaders(bytes))
+  const sources = new Map(entries.map(({ path, file }) => [path, file?.source]))
+  const read = (path: string, length: number) => readPart(sources.get(path) ?? path, length)
+  return warningsAbout(HEADERS, checkHeaders(bytes, { paths: servedPaths(entries), read }))
+}
+
+/** Names the entries that are meant to configure the site, but that the gateway does not read. */
+function* unusedSettings(entries: readonly SiteEntry[]): Iterable<string> {
+  for (const name of [REDIRECTS, HEADERS].filter((one) => !fileAt(entries, one))) {
+    const similar = new RegExp(`(^|/)${name}?(\\.(txt|toml|json|ya?ml|rtf))?$`, 'i')
+    const path = entries.find((entry) => entry.path === name || (entry.file && similar.test(entry.path)))?.path
+    if (path === name) yield `warning: ${name} is a directory, so no rule applies. Fix: make it a text file`
+    else if (path !== undefined)
+      yield `warning: the rules in ${quoted(path)} do not apply. Fix: name the file ${name}, in the published directory itself`
+  }
+  if (entries.some(({ path }) => path === WORKER))
+    yield `warning: ${WORKER} does not run, and anybody can download it. Fix: leave it out with --ignore /${WORKER}`
+}
+
+/** Netlify's settings are in the root of a project, which is the published directory or its parent. */
+function netlifyWarnings(root: string): string[] {
+  return [root, dirname(root)].flatMap((directory) => {
+    const path = join(directory, 'netlify.toml')
+    let text: string
+    try {
+      if (!statSync(nativePath(path)).isFile()) return []
+      text = readPart(path, CHUNK_BYTES).toString()
+    } catch {
+      // Most sites have no such file, and one that cannot be read is no part of this site.
+      return []
+    }
+    return [REDIRECTS, HEADERS]
+      .filter((name) => new RegExp(`^\\s*\\[\\[${name.slice(1)}]]`, 'm').test(text))
+      .map((name) => `warning: the ${name.slice(1)} in ${quoted(path)} do not apply. Fix: write them in ${name}`)
+  })
 }
 
 function isBackup({ source, size }: NonNullable<SiteEntry['file']>): boolean {
@@ -102,7 +151,7 @@ function isBackup({ source, size }: NonNullable<SiteEntry['file']>): boolean {
   return isBackupText(lastLine) || isBackupText(readPart(source, Math.min(size, CHUNK_BYTES)))
 }
 
-function* notesOf({ entries, skipped }: SiteEntries): Iterable<string> {
+function* notesOf({ entries, skipped }: SiteEntries, hasHomeRule: boolean): Iterable<string> {
   const names = (paths: readonly string[]) => listed(paths.map(quoted), ', ')
   if (skipped.hidden.length > 0) yield `${skippedText(skipped.hidden.length)} to publish ${names(skipped.hidden)}`
   if (skipped.private.length > 0)
@@ -110,7 +159,8 @@ function* notesOf({ entries, skipped }: SiteEntries): Iterable<string> {
   const unreachable = entries.map(({ path }) => path).filter((path) => !posix.basename(path).isWellFormed())
   if (unreachable.length > 0)
     yield `warning: no URL reaches a name that is not UTF-8. Fix: rename ${names(unreachable)}`
-  if (!fileAt(entries, '') && !fileAt(entries, INDEX))
+  yield* unusedSettings(entries)
+  if (!fileAt(entries, '') && !fileAt(entries, INDEX) && !hasHomeRule)
     yield `warning: the directory has no ${INDEX}, so its home page is a list of its files, or an error`
 }
 
@@ -151,7 +201,12 @@ export function siteFiles(given: string, selection: Selection): SiteFiles {
     throw new ClientError('', `${quoted(given)} may hold secrets, and is never published`)
   const site = siteEntries(root, selection)
   const { entries, problems } = site
-  const warnings = [...checkRedirectsFile(site), ...checkHeadersFile(site)]
+  const redirects = checkRedirectsFile(site)
+  const warnings = [
+    ...redirects.warnings,
+    ...checkHeadersFile(site),
+    ...(fileAt(entries, '') ? [] : netlifyWarnings(root)),
+  ]
   for (const { path, file } of problems.size === 0 ? entries : [])
     if (file && isBackup(file))
       problems.set(path, "is a backup or an export of a cluster's pins, which no gateway serves")
@@ -166,10 +221,12 @@ export function siteFiles(given: string, selection: Selection): SiteFiles {
   const bytes = entries.reduce((sum, { file }) => sum + (file?.size ?? 0), 0)
   // With --keep 1, the output of a failed build would release the only good version.
   if (bytes === 0) throw new ClientError('', `${quoted(root)} has no content to publish`)
+  const { siteOnly, hostOnly } = cidWarnings(entries)
   return {
     bytes,
-    notes: [...notesOf(site), ...warnings],
-    ...cidWarnings(entries),
+    notes: [...notesOf(site, redirects.hasHomeRule), ...warnings],
+    siteOnly: [...siteOnly, ...redirects.siteOnly],
+    hostOnly,
     async *sources() {
       for (const { path: inSite, file } of entries) {
         const path = posix.join(basename(root), inSite)
