@@ -7,6 +7,7 @@ import type { ReadBudget } from '@cluster/runtime/read-budget'
 import type { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import { identity } from 'multiformats/hashes/identity'
+import type { Format } from './request.ts'
 import type { Target } from './routing.ts'
 import type { CompleteSource } from './source.ts'
 import { joinPath, urlPathsOf } from './url-path.ts'
@@ -79,8 +80,7 @@ export class DagReader {
     this.#denylist = denylist
     this.#cache = reading.cache
     this.#signal = options.signal
-    this.#openVersion = (root) =>
-      DagReader.open(reading, { ...target, root: parseCid(root) }, { ...options, isCar: false })
+    this.#openVersion = (root) => DagReader.open(reading, { ...target, root: parseCid(root) }, options)
   }
 
   /** Reads the blocks that will be sent. */
@@ -92,7 +92,7 @@ export class DagReader {
   static async open(
     reading: Reading,
     target: Target,
-    { isCar, ...options }: { readonly isCar: boolean } & ReadOptions,
+    { format, ...options }: { readonly format?: Format | undefined } & ReadOptions,
   ): Promise<DagReader> {
     const { source, budget, budgetBytes } = reading
     const { signal } = options
@@ -101,9 +101,11 @@ export class DagReader {
     reader.#refuse(() => reader.#pathsOf(target.names))
     const root = target.root.toString()
     // An inline CID must be pinned like any other, or a link could put any page on this domain. Its CAR has no block.
-    const isEmptyCar = isCar && target.root.code === raw.code && target.root.multihash.code === identity.code
+    const isEmptyCar = format === 'car' && target.root.code === raw.code && target.root.multihash.code === identity.code
     if (root === PROBE || isEmptyCar) return reader
-    const read = await source.open(root, { ...options, budgetBytes, site: target.address })
+    const isBlock = target.isRootOnly && format === 'raw' && target.names.length === 0
+    const singleBlock = isBlock && { singleBlock: { denylist: reader.#denylist } }
+    const read = await source.open(root, { ...options, ...singleBlock, budgetBytes, site: target.address })
     reader.#read = read.reserve ? read : budget.open(async (cid) => read(cid, { signal }), { signal, budgetBytes })
     return reader
   }

@@ -110,7 +110,7 @@ function createHandler(deps: GatewayDeps & SendDeps, config: GatewayConfig) {
       if ('status' in target) return await respond(target)
       // Each block that is read ahead may listen.
       setMaxListeners(0, signal)
-      const dag = await DagReader.open(reading, target, { isCar: request.formats[0] === 'car', isLocal, signal })
+      const dag = await DagReader.open(reading, target, { format: request.formats[0], isLocal, signal })
       const context = { request, target, dag, clock }
       const answer =
         target.origin === 'site'

@@ -23,6 +23,23 @@ describe('a gateway that serves only what is published', () => {
     expect(text).not.toContain(`/ipfs/${source.leaf('a')}`)
   })
 
+  it('asks for a block inside a publication only if the client wants nothing but that block', async () => {
+    const { source, get } = await startGateway({ serve: 'published' })
+    const openPublished = vi.fn<Required<GatewaySource>['openPublished']>(source.open)
+    Object.assign(source, { openPublished })
+    const root = source.directory({ 'a.txt': 'a' })
+    const isSingle = async (rest: string, headers = {}) => {
+      await get(`/ipfs/${root}${rest}`, headers)
+      return openPublished.mock.lastCall?.[1]?.singleBlock !== undefined
+    }
+    expect([await isSingle('?format=raw'), await isSingle('', { accept: 'application/vnd.ipld.raw' })]).toEqual([
+      true,
+      true,
+    ])
+    for (const rest of ['/', '?format=car', '?format=tar', '/a.txt?format=raw'])
+      expect(await isSingle(rest)).toBe(false)
+  })
+
   it('serves only the sites of a source that does not say what is published', async () => {
     const { source, get } = await startGateway({ serve: 'published' })
     const root = source.directory({ 'index.html': 'home' })

@@ -61,10 +61,16 @@ export interface GatewaySource {
    * Replaces `open` on a gateway that serves only what is published. `root` must be a version of the site at `site` or,
    * without that, published by its CID. Once it no longer is, the reader also throws CONTENT_NOT_FOUND. Without this
    * method, such a gateway serves only sites.
+   *
+   * `singleBlock` is set if a client wants only the block `root`. That may then also be inside a published root, unless
+   * the denylist blocks anything below a block on the way.
    */
   openPublished?(
     root: CidText,
-    options?: { readonly site?: SiteAddress | undefined } & Parameters<GatewaySource['open']>[1],
+    options?: {
+      readonly site?: SiteAddress | undefined
+      readonly singleBlock?: { readonly denylist: Denylist }
+    } & Parameters<GatewaySource['open']>[1],
   ): Promise<BlockReader>
   /**
    * Returns the newest replicated version of a site, or undefined if nothing is published at the address. It may call

@@ -48,7 +48,10 @@ function setUp(...roots: CID[]) {
     ipfs,
     stop: async () => index?.stop(),
     start() {
-      index = new BlockIndex({ self: 'self', state, ipfs, indexFolder: folder, clock, logger }, served)
+      index = new BlockIndex(
+        { self: 'self', state, ipfs, isPublished: async () => false, indexFolder: folder, clock, logger },
+        served,
+      )
       return index
     },
     /** The pins of a block, once the index is current. */

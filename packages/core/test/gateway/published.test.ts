@@ -6,7 +6,7 @@ import { account, flat, ROOT } from '../accounts/support.ts'
 import { DagIpfs } from '../support/dag-ipfs.ts'
 import { blocks, directory, leaf } from '../support/dags.ts'
 import { addOptions, collect, file, upload } from '../support/uploads.ts'
-import { reaches, virtualPeer } from '../support/virtual-peer.ts'
+import { reaches, run, virtualPeer } from '../support/virtual-peer.ts'
 
 const page = leaf('page')
 const root = directory(['index.html', page])
@@ -93,6 +93,18 @@ describe('a CID', () => {
     await cluster.pin(pinOf(cid, { metadata }))
     await cluster.pin(pinOf(cid, { pinUpdate: `${page}` }))
     await download(root)
+  })
+
+  it("has its blocks served one by one until the account's suspension", async () => {
+    const { cluster, suspend } = await setUp()
+    await request(await account(cluster, 'alice'), { metadata })
+    const singleBlock = { denylist: await cluster.gatewaySource.denylist() }
+    const block = async (what: CID) =>
+      (await cluster.gatewaySource.openPublished?.(`${what}`, { singleBlock }))?.(`${what}`)
+    await block(root)
+    expect(await block(page)).toEqual(blocks.get(`${page}`))
+    await suspend('alice')
+    await expect(run(block(page))).rejects.toMatchObject(NOT_FOUND)
   })
 
   it('is not published by an account that cannot download it', async () => {

@@ -2,8 +2,10 @@ import { keyOf } from '@cluster/connector-kit'
 import {
   type AddOptions,
   ClusterError,
+  type Denylist,
   nanosOf,
   type Pin,
+  PinKey,
   PinType,
   pinOf,
   storedPinJson,
@@ -244,6 +246,80 @@ describe.each([
       await write(withRequesters(world.first.state.pins.get(`${wrapper}`) as Pin, ['alice'], undefined))
       for (const chunk of chunks) await expect(get(wrapper, chunk)).rejects.toMatchObject(notFound)
       expect(await get(wrapper, a)).toEqual(bytesOf(a))
+    })
+  })
+
+  describe('a gateway that serves only what is published', () => {
+    const published = (cid: CID) => ({ metadata: { [PinKey.published]: `${cid}` } })
+
+    async function setUpBlocks() {
+      const context = await setUp(isLeaderless)
+      const blocked: string[] = []
+      const denylist: Denylist = {
+        isEmpty: false,
+        blocks: (path) => blocked.includes(path),
+        blocksBelow: (path) => blocked.some((each) => each.startsWith(`${path}/`)),
+      }
+      const block = (cid: CID, wanted = cid) =>
+        context.run(
+          context.source
+            .openPublished(`${cid}`, { singleBlock: { denylist } })
+            .then(async (read) => Buffer.from(await read(`${wanted}`))),
+        )
+      return { ...context, blocked, block }
+    }
+
+    it('follows a client from the root without a lookup, until the root is unpublished', async () => {
+      const { pin, block, calls } = await setUpBlocks()
+      await pin([1], published(root))
+      for (const cid of [root.toV0(), folder.toV0(), folder, a, b])
+        expect(await block(cid)).toEqual(bytesOf(cid.toV1()))
+      expect(calls.filter((call) => call.includes('BlockOwners'))).toEqual([])
+      await expect(block(folder, a)).rejects.toMatchObject(notFound)
+      await pin([1])
+      for (const cid of DAG) await expect(block(cid)).rejects.toMatchObject(notFound)
+    })
+
+    it('finds a block whose parent it has not served, among many pins that include it', async () => {
+      const { pin, block, world } = await setUpBlocks()
+      const others = Array.from({ length: 40 }, (_, i) => directory([`${i}`, a]))
+      for (const other of others) await pin([1, 2], {}, [other, a])
+      await pin([1, 2], {}, [a])
+      await pin([1, 2], published(root))
+      world.crash(1)
+      expect(await block(a)).toEqual(bytesOf(a))
+      for (const cid of [stranger, ...others.slice(0, 2)]) await expect(block(cid)).rejects.toMatchObject(notFound)
+    })
+
+    it('serves no block of a backup, or behind a node that is published as raw bytes', async () => {
+      const { pin, block } = await setUpBlocks()
+      const text = `${storedPinJson(pinOf(`${a}`))}\n`.repeat(1000)
+      const chunks = [leaf(text.slice(0, 70_000)), leaf(text.slice(70_000, 140_000))]
+      const backup = fileOf(70_000, ...chunks)
+      const wrapper = directory(['backup', backup])
+      const bytes = put(0x55, bytesOf(folder))
+      await pin([1], published(wrapper), [wrapper, backup, ...chunks])
+      await pin([1], published(bytes), [bytes])
+      await pin([1])
+      await block(wrapper)
+      await block(bytes)
+      for (const cid of [backup, ...chunks, folder, a]) await expect(block(cid)).rejects.toMatchObject(notFound)
+    })
+
+    it.each([`${root}`, `${root}/folder/a`, `${folder}`])('serves no block behind a takedown of %s', async (path) => {
+      const { pin, block, blocked } = await setUpBlocks()
+      await pin([1], published(root))
+      blocked.push(`/ipfs/${path}`)
+      await expect(block(a)).rejects.toMatchObject(notFound)
+      blocked.pop()
+      await block(a)
+      blocked.push(`/ipfs/${path}`)
+      await expect(block(a)).rejects.toMatchObject(notFound)
+
+      const other = directory(['same', a])
+      await pin([1], published(other), [other, a])
+      await block(other)
+      expect(await block(a)).toEqual(bytesOf(a))
     })
   })
 

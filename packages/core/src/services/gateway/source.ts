@@ -4,6 +4,7 @@ import {
   type BlockRun,
   type CidText,
   ClusterError,
+  type Denylist,
   type GatewaySource,
   isClusterError,
   type Pin,
@@ -25,6 +26,7 @@ import { BlockCache } from './blocks/cache.ts'
 import { Locator, type LocatorDeps } from './blocks/locator.ts'
 import { OwnerLookup, type OwnerLookupDeps } from './blocks/owner-lookup.ts'
 import { type PublicationDeps, Publications } from './blocks/publications.ts'
+import { PublishedBlocks } from './blocks/published-blocks.ts'
 import { isRecursive, ServedPins, type ServedPinsDeps } from './blocks/served-pins.ts'
 
 const ROOTS_CACHED = 8_192
@@ -33,7 +35,7 @@ const LINKS_TTL_MS = 60_000
 
 export type BlockSourceDeps = ServedPinsDeps &
   PublicationDeps &
-  OwnerLookupDeps &
+  Omit<OwnerLookupDeps, 'isPublished'> &
   LocatorDeps & { readonly reader: BlockReader; readonly divergence: () => PinsetDivergence | undefined }
 
 export interface OpenOptions extends AbortOptions {
@@ -42,6 +44,8 @@ export interface OpenOptions extends AbortOptions {
   /** Also opens the pins in which the cluster keeps its records. Never set it for a client. */
   readonly includesRecords?: boolean
 }
+
+const notPublished = (cid: CidText) => new ClusterError('CONTENT_NOT_FOUND', { cid, isPublishedOnly: true })
 
 /** A block that has been opened. */
 interface Root {
@@ -57,6 +61,9 @@ export class BlockSource implements Pick<GatewaySource, 'open' | 'openPublished'
   readonly #published: Publications
   readonly #lookup: OwnerLookup
   readonly #locator: Locator
+  readonly #publishedBlocks: PublishedBlocks
+  /** Accepts only the pins of published roots, since a block may also belong to others. */
+  readonly #publishedLocator: Locator
   readonly #cache = new BlockCache()
   readonly #roots = lru<Root>(ROOTS_CACHED)
 
@@ -64,8 +71,19 @@ export class BlockSource implements Pick<GatewaySource, 'open' | 'openPublished'
     this.#deps = deps
     this.#served = new ServedPins(deps)
     this.#published = new Publications(deps)
-    this.#lookup = new OwnerLookup(deps, this.#served)
+    const isPublished = async (pin: CidText) => (await this.#published.rootIn(pin)) !== undefined
+    this.#lookup = new OwnerLookup({ ...deps, isPublished }, this.#served)
     this.#locator = new Locator(deps, this.#served, this.#lookup)
+    const pinOf: ServedPins['pinOf'] = async (owner) =>
+      (await isPublished(owner.pin)) ? this.#served.pinOf(owner) : undefined
+    this.#publishedLocator = new Locator(deps, { pinOf }, this.#lookup)
+    this.#publishedBlocks = new PublishedBlocks({
+      pinOf: (root) => this.#publishedPin(root),
+      rootOf: async (cid, signal) => {
+        const owner = await this.#publishedLocator.locate(cid, signal)
+        return owner && this.#published.rootIn(owner.pin)
+      },
+    })
   }
 
   /**
@@ -93,17 +111,16 @@ export class BlockSource implements Pick<GatewaySource, 'open' | 'openPublished'
     return this.#withinBudget(read, pull, options)
   }
 
-  /** Only the roots of recursive pins are published, so this never asks for an index of blocks. */
   async openPublished(
     root: CidText,
-    options: { readonly site?: SiteAddress | undefined } & OpenOptions = {},
+    options: Parameters<Required<GatewaySource>['openPublished']>[1] = {},
   ): Promise<ReadBlock> {
-    const { isLocal = false, site } = options
+    const { isLocal = false, site, singleBlock } = options
     assertNotDiverged(this.#deps.divergence())
+    if (singleBlock !== undefined) return this.#openBlock(root, singleBlock.denylist, options)
     const publishedPin = async () => {
-      const owner = await this.#published.ownerOf(root, site)
-      const pin = owner && (await this.#served.pinOf(owner))
-      if (pin === undefined) throw new ClusterError('CONTENT_NOT_FOUND', { cid: root, isPublishedOnly: true })
+      const pin = await this.#publishedPin(root, site)
+      if (pin === undefined) throw notPublished(root)
       return pin
     }
     await publishedPin()
@@ -112,6 +129,31 @@ export class BlockSource implements Pick<GatewaySource, 'open' | 'openPublished'
       return this.#read(cid, await publishedPin(), isLocal, demand)
     }
     return this.#withinBudget(read, async (...args) => this.#pull(await publishedPin(), isLocal, ...args), options)
+  }
+
+  async #publishedPin(root: CidText, site?: SiteAddress): Promise<Pin | undefined> {
+    const owner = await this.#published.ownerOf(root, site)
+    return owner && this.#served.pinOf(owner)
+  }
+
+  /** Returns a reader for one published block, and for no other. */
+  async #openBlock(text: CidText, denylist: Denylist, options: OpenOptions): Promise<ReadBlock> {
+    const { isLocal = false, signal } = options
+    const cid = parseCid(text)
+    const lookup = { denylist, signal, read: (each: CidText, pin: Pin) => this.#read(each, pin, isLocal, { signal }) }
+    const publishedPin = async () => {
+      const pin = await this.#publishedBlocks.pinOf(cid, lookup)
+      if (pin === undefined) throw notPublished(text)
+      return pin
+    }
+    await publishedPin()
+    const read = async (wanted: CidText, demand: Demand = {}) => {
+      if (wanted !== text) throw notPublished(wanted)
+      const data = await this.#read(text, await publishedPin(), isLocal, demand)
+      await this.#publishedBlocks.remember(cid, data, denylist)
+      return data
+    }
+    return this.#withinBudget(read, async () => [], options)
   }
 
   #withinBudget(
@@ -130,6 +172,7 @@ export class BlockSource implements Pick<GatewaySource, 'open' | 'openPublished'
   apply(changes: readonly StateChange[]): void {
     this.#published.forget()
     this.#locator.apply(changes)
+    this.#publishedLocator.apply(changes)
     this.#lookup.apply(changes)
   }
 

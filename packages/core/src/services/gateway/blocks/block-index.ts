@@ -22,6 +22,8 @@ import { isRecursive, type ServedPins } from './served-pins.ts'
 
 /** Limits the pins that wait in memory. If more have changed, the whole pinset is scanned. */
 const QUEUE_MAX = 10_000
+/** A block of many pins, such as the versions of a folder, is searched for a published one among this many. */
+const CANDIDATES_MAX = 1_000
 const BATCH_BLOCKS = 500
 const SWEEP_INTERVAL_MS = 3_600_000
 const AFTER_FAILURE_MS = 5_000
@@ -36,6 +38,8 @@ export interface BlockIndexDeps {
   readonly ipfs: Pick<IpfsPort, 'blockGet'>
   /** Without it, the index is kept in memory. */
   readonly indexFolder: string | undefined
+  /** Whether a pin holds a root that is published by its CID. */
+  readonly isPublished: (pin: CidText) => Promise<boolean>
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -78,18 +82,24 @@ export class BlockIndex {
     return this.#incomplete.size > 0
   }
 
-  /** Returns some of the served pins that include a block. Throws DISK_FAILED. */
-  async ownersOf(block: CID): Promise<readonly BlockOwner[]> {
-    const owners: BlockOwner[] = []
+  /** Returns some of the served pins that include a block, with a published one if it finds any. Throws DISK_FAILED. */
+  async ownersOf(block: CID, known: readonly BlockOwner[] = []): Promise<readonly BlockOwner[]> {
+    const owners = [...known]
+    let [candidates, hasPublished] = [0, false]
+    const isDone = () => owners.length >= OWNERS_MAX && (hasPublished || candidates >= CANDIDATES_MAX)
     const add = async (pin: CidText, codec: number): Promise<boolean> => {
       const owner = { pin, codec, isRoot: false }
-      if ((await this.#served.pinOf(owner)) !== undefined) owners.push(owner)
-      return owners.length >= OWNERS_MAX
+      candidates++
+      if ((await this.#served.pinOf(owner)) === undefined) return isDone()
+      hasPublished ||= await this.#deps.isPublished(pin)
+      if (owners.length < OWNERS_MAX) owners.push(owner)
+      else if (hasPublished) owners[OWNERS_MAX - 1] = owner
+      return isDone()
     }
     await this.#store.find(block, async (pin, codec) => {
       if ((await this.#deps.state.get(pin))?.type !== PinType.shard) return add(pin, codec)
       await this.#store.find(parseCid(pin), (meta) => add(meta, codec))
-      return owners.length >= OWNERS_MAX
+      return isDone()
     })
     return owners
   }

@@ -62,7 +62,7 @@ interface Search {
 /** Finds a served pin that includes a block: in the pinset, among the links seen lately, or by asking the members. */
 export class Locator {
   readonly #deps: LocatorDeps
-  readonly #served: ServedPins
+  readonly #served: Pick<ServedPins, 'pinOf'>
   readonly #local: OwnerLookup
   readonly #holders: HolderSets
   readonly #owners = lru<BlockOwner>(OWNERS_CACHED)
@@ -72,7 +72,7 @@ export class Locator {
   readonly #silent: ExpiringSet
   readonly #refusing: ExpiringSet
 
-  constructor(deps: LocatorDeps, served: ServedPins, local: OwnerLookup) {
+  constructor(deps: LocatorDeps, served: Pick<ServedPins, 'pinOf'>, local: OwnerLookup) {
     this.#deps = deps
     this.#served = served
     this.#local = local

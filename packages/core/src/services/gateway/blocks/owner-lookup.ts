@@ -24,16 +24,18 @@ export class OwnerLookup {
 
   async answer(cid: CID, options: AbortOptions): Promise<BlockOwners> {
     const root = await this.#served.rootOwner(cid)
-    if (root !== undefined) return { ...NONE, owners: [root] }
+    const roots = root === undefined ? [] : [root]
+    // The root of a private pin may also be inside a published one.
+    if (root !== undefined && (await this.#deps.isPublished(root.pin))) return { ...NONE, owners: roots }
     const index = await this.#opened()
     // Read first: the index may get the block, and become current, during the lookup.
     const wasCurrent = index.isCurrent
-    const owners = await index.ownersOf(cid).catch((err: unknown) => {
+    const owners = await index.ownersOf(cid, roots).catch((err: unknown) => {
       // The index is being rebuilt.
       if (!isClusterError(err, 'DISK_FAILED')) throw err
-      return []
+      return roots
     })
-    if (owners.length > 0) return { ...NONE, owners }
+    if (owners.length > 0) return { ...NONE, owners, isIndexing: !wasCurrent || !index.isCurrent }
     if (wasCurrent && index.isCurrent && !index.hasIncompletePins) return { ...NONE, isRuledOut: true }
     if (!(await this.#has(cid, options))) return NONE
     index.retryIncomplete()

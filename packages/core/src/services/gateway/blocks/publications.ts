@@ -1,7 +1,8 @@
 import { isHolding, isReadable, queryRequests, type StoredRequest, targetOf } from '@cluster/accounts'
 import { type CidText, isPublished, PinKey, type SiteAddress } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
+import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { lru } from '@cluster/runtime/lru'
+import { decodableLinks } from '../../../common/links.ts'
 import { ownPin } from '../../../common/own-pins.ts'
 import type { BlockOwner } from '../../../common/rpc/block-owners.ts'
 import { isPast } from '../../../common/time.ts'
@@ -47,6 +48,14 @@ export class Publications {
     this.#found.set(key, finding)
     finding.catch(() => this.#found.delete(key))
     return (await finding)?.owner
+  }
+
+  /** Returns the root that a pin holds, itself or as a wrapper, if that is published by its CID. */
+  async rootIn(pin: CidText): Promise<CidText | undefined> {
+    const cid = parseCid(pin)
+    const wrapped = isIdentity(cid) ? decodableLinks(cid, cid.multihash.digest).slice(0, 1) : []
+    for (const root of [pin, ...wrapped.map(String)]) if (await this.ownerOf(root, undefined)) return root
+    return undefined
   }
 
   /** Call this when the pinset has changed. */
