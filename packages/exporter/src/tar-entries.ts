@@ -18,6 +18,8 @@ const SLASH = Buffer.from('/')
 const UP = Buffer.from('../')
 
 export interface TarOptions {
+  /** The name of the top entry. Default: the CID. */
+  readonly name?: string | undefined
   /** A file named `../a` goes into the parent directory, if that is part of the archive. */
   readonly allowsParentNames?: boolean
   /** Only these relative paths, what is below them, and the directories on the way. Each must exist. */
@@ -61,7 +63,8 @@ type Found = { readonly link: Link } & ({ readonly node: UnixFsNode } | { readon
 export async function* tarItemsOf(get: GetBlock, root: UnixFsNode, options: TarOptions): AsyncGenerator<TarItem> {
   const { allowsParentNames = false, paths, skipsUnreadable } = options
   const selection = paths && new PathSelection(paths)
-  const top = Buffer.from(root.cid.toString())
+  const top = Buffer.from(options.name ?? root.cid.toString())
+  checkName({ cid: root.cid, names: new Set() }, top)
   const blocks = walkInOrder<Link, Found>(get, {
     root: { cid: root.cid, name: top, shardOf: undefined },
     bytes: root.bytes,
@@ -134,7 +137,7 @@ function addEntry(directory: Directory, path: Buffer, name: Buffer, allowsParent
 }
 
 /** Rejects a name that would make an extractor leave the directory, or replace an earlier entry. */
-function checkName({ cid, names: earlier }: Directory, name: Buffer): void {
+function checkName({ cid, names: earlier }: Pick<Directory, 'cid' | 'names'>, name: Buffer): void {
   const key = name.toString('latin1')
   const isUnsafe = ['', '.', '..'].includes(key) || key.includes('/') || key.includes('\0')
   if (isUnsafe || earlier.has(key)) {

@@ -77,11 +77,12 @@ export interface ContentDag {
   /** A CARv1 with the blocks along the path, followed by those of the DAG in depth-first order. */
   car(options?: CarOptions): AsyncIterable<Uint8Array>
   /**
-   * A tar archive of a UnixFS DAG. Its top entry is named after the CID. `paths` limits it to these relative paths, what
+   * A tar archive of a UnixFS DAG. Its top entry is `name`, or else the CID. `paths` limits it to these relative paths, what
    * is below them, and the directories on the way. With `skipsUnreadable`, the archive marks the entries with a block
    * that no peer returns, and goes on (docs/reference/apis.md#damaged-content).
    */
   tar(options?: {
+    readonly name?: string | undefined
     readonly paths?: readonly string[] | undefined
     readonly skipsUnreadable?: boolean | undefined
   }): AsyncIterable<Uint8Array>

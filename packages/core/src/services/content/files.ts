@@ -69,8 +69,11 @@ export async function dagAt(deps: FilesDeps, path: string, options: AbortOptions
       size: dagSizeOf(root),
       file: isFile ? { ...names, size: BigInt(root.size), isFolder: false, read } : undefined,
       car: (selection) => stream((get) => carOf(get, root, blocks, selection)),
-      tar: ({ paths, skipsUnreadable } = {}) =>
-        stream((get) => tarOf(get, root, new Date(deps.clock.now()), { paths, skipsUnreadable }), skipsUnreadable),
+      tar: ({ name, paths, skipsUnreadable } = {}) =>
+        stream(
+          (get) => tarOf(get, root, new Date(deps.clock.now()), { name, paths, skipsUnreadable }),
+          skipsUnreadable,
+        ),
     }
   } catch (err) {
     throw failed(path, err)
