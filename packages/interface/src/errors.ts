@@ -357,7 +357,7 @@ export const ERRORS: ErrorTable = {
   },
   NO_IPFS_DAEMON: {
     text: () =>
-      'this peer uses the embedded IPFS node, so there is no daemon to proxy to: only pin/add, pin/rm, pin/ls, pin/update, add, repo/stat and repo/gc are supported',
+      'this peer uses the embedded IPFS node, so there is no daemon to proxy to: only pin/add, pin/rm, pin/ls, pin/update, add, cat, ls, get, files/stat, id, version, repo/stat and repo/gc are supported',
     fix: 'use one of the supported endpoints, or run an IPFS daemon and configure it in ipfs_connector.ipfshttp',
   },
   SHARDS_UNKNOWN: {

@@ -431,7 +431,7 @@ test('only a listed origin can send a token and read the data of an account', as
 describe('the proxy', () => {
   test('forwards nothing for anybody but an administrator, and never the credentials', async () => {
     const { proxy, daemon, issue } = await setUp()
-    for (const line of ['POST /api/v0/id', 'OPTIONS /api/v0/pin/ls', 'GET /webui', 'POST /api/v0//pin/ls'])
+    for (const line of ['POST /api/v0/swarm/peers', 'OPTIONS /api/v0/pin/ls', 'GET /webui', 'POST /api/v0//pin/ls'])
       expect([(await proxy(line)).status, (await proxy(line, issue(['read', 'pin']))).status]).toEqual([401, 403])
     expect([(await proxy('POST /api/v0/pin/ls')).status, daemon.seen]).toEqual([401, []])
     for (const headers of [ALICE, issue(['admin'])]) {

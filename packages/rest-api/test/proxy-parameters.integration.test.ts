@@ -232,7 +232,6 @@ describe('add', () => {
 
   test.each([
     ['to-files=/', 'to-files is not supported when adding to cluster'],
-    ['n=true', 'only-hash is not supported when adding to cluster'],
     ['mode=0644', 'mode is not supported when adding to cluster'],
     ['mtime=1', 'mtime is not supported when adding to cluster'],
     ['inline=1', 'inline is not supported when adding to cluster'],

@@ -132,7 +132,7 @@ describe('a forwarded request', () => {
   })
 
   test.each([
-    ['POST', '/api/v0/cat?arg=x'],
+    ['POST', '/api/v0/block/get?arg=x'],
     ['POST', '/api/v0/dag/put?pin=true'],
     ['OPTIONS', '/api/v0/pin/add'],
     ['GET', '/webui'],
@@ -286,11 +286,12 @@ describe('an intercepted request', () => {
     expect(api.pinset.has(CID)).toBe(true)
   })
 
-  test('rejects only-hash, and adds nothing', async () => {
+  test('answers only-hash with the CID, and adds nothing', async () => {
     const { post, api } = await startProxy(ok)
     const type: [string, string][] = [['Content-Type', 'multipart/form-data; boundary=b']]
-    const reply = await post('add?only-hash=true', '--b--', type)
-    expect(reply.body).toBe('{"Message":"only-hash is not supported when adding to cluster","Code":0,"Type":"error"}')
+    const part = 'Content-Disposition: form-data; name="file"; filename="a"'
+    const reply = await post('add?only-hash=true', `--b\r\n${part}\r\n\r\nhello\n\r\n--b--`, type)
+    expect(reply.body).toBe('{"Name":"a","Hash":"QmZULkCELmmk5XNfCgTnCyFgAVxBRBXyDHGGMVoLFLiXEN","Size":"14"}\n')
     expect(api.adds).toEqual([])
   })
 

@@ -144,7 +144,7 @@ describe('the IPFS proxy', () => {
     [`pin/rm?arg=${CID}&Recursive=False`, /pinned recursively/],
     [`pin/rm?arg=${CID}&recursiv=false`, /did you mean recursive/],
     [`pin/update?arg=${CID}&arg=${CID}&upnin=false`, /did you mean unpin/],
-    ['add?onlyHash=true', /only-hash is not supported/],
+    ['add?onlyHash=true', /"Hash":"Qm/],
     ['add?no-pin=false&no-pin=true', /given twice/],
     ['block/put?pni=true', /did you mean pin/],
   ])('honours or rejects %s', async (target, response) => {

@@ -141,7 +141,11 @@ function proxyAttempt(command: string, { cid }: Target): Attempt {
     'object/put': 'pin=true',
     'urlstore/add': '',
     version: '',
+    id: '',
     cat: `arg=${cid}`,
+    ls: `arg=${cid}`,
+    get: `arg=${cid}`,
+    'files/stat': `arg=/ipfs/${cid}`,
     'block/get': `arg=${cid}`,
   }
   return {

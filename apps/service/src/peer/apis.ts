@@ -52,10 +52,13 @@ export class Apis {
   #gateway: RunningGateway | undefined
   /** The current users of the REST API, whom the proxy accepts too. */
   #users: HttpSection['basic_auth_credentials']
+  /** The current CORS settings of the REST API, which a proxy without a daemon follows. */
+  #cors: HttpSection | undefined
 
   constructor(deps: ApiDeps) {
     this.#deps = deps
     this.#users = restUsersOf(deps.config)
+    this.#cors = deps.config.api.restapi
   }
 
   /** The URLs of the dashboard. Empty if it is disabled. */
@@ -109,10 +112,8 @@ export class Apis {
     const { hidesPins } = this.gateway()
     if (ipfsproxy !== undefined) {
       const daemon = config.ipfs_connector.embedded === undefined
-      const proxy = createIpfsProxy({ ...depsFor('ipfsproxy'), users: () => this.#users }, ipfsproxy, {
-        ...options,
-        daemon,
-      })
+      const deps = { ...depsFor('ipfsproxy'), users: () => this.#users, cors: () => this.#cors }
+      const proxy = createIpfsProxy(deps, ipfsproxy, { ...options, daemon })
       await startService(proxy, onStop)
       const upstream = daemon ? ipfsproxy.node_multiaddress : 'no daemon, since IPFS is embedded'
       for (const address of proxy.addresses) logger.child('ipfsproxy').info(`IPFS Proxy: ${address} -> ${upstream}`)
@@ -155,7 +156,10 @@ export class Apis {
       await this.#noteCertificate(name, section)
     }
     const rest = this.#servers.get('restapi')
-    if (api.restapi && rest) this.#users = api.restapi.basic_auth_credentials
+    if (api.restapi && rest) {
+      this.#users = api.restapi.basic_auth_credentials
+      this.#cors = api.restapi
+    }
     if (changes.length > 0 && api.restapi && rest) await this.#updateDashboards(api.restapi, rest)
     const { gateway } = api
     if (

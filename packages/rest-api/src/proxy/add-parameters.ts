@@ -20,7 +20,6 @@ export const ADD_SHORT_NAMES = {
  * change what is stored or where it is stored.
  */
 const UNSUPPORTED = [
-  'only-hash',
   'to-files',
   'inline',
   'mode',
@@ -38,6 +37,7 @@ const BOOLEANS = ADD_OPTIONS.filter(({ type }) => type === 'boolean').map(({ nam
 export const ADD_PARAMETERS: readonly string[] = [
   ...[...ADD_OPTIONS, ...PIN_OPTIONS].map(({ name }) => name),
   ...UNSUPPORTED,
+  'only-hash',
   'pin',
   'pin-name',
   'trickle',

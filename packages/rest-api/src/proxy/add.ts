@@ -17,6 +17,7 @@ import { cidWriter } from './cid-base.ts'
 import type { CommandDeps } from './commands.ts'
 import { type Exchange, ipfsError, ipfsErrorLine } from './exchange.ts'
 import { type ImportSettingsDeps, importDefaultsOf } from './import-settings.ts'
+import { ONLY_HASH } from './only-hash.ts'
 import type { Parameters } from './parameters.ts'
 
 const withErrorPrefix = <T>(prefix: string, parse: () => T): T => {
@@ -96,6 +97,7 @@ async function* unlessSilent(outputs: AsyncIterable<AddedOutput>, isSilent: bool
 const addsOf = (parameters: Parameters, { api, limit }: CommandDeps): Adds => {
   const keepsEmptyDirs = parameters.is('empty-dirs', true)
   const isSilent = parameters.is('silent')
+  const adds = parameters.is('only-hash') ? ONLY_HASH : api
   const withTimeout = ({ signal, ...others }: ChangeOptions = {}): ChangeOptions => ({
     ...others,
     signal: AbortSignal.any([signal, limit.signal].filter((signal) => signal !== undefined)),
@@ -104,9 +106,9 @@ const addsOf = (parameters: Parameters, { api, limit }: CommandDeps): Adds => {
     add(sources, options, abort) {
       const names = new FileNames()
       const entries = names.of(keepsEmptyDirs ? sources : withoutEmptyDirs(sources, options.wrap))
-      return unlessSilent(names.in(api.add(entries, options, withTimeout(abort))), isSilent)
+      return unlessSilent(names.in(adds.add(entries, options, withTimeout(abort))), isSilent)
     },
-    addCar: (car, options, abort) => unlessSilent(api.addCar(car, options, withTimeout(abort)), isSilent),
+    addCar: (car, options, abort) => unlessSilent(adds.addCar(car, options, withTimeout(abort)), isSilent),
   }
 }
 

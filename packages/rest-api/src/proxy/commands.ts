@@ -7,7 +7,6 @@ import {
   defaultPinOptions,
   errorText,
   isClusterError,
-  jsonString,
 } from '@cluster/interface'
 import { mapInParallel } from '@cluster/runtime/parallel'
 import type { CompleteApi } from '../http/complete-api.ts'
@@ -103,9 +102,6 @@ export const pinAdd: Command = (exchange, { api, clock, limit }) => {
     return pin.cid
   })
 }
-
-/** Handles `version` for an account, because Kubo's command line asks for it before every command. */
-export const version: Command = async (exchange, { api }) => exchange.json(`{"Version":${jsonString(api.version())}}`)
 
 export const pinRemove: Command = (exchange, { api, clock, limit }) => {
   const isAny = exchange.parameters.is('recursive', true)

@@ -17,20 +17,24 @@ import { cleanedTarget } from '../http/url.ts'
 import { add } from './add.ts'
 import { ADD_PARAMETERS, ADD_SHORT_NAMES } from './add-parameters.ts'
 import { cat } from './cat.ts'
-import { pinAdd, pinRemove, pinUpdate, refusePin, version } from './commands.ts'
+import { pinAdd, pinRemove, pinUpdate, refusePin } from './commands.ts'
 import type { IpfsProxyConfig } from './config.ts'
 import { dagImport } from './dag-import.ts'
 import { type CommandRequest, Exchange, ipfsError } from './exchange.ts'
 import { ExtractedHeaders } from './extracted-headers.ts'
 import { originForm } from './forwarding.ts'
+import { get } from './get.ts'
+import { id, version } from './identity.ts'
 import type { ImportSettingsDeps } from './import-settings.ts'
 import { createIpfsNode, noIpfsNode } from './ipfs-node.ts'
+import { filesStat, ls } from './ls.ts'
 import { Parameters } from './parameters.ts'
 import { createPassThrough } from './pass-through.ts'
 import { pinList } from './pin-list.ts'
 import { blockPut, dagPut } from './put.ts'
 import { repoGc, repoStat } from './repo.ts'
 import { timeoutOf } from './timeout.ts'
+import { admissionOf, type ProxyCors } from './web-apps.ts'
 
 interface Intercepted {
   readonly access: Access
@@ -39,8 +43,8 @@ interface Intercepted {
   readonly argument?: true
   /** The parameter that makes the command pin, and its default. A request that does not pin goes to the daemon. */
   readonly pinsWith?: readonly [name: string, fallback: boolean]
-  /** The command is only intercepted for accounts. The daemon answers administrators. */
-  readonly accountsOnly?: true
+  /** If there is a daemon, it answers administrators. It cannot answer accounts, since it would serve anybody's content. */
+  readonly prefersDaemon?: true
   /** Maps short parameter names to long ones. */
   readonly short: ReadonlyMap<string, string>
   /**
@@ -51,6 +55,7 @@ interface Intercepted {
 }
 
 const PREFIX = '/api/v0/'
+const ALLOW_ORIGIN = 'Access-Control-Allow-Origin'
 const METHODS = new Set(['POST', 'GET', 'PUT'])
 
 /** Kubo's short parameter names: the global ones, plus those of one command. */
@@ -64,6 +69,15 @@ const storing = (run: Intercepted['run'], name: string, fallback: boolean): Inte
   pinsWith: [name, fallback],
   short: short(),
   writes: namesOf([name]),
+})
+
+/** A read-only command that the cluster answers in place of a daemon. */
+const emulated = (run: Intercepted['run'], access: Access, names?: Record<string, string>): Intercepted => ({
+  access,
+  run,
+  prefersDaemon: true,
+  short: short(names),
+  writes: 'reads',
 })
 
 /** All other requests go to the daemon, which knows no accounts. */
@@ -108,14 +122,15 @@ export const INTERCEPTED: ReadonlyMap<string, Intercepted> = new Map<string, Int
   ['dag/import', storing(dagImport, 'pin-roots', true)],
   ['object/put', storing(refusePin, 'pin', false)],
   ['urlstore/add', storing(refusePin, 'pin', true)],
-  [
-    'cat',
-    { access: 'read', run: cat, accountsOnly: true, short: short({ o: 'offset', l: 'length' }), writes: 'reads' },
-  ],
-  ['version', { access: 'any', run: version, accountsOnly: true, short: short(), writes: 'reads' }],
+  ['cat', emulated(cat, 'read', { o: 'offset', l: 'length' })],
+  ['ls', emulated(ls, 'read', { s: 'stream', S: 'sort-size' })],
+  ['get', emulated(get, 'read', { a: 'archive', C: 'compress', l: 'compression-level' })],
+  ['files/stat', emulated(filesStat, 'read')],
+  ['version', emulated(version, 'any')],
+  ['id', emulated(id, 'any')],
 ])
 
-interface Match extends CommandRequest, Pick<Intercepted, 'access' | 'run' | 'accountsOnly'> {
+interface Match extends CommandRequest, Pick<Intercepted, 'access' | 'run' | 'prefersDaemon'> {
   readonly path: string
 }
 
@@ -146,8 +161,10 @@ const matchOf = ({ method = '' }: IncomingMessage, target: string): Match | unde
   return { ...others, path: encoded, arg, parameters }
 }
 
-/** The read-only commands. */
-const READS: ReadonlySet<Intercepted['run']> = new Set([cat, pinList, repoStat, version])
+/** The read-only commands that the cluster always answers itself. */
+const READS: ReadonlySet<Intercepted['run']> = new Set([pinList, repoStat])
+/** The commands whose output is raw bytes in any encoding. */
+const RAW: ReadonlySet<Intercepted['run']> = new Set([cat, get])
 
 const failWithoutDaemon: Intercepted['run'] = async () => {
   throw new ClusterError('NO_IPFS_DAEMON', {})
@@ -185,24 +202,30 @@ export const createProxyHandler = (
   const extracted = new ExtractedHeaders(node, config, deps)
   const passThrough = createPassThrough({ node, clock, logger })
 
+  const allow =
+    endpoint === undefined
+      ? 'the origin is listed in api.restapi.cors_allowed_origins of this peer, where "*" does not count'
+      : 'the origin is allowed in API.HTTPHeaders of the IPFS daemon'
+
   const respond = async (req: IncomingMessage, res: ServerResponse, match: Match, caller: Caller): Promise<void> => {
     const api = deps.api.within(caller.view)
     const own = ['Server', `ipfs-cluster/ipfsproxy/${api.version()}`]
     const daemonHeaders = await extracted.for(req, match.path)
     const exchange = new Exchange(res, match, [...daemonHeaders, ...own])
     try {
-      // Cross-site requests are only allowed if the daemon's CORS settings allow them. This includes read-only
-      // commands, since all of Kubo's commands are POST requests.
-      if (isCrossSite(req) && !daemonHeaders.includes('Access-Control-Allow-Origin')) {
-        const { origin = 'another site' } = req.headers
-        const allow = 'the origin is allowed in API.HTTPHeaders of the IPFS daemon'
-        throw new ClusterError('FOREIGN_PAGE', { origin, allow })
+      // Cross-site requests are only allowed if the CORS settings allow them. This includes read-only commands, since
+      // all of Kubo's commands are POST requests.
+      if (isCrossSite(req) && !daemonHeaders.includes(ALLOW_ORIGIN) && !res.hasHeader(ALLOW_ORIGIN))
+        throw new ClusterError('FOREIGN_PAGE', { origin: req.headers.origin ?? 'another site', allow })
+      // A GET need not have an `Origin`, so any page could embed the content, or read it by DNS rebinding.
+      if (match.prefersDaemon && caller.user === undefined && req.method !== 'POST') {
+        res.setHeader('Allow', 'POST')
+        return exchange.fail(new Error(`${req.method} is not allowed: send a POST, as to Kubo`), 405)
       }
-      if (mayBeDnsRebinding(req) && !READS.has(match.run))
+      if (mayBeDnsRebinding(req) && !match.prefersDaemon && !READS.has(match.run))
         throw new ClusterError('FOREIGN_PAGE', { origin: `http://${req.headers.host}`, allow: 'the request is a POST' })
       exchange.parameters.check()
-      // The output of `cat` is raw bytes in any encoding.
-      if (match.run !== cat) checkEncoding(exchange.parameters)
+      if (!RAW.has(match.run)) checkEncoding(exchange.parameters)
       await match.run(exchange, {
         api,
         clock,
@@ -217,24 +240,31 @@ export const createProxyHandler = (
     }
   }
 
+  const isForDaemon = ({ prefersDaemon }: Match, { view }: Caller) =>
+    prefersDaemon && endpoint !== undefined && view === undefined
+
   const serve = async (req: IncomingMessage, res: ServerResponse): Promise<void> => {
     const target = originForm(req.url ?? '/')
     const clean = cleanedTarget(target)
     const found = clean === undefined ? matchOf(req, target) : undefined
+    // Many daemons allow every origin, which must not extend to the pages that users publish.
+    const { origin } = req.headers
+    const isFromGateway = origin !== undefined && isGatewayPage(origin, deps.api.gateway())
+    const admission = endpoint === undefined && !isFromGateway ? admissionOf(req, deps.cors?.()) : undefined
+    // A preflight has no credentials. A refusal has the headers too, so that a web app can read its cause.
+    if (admission?.isPreflight) return void res.writeHead(204, admission.headers).end()
+    if (admission !== undefined) res.setHeaders(new Map(Object.entries(admission.headers)))
     const verdict = await authorization.check(res, { access: found?.access ?? PASS_THROUGH })
     setRequestInfo(req, { user: verdict.user, route: undefined })
     if (res.destroyed) return
     if (!verdict.ok) return refuse(res, verdict)
-    // Many daemons allow every origin, which must not extend to the pages that users publish.
-    const { origin } = req.headers
-    if (origin !== undefined && isGatewayPage(origin, deps.api.gateway()))
+    if (isFromGateway)
       return refuse(
         res,
         refusalOf(new ClusterError('FOREIGN_PAGE', { origin, allow: 'the page is not on the gateway' })),
       )
     if (clean !== undefined) return void res.writeHead(301, ['Location', clean, 'Content-Length', '0']).end()
-    const { view } = verdict
-    if (found !== undefined && (view !== undefined || !found.accountsOnly)) return respond(req, res, found, verdict)
+    if (found !== undefined && !isForDaemon(found, verdict)) return respond(req, res, found, verdict)
     if (endpoint !== undefined) return passThrough(req, res)
     const missing = { access: PASS_THROUGH, run: failWithoutDaemon, path: target, arg: undefined }
     return respond(req, res, { ...missing, parameters: new Parameters('') }, verdict)
@@ -257,4 +287,6 @@ export interface IpfsProxyDeps extends HttpServiceDeps {
   readonly api: ClusterApi
   /** The administrators' passwords by username. They are required only while `accounts.requiresCredentials` is true. */
   readonly users?: (() => Users) | undefined
+  /** Without a daemon, the web pages whose origins these settings list may use the proxy. `*` does not count. */
+  readonly cors?: (() => ProxyCors | undefined) | undefined
 }

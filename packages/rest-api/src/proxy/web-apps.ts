@@ -1,0 +1,36 @@
+// Without a daemon whose CORS headers it could copy, the proxy follows the REST API's settings.
+import type { IncomingMessage } from 'node:http'
+import type { RestApiConfig } from '../http/config.ts'
+import { createCors } from '../http/cors.ts'
+
+export type ProxyCors = Pick<
+  RestApiConfig,
+  'cors_allowed_origins' | 'cors_allowed_headers' | 'cors_exposed_headers' | 'cors_allow_credentials' | 'cors_max_age'
+>
+
+interface Admission {
+  readonly isPreflight: boolean
+  readonly headers: Readonly<Record<string, string>>
+}
+
+/**
+ * Returns the CORS headers for a page whose origin is listed, and undefined for any other request. `*` does not count:
+ * it is the default, and every command is a POST, so it would let any page unpin and read content. For the same reason,
+ * `cors_allowed_methods` cannot tell reads from writes, and is ignored.
+ */
+export function admissionOf(req: IncomingMessage, settings: ProxyCors | undefined): Admission | undefined {
+  const { origin } = req.headers
+  if (origin === undefined || settings === undefined) return undefined
+  const cors = createCors(
+    {
+      ...settings,
+      cors_allowed_origins: settings.cors_allowed_origins.filter((entry) => entry !== '*'),
+      cors_allowed_methods: ['POST'],
+    },
+    // Any page can take this origin, in a sandboxed frame.
+    (page) => page === 'null',
+  )
+  if (!cors.lists(origin)) return undefined
+  const isPreflight = cors.isPreflight(req)
+  return { isPreflight, headers: isPreflight ? cors.preflightHeaders(req, true) : cors.headers(req) }
+}
