@@ -138,7 +138,7 @@ async function report(err: unknown, program: Program, topic: string | undefined)
   }
   if (err instanceof FlagError) {
     const mark = topic === undefined ? '.' : ':'
-    process.stdout.write(`Incorrect Usage${mark} ${err.message}\n\n${await programHelp(program, topic)}`)
+    process.stdout.write(`Incorrect Usage${mark} ${err.message}\n${err.advice}\n`)
     return EXIT.client
   }
   if (err instanceof UnknownCommand) {

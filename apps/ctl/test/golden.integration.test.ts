@@ -157,6 +157,8 @@ describe('help lists at least the commands and flags that Go lists', () => {
       expect({ code, stderr }).toEqual({ code: recording.exit, stderr: recording.stderr })
       const [ours, theirs] = [outlineOf(stdout), outlineOf(recording.stdout)]
       expect(ours.error).toBe(theirs.error)
+      // A wrong flag: see "Clearer messages" in docs/reference/compatibility.md.
+      if (theirs.error !== undefined) return expect(stdout).toMatch(/^.*\n.*See --help for all flags\.\n$/)
       expect(ours.name).toBe(theirs.name)
       expect(ours.headings).toEqual(expect.arrayContaining(theirs.headings))
       expect(ours.commands).toEqual(expect.arrayContaining(theirs.commands))

@@ -633,7 +633,7 @@ describe('usage errors', () => {
   it("show the command's help for an invalid flag", async () => {
     const { code, stdout } = await runProgram(['pin', 'add', '--wait-timeout', '-1s', A])
     expect(code).toBe(1)
-    expect(stdout).toMatch(/^Incorrect Usage: invalid value "-1s" for flag -wait-timeout: parse error\n\nNAME:\n/)
+    expect(stdout).toMatch(/^Incorrect Usage: invalid value "-1s" for flag -wait-timeout: parse error\nSee --help.*\n$/)
   })
 })
 

@@ -10,7 +10,6 @@ import {
   programHelp,
   readProgramLine,
   readSecretFiles,
-  UsageError,
   watchOutput,
   withPlugins,
 } from '@cluster/cli'
@@ -72,7 +71,7 @@ export const PROGRAM: Program = {
   globals: BaseCommand.baseFlags,
 }
 
-/** Runs a command line and returns the exit code. Errors are printed as one line on stderr. */
+/** Runs a command line and returns the exit code. Errors are printed on stderr. */
 export async function main(argv: readonly string[]): Promise<number> {
   watchOutput(EXIT.io)
   hideSecrets(PROGRAM.name, argv, ['identity-seed', 'join'])
@@ -110,15 +109,14 @@ async function run(program: Program, id: string, argv: readonly string[]): Promi
   }
 }
 
-/** Prints an error as one line, and returns its exit code. */
+/** Prints an error, and returns its exit code. */
 export function report(err: unknown, fixes?: Fixes): number {
   if (err instanceof PluginExit) {
     if (err.message !== '') process.stderr.write(`error: ${err.message}\n`)
     return err.exitCode
   }
-  const failure =
-    err instanceof FlagError ? new UsageError(`Incorrect Usage: ${err.message}. Fix: see --help`, { cause: err }) : err
-  process.stderr.write(`${failureLine(failure, fixes)}\n`)
+  const text = failureLine(err, fixes)
+  process.stderr.write(err instanceof FlagError ? `Incorrect Usage: ${text}\n${err.advice}\n` : `${text}\n`)
   if (process.env.DEBUG !== undefined && err instanceof Error) process.stderr.write(`${err.stack}\n`)
-  return exitCodeOf(rootCauseOf(failure))
+  return exitCodeOf(rootCauseOf(err))
 }

@@ -251,7 +251,7 @@ describe('the command line', () => {
     expect(await run(['state', 'import', '--rmin', 'x'])).toEqual({
       code: 2,
       stdout: '',
-      stderr: 'Incorrect Usage: invalid value "x" for flag -rmin: parse error. Fix: see --help\n',
+      stderr: 'Incorrect Usage: invalid value "x" for flag -rmin: parse error\nSee --help for all flags.\n',
     })
   })
 

@@ -21,6 +21,7 @@ export function closestMatch(
   let best: string | undefined
   let least = editsMax + 1
   for (const name of known) {
+    if (Math.abs(name.length - word.length) >= least) continue
     const edits = distance(word.toLowerCase(), name.toLowerCase())
     if (edits < least) {
       least = edits

@@ -1,4 +1,5 @@
 import { parseGoBool } from '@cluster/interface'
+import { closestMatch } from './closest-match.ts'
 import { FlagError, HelpRequested } from './usage-error.ts'
 
 /** The properties of a flag that the parser needs. */
@@ -9,6 +10,7 @@ export interface FlagShape {
   readonly charAliases?: readonly string[] | undefined
   /** Whether `--no-NAME` turns the flag off. */
   readonly allowNo?: boolean | undefined
+  readonly hidden?: boolean | undefined
 }
 export type FlagShapes = Readonly<Record<string, FlagShape>>
 
@@ -19,6 +21,7 @@ interface KnownFlag {
   readonly isSwitch: boolean
   /** Whether this is the `no-` form of the flag. */
   readonly isNegated?: boolean
+  readonly isHidden?: boolean
 }
 
 /** Maps every flag name, including short names and aliases, to its flag. */
@@ -43,11 +46,12 @@ export function flagNames(...all: readonly FlagShapes[]): FlagNames {
   const add = (written: string | undefined, flag: KnownFlag) => {
     if (written !== undefined && !names.has(written)) names.set(written, flag)
   }
-  for (const [name, { type, char, aliases = [], charAliases = [], allowNo }] of all.flatMap((each) =>
+  for (const [name, { type, char, aliases = [], charAliases = [], allowNo, hidden = false }] of all.flatMap((each) =>
     Object.entries(each),
   )) {
-    for (const each of [name, char, ...aliases, ...charAliases]) add(each, { name, isSwitch: type === 'boolean' })
-    if (allowNo) for (const each of [name, ...aliases]) add(`no-${each}`, { name, isSwitch: true, isNegated: true })
+    const flag = { name, isSwitch: type === 'boolean', isHidden: hidden }
+    for (const each of [name, char, ...aliases, ...charAliases]) add(each, flag)
+    if (allowNo) for (const each of [name, ...aliases]) add(`no-${each}`, { ...flag, isNegated: true })
   }
   for (const each of ['help', 'h']) add(each, HELP)
   return names
@@ -65,7 +69,8 @@ export function readFlag(words: readonly string[], index: number, names: FlagNam
   const [, written = '', hasValue, inline = ''] = /^--?([^-=][^=]*)(=)?(.*)$/s.exec(word) ?? []
   if (written === '') throw new FlagError(`bad flag syntax: ${word}`)
   const known = names.get(written)
-  if (known === undefined) throw new FlagError(`flag provided but not defined: -${written}`)
+  if (known === undefined)
+    throw new FlagError(`flag provided but not defined: -${written}`, { like: flagLike(written, names) })
   const { name, isSwitch, isNegated = false } = known
   const next = index + 1
   if (isSwitch) {
@@ -76,6 +81,17 @@ export function readFlag(words: readonly string[], index: number, names: FlagNam
   const value = words[next]
   if (value === undefined) throw new FlagError(`flag needs an argument: -${written}`)
   return { flag: { name, written, value }, next: next + 1 }
+}
+
+/** The long flag that an unknown one abbreviates or misspells. The shorter the word, the fewer edits say anything. */
+function flagLike(written: string, names: FlagNames): string | undefined {
+  if (written.length < 2) return undefined
+  const long = [...names].filter(([name, { isHidden }]) => name.length > 1 && !isHidden).map(([name]) => name)
+  return (
+    closestMatch(written, long, 1) ??
+    long.find((name) => name.startsWith(written)) ??
+    closestMatch(written, long, Math.min(written.length - 2, Math.max(2, Math.floor(written.length / 3))))
+  )
 }
 
 function parseBoolFlag(text: string, written: string): boolean {

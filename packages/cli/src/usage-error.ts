@@ -6,6 +6,13 @@ export class UsageError extends Error {
 /** A flag is unknown, or its value is missing or invalid. The message is the same as in Go. */
 export class FlagError extends UsageError {
   override readonly name = 'FlagError'
+  /** The line to print after the message. It names the flag that an unknown one resembles, if any. */
+  readonly advice: string
+
+  constructor(message: string, options?: ErrorOptions & { readonly like?: string | undefined }) {
+    super(message, options)
+    this.advice = `${options?.like === undefined ? '' : `Did you mean --${options.like}? `}See --help for all flags.`
+  }
 }
 
 /** There is no such command. */

@@ -70,3 +70,22 @@ describe('a command line', () => {
     expect(() => read('peers add')).toThrow('unknown command "peers add": see --help')
   })
 })
+
+it.each([
+  ['--nmae', 'Did you mean --name? '],
+  ['--expire=1h', 'Did you mean --expire-in? '],
+  ['--notable', 'Did you mean --no-table? '],
+  ['--secrte', ''],
+  ['-x', ''],
+  ['--unrelated', ''],
+])('the advice for the unknown flag %s is "%sSee --help…"', (word, suggestion) => {
+  const globals = {
+    name: { type: 'option', char: 'n' },
+    'expire-in': { type: 'option' },
+    table: { type: 'boolean', allowNo: true },
+    secret: { type: 'option', hidden: true },
+  } as const
+  expect(() => readCommandLine([word], { commands: [], globals })).toThrow(
+    expect.objectContaining({ advice: `${suggestion}See --help for all flags.` }),
+  )
+})
