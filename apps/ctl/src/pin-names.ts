@@ -28,6 +28,7 @@ import type { Session } from './commands/base-command.ts'
 import { escapeForTerminal } from './format/escape.ts'
 import { shellWord } from './format/shell.ts'
 import { allRequests } from './request-pages.ts'
+import { similarName } from './similar-name.ts'
 import { isUnknownRoute } from './unknown-route.ts'
 
 type Connection = Pick<Session, 'client' | 'caller'>
@@ -80,6 +81,21 @@ export async function lookUp(session: Connection, name: string): Promise<Named |
       if (pin?.name === name && pins.push(nameHolderOf(pin)) > PINS_MAX) throw tooMany(name)
     }
   return pins.length === 0 ? undefined : { name, pins: pins.sort((a, b) => b.addedAt - a.addedAt) }
+}
+
+export const didYouMean = (like: string): string => `Did you mean ${quoted(like)}?`
+
+const nameAdvice = (like: string | undefined, name: string): string =>
+  like === undefined
+    ? `To find a part of a name, use "pin ls --search ${escapeForTerminal(shellWord(name))}".`
+    : didYouMean(like)
+
+/** Like `lookUp`, for an argument that can only be a name. Throws ClientError. */
+export async function requireNamed(session: Connection, name: string): Promise<Named> {
+  const named = await lookUp(session, name)
+  if (named !== undefined) return named
+  const advice = nameAdvice(await similarName(session.client, [name]), name)
+  throw new ClientError('', `no pin is named ${quoted(name)}\n${advice}`)
 }
 
 /** The newest pin of each CID, newest first. */
@@ -137,8 +153,8 @@ export const removalOf = ({ cid, request }: NamedPin): BulkChange => ({
 })
 
 /**
- * Parses an argument that may start with a name. A CID is never looked up. Text that is no name goes to `parse`, whose
- * result or error stands. With `isWhole`, no path may follow the name, and `path` is empty for a name.
+ * Parses an argument that may start with a name. A CID is never looked up. Text that is no name goes to `parse`, unless
+ * it resembles one. With `isWhole`, no path may follow the name, and `path` is empty for a name.
  */
 export async function resolveName(
   session: Connection,
@@ -150,7 +166,7 @@ export async function resolveName(
   if (text === '' || isCompleteCid(root) || namespace === 'ipns' || /^\/ip(fs|ld)(\/|$)/.test(text))
     return { path: parse(text) }
   const names = isWhole ? [text] : namesInPath(text)
-  let note = `No pin has that name either. To find a part of a name, use "pin ls --search ${shellWord(names.at(-1) ?? '')}".`
+  let failure: RestError | undefined
   try {
     for (const name of names) {
       const named = await lookUp(session, name)
@@ -159,12 +175,22 @@ export async function resolveName(
     }
   } catch (err) {
     if (!(err instanceof RestError)) throw err
-    note = `It could not be looked up as the name of a pin: ${escapeForTerminal(err.message)}`
+    failure = err
   }
+  // `parse` lets a long name pass for a CID, so the search cannot wait for its verdict.
+  const like = failure === undefined ? await similarName(session.client, names) : undefined
+  const unknown = (doing: string) =>
+    new ClientError(
+      doing,
+      `${quoted(text)} is neither a CID nor the name of a pin\n${nameAdvice(like, names.at(-1) ?? '')}`,
+    )
+  if (like !== undefined) throw unknown('')
   try {
     return { path: parse(text) }
   } catch (err) {
-    if (!(err instanceof ClientError) || cidTypoHint(root) !== undefined) throw err
+    if (!(err instanceof ClientError) || cidTypoHint(root) !== undefined || text.includes('://')) throw err
+    if (failure === undefined) throw unknown(err.doing)
+    const note = `It could not be looked up as the name of a pin: ${escapeForTerminal(failure.message)}`
     throw new ClientError(err.doing, `${err.message}\n${note}`)
   }
 }

@@ -100,7 +100,7 @@ const CAUSE = /^Cause: .*\n/m
 const SKIPPED = /^skipped 1 hidden entry; use --hidden\n/m
 
 /** The name of a pin in place of a CID: see "More accepted input" in docs/reference/compatibility.md. */
-const NO_NAME = /^(?:No pin has that name either\.|It could not be looked up as the name of a pin:).*\n/m
+const NO_NAME = /^It could not be looked up as the name of a pin:.*\n/m
 
 const NO_ADDRESS = /(lookup [a-z.]+).*/
 

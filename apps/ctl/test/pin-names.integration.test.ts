@@ -9,6 +9,7 @@ import { Layout } from '../src/import/layout.ts'
 import { comparable } from '../src/import/requested-pins.ts'
 import { resolvePath } from '../src/pin-names.ts'
 import { checkSearch } from '../src/pin-search.ts'
+import { similarName } from '../src/similar-name.ts'
 import { runProgram } from './run-program.ts'
 import { startCluster } from './server.ts'
 import { fakeTerminal } from './terminal.ts'
@@ -119,7 +120,38 @@ describe('a name in place of a CID', () => {
     expect((await ctl(`status ${A.slice(0, -1)}`)).stderr).toBe(
       'error parsing cid: invalid cid: too short: 45 characters, expected 46\n',
     )
-    expect((await ctl('status sit')).stderr).toContain('No pin has that name')
+  })
+
+  it.each(['cat', 'get', 'ls', 'diff', 'status', 'pin rm', 'pin versions', 'pin get', 'pin explain'])(
+    'gets two lines and the nearest match if it is mistyped in %s',
+    async (command) => {
+      const { ctl } = await setUp('photos', 'taxes')
+      expect(await ctl(`${command} phtoos`)).toEqual({
+        code: 1,
+        stdout: '',
+        stderr: expect.stringMatching(/^error.*"phtoos".*\nDid you mean "photos"\?\n$/),
+      })
+    },
+  )
+
+  it.each([
+    ['phtos/a/b.jpg', 'Did you mean "photos"?'],
+    ['my-holiday-photos-of-2052', 'Did you mean "my-holiday-photos-of-2025"?'],
+    ['letters', 'To find a part of a name, use "pin ls --search letters".'],
+  ])('that is unknown, like %s, gets the advice: %s', async (text, advice) => {
+    const { ctl } = await setUp('photos', 'my-holiday-photos-of-2025')
+    expect((await ctl(`cat ${text}`)).stderr).toBe(
+      `error : "${text}" is neither a CID nor the name of a pin\n${advice}\n`,
+    )
+  })
+
+  it.each(['xhotos', 'photoz'])('is suggested for %s after reading a part of a large pinset', async (typed) => {
+    async function* allocations(_: number, { search }: { readonly search?: string | undefined } = {}) {
+      if (search !== undefined && 'photos'.includes(search)) yield pinOf(A, { name: 'photos' })
+      for (let i = 0; i < 1_000; i++) yield pinOf(B, { name: `other ${i}` })
+      throw new Error('read too far')
+    }
+    expect(await similarName({ allocations }, [typed])).toBe('photos')
   })
 })
 

@@ -13,16 +13,18 @@ import { localTime } from '../../format/time.ts'
 import {
   asVersion,
   currentPin,
+  didYouMean,
   distinctPins,
   isVersion,
-  lookUp,
   type Named,
   nonePinned,
   quoted,
   requestsNamed,
+  requireNamed,
   resolveName,
 } from '../../pin-names.ts'
 import { noteSites } from '../../publish/sites.ts'
+import { similarName } from '../../similar-name.ts'
 import { requireAccounts } from '../../unknown-route.ts'
 import { waitForRequest } from '../../wait.ts'
 import { BaseCommand, type Session } from '../base-command.ts'
@@ -116,13 +118,9 @@ function explainEarlierRelease(err: unknown): never {
 export async function requireVersions(session: Session, name: string): Promise<readonly PinRequest[]> {
   const { versions } = await requestsNamed(session, name)
   if (versions.length > 0) return versions
+  const like = await similarName(session.client, [name])
+  if (like !== undefined) throw new ClientError('', `${quoted(name)} has no versions\n${didYouMean(like)}`)
   throw new ClientError('', `${quoted(name)} has no versions. Fix: create one with "publish" or "pin set"`)
-}
-
-async function requireNamed(session: Session, name: string): Promise<Named> {
-  const named = await lookUp(session, name)
-  if (named !== undefined) return named
-  throw new ClientError('', `no pin is named ${quoted(name)}. Fix: find it with "pin ls --search"`)
 }
 
 async function newestPinned(session: Session, { name, pins }: Named): Promise<PinRequest> {
