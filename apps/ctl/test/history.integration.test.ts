@@ -18,7 +18,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { EXIT } from '../src/client-error.ts'
 import { runProgram } from './run-program.ts'
 import { OTHER, startCluster } from './server.ts'
-import { fakeTerminal } from './terminal.ts'
+import { fakeTerminal, fakeTerminalOutput } from './terminal.ts'
 
 const A = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 const TIME = Date.parse('2026-12-20T10:00:00Z')
@@ -179,6 +179,26 @@ it('history lists operations, or the pins of a CID or an operation', async () =>
   const { stdout } = await run('--enc=json', 'history', '--operation', 'op1')
   expect(JSON.parse(stdout)).toMatchObject({ operation: 'op1', pin: { cid: A } })
   expect(history.mock.calls).toMatchObject([[{ cid: A }], [{ operation: 'op1' }]])
+})
+
+it.each([[[]], [['--operation', 'op1']], [[A]]])('history %j is a table that fits a terminal', async (args) => {
+  const { run, api } = await peer()
+  const info = { ...INFO, operation: '0123456789abcdef', command: 'pin rm' }
+  const name = 'a rather long name '.repeat(5)
+  Object.assign(api, {
+    operations: async () => [{ ...info, unpinned: 12, overwritten: 1, names: [name] }],
+    async *history() {
+      yield [{ ...info, change: 'unpin', pin: pinOf(A, { name }) }]
+    },
+  })
+  fakeTerminalOutput()
+  const { columns } = process.stdout
+  process.stdout.columns = 80
+  onTestFinished(() => void Object.assign(process.stdout, { columns }))
+  const lines = (await run('history', ...args)).stdout.trimEnd().split('\n')
+  expect(lines).toEqual([expect.stringMatching(/^(OPERATION|CID) .* NAME/), expect.stringContaining('a rathe')])
+  expect(lines.filter(({ length }) => length > 80)).toEqual([])
+  expect((await run('history', '--no-table', ...args)).stdout).toMatch(/^0123456789abcdef \| /)
 })
 
 it('history has the names of an operation in JSON, also without a terminal', async () => {

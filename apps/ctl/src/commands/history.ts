@@ -1,10 +1,12 @@
 import { Args, Flags } from '@cluster/cli'
-import type { HistoryEntry } from '@cluster/interface'
+import type { HistoryEntry, OperationSummary } from '@cluster/interface'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { ClientError, EXIT, SilentExit } from '../client-error.ts'
 import { terminalConfirm } from '../confirm.ts'
-import { entryText, operationText, purgedText } from '../format/history.ts'
+import { tableFlag } from '../flags.ts'
+import { entryColumns, entryText, OPERATION_COLUMNS, operationText, purgedText } from '../format/history.ts'
 import { countOf } from '../format/human.ts'
+import { type Column, isTable, type ListFormat, printList } from '../format/table.ts'
 import { entriesOf } from '../history-names.ts'
 import { NO_HISTORY, requireRoute } from '../unknown-route.ts'
 import { BaseCommand, type Session } from './base-command.ts'
@@ -29,6 +31,7 @@ for confirmation. Its exit code is 0 only if every peer has confirmed the purge.
       description: 'End the grace period now, so that "ipfs gc" can delete the unpinned content',
     }),
     yes: Flags.boolean({ char: 'y', description: 'Purge without asking' }),
+    ...tableFlag,
   }
 
   async run(): Promise<void> {
@@ -45,23 +48,26 @@ for confirmation. Its exit code is 0 only if every peer has confirmed the purge.
     if (argv.length > 1) throw new ClientError('', 'need at most one CID or name')
     const session = await this.session(flags)
     if (flags.purge) return requireRoute(NO_HISTORY, purge(session, operation, flags.yes))
+    const asTable = isTable(session.out, flags)
+    const columns = asTable ? entryColumns(args.cid === undefined ? 'operation' : 'pin') : undefined
     if (args.cid !== undefined)
-      return listPins(session, await requireRoute(NO_HISTORY, entriesOf(session, args.cid, operation)))
+      return listPins(session, await requireRoute(NO_HISTORY, entriesOf(session, args.cid, operation)), columns)
     await requireRoute(
       NO_HISTORY,
       operation === undefined
-        ? listOperations(session, flags.limit)
-        : listPins(session, session.client.history({ operation })),
+        ? listOperations(session, flags.limit, asTable)
+        : listPins(session, session.client.history({ operation }), columns),
     )
   }
 }
 
-async function listOperations({ client, out }: Session, limit: number): Promise<void> {
-  let count = 0
-  for await (const summary of client.operations({ limit })) {
-    await out.item(summary, ROUTES.operations.answer.codec, (each) => operationText(each, process.stdout.isTTY))
-    count++
+async function listOperations({ client, out }: Session, limit: number, asTable: boolean): Promise<void> {
+  const format = {
+    codec: ROUTES.operations.answer.codec,
+    text: (each: OperationSummary) => operationText(each, process.stdout.isTTY),
+    columns: asTable ? OPERATION_COLUMNS : undefined,
   }
+  const count = await printAll(out, format, client.operations({ limit }))
   if (count === 0) process.stderr.write('The history is empty.\n')
   if (count === limit) process.stderr.write('There may be older operations: increase --limit to list them.\n')
 }
@@ -69,13 +75,26 @@ async function listOperations({ client, out }: Session, limit: number): Promise<
 async function listPins(
   { out }: Session,
   entries: Iterable<HistoryEntry> | AsyncIterable<HistoryEntry>,
+  columns: readonly Column<HistoryEntry>[] | undefined,
 ): Promise<void> {
-  let isEmpty = true
-  for await (const entry of entries) {
-    await out.item(entry, ROUTES.history.answer.codec, entryText)
-    isEmpty = false
-  }
-  if (isEmpty) process.stderr.write('No matching history entries.\n')
+  const count = await printAll(out, { codec: ROUTES.history.answer.codec, text: entryText, columns }, entries)
+  if (count === 0) process.stderr.write('No matching history entries.\n')
+}
+
+/** Returns the number of items. */
+async function printAll<T>(
+  out: Session['out'],
+  format: ListFormat<T>,
+  items: Iterable<T> | AsyncIterable<T>,
+): Promise<number> {
+  let count = 0
+  await printList(out, format, async (print) => {
+    for await (const item of items) {
+      await print(item)
+      count++
+    }
+  })
+  return count
 }
 
 async function purge({ client, out }: Session, operation: string | undefined, isConfirmed: boolean): Promise<void> {

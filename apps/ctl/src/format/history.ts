@@ -1,5 +1,6 @@
 import { type HistoryEntry, nanosOf, type OperationInfo, type OperationSummary, type Purged } from '@cluster/interface'
 import { countOf } from './human.ts'
+import type { Column } from './table.ts'
 import { localTime } from './time.ts'
 
 const timeText = (ms: number): string => `${localTime(nanosOf(ms))} UTC`
@@ -23,11 +24,13 @@ const operationLine = ({ operation, time, command, user, ...rest }: OperationInf
     ...stateOf(rest),
   ].join(' | ')
 
+const namesText = ({ names = [], hasMoreNames }: OperationSummary): string =>
+  `${names.join(', ')}${hasMoreNames ? ' and more' : ''}`
+
 /** The names are left out for scripts, which rely on the position of each column. */
 export function operationText(summary: OperationSummary, withNames: boolean): string {
-  const { unpinned, overwritten, names = [], hasMoreNames } = summary
-  const shown = withNames && names.length > 0 ? [`${names.join(', ')}${hasMoreNames ? ' and more' : ''}`] : []
-  return operationLine(summary, [`${unpinned} unpinned, ${overwritten} overwritten`, ...shown])
+  const shown = withNames && summary.names?.length ? [namesText(summary)] : []
+  return operationLine(summary, [`${summary.unpinned} unpinned, ${summary.overwritten} overwritten`, ...shown])
 }
 
 export const entryText = (entry: HistoryEntry): string => {
@@ -38,3 +41,41 @@ export const entryText = (entry: HistoryEntry): string => {
 
 export const purgedText = ({ peer, pins, error }: Purged): string =>
   error === '' ? `${peer} | content of ${countOf(pins, 'pin')} released` : `${peer} | ERROR: ${error}`
+
+const minuteText = (ms: number): string => localTime(nanosOf(ms)).slice(0, -':00'.length)
+
+function keptCell({ isUndone, heldUntil, keptUntil }: OperationInfo): string {
+  if (isUndone) return '(undone)'
+  if (heldUntil !== undefined) return minuteText(heldUntil)
+  return keptUntil === undefined ? '' : 'ipfs gc'
+}
+
+const OPERATION: Column<OperationInfo> = { header: 'OPERATION', cell: ({ operation }) => operation }
+const TIME: Column<OperationInfo> = { header: 'TIME (UTC)', cell: ({ time }) => minuteText(time) }
+const DETAILS: readonly Column<OperationInfo>[] = [
+  { header: 'USER', cell: ({ user }) => user, isText: true, isOptional: true, isRare: true },
+  { header: 'COMMAND', cell: ({ command }) => command || 'through a Go peer', isText: true, isOptional: true },
+  { header: 'KEPT UNTIL', cell: keptCell, isRare: true },
+]
+
+const changesCell = ({ unpinned, overwritten }: OperationSummary): string =>
+  Object.entries({ unpinned, overwritten })
+    .flatMap(([change, count]) => (count > 0 ? [`${count} ${change}`] : []))
+    .join(', ')
+
+export const OPERATION_COLUMNS: readonly Column<OperationSummary>[] = [
+  OPERATION,
+  TIME,
+  { header: 'PINS', cell: changesCell, isText: true },
+  { header: 'NAMES', cell: namesText, isText: true, isRare: true },
+  ...DETAILS,
+]
+
+/** A list of pins has either one operation or one pin in all rows, and leaves out the column that says which. */
+export const entryColumns = (of: 'operation' | 'pin'): readonly Column<HistoryEntry>[] => [
+  ...(of === 'pin' ? [OPERATION, TIME] : []),
+  { header: 'CID', cell: ({ pin }) => pin.cid, isOptional: of === 'pin' },
+  { header: 'NAME', cell: ({ pin }) => pin.name, isText: true, isRare: true },
+  { header: 'CHANGE', cell: ({ change }) => (change === 'unpin' ? 'unpinned' : 'overwritten'), isText: true },
+  ...(of === 'pin' ? DETAILS : [TIME, ...DETAILS].map((column) => ({ ...column, isOptional: true }))),
+]
