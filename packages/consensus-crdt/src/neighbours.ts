@@ -1,5 +1,5 @@
 import { BITSWAP_PROTOCOL } from '@cluster/bitswap'
-import { errorText, type MultiaddrText, type PeerId } from '@cluster/interface'
+import { errorText, isClusterError, type MultiaddrText, type PeerId } from '@cluster/interface'
 import { parsePeerAddress, usableFrom } from '@cluster/peerstore'
 import { Loop, within } from '@cluster/runtime'
 import type { CrdtContext } from './context.ts'
@@ -150,7 +150,8 @@ export class Neighbours {
       logger.info(`${self}: joined ${peer}'s cluster`)
     } catch (err) {
       signal.throwIfAborted()
-      if (!this.#reported.has(peer)) logger.warn('cannot bootstrap to a peer yet', { peer, err: errorText(err) })
+      const fields = { peer, err: errorText(err), ...(isClusterError(err) && { fix: err.fix }) }
+      if (!this.#reported.has(peer)) logger.warn('cannot bootstrap to a peer yet', fields)
       this.#reported.add(peer)
     }
   }

@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
+import { createServer as createHttpServer } from 'node:http'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import type { Clock, PeerId } from '@cluster/interface'
 import { eventually, freePort, MemoryLogger, systemClock, VirtualClock } from '@cluster/testkit'
@@ -207,6 +208,7 @@ describe('connections to members', () => {
     for (let attempt = 0; attempt < 2; attempt++)
       await expect(a.connections.connect(b.id)).rejects.toMatchObject({
         code: 'PEER_UNREACHABLE',
+        fix: expect.stringContaining('copy cluster.secret'),
         data: { attempts: [{ error: `the secrets differ: ours is ${ours}, theirs is ${theirs}` }] },
       })
     const warnings = b.logger.lines.filter(({ level }) => level === 'warn').map(({ text }) => text)
@@ -236,7 +238,27 @@ describe('connections to members', () => {
     await using b = await startPeer()
     await using other = await startPeer()
     await a.book.learn(b.addresses().map((address) => address.replace(b.id, other.id)))
-    await expect(a.connections.connect(other.id)).rejects.toThrow(/peer ID mismatch/)
+    await expect(a.connections.connect(other.id)).rejects.toMatchObject({
+      message: expect.stringContaining('peer ID mismatch'),
+      fix: expect.stringContaining(`end the address with /p2p/${b.id}`),
+    })
+  })
+
+  it('tell the port of an API from that of a node without a secret, and have a fix for each', async () => {
+    await using a = await startPeer({ dialTimeoutMs: 500 })
+    await using open = await startPeer({ secret: undefined })
+    const server = createHttpServer()
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    onTestFinished(() => void server.close())
+    const { port } = server.address() as AddressInfo // a listening TCP server has an AddressInfo
+    await a.book.learn([`/ip4/127.0.0.1/tcp/${port}/p2p/${open.id}`, ...open.addresses()])
+    await expect(a.connections.connect(open.id)).rejects.toMatchObject({ fix: expect.not.stringContaining('secret') })
+    expect(a.connections.lastFailure(open.id)?.map(({ error, fix }) => `${error}. ${fix}`)).toEqual(
+      expect.arrayContaining([
+        expect.stringMatching(/it serves HTTP.*cluster\.listen_multiaddress/),
+        expect.stringMatching(/such as an IPFS node.*cluster\.listen_multiaddress/),
+      ]),
+    )
   })
 
   it('do not blame only the secret for a timeout', async () => {

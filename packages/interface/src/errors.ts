@@ -275,7 +275,7 @@ export const ERRORS: ErrorTable = {
   INVITER_UNREACHABLE: {
     text: ({ peer, attempts }) =>
       `the inviting peer ${peer} is not available (${attempts.map(({ address, error }) => `${address}: ${error}`).join('; ')})`,
-    fix: 'check that it is running and that this machine can reach its cluster port, then repeat the command. If it is behind NAT, create the token with `peers invite --address`',
+    fix: 'check that it is running and that this machine can reach its cluster port, then repeat the command. If it is behind NAT, or the address or port is wrong, create a new token with `peers invite --address` and its cluster port (9096 by default)',
   },
   INVITATION_NOT_FOUND: {
     text: ({ id }) => `no member has the invitation ${id}`,

@@ -21,7 +21,9 @@ export interface PeerNetwork {
     /** Calls `listener` for each new connection, with the peer if known. Returns a function that removes it. */
     onConnect(listener: (peer?: PeerId) => void): () => void
     /** The error for each address in the last failed dial, or undefined if no dial has failed. */
-    lastFailure(peer: PeerId): readonly { readonly address: MultiaddrText; readonly error: string }[] | undefined
+    lastFailure(
+      peer: PeerId,
+    ): readonly { readonly address: MultiaddrText; readonly error: string; readonly fix?: string }[] | undefined
     /** Checks that a peer supports `protocol`, and returns its remote address. Throws PEER_UNREACHABLE. */
     probe(peer: PeerId, protocol: string, options?: AbortOptions): Promise<MultiaddrText>
   }

@@ -19,13 +19,15 @@ import type { Connection, Libp2p, PeerId as Libp2pPeerId, Stream } from '@libp2p
 import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { AddressBook } from './address-book.ts'
-import { explainDialError } from './dial-error.ts'
+import { adviceFor, diagnoseDial } from './dial-error.ts'
 import { ForeignProtocols } from './foreign-protocols.ts'
 import { withPeerId } from './own-addresses.ts'
 
 export interface DialAttempt {
   readonly address: MultiaddrText
   readonly error: string
+  /** What removes the cause, if that is known. */
+  readonly fix?: string
 }
 
 export interface ConnectionsConfig {
@@ -269,7 +271,8 @@ export class PeerConnections implements Startable {
     if (attempts.length === 0) attempts.push(...own.map((address) => ({ address, error: OWN_ADDRESS_ERROR })))
     this.#failures.set(peer, attempts)
     if (!this.isConnected(peer)) this.#failingSince.set(peer, since)
-    throw new ClusterError('PEER_UNREACHABLE', { peer, attempts: [...attempts] })
+    const data = { peer, attempts: attempts.map(({ address, error }) => ({ address, error })) }
+    throw new ClusterError('PEER_UNREACHABLE', data, { fix: adviceFor(attempts) || undefined })
   }
 
   /** Re-reads the address list before each attempt, because new addresses may arrive while a dial hangs. */
@@ -295,7 +298,7 @@ export class PeerConnections implements Startable {
         return connection
       } catch (err) {
         if (this.#stopping.signal.aborted) throw new ClusterError('STOPPED', {})
-        attempts.push({ address, error: await explainDialError(err, address, timeoutMs) })
+        attempts.push({ address, ...(await diagnoseDial(err, address, timeoutMs)) })
       }
     }
     return undefined

@@ -23,7 +23,7 @@ export {
   PeerConnections,
 } from './connections.ts'
 export * from './deprecated.ts'
-export { dialCause, explainDialError } from './dial-error.ts'
+export { adviceFor, dialCause, explainDialError } from './dial-error.ts'
 export {
   addressesToKeep,
   type BadLine,

@@ -128,7 +128,7 @@ describe('a bad join target', () => {
     expect(a.log + b.log).not.toContain('READY')
   })
 
-  it('a peer with a different id responds at the address', async () => {
+  it('a peer with a different id responds at the address, and the advice leads to it', async () => {
     await using cluster = await TestCluster.create()
     const [a, b, joiner] = await cluster.addPeers(3, NO_IPFS)
     if (!a || !b || !joiner) throw new Error('three peers')
@@ -138,6 +138,10 @@ describe('a bad join target', () => {
     joiner.start({ args: ['--bootstrap', a.address.replace(a.id, b.id)] })
     expect(await joiner.exited()).toBe(8)
     expect(joiner.log).toContain('peer ID mismatch')
+    const [, advised = ''] = /Fix: .* end the address with \/p2p\/(\w+)/.exec(joiner.log) ?? []
+    await joiner.configure({ 'consensus.raft.wait_for_leader_timeout': '30s' })
+    joiner.start({ args: ['--bootstrap', a.address.replace(a.id, advised)] })
+    await joiner.ready()
   })
 
   it('the target leaves during the join, and another member admits the peer', async () => {

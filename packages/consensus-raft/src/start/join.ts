@@ -11,7 +11,7 @@ import {
   type PeerId,
   type PeerInfo,
 } from '@cluster/interface'
-import { parsePeerAddress, usableFrom } from '@cluster/peerstore'
+import { adviceFor, parsePeerAddress, usableFrom } from '@cluster/peerstore'
 import { type LogStatus, RAFT_PROTOCOL } from '@cluster/raft'
 import { pause, within } from '@cluster/runtime'
 import { clusterIdOf } from '../fallbacks.ts'
@@ -110,7 +110,10 @@ export async function contactTarget(
       } catch (err) {
         signal.throwIfAborted()
         if (isClusterError(err, 'STARTING')) starting.add(address)
-        failures.push({ address, error: causeOf(err, address), fix: starting.has(address) ? startingFix : fixOf(err) })
+        // The error's own fix also covers the peer's other addresses, such as those of earlier attempts to join.
+        const dial = network.connections.lastFailure(peer)?.find((attempt) => attempt.address === address)
+        const fix = starting.has(address) ? startingFix : (dial?.fix ?? fixOf(err))
+        failures.push({ address, error: causeOf(err, address), fix })
       }
     }
     if (timeoutMs > 0 && clock.monotonic() - started >= timeoutMs) throw unreachable(failures)
@@ -140,14 +143,6 @@ function unreachable(failures: readonly Failure[]): ClusterError {
   const attempts = failures.map(({ address, error }) => ({ address, error }))
   const fix = adviceFor(failures)
   return new ClusterError('PEER_UNREACHABLE', { peer: 'a member of the cluster to join', attempts }, { fix })
-}
-
-/** Lists each distinct fix once. If they differ, each names its addresses. */
-function adviceFor(failures: readonly Failure[]): string {
-  const byFix = Map.groupBy(failures, ({ fix }) => fix)
-  return [...byFix]
-    .map(([fix, same]) => (byFix.size === 1 ? fix : `for ${same.map(({ address }) => address).join(', ')}: ${fix}`))
-    .join('; ')
 }
 
 function fixOf(err: unknown): string {
