@@ -116,8 +116,8 @@ test.each([
 })
 
 test('an error body that is not JSON becomes the message', async () => {
-  const host = await customServer((_req, res) => res.writeHead(502).end('Bad Gateway\n'))
-  await expect(createClient({ host }).id()).rejects.toMatchObject({ status: 502, message: 'Bad Gateway' })
+  const host = await customServer((_req, res) => res.writeHead(503).end('Unavailable\n'))
+  await expect(createClient({ host }).id()).rejects.toMatchObject({ status: 503, message: 'Unavailable' })
 })
 
 test('an error response is not retried on another host', async () => {

@@ -233,8 +233,8 @@ describe('an incremental upload', () => {
   })
 
   test('says so if a reverse proxy refuses only the upload itself', async () => {
-    const { add } = await setUp((path) => (path === '/add/blocks' ? [413, 'too large'] : undefined))
-    await expect(add({ content: LARGE })).rejects.toThrow('too large. A reverse proxy must treat /add/blocks like /add')
+    const { add } = await setUp((path) => (path === '/add/blocks' ? [403, 'forbidden'] : undefined))
+    await expect(add({ content: LARGE })).rejects.toThrow('forbidden. A reverse proxy must treat /add/blocks like /add')
   })
 })
 

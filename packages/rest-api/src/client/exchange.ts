@@ -9,6 +9,7 @@ import { ROUTES, type RouteName, type ValueOf } from '../contract/routes.ts'
 import { type Endpoint, endpointText } from './host.ts'
 import { jsonLines } from './lines.ts'
 import { isTransportError, RestError, responseError } from './rest-error.ts'
+import { cutByProxy, foreignError, isCutOff, isEmptySuccess, isThroughProxy } from './reverse-proxy.ts'
 import type { Transport, TransportResponse } from './transport.ts'
 
 export interface CallOptions {
@@ -58,6 +59,8 @@ export interface ExchangeDeps {
   readonly timeoutMs: number
 }
 
+const PROBE_TIMEOUT_MS = 2_000
+
 /**
  * Substitutes `params` into the route's path, in a single pass because a value may itself contain `*`. Throws TypeError
  * for an empty value.
@@ -83,8 +86,8 @@ async function failureOf(endpoint: Endpoint, response: TransportResponse): Promi
   const { status, via } = response
   const body = await readAll(response.body)
   const code = response.header('x-cluster-error')
-  if (!via || code !== undefined || response.header('content-type')?.includes('json'))
-    return responseError(status, body, code)
+  if (code !== undefined || response.header('content-type')?.includes('json')) return responseError(status, body, code)
+  if (!via) return foreignError(status, body)
   return new RestError(status, `${endpointText(endpoint)}: HTTP status ${status}${via}`)
 }
 
@@ -250,8 +253,7 @@ export class Exchange {
     try {
       yield* this.stream(name, { ...call, body: upload.body })
     } catch (err) {
-      // If reading the content to upload failed, report that error. The broken connection is only its consequence.
-      throw upload.failure() ?? err
+      throw await upload.explain(err)
     }
   }
 
@@ -264,14 +266,37 @@ export class Exchange {
     try {
       return await this.one(name, { ...call, body: upload.body })
     } catch (err) {
-      throw upload.failure() ?? err
+      throw await upload.explain(err)
     }
   }
 
   async #prepareUpload({ body, signal }: CallOptions & { body: AsyncIterable<Uint8Array> }) {
     // An upload can only be read once, so it cannot fail over to another host. Find a reachable host first.
     if (this.#deps.endpoints.length > 1) await this.one('version', { signal })
-    return watched(body)
+    const content = watched(body)
+    const startedAt = performance.now()
+    const explain = async (err: unknown): Promise<unknown> => {
+      // If reading the content to upload failed, report that error. The broken connection is only its consequence.
+      const failure = content.failure()
+      if (failure !== undefined || signal?.aborted || !isCutOff(err)) return failure ?? err
+      const elapsedMs = performance.now() - startedAt
+      return (await this.#answersThroughProxy()) ? cutByProxy(err, elapsedMs) : err
+    }
+    return { body: content.body, explain }
+  }
+
+  /** Tells a peer that has gone away from a reverse proxy that has ended one request. */
+  async #answersThroughProxy(): Promise<boolean> {
+    const { endpoints } = this.#deps
+    try {
+      const signal = AbortSignal.timeout(PROBE_TIMEOUT_MS)
+      const response = await this.#try(endpoints[this.#current] ?? endpoints[0], ROUTES.version, { signal })
+      await readAll(response.body)
+      return !response.via && isThroughProxy(response)
+    } catch {
+      // The upload's own error is the one to report.
+      return false
+    }
   }
 
   async #send(name: RouteName, call: Call): Promise<{ response: TransportResponse; endpoint: Endpoint }> {
@@ -310,6 +335,10 @@ export class Exchange {
       const expected =
         route.answer.kind === 'one' && route.answer.status !== undefined ? [200, 503] : [200, 202, 204, 206]
       if (!expected.includes(response.status)) throw await failureOf(endpoint, response)
+      if (typeof body === 'object' && !response.via && isEmptySuccess(response)) {
+        await readAll(response.body)
+        throw new RestError(502, `${endpointText(endpoint)}: the response is empty, and not from the API`)
+      }
       const fault = proxyFault(response, route)
       if (fault === undefined) return timeout ? { ...response, body: timed(response.body, timeout) } : response
       // Leaving the loop cancels the request.

@@ -9,8 +9,8 @@ import { RestError } from './rest-error.ts'
 const SMALL_BYTES = 1024 * 1024
 /** A slower source counts as large, so that its results and the peer's errors do not wait for its end. */
 const SMALL_MS = 1_000
-/** With these statuses and no error code, it is a reverse proxy that refuses the upload. */
-const PROXY_STATUSES = [403, 404, 405, 413]
+/** With these statuses and no error code, it is a reverse proxy that refuses the path. */
+const PROXY_STATUSES = [403, 404, 405]
 
 /** Sends only the blocks that the cluster lacks, if that is possible and worthwhile, and otherwise all of the content. */
 export const incrementalUpload: Uploader = (exchange, upload) => {
@@ -65,6 +65,7 @@ async function* sendBlocks(exchange: Exchange, upload: Upload): AsyncIterable<Ad
 
 function withProxyHint(err: unknown): unknown {
   if (!(err instanceof RestError) || err.code !== undefined || !PROXY_STATUSES.includes(err.status)) return err
-  const hint = 'A reverse proxy must treat /add/blocks like /add. Until it does, turn incremental uploads off'
+  const hint =
+    'A reverse proxy must treat /add/blocks like /add. Until it does, turn incremental uploads off (--no-incremental)'
   return new RestError(err.status, `${err.message}. ${hint}`, undefined, { cause: err })
 }
