@@ -2,6 +2,7 @@ import { type Alert, type ClusterOverview, millisOf } from '@cluster/interface'
 import { CONDITIONS } from '@cluster/interface/health'
 import { ago, peerName } from '../format.ts'
 import { Empty, Panel } from './components.tsx'
+import { Message } from './message.tsx'
 import { usePolled } from './poll.ts'
 import { server } from './server.ts'
 import { texts } from './texts.ts'
@@ -46,7 +47,9 @@ export const Alerts = ({ overview }: { overview: ClusterOverview }) => {
               <li key={`${alert.name} ${alert.peer} ${alert.triggeredAt}`}>
                 <div>
                   <b>{what}</b>
-                  <small>{fix}</small>
+                  <small>
+                    <Message text={fix} />
+                  </small>
                 </div>
                 <time>{ago(millisOf(alert.triggeredAt))}</time>
               </li>

@@ -3,6 +3,7 @@ import { useEffect, useState } from 'preact/hooks'
 import { ActionButton, Dialog } from './controls.tsx'
 import { drainText, planText, removalText } from './drain-text.ts'
 import { ErrorMessage } from './error-message.tsx'
+import { Message } from './message.tsx'
 import { notify } from './notices.tsx'
 import { useOnce } from './once.ts'
 import { PinExamples } from './replicas.tsx'
@@ -55,7 +56,7 @@ const Plan = ({ peer }: { peer: string }) => {
   if (error !== undefined) return <ErrorMessage class="plan bad" role="alert" error={error} />
   return (
     <p class="plan" role="status">
-      {plan === undefined ? t.planPending : planText(plan)}
+      {plan === undefined ? t.planPending : <Message text={planText(plan)} />}
     </p>
   )
 }
@@ -104,7 +105,7 @@ export const Drain = ({ peer, name, onClose }: PeerDialogProps) => {
         <Plan peer={peer} />
       ) : (
         <p class="plan" role="status">
-          {drainText(name, progress, phase === 'done')}
+          <Message text={drainText(name, progress, phase === 'done')} />
         </p>
       )}
       <Blocked pins={progress?.stuck} title={t.stuck} />
@@ -140,7 +141,7 @@ export const Removal = ({ peer, name, isUnreachable, onClose }: PeerDialogProps 
         <Plan peer={peer} />
       ) : (
         <p class="plan" role="status">
-          {removalText(name, progress)}
+          <Message text={removalText(name, progress)} />
         </p>
       )}
       {phase === 'idle' && !isRemoved && (isUnreachable || isForced) ? (

@@ -2,6 +2,7 @@ import { errorText } from '@cluster/interface'
 import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
 import { summarize } from './error-summary.ts'
+import { Message } from './message.tsx'
 
 /** The names of the peers, by ID. An account knows none. */
 export const PeerNames = createContext<ReadonlyMap<string, string>>(new Map())
@@ -23,11 +24,13 @@ export const ErrorMessage = (props: {
       : { summary: props.summary, details: errorText(props.error) }
   return (
     <div class={`error-message ${props.class ?? ''}`} role={props.role}>
-      {summary}
+      <Message text={summary} />
       {details !== '' && (
         <details>
           <summary>Details</summary>
-          <code>{details}</code>
+          <samp>
+            <Message text={details} />
+          </samp>
         </details>
       )}
     </div>

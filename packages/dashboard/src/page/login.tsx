@@ -3,6 +3,7 @@ import { type Credentials, createClient, isTransportError, RestError } from '@cl
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { Field } from './controls.tsx'
 import { textIn } from './form-dialog.tsx'
+import { Message } from './message.tsx'
 import { API, isSuspension, loggedIn, withoutAuthPrompt } from './server.ts'
 import { loadPreference, savePreference } from './storage.ts'
 import { sentence, texts } from './texts.ts'
@@ -69,7 +70,13 @@ export const Login = () => {
             </Field>
           </>
         )}
-        <div role="alert">{error !== '' && <p class="banner">{error}</p>}</div>
+        <div role="alert">
+          {error !== '' && (
+            <p class="banner">
+              <Message text={error} />
+            </p>
+          )}
+        </div>
         <button type="submit" class="button main" disabled={isBusy}>
           {t.login}
         </button>

@@ -7,6 +7,7 @@ import { Alerts } from './alerts.tsx'
 import { changes, timeOf } from './changes.ts'
 import { ActivityCharts, StorageChart } from './charts/charts.tsx'
 import { Badge, Empty, Icon, Panel } from './components.tsx'
+import { Message } from './message.tsx'
 import { PeerTable, problemsFirst } from './peer-table.tsx'
 import type { PinState } from './pin-source.ts'
 import { to } from './route.ts'
@@ -25,8 +26,16 @@ const Health = ({ overview }: { overview: ClusterOverview }) => {
     <section class={`health ${level}`}>
       <Icon name={ICONS[level]} />
       <div>
-        <h2>{title}</h2>
-        {findings.length === 0 ? <p>{detail}</p> : <FindingList findings={findings.slice(0, SHOWN_FINDINGS)} />}
+        <h2>
+          <Message text={title} />
+        </h2>
+        {findings.length === 0 ? (
+          <p>
+            <Message text={detail} />
+          </p>
+        ) : (
+          <FindingList findings={findings.slice(0, SHOWN_FINDINGS)} />
+        )}
         {findings.length > SHOWN_FINDINGS && (
           <details>
             <summary>{texts.finding.more(findings.length - SHOWN_FINDINGS)}</summary>
@@ -48,8 +57,12 @@ const FindingList = ({ findings }: { findings: readonly Finding[] }) => (
 
 const FindingRow = ({ level, title, fix, path, query }: Finding) => (
   <li class={level}>
-    <b>{title}</b>
-    <span>{fix}</span>
+    <b>
+      <Message text={title} />
+    </b>
+    <span>
+      <Message text={fix} />
+    </span>
     {path && (
       <a href={to(path, query)} aria-label={`${texts.finding.show}: ${title}`}>
         {texts.finding.show}

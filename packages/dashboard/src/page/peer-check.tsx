@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks'
 import { ago } from '../format.ts'
 import { Badge, Empty, Panel } from './components.tsx'
 import { ErrorMessage } from './error-message.tsx'
+import { Message } from './message.tsx'
 import { useOnce } from './once.ts'
 import { PinExamples } from './replicas.tsx'
 import { longRunningClient } from './server.ts'
@@ -21,7 +22,9 @@ const VerdictRow = ({ question, isSafe, reasons, pins }: Verdict & { question: s
     <dd>
       <Badge level={isSafe ? 'ok' : 'bad'}>{isSafe ? t.yes : t.no}</Badge>
       {reasons.map((reason) => (
-        <p key={reason}>{reason}</p>
+        <p key={reason}>
+          <Message text={reason} />
+        </p>
       ))}
       <PinExamples {...pins} />
     </dd>

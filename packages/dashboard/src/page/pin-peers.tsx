@@ -12,6 +12,7 @@ import { useState } from 'preact/hooks'
 import { ago, bytes, number, peerName } from '../format.ts'
 import { Badge, Panel } from './components.tsx'
 import { ErrorMessage } from './error-message.tsx'
+import { Message } from './message.tsx'
 import { pinTexts } from './pin-texts.ts'
 import { type Level, levelOf } from './replica-status.ts'
 import { to } from './route.ts'
@@ -50,7 +51,11 @@ const Problem = (peer: PeerExplanation) => (
     )}
     {peer.cause === '' && progressOf(peer) && <span>{progressOf(peer)}</span>}
     {attemptsOf(peer) && <b>{attemptsOf(peer)}</b>}
-    {peer.fix !== '' && <small>{fixOf(peer)}</small>}
+    {peer.fix !== '' && (
+      <small>
+        <Message text={fixOf(peer)} />
+      </small>
+    )}
   </>
 )
 
@@ -75,7 +80,11 @@ export const PinPeers = (props: Pick<PinExplanation, 'pin' | 'peers'> & { inMain
     )
   return (
     <>
-      {common && <p class="note">{t.allocation(common.allocation)}</p>}
+      {common && (
+        <p class="note">
+          <Message text={t.allocation(common.allocation)} />
+        </p>
+      )}
       <ul class="holders">
         {(showsAll ? rows : rows.slice(0, MAX_LISTED)).map(({ peer, isExcused, level, name }) => (
           <li key={peer.peer} class="holder">
@@ -87,7 +96,11 @@ export const PinPeers = (props: Pick<PinExplanation, 'pin' | 'peers'> & { inMain
             </Badge>
             <div>
               {isExcused ? peer.allocated && t.maintenance : <Problem {...peer} />}
-              {common === undefined && <small>{t.allocation(peer.allocation)}</small>}
+              {common === undefined && (
+                <small>
+                  <Message text={t.allocation(peer.allocation)} />
+                </small>
+              )}
             </div>
           </li>
         ))}

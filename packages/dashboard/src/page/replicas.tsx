@@ -1,6 +1,7 @@
 import type { BlockedPins } from '@cluster/interface'
 import { short } from '../format.ts'
 import { Badge } from './components.tsx'
+import { Message } from './message.tsx'
 import type { ReplicaStatus } from './replica-status.ts'
 import { to } from './route.ts'
 import { texts } from './texts.ts'
@@ -19,7 +20,7 @@ export const PinExamples = ({ count, examples }: BlockedPins) =>
       {examples.map(({ cid, name, why }) => (
         <li key={cid}>
           <a href={to(['pins', cid])}>{name || short(cid, 14, 8)}</a>
-          {why !== '' && `: ${why}`}
+          {why !== '' && <Message text={`: ${why}`} />}
         </li>
       ))}
       {count > examples.length && <li>{texts.pins.andMore(count - examples.length)}</li>}

@@ -2,6 +2,7 @@ import type { PinRequest, RequestStatus } from '@cluster/interface'
 import { ago, bytes, short } from '../../format.ts'
 import { Badge, TableHead } from '../components.tsx'
 import { CopyButton } from '../controls.tsx'
+import { Message } from '../message.tsx'
 import type { Level } from '../replica-status.ts'
 import { sentence, texts } from '../texts.ts'
 import { may } from '../viewer.ts'
@@ -37,7 +38,11 @@ const RequestRow = ({ request, onAction }: { request: PinRequest; onAction: (act
         <small class="mono">
           {short(cid, 14, 8)} <CopyButton text={cid} name={texts.pin.copyCid} />
         </small>
-        {error && <small class="failure">{sentence(error)}</small>}
+        {error && (
+          <small class="failure">
+            <Message text={sentence(error)} />
+          </small>
+        )}
         {status === 'failed' && <small>{request.isFinal ? t.final : t.retried}</small>}
       </th>
       <td>
