@@ -101,9 +101,10 @@ const Entry = ({ entry, path, onOpen }: Place & { entry: ContentEntry }) => {
   )
 }
 
-/** A file browser for a pin's content, with previews and download links. */
-export const Content = ({ cid, name }: { cid: string; name: string }) => {
-  const [path, setPath] = useState<readonly string[]>([cid])
+/** A file browser for a pin's content, with previews and download links. With `place`, the caller keeps the path. */
+export const Content = ({ cid, name, place }: { cid: string; name: string; place?: Place }) => {
+  const own = useState<readonly string[]>([cid])
+  const [path, setPath] = place ? [place.path, place.onOpen] : own
   const key = ipfsPath(path)
   const { value: listing, error } = useOnce((signal) => listingOf(key, signal), key)
   const isFile = listing?.entries.length === 1 && listing.entries[0]?.cid === cid

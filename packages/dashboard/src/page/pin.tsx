@@ -15,6 +15,7 @@ import { accountTexts } from './accounts/texts.ts'
 import { onChange } from './changes.ts'
 import { Icon, Panel } from './components.tsx'
 import { Content } from './content.tsx'
+import { isPathSegment } from './content-path.ts'
 import { ActionButton, CopyButton } from './controls.tsx'
 import { EditPin } from './edit-forms.tsx'
 import { FormDialog } from './form-dialog.tsx'
@@ -28,7 +29,7 @@ import { pinTexts } from './pin-texts.ts'
 import { usePolled } from './poll.ts'
 import { peersInMaintenance, replicaStatusOf } from './replica-status.ts'
 import { ReplicaBadge } from './replicas.tsx'
-import { to } from './route.ts'
+import { go, route, to } from './route.ts'
 import { longRunningClient, server } from './server.ts'
 import { texts } from './texts.ts'
 
@@ -102,6 +103,15 @@ const UnpinDialog = ({ effective: pin, requesters, onClose }: PinViews & { onClo
       {requesters.includes(ADMIN_ACCOUNT) && <p>{pinTexts.named.unpin}</p>}
     </FormDialog>
   )
+}
+
+/** The open folder is part of the URL, so that the browser's Back button leaves it. */
+function placeIn(cid: string) {
+  const names = route.value.query.get('path')?.split('/') ?? []
+  return {
+    path: [cid, ...(names.every(isPathSegment) ? names : [])],
+    onOpen: (path: readonly string[]) => go(to(['pins', cid], { path: path.slice(1).join('/') })),
+  }
 }
 
 export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverview }) => {
@@ -185,7 +195,7 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
         <PinPeers pin={pin} peers={peers} inMaintenance={inMaintenance} />
       </Panel>
       {summary.isAvailable && pin && <Gateway pin={pin} />}
-      {summary.isAvailable && pin && <Content key={cid} cid={cid} name={name} />}
+      {summary.isAvailable && pin && <Content key={cid} cid={cid} name={name} place={placeIn(cid)} />}
       <div class="columns">
         {views && (
           <Panel title={t.options}>
