@@ -1,25 +1,35 @@
-import { isRecord, millisOf, PinType, type StateChange } from '@cluster/interface'
+import { type ClusterOverview, millisOf, PinKey, PinType, RECORD_KINDS, type StateChange } from '@cluster/interface'
 import { effect, signal } from '@preact/signals'
+import { useMemo } from 'preact/hooks'
+import { cidOf, isInternal, type SeenChange, withChange } from './activity.ts'
 import { SORTED_MAX } from './pin-source.ts'
 import { needsLogin, server } from './server.ts'
-
-export interface SeenChange {
-  readonly change: StateChange
-  /** Undefined if the change was made before the page was opened. */
-  readonly seenAt: number | undefined
-}
 
 /** When a pinset change was made, if that is known. For a new pin, this is the timestamp of the pin. */
 export const timeOf = ({ change, seenAt }: SeenChange): number | undefined =>
   change.type === 'pin' && change.pin.timestamp !== undefined ? millisOf(change.pin.timestamp) : seenAt
 
-const MAX_CHANGES = 50
 /** How many earlier pinset changes are shown, in addition to those that happen while the page is open. */
 const BACKFILL = 12
 const RETRY_MS = 2_000
+/** The most internal pins of each kind that the page lists when it is opened. */
+const INTERNAL_MAX = 10_000
 
 /** The latest changes of the pinset, newest first. */
 export const changes = signal<readonly SeenChange[]>([])
+
+/** The CIDs of the internal pins. The change that unpins one has only its CID. */
+let internal = new Set<string>()
+/** Counts the attempts to list them. */
+const listings = signal(0)
+
+/** The number of pins, except for the internal ones. Undefined until the page has tried to list those. */
+export const usePinCount = (overview: ClusterOverview): number | undefined =>
+  // The set follows each change at once, so it is read only when the overview is as recent.
+  useMemo(
+    () => (listings.value === 0 ? undefined : Math.max(0, overview.pins - internal.size)),
+    [overview, listings.value],
+  )
 
 const listeners = new Set<(change: StateChange) => void>()
 
@@ -44,7 +54,8 @@ export async function followChanges(): Promise<never> {
     try {
       if (since === undefined || openedAt === undefined) {
         const { appliedIndex } = await server.ready({ signal: hidden.signal })
-        const before = await latestPins(hidden.signal)
+        const isSmall = await listInternal(hidden.signal)
+        const before = isSmall ? await latestPins(hidden.signal) : undefined
         openedAt = appliedIndex
         since = before === undefined ? Math.max(1, appliedIndex - BACKFILL) : appliedIndex
         changes.value = before ?? []
@@ -52,8 +63,10 @@ export async function followChanges(): Promise<never> {
       for await (const change of server.changes({ since, signal: hidden.signal })) {
         since = change.index
         show(change, change.index > openedAt ? Date.now() : undefined)
+        if (change.type === 'replaced' && change.index > openedAt) await listInternal(hidden.signal)
       }
     } catch {
+      listings.value ||= 1
       // Ignore the error: the page's banner already shows that the peer is unreachable.
     }
     document.removeEventListener('visibilitychange', onHidden)
@@ -63,20 +76,38 @@ export async function followChanges(): Promise<never> {
 
 /** `seenAt` is undefined for a change from before the page was opened. */
 function show(change: StateChange, seenAt: number | undefined): void {
-  if (change.type === 'pin' && isRecord(change.pin)) return
-  // Hide an old `replaced` event. It only means that the peer has discarded its older pinset changes.
-  if (change.type !== 'replaced' || seenAt !== undefined)
-    changes.value = [{ change, seenAt }, ...changes.value].slice(0, MAX_CHANGES)
+  const cid = cidOf(change) ?? ''
+  const wasInternal = internal.delete(cid)
+  if (change.type === 'pin' && isInternal(change.pin)) internal.add(cid)
+  else if (change.type !== 'unpin' || !wasInternal) changes.value = withChange(changes.value, { change, seenAt })
   if (seenAt !== undefined) for (const listener of listeners) listener(change)
 }
 
-/** The newest pins, or undefined if the pinset is too large to sort quickly. */
-async function latestPins(signal: AbortSignal): Promise<readonly SeenChange[] | undefined> {
-  if ((await server.overview({ signal })).pins > SORTED_MAX) return undefined
+/** Returns whether the pinset is small enough to be searched and sorted quickly. */
+async function listInternal(signal: AbortSignal): Promise<boolean> {
+  const isSmall = (await server.overview({ signal })).pins <= SORTED_MAX
+  // Records are in an index. Temporary pins take a scan.
+  const selections = [
+    ...RECORD_KINDS.map((kind) => ({ metadata: { [PinKey.recordKind]: kind } })),
+    ...(isSmall ? [{ search: PinKey.uploadFor }] : []),
+  ]
+  const lists = await Promise.all(
+    selections.map((each) =>
+      Array.fromAsync(server.allocations(PinType.all, { ...each, limit: INTERNAL_MAX, signal })),
+    ),
+  )
+  internal = new Set(lists.flat().flatMap((pin) => (isInternal(pin) ? pin.cid : [])))
+  listings.value++
+  return isSmall
+}
+
+async function latestPins(signal: AbortSignal): Promise<readonly SeenChange[]> {
   const pins = await Array.fromAsync(
     server.allocations(PinType.all, { limit: BACKFILL, isNewestFirst: true, hidesRecords: true, signal }),
   )
-  return pins.map((pin) => ({ change: { type: 'pin', index: 0, pin }, seenAt: undefined }))
+  return pins
+    .filter((pin) => !isInternal(pin))
+    .map((pin) => ({ change: { type: 'pin', index: 0, pin }, seenAt: undefined }))
 }
 
 /** Resolves when the page is visible and no login is needed. */

@@ -1,12 +1,13 @@
 import type { ClusterOverview } from '@cluster/interface'
 import type { ComponentChildren } from 'preact'
-import { ago, bytes, number, short, span } from '../format.ts'
+import { bytes, number, span } from '../format.ts'
 import { workOf } from '../health/peers.ts'
 import { type Finding, verdictOf } from '../health/verdict.ts'
+import { Activity } from './activity-panel.tsx'
 import { Alerts } from './alerts.tsx'
-import { changes, timeOf } from './changes.ts'
+import { usePinCount } from './changes.ts'
 import { ActivityCharts, StorageChart } from './charts/charts.tsx'
-import { Badge, Empty, Icon, Panel } from './components.tsx'
+import { Icon, Panel } from './components.tsx'
 import { Message } from './message.tsx'
 import { PeerTable, problemsFirst } from './peer-table.tsx'
 import type { PinState } from './pin-source.ts'
@@ -16,7 +17,6 @@ import { texts } from './texts.ts'
 const t = texts.overview
 const SHOWN_FINDINGS = 5
 const SHOWN_PEERS = 10
-const SHOWN_CHANGES = 10
 
 const ICONS = { ok: 'check', unknown: 'overview', warn: 'alert', bad: 'alert' } as const
 
@@ -115,13 +115,19 @@ const ReplicaStat = ({
 
 const Stats = ({ overview }: { overview: ClusterOverview }) => {
   const { inProgress, failed, oldest } = workOf(overview)
-  const { pins, replicas, peers, usableBytes } = overview
+  const pins = usePinCount(overview)
+  const { replicas, peers, usableBytes } = overview
   const sum = (values: readonly (bigint | undefined)[]) =>
     values.reduce<bigint>((total, each) => total + (each ?? 0n), 0n)
   const used = peers.some(({ usedBytes }) => usedBytes !== undefined)
   return (
     <dl class="stats">
-      <Stat name={t.pins} value={number(pins)} more={texts.counts.peers(peers.length)} href={to(['pins'])} />
+      <Stat
+        name={t.pins}
+        value={pins === undefined ? '–' : number(pins)}
+        more={texts.counts.peers(peers.length)}
+        href={to(['pins'])}
+      />
       <Stat
         name={t.inProgress}
         value={number(inProgress)}
@@ -148,35 +154,6 @@ const Stats = ({ overview }: { overview: ClusterOverview }) => {
   )
 }
 
-const Changes = () => (
-  <Panel title={t.changes}>
-    {changes.value.length === 0 ? (
-      <Empty>{t.noChanges}</Empty>
-    ) : (
-      <ul class="feed">
-        {changes.value.slice(0, SHOWN_CHANGES).map((seen) => {
-          const { change } = seen
-          const time = timeOf(seen)
-          const cid = change.type === 'pin' ? change.pin.cid : change.type === 'unpin' ? change.cid : undefined
-          return (
-            <li key={`${change.index} ${cid}`}>
-              {cid === undefined ? (
-                texts.change.replaced
-              ) : (
-                <>
-                  <Badge level={change.type === 'pin' ? 'ok' : 'none'}>{texts.change[change.type]}</Badge>
-                  <a href={to(['pins', cid])}>{(change.type === 'pin' && change.pin.name) || short(cid, 12, 8)}</a>
-                </>
-              )}
-              <time>{time === undefined ? '' : ago(time)}</time>
-            </li>
-          )
-        })}
-      </ul>
-    )}
-  </Panel>
-)
-
 export const OverviewPage = ({ overview }: { overview: ClusterOverview }) => (
   <>
     <h1>{t.title}</h1>
@@ -195,7 +172,7 @@ export const OverviewPage = ({ overview }: { overview: ClusterOverview }) => (
     </Panel>
     <div class="columns">
       <Alerts overview={overview} />
-      <Changes />
+      <Activity />
     </div>
     <StorageChart peers={overview.peers} />
     <ActivityCharts peers={overview.peers} />

@@ -2,6 +2,7 @@ import { type ClusterOverview, millisOf, type PeerInfo, type PeerOverview, PinTy
 import { useState } from 'preact/hooks'
 import { ago, dateTime, number, peerName } from '../format.ts'
 import { isCrdt } from '../health/peers.ts'
+import { isInternal } from './activity.ts'
 import { ActivityCharts, StorageChart } from './charts/charts.tsx'
 import { Badge, Empty, Icon, Panel } from './components.tsx'
 import { ActionButton, CopyButton, Field } from './controls.tsx'
@@ -67,7 +68,9 @@ const PinCount = ({ peer, pins }: { peer: string; pins: number }) => {
   const [isWanted, setWanted] = useState(pins <= AUTOMATIC_MAX)
   const { value, error } = useOnce(async (signal) => {
     let count = 0
-    if (isWanted) for await (const _ of longRunningClient.allocations(PinType.all, { holder: peer, signal })) count++
+    if (isWanted)
+      for await (const pin of longRunningClient.allocations(PinType.all, { holder: peer, signal }))
+        if (!isInternal(pin)) count++
     return count
   }, String(isWanted))
   if (!isWanted)
