@@ -1,4 +1,13 @@
-import { type PeerPinStatus, PinKey, pinOf, TrackerStatus } from '@cluster/interface'
+import {
+  ADMIN_ACCOUNT,
+  nanosOf,
+  type PeerPinStatus,
+  type Pin,
+  PinKey,
+  type PinRequest,
+  pinOf,
+  TrackerStatus,
+} from '@cluster/interface'
 import { createRestServer, restApiConfig } from '@cluster/rest-api'
 import { createClient } from '@cluster/rest-api/client'
 import { eventually, FAKE_PEER_ID, FakeClusterApi, MemoryLogger, VirtualClock } from '@cluster/testkit'
@@ -12,7 +21,7 @@ const cids = Array.from({ length: 350 }, (_, i) => {
   return `bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s${digits.join('')}zy`
 }).sort()
 
-const open = async (filter: PinFilter) => {
+const open = async (filter: PinFilter, versions: readonly PinRequest[] = []) => {
   const clock = new VirtualClock()
   const api = new FakeClusterApi({ clock })
   for (const [i, cid] of cids.entries()) await api.pin(pinOf(cid, { name: `pin ${i}${i % 7 === 0 ? ' seventh' : ''}` }))
@@ -20,12 +29,12 @@ const open = async (filter: PinFilter) => {
   const server = createRestServer({ api, clock, logger: new MemoryLogger() }, config)
   await server.start()
   onTestFinished(() => server.stop())
-  const source = new PinSource(createClient({ host: server.addresses[0] ?? '' }), filter)
+  const source = new PinSource(createClient({ host: server.addresses[0] ?? '' }), filter, async () => versions)
   onTestFinished(() => source.stop())
   api.calls.length = 0
   return { api, source }
 }
-const nameAt = (source: PinSource, row: number) => source.row(row)?.name
+const nameAt = (source: PinSource, row: number) => source.line(row)?.name
 
 test('loads only the visible pages, at any offset', async () => {
   const { source } = await open(ALL)
@@ -42,7 +51,7 @@ test('hides records in CID order', async () => {
   api.pinset.set(record, pinOf(record, { metadata: { [PinKey.record]: record, [PinKey.recordKind]: 'site' } }))
   for (const row of [200, 0]) {
     source.show(row, row + 10)
-    await eventually(() => expect(source.row(row)?.cid).toBe(others[row]))
+    await eventually(() => expect(source.line(row)?.row.cid).toBe(others[row]))
   }
 })
 
@@ -148,4 +157,53 @@ test('a list by size ends where the peer stops sorting', async () => {
   source.show(9_990, 10_005)
   await eventually(() => expect(source.isLoading).toBe(false))
   expect(source.error).toBeUndefined()
+})
+
+const NEWEST: PinFilter = { ...ALL, order: 'newest' }
+/** Replaces the test's pins. Each is a second older than the one before. */
+const fill = (api: FakeClusterApi, all: readonly string[], optionsOf: (i: number) => Partial<Pin>) => {
+  api.pinset.clear()
+  for (const [i, cid] of all.entries())
+    api.pinset.set(cid, { ...pinOf(cid), timestamp: nanosOf(1e12 - 1_000 * i), ...optionsOf(i) })
+}
+const shown = async (source: PinSource, count: number) => {
+  source.show(0, count - 1)
+  await eventually(() => expect(source.isLoading).toBe(false))
+  return Array.from({ length: count }, (_, i) => source.line(i)).map(
+    (line) => line && [line.kind, line.name, cids.indexOf(line.row.cid), line.pins.length].join(' '),
+  )
+}
+
+test('lists a name once, and no temporary pin', async () => {
+  const { api, source } = await open(NEWEST)
+  const upload = { name: 'upload for a', metadata: { [PinKey.uploadFor]: 'a' }, expireAt: nanosOf(2e12) }
+  fill(api, cids.slice(0, 6), (i) => (i === 0 ? upload : { name: ['a', '', 'b', '', 'a'][i - 1] ?? '' }))
+  expect(await shown(source, 5)).toEqual(['name a 1 2', 'pin  2 1', 'pin b 3 1', 'pin  4 1', undefined])
+  expect([source.count(6), source.lineCount(6)]).toEqual([5, 4])
+  source.toggle('a')
+  expect(await shown(source, 4)).toEqual(['name a 1 2', 'version a 1 1', 'version a 5 1', 'pin  2 1'])
+})
+
+test('dates the versions of a name, and finds those on later pages without loading these', async () => {
+  const version = (i: number, createdAt: number) => ({ cid: cids[i], name: 'backup', createdAt }) as PinRequest
+  // The backup has returned to the content of an old pin.
+  const { api, source } = await open(NEWEST, [version(300, 2), version(0, 1)])
+  const requested = (i: number) => ({
+    name: 'backup',
+    metadata: { [PinKey.requestedBy]: `${cids[i]} ${ADMIN_ACCOUNT}` },
+  })
+  fill(api, cids, (i) => (i % 300 === 0 ? requested(i) : { name: `pin ${i}` }))
+  expect(await shown(source, 2)).toEqual(['name backup 300 2', 'pin pin 1 1 1'])
+  expect(source.loaded).toHaveLength(100)
+})
+
+test('pauses loading while the pages add only pins of the same name', async () => {
+  const { api, source } = await open(NEWEST)
+  const many = [...'abcd'].flatMap((letter) => cids.map((cid) => cid.replace('gh2a', `gh2${letter}`)))
+  fill(api, many, () => ({ name: 'log' }))
+  await shown(source, 12)
+  expect([source.isPaused, source.loaded.length]).toEqual([true, 1_000])
+  source.resume()
+  await shown(source, 12)
+  expect([source.isPaused, source.line(0)?.pins.length, source.lineCount(0)]).toEqual([false, 1_400, 1])
 })

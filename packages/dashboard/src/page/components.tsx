@@ -17,6 +17,7 @@ const PATHS = {
   alert: 'M12 4 2.5 20h19zM12 10v4M12 17v.1',
   close: 'M6 6l12 12M18 6 6 18',
   back: 'M15 5l-7 7 7 7',
+  down: 'm6 9 6 6 6-6',
   copy: 'M9 9h11v11H9zM5 15H4V4h11v1',
   upload: 'M12 16V4M7 9l5-5 5 5M4 20h16',
   download: 'M12 4v12M7 11l5 5 5-5M4 20h16',

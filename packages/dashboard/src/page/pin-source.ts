@@ -1,6 +1,19 @@
-import { type GlobalPinInfo, nanosOf, PinType, type SizedPin, TrackerStatus } from '@cluster/interface'
+import {
+  type GlobalPinInfo,
+  kindOf,
+  millisOf,
+  nameHolderOf,
+  nanosOf,
+  type PinRequest,
+  PinType,
+  pinNamesOf,
+  type SizedPin,
+  TrackerStatus,
+} from '@cluster/interface'
 import type { RestClient } from '@cluster/rest-api/client'
 import { signal } from '@preact/signals'
+import { isInternal, isVersion } from './activity.ts'
+import { lineOf, linesByName, type PinLine, type PinRow, type PlacedLine } from './pin-lines.ts'
 import { FAILED, replicaStatusOf } from './replica-status.ts'
 
 export const PIN_STATES = [
@@ -25,17 +38,14 @@ export interface PinFilter {
   readonly order: PinOrder
 }
 
-export interface PinRow {
-  readonly cid: string
-  readonly name: string
-  readonly created: bigint | undefined
-  readonly expireAt: bigint | undefined
-  readonly size: number | undefined
-}
-
 type PinLists = Pick<RestClient, 'allocations' | 'statusAll' | 'statusCids'>
 
+/** Lists the versions of a named pin. */
+type ListVersions = (name: string, signal: AbortSignal) => Promise<readonly PinRequest[]>
+
 const PAGE = 100
+/** Pins that share a name add no lines, so scrolling alone does not bound loading. It pauses after this many such pages. */
+const IDLE_PAGES_MAX = 10
 /**
  * Largest pinset that is sorted by age by default. A larger pinset is only sorted on request, because sorting it is
  * slow on the peer.
@@ -76,7 +86,8 @@ export async function* matchingPins(server: PinLists, filter: PinFilter): AsyncI
   if (cids)
     for await (const { cid } of server.statusAll(statusMaskOf(filter), { ...criteria, ...replicasOf(filter) }))
       cids.add(cid)
-  for await (const pin of server.allocations(PinType.all, criteria)) if (cids?.has(pin.cid) ?? true) yield pin
+  for await (const pin of server.allocations(PinType.all, criteria))
+    if (cids?.has(pin.cid) ?? !isInternal(pin)) yield pin
 }
 
 /**
@@ -93,6 +104,14 @@ export class PinSource {
   unknownSizes = 0
   readonly #server: PinLists
   readonly #filter: PinFilter
+  readonly #listVersions: ListVersions
+  /** The versions of the names that have been visible, and the pages that were loaded when they were asked for. */
+  readonly #versions = new Map<string, { readonly rows: readonly PinRow[]; readonly pages: unknown }>()
+  /** The names that the user has opened or closed. */
+  readonly #toggled = new Set<string>()
+  #cachedLines: readonly PlacedLine[] | undefined
+  /** The number of pages that were loaded when the user last asked for more. */
+  #resumedAt = 0
   /**
    * The loaded rows, by page number. `reload` replaces the map itself, so that a running load can detect the reload.
    */
@@ -108,8 +127,9 @@ export class PinSource {
   #isStopped = false
   #renderTimer: ReturnType<typeof setTimeout> | undefined
 
-  constructor(server: PinLists, filter: PinFilter) {
+  constructor(server: PinLists, filter: PinFilter, listVersions: ListVersions) {
     this.#server = server
+    this.#listVersions = listVersions
     this.#filter = filter
   }
 
@@ -133,12 +153,65 @@ export class PinSource {
     return this.order === 'largest' ? ROWS_MAX : Number.POSITIVE_INFINITY
   }
 
-  /** The number of rows known so far. `inPinset` is the size of the pinset. */
+  /** The number of pins known so far. `inPinset` is the number without a filter. */
   count(inPinset: number): number {
-    return (
-      this.#total ??
-      (this.isUnfiltered ? Math.min(inPinset, this.maxRows) : this.#pages.size * PAGE + this.#found.length)
-    )
+    if (this.isUnfiltered && this.#total === undefined) return Math.min(inPinset, this.maxRows)
+    return this.#isByName ? this.loaded.length : (this.#total ?? this.#pages.size * PAGE + this.#found.length)
+  }
+
+  /** The number of lines, including one that stands for those that are not known yet. */
+  lineCount(inPinset: number): number {
+    if (this.#isByName) return this.#lines.length + Number(this.#total === undefined)
+    return this.count(inPinset) + Number(this.hasMore)
+  }
+
+  /** A list by status or size is about single pins, and one with random access cannot know the pins before a page. */
+  get #isByName(): boolean {
+    return !this.isByStatus && !this.#isRandomAccess && this.order !== 'largest'
+  }
+
+  get #lines(): readonly PlacedLine[] {
+    this.#cachedLines ??= linesByName(this.#loadedRows, {
+      complete: (name, rows) => this.#withVersions(name, rows),
+      isOpen: (name) => this.isOpen(name),
+    })
+    return this.#cachedLines
+  }
+
+  /** A version has a date of its own, and may be on a page that has not been loaded. */
+  #withVersions(name: string, rows: readonly PinRow[]): readonly PinRow[] {
+    const versions = this.#versions.get(name)?.rows
+    if (versions === undefined) return rows
+    const byCid = new Map(rows.map((row) => [row.cid, row]))
+    for (const version of versions) {
+      const row = byCid.get(version.cid)
+      if (row !== undefined) byCid.set(row.cid, { ...row, addedAt: version.addedAt })
+      else if (this.isUnfiltered && this.#total === undefined) byCid.set(version.cid, version)
+    }
+    return [...byCid.values()]
+  }
+
+  /** Whether the versions of a name are listed. A search starts with them, since it may have matched any. */
+  isOpen(name: string): boolean {
+    return this.#toggled.has(name) === (this.#filter.search === '')
+  }
+
+  toggle(name: string): void {
+    if (!this.#toggled.delete(name)) this.#toggled.add(name)
+    this.#changed()
+    void this.#load()
+  }
+
+  /** Whether further pages wait for `resume`. */
+  get isPaused(): boolean {
+    if (!this.#isByName || this.#total !== undefined) return false
+    const lastUseful = Math.floor((this.#lines.at(-1)?.at ?? 0) / PAGE)
+    return this.#pages.size >= Math.max(lastUseful, this.#resumedAt) + IDLE_PAGES_MAX
+  }
+
+  resume(): void {
+    this.#resumedAt = this.#pages.size
+    void this.#load()
   }
 
   /** Whether a page can be loaded without loading the preceding pages. */
@@ -151,13 +224,23 @@ export class PinSource {
     return !this.isUnfiltered && this.#total === undefined
   }
 
-  row(index: number): PinRow | undefined {
+  line(index: number): PinLine | undefined {
+    if (this.#isByName) return this.#lines[index]
+    const row = this.#row(index)
+    return row && lineOf(row)
+  }
+
+  #row(index: number): PinRow | undefined {
     const page = Math.floor(index / PAGE)
     return (page === this.#pages.size && !this.#isRandomAccess ? this.#found : this.#pages.get(page))?.[index % PAGE]
   }
 
-  /** All rows loaded so far. */
+  /** All pins loaded so far. */
   get loaded(): readonly PinRow[] {
+    return this.#isByName ? this.#loadedRows.filter((row) => !row.isTemporary) : this.#loadedRows
+  }
+
+  get #loadedRows(): readonly PinRow[] {
     return [...[...this.#pages.values()].flat(), ...this.#found]
   }
 
@@ -169,7 +252,7 @@ export class PinSource {
     void this.#load()
   }
 
-  /** Sets the range of visible rows. */
+  /** Sets the range of visible lines. */
   show(first: number, last: number): void {
     this.#range = [first, last]
     void this.#load()
@@ -179,7 +262,9 @@ export class PinSource {
   async reload(): Promise<void> {
     const shown = this.#visiblePages()
     const first = this.#isRandomAccess ? (shown[0] ?? 0) : 0
-    const wanted = ((shown.at(-1) ?? 0) - first + 1) * PAGE
+    // Later pages may have pins of the visible names.
+    const kept = this.#isByName ? Math.min(this.#pages.size, IDLE_PAGES_MAX - 1) : 0
+    const wanted = (Math.max(shown.at(-1) ?? 0, kept) - first + 1) * PAGE
     // Skip the reload if it needs more rows than one request can return. A user who has scrolled this far sees new pins
     // after scrolling back.
     if (wanted > ROWS_MAX) return
@@ -210,12 +295,14 @@ export class PinSource {
   }
 
   #visiblePages(): readonly number[] {
-    const [first, last] = this.#range.map((row) => Math.floor(row / PAGE))
+    const rowAt = (line: number) => (this.#isByName ? (this.#lines[line]?.at ?? this.#pages.size * PAGE) : line)
+    const [first, last] = this.#range.map((line) => Math.floor(rowAt(line) / PAGE))
     return Array.from({ length: (last ?? 0) - (first ?? 0) + 1 }, (_, i) => (first ?? 0) + i)
   }
 
   #missing(): number | undefined {
     if (this.#isRandomAccess) return this.#visiblePages().find((page) => !this.#pages.has(page))
+    if (this.isPaused) return undefined
     const next = this.#pages.size
     return this.#total === undefined && this.#visiblePages().some((page) => page >= next) ? next : undefined
   }
@@ -224,12 +311,36 @@ export class PinSource {
   async #load(): Promise<void> {
     if (this.isLoading) return
     this.isLoading = true
-    for (let page = this.#missing(); page !== undefined && !this.#isStopped; page = this.#missing()) {
-      if (!(await this.#read(page))) break
-    }
+    while (!this.#isStopped && (await this.#readNext()));
     this.isLoading = false
     this.#changed()
     await this.pollStatuses(false).catch(() => undefined)
+  }
+
+  /** Returns false if nothing is missing, or the request has failed. */
+  async #readNext(): Promise<boolean> {
+    const page = this.#missing()
+    if (page !== undefined) return this.#read(page)
+    const pages = this.#pages
+    const line = this.#visibleLines().find(
+      ({ name, pins }) =>
+        this.#isByName && this.#versions.get(name)?.pages !== pages && pins.some((row) => row.isVersion),
+    )
+    if (line === undefined) return false
+    try {
+      const versions = await this.#listVersions(line.name, this.#control.signal)
+      this.#versions.set(line.name, { rows: versions.filter(({ isFinal }) => !isFinal).map(rowOfVersion), pages })
+      this.#changed()
+      return true
+    } catch (err) {
+      this.error = err
+      return false
+    }
+  }
+
+  #visibleLines(): readonly PinLine[] {
+    const [first, last] = this.#range
+    return Array.from({ length: last - first + 1 }, (_, i) => this.line(first + i) ?? []).flat()
   }
 
   async #read(page: number): Promise<boolean> {
@@ -294,7 +405,8 @@ export class PinSource {
       // With a status filter, `info` lists only the peers that match the filter. Do not cache such an incomplete
       // status.
       if (filter === 0) this.statuses.set(info.cid, info)
-      yield { cid: info.cid, name: info.name, created: info.created, expireAt: undefined, size: info.size }
+      const { cid, name, created, size } = info
+      yield { cid, name, names: pinNamesOf(info), created, addedAt: millisOf(created ?? 0n), expireAt: undefined, size }
     }
   }
 
@@ -302,13 +414,10 @@ export class PinSource {
    * Fetches the statuses of the visible pins. Unless `all` is set, skips pins whose status is unlikely to change soon.
    */
   async pollStatuses(all: boolean): Promise<void> {
-    const [first, last] = this.#range
-    const cids: string[] = []
-    for (let i = first; i <= last; i++) {
-      const cid = this.row(i)?.cid
-      const known = cid === undefined ? undefined : this.statuses.get(cid)
-      if (cid !== undefined && (all || known === undefined || !replicaStatusOf(known).isSettled)) cids.push(cid)
-    }
+    const cids = [...new Set(this.#visibleLines().map(({ row }) => row.cid))].filter((cid) => {
+      const known = this.statuses.get(cid)
+      return all || known === undefined || !replicaStatusOf(known).isSettled
+    })
     if (cids.length === 0) return
     for await (const info of this.#server.statusCids(cids, { signal: this.#control.signal }))
       this.statuses.set(info.cid, info)
@@ -316,6 +425,7 @@ export class PinSource {
   }
 
   #changed(): void {
+    this.#cachedLines = undefined
     this.version.value++
   }
 
@@ -328,10 +438,24 @@ export class PinSource {
   }
 }
 
-const rowOf = ({ cid, name, timestamp: created, expireAt, size }: SizedPin): PinRow => ({
+const rowOf = (pin: SizedPin): PinRow => ({
+  cid: pin.cid,
+  name: pin.name,
+  names: pinNamesOf(pin),
+  created: pin.timestamp,
+  addedAt: nameHolderOf(pin).addedAt,
+  isVersion: isVersion(pin),
+  isTemporary: kindOf(pin) === 'upload',
+  expireAt: pin.expireAt,
+  size: pin.size,
+})
+
+const rowOfVersion = ({ cid, name, createdAt, expiresAt, size }: PinRequest): PinRow => ({
   cid,
   name,
-  created,
-  expireAt,
+  names: [name],
+  created: nanosOf(createdAt),
+  addedAt: createdAt,
+  expireAt: expiresAt === undefined ? undefined : nanosOf(expiresAt),
   size,
 })

@@ -10,6 +10,10 @@ export const pinTexts = {
   inMaintenance: (n: number) => `${n} in maintenance`,
   list: {
     copy: (name: string) => `Copy CID of ${name}`,
+    versions: (n: number) => count(n, 'version', 'versions'),
+    versionsOf: (n: number, name: string) => `${count(n, 'version', 'versions')} of ${name}`,
+    version: (name: string, date: string) => `${name} of ${date}`,
+    more: 'Load more pins',
     export: 'Export CSV',
     exported: (n: number) => `Exported ${pins(n)}.`,
     largest: (n: number) => `The largest ${pins(n)}`,

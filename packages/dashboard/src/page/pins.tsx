@@ -1,9 +1,9 @@
-import { type ClusterOverview, millisOf, type PeerId } from '@cluster/interface'
+import { ADMIN_ACCOUNT, type ClusterOverview, millisOf, type PeerId } from '@cluster/interface'
 import { type Signal, signal } from '@preact/signals'
 import { useCallback, useEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { ago, bytes, peerName, short } from '../format.ts'
+import { ago, bytes, dateTime, peerName, short } from '../format.ts'
 import { workOf } from '../health/peers.ts'
-import { onChange } from './changes.ts'
+import { onChange, usePinCount } from './changes.ts'
 import { Icon } from './components.tsx'
 import { ActionButton, CopyButton } from './controls.tsx'
 import { EditSelection } from './edit-forms.tsx'
@@ -11,21 +11,14 @@ import { ErrorMessage } from './error-message.tsx'
 import { FormDialog } from './form-dialog.tsx'
 import { exportMatching, recover, selectMatching, unpin } from './pin-actions.ts'
 import { PinForm } from './pin-form.tsx'
-import {
-  PIN_ORDERS,
-  PIN_STATES,
-  type PinFilter,
-  type PinOrder,
-  type PinRow,
-  PinSource,
-  SORTED_MAX,
-} from './pin-source.ts'
+import type { PinLine, PinRow } from './pin-lines.ts'
+import { PIN_ORDERS, PIN_STATES, type PinFilter, type PinOrder, PinSource, SORTED_MAX } from './pin-source.ts'
 import { pinTexts } from './pin-texts.ts'
 import { peersInMaintenance, replicaStatusOf } from './replica-status.ts'
 import { ReplicaBadge } from './replicas.tsx'
 import { go, route, to } from './route.ts'
 import { SearchField } from './search-field.tsx'
-import { isUnreachable, needsLogin, server } from './server.ts'
+import { isUnreachable, needsLogin, server, serverAs } from './server.ts'
 import { texts } from './texts.ts'
 import { VirtualList } from './virtual-list.tsx'
 
@@ -40,6 +33,11 @@ const STATUS_POLL_MS = 4_000
 const FULL_POLL_EVERY = 5
 /** Maximum number of pins listed in the unpin confirmation. */
 const MAX_LISTED = 8
+/** The largest page of requests, and more than a name can have versions. */
+const VERSIONS_MAX = 1_000
+
+const listVersions = async (name: string, signal: AbortSignal) =>
+  (await serverAs(ADMIN_ACCOUNT).requests({ name, limit: VERSIONS_MAX }, { signal })).requests
 
 const filterIn = (query: URLSearchParams, pins: number): PinFilter => ({
   order: PIN_ORDERS.find((order) => order === query.get('order')) ?? (pins > SORTED_MAX ? 'cid' : 'newest'),
@@ -114,32 +112,53 @@ const SortHeader = (props: { source: PinSource; order: PinOrder; name: string; c
 }
 
 const Cells = ({
-  row,
+  line: { kind, row, pins, ...line },
   source,
   inMaintenance,
-  isSelected,
-  select,
+  selected,
 }: {
-  row: PinRow
+  line: PinLine
   source: PinSource
   inMaintenance: ReadonlySet<PeerId>
-  isSelected: boolean
-  select: () => void
+  selected: Selected
 }) => {
   const info = source.statuses.get(row.cid)
   const summary = info && replicaStatusOf(info, inMaintenance)
   const size = info?.size ?? row.size
-  const name = row.name || short(row.cid, 14, 8)
+  const date = kind === 'version' && row.addedAt > 0 ? dateTime(row.addedAt) : ''
+  const text = (kind === 'version' ? date : line.name) || short(row.cid, 14, 8)
+  const name = kind === 'version' ? pinTexts.list.version(line.name, text) : text
+  const ticked = pins.filter(({ cid }) => selected.value.has(cid)).length
   return (
     <>
       <span role="cell" class="check">
-        <input type="checkbox" checked={isSelected} aria-label={t.select(name)} onChange={select} />
+        <input
+          type="checkbox"
+          checked={ticked === pins.length}
+          indeterminate={ticked > 0 && ticked < pins.length}
+          aria-label={t.select(name)}
+          onChange={() => toggleAll(selected, pins)}
+        />
       </span>
-      <span role="cell" class="what">
+      <span role="cell" class={`what is-${kind}`}>
         <a href={to(['pins', row.cid])} title={name}>
-          {name}
+          {text}
         </a>
-        {row.name !== '' && <small class="mono">{short(row.cid, 14, 8)}</small>}
+        {kind === 'name' ? (
+          <button
+            type="button"
+            class="link-like versions"
+            aria-label={pinTexts.list.versionsOf(pins.length, name)}
+            aria-expanded={source.isOpen(name)}
+            onClick={() => source.toggle(name)}
+          >
+            {pinTexts.list.versions(pins.length)}
+            <Icon name="down" />
+          </button>
+        ) : (
+          line.name !== '' && <small class="mono">{short(row.cid, 14, 8)}</small>
+        )}
+        {kind === 'pin' && row.addedAt > 0 && <small class="age">{ago(row.addedAt)}</small>}
       </span>
       <span role="cell" class="copy">
         <CopyButton text={row.cid} name={pinTexts.list.copy(name)} />
@@ -151,7 +170,7 @@ const Cells = ({
         <small>{size === undefined ? '–' : bytes(size)}</small>
       </span>
       <span role="cell" class="wide">
-        <small>{row.created === undefined ? '' : ago(millisOf(row.created))}</small>
+        <small>{row.addedAt > 0 && ago(row.addedAt)}</small>
       </span>
       <span role="cell" class="wide">
         {/* A listing by status does not include the expiry. */}
@@ -213,6 +232,14 @@ const useLiveRows = (source: PinSource, overview: ClusterOverview): void => {
 /** The names of the selected pins, by CID. */
 type Selected = Signal<ReadonlyMap<string, string>>
 
+/** Selects the pins, or deselects them if all are selected. */
+function toggleAll(selected: Selected, pins: readonly PinRow[]): void {
+  const next = new Map(selected.value)
+  if (pins.every(({ cid }) => next.has(cid))) for (const { cid } of pins) next.delete(cid)
+  else for (const { cid, name } of pins) next.set(cid, name)
+  selected.value = next
+}
+
 const Selection = ({ selected, filter, hasMore }: { selected: Selected; filter: PinFilter; hasMore: boolean }) => {
   const [isConfirming, setConfirming] = useState(false)
   const [isEditing, setEditing] = useState(false)
@@ -266,7 +293,7 @@ const Selection = ({ selected, filter, hasMore }: { selected: Selected; filter: 
 export const PinsPage = ({ overview }: { overview: ClusterOverview }) => {
   const filter = filterIn(route.value.query, overview.pins)
   const key = JSON.stringify(filter)
-  const source = useMemo(() => new PinSource(server, filter), [key])
+  const source = useMemo(() => new PinSource(server, filter, listVersions), [key])
   // Each filter starts with an empty selection, so that no action applies to pins that the list does not show.
   const selected: Selected = useMemo(() => signal(new Map()), [filter.search, filter.holder, filter.state])
   const [isPinning, setPinning] = useState(false)
@@ -280,12 +307,9 @@ export const PinsPage = ({ overview }: { overview: ClusterOverview }) => {
     [source],
   )
   void source.version.value
-  const count = source.count(overview.pins)
-  const select = (cid: string, name: string) => {
-    const next = new Map(selected.value)
-    if (!next.delete(cid)) next.set(cid, name)
-    selected.value = next
-  }
+  const inPinset = usePinCount(overview)
+  const count = source.count(inPinset ?? overview.pins)
+  const lines = source.lineCount(inPinset ?? overview.pins)
   const { loaded } = source
   const isAllSelected = loaded.length > 0 && loaded.every(({ cid }) => selected.value.has(cid))
   const selectLoaded = () => {
@@ -303,11 +327,9 @@ export const PinsPage = ({ overview }: { overview: ClusterOverview }) => {
         <small role="status">
           {isCut
             ? pinTexts.list.largest(count)
-            : !source.hasMore
-              ? texts.counts.pins(count)
-              : count === 0
-                ? texts.loading
-                : t.soFar(count)}
+            : inPinset === undefined || (source.hasMore && count === 0)
+              ? texts.loading
+              : (source.hasMore ? t.soFar : texts.counts.pins)(count)}
         </small>
       </div>
       <Toolbar filter={filter} overview={overview} onPin={() => setPinning(true)} />
@@ -323,7 +345,7 @@ export const PinsPage = ({ overview }: { overview: ClusterOverview }) => {
         </p>
       )}
       {source.unknownSizes > 0 && <p class="note">{pinTexts.list.unknownSizes(source.unknownSizes)}</p>}
-      <div class="panel pins" role="table" aria-label={t.title} aria-rowcount={source.hasMore ? -1 : count + 1}>
+      <div class="panel pins" role="table" aria-label={t.title} aria-rowcount={source.hasMore ? -1 : lines + 1}>
         <div role="rowgroup">
           <div role="row" class="virtual-row head" aria-rowindex={1}>
             <span role="columnheader" class="check">
@@ -349,27 +371,24 @@ export const PinsPage = ({ overview }: { overview: ClusterOverview }) => {
             </span>
           </div>
         </div>
-        {count === 0 && !source.hasMore ? (
+        {lines === 0 ? (
           <p class="empty">{source.isUnfiltered ? t.none : t.noMatch}</p>
         ) : (
-          <VirtualList key={key} name={key} count={count + (source.hasMore ? 1 : 0)} rowHeight={ROW} onRange={onRange}>
+          <VirtualList key={key} name={key} count={lines} rowHeight={ROW} onRange={onRange}>
             {(index) => {
-              const row = source.row(index)
-              if (row === undefined)
-                return (
-                  <span role="cell" class="what">
-                    <i class="ghost" />
-                  </span>
-                )
-              const isSelected = selected.value.has(row.cid)
+              const line = source.line(index)
+              if (line !== undefined)
+                return <Cells line={line} source={source} inMaintenance={inMaintenance} selected={selected} />
               return (
-                <Cells
-                  row={row}
-                  source={source}
-                  inMaintenance={inMaintenance}
-                  isSelected={isSelected}
-                  select={() => select(row.cid, row.name)}
-                />
+                <span role="cell" class="rest">
+                  {source.isPaused ? (
+                    <button type="button" class="link-like" onClick={() => source.resume()}>
+                      {pinTexts.list.more}
+                    </button>
+                  ) : (
+                    <i class="ghost" />
+                  )}
+                </span>
               )
             }}
           </VirtualList>

@@ -1,0 +1,130 @@
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Page } from 'playwright-core'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { violationsOn } from '../src/accessibility.ts'
+import { NEEDS_CHROMIUM, openBrowser } from '../src/browser.ts'
+import { TestCluster } from '../src/cluster.ts'
+import type { Peer } from '../src/peer.ts'
+import { addText, allocations, unpin } from '../src/pins.ts'
+
+const VERSIONS = 7
+const UPLOADS = ['letter.docx', 'tax return 2026.pdf', 'holiday.jpg']
+/** With the site's one version. */
+const PINS = UPLOADS.length + 1 + VERSIONS
+
+describe('the dashboard of a cluster with uploads, a site and a backup', NEEDS_CHROMIUM, () => {
+  const running = new AsyncDisposableStack()
+  let cluster: TestCluster
+  let peer: Peer
+  let page: Page
+  const errors: string[] = []
+
+  const open = (path: string) => page.goto(`${peer.restUrl}/ui/#/${path}`)
+  const see = (text: string | RegExp) => page.getByText(text).first().waitFor()
+  const press = (name: string) => page.getByRole('button', { name, exact: true }).click()
+  const activity = () =>
+    page
+      .locator('.activity li')
+      .evaluateAll((all) => all.map((li) => `${li.children[0].textContent} ${li.children[1].textContent}`))
+  const overviewCount = () => page.locator('.stat b').first().textContent()
+  const versions = async () => (await peer.ctlOk('pin', 'versions', '-q', 'Documents')).trim().split('\n')
+  const write = (folder: string, file: string, text: string) => {
+    mkdirSync(join(cluster.folder, folder), { recursive: true })
+    writeFileSync(join(cluster.folder, folder, file), text)
+  }
+  const backUp = (day: number) => {
+    write('Documents/work/2026', 'diary.txt', `day ${day}`)
+    return peer.ctlOk('save', `--keep=${VERSIONS}`, '--name=Documents', join(cluster.folder, 'Documents'))
+  }
+  /** Older releases of ipfs-cluster-ctl protect an upload with such a pin. */
+  const addTemporary = (text: string) =>
+    addText(peer, '', text, '&name=upload%20for%20Documents&meta-publish-upload=Documents&expire-in=1h')
+
+  beforeAll(async () => {
+    cluster = running.use(await TestCluster.create())
+    peer = await cluster.addPeer()
+    await peer.configure({ 'api.gateway.http_listen_multiaddress': '/ip4/127.0.0.1/tcp/0' })
+    await cluster.startFixed()
+    for (const name of UPLOADS) await addText(peer, name, name, `&name=${encodeURIComponent(name)}`)
+    write('blog', 'index.html', '<h1>Blog</h1>')
+    await peer.ctlOk('publish', '--name=blog', join(cluster.folder, 'blog'))
+    for (let day = 0; day < VERSIONS; day++) await backUp(day)
+    await addTemporary('interrupted')
+    page = await running.use(await openBrowser()).newPage({ viewport: { width: 1280, height: 900 } })
+    page.setDefaultTimeout(20_000)
+    page.on('pageerror', (err) => errors.push(err.message))
+  })
+
+  afterAll(() => running.disposeAsync())
+
+  it('counts neither records nor temporary pins', async () => {
+    expect((await allocations(peer)).size).toBe(PINS + 2)
+    await open('')
+    await expect.poll(overviewCount).toBe(String(PINS))
+    await open('pins')
+    await see(`${PINS} pins`)
+  })
+
+  it('reports a backup in one line', async () => {
+    await open('')
+    await expect.poll(activity).toHaveLength(10)
+    const [before, oldest] = [await activity(), (await versions()).at(-1)]
+    await unpin(peer, await addTemporary('finished'))
+    await backUp(VERSIONS)
+    await expect.poll(() => allocations(peer)).not.toContain(oldest)
+    await unpin(peer, await addText(peer, 'note', 'note', '&name=note'))
+    const expected = ['Unpinned note', 'Pinned note', 'Pinned Documents', ...before]
+    await expect.poll(activity).toEqual(expected.slice(0, 10))
+    await expect.poll(overviewCount).toBe(String(PINS))
+  })
+
+  it.each([1280, 390])('lists each name once, with its dated versions below it, at %i pixels', async (width) => {
+    await page.setViewportSize({ width, height: 900 })
+    await open('pins')
+    await page.reload()
+    const links = page.locator('.pins .what a')
+    await expect
+      .poll(async () => (await links.allInnerTexts()).sort())
+      .toEqual([...UPLOADS, 'blog', 'Documents'].sort())
+    await press(`${VERSIONS} versions of Documents`)
+    const cids = await versions()
+    const targets = () => links.evaluateAll((all) => all.map((a) => a.hash.split('/').at(-1)))
+    await expect.poll(async () => (await targets()).slice(0, VERSIONS + 1)).toEqual([cids[0], ...cids])
+    expect(await links.nth(1).textContent()).toMatch(/^\d+ \w+ \d{4}, \d\d:\d\d$/)
+    await page.getByLabel('Select Documents', { exact: true }).check()
+    await see(`${VERSIONS} selected`)
+    await page.getByLabel('Select Documents of').last().uncheck()
+    await see(`${VERSIONS - 1} selected`)
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width)
+    expect(await violationsOn(page)).toEqual([])
+  })
+
+  it('goes up one folder with the Back button', async () => {
+    await page.getByRole('link', { name: 'Documents', exact: true }).click()
+    for (const folder of ['work', '2026']) await press(folder)
+    await see('diary.txt')
+    await page.reload()
+    await see('diary.txt')
+    for (const folder of ['2026', 'work']) {
+      await page.goBack()
+      await page.locator('.files').getByRole('button', { name: folder }).waitFor()
+    }
+    await page.goBack()
+    await see(`${PINS} pins`)
+  })
+
+  it("shows a peer's advice without Markdown", async () => {
+    const fix = 'Remove it with `ipfs-cluster-ctl peers rm`: see docs/operations/dead-machine.md.'
+    await page.route('**/overview', async (route) => {
+      const conditions = [{ name: 'ClusterPeerDown', severity: 'warning', summary: 'attic is unreachable', fix }]
+      await route.fulfill({ json: { ...(await (await route.fetch()).json()), conditions } })
+    })
+    await open('')
+    await see('Remove it with ipfs-cluster-ctl peers rm: see “Replace a dead machine” in the manual.')
+    expect(await page.locator('.health code').textContent()).toBe('ipfs-cluster-ctl peers rm')
+    await page.unrouteAll({ behavior: 'wait' })
+  })
+
+  it('has no script errors', () => expect(errors).toEqual([]))
+})
