@@ -58,6 +58,7 @@ async function fill(peer: Peer): Promise<string> {
     const name = `${KINDS[i % KINDS.length]}-${2020 + (i % 7)}`
     await add(peer, `name=${name}${i % 9 === 4 ? '&expire-in=72h' : ''}`, { [`${name}.tar`]: 20_000 * (i + 1) })
   }
+  for (let day = 1; day <= 3; day++) await add(peer, 'name=documents&keep=7', { 'diary.txt': 90_000 * day })
   const site = { 'index.html': 4_200, 'about.html': 2_900, 'style.css': 1_800, 'photos/entrance.jpg': 310_000 }
   return add(peer, 'name=website%20of%20the%20library&meta-team=web&meta-release=2026.12', site)
 }
@@ -118,7 +119,10 @@ async function photographCluster(browser: Browser): Promise<void> {
     await see('Cluster is healthy')(page)
     await page.locator('.chart').first().waitFor({ timeout: 60_000 })
   })
-  await take('pins', 'pins', see('2 replicas'))
+  await take('pins', 'pins', async (page) => {
+    await press(page, '3 versions of documents')
+    await page.locator('.is-version ~ .replicas .badge').nth(2).waitFor()
+  })
   await take('pin', `pins/${site}`, see('index.html'))
   const api = createClient({ host: own.restUrl })
   for (const kind of KINDS.slice(0, 3)) await api.unpin(await add(own, `name=${kind}-draft`, { [kind]: 1_000 }))
