@@ -95,6 +95,16 @@ export type Site = SiteAddress & {
   readonly hasListings?: boolean | undefined
 }
 
+/** Content that one owner has published by its CID. */
+export interface Share {
+  readonly cid: CidText
+  readonly account: string
+  /** The name of its pin. It may be empty. */
+  readonly name: string
+  /** When the share or its pin expires, in Unix milliseconds. */
+  readonly expiresAt?: number | undefined
+}
+
 /** Without `host`, the site gets a subdomain: `label`, or else `name`, followed by the account unless that is `admin`. */
 export interface WantedSite {
   readonly name: string
@@ -123,6 +133,8 @@ export interface GatewayInfo {
 /** Publishes named pins under host names. An account sees only its own sites. Writes may throw ACCOUNTS_UNSUPPORTED. */
 export interface SiteApi {
   list(options?: AbortOptions): Promise<readonly Site[]>
+  /** What is published by its CID at the moment. Without `cid`, this reads all pins. */
+  shares?(options?: { readonly cid?: CidText | undefined } & AbortOptions): Promise<readonly Share[]>
   /** Idempotent. Throws HOST_REFUSED. */
   set(wanted: WantedSite, options?: { readonly isDryRun?: boolean } & ChangeOptions): Promise<Site>
   /** Stops serving a site, and keeps its named pin. Throws SITE_NOT_FOUND. */

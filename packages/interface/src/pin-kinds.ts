@@ -12,7 +12,7 @@ export const PinKey = {
   record: 'pin-record',
   recordKind: 'pin-record-kind',
   recordKey: 'pin-record-key',
-  /** `CID`: the content was published without a site. On a version of a named pin, or on the administrator's pin. */
+  /** `CID` or `CID UNIX_MS`: the content is published without a site, until that time. Releases up to 1.2.0 serve only the first form. */
   published: 'pin-published',
   /** `true`: `publish` has made this version, and not another job, such as a backup. It serves nothing by itself. */
   fromPublish: 'published',
@@ -84,7 +84,7 @@ export function wordsOf({ cid, metadata }: Marked, key: string): readonly string
 export interface PinMarks {
   readonly recordKind: (typeof RECORD_KINDS)[number] | undefined
   readonly recordKey: string | undefined
-  /** As it was sent: `isPublished` tells whether it applies. */
+  /** As it was sent: `publishedUntil` tells whether it applies. */
   readonly published: string | undefined
   readonly isFromPublish: boolean
   readonly savedFrom: string | undefined
@@ -123,7 +123,19 @@ export const pinMarks = ({ metadata }: Pick<Pin, 'metadata'>): PinMarks => ({
   versionOf: metadata[PinKey.versionOf],
 })
 
+/** Whether the CID is published without an expiry. */
 export const isPublished = ({ cid, metadata }: Marked): boolean => metadata[PinKey.published] === cid
+
+/** When the publication of a CID ends, in Unix milliseconds: Infinity for never, and undefined if there is none. */
+export function publishedUntil(pin: Marked): number | undefined {
+  const words = wordsOf(pin, PinKey.published)
+  if (words?.length === 0) return Infinity
+  return words?.length === 1 && /^\d{1,15}$/.test(words[0] ?? '') ? Number(words[0]) : undefined
+}
+
+/** The value of `PinKey.published`. */
+export const publishedMark = (cid: Pin['cid'], until = Infinity): string =>
+  until === Infinity ? cid : `${cid} ${Math.floor(until)}`
 
 export const isIncompleteVersion = ({ metadata }: Pick<Pin, 'metadata'>): boolean =>
   metadata[PinKey.incomplete] === 'true'

@@ -10,7 +10,13 @@ export const LIST: Takedown = { list: 'abuse', cid: CID, rules: 2, reason: '', c
 /** Sites and takedowns that return non-empty data on every route. */
 export const busyGateway = (): Required<Pick<ClusterApi, 'gateway' | 'sites' | 'takedowns'>> => ({
   gateway: () => ({ url: 'https://example.net', hasSubdomains: true }),
-  sites: { list: async () => [SITE, GRANT], set: async () => SITE, remove: async () => SITE, grant: async () => GRANT },
+  sites: {
+    list: async () => [SITE, GRANT],
+    shares: async () => [{ cid: SITE.cid ?? '', account: 'acme', name: 'ü.txt', expiresAt: 1 }],
+    set: async () => SITE,
+    remove: async () => SITE,
+    grant: async () => GRANT,
+  },
   takedowns: {
     list: async () => [BLOCK, LIST],
     block: async () => BLOCK,

@@ -1,4 +1,4 @@
-import type { GatewayInfo, Site, SiteAddress, Takedown, WantedSite } from '@cluster/interface'
+import type { CidText, GatewayInfo, Share, Site, SiteAddress, Takedown, WantedSite } from '@cluster/interface'
 import { segment } from './account-calls.ts'
 import type { CallOptions, Exchange, RemovalOptions } from './exchange.ts'
 import type { RouteCalls } from './route-calls.ts'
@@ -10,6 +10,8 @@ export interface GatewayCalls {
 
   /** The sites and hosts of the account. An administrator without the `account` option gets those of all accounts. */
   sites(options?: CallOptions): Promise<readonly Site[]>
+  /** Like `sites`, for the content that is published by its CID. Releases up to 1.2.0 respond with 404. */
+  shares(options?: { readonly cid?: CidText | undefined } & CallOptions): Promise<readonly Share[]>
   /** Publishes a named pin, which need not exist yet. The site serves its newest version that is replicated. */
   setSite(site: WantedSite, options?: { readonly isDryRun?: boolean | undefined } & CallOptions): Promise<Site>
   /** Stops serving a site, and keeps its named pin. */
@@ -28,6 +30,7 @@ export interface GatewayCalls {
 
 export const gatewayCalls = (exchange: Exchange, calls: RouteCalls) =>
   ({
+    shares: (o) => Array.fromAsync(calls.shares(o)),
     setSite: ({ name, label, host, hasListings }, o) => calls.setSite({ ...o, name, label, host, hasListings }),
     removeSite: ({ host, subdomain }, o) => calls.removeSite({ ...o, host, subdomain }),
     grantHost: (host, account, o) => calls.grantHost({ ...o, host, account }),

@@ -27,7 +27,9 @@ function addressOf({ query }: RestRequest): SiteAddress {
   throw badRequest('a site is selected by either the parameter host or subdomain')
 }
 
-/** Only the peer can tell whether a site has the gateway's own host, since accounts do not see each other's sites. */
+/**
+ * Only the peer can tell whether a site has the gateway's own host, since accounts do not see each other's sites.
+ */
 export async function gatewayInfo(api: CompleteApi, options: AbortOptions): Promise<GatewayInfo> {
   const info = api.gateway()
   const host = URL.parse(info.url ?? '')?.hostname ?? ''
@@ -39,6 +41,9 @@ export async function gatewayInfo(api: CompleteApi, options: AbortOptions): Prom
 export function gatewayHandlers(api: CompleteApi, clock: Clock) {
   return {
     sites: ({ signal }) => api.sites.list({ signal }),
+    async *shares({ query, signal }) {
+      yield (await api.sites.shares?.({ ...optionsOf(ROUTES.shares, query), signal })) ?? []
+    },
     setSite: ({ query, write }) => {
       const { name, isDryRun, ...address } = optionsOf(ROUTES.setSite, query)
       // An unset shell variable must not publish the site under another address.

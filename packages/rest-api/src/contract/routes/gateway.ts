@@ -1,8 +1,8 @@
 /** The gateway, the sites that it serves, and takedowns. */
 
-import type { GatewayInfo, Site, Takedown } from '@cluster/interface'
+import type { GatewayInfo, Share, Site, Takedown } from '@cluster/interface'
 import { DRY_RUN, option } from '../parameters.ts'
-import { one, route } from '../route.ts'
+import { one, route, stream } from '../route.ts'
 import * as s from '../schema.ts'
 import { GROUP } from './history.ts'
 
@@ -47,6 +47,15 @@ const site = s.named('Site', () =>
   ),
 )
 const siteList = s.named('SiteList', () => s.list(site))
+
+const share = s.named('Share', () =>
+  s.object<Share>({
+    cid: s.cid,
+    account: string,
+    name: s.doc(s.string, 'the name of its pin, which may be empty'),
+    expiresAt: s.optional(s.timeMs, 'when the share or its pin expires'),
+  }),
+)
 
 const takedown = s.named('Takedown', () =>
   s.convert(
@@ -115,6 +124,13 @@ export const GATEWAY_ROUTES = {
     'List the sites and hosts of the account or, for an administrator, of all accounts.',
     one(siteList),
     { isList: true, isPrivate: true },
+  ),
+  shares: route(
+    'GET /shares',
+    'read',
+    'List the content that the account or, for an administrator, any account has published by its CID.',
+    stream(share),
+    { query: [option.string('cid', 'cid', 'only this CID; without it, the peer reads all pins')], isPrivate: true },
   ),
   setSite: route(
     'POST /sites',

@@ -9,6 +9,10 @@ export function accountSites(requests: AccountRequests): SiteApi {
       await requests.begin(['read'], options)
       return sites().list(options)
     },
+    async shares(options = {}) {
+      await requests.begin(['read'], options)
+      return (await sites().shares?.(options)) ?? []
+    },
     async set(wanted, options = {}) {
       await requests.begin(['pin', 'unpin'], options)
       return sites().set(wanted, options)

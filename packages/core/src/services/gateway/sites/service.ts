@@ -25,6 +25,7 @@ import {
   writeRecord,
 } from '../records.ts'
 import { addressFor, normalized, parseHost, textOf } from './addresses.ts'
+import { listShares, type ShareSources } from './shares.ts'
 import {
   addressOf,
   type Claim,
@@ -55,6 +56,7 @@ export class SiteService {
   /** For administrators, who see and remove the sites of all accounts. */
   readonly api: SiteApi = {
     list: (options) => this.#list(undefined, options),
+    shares: (options) => listShares(this.#shareSources(), undefined, options),
     set: (wanted, options) => this.#set(ADMIN_ACCOUNT, wanted, options),
     remove: (address, options) => this.#remove(undefined, address, options),
     grant: (host, account, options) => this.#grant(host, account, options),
@@ -73,6 +75,7 @@ export class SiteService {
   of(account: string): Omit<SiteApi, 'grant'> {
     return {
       list: (options) => this.#list(account, options),
+      shares: (options) => listShares(this.#shareSources(), account, options),
       set: (wanted, options) => this.#set(account, wanted, options),
       remove: (address, options) => this.#remove(account, address, options),
     }
@@ -91,6 +94,10 @@ export class SiteService {
     const earlierVersions = () => publicVersions(this.#store.tables, claim).filter((other) => other !== cid)
     if (cid !== undefined) options?.onDetails?.({ account, name, hasListings, earlierVersions })
     return cid
+  }
+
+  #shareSources(): ShareSources {
+    return { state: this.#deps.state, store: this.#store, now: this.#deps.clock.now() }
   }
 
   async #list(account: string | undefined, options: AbortOptions = {}): Promise<readonly Site[]> {
