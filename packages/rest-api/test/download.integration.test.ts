@@ -27,6 +27,12 @@ const four = Buffer.from('<b>a')
 const headerOf = ({ headers }: { headers: readonly (readonly [string, string])[] }, name: string) =>
   headers.find(([key]) => key.toLowerCase() === name)?.[1]
 
+test('a download takes the name that the query gives it', async () => {
+  const { port } = await serve([four, four])
+  const response = await rawRequest(port, { path: `${PATH}?filename=%C3%BC+1%0A.docx` })
+  expect(headerOf(response, 'content-disposition')).toBe("attachment; filename*=UTF-8''%C3%BC%201%0A.docx")
+})
+
 test('a file is sent as a download, never rendered in the origin of the API', async () => {
   const { port } = await serve([four, four], {}, 'ü "1"\n.html')
   const response = await rawRequest(port, { path: PATH })

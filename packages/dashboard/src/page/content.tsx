@@ -77,7 +77,7 @@ const Entry = ({ entry, path, onOpen }: Place & { entry: ContentEntry }) => {
     <>
       <li>
         <Icon name="file" />
-        <a href={fileUrl(path)} download={name}>
+        <a href={fileUrl(path, name)} download={name}>
           {name}
         </a>
         {sizeText}
@@ -109,7 +109,7 @@ export const Content = ({ cid, name, place }: { cid: string; name: string; place
   const { value: listing, error } = useOnce((signal) => listingOf(key, signal), key)
   const isFile = listing?.entries.length === 1 && listing.entries[0]?.cid === cid
   const download = listing !== undefined && !isFile && (
-    <a class="button" href={archiveUrl(path)} download="">
+    <a class="button" href={archiveUrl(path, name)} download="">
       <Icon name="download" />
       {t.archive}
     </a>

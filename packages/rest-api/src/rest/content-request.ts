@@ -118,6 +118,11 @@ const markedTarDownload = (dag: Archived<'tar'>, paths?: readonly string[]): Dow
 })
 
 export async function downloadOf(api: CompleteApi, path: string, request: RestRequest): Promise<Download> {
+  const download = await representationOf(api, path, request)
+  return { ...download, name: request.query.get('filename') || download.name }
+}
+
+async function representationOf(api: CompleteApi, path: string, request: RestRequest): Promise<Download> {
   const { query, signal } = request
   const accepted = acceptedFormats(request.header('accept'), FORMATS, CONTENT_TYPES)
   const format = oneOf('format', query.get('format'), FORMATS) ?? accepted[0]?.format
