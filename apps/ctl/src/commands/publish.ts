@@ -1,3 +1,5 @@
+import { lstatSync, statSync } from 'node:fs'
+import { basename, resolve } from 'node:path'
 import { Args, Flags } from '@cluster/cli'
 import {
   type AddedOutput,
@@ -6,23 +8,26 @@ import {
   type GatewayInfo,
   isUnsetTime,
   kindOf,
+  millisOf,
   PinKey,
   type PinOptions,
   type PinRequest,
   pinMarks,
   pinViews,
+  type Scope,
   type Site,
   type WantedSite,
 } from '@cluster/interface'
-import { cidUrl, RestError } from '@cluster/rest-api/client'
-import { requiredArgument } from '../arguments.ts'
+import { RestError, shareUrl, startSharing } from '@cluster/rest-api/client'
+import { expireArgument, requiredArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
 import { pinOptionFlags, waitTimeoutFlag } from '../flags.ts'
 import { noteFollowing } from '../following.ts'
 import { escapeError } from '../format/escape.ts'
 import { ignoreRulesOf } from '../ignore-rules.ts'
 import { allocationsArgument } from '../peer-arguments.ts'
-import { quoted, requestsNamed } from '../pin-names.ts'
+import { isVersion, lookUp, quoted, requestsNamed } from '../pin-names.ts'
+import { noteShare, SERVES_ALL, SERVES_ALL_FIX } from '../publish/shares.ts'
 import { type SiteFiles, siteFiles } from '../publish/site-files.ts'
 import {
   addressFlags,
@@ -37,13 +42,15 @@ import {
   waitUntilServed,
   wantedSite,
 } from '../publish/sites.ts'
+import { type StoredContent, storedContent } from '../publish/stored.ts'
 import { NO_GATEWAY, NO_SUBDOMAINS, requireCidUrls, requireSiteUrl, SUBDOMAINS_FIX, urlsOf } from '../publish/urls.ts'
 import { requireRaft, requireScopes, VERSION_SCOPES } from '../requirements.ts'
 import { StatusLine } from '../status-line.ts'
-import { requireGateway } from '../unknown-route.ts'
+import { requireGateway, requireRoute } from '../unknown-route.ts'
 import { unlessGone } from '../unless-gone.ts'
 import { UploadProgress } from '../upload-progress.ts'
 import { versionIdOf } from '../wait.ts'
+import { nativePath } from '../walk.ts'
 import type { Session } from './base-command.ts'
 import { waitWithProgress } from './pin/status-after.ts'
 import { ignoreFlags, replicationFlag, UploadCommand } from './upload-command.ts'
@@ -51,12 +58,21 @@ import { ignoreFlags, replicationFlag, UploadCommand } from './upload-command.ts
 /** Enough for a rollback, even after a second bad version. */
 const DEFAULT_KEEP = 3
 
+/** Any CID does to find out whether a peer lists shares. */
+const EMPTY_CID = 'bafkqaaa'
+
 type Replication = Pick<PinOptions, 'replicationFactorMin' | 'replicationFactorMax'>
+
+interface LocalContent extends Pick<StoredContent, 'name' | 'isFolder'> {
+  readonly files: SiteFiles
+}
 
 /** What every step of a publication needs. */
 interface Job extends Session {
   readonly gateway: GatewayInfo
-  readonly files: SiteFiles
+  readonly content: LocalContent | StoredContent
+  /** When the link expires, in Unix milliseconds. */
+  readonly expiresAt: number | undefined
   readonly replication: Replication
   /** The peers for the upload. A version stays on the peers that have its CID. */
   readonly userAllocations: PinOptions['userAllocations']
@@ -89,7 +105,7 @@ const needsSite = ({ gateway }: Job, site: WantedSite | undefined): boolean =>
   hasAddress(site) || site?.hasListings === false || gateway.isPublishedOnly === true
 
 export class Publish extends UploadCommand {
-  static override summary = 'Upload a website or a file, and print its URL on the gateway'
+  static override summary = 'Publish a website, a file or stored content, and print its URL on the gateway'
   static override description = `
 This command uploads what has changed, and makes it the current version of the
 named pin --name. Once that version is replicated and the site has switched to
@@ -99,19 +115,25 @@ beyond --keep are released. It is safe to run again, also after an interruption.
 The URL is a subdomain of the gateway, or the host name given with --domain.
 A name that is published already keeps its addresses.
 
-Without --name, the content gets an ordinary pin and the URL of its CID, and
-nothing is released. Sites need raft and no Go peers. In other clusters, --name
-only names that pin, and is refused if the gateway serves only published content.
+Without --name, the content gets an ordinary pin and the URL of its CID, which
+works until --expire-in or "sites rm". The pin stays. Sites need raft and no Go
+peers. In other clusters, --name only names that pin, and is refused if the
+gateway serves only published content.
 
 Hidden entries are skipped unless you use --hidden, except for .well-known.
 .git, .env, .env.* and .envrc are never published. A symbolic link becomes a copy
 of its target, which must itself be a published entry of the directory. Any other
 link, and a pipe, socket or device, is an error unless you --ignore it.
 
+If no such path exists, the argument is stored content: the name or CID of a pin,
+or a path below one. Nothing can be left out of it, so hidden entries need
+--hidden, and .git, .env and backups are refused.
+
+$ ipfs-cluster-ctl publish letter.docx --expire-in 24h
 $ ipfs-cluster-ctl publish ./site --name blog
 $ ipfs-cluster-ctl publish ./site --name blog --domain www.example.org
 $ ipfs-cluster-ctl sites rollback blog`
-  static override argsUsage = '<path>'
+  static override argsUsage = '<path|name|CID>'
   static override args = { path: Args.string() }
   static override strict = true
   static override flags = {
@@ -119,6 +141,10 @@ $ ipfs-cluster-ctl sites rollback blog`
     keep: Flags.integer({
       min: 1,
       description: `Number of pinned versions to keep. Default: as before, or ${DEFAULT_KEEP}`,
+    }),
+    'expire-in': Flags.string({
+      helpValue: 'DURATION',
+      description: 'Take the link offline after this time, such as 24h. The content stays pinned. Not with --name',
     }),
     ...addressFlags,
     ...listingFlag,
@@ -135,17 +161,26 @@ $ ipfs-cluster-ctl sites rollback blog`
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Publish)
     const wanted = siteArgument(flags)
-    const path = requiredArgument(args.path, 'a file or directory')
-    const { ignores, warnings } = ignoreRulesOf(flags['ignore-rules-path'], flags.ignore, [path])
-    const files = siteFiles(path, { hidden: flags.hidden, ignores })
+    const path = requiredArgument(args.path, 'a file, a directory, or the name or CID of a pin')
+    const expiresAt = expiryArgument(flags, this.now())
+    const local = isLocal(path) ? localContent(path, flags) : undefined
     const session = await this.session(flags)
     const gateway = await requireGateway(session.client.gateway())
     if (gateway.url === undefined) throw new ClientError('', NO_GATEWAY)
-    await requireScopes(session, 'publish', wanted || gateway.isPublishedOnly ? VERSION_SCOPES : ['read', 'add'])
+    const scopes: readonly Scope[] = wanted || gateway.isPublishedOnly ? VERSION_SCOPES : ['read', 'add']
+    await requireScopes(
+      session,
+      'publish',
+      scopes.filter((scope) => local || scope !== 'add'),
+    )
+    if (expiresAt !== undefined) await requireExpiry(session, gateway)
+    const content = local ?? (await storedContent(session, path, flags.hidden))
+    if (local === undefined) refuseUploadFlags(path, flags)
     const job: Job = {
       ...session,
       gateway,
-      files,
+      content,
+      expiresAt,
       replication: {
         replicationFactorMin: flags.replication || flags['replication-min'],
         replicationFactorMax: flags.replication || flags['replication-max'],
@@ -153,8 +188,9 @@ $ ipfs-cluster-ctl sites rollback blog`
       userAllocations: await allocationsArgument(session.client, flags.allocations),
       timeoutMs: flags['wait-timeout'],
     }
-    for (const text of [...warnings(), ...files.notes]) note(text)
-    if (wanted === undefined) return this.#asOrdinaryPin(job, '', 'there is no --name')
+    for (const text of local?.notes ?? [`${quoted(path)} is not on the disk, so this publishes the stored content`])
+      note(text)
+    if (wanted === undefined) return this.#asOrdinaryPin(job, await pinNameOf(job))
     if (needsSite(job, wanted)) await requireRaft(job, 'a site', 'omit --name and its flags, to get the URL of the CID')
     else if ((await job.client.ready()).sync !== undefined)
       return this.#asOrdinaryPin(job, wanted.name, 'a site needs raft, but this cluster is in crdt mode')
@@ -177,27 +213,39 @@ $ ipfs-cluster-ctl sites rollback blog`
     }
   }
 
-  async #asOrdinaryPin(job: Job, name: string, why: string): Promise<void> {
+  async #asOrdinaryPin(job: Job, name: string, why?: string): Promise<void> {
+    const { content } = job
     requireCidUrls(job.gateway)
-    const upload = await this.#upload(job, { name, keepExisting: true })
+    const upload =
+      'files' in content
+        ? await this.#upload(job, content.files, { name, keepExisting: true })
+        : { cid: content.cid, existed: true as const }
     await finishOrdinaryPin(job, upload, name, why)
   }
 
+  /** Returns the new version. */
+  async #setVersion(job: Job, { name, keep, hasSite }: Plan): Promise<Pick<PinRequest, 'id' | 'name' | 'cid'>> {
+    const { client, content, gateway, replication } = job
+    // Only the peer knows the CID of an upload, and puts it in the place of `true`.
+    const byCid = !hasSite && gateway.isPublishedOnly && { [PinKey.published]: 'cid' in content ? content.cid : 'true' }
+    const metadata = { [PinKey.fromPublish]: 'true', ...byCid }
+    if ('cid' in content) return client.setNamedPin(name, content.cid, { ...replication, metadata }, { keep })
+    const upload = await this.#upload(job, content.files, { name, keep: keep ?? 'inherit', metadata })
+    return { id: versionIdOf(upload), name, cid: upload.cid }
+  }
+
   async #asVersion(job: Job, plan: Plan): Promise<void> {
-    const { name, keep, site, previous } = plan
+    const { name, site, previous } = plan
     // Listings end before the new version is served, and start after it, so that they show no other version.
     if (plan.hasListings === false) await setListings(job, name, plan.existing, false)
-    const byCid = !plan.hasSite && job.gateway.isPublishedOnly && { [PinKey.published]: 'true' }
-    const metadata = { [PinKey.fromPublish]: 'true', ...byCid }
-    let upload: Upload
+    let version: Pick<PinRequest, 'id' | 'name' | 'cid'>
     try {
-      upload = await this.#upload(job, { name, keep: keep ?? 'inherit', metadata })
+      version = await this.#setVersion(job, plan)
     } catch (err) {
       // Only the first use of named pins finds out whether every member has them.
       if (isUnsupported(err) && !needsSite(job, site)) return this.#asOrdinaryPin(job, name, err.message)
       throw err
     }
-    const version = { id: versionIdOf(upload), name, cid: upload.cid }
     noteFollowing(previous, 'no longer follows')
     const within = sharedTimeout(job.timeoutMs)
     const pinned = await within('waiting for the replicas', (ms) => waitForVersion(job, version, ms))
@@ -211,8 +259,8 @@ $ ipfs-cluster-ctl sites rollback blog`
     printPublished(job, urls.length > 0 ? urls : cidUrls(job, pinned.cid), pinned)
   }
 
-  async #upload(job: Job, pin: Partial<AddOptions>): Promise<Upload> {
-    const { client, files, replication, userAllocations } = job
+  async #upload(job: Job, files: SiteFiles, pin: Partial<AddOptions>): Promise<Upload> {
+    const { client, replication, userAllocations } = job
     const line = new StatusLine()
     const progress = new UploadProgress(line)
     const { bytes } = files
@@ -238,6 +286,53 @@ $ ipfs-cluster-ctl sites rollback blog`
     if (progress.summary !== '') note(progress.summary)
     return upload
   }
+}
+
+/** A path on the disk goes before a pin of that name. If it cannot be read, the upload says why. */
+function isLocal(path: string): boolean {
+  try {
+    return /^\.{0,2}\//.test(path)
+      ? !path.startsWith('/ipfs/')
+      : !!lstatSync(nativePath(path), { throwIfNoEntry: false })
+  } catch {
+    return true
+  }
+}
+
+type SelectionFlags = { hidden: boolean; ignore: readonly string[]; 'ignore-rules-path': string | undefined }
+
+function localContent(path: string, flags: SelectionFlags): LocalContent & Pick<SiteFiles, 'notes'> {
+  const { ignores, warnings } = ignoreRulesOf(flags['ignore-rules-path'], flags.ignore, [path])
+  const files = siteFiles(path, { hidden: flags.hidden, ignores })
+  const isFolder = statSync(nativePath(path)).isDirectory()
+  return { files, name: basename(resolve(path)), isFolder, notes: [...warnings(), ...files.notes] }
+}
+
+/** Ignoring such a flag would publish what the user meant to leave out. */
+function refuseUploadFlags(path: string, flags: SelectionFlags): void {
+  if (flags.ignore.length > 0 || flags['ignore-rules-path'])
+    throw new ClientError(
+      '',
+      `${quoted(path)} is stored content, of which nothing can be left out. Fix: publish a copy from "get"`,
+    )
+}
+
+function expiryArgument(flags: Record<'expire-in' | 'name', string | undefined>, nowMs: number): number | undefined {
+  const text = flags['expire-in']
+  if (text === undefined) return undefined
+  if (flags.name !== undefined)
+    throw new ClientError('', 'a site cannot expire. Fix: omit --name to get a link that does, or use "sites rm" later')
+  const at = expireArgument(text, nowMs)
+  // With an unset shell variable, the link would otherwise stay for good.
+  if (at === undefined || millisOf(at) <= nowMs)
+    throw new ClientError('', `--expire-in is ${quoted(text)}, but must be a positive duration such as 24h`)
+  return millisOf(at)
+}
+
+async function requireExpiry({ client }: Session, gateway: GatewayInfo): Promise<void> {
+  if (!gateway.isPublishedOnly)
+    throw new ClientError('', `the link cannot expire, because ${SERVES_ALL}. Fix: ${SERVES_ALL_FIX}`)
+  await requireRoute('has no links that expire', client.shares({ cid: EMPTY_CID }))
 }
 
 /** Undefined without --name. */
@@ -296,35 +391,58 @@ async function planOf(job: Job, wanted: WantedSite, keep: number | undefined): P
 }
 
 /** Also warns of the files and links that need a site. */
-function cidUrls({ gateway, files }: Job, cid: CidText): readonly string[] {
-  const url = cidUrl(gateway, cid)
+function cidUrls({ gateway, content }: Job, cid: CidText): readonly string[] {
+  const url = shareUrl(gateway, { cid, name: content.name }, !content.isFolder)
   const isPath = url?.endsWith(`/ipfs/${cid}/`)
-  for (const text of [...files.siteOnly, ...(isPath ? files.hostOnly : [])]) note(`warning: ${text}`)
+  const { siteOnly = [], hostOnly = [] } = 'files' in content ? content.files : {}
+  for (const text of [...siteOnly, ...(isPath ? hostOnly : [])]) note(`warning: ${text}`)
   return [url ?? []].flat()
 }
 
-/** An edit keeps the other options of a pin that the content had before. */
-async function markPublished({ client }: Job, cid: CidText): Promise<void> {
-  for await (const { error } of client.editPins({ cids: [cid] }, { metadata: { [PinKey.published]: cid } }))
-    if (error !== '') throw new ClientError('', `${cid} is pinned, but not published: ${escapeError(error)}`)
+/** The name of a new pin, which lists show. Empty if it has versions: a site or a backup must not resolve to this pin. */
+async function pinNameOf(job: Job): Promise<string> {
+  const name = job.content.name.toWellFormed()
+  if (name === '' || ('cid' in job.content && job.content.isPin)) return ''
+  const pins = (await lookUp(job, name))?.pins ?? []
+  if (pins.some(isVersion)) return ''
+  if (pins.length > 0)
+    note(`${quoted(name)} is already the name of a pin, which stays. New content also gets that name.`)
+  return name
 }
 
-async function finishOrdinaryPin(job: Job, { cid, existed }: Upload, name: string, why: string): Promise<void> {
-  const { client, replication, userAllocations, timeoutMs } = job
-  const stored = existed ? await client.allocation(cid).catch(unlessGone) : undefined
+/** Pins content that had no lasting pin of its own. Any other keeps its options. */
+async function keepPinned(job: Job, cid: CidText, name: string): Promise<void> {
+  const { client, content, replication, userAllocations } = job
+  const stored = await client.allocation(cid).catch(unlessGone)
   const kept = stored && pinViews(stored).own
-  // In crdt mode, a pin that was just made may not be visible yet.
-  if (existed && (kept === undefined || kindOf(kept) === 'upload'))
-    await client.pin(cid, { ...replication, userAllocations, name })
+  // A version needs no second pin, which would outlive it. In crdt mode, a new pin may not be visible yet.
+  const isHeld = kept === undefined ? 'cid' in content && content.isPin : kindOf(kept) !== 'upload'
+  if (!isHeld) await client.pin(cid, { ...replication, userAllocations, name })
   else if (!isUnsetTime(kept?.expireAt))
     note('warning: this content was pinned already, and its URL stops working when that pin expires')
+}
+
+/** `why` says why a name has not become a site. */
+async function finishOrdinaryPin(
+  job: Job,
+  { cid, existed }: Pick<Upload, 'cid' | 'existed'>,
+  name: string,
+  why: string | undefined,
+): Promise<void> {
+  const { client, content, gateway, replication, timeoutMs } = job
+  if (existed) await keepPinned(job, cid, name)
   const minimum = await client.allocation(cid).then(
     (pin) => pin.replicationFactorMin,
     () => replication.replicationFactorMin,
   )
-  await waitWithProgress(client, { cid, mode: 'recursive', target: 'pinned', minimum, timeoutMs })
-  if (job.gateway.isPublishedOnly) await markPublished(job, cid)
-  note(`This is an ordinary pin with the URL of its CID: ${escapeError(why)}.`)
-  note('Each version has another URL, and older versions are not freed: remove them with "pin rm".')
+  // A stored pin has just been read, and need not wait for a peer that is down.
+  if ('files' in content || !content.isPin)
+    await waitWithProgress(client, { cid, mode: 'recursive', target: 'pinned', minimum, timeoutMs })
+  if (gateway.isPublishedOnly) await startSharing(client, cid, job.expiresAt)
+  if (why !== undefined) {
+    note(`This is an ordinary pin with the URL of its CID: ${escapeError(why)}.`)
+    note('Each version has another URL, and older versions are not freed: remove them with "pin rm".')
+  }
+  await noteShare(job, gateway, { cid, name: content.name }, content.isFolder)
   printPublished(job, cidUrls(job, cid), { cid })
 }

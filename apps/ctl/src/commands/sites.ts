@@ -1,6 +1,14 @@
 import { Args, Flags } from '@cluster/cli'
-import { type GatewayInfo, nanosOf, type PinRequest, type Site, TrackerStatus } from '@cluster/interface'
-import { RestError, siteUrl } from '@cluster/rest-api/client'
+import {
+  ADMIN_ACCOUNT,
+  type GatewayInfo,
+  nanosOf,
+  type PinRequest,
+  type Share,
+  type Site,
+  TrackerStatus,
+} from '@cluster/interface'
+import { RestError, shareUrl, siteUrl } from '@cluster/rest-api/client'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { cidArgument, eachArgument, requiredArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
@@ -8,8 +16,10 @@ import { waitTimeoutFlag } from '../flags.ts'
 import { noteFollowing } from '../following.ts'
 import { escapeForTerminal } from '../format/escape.ts'
 import { shellWord } from '../format/shell.ts'
-import { addressText, siteText } from '../format/sites.ts'
+import { addressText, PUBLIC_COLUMNS, type PublicItem, shareText, siteText } from '../format/sites.ts'
+import { Table } from '../format/table.ts'
 import { quoted } from '../pin-names.ts'
+import { ownShares, removeShare, SERVES_ALL, sharesAt, sharesIfAny } from '../publish/shares.ts'
 import {
   addressFlags,
   listingFlag,
@@ -22,26 +32,49 @@ import {
   waitUntilServed,
   wantedSite,
 } from '../publish/sites.ts'
+import { reviewVersion } from '../publish/stored.ts'
 import { requireSiteUrl, urlsOf } from '../publish/urls.ts'
 import { requireGateway } from '../unknown-route.ts'
 import { BaseCommand, type Session } from './base-command.ts'
 import { nameOf, requireVersions } from './pin/named.ts'
 
 const { codec } = ROUTES.setSite.answer
+const shareCodec = ROUTES.shares.answer.codec
 
 export class SitesLs extends BaseCommand {
-  static override summary = 'List the sites, with the version that each serves'
+  static override summary = 'List everything that is public: sites, and links to files and folders'
   static override description = `
-The columns are the subdomain or host name, the account, the named pin, the CID,
-and the URL on the gateway of the contacted peer. An account sees only its own
-sites.`
+A terminal gets a table. Scripts get the sites, and with --all also the links.
+Their fields are the subdomain, host name or CID, the account, the name, the CID,
+and the URL on the gateway of the contacted peer. An account sees only its own.`
   static override strict = true
+  static override flags = { all: Flags.boolean({ description: 'Also list the links when the output is no table' }) }
 
   async run(): Promise<void> {
     const { flags } = await this.parse(SitesLs)
-    const { client, out } = await this.session(flags)
+    const session = await this.session(flags)
+    const { client, out } = session
+    const isTable = process.stdout.isTTY && !out.isJson
     const [gateway, sites] = await requireGateway(Promise.all([client.gateway(), client.sites()]))
-    for (const site of sites) await out.item(site, codec, (shown) => siteText(shown, siteUrl(gateway, site, sites)))
+    const shares = isTable || flags.all ? await sharesIfAny(session) : []
+    if (!isTable) {
+      for (const site of sites) await out.item(site, codec, (shown) => siteText(shown, siteUrl(gateway, site, sites)))
+      for (const share of shares)
+        await out.item(share, shareCodec, (shown) => shareText(shown, shareUrl(gateway, share)))
+      return
+    }
+    const items: readonly PublicItem[] = [
+      ...sites.map((site) => ({
+        ...site,
+        address: addressText(site),
+        url: site.name && siteUrl(gateway, site, sites),
+      })),
+      ...shares.map((share) => ({ ...share, url: shareUrl(gateway, share) })),
+    ]
+    // Without a width, no name is cut to make room for a long URL.
+    const table = new Table(PUBLIC_COLUMNS, undefined)
+    out.line([...items.flatMap((item) => table.add(item)), ...table.flush()].join('\n'))
+    if (gateway.url !== undefined && !gateway.isPublishedOnly) note(`Besides, ${SERVES_ALL}.`)
   }
 }
 
@@ -51,7 +84,8 @@ export class SitesAdd extends BaseCommand {
 The site serves the newest version of the named pin that is replicated, and
 follows "pin set". A named pin can have several addresses. An account's
 subdomains end in its name, and it can use only the host names that an
-administrator has given it with "sites grant".
+administrator has given it with "sites grant". A version with .git or .env is
+refused, and other hidden entries are named.
 
 $ ipfs-cluster-ctl sites add blog
 $ ipfs-cluster-ctl sites add blog --domain www.example.org`
@@ -65,7 +99,11 @@ $ ipfs-cluster-ctl sites add blog --domain www.example.org`
     const wanted = wantedSite(nameOf(args.name), flags)
     const session = await this.session(flags)
     const gateway = await requireGateway(session.client.gateway())
-    await requireVersions(session, wanted.name)
+    const versions = await requireVersions(session, wanted.name)
+    // The newest pinned version is served first, and then any later one that gets pinned.
+    const served = versions.findIndex(({ status }) => status === 'pinned')
+    for (const { cid, status } of served < 0 ? versions : versions.slice(0, served + 1))
+      if (status !== 'failed') await reviewVersion(session, wanted.name, `/ipfs/${cid}`)
     // Without a gateway or subdomains here, the site may be meant for another peer's gateway.
     if (wanted.host === undefined ? gateway.hasSubdomains : gateway.url !== undefined)
       await requireSiteUrl(session, gateway, [await setSite(session, wanted, { isDryRun: true })])
@@ -132,6 +170,7 @@ $ ipfs-cluster-ctl sites rollback blog`
     const target = rollbackTarget(name, versions, to)
     await requireReplica(session, target)
     const hasSite = (await sitesOf(session, target)).length > 0
+    if (hasSite) await reviewVersion(session, name, `/ipfs/${target.cid}`)
     // With other options, the version could lose replicas or its expiry.
     const { cid, mode, metadata, origins, replicationFactorMin, replicationFactorMax, expiresAt } = target
     const expireAt = expiresAt === undefined ? undefined : nanosOf(expiresAt)
@@ -150,7 +189,10 @@ $ ipfs-cluster-ctl sites rollback blog`
 
 /** Finds a site by its host name, its subdomain or its URL. Throws ClientError. */
 function siteAt(text: string, sites: readonly Site[], gateway: GatewayInfo): Site {
-  const wanted = (/^https?:\/\//i.test(text) && URL.parse(text)?.hostname) || text.toLowerCase().replace(/\.$/, '')
+  // The host of a site may also serve links.
+  const isLink = /^https?:\/\/[^/]*\/ipfs\/[^/]/i.test(text)
+  const wanted =
+    (!isLink && /^https?:\/\//i.test(text) && URL.parse(text)?.hostname) || text.toLowerCase().replace(/\.$/, '')
   const site =
     sites.find(({ host }) => host === wanted) ??
     sites.find((each) => each.subdomain === wanted || URL.parse(siteUrl(gateway, each) ?? '')?.hostname === wanted)
@@ -175,32 +217,48 @@ async function removeStopped(client: Session['client'], text: string, group: str
 }
 
 export class SitesRm extends BaseCommand {
-  static override summary = 'Stop serving sites, and keep their named pins'
+  static override summary = 'Take sites and links offline, and keep their pins'
   static override description = `
-An address is a subdomain or a host name from the first column of "sites ls", or
-the URL of a site. An administrator also takes back a granted host this way. The
-content stays pinned, and a gateway that serves all pins still serves its CID.`
+An address is a URL from "sites ls", the subdomain or host name of a site, or the
+name or CID of a link. An administrator also takes back a granted host this way.
+The content stays pinned, and a gateway that serves all pins still serves its CID.`
   static override argsUsage = '<address>...'
 
   async run(): Promise<void> {
     const { argv, flags } = await this.parse(SitesRm)
     const texts = eachArgument(argv, (text) => requiredArgument(text, 'the address of a site: "sites ls" lists them'))
-    const { client, out } = await this.session(flags)
+    const session = await this.session(flags)
+    const { client, out } = session
     const [gateway, all] = await requireGateway(Promise.all([client.gateway(), client.sites()]))
     const removed = (site: Site) => out.value(site, codec, () => `Removed ${addressText(site)}`)
     // All arguments are checked before the first site that is served is removed.
     const listed: string[] = []
+    const links = new Map<string, readonly Share[]>()
+    let shares: readonly Share[] | undefined
     const group = crypto.randomUUID()
     for (const text of texts)
       try {
         siteAt(text, all, gateway)
         listed.push(text)
       } catch (err) {
+        shares ??= await sharesIfAny(session)
+        const found = sharesAt(text, shares)
+        if (found.length > 0) {
+          links.set(text, ownShares(text, found, (await session.caller())?.account?.name ?? ADMIN_ACCOUNT))
+          listed.push(text)
+          continue
+        }
         const stopped = await removeStopped(client, text, group)
         if (stopped === undefined) throw err
         removed(stopped)
       }
-    await this.forEach(listed, async (text) => removed(await client.removeSite(siteAt(text, all, gateway), { group })))
+    await this.forEach(listed, async (text) => {
+      if (!links.has(text)) return removed(await client.removeSite(siteAt(text, all, gateway), { group }))
+      for (const share of links.get(text) ?? []) {
+        await removeShare(session, gateway, share)
+        out.value(share, shareCodec, ({ name, cid }) => `Stopped sharing ${name || cid}`)
+      }
+    })
   }
 }
 

@@ -6,15 +6,12 @@
 import { lstatSync, readdirSync, realpathSync, statSync } from 'node:fs'
 import { join, relative, sep } from 'node:path'
 import { decodeFileName, errorText } from '@cluster/interface'
+import { privacyOf } from '@cluster/rest-api/client'
 import { ClientError } from '../client-error.ts'
 import type { Ignores } from '../ignore-rules.ts'
 import { quoted } from '../pin-names.ts'
 import { nativePath } from '../walk.ts'
 
-/** These hold credentials and history. Some file systems ignore the case of names. */
-export const PRIVATE = /^\.(git|env|envrc|env\..*)$/i
-/** Browsers and other clients ask for this directory by name (RFC 8615). */
-const WELL_KNOWN = '.well-known/'
 /** The gateway refuses longer paths. */
 const DEPTH_MAX = 256
 /** A few links to directories with further links can stand for billions of files. Small sites may grow further. */
@@ -68,8 +65,9 @@ function scan(root: string, { hidden, ignores }: Selection, { skipped, problems 
       const path = below(directory, name)
       const matched = leadsToDirectory(join(root, path)) ? `${path}/` : path
       if (ignores(matched)) continue
-      if (PRIVATE.test(name)) skipped.private.push(path)
-      else if (name.startsWith('.') && !hidden && matched !== WELL_KNOWN) skipped.hidden.push(path)
+      const privacy = privacyOf(matched)
+      if (privacy === 'secret') skipped.private.push(path)
+      else if (privacy === 'hidden' && !hidden) skipped.hidden.push(path)
       else add(path)
     }
   }

@@ -5,6 +5,7 @@ import { basename, dirname, join, posix } from 'node:path'
 import { asksForPassword, checkHeaders, HEADERS_BYTES_MAX } from '@cluster/gateway/headers'
 import { checkRedirects, filesDespiteRules } from '@cluster/gateway/redirects'
 import { type AddSource, errorText } from '@cluster/interface'
+import { privacyOf } from '@cluster/rest-api/client'
 import { isBackupText } from '@cluster/runtime/backup'
 import { ClientError } from '../client-error.ts'
 import { skippedText } from '../commands/upload-command.ts'
@@ -14,7 +15,7 @@ import { quoted } from '../pin-names.ts'
 import { fileContent } from '../sources.ts'
 import { nativePath } from '../walk.ts'
 import { isCleanUrl, type Link, linksOf } from './links.ts'
-import { PRIVATE, realPathOf, type Selection, type SiteEntries, type SiteEntry, siteEntries } from './site-entries.ts'
+import { realPathOf, type Selection, type SiteEntries, type SiteEntry, siteEntries } from './site-entries.ts'
 
 const INDEX = 'index.html'
 const REDIRECTS = '_redirects'
@@ -197,7 +198,7 @@ async function* checkedContent(source: string): AsyncIterable<Uint8Array> {
 /** Throws ClientError unless all that is selected of the file or directory `given` can be published. */
 export function siteFiles(given: string, selection: Selection): SiteFiles {
   const root = resolved(given)
-  if ([given, root].some((each) => PRIVATE.test(basename(each))))
+  if ([given, root].some((each) => privacyOf(basename(each)) === 'secret'))
     throw new ClientError('', `${quoted(given)} may hold secrets, and is never published`)
   const site = siteEntries(root, selection)
   const { entries, problems } = site

@@ -49,6 +49,6 @@ export function requireCidUrls({ url = '', isSiteHost }: GatewayInfo): void {
   if (isSiteHost)
     throw new ClientError(
       '',
-      `the content would have no URL, because the gateway's URL ${quoted(url)} serves only its own site. Fix: use --name and --domain, or set api.gateway.public_url to a host without a site`,
+      `the content would have no URL, because the gateway's URL ${quoted(url)} serves only its own site. Fix: set api.gateway.serve to "published", or use --name and --domain`,
     )
 }

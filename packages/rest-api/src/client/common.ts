@@ -22,4 +22,13 @@ export {
   type StatusSelection,
 } from './rest-client.ts'
 export { affectsAllPins, isTransportError, RestError } from './rest-error.ts'
+export {
+  privacyOf,
+  type Review,
+  reviewContent,
+  shareArchiveUrl,
+  shareUrl,
+  startSharing,
+  stopSharing,
+} from './sharing.ts'
 export type { Transport, TransportRequest, TransportResponse } from './transport.ts'
