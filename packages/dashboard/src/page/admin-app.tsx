@@ -17,6 +17,7 @@ import { PinsPage } from './pins.tsx'
 import { usePolled } from './poll.ts'
 import { route } from './route.ts'
 import { server } from './server.ts'
+import { PublicPage } from './sharing/public.tsx'
 import { type NavItem, Shell } from './shell.tsx'
 import { texts } from './texts.ts'
 import { ToolsPage } from './tools/tools.tsx'
@@ -27,6 +28,7 @@ const PAGES: readonly NavItem[] = [
   { name: 'overview', icon: 'overview', path: [] },
   { name: 'pins', icon: 'pins', path: ['pins'] },
   { name: 'add', icon: 'upload', path: ['add'] },
+  { name: 'public', icon: 'link', path: ['public'] },
   { name: 'history', icon: 'history', path: ['history'] },
   { name: 'peers', icon: 'peers', path: ['peers'] },
   { name: 'tools', icon: 'tools', path: ['tools'] },
@@ -42,6 +44,8 @@ const Page = ({ overview, self }: { overview: ClusterOverview; self: PeerInfo | 
       return item === undefined ? <PinsPage overview={overview} /> : <PinPage cid={item} overview={overview} />
     case 'add':
       return <AddPage />
+    case 'public':
+      return <PublicPage />
     case 'history':
       return <HistoryPage />
     case 'peers':

@@ -1,43 +1,49 @@
-import { type GatewayInfo, isPublished, type Pin } from '@cluster/interface'
-import { cidUrl, siteUrl } from '@cluster/rest-api/client'
+import type { GatewayInfo, Pin } from '@cluster/interface'
+import { shareUrl, siteUrl } from '@cluster/rest-api/client'
 import { useState } from 'preact/hooks'
 import { Empty, Icon, Panel } from './components.tsx'
-import { CopyButton } from './controls.tsx'
+import { ActionButton } from './controls.tsx'
 import { ErrorMessage } from './error-message.tsx'
 import { gatewayUse } from './gateway-use.ts'
 import { useOnce } from './once.ts'
 import { pinTexts } from './pin-texts.ts'
 import { usePolled } from './poll.ts'
 import { isUnreachable, server } from './server.ts'
+import { expiryText, isOwn, NEW_TAB, PublicUrl, stopShare } from './sharing/parts.tsx'
+import { ShareButton } from './sharing/share-dialog.tsx'
+import { shareTexts } from './sharing/texts.ts'
 
 const t = pinTexts.gateway
 const POLL_MS = 10_000
-
-/** The content gets neither a handle on this window nor its address. */
-const NEW_TAB = { target: '_blank', rel: 'noopener noreferrer' } as const
 
 const Link = ({ name, url }: { name: string; url: string }) => (
   <>
     <dt>{name}</dt>
     <dd>
-      <a href={url} {...NEW_TAB}>
-        {url}
-      </a>{' '}
-      <CopyButton text={url} name={t.copy(url)} />
+      <PublicUrl url={url} />
     </dd>
   </>
 )
 
 const Links = ({ pin, gateway, canFrame }: { pin: Pin; gateway: GatewayInfo; canFrame: boolean }) => {
-  const sites = usePolled((signal) => server.sites({ signal }), POLL_MS)
+  const { cid, name } = pin
+  const published = usePolled(
+    (signal) => Promise.all([server.sites({ signal }), server.shares({ cid, signal })]),
+    POLL_MS,
+  )
+  const [sites = [], shares = []] = published.value ?? []
+  const own = gateway.isPublishedOnly ? shares.find(isOwn) : undefined
   const [isPreviewed, setPreviewed] = useState(false)
-  const byCid = !gateway.isPublishedOnly || isPublished(pin) ? cidUrl(gateway, pin.cid) : undefined
-  const siteLinks = (sites.value ?? []).flatMap((site, _, all) => {
+  const byCid =
+    !gateway.isPublishedOnly || shares.length > 0
+      ? shareUrl(gateway, { cid, name: shares[0]?.name || name })
+      : undefined
+  const siteLinks = sites.flatMap((site, _, all) => {
     const url = site.cid === pin.cid ? siteUrl(gateway, site, all) : undefined
     return url === undefined ? [] : { name: t.site(site.name ?? ''), url }
   })
   const url = byCid ?? siteLinks[0]?.url
-  const actions = url !== undefined && (
+  const actions = (
     <div class="actions">
       {canFrame && byCid !== undefined && (
         <button type="button" class="button" aria-expanded={isPreviewed} onClick={() => setPreviewed(!isPreviewed)}>
@@ -45,26 +51,40 @@ const Links = ({ pin, gateway, canFrame }: { pin: Pin; gateway: GatewayInfo; can
           {t.preview}
         </button>
       )}
-      <a class="button" href={url} {...NEW_TAB}>
-        <Icon name="link" />
-        {t.open}
-      </a>
+      {url !== undefined && (
+        <a class="button" href={url} {...NEW_TAB}>
+          <Icon name="link" />
+          {t.open}
+        </a>
+      )}
+      <ShareButton cid={cid} name={name} onChange={published.refresh} />
+      {own && (
+        <ActionButton kind="danger" run={() => stopShare(own).then(published.refresh)}>
+          {shareTexts.stop}
+        </ActionButton>
+      )}
     </div>
   )
   return (
     <Panel title={t.title} more={actions}>
       {url === undefined ? (
-        sites.value && <Empty>{t.noUrl}</Empty>
+        published.value && <Empty>{shareTexts.notShared}</Empty>
       ) : (
         <dl class="facts">
           {siteLinks.map((link) => (
             <Link key={link.url} name={link.name} url={link.url} />
           ))}
           {byCid !== undefined && <Link name={t.cid} url={byCid} />}
+          {own?.expiresAt !== undefined && (
+            <>
+              <dt>{shareTexts.expires}</dt>
+              <dd>{expiryText(own.expiresAt)}</dd>
+            </>
+          )}
         </dl>
       )}
-      {sites.error !== undefined && !isUnreachable.value && (
-        <ErrorMessage class="empty" summary={t.sitesFailed} error={sites.error} />
+      {published.error !== undefined && !isUnreachable.value && (
+        <ErrorMessage class="empty" summary={t.sitesFailed} error={published.error} />
       )}
       {isPreviewed && byCid !== undefined && (
         // Without allow-same-origin, the content has an origin of its own, wherever it redirects to.

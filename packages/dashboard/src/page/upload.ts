@@ -17,6 +17,8 @@ export interface SelectedFile {
 
 export interface UploadState {
   readonly files: readonly SelectedFile[]
+  /** The name of the only file or folder, or else of the pin. */
+  readonly name: string
   readonly size: number
   /** Bytes that have left the browser. */
   readonly sent: number
@@ -57,7 +59,14 @@ export async function startUpload(files: readonly SelectedFile[], values: Upload
   const update = (changes: Partial<UploadState>) => {
     if (upload.value !== undefined) upload.value = { ...upload.value, ...changes }
   }
-  upload.value = { files, size, sent: 0, phase: 'sending', nameNote }
+  upload.value = {
+    files,
+    name: tops.size === 1 ? top : (query.get('name') ?? ''),
+    size,
+    sent: 0,
+    phase: 'sending',
+    nameNote,
+  }
   // The multipart headers make the body slightly larger than the files, so scale the progress.
   xhr.upload.onprogress = ({ loaded, total }) => update({ sent: total === 0 ? 0 : (loaded / total) * size })
   xhr.upload.onload = () => update({ sent: size, phase: 'storing' })

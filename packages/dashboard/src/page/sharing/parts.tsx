@@ -1,0 +1,36 @@
+import { ADMIN_ACCOUNT, type Share } from '@cluster/interface'
+import { stopSharing } from '@cluster/rest-api/client'
+import { ago, dateTime, short } from '../../format.ts'
+import { CopyButton } from '../controls.tsx'
+import { notify } from '../notices.tsx'
+import { pinTexts } from '../pin-texts.ts'
+import { server, serverAs } from '../server.ts'
+import { viewer } from '../viewer.ts'
+import { shareTexts as t } from './texts.ts'
+
+/** The content gets neither a handle on this window nor its address. */
+export const NEW_TAB = { target: '_blank', rel: 'noopener noreferrer' } as const
+
+export const PublicUrl = ({ url }: { url: string }) => (
+  <>
+    <a class="public-url" href={url} {...NEW_TAB}>
+      {url}
+    </a>{' '}
+    <CopyButton text={url} name={pinTexts.gateway.copy(url)} />
+  </>
+)
+
+export const titleOf = ({ name, cid }: Pick<Share, 'name' | 'cid'>): string => name || short(cid, 14, 8)
+
+export const expiryText = (at: number | undefined): string =>
+  at === undefined ? t.expiries.never : `${dateTime(at)} (${ago(at)})`
+
+export const isOwn = ({ account }: Pick<Share, 'account'>): boolean =>
+  account === (viewer.value?.isAdministrator ? ADMIN_ACCOUNT : viewer.value?.account?.name)
+
+export async function stopShare(share: Share): Promise<void> {
+  await stopSharing(isOwn(share) ? server : serverAs(share.account), share.cid)
+  const others = (await server.shares({ cid: share.cid })).filter(({ account }) => account !== share.account)
+  if (others.length === 0) notify({ text: t.stopped(titleOf(share)) })
+  else notify({ text: t.stillShared(others.map(({ account }) => account).join(', ')), isError: true })
+}

@@ -1,0 +1,164 @@
+import type { GatewayInfo, Share } from '@cluster/interface'
+import { cidUrl, type Review, reviewContent, shareArchiveUrl, shareUrl, startSharing } from '@cluster/rest-api/client'
+import { useState } from 'preact/hooks'
+import { Icon } from '../components.tsx'
+import { ipfsPath } from '../content-path.ts'
+import { ActionButton, Dialog, Field } from '../controls.tsx'
+import { ErrorMessage } from '../error-message.tsx'
+import { textIn } from '../form-dialog.tsx'
+import { gatewayUse } from '../gateway-use.ts'
+import { useOnce } from '../once.ts'
+import { pinTexts } from '../pin-texts.ts'
+import { server } from '../server.ts'
+import { may } from '../viewer.ts'
+import { expiryText, isOwn, PublicUrl, stopShare, titleOf } from './parts.tsx'
+import { shareTexts as t } from './texts.ts'
+
+const HOUR_MS = 3_600_000
+const HOURS: Readonly<Record<string, number>> = { hour: 1, day: 24, week: 7 * 24, month: 30 * 24 }
+
+type Content = Pick<Share, 'cid' | 'name'>
+
+interface Shareable {
+  readonly gateway: GatewayInfo
+  readonly review: Review
+  readonly share: Share | undefined
+}
+
+/** Returns a text if the content cannot be shared. */
+async function load({ cid, name }: Content, signal: AbortSignal): Promise<Shareable | string> {
+  const gateway = await server.gateway({ signal })
+  const use = gatewayUse(gateway, new URL(location.href))
+  if (use !== 'link' && use !== 'frame') return pinTexts.gateway.unusable[use](gateway.url ?? '')
+  if (cidUrl(gateway, cid) === undefined) return t.noLinks
+  const [review, shares] = await Promise.all([
+    reviewContent(server, { path: ipfsPath([cid]), name }, { signal }),
+    server.shares({ cid, signal }),
+  ])
+  const share = shares.find(isOwn)
+  if (review.refusal !== undefined && share === undefined) return `${titleOf({ cid, name })} ${review.refusal}.`
+  return { gateway, review, share }
+}
+
+const Links = ({ content, gateway, review, share }: Shareable & { content: Content }) => (
+  <>
+    <dl class="share-links">
+      <dt>{t.link}</dt>
+      <dd>
+        <PublicUrl url={shareUrl(gateway, content, !review.isFolder) ?? ''} />
+      </dd>
+      {review.isFolder && (
+        <>
+          <dt>{t.archive}</dt>
+          <dd>
+            <PublicUrl url={shareArchiveUrl(gateway, content) ?? ''} />
+          </dd>
+        </>
+      )}
+      {gateway.isPublishedOnly && (
+        <>
+          <dt>{t.expires}</dt>
+          <dd>{expiryText(share?.expiresAt)}</dd>
+        </>
+      )}
+    </dl>
+    {!gateway.isPublishedOnly && <p class="banner">{t.servesAll}</p>}
+  </>
+)
+
+const Choices = ({ hidden }: Pick<Review, 'hidden'>) => (
+  <>
+    <p>{t.intro}</p>
+    <Field name={t.expiry}>
+      <select name="expiry">
+        {Object.entries(t.expiries).map(([value, text]) => (
+          <option key={value} value={value}>
+            {text}
+          </option>
+        ))}
+      </select>
+    </Field>
+    {hidden !== undefined && (
+      <label class="share-consent">
+        <input type="checkbox" required />
+        {t.hidden(hidden)}
+      </label>
+    )}
+  </>
+)
+
+async function createShare(cid: string, entered: FormData): Promise<Share> {
+  const hours = HOURS[textIn(entered, 'expiry')]
+  await startSharing(server, cid, hours === undefined ? undefined : Date.now() + hours * HOUR_MS)
+  const own = (await server.shares({ cid })).find(isOwn)
+  if (own === undefined) throw new Error(t.notServed)
+  return own
+}
+
+const ShareForm = ({ content, onClose, ...loaded }: Shareable & { content: Content; onClose: () => void }) => {
+  const [share, setShare] = useState(loaded.share)
+  const [error, setError] = useState<unknown>(undefined)
+  const [isBusy, setBusy] = useState(false)
+  const { isPublishedOnly } = loaded.gateway
+  const isNew = isPublishedOnly && share === undefined
+  const submit = async (event: SubmitEvent & { currentTarget: HTMLFormElement }) => {
+    event.preventDefault()
+    if (isBusy) return
+    if (!isNew) return onClose()
+    setBusy(true)
+    setError(undefined)
+    await createShare(content.cid, new FormData(event.currentTarget)).then(setShare, setError)
+    setBusy(false)
+  }
+  return (
+    <form onSubmit={submit}>
+      {isNew ? <Choices hidden={loaded.review.hidden} /> : <Links {...loaded} content={content} share={share} />}
+      {error !== undefined && <ErrorMessage class="plan bad" role="alert" error={error} />}
+      <footer>
+        {isPublishedOnly && share !== undefined && (
+          <ActionButton kind="danger" run={() => stopShare(share).then(onClose, setError)}>
+            {t.stop}
+          </ActionButton>
+        )}
+        <button type="submit" class="button main" aria-busy={isBusy}>
+          {isNew ? t.create : t.done}
+        </button>
+      </footer>
+    </form>
+  )
+}
+
+const ShareDialog = ({ content, onClose }: { content: Content; onClose: () => void }) => {
+  const { value, error } = useOnce((signal) => load(content, signal), content.cid)
+  return (
+    <Dialog title={t.shareOne(titleOf(content))} onClose={onClose}>
+      {typeof value === 'object' ? (
+        <ShareForm {...value} content={content} onClose={onClose} />
+      ) : (
+        <div class="share-status">
+          {error !== undefined && <ErrorMessage role="alert" summary={t.checkFailed} error={error} />}
+          {error === undefined && (value === undefined ? <p>{t.checking}</p> : <p role="alert">{value}</p>)}
+        </div>
+      )}
+    </Dialog>
+  )
+}
+
+/** Opens a dialog that checks the content, creates its link and shows it. */
+export const ShareButton = ({ onChange, ...content }: Content & { onChange?: () => void }) => {
+  const [isOpen, setOpen] = useState(false)
+  if (!(may('read') && may('pin') && may('unpin'))) return null
+  const close = () => {
+    setOpen(false)
+    onChange?.()
+  }
+  return (
+    <>
+      <button type="button" class="button" aria-label={t.shareOne(titleOf(content))} onClick={() => setOpen(true)}>
+        <Icon name="link" />
+        {t.share}
+      </button>
+      {isOpen && <ShareDialog content={content} onClose={close} />}
+    </>
+  )
+}
