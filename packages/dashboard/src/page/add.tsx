@@ -17,6 +17,7 @@ import { levelOf, replicaStatusOf } from './replica-status.ts'
 import { ReplicaBadge } from './replicas.tsx'
 import { to } from './route.ts'
 import { server } from './server.ts'
+import { ShareButton } from './sharing/share-dialog.tsx'
 import { texts } from './texts.ts'
 import {
   cancelUpload,
@@ -191,7 +192,7 @@ const Existing = ({ cid }: { cid: string }) => {
   return <p class="banner">{pinTexts.add.exists(value?.existing?.expireAt)}</p>
 }
 
-const Result = ({ cid, isFile, existed }: { cid: string; isFile: boolean; existed: boolean }) => (
+const Result = ({ cid, name, isFile, existed }: { cid: string; name: string; isFile: boolean; existed: boolean }) => (
   <div class="result">
     {existed && <Existing cid={cid} />}
     <p class="mono">
@@ -205,11 +206,12 @@ const Result = ({ cid, isFile, existed }: { cid: string; isFile: boolean; existe
         </a>
       )}
       {isFile && may('read') && (
-        <a class="button" href={fileUrl([cid])} download="">
+        <a class="button" href={fileUrl([cid], name)} download="">
           <Icon name="link" />
           {t.link}
         </a>
       )}
+      <ShareButton cid={cid} name={name} />
       <button type="button" class="button" onClick={addMore}>
         {t.more}
       </button>
@@ -264,6 +266,7 @@ const Upload = (state: UploadState) => {
       {root?.cid !== undefined && (
         <Result
           cid={root.cid}
+          name={state.name}
           existed={root.existed === true}
           isFile={isPlain && files.length === 1 && files[0]?.path.includes('/') === false}
         />

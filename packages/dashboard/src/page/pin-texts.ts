@@ -46,7 +46,6 @@ export const pinTexts = {
     preview: 'Show in this page',
     frame: 'The content, as the gateway serves it',
     cid: 'By CID',
-    noUrl: 'No site serves this content here. To give it a URL, use ipfs-cluster-ctl publish.',
     site: (name: string) => `Site ${name}`,
     copy: (url: string) => `Copy ${url}`,
     failed: 'Cannot tell whether this peer has a gateway.',

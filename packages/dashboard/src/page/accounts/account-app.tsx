@@ -3,6 +3,7 @@ import { useEffect } from 'preact/hooks'
 import { AddPage } from '../add.tsx'
 import { route } from '../route.ts'
 import { server } from '../server.ts'
+import { PublicPage } from '../sharing/public.tsx'
 import { type NavItem, Shell } from '../shell.tsx'
 import { texts } from '../texts.ts'
 import { upload } from '../upload.ts'
@@ -14,11 +15,12 @@ import { Usage } from './usage.tsx'
 
 const PINS: NavItem = { name: 'pins', icon: 'pins', path: ['pins'] }
 const ADD: NavItem = { name: 'add', icon: 'upload', path: ['add'] }
+const PUBLIC: NavItem = { name: 'public', icon: 'link', path: ['public'] }
 const TOKENS: NavItem = { name: 'tokens', icon: 'key', path: ['tokens'] }
 
 /** The dashboard of an account. Any route that is not its own, such as an administrator's, shows its pins. */
 export const AccountApp = ({ account, onChange }: { account: Account; onChange: () => void }) => {
-  const pages = may('add') ? [PINS, ADD, TOKENS] : [PINS, TOKENS]
+  const pages = may('add') ? [PINS, ADD, PUBLIC, TOKENS] : [PINS, PUBLIC, TOKENS]
   const current = pages.find(({ path }) => path[0] === route.value.path[0]) ?? PINS
   const isAdded = upload.value?.phase === 'done'
   useEffect(() => {
@@ -32,6 +34,7 @@ export const AccountApp = ({ account, onChange }: { account: Account; onChange: 
           <Usage account={account} />
         </>
       )}
+      {current === PUBLIC && <PublicPage />}
       {current === TOKENS && (
         <>
           <h1>{accountTexts.tokens.title}</h1>

@@ -4,6 +4,7 @@ import { Badge, TableHead } from '../components.tsx'
 import { CopyButton } from '../controls.tsx'
 import { Message } from '../message.tsx'
 import type { Level } from '../replica-status.ts'
+import { ShareButton } from '../sharing/share-dialog.tsx'
 import { sentence, texts } from '../texts.ts'
 import { may } from '../viewer.ts'
 import { nameOf } from './request-forms.tsx'
@@ -59,6 +60,7 @@ const RequestRow = ({ request, onAction }: { request: PinRequest; onAction: (act
       </td>
       <td class="buttons">
         {status === 'pinned' && button('download')}
+        {status === 'pinned' && <ShareButton cid={cid} name={request.name} />}
         {may('unpin') && button('remove')}
       </td>
     </tr>
