@@ -24,6 +24,7 @@ import {
   resolveName,
 } from '../../pin-names.ts'
 import { noteSites } from '../../publish/sites.ts'
+import { reviewIfSite } from '../../publish/stored.ts'
 import { similarName } from '../../similar-name.ts'
 import { requireAccounts } from '../../unknown-route.ts'
 import { waitForRequest } from '../../wait.ts'
@@ -92,6 +93,7 @@ $ ipfs-cluster-ctl pin versions dataset`
     const { path } = await resolveName(session, args.path ?? '', pathArgument)
     if (flags.wait) await requireReadScope(session, '--wait')
     const { keep, follow: follows } = flags
+    if (!follows) await reviewIfSite(session, name, path)
     const previous = follows ? undefined : await newestVersion(session, name)
     const call = requireAccounts(client.setNamedPin(name, path, options, { keep, follows }))
     const version = await (follows ? call.catch(explainEarlierRelease) : call)
