@@ -1,4 +1,4 @@
-import { isPublished, nanosOf, type Pin, PinKey, pinMarks } from '@cluster/interface'
+import { nanosOf, type Pin, PinKey, pinMarks, publishedMark, publishedUntil } from '@cluster/interface'
 
 /**
  * The metadata that a pin inherits from the one that it overwrites. Pinning or adding content again replaces all of its
@@ -9,7 +9,10 @@ export function keptPublication(
   existing: Pin | undefined,
   nowMs: number,
 ): Pin['metadata'] | undefined {
-  if (existing === undefined || !isPublished(existing) || pinMarks({ metadata: asked }).published !== undefined)
+  const until = (existing && publishedUntil(existing)) ?? 0
+  if (existing === undefined || until <= nowMs || pinMarks({ metadata: asked }).published !== undefined)
     return undefined
-  return (existing.expireAt ?? Infinity) > nanosOf(nowMs) ? { [PinKey.published]: existing.cid } : undefined
+  return (existing.expireAt ?? Infinity) > nanosOf(nowMs)
+    ? { [PinKey.published]: publishedMark(existing.cid, until) }
+    : undefined
 }

@@ -1,12 +1,12 @@
 import { keyOf } from '@cluster/connector-kit'
-import { type AccountView, PinKey, pinOf, type SiteAddress, type WantedPin } from '@cluster/interface'
+import { type AccountView, PinKey, pinOf, publishedMark, type SiteAddress, type WantedPin } from '@cluster/interface'
 import type { CID } from 'multiformats/cid'
 import { describe, expect, it } from 'vitest'
 import { account, flat, ROOT } from '../accounts/support.ts'
 import { DagIpfs } from '../support/dag-ipfs.ts'
 import { blocks, directory, leaf } from '../support/dags.ts'
 import { addOptions, collect, file, upload } from '../support/uploads.ts'
-import { reaches, run, virtualPeer } from '../support/virtual-peer.ts'
+import { now, pass, reaches, run, until, virtualPeer } from '../support/virtual-peer.ts'
 
 const page = leaf('page')
 const root = directory(['index.html', page])
@@ -107,6 +107,40 @@ describe('a CID', () => {
     await expect(run(block(page))).rejects.toMatchObject(NOT_FOUND)
   })
 
+  it.each(['admin', 'alice'])('is served until the share of %s expires, and stays pinned', async (who) => {
+    const { cluster, download } = await setUp()
+    const api = who === 'admin' ? cluster : await account(cluster, who)
+    await api.pin(pinOf(cid, { name: 'docs' }))
+    const expiresAt = now() + 60_000
+    await flat(api.editPins?.({ cids: [cid] }, { metadata: { [PinKey.published]: publishedMark(cid, expiresAt) } }))
+    await api.pin(pinOf(cid, { name: 'docs' }))
+    await until(async () =>
+      expect(await cluster.sites.shares?.()).toEqual([{ cid, account: who, name: 'docs', expiresAt }]),
+    )
+    const next = await download(root)
+    await pass(60_000)
+    await expect(next()).rejects.toMatchObject(NOT_FOUND)
+    expect(await api.sites?.shares?.({ cid })).toEqual([])
+    expect(await api.pinGet(cid)).toMatchObject({ name: 'docs', expireAt: undefined })
+  })
+
+  it('is listed for its owner and for administrators, unless the owner is suspended', async () => {
+    const { cluster, suspend } = await setUp()
+    const [alice, bob] = [await account(cluster, 'alice'), await account(cluster, 'bob')]
+    await cluster.pin(pinOf(`${page}`))
+    await request(alice, { metadata, name: 'docs' })
+    await request(bob)
+    const shares = [{ cid, account: 'alice', name: 'docs' }]
+    for (const options of [{}, { cid }])
+      expect(await Promise.all([cluster, alice, bob].map(({ sites }) => sites?.shares?.(options)))).toEqual([
+        shares,
+        shares,
+        [],
+      ])
+    await suspend('alice')
+    expect(await cluster.sites.shares?.()).toEqual([])
+  })
+
   it('is not published by an account that cannot download it', async () => {
     const { cluster, ipfs, open } = await setUp()
     const alice = await account(cluster, 'alice')
@@ -115,7 +149,10 @@ describe('a CID', () => {
     await expect(open(root)).rejects.toMatchObject(NOT_FOUND)
 
     const writer = cluster.viewOf('alice', ['pin', 'unpin'])
-    await expect(writer.pin(pinOf(cid, { metadata }))).rejects.toMatchObject({ code: 'SCOPE_MISSING' })
+    for (const mark of [cid, publishedMark(cid, 4e12)])
+      await expect(writer.pin(pinOf(cid, { metadata: { [PinKey.published]: mark } }))).rejects.toMatchObject({
+        code: 'SCOPE_MISSING',
+      })
 
     ipfs.stuck.add(`${page}`)
     await alice.requests.create({ cid: `${page}`, metadata: { [PinKey.published]: `${page}` } })

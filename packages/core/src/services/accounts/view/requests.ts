@@ -16,7 +16,6 @@ import {
   type CidText,
   ClusterError,
   inheritedFactors,
-  isPublished,
   type MultiaddrText,
   type PeerId,
   type Pin,
@@ -24,6 +23,7 @@ import {
   type PinMode,
   type PinRequest,
   PinType,
+  publishedUntil,
   type RequestApi,
   type RequestPage,
   type RequestQuery,
@@ -304,7 +304,7 @@ export class AccountRequests implements RequestApi {
     const { deps, name } = this
     const pin: Pin = checkedPin(deps, name, await withShardFactors(deps, name, wanted))
     // A token that publishes a CID can then read it from a gateway.
-    if (isPublished(pin)) this.need('read')
+    if (publishedUntil(pin) !== undefined) this.need('read')
     const before = deps.store.tables.request(name, id)
     const isWrapped = before?.isWrapped
     // An extension keeps the former metadata only if it brings none.

@@ -1,5 +1,5 @@
 import { isHolding, isReadable, queryRequests, type StoredRequest, targetOf } from '@cluster/accounts'
-import { type CidText, isPublished, PinKey, type SiteAddress } from '@cluster/interface'
+import { type CidText, publishedUntil, type SiteAddress } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { lru } from '@cluster/runtime/lru'
 import { decodableLinks } from '../../../common/links.ts'
@@ -12,6 +12,8 @@ import { currentClaim, keyOf } from '../sites/site-records.ts'
 import { isRecursive, rootOwnersOf, type ServedPinsDeps } from './served-pins.ts'
 
 const ROOTS_CACHED = 8_192
+/** The largest page of requests. */
+const REQUESTS_MAX = 1_000
 
 export type PublicationDeps = AccountStoreDeps & ServedPinsDeps
 
@@ -88,8 +90,9 @@ export class Publications {
 
   async #ofAdministrator(owner: BlockOwner): Promise<Publication | undefined> {
     const own = await ownPin(this.#deps.state, owner.pin)
-    if (own === undefined || !isPublished(own) || !isRecursive(own)) return undefined
-    const hasExpired = () => isPast(own.expireAt, this.#deps.steadyClock)
+    const until = own && publishedUntil(own)
+    if (own === undefined || until === undefined || !isRecursive(own)) return undefined
+    const hasExpired = () => until <= this.#deps.steadyClock.now() || isPast(own.expireAt, this.#deps.steadyClock)
     return hasExpired() ? undefined : { owner, hasExpired }
   }
 
@@ -97,19 +100,19 @@ export class Publications {
     const { rows, tables } = this.#store
     const wrapper = targetOf({ cid, mode: 'recursive', isWrapped: true }).cid
     for (const account of new Set([...tables.needs(cid), ...tables.needs(wrapper)].map(([name]) => name))) {
-      const { requests } = await queryRequests(rows, [account], { cids: [cid], metadata: { [PinKey.published]: cid } })
-      const found = requests.map((request) => this.#ofRequest(request)).find(Boolean)
+      const { requests } = await queryRequests(rows, [account], { cids: [cid], limit: REQUESTS_MAX })
+      const found = requests.map((request) => this.#ofRequest(request, publishedUntil(request) ?? 0)).find(Boolean)
       if (found !== undefined) return found
     }
     return undefined
   }
 
   /** An account can publish only what it can download. */
-  #ofRequest(request: StoredRequest): Publication | undefined {
+  #ofRequest(request: StoredRequest, until = Number.POSITIVE_INFINITY): Publication | undefined {
     const { cid, isWrapped, expiresAt = Number.POSITIVE_INFINITY } = request
     const account = this.#store.find(request.account)
     if (account === undefined || account.isClosed || account.suspendedAt !== undefined) return undefined
-    const hasExpired = () => expiresAt <= this.#deps.steadyClock.now()
+    const hasExpired = () => Math.min(expiresAt, until) <= this.#deps.steadyClock.now()
     if (!isHolding(request) || !isReadable(request) || hasExpired()) return undefined
     return { owner: { pin: targetOf(request).cid, codec: parseCid(cid).code, isRoot: !isWrapped }, hasExpired }
   }
