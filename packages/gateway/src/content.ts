@@ -54,7 +54,8 @@ export function described({ request, target }: Context, entity: Entity, answer: 
   const { query, search, formats } = request
   const path = encodePath(target.names) + (request.hasFinalSlash ? '/' : '')
   const headers: Record<string, string> = {
-    'Cache-Control': IMMUTABLE,
+    // A publication can end, which a cache must notice.
+    'Cache-Control': target.isRootOnly ? 'no-cache' : IMMUTABLE,
     'X-Ipfs-Path': target.rootPath + path,
     ...answer.headers,
   }

@@ -5,6 +5,7 @@ import {
   errorText,
   type GatewaySource,
   hostRouter,
+  isCompleteCid,
   type SiteAddress,
   type SiteDetails,
 } from '@cluster/interface'
@@ -53,6 +54,8 @@ function rootOf(text: string): CID {
     throw badRequest(`invalid path ${JSON.stringify(`/ipfs/${text}`)}: ${errorText(err)}`)
   }
 }
+
+const isCidPath = ([namespace, root = '']: readonly string[]): boolean => namespace === 'ipfs' && isCompleteCid(root)
 
 /** Host names ignore case, so a label needs a CIDv1 in a base that does too. */
 function labelOf(root: CID): string {
@@ -152,6 +155,8 @@ export function createRouter(source: GatewaySource, config: GatewayConfig): Rout
     if (route.kind === 'domain') return byCid(onPathGateway(request, true))
     if (route.kind === 'cid') return byCid(onSubdomain(request, route.label, route.domain))
     if (route.kind === 'ipns') return noIpns()
+    // The advertised URL keeps serving what is published by its CID, in a sandbox, when a site has its host.
+    if (isPublishedOnly && host === publicHost && isCidPath(request.names)) return onOtherHost(request)
     const { subdomain } = route
     let site: SiteDetails | undefined
     const onDetails = (details: SiteDetails) => {

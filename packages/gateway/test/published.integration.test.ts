@@ -40,6 +40,19 @@ describe('a gateway that serves only what is published', () => {
       expect(await isSingle(rest)).toBe(false)
   })
 
+  it("serves CIDs on its own host even if a site has that, apart from the site's origin and from caches", async () => {
+    const { source, get } = await startGateway({ serve: 'published', public_url: 'https://www.example.org' })
+    Object.assign(source, { openPublished: source.open })
+    const site = source.directory({ ipfs: source.directory({ 'guide.txt': 'guide' }) })
+    for (const host of ['www.example.org', 'other.example.org']) source.sites.set(host, site)
+    const path = `/ipfs/${source.directory({ 'a.html': 'a' })}/a.html`
+    const { text, headers } = await get(path, { host: 'www.example.org' })
+    expect([text, headers['cache-control']]).toEqual(['a', 'no-cache'])
+    expect(headers['content-security-policy']).toMatch(/^sandbox (?!.*same-origin)/)
+    expect((await get('/ipfs/guide.txt', { host: 'www.example.org' })).text).toBe('guide')
+    expect((await get(path, { host: 'other.example.org' })).status).toBe(404)
+  })
+
   it('serves only the sites of a source that does not say what is published', async () => {
     const { source, get } = await startGateway({ serve: 'published' })
     const root = source.directory({ 'index.html': 'home' })

@@ -29,11 +29,12 @@ function addressOf({ query }: RestRequest): SiteAddress {
 
 /**
  * Only the peer can tell whether a site has the gateway's own host, since accounts do not see each other's sites.
+ * A gateway that serves only what is published serves CIDs on that host all the same.
  */
 export async function gatewayInfo(api: CompleteApi, options: AbortOptions): Promise<GatewayInfo> {
   const info = api.gateway()
   const host = URL.parse(info.url ?? '')?.hostname ?? ''
-  if (hostRouter(info.domains ?? [], host)(host).kind !== 'site') return info
+  if (info.isPublishedOnly || hostRouter(info.domains ?? [], host)(host).kind !== 'site') return info
   return (await api.isSiteHost(host, options)) ? { ...info, isSiteHost: true } : info
 }
 
