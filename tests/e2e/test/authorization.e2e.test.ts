@@ -4,9 +4,9 @@ import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import type { Scope } from '@cluster/interface'
 import { cidFromBytes } from '@cluster/interface/forms'
-import { type Credentials, createClient } from '@cluster/rest-api/client'
+import { type Credentials, createClient, startSharing } from '@cluster/rest-api/client'
 import { type Access, ROUTES, type Route } from '@cluster/rest-api/contract'
-import { FakeKubo } from '@cluster/testkit'
+import { eventually, FakeKubo } from '@cluster/testkit'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { UPLOAD_TYPE } from '../../../packages/rest-api/src/contract/content-types.ts'
 import { encodeParts } from '../../../packages/rest-api/src/contract/upload-frames.ts'
@@ -289,6 +289,8 @@ beforeAll(async () => {
     await issue(`without ${missing}`, without(...missing.split(',')))
   await Array.fromAsync(admin.allocations(2, { onAge: ({ appliedIndex }) => (firstIndex = appliedIndex) }))
   victim = await newTarget()
+  await startSharing(adminOf(peer, 'victim'), victim.cid)
+  await eventually(async () => expect(await adminOf(peer).shares()).toHaveLength(1))
   await admin.pin(victim.cid, { name: SECRET })
   await admin.blockPath(cidOf('blocked'), { reason: SECRET })
   await admin.pin(cidOf('only the administrator'), { name: SECRET })

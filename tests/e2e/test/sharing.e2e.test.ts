@@ -1,0 +1,171 @@
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import type { Browser, Page } from 'playwright-core'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { violationsOn } from '../src/accessibility.ts'
+import { NEEDS_CHROMIUM, openBrowser } from '../src/browser.ts'
+import { TestCluster } from '../src/cluster.ts'
+import { CTL, runCommand } from '../src/command.ts'
+import { enableGateway } from '../src/gateway.ts'
+import type { Peer } from '../src/peer.ts'
+
+let cluster: TestCluster
+let peer: Peer
+/** The port of the second peer's gateway, whose URL has the host of a site. */
+let domainPort: number
+
+const ctl = (...words: string[]) => runCommand(CTL, ['--host', peer.restUrl, ...words], { cwd: cluster.folder })
+
+/** Stores a directory, whose files have their paths as content, and returns its CID. */
+async function store(name: string, paths: readonly string[]): Promise<string> {
+  const folder = join(cluster.folder, 'uploads', name)
+  for (const path of paths) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true })
+    writeFileSync(join(folder, path), path)
+  }
+  return (await peer.ctlOk('add', '-r', '-Q', '--hidden', '--wait', '--name', name, folder)).trim()
+}
+
+beforeAll(async () => {
+  cluster = await TestCluster.create()
+  const peers = await cluster.addPeers(3)
+  peer = peers[0] as Peer
+  for (const each of peers)
+    await each.configure({ 'cluster.replication_factor_min': 2, 'cluster.replication_factor_max': 3 })
+  await enableGateway(peer, { serve: 'published', domains: [] })
+  domainPort = await enableGateway(peers[1] as Peer, { serve: 'published', public_url: 'https://www.example.org' })
+  await cluster.startFixed()
+  await peers[2]?.kill()
+})
+afterAll(() => cluster[Symbol.asyncDispose]())
+
+describe('with one of three peers off, ctl', () => {
+  it('publishes a file of a stored directory under its name, until the link expires', async () => {
+    await store('office', ['Brief ü.docx', '.env'])
+    expect(await ctl('publish', 'office')).toMatchObject({ code: 1, stderr: expect.stringContaining('".env"') })
+    const publish = async (time: string) =>
+      JSON.parse(await peer.ctlOk('publish', 'office/Brief ü.docx', '--expire-in', time, '--json'))
+    const { url, cid } = await publish('1h')
+    const response = await fetch(url)
+    expect(await response.text()).toBe('Brief ü.docx')
+    expect(response.headers.get('content-disposition')).toContain("filename*=UTF-8''Brief%20%C3%BC.docx")
+    expect(await peer.ctlOk('sites', 'ls', '--all')).toContain(url)
+    await publish('1s')
+    await expect.poll(async () => (await fetch(url)).status, { timeout: 10_000 }).toBe(404)
+    expect(await peer.ctlOk('pin', 'ls', cid)).toMatch(/Brief ü.docx.*Exp: ∞/)
+  })
+
+  it('serves no secret through "pin set" and "sites add", in either order', async () => {
+    const [secret, plain] = [await store('app', ['index.html', 'a/.env']), await store('page', ['index.html'])]
+    const refusal = { code: 1, stderr: expect.stringContaining('"a/.env"') }
+    await peer.ctlOk('pin', 'set', 'www', secret, '--wait')
+    expect(await ctl('sites', 'add', 'www', '--domain', 'www.example.org')).toMatchObject(refusal)
+    await peer.ctlOk('pin', 'set', 'www', plain, '--wait')
+    await peer.ctlOk('sites', 'add', 'www', '--domain', 'www.example.org')
+    expect(await ctl('pin', 'set', 'www', secret)).toMatchObject(refusal)
+  })
+
+  it("shares a file once a site has the gateway's host, and stops by its URL", async () => {
+    const second = cluster.peers[1] as Peer
+    const file = join(cluster.folder, 'real.docx')
+    writeFileSync(file, 'real')
+    const url = new URL((await second.ctlOk('publish', file)).trim())
+    expect([url.origin, url.search]).toEqual(['https://www.example.org', '?filename=real.docx'])
+    const get = (path: string) =>
+      fetch(`http://127.0.0.1:${domainPort}${path}`, { headers: { 'x-forwarded-host': url.host } })
+    expect(await (await get(url.pathname)).text()).toBe('real')
+    await second.ctlOk('sites', 'rm', url.href)
+    expect([(await get(url.pathname)).status, await (await get('/')).text()]).toEqual([404, 'index.html'])
+  })
+
+  it('makes a site of stored content', async () => {
+    await store('manual', ['index.html', 'guide.html'])
+    await peer.ctlOk('publish', 'manual', '--name', 'help', '--domain', 'help.example.org')
+    const headers = { 'x-forwarded-host': 'help.example.org' }
+    const guide = async () => (await fetch(`http://127.0.0.1:${domainPort}/guide`, { headers })).text()
+    await expect.poll(guide).toBe('guide.html')
+  })
+})
+
+describe('with one of three peers off, the dashboard', NEEDS_CHROMIUM, () => {
+  let browser: Browser
+  beforeAll(async () => {
+    browser = await openBrowser()
+  })
+  afterAll(() => browser?.close())
+
+  async function visit(width: number, path: string) {
+    const page = await browser.newPage({ viewport: { width, height: 844 } })
+    onTestFinished(() => page.close())
+    page.setDefaultTimeout(10_000)
+    await page.goto(`${peer.restUrl}/ui/#/${path}`)
+    const press = (name: string) => page.getByRole('button', { name, exact: true }).click()
+    /** Checks a view. With SCREENSHOTS set to a directory, also saves it there. */
+    const check = async (step: string) => {
+      const folder = process.env.SCREENSHOTS
+      if (folder) await page.screenshot({ path: join(folder, `share-${width}-${step}.png`) })
+      expect(await page.evaluate('document.documentElement.scrollWidth'), step).toBeLessThanOrEqual(width)
+      expect(await violationsOn(page), step).toEqual([])
+    }
+    return { page, press, check }
+  }
+
+  async function saved(page: Page, start: () => Promise<unknown>) {
+    const [download] = await Promise.all([page.waitForEvent('download'), start()])
+    return { name: download.suggestedFilename(), bytes: readFileSync(await download.path()) }
+  }
+
+  it.each([1280, 390])('uploads, shares and stops sharing a document at %i pixels', async (width) => {
+    const name = `Grüße an 李 (${width}).docx`
+    const bytes = Buffer.alloc(300_000, `PK\x03\x04${width}\0`)
+    const { page, press, check } = await visit(width, 'add')
+    await page.getByLabel('Choose files').setInputFiles({ name, mimeType: 'application/octet-stream', buffer: bytes })
+    await page.getByRole('link', { name: 'View pin' }).waitFor()
+    await check('1-uploaded')
+    await press(`Share ${name}`)
+    await page.getByLabel('Link expires').selectOption('In 7 days')
+    await check('2-choices')
+    await press('Create link')
+    const link = page.getByRole('dialog').getByRole('link')
+    const url = (await link.getAttribute('href')) ?? ''
+    await check('3-link')
+    expect(await saved(page, () => link.click())).toEqual({ name, bytes })
+    await press('Done')
+
+    await page.getByRole('link', { name: 'View pin' }).click()
+    await page.getByRole('link', { name: url }).scrollIntoViewIfNeeded()
+    await check('4-pin')
+    await page.getByRole('link', { name: 'Public' }).click()
+    await page.getByRole('link', { name: url }).waitFor()
+    await check('5-public')
+    await press(`Stop sharing ${name}`)
+    await page.getByRole('link', { name: url }).waitFor({ state: 'detached' })
+    await check('6-stopped')
+    // This browser has the file in its cache.
+    expect((await page.goto(url))?.status()).toBe(404)
+    if (process.env.SCREENSHOTS)
+      await page.screenshot({ path: join(process.env.SCREENSHOTS, `share-${width}-7-gone.png`) })
+
+    await page.goto(`${peer.restUrl}/ui/#/pins/${(await peer.ctlOk('pin', 'get', name)).trim()}`)
+    expect(await saved(page, () => page.locator('.files a').click())).toEqual({ name, bytes })
+  })
+
+  it('asks before it shares hidden entries, refuses secrets, and names the archive of a directory', async () => {
+    const { page, press, check } = await visit(390, `pins/${await store('Fotos ü', ['a.txt', '.notes'])}`)
+    const archive = page.getByRole('link', { name: 'Download as tar' })
+    expect((await saved(page, () => archive.click())).name).toBe('Fotos ü.tar')
+    await press('Share Fotos ü')
+    await press('Create link')
+    expect(await peer.ctlOk('sites', 'ls', '--all')).not.toContain('Fotos')
+    await page.getByLabel('Also publish these hidden entries: ".notes"').check()
+    await check('8-hidden')
+    await press('Create link')
+    const link = page.getByRole('dialog').getByRole('link', { name: /format=tar/ })
+    expect((await saved(page, () => link.click())).name).toBe('Fotos ü.tar')
+
+    await page.goto(`${peer.restUrl}/ui/#/pins/${await store('project', ['a.txt', '.git/config'])}`)
+    await press('Share project')
+    await page.getByRole('alert').getByText('contains ".git/"').waitFor()
+    await check('9-refused')
+  })
+})
