@@ -104,6 +104,21 @@ describe('publishing stored content', () => {
     expect(stored()).toEqual({ ...before, metadata: { [PinKey.published]: CID } })
   })
 
+  it('refuses a link to files that only a site would hide', async () => {
+    const { stored, ctl } = await start('shop', { 'draft.html': 'draft', _redirects: '/draft /404.html 404!' })
+    expect(await ctl('publish shop')).toMatchObject(failure('_redirects hides "draft.html" on a site, but not'))
+    expect(publishedUntil(stored())).toBeUndefined()
+  })
+
+  it.each([
+    [{ '_redirects/': '' }, '_redirects is a directory'],
+    [{ '_headers.txt': '/*\n  A: b' }, 'the rules in "_headers.txt" do not apply'],
+    [{ _redirects: '/api/* https://api.example/:splat 200' }, 'warning: _redirects: line 1'],
+  ])('names the rules of %j that cannot work', async (files, warning) => {
+    const { ctl } = await start('shop', { 'index.html': 'home', ...files })
+    expect(await ctl('publish shop')).toMatchObject({ code: 0, stderr: expect.stringContaining(warning) })
+  })
+
   it('lets the link expire, and not the pin', async () => {
     const { stored, ctl } = await start('a.txt', { '': 'text' })
     expect((await ctl('publish a.txt --expire-in 1h')).stderr).toMatch(/works until \d/)

@@ -120,7 +120,7 @@ function siteWith(files: Record<string, string | Uint8Array>): SiteFiles {
 
 it('rules that work on a site get no warning, except for the URL of a CID', () => {
   const _redirects = '# note\rhttps://a.example/* https://b.example/:splat 301!\r/draft 404!\r/* /200.html 200 # app'
-  const { notes, siteOnly } = siteWith({
+  const { notes, siteOnly, hiddenByRules } = siteWith({
     '200.html': 'app',
     'draft.html': 'draft',
     'a.js.gz': gzipSync('a'),
@@ -128,7 +128,8 @@ it('rules that work on a site get no warning, except for the URL of a CID', () =
     _headers: '/*.gz\n Content-Encoding: gzip',
   })
   expect(notes).toEqual([])
-  expect(siteOnly.join()).toMatch(/no rule applies.*line 2.*"draft.html" is served although line 3 hides it/)
+  expect(siteOnly.join()).toMatch(/no rule applies.*line 2/)
+  expect(hiddenByRules).toEqual(['draft.html'])
 })
 
 it.each<[string, string | Uint8Array, string]>([

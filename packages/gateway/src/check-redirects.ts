@@ -9,6 +9,8 @@ export interface RedirectsCheck {
   readonly warnings: readonly string[]
   /** What goes wrong on the host of a CID, which follows the IPFS specification. */
   readonly cidWarnings?: readonly string[]
+  /** The files that a forced error hides on a site, but not on the host of a CID. */
+  readonly hiddenFiles?: readonly string[]
   /** Whether a rule answers for `/`. */
   readonly hasHomeRule?: boolean
 }
@@ -64,16 +66,12 @@ export function checkRedirects(
   const { rules, problem, warnings = [] } = size > site ? tooLarge(site) : parseRedirects(read())
   if (rules === undefined) return { problem, warnings }
   const rejection = size > cid ? tooLarge(cid).problem : problem
-  const cidWarnings = [
-    ...(rejection === undefined ? [] : [`no rule applies, and a missing path may be an error 500: ${rejection}`]),
-    ...filesMatching(rules.filter(isHiding), paths ?? []).map(
-      ([path, line]) => `${JSON.stringify(path)} is served although line ${line} hides it`,
-    ),
-  ]
   return {
     problem: undefined,
     warnings: [...warnings, ...idleRules(rules, paths)],
-    cidWarnings,
+    cidWarnings:
+      rejection === undefined ? [] : [`no rule applies, and a missing path may be an error 500: ${rejection}`],
+    hiddenFiles: filesMatching(rules.filter(isHiding), paths ?? []).map(([path]) => path),
     hasHomeRule: applyRules(rules, []) !== undefined,
   }
 }

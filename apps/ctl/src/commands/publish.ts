@@ -2,32 +2,27 @@ import { lstatSync, statSync } from 'node:fs'
 import { basename, resolve } from 'node:path'
 import { Args, Flags } from '@cluster/cli'
 import {
-  type AddedOutput,
   type AddOptions,
-  type CidText,
   type GatewayInfo,
-  isUnsetTime,
-  kindOf,
   millisOf,
   PinKey,
-  type PinOptions,
   type PinRequest,
-  pinMarks,
-  pinViews,
   type Scope,
-  type Site,
   type WantedSite,
 } from '@cluster/interface'
-import { RestError, shareUrl, startSharing } from '@cluster/rest-api/client'
+import { RestError } from '@cluster/rest-api/client'
 import { expireArgument, requiredArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
 import { pinOptionFlags, waitTimeoutFlag } from '../flags.ts'
 import { noteFollowing } from '../following.ts'
-import { escapeError } from '../format/escape.ts'
 import { ignoreRulesOf } from '../ignore-rules.ts'
 import { allocationsArgument } from '../peer-arguments.ts'
-import { isVersion, lookUp, quoted, requestsNamed } from '../pin-names.ts'
-import { noteShare, SERVES_ALL, SERVES_ALL_FIX } from '../publish/shares.ts'
+import { quoted } from '../pin-names.ts'
+import { type Job, type LocalContent, rulesOf, type Upload } from '../publish/job.ts'
+import { cidUrls, finishOrdinaryPin, pinNameOf } from '../publish/ordinary-pin.ts'
+import { DEFAULT_KEEP, needsSite, type Plan, planOf } from '../publish/plan.ts'
+import { refuseHiddenByRules } from '../publish/rule-files.ts'
+import { SERVES_ALL, SERVES_ALL_FIX } from '../publish/shares.ts'
 import { type SiteFiles, siteFiles } from '../publish/site-files.ts'
 import {
   addressFlags,
@@ -35,74 +30,27 @@ import {
   note,
   printPublished,
   setListings,
-  setSite,
   sharedTimeout,
-  sitesOf,
   waitForVersion,
   waitUntilServed,
   wantedSite,
 } from '../publish/sites.ts'
-import { type StoredContent, storedContent } from '../publish/stored.ts'
-import { NO_GATEWAY, NO_SUBDOMAINS, requireCidUrls, requireSiteUrl, SUBDOMAINS_FIX, urlsOf } from '../publish/urls.ts'
+import { storedContent } from '../publish/stored.ts'
+import { NO_GATEWAY, NO_SUBDOMAINS, requireCidUrls, SUBDOMAINS_FIX, urlsOf } from '../publish/urls.ts'
 import { requireRaft, requireScopes, VERSION_SCOPES } from '../requirements.ts'
 import { StatusLine } from '../status-line.ts'
 import { requireGateway, requireRoute } from '../unknown-route.ts'
-import { unlessGone } from '../unless-gone.ts'
 import { UploadProgress } from '../upload-progress.ts'
 import { versionIdOf } from '../wait.ts'
 import { nativePath } from '../walk.ts'
 import type { Session } from './base-command.ts'
-import { waitWithProgress } from './pin/status-after.ts'
 import { ignoreFlags, replicationFlag, UploadCommand } from './upload-command.ts'
-
-/** Enough for a rollback, even after a second bad version. */
-const DEFAULT_KEEP = 3
 
 /** Any CID does to find out whether a peer lists shares. */
 const EMPTY_CID = 'bafkqaaa'
 
-type Replication = Pick<PinOptions, 'replicationFactorMin' | 'replicationFactorMax'>
-
-interface LocalContent extends Pick<StoredContent, 'name' | 'isFolder'> {
-  readonly files: SiteFiles
-}
-
-/** What every step of a publication needs. */
-interface Job extends Session {
-  readonly gateway: GatewayInfo
-  readonly content: LocalContent | StoredContent
-  /** When the link expires, in Unix milliseconds. */
-  readonly expiresAt: number | undefined
-  readonly replication: Replication
-  /** The peers for the upload. A version stays on the peers that have its CID. */
-  readonly userAllocations: PinOptions['userAllocations']
-  readonly timeoutMs: number
-}
-
-/** The result for the root. */
-type Upload = AddedOutput & { readonly cid: CidText }
-
-/** What is to happen to a named pin. */
-interface Plan {
-  readonly name: string
-  readonly keep: number | undefined
-  /** The address to add. */
-  readonly site: WantedSite | undefined
-  readonly hasSite: boolean
-  /** The addresses that it has. */
-  readonly existing: readonly Site[]
-  readonly hasListings: boolean | undefined
-  readonly previous: PinRequest | undefined
-}
-
 const isUnsupported = (err: unknown): err is RestError =>
   err instanceof RestError && err.code === 'ACCOUNTS_UNSUPPORTED'
-
-const hasAddress = (site: WantedSite | undefined): boolean => (site?.host ?? site?.label) !== undefined
-
-/** Otherwise an ordinary pin may stand in for the site, which scripts for gateways that serve all pins rely on. */
-const needsSite = ({ gateway }: Job, site: WantedSite | undefined): boolean =>
-  hasAddress(site) || site?.hasListings === false || gateway.isPublishedOnly === true
 
 export class Publish extends UploadCommand {
   static override summary = 'Publish a website, a file or stored content, and print its URL on the gateway'
@@ -188,7 +136,10 @@ $ ipfs-cluster-ctl sites rollback blog`
       userAllocations: await allocationsArgument(session.client, flags.allocations),
       timeoutMs: flags['wait-timeout'],
     }
-    for (const text of local?.notes ?? [`${quoted(path)} is not on the disk, so this publishes the stored content`])
+    for (const text of local?.notes ?? [
+      `${quoted(path)} is not on the disk, so this publishes the stored content`,
+      ...rulesOf(job).notes,
+    ])
       note(text)
     if (wanted === undefined) return this.#asOrdinaryPin(job, await pinNameOf(job))
     if (needsSite(job, wanted)) await requireRaft(job, 'a site', 'omit --name and its flags, to get the URL of the CID')
@@ -216,6 +167,7 @@ $ ipfs-cluster-ctl sites rollback blog`
   async #asOrdinaryPin(job: Job, name: string, why?: string): Promise<void> {
     const { content } = job
     requireCidUrls(job.gateway)
+    refuseHiddenByRules(rulesOf(job))
     const upload =
       'files' in content
         ? await this.#upload(job, content.files, { name, keepExisting: true })
@@ -351,98 +303,4 @@ function siteArgument(
   if (/^\.{0,2}$|\//.test(name))
     throw new ClientError('', `--name is ${quoted(name)}, but cannot be empty, "." or "..", or contain "/"`)
   return wantedSite(name, flags)
-}
-
-/** Checks all that can be checked before the upload. */
-async function planOf(job: Job, wanted: WantedSite, keep: number | undefined): Promise<Plan> {
-  const { name, label, host, hasListings } = wanted
-  const { gateway } = job
-  const { hasSubdomains } = gateway
-  const { account, versions } = await requestsNamed(job, name)
-  const sites = await sitesOf(job, { account, name })
-  const isPublished = sites.length > 0
-  if (label !== undefined && !hasSubdomains) throw new ClientError('', `${NO_SUBDOMAINS}. Fix: ${SUBDOMAINS_FIX}`)
-  const site = label !== undefined || host !== undefined || (hasSubdomains && !isPublished) ? wanted : undefined
-  const marks = versions.map(pinMarks)
-  if (!isPublished && marks.some(({ isFromPublish }) => !isFromPublish)) {
-    const isBackup = marks.some(({ savedFrom }) => savedFrom !== undefined)
-    const otherFix = isBackup ? '' : '. To make all of its versions public on purpose, use "sites add"'
-    throw new ClientError(
-      '',
-      `the named pin ${quoted(name)} holds other content and is not a site. Publishing would displace its versions, and make future ones public. Fix: choose another --name${otherFix}`,
-    )
-  }
-  if (site !== undefined) await requireSiteUrl(job, gateway, [await setSite(job, site, { isDryRun: true })])
-  else if (!isPublished && hasListings === false)
-    throw new ClientError('', `--no-listing needs a site, but ${NO_SUBDOMAINS}. Fix: ${SUBDOMAINS_FIX}`)
-  else if (!isPublished) requireCidUrls(gateway)
-  // Any other gateway makes up for its lack of subdomains with the URL of the version's CID.
-  else if (hasSubdomains || gateway.isPublishedOnly || gateway.isSiteHost) await requireSiteUrl(job, gateway, sites)
-  const [previous] = versions
-  return {
-    name,
-    keep: keep ?? (previous ? undefined : DEFAULT_KEEP),
-    site,
-    hasSite: isPublished || !!site,
-    existing: sites,
-    hasListings,
-    previous,
-  }
-}
-
-/** Also warns of the files and links that need a site. */
-function cidUrls({ gateway, content }: Job, cid: CidText): readonly string[] {
-  const url = shareUrl(gateway, { cid, name: content.name }, !content.isFolder)
-  const isPath = url?.endsWith(`/ipfs/${cid}/`)
-  const { siteOnly = [], hostOnly = [] } = 'files' in content ? content.files : {}
-  for (const text of [...siteOnly, ...(isPath ? hostOnly : [])]) note(`warning: ${text}`)
-  return [url ?? []].flat()
-}
-
-/** The name of a new pin, which lists show. Empty if it has versions: a site or a backup must not resolve to this pin. */
-async function pinNameOf(job: Job): Promise<string> {
-  const name = job.content.name.toWellFormed()
-  if (name === '' || ('cid' in job.content && job.content.isPin)) return ''
-  const pins = (await lookUp(job, name))?.pins ?? []
-  if (pins.some(isVersion)) return ''
-  if (pins.length > 0)
-    note(`${quoted(name)} is already the name of a pin, which stays. New content also gets that name.`)
-  return name
-}
-
-/** Pins content that had no lasting pin of its own. Any other keeps its options. */
-async function keepPinned(job: Job, cid: CidText, name: string): Promise<void> {
-  const { client, content, replication, userAllocations } = job
-  const stored = await client.allocation(cid).catch(unlessGone)
-  const kept = stored && pinViews(stored).own
-  // A version needs no second pin, which would outlive it. In crdt mode, a new pin may not be visible yet.
-  const isHeld = kept === undefined ? 'cid' in content && content.isPin : kindOf(kept) !== 'upload'
-  if (!isHeld) await client.pin(cid, { ...replication, userAllocations, name })
-  else if (!isUnsetTime(kept?.expireAt))
-    note('warning: this content was pinned already, and its URL stops working when that pin expires')
-}
-
-/** `why` says why a name has not become a site. */
-async function finishOrdinaryPin(
-  job: Job,
-  { cid, existed }: Pick<Upload, 'cid' | 'existed'>,
-  name: string,
-  why: string | undefined,
-): Promise<void> {
-  const { client, content, gateway, replication, timeoutMs } = job
-  if (existed) await keepPinned(job, cid, name)
-  const minimum = await client.allocation(cid).then(
-    (pin) => pin.replicationFactorMin,
-    () => replication.replicationFactorMin,
-  )
-  // A stored pin has just been read, and need not wait for a peer that is down.
-  if ('files' in content || !content.isPin)
-    await waitWithProgress(client, { cid, mode: 'recursive', target: 'pinned', minimum, timeoutMs })
-  if (gateway.isPublishedOnly) await startSharing(client, cid, job.expiresAt)
-  if (why !== undefined) {
-    note(`This is an ordinary pin with the URL of its CID: ${escapeError(why)}.`)
-    note('Each version has another URL, and older versions are not freed: remove them with "pin rm".')
-  }
-  await noteShare(job, gateway, { cid, name: content.name }, content.isFolder)
-  printPublished(job, cidUrls(job, cid), { cid })
 }

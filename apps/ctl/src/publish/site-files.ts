@@ -2,48 +2,43 @@
 
 import { closeSync, lstatSync, openSync, readSync, statSync } from 'node:fs'
 import { basename, dirname, join, posix } from 'node:path'
-import { asksForPassword, checkHeaders, HEADERS_BYTES_MAX } from '@cluster/gateway/headers'
-import { checkRedirects, filesDespiteRules } from '@cluster/gateway/redirects'
 import { type AddSource, errorText } from '@cluster/interface'
 import { privacyOf } from '@cluster/rest-api/client'
 import { isBackupText } from '@cluster/runtime/backup'
 import { ClientError } from '../client-error.ts'
 import { skippedText } from '../commands/upload-command.ts'
-import { escapeForTerminal } from '../format/escape.ts'
 import { countOf } from '../format/human.ts'
 import { quoted } from '../pin-names.ts'
 import { fileContent } from '../sources.ts'
 import { nativePath } from '../walk.ts'
 import { isCleanUrl, type Link, linksOf } from './links.ts'
+import {
+  checkRuleFiles,
+  type Directory,
+  HEADERS,
+  listed,
+  problemsText,
+  REDIRECTS,
+  RULE_BYTES_MAX,
+  type RuleCheck,
+} from './rule-files.ts'
 import { realPathOf, type Selection, type SiteEntries, type SiteEntry, siteEntries } from './site-entries.ts'
 
 const INDEX = 'index.html'
-const REDIRECTS = '_redirects'
-const HEADERS = '_headers'
-/** Cloudflare's server code: a file or a directory. */
-const WORKER = '_worker.js'
-const LISTED_MAX = 20
 /** A generator writes all links in one style, so a sample of the pages shows it. */
 const PAGES_SAMPLED = 20
 /** The default size of a chunk, by which the gateway judges a file. */
 const CHUNK_BYTES = 256 << 10
 const TRAILER_BYTES_MAX = 1 << 10
 
-export interface SiteFiles {
+export interface SiteFiles extends Pick<RuleCheck, 'siteOnly' | 'hiddenByRules'> {
   readonly bytes: number
   /** Lines about the entries that are left out, or that will not work. */
   readonly notes: readonly string[]
-  /** Warnings of what works on the host of a site, but not at the URL of a CID. */
-  readonly siteOnly: readonly string[]
   /** Further warnings for a URL of the form `/ipfs/CID/`. */
   readonly hostOnly: readonly string[]
   sources(): AsyncIterable<AddSource>
 }
-
-const shortened = (texts: readonly string[]): readonly string[] =>
-  texts.length > LISTED_MAX ? [...texts.slice(0, LISTED_MAX), `and ${texts.length - LISTED_MAX} more`] : texts
-
-const listed = (texts: readonly string[], separator: string): string => shortened(texts).join(separator)
 
 const fileAt = (entries: readonly SiteEntry[], wanted: string) => entries.find(({ path }) => path === wanted)?.file
 
@@ -69,62 +64,18 @@ function readPart(source: string, length: number, position = 0): Buffer {
   }
 }
 
-const warningsAbout = (name: string, texts: readonly string[]): string[] =>
-  shortened(texts).map((text) => `warning: ${name}: ${escapeForTerminal(text)}`)
-
-const servedPaths = (entries: readonly SiteEntry[]): string[] =>
-  entries.flatMap(({ path, file }) => (file && path !== REDIRECTS && path !== HEADERS ? path : []))
-
-/** Returns warnings. Adds a problem if no rule would apply, and for each file that a rule would fail to hide. */
-function checkRedirectsFile({ entries, problems }: SiteEntries): {
-  warnings: string[]
-  siteOnly: string[]
-  hasHomeRule: boolean
-} {
-  const redirects = fileAt(entries, REDIRECTS)
-  if (redirects === undefined) return { warnings: [], siteOnly: [], hasHomeRule: false }
-  const read = () => readPart(redirects.source, redirects.size)
-  const served = servedPaths(entries)
-  const { problem, warnings, cidWarnings = [], hasHomeRule = false } = checkRedirects(redirects.size, read, served)
-  if (problem !== undefined) problems.set(REDIRECTS, `is invalid: ${problem}`)
-  else
-    for (const [path, line] of filesDespiteRules(read(), served))
-      problems.set(path, `would be served despite line ${line} of ${REDIRECTS}, which is not supported`)
-  return {
-    warnings: warningsAbout(REDIRECTS, warnings),
-    hasHomeRule,
-    siteOnly: shortened(cidWarnings).map(
-      (text) => `${REDIRECTS}: unlike on a site, at this URL ${escapeForTerminal(text)}`,
-    ),
-  }
-}
-
-/** Returns warnings. Throws ClientError for a password, where the usual advice to ignore the file would be harmful. */
-function checkHeadersFile({ entries }: SiteEntries): string[] {
-  const headers = fileAt(entries, HEADERS)
-  if (headers === undefined) return []
-  const bytes = readPart(headers.source, HEADERS_BYTES_MAX + 1)
-  if (asksForPassword(bytes))
-    throw new ClientError(
-      '',
-      `nothing was published: ${HEADERS} has Basic-Auth, but the gateway would serve the site without a password. Fix: remove that line, and leave out private files with --ignore /PATH`,
-    )
+function directoryOf(entries: readonly SiteEntry[]): Directory {
   const sources = new Map(entries.map(({ path, file }) => [path, file?.source]))
   const read = (path: string, length: number) => readPart(sources.get(path) ?? path, length)
-  return warningsAbout(HEADERS, checkHeaders(bytes, { paths: servedPaths(entries), read }))
-}
-
-/** Names the entries that are meant to configure the site, but that the gateway does not read. */
-function* unusedSettings(entries: readonly SiteEntry[]): Iterable<string> {
-  for (const name of [REDIRECTS, HEADERS].filter((one) => !fileAt(entries, one))) {
-    const similar = new RegExp(`(^|/)${name}?(\\.(txt|toml|json|ya?ml|rtf))?$`, 'i')
-    const path = entries.find((entry) => entry.path === name || (entry.file && similar.test(entry.path)))?.path
-    if (path === name) yield `warning: ${name} is a directory, so no rule applies. Fix: make it a text file`
-    else if (path !== undefined)
-      yield `warning: the rules in ${quoted(path)} do not apply. Fix: name the file ${name}, in the published directory itself`
+  const [redirects, headers] = [REDIRECTS, HEADERS].map((name) =>
+    sources.get(name) ? read(name, RULE_BYTES_MAX) : undefined,
+  )
+  return {
+    entries: entries.map(({ path, file }) => ({ path, kind: file ? 'file' : 'directory' })),
+    redirects,
+    headers,
+    read,
   }
-  if (entries.some(({ path }) => path === WORKER))
-    yield `warning: ${WORKER} does not run, and anybody can download it. Fix: leave it out with --ignore /${WORKER}`
 }
 
 /** Netlify's settings are in the root of a project, which is the published directory or its parent. */
@@ -160,7 +111,6 @@ function* notesOf({ entries, skipped }: SiteEntries, hasHomeRule: boolean): Iter
   const unreachable = entries.map(({ path }) => path).filter((path) => !posix.basename(path).isWellFormed())
   if (unreachable.length > 0)
     yield `warning: no URL reaches a name that is not UTF-8. Fix: rename ${names(unreachable)}`
-  yield* unusedSettings(entries)
   if (!fileAt(entries, '') && !fileAt(entries, INDEX) && !hasHomeRule)
     yield `warning: the directory has no ${INDEX}, so its home page is a list of its files, or an error`
 }
@@ -202,31 +152,26 @@ export function siteFiles(given: string, selection: Selection): SiteFiles {
     throw new ClientError('', `${quoted(given)} may hold secrets, and is never published`)
   const site = siteEntries(root, selection)
   const { entries, problems } = site
-  const redirects = checkRedirectsFile(site)
-  const warnings = [
-    ...redirects.warnings,
-    ...checkHeadersFile(site),
-    ...(fileAt(entries, '') ? [] : netlifyWarnings(root)),
-  ]
+  const rules = checkRuleFiles(directoryOf(entries))
+  for (const [path, why] of rules.problems) problems.set(path, why)
   for (const { path, file } of problems.size === 0 ? entries : [])
     if (file && isBackup(file))
       problems.set(path, "is a backup or an export of a cluster's pins, which no gateway serves")
   if (problems.has('')) throw new ClientError('', `${quoted(given)} ${problems.get('')}`)
-  if (problems.size > 0) {
-    const texts = Array.from(problems, ([path, why]) => `${quoted(path)} ${why}`)
+  if (problems.size > 0)
     throw new ClientError(
       '',
-      `nothing was published: ${listed(texts, '; ')}. Fix: correct each entry, or leave it out with --ignore /PATH`,
+      `nothing was published: ${problemsText(problems)}. Fix: correct each entry, or leave it out with --ignore /PATH`,
     )
-  }
   const bytes = entries.reduce((sum, { file }) => sum + (file?.size ?? 0), 0)
   // With --keep 1, the output of a failed build would release the only good version.
   if (bytes === 0) throw new ClientError('', `${quoted(root)} has no content to publish`)
   const { siteOnly, hostOnly } = cidWarnings(entries)
   return {
     bytes,
-    notes: [...notesOf(site, redirects.hasHomeRule), ...warnings],
-    siteOnly: [...siteOnly, ...redirects.siteOnly],
+    notes: [...notesOf(site, rules.hasHomeRule), ...rules.notes, ...(fileAt(entries, '') ? [] : netlifyWarnings(root))],
+    siteOnly: [...siteOnly, ...rules.siteOnly],
+    hiddenByRules: rules.hiddenByRules,
     hostOnly,
     async *sources() {
       for (const { path: inSite, file } of entries) {

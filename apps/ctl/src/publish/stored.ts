@@ -1,14 +1,22 @@
 /** Checks stored content before it becomes public. */
 
 import { posix } from 'node:path'
-import { asksForPassword, HEADERS_BYTES_MAX } from '@cluster/gateway/headers'
-import { type CidText, errorText } from '@cluster/interface'
+import { type AbortOptions, type CidText, type ContentEntry, errorText } from '@cluster/interface'
 import { RestError, type Review, reviewContent } from '@cluster/rest-api/client'
 import { ClientError } from '../client-error.ts'
 import type { Session } from '../commands/base-command.ts'
 import { escapeForTerminal } from '../format/escape.ts'
 import { quoted, requestsIfAny, resolveContent } from '../pin-names.ts'
 import { unlessGone } from '../unless-gone.ts'
+import {
+  checkRuleFiles,
+  type Directory,
+  HEADERS,
+  problemsText,
+  REDIRECTS,
+  RULE_BYTES_MAX,
+  type RuleCheck,
+} from './rule-files.ts'
 import { note, sitesOf } from './sites.ts'
 
 /** A version may not have been fetched yet, and the search for it can take minutes. */
@@ -21,26 +29,32 @@ export interface StoredContent {
   readonly isFolder: boolean
   /** False if the content is inside a pin. */
   readonly isPin: boolean
+  readonly rules: RuleCheck
 }
 
-function refuseIfNeeded(what: string, { refusal }: Review): void {
-  if (refusal !== undefined)
-    throw new ClientError('', `nothing was published: ${quoted(what)} ${escapeForTerminal(refusal)}`)
-}
+type Checked = Review & { readonly rules: RuleCheck }
 
-/** Throws ClientError if a directory asks for a password that its site would not ask for. */
-async function refusePassword({ client }: Session, name: string, path: string): Promise<void> {
-  const chunks = await Array.fromAsync(client.cat(`${path}/_headers`, { length: HEADERS_BYTES_MAX + 1 })).catch(
-    (err: unknown) => {
-      if (err instanceof RestError && (err.code === 'PATH_NOT_FOUND' || err.code === 'BAD_REQUEST')) return []
-      throw err
-    },
-  )
-  if (asksForPassword(Buffer.concat(chunks)))
-    throw new ClientError(
-      '',
-      `nothing was published: _headers in ${quoted(name)} has Basic-Auth, but the gateway would serve it without a password. Fix: publish a copy without that line and without the private files`,
-    )
+/** Throws ClientError if the content must not be published. `text` is what the user called it. */
+async function check(
+  { client }: Session,
+  text: string,
+  content: { readonly path: string; readonly name: string },
+  options: AbortOptions = {},
+): Promise<Checked> {
+  const entries: Directory['entries'][number][] = []
+  const onEntry = ({ name, isFolder, target }: ContentEntry) =>
+    void entries.push({ path: name, kind: isFolder ? 'directory' : target === undefined ? 'file' : 'symbolic link' })
+  const review = await reviewContent(client, content, { ...options, onEntry })
+  if (review.refusal !== undefined)
+    throw new ClientError('', `nothing was published: ${quoted(text)} ${escapeForTerminal(review.refusal)}`)
+  const read = async (name: string) =>
+    entries.some(({ path, kind }) => path === name && kind === 'file')
+      ? Buffer.concat(
+          await Array.fromAsync(client.cat(`${content.path}/${name}`, { ...options, length: RULE_BYTES_MAX })),
+        )
+      : undefined
+  const rules = checkRuleFiles({ entries, redirects: await read(REDIRECTS), headers: await read(HEADERS) })
+  return { ...review, rules }
 }
 
 /** Finds and checks the content of a name, a CID or a path below one. Throws ClientError. */
@@ -56,32 +70,34 @@ export async function storedContent(session: Session, text: string, allowsHidden
   if (pin.mode === 'direct')
     throw new ClientError('', `only the root block of ${quoted(text)} is pinned. Fix: pin all of it with "pin add"`)
   const name = below.length > 0 ? posix.basename(path) : (named?.name ?? pin.name)
-  const review = await reviewContent(client, { path, name })
-  refuseIfNeeded(text, review)
+  const { rules, ...review } = await check(session, text, { path, name })
+  if (rules.problems.size > 0)
+    throw new ClientError(
+      '',
+      `nothing was published: ${problemsText(rules.problems)}. Fix: correct that in a copy from "get", and publish the copy`,
+    )
   if (review.hidden !== undefined && !allowsHidden)
     throw new ClientError(
       '',
       `nothing was published: ${quoted(text)} has hidden entries: ${escapeForTerminal(review.hidden)}. Fix: publish them too with --hidden, or publish the folder from the disk, which leaves them out`,
     )
-  const { isFolder } = review
-  if (isFolder) await refusePassword(session, text, path)
-  return below.length === 0
-    ? { cid: root, name, isFolder, isPin: true }
-    : { cid: review.cid, name, isFolder, isPin: false }
+  const isPin = below.length === 0
+  return { cid: isPin ? root : review.cid, name, isFolder: review.isFolder, isPin, rules }
 }
 
 /** For content that is about to be served as the site `name`: refuses secrets, and names what is hidden or unchecked. */
 export async function reviewVersion(session: Session, name: string, path: string): Promise<void> {
   const signal = AbortSignal.timeout(REVIEW_MS)
-  let review: Review
+  let review: Checked
   try {
-    review = await reviewContent(session.client, { path, name: '' }, { signal })
+    review = await check(session, name, { path, name: '' }, { signal })
   } catch (err) {
     if (!(err instanceof RestError) && !signal.aborted) throw err
     return note(`warning: ${quoted(name)} was not checked for hidden files: ${escapeForTerminal(errorText(err))}`)
   }
-  refuseIfNeeded(name, review)
-  if (review.isFolder) await refusePassword(session, name, path)
+  const { problems, notes } = review.rules
+  for (const text of notes) note(text)
+  if (problems.size > 0) note(`warning: ${problemsText(problems)}`)
   if (review.hidden !== undefined)
     note(`warning: the site serves the hidden entries of ${quoted(name)}: ${escapeForTerminal(review.hidden)}`)
 }

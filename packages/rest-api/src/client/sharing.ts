@@ -53,7 +53,12 @@ const listed = (paths: readonly string[]): string =>
     .map((path) => JSON.stringify(path))
     .join(', ') + (paths.length > LISTED_MAX ? ` and ${paths.length - LISTED_MAX} more` : '')
 
-async function scan(client: RestClient, path: string, options: CallOptions) {
+interface ReviewOptions extends CallOptions {
+  /** Called with each entry below a directory. */
+  readonly onEntry?: (entry: ContentEntry) => void
+}
+
+async function scan(client: RestClient, path: string, { onEntry, ...options }: ReviewOptions) {
   const found = {
     cid: '',
     isFolder: false,
@@ -74,6 +79,7 @@ async function scan(client: RestClient, path: string, options: CallOptions) {
     }
     if (count > ENTRIES_MAX)
       throw new RestError(413, `the directory has more than ${ENTRIES_MAX} entries. Fix: publish a part of it`)
+    onEntry?.(entry)
     const own = isFolder ? `${name}/` : name
     const privacy = privacyOf(own)
     const above = privacy && found[privacy].at(-1)
@@ -114,8 +120,9 @@ async function savedFrom(client: RestClient, cid: CidText, options: CallOptions)
 export async function reviewContent(
   client: RestClient,
   { path, name }: { readonly path: string; readonly name: string },
-  options: CallOptions = {},
+  reviewOptions: ReviewOptions = {},
 ): Promise<Review> {
+  const { onEntry, ...options } = reviewOptions
   const [namespace, cid = '', ...below] = path.split('/').filter(Boolean)
   const refused = (refusal: string): Review => ({ cid, isFolder: false, hidden: undefined, refusal })
   if ([name, ...below].some((each) => privacyOf(each) === 'secret'))
@@ -123,7 +130,7 @@ export async function reviewContent(
   const origin = namespace === 'ipfs' && below.length === 0 ? await savedFrom(client, cid, options) : undefined
   if (origin !== undefined)
     return refused(`is a backup of ${origin}. Fix: publish only a file or a folder of it, or upload a copy`)
-  const { secret, hidden, suspects, ...root } = await scan(client, path, options)
+  const { secret, hidden, suspects, ...root } = await scan(client, path, reviewOptions)
   if (secret.length > 0)
     return refused(`contains ${listed(secret)}, which may hold secrets. Fix: upload the folder without that`)
   for (const file of suspects)

@@ -1,0 +1,67 @@
+import { type CidText, isUnsetTime, kindOf, pinViews } from '@cluster/interface'
+import { shareUrl, startSharing } from '@cluster/rest-api/client'
+import { waitWithProgress } from '../commands/pin/status-after.ts'
+import { escapeError } from '../format/escape.ts'
+import { isVersion, lookUp, quoted } from '../pin-names.ts'
+import { unlessGone } from '../unless-gone.ts'
+import { type Job, rulesOf, type Upload } from './job.ts'
+import { noteShare } from './shares.ts'
+import { note, printPublished } from './sites.ts'
+
+/** Also warns of the files and links that need a site. */
+export function cidUrls(job: Job, cid: CidText): readonly string[] {
+  const { gateway, content } = job
+  const url = shareUrl(gateway, { cid, name: content.name }, !content.isFolder)
+  const isPath = url?.endsWith(`/ipfs/${cid}/`)
+  const hostOnly = 'files' in content ? content.files.hostOnly : []
+  for (const text of [...rulesOf(job).siteOnly, ...(isPath ? hostOnly : [])]) note(`warning: ${text}`)
+  return [url ?? []].flat()
+}
+
+/** The name of a new pin, which lists show. Empty if it has versions: a site or a backup must not resolve to this pin. */
+export async function pinNameOf(job: Job): Promise<string> {
+  const name = job.content.name.toWellFormed()
+  if (name === '' || ('cid' in job.content && job.content.isPin)) return ''
+  const pins = (await lookUp(job, name))?.pins ?? []
+  if (pins.some(isVersion)) return ''
+  if (pins.length > 0)
+    note(`${quoted(name)} is already the name of a pin, which stays. New content also gets that name.`)
+  return name
+}
+
+/** Pins content that had no lasting pin of its own. Any other keeps its options. */
+async function keepPinned(job: Job, cid: CidText, name: string): Promise<void> {
+  const { client, content, replication, userAllocations } = job
+  const stored = await client.allocation(cid).catch(unlessGone)
+  const kept = stored && pinViews(stored).own
+  // A version needs no second pin, which would outlive it. In crdt mode, a new pin may not be visible yet.
+  const isHeld = kept === undefined ? 'cid' in content && content.isPin : kindOf(kept) !== 'upload'
+  if (!isHeld) await client.pin(cid, { ...replication, userAllocations, name })
+  else if (!isUnsetTime(kept?.expireAt))
+    note('warning: this content was pinned already, and its URL stops working when that pin expires')
+}
+
+/** `why` says why a name has not become a site. */
+export async function finishOrdinaryPin(
+  job: Job,
+  { cid, existed }: Pick<Upload, 'cid' | 'existed'>,
+  name: string,
+  why: string | undefined,
+): Promise<void> {
+  const { client, content, gateway, replication, timeoutMs } = job
+  if (existed) await keepPinned(job, cid, name)
+  const minimum = await client.allocation(cid).then(
+    (pin) => pin.replicationFactorMin,
+    () => replication.replicationFactorMin,
+  )
+  // A stored pin has just been read, and need not wait for a peer that is down.
+  if ('files' in content || !content.isPin)
+    await waitWithProgress(client, { cid, mode: 'recursive', target: 'pinned', minimum, timeoutMs })
+  if (gateway.isPublishedOnly) await startSharing(client, cid, job.expiresAt)
+  if (why !== undefined) {
+    note(`This is an ordinary pin with the URL of its CID: ${escapeError(why)}.`)
+    note('Each version has another URL, and older versions are not freed: remove them with "pin rm".')
+  }
+  await noteShare(job, gateway, { cid, name: content.name }, content.isFolder)
+  printPublished(job, cidUrls(job, cid), { cid })
+}
