@@ -37,8 +37,8 @@ function contentApi() {
   })
 }
 
-async function setUp(origins = ['*'], api: FakeClusterApi = contentApi()) {
-  const settings = restApiConfig.parse({ cors_allowed_origins: origins })
+async function setUp(origins = ['*'], api: FakeClusterApi = contentApi(), methods = ['GET', 'POST']) {
+  const settings = restApiConfig.parse({ cors_allowed_origins: origins, cors_allowed_methods: methods })
   const { port, post } = await startProxy(() => {}, { api, daemon: false, cors: () => settings })
   const send = async (method: string, path: string, sent: Record<string, string> = {}) => {
     const reply = await rawRequest(port, { method, path: `/api/v0/${path}`, headers: Object.entries(sent) })
@@ -119,6 +119,12 @@ describe('a web app', () => {
       expect(api.pinset.has(CID)).toBe(true)
     },
   )
+
+  test('cannot unpin from an origin that the REST API allows only to read', async () => {
+    const { send } = await setUp([APP], contentApi(), ['GET'])
+    const reply = await send('POST', `pin/rm?arg=${CID}`, { origin: APP })
+    expect(reply).toMatchObject({ status: 403, body: expect.stringContaining('POST in its cors_allowed_methods') })
+  })
 
   test.each([[[APP]], [['*', 'http://localhost:*']]])('is allowed in by the origins %j alone', async (origins) => {
     const { send } = await setUp(origins)

@@ -204,7 +204,7 @@ export const createProxyHandler = (
 
   const allow =
     endpoint === undefined
-      ? 'the origin is listed in api.restapi.cors_allowed_origins of this peer, where "*" does not count'
+      ? 'the origin is listed in api.restapi.cors_allowed_origins of this peer, where "*" does not count, and POST in its cors_allowed_methods'
       : 'the origin is allowed in API.HTTPHeaders of the IPFS daemon'
 
   const respond = async (req: IncomingMessage, res: ServerResponse, match: Match, caller: Caller): Promise<void> => {

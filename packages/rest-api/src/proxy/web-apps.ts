@@ -5,7 +5,12 @@ import { createCors } from '../http/cors.ts'
 
 export type ProxyCors = Pick<
   RestApiConfig,
-  'cors_allowed_origins' | 'cors_allowed_headers' | 'cors_exposed_headers' | 'cors_allow_credentials' | 'cors_max_age'
+  | 'cors_allowed_origins'
+  | 'cors_allowed_methods'
+  | 'cors_allowed_headers'
+  | 'cors_exposed_headers'
+  | 'cors_allow_credentials'
+  | 'cors_max_age'
 >
 
 interface Admission {
@@ -15,12 +20,13 @@ interface Admission {
 
 /**
  * Returns the CORS headers for a page whose origin is listed, and undefined for any other request. `*` does not count:
- * it is the default, and every command is a POST, so it would let any page unpin and read content. For the same reason,
- * `cors_allowed_methods` cannot tell reads from writes, and is ignored.
+ * it is the default, and every command is a POST, so it would let any page unpin and read content. An origin that the
+ * REST API allows only to read is refused for the same reason.
  */
 export function admissionOf(req: IncomingMessage, settings: ProxyCors | undefined): Admission | undefined {
   const { origin } = req.headers
-  if (origin === undefined || settings === undefined) return undefined
+  if (origin === undefined || !settings?.cors_allowed_methods.some((method) => method.toUpperCase() === 'POST'))
+    return undefined
   const cors = createCors(
     {
       ...settings,
