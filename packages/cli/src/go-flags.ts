@@ -83,10 +83,15 @@ export function readFlag(words: readonly string[], index: number, names: FlagNam
   return { flag: { name, written, value }, next: next + 1 }
 }
 
+/** These turn off TLS or its checks, so a guess must not lead to them. */
+const UNSAFE = ['force-http', 'no-check-certificate']
+
 /** The long flag that an unknown one abbreviates or misspells. The shorter the word, the fewer edits say anything. */
 function flagLike(written: string, names: FlagNames): string | undefined {
   if (written.length < 2) return undefined
-  const long = [...names].filter(([name, { isHidden }]) => name.length > 1 && !isHidden).map(([name]) => name)
+  // A user who writes --no-NAME wants the opposite of --NAME.
+  const fits = (name: string) => name.length > 1 && !UNSAFE.includes(name) && written !== `no-${name}`
+  const long = [...names].filter(([name, { isHidden }]) => !isHidden && fits(name)).map(([name]) => name)
   return (
     closestMatch(written, long, 1) ??
     long.find((name) => name.startsWith(written)) ??

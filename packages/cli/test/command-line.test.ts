@@ -76,6 +76,8 @@ it.each([
   ['--expire=1h', 'Did you mean --expire-in? '],
   ['--notable', 'Did you mean --no-table? '],
   ['--secrte', ''],
+  ['--no-recursive', ''],
+  ['--force', ''],
   ['-x', ''],
   ['--unrelated', ''],
 ])('the advice for the unknown flag %s is "%sSee --help…"', (word, suggestion) => {
@@ -83,6 +85,8 @@ it.each([
     name: { type: 'option', char: 'n' },
     'expire-in': { type: 'option' },
     table: { type: 'boolean', allowNo: true },
+    recursive: { type: 'boolean' },
+    'force-http': { type: 'boolean' },
     secret: { type: 'option', hidden: true },
   } as const
   expect(() => readCommandLine([word], { commands: [], globals })).toThrow(
