@@ -159,6 +159,12 @@ it.each<[string, string | Uint8Array, string]>([
   expect(siteWith({ 'index.html': 'home', [path]: content }).notes).toEqual([expect.stringContaining(warning)])
 })
 
+it('a redirect with a wildcard is named if files go before it, unlike a fallback', () => {
+  const _redirects = '/members/* /login 302\n/de/* /de/404.html 404'
+  const { notes } = siteWith({ 'index.html': 'home', 'members/a.html': 'a', 'de/404.html': 'weg', _redirects })
+  expect(notes).toEqual([expect.stringContaining('line 1: the file "members/a.html" is served instead')])
+})
+
 it('the rules in a netlify.toml next to the directory are named', () => {
   const root = folderWith('dist/index.html')
   writeFileSync(join(root, 'netlify.toml'), '[[redirects]]')

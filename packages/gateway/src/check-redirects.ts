@@ -37,11 +37,16 @@ const isUnconditional = ({ origin, query, conditions = [] }: Rule): boolean =>
 function* idleRules(rules: readonly Rule[], paths: readonly string[] | undefined): Iterable<string> {
   const keyOf = (path: string) => path.normalize().split('/').filter(Boolean).join('/')
   const files = new Map(paths?.flatMap((path) => urlsOf(path).map((names) => [keyOf(names.join('/')), path])))
+  // Statuses 200 and 404 are the usual fallbacks, which are meant to come after the files, as is a rule for all paths.
+  const diverting = rules.filter(
+    ({ isForced, status, from }) => !isForced && status !== 200 && status !== 404 && from.length > 0,
+  )
+  const matched = new Map(filesMatching(diverting, paths ?? []).map(([path, line]) => [line, path]))
   let catchAll: Rule | undefined
   for (const rule of rules.filter(({ unsupported }) => unsupported === undefined)) {
     const { line, from, splat, to, status, isForced } = rule
     const path = splat || from.some(({ isPlaceholder }) => isPlaceholder) ? undefined : from.map(({ text }) => text)
-    const file = path && files.get(path.join('/'))
+    const file = path ? files.get(path.join('/')) : matched.get(line)
     const destination = keyOf(percentDecoded(to.replace(/[?#].*/, '')))
     if (catchAll !== undefined)
       yield `line ${line}: the rule never applies, since line ${catchAll.line} matches every path: move it up`
