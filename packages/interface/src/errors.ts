@@ -254,7 +254,7 @@ export const ERRORS: ErrorTable = {
   },
   SECRET_MISMATCH: {
     text: ({ ours, theirs }) => `the secrets differ: ours is ${ours}, theirs is ${theirs}`,
-    fix: 'copy cluster.secret from the service.json of one peer to all others (`doctor` prints a fingerprint of the secret, for comparison)',
+    fix: 'copy cluster.secret from the service.json of a working member to the peer that cannot connect (`doctor` prints a fingerprint of the secret, for comparison)',
   },
   NOT_A_MEMBER: {
     text: ({ peer }) => `${peer} is not a member of this cluster`,

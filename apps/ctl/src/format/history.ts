@@ -47,7 +47,7 @@ const minuteText = (ms: number): string => localTime(nanosOf(ms)).slice(0, -':00
 function keptCell({ isUndone, heldUntil, keptUntil }: OperationInfo): string {
   if (isUndone) return '(undone)'
   if (heldUntil !== undefined) return minuteText(heldUntil)
-  return keptUntil === undefined ? '' : 'ipfs gc'
+  return keptUntil === undefined ? '' : 'next gc'
 }
 
 const OPERATION: Column<OperationInfo> = { header: 'OPERATION', cell: ({ operation }) => operation }
