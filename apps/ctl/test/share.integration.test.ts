@@ -162,7 +162,7 @@ describe('publishing stored content', () => {
   it('refuses the backup of a folder', async () => {
     const { state, ctl } = await start('', { a: 'a' })
     state.versions = [versionOf('photos', { [PinKey.savedFrom]: 'laptop:/photos' })]
-    for (const target of ['photos', CID])
+    for (const target of ['photos', CID, 'photos/.', 'photos/a/..'])
       expect(await ctl(`publish ${target}`)).toEqual(failure('is a backup of laptop'))
   })
 

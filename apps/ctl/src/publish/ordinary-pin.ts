@@ -36,8 +36,11 @@ async function keepPinned(job: Job, cid: CidText, name: string): Promise<void> {
   const kept = stored && pinViews(stored).own
   // A version needs no second pin, which would outlive it. In crdt mode, a new pin may not be visible yet.
   const isHeld = kept === undefined ? 'cid' in content && content.isPin : kindOf(kept) !== 'upload'
-  if (!isHeld) await client.pin(cid, { ...replication, userAllocations, name })
-  else if (!isUnsetTime(kept?.expireAt))
+  if (!isHeld) {
+    await client.pin(cid, { ...replication, userAllocations, name })
+    if ('cid' in content) note(`This now has a pin of its own, which stays until you run "pin rm ${cid}".`)
+  } else if (kept === undefined) note('The link also ends when this version is released or removed.')
+  else if (!isUnsetTime(kept.expireAt))
     note('warning: this content was pinned already, and its URL stops working when that pin expires')
 }
 

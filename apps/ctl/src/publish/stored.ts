@@ -61,9 +61,10 @@ async function check(
 export async function storedContent(session: Session, text: string, allowsHidden: boolean): Promise<StoredContent> {
   const { client } = session
   const missing = (why: string) => new ClientError(`reading ${quoted(text)}`, `no such file or directory, and ${why}`)
-  const { path, named } = await resolveContent(session, text).catch((err: unknown) => {
+  const { path: given, named } = await resolveContent(session, text).catch((err: unknown) => {
     throw err instanceof ClientError ? missing(err.message) : err
   })
+  const path = posix.normalize(given)
   const [namespace, root = '', ...below] = path.split('/').filter(Boolean)
   const pin = namespace === 'ipfs' ? await client.allocation(root).catch(unlessGone) : undefined
   if (pin === undefined) throw missing('no pin has that CID')

@@ -123,14 +123,15 @@ export async function reviewContent(
   reviewOptions: ReviewOptions = {},
 ): Promise<Review> {
   const { onEntry, ...options } = reviewOptions
-  const [namespace, cid = '', ...below] = path.split('/').filter(Boolean)
+  const [, cid = '', ...below] = path.split('/').filter(Boolean)
   const refused = (refusal: string): Review => ({ cid, isFolder: false, hidden: undefined, refusal })
   if ([name, ...below].some((each) => privacyOf(each) === 'secret'))
     return refused('may hold secrets, and is never published')
-  const origin = namespace === 'ipfs' && below.length === 0 ? await savedFrom(client, cid, options) : undefined
+  const { secret, hidden, suspects, ...root } = await scan(client, path, reviewOptions)
+  // By the CID that the path leads to, since a path such as NAME/. leads to a root too.
+  const origin = await savedFrom(client, root.cid, options)
   if (origin !== undefined)
     return refused(`is a backup of ${origin}. Fix: publish only a file or a folder of it, or upload a copy`)
-  const { secret, hidden, suspects, ...root } = await scan(client, path, reviewOptions)
   if (secret.length > 0)
     return refused(`contains ${listed(secret)}, which may hold secrets. Fix: upload the folder without that`)
   for (const file of suspects)

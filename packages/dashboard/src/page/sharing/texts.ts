@@ -16,7 +16,7 @@ export const shareTexts = {
   archive: 'As an archive',
   expires: 'Expires',
   notServed: 'The link does not work yet. It starts once all of the content is pinned.',
-  stopped: (name: string) => `${name} is no longer shared. It stays stored.`,
+  stopped: (name: string) => `The link to ${name} has ended. The content stays stored.`,
   stillShared: (accounts: string) => `The link still works, because the same content is shared by ${accounts}.`,
   servesAll:
     'This gateway serves every pin to anyone who knows its CID, so a link can neither expire nor be stopped. To change that, set api.gateway.serve to "published" in service.json.',
