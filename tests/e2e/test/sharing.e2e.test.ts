@@ -55,6 +55,19 @@ describe('with one of three peers off, ctl', () => {
     expect(await peer.ctlOk('pin', 'ls', cid)).toMatch(/Brief ü.docx.*Exp: ∞/)
   })
 
+  it('says when an undo or a restore brings back a link that was stopped', async () => {
+    const cid = await store('minutes', ['may.txt'])
+    const backup = join(cluster.folder, 'pins.backup')
+    const isAgain = { code: 0, stderr: expect.stringContaining(`"minutes" is public again`) }
+    await peer.ctlOk('publish', 'minutes')
+    await peer.ctlOk('backup', backup)
+    await peer.ctlOk('sites', 'rm', cid)
+    expect(await ctl('undo', 'minutes')).toMatchObject(isAgain)
+    await peer.ctlOk('sites', 'rm', cid)
+    expect(await ctl('restore', backup)).toMatchObject(isAgain)
+    await peer.ctlOk('sites', 'rm', cid)
+  })
+
   it('serves no secret through "pin set" and "sites add", in either order', async () => {
     const [secret, plain] = [await store('app', ['index.html', 'a/.env']), await store('page', ['index.html'])]
     const refusal = { code: 1, stderr: expect.stringContaining('"a/.env"') }

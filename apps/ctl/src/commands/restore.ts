@@ -15,6 +15,7 @@ import {
   restoreSummary,
   unheldWarning,
 } from '../format/restored.ts'
+import { notingPublications } from '../publish/shares.ts'
 import { printSteps, Tally } from '../steps.ts'
 import { isUnknownRoute, requireRoute } from '../unknown-route.ts'
 import { BaseCommand } from './base-command.ts'
@@ -81,7 +82,8 @@ content is replicated, except for pins that have expired or that --merge leaves 
     if (args.file === undefined) throw new ClientError('', 'need a file, or - for the standard input')
     if (flags.merge && (flags.remove || flags.purge))
       throw new ClientError('', '--merge removes nothing: omit --remove and --purge')
-    const { client, out } = await this.session(flags)
+    const session = await this.session(flags)
+    const { client, out } = session
     await using input = await openRereadable(args.file).catch(unreadable)
     // Verify the whole backup before sending it. Peers running release 1.0.0 (format 2) apply each pin as they read it,
     // so they would restore part of a corrupt backup.
@@ -117,7 +119,7 @@ content is replicated, except for pins that have expired or that --merge leaves 
       if (hasAdded && !isDryRun && !waits) process.stderr.write(`${PINS_ONLY}\n`)
     }
     // Go peers and release 0.0.0 cannot restore, and releases before 1.2.0 cannot merge.
-    await requireRoute(`does not support restore${flags.merge ? ' --merge' : ''}`, restore())
+    await requireRoute(`does not support restore${flags.merge ? ' --merge' : ''}`, notingPublications(session, restore))
     if (!waits) return
     const { waitForContent } = await import('../restored-content.ts')
     await waitForContent(client, input.read(), { skipped, timeoutMs: flags['wait-timeout'] ?? 0 })

@@ -253,7 +253,12 @@ The content stays pinned, and a gateway that serves all pins still serves its CI
         removed(stopped)
       }
     await this.forEach(listed, async (text) => {
-      if (!links.has(text)) return removed(await client.removeSite(siteAt(text, all, gateway), { group }))
+      if (!links.has(text)) {
+        removed(await client.removeSite(siteAt(text, all, gateway), { group }))
+        shares ??= await sharesIfAny(session)
+        for (const { cid } of shares.filter(({ name }) => name === text))
+          note(`warning: a link with this name still works. To end it, run "sites rm ${escapeForTerminal(cid)}"`)
+      }
       for (const share of links.get(text) ?? []) {
         await removeShare(session, gateway, share)
         out.value(share, shareCodec, ({ name, cid }) => `Stopped sharing ${name || cid}`)

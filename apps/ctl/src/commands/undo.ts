@@ -8,6 +8,7 @@ import { countOf } from '../format/human.ts'
 import { type StepCounts, undoSummary, VERSION } from '../format/restored.ts'
 import { entriesOf } from '../history-names.ts'
 import { lookUp, quoted } from '../pin-names.ts'
+import { notingPublications } from '../publish/shares.ts'
 import { printSteps } from '../steps.ts'
 import { NO_HISTORY, requireRoute } from '../unknown-route.ts'
 import { BaseCommand, type Session } from './base-command.ts'
@@ -63,7 +64,7 @@ async function undo(session: Session, text: string, isDryRun: boolean): Promise<
   const note = (count: number, rest: string) =>
     count > 0 && process.stderr.write(`The content of ${countOf(count, 'pin')} ${rest}\n`)
   try {
-    await printSteps(steps(), out, { isDryRun, summary, needsAll: true })
+    await notingPublications(session, () => printSteps(steps(), out, { isDryRun, summary, needsAll: true }))
   } finally {
     const waiting =
       ' Such a pin is listed again, and waits for its content: add the same files again, or remove it with "pin rm".'
