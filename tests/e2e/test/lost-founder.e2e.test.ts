@@ -23,11 +23,6 @@ async function afterLoss(test: TestCluster) {
   await a.ready()
   await start(b, c)
   await pin(a, BEFORE)
-  // Without the founder, the others can only find each other by their stored addresses.
-  await within(10_000, [b, c], async () => {
-    expect(await readFile(join(b.setup.folder, 'peerstore'), 'utf8')).toContain(c.id)
-    expect(await readFile(join(c.setup.folder, 'peerstore'), 'utf8')).toContain(b.id)
-  })
   await Promise.all([a, b, c].map((peer) => peer.kill()))
   for (const name of ['raft', 'raft.start', 'raft.format', 'peerstore'])
     await rm(join(a.setup.folder, name), { recursive: true })

@@ -4,7 +4,7 @@ import type { Membership } from '../session/membership.ts'
 import { ownViewOf, type RaftSession } from '../session/session.ts'
 import type { Admission } from './admission.ts'
 import type { StartDeps } from './deps.ts'
-import { expectMembership } from './join.ts'
+import { expectMembership, learnAddresses } from './join.ts'
 import type { Entry } from './prepare.ts'
 import { startTips } from './tips.ts'
 import { WaitingReport } from './waiting.ts'
@@ -29,6 +29,7 @@ export async function becomeReady(deps: StartDeps, session: RaftSession, entry: 
     else {
       report.onWaiting({ for: 'membership' })
       await entry.admission.ask(signal)
+      await learnAddresses(deps, entry.admission.target.peer, signal)
       await startAsJoiner(deps, membership, entry.admission, ready())
     }
   } finally {

@@ -26,6 +26,8 @@ export const RETRY_MS = 500
 const MEMBERSHIP_POLL_MS = 2_000
 /** Timeout per call. `PeerAdd` can be slow if a follower forwards it during a membership change. */
 const RPC_TIMEOUT_MS = 30_000
+/** `learnAddresses` is optional, so it must not delay the start for long. */
+const ADDRESSES_TIMEOUT_MS = 5_000
 /** The round in which a join without a timeout logs its advice, since no error will carry it. */
 const ADVICE_ROUND = 30
 
@@ -105,7 +107,7 @@ export async function contactTarget(
           failures.push({ address, error, fix: OTHER_CLUSTER_FIX })
           continue
         }
-        await learn(usableFrom(info.clusterPeersAddresses.filter(hasPeer), remoteAddress))
+        await learn(memberAddresses(info, remoteAddress))
         return { peer, address, info, clusterId, cluster: new Set([peer, ...info.clusterPeers]) }
       } catch (err) {
         signal.throwIfAborted()
@@ -194,6 +196,29 @@ export async function askToJoin(
 }
 
 /**
+ * Stores the addresses that `peer` has for the other members. Two peers that join at the same time were not members yet
+ * when they first asked, and the log has no addresses: if `peer` were lost before they met, they would have no quorum.
+ */
+export async function learnAddresses(
+  { network, remote, clock, logger }: JoinDeps,
+  peer: PeerId,
+  signal: AbortSignal,
+): Promise<void> {
+  try {
+    await within(clock, ADDRESSES_TIMEOUT_MS, { signal }, async (call) => {
+      const [info, remoteAddress] = await Promise.all([
+        remote.id(peer, call),
+        network.connections.probe(peer, RAFT_PROTOCOL, call),
+      ])
+      await network.book.learn(memberAddresses(info, remoteAddress))
+    })
+  } catch (err) {
+    signal.throwIfAborted()
+    logger.debug(`cannot get the addresses of the other members from ${peer}`, { err })
+  }
+}
+
+/**
  * Waits until this peer's own log lists it as a member. Meanwhile, polls the remote member through which this peer
  * joined. Throws JOIN_REFUSED if that member's peerset no longer includes this peer, unless `isJoining` returns true.
  * The poll is needed because this peer could be removed before it has received the log, and no leader would then notify
@@ -227,3 +252,6 @@ export async function expectMembership(
 }
 
 const hasPeer = (address: MultiaddrText): boolean => address.includes('/p2p/')
+
+const memberAddresses = (info: PeerInfo, remoteAddress: MultiaddrText): readonly MultiaddrText[] =>
+  usableFrom(info.clusterPeersAddresses.filter(hasPeer), remoteAddress)

@@ -97,6 +97,8 @@ export class Machine {
   readonly id: PeerId
   readonly folder: MemoryFolder
   peerstore: readonly PeerId[] = []
+  /** The addresses that this peer was told. */
+  readonly learned = new Set<string>()
   isUp = false
   /** The error that ended the last run. */
   error: unknown
@@ -205,9 +207,12 @@ export class Machine {
     const setMembers = async (members: readonly PeerId[]) => {
       this.peerstore = members.filter((peer) => peer !== this.id)
     }
+    const learn = async (addresses: readonly string[]) => {
+      for (const address of addresses) this.learned.add(address)
+    }
     return {
       knownPeers: this.peerstore,
-      book: { addressesOf: (peer) => [addressOf(peer)], learn: nothing, forget: nothing, setMembers },
+      book: { addressesOf: (peer) => [addressOf(peer)], learn, forget: nothing, setMembers },
       connections: {
         keep: (peers) => {
           this.#kept = peers
@@ -243,7 +248,10 @@ export class Machine {
     const at = async (peer: PeerId) => (await this.#reach(peer)).#serving()
     const leader = async (peer: PeerId) => (await at(peer)).consensus.asLeader
     return {
-      id: async (peer) => infoOf(peer, (await at(peer)).membership.peers()),
+      id: async (peer) => {
+        const members = (await at(peer)).membership.peers()
+        return { ...infoOf(peer, members), clusterPeersAddresses: members.map(addressOf) }
+      },
       clusterId: async (peer) => (await at(peer)).status().cluster,
       peerAdd: async (peer, added, call) => (await at(peer)).consensus.addPeer(added, call),
       comparePinset: async (peer, ours) =>

@@ -12,6 +12,18 @@ it.each(SAMPLE.map((peers) => [titleOf(peers), peers] as const))('three peers ke
   checkCase(peers),
 )
 
+it('of two peers that join at once, one knows the address of the other without having met it', async () => {
+  const world = new Machines()
+  onTestFinished(() => world.stop())
+  const [a, b, c] = [world.add(A), world.add(B), world.add(C)]
+  world.brokenLink = [B, C]
+  a.start()
+  await world.until(() => a.isReady)
+  for (const machine of [b, c]) machine.start(SHARED_UNIT)
+  expect(await world.until(() => b.isReady && c.isReady)).toBe(true)
+  expect(b.learned.has(addressOf(C)) || c.learned.has(addressOf(B))).toBe(true)
+})
+
 describe('a founder on a new volume', () => {
   async function afterLoss() {
     const world = new Machines()
