@@ -210,7 +210,13 @@ export function importState(
 const isSame = (a: Uint8Array | undefined, b: Uint8Array | undefined): boolean =>
   a !== undefined && b !== undefined && Buffer.compare(a, b) === 0
 
-const damaged = (file: string, why: string): ClusterError => new ClusterError('DATA_DAMAGED', { file, offset: 0, why })
+/** The usual advice is for raft: a crdt peer has no membership to give up, and does not join again. */
+const DAMAGE_FIX =
+  'run `ipfs-cluster-service state cleanup` (the old data is renamed, not deleted) and start this peer again: it gets the pins from the other peers. ' +
+  'If it is the only peer, run `state export --damaged --file pins.json` before the cleanup, and `state import pins.json` after it'
+
+const damaged = (file: string, why: string): ClusterError =>
+  new ClusterError('DATA_DAMAGED', { file, offset: 0, why }, { fix: DAMAGE_FIX })
 
 /** Call this before the ledger of IPFS pins is created, so that a ledger without a DAG proves that the DAG was lost. */
 export async function createDag(folder: CrdtFolder): Promise<void> {

@@ -84,7 +84,10 @@ test('a peer that has lost both its DAG and its pinset does not start empty, whi
   await using(folder, async (state) => state.apply((await state.store.write([pinning(A)])).changes))
   mkdirSync(folder.ledgerPath)
   for (const path of [folder.dagPath, folder.statePath]) rmSync(path, { recursive: true })
-  await expect(using(folder, namesIn)).rejects.toMatchObject({ code: 'DATA_DAMAGED' })
+  await expect(using(folder, namesIn)).rejects.toMatchObject({
+    code: 'DATA_DAMAGED',
+    fix: expect.not.stringMatching(/raft|peers rm|--bootstrap/),
+  })
   expect(folder.hasDag).toBe(false)
 })
 
