@@ -6,7 +6,7 @@ import { escapeForTerminal } from './format/escape.ts'
 import { countOf } from './format/human.ts'
 import { jsonObjects, toPin } from './import/exported-pins.ts'
 import { StatusLine } from './status-line.ts'
-import { poll, realStopwatch, waitForStatus } from './wait.ts'
+import { poll, realStopwatch, timedOut, waitForStatus } from './wait.ts'
 
 const CONCURRENCY = 8
 const DOING = 'waiting for the content'
@@ -15,8 +15,8 @@ const DOING = 'waiting for the content'
 const pinIn = (line: unknown) => (isObject(line) && 'cid' in line ? toPin(line) : undefined)
 
 /** Throws ClientError if the pin fails, and status 404 if it is not in the pinset. */
-async function waitForPin(client: RestClient, cid: CidText, timeoutMs: number): Promise<void> {
-  const pin = await poll(timeoutMs, realStopwatch, (signal) => client.allocation(cid, { signal }))
+async function waitForPin(client: RestClient, cid: CidText, msLeft: () => number): Promise<void> {
+  const pin = await poll(msLeft(), realStopwatch, (signal) => client.allocation(cid, { signal }))
   const { type, allocations, replicationFactorMin: minimum } = pin
   // The shards have their own lines in the backup.
   if (type === PinType.meta) return
@@ -29,7 +29,7 @@ async function waitForPin(client: RestClient, cid: CidText, timeoutMs: number): 
       await client.allocation(cid, { signal: options?.signal })
     return info
   }
-  await waitForStatus({ status }, { cid, target: 'pinned', minimum, timeoutMs })
+  await waitForStatus({ status }, { cid, target: 'pinned', minimum, timeoutMs: msLeft() })
 }
 
 /**
@@ -42,6 +42,13 @@ export async function waitForContent(
   { skipped, timeoutMs }: { readonly skipped: ReadonlySet<CidText>; readonly timeoutMs: number },
 ): Promise<void> {
   const end = realStopwatch.elapsed() + timeoutMs
+  // Every request gets a minimum time, so none may start after the end, or a long backup would never time out.
+  const msLeft = () => {
+    if (timeoutMs === 0) return 0
+    const left = end - realStopwatch.elapsed()
+    if (left <= 0) throw timedOut()
+    return left
+  }
   const line = new StatusLine()
   let [pinned, failed] = [0, 0]
   await inParallel(jsonObjects(backup, pinIn), CONCURRENCY, async (read) => {
@@ -52,11 +59,11 @@ export async function waitForContent(
     const isPart = type !== PinType.data && type !== PinType.meta
     line.show(`${DOING}: ${pinned} pinned`)
     try {
-      await waitForPin(client, cid, timeoutMs && Math.max(end - realStopwatch.elapsed(), 1))
+      await waitForPin(client, cid, msLeft)
       pinned++
     } catch (err) {
       if (err instanceof ClientError && err.exitCode === EXIT.waitTimeout) {
-        const progress = `the pinset is restored, but ${escapeForTerminal(cid)} is not replicated yet (${pinned} pinned)`
+        const progress = `the pinset is restored, but ${escapeForTerminal(cid)} is not known to be replicated yet (${pinned} pinned)`
         const fix = `the peers keep trying. Follow that pin with "pin explain", and all of them with "health"`
         throw new ClientError(DOING, `${err.message}: ${progress}. Fix: ${fix}`, err.exitCode)
       }
@@ -65,7 +72,8 @@ export async function waitForContent(
       if (!isAbsent && !(err instanceof ClientError)) throw err
       failed++
       line.clear()
-      process.stderr.write(`${escapeForTerminal(`${cid} is not replicated. ${err.message.split('\n').at(-1)}`)}\n`)
+      const why = isAbsent ? 'It is not in the pinset: pin it again' : err.message.split('\n').at(-1)
+      process.stderr.write(`${escapeForTerminal(`${cid} is not replicated. ${why}`)}\n`)
     }
   }).finally(() => line.clear())
   if (failed === 0) return

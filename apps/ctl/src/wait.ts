@@ -134,6 +134,9 @@ export const waitForOutcome = (
     return undefined
   })
 
+export const timedOut = (): ClientError =>
+  new ClientError('waiting for pin status', 'context deadline exceeded', EXIT.waitTimeout)
+
 /** Calls `check` until it has a result. A `timeoutMs` of 0 means no limit. */
 export async function poll<T>(
   timeoutMs: number,
@@ -141,7 +144,6 @@ export async function poll<T>(
   check: (signal: AbortSignal | undefined) => Promise<T | undefined>,
 ): Promise<T> {
   const end = timeoutMs > 0 ? watch.elapsed() + timeoutMs : Number.POSITIVE_INFINITY
-  const timedOut = () => new ClientError('waiting for pin status', 'context deadline exceeded', EXIT.waitTimeout)
   for (;;) {
     // The contacted peer may hang, so each request has a timeout.
     using limit = new Deadline(systemClock, timeoutMs > 0 ? Math.max(end - watch.elapsed(), MIN_REQUEST_MS) : 0)

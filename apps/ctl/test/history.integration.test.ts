@@ -16,6 +16,7 @@ import {
 import { withTrailer } from '@cluster/runtime/backup'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { EXIT } from '../src/client-error.ts'
+import { realStopwatch } from '../src/wait.ts'
 import { runProgram } from './run-program.ts'
 import { OTHER, startCluster } from './server.ts'
 import { fakeTerminal, fakeTerminalOutput } from './terminal.ts'
@@ -77,7 +78,7 @@ describe('restore --wait for a pin', () => {
   it.each([
     ['succeeds once it is pinned', TrackerStatus.pinned, '1m', 0],
     ['fails if nobody can fetch it', TrackerStatus.pinError, '1m', EXIT.client],
-    ['gives up at the timeout', TrackerStatus.pinning, '1ms', EXIT.waitTimeout],
+    ['gives up at the timeout', TrackerStatus.pinning, '300ms', EXIT.waitTimeout],
   ])('%s, although an earlier run has restored it', async (_, last, timeout, code) => {
     const { run, api } = await peer()
     await api.pin(pinOf(A))
@@ -89,7 +90,24 @@ describe('restore --wait for a pin', () => {
     vi.spyOn(api, 'status').mockResolvedValueOnce(having(TrackerStatus.pinning)).mockResolvedValue(having(last))
     const result = await run('restore', '--wait-timeout', timeout, await backup())
     expect(result.code).toBe(code)
-    expect(result.stderr.includes(`${A} is not replicated`)).toBe(code !== 0)
+    expect(result.stderr.includes(`${A} is not `)).toBe(code !== 0)
+  })
+
+  it('makes no request after the timeout, however many pins are left', async () => {
+    const { run, api } = await peer()
+    const pin = await api.pin(pinOf(A))
+    const start = performance.now()
+    // The first lookup takes an hour.
+    const lookUp = vi.spyOn(api, 'pinGet').mockImplementation(async () => {
+      const elapsed = vi.spyOn(realStopwatch, 'elapsed').mockReturnValue(start + 3_600_000)
+      onTestFinished(() => elapsed.mockRestore())
+      return pin
+    })
+    const status = vi.spyOn(api, 'status')
+    const file = await backupFile('here', Array(100).fill({ cid: A, type: 'pin' }))
+    expect(await run('restore', '--wait-timeout', '1m', file)).toMatchObject({ code: EXIT.waitTimeout })
+    expect(lookUp.mock.calls.length).toBeLessThan(100)
+    expect(status).not.toHaveBeenCalled()
   })
 
   it.each([
