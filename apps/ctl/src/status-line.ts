@@ -10,7 +10,7 @@ function truncate(text: string, columns: number): string {
   return [...text].filter(fits).join('')
 }
 
-/** A line on a terminal that is updated in place. If the output is not a terminal, nothing is written. */
+/** A line on a terminal that is updated in place. If the output is not a terminal, `show` writes nothing. */
 export class StatusLine {
   readonly #terminal: Pick<NodeJS.WriteStream, 'isTTY' | 'columns' | 'write'>
   #isShown = false
@@ -32,6 +32,12 @@ export class StatusLine {
     if (!this.isVisible) return
     this.#terminal.write(`\r${truncate(escapeForTerminal(text), this.width)}\x1b[K`)
     this.#isShown = true
+  }
+
+  /** Replaces the line with one that stays, which is written even if the output is not a terminal. */
+  print(text: string): void {
+    this.clear()
+    this.#terminal.write(`${escapeForTerminal(text)}\n`)
   }
 
   /** Removes the line, so that something else can be printed. */

@@ -1,4 +1,4 @@
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { runProgram } from './run-program.ts'
 import { OTHER, startCluster } from './server.ts'
 
@@ -17,6 +17,23 @@ it('prints one line per peer on a terminal, and how to free the rest', async () 
   process.stdout.isTTY = true
   const lines = (await gc()).stdout.trimEnd().split('\n')
   expect(lines).toEqual([LINE, 'two: removed 2 blocks', expect.stringContaining('history --purge')])
+})
+
+it('says on stderr what it waits for', async () => {
+  const { api, host } = await startCluster()
+  const garbage = await api.repoGc()
+  const { isTTY } = process.stderr
+  onTestFinished(() => void Object.assign(process.stderr, { isTTY }))
+  process.stderr.isTTY = true
+  vi.spyOn(api, 'repoGc').mockImplementation(async () => {
+    await vi.waitFor(() => expect(process.stderr.write).toHaveBeenCalled(), 4_000)
+    return garbage
+  })
+  expect(await runProgram(['-l', host, 'ipfs', 'gc'])).toMatchObject({
+    code: 0,
+    stdout: expect.not.stringContaining('waiting'),
+    stderr: expect.stringContaining('waiting for the peers to collect garbage'),
+  })
 })
 
 it('gives scripts the bytes on stderr, or in JSON', async () => {

@@ -1,11 +1,12 @@
 import type { Clock } from '@cluster/interface'
-import { systemClock } from '@cluster/runtime'
 import { humanBytes } from '../format/human.ts'
 import type { StatusLine } from '../status-line.ts'
+import { waitNotice } from '../wait-notice.ts'
 
 const EVERY_MS = 100
-const NOTICE_AFTER_MS = 2_000
 const WIDTH = 24
+const SEARCHING =
+  'waiting for data: the peer asks the peers that have the content, and then searches IPFS for about 30s per block'
 
 /** The total is an estimate, so the bar stops at 99%. */
 export function progressText(bytes: number, total: number): string {
@@ -16,29 +17,18 @@ export function progressText(bytes: number, total: number): string {
   return `[${bar}] ${Math.floor(share * 100)}% | ${done} of about ${humanBytes(BigInt(total))}`
 }
 
-/** Says why a download has not started. The peer ends its search with an error that names the cause. */
+/** Says why a download has not started, or stalls. The peer ends its search with an error that names the cause. */
 export async function* withWaitNotice(
   chunks: AsyncIterable<Uint8Array>,
   line: StatusLine,
-  clock: Clock = systemClock,
+  clock?: Clock,
 ): AsyncGenerator<Uint8Array> {
-  const timer = clock.schedule(NOTICE_AFTER_MS, () =>
-    line.show('no data yet: the peer is searching for the content, for about 30s per block'),
-  )
-  let isWaiting = true
-  const endWait = () => {
-    if (!isWaiting) return
-    isWaiting = false
-    timer.cancel()
-    line.clear()
-  }
+  const awaited = waitNotice(SEARCHING, line, clock)
+  const iterator = chunks[Symbol.asyncIterator]()
   try {
-    for await (const chunk of chunks) {
-      endWait()
-      yield chunk
-    }
+    for (let next = await awaited(iterator.next()); !next.done; next = await awaited(iterator.next())) yield next.value
   } finally {
-    endWait()
+    await iterator.return?.()
   }
 }
 

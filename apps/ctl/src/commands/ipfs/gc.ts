@@ -7,7 +7,12 @@ import { escapeForTerminal, escapeStrings } from '../../format/escape.ts'
 import { freedText } from '../../format/freed.ts'
 import { countOf } from '../../format/human.ts'
 import { gcText } from '../../format/text.ts'
+import { waitNotice } from '../../wait-notice.ts'
 import { BaseCommand } from '../base-command.ts'
+
+const DELAYS = 'A collection waits for peers that do not respond ("health" names them) and, with Kubo, for running pins'
+const COLLECTING = `waiting for the peers to collect garbage, one after the other. ${DELAYS}`
+const COLLECTING_HERE = `waiting for the peer to collect garbage. ${DELAYS}`
 
 export class IpfsGc extends BaseCommand {
   static override summary = 'run garbage collection on IPFS repos of cluster peers'
@@ -38,7 +43,9 @@ no peer reports an error. A peer that is down for maintenance is skipped.`
   async run(): Promise<void> {
     const { flags } = await this.parse(IpfsGc)
     const { client, out } = await this.session(flags)
-    const all = await client.repoGc({ local: flags.local, isForced: flags.force })
+    const all = await waitNotice(flags.local ? COLLECTING_HERE : COLLECTING)(
+      client.repoGc({ local: flags.local, isForced: flags.force }),
+    )
     const showsSummary = process.stdout.isTTY && !out.isJson
     if (!showsSummary) out.value(all, ROUTES.repoGc.answer.codec, gcText)
     const excused = !flags.local && all.some(({ error }) => error !== '') ? await downForMaintenance(client) : []
