@@ -85,6 +85,16 @@ export async function lookUp(session: Connection, name: string): Promise<Named |
 
 export const didYouMean = (like: string): string => `Did you mean ${quoted(like)}?`
 
+/** Adds a suggestion for an unknown name to the error that the peer reports. */
+export async function suggestName(
+  { client }: Connection,
+  name: string,
+  formerNames?: readonly string[],
+): Promise<void> {
+  const like = await similarName(client, [name], formerNames)
+  if (like !== undefined) process.stderr.write(`No pin is named ${quoted(name)}. ${didYouMean(like)}\n`)
+}
+
 const nameAdvice = (like: string | undefined, name: string): string =>
   like === undefined
     ? `To find a part of a name, use "pin ls --search ${escapeForTerminal(shellWord(name))}".`

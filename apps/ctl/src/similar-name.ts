@@ -8,12 +8,13 @@ const TIMEOUT_MS = 2_000
 const LENGTH_MAX = 100
 
 /**
- * Returns the name of a pin that one of `typed` misspells, if a short search finds one. In a large pinset it searches
- * for both halves of the last candidate, since a single typo leaves one of them intact.
+ * Returns the name of a pin, or one of `formerNames`, that one of `typed` misspells, if a short search finds one. In a
+ * large pinset it searches for both halves of the last candidate, since a single typo leaves one of them intact.
  */
 export async function similarName(
   client: Pick<RestClient, 'allocations'>,
   typed: readonly string[],
+  formerNames: readonly string[] = [],
 ): Promise<string | undefined> {
   const words = typed.filter(({ length }) => length <= LENGTH_MAX)
   const letters = [...(words.at(-1) ?? '')]
@@ -22,7 +23,7 @@ export async function similarName(
     half.join(''),
   )
   const signal = AbortSignal.timeout(TIMEOUT_MS)
-  const names = new Set<string>()
+  const names = new Set(formerNames.filter((name) => name !== '' && !typed.includes(name)))
   const read = async (search?: string): Promise<number> => {
     let count = 0
     for await (const pin of client.allocations(PinType.data | PinType.meta, { search, limit: PINS_MAX, signal })) {

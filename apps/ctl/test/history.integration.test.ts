@@ -309,3 +309,12 @@ it('reports that a peer keeps no history, and still restores', async () => {
     stderr: expect.stringContaining('this cannot be undone'),
   })
 })
+
+it.each([
+  ['fotos', 'photos'],
+  ['tux', 'tax'],
+])('undo suggests the name of a current or a removed pin for %s', async (typed, meant) => {
+  const { run, api } = await peer()
+  await api.pin(pinOf(A, { name: 'photos' }))
+  expect((await run('undo', typed)).stderr).toContain(`Did you mean "${meant}"?`)
+})

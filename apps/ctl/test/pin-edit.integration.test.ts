@@ -1,4 +1,4 @@
-import type { ClusterApi } from '@cluster/interface'
+import { type ClusterApi, pinOf } from '@cluster/interface'
 import { expect, it } from 'vitest'
 import { runProgram } from './run-program.ts'
 import { startCluster } from './server.ts'
@@ -30,4 +30,17 @@ it.each([
   fakeTerminal('n')
   await runProgram(['-l', host, 'pin', 'edit', '--expire-in', '1d', ...given])
   expect(edited).toEqual(expected)
+})
+
+it('pin edit suggests the name that was probably meant', async () => {
+  const { api, host } = await startCluster()
+  await api.pin(pinOf('bafkqaaa', { name: 'photos' }))
+  const editPins: ClusterApi['editPins'] = async function* () {
+    yield [{ cid: 'fotos', name: '', change: 'keep', what: '', error: 'none of your pins has this name' }]
+  }
+  Object.assign(api, { editPins })
+  expect(await runProgram(['-l', host, 'pin', 'edit', '--no-expiry', 'fotos'])).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('Did you mean "photos"?'),
+  })
 })

@@ -7,13 +7,15 @@ import { entryText } from '../format/history.ts'
 import { countOf } from '../format/human.ts'
 import { type StepCounts, undoSummary, VERSION } from '../format/restored.ts'
 import { entriesOf } from '../history-names.ts'
-import { lookUp, quoted } from '../pin-names.ts'
+import { lookUp, quoted, suggestName } from '../pin-names.ts'
 import { notingPublications } from '../publish/shares.ts'
 import { printSteps } from '../steps.ts'
 import { NO_HISTORY, requireRoute } from '../unknown-route.ts'
 import { BaseCommand, type Session } from './base-command.ts'
 
 const OPERATION_ID = /^[0-9a-f]{12}$/
+/** How many operations are searched for a removed pin whose name was mistyped. */
+const RECENT_OPERATIONS = 100
 
 export class Undo extends BaseCommand {
   static override summary = 'Restore the pins that an operation unpinned or overwrote'
@@ -82,9 +84,15 @@ const isRename = ({ command, change }: HistoryEntry): boolean => command === 'ed
 
 /** Text that matches no entry is returned as it is, so that the peer reports an unknown operation. */
 async function latestOperation(session: Session, text: string, isDryRun: boolean): Promise<string> {
-  const entries = await entriesOf(session, text).catch((err: unknown) => {
-    if (err instanceof ClientError) return []
-    throw err
+  const entries = await entriesOf(session, text).catch(async (err: unknown) => {
+    if (!(err instanceof ClientError)) throw err
+    const recent = await Array.fromAsync(session.client.operations({ limit: RECENT_OPERATIONS }))
+    await suggestName(
+      session,
+      text,
+      recent.flatMap(({ names = [] }) => names),
+    )
+    return []
   })
   const versions = entries.some(isRename) ? ((await lookUp(session, text))?.pins ?? []) : []
   // A renamed version keeps its time, which tells it from one of another name.

@@ -9,6 +9,7 @@ import { escapeStrings } from '../../format/escape.ts'
 import { countOf } from '../../format/human.ts'
 import { restoredText } from '../../format/restored.ts'
 import { readPaths } from '../../pin-list.ts'
+import { suggestName } from '../../pin-names.ts'
 import { printSteps } from '../../steps.ts'
 import { requireRoute } from '../../unknown-route.ts'
 import { BaseCommand } from '../base-command.ts'
@@ -64,12 +65,23 @@ On a terminal, it asks before it changes several pins.`
     const { argv, flags } = await this.parse(PinEditCommand)
     const edit = editOf(flags, this.now())
     const selection = await selectionOf(argv.map(String), flags)
-    const { client, out } = await this.session(flags)
+    const session = await this.session(flags)
+    const { client, out } = session
     const isDryRun = flags['dry-run']
     const confirm = isDryRun || flags.yes ? undefined : terminalConfirm({ readsStdin: argv.includes('-') })
+    async function* steps() {
+      let hasSearched = false
+      for await (const step of client.editPins(selection, edit, { isDryRun })) {
+        yield step
+        // The peer reports a name that selects nothing in the place of a CID.
+        if (hasSearched || step.error === '' || !selection.names?.includes(step.cid)) continue
+        hasSearched = true
+        await suggestName(session, step.cid)
+      }
+    }
     const run = async () => {
       if (confirm !== undefined) await confirmEdits(client.editPins(selection, edit, { isDryRun: true }), confirm)
-      await printSteps(client.editPins(selection, edit, { isDryRun }), out, {
+      await printSteps(steps(), out, {
         isDryRun,
         summary: ({ change, keep, failed }) =>
           `${change} ${isDryRun ? 'to be ' : ''}changed, ${keep > 0 ? `${keep} unchanged, ` : ''}${failed} failed`,
