@@ -45,7 +45,7 @@ async function publicNames({ client }: Session): Promise<ReadonlyMap<string, str
     if (!(await client.gateway()).isPublishedOnly) return new Map()
     const [sites, shares] = await Promise.all([client.sites(), client.shares({})])
     return new Map([
-      ...sites.map((site) => [addressText(site), site.name] as const),
+      ...sites.map((site) => [addressText(site), site.name ?? ''] as const),
       ...shares.map(({ cid, name }) => [cid, name] as const),
     ])
   } catch (err) {
