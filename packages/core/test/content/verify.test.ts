@@ -2,7 +2,7 @@ import { type PinsetCheck, PinType, pinOf, TrackerStatus } from '@cluster/interf
 import { settle } from '@cluster/testkit'
 import { afterEach, describe, expect, it } from 'vitest'
 import { decodePinsetCheck, encodePinsetCheck } from '../../src/common/rpc/pinset-check.ts'
-import { SAMPLE_INTERVAL_MS } from '../../src/storage/blocks/check/scrubber.ts'
+import { SAMPLE_INTERVAL_MS } from '../../src/storage/blocks/check/sampler.ts'
 import { cidOf } from '../support/cids.ts'
 import { PEERS, World } from '../support/world.ts'
 

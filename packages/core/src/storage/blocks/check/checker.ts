@@ -24,9 +24,10 @@ import type { BlockReader } from '../read/reader.ts'
 import type { VerifiedBlocks } from '../verified.ts'
 import { DiskBudget } from './budget.ts'
 import type { CheckOptions, CheckResult, Replica } from './check.ts'
+import type { ScrubberDeps } from './pin-visitor.ts'
 import { CheckQueue, laneOf } from './queue.ts'
 import { CheckResults } from './results.ts'
-import { Scrubber, type ScrubberDeps } from './scrubber.ts'
+import { Scrubber } from './scrubber.ts'
 
 export type CheckerDeps = ScrubberDeps & {
   readonly ipfs: Pick<IpfsPort, 'blockGet' | 'blockSizes' | 'onBadBlock' | 'expectStored' | 'scanBlocks'>
