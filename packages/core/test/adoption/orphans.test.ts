@@ -249,5 +249,5 @@ it('starts a grace period for a removal at an index that a lost write has used',
   removeInBulk(history, cidOf('lost'))
   await history.flush()
   removeInBulk(history, cid, '00000000000b')
-  expect(history.isInGracePeriod(cid)).toBe(true)
+  expect(history.grace.isInGracePeriod(cid)).toBe(true)
 })

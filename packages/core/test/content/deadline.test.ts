@@ -102,7 +102,10 @@ describe('a data directory', () => {
     const leftMs = async (_: AutoGc, { gracePeriods }: History) =>
       [a, b, c].map((cid) => (gracePeriods.get(cid)?.until ?? 0) - clock.now())
     for (const _ of [1, 2]) expect(await start(leftMs)).toEqual([GRACE_MS - 1_000, GRACE_MS, GRACE_MS + 500])
-    expect(await start(async (_, history) => [a, c].map((cid) => history.isInGracePeriod(cid)))).toEqual([false, true])
+    expect(await start(async (_, history) => [a, c].map((cid) => history.grace.isInGracePeriod(cid)))).toEqual([
+      false,
+      true,
+    ])
     expect((await start(spared)).sort()).toEqual([a, b, c].sort())
     expect(existsSync(join(path, 'trash'))).toBe(false)
   })

@@ -105,5 +105,7 @@ function realCount(
 /** A replica that has been handed over, and only stays for a grace period, does not count. */
 function isOnlyForUndo({ id, process }: Host, pin: Pin): boolean {
   const { history, operations } = process?.peer?.internals ?? {}
-  return !isAllocatedTo(pin, id) && history?.formerPin(pin.cid) !== undefined && !operations?.get(pin.cid)?.state.error
+  return (
+    !isAllocatedTo(pin, id) && history?.grace.formerPin(pin.cid) !== undefined && !operations?.get(pin.cid)?.state.error
+  )
 }

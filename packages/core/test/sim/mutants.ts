@@ -254,7 +254,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: 68,
     edits: [
       {
-        file: 'storage/history/history.ts',
+        file: 'storage/history/grace-rules.ts',
         right: 'start + this.#deps.settings.gracePeriodMs)',
         wrong: 'start + this.#deps.settings.gracePeriodMs / 2)',
       },

@@ -29,7 +29,7 @@ export async function wireCapacity(inputs: CapacityInputs): Promise<CapacityPart
   const operations = new Operations({
     self,
     needs,
-    grace: history,
+    grace: history.grace,
     config: config.tracker,
     clock,
     logger: ports.logger.child('pintracker'),
@@ -48,7 +48,7 @@ export async function wireCapacity(inputs: CapacityInputs): Promise<CapacityPart
     remote: {
       pinSizes: (peer, cids, to) => (policy.distrusts(peer) ? Promise.resolve([]) : remote.pinSizes(peer, cids, to)),
     },
-    isInGracePeriod: (cid) => history.isInGracePeriod(cid),
+    isInGracePeriod: (cid) => history.grace.isInGracePeriod(cid),
     isBusy: (cid) => operations.has(cid),
     metrics: (name) => metricStore.latest(name, members()),
     isLive: (peer) => metricStore.isValid('ping', peer) && members().includes(peer),

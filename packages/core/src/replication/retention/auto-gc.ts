@@ -59,7 +59,7 @@ export class AutoGc {
 
   /** Starts the grace period of a root that no removal has given one, such as a moved replica. Then await `whenSaved`. */
   spare(cid: CidText): void {
-    this.#deps.history.spare(cid)
+    this.#deps.history.grace.spare(cid)
   }
 
   /** Throws DISK_FAILED. */
@@ -103,7 +103,7 @@ export class AutoGc {
       if (await this.#isStored(cid, options)) this.#schedule(until)
       return true
     }
-    if (history.gracePeriods.earliestUnpinned <= overdue) await history.forgetUnpinned(isOver, options)
+    if (history.gracePeriods.earliestUnpinned <= overdue) await history.grace.forgetUnpinned(isOver, options)
     const { notBefore = now, dueAt = Infinity } = this.#state
     return notBefore <= now && dueAt <= overdue
   }
@@ -126,7 +126,7 @@ export class AutoGc {
       (until <= now || !isAutomatic) && !(await this.#isStored(cid, options))
     const end = async () => {
       history.autoGc = scheduled === this.#scheduled ? {} : { dueAt: this.#state.dueAt }
-      await history
+      await history.grace
         .forgetUnpinned(isCollected, options)
         .catch((err: unknown) => logger.warn('cannot end the grace periods of collected content', { err }))
     }

@@ -49,7 +49,7 @@ export async function migrateTrash({ history, trash, isNew, gracePeriodMs, clock
   const deadlineOf = (at: number) => now + gracePeriodMs - (Math.max(Math.floor(meta.now - at), 0) || 0)
   await using iterator = level.iterator({ gt: META_KEY })
   for (let chunk = await iterator.nextv(CHUNK); chunk.length > 0; chunk = await iterator.nextv(CHUNK)) {
-    for (const [cid, at] of chunk) history.spare(textOf(cid), deadlineOf(Number(textOf(at))))
+    for (const [cid, at] of chunk) history.grace.spare(textOf(cid), deadlineOf(Number(textOf(at))))
     await history.flush()
   }
   const notBefore = meta.unknownAt === undefined ? undefined : deadlineOf(meta.unknownAt)

@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from 'node:util'
 import type { PinWrite, StateJournal } from '@cluster/interface'
 import {
   type AbortOptions,
@@ -8,36 +7,25 @@ import {
   errorText,
   type Logger,
   type Pin,
-  PinType,
-  pinOf,
 } from '@cluster/interface'
 import type { Level } from '@cluster/pinset'
-import { decodePinRecord, isPart, LevelBatch } from '@cluster/pinset'
+import { decodePinRecord, LevelBatch } from '@cluster/pinset'
 import { flushDriveCache } from '@cluster/runtime/files'
 import { lru } from '@cluster/runtime/lru'
 import * as z from 'zod'
 import { SINGLE_COMMANDS } from '../../common/commands.ts'
-import { isOnlyRequested, type OwnChange, ownChangeOf } from '../../common/own-pins.ts'
+import { ownChangeOf } from '../../common/own-pins.ts'
 import type { HistorySettings } from '../../common/settings/history.ts'
 import { bufferOf, decodeEntry, encodeEntry, entryKey, entryOf, formerPin, type StoredEntry } from './entry.ts'
-import { type GracePeriod, GracePeriodStore } from './grace-periods.ts'
-import { type Operation, parseOperation } from './operation.ts'
+import { GracePeriodStore } from './grace-periods.ts'
+import { GraceRules } from './grace-rules.ts'
+import { parseOperation } from './operation.ts'
 import type { HistoryStores } from './stores.ts'
 
 const META_KEY = Buffer.from('m')
 const CHUNK = 500
 const TRUNCATED_MAX = 100
 const RECENT_MAX = 1_000
-const UNPINNED: GracePeriod = {
-  isPinned: false,
-  index: 0,
-  operations: [],
-  isForRequest: false,
-  until: 0,
-  type: PinType.data,
-  maxDepth: -1,
-}
-
 const Meta = z.object({
   /** The history covers all log entries after this index, except for the range in `gap`. */
   since: z.number(),
@@ -92,12 +80,11 @@ export interface EntryRange extends AbortOptions {
  */
 export class History implements StateJournal {
   readonly gracePeriods: GracePeriodStore
+  readonly grace: GraceRules
   readonly stores: HistoryStores
   readonly #deps: HistoryDeps
   readonly #level: Level
   readonly #meta: Meta
-  /** Covers the time for which this peer was off before this start, in Unix milliseconds. */
-  readonly #downtime: { readonly from: number; readonly to: number }
   /** Buffered writes by log index. Undefined deletes the entry. */
   #unwritten = new Map<number, Uint8Array | undefined>()
   #isMetaChanged = false
@@ -112,9 +99,11 @@ export class History implements StateJournal {
     this.#deps = deps
     this.#level = level
     this.#meta = meta
-    this.#downtime = { from: meta.savedAt ?? Infinity, to: deps.clock.now() }
     this.stores = deps.stores
     this.gracePeriods = gracePeriods
+    const { settings, clock } = deps
+    const [flush, onChange] = [() => this.flush(), () => this.#onChange()]
+    this.grace = new GraceRules({ periods: gracePeriods, meta, flush, onChange, settings, clock })
   }
 
   /** Throws DISK_FAILED. */
@@ -175,28 +164,6 @@ export class History implements StateJournal {
     this.#meta.autoGc = state
   }
 
-  /**
-   * Whether IPFS must keep the pin of a removed CID, so that the unpin can be undone. While history entries are missing, this is
-   * true for every CID, because a missing entry could start a grace period for any of them.
-   */
-  isInGracePeriod(cid: CidText): boolean {
-    return this.#meta.gap !== undefined || this.gracePeriods.getPinned(cid) !== undefined
-  }
-
-  /** Returns the former pin of a CID in its grace period, with only the fields that IPFS needs. */
-  formerPin(cid: CidText): Pin | undefined {
-    const period = this.gracePeriods.getPinned(cid)
-    return period && { ...pinOf(cid), maxDepth: period.maxDepth }
-  }
-
-  graceIndex(cid: CidText): number | undefined {
-    return this.gracePeriods.getPinned(cid)?.index
-  }
-
-  endGrace(cid: CidText): void {
-    if (this.gracePeriods.end(cid, Number.POSITIVE_INFINITY)) this.#onChange()
-  }
-
   /** Whether this peer has seen every log entry after `index`. */
   isCompleteAfter(index: number): boolean {
     return this.#meta.since <= index && this.#meta.gap === undefined
@@ -241,48 +208,12 @@ export class History implements StateJournal {
     this.#isMetaChanged ||= meta.through === 0
     meta.through = Math.max(meta.through, index)
     const own = ownChangeOf(write, before)
-    if (this.#takesOverGracePeriod(cid, own)) this.#endPinned(cid, index)
     const entry = before && entryOf(write, before, own, Math.round(this.#deps.clock.now()))
     if (entry !== undefined) {
       this.#put(entry)
       this.#recent.set(entry.operation.id, true)
-      if (entry.change === 'unpin' && this.#pinForGrace(cid, entry)) return
     }
-    if (before !== undefined && write.pin === undefined)
-      this.#spareRemoved(cid, index, entry?.operation ?? parseOperation(write.operation ?? ''))
-  }
-
-  /** The deadline stays, since this peer may have an unpinned copy that the new pin does not take over. */
-  #endPinned(cid: CidText, index: number): void {
-    const until = this.gracePeriods.get(cid)?.until
-    if (!this.gracePeriods.end(cid, index)) return
-    if (this.#meta.autoGc !== undefined && until) this.spare(cid, until)
-    this.#onChange()
-  }
-
-  #spareRemoved(cid: CidText, index: number, operation: Operation | undefined): void {
-    if (this.#meta.autoGc === undefined) return
-    const operations = operation === undefined ? [] : [operation.id]
-    this.gracePeriods.add(cid, { ...UNPINNED, index, operations, until: this.#deadlineOf(operation) })
-  }
-
-  /** Has automatic collections spare a root until a deadline, unless it is pinned for a grace period anyway. */
-  spare(cid: CidText, until = this.#deadlineOf()): void {
-    const period = this.gracePeriods.get(cid) ?? UNPINNED
-    if (!period.isPinned) this.gracePeriods.add(cid, { ...period, until })
-  }
-
-  /**
-   * A period starts now, so that a wrong clock on another peer cannot shorten it. The exception is a removal from this
-   * peer's downtime: otherwise the versions that it has missed would all take room for another period.
-   */
-  #deadlineOf(removal?: Operation): number {
-    const start = removal !== undefined && this.#wasOffDuring(removal) ? removal.time : this.#deps.clock.now()
-    return Math.round(start + this.#deps.settings.gracePeriodMs)
-  }
-
-  #wasOffDuring({ time }: Operation): boolean {
-    return time > this.#downtime.from && time < this.#downtime.to
+    this.grace.record(write, { own, entry, wasPinned: before !== undefined })
   }
 
   /** An index alone does not identify a write: a crdt store that has lost its latest writes reuses their indexes. */
@@ -299,31 +230,7 @@ export class History implements StateJournal {
   fill(entry: StoredEntry, heldMs: number): void {
     const { index } = entry
     if (this.#unwritten.get(index) === undefined && this.#level.getSync(entryKey(index)) === undefined) this.#put(entry)
-    const pin = formerPin(entry)
-    const until = Math.round(this.#deps.clock.now() + Math.min(heldMs, this.#deps.settings.gracePeriodMs))
-    if (heldMs > 0) this.gracePeriods.add(pin.cid, gracePeriodOf(entry, pin, until))
-    else if (entry.change === 'unpin') this.fillRemoval(pin.cid, index, entry.operation)
-  }
-
-  /** Dates a removal that this peer has skipped while it was off. Any other gets its deadline when it is unpinned. */
-  fillRemoval(cid: CidText, index: number, operation: Operation): void {
-    if (this.#wasOffDuring(operation)) this.#spareRemoved(cid, index, operation)
-  }
-
-  /**
-   * Starts a grace period for a CID that the snapshot at `index` removed from the pinset. Returns false if the CID
-   * already has one.
-   */
-  keepUnexplained(cid: CidText, index: number): boolean {
-    if (this.gracePeriods.getPinned(cid) !== undefined) return false
-    this.gracePeriods.set(cid, {
-      ...UNPINNED,
-      isPinned: true,
-      index,
-      operations: ['snapshot'],
-      until: this.#deadlineOf(),
-    })
-    return true
+    this.grace.fill(entry, heldMs)
   }
 
   /**
@@ -364,67 +271,6 @@ export class History implements StateJournal {
     }
   }
 
-  /**
-   * Ends the grace periods that `matches` selects, and yields the CIDs that IPFS may unpin as a result, in chunks. Shards are handled
-   * last, because several roots can share a shard. The shard must be kept while any of those roots is still in its grace
-   * period.
-   */
-  async *release(
-    matches: (period: GracePeriod, operation: string) => boolean,
-    options: AbortOptions,
-  ): AsyncGenerator<readonly CidText[]> {
-    const { gracePeriods } = this
-    for (const areParts of [false, true]) {
-      await this.flush()
-      for await (const chunk of gracePeriods.list(options)) {
-        const ended: CidText[] = []
-        for (const [cid, period] of chunk) {
-          if (isPart(period) === areParts && this.#release(cid, period, matches)) ended.push(cid)
-        }
-        await this.flush()
-        if (ended.length === 0) continue
-        this.#onChange()
-        yield ended
-      }
-    }
-  }
-
-  /** Returns whether the CID no longer has to stay pinned. */
-  #release(cid: CidText, listed: GracePeriod, matches: (period: GracePeriod, operation: string) => boolean): boolean {
-    const { gracePeriods } = this
-    const { autoGc } = this.#meta
-    if (!listed.isPinned && autoGc === undefined && !gracePeriods.getPinned(cid)) gracePeriods.end(cid, listed.index)
-    const isDue = (period: GracePeriod, operation: string) => period.until === 0 || matches(period, operation)
-    const period = listed.operations.some((operation) => isDue(listed, operation)) ? gracePeriods.get(cid) : undefined
-    if (period?.index !== listed.index) return false
-    const operations = period.operations.filter((operation) => !isDue(period, operation))
-    if (operations.length > 0) gracePeriods.set(cid, { ...period, operations })
-    else if (!gracePeriods.mayBeShared(period)) {
-      const until = Math.min(period.until, Math.round(this.#deps.clock.now()))
-      // The record outlasts the pin, since a root that is unpinned without one gets a new period.
-      if (autoGc !== undefined && until > 0) gracePeriods.set(cid, { ...UNPINNED, index: period.index, until })
-      else gracePeriods.end(cid, period.index)
-      return period.isPinned
-    } else if (period.until !== 0) gracePeriods.set(cid, { ...period, until: 0 })
-    return false
-  }
-
-  /** Deletes the records of the unpinned roots that `isOver` selects. */
-  async forgetUnpinned(
-    isOver: (cid: CidText, period: GracePeriod) => Promise<boolean>,
-    options: AbortOptions,
-  ): Promise<void> {
-    const { gracePeriods } = this
-    await this.flush()
-    for await (const chunk of gracePeriods.list(options)) {
-      for (const [cid, period] of chunk)
-        if (!period.isPinned && (await isOver(cid, period)) && isDeepStrictEqual(gracePeriods.get(cid), period))
-          gracePeriods.end(cid, period.index)
-      await this.flush()
-    }
-    await gracePeriods.summarize(options)
-  }
-
   /** Drops the oldest entries that exceed the limits. Returns how many were dropped early because of the size limit. */
   async prune(now: number, isPending: (cid: CidText) => Promise<boolean>, options: AbortOptions): Promise<number> {
     const { retentionMs, gracePeriodMs, maxBytes } = this.#deps.settings
@@ -460,33 +306,6 @@ export class History implements StateJournal {
     this.#meta.bytes += value.length
   }
 
-  /**
-   * Whether an administrator has pinned all of the held content again, with this write or one that a snapshot has
-   * skipped. An account's request does not end a grace period, because it may be removed, or fail its quota, a moment
-   * later.
-   */
-  #takesOverGracePeriod(cid: CidText, { before, after }: OwnChange): boolean {
-    const period = this.gracePeriods.getPinned(cid)
-    if (period === undefined) return false
-    const covers = (pin: Pin | undefined) => pin !== undefined && (pin.maxDepth !== 0 || period.maxDepth === 0)
-    return covers(before) ? !period.isForRequest : covers(after)
-  }
-
-  /** Returns whether the removal keeps its root pinned for a grace period. */
-  #pinForGrace(cid: CidText, entry: StoredEntry): boolean {
-    const { gracePeriodMs } = this.#deps.settings
-    const { index, operation } = entry
-    const pin = formerPin(entry, cid)
-    const { type } = pin
-    // While history entries are missing, assume that any shard may belong to a root that is in its grace period.
-    const mayBeShared =
-      this.gracePeriods.mayBeShared({ type, index }) || (isPart({ type }) && this.#meta.gap !== undefined)
-    if (gracePeriodMs === 0 || !(operation.hasGrace || mayBeShared)) return false
-    this.gracePeriods.add(cid, gracePeriodOf(entry, pin, operation.hasGrace ? this.#deadlineOf(operation) : 0))
-    this.#onChange()
-    return true
-  }
-
   async #write(): Promise<void> {
     if (this.#unwritten.size === 0 && !this.gracePeriods.hasUnwritten && !this.#isMetaChanged) return
     const entries = this.#unwritten
@@ -511,13 +330,3 @@ export class History implements StateJournal {
     }
   }
 }
-
-const gracePeriodOf = ({ index, operation }: StoredEntry, pin: Pin, until: number): GracePeriod => ({
-  isPinned: true,
-  index,
-  operations: [operation.id],
-  isForRequest: isOnlyRequested(pin),
-  until,
-  type: pin.type,
-  maxDepth: pin.maxDepth,
-})

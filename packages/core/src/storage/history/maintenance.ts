@@ -54,7 +54,7 @@ export class HistoryMaintenance implements Startable {
     this.#hadGap = history.gap !== undefined
     const now = steadyClock.now()
     if (now >= this.#nextExpiry) {
-      for await (const cids of history.release(({ until }) => until <= now, options)) {
+      for await (const cids of history.grace.release(({ until }) => until <= now, options)) {
         capacity.sizes.forget(cids)
         await tracker.released.unpin(cids)
       }

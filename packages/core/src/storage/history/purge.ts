@@ -61,7 +61,7 @@ export async function purgeHere(deps: UndoDeps, operation: string | undefined, o
   await completeHistory(deps, options)
   let pins = 0
   const inPinset: CidText[] = []
-  for await (const cids of history.release((_, held) => (operation ?? held) === held, options)) {
+  for await (const cids of history.grace.release((_, held) => (operation ?? held) === held, options)) {
     capacity.sizes.forget(cids)
     const unpinned = await tracker.released.unpin(cids)
     pins += unpinned.queued

@@ -89,11 +89,11 @@ async function keepUnexplained(deps: UndoDeps, gap: HistoryRequest, why: string,
     for (const entry of chunk) if (entry.change === 'unpin') unpinned.add(formerPin(entry).cid)
   for await (const { cid, index, operation } of endedRequests(deps, gap.after, options)) {
     unpinned.add(cid)
-    history.fillRemoval(cid, index, operation)
+    history.grace.fillRemoval(cid, index, operation)
   }
   const found = { pins: 0, cids: [] as CidText[] }
   for await (const cid of tracker.released.unwanted(options)) {
-    if (unpinned.has(cid) || !history.keepUnexplained(cid, gap.through)) continue
+    if (unpinned.has(cid) || !history.grace.keepUnexplained(cid, gap.through)) continue
     if (++found.pins <= LOGGED_MAX) found.cids.push(cid)
   }
   unpinned.clear()
