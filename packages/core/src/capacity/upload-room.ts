@@ -44,7 +44,8 @@ interface EndedLease {
   readonly roots?: unknown
 }
 
-interface Account {
+/** The room that one upload has taken. */
+interface Usage {
   /** The size of the batches that have been admitted. */
   bytes: number
   isRecovered?: true
@@ -59,7 +60,7 @@ const sizeOf = (blocks: readonly BlockRef[]): number => blocks.reduce((sum, { si
  */
 export class UploadRoom {
   readonly #deps: UploadRoomDeps
-  readonly #accounts = new Map<string, Account>()
+  readonly #usages = new Map<string, Usage>()
   /** When an upload last gave up its room. The others then wait anew, since its blocks have yet to be collected. */
   #overflowedAt = Number.NEGATIVE_INFINITY
 
@@ -69,62 +70,62 @@ export class UploadRoom {
 
   /** Runs the `write` of a batch once there is room for it. Throws PEER_FULL, upon which the lease must end. */
   async admit<T>(batch: BatchRequest, options: AbortOptions, write: () => Promise<T>): Promise<T> {
-    const account = this.#accountOf(batch.upload)
-    await this.#assertPossible(batch, account, options)
-    using _room = await this.#take(batch, account, options)
-    const before = account.bytes
-    account.bytes += sizeOf(batch.blocks)
+    const usage = this.#usageOf(batch.upload)
+    await this.#assertPossible(batch, usage, options)
+    using _room = await this.#take(batch, usage, options)
+    const before = usage.bytes
+    usage.bytes += sizeOf(batch.blocks)
     try {
       return await write()
     } catch (cause) {
       if (!isClusterError(cause, 'IPFS_NO_SPACE')) throw cause
-      throw this.#refuse(account, partOf(before, sizeOf(batch.blocks)), errorText(cause), cause)
+      throw this.#refuse(usage, partOf(before, sizeOf(batch.blocks)), errorText(cause), cause)
     }
   }
 
   /** Call this for a lease from before this start, whose blocks become garbage like those of any idle upload. */
   recovered(upload: string): void {
-    this.#accountOf(upload).isRecovered = true
+    this.#usageOf(upload).isRecovered = true
   }
 
   /** Call this when the lease of an upload ends, which may be long after its last batch. It has `roots` if it succeeded. */
   end({ upload, bytes, isRecovered, roots }: EndedLease): void {
     const { garbage } = this.#deps
-    const account = this.#accounts.get(upload)
-    account?.idle?.cancel()
-    this.#accounts.delete(upload)
-    if (bytes === 0 && !account?.bytes && !isRecovered) return
+    const usage = this.#usages.get(upload)
+    usage?.idle?.cancel()
+    this.#usages.delete(upload)
+    if (bytes === 0 && !usage?.bytes && !isRecovered) return
     if (roots === undefined) garbage.abandoned()
     else garbage.mayExist()
   }
 
   stop(): void {
-    for (const { idle } of this.#accounts.values()) idle?.cancel()
-    this.#accounts.clear()
+    for (const { idle } of this.#usages.values()) idle?.cancel()
+    this.#usages.clear()
   }
 
-  #accountOf(upload: string): Account {
-    const account = this.#accounts.get(upload) ?? { bytes: 0 }
-    this.#accounts.set(upload, account)
-    account.idle?.cancel()
-    account.idle = this.#deps.clock.schedule(IDLE_MS, () => this.end({ upload, ...account }))
-    return account
+  #usageOf(upload: string): Usage {
+    const usage = this.#usages.get(upload) ?? { bytes: 0 }
+    this.#usages.set(upload, usage)
+    usage.idle?.cancel()
+    usage.idle = this.#deps.clock.schedule(IDLE_MS, () => this.end({ upload, ...usage }))
+    return usage
   }
 
   /**
    * Refuses an upload by its distinct size. Any stored block may turn out to be one of its own, which needs no room,
    * so the upload has to exceed the room and the stored bytes together.
    */
-  async #assertPossible({ blocks, restBytes }: BatchRequest, account: Account, options: AbortOptions): Promise<void> {
+  async #assertPossible({ blocks, restBytes }: BatchRequest, usage: Usage, options: AbortOptions): Promise<void> {
     const { gauge } = this.#deps
     const size = sizeOf(blocks) + restBytes
     if (restBytes === 0 || size <= gauge.capacity) return
     await gauge.now(options)
     if (size <= gauge.capacity) return
-    throw this.#refuse(account, `this upload of at least ${formatBytes(size)}`, gauge.text)
+    throw this.#refuse(usage, `this upload of at least ${formatBytes(size)}`, gauge.text)
   }
 
-  async #take({ upload, blocks }: BatchRequest, account: Account, options: AbortOptions): Promise<Disposable> {
+  async #take({ upload, blocks }: BatchRequest, usage: Usage, options: AbortOptions): Promise<Disposable> {
     const { ipfs, gauge, garbage, clock } = this.#deps
     const ample = gauge.take(sizeOf(blocks))
     if (ample !== undefined) return ample
@@ -138,15 +139,15 @@ export class UploadRoom {
       const room = gauge.take(needs)
       if (room !== undefined) return room
       garbage.roomNeeded()
-      const isLargest = this.#accounts.values().every(({ bytes }) => bytes <= account.bytes)
+      const isLargest = this.#usages.values().every(({ bytes }) => bytes <= usage.bytes)
       const mayGetRoom = wasChanging || garbage.isBeingFreed || !isLargest
       const until = Math.max(since, this.#overflowedAt) + WAIT_MS
-      if (!mayGetRoom || !this.#accounts.has(upload) || clock.monotonic() >= until)
-        throw this.#refuse(account, partOf(account.bytes, needs), gauge.text)
+      if (!mayGetRoom || !this.#usages.has(upload) || clock.monotonic() >= until)
+        throw this.#refuse(usage, partOf(usage.bytes, needs), gauge.text)
     }
   }
 
-  #refuse({ bytes }: Account, what: string, reason: string, cause?: unknown): ClusterError {
+  #refuse({ bytes }: Usage, what: string, reason: string, cause?: unknown): ClusterError {
     const { self, garbage, note, clock } = this.#deps
     const retry = garbage.isBeingFreed ? 'retry after the pending garbage collection, ' : ''
     if (bytes > 0) {
