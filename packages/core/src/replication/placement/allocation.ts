@@ -1,12 +1,4 @@
-import {
-  type AbortOptions,
-  type Allocator,
-  isClusterError,
-  type PeerId,
-  type Pin,
-  PinKey,
-  pinOf,
-} from '@cluster/interface'
+import { type AbortOptions, type Allocator, isClusterError, type PeerId, type Pin, PinKey } from '@cluster/interface'
 import { formatBytes } from '../../capacity/space.ts'
 import { domainsOf } from '../replicas/domains.ts'
 import { isUp } from '../replicas/up.ts'
@@ -14,6 +6,9 @@ import { allocate } from './allocator/allocate.ts'
 import { avoidingSharedNodes } from './allocator/shared-nodes.ts'
 import type { AllocationDeps } from './deps.ts'
 import { awaitNamedPeers, type Excluded, freshMetrics } from './fresh-metrics.ts'
+
+/** What allocation reads of a pin. An upload is allocated before its CID is known. */
+export type Allocatable = Pick<Pin, 'allocations' | 'userAllocations' | 'replicationFactorMin' | 'replicationFactorMax'>
 
 export interface AllocationHints {
   readonly size?: number | undefined
@@ -32,7 +27,7 @@ interface Holders {
  */
 export async function allocatePin(
   deps: AllocationDeps,
-  pin: Pin,
+  pin: Allocatable,
   current: readonly PeerId[],
   options: AllocationHints & AbortOptions = {},
 ): Promise<readonly PeerId[]> {
@@ -62,7 +57,7 @@ const downPeers = (deps: AllocationDeps, except: readonly PeerId[] = []): Exclud
  */
 function allocateBySize(
   deps: AllocationDeps,
-  pin: Pin,
+  pin: Allocatable,
   current: readonly PeerId[],
   { size, preferred = [], holders }: AllocationHints & Holders,
   excluded: Excluded,
@@ -88,7 +83,7 @@ function allocateBySize(
 /** Allocates a pin using only the metrics already known. `excluded` maps ineligible peers to the reason. */
 export function allocateNow(
   deps: AllocationDeps,
-  pin: Pin,
+  pin: Allocatable,
   current: readonly PeerId[],
   excluded: Excluded = new Map(),
   { holders, preferred = [] }: Holders & Pick<AllocationHints, 'preferred'> = {},
@@ -152,6 +147,8 @@ export function withPlacement(deps: AllocationDeps, pin: Pin): Pin {
   return isManual ? { ...pin, metadata: { ...pin.metadata, [PinKey.placement]: 'manual' } } : pin
 }
 
+type NamedPeers = Pick<Pin, 'allocations' | 'userAllocations'>
+
 export interface CandidateRequest extends AllocationHints, Holders {
   /** At least 1. */
   readonly count: number
@@ -165,19 +162,19 @@ export interface CandidateRequest extends AllocationHints, Holders {
  */
 export function candidatesFor(
   deps: AllocationDeps,
-  pin: Pin,
+  pin: NamedPeers,
   { count, excluded, ...hints }: CandidateRequest,
 ): readonly PeerId[] {
   return allocateBySize(deps, { ...pin, replicationFactorMin: 1, replicationFactorMax: count }, [], hints, excluded)
 }
 
 export const bestCandidates = (deps: AllocationDeps, count: number): readonly PeerId[] =>
-  candidatesOrNone(deps, pinOf(''), { count, excluded: new Map() })
+  candidatesOrNone(deps, { allocations: [], userAllocations: [] }, { count, excluded: new Map() })
 
 /** Like `candidatesFor`, but only among the members that are up. If those are too few, it first asks for missing metrics. */
 export async function replacementsFor(
   deps: AllocationDeps,
-  pin: Pin,
+  pin: NamedPeers,
   request: CandidateRequest,
   options: AbortOptions,
 ): Promise<readonly PeerId[]> {
@@ -189,7 +186,7 @@ export async function replacementsFor(
   return find()
 }
 
-function candidatesOrNone(deps: AllocationDeps, pin: Pin, request: CandidateRequest): readonly PeerId[] {
+function candidatesOrNone(deps: AllocationDeps, pin: NamedPeers, request: CandidateRequest): readonly PeerId[] {
   try {
     return candidatesFor(deps, pin, request)
   } catch (err) {

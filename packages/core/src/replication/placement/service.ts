@@ -16,6 +16,7 @@ import { logPeerRequest } from '../../common/log-lines.ts'
 import { WHOLE_CLUSTER } from '../../membership/peers/index.ts'
 import { isUp } from '../replicas/up.ts'
 import {
+  type Allocatable,
   type AllocationHints,
   allocateNow,
   allocatePin,
@@ -57,12 +58,16 @@ export class Placement {
   }
 
   /** Chooses the peers for a pin, and keeps those of `current` that are still eligible. Throws NOT_ENOUGH_PEERS. */
-  allocate(pin: Pin, current: readonly PeerId[], options: AllocationHints & AbortOptions): Promise<readonly PeerId[]> {
+  allocate(
+    pin: Allocatable,
+    current: readonly PeerId[],
+    options: AllocationHints & AbortOptions,
+  ): Promise<readonly PeerId[]> {
     return allocatePin(this.#deps, pin, current, options)
   }
 
   /** Chooses peers that are up to take the place of those that have failed. There may be too few, or none. */
-  replacements(pin: Pin, request: CandidateRequest, options: AbortOptions): Promise<readonly PeerId[]> {
+  replacements(pin: Allocatable, request: CandidateRequest, options: AbortOptions): Promise<readonly PeerId[]> {
     return replacementsFor(this.#deps, pin, request, options)
   }
 

@@ -18,7 +18,8 @@ export interface Destinations {
   hasChoice: boolean
   /** Whether another peer can take the place of a destination: not with factor -1 or `local`. */
   areReplaceable: boolean
-  pinFor: (root: string) => Pin
+  /** The pin of the root, whose CID is known only at the end. */
+  pin: Omit<Pin, 'cid'>
 }
 
 /** Chooses the peers for an add, without side effects. `preferred` are those that have its blocks, best first. */
@@ -30,7 +31,7 @@ export async function placementOf(
   assertWritable(deps)
   deps.capacity.assertStateRoom()
   const { self, placement } = deps
-  const pin = deps.pins.withFactors(pinOf('', pinOptionsOf(addOptions)))
+  const { cid: _, ...pin } = deps.pins.withFactors(pinOf('', pinOptionsOf(addOptions)))
   const everywhere = pin.replicationFactorMin < 0
   const size = addOptions.sizeHint
   const chosen = everywhere ? eligiblePeers(deps) : await placement.allocate(pin, [], { ...options, size })
@@ -48,7 +49,7 @@ export async function placementOf(
     allocations,
     hasChoice: !everywhere && !isDecided && allocations.length < deps.peerSet.storagePeers().length,
     areReplaceable: !everywhere && !isLocal,
-    pinFor: (root) => ({ ...pin, cid: root, allocations: everywhere ? [] : allocations }),
+    pin: { ...pin, allocations: everywhere ? [] : allocations },
   }
 }
 
@@ -84,12 +85,12 @@ export async function fallbackOf(
 /** Chooses peers for the destinations of an add that have failed, and reserves its size on them. */
 export async function replacementsOf(
   { deps, addOptions, signal }: Job,
-  { pinFor }: Destinations,
+  { pin }: Destinations,
   { count, receivers, chosen }: Vacancies,
 ): Promise<readonly PeerId[]> {
   const size = addOptions.sizeHint
   const excluded = new Map(chosen.map((peer) => [peer, 'it has been a destination of the upload']))
-  const peers = await deps.placement.replacements(pinFor(''), { count, excluded, holders: receivers, size }, { signal })
+  const peers = await deps.placement.replacements(pin, { count, excluded, holders: receivers, size }, { signal })
   deps.placement.reserve(peers, size)
   return peers
 }
@@ -104,10 +105,10 @@ export async function allocatedAsStored(
   { receivers, chosen }: Omit<Vacancies, 'count'>,
 ): Promise<Destinations> {
   if (!planned.areReplaceable) return planned
-  const count = Math.max(0, planned.pinFor('').replicationFactorMin - receivers.length)
+  const count = Math.max(0, planned.pin.replicationFactorMin - receivers.length)
   const spare = count === 0 ? [] : await replacementsOf(job, planned, { count, receivers, chosen })
   const allocations = [...new Set([...receivers, ...spare, ...chosen])].slice(0, receivers.length + count)
-  return { ...planned, allocations, pinFor: (root) => ({ ...planned.pinFor(root), allocations }) }
+  return { ...planned, allocations, pin: { ...planned.pin, allocations } }
 }
 
 /** The peers that may store an upload, which excludes those that are down, full or leaving the cluster. */

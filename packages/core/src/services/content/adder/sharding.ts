@@ -173,9 +173,10 @@ export class Sharder implements Sink {
     for (const { cid, data } of blocks) await upload.put(CID.parse(cid), data)
     await upload.flush([root.toString()], { isWhole: true })
     const index = this.#shards.length
-    const { allocations, pinFor } = await upload.finalPlacement()
+    const { allocations, pin } = await upload.finalPlacement()
     this.#uncommitted.set(shard, {
-      ...pinFor(root.toString()),
+      ...pin,
+      cid: root.toString(),
       type: PinType.shard,
       name: `${addOptions.name}-shard-${index}`,
       maxDepth: blocks.length > 1 ? 2 : 1,

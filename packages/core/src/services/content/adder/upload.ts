@@ -113,10 +113,11 @@ export class Upload implements Sink {
     if (job.addOptions.keep !== undefined) await assertFitForVersion(job, roots)
     // Content that is not pinned need not be a whole DAG.
     if (!job.addOptions.noPin) await this.replaceFailed(cids)
-    const { allocations, pinFor } = await this.finalPlacement()
+    const { allocations, pin } = await this.finalPlacement()
     job.outputs.reallocate(this.#allocations.promise, allocations)
     const pins: Pin[] = []
-    for (const root of job.addOptions.noPin ? [] : roots) pins.push(await commitRoot(job, pinFor(root.cid), root))
+    for (const root of job.addOptions.noPin ? [] : roots)
+      pins.push(await commitRoot(job, { ...pin, cid: root.cid }, root))
     const receivers = await this.confirm(cids)
     for (const pin of pins) await awaitProtected(job.deps, pin, receivers, job.signal)
   }
@@ -174,11 +175,11 @@ export class Upload implements Sink {
   async #send(holders: readonly PeerId[]): Promise<Transfer> {
     if (this.#isAbandoned) throw new Error('the upload has failed')
     const { deps, addOptions, owner, incremental, signal } = this.#job
-    const { destinations, allocations, areReplaceable, pinFor } = this.#placement
+    const { destinations, allocations, areReplaceable, pin } = this.#placement
     const { sizeHint, distinctSize } = addOptions
     this.#allocations.resolve(allocations)
     const gained = allocations.filter((peer) => !holders.includes(peer))
-    if (!isEverywhere(pinFor(''))) deps.placement.reserve(gained, sizeHint)
+    if (!isEverywhere(pin)) deps.placement.reserve(gained, sizeHint)
     const fallback = this.#fallback?.destinations
     const fullNote = fallback === undefined && gained.length < allocations.length ? HOLDERS_NOTE : ''
     const terms = {
