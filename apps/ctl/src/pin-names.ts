@@ -144,15 +144,17 @@ function pinToDownload(named: Named): NamedPin {
   return pinned
 }
 
-/** Any pin of a name, with its status, in the form of a version. One from the pinset has no ID and no account. */
-export async function asVersion({ client }: Connection, { request, pin, addedAt }: NamedPin): Promise<PinRequest> {
+/** Any pin of a name, with its status. Only a request has an ID and an account. */
+export type PinWithStatus = Omit<PinRequest, 'id' | 'account'> & Partial<Pick<PinRequest, 'id' | 'account'>>
+
+export async function withStatus({ client }: Connection, { request, pin, addedAt }: NamedPin): Promise<PinWithStatus> {
   if (request !== undefined) return request
   const { cid, name, metadata, origins, mode, replicationFactorMin, replicationFactorMax, expireAt } = pin
   const info = await client.status(cid)
   const { status } = info.replication ?? replicationOf(replicationFactorMin, replicasIn(info))
   const options = { name, metadata, origins, mode, replicationFactorMin, replicationFactorMax }
   const expiresAt = isUnsetTime(expireAt) ? undefined : millisOf(expireAt)
-  return { id: '', account: '', cid, ...options, createdAt: addedAt, expiresAt, status, size: pin.size }
+  return { cid, ...options, createdAt: addedAt, expiresAt, status, size: pin.size }
 }
 
 /** The change that removes this pin, and no other of its CID. */

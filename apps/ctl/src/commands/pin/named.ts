@@ -11,17 +11,18 @@ import { humanBytes } from '../../format/human.ts'
 import { type Column, printList } from '../../format/table.ts'
 import { localTime } from '../../format/time.ts'
 import {
-  asVersion,
   currentPin,
   didYouMean,
   distinctPins,
   isVersion,
   type Named,
   nonePinned,
+  type PinWithStatus,
   quoted,
   requestsNamed,
   requireNamed,
   resolveName,
+  withStatus,
 } from '../../pin-names.ts'
 import { noteSites } from '../../publish/sites.ts'
 import { reviewIfSite } from '../../publish/stored.ts'
@@ -46,6 +47,9 @@ const COLUMNS: readonly Column<PinRequest>[] = [
     isText: true,
   },
 ]
+
+/** Every pin of a name is printed in the format of a request, with the fields that it lacks left empty. */
+const printable = ({ id = '', account = '', ...pin }: PinWithStatus): PinRequest => ({ id, account, ...pin })
 
 /** A table on a terminal. Scripts get the lines of `requests ls`. */
 const versionFormat = ({ out }: Session) => ({
@@ -125,17 +129,17 @@ export async function requireVersions(session: Session, name: string): Promise<r
   throw new ClientError('', `${quoted(name)} has no versions. Fix: create one with "publish" or "pin set"`)
 }
 
-async function newestPinned(session: Session, { name, pins }: Named): Promise<PinRequest> {
+async function newestPinned(session: Session, { name, pins }: Named): Promise<PinWithStatus> {
   for (const [i, pin] of pins.entries())
-    if ((await asVersion(session, pin)).status === 'pinned')
-      return asVersion(session, currentPin({ name, pins: pins.slice(i) }))
+    if ((await withStatus(session, pin)).status === 'pinned')
+      return withStatus(session, currentPin({ name, pins: pins.slice(i) }))
   throw nonePinned(name)
 }
 
-async function newestOncePinned(session: Session, named: Named, timeoutMs: number): Promise<PinRequest> {
+async function newestOncePinned(session: Session, named: Named, timeoutMs: number): Promise<PinWithStatus> {
   const request = named.pins[0]?.request
   if (request !== undefined) return waitForRequest(session.client, request, timeoutMs)
-  const version = await asVersion(session, currentPin(named))
+  const version = await withStatus(session, currentPin(named))
   const { cid, mode, replicationFactorMin: minimum } = version
   await waitWithProgress(session.client, { cid, mode, target: 'pinned', minimum, timeoutMs })
   return { ...version, status: 'pinned' }
@@ -172,8 +176,8 @@ $ CID=$(ipfs-cluster-ctl pin get --pinned website)`
     const named = await requireNamed(session, name)
     const version = flags.wait
       ? await newestOncePinned(session, named, flags['wait-timeout'])
-      : await (flags.pinned ? newestPinned(session, named) : asVersion(session, currentPin(named)))
-    session.out.value(version, codec, ({ cid }) => cid)
+      : await (flags.pinned ? newestPinned(session, named) : withStatus(session, currentPin(named)))
+    session.out.value(printable(version), codec, ({ cid }) => cid)
   }
 }
 
@@ -192,7 +196,7 @@ export class PinVersions extends NameCommand {
       ? { codec, text: ({ cid }: PinRequest) => cid, columns: undefined }
       : versionFormat(session)
     await printList(session.out, format, async (print) => {
-      for (const pin of pins) await print(await asVersion(session, pin))
+      for (const pin of pins) await print(printable(await withStatus(session, pin)))
     })
     if (!flags.quiet) noteFollowing(named.pins.find(isVersion)?.request, 'follows')
   }
