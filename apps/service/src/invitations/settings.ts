@@ -21,14 +21,19 @@ const FIELDS = [...leaves(serviceSchema)]
   .map(({ path, meta }) => ({ key: path.join('.'), path, isSecret: meta.secret === true }))
   .filter(({ key }) => key in SHARED_SETTINGS)
 
+/** An API without an address listens on its default port. */
+function listensOnlyOnUnixSockets(api: JsonObject): boolean {
+  const addresses = [api.http_listen_multiaddress ?? api.listen_multiaddress ?? []].flat()
+  return addresses.length > 0 && addresses.every((address) => String(address).startsWith('/unix/'))
+}
+
 /** The APIs that need no credentials, except those that are protected by the permissions of a Unix socket. */
 function openApisOf(file: JsonObject): string[] {
   if (valueAt(file, REQUIRE_CREDENTIALS) === true) return []
   return ['restapi', 'pinsvcapi', 'ipfsproxy'].filter((name) => {
     const api = valueAt(file, ['api', name])
-    if (!isObject(api) || api.basic_auth_credentials) return false
-    const addresses = [api.http_listen_multiaddress ?? api.listen_multiaddress ?? []].flat()
-    return addresses.length === 0 || addresses.some((address) => !String(address).startsWith('/unix/'))
+    if (!isObject(api)) return false
+    return !api.basic_auth_credentials && !listensOnlyOnUnixSockets(api)
   })
 }
 
@@ -40,34 +45,47 @@ export async function offeredSettings(
   const file = fileOf(await withHashedPasswords(config))
   const settingsOf = (withSecrets: boolean) =>
     Object.fromEntries(
-      FIELDS.flatMap(({ key, path, isSecret }) => {
+      FIELDS.filter(({ isSecret }) => withSecrets || !isSecret).flatMap(({ key, path }) => {
         const value = valueAt(file, path)
-        return value === undefined || (isSecret && !withSecrets) ? [] : [[key, JSON.stringify(value)] as const]
+        return value === undefined ? [] : [[key, JSON.stringify(value)] as const]
       }),
     )
   const { restapi, pinsvcapi } = config.api
   const hasUsers = Boolean(restapi?.basic_auth_credentials)
   if (requiresCredentials(config)) setAt(file, REQUIRE_CREDENTIALS, true)
-  if (copiesUsers && Buffer.byteLength(JSON.stringify(settingsOf(true))) <= SETTINGS_BYTES_MAX)
-    return { settings: settingsOf(redeems), hasUsers, openApis: openApisOf(file) }
+  const usersFit = Buffer.byteLength(JSON.stringify(settingsOf(true))) <= SETTINGS_BYTES_MAX
+  if (copiesUsers && usersFit) return { settings: settingsOf(redeems), hasUsers, openApis: openApisOf(file) }
   // A peer that does not get the users is locked instead.
   if (hasUsers || pinsvcapi?.basic_auth_credentials) setAt(file, REQUIRE_CREDENTIALS, true)
   return { settings: settingsOf(false), hasUsers }
 }
 
 /** Whether the new peer needs `require_credentials` to be as closed as the inviting one. */
-export const mustRequireCredentials = ({ settings, hasUsers, openApis }: OfferedSettings): boolean =>
-  settings[REQUIRE_CREDENTIALS.join('.')] === 'true' || (hasUsers && openApis === undefined)
+export function mustRequireCredentials({ settings, hasUsers, openApis }: OfferedSettings): boolean {
+  if (settings[REQUIRE_CREDENTIALS.join('.')] === 'true') return true
+  // An offer has `openApis` only if it includes the users.
+  const lacksUsers = openApis === undefined
+  return hasUsers && lacksUsers
+}
 
 /** Whether copying a value could only take away the users, webhooks or restrictions that a configuration has. */
-const onlyRemoves = (key: string, value: Json): boolean =>
-  value === null ||
-  (Array.isArray(value) && (value.length === 0 || value.includes('*'))) ||
-  (key === REQUIRE_CREDENTIALS.join('.') && value === false)
+function onlyRemoves(key: string, value: Json): boolean {
+  if (value === null) return true
+  if (Array.isArray(value)) return value.length === 0 || value.includes('*')
+  return key === REQUIRE_CREDENTIALS.join('.') && value === false
+}
 
-/** An inviting peer with Kubo has no network settings. `private` is never a default, so the operator has chosen it. */
-const keepsOwnNetwork = ({ ipfs }: Pick<Offer, 'ipfs'>, own: Json | undefined): boolean =>
-  ipfs === 'kubo' || own === 'private'
+/** Whether the new peer's own value of a setting stays, although the inviting peer offers another. */
+function keepsOwn(key: string, own: Json | undefined, offered: Json, invitingIpfs: Offer['ipfs']): boolean {
+  // A reference names a file or a variable of one machine.
+  if (isReference(own) || isReference(offered)) return true
+  const isNetworkSetting = SHARED_SETTINGS[key]?.isExact === true
+  if (!isNetworkSetting) return onlyRemoves(key, offered)
+  // An inviting peer with Kubo has no network settings.
+  if (invitingIpfs === 'kubo') return true
+  // `private` is never a default, so the operator has chosen it.
+  return own === 'private'
+}
 
 /** Copies the offer into `file`, a service.json in `folder`. Returns what the operator should know about the result. */
 export function copySettings(
@@ -76,12 +94,12 @@ export function copySettings(
   machine: { readonly folder: string; readonly env: Environment },
 ): readonly ConfigWarning[] {
   for (const { key, path } of FIELDS) {
-    const value: Json = JSON.parse(offer.settings[key] ?? 'null')
-    const [section, own] = [valueAt(file, path.slice(0, -1)), valueAt(file, path)]
-    if (!isObject(section) || isReference(value) || isReference(own)) continue
-    if (SHARED_SETTINGS[key]?.isExact ? keepsOwnNetwork(offer, own) : onlyRemoves(key, value)) continue
-    if (value === null) delete section[path.at(-1) ?? '']
-    else setAt(file, path, value)
+    const section = valueAt(file, path.slice(0, -1))
+    if (!isObject(section)) continue
+    const offered: Json = JSON.parse(offer.settings[key] ?? 'null')
+    if (keepsOwn(key, valueAt(file, path), offered, offer.ipfs)) continue
+    if (offered === null) delete section[path.at(-1) ?? '']
+    else setAt(file, path, offered)
   }
   if (mustRequireCredentials(offer)) setAt(file, REQUIRE_CREDENTIALS, true)
   // Which APIs have users is only known once the token is redeemed.
