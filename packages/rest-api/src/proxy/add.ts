@@ -1,3 +1,4 @@
+import { hashCar, hashFiles } from '@cluster/importer'
 import {
   type AddedOutput,
   type AddSource,
@@ -17,8 +18,9 @@ import { cidWriter } from './cid-base.ts'
 import type { CommandDeps } from './commands.ts'
 import { type Exchange, ipfsError, ipfsErrorLine } from './exchange.ts'
 import { type ImportSettingsDeps, importDefaultsOf } from './import-settings.ts'
-import { ONLY_HASH } from './only-hash.ts'
 import type { Parameters } from './parameters.ts'
+
+const ONLY_HASH: Adds = { add: hashFiles, addCar: (car, _options, abort) => hashCar(car, '', abort) }
 
 const withErrorPrefix = <T>(prefix: string, parse: () => T): T => {
   try {
