@@ -158,19 +158,6 @@ describe('the directories of core', () => {
     expect(wrong).toEqual([])
   })
 
-  it('make IPFS give up content only in retention, whose index lists every way', () => {
-    const removing = files.filter((file) => /\bipfs\.(unpin|unpinTemporary|repoGc)\(/.test(read(file)))
-    expect(removing.map((file) => file.slice(SRC.length)).sort()).toEqual([
-      // These only pass on the calls of the others.
-      'capacity/space-guard.ts',
-      'capacity/write-watch.ts',
-      'common/ipfs/connector.ts',
-      'replication/retention/collect.ts',
-      'replication/retention/replicas.ts',
-      'storage/blocks/store/lease-nodes.ts',
-    ])
-  })
-
   it('do not import raft, except for node', () => {
     const importsRaft = (file: string) => importsOf(file).some((name) => /^@cluster\/(consensus-)?raft\b/.test(name))
     expect(files.filter((file) => groupOf(file) !== 'node' && importsRaft(file))).toEqual([])

@@ -1,5 +1,5 @@
 import type { AbortOptions, CidText, Monitor, PeerId, Pin, Random, Startable, StateChange } from '@cluster/interface'
-import type { GuardedIpfs, IpfsPort } from '../common/ipfs/index.ts'
+import type { GuardedIpfs, IpfsPort, IpfsRemoval } from '../common/ipfs/index.ts'
 import { Garbage } from './garbage.ts'
 import { MemberSpace } from './member-space.ts'
 import { OwnSpace, type OwnSpaceDeps } from './own-space.ts'
@@ -13,7 +13,7 @@ import { UploadRoom } from './upload-room.ts'
 import { WriteWatch } from './write-watch.ts'
 
 export interface CapacityDeps extends Omit<SizeServiceDeps, 'store' | 'livePeers'>, Pick<SpaceDeps, 'freeBytes'> {
-  ipfs: IpfsPort
+  ipfs: IpfsPort & IpfsRemoval
   /** By default, sizes are kept in memory. */
   sizes?: SizeStore | undefined
   config: { readonly reserve_bytes?: number | undefined; readonly gc_when_full?: boolean | undefined } | undefined
@@ -27,7 +27,7 @@ export interface CapacityDeps extends Omit<SizeServiceDeps, 'store' | 'livePeers
 
 /** Tracks the sizes of pins and the free space of each member (docs/internals/capacity.md). */
 export class Capacity implements Startable {
-  readonly ipfs: GuardedIpfs
+  readonly ipfs: GuardedIpfs & IpfsRemoval
   readonly sizes: SizeService
   readonly members: MemberSpace
   readonly own: OwnSpace

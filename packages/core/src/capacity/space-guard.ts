@@ -12,7 +12,7 @@ import {
 } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import { lru } from '@cluster/runtime/lru'
-import type { GuardedIpfs, IpfsPort } from '../common/ipfs/index.ts'
+import type { GuardedIpfs, IpfsPort, IpfsRemoval } from '../common/ipfs/index.ts'
 import type { Garbage } from './garbage.ts'
 import { estimateMissingBytes, type SamplerDeps } from './missing-bytes.ts'
 import type { PinSizes } from './pin-sizes.ts'
@@ -48,7 +48,7 @@ const REMEMBERED_MAX = 10_000
 
 export interface SpaceGuardDeps extends SamplerDeps {
   self: PeerId
-  ipfs: IpfsPort
+  ipfs: IpfsPort & IpfsRemoval
   gauge: Pick<RoomGauge, 'recent' | 'now' | 'last' | 'used' | 'capacity' | 'text'>
   garbage: Pick<Garbage, 'mayExist' | 'abandoned' | 'roomNeeded'>
   sizes: Pick<PinSizes, 'cached' | 'record'>
@@ -103,7 +103,7 @@ export class SpaceGuard {
   }
 
   /** Returns the view of IPFS that this guard protects. */
-  ipfs(): GuardedIpfs {
+  ipfs(): GuardedIpfs & IpfsRemoval {
     const { ipfs, garbage } = this.#deps
     return {
       ...ipfs,

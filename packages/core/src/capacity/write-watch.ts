@@ -15,7 +15,7 @@ import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import { identity } from 'multiformats/hashes/identity'
 import { sha256 } from 'multiformats/hashes/sha2'
-import type { IpfsPort } from '../common/ipfs/index.ts'
+import type { IpfsPort, IpfsRemoval } from '../common/ipfs/index.ts'
 
 /** The minimum time between two probes, and the timeout of each. */
 const PROBE_INTERVAL_MS = 10_000
@@ -26,7 +26,7 @@ const PROBE_CID = CID.createV1(raw.code, identity.digest(Buffer.from(PROBE_TEXT)
 const READ_ONLY_WHY_MAX = 400
 
 export interface WriteWatchDeps {
-  readonly ipfs: IpfsPort
+  readonly ipfs: IpfsPort & IpfsRemoval
   readonly clock: Clock
   readonly logger: Logger
   /** Called when the repository stops or starts being writable. */
@@ -50,7 +50,7 @@ export class WriteWatch {
   }
 
   /** Returns a view of IPFS in which every call that may write is watched. */
-  ipfs(): IpfsPort {
+  ipfs(): IpfsPort & IpfsRemoval {
     const { ipfs } = this.#deps
     const failed = (err: unknown): never => {
       const typed = typedError(err)

@@ -14,7 +14,7 @@ import type { PendingCollection } from '../capacity/pending-collection.ts'
 import type { SizeStore } from '../capacity/size-store.ts'
 import type { StateDisk } from '../capacity/state-disk.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
-import type { IpfsPort } from '../common/ipfs/index.ts'
+import type { IpfsPort, IpfsRemoval } from '../common/ipfs/index.ts'
 import type { ReleaseStore } from '../common/rpc/member-releases.ts'
 import type { RemotePeers } from '../common/rpc/remote-peers.ts'
 import type { SuppliedRemotePeers } from '../common/rpc/supplied.ts'
@@ -136,7 +136,7 @@ export interface PeerSettings extends ConsensusSettings {
 
 /** The adapters that the use cases need. The consensus provider has its own. */
 export type PeerPorts = Omit<PeerAdapters, keyof RaftAdapters | 'ipfs' | 'remote' | 'pubsub'> & {
-  ipfs: IpfsPort
+  ipfs: IpfsPort & IpfsRemoval
   remote: RemotePeers
   /** Chooses how metrics travel, given the other members. */
   pubsubOf: (others: () => readonly PeerId[], policy: ConsensusPolicy) => PubSub

@@ -72,7 +72,7 @@ export const jsonMetrics: MetricCodec = {
 const depsOf = (parts: Parts) => ({
   ...parts,
   state: parts.gatedPinset,
-  ipfs: parts.watchedIpfs,
+  ipfs: { ...parts.watchedIpfs, repoGc: parts.removal.repoGc },
   tracker: parts.gatedTracker,
   store: parts.blockStore,
   collections: parts.blockStore.collections,

@@ -4,7 +4,7 @@ import { completeConnector } from './connector.ts'
 import { customAdapter } from './custom.ts'
 import { embeddedAdapter } from './embedded.ts'
 import { kuboAdapter } from './kubo.ts'
-import type { Adapter, IpfsPort } from './port.ts'
+import type { Adapter, IpfsPort, IpfsRemoval } from './port.ts'
 
 const EMBEDDED = embeddedAdapter(customAdapter)
 /** A user's node can run in the peer's process and still have other users. */
@@ -18,7 +18,7 @@ function adapterOf(connector: Pick<IpfsConnector, 'isEmbedded' | 'ownerOf'>): Ad
 }
 
 /** Each member of the connector is read when it is used, since `start` may define it. So is the choice of the adapter. */
-export function ipfsPortOf(connector: IpfsConnector, clock: Clock = systemClock): IpfsPort {
+export function ipfsPortOf(connector: IpfsConnector, clock: Clock = systemClock): IpfsPort & IpfsRemoval {
   const adapter = () => adapterOf(connector)
   return {
     ...completeConnector(connector, clock),

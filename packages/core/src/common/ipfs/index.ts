@@ -8,4 +8,4 @@ export {
   isRootPinned,
   storedBlock,
 } from './lookups.ts'
-export type { GuardedIpfs, IpfsPort } from './port.ts'
+export type { GuardedIpfs, IpfsPort, IpfsRemoval } from './port.ts'

@@ -9,8 +9,6 @@ interface Calls
     | 'id'
     | 'pin'
     | 'pinLocal'
-    | 'unpin'
-    | 'unpinTemporary'
     | 'pinLsCid'
     | 'pinLs'
     | 'ownerOf'
@@ -23,7 +21,6 @@ interface Calls
     | 'repoStat'
     | 'freeBytes'
     | 'expectRepository'
-    | 'repoGc'
     | 'resolve'
     | 'resolveName'
     | 'provide'
@@ -131,13 +128,19 @@ export type Adapter = {
   ) => ReturnType<KindPort[Name]>
 } & Pick<KindPort, 'workingSpace'>
 
-export interface ConnectorPort extends Calls, Settings, Capabilities {}
+/**
+ * The calls that make the node give up content. `IpfsPort` lacks them, so that a part has them only if the wiring passes
+ * them on purpose. `replication/retention/index.ts` lists every use.
+ */
+export type IpfsRemoval = Pick<Methods, 'unpin' | 'unpinTemporary' | 'repoGc'>
+
+export interface ConnectorPort extends Calls, Settings, Capabilities, IpfsRemoval {}
 
 /**
  * This peer's IPFS node, as core sees it. Its pins can fill the disk: see `GuardedIpfs`. All members are functions that
  * need no `this`, so a view of the port is a copy with some of them replaced.
  */
-export interface IpfsPort extends ConnectorPort, KindPort {}
+export interface IpfsPort extends Calls, Settings, Capabilities, KindPort {}
 
 /** The view of `SpaceGuard`, whose pins fail with IPFS_NO_SPACE instead of filling the disk. */
 export interface GuardedIpfs extends IpfsPort {

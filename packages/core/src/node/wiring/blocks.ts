@@ -25,7 +25,7 @@ export function wireBlocks(inputs: BlockInputs): BlockParts {
   const { ports } = inputs
   const { self, clock, remote, isConnected, logger, history, peerSet } = inputs.common
   const { members, pinset, policy, failureLog, rawIpfs } = inputs.common
-  const { operations, autoGc, capacity, guardedIpfs } = inputs.capacity
+  const { operations, autoGc, capacity, guardedIpfs, removal } = inputs.capacity
   const { adminStates, monitor, links } = inputs.membership
   const ledger = new Ledger(ports.ledger, pinset)
   const verified = new VerifiedBlocks({ ipfs: rawIpfs, store: ports.verified, clock, logger })
@@ -40,7 +40,7 @@ export function wireBlocks(inputs: BlockInputs): BlockParts {
     clock,
   })
   // Failed writes are noticed, but the guard would report the nodes of a lease as pins that do not fit.
-  const uploadIpfs = { ...rawIpfs, blockPut: guardedIpfs.blockPut }
+  const uploadIpfs = { ...rawIpfs, blockPut: guardedIpfs.blockPut, unpinTemporary: removal.unpinTemporary }
   const blockStore = new BlockStore({
     self,
     state: pinset,

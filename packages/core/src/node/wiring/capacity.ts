@@ -1,5 +1,5 @@
 import { Capacity } from '../../capacity/capacity.ts'
-import type { GuardedIpfs } from '../../common/ipfs/index.ts'
+import type { GuardedIpfs, IpfsRemoval } from '../../common/ipfs/index.ts'
 import { defaultHistorySettings } from '../../common/settings/history.ts'
 import { AutoGc } from '../../replication/retention/index.ts'
 import { Operations } from '../../storage/tracker/operations.ts'
@@ -7,7 +7,7 @@ import type { PeerPorts, PeerSettings } from '../peer-adapters.ts'
 import type { CommonParts } from './common.ts'
 
 export interface CapacityInputs {
-  readonly ports: Pick<PeerPorts, 'logger' | 'trash' | 'sizes' | 'stateDisk' | 'freeBytes'>
+  readonly ports: Pick<PeerPorts, 'ipfs' | 'logger' | 'trash' | 'sizes' | 'stateDisk' | 'freeBytes'>
   readonly config: Pick<PeerSettings, 'cluster' | 'tracker' | 'disk'>
   readonly common: CommonParts
 }
@@ -19,13 +19,15 @@ export interface CapacityParts {
   readonly capacity: Capacity
   /** IPFS whose pins stop at the reserve and are traced, and whose failed writes are noticed. */
   readonly guardedIpfs: GuardedIpfs
+  /** Only for the parts that `replication/retention/index.ts` lists. */
+  readonly removal: IpfsRemoval
 }
 
 /** The space of the IPFS node, and the pending operations and removed content, on which its measurements depend. */
 export async function wireCapacity(inputs: CapacityInputs): Promise<CapacityParts> {
   const { ports, config } = inputs
   const { self, clock, random, remote, history, metricStore } = inputs.common
-  const { traced, members, pinset, policy, needs, rawIpfs } = inputs.common
+  const { traced, members, pinset, policy, needs } = inputs.common
   const operations = new Operations({
     self,
     needs,
@@ -39,7 +41,7 @@ export async function wireCapacity(inputs: CapacityInputs): Promise<CapacityPart
     self,
     autoGc,
     state: pinset,
-    ipfs: rawIpfs,
+    ipfs: ports.ipfs,
     sizes: ports.sizes,
     stateDisk: ports.stateDisk,
     freeBytes: ports.freeBytes,
@@ -57,7 +59,8 @@ export async function wireCapacity(inputs: CapacityInputs): Promise<CapacityPart
     logger: ports.logger.child('diskinfo'),
   })
   operations.on('done', (cid) => capacity.sizes.completed(cid))
-  return { operations, autoGc, capacity, guardedIpfs: traced?.ipfs(capacity.ipfs) ?? capacity.ipfs }
+  const guardedIpfs = traced?.ipfs(capacity.ipfs) ?? capacity.ipfs
+  return { operations, autoGc, capacity, guardedIpfs, removal: capacity.ipfs }
 }
 
 async function openAutoGc({ ports, config, common }: CapacityInputs): Promise<AutoGc | undefined> {

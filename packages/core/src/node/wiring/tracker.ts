@@ -102,7 +102,7 @@ export function wireTracker(inputs: TrackerInputs, blocks: BlockParts): TrackerP
 
 function wireRetention(inputs: TrackerInputs, { ledger, blockStore }: BlockParts): RetentionParts {
   const { self, clock, remote, history, others, pinset, gatedPinset, policy, needs } = inputs.common
-  const { autoGc, guardedIpfs } = inputs.capacity
+  const { autoGc, guardedIpfs, removal } = inputs.capacity
   const { adminStates, identity } = inputs.membership
   const reports = new LatestReports()
   const remoteReplicas = new RemoteReplicas({ state: gatedPinset, remote, clock, logger: inputs.ports.logger })
@@ -120,7 +120,7 @@ function wireRetention(inputs: TrackerInputs, { ledger, blockStore }: BlockParts
   const retention = new ReplicaRetention({
     self,
     state: pinset,
-    ipfs: guardedIpfs,
+    ipfs: { ...guardedIpfs, unpin: removal.unpin },
     store: blockStore,
     ledger,
     autoGc,

@@ -12,7 +12,7 @@ import {
 } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
-import type { IpfsPort } from '../../common/ipfs/index.ts'
+import type { IpfsPort, IpfsRemoval } from '../../common/ipfs/index.ts'
 import type { BlockReader, BlockStore, ReplicaChecker } from '../../storage/blocks/index.ts'
 import type { ControlledTracker } from '../../storage/tracker/controlled-tracker.ts'
 import type { Survey } from '../replicas/survey.ts'
@@ -38,7 +38,7 @@ export interface CollectDeps extends UnconfirmedDeps, LostPinsDeps {
   readonly reader: Pick<BlockReader, 'copiesOf'>
   readonly checker: Pick<ReplicaChecker, 'hasAllBlocks' | 'repair'>
   readonly capacity: { room(options: AbortOptions): Promise<number> }
-  readonly ipfs: IpfsPort
+  readonly ipfs: IpfsPort & Pick<IpfsRemoval, 'repoGc'>
   readonly clock: Clock
   readonly logger: Logger
 }

@@ -3,6 +3,7 @@ import { unlessAborted } from '@cluster/runtime'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
 import {
   type IpfsPort,
+  type IpfsRemoval,
   isPinned,
   isPinnedDirectly,
   isPinnedRecursively,
@@ -18,7 +19,7 @@ import type { AutoGc } from './auto-gc.ts'
 
 export interface ReplicaRetentionDeps extends Pick<TrackerDeps, 'self' | 'state' | 'ledger' | 'grace' | 'needs'> {
   readonly policy: Pick<ConsensusPolicy, 'sync' | 'catchUp' | 'confirmsBeforeDeleting'>
-  readonly ipfs: Pick<IpfsPort, 'unpin' | 'mayUnpin' | 'ownerOf' | 'pinLsCid'>
+  readonly ipfs: Pick<IpfsPort, 'mayUnpin' | 'ownerOf' | 'pinLsCid'> & Pick<IpfsRemoval, 'unpin'>
   readonly store: Pick<BlockStore, 'hold'>
   readonly autoGc?: Pick<AutoGc, 'removedAt' | 'spare' | 'whenSaved'> | undefined
   /** Counts the other peers that hold a pin, or its root block, and how many must before this peer drops its replica. */

@@ -24,7 +24,7 @@ export interface TrackerDeps {
   readonly identity: { readonly current: Identity }
   readonly state: StateReader
   /** Without the methods that remove content: see `Retention`. */
-  readonly ipfs: Omit<GuardedIpfs, 'unpin' | 'repoGc'>
+  readonly ipfs: GuardedIpfs
   readonly ledger: Ledger
   readonly retention: Retention
   readonly grace: GracePeriods

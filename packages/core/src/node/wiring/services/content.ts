@@ -74,14 +74,14 @@ export function wireContent(
 export function wireCollection(inputs: ServiceInputs, pins: GcDeps['pins']): CollectionParts {
   const { ports } = inputs
   const { self, clock, remote, logger, consensus, history, peerSet, gatedPinset, policy, needs } = inputs.common
-  const { autoGc, capacity } = inputs.capacity
+  const { autoGc, capacity, removal } = inputs.capacity
   const { identity, peerNames } = inputs.membership
   const { ledger, blockStore, reader, gatedTracker, adoption, checker, watchedIpfs } = inputs.storage
   const { replicas } = inputs.replication
   const gcDeps: GcDeps = {
     self,
     state: gatedPinset,
-    ipfs: watchedIpfs,
+    ipfs: { ...watchedIpfs, repoGc: removal.repoGc },
     tracker: gatedTracker,
     store: blockStore,
     orphans: adoption,

@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events'
 import { type CidText, type Clock, isClusterError, type Logger } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { pause, unlessAborted } from '@cluster/runtime'
-import type { IpfsPort } from '../../../common/ipfs/index.ts'
+import type { IpfsPort, IpfsRemoval } from '../../../common/ipfs/index.ts'
 import type { Ledger } from '../../tracker/ledger.ts'
 import { decodeNode } from './node-format.ts'
 
@@ -21,7 +21,7 @@ export interface LeaseNode {
 }
 
 export interface LeaseNodesDeps {
-  readonly ipfs: Pick<IpfsPort, 'unpinTemporary' | 'blockGet' | 'indexVersion'>
+  readonly ipfs: Pick<IpfsPort, 'blockGet' | 'indexVersion'> & Pick<IpfsRemoval, 'unpinTemporary'>
   readonly ledger: Pick<Ledger, 'get' | 'list' | 'forget'>
   readonly autoGc?: { whenSaved(cid: CidText): Promise<void> } | undefined
   readonly clock: Clock

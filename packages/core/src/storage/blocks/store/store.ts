@@ -34,7 +34,7 @@ import type { BlockReader } from '../read/reader.ts'
 import type { VerifiedBlocks } from '../verified.ts'
 import { Collections, type RunningCollection } from './collections.ts'
 import { WriteGate } from './gate.ts'
-import { LeaseNodes } from './lease-nodes.ts'
+import { LeaseNodes, type LeaseNodesDeps } from './lease-nodes.ts'
 import { type Lease, Leases, type LeasesDeps, plainTerms } from './leases.ts'
 import { refsOf, StoredCopies } from './stored-copies.ts'
 import { type Batch, fetchBatch, fetchDags, type WriterDeps, writeBatches, writeGroup } from './writer.ts'
@@ -51,6 +51,7 @@ const UNPIN_WAIT_MS = 10_000
 const RECURSIVE = { maxDepth: -1 }
 
 export interface BlockStoreDeps extends LeasesDeps, WriterDeps {
+  readonly ipfs: WriterDeps['ipfs'] & LeaseNodesDeps['ipfs']
   readonly ledger: Ledger
   readonly verified: VerifiedBlocks
   readonly reader: Pick<BlockReader, 'forPinning'>
