@@ -6,9 +6,10 @@ import { describe, expect, it } from 'vitest'
 const SRC = join(import.meta.dirname, '../packages/core/src')
 const read = (file: string): string => readFileSync(join(SRC, file), 'utf8')
 
+// No type can hide `sync` from the parts: it is an optional member of the session, and of the status that core reports.
 describe('the consensus mode', () => {
   const TESTS_MODE =
-    /\bfollowerMode\b|\b(consensus|session)\.sync\b|ConsensusSession, [^>]*'sync'|\bsync\b[^{}\n]*\} = \S*(consensus|session)$|\bsync\?\.|\.sync [!=]==/m
+    /\b(consensus|session)\.sync\b|ConsensusSession, [^>]*'sync'|\bsync\b[^{}\n]*\} = \S*(consensus|session)$|\bsync\?\.|\.sync [!=]==/m
 
   it('is tested only by the policy: add a rule there, named by what it decides', () => {
     const others = globSync('**/*.ts', { cwd: SRC }).filter((file) => !/^common.(settings|consensus-policy)/.test(file))

@@ -1,7 +1,7 @@
 import type { Clock, Logger, PeerId, PeerSet, Startable } from '@cluster/interface'
 import { Loop } from '@cluster/runtime'
 import type { Capacity } from '../capacity/capacity.ts'
-import { type ClusterSettings, type IntervalKey, LIVE_SETTINGS, type LiveSettings } from '../common/settings/cluster.ts'
+import { type IntervalKey, LIVE_SETTINGS, type LiveSettings, type PartSettings } from '../common/settings/cluster.ts'
 import type { MonitorService } from '../membership/monitor/index.ts'
 import type { PubSubMonitor } from '../membership/monitor/monitor.ts'
 import { decodePing } from '../membership/peers/identity.ts'
@@ -16,7 +16,7 @@ import type { ControlledTracker } from '../storage/tracker/controlled-tracker.ts
 export interface TasksDeps {
   readonly tracker: Pick<ControlledTracker, 'recoverAll'>
   readonly self: PeerId
-  readonly settings: ClusterSettings
+  readonly settings: PartSettings
   readonly peerSet: Pick<PeerSet, 'isTrusted'>
   readonly capacity: Capacity
   readonly adminStates: AdminStates

@@ -42,6 +42,9 @@ export const scrubSettingsOf = ({
 }: Pick<ClusterSettings, 'scrubIntervalMs' | 'scrubBytesPerSecond'>) => ({ intervalMs, bytesPerSecond })
 export type ScrubSettings = ReturnType<typeof scrubSettingsOf>
 
+/** The settings as the parts of a peer get them. What follower mode means is for `ConsensusPolicy` to say. */
+export type PartSettings = Omit<ClusterSettings, 'followerMode'>
+
 /** By default every peer pins everything. */
 export const defaultClusterSettings: ClusterSettings = {
   peername: '',

@@ -1,6 +1,6 @@
 import { type Monitor, millisOf, type PeerId, type PeerSet } from '@cluster/interface'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
-import type { ClusterSettings } from '../../common/settings/cluster.ts'
+import type { PartSettings } from '../../common/settings/cluster.ts'
 import { decodePing } from './identity.ts'
 
 export interface LivenessDeps {
@@ -31,10 +31,7 @@ export type Task = 'expiry' | 'repinning'
  * Returns the cluster-wide tasks that a peer with these settings does not perform. The peer lists those tasks in its
  * pings, so that other peers do not expect it to perform them.
  */
-export const skippedTasksOf = (
-  { disableRepinning }: ClusterSettings,
-  { mayWrite }: ConsensusPolicy,
-): readonly Task[] => [
+export const skippedTasksOf = ({ disableRepinning }: PartSettings, { mayWrite }: ConsensusPolicy): readonly Task[] => [
   ...(mayWrite ? [] : (['expiry'] as const)),
   ...(!mayWrite || disableRepinning ? (['repinning'] as const) : []),
 ]

@@ -8,7 +8,7 @@ import type { CommonParts } from './common.ts'
 
 export interface CapacityInputs {
   readonly ports: Pick<PeerPorts, 'ipfs' | 'logger' | 'trash' | 'sizes' | 'stateDisk' | 'freeBytes'>
-  readonly config: Pick<PeerSettings, 'cluster' | 'tracker' | 'disk'>
+  readonly config: Pick<PeerSettings, 'tracker' | 'disk'>
   readonly common: CommonParts
 }
 
@@ -63,14 +63,14 @@ export async function wireCapacity(inputs: CapacityInputs): Promise<CapacityPart
   return { operations, autoGc, capacity, guardedIpfs, removal: capacity.ipfs }
 }
 
-async function openAutoGc({ ports, config, common }: CapacityInputs): Promise<AutoGc | undefined> {
-  const { history, pinset, rawIpfs, clock, steadyClock } = common
-  if (!config.cluster.autoGc || !rawIpfs.canAutoCollect()) {
+async function openAutoGc({ ports, common }: CapacityInputs): Promise<AutoGc | undefined> {
+  const { settings, history, pinset, rawIpfs, clock, steadyClock } = common
+  if (!settings.autoGc || !rawIpfs.canAutoCollect()) {
     history.autoGc = undefined
     await Promise.all([history.flush(), ports.trash?.destroy()])
     return undefined
   }
-  const { gracePeriodMs } = config.cluster.history ?? defaultHistorySettings
+  const { gracePeriodMs } = settings.history ?? defaultHistorySettings
   return AutoGc.open({
     history,
     state: pinset,

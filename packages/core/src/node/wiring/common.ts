@@ -4,7 +4,7 @@ import { type ConsensusPolicy, policyOf } from '../../common/consensus-policy.ts
 import type { IpfsPort } from '../../common/ipfs/index.ts'
 import { FailureLog } from '../../common/rpc/failure-log.ts'
 import type { MemberReleases } from '../../common/rpc/member-releases.ts'
-import type { ClusterSettings } from '../../common/settings/cluster.ts'
+import type { PartSettings } from '../../common/settings/cluster.ts'
 import type { MetricStore } from '../../membership/monitor/metric-store.ts'
 import type { AdminRecords } from '../../membership/peers/index.ts'
 import { type CredentialPolicy, pinNeedsOf } from '../../services/accounts/index.ts'
@@ -42,7 +42,7 @@ type Shared = Pick<PeerPorts, 'self' | 'version' | 'clock' | 'random' | 'remote'
 
 export interface CommonParts extends Opened, Shared {
   /** Changes when the peer is configured. */
-  readonly settings: ClusterSettings
+  readonly settings: PartSettings
   /** Logs as `cluster`. */
   readonly logger: Logger
   readonly policy: ConsensusPolicy

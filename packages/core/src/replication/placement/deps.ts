@@ -18,7 +18,7 @@ import type { IpfsPort } from '../../common/ipfs/index.ts'
 import type { FailureLog } from '../../common/rpc/failure-log.ts'
 import type { MemberReleases } from '../../common/rpc/member-releases.ts'
 import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
-import type { ClusterSettings } from '../../common/settings/cluster.ts'
+import type { PartSettings } from '../../common/settings/cluster.ts'
 import type { AdminStates, Connectivity, PeerService } from '../../membership/peers/index.ts'
 import type { Orphans } from '../../storage/adoption/store.ts'
 import type { ReplicaChecker } from '../../storage/blocks/index.ts'
@@ -33,7 +33,7 @@ import type { Versions } from './versions.ts'
 /** For choosing the peers of a pin. */
 export interface AllocationDeps extends UpDeps {
   readonly self: PeerId
-  readonly settings: ClusterSettings
+  readonly settings: PartSettings
   readonly peerSet: Pick<PeerSet, 'storagePeers' | 'isTrusted'>
   readonly adminStates: AdminStates
   readonly connectivity: Connectivity

@@ -13,7 +13,7 @@ import type { Capacity } from '../../capacity/capacity.ts'
 import type { Reads, Writes } from '../../common/consensus.ts'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
 import type { IpfsPort } from '../../common/ipfs/index.ts'
-import type { ClusterSettings } from '../../common/settings/cluster.ts'
+import type { PartSettings } from '../../common/settings/cluster.ts'
 import type { Placement } from '../../replication/placement/index.ts'
 import type { UndoDeps } from '../../storage/history/deps.ts'
 import type { History } from '../../storage/history/history.ts'
@@ -22,7 +22,7 @@ import type { StatusService } from '../status/index.ts'
 /** For pinning and unpinning. */
 export interface WriteDeps {
   readonly self: PeerId
-  readonly settings: ClusterSettings
+  readonly settings: PartSettings
   readonly policy: ConsensusPolicy
   readonly state: StateReader
   readonly consensus: Reads & Writes & Pick<ConsensusSession, 'divergence' | 'accountLog' | 'status'>

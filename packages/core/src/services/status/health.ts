@@ -16,7 +16,7 @@ import type {
 } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
 import { alertOf, Loop } from '@cluster/runtime'
-import type { ClusterSettings } from '../../common/settings/cluster.ts'
+import type { PartSettings } from '../../common/settings/cluster.ts'
 import { type AdminStates, decodePing, pingLifetimeMs, WHOLE_CLUSTER } from '../../membership/peers/index.ts'
 import type { ReplicaObserver, SurveyOptions } from '../../replication/replicas/observer.ts'
 import type { Report } from '../../replication/replicas/report.ts'
@@ -28,7 +28,7 @@ import type { UnfetchedDeps } from './unfetched.ts'
 
 export interface HealthDeps extends FaultAlertsDeps, UnfetchedDeps {
   readonly self: PeerId
-  readonly settings: ClusterSettings
+  readonly settings: PartSettings
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly adminStates: AdminStates
   readonly replicas: ReplicaObserver
