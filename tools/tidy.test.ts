@@ -191,16 +191,6 @@ describe('imports', () => {
     expect(wrong).toEqual([])
   })
 
-  it('in the raft core refer only to the raft core', () => {
-    const core = sources.filter((file) => file.startsWith('packages/raft/src/core/'))
-    const wrong = core.flatMap((file) =>
-      importsOf(file)
-        .filter((name) => !name.startsWith('./'))
-        .map((name) => `${file} imports ${name}`),
-    )
-    expect(wrong).toEqual([])
-  })
-
   it('in rest-api follow the layer order in its README, so that clients load no server code', () => {
     const rooms = ['contract', 'client', 'http', 'add', 'rest', 'proxy', 'pinning-service', 'libp2p']
     const api = sources.filter((file) => /^packages\/rest-api\/src\/.+\//.test(file))

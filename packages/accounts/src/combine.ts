@@ -1,3 +1,5 @@
+// biome-ignore-all lint/style/noRestrictedImports: the state machine combines requests with the own pin
+
 /** Maintains the invariant that a CID is pinned exactly while a request or the administrator's own pin needs it. */
 
 import {

@@ -1,3 +1,5 @@
+// biome-ignore-all lint/style/noRestrictedImports: the state machine combines requests with the own pin
+
 /** Read-only lookups between named pins and the CIDs of their versions. */
 
 import {

@@ -1,3 +1,5 @@
+// biome-ignore-all lint/style/noRestrictedImports: reads exports
+
 import {
   backupTrailerOf,
   ClusterError,

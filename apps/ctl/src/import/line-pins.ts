@@ -1,3 +1,5 @@
+// biome-ignore-all lint/style/noRestrictedImports: reads printed pins
+
 import { type Pin, withRequesters } from '@cluster/interface'
 import { cidOf, isCidLike } from './cid-search.ts'
 import type { Read } from './exported-pins.ts'

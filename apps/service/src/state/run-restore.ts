@@ -1,3 +1,5 @@
+// biome-ignore-all lint/style/noRestrictedImports: reads backups
+
 import type { Readable, Writable } from 'node:stream'
 import { UsageError } from '@cluster/cli'
 import { decodePinRecord, differencesOf, encodePinRecord, importPins, PinTextReader, pinsOfBackup } from '@cluster/core'

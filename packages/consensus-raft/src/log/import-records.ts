@@ -1,3 +1,5 @@
+// biome-ignore-all lint/style/noRestrictedImports: reads exports
+
 import { ACCOUNTS_VERSION, parseBackupLine, restoreCommandOf, versionOf } from '@cluster/accounts'
 import { ClusterError, errorText, ownPinOf, type Pin, PinKey, withoutRequesters } from '@cluster/interface'
 import { accountLineOf, decodePinRecord, encodePinRecord, pinWrite } from '@cluster/pinset'

@@ -1,3 +1,5 @@
+// biome-ignore-all lint/style/noRestrictedImports: recognizes the effect of an unpin in the pin store
+
 import type { AbortOptions, CidText, Clock, StateChange } from '@cluster/interface'
 import { requestersOf } from '@cluster/interface'
 import { Deadline } from '@cluster/runtime'

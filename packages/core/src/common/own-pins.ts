@@ -1,3 +1,5 @@
+// biome-ignore-all lint/style/noRestrictedImports: these are the views for a peer's services
+
 /**
  * The pinset has one pin for a CID, which combines the administrator's own pin with the requests of accounts
  * (docs/reference/accounts.md#pin-requests). So there are two views of it:

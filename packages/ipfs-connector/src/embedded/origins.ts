@@ -1,3 +1,5 @@
+// biome-ignore-all lint/style/noRestrictedImports: a connector gets the combined pin
+
 import { type DialOrigin, dialOrigins } from '@cluster/connector-kit'
 import {
   ADMIN_ACCOUNT,

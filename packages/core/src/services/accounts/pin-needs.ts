@@ -1,3 +1,5 @@
+// biome-ignore-all lint/style/noRestrictedImports: this is the view for the tracker
+
 import { Tables } from '@cluster/accounts'
 import { type ConsensusSession, ownPinOf, type Pin, requestersOf } from '@cluster/interface'
 import type { PinNeeds } from '../../storage/tracker/deps.ts'
