@@ -515,9 +515,6 @@ importers:
       '@libp2p/interface':
         specifier: ^3.3.0
         version: 3.3.0
-      '@multiformats/multiaddr':
-        specifier: ^13.0.3
-        version: 13.0.3
       '@noble/hashes':
         specifier: ^2.4.0
         version: 2.4.0
@@ -716,7 +713,7 @@ importers:
         specifier: ^17.0.0
         version: 17.0.0
       '@chainsafe/libp2p-yamux':
-        specifier: ^8.0.1
+        specifier: 8.0.1
         version: 8.0.1
       '@cluster/interface':
         specifier: workspace:^
@@ -921,9 +918,6 @@ importers:
       multiformats:
         specifier: ^14.0.5
         version: 14.0.5
-      protons-runtime:
-        specifier: ^7.1.2
-        version: 7.1.2
       zod:
         specifier: ^4.6.7
         version: 4.6.7
