@@ -28,7 +28,7 @@ export interface Recording {
   filesAfter?: Record<string, string>
 }
 
-export interface Reply {
+interface Reply {
   status: number
   body: string
 }

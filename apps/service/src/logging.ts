@@ -11,7 +11,7 @@ import {
 } from '@cluster/interface'
 import type { Bursts } from './bursts.ts'
 
-export const LEVELS = ['debug', 'info', 'warn', 'error', 'fatal'] as const
+const LEVELS = ['debug', 'info', 'warn', 'error', 'fatal'] as const
 export type Level = (typeof LEVELS)[number]
 
 /**

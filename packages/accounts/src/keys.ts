@@ -8,7 +8,7 @@ const hex = (value: number): string => value.toString(16).padStart(12, '0')
 const digest = (text: string): string => hash('sha256', text.toWellFormed(), 'base64url').slice(0, 16)
 
 /** The end of a request's keys. It sorts the newest request first. */
-export const positionOf = (createdAt: number): string => hex(TIME_MAX - createdAt)
+const positionOf = (createdAt: number): string => hex(TIME_MAX - createdAt)
 export const createdAtOf = (key: string): number => TIME_MAX - Number.parseInt(key.slice(-12), 16)
 
 /** Each function returns a key or, if that ends with a space, the prefix of several. */

@@ -107,7 +107,7 @@ export function recountRequests(tx: Transaction, { account, ids }: CommandOf<'re
 }
 
 /** Whether the options that a user controls differ. */
-export const differs = (a: RequestRecord, b: RequestRecord): boolean => differingOptions(a, b).length > 0
+const differs = (a: RequestRecord, b: RequestRecord): boolean => differingOptions(a, b).length > 0
 
 const OPTIONS: readonly (readonly [string, (request: RequestRecord) => unknown])[] = [
   ['name', ({ name }) => name],

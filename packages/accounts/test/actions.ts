@@ -10,12 +10,12 @@ export const QUOTA = { pins: 5, bytes: 20 }
 export const operation = '0123456789ab pin 1 0 '
 
 const maybe = <T>(value: fc.Arbitrary<T>) => fc.option(value, { nil: undefined, freq: 2 })
-export const account = fc.constantFrom(...ACCOUNTS)
-export const cid = fc.constantFrom(...CIDS)
+const account = fc.constantFrom(...ACCOUNTS)
+const cid = fc.constantFrom(...CIDS)
 const slot = fc.nat(8)
 export const idOf = (n: number) => `${n}`.repeat(12)
-export const id = slot.map(idOf)
-export const factor = fc.constantFrom(-1, 1, 2)
+const id = slot.map(idOf)
+const factor = fc.constantFrom(-1, 1, 2)
 export const name = fc.constantFrom('', 'site', 'SITE', 'other site')
 export const metadata = fc.constantFrom<Record<string, string>>(
   {},
@@ -23,7 +23,7 @@ export const metadata = fc.constantFrom<Record<string, string>>(
   { k: 'w', l: 'v' },
   JSON.parse('{"__proto__":"v"}'),
 )
-export const mode = fc.constantFrom('recursive', 'direct')
+const mode = fc.constantFrom('recursive', 'direct')
 export const time = fc.integer({ min: 1, max: 30 })
 
 export const put = fc
@@ -89,7 +89,7 @@ const action = fc.oneof(
   fc.record({ type: fc.constant('reallocate'), cid }),
 )
 export const UPGRADE: Command = { type: 'version', version: 2 }
-export const recount = fc.record({ type: fc.constant('recount'), account, ids: fc.array(id) })
+const recount = fc.record({ type: fc.constant('recount'), account, ids: fc.array(id) })
 const ofVersion1 = fc.array<Action>(action, { maxLength: 60, size: 'max' })
 const ofVersion2 = fc.array<Action>(fc.oneof({ arbitrary: action, weight: 20 }, recount), {
   maxLength: 60,

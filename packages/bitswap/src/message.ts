@@ -11,7 +11,7 @@ export interface Want {
   readonly sendDontHave: boolean
 }
 
-export interface Presence {
+interface Presence {
   readonly cid: CID
   readonly has: boolean
 }

@@ -5,7 +5,7 @@ export type Level = AbstractLevel<string | Buffer | Uint8Array, string, Uint8Arr
 export type Batch = AbstractChainedBatch<Level, string, Uint8Array>
 
 /** The keys that start with `prefix`, which must end in an ASCII character. */
-export const under = (prefix: string): { gte: string; lt: string } => ({
+const under = (prefix: string): { gte: string; lt: string } => ({
   gte: prefix,
   lt: prefix.slice(0, -1) + String.fromCharCode(prefix.charCodeAt(prefix.length - 1) + 1),
 })

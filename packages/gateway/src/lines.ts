@@ -1,7 +1,7 @@
 // Reads the lines of `_redirects` and `_headers`.
 import { decodeLossy } from '@cluster/interface'
 
-export interface Line {
+interface Line {
   /** From 1. */
   readonly number: number
   readonly indent: number

@@ -13,7 +13,7 @@ const version = z.object({ Version: z.string() })
 const OLDEST_MINOR = 20
 
 /** Where Kubo reports pin names: for individual CIDs (since 0.38), only in lists (since 0.26), or not at all. */
-export type PinNameSupport = 'per pin' | 'in lists' | 'never'
+type PinNameSupport = 'per pin' | 'in lists' | 'never'
 
 /** Features that depend on the Kubo version. */
 export interface Capabilities {
@@ -27,7 +27,7 @@ export interface Capabilities {
   readonly writesThrough: boolean
 }
 
-export const capabilitiesOf = (version: string): Capabilities => {
+const capabilitiesOf = (version: string): Capabilities => {
   const [major = 0, written = 0] = version.split('.').map(Number)
   const minor = major > 0 ? Number.POSITIVE_INFINITY : written
   const names = minor >= 38 ? 'per pin' : minor >= 26 ? 'in lists' : 'never'

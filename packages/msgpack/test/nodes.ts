@@ -8,7 +8,7 @@ import { createLibp2p } from 'libp2p'
 import { onTestFinished } from 'vitest'
 
 /** A libp2p node on the loopback interface that stops with the test. */
-export const node = async (): Promise<Libp2p> => {
+const node = async (): Promise<Libp2p> => {
   const libp2p = await createLibp2p({
     addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },
     transports: [tcp()],

@@ -26,7 +26,7 @@ const SCAN_CHUNK = 500
 const KEYS_CHUNK = 1_000
 
 /** Where the index stops being faster than a scan. */
-export interface SearchLimits {
+interface SearchLimits {
   /**
    * The most entries that are counted to choose the rarest term, or sorted to list a time range in key order. If more
    * pins match, a scan soon fills a page.

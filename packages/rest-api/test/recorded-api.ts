@@ -35,7 +35,7 @@ export const routeNameOf = ({ method, path }: Recording['request']): RouteName |
   return entry?.[0] as RouteName | undefined // a key of ROUTES
 }
 
-export const routeOf = (request: Recording['request']): Route | undefined => {
+const routeOf = (request: Recording['request']): Route | undefined => {
   const name = routeNameOf(request)
   return name === undefined ? undefined : ROUTES[name]
 }

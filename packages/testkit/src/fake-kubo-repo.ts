@@ -5,7 +5,7 @@ import { base32 } from 'multiformats/bases/base32'
 import { base58btc } from 'multiformats/bases/base58'
 import { CID } from 'multiformats/cid'
 
-export type FakePinType = 'recursive' | 'direct'
+type FakePinType = 'recursive' | 'direct'
 
 /** The pins of a fake node. Direct pins are tracked separately, so that listing them needs no full scan, as in Kubo. */
 class FakePins extends Map<string, FakePinType> {

@@ -24,7 +24,7 @@ export const fingerprintOf = ({ size, mtimeNs, ctimeNs, ino, mode }: BigIntStats
   `${size} ${mtimeNs} ${ctimeNs} ${ino} ${mode}`
 
 /** Whether a write after `nowMs` could leave the times as they are. Git calls such a file "racily clean". */
-export function isRacy({ mtimeMs, ctimeMs, mtimeNs }: BigIntStats, nowMs: number): boolean {
+function isRacy({ mtimeMs, ctimeMs, mtimeNs }: BigIntStats, nowMs: number): boolean {
   const tickMs = mtimeNs % 1_000_000_000n === 0n ? TICK_MS.coarse : TICK_MS.fine
   return nowMs - Number(ctimeMs) < tickMs || Math.abs(nowMs - Number(mtimeMs)) < tickMs
 }

@@ -22,7 +22,7 @@ export function cidOf(text: string): string | undefined {
   }
 }
 
-export const isCid = (text: string): boolean => cidOf(text) !== undefined
+const isCid = (text: string): boolean => cidOf(text) !== undefined
 
 /** Whether the last word or cell of a text is a CID, with nothing after it but a closing quote. */
 export function endsWithCid(text: string): boolean {

@@ -35,7 +35,7 @@ export const shapeOf = (schema: z.core.$ZodType): Readonly<Record<string, z.core
 export type Kind = 'text' | 'number' | 'boolean' | 'list' | 'map' | 'map of lists'
 
 /** The kind of value that a key has in the file. */
-export function kindOf(schema: z.core.$ZodType): Kind {
+function kindOf(schema: z.core.$ZodType): Kind {
   const inner = bare(schema).schema
   if (inner instanceof z.ZodCodec) return kindOf(inner.def.in)
   if (inner instanceof z.ZodNumber) return 'number'

@@ -5,7 +5,7 @@ import { withRequestFactors } from './request-factors.ts'
 import { storedStateOf } from './stored-state.ts'
 
 /** Options that, if set, override those of every imported pin. */
-export interface Overrides {
+interface Overrides {
   replicationFactorMin: number
   replicationFactorMax: number
   allocations: readonly PeerId[]

@@ -36,7 +36,7 @@ import type { HistoryStores } from '../storage/history/stores.ts'
 import type { TrackerConfig } from '../storage/tracker/config.ts'
 import type { PinLedger } from '../storage/tracker/ledger-store.ts'
 
-export type RaftAdapters = Pick<
+type RaftAdapters = Pick<
   RaftSessionDeps,
   'raftStorage' | 'raftTransport' | 'admits' | 'stateStores' | 'quarantine' | 'clusterId' | 'onCommit'
 >

@@ -13,7 +13,7 @@ const MAX_LISTED = 8
 const OF_CONDITIONS = new Set(Object.values(CONDITIONS).map(({ alert }) => alert))
 
 /** Describes an alert, with advice based on the current state of the cluster. */
-export function alertText({ name, peer, value }: Alert, { peers }: ClusterOverview): { what: string; fix: string } {
+function alertText({ name, peer, value }: Alert, { peers }: ClusterOverview): { what: string; fix: string } {
   const now = peers.find((each) => each.peer === peer)
   const displayName = peerName(peer, now?.peername ?? '')
   if (name === 'no_space') return { what: t.noSpace(displayName), fix: value }

@@ -66,7 +66,7 @@ function preCampaign(state: RaftState): void {
 }
 
 /** Starts an election (paper 5.2). The candidate's own vote counts once it is persisted: see `onTermPersisted`. */
-export function campaign(state: RaftState, isTransfer: boolean): void {
+function campaign(state: RaftState, isTransfer: boolean): void {
   state.saveTerm(state.term + 1 + termsToSkip(state), state.id)
   const asked: Campaign = { term: state.term, votes: new Map(), asked: new Map(), isTransfer }
   state.role = { name: 'candidate', campaign: asked }

@@ -198,7 +198,7 @@ export function bestSuccessor(state: RaftState, leadership: Leadership): NodeId 
 }
 
 /** Sends TimeoutNow as soon as the transfer target has caught up. */
-export function continueTransfer(state: RaftState, { transfer, peers }: Leadership): void {
+function continueTransfer(state: RaftState, { transfer, peers }: Leadership): void {
   if (transfer === undefined || transfer.sentId !== undefined) return
   if (peers.get(transfer.to)?.match !== state.log.lastIndex) return
   transfer.sentId = sendTimeoutNow(state, transfer.to)
@@ -208,7 +208,7 @@ export function continueTransfer(state: RaftState, { transfer, peers }: Leadersh
  * Confirms pending linearizable reads (ReadIndex, dissertation 6.4). A read may proceed once a quorum has acknowledged
  * a request sent after the read arrived, which proves that this server was still the leader.
  */
-export function continueReads(state: RaftState, { reads, peers, firstIndex }: Leadership): void {
+function continueReads(state: RaftState, { reads, peers, firstIndex }: Leadership): void {
   const confirm = () => {
     const { round } = reads
     if (round === undefined) return

@@ -31,7 +31,7 @@ export interface Campaign {
   readonly isTransfer: boolean
 }
 
-export interface Transfer {
+interface Transfer {
   readonly context: number
   readonly to: NodeId
   ageTicks: number

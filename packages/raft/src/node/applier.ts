@@ -156,7 +156,7 @@ export class Applier {
 }
 
 /** The log position that a state machine reaches by applying `entries`, starting from position `at`. */
-export function advance(at: SnapshotMeta, entries: readonly Entry[]): SnapshotMeta {
+function advance(at: SnapshotMeta, entries: readonly Entry[]): SnapshotMeta {
   let { index, term, configuration, configurationIndex } = at
   for (const entry of entries) {
     index = entry.index

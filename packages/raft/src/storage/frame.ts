@@ -11,7 +11,7 @@ import { contentBytesMax, type FrameContent, writeContent } from './record.ts'
  * Numbers are little endian. The checksum covers the frame number and the payload, and is seeded with
  * the segment's salt, so that a client cannot craft an entry whose bytes parse as a frame.
  */
-export const FRAME_HEADER_BYTES = 16
+const FRAME_HEADER_BYTES = 16
 const ALIGNMENT = 8
 
 export const aligned = (bytes: number): number => Math.ceil(bytes / ALIGNMENT) * ALIGNMENT

@@ -17,7 +17,7 @@ export type LogRecord =
   | { readonly type: 'reset'; readonly index: Index; readonly term: Term }
   | { readonly type: 'entry'; readonly entry: Entry }
 
-export interface ResetPoint {
+interface ResetPoint {
   readonly index: Index
   readonly term: Term
 }

@@ -54,9 +54,9 @@ const parameter =
 // These parameters are only documented and checked for misspellings. The handler and the client method do the rest,
 // mostly because they follow Go's rules.
 export const string = parameter('string')
-export const integer = parameter('integer')
-export const boolean = parameter('boolean')
-export const list = parameter('list')
+const integer = parameter('integer')
+const boolean = parameter('boolean')
+const list = parameter('list')
 export const time = (name: string, text: string): Parameter =>
   string(name, `${text}: RFC 3339, or in UTC 2026-12-01 15:04 or 2026-12-01, which is the start of that day`)
 

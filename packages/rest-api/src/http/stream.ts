@@ -18,7 +18,7 @@ const LINES = 50
  * If a client reads nothing for this long, its connection is closed. Otherwise the unfinished response would keep an
  * old snapshot of the pinset open forever.
  */
-export const STALLED_MS = 10 * 60_000
+const STALLED_MS = 10 * 60_000
 
 /** Resolves when the response has drained or the client has disconnected. Closes the connection of a stalled client. */
 export const writable = (res: ServerResponse, clock: Clock, close: () => void = () => res.destroy()): Promise<void> =>

@@ -19,7 +19,7 @@ const encodeSegment = (segment: string): string =>
   encodeURIComponent(segment).replace(/%(24|26|2B|2C|3A|3B|3D|40)/g, (escaped) => decodeURIComponent(escaped))
 
 /** Percent-encodes a path, but not its slashes. */
-export const encodePath = (path: string): string => path.split('/').map(encodeSegment).join('/')
+const encodePath = (path: string): string => path.split('/').map(encodeSegment).join('/')
 
 const PLAIN_PATH = /^(?:\/[A-Za-z0-9_.~!$&'()*+,;=:@-]+)+$/
 

@@ -3,7 +3,7 @@ import { ClusterError } from '@cluster/interface'
 import type { Endpoint } from '../client/host.ts'
 import { httpClientOf } from '../client/http-client.ts'
 
-export interface NodeRequest {
+interface NodeRequest {
   readonly method: string
   /** The path, including the query string. */
   readonly path: string

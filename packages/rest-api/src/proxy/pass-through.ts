@@ -51,7 +51,7 @@ export const textOf = async (response: IncomingMessage): Promise<string> => {
 }
 
 /** Copies a body with backpressure. Cancels the daemon's response if the client disconnects. */
-export const copyBody = async (response: IncomingMessage, res: ServerResponse, clock: Clock): Promise<void> => {
+const copyBody = async (response: IncomingMessage, res: ServerResponse, clock: Clock): Promise<void> => {
   for await (const chunk of response) {
     if (res.destroyed) return
     if (!res.write(chunk)) await writable(res, clock)

@@ -76,13 +76,13 @@ interface Capabilities {
 }
 
 /** The peer's pinning, as far as a collection controls it. */
-export interface Pinning {
+interface Pinning {
   awaitRunning(kind: 'pins', options: AbortOptions): Promise<void>
   pause(options: { untilIdle: boolean } & AbortOptions): Promise<() => void>
 }
 
 /** What depends on the kind of node. The `Adapter` of that kind implements it. */
-export interface KindPort {
+interface KindPort {
   /** The pins that are known to be the cluster's without a ledger. */
   namedPins(options?: AbortOptions): ReturnType<Methods['namedPins']>
   /** Whether `namedPins` may leave out pins that the cluster created. */

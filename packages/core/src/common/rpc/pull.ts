@@ -5,7 +5,7 @@ import { array, bytesView, type Codec, field, nullable, struct, uint } from '@cl
 import { requiredCid } from '@cluster/rpc'
 
 /** The limits of a run. Only its first block may exceed the bytes. */
-export const RUN_BLOCKS = 1_024
+const RUN_BLOCKS = 1_024
 export const RUN_BYTES = 4 << 20
 
 export interface WantedRun {

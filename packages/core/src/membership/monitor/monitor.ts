@@ -18,7 +18,7 @@ import { bytesOf, type MetricStore } from './metric-store.ts'
 import type { PubSub } from './pubsub.ts'
 import { type PingTimes, type SkewedRun, skewOf } from './skew.ts'
 
-export const METRICS_TOPIC = 'monitor.metrics'
+const METRICS_TOPIC = 'monitor.metrics'
 const MESSAGE_MAX = 64 * 1024
 /** Maximum number of metrics to keep from non-members. Their metrics are kept because they may be about to join. */
 const NON_MEMBER_METRICS_MAX = 1_000

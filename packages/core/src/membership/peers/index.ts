@@ -1,6 +1,6 @@
 /** Who the members are, and which of them are live, drained or in maintenance. */
 
-export { AdminRecords, AdminStates, adminRecord, NEVER_EXPIRES, WHOLE_CLUSTER } from './admin-states.ts'
+export { AdminRecords, AdminStates, NEVER_EXPIRES, WHOLE_CLUSTER } from './admin-states.ts'
 export { Connectivity, type Link, RELAY_MS } from './connectivity.ts'
 export type { HostInfo } from './deps.ts'
 export { connectGraph, ownLinks } from './graph.ts'

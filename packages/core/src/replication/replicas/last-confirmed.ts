@@ -2,7 +2,7 @@ import { type CidText, isAllocatedTo, type Logger, millisOf, type PeerId, type P
 import { CidSet } from '@cluster/pinset'
 import { Report } from './report.ts'
 
-export interface StoredConfirmation {
+interface StoredConfirmation {
   readonly peer: PeerId
   /** The member held the pins from before this time, in Unix milliseconds, except for those in `lacking`. */
   readonly at: number

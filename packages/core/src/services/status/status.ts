@@ -115,7 +115,7 @@ export async function recoverCid(
  * Recovers a CID on this peer only, including the shards and cluster DAG of a meta pin. As in Go, a CID that is not in
  * the pinset is an error, unless this peer still has to unpin it.
  */
-export async function recoverLocal(deps: StatusQueryDeps, cid: CidText, options: AbortOptions = {}): Promise<PinInfo> {
+async function recoverLocal(deps: StatusQueryDeps, cid: CidText, options: AbortOptions = {}): Promise<PinInfo> {
   const { state, tracker } = deps
   const pin = await state.get(cid)
   if (pin?.type === PinType.meta)

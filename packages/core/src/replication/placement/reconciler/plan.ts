@@ -25,7 +25,7 @@ export interface Desired {
   readonly restores: boolean
 }
 
-export interface TargetRequest {
+interface TargetRequest {
   readonly count: number
   readonly excluded: readonly PeerId[]
   /** The peers that keep the pin. */
@@ -102,7 +102,7 @@ export function plan(observed: ObservedPin, desired: Desired): Plan {
  * Whether one of a pin's `wanted` peers has yet to get its replica. A peer that is down may have had one all along,
  * unless it is the replacement, which is the last of a complete list.
  */
-export const isCopying = ({ replicas }: ObservedPin, wanted: readonly PeerId[], max: number): boolean =>
+const isCopying = ({ replicas }: ObservedPin, wanted: readonly PeerId[], max: number): boolean =>
   wanted.some((peer, at) => replicas.get(peer) !== 'pinned' && (replicas.get(peer) !== 'unknown' || at === max - 1))
 
 /** Sort key: moves that add a replica come first, starting with the pins that have the fewest replicas. */

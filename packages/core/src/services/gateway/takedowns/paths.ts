@@ -60,8 +60,7 @@ function ipnsRoot(text: string): Root {
 }
 
 /** Joins names without the empty ones, so that `a//b/` is `a/b`. */
-export const joined = (names: readonly string[]): string =>
-  names.filter((name) => name !== '' && name !== '.').join('/')
+const joined = (names: readonly string[]): string => names.filter((name) => name !== '' && name !== '.').join('/')
 
 /** Splits a path, and decodes nothing. Throws BAD_REQUEST. */
 export function splitPath(path: string): ContentPath {
