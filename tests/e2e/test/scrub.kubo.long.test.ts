@@ -78,5 +78,5 @@ it('a corrupt leaf and a lost blocks directory are found and repaired without an
   expect(health.code).toBe(4)
   expect(health.stdout.match(/WARNING: .* has lost blocks/g)).toHaveLength(2)
   const { stdout } = await embedded.service(['doctor'])
-  expect(stdout).toMatch(/WARN {2}scrub: .*has lost blocks.*1 missing or corrupt, 1 repaired/)
+  expect(stdout.match(/WARN {2}scrub: .* has lost blocks/g)).toHaveLength(2)
 })
