@@ -134,7 +134,7 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
     await alice.see('The token is not valid.')
     await logIn(token)
     await alice.see('Nothing is pinned yet.')
-    expect(await navigation()).toEqual(['Pins', 'Add', 'Tokens'])
+    expect(await navigation()).toEqual(['Pins', 'Add', 'Public', 'Tokens'])
     expect(JSON.stringify(await alice.page.context().storageState())).not.toContain(token)
   })
 
@@ -320,7 +320,7 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
     await alice.see('The token was revoked.')
     await Promise.all([alice.page.waitForEvent('load'), logIn(await tokenWith('read'))])
     await alice.row('photo 24').waitFor()
-    expect(await navigation()).toEqual(['Pins', 'Tokens'])
+    expect(await navigation()).toEqual(['Pins', 'Public', 'Tokens'])
     expect(await alice.page.getByRole('button', { name: /^(Pin|Remove)/ }).count()).toBe(0)
 
     await alice.press('Menu')
