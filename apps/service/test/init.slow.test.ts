@@ -124,12 +124,12 @@ describe('init differs from Go, on purpose:', () => {
     ],
     [['--ipfs', 'x'], 2, `flag value must be set to 'kubo' or 'embedded'`],
     [['ftp://x'], 2, 'error in the source URL "ftp://x"'],
-    [['--nosuch'], 2, 'Incorrect Usage: flag provided but not defined: -nosuch'],
+    [['--nosuch'], 2, 'Incorrect Usage: flag provided but not defined: -nosuch\nSee --help for all flags.'],
   ])('%j is rejected before anything is written', async (args, expected, text) => {
     const { code, stderr } = await run(['init', ...args])
     expect(code).toBe(expected)
     expect(stderr).toContain(text)
-    expect(stderr.trimEnd().split('\n')).toHaveLength(1)
+    expect(stderr.trimEnd().split('\n')).toHaveLength(text.split('\n').length)
     expect(existsSync(conf())).toBe(false)
   })
 
