@@ -143,10 +143,10 @@ export class Lab implements AsyncDisposable {
 
   /**
    * Adds one-way latency and a packet loss rate between any two hosts. Uses a Go program, since not every kernel has
-   * `netem`.
+   * `netem`. With `hosts`, only their links are slow, and any other host reaches them with half of each value.
    */
-  async addLatency(milliseconds: number, loss: number): Promise<void> {
-    const ends = await Promise.all(this.#hosts.map((host) => host.cut()))
+  async addLatency(milliseconds: number, loss: number, hosts: readonly Host[] = this.#hosts): Promise<void> {
+    const ends = await Promise.all(hosts.map((host) => host.cut()))
     // Disable segmentation offload. The kernel would otherwise coalesce many TCP segments into one packet, and dropping
     // that packet would lose them all. Without loss, the offload saves most of the emulator's CPU time.
     if (loss > 0)

@@ -107,8 +107,10 @@ export async function runOn<Setup extends object>({ namespace }: Host, script: s
 }
 
 /** Adds a new file of several blocks to a node, and announces only its root. */
-export async function provideFile(kubo: Kubo): Promise<{ cid: string; text: string }> {
-  const text = randomBytes(2000).toString('hex')
+export async function provideFile(
+  kubo: Kubo,
+  text = randomBytes(2000).toString('hex'),
+): Promise<{ cid: string; text: string }> {
   const file = join(kubo.folder, text.slice(0, 16))
   await writeFile(file, text)
   const cid = await kubo.ipfs('add', '--quieter', '--cid-version=1', '--chunker=size-1000', file)

@@ -1,4 +1,5 @@
 import { eventually } from '@cluster/testkit'
+import type { Machine } from '../src/stored-blocks.ts'
 import { ELECTION, read, readLines } from './requests.ts'
 import type { Site } from './site.ts'
 
@@ -18,7 +19,7 @@ interface StatusLine {
   readonly peer_map: Readonly<Record<string, { peername: string; status: string; error: string }>> | null
 }
 
-export const isHere = ({ type, allocations }: PinLine, { peer }: Site): boolean =>
+export const isHere = ({ type, allocations }: PinLine, { peer }: Machine): boolean =>
   type !== 'meta-pin' && (!allocations?.length || allocations.includes(peer.id))
 
 /** Whether the pin is a shard or a cluster DAG. */
@@ -34,10 +35,10 @@ export const expiryOf = (pin: PinLine): number => {
 }
 
 /** Returns the pinset once all peers agree on it. */
-export const pinsetOf = (sites: readonly Site[]): Promise<readonly PinLine[]> =>
+export const pinsetOf = (sites: readonly Machine[]): Promise<readonly PinLine[]> =>
   eventually(() => commonPinset(sites), ELECTION)
 
-async function commonPinset(sites: readonly Site[]): Promise<readonly PinLine[]> {
+async function commonPinset(sites: readonly Machine[]): Promise<readonly PinLine[]> {
   const path = '/allocations?filter=all&consistent=true'
   const texts = await Promise.all(sites.map(({ peer }) => read(peer, path)))
   const [text = ''] = texts

@@ -1,0 +1,145 @@
+import { once } from 'node:events'
+import { rm } from 'node:fs/promises'
+import { get } from 'node:http'
+import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
+import { eventually, type SeededRandom } from '@cluster/testkit'
+import type { LabPeer } from '../lab/cluster.ts'
+import { isHere, type PinLine, pinsetOf } from '../soak/pinset.ts'
+import { damageOf, flipBit, hasIntactCopy, storedBlocks, walk } from '../src/stored-blocks.ts'
+import { differenceOf } from './files.ts'
+import { GATEWAY_PORT, HOUR_MS, type Machines, PATIENCE } from './machines.ts'
+import type { Stored, User } from './user.ts'
+
+const SITE_RECORD = 'site blog'
+const DOWNLOADS_AT_ONCE = 3
+const WARNING_CODE = 4
+
+interface Health {
+  readonly status: string
+  readonly issues: readonly { readonly severity: string; readonly summary: string }[]
+}
+
+/** Compares the cluster with what the user was promised, and with what has happened to the machines. */
+export class Checks {
+  readonly #machines: Machines
+  readonly #user: User
+  readonly #random: SeededRandom
+  readonly #gateways = new Map<LabPeer, number>()
+  #flip: { readonly peer: LabPeer; readonly atMs: number } | undefined
+
+  constructor(machines: Machines, user: User, random: SeededRandom) {
+    this.#machines = machines
+    this.#user = user
+    this.#random = random
+  }
+
+  async afterDay(): Promise<void> {
+    const { running, members } = this.#machines
+    // The disks come first, since a download could repair them.
+    await eventually(() => this.#replicas(), PATIENCE)
+    await this.health()
+    const downloads = this.#user.kept.map((stored) => [this.#random.pick(running), stored] as const).values()
+    const download = async () => {
+      for (const [peer, stored] of downloads) await this.#readBack(peer, stored)
+    }
+    await Promise.all(Array.from({ length: DOWNLOADS_AT_ONCE }, download))
+    for (const peer of running) await this.#site(peer)
+    if (running.length === members.length) await this.#machines.ctl(this.#random.pick(running), 'verify', '--full')
+  }
+
+  /** `health` must come to name exactly what is wrong, and must not call anything critical meanwhile. */
+  async health(): Promise<void> {
+    const { members, running, aheadMs } = this.#machines
+    const off = members.filter((peer) => !peer.running)
+    const flip = this.#flip
+    const isFlipRecent = flip !== undefined && aheadMs - flip.atMs < 24 * HOUR_MS && flip.peer.running
+    const expected = [
+      ...off.flatMap(({ name }) => [`${name} is unreachable`, 'If one more voter fails, writes stop']),
+      ...(isFlipRecent ? [`${flip.peer.name} has lost blocks`] : []),
+    ]
+    const peer = this.#random.pick(running)
+    const ask = async () => {
+      const { code, stdout, stderr } = await this.#machines.tryCtl(peer, ['health', '--json'])
+      const why = `health on ${peer.name} should report [${expected.join('; ')}], but exited with ${code}: ${stdout}${stderr}`
+      if (code !== 0 && code !== WARNING_CODE) return why
+      const { status, issues }: Health = JSON.parse(stdout)
+      const isListed = expected.every((text) => issues.some(({ summary }) => summary.startsWith(text)))
+      const isRated = expected.length === 0 ? status === 'healthy' && code === 0 : code === WARNING_CODE
+      if (!isListed || !isRated || issues.length !== expected.length) throw new Error(why)
+      return undefined
+    }
+    const alarm = await eventually(ask, PATIENCE)
+    if (alarm !== undefined) throw new Error(alarm)
+  }
+
+  /** Flips a bit of the newest backup. A download or `verify` must find it, and the peer must report and repair it. */
+  async flipBit(): Promise<void> {
+    const [machines, random, { backup }] = [this.#machines, this.#random, this.#user]
+    if (backup === undefined) throw new Error('there is no backup to damage')
+    await eventually(() => this.#replicas(), PATIENCE)
+    const peer = random.pick(machines.running)
+    const blocks = await storedBlocks({ peer })
+    const block = random.pick([...walk(blocks, backup.cid)].filter((cid) => blocks.get(cid)?.length))
+    await flipBit({ peer }, block, random)
+    this.#flip = { peer, atMs: machines.aheadMs }
+    if (random.chance(0.5)) await this.#readBack(peer, backup)
+    else {
+      const { code, stdout, stderr } = await machines.tryCtl(peer, ['verify', backup.cid])
+      if (code === 0)
+        throw new Error(`verify has missed the flipped bit of ${block} on ${peer.name}: ${stdout}${stderr}`)
+    }
+    const assertRepaired = async () => {
+      if (!(await hasIntactCopy({ peer }, block))) throw new Error(`${peer.name} has not repaired block ${block}`)
+    }
+    await eventually(assertRepaired, PATIENCE)
+    await this.health()
+  }
+
+  pinset(): Promise<readonly PinLine[]> {
+    return pinsetOf(this.#machines.running.map((peer) => ({ peer })))
+  }
+
+  /** The pinset has exactly the kept content, and each pin is whole on two disks, and wherever it is allocated. */
+  async #replicas(): Promise<void> {
+    const pins = (await this.pinset()).filter(({ name }) => name !== SITE_RECORD)
+    const kept = new Set(this.#user.kept.map(({ cid }) => cid))
+    const pinned = new Set(pins.map(({ cid }) => cid))
+    const odd = [...kept, ...pinned].find((cid) => kept.has(cid) !== pinned.has(cid))
+    if (odd !== undefined) throw new Error(`the pinset ${kept.has(odd) ? 'lacks' : 'still has'} ${odd}`)
+    const { running } = this.#machines
+    for (const pin of pins)
+      if (running.filter((peer) => isHere(pin, { peer })).length < 2)
+        throw new Error(`${pin.name} (${pin.cid}) is not allocated to two running peers`)
+    for (const peer of running) {
+      const blocks = await storedBlocks({ peer })
+      for (const { name, cid } of pins.filter((pin) => isHere(pin, { peer }))) {
+        const damage = damageOf(blocks, cid)
+        if (damage !== undefined) throw new Error(`${name} (${cid}) is not whole on ${peer.name}: ${damage}`)
+      }
+    }
+  }
+
+  async #readBack(peer: LabPeer, stored: Stored): Promise<void> {
+    const { name, cid, files } = stored
+    const isNewest = this.#user.kept.findLast((other) => other.name === name) === stored
+    const copy = join(this.#machines.home, `copy-${cid}`)
+    await this.#machines.ctl(peer, 'get', isNewest ? name : cid, '-o', copy)
+    const difference = await differenceOf(copy, files)
+    if (difference !== undefined) throw new Error(`${name} (${cid}) reads back wrong from ${peer.name}: ${difference}`)
+    await rm(copy, { recursive: true })
+  }
+
+  async #site(peer: LabPeer): Promise<void> {
+    const port = this.#gateways.get(peer) ?? (await peer.host.namespace.expose(GATEWAY_PORT))
+    this.#gateways.set(peer, port)
+    for (const [path, data] of this.#user.site?.files ?? []) {
+      const headers = { host: `blog.localhost:${GATEWAY_PORT}` }
+      const signal = AbortSignal.timeout(PATIENCE.timeoutMs)
+      const url = `http://127.0.0.1:${port}/${path.replace('index.html', '')}`
+      const [response] = await once(get(url, { headers, signal, agent: false }), 'response')
+      if (!data.equals(await buffer(response)))
+        throw new Error(`the gateway of ${peer.name} serves a wrong ${path}, with status ${response.statusCode}`)
+    }
+  }
+}

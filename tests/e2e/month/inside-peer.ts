@@ -1,0 +1,61 @@
+/**
+ * Preloaded into the programs of a peer. On SIGUSR2, time passes until the clock is as far ahead as the file MONTH_CLOCK
+ * says. Unlike in `wall-clock.ts`, the monotonic clock and the long timers follow, because a peer distrusts a jump of the
+ * wall clock alone. On SIGURG, the process reports its memory. It acknowledges both signals on stderr.
+ */
+import { readFileSync } from 'node:fs'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
+
+/** Shorter timers keep to real time. They are the timeouts of raft and of calls, whose answers are on their way. */
+const LONG_MS = 10_000
+/** The other peers get this long to move their clocks, before a timer sends them something with the new time. */
+const OTHERS_MS = 200
+
+const readAhead = () => Number(readFileSync(process.env.MONTH_CLOCK ?? '', 'utf8'))
+const real = { now: Date.now, monotonic: performance.now.bind(performance), setTimeout, clearTimeout }
+const aheadAtStartMs = readAhead()
+let aheadMs = aheadAtStartMs
+Date.now = () => real.now() + aheadMs
+performance.now = () => real.monotonic() + aheadMs - aheadAtStartMs
+
+const longTimers = new Map<unknown, { readonly dueAt: number; readonly fire: () => void }>()
+
+function clear(timer: Parameters<typeof clearTimeout>[0]): void {
+  longTimers.delete(timer)
+  real.clearTimeout(timer)
+}
+
+function set(run: (...args: unknown[]) => void, delayMs = 0, ...args: unknown[]): NodeJS.Timeout {
+  if (!(delayMs >= LONG_MS)) return real.setTimeout(run, delayMs, ...args)
+  const fire = () => {
+    clear(timer)
+    run(...args)
+  }
+  const timer = real.setTimeout(fire, delayMs)
+  longTimers.set(timer, { dueAt: performance.now() + delayMs, fire })
+  return timer
+}
+
+// `promisify` finds its variant of `setTimeout` in a property.
+Object.defineProperties(set, Object.getOwnPropertyDescriptors(real.setTimeout))
+Object.assign(globalThis, { setTimeout: set, clearTimeout: clear })
+
+process.on('SIGUSR2', () => {
+  aheadMs = readAhead()
+  real.setTimeout(() => {
+    const now = performance.now()
+    for (const [timer, { dueAt, fire }] of [...longTimers].sort(([, a], [, b]) => a.dueAt - b.dueAt))
+      if (dueAt <= now && longTimers.has(timer)) fire()
+    process.stderr.write(`month: ${aheadMs}\n`)
+  }, OTHERS_MS)
+})
+
+process.on('SIGURG', () => {
+  setFlagsFromString('--expose-gc')
+  const collect = runInNewContext('gc')
+  // The second collection waits until the first has freed its buffers.
+  collect()
+  collect()
+  process.stderr.write(`month: ${JSON.stringify(process.memoryUsage())}\n`)
+})

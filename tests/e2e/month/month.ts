@@ -1,0 +1,143 @@
+import { mkdtemp, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { errorText } from '@cluster/interface'
+import { SeededRandom } from '@cluster/testkit'
+import { CTL } from '../src/command.ts'
+import { Checks } from './checks.ts'
+import { checkDisks, checkMemory, type Usage, usageOf } from './leaks.ts'
+import { Machines } from './machines.ts'
+import { type Day, type Plan, planOf } from './plan.ts'
+import { User } from './user.ts'
+
+/** By then, all seven backups are kept, and the steady peer has run this release for a week or more. */
+const BASELINE_DAY = 14
+/** The grace period, the three hours that a collection may be late, and as much again for a replica that has moved. */
+const QUIET_HALF_DAYS = 5
+
+export interface MonthOptions {
+  readonly seed: number
+  /** The leaks of `mutants.ts` or a bug of the cluster simulation, which the peers get with the upgrade. */
+  readonly mutant?: string | undefined
+  readonly log: (text: string) => void
+}
+
+export interface MonthFault {
+  readonly why: string
+  /** The folder with the peers' logs. */
+  readonly logs: string
+}
+
+/** Runs the month until its first fault (docs/internals/testing.md#the-month). */
+export async function runMonth({ seed, mutant, log }: MonthOptions): Promise<MonthFault | undefined> {
+  await using resources = new AsyncDisposableStack()
+  const random = new SeededRandom(seed)
+  const plan = planOf(random)
+  const newRelease = { service: join(import.meta.dirname, '../soak/mutant-service.ts'), ctl: CTL }
+  const mutation = mutant === undefined ? {} : { newRelease, env: { SOAK_MUTANT: mutant } }
+  const machines = await Machines.create(plan, resources, mutation)
+  const month = new Month(machines, plan, random, log)
+  try {
+    await month.run()
+    return undefined
+  } catch (err) {
+    const logs = await mkdtemp(join(tmpdir(), 'cluster-logs-'))
+    for (const peer of machines.cluster.peers) await writeFile(join(logs, `${peer.name}.log`), peer.log)
+    for (const peer of machines.running) {
+      const { stdout, stderr } = await machines.tryCtl(peer, ['status'])
+      await writeFile(join(logs, `${peer.name}.status`), stdout + stderr)
+    }
+    return { why: `seed ${seed}, ${month.when}: ${errorText(err)}`, logs }
+  }
+}
+
+class Month {
+  when = 'the start'
+  readonly #machines: Machines
+  readonly #plan: Plan
+  readonly #random: SeededRandom
+  readonly #log: (text: string) => void
+  readonly #user: User
+  readonly #checks: Checks
+  #isUpgraded = false
+  #removals = 0
+
+  constructor(machines: Machines, plan: Plan, random: SeededRandom, log: (text: string) => void) {
+    this.#machines = machines
+    this.#plan = plan
+    this.#random = random
+    this.#log = log
+    const fork = () => new SeededRandom(random.int(0, 2 ** 31))
+    this.#user = new User(machines, fork())
+    this.#checks = new Checks(machines, this.#user, fork())
+  }
+
+  async run(): Promise<void> {
+    const [machines, checks] = [this.#machines, this.#checks]
+    await machines.found()
+    let baseline: Usage | undefined
+    let yesterday: Day | undefined
+    for (const day of this.#plan.days) {
+      this.when = `day ${day.number}`
+      this.#log(JSON.stringify(day, (_, value) => (value === false ? undefined : value)))
+      await this.#morning(day, yesterday)
+      await machines.passHours(12)
+      await this.#evening(day)
+      await machines.passHours(12)
+      if (day.removal === 'undone at night') await this.#user.undo()
+      await checks.afterDay()
+      if (day.number === BASELINE_DAY) baseline = await usageOf(machines, machines.steady)
+      yesterday = day
+    }
+    if (baseline === undefined) throw new Error(`the month has no day ${BASELINE_DAY}`)
+
+    this.when = 'the end'
+    for (const peer of machines.members) if (!peer.running) await machines.start(peer)
+    for (let n = 0; n < QUIET_HALF_DAYS; n++) {
+      await machines.passHours(12)
+      await checks.health()
+    }
+    const leaks: string[] = []
+    const note = (err: unknown) => leaks.push(errorText(err))
+    await checkMemory(machines, baseline, this.#log).catch(note)
+    await checkDisks(machines, await checks.pinset(), this.#log).catch(note)
+    if (leaks.length > 0) throw new Error(leaks.join('\n'))
+    await checks.afterDay()
+  }
+
+  /** A peer that returns gets no time to catch up before the next one goes. */
+  async #morning({ off, event }: Day, yesterday: Day | undefined): Promise<void> {
+    const [machines, user] = [this.#machines, this.#user]
+    for (const [index, peer] of machines.members.entries()) {
+      if (index === yesterday?.off && index !== off) await machines.start(peer)
+      else if (!peer.running && index !== off) throw new Error(`${peer.name} has exited\n${peer.tail()}`)
+    }
+    if (off !== undefined && off !== yesterday?.off) {
+      const peer = machines.member(off)
+      await (this.#random.chance(0.3) ? peer.kill() : machines.stop(peer))
+    }
+    if (yesterday?.removal === 'undone in the morning') await user.undo()
+    if (yesterday?.event === 'upgrade') await user.removeNotes()
+    if (event === 'replacement') await machines.replace(this.#plan.replaced)
+    if (event === 'upgrade') await this.#upgrade()
+  }
+
+  async #evening({ event, publishes, pinsFromNetwork, removal }: Day): Promise<void> {
+    const user = this.#user
+    if (event === 'flip') await this.#checks.flipBit()
+    if (publishes) await user.publish()
+    if (pinsFromNetwork) await user.pinFromNetwork()
+    if (removal !== undefined) await user.remove(this.#removals++ % 3 === 1 ? 'name' : 'cid')
+    await user.backUp({ isUpgraded: this.#isUpgraded })
+  }
+
+  async #upgrade(): Promise<void> {
+    const { members } = this.#machines
+    const first = this.#random.int(0, members.length - 1)
+    for (const peer of [...members.slice(first), ...members.slice(0, first)]) {
+      const other = this.#random.pick(members.filter((one) => one !== peer))
+      await this.#user.writeDuring(other, this.#machines.upgrade(peer))
+    }
+    this.#isUpgraded = true
+  }
+}
