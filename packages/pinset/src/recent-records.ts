@@ -29,7 +29,10 @@ export class RecentRecords {
 
   set(cid: CidText, record: Uint8Array | undefined): void {
     this.#newerBytes += record?.length ?? 0
-    if (this.#newer.set(cid, record).size < CAPACITY / 2 && this.#newerBytes < BYTES_MAX / 2) return
+    // A view would keep its whole 64 kB pool in memory. The `slice` of a Buffer would not copy.
+    const isView = record !== undefined && record.length < record.buffer.byteLength
+    const own = isView ? Uint8Array.prototype.slice.call(record) : record
+    if (this.#newer.set(cid, own).size < CAPACITY / 2 && this.#newerBytes < BYTES_MAX / 2) return
     this.#newerBytes = 0
     this.#older = this.#newer
     this.#newer = new Map()

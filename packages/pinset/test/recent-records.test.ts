@@ -32,3 +32,11 @@ test('keeps about 4 MiB of large records', () => {
   expect(kept.length).toBeGreaterThanOrEqual(32)
   expect(kept.length).toBeLessThanOrEqual(64)
 })
+
+test('keeps no more memory than a record needs', () => {
+  const recent = new RecentRecords()
+  const view = Buffer.alloc(65_536, 'pool').subarray(100, 300)
+  recent.set(cid(1), view)
+  expect(recent.get(cid(1))).toEqual(view)
+  expect(recent.get(cid(1))?.buffer.byteLength).toBe(200)
+})

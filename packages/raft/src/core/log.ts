@@ -12,6 +12,16 @@ export function entryBytes(entry: Pick<Entry, 'data' | 'configuration'>): number
 }
 
 /**
+ * Small data is often a view of a 64 kB pool, all of which it keeps in memory. In a quiet cluster, each entry would
+ * keep another pool, which no byte limit counts.
+ */
+function withOwnData(entry: Entry): Entry {
+  const { data } = entry
+  // The `slice` of a Buffer would not copy.
+  return data.length === data.buffer.byteLength ? entry : { ...entry, data: Uint8Array.prototype.slice.call(data) }
+}
+
+/**
  * The in-memory log. It holds the entries after `base`, which is the last compacted entry. `commit` is the commit
  * index. `handed` is the last entry passed to the state machine; only locally persisted entries are passed. `applied`
  * is the last entry that the state machine has finished applying.
@@ -101,7 +111,7 @@ export class RaftLog {
       term: entry.term,
       last: this.lastTerm,
     })
-    this.#entries.push(entry)
+    this.#entries.push(withOwnData(entry))
     this.#bytes += entryBytes(entry)
   }
 

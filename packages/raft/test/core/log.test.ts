@@ -19,6 +19,13 @@ function logOf(list: readonly Entry[]): RaftLog {
 }
 
 describe('the log', () => {
+  test('keeps no more memory than the data of an entry needs', () => {
+    const data = Buffer.alloc(65_536, 'pool').subarray(100, 300)
+    const kept = logOf([{ ...entry(1, 1), data }]).at(1)
+    expect(kept).toEqual({ ...entry(1, 1), data })
+    expect(kept?.data.buffer.byteLength).toBe(200)
+  })
+
   test('knows the terms of its base and its entries only', () => {
     const log = RaftLog.restore({ index: 3, term: 2 }, entries(4, 6, 3), 3)
     expect([2, 3, 4, 6, 7].map((index) => log.termAt(index))).toEqual([undefined, 2, 3, 3, undefined])
