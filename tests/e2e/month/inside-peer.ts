@@ -4,7 +4,7 @@
  * wall clock alone. On SIGURG, the process reports its memory. It acknowledges both signals on stderr.
  */
 import { readFileSync } from 'node:fs'
-import { setFlagsFromString } from 'node:v8'
+import { getHeapCodeStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 
 /** Shorter timers keep to real time. They are the timeouts of raft and of calls, whose answers are on their way. */
@@ -57,5 +57,8 @@ process.on('SIGURG', () => {
   // The second collection waits until the first has freed its buffers.
   collect()
   collect()
-  process.stderr.write(`month: ${JSON.stringify(process.memoryUsage())}\n`)
+  const { heapUsed, external, rss } = process.memoryUsage()
+  const code = getHeapCodeStatistics()
+  const liveBytes = heapUsed + external - code.code_and_metadata_size - code.bytecode_and_metadata_size
+  process.stderr.write(`month: ${JSON.stringify({ liveBytes, residentBytes: rss })}\n`)
 })

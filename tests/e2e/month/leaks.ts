@@ -5,7 +5,7 @@ import type { LabPeer } from '../lab/cluster.ts'
 import { isHere, type PinLine } from '../soak/pinset.ts'
 import { type Blocks, storedBlocks, walk } from '../src/stored-blocks.ts'
 import { pathsIn } from './files.ts'
-import { type Machines, PATIENCE } from './machines.ts'
+import { type Machines, type Memory, PATIENCE } from './machines.ts'
 
 const MB = 1_000_000
 /** The node compacts a pack once a quarter of it is unused. The month has released twice as much as it keeps. */
@@ -14,7 +14,7 @@ const PACKS_PER_CONTENT = 4 / 3
 const HEADER_BYTES = 100
 /** Databases, the raft log and settings, without the ballast. A peer that kept two days' changes there would exceed it. */
 const STATE_BYTES = 4 * MB
-/** Compiled code and caches still grow after a week. A peer that kept four days' changes would exceed it. */
+/** Bounded caches still fill after a week. A peer that kept four days' changes would exceed it. */
 const GROWTH_BYTES = 8 * MB
 /** docs/operations/sizing.md#memory: twice the 0.2 GB of a small pinset. */
 const RESIDENT_BYTES = 400 * MB
@@ -23,16 +23,12 @@ const GROWTH_FILES = 10
 
 const inMb = (bytes: number) => `${(bytes / MB).toFixed(1)} MB`
 
-export interface Usage {
-  /** The heap and the buffers that survive a full collection. */
-  readonly liveBytes: number
-  readonly residentBytes: number
+export interface Usage extends Memory {
   readonly files: number
 }
 
 export async function usageOf(machines: Machines, peer: LabPeer): Promise<Usage> {
-  const { heapUsed, external, rss } = await machines.memoryOf(peer)
-  return { liveBytes: heapUsed + external, residentBytes: rss, files: (await readdir(`/proc/${peer.pid}/fd`)).length }
+  return { ...(await machines.memoryOf(peer)), files: (await readdir(`/proc/${peer.pid}/fd`)).length }
 }
 
 function neededBlocks(peer: LabPeer, blocks: Blocks, pinset: readonly PinLine[]): ReadonlySet<string> {

@@ -21,6 +21,12 @@ const GATEWAY = {
   'api.gateway': { http_listen_multiaddress: `/ip4/127.0.0.1/tcp/${GATEWAY_PORT}`, serve: 'published' },
 }
 
+export interface Memory {
+  /** The heap and the buffers that survive a full collection, without compiled code, which grows for weeks. */
+  readonly liveBytes: number
+  readonly residentBytes: number
+}
+
 export function outputOf(command: readonly string[], peer: LabPeer, { code, stdout, stderr }: CommandResult): string {
   if (code !== 0) throw new Error(`\`${command.join(' ')}\` on ${peer.name} exited with ${code}: ${stdout}${stderr}`)
   return stdout.trim()
@@ -177,7 +183,7 @@ export class Machines {
   }
 
   /** The memory of a peer after a full garbage collection. */
-  async memoryOf(peer: LabPeer): Promise<NodeJS.MemoryUsage> {
+  async memoryOf(peer: LabPeer): Promise<Memory> {
     return JSON.parse(await this.#ask(peer, 'SIGURG'))
   }
 
