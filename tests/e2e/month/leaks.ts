@@ -5,7 +5,7 @@ import type { LabPeer } from '../lab/cluster.ts'
 import { isHere, type PinLine } from '../soak/pinset.ts'
 import { type Blocks, storedBlocks, walk } from '../src/stored-blocks.ts'
 import { pathsIn } from './files.ts'
-import { type Machines, type Memory, PATIENCE } from './machines.ts'
+import type { Machines, Memory } from './machines.ts'
 
 const MB = 1_000_000
 /** The node compacts a pack once a quarter of it is unused. The month has released twice as much as it keeps. */
@@ -55,7 +55,7 @@ export async function checkDisks(machines: Machines, pinset: readonly PinLine[],
       if (packs > needed * PACKS_PER_CONTENT || state > STATE_BYTES) throw new Error(`disk leak: ${text}`)
       return text
     }
-    log(await eventually(assertSmall, PATIENCE))
+    log(await eventually(assertSmall, { intervalMs: 1_000 }))
   }
   // A small leak hides within the bound above. Either a collection finds it, or it survives even a forced one.
   const { stderr } = await machines.tryCtl(machines.steady, ['ipfs', 'gc'])

@@ -44,7 +44,7 @@ export class Machines {
   readonly #spare: LabPeer
   readonly #newRelease: Programs | undefined
   #aheadMs = 0
-  /** The peers that were running when time last passed. */
+  /** The peers that have run since time last passed. */
   #present: readonly LabPeer[] = []
 
   private constructor(cluster: LabCluster, spare: LabPeer, home: string, stranger: Kubo, newRelease?: Programs) {
@@ -132,6 +132,7 @@ export class Machines {
   }
 
   async start(peer: LabPeer): Promise<void> {
+    this.#present = [...this.#present, peer]
     peer.start()
     await peer.ready(PATIENCE.timeoutMs)
   }
