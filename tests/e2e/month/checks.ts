@@ -77,7 +77,9 @@ export class Checks {
   async flipBit(): Promise<void> {
     const [machines, random, { backup }] = [this.#machines, this.#random, this.#user]
     if (backup === undefined) throw new Error('there is no backup to damage')
-    await eventually(() => this.#replicas(), PATIENCE)
+    // A peer that has returned this morning may still be fetching the backup.
+    for (const peer of machines.running)
+      await eventually(async () => damageOf(await storedBlocks({ peer }), backup.cid) === undefined, PATIENCE)
     const peer = random.pick(machines.running)
     const blocks = await storedBlocks({ peer })
     const block = random.pick([...walk(blocks, backup.cid)].filter((cid) => blocks.get(cid)?.length))
