@@ -1,6 +1,7 @@
 import { mkdtemp, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { errorText } from '@cluster/interface'
 import { SeededRandom } from '@cluster/testkit'
 import { CTL } from '../src/command.ts'
@@ -14,6 +15,10 @@ import { User } from './user.ts'
 const BASELINE_DAY = 14
 /** The grace period, the three hours that a collection may be late, and as much again for a replica that has moved. */
 const QUIET_HALF_DAYS = 5
+/** A peer rests ten times as long as its last collection took, which is half a day if the clock has moved during it. */
+const REST_HOURS = 11 * 12
+/** No collection may span the last step too, and a peer does not tell whether one is running. */
+const COLLECTION_MS = 10_000
 
 export interface MonthOptions {
   readonly seed: number
@@ -97,6 +102,8 @@ class Month {
       await machines.passHours(12)
       await checks.health()
     }
+    await sleep(COLLECTION_MS)
+    await machines.passHours(REST_HOURS)
     const leaks: string[] = []
     const note = (err: unknown) => leaks.push(errorText(err))
     await checkMemory(machines, baseline, this.#log).catch(note)
