@@ -3,7 +3,7 @@ import { runMonth } from './month.ts'
 
 const usage = `Runs thirty days of ordinary use on three real peers. Needs a build, the git history, root and Go.
   --seed S        random seed (default: the current time)
-  --mutant NAME   give the peers a bug of \`pnpm sim:cluster\`, or \`leaks\``
+  --mutant NAME   give the peers a bug of \`pnpm sim:cluster\`, or one of mutants.ts`
 
 const { values } = parseArgs({
   options: {

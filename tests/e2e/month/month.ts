@@ -22,7 +22,7 @@ const COLLECTION_MS = 10_000
 
 export interface MonthOptions {
   readonly seed: number
-  /** The leaks of `mutants.ts` or a bug of the cluster simulation, which the peers get with the upgrade. */
+  /** A bug of `mutants.ts` or of the cluster simulation, which the peers get with the upgrade. */
   readonly mutant?: string | undefined
   readonly log: (text: string) => void
 }

@@ -1,35 +1,35 @@
-import { registerHooks } from 'node:module'
-import { type Mutant, patchedSources } from '../../../packages/core/test/sim/mutants.ts'
+import type { Mutant } from '../../../packages/core/test/sim/mutants.ts'
 
-/** The name of the mutant below, which the cluster simulation does not have. */
-export const LEAKS = 'leaks'
-
-/** One run shows both leaks, since the month checks disk and memory independently. */
-const MUTANT: Mutant = {
-  bug: 'no automatic collection is ever due, and every stored block stays in memory',
-  violates: [],
-  seed: 1,
-  edits: [
-    {
-      file: 'replication/retention/auto-gc.ts',
-      right: 'return notBefore <= now && dueAt <= overdue',
-      wrong: 'return false',
-    },
-    {
-      file: '../../ipfs-connector/src/embedded/store/block-store.ts',
-      right: 'const put: Put = { blocks }',
-      wrong: 'const put: Put = { blocks }; (globalThis.stored ??= []).push(blocks)',
-    },
-  ],
-}
-
-/** Patches the sources as they are loaded. */
-export function plantLeaks(): void {
-  const sources = patchedSources(LEAKS, MUTANT)
-  registerHooks({
-    load(url, context, nextLoad) {
-      const source = sources.get(url)
-      return source === undefined ? nextLoad(url, context) : { format: 'module-typescript', source, shortCircuit: true }
-    },
-  })
+/** Bugs of the embedded node, which the cluster simulation does not run. */
+export const MONTH_MUTANTS: Readonly<Record<string, Mutant>> = {
+  'collects-leaves': {
+    bug: 'a collection deletes the raw leaves of pins',
+    violates: [],
+    seed: 1,
+    edits: [
+      {
+        file: '../../ipfs-connector/src/embedded/garbage-collector.ts',
+        right: 'if (link.code === raw.code) marked.add(keyOf(link))',
+        wrong: 'void link',
+      },
+    ],
+  },
+  // One run shows both leaks, since the month checks disk and memory independently.
+  leaks: {
+    bug: 'no automatic collection is ever due, and every stored block stays in memory',
+    violates: [],
+    seed: 1,
+    edits: [
+      {
+        file: 'replication/retention/auto-gc.ts',
+        right: 'return notBefore <= now && dueAt <= overdue',
+        wrong: 'return false',
+      },
+      {
+        file: '../../ipfs-connector/src/embedded/store/block-store.ts',
+        right: 'const put: Put = { blocks }',
+        wrong: 'const put: Put = { blocks }; (globalThis.stored ??= []).push(blocks)',
+      },
+    ],
+  },
 }

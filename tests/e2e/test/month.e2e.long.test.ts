@@ -19,7 +19,7 @@ describe('a month of ordinary use', skipFor((await labObstacle()) ?? (await kubo
   )
 
   it.for([
-    { mutant: 'collects-trash', why: /`undo dataset-\d+` on \w+ exited/ },
+    { mutant: 'collects-leaves', why: /is not whole on|lost blocks/ },
     { mutant: 'leaks', why: /the end: memory leak.*disk leak/s },
   ])('catches the mutant $mutant', options, async ({ mutant, why }) => {
     const fault = await runMonth({ seed: 1, mutant, log })

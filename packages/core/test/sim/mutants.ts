@@ -300,9 +300,9 @@ export function patchedSources(name: string, mutant: Mutant): ReadonlyMap<string
 }
 
 /** Injects the named bug by patching the source files as they are loaded. */
-export function plant(name: string): Mutant {
-  const mutant = Object.hasOwn(MUTANTS, name) ? MUTANTS[name] : undefined
-  if (mutant === undefined) throw new RangeError(`unknown mutant ${name}: try ${Object.keys(MUTANTS).join(', ')}`)
+export function plant(name: string, known: Readonly<Record<string, Mutant>> = MUTANTS): Mutant {
+  const mutant = Object.hasOwn(known, name) ? known[name] : undefined
+  if (mutant === undefined) throw new RangeError(`unknown mutant ${name}: try ${Object.keys(known).join(', ')}`)
   const sources = patchedSources(name, mutant)
   registerHooks({
     load(url, context, nextLoad) {
