@@ -125,7 +125,8 @@ it('lets a web app in once its advice is followed', async () => {
   const origin = 'http://localhost:3000'
   const refusal = await (await post(`${proxyUrl()}/version`, { origin })).text()
   const [setting = ''] = /api\.[\w.]+/.exec(refusal) ?? []
-  await front.configure({ [setting]: [origin] })
+  expect(refusal).toContain('POST in its cors_allowed_methods')
+  await front.configure({ [setting]: [origin], 'api.restapi.cors_allowed_methods': ['GET', 'POST'] })
   await front.ctlOk('config', 'reload')
   const { status, headers } = await post(`${proxyUrl()}/version`, { origin })
   expect([status, headers.get('access-control-allow-origin')]).toEqual([200, origin])
