@@ -54,12 +54,16 @@ export class Checks {
     const off = members.filter((peer) => !peer.running)
     const flip = this.#flip
     const isFlipRecent = flip !== undefined && aheadMs - flip.atMs < 24 * HOUR_MS && flip.peer.running
-    const expected = [
+    const ofMachines = [
       ...off.flatMap(({ name }) => [`${name} is unreachable`, 'If one more voter fails, writes stop']),
       ...(isFlipRecent ? [`${flip.peer.name} has lost blocks`] : []),
     ]
     const peer = this.#random.pick(running)
     const ask = async () => {
+      // The pins of a peer that has gone off this morning move only with the night's step of the clock.
+      const scarce = (await this.pinset()).filter((pin) => this.#isScarce(pin)).length
+      const ofPins = scarce === 0 ? [] : [`${scarce} ${scarce === 1 ? 'pin is' : 'pins are'} under-replicated`]
+      const expected = [...ofMachines, ...ofPins]
       const { code, stdout, stderr } = await this.#machines.tryCtl(peer, ['health', '--json'])
       const why = `health on ${peer.name} should report [${expected.join('; ')}], but exited with ${code}: ${stdout}${stderr}`
       if (code !== 0 && code !== WARNING_CODE) return why
@@ -102,6 +106,10 @@ export class Checks {
     return pinsetOf(this.#machines.running.map((peer) => ({ peer })))
   }
 
+  #isScarce(pin: PinLine): boolean {
+    return this.#machines.running.filter((peer) => isHere(pin, { peer })).length < 2
+  }
+
   /** The pinset has exactly the kept content, and each pin is whole on two disks, and wherever it is allocated. */
   async #replicas(): Promise<void> {
     const pins = (await this.pinset()).filter(({ name }) => name !== SITE_RECORD)
@@ -111,8 +119,7 @@ export class Checks {
     if (odd !== undefined) throw new Error(`the pinset ${kept.has(odd) ? 'lacks' : 'still has'} ${odd}`)
     const { running } = this.#machines
     for (const pin of pins)
-      if (running.filter((peer) => isHere(pin, { peer })).length < 2)
-        throw new Error(`${pin.name} (${pin.cid}) is not allocated to two running peers`)
+      if (this.#isScarce(pin)) throw new Error(`${pin.name} (${pin.cid}) is not allocated to two running peers`)
     for (const peer of running) {
       const blocks = await storedBlocks({ peer })
       for (const { name, cid } of pins.filter((pin) => isHere(pin, { peer }))) {
