@@ -19,6 +19,7 @@ const WEB = {
   clearTimeout,
   crypto,
   fetch,
+  performance,
   setTimeout,
 }
 
