@@ -61,8 +61,8 @@ export class Checks {
     const peer = this.#random.pick(running)
     const ask = async () => {
       // The pins of a peer that has gone off this morning move only with the night's step of the clock.
-      const scarce = (await this.pinset()).filter((pin) => this.#isScarce(pin)).length
-      const ofPins = scarce === 0 ? [] : [`${scarce} ${scarce === 1 ? 'pin is' : 'pins are'} under-replicated`]
+      const count = (await this.pinset()).filter((pin) => this.#isUnderReplicated(pin)).length
+      const ofPins = count === 0 ? [] : [`${count} ${count === 1 ? 'pin is' : 'pins are'} under-replicated`]
       const expected = [...ofMachines, ...ofPins]
       const { code, stdout, stderr } = await this.#machines.tryCtl(peer, ['health', '--json'])
       const why = `health on ${peer.name} should report [${expected.join('; ')}], but exited with ${code}: ${stdout}${stderr}`
@@ -106,7 +106,7 @@ export class Checks {
     return pinsetOf(this.#machines.running.map((peer) => ({ peer })))
   }
 
-  #isScarce(pin: PinLine): boolean {
+  #isUnderReplicated(pin: PinLine): boolean {
     return this.#machines.running.filter((peer) => isHere(pin, { peer })).length < 2
   }
 
@@ -119,7 +119,8 @@ export class Checks {
     if (odd !== undefined) throw new Error(`the pinset ${kept.has(odd) ? 'lacks' : 'still has'} ${odd}`)
     const { running } = this.#machines
     for (const pin of pins)
-      if (this.#isScarce(pin)) throw new Error(`${pin.name} (${pin.cid}) is not allocated to two running peers`)
+      if (this.#isUnderReplicated(pin))
+        throw new Error(`${pin.name} (${pin.cid}) is not allocated to two running peers`)
     for (const peer of running) {
       const blocks = await storedBlocks({ peer })
       for (const { name, cid } of pins.filter((pin) => isHere(pin, { peer }))) {
