@@ -228,10 +228,7 @@ export class RequestOracle {
     if (size > (before?.size ?? 0) && bytesOf(all) > bytesOf(others)) {
       // An ordinary request must fit if all pending replacements fail.
       const settled = all.filter((request) => !isReplacement(request) || request.status === 'pinned')
-      // A replacement keeps its credit when a second request pins its CID (docs/reference/accounts.md#quotas).
-      const shared = all.filter(({ id, cid }) => settled.some((other) => other.id !== id && other.cid === cid))
-      const limit = shared.reduce((sum, { credit = 0 }) => sum + credit, bytes)
-      if (bytesOf(all) > 2 * bytes || (!isReplacement(after) && bytesOf(settled) > limit))
+      if (bytesOf(all) > 2 * bytes || (!isReplacement(after) && bytesOf(settled) > bytes))
         violate(`there are ${bytesOf(all)} of ${bytes} bytes`)
     }
     if (max !== before?.replicationFactorMax && rank(max) > replication) violate(`${max} exceeds ${replication}`)
