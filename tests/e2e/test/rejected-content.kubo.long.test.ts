@@ -3,7 +3,6 @@ import { expect, it } from 'vitest'
 import { ADMIN, newAccount, WITH_ADMIN } from '../src/accounts.ts'
 import { within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
-import { hasIntactCopy } from '../src/stored-blocks.ts'
 
 const BASIC = `Basic ${btoa(`${ADMIN.user}:${ADMIN.password}`)}`
 
@@ -11,7 +10,6 @@ it.each([
   { by: 'an administrator', hasEmbedded: true },
   { by: 'an account', hasEmbedded: false },
 ])('garbage collection keeps the only copy of what Kubo rejects: %j', async ({ by, hasEmbedded }) => {
-  // The filter stops Bitswap. The embedded peer can still fetch the content over the cluster's connection.
   await using kubo = await Kubo.start({ config: { Swarm: { AddrFilters: ['/ip4/127.0.0.0/ipcidr/8'] } } })
   await using cluster = await TestCluster.create()
   const peer = await cluster.addPeer({ ipfs: { kubo: kubo.api } })
@@ -30,7 +28,9 @@ it.each([
   const malformed: string = (await store('block/put?cid-codec=json', 'not JSON')).Key
   const root: string = (await store('dag/put', JSON.stringify([{ '/': file }, { '/': malformed }]))).Cid['/']
 
-  await call(by === 'an account' ? bob : BASIC, 'POST', `/pins/${root}`)
+  // An embedded peer would fetch the content if it were allocated, and Kubo's copy would not be the only one.
+  const onlyKubo = hasEmbedded ? `?replication-min=1&replication-max=1&user-allocations=${peer.id}` : ''
+  await call(by === 'an account' ? bob : BASIC, 'POST', `/pins/${root}${onlyKubo}`)
   await within(30_000, cluster.peers, async () => {
     expect((await call(BASIC, 'GET', `/pins/${root}?local=true`)).peer_map[peer.id].status).toBe('pin_error')
     expect(await call(BASIC, 'GET', '/monitor/metrics/ping')).toHaveLength(cluster.peers.length)
@@ -38,7 +38,5 @@ it.each([
   const garbage: string = (await store('block/put?cid-codec=raw', 'garbage')).Key
   const { error = '' } = (await call(BASIC, 'POST', '/ipfs/gc?local=true')).peer_map[peer.id]
   const left = await kubo.ipfs('refs', 'local')
-  const [, embedded] = cluster.peers
-  const isKept = left.includes(file) || (embedded !== undefined && (await hasIntactCopy({ peer: embedded }, file)))
-  expect([error, isKept, left.includes(garbage)]).toEqual(['', true, false])
+  expect([error, left.includes(file), left.includes(garbage)]).toEqual(['', true, false])
 })
