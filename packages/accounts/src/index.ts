@@ -61,6 +61,7 @@ export {
   scanTemporaryTokens,
   scanTokens,
 } from './scans.ts'
+export { withoutStaleCredit } from './stale-credit.ts'
 export { type Need, type StoredUsage, Tables } from './tables.ts'
 export { needsWrapper, targetOf } from './target.ts'
 export { type PinUpdate, type StateSource, Transaction } from './transaction.ts'

@@ -183,7 +183,7 @@ const retired = (request: StoredRequest): StoredRequest | undefined =>
   isHolding(request) ? { ...request, state: 'retired' } : undefined
 
 /** The requests that go away once `request` is pinned. `put` is the command that is about to write it, if any. */
-function displacedBy(tables: Tables, request: StoredRequest, put?: CommandOf<'put'>): readonly StoredRequest[] {
+export function displacedBy(tables: Tables, request: StoredRequest, put?: CommandOf<'put'>): readonly StoredRequest[] {
   const { account, name, keep } = request
   const find = (id: string | undefined) => (id === undefined ? undefined : tables.request(account, id))
   if (keep === undefined)

@@ -93,15 +93,13 @@ it('the content of a pending replacement cannot be kept next to the old by a sec
   expect(bytes()).toBe(0)
 })
 
-it('second requests for both CIDs of a pending replacement exceed the quota by no more than its credit', () => {
-  const { pin, put, replace, report, bytes } = accountWith({ bytes: 1_000 })
+it('the rules of version 2 keep a stale credit, so that existing logs replay alike', () => {
+  const { pin, replace, report, bytes } = accountWith({ bytes: 1_000 })
   pin(1, 300)
   replace(1, 2)
   report(2, 500, 'pinning')
-  expect([pin(3, 300, { cid: cidOf(1) }), pin(4, 500, { cid: cidOf(2) })]).toEqual(['pinned', 'pinned'])
-  expect([pin(5, 501), pin(6, 500), bytes()]).toEqual(['failed', 'pinned', 1_300])
-  report(2, 500)
-  expect([put(7), bytes()]).toEqual(['bytes', 1_300])
+  expect([pin(3, 500, { cid: cidOf(2) }), pin(4, 501), pin(5, 500)]).toEqual(['pinned', 'failed', 'pinned'])
+  expect(bytes()).toBe(1_300)
 })
 
 it('an account over a lowered quota can replace content by less', () => {

@@ -1,4 +1,11 @@
-import { ACCOUNT_NAME, type Command, type Outcome, type StoredAccount, Tables } from '@cluster/accounts'
+import {
+  ACCOUNT_NAME,
+  type Command,
+  type Outcome,
+  type StoredAccount,
+  Tables,
+  withoutStaleCredit,
+} from '@cluster/accounts'
 import {
   type AbortOptions,
   ADMIN_ACCOUNT,
@@ -80,11 +87,13 @@ export class AccountStore {
     const log = this.writableLog()
     await this.#beforeCommit?.(commands, signal ? { signal } : {})
     if (commands.some(({ type }) => type === 'put')) this.#deps.capacity.assertStateRoom()
+    const checked = await withoutStaleCredit(this.rows, commands, signal ? { signal } : {})
     const update = this.#membersUpdate()
     const outcomes: Outcome[] = []
-    for (const batch of batchesOf([...update, ...commands]))
+    for (const batch of batchesOf([...update, ...checked.filter((each) => 'type' in each)]))
       for (const text of await log.commit(batch, signal && { signal })) outcomes.push(JSON.parse(text))
-    return outcomes.slice(update.length)
+    let next = update.length
+    return checked.map((each) => ('type' in each ? (outcomes[next++] ?? {}) : { refusal: each }))
   }
 
   /** On the leader, commits a few commands if `condition` holds for the state that they apply to. Throws a refusal. */
