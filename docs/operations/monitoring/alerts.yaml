@@ -61,7 +61,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.job }}: Peers disagree on a shared setting, such as the API users or the default replication factors."
-          description: "Give each setting the same value in the service.json or `CLUSTER_*` variables of every peer; a password equals its hash. Then run `ipfs-cluster-ctl config reload` on each changed peer, and restart it if that says so."
+          description: "Give each setting the same value in the service.json or `CLUSTER_*` variables of every peer. A password and its hash count as the same value. Then run `ipfs-cluster-ctl config reload` on each changed peer, and restart it if that says so."
           runbook_url: docs/operations/runbook.md#clustersettingsdiffer
       - alert: ClusterPeerNotReady
         expr: |-
@@ -150,7 +150,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.job }}: Too few peers are eligible for the default replication factor or, if that is -1, for any other."
+          summary: "{{ $labels.job }}: Too few peers are eligible for the default replication factor. If that is -1, no peer can take a pin with a factor of its own."
           description: "Fix the peers that are refused, add peers, or lower `replication_factor_min`. A peer needs free space, and each tag that `allocate_by` lists."
           runbook_url: docs/operations/runbook.md#clustercannotallocate
       - alert: ClusterPinsUnavailable
@@ -314,7 +314,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.peer_id }}: At least half of the peers do not hear from a member that Prometheus does not see as down. With crdt, the alert ends after an hour."
+          summary: "{{ $labels.peer_id }}: At least half of the peers do not hear from a member, although Prometheus has no failed scrape of it. With crdt, the alert ends after an hour."
           description: "Run `ipfs-cluster-service doctor` on that peer. Start it, or open port 9096 between the machines."
           runbook_url: docs/operations/runbook.md#clusterpeerunreachable
       - alert: ClusterConditionsMissing

@@ -41,7 +41,7 @@ const TABLE = {
     severity: 'warning',
     scope: 'cluster',
     meaning: 'Peers disagree on a shared setting, such as the API users or the default replication factors.',
-    fix: 'Give each setting the same value in the service.json or `CLUSTER_*` variables of every peer; a password equals its hash. Then run `ipfs-cluster-ctl config reload` on each changed peer, and restart it if that says so.',
+    fix: 'Give each setting the same value in the service.json or `CLUSTER_*` variables of every peer. A password and its hash count as the same value. Then run `ipfs-cluster-ctl config reload` on each changed peer, and restart it if that says so.',
     test: differingSettings,
   },
   ClusterPeerNotReady: {
@@ -135,7 +135,8 @@ const TABLE = {
   ClusterCannotAllocate: {
     severity: 'warning',
     scope: 'cluster',
-    meaning: 'Too few peers are eligible for the default replication factor or, if that is -1, for any other.',
+    meaning:
+      'Too few peers are eligible for the default replication factor. If that is -1, no peer can take a pin with a factor of its own.',
     fix: 'Fix the peers that are refused, add peers, or lower `replication_factor_min`. A peer needs free space, and each tag that `allocate_by` lists.',
     test: ({ allocationError: summary }) => (summary === undefined ? [] : [{ summary }]),
   },
