@@ -240,6 +240,17 @@ describe('the state of a stopped crdt peer', () => {
     expect(JSON.parse(await made.exported(true))).toMatchObject({ cid: CID })
   })
 
+  it('keeps a corrupt pinset beside a corrupt DAG, and says where the CIDs are', async () => {
+    const made = peer()
+    await made.init()
+    await made.import(`{"cid":"${CID}"}`)
+    const state = join(made.folder, 'crdt', 'state')
+    for (const file of ['dag/CURRENT', 'state/CURRENT']) rmSync(join(made.folder, 'crdt', file))
+    const before = readdirSync(state, { recursive: true })
+    await expect(made.exported(true)).rejects.toMatchObject({ fix: expect.stringContaining('orphans.txt') })
+    expect([readdirSync(state, { recursive: true }), existsSync(`${state}.export`)]).toEqual([before, false])
+  })
+
   it('keeps the dirty mark between commands', async () => {
     const made = peer()
     await made.init()

@@ -1,10 +1,11 @@
 import { UsageError } from '@cluster/cli'
 import { type CrdtFolder, CrdtState, importState } from '@cluster/consensus-crdt'
-import { decodePinRecord, exportPins, levelStores, PinState, withoutAccounts } from '@cluster/core'
+import { decodePinRecord, exportPins, withoutAccounts } from '@cluster/core'
 import { isClusterError, type Logger, type StateReader } from '@cluster/interface'
 import { systemClock } from '@cluster/runtime'
 import { type Finding, failed, pass, warn } from '../doctor/finding.ts'
 import { markData, rejectNewerData } from '../upgrade/format-marker.ts'
+import { fromLastPinset } from './last-pinset.ts'
 
 /** How many replaced directories are kept: the default of raft's `backups_rotate`. */
 const BACKUPS = 6
@@ -24,7 +25,8 @@ export async function* crdtLines(folder: CrdtFolder, logger: Logger, isLenient =
     state = await openCrdtState(folder, logger)
   } catch (err) {
     if (!isLenient || !isClusterError(err, 'DATA_DAMAGED')) throw err
-    return yield* linesWithoutDag(folder, err, logger)
+    logger.warn('the DAG is corrupt: pins added shortly before the peer stopped may be missing', { err })
+    return yield* fromLastPinset(folder.statePath, logger, (pinset) => exportPins(pinset.records()))
   }
   if (state === undefined) return
   try {
@@ -34,18 +36,6 @@ export async function* crdtLines(folder: CrdtFolder, logger: Logger, isLenient =
     yield* exportPins(state.pinset.records())
   } finally {
     await state.close()
-  }
-}
-
-/** Throws `damage` if the stored pinset is lost too. */
-async function* linesWithoutDag(folder: CrdtFolder, damage: Error, logger: Logger): AsyncGenerator<string> {
-  const pinset = await PinState.open({ stores: levelStores(folder.statePath), clock: systemClock, logger })
-  try {
-    if (pinset.appliedIndex() === 0) throw damage
-    logger.warn('the DAG is corrupt: pins added shortly before the peer stopped may be missing', { err: damage })
-    yield* exportPins(pinset.records())
-  } finally {
-    await pinset.close()
   }
 }
 

@@ -3,10 +3,10 @@ import { isClusterError, type Logger, type PeerId } from '@cluster/interface'
 import { type Entry, EntryType, FileStorage, type Index, type RaftStorage, type SnapshotMeta } from '@cluster/raft'
 import { systemClock } from '@cluster/runtime'
 import { rejectNewerData } from '../../upgrade/format-marker.ts'
+import { fromLastPinset } from '../last-pinset.ts'
 
 /** Batch size for applying log entries. */
 const APPLY_BATCH_SIZE = 500
-const NO_LOG: { entries: readonly Entry[]; snapshot: SnapshotMeta | undefined } = { entries: [], snapshot: undefined }
 
 /**
  * Yields the pinset of a stopped peer as JSON lines, including pins that are only in its log. Yields nothing if the
@@ -22,12 +22,14 @@ export async function* raftLines(
   folder.refuseGoData()
   await rejectNewerData(folder)
   const storage = new FileStorage({ folder: folder.path, nodeId: self, logger })
-  const { entries, snapshot } = await storage.open().catch((err: unknown) => {
+  const log = await storage.open().catch((err: unknown): undefined => {
     if (!withoutLog || !isClusterError(err, 'DATA_DAMAGED')) throw err
     logger.warn('the log is corrupt: pins added shortly before the peer stopped may be missing', { err })
-    return NO_LOG
   })
   try {
+    if (log === undefined)
+      return yield* fromLastPinset(folder.statePath, logger, (state) => linesWithLogTail(state, [], logger))
+    const { entries, snapshot } = log
     const [voter, ...others] = votersOf(entries, snapshot)
     // If this peer is the only voter, its whole log is committed.
     const isAlone = voter === self && others.length === 0
