@@ -139,3 +139,15 @@ it("undoing an account's removal does not restore an administrator's pin that wa
   await settle(bob.unpin(cid))
   expect(await peers.at(0).state.get(cid)).toBeUndefined()
 })
+
+it('a collection reports nothing as kept for undo once the removal of an account is undone', async () => {
+  const site = await start()
+  const { peers, cluster, settle } = site
+  const isHeld = async () => (await peers.run(cluster.repoGc())).map(({ heldBytes }) => heldBytes !== undefined)
+  const remove = await REMOVALS['an account']?.(site)
+  await remove?.()
+  expect(await isHeld()).toEqual([true, true, true])
+  const [latest] = await peers.all(cluster.history({}))
+  await settle(Array.fromAsync(cluster.undo(latest?.operation ?? '')))
+  expect(await isHeld()).toEqual([false, false, false])
+})

@@ -109,7 +109,7 @@ export async function collectLocalGarbage(
     }
     await collection?.end()
     const { heldBytes } = deps.capacity.own
-    if (heldBytes !== undefined && (await hasGracePeriods(deps, options))) bytes.heldBytes = Math.round(heldBytes)
+    if (heldBytes !== undefined && (await holdsRemovedPins(deps, options))) bytes.heldBytes = Math.round(heldBytes)
   } catch (err) {
     options.signal?.throwIfAborted()
     error = errorText(err)
@@ -140,8 +140,9 @@ export async function collectUnattended(
   return kept
 }
 
-/** The size of the held content is measured in the background, and may be from before a purge. */
-async function hasGracePeriods({ history }: GcDeps, options: AbortOptions): Promise<boolean> {
-  for await (const _ of history.gracePeriods.listPinned(options)) return true
+/** The size of the held content is measured in the background, and may be from before a purge or an undo. */
+async function holdsRemovedPins({ history, state }: GcDeps, options: AbortOptions): Promise<boolean> {
+  for await (const chunk of history.gracePeriods.listPinned(options))
+    for (const [cid] of chunk) if ((await state.get(cid)) === undefined) return true
   return false
 }

@@ -88,7 +88,7 @@ export class HistoryMaintenance implements Startable {
       for (const [cid, period] of chunk) {
         const { until, maxDepth } = period
         if (!history.gracePeriods.mayBeShared(period)) nextExpiry = Math.min(nextExpiry, until)
-        if (await tracker.released.isInIpfs(cid)) pins.push({ ...pinOf(cid), maxDepth })
+        if (await tracker.released.isPending(cid)) pins.push({ ...pinOf(cid), maxDepth })
       }
       const sizes = await capacity.sizes.known.cached(pins)
       held.pins += pins.length

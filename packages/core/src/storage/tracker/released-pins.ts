@@ -34,14 +34,10 @@ export class ReleasedPins {
     await this.#deps.comparison.run('ledger', options)
   }
 
-  async isInIpfs(cid: CidText): Promise<boolean> {
-    return isPin(await this.#deps.ledger.get(cid))
-  }
-
   /** Whether a CID has left the pinset, and has yet to be unpinned in IPFS. */
   async isPending(cid: CidText): Promise<boolean> {
-    const { ipfs, state } = this.#deps
-    return ipfs.mayUnpin() && (await this.isInIpfs(cid)) && (await state.get(cid)) === undefined
+    const { ipfs, ledger, state } = this.#deps
+    return ipfs.mayUnpin() && isPin(await ledger.get(cid)) && (await state.get(cid)) === undefined
   }
 
   /** Yields the CIDs that the cluster has pinned in IPFS but that are not in the pinset. */
