@@ -146,6 +146,14 @@ it('another folder of the same name does not become a version', async () => {
   expect([code, stderr]).toEqual([1, expect.stringContaining('already the name of the backup of')])
 })
 
+it('a folder whose versions have a name in another case starts no second backup unasked', async () => {
+  await run('mkdir Photos', 'echo 1 > Photos/a', 'ipfs-cluster-ctl add -r --name photos --keep 7 Photos')
+  const { code, stderr } = await peer.ctl('save', join(home, 'Photos'))
+  expect([code, stderr]).toEqual([1, expect.stringContaining('continue them with --name photos')])
+  await run('ipfs-cluster-ctl save --name photos Photos')
+  expect(await versions('photos')).toHaveLength(2)
+})
+
 it('edits give the CID that the edited folder has, and concurrent ones are all applied', async () => {
   await run('mkdir -p site/sub', 'echo 1 > site/sub/old', `echo 2 > site/$(printf 'caf\\351')`, 'ln -s sub site/link')
   await run(
@@ -173,6 +181,19 @@ it('the encrypted backup is restored only with the key, and a failed night makes
   await run(`diff -r Documents ${folder}`)
   const guess = await inTerminal(home, [`gpg --batch --passphrase wrong --decrypt ${folder}/../documents.gpg`])
   expect(guess.stderr).toContain('decryption failed')
+})
+
+it.each([
+  [1, 'a changed file', 1],
+  [2, 'an error', 0],
+])('the encrypted backup takes the exit code %i of GNU tar for %s', async (code, _, added) => {
+  const before = await versions('documents.gpg')
+  const script = `#!/bin/sh\n/bin/tar "$@"\n[ "$1" = --version ] || exit ${code}\n`
+  // The crontab's PATH starts with this directory.
+  await writeFile(join(home, 'tar'), script, { mode: 0o700 })
+  await cron('~/nightly-backup')
+  await run('rm tar')
+  expect((await versions('documents.gpg')).filter((cid) => !before.includes(cid))).toHaveLength(added)
 })
 
 it('an unreachable cluster is mailed, with the cause', async () => {

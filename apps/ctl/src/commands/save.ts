@@ -6,7 +6,8 @@ import { type AddFlags, addFlags, BACKUP_CHUNKER } from '../add/flags.ts'
 import { ClientError } from '../client-error.ts'
 import { escapeForTerminal } from '../format/escape.ts'
 import { shellWord } from '../format/shell.ts'
-import { isVersion, lookUp, quoted } from '../pin-names.ts'
+import { isVersion, lookUp, quoted, requestsNamed } from '../pin-names.ts'
+import { similarName } from '../similar-name.ts'
 import { isLocal, nameOf } from '../sources.ts'
 import { Add, type Naming } from './add.ts'
 import type { Session } from './base-command.ts'
@@ -32,6 +33,19 @@ const flags = Object.entries(addFlags).map(([name, flag]) => [
   name,
   { ...flag, hidden: !LISTED.includes(name), ...(name in DEFAULTS && { default: DEFAULTS[name] }) },
 ])
+
+/** A folder that has versions as "documents" must not silently start a second backup as "Documents". */
+async function refuseOtherCase(session: Session, name: string, source: string): Promise<void> {
+  const like = await similarName(session.client, [name])
+  if (like?.toLowerCase() !== name.toLowerCase()) return
+  const { versions } = await requestsNamed(session, like)
+  const savedFrom = versions.map((version) => pinMarks(version).savedFrom).find(Boolean) ?? source
+  if (versions.length === 0 || savedFrom !== source) return
+  throw new ClientError(
+    '',
+    `${quoted(like)} has versions, which may be of this folder. Fix: continue them with --name ${escapeForTerminal(shellWord(like))}, or start a separate backup with --name ${shellWord(name)}`,
+  )
+}
 
 export class Save extends Add {
   static override summary = 'Back up a folder, and keep its last seven versions'
@@ -75,6 +89,7 @@ exit code is 6.`
     const earlier = versions.map((version) => pinMarks(version).savedFrom).find(Boolean)
     // A run by hand must not shorten the retention of a scheduled backup.
     const keep = this.isGiven('keep') || versions.length === 0 ? options.keep : 'inherit'
+    if (!isNamed && named === undefined) await refuseOtherCase(session, name, source)
     if (isNamed || named === undefined || earlier === source)
       return { name, keep, metadata: { ...options.metadata, [PinKey.savedFrom]: source } }
     const owner = earlier === undefined ? 'other content' : `the backup of ${escapeForTerminal(earlier)}`
