@@ -24,14 +24,15 @@ func main() {
 	every := flag.Duration("metrics", 15*time.Second, "how often metrics are published")
 	discovery := flag.String("mdns", "off", "off, look (discover peers without dialing them) or dial")
 	heartbeat := flag.Duration("heartbeat", 10*time.Second, "interval of gossipsub heartbeats")
+	hasIPFS := flag.Bool("ipfs", false, "report a working IPFS node, so that other peers send uploads here")
 	flag.Parse()
 	log.SetFlags(log.Lmicroseconds)
-	if err := run(*secret, *identity, *listen, *name, *discovery, *every, *heartbeat); err != nil {
+	if err := run(*secret, *identity, *listen, *name, *discovery, *every, *heartbeat, *hasIPFS); err != nil {
 		log.Fatal(err)
 	}
 }
 
-func run(secret, identity, listen, name, discovery string, every, heartbeat time.Duration) error {
+func run(secret, identity, listen, name, discovery string, every, heartbeat time.Duration, hasIPFS bool) error {
 	ctx := context.Background()
 	gater, err := conngater.NewBasicConnectionGater(nil)
 	if err != nil {
@@ -41,7 +42,7 @@ func run(secret, identity, listen, name, discovery string, every, heartbeat time
 	if err != nil {
 		return err
 	}
-	p := &Peer{ctx: ctx, name: name, host: host, gossip: gossip, gater: gater, state: newState()}
+	p := &Peer{ctx: ctx, name: name, hasIPFS: hasIPFS, host: host, gossip: gossip, gater: gater, state: newState()}
 	if err := serveRPC(p); err != nil {
 		return err
 	}

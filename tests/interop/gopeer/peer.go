@@ -35,6 +35,7 @@ var errNotStarted = errors.New("raft is not running yet")
 type Peer struct {
 	ctx       context.Context
 	name      string
+	hasIPFS   bool
 	host      host.Host
 	gossip    *pubsub.PubSub
 	client    *rpc.Client
@@ -311,6 +312,9 @@ func (p *Peer) id() ID {
 		RPCProtocol: string(rpcProtocol),
 		PeerName:    p.name,
 		IPFS:        IPFSID{Error: "this peer has no IPFS"},
+	}
+	if p.hasIPFS {
+		out.IPFS = IPFSID{ID: self}
 	}
 	for _, a := range p.host.Addrs() {
 		out.Addresses = append(out.Addresses, withPeer(a, self))

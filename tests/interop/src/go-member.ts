@@ -18,6 +18,8 @@ export interface GoOptions {
   readonly host?: Host
   /** Only for gopeer: the peer that will replace it, whose identity and cluster port it uses. */
   readonly successor?: Peer
+  /** Only for gopeer. Without it, our peers stop sending it uploads once they have asked about its IPFS node. */
+  readonly claimsIpfs?: boolean
 }
 
 /** Any peer with an id and an address, Go or TypeScript. */

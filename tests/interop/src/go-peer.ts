@@ -62,6 +62,7 @@ export class GoPeer implements GoMember {
     const { name, secret, mdns = 'off', host, consensus, successor } = options
     const args = ['-secret', secret, '-name', name, '-metrics', '1s', '-mdns', mdns]
     if (consensus === 'crdt') args.push('-heartbeat', CRDT_HEARTBEAT)
+    if (options.claimsIpfs) args.push('-ipfs')
     if (host !== undefined) args.push('-listen', '/ip4/0.0.0.0/tcp/9096')
     if (successor !== undefined)
       args.push('-identity', `${successor.setup.folder}/identity.json`, '-listen', successor.tcpAddress)

@@ -55,7 +55,7 @@ it('every kind of upload to and from a Go peer survives garbage collection', ski
   await embedded.peer.ready()
   withKubo.peer.start({ args: ['--bootstrap', embedded.peer.address] })
   await withKubo.peer.ready()
-  const go = await cluster.addGo('gopeer')
+  const go = await cluster.addGo('gopeer', { claimsIpfs: true })
   if (!(go instanceof GoPeer)) throw new TypeError('only gopeer exposes its blocks')
   await go.join(embedded.peer.address)
   await go.connect(withKubo.peer)
