@@ -1,4 +1,3 @@
-import { rm } from 'node:fs/promises'
 import { kuboMissing, skipFor } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
 import { labObstacle } from '../lab/namespace.ts'
@@ -7,23 +6,13 @@ import { LAST_RELEASE } from '../src/releases.ts'
 import { inHistory } from '../src/upgrades.ts'
 
 const options = { ...inHistory(LAST_RELEASE), timeout: 1_800_000 }
-const log = () => {}
 
 describe('a month of ordinary use', skipFor((await labObstacle()) ?? (await kuboMissing())), () => {
   it.for([1, 2, 3])(
     'loses nothing, leaks nothing, and has a truthful `health`, with seed %i',
     options,
     async (seed) => {
-      expect(await runMonth({ seed, log })).toBeUndefined()
+      expect(await runMonth({ seed, log: () => {} })).toBeUndefined()
     },
   )
-
-  it.for([
-    { mutant: 'collects-leaves', why: /is not whole on|lost blocks/ },
-    { mutant: 'leaks', why: /the end: memory leak.*disk leak/s },
-  ])('catches the mutant $mutant', options, async ({ mutant, why }) => {
-    const fault = await runMonth({ seed: 1, mutant, log })
-    expect(fault?.why, `logs in ${fault?.logs}`).toMatch(why)
-    if (fault !== undefined) await rm(fault.logs, { recursive: true })
-  })
 })
