@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { eventually, type SeededRandom } from '@cluster/testkit'
 import type { LabPeer } from '../lab/cluster.ts'
-import { isHere, type PinLine, pinsetOf } from '../soak/pinset.ts'
+import { isHere, isRetainedOn, type PinLine, pinsetOf } from '../soak/pinset.ts'
 import { damageOf, flipBit, hasIntactCopy, storedBlocks, walk } from '../src/stored-blocks.ts'
 import { differenceOf } from './files.ts'
 import { GATEWAY_PORT, HOUR_MS, type Machines, PATIENCE } from './machines.ts'
@@ -61,7 +61,8 @@ export class Checks {
     const peer = this.#random.pick(running)
     const ask = async () => {
       // The pins of a peer that has gone off this morning move only with the night's step of the clock.
-      const count = (await this.pinset()).filter((pin) => this.#isUnderReplicated(pin)).length
+      let count = 0
+      for (const pin of await this.pinset()) if ((await this.#replicasOf(pin)) < 2) count++
       const ofPins = count === 0 ? [] : [`${count} ${count === 1 ? 'pin is' : 'pins are'} under-replicated`]
       const expected = [...ofMachines, ...ofPins]
       const { code, stdout, stderr } = await this.#machines.tryCtl(peer, ['health', '--json'])
@@ -106,8 +107,14 @@ export class Checks {
     return pinsetOf(this.#machines.running.map((peer) => ({ peer })))
   }
 
-  #isUnderReplicated(pin: PinLine): boolean {
-    return this.#machines.running.filter((peer) => isHere(pin, { peer })).length < 2
+  /** A former holder keeps its replica until the allocated peers have theirs. It counts if it is whole on the disk. */
+  async #replicasOf(pin: PinLine): Promise<number> {
+    let count = 0
+    for (const peer of this.#machines.running) {
+      const isWhole = async () => damageOf(await storedBlocks({ peer }), pin.cid) === undefined
+      if (isHere(pin, { peer }) || ((await isRetainedOn({ peer }, pin.cid)) && (await isWhole()))) count++
+    }
+    return count
   }
 
   /** The pinset has exactly the kept content, and each pin is whole on two disks, and wherever it is allocated. */
@@ -119,8 +126,8 @@ export class Checks {
     if (odd !== undefined) throw new Error(`the pinset ${kept.has(odd) ? 'lacks' : 'still has'} ${odd}`)
     const { running } = this.#machines
     for (const pin of pins)
-      if (this.#isUnderReplicated(pin))
-        throw new Error(`${pin.name} (${pin.cid}) is not allocated to two running peers`)
+      if ((await this.#replicasOf(pin)) < 2)
+        throw new Error(`${pin.name} (${pin.cid}) is not held by two running peers`)
     for (const peer of running) {
       const blocks = await storedBlocks({ peer })
       for (const { name, cid } of pins.filter((pin) => isHere(pin, { peer }))) {

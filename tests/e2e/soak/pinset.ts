@@ -58,6 +58,12 @@ export function isPinnedOn({ peer }: Site, cid: string): Promise<boolean> {
   return eventually(isPinned, { timeoutMs: 10_000, intervalMs: 100 }).catch(() => false)
 }
 
+/** Whether a peer that is no longer allocated still pins a CID, because its handover is not complete. */
+export async function isRetainedOn({ peer }: Machine, cid: string): Promise<boolean> {
+  const { peer_map: peers }: StatusLine = JSON.parse(await read(peer, `/pins/${cid}?local=true`))
+  return peers?.[peer.id]?.error.startsWith('replica kept') === true
+}
+
 const GOOD = ['pinned', 'remote', 'sharded']
 
 /**
