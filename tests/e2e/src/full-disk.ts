@@ -114,7 +114,8 @@ export async function expectFullPeerToRecover(kind: Kind): Promise<void> {
   peer.start()
   await peer.ready()
   expect(await peer.ctlOk('cat', kept)).toBe('kept')
-  await expect(pin(peer, cidOf('new'))).rejects.toThrow(/507.*state disk .* has 0 B free/)
+  // The ballast's space does not count as free. A few kB may: its last page, and what the stores shed as they reopen.
+  await expect(pin(peer, cidOf('new'))).rejects.toThrow(/507.*state disk .* has [\d.]+ k?B free.* reserve of 3 MB/)
   expect((await upload(peer, await noiseFile(disks.cluster, 'tiny', 10))).status).toBe(507)
   expect((await peer.service(['doctor'])).stdout).toMatch(/FAIL {2}state disk/)
   await within(10_000, [peer], async () =>
