@@ -1,7 +1,6 @@
-import { readFile, rm } from 'node:fs/promises'
+import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { ClusterError, errorText } from '@cluster/interface'
-import { writeDurably } from '@cluster/runtime/files'
+import { onDisk, readJson, writeDurably } from '@cluster/runtime/files'
 import * as z from 'zod'
 import { type AdminRecord, type AdminStateStore, adminRecord } from './admin-states.ts'
 
@@ -32,19 +31,7 @@ export const adminStateFile = (folder: string): AdminStateStore => {
   }
 }
 
-async function read(file: string): Promise<readonly AdminRecord[]> {
-  try {
-    return content.parse(JSON.parse(await readFile(file, 'utf8'))).notes
-  } catch (err) {
-    if (err instanceof Error && 'code' in err && err.code === 'ENOENT') return []
-    throw new ClusterError('DATA_DAMAGED', { file, offset: 0, why: errorText(err) }, { cause: err })
-  }
-}
+const read = async (file: string): Promise<readonly AdminRecord[]> => (await readJson(file, content))?.notes ?? []
 
-async function write(file: string, notes: AdminRecord[]): Promise<void> {
-  try {
-    await writeDurably(file, `${JSON.stringify({ format: 1, notes } satisfies z.input<typeof content>)}\n`)
-  } catch (err) {
-    throw new ClusterError('DISK_FAILED', { file, why: errorText(err) }, { cause: err })
-  }
-}
+const write = (file: string, notes: AdminRecord[]): Promise<void> =>
+  onDisk(file, () => writeDurably(file, `${JSON.stringify({ format: 1, notes } satisfies z.input<typeof content>)}\n`))
