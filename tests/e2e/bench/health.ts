@@ -42,7 +42,7 @@ async function measure(pins: number): Promise<void> {
   const isHealthy = async (url = peers[0]?.restUrl) =>
     /"under_replicated":0\b/.test(await (await fetch(`${url}/health/replicas`)).text())
   // Poll /health/replicas, which counts replicas on demand. The cached count in /health/ready can stay stale for a long
-  // time. During startup, counting requires a scan of all pins, and the peer then waits 20 times as long as the scan
+  // time. During startup, counting requires a scan of all pins, and the peer waits up to 20 times as long as the scan
   // took before it counts again.
   for (const { restUrl } of peers)
     await eventually(() => isHealthy(restUrl), { timeoutMs: PINNED_WITHIN_MS, intervalMs: 1_000 })

@@ -16,6 +16,7 @@ import type {
 } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
 import { alertOf, Loop } from '@cluster/runtime'
+import { DUTY_CYCLE, DutyCycle } from '../../common/duty-cycle.ts'
 import type { PartSettings } from '../../common/settings/cluster.ts'
 import { type AdminStates, decodePing, pingLifetimeMs, WHOLE_CLUSTER } from '../../membership/peers/index.ts'
 import type { ReplicaObserver, SurveyOptions } from '../../replication/replicas/observer.ts'
@@ -38,8 +39,6 @@ export interface HealthDeps extends FaultAlertsDeps, UnfetchedDeps {
   readonly logger: Logger
 }
 
-/** Maximum fraction of time spent counting under-replicated pins. */
-const DUTY_CYCLE = 1 / 20
 /**
  * The CPU time to send and read a report of a thousand queued pins, of which a bulk change leaves many. It is estimated,
  * because the duration of a survey includes waits for members that are down.
@@ -57,6 +56,7 @@ export class HealthMonitor implements Startable {
   readonly #deps: HealthDeps
   readonly #loop: Loop
   readonly #newPins: NewPins
+  readonly #counting = new DutyCycle()
   readonly #onExceptions: () => void
   #latest: Tally | undefined
   #alerts: readonly Alert[] = []
@@ -182,7 +182,7 @@ export class HealthMonitor implements Startable {
       0,
     )
     this.#idleUntil =
-      now + (now - startedAt) / DUTY_CYCLE + Math.min(reportsMs / DUTY_CYCLE, settings.monitorPingIntervalMs)
+      now + this.#counting.restAfter(now - startedAt) + Math.min(reportsMs / DUTY_CYCLE, settings.monitorPingIntervalMs)
     // Right after startup, do not report pins as under-replicated until all members have replied. Connections are still
     // being established, so healthy members would appear to be down.
     const isStarting = now - (this.#startedAt ?? now) < pingLifetimeMs(settings.monitorPingIntervalMs)

@@ -1,11 +1,12 @@
 import type { AbortOptions, PeerId, Pin } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
+import { DutyCycle } from '../../../common/duty-cycle.ts'
 import { WHOLE_CLUSTER } from '../../../membership/peers/index.ts'
 import type { Survey } from '../../replicas/survey.ts'
 import type { MoveDeps } from '../deps.ts'
 import type { Copy, CopyGate } from './gate.ts'
 import { lackOfRoom, mustWait, pinsToMove, planRebalance, type Transfer, transfer } from './rebalancing.ts'
-import { DUTY_CYCLE, MOVES_PER_SECOND, runMoves } from './runner.ts'
+import { MOVES_PER_SECOND, runMoves } from './runner.ts'
 import { largestOf } from './units.ts'
 
 export const REBALANCE_PER_SECOND = 32
@@ -41,6 +42,7 @@ const pinCountOf = (transfers: Iterable<Transfer>): number =>
 export class Rebalancer {
   readonly #deps: MoveDeps
   readonly #gate: CopyGate
+  readonly #planning = new DutyCycle()
   /** The timestamp of the rebalance request that the current round belongs to. */
   #saidAt: number | undefined
   #round: Round | undefined
@@ -92,7 +94,7 @@ export class Rebalancer {
       moved: 0,
       lacksRoom: stuck.count > 0,
       usedUntil: now,
-      idleUntil: now + Math.max(REPLAN_MS, (now - startedAt) / DUTY_CYCLE),
+      idleUntil: now + Math.max(REPLAN_MS, this.#planning.restAfter(now - startedAt)),
     }
   }
 

@@ -1,6 +1,7 @@
 import type { AbortOptions, CidText, PeerId, Startable } from '@cluster/interface'
 import { Loop } from '@cluster/runtime'
 import { Closest } from '../../../common/closest.ts'
+import { DutyCycle } from '../../../common/duty-cycle.ts'
 import { WHOLE_CLUSTER } from '../../../membership/peers/index.ts'
 import type { Report } from '../../replicas/report.ts'
 import type { Survey } from '../../replicas/survey.ts'
@@ -16,7 +17,7 @@ import { targetsOf } from './pending-copies.ts'
 import { type Move, urgencyOf } from './plan.ts'
 import { Planner } from './planner.ts'
 import { Rebalancer } from './rebalancer.ts'
-import { DUTY_CYCLE, MOVES_PER_SECOND, reconcilePin, runMoves } from './runner.ts'
+import { MOVES_PER_SECOND, reconcilePin, runMoves } from './runner.ts'
 
 /**
  * Maximum number of copies, and of other moves, per pass. A longer pass would act on outdated information, since
@@ -46,6 +47,7 @@ export class Reconciler implements Startable {
   readonly #gate: CopyGate
   readonly #rebalancer: Rebalancer
   readonly #closest = new Closest()
+  readonly #planning = new DutyCycle()
   #left = Promise.withResolvers<void>()
   /**
    * Whether a pass is needed: either the members have reported pins that may need to move, or the desired state has
@@ -129,7 +131,7 @@ export class Reconciler implements Startable {
     const fingerprint = `${planner.fingerprint} ${movers}`
     const moves = fingerprint === this.#settled ? [] : await this.#plan(survey, planner, movers, options)
     this.#settled = moves.length === 0 && !planner.hasRefused && planner.awaited.length === 0 ? fingerprint : undefined
-    const idleMs = (clock.monotonic() - startedAt) / DUTY_CYCLE
+    const idleMs = this.#planning.restAfter(clock.monotonic() - startedAt)
     const gate = this.#gate
     await gate.refresh(survey, movers.length, options)
     const { written, hasBacklog, isEager } = await this.#execute(moves, planner, options)

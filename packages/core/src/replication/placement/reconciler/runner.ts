@@ -13,8 +13,6 @@ import type { Planner } from './planner.ts'
 /** Number of moves written concurrently, so that they share one raft commit. */
 const BATCH_SIZE = 32
 export const MOVES_PER_SECOND = 500
-/** Maximum fraction of time spent planning. */
-export const DUTY_CYCLE = 1 / 20
 
 /** Executes moves, and returns how many were written. The rate limit applies to the writes. */
 export async function runMoves<T>(
