@@ -4,6 +4,7 @@ import { within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
 import { PeerWithKubo } from '../src/peer-with-kubo.ts'
 import { pin } from '../src/pins.ts'
+import { getJson } from '../src/small-disk.ts'
 import { addWithoutPins, collect, FILES, goneFrom } from '../src/unpinned-adds.ts'
 
 describe('garbage collection with a real Kubo', () => {
@@ -31,11 +32,11 @@ describe('garbage collection with a real Kubo', () => {
     // While its IPFS daemon is down, the first peer reports no free space. Pinning a CID again therefore allocates it
     // to the second peer.
     await within(30_000, cluster.peers, async () => {
-      await pin(to, cids.at(-1) ?? '', '?replication=1')
-      expect(await to.ctlOk('pin', 'ls', cids.at(-1) ?? '')).toContain(to.id)
+      expect(await getJson(to, '/monitor/metrics/freespace')).toMatchObject([{ peer: to.id }])
     })
     for (let i = 0; i < FILES; i += 50)
       await Promise.all(cids.slice(i, i + 50).map((cid) => pin(to, cid, '?replication=1')))
+    await within(30_000, cluster.peers, async () => expect(await from.ctlOk('pin', 'ls')).not.toContain(from.id))
     await first.restart()
     await collect(from)
     expect(await goneFrom(second, await goneFrom(first, cids)), 'lost').toEqual([])
