@@ -103,6 +103,13 @@ export class Checks {
     await this.health()
   }
 
+  /** Names acknowledged content that the running peers have all lost, which may be why a command has failed. */
+  async loss(): Promise<string | undefined> {
+    const disks = await Promise.all(this.#machines.running.map((peer) => storedBlocks({ peer })))
+    const lost = this.#user.kept.find(({ cid }) => disks.every((blocks) => damageOf(blocks, cid) !== undefined))
+    return lost && `${lost.name} (${lost.cid}) is not whole on any running peer`
+  }
+
   pinset(): Promise<readonly PinLine[]> {
     return pinsetOf(this.#machines.running.map((peer) => ({ peer })))
   }

@@ -52,18 +52,19 @@ export async function runMonth({ seed, mutant, log }: MonthOptions): Promise<Mon
       const { stdout, stderr } = await machines.tryCtl(peer, ['status'])
       await writeFile(join(logs, `${peer.name}.status`), stdout + stderr)
     }
-    return { why: `seed ${seed}, ${month.when}: ${errorText(err)}`, logs }
+    const loss = await month.checks.loss().catch(errorText)
+    return { why: `seed ${seed}, ${month.when}: ${errorText(err)}${loss === undefined ? '' : `\n${loss}`}`, logs }
   }
 }
 
 class Month {
   when = 'the start'
+  readonly checks: Checks
   readonly #machines: Machines
   readonly #plan: Plan
   readonly #random: SeededRandom
   readonly #log: (text: string) => void
   readonly #user: User
-  readonly #checks: Checks
   #isUpgraded = false
   #removals = 0
 
@@ -74,11 +75,11 @@ class Month {
     this.#log = log
     const fork = () => new SeededRandom(random.int(0, 2 ** 31))
     this.#user = new User(machines, fork())
-    this.#checks = new Checks(machines, this.#user, fork())
+    this.checks = new Checks(machines, this.#user, fork())
   }
 
   async run(): Promise<void> {
-    const [machines, checks] = [this.#machines, this.#checks]
+    const [machines, checks] = [this.#machines, this.checks]
     await machines.found()
     let baseline: Usage | undefined
     let yesterday: Day | undefined
@@ -131,7 +132,7 @@ class Month {
 
   async #evening({ event, publishes, pinsFromNetwork, removal }: Day): Promise<void> {
     const user = this.#user
-    if (event === 'flip') await this.#checks.flipBit()
+    if (event === 'flip') await this.checks.flipBit()
     if (publishes) await user.publish()
     if (pinsFromNetwork) await user.pinFromNetwork()
     if (removal !== undefined) await user.remove(this.#removals++ % 3 === 1 ? 'name' : 'cid')
