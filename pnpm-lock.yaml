@@ -657,6 +657,9 @@ importers:
       '@cluster/importer':
         specifier: workspace:*
         version: link:../importer
+      '@cluster/testkit':
+        specifier: workspace:*
+        version: link:../testkit
 
   packages/gateway:
     dependencies:
@@ -833,6 +836,9 @@ importers:
       multiformats:
         specifier: ^14.0.5
         version: 14.0.5
+      protons-runtime:
+        specifier: ^7.1.2
+        version: 7.1.2
     devDependencies:
       '@cluster/testkit':
         specifier: workspace:*

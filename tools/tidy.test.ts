@@ -237,6 +237,13 @@ describe('sources', () => {
     expect(tricksIn('any.ts', text)).not.toEqual([])
   })
 
+  it('encode 64-bit protobuf fields only with writeVarint64, since the libraries corrupt some values', () => {
+    const FAULTY = /\.[us]?int64(String)?\([^)]|\.marshal\(|\bUnixTime\b/
+    const users = sources.filter((file) => importsOf(file).some((name) => /^(protons|ipfs-unixfs)/.test(name)))
+    expect(users).toContain('packages/importer/src/unixfs.ts')
+    expect(users.filter((file) => FAULTY.test(code(file)))).toEqual([])
+  })
+
   it('make HTTP requests only with @cluster/runtime/http, which knows the proxies and authorities', () => {
     const others = sources.filter((file) => !REQUESTING.some((allowed) => allowed.test(file)))
     expect(others.filter((file) => makesOwnRequests(code(file)))).toEqual([])

@@ -1,6 +1,7 @@
 /** The nodes and broadcasts of go-ds-crdt 0.6 (docs/internals/crdt.md#the-wire). Decoders throw on malformed or oversized input. */
 
 import { hash } from 'node:crypto'
+import { writeVarint64 } from '@cluster/runtime/protobuf'
 import * as dagPb from '@ipld/dag-pb'
 import { base32upper } from 'multiformats/bases/base32'
 import { base58btc } from 'multiformats/bases/base58'
@@ -93,9 +94,7 @@ function encodeDelta({ priority, elements, tombstones }: Delta): Uint8Array {
     const text = keyOfBytes(Buffer.from(`1220${id}`, 'hex'))
     writeEntry(out, DELTA.tombstone, key, () => out.uint32(ENTRY.id).string(text), note)
   }
-  // The library's `uint64` corrupts values from 2^31 to 2^32 - 1.
-  if (priority < 2 ** 32) out.uint32(DELTA.priority).uint32(priority)
-  else out.uint32(DELTA.priority).uint64(BigInt(priority))
+  writeVarint64(out.uint32(DELTA.priority), BigInt(priority))
   return out.finish()
 }
 

@@ -1,5 +1,4 @@
 import { type AddOptions, ClusterError, encodeFileName } from '@cluster/interface'
-import { UnixFS } from 'ipfs-unixfs'
 import { hamtDirectory } from './hamt.ts'
 import { linkBytes, type NamedLink, type Node, type NodeMaker } from './nodes.ts'
 
@@ -114,7 +113,7 @@ async function directoryNode(make: NodeMaker, directory: PendingDirectory, estim
   const { links, metadata } = directory
   // A HAMT has its own order, so skip the sort, which would take seconds for a huge directory.
   if (needsHamt(directory, estimation)) return hamtDirectory(make, links, metadata)
-  return make.unixFs(new UnixFS({ type: 'directory' }), sorted(links), metadata)
+  return make.unixFs({ type: 'directory' }, sorted(links), metadata)
 }
 
 /** Sorts by the bytes of the names, as links are sorted in a block. */

@@ -1,5 +1,4 @@
 import type { AddOptions } from '@cluster/interface'
-import { UnixFS } from 'ipfs-unixfs'
 import type { Node, NodeMaker } from './nodes.ts'
 
 /** The default maximum of links per node: as many as fit into 8 KiB at 47 bytes each. */
@@ -46,7 +45,7 @@ const leafOf = (make: NodeMaker, rawLeaves: boolean, type: 'file' | 'raw', chunk
 
 const parentOf = (make: NodeMaker, children: readonly Node[], metadata?: Uint8Array): Promise<Node> =>
   make.unixFs(
-    new UnixFS({ type: 'file', blockSizes: children.map(({ fileSize }) => fileSize) }),
+    { type: 'file', blockSizes: children.map(({ fileSize }) => fileSize) },
     children.map((node) => ({ name: '', node })),
     metadata,
   )
@@ -64,7 +63,7 @@ export const balanced: Layout = async (source, make, { rawLeaves, maxFileLinks =
   if (metadata && (!rawLeaves || first.length === 0)) {
     // Only looking ahead tells whether this leaf is the root, and that invalidates the chunk.
     first = Buffer.from(first)
-    if (!(await chunks.hasMore())) return make.unixFs(new UnixFS({ type: 'file', data: first }), [], metadata)
+    if (!(await chunks.hasMore())) return make.unixFs({ type: 'file', data: first }, [], metadata)
   }
   let root = await leafOf(make, rawLeaves, 'file', first)
   // A raw leaf gets a parent for its metadata, so that a new time does not store the bytes again.

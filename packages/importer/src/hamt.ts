@@ -1,11 +1,10 @@
 import { ClusterError, encodeFileName } from '@cluster/interface'
 import { yieldToEventLoop } from '@cluster/runtime'
 import { murmur3128 } from '@multiformats/murmur3'
-import { UnixFS } from 'ipfs-unixfs'
 import type { NamedLink, Node, NodeMaker } from './nodes.ts'
 
 const FANOUT = 256
-const MURMUR3_64 = 0x22n
+const MURMUR3_64 = 0x22
 /** Yield to the event loop after this many names. Hashing a name takes about 20 µs. */
 const NAMES_PER_YIELD = 64
 
@@ -54,8 +53,7 @@ async function shard(make: NodeMaker, entries: readonly Hashed[], level: number,
     else links.push({ name: prefix, node: await shard(make, [first, ...others], level + 1) })
   }
   const data = bitfield([...slots.keys()])
-  const node = new UnixFS({ type: 'hamt-sharded-directory', data, hashType: MURMUR3_64, fanout: BigInt(FANOUT) })
-  return make.unixFs(node, links, metadata)
+  return make.unixFs({ type: 'shard', data, hamt: { hashType: MURMUR3_64, fanout: FANOUT } }, links, metadata)
 }
 
 /** Encodes which of a HAMT node's 256 buckets are in use, as a big-endian bitfield without leading zero bytes. */

@@ -7,12 +7,11 @@ import {
   encodeFileName,
 } from '@cluster/interface'
 import { cidFromBytes, cidToBytes } from '@cluster/interface/forms'
-import { UnixFS } from 'ipfs-unixfs'
 import type { Chunker } from './chunkers.ts'
 import { DirectoryTree } from './directory-tree.ts'
 import { balanced, trickle } from './file-layout.ts'
-import { metadataOf } from './metadata.ts'
 import type { Node, NodeMaker } from './nodes.ts'
+import { metadataOf } from './unixfs.ts'
 
 /** While a file is read, progress is reported once per this many bytes. */
 const PROGRESS_STEP = 262_144
@@ -118,7 +117,7 @@ async function importEntry(
   }
   const metadata = metadataOf(source, options)
   if (source.type === 'symlink')
-    return make.unixFs(new UnixFS({ type: 'symlink', data: encodeFileName(source.target) }), [], metadata)
+    return make.unixFs({ type: 'symlink', data: encodeFileName(source.target) }, [], metadata)
   const content = options.progress ? counted(deps, source.content, below.join('/')) : source.content
   const layout = options.layout === 'trickle' ? trickle : balanced
   return layout(chunker(content), make, options, metadata)

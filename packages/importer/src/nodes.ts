@@ -1,12 +1,12 @@
 import { encodeFileName } from '@cluster/interface'
 import { yieldToEventLoop } from '@cluster/runtime'
 import { encode } from '@ipld/dag-pb'
-import type { UnixFS } from 'ipfs-unixfs'
 import { varint } from 'multiformats'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import { create } from 'multiformats/hashes/digest'
 import type { Hasher } from './hashers.ts'
+import { encodeUnixFs, fileSizeOf, TAG, TYPES, type UnixFs } from './unixfs.ts'
 
 const DAG_PB = 0x70
 const SHA2_256 = 0x12
@@ -55,25 +55,25 @@ export class NodeMaker {
   }
 
   /** Builds a UnixFS node from one chunk: either a single-block file, or a leaf of a larger file. */
-  async leaf(type: keyof typeof LEAF_TYPES, chunk: Uint8Array): Promise<Node> {
-    const block = leafBlock(LEAF_TYPES[type], chunk, this.#allocate)
+  async leaf(type: 'raw' | 'file', chunk: Uint8Array): Promise<Node> {
+    const block = leafBlock(TYPES[type], chunk, this.#allocate)
     const cid = await this.#putDagPb(block)
     return { cid, size: BigInt(block.length), fileSize: BigInt(chunk.length) }
   }
 
   /** Builds a DAG-PB node with UnixFS `data` and the result of `metadataOf`. The `links` are encoded in the given order. */
-  async unixFs(data: UnixFS, links: readonly NamedLink[] = [], metadata?: Uint8Array): Promise<Node> {
+  async unixFs(data: UnixFs, links: readonly NamedLink[] = [], metadata?: Uint8Array): Promise<Node> {
     // A DAG-PB block is the concatenation of its links followed by its data, so it can be encoded incrementally.
     const parts: Uint8Array[] = []
     for (let at = 0; at < links.length; at += LINKS_PER_YIELD) {
       parts.push(...links.slice(at, at + LINKS_PER_YIELD).map(linkBytes))
       if (links.length > LINKS_PER_YIELD) await yieldToEventLoop()
     }
-    const message = metadata ? Buffer.concat([data.marshal(), metadata]) : data.marshal()
+    const message = metadata ? Buffer.concat([encodeUnixFs(data), metadata]) : encodeUnixFs(data)
     const block = this.#copy(Buffer.concat([...parts, encode({ Data: message, Links: [] })]))
     const cid = await this.#putDagPb(block)
     const size = links.reduce((sum, { node }) => sum + node.size, BigInt(block.length))
-    return { cid, size, fileSize: data.fileSize() }
+    return { cid, size, fileSize: fileSizeOf(data) }
   }
 
   #copy(bytes: Uint8Array): Uint8Array {
@@ -101,8 +101,6 @@ export const linkBytes = ({ name, node }: NamedLink): Uint8Array => {
   return Buffer.concat(field(0x12, link))
 }
 
-const LEAF_TYPES = { raw: 0, file: 2 } as const
-
 /**
  * Encodes a leaf block in a single step: a DAG-PB node around a UnixFS message with the fields type (1), data (2) and
  * file size (3). Encoding the two layers separately would copy the data twice more, and an add would spend most of its
@@ -110,8 +108,8 @@ const LEAF_TYPES = { raw: 0, file: 2 } as const
  */
 const leafBlock = (type: number, chunk: Uint8Array, allocate: Allocate): Uint8Array => {
   const { length } = chunk
-  const before = [0x08, type, ...(length === 0 ? [] : [0x12, ...varintOf(length)])]
-  const after = [0x18, ...varintOf(length)]
+  const before = [TAG.type, type, ...(length === 0 ? [] : [TAG.data, ...varintOf(length)])]
+  const after = [TAG.fileSize, ...varintOf(length)]
   const head = [0x0a, ...varintOf(before.length + length + after.length), ...before]
   const block = allocate(head.length + length + after.length)
   block.set(head)
@@ -120,5 +118,4 @@ const leafBlock = (type: number, chunk: Uint8Array, allocate: Allocate): Uint8Ar
   return block
 }
 
-export const varintOf = (value: number): Uint8Array =>
-  varint.encodeTo(value, new Uint8Array(varint.encodingLength(value)))
+const varintOf = (value: number): Uint8Array => varint.encodeTo(value, new Uint8Array(varint.encodingLength(value)))

@@ -7,6 +7,7 @@ import {
   peerFromBytes,
   peerToBytes,
 } from '@cluster/interface/forms'
+import { writeVarint64 } from '@cluster/runtime/protobuf'
 import { type Reader, reader, type Writer, writer } from 'protons-runtime'
 
 /** Go's storage format for pins (docs/internals/go/raft.md#pin-records). The bytes must match Go's exactly. */
@@ -112,10 +113,7 @@ const writeSint = (out: Writer, field: number, value: number): void => {
 }
 
 const writeUint64 = (out: Writer, field: number, value: bigint): void => {
-  if (value === 0n) return
-  // In protons-runtime 7.1.2 and 8.0.1, `uint64` corrupts values from 2^31 to 2^32 - 1, such as dates after 2038.
-  if (value < 2n ** 32n) out.uint32(field).uint32(Number(value))
-  else out.uint32(field).uint64(value)
+  if (value !== 0n) writeVarint64(out.uint32(field), value)
 }
 
 const writeText = (out: Writer, field: number, value: string): void => {
@@ -124,7 +122,7 @@ const writeText = (out: Writer, field: number, value: string): void => {
 }
 
 const writeTime = (out: Writer, field: number, nanos: UnixNanos | undefined): void => {
-  if (nanos !== undefined) writeUint64(out, field, BigInt.asUintN(64, secondsOf(nanos)))
+  if (nanos !== undefined) writeUint64(out, field, secondsOf(nanos))
 }
 
 type Writable<T> = { -readonly [K in keyof T]: T[K] }

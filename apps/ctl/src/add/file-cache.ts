@@ -10,7 +10,7 @@ import { writeDurably } from '@cluster/runtime/files'
 import type { Entry } from '../walk.ts'
 
 /** Changing this number discards all caches, as a change of their format or of the importer's DAGs requires. */
-const FORMAT = 1
+const FORMAT = 2
 /** The resolution of file times: a few ticks of the kernel's clock, or that of FAT if they have no fraction. */
 const TICK_MS = { fine: 50, coarse: 2_050 }
 const PENDING_MAX = 64 * 1024
