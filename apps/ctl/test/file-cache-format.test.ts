@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto'
-import { mkdirSync, mkdtempDisposableSync, writeFileSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { mkdtempDisposable } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
@@ -8,8 +9,8 @@ import { cacheFolder, FileCache } from '../src/add/file-cache.ts'
 
 afterEach(() => void vi.unstubAllEnvs())
 
-it('does not reuse the DAGs that 1.3.0 has cached, which may be malformed', () => {
-  using folder = mkdtempDisposableSync(join(tmpdir(), 'file-cache-'))
+it('does not reuse the DAGs that 1.3.0 has cached, which may be malformed', async () => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'file-cache-'))
   vi.stubEnv('XDG_CACHE_HOME', folder.path)
   mkdirSync(cacheFolder(), { recursive: true })
   const name = hash('sha256', JSON.stringify([1, 'photos'])).slice(0, 32)
