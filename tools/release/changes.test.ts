@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { parseChange, sectionOf } from './changes.ts'
+import { parseChange, sectionOf, withSection } from './changes.ts'
 
 it('groups changesets for the changelog, with major changes first and fixes last', () => {
   const file = (head: string, text: string) => parseChange(`---\n${head}---\n\n${text}\n`) ?? expect.unreachable()
@@ -33,4 +33,13 @@ it('groups changesets for the changelog, with major changes first and fixes last
 
 - A peer starts.
 `)
+})
+
+it.each([
+  ['', ''],
+  ['## Unreleased\n\n### Check your files\n\nIt costs $1.\n\n', '### Check your files\n\nIt costs $1.\n\n'],
+])('opens the new section with the unreleased notes: %j', (unreleased, notes) => {
+  expect(withSection(`# Changelog\n\n${unreleased}## 1.0.0\n\n- Old.\n`, '## 1.1.0\n\n### Fixed\n\n- New.\n')).toBe(
+    `# Changelog\n\n## 1.1.0\n\n${notes}### Fixed\n\n- New.\n\n## 1.0.0\n\n- Old.\n`,
+  )
 })

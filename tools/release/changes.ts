@@ -46,6 +46,16 @@ const groupOf = ({ packages, weight }: Change): string | undefined =>
     ? FIXES
     : GROUPS.find(([, names]) => names.length === 0 || names.some((name) => packages.includes(name)))?.[0]
 
+const UNRELEASED = '## Unreleased\n'
+
+/** Adds a version's section to CHANGELOG.md. What was written under "Unreleased" opens it. */
+export function withSection(changelog: string, section: string): string {
+  const [title = '', ...sections] = changelog.split(/^(?=## )/m)
+  const notes = sections[0]?.startsWith(UNRELEASED) ? sections.shift()?.slice(UNRELEASED.length).trim() : undefined
+  const added = notes ? section.replace('\n\n', () => `\n\n${notes}\n\n`) : section
+  return `${[title, `${added}\n`, ...sections].join('').trimEnd()}\n`
+}
+
 /** Renders a version's section of CHANGELOG.md: major changes, then new features by group, then fixes. */
 export function sectionOf(version: string, changes: readonly Change[]): string {
   const listOf = (some: readonly Change[]) =>

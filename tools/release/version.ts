@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { parseChange, sectionOf } from './changes.ts'
+import { parseChange, sectionOf, withSection } from './changes.ts'
 
 /*
  * `pnpm run version` turns the pending changesets into a new version: it bumps every package.json and the Helm chart,
@@ -21,8 +21,4 @@ const { version }: { version: string } = JSON.parse(read('apps/service/package.j
 writeFileSync(at('package.json'), read('package.json').replace(/"version": "[^"]*"/, `"version": "${version}"`))
 const chart = 'charts/ipfs-cluster/Chart.yaml'
 writeFileSync(at(chart), read(chart).replace(/^(version|appVersion): .*/gm, `$1: ${version}`))
-const [title, ...sections] = read('CHANGELOG.md').split(/^(?=## )/m)
-writeFileSync(
-  at('CHANGELOG.md'),
-  [title, `${sectionOf(version, changes)}\n`, ...sections].join('').trimEnd().concat('\n'),
-)
+writeFileSync(at('CHANGELOG.md'), withSection(read('CHANGELOG.md'), sectionOf(version, changes)))
