@@ -363,6 +363,9 @@ importers:
       '@noble/hashes':
         specifier: ^2.4.0
         version: 2.4.0
+      ipfs-unixfs:
+        specifier: ^13.1.1
+        version: 13.1.1
       multiformats:
         specifier: ^14.0.5
         version: 14.0.5

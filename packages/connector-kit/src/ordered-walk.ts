@@ -36,15 +36,21 @@ interface Linked {
   readonly cid: CID
 }
 
+interface Opened<Link, Value> {
+  readonly value: Value
+  readonly links: readonly Link[]
+}
+
 export interface OrderedWalk<Link extends Linked, Value> {
   readonly root: Link
   /** The root's block, if the caller has it. */
   readonly bytes?: Uint8Array
   /**
    * Decodes a block into the value to yield and the links to follow. It is called ahead of the block's turn, at which its
-   * error is thrown. If it is called again for a link, only the first links count.
+   * error is thrown. If it is called again for a link, only the first links count. It returns a promise only if it
+   * has to read other blocks.
    */
-  open(link: Link, bytes: Uint8Array): { readonly value: Value; readonly links: readonly Link[] }
+  open(link: Link, bytes: Uint8Array): Opened<Link, Value> | Promise<Opened<Link, Value>>
   /** Asked until a link's turn, so it can depend on the values before. It must also hold for the links below. */
   isSkipped?(link: Link): boolean
   /** Returns the value to yield for a block that cannot be read. By default, the walk throws. */
@@ -189,25 +195,45 @@ class Frontier<Link extends Linked, Value> implements ReadAheadClaim {
     this.#arrived.add(entry)
   }
 
-  /** Decodes a block, and puts its links right after it. */
   #open(entry: Entry<Link, Value>, data: Uint8Array): void {
     try {
-      const { value, links } = this.#walk.open(entry.link, data)
-      const canPull = this.#get.readAhead !== undefined
-      const below = entry.hasLinksListed
-        ? []
-        : links.map((link) => new Entry<Link, Value>(link, entry.inlineDepth, canPull))
-      if (below.some(({ inlineDepth }) => inlineDepth > INLINE_DEPTH_MAX))
-        throw new Error(`inline blocks are nested more than ${INLINE_DEPTH_MAX} levels deep`)
-      for (const child of below.reverse()) [child.next, entry.next] = [entry.next, child]
-      entry.hasLinksListed = true
-      entry.outcome = { value }
-      const linkBytes = canPull ? links.length * LINK_BYTES : 0
-      entry.bytes += linkBytes
-      this.bytes += linkBytes
+      const opened = this.#walk.open(entry.link, data)
+      if (opened instanceof Promise) void this.#expandLater(entry, opened)
+      else this.#expand(entry, opened)
     } catch (err) {
       entry.outcome = { err }
     }
+  }
+
+  /** Meanwhile the block counts as being read. */
+  async #expandLater(entry: Entry<Link, Value>, opening: Promise<Opened<Link, Value>>): Promise<void> {
+    const read: Read = { bytes: 0, request: { bytesMax: 0, isNeeded: false }, ended: Promise.withResolvers(), plan: 0 }
+    entry.read = read
+    const [result] = await Promise.allSettled([opening])
+    entry.read = undefined
+    read.ended.resolve()
+    // The block has been skipped or dropped meanwhile.
+    if (entry.data === undefined) return
+    if (result.status === 'fulfilled') this.#expand(entry, result.value)
+    else entry.outcome = { err: result.reason, isUnread: true }
+  }
+
+  /** Puts the links of a block right after it. */
+  #expand(entry: Entry<Link, Value>, { value, links }: Opened<Link, Value>): void {
+    const canPull = this.#get.readAhead !== undefined
+    const below = entry.hasLinksListed
+      ? []
+      : links.map((link) => new Entry<Link, Value>(link, entry.inlineDepth, canPull))
+    if (below.some(({ inlineDepth }) => inlineDepth > INLINE_DEPTH_MAX)) {
+      entry.outcome = { err: new Error(`inline blocks are nested more than ${INLINE_DEPTH_MAX} levels deep`) }
+      return
+    }
+    for (const child of below.reverse()) [child.next, entry.next] = [entry.next, child]
+    entry.hasLinksListed = true
+    entry.outcome = { value }
+    const linkBytes = canPull ? links.length * LINK_BYTES : 0
+    entry.bytes += linkBytes
+    this.bytes += linkBytes
   }
 
   #limits(): { readonly held: number; readonly window: number } {

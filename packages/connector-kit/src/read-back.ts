@@ -6,6 +6,7 @@ import { type BlockDisk, type BlockFault, inspect } from './block-disk.ts'
 import { DamagedPaths } from './damaged-paths.ts'
 import { hasKnownHash } from './hashes.ts'
 import { hasKnownCodec, linksOf } from './links.ts'
+import { MalformedFiles } from './malformed-files.ts'
 import { PassMemory, type Reached } from './read-pass.ts'
 import { Repair } from './repair.ts'
 import { resumableWalk, SKIPPED } from './resumable-walk.ts'
@@ -53,23 +54,19 @@ export async function readBack(
 
   const memory = pass && isWhole ? PassMemory.of(pass) : undefined
   const paths = maxPaths > 0 ? new DamagedPaths(disk, maxPaths) : undefined
+  const malformed = paths && new MalformedFiles(disk, maxPaths)
   const reached = new WeakMap<CID, Reached>()
-  /** The blocks that were bad or could not be checked, and so are never remembered. */
+  /** The blocks that were bad or malformed or could not be checked, and so are never remembered. */
   const unverified = new WeakSet<CID>()
   const nodeOf = (cid: CID): Reached => reached.get(cid) ?? { cid, open: 0 }
 
-  const decode = (cid: CID, data: Uint8Array): readonly CID[] => {
-    try {
-      if (hasKnownCodec(cid)) return linksOf(cid, data)
-      result.notChecked ??= `the links of block ${cid} were not followed: codec 0x${cid.code.toString(16)} is not supported`
-    } catch (err) {
-      // The block cannot be decoded, but it matches its hash, so it is not corrupt. Kubo's decoders accept more than
-      // ours.
-      result.notChecked ??= `the links of a block were not followed: ${errorText(err)}`
-    }
+  const notCheck = (cid: CID, why: string): readonly CID[] => {
+    result.notChecked ??= why
     unverified.add(cid)
     return []
   }
+
+  const decode = (cid: CID, data: Uint8Array) => linksOrElse(cid, data, (why) => notCheck(cid, why))
 
   const links = (cid: CID, data: Uint8Array): readonly CID[] => {
     if (data === SKIPPED) return []
@@ -115,10 +112,8 @@ export async function readBack(
     if (found instanceof Uint8Array) onIntact?.(cidFromBytes(cid.bytes))
     const data = found instanceof Uint8Array ? found : await onFault(found, isLeaf, signal)
     if (data === undefined) return undefined
-    if (!hasKnownHash(cid)) {
-      unverified.add(cid)
-      result.notChecked ??= unknownHashOf(cid)
-    }
+    if (!hasKnownHash(cid)) notCheck(cid, unknownHashOf(cid))
+    if (await malformed?.check(nodeOf(cid), data, signal)) unverified.add(cid)
     if (isLeaf && !unverified.has(cid)) remember(cid, true)
     repair?.progressed()
     if (read?.isShared) return data
@@ -140,7 +135,19 @@ export async function readBack(
     resumable ? resumableWalk(walk, resumable) : { ...walk, ...(repair && { concurrency: REPAIR_CONCURRENCY }) },
   )
   await repair?.flush()
-  return { ...result, repaired: result.mended, ...(paths && result.bad > 0 && { damagedPaths: paths.all }) }
+  if (paths && result.bad > 0) result.damagedPaths = paths.all
+  return { ...result, repaired: result.mended, ...malformed?.report }
+}
+
+function linksOrElse(cid: CID, data: Uint8Array, otherwise: (why: string) => readonly CID[]): readonly CID[] {
+  if (!hasKnownCodec(cid))
+    return otherwise(`the links of block ${cid} were not followed: codec 0x${cid.code.toString(16)} is not supported`)
+  try {
+    return linksOf(cid, data)
+  } catch (err) {
+    // The block cannot be decoded, but it matches its hash, so it is not corrupt. Kubo's decoders accept more than ours.
+    return otherwise(`the links of a block were not followed: ${errorText(err)}`)
+  }
 }
 
 function unknownHashOf(cid: CID): string {

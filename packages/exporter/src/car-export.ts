@@ -4,7 +4,7 @@ import { blockLength, createWriter, headerLength } from '@ipld/car/buffer-writer
 import type { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
 import type { DagBlock, GetBlock } from './blocks.ts'
-import { directoryBlocks, fileBlocks, nodeOf } from './unixfs.ts'
+import { directoryBlocks, fileBlocks, readNode } from './unixfs.ts'
 
 /** Streams a CARv1 as the trustless gateway specification defines it. `path` has the blocks that lead to `root`. */
 export async function* carOf(
@@ -16,7 +16,7 @@ export async function* carOf(
   const roots = [root.cid]
   const sent = new Set<string>()
   const isSent = (cid: CID) => sent.has(keyOf(cid))
-  const selected = select(get, root, options, isSent)
+  const selected = await select(get, root, options, isSent)
   yield createWriter(new ArrayBuffer(headerLength({ roots })), { roots }).close()
   for (const blocks of [path, selected]) {
     for await (const block of blocks) {
@@ -34,15 +34,15 @@ export async function* carOf(
 /** Takes far less memory than the text of a CID, which is built from many small strings. */
 const keyOf = (cid: CID): string => Buffer.from(cid.bytes).toString('latin1')
 
-function select(
+async function select(
   get: GetBlock,
   root: DagBlock,
   { entityBytes, scope = entityBytes ? 'entity' : 'all' }: CarOptions,
   isSent: (cid: CID) => boolean,
-): AsyncIterable<DagBlock> | Iterable<DagBlock> {
+): Promise<AsyncIterable<DagBlock> | Iterable<DagBlock>> {
   if (scope === 'block') return [root]
   if (scope === 'all') return allBlocks(get, root, isSent)
-  const node = nodeOf(root)
+  const node = await readNode(get, root)
   if (node.type === 'directory') return directoryBlocks(get, node)
   if (node.type !== 'file') return [root]
   const { from = 0, to = -1 } = entityBytes ?? {}

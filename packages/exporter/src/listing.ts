@@ -2,11 +2,11 @@
 import type { ContentEntry, FolderOptions } from '@cluster/interface'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
-import type { DagBlock, GetBlock } from './blocks.ts'
+import type { GetBlock } from './blocks.ts'
 import { changeOf, entryOf, type Found } from './entry.ts'
 import type { ResolvedPath } from './paths.ts'
 import { type Item, inRounds, READS_PER_ROUND } from './rounds.ts'
-import { directoryLinks, nodeOf, prefixLengthOf, shardNodeOf, type UnixFsNode } from './unixfs.ts'
+import { directoryLinks, nodeOf, prefixLengthOf, readNode, shardNodeOf, type UnixFsNode } from './unixfs.ts'
 import { whyUnreadable } from './unreadable.ts'
 
 /** The approximate memory of a link or an entry, besides its strings. */
@@ -57,9 +57,9 @@ interface Opened extends Found {
   readonly error?: string
 }
 
-function open(link: Link, block: DagBlock | { readonly error: string } | undefined): Opened {
+function open(link: Link, block: UnixFsNode | { readonly error: string } | undefined): Opened {
   if (block && 'error' in block) return { ...open(link, undefined), ...block }
-  const node = block && (link.shardOf ? shardNodeOf(block, link.shardOf) : nodeOf(block))
+  const node = block && (link.shardOf ? shardNodeOf(block, link.shardOf) : block)
   return { link, cid: block?.cid ?? cidOf(link), size: link.size, node }
 }
 
@@ -97,10 +97,10 @@ function stepOf(
   }
 }
 
-async function blockOf(link: Link): Promise<DagBlock | undefined> {
+async function blockOf(link: Link): Promise<UnixFsNode | undefined> {
   if (!link.needsBlock) return undefined
   const cid = cidOf(link)
-  return { cid, bytes: await link.tree.get(cid) }
+  return readNode(link.tree.get, { cid, bytes: await link.tree.get(cid) })
 }
 
 /** Whether these are one link of each tree. */

@@ -1,10 +1,11 @@
 // Finds a name in a UnixFS directory. `ipfs-unixfs-exporter` decodes every link, and in a HAMT also hashes every name,
 // which takes milliseconds for each file of a large directory.
+import { unixFsOf } from '@cluster/connector-kit'
 import { murmur3128 } from '@multiformats/murmur3'
 import type { UnixFS } from 'ipfs-unixfs'
 import { CID } from 'multiformats/cid'
 import type { GetBlock } from './blocks.ts'
-import { DATA_FIELD, fieldsOf, HASH_FIELD, LINKS_FIELD, NAME_FIELD, prefixLengthOf, unixFsOf } from './unixfs.ts'
+import { DATA_FIELD, fieldsOf, HASH_FIELD, LINKS_FIELD, NAME_FIELD, prefixLengthOf } from './unixfs.ts'
 
 /** Each level of a HAMT consumes at least one bit of the hash of a name. */
 const HASH_BITS = 64
@@ -18,7 +19,8 @@ interface DirectoryBlock {
 /** Returns undefined if a DAG-PB block is not a directory. */
 export function directoryBlockOf(bytes: Uint8Array): DirectoryBlock | undefined {
   const [data] = fieldsOf(bytes, DATA_FIELD)
-  const unixFs = data && unixFsOf(data)
+  // Only the message of a file depends on the links.
+  const unixFs = data && unixFsOf({ Data: data, Links: [] })?.unixFs
   return unixFs?.isDirectory() ? { unixFs, links: fieldsOf(bytes, LINKS_FIELD) } : undefined
 }
 

@@ -6,7 +6,7 @@ import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import type { DagBlock, GetBlock } from './blocks.ts'
 import { directoryBlockOf, lookUp } from './lookup.ts'
-import { nodeOf } from './unixfs.ts'
+import { decode } from './unixfs.ts'
 
 /** Decodes a CID again, because the UnixFS exporter may use a different copy of the CID class. Keeps no block alive. */
 const copyOf = (cid: { readonly bytes: Uint8Array }): CID => CID.decode(new Uint8Array(cid.bytes))
@@ -71,7 +71,7 @@ export async function resolvePath(get: GetBlock, path: string, options: AbortOpt
   while (depth < names.length) {
     const next = await follow(read, cid, names.slice(depth), options).catch((cause: unknown) => {
       const last = blocks.at(-1)
-      const isBelowFile = last !== undefined && nodeOf(last).type === 'file'
+      const isBelowFile = last !== undefined && decode(last).node.type === 'file'
       const isMissing =
         isBelowFile || (cause instanceof Error && ['NotFoundError', 'BadPathError'].includes(cause.name))
       throw isMissing ? new ClusterError('PATH_NOT_FOUND', { path }, { cause }) : cause

@@ -6,11 +6,11 @@ import {
   type DirectoryLink,
   directoryLinks,
   type FilePart,
-  nodeOf,
   partOf,
   partsOf,
   shardNodeOf,
   type UnixFsNode,
+  withNode,
 } from './unixfs.ts'
 import { whyUnreadable } from './unreadable.ts'
 
@@ -68,7 +68,7 @@ export async function* tarItemsOf(get: GetBlock, root: UnixFsNode, options: TarO
   const blocks = walkInOrder<Link, Found>(get, {
     root: { cid: root.cid, name: top, shardOf: undefined },
     bytes: root.bytes,
-    open: (link, bytes) => open(link, bytes, selection),
+    open: (link, bytes) => withNode(get, { cid: link.cid, bytes }, (node) => open(link, node, selection)),
     isSkipped: ({ file }) => file?.isLost === true,
     onError: (link, err) => ({ link, why: whyUnreadable(err, skipsUnreadable) }),
   })
@@ -97,16 +97,16 @@ export async function* tarItemsOf(get: GetBlock, root: UnixFsNode, options: TarO
   if (isWhole) selection?.checkAllSeen()
 }
 
-function open(link: Link, bytes: Uint8Array, selection: PathSelection | undefined) {
+function open(link: Link, found: UnixFsNode, selection: PathSelection | undefined) {
   const opened = (node: UnixFsNode, links: readonly Link[]) => ({ value: { link, node }, links })
   const withParts = (node: UnixFsNode, offset: number, file: File) =>
     opened(
       node,
       partsOf(node, offset, { start: 0, end: file.size }).map((part) => ({ ...part, file })),
     )
-  if (link.file !== undefined) return withParts(partOf(link, bytes), link.offset, link.file)
-  const { cid, shardOf, directory } = link
-  const node = shardOf === undefined ? nodeOf({ cid, bytes }) : shardNodeOf({ cid, bytes }, shardOf)
+  if (link.file !== undefined) return withParts(partOf(link, found), link.offset, link.file)
+  const { shardOf, directory } = link
+  const node = shardOf === undefined ? found : shardNodeOf(found, shardOf)
   if (node.type === 'file') return withParts(node, 0, { size: node.size, isLost: false })
   if (node.type !== 'directory') return opened(node, [])
   return opened(node, linksIn(node, (shardOf && directory) ?? directoryAt(link, selection), selection))

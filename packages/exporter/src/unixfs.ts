@@ -1,9 +1,9 @@
 // Reads UnixFS DAGs. `ipfs-unixfs-exporter` is not used for downloads, because it decodes names as UTF-8, which loses
 // bytes, and because it does not handle the errors of its prefetches.
-import { walkInOrder } from '@cluster/connector-kit'
+import { unixFsOf, walkInOrder } from '@cluster/connector-kit'
 import type { ByteRange } from '@cluster/interface'
 import * as dagPb from '@ipld/dag-pb'
-import { UnixFS } from 'ipfs-unixfs'
+import type { UnixFS } from 'ipfs-unixfs'
 import { varint } from 'multiformats'
 import type { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
@@ -27,30 +27,60 @@ const TYPES: Readonly<Record<string, UnixFsNode['type']>> = {
   symlink: 'symlink',
 }
 const EMPTY = new Uint8Array()
+/** Each lost size stands for 2 GiB or more, so only a crafted DAG has this many. */
+const SIZE_READS_MAX = 4_096
 
-/** Decodes a block. Throws if a DAG-PB block is malformed. */
-export function nodeOf({ cid, bytes }: DagBlock): UnixFsNode {
-  if (cid.code === raw.code) return { cid, bytes, type: 'file', data: bytes, size: bytes.length, links: [] }
-  const { Data, Links: links } = cid.code === dagPb.code ? dagPb.decode(bytes) : { Data: undefined, Links: [] }
-  const unixFs = Data && unixFsOf(Data)
-  if (unixFs === undefined) return { cid, bytes, type: 'other', data: EMPTY, size: 0, links }
+/** Decodes a block. Its `size` lacks that of the links in `lostSizes`. */
+export function decode({ cid, bytes }: DagBlock): { node: UnixFsNode; lostSizes: readonly number[] } {
+  if (cid.code === raw.code)
+    return { node: { cid, bytes, type: 'file', data: bytes, size: bytes.length, links: [] }, lostSizes: [] }
+  const decoded = cid.code === dagPb.code ? dagPb.decode(bytes) : { Links: [] }
+  const links = decoded.Links
+  const { unixFs, lostSizes = [] } = unixFsOf(decoded) ?? {}
+  if (unixFs === undefined) return { node: { cid, bytes, type: 'other', data: EMPTY, size: 0, links }, lostSizes }
   const data = unixFs.data ?? EMPTY
-  const size = unixFs.blockSizes.reduce((sum, part) => sum + Number(part), data.length)
-  return { cid, bytes, type: TYPES[unixFs.type] ?? 'other', data, size, links, unixFs }
+  const size = Number(unixFs.fileSize())
+  return { node: { cid, bytes, type: TYPES[unixFs.type] ?? 'other', data, size, links, unixFs }, lostSizes }
+}
+
+/** Decodes a block. Throws if it is not valid DAG-PB, or if it is one of the few that only `readNode` can decode. */
+export function nodeOf(block: DagBlock): UnixFsNode {
+  const { node, lostSizes } = decode(block)
+  if (lostSizes.length > 0) throw new Error(`${block.cid} has malformed block sizes: decode it with readNode`)
+  return node
+}
+
+/** Like `nodeOf`, but also for a file whose block sizes a release up to 1.3.0 has lost. Its children have them. */
+export const readNode = async (get: GetBlock, block: DagBlock): Promise<UnixFsNode> =>
+  withNode(get, block, (node) => node)
+
+/** Calls `use` with the result of `readNode`, at once unless other blocks have to be read. */
+export function withNode<T>(get: GetBlock, block: DagBlock, use: (node: UnixFsNode) => T): T | Promise<T> {
+  const { node, lostSizes } = decode(block)
+  return lostSizes.length === 0 ? use(node) : findSizes(get, node, lostSizes, { left: SIZE_READS_MAX }).then(use)
+}
+
+async function findSizes(
+  get: GetBlock,
+  node: UnixFsNode,
+  lostSizes: readonly number[],
+  reads: { left: number },
+): Promise<UnixFsNode> {
+  const { unixFs, links } = node
+  if (unixFs === undefined) return node
+  for (const i of lostSizes) {
+    const cid = links[i]?.Hash
+    if (cid === undefined) continue
+    if (reads.left-- === 0) throw new Error(`more than ${SIZE_READS_MAX} block sizes below ${node.cid} are malformed`)
+    const child = decode({ cid, bytes: await get(cid) })
+    unixFs.blockSizes[i] = BigInt((await findSizes(get, child.node, child.lostSizes, reads)).size)
+  }
+  return { ...node, size: Number(unixFs.fileSize()) }
 }
 
 /** The cumulative size of a DAG, as its root block declares it. */
 export const dagSizeOf = ({ links, bytes }: UnixFsNode): bigint =>
   links.reduce((sum, { Tsize = 0 }) => sum + BigInt(Tsize), BigInt(bytes.length))
-
-/** Returns undefined for other data, which DAG-PB allows. */
-export function unixFsOf(data: Uint8Array): UnixFS | undefined {
-  try {
-    return UnixFS.unmarshal(data)
-  } catch {
-    return undefined
-  }
-}
 
 /** Yields the blocks that are needed to read a range of a file. The `data` of each is its share of the range. */
 export function fileBlocks(
@@ -59,12 +89,14 @@ export function fileBlocks(
   { start, end }: ByteRange = { start: 0, end: file.size },
 ): AsyncGenerator<DagBlock & { readonly data: Uint8Array }> {
   const root: FilePart = { cid: file.cid, parent: file.cid, offset: 0, size: file.size }
-  const open = (link: FilePart, bytes: Uint8Array) => {
-    const { cid, offset } = link
-    const part = bytes === file.bytes && cid.equals(file.cid) ? file : partOf(link, bytes)
+  const opened = ({ cid, offset }: FilePart, part: UnixFsNode) => {
     const data = part.data.subarray(Math.max(start - offset, 0), Math.max(end - offset, 0))
-    return { value: { cid, bytes, data }, links: partsOf(part, offset, { start, end }) }
+    return { value: { cid, bytes: part.bytes, data }, links: partsOf(part, offset, { start, end }) }
   }
+  const open = (link: FilePart, bytes: Uint8Array) =>
+    bytes === file.bytes && link.cid.equals(file.cid)
+      ? opened(link, file)
+      : withNode(get, { cid: link.cid, bytes }, (node) => opened(link, partOf(link, node)))
   return walkInOrder(get, { root, bytes: file.bytes, open })
 }
 
@@ -81,9 +113,8 @@ export interface FilePart {
   readonly size: number
 }
 
-/** Decodes the block of a part, and checks that it is what its parent declares. */
-export function partOf({ cid, parent, size }: FilePart, bytes: Uint8Array): UnixFsNode {
-  const part = nodeOf({ cid, bytes })
+/** Returns the node of a part, if it is what its parent declares. */
+export function partOf({ cid, parent, size }: FilePart, part: UnixFsNode): UnixFsNode {
   if (part.type !== 'file' || part.size !== size)
     throw new Error(`${cid} is not the file part of ${size} bytes that ${parent} declares`)
   return part

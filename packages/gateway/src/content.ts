@@ -21,7 +21,7 @@ export const notFound = ({ target }: Context, names: readonly string[]) =>
 
 export async function findFile(dag: DagReader, names: readonly string[]) {
   const entity = await dag.find(names)
-  const file = entity && dag.nodeUnlessDirectory(entity)
+  const file = entity && (await dag.nodeUnlessDirectory(entity))
   return entity && file?.type === 'file' ? { entity, file } : undefined
 }
 
@@ -37,7 +37,7 @@ export async function entityAnswer(context: Context, entity: Entity, isRewrite: 
   if (entity.isInside)
     return refusal(501, `the path ends inside the block ${entity.cid}, but only whole blocks are served`)
   if (isDagFormat(formats[0])) return dagAnswer(context, entity, formats[0])
-  const node = dag.nodeUnlessDirectory(entity)
+  const node = await dag.nodeUnlessDirectory(entity)
   if (node?.type === 'other') return codecAnswer(context, entity)
   // A UnixFS file may well contain JSON or CBOR, so only the DAG codecs rule it out.
   if (!request.acceptsAny && formats.every((format) => format.startsWith('dag-'))) return notAcceptable(entity, request)

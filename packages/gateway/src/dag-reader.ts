@@ -1,4 +1,4 @@
-import { type GetBlock, nodeOf, resolvePath, type UnixFsNode } from '@cluster/exporter'
+import { type GetBlock, readNode, resolvePath, type UnixFsNode } from '@cluster/exporter'
 import { type BlockReader, ClusterError, type Denylist, isClusterError, type ReadAhead } from '@cluster/interface'
 import { cidFromBytes, isIdentity, parseCid } from '@cluster/interface/forms'
 import { yieldFairly } from '@cluster/rest-api/serving'
@@ -135,7 +135,7 @@ export class DagReader {
       try {
         const dag = await this.#openVersion(root)
         const entity = await dag.find(names)
-        const file = entity && dag.nodeUnlessDirectory(entity)
+        const file = entity && (await dag.nodeUnlessDirectory(entity))
         if (entity === undefined || file?.type !== 'file') continue
         this.#sender = dag
         return { dag, entity, file }
@@ -147,9 +147,9 @@ export class DagReader {
   }
 
   /** Decodes an entity, unless it is a directory. */
-  nodeUnlessDirectory(entity: Entity): UnixFsNode | undefined {
+  async nodeUnlessDirectory(entity: Entity): Promise<UnixFsNode | undefined> {
     if (this.#cache.directories.has(entity.cid)) return undefined
-    const node = nodeOf(entity)
+    const node = await readNode(this.get, entity)
     if (node.type !== 'directory') return node
     this.#cache.directories.add(entity.cid)
     return undefined

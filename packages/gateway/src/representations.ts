@@ -1,5 +1,5 @@
 // The responses for what a path leads to, in each format.
-import { carOf, type DagBlock, fileContent, nodeOf, tarOf, type UnixFsNode } from '@cluster/exporter'
+import { carOf, type DagBlock, fileContent, readNode, tarOf, type UnixFsNode } from '@cluster/exporter'
 import type { Clock } from '@cluster/interface'
 import { carDownload, carOptionsOf, encodeParameter, rawDownload, tarDownload } from '@cluster/rest-api/serving'
 import type { CID } from 'multiformats/cid'
@@ -107,7 +107,8 @@ export async function dagAnswer(context: Context, entity: Entity, format: 'raw' 
   const { request, dag, clock } = context
   if (format === 'raw') return answerOf(request, format, blockOf(entity), 'attachment')
   if (format === 'car') return answerOf(request, format, await carContent(context, entity), 'attachment')
-  const [get, root] = [dag.getterBelow(entity), nodeOf(entity)]
+  const get = dag.getterBelow(entity)
+  const root = await readNode(get, entity)
   if (root.type === 'other') return notAcceptable(entity, request)
   const tar = () => tarOf(get, root, new Date(clock.now()), { allowsParentNames: true })
   return answerOf(request, format, tarDownload({ cid: entity.cid.toString(), tar }), 'attachment')

@@ -78,7 +78,7 @@ export class SiteDelivery {
     try {
       const entity = await dag.find(['_headers'])
       if (known !== undefined) return known
-      const file = entity && dag.nodeUnlessDirectory(entity)
+      const file = entity && (await dag.nodeUnlessDirectory(entity))
       const bytes =
         file?.type === 'file'
           ? await bytesOf({ read: (range) => fileContent(dag.get, file, range) }, HEADERS_BYTES_MAX + 1)

@@ -74,7 +74,8 @@ async function pathAnswer(context: Context, names: Names, hasFinalSlash?: boolea
   const { dag } = context
   if (isSettings(names)) return undefined
   const entity = await dag.find(await storedNames(dag, names))
-  if (entity !== undefined && (entity.isInside || dag.nodeUnlessDirectory(entity))) return answerOf(context, entity)
+  if (entity !== undefined && (entity.isInside || (await dag.nodeUnlessDirectory(entity))))
+    return answerOf(context, entity)
   const served = async (path: Names, needsSlash: boolean) => {
     const found = await findFile(dag, await storedNames(dag, path))
     return found && spelledAnswer(context, found.entity, needsSlash, hasFinalSlash)

@@ -2,6 +2,8 @@ import * as dagCbor from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
 import { expect, it } from 'vitest'
+import { malform } from '../../exporter/test/malformed.ts'
+import { importZeros } from '../../exporter/test/zeros.ts'
 import type { ResponseRecord } from '../src/index.ts'
 import { startGateway } from './support.ts'
 
@@ -50,6 +52,23 @@ it('lets ?filename choose the type only of a file without a name', async () => {
     'content-disposition': `attachment; filename="___.css"; filename*=UTF-8''%22%C3%A9%0A.css`,
   })
   expect((await get(`/ipfs/${root}/upload?filename=a.html`)).headers['content-type']).toContain('text/plain')
+})
+
+it('serves a large file that 1.3.0 has stored malformed', async () => {
+  const { source, get } = await startGateway()
+  const store = {
+    put: async (cid: CID, bytes: Uint8Array) => void source.blocks.set(`${cid}`, bytes),
+    get: async (cid: CID) => source.blocks.get(`${cid}`) ?? expect.unreachable(),
+  }
+  const size = 8_000_000_000 + 2 ** 31
+  const right = await importZeros(size, { cidVersion: 1 }, store.put, (chunk) => chunk.fill(0x61))
+  const film = await malform(store, right, () => Uint8Array.of(0x12, 0x02, 0x41, 0x41))
+  expect(film).not.toEqual(right)
+  expect(await get(`/ipfs/${source.directory({ 'a.mp4': film })}/a.mp4`, { range: 'bytes=-3' })).toMatchObject({
+    status: 206,
+    text: 'aaa',
+    headers: { 'content-range': `bytes ${size - 3}-${size - 1}/${size}` },
+  })
 })
 
 it('serves a range from the blocks that hold it, and only the first of several', async () => {

@@ -209,7 +209,7 @@ export interface ReadBackOptions extends PinCallOptions {
   readonly pass?: ReadPass
   /** The caller has run `scanBlocks`. A leaf may then be skipped if it is stored and not known to be corrupt. */
   readonly skipsLeaves?: boolean
-  /** Asks for up to this many `damagedPaths`. */
+  /** Asks for up to this many `damagedPaths`, and for `malformed` with as many paths. */
   readonly maxPaths?: number
 }
 
@@ -228,6 +228,8 @@ export interface ReadBack {
   hasCorruptBlock?: true
   /** The files and directories that have bad blocks, as paths within the pin. The root is `/`. */
   damagedPaths?: readonly string[]
+  /** The files and directories whose blocks are intact, but not valid UnixFS. `why` describes the first. */
+  malformed?: { readonly why: string; readonly paths: readonly string[] }
   /**
    * Why a block's hash could not be verified or its links could not be followed. Missing if all blocks were checked.
    */

@@ -9,6 +9,8 @@ import * as dagPb from '@ipld/dag-pb'
 import { UnixFS } from 'ipfs-unixfs'
 import type { CID } from 'multiformats/cid'
 import { beforeEach, expect, it, onTestFinished } from 'vitest'
+import { malform } from '../../../exporter/test/malformed.ts'
+import { importZeros } from '../../../exporter/test/zeros.ts'
 import { dagAt, entriesAt } from '../../src/services/content/files.ts'
 import {
   blocks,
@@ -32,6 +34,20 @@ it('reads every range of a file', async () => {
   for (let start = 0; start < 8; start++)
     for (let end = start + 1; end <= 8; end++)
       expect(String(await bytesOf(dag.file?.read({ start, end })))).toBe('abcdefgh'.slice(start, end))
+})
+
+it('reads a large file that 1.3.0 has stored malformed', async () => {
+  const store = {
+    put: async (cid: CID, bytes: Uint8Array) => void blocks.set(`${cid}`, bytes),
+    get: async (cid: CID) => blocks.get(`${cid}`) ?? expect.unreachable(),
+  }
+  const size = 8_000_000_000 + 2 ** 31
+  const right = await importZeros(size, { cidVersion: 1 }, store.put, (chunk) => chunk.fill(0x61))
+  const root = await malform(store, right, () => new Uint8Array(4))
+  expect(root).not.toEqual(right)
+  const dag = await open(root)
+  expect(dag.file?.size).toBe(BigInt(size))
+  expect(String(await bytesOf(dag.file?.read({ start: size - 3, end: size })))).toBe('aaa')
 })
 
 it('reads only a few blocks ahead of the consumer', async () => {

@@ -1,5 +1,14 @@
 import { setMaxListeners } from 'node:events'
-import { carOf, dagSizeOf, fileContent, type GetBlock, listingOf, nodeOf, resolvePath, tarOf } from '@cluster/exporter'
+import {
+  carOf,
+  dagSizeOf,
+  fileContent,
+  type GetBlock,
+  listingOf,
+  readNode,
+  resolvePath,
+  tarOf,
+} from '@cluster/exporter'
 import {
   type AbortOptions,
   type ByteRange,
@@ -48,7 +57,7 @@ function asIpfsFailure(cause: unknown): never {
 export async function dagAt(deps: FilesDeps, path: string, options: AbortOptions = {}): Promise<ContentDag> {
   try {
     const { name, blocks, readTarget, readBlock } = await open(deps, path, options)
-    const block = await readTarget()
+    const root = await readTarget()
     const stream = (write: (get: GetBlock) => AsyncIterable<Uint8Array>, isSkippable = false) =>
       withPathInErrors(
         path,
@@ -59,9 +68,8 @@ export async function dagAt(deps: FilesDeps, path: string, options: AbortOptions
           options,
         ),
       )
-    const root = nodeOf(block)
     const read = (range?: ByteRange) => stream((get) => fileContent(get, root, range))
-    const names = { name, cid: block.cid.toString() }
+    const names = { name, cid: root.cid.toString() }
     const isFile = root.type === 'file' || root.type === 'symlink'
     return {
       ...names,
@@ -112,7 +120,7 @@ async function open({ reader, pinset, ipfs }: FilesDeps, path: string, options: 
   const get: GetBlock = (cid) => readBlock(cid, { signal: options.signal, priority: Priority.small })
   const { cid, name, blocks, isInside } = await resolvePath(get, immutable, options)
   if (isInside) throw new ClusterError('PATH_NOT_FOUND', { path })
-  return { cid, name, blocks, readTarget: async () => ({ cid, bytes: await get(cid) }), readBlock }
+  return { cid, name, blocks, readTarget: async () => readNode(get, { cid, bytes: await get(cid) }), readBlock }
 }
 
 /** Lists the directory at a path. For a file, the only entry is the file itself. */

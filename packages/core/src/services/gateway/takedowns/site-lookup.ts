@@ -90,7 +90,7 @@ export class SiteLookup implements SiteRootsDeps {
   }
 
   async #find(version: CidText, rests: readonly string[], signal: AbortSignal): Promise<Found[]> {
-    const { nodeOf, resolvePath } = await import('@cluster/exporter')
+    const { readNode, resolvePath } = await import('@cluster/exporter')
     const read = await this.#deps.open(version, { signal })
     const get = (cid: CID) => read(`${cid}`, { signal })
     const found: Found[] = []
@@ -98,7 +98,7 @@ export class SiteLookup implements SiteRootsDeps {
       try {
         const { cid, isInside } = await resolvePath(get, `/ipfs/${version}/${rest}`, { signal })
         if (isInside || isEmptyBlock(cidRoot(`${cid}`))) continue
-        found.push({ cid: `${cid}`, isFile: nodeOf({ cid, bytes: await get(cid) }).type === 'file' })
+        found.push({ cid: `${cid}`, isFile: (await readNode(get, { cid, bytes: await get(cid) })).type === 'file' })
       } catch (err) {
         if (!isClusterError(err, 'PATH_NOT_FOUND')) throw err
       }
