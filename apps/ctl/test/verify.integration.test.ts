@@ -69,6 +69,20 @@ describe('verify does not report OK', () => {
     })
   })
 
+  it('for malformed files, and names them', async () => {
+    const examples = [{ cid: A, name: 'home', why: 'a size is malformed', files: ['/film.mkv'] }]
+    const { ctl } = await clusterThatFinds({ ...INTACT, malformed: { count: 2, examples } })
+    const { code, stdout } = await ctl('verify')
+    expect(code).toBe(1)
+    expect(stdout.split('\n')).toEqual([
+      'two: 20 pins, 1 block read back (5 B): 2 malformed pins',
+      `  ! ${A} | home: a size is malformed`,
+      '      malformed: /film.mkv',
+      '  ! and 1 more',
+      '',
+    ])
+  })
+
   it('for pins that it could not check, and lists examples', async () => {
     const examples = [{ cid: A, name: 'git', why: 'codec 0x78 is not supported' }]
     const { ctl } = await clusterThatFinds({ ...INTACT, notChecked: { count: 12, examples } })

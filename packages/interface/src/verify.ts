@@ -5,7 +5,7 @@ export interface PinFault {
   cid: CidText
   name: string
   why: string
-  /** Up to 20 files and directories in which bad blocks were found, as paths within the pin. The root is `/`. */
+  /** Up to 20 files and directories in which bad or malformed blocks were found, as paths within the pin. The root is `/`. */
   files?: readonly string[]
   /** Set if `files` is incomplete. */
   hasMoreFiles?: boolean
@@ -32,6 +32,11 @@ export interface PinsetCheck {
    * (format 3).
    */
   notChecked?: { readonly count: number; readonly examples: readonly PinFault[] }
+  /**
+   * The pins whose blocks are intact, but not all valid UnixFS. No repair can change that, since every replica is the
+   * same. Missing if there are none.
+   */
+  malformed?: { readonly count: number; readonly examples: readonly PinFault[] }
   /** Why the check is incomplete. Empty if it is complete. */
   error: string
   /**

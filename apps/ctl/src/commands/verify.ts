@@ -13,6 +13,7 @@ export class Verify extends BaseCommand {
 Each peer compares its allocated pins with the pins in its IPFS node, reads blocks
 from disk, and verifies their hashes. Missing and corrupt blocks are fetched from other
 peers; "status" shows the progress. Up to 20 damaged files are named for each item.
+It also decodes the blocks, and names the files that are malformed, with the fix.
 
 With a CID, every block of that item is read. Without one, a sample of blocks from up to
 1,000 items is read. With --full, every block of every item is read, which can take hours.
@@ -20,9 +21,9 @@ With a CID, every block of that item is read. Without one, a sample of blocks fr
 Unless --local is given, it then reports pins that are under-replicated or unavailable.
 Pins that are added while it runs are ignored.
 
-The exit code is 1 if a fault was found, a pin is under-replicated, or something could
-not be checked: a peer was unreachable, a pin is still being pinned, or its codec or hash
-function is not supported.`
+The exit code is 1 if a fault was found, a pin is malformed or under-replicated, or
+something could not be checked: a peer was unreachable, a pin is still being pinned, or its
+codec or hash function is not supported.`
   static override argsUsage = '[CID|Name]'
   static override args = { cid: Args.string() }
   static override flags = {

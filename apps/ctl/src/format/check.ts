@@ -10,17 +10,18 @@ import { humanBytes } from './human.ts'
 const count = (n: number, one: string): string => `${n.toLocaleString('en')} ${one}${n === 1 ? '' : 's'}`
 
 /** Whether the peer checked everything that was requested and found no faults. */
-export const isClean = ({ error, faults, pending, notChecked }: PinsetCheck): boolean =>
-  error === '' && faults.length === 0 && pending === 0 && notChecked === undefined
+export const isClean = ({ error, faults, pending, malformed, notChecked }: PinsetCheck): boolean =>
+  error === '' && faults.length === 0 && pending === 0 && malformed === undefined && notChecked === undefined
 
 /** Formats one peer's `verify` result. */
 export function checkText(check: PinsetCheck): string {
-  const { peer, peername, pins, pending, blocks, bytes, faults, more, notChecked } = check
+  const { peer, peername, pins, pending, blocks, bytes, faults, more, malformed, notChecked } = check
   const waiting = pending === 0 ? '' : ` (${pending.toLocaleString('en')} still being pinned)`
   const read = `${count(blocks, 'block')} read back (${humanBytes(BigInt(bytes))})`
   return [
     `${peername || peer}: ${count(pins, 'pin')}${waiting}, ${read}: ${outcomeOf(check)}`,
     ...pinLines('>', faults, more),
+    ...(malformed ? pinLines('!', malformed.examples, malformed.count - malformed.examples.length, 'malformed') : []),
     ...(notChecked === undefined
       ? []
       : pinLines('?', notChecked.examples, notChecked.count - notChecked.examples.length)),
@@ -32,15 +33,21 @@ function outcomeOf(check: PinsetCheck): string {
   if (isClean(check)) return 'OK'
   const found = check.faults.length + check.more
   const unchecked = check.pending + (check.notChecked?.count ?? 0)
-  const faults = found === 0 ? 'no fault found' : `${count(found, 'fault')}, being repaired`
+  const faults =
+    [
+      found > 0 && `${count(found, 'fault')}, being repaired`,
+      check.malformed && count(check.malformed.count, 'malformed pin'),
+    ]
+      .filter(Boolean)
+      .join('; ') || 'no fault found'
   return unchecked === 0 ? faults : `${faults}; ${count(unchecked, 'pin')} not checked`
 }
 
-const pinLines = (mark: string, pins: readonly PinFault[], more: number): string[] => [
+const pinLines = (mark: string, pins: readonly PinFault[], more: number, state = 'damaged'): string[] => [
   ...pins.flatMap(({ cid, name, why, files = [], hasMoreFiles }) => [
     `  ${mark} ${cid}${name === '' ? '' : ` | ${name}`}: ${why}`,
     // The root alone says nothing new.
-    ...files.filter((path) => path !== '/').map((path) => `      damaged: ${path}`),
+    ...files.filter((path) => path !== '/').map((path) => `      ${state}: ${path}`),
     ...(hasMoreFiles ? ['      and more files'] : []),
   ]),
   ...(more === 0 ? [] : [`  ${mark} and ${more.toLocaleString('en')} more`]),

@@ -130,6 +130,20 @@ describe('comparing the pinset with what IPFS holds', () => {
     expect(await statusOn(1)).toBe(TrackerStatus.pinned)
   })
 
+  it('reports malformed files apart from faults, and starts no repair', async () => {
+    await pinned(2)
+    const malformed = { why: 'a size is malformed', paths: ['/film'] }
+    world.peer(1).ipfs.readBack = async ({ cid }) => {
+      return { blocks: 1, bytes: 10, mended: 0, bad: 0, why: '', ...(cid === a && { malformed }) }
+    }
+    const [first, second] = await verified()
+    expect(first).not.toHaveProperty('malformed')
+    const examples = [{ cid: a, name: `name of ${a}`, why: malformed.why, files: ['/film'] }]
+    expect(second).toMatchObject({ faults: [], error: '', malformed: { count: 1, examples } })
+    await settle()
+    expect(await statusOn(1)).toBe(TrackerStatus.pinned)
+  })
+
   it('sends unchecked pins to other peers, and accepts results without that field', async () => {
     await pinned(1)
     const [check] = await verified({ local: true })

@@ -65,6 +65,7 @@ export const pinTexts = {
     intact: (n: number, size: string) => `Intact on ${count(n, 'peer', 'peers')}: ${size} read.`,
     none: 'No replica was confirmed to be intact.',
     fault: (name: string) => `${name} found damage, and is repairing it.`,
+    malformed: (name: string) => `${name} found malformed files.`,
     pending: (name: string) => `${name} is still pinning it.`,
     incomplete: (name: string) => `${name} could not be checked completely.`,
   },

@@ -20,6 +20,7 @@ const check = z.object({
   faults,
   more: z.number(),
   notChecked: z.object({ count: z.number(), examples: faults }).exactOptional(),
+  malformed: z.object({ count: z.number(), examples: faults }).exactOptional(),
   error: z.string(),
 })
 const wanted = z.object({ cid: z.string().nullable(), isWhole: z.boolean() })

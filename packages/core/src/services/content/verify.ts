@@ -53,12 +53,10 @@ export interface VerifyDeps {
 
 /** Number of random pins whose blocks are sampled, unless a full check is requested. */
 const SAMPLES = 1_000
-/** Maximum number of faults listed; the rest are only counted. */
-const FAULTS_MAX = 1_000
+/** Maximum number of pins listed for each type of finding; the rest are only counted. */
+const LISTED_MAX = { fault: 1_000, malformed: 1_000, notChecked: 10 }
 /** Maximum number of damaged files listed for a pin, and for all pins of a peer. */
 const FILES_MAX = { pin: 20, peer: 1_000 }
-/** Maximum number of pins listed as examples of those that could not be checked. */
-const NOT_CHECKED_EXAMPLES = 10
 /** Per-peer timeout. Reading all of a peer's blocks can take days. */
 const TIMEOUT_MS = 7 * 24 * 60 * 60 * 1_000
 /** How long a check waits in total for the pins that were being fetched when it started. */
@@ -165,8 +163,8 @@ export async function verifyHere(
   // A peer that lacks the pins would find nothing wrong.
   await deps.policy.awaitKnownWrites(options)
   const check = emptyCheck(self, identity.current.peername)
-  const faults: PinFault[] = []
-  const notChecked = { count: 0, examples: [] as PinFault[] }
+  const none = (): { count: number; examples: PinFault[] } => ({ count: 0, examples: [] })
+  const found = { fault: none(), malformed: none(), notChecked: none() }
   const isRead = (): boolean => isWhole || cid !== undefined || random.next() * state.count < SAMPLES
   const settled = settler(deps.clock)
   const pass: ReadPass | undefined = isWhole && cid === undefined ? {} : undefined
@@ -180,7 +178,7 @@ export async function verifyHere(
     if (!WANTED.has(info.status)) return
     check.pins++
     if (PENDING.has(info.status)) check.pending++
-    const finding = await findingOf(deps, info, {
+    const findings = await findingsOf(deps, info, {
       isRead: isRead(),
       isWhole: isWhole || cid !== undefined,
       client,
@@ -188,20 +186,19 @@ export async function verifyHere(
       check,
       options,
     })
-    if (finding === undefined) return
-    const entry = { cid: info.cid, name: info.name, why: finding.why }
-    if (finding.type === 'not checked') {
-      if (notChecked.count++ < NOT_CHECKED_EXAMPLES) notChecked.examples.push(entry)
-    } else if (faults.length < FAULTS_MAX) {
-      const { paths = [] } = finding
+    for (const { type, why, paths = [] } of findings) {
+      const { examples } = found[type]
+      if (found[type].count++ >= LISTED_MAX[type]) continue
       const files = paths.slice(0, Math.min(FILES_MAX.pin, filesLeft))
       filesLeft -= files.length
-      faults.push({
-        ...entry,
+      examples.push({
+        cid: info.cid,
+        name: info.name,
+        why,
         ...(files.length > 0 && { files }),
         ...(files.length < paths.length && { hasMoreFiles: true }),
       })
-    } else check.more++
+    }
   }
   try {
     const infos = cid === undefined ? tracker.statusAll(0, options) : statusesOf(deps, cid, options)
@@ -211,7 +208,14 @@ export async function verifyHere(
     signal?.throwIfAborted()
     check.error = errorText(err)
   }
-  return { ...check, faults, ...(notChecked.count > 0 && { notChecked }) }
+  const { fault, malformed, notChecked } = found
+  return {
+    ...check,
+    faults: fault.examples,
+    more: fault.count - fault.examples.length,
+    ...(malformed.count > 0 && { malformed }),
+    ...(notChecked.count > 0 && { notChecked }),
+  }
 }
 
 const PENDING = new Set<TrackerStatus>([TrackerStatus.pinning, TrackerStatus.pinQueued])
@@ -241,17 +245,17 @@ interface Inspection {
 }
 
 interface Finding {
-  readonly type: 'fault' | 'not checked'
+  readonly type: keyof typeof LISTED_MAX
   readonly why: string
   readonly paths?: readonly string[] | undefined
 }
 
-/** Returns what is wrong with a pin, or why it could not be checked; undefined if no problem was found. */
-async function findingOf(
+/** Returns what is wrong with a pin, and why it could not be checked. */
+async function findingsOf(
   deps: VerifyDeps,
   { cid, status, error }: PinInfo,
   inspect: Inspection,
-): Promise<Finding | undefined> {
+): Promise<readonly Finding[]> {
   const { tracker } = deps
   const hasFailed = status === TrackerStatus.unexpectedlyUnpinned || status === TrackerStatus.pinError
   // An attempt to repair a pin can take minutes, and must not hide the damage meanwhile.
@@ -260,17 +264,19 @@ async function findingOf(
   const paths = typeof found === 'object' ? found.damagedPaths : undefined
   if (hasFailed) {
     await tracker.recover(cid, inspect.options)
-    return { type: 'fault', why: error, paths }
+    return [{ type: 'fault', why: error, paths }]
   }
-  if (found === undefined) return undefined
-  if (typeof found === 'string') return { type: 'not checked', why: found }
+  if (found === undefined) return []
+  if (typeof found === 'string') return [{ type: 'notChecked', why: found }]
   // The pin may have been removed or moved, and its blocks collected, while it waited to be read.
   if (found.verdict === 'incomplete') {
     const pin = await deps.state.get(cid)
-    if (pin === undefined || !pinnedHere(pin, deps.self)) return undefined
+    if (pin === undefined || !pinnedHere(pin, deps.self)) return []
   }
-  if (found.verdict !== 'intact') return { type: 'fault', why: found.why, paths }
-  return found.notChecked === undefined ? undefined : { type: 'not checked', why: found.notChecked }
+  const findings: Finding[] = found.malformed ? [{ type: 'malformed', ...found.malformed }] : []
+  if (found.verdict !== 'intact') findings.push({ type: 'fault', why: found.why, paths })
+  else if (found.notChecked !== undefined) findings.push({ type: 'notChecked', why: found.notChecked })
+  return findings
 }
 
 /** Returns the read result, or the reason why reading failed. Returns undefined if the pin was not sampled. */

@@ -31,6 +31,7 @@ export const toolTexts = {
     read: (n: number, blocks: number, size: string) =>
       `${pins(n)}, ${count(blocks, 'block', 'blocks')} read (${size}).`,
     faults: (n: number) => `${count(n, 'fault is', 'faults are')} being repaired.`,
+    malformed: (n: number) => `${count(n, 'pin has', 'pins have')} malformed files.`,
     unchecked: (n: number) => `${pins(n)} could not be checked.`,
     pending: (n: number) => `${count(n, 'pin is', 'pins are')} still being pinned.`,
   },

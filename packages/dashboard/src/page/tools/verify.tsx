@@ -30,18 +30,20 @@ const start = (isFull: boolean) =>
     yield { isFull, checks, replicas: checks.at(-1)?.replicas ?? (await longRunningClient.replicaHealth({ signal })) }
   })
 
-function outcomeOf({ error, faults, pending, notChecked }: PinsetCheck): keyof typeof toolTexts.outcomes {
-  if (faults.length > 0) return 'bad'
+function outcomeOf({ error, faults, pending, malformed, notChecked }: PinsetCheck): keyof typeof toolTexts.outcomes {
+  if (faults.length > 0 || malformed) return 'bad'
   if (error !== '') return 'error'
   return pending > 0 || notChecked !== undefined ? 'warn' : 'ok'
 }
 
-const Detail = ({ error, pins, blocks, bytes: size, pending, faults, more, notChecked }: PinsetCheck) => (
+const Detail = ({ error, pins, blocks, bytes: size, pending, faults, more, malformed, notChecked }: PinsetCheck) => (
   <>
     {error === '' ? t.read(pins, blocks, bytes(size)) : <PeerError error={error} />}
     {pending > 0 && ` ${t.pending(pending)}`}
     {faults.length > 0 && ` ${t.faults(faults.length + more)}`}
     <PinExamples count={faults.length + more} examples={faults} />
+    {malformed && ` ${t.malformed(malformed.count)}`}
+    {malformed && <PinExamples {...malformed} />}
     {notChecked && ` ${t.unchecked(notChecked.count)}`}
     {notChecked && <PinExamples {...notChecked} />}
   </>

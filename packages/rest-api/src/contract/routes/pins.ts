@@ -125,6 +125,10 @@ const pinsetCheck = s.named('PinsetCheck', () =>
       s.object({ count: s.count, examples: pinFaults }),
       'pins with blocks that could not be checked, such as those of an unknown codec; absent if none',
     ),
+    malformed: s.optional(
+      s.object({ count: s.count, examples: pinFaults }),
+      'pins whose blocks are intact, but not all valid UnixFS, which no repair can change; absent if none',
+    ),
     error: s.doc(s.string, 'why the check is incomplete'),
     replicas: s.optional(
       replicaHealth,
