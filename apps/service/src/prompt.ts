@@ -1,4 +1,5 @@
 import type { Readable, Writable } from 'node:stream'
+import { UsageError } from '@cluster/cli'
 
 /** Prompts the user on the terminal. The answers, and any data after them, may also come from a pipe. */
 export class Prompt {
@@ -23,15 +24,18 @@ export class Prompt {
     }
   }
 
-  /** Asks up to three times, as Go does. An empty line, the end of the input or a third invalid answer means no. */
+  /**
+   * Asks up to three times, as Go does. Throws UsageError if the answer is neither y nor n, since a script would
+   * otherwise take the skipped command for a success.
+   */
   async confirm(question: string): Promise<boolean> {
     for (let attempt = 0; attempt < 3; attempt++) {
       const answer = (await this.ask(`${question} `))?.trim().toLowerCase() ?? ''
-      if (answer === 'y') return true
-      if (answer === 'n' || answer === '') return false
+      if (answer === 'y' || answer === 'n') return answer === 'y'
+      if (answer === '') break
       this.#output.write("Please press either 'y' or 'n'\n")
     }
-    return false
+    throw new UsageError('the prompt was not answered, so nothing was changed. Fix: answer y or n, or add --force')
   }
 
   /** Yields the remaining input. */
@@ -56,4 +60,10 @@ export class Prompt {
     const { value, done } = await this.#chunks.next()
     return done ? undefined : Buffer.from(value)
   }
+}
+
+/** Asks one question, for a command that reads nothing else. Throws like `Prompt.confirm`. */
+export async function confirm(input: Readable, output: Pick<Writable, 'write'>, question: string): Promise<boolean> {
+  const prompt = new Prompt(input, output)
+  return prompt.confirm(question).finally(() => prompt.close())
 }

@@ -70,8 +70,6 @@ describe('init matches the recordings of Go', () => {
     ['svc-init-again-yes', 'raft'],
     ['svc-init-again-third', 'raft'],
     ['svc-init-again-no', 'raft'],
-    ['svc-init-again-eof', 'raft'],
-    ['svc-init-again-garbage', 'raft'],
     ['svc-init-force', 'raft'],
     ['svc-init-identity-only', 'identity'],
     ['svc-init-service-only', 'service'],
@@ -93,6 +91,15 @@ describe('init matches the recordings of Go', () => {
       const written = readFileSync(path.replace('/mnt', place), 'utf8')
       expect(withoutSecrets(written)).toBe(withoutSecrets(expected))
     }
+  })
+
+  // Go exits with 0: see the row on prompts in docs/reference/compatibility.md.
+  it.each(['svc-init-again-eof', 'svc-init-again-garbage'])('%s, but fails', async (name) => {
+    mkdirSync(conf(), { recursive: true })
+    writeFileSync(at('service.json'), goldenText('service.json'))
+    const golden = goldenRun(name)
+    expect(await replay(golden)).toEqual({ code: 2, stdout: golden.stdout, stderr: expect.stringContaining('--force') })
+    expect(readFileSync(at('service.json'), 'utf8')).toBe(goldenText('service.json'))
   })
 
   it('uses the recorded file modes', async () => {
@@ -149,10 +156,10 @@ describe('init differs from Go, on purpose:', () => {
   })
 })
 
-it('init rejects a whole word as an answer, and treats the end of the input as no', async () => {
+it('init rejects a whole word as an answer, and fails at the end of the input', async () => {
   await run(['init'])
   const { code, stdout, stderr } = await run(['init'], { stdin: 'yes\n' })
-  expect({ code, stderr }).toEqual({ code: 0, stderr: '' })
+  expect({ code, stderr }).toEqual({ code: 2, stderr: expect.stringContaining('not answered') })
   expect(stdout).toContain("Please press either 'y' or 'n'")
 })
 

@@ -89,6 +89,17 @@ describe('state import', () => {
   })
 })
 
+it.each([
+  ['cleanup', ''],
+  ['recover', ''],
+  ['import', ''],
+  ['import', `${line(B, 'nb')}\n`.repeat(4)],
+])('state %s fails, and keeps the pins, if its prompt is not answered (%#)', async (command, stdin) => {
+  await run(['import', '-f'], line(A, 'na'))
+  expect(await run([command], stdin)).toMatchObject({ code: 2, stderr: expect.stringMatching(/not answered.*--force/) })
+  expect(pinsOf((await run(['export'])).stdout)).toEqual([[A, 'na']])
+})
+
 describe('state cleanup', () => {
   it('prompts first', async () => {
     await run(['import', '-f'], line(A, 'na'))

@@ -16,11 +16,8 @@ and the undelivered webhook events get the suffix .old.N.`
   async run(): Promise<void> {
     const { flags } = await this.parse(Reset)
     const session = this.session(flags)
-    const { Prompt } = await import('../prompt.ts')
+    const { confirm } = await import('../prompt.ts')
     const { resetPeer } = await import('../init/reset.ts')
-    await resetPeer(session, this.say, async (question) => {
-      const prompt = new Prompt(process.stdin, process.stdout)
-      return prompt.confirm(question).finally(() => prompt.close())
-    })
+    await resetPeer(session, this.say, (question) => confirm(process.stdin, process.stdout, question))
   }
 }

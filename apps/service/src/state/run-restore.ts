@@ -17,7 +17,7 @@ import { openRereadable, type Rereadable } from '@cluster/runtime/rereadable'
 import type { Session } from '../commands/base-command.ts'
 import type { LoadedPeer } from '../daemon/load-peer.ts'
 import { during } from '../failure.ts'
-import { Prompt } from '../prompt.ts'
+import { confirm } from '../prompt.ts'
 import { hasAccounts } from '../upgrade/accounts-marker.ts'
 import { withRequestFactors } from './request-factors.ts'
 import { type Factors, isSkipped, RestoreNotes, withFactors, withoutExpired } from './restored-pins.ts'
@@ -54,18 +54,12 @@ export async function runRestore(command: RestoreCommand): Promise<void> {
     output.write(`the backup of ${time} has ${pins} pins${summary.join('\n')}\n`)
     if (format === BACKUP_FORMAT_WITH_ACCOUNTS || hasAccounts(peer.config)) output.write(`${ACCOUNTS_NOTE}\n`)
     if (isDryRun) return
-    if (!(session.force || (await confirm(command))))
+    const question = 'The pinset (state) of this peer will be replaced. Continue? [y/n]:'
+    if (!session.force && !(await confirm(input, output, question)))
       throw new UsageError('not confirmed: nothing was restored. In a script, add --force')
     const next = await during('restoring state', () => storedStateOf(peer, logger).restore(recordsOf(backup, factors)))
     logger.info(`state restored: ${pins} pins. ${next}`)
   })
-}
-
-async function confirm({ input, output }: RestoreCommand): Promise<boolean> {
-  const prompt = new Prompt(input, output)
-  const isConfirmed = await prompt.confirm('The pinset (state) of this peer will be replaced. Continue? [y/n]:')
-  await prompt.close()
-  return isConfirmed
 }
 
 /** Returns the lines of the summary. In a dry run, also prints each change. */

@@ -15,15 +15,12 @@ from which "state export --old N" reads the pinset.`
     const { flags } = await this.parse(StateCleanup)
     const session = this.session(flags)
     const { during } = await import('../../failure.ts')
-    const { Prompt } = await import('../../prompt.ts')
+    const { confirm } = await import('../../prompt.ts')
     const { storedStateOf } = await import('../../state/stored-state.ts')
     const { withStoppedPeer } = await import('../../state/with-peer.ts')
     await withStoppedPeer(session, this.say, async (peer) => {
-      const prompt = new Prompt(process.stdin, process.stdout)
       const question = 'The peer state will be removed.  Existing pins may be lost. Continue? [y/n]:'
-      const isConfirmed = session.force || (await prompt.confirm(question))
-      await prompt.close()
-      if (!isConfirmed) return
+      if (!session.force && !(await confirm(process.stdin, process.stdout, question))) return
       await during('cleaning state', () => storedStateOf(peer, session.logger).clean())
       session.logger.info('data correctly cleaned up')
     })

@@ -1,4 +1,4 @@
-import { Flags } from '@cluster/cli'
+import { Flags, UsageError } from '@cluster/cli'
 import { BaseCommand } from '../base-command.ts'
 
 export class StateRecover extends BaseCommand {
@@ -34,19 +34,17 @@ old data is not readmitted: run "state cleanup" on it, then start it with
     const { raftOf } = await import('../../config/consensus.ts')
     const { checkPeerstore } = await import('../../doctor/files.ts')
     const { during } = await import('../../failure.ts')
-    const { Prompt } = await import('../../prompt.ts')
+    const { confirm } = await import('../../prompt.ts')
     const { parsePeerIds, recoverPeerset } = await import('../../state/raft/recover.ts')
     const { withStoppedPeer } = await import('../../state/with-peer.ts')
     await withStoppedPeer(session, this.say, async (peer) => {
       raftOf(peer.config, 'just start it: a crdt cluster needs no quorum, and any peer can pin on its own')
       const survivors = await parsePeerIds(flags.peers ?? '', '--peers', peer, session.logger)
       const readmitted = await parsePeerIds(flags.readmit ?? '', '--readmit', peer, session.logger)
-      const prompt = new Prompt(process.stdin, process.stdout)
       const question =
         'Peers not listed in --peers or --readmit will be removed from the cluster. Pins that only they had will be lost. Continue? [y/n]:'
-      const isConfirmed = session.force || (await prompt.confirm(question))
-      await prompt.close()
-      if (!isConfirmed) return
+      if (!session.force && !(await confirm(process.stdin, process.stdout, question)))
+        throw new UsageError('nothing was recovered. Fix: answer y, or add --force')
       const { value: addresses } = await checkPeerstore(session.folder, peer, peer.identity.id)
       const recovery = { survivors, readmitted, addresses, keepsSecondCluster: flags['keep-second-cluster'] }
       const { servers } = await during('recovering', () => recoverPeerset(peer, recovery, session.logger))
