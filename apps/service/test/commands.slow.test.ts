@@ -138,6 +138,7 @@ describe('a daemon that cannot start', () => {
     chmodSync(conf(), 0o755)
     expect(code).toBe(6)
     expect(stderr).toContain(`error obtaining execution lock: cannot write ${at('cluster.lock')}: `)
+    expect(stderr).toMatch(/permission denied\. Fix: give the files back .*chown -R/)
   })
 
   it('names a port that is in use, or an address that is not local', async () => {

@@ -7,7 +7,12 @@ export type ErrorData<C extends ErrorCode> = z.infer<(typeof ERROR_DATA)[C]>
 
 /** For each error code, the fix for its usual cause, and a function that builds the message from the error's data. */
 type ErrorTable = {
-  readonly [C in ErrorCode]: { readonly text: (data: ErrorData<C>) => string; readonly fix: string }
+  readonly [C in ErrorCode]: {
+    readonly text: (data: ErrorData<C>) => string
+    readonly fix: string
+    /** Replaces `fix` if the data shows another cause. */
+    readonly fixFor?: (data: ErrorData<C>) => string | undefined
+  }
 }
 
 /** `asked` is the number of nodes that an embedded node is connected to. Kubo can search the whole network instead. */
@@ -471,6 +476,12 @@ export const ERRORS: ErrorTable = {
   DISK_FAILED: {
     text: ({ file, why, isRead }) => `cannot ${isRead ? 'read' : 'write'} ${file}: ${why}`,
     fix: 'free up disk space or correct the file permissions, then restart the peer; no acknowledged write is lost',
+    fixFor({ why, isRead }) {
+      // LevelDB reports the text of EACCES, but not its code.
+      if (/permission denied/i.test(why))
+        return "give the files back to the user that runs the peer, with `sudo chown -R USER DIRECTORY` for the peer's directory, and try again. If they are that user's already, correct their permissions"
+      return isRead ? 'correct the owner and permissions of the file, or check its disk, then try again' : undefined
+    },
   },
   WRONG_CLUSTER: {
     text: ({ folder, why, writtenBy }) => `${folder} belongs to another ${writtenBy ? 'peer' : 'cluster'}: ${why}`,
@@ -555,7 +566,7 @@ export class ClusterError<C extends ErrorCode = ErrorCode> extends Error {
     super(ERRORS[code].text(data), options)
     this.code = code
     this.data = data
-    this.#fix = options?.fix
+    this.#fix = options?.fix ?? ERRORS[code].fixFor?.(data)
   }
 
   get fix(): string {

@@ -65,21 +65,24 @@ function tryLock(path: string, folder: string): DatabaseSync | undefined {
       const pid = holderOf(path)
       throw new ClusterError('LOCKED', { folder, ...(pid !== undefined && { pid }) })
     }
-    if (isMountedReadOnly(folder)) {
+    const refusal = writeRefusal(folder)
+    if (refusal === 'EROFS') {
       const why = 'the file system is read-only'
       const fix = `check the disk and remount it read-write, or copy ${folder} to another disk and use only the copy from then on`
       throw new ClusterError('DISK_FAILED', { file: path, why }, { cause: err, fix })
     }
-    throw new ClusterError('DISK_FAILED', { file: path, why: explainSqliteError(text) }, { cause: err })
+    const why = refusal === 'EACCES' ? 'permission denied' : explainSqliteError(text)
+    throw new ClusterError('DISK_FAILED', { file: path, why }, { cause: err })
   }
 }
 
-function isMountedReadOnly(folder: string): boolean {
+/** The error code, if this process cannot write to the directory. */
+function writeRefusal(folder: string): unknown {
   try {
     accessSync(folder, constants.W_OK)
-    return false
+    return undefined
   } catch (err) {
-    return err instanceof Error && 'code' in err && err.code === 'EROFS'
+    return err instanceof Error && 'code' in err ? err.code : undefined
   }
 }
 

@@ -5,8 +5,7 @@ export const isMissing = (err: unknown): boolean => err instanceof Error && 'cod
 
 /** Wraps the error of a read in DISK_FAILED. */
 export function readFailed(file: string, cause: unknown): ClusterError {
-  const fix = 'correct the owner and permissions of the file, or check its disk, then try again'
-  return new ClusterError('DISK_FAILED', { file, why: errorText(cause), isRead: true }, { cause, fix })
+  return new ClusterError('DISK_FAILED', { file, why: errorText(cause), isRead: true }, { cause })
 }
 
 /** Whether a system call failed for a reason that leaves the content intact. EIO is a bad sector, which does not. */

@@ -1,7 +1,6 @@
 import { UsageError } from '@cluster/cli'
 import { isClusterError, type Logger } from '@cluster/interface'
 import { systemClock } from '@cluster/runtime'
-import { lockFolder } from '@cluster/runtime/lock'
 import type { Session } from '../commands/base-command.ts'
 import { modeOf } from '../config/consensus.ts'
 import { loadConfig } from '../config/load.ts'
@@ -12,6 +11,7 @@ import type { Settings } from '../config/show.ts'
 import { validateConfig } from '../config/validate.ts'
 import { during, Failure, rootCauseOf } from '../failure.ts'
 import { parsePeers } from '../init/peers.ts'
+import { lockPeer } from '../lock-peer.ts'
 import type { RunningPeer, RunPeerOptions } from '../peer/run-peer.ts'
 import { LiveConfig } from '../reload/live-config.ts'
 import { checkFormerData } from '../upgrade/former-data.ts'
@@ -42,7 +42,7 @@ type RunPeer = (options: RunPeerOptions) => Promise<RunningPeer>
 export async function runDaemon(options: DaemonOptions, runPeer: RunPeer): Promise<void> {
   const { session, say } = options
   const bootstrap = parsePeers(options.bootstrap ?? '', '--bootstrap').map(({ address }) => address)
-  const lock = await during('obtaining execution lock', () => lockFolder(session.folder))
+  const lock = await lockPeer(session)
   // Release the lock even if the process exits on an unexpected error.
   const release = () => lock.release()
   process.once('exit', release)

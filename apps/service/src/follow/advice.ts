@@ -1,7 +1,6 @@
 import { basename, dirname } from 'node:path'
+import { shellWord } from '../shell-word.ts'
 import { defaultRoot, NAME, socketOf } from './follower.ts'
-
-const shellWord = (word: string): string => (/^[\w@%+:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`)
 
 /**
  * Returns a function that points the commands in a piece of advice at the follower in `folder`. As written, they would

@@ -3,11 +3,10 @@ import { isDeepStrictEqual } from 'node:util'
 import { UsageError } from '@cluster/cli'
 import { publicUrl } from '@cluster/interface'
 import { bytesOf } from '@cluster/ipfs-connector'
-import { lockFolder } from '@cluster/runtime/lock'
 import { CONFIG_FILE } from '../config/load.ts'
 import { type JsonObject, valueAt } from '../config/walk.ts'
-import { during } from '../failure.ts'
 import { IDENTITY_FILE, initialIdentity, saveIdentity } from '../identity.ts'
+import { lockPeer } from '../lock-peer.ts'
 import { hasScheme, isEmbedded, merged, readOwn, writeOwn } from './config.ts'
 import { type Follower, print } from './follower.ts'
 
@@ -39,8 +38,8 @@ export async function saveNode(follower: Follower, flags: SetupFlags): Promise<v
   if (!isDeepStrictEqual(own, next)) await whileLocked(follower, () => writeOwn(follower, next))
 }
 
-export async function whileLocked({ folder }: Follower, action: () => Promise<void>): Promise<void> {
-  const lock = await during('obtaining execution lock', () => lockFolder(folder))
+export async function whileLocked(follower: Follower, action: () => Promise<void>): Promise<void> {
+  const lock = await lockPeer(follower)
   try {
     await action()
   } finally {

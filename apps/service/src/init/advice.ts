@@ -7,6 +7,7 @@ import { CONFIG_FILE } from '../config/load.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import { WHOLE_DISK } from '../config/sections/ipfs.ts'
 import { reachableAddresses } from '../reachable.ts'
+import { shellWord } from '../shell-word.ts'
 import { ownHostOf } from '../status/own-client.ts'
 
 export interface MachineInfo {
@@ -14,8 +15,6 @@ export interface MachineInfo {
   /** Whether the program runs in a container, where it cannot see the IP addresses of the host machine. */
   readonly isContainer: boolean
 }
-
-const shellWord = (text: string): string => (/^[\w@+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`)
 
 /** The command that starts the peer in `folder`. */
 export const daemonCommand = (folder: string): string =>

@@ -7,7 +7,6 @@ import { RaftFolder } from '@cluster/core'
 import { secretFingerprint } from '@cluster/host/section'
 import { ClusterError, isClusterError } from '@cluster/interface'
 import { fromDisk, onDisk, writeDurably } from '@cluster/runtime/files'
-import { lockFolder } from '@cluster/runtime/lock'
 import type { Session } from '../commands/base-command.ts'
 import { type Environment, plainValue } from '../config/environment.ts'
 import { formatJson, parseJsonObject } from '../config/json.ts'
@@ -22,6 +21,7 @@ import { IDENTITY_FILE, type Identity, saveIdentity } from '../identity.ts'
 import type { Offer } from '../invitations/messages.ts'
 import type { CheckedToken } from '../invitations/redeem.ts'
 import { copySettings, mustRequireCredentials } from '../invitations/settings.ts'
+import { lockPeer } from '../lock-peer.ts'
 import { backupOf } from './new-identity.ts'
 
 /** Throws if the directory belongs to a peer already. `--force` replaces a configuration, but never a pinset. */
@@ -143,7 +143,7 @@ export async function redeemInto(
   const { folder } = session
   const identityFile = join(folder, IDENTITY_FILE)
   const newFolders = missingFolders(folder)
-  const lock = await during('obtaining execution lock', () => lockFolder(folder))
+  const lock = await lockPeer(session)
   try {
     // A concurrent `init` may have written its files before the lock was taken.
     await rejectUsedFolder(session)

@@ -10,7 +10,6 @@ import { ClusterError, errorText } from '@cluster/interface'
 import { INITIAL_ROUTERS } from '@cluster/ipfs-connector'
 import { systemClock } from '@cluster/runtime'
 import { onDisk, writeDurably } from '@cluster/runtime/files'
-import { lockFolder } from '@cluster/runtime/lock'
 import type { Session } from '../commands/base-command.ts'
 import { allocationWarnings } from '../config/allocation-metrics.ts'
 import { editorSchema, SCHEMA_FILE } from '../config/editor-schema.ts'
@@ -40,6 +39,7 @@ import {
 import type { Offer } from '../invitations/messages.ts'
 import { copySettings } from '../invitations/settings.ts'
 import { parseToken, TOKEN_PREFIX, tokensIn } from '../invitations/token.ts'
+import { lockPeer } from '../lock-peer.ts'
 import { peerstorePath } from '../peer/settings.ts'
 import { Prompt } from '../prompt.ts'
 import { ownIps } from '../reachable.ts'
@@ -93,7 +93,7 @@ export async function initialise(options: InitOptions): Promise<void> {
   const peers = parsePeers(options.peers ?? '', '--peers', seeded?.initialPeers)
   const has = (name: string) => existsSync(join(session.folder, name))
   const isInitialized = has(CONFIG_FILE) || has(IDENTITY_FILE)
-  const takeLock = () => during('obtaining execution lock', () => lockFolder(session.folder))
+  const takeLock = () => lockPeer(session)
   let lock = isInitialized ? await takeLock() : undefined
   const prompt = new Prompt(options.input, options.output)
   try {

@@ -1,8 +1,8 @@
-import { lockFolder } from '@cluster/runtime/lock'
 import type { Session } from '../commands/base-command.ts'
 import { loadLockedPeer, type PeerWithOrigins } from '../daemon/load-peer.ts'
 import { during } from '../failure.ts'
 import { sessionFor } from '../follow/session.ts'
+import { lockPeer } from '../lock-peer.ts'
 import { rejectStrandedData } from '../upgrade/former-data.ts'
 
 /** Runs a command on the data of a stopped peer while holding the lock on its configuration directory. */
@@ -11,7 +11,7 @@ export async function withStoppedPeer<T>(
   say: (text: string) => void,
   run: (peer: PeerWithOrigins) => Promise<T>,
 ): Promise<T> {
-  const lock = await during('obtaining execution lock', () => lockFolder(session.folder))
+  const lock = await lockPeer(session)
   try {
     return await run(await loadLockedPeer(await sessionFor(session), say))
   } finally {
