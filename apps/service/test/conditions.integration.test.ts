@@ -11,7 +11,6 @@ import { runProgram } from '../../ctl/test/run-program.ts'
 import { startCluster } from '../../ctl/test/server.ts'
 import { findingLine } from '../src/doctor/finding.ts'
 import { checkRunningPeer } from '../src/doctor/running-peer.ts'
-import { checkScrubInterval } from '../src/doctor/scrub.ts'
 import { registerConditionGauge } from '../src/metrics/condition-gauge.ts'
 import { clientOf } from '../src/status/own-client.ts'
 import { changed, read } from './config/golden-file.ts'
@@ -164,9 +163,9 @@ it('a cluster without scrubs is told so, but stays healthy and sends no webhook'
   })
 })
 
-it("Go's configuration is known to lack scrubs before a peer runs with it", () => {
-  expect(checkScrubInterval(read(changed({})))).toMatchObject([{ level: 'WARN', subject: 'scrub interval' }])
-  expect(checkScrubInterval(read(changed({ 'cluster.scrub_interval': '720h' })))).toEqual([])
+it("Go's configuration gets scrubs, unless it turns them off", () => {
+  expect(read(changed({})).cluster.scrub_interval).toBe(30 * 86_400_000)
+  expect(read(changed({ 'cluster.scrub_interval': '0s' })).cluster.scrub_interval).toBe(0)
 })
 
 const ISSUES = CONDITION_NAMES.filter((name) => CONDITIONS[name].severity !== 'info')

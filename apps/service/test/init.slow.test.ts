@@ -45,7 +45,6 @@ const withOurDefaults = (text: string): string =>
     .replace(/^\{\n(?= *"cluster")/, '$&  "$schema": "./service.schema.json",\n')
     .replace('"max_append_entries": 64', '"max_append_entries": 1024')
     .replace('"disable_repinning": true', '"disable_repinning": false')
-    .replace(/^( *)"disable_repinning": .*\n/m, '$&$1"scrub_interval": "720h0m0s",\n')
     .replace(/^( *)"\/ip4\/0\.0\.0\.0\/tcp\/9096",\n/m, '$&$1"/ip6/::/tcp/9096",\n')
 
 async function replay({ argv, env, stdin }: GoldenRun) {

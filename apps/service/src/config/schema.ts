@@ -57,8 +57,7 @@ export type ConsensusName = keyof ServiceConfig['consensus']
 
 /** The configuration that `init` writes. Omitted keys get their defaults. */
 export const initFile = (ipfs: 'kubo' | 'embedded' = 'kubo', consensus: ConsensusName = 'raft'): ServiceFile => ({
-  // A file without `scrub_interval` gets no scrubs, so that an upgrade does not begin to read whole disks.
-  cluster: { ...hostInit, scrub_interval: '720h' },
+  cluster: { ...hostInit },
   consensus: consensus === 'raft' ? { raft: raftInit } : { crdt: crdtInit },
   api: { ipfsproxy: {}, pinsvcapi: { ...httpApiInit }, restapi: { ...httpApiInit } },
   ipfs_connector: ipfs === 'kubo' ? { ipfshttp: ipfshttpInit } : { embedded: { ...embeddedInit } },

@@ -9,7 +9,6 @@ import type { LoadedConfig } from '../config/load.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import { checkConfig, checkState } from '../doctor/files.ts'
 import { type Finding, fail, failed, pass, warn } from '../doctor/finding.ts'
-import { checkScrubInterval } from '../doctor/scrub.ts'
 import { readIdentityFile } from '../identity.ts'
 import { assertOwnRepository } from '../peer/ipfs.ts'
 import { clientOf, credentialsProblem } from '../status/own-client.ts'
@@ -25,7 +24,6 @@ export async function* upgradeFindings(session: Session): AsyncGenerator<Finding
   const { value, findings } = await checkConfig(session)
   yield* findings
   if (value === undefined) return
-  yield* checkScrubInterval(value.config)
   yield* dataFindings(session, value)
   if (holderOfFolder(session.folder) !== undefined) yield await peersFinding(value.config, session.env)
 }

@@ -101,7 +101,7 @@ export const clusterKeys = z.object({
     '`init --ipfs embedded` turns this on for a new cluster. It has no effect with Kubo.',
   ),
   scrub_interval: about(
-    durationAtLeast(0, 'must not be negative').meta({ hidden: true }).prefault('0s'),
+    durationAtLeast(0, 'must not be negative').meta({ hidden: true }).prefault('720h'),
     'How often this peer reads and verifies every block of its pins.',
     'With `0s`, it reads only samples, and scrubs only after it has lost a block.',
   ),
