@@ -449,14 +449,14 @@ describe('doctor', () => {
   })
 })
 
-it('reports a scheduled backup that is missing, overdue, recent or failing', async () => {
+it('reports a scheduled backup that is overdue, recent or failing', async () => {
   const folder = folderWith({ 'cluster.backup_interval': '1h' })
   const about = async () => (await doctor(folder)).about('backup').join()
   const backUp = (offsetMs: number) => {
     const time = new Date(Date.now() + offsetMs).toISOString().replace(/[-:]|\.\d+/g, '')
     writeFileSync(join(folder, 'backups', `pins-${time}.backup`), '')
   }
-  expect(await about()).toMatch(/^WARN .* is no backup/)
+  expect(await about()).toBe('')
   mkdirSync(join(folder, 'backups'))
   backUp(-2 * 3_600_000)
   expect(await about()).toMatch(/^WARN .* is from .*ClusterBackupTooOld/)

@@ -1,111 +1,290 @@
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { AddOptions } from '@cluster/interface'
+import { type AddOptions, ClusterError, type Pin, pinOf } from '@cluster/interface'
+import { withTrailer } from '@cluster/runtime/backup'
 import { eventually, FakeClusterApi, MemoryLogger, VirtualClock } from '@cluster/testkit'
-import { expect, it, onTestFinished, vi } from 'vitest'
-import { backupStatus, keepBackups, ScheduledBackups } from '../src/backup/scheduled.ts'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { type BackupDeps, BackupSchedule } from '../src/backup/schedule.ts'
+import { ScheduledBackups } from '../src/backup/scheduled.ts'
+import { type BackupSettings, backupSettingsOf } from '../src/backup/section.ts'
+import { backupStatus } from '../src/backup/status.ts'
+import { changed, read } from './config/golden-file.ts'
 import { temporaryFolder } from './folder.ts'
 
 const HOUR_MS = 3_600_000
-const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
+const A = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
+const B = 'QmaRBkAqVsxHs1MnLUBeD7onrWyNnKYctSpBh4mkau5PFg'
+const C = 'bafkqabtimvwgy3yk'
+const at = (time: string): string => `pins-20261220T${time}00Z.backup`
+const interimAt = (time: string): string => at(time).replace('pins', 'interim')
 
-function started(more: { isPinned?: boolean; folder?: string } = {}) {
-  const folder = more.folder ?? join(temporaryFolder(), 'backups')
-  const clock = new VirtualClock(Date.UTC(2026, 11, 20, 10))
-  const logger = new MemoryLogger()
-  const control = new AbortController()
-  const cluster = Object.assign(new FakeClusterApi({ clock }), {
-    fails: false,
-    async *backup() {
-      yield 'some pins\n'
-      if (this.fails) throw new Error('no leader')
-    },
-  })
-  cluster.added = () => [{ name: '', cid: CID, bytes: 1n, size: 1n, allocations: [] }]
-  const settings = { intervalMs: HOUR_MS, folder, keep: 2, isPinned: false, ...more }
-  const configFolder = temporaryFolder()
-  const status = () => backupStatus({ settings, configFolder, clock }, HOUR_MS)
-  const ended = keepBackups({ cluster, settings, configFolder, clock, logger }, control.signal)
-  const stop = async () => {
-    control.abort()
-    await ended
+/** A peer that starts at 10:00, backs up hourly, and keeps two scheduled backups. */
+class Peer {
+  readonly configFolder = temporaryFolder()
+  readonly folder = join(this.configFolder, 'backups')
+  readonly clock = new VirtualClock(Date.UTC(2026, 11, 20, 10))
+  readonly logger = new MemoryLogger()
+  readonly api = new FakeClusterApi({ clock: this.clock })
+  readonly pins = new Map<string, Pin>()
+  readonly settings: BackupSettings
+  readonly deps: BackupDeps
+  index = 0
+  /** Undefined with crdt. */
+  clusterId: string | undefined = 'first'
+  failure: Error | undefined
+  #schedule: BackupSchedule
+
+  constructor(settings: Partial<BackupSettings> = {}, deps: Partial<BackupDeps> = {}) {
+    const { folder, configFolder, clock, logger, api, pins } = this
+    api.added = () => [{ name: '', cid: A, bytes: 1n, size: 1n, allocations: [] }]
+    this.settings = { intervalMs: HOUR_MS, folder, keep: 2, isPinned: false, ...settings }
+    const pinset = {
+      appliedIndex: () => this.index,
+      get: async (cid: string) => pins.get(cid),
+      get count() {
+        return pins.size
+      },
+    }
+    this.deps = {
+      cluster: { add: (sources, options) => api.add(sources, options), backup: () => this.#backup() },
+      session: { pinset, status: () => ({ cluster: this.clusterId }) },
+      isFollower: false,
+      adviceFor: (file) => `restore ${file}`,
+      ...{ configFolder, clock, logger },
+      ...deps,
+    }
+    this.#schedule = new BackupSchedule(this.deps, this.settings)
   }
-  onTestFinished(stop)
-  const files = () => readdirSync(folder).sort()
-  /** Waits until a backup file exists. Files are written in real time, so advancing the virtual clock is not enough. */
-  const until = (name: string) => eventually(() => files().includes(name), { intervalMs: 1 })
-  return { folder, clock, cluster, logger, files, until, stop, status }
+
+  async *#lines(): AsyncIterable<string> {
+    for (const { cid, name } of this.pins.values()) yield `${JSON.stringify({ cid, name })}\n`
+    if (this.failure) throw this.failure
+  }
+
+  #backup(): AsyncIterable<string> {
+    const time = new Date(this.clock.now()).toISOString()
+    return withTrailer(this.#lines(), { cluster: this.clusterId ?? null, index: this.index, time })
+  }
+
+  pin(cids: readonly string[], name = 'photos'): void {
+    for (const cid of cids) this.pins.set(cid, pinOf(cid, { name }))
+    this.index += cids.length
+  }
+
+  async after(ms: number): Promise<boolean> {
+    await this.clock.advance(ms)
+    return this.#schedule.step(new AbortController().signal)
+  }
+
+  restart(): void {
+    this.#schedule = new BackupSchedule(this.deps, this.settings)
+  }
+
+  loseLog(): void {
+    this.pins.clear()
+    this.index = 0
+    this.clusterId &&= 'second'
+    this.restart()
+  }
+
+  files = () => readdirSync(this.folder).sort()
+  cidsIn = (name: string) => readFileSync(join(this.folder, name), 'utf8').match(/(?<="cid":")\w+/g) ?? []
+  status = () => backupStatus({ ...this.deps, settings: this.settings }, HOUR_MS)
 }
 
-it('backs up the pinset immediately and at every interval, and deletes the oldest files', async () => {
-  const { folder, clock, files, until, stop } = started()
-  await until('pins-20261220T100000Z.backup')
-  writeFileSync(join(folder, 'other file'), '')
-  for (const hour of [11, 12]) {
-    await clock.advance(HOUR_MS)
-    await until(`pins-20261220T${hour}0000Z.backup`)
-  }
-  const kept = ['other file', 'pins-20261220T110000Z.backup', 'pins-20261220T120000Z.backup']
-  await eventually(() => files().length === 3, { intervalMs: 1 })
-  expect(files()).toEqual(kept)
-  expect(readFileSync(join(folder, kept[1] ?? ''), 'utf8')).toBe('some pins\n')
-  await stop()
-  // A restarted peer resumes the schedule.
-  const again = started({ folder })
-  await again.clock.advance(HOUR_MS / 2)
-  expect(again.files()).toEqual(kept)
+it("Go's configuration gets daily backups, unless it turns them off", () => {
+  expect(backupSettingsOf(read(changed({})).cluster)).toMatchObject({ intervalMs: 24 * HOUR_MS, keep: 7 })
+  expect(backupSettingsOf(read(changed({ 'cluster.backup_interval': '0s' })).cluster).intervalMs).toBe(0)
 })
 
-it('applies new settings immediately', async () => {
-  const { folder, clock, cluster, logger, files } = started()
-  const control = new AbortController()
-  onTestFinished(() => control.abort())
-  const backups = new ScheduledBackups({ cluster, configFolder: temporaryFolder(), clock, logger }, control.signal)
-  const other = join(folder, 'other')
-  const settings = { intervalMs: 0, folder: other, keep: 1, isPinned: false }
-  backups.configure(settings)
-  backups.configure({ ...settings, intervalMs: HOUR_MS })
-  const name = 'pins-20261220T100000Z.backup'
-  await eventually(() => files().includes('other') && readdirSync(other).includes(name), { intervalMs: 1 })
-  backups.configure({ ...settings, intervalMs: 0 })
-  await clock.advance(3 * HOUR_MS)
-  expect(readdirSync(other)).toEqual([name])
+it('backs up the pinset at once and at every interval, privately, and deletes only its oldest files', async () => {
+  const peer = new Peer()
+  peer.pin([A])
+  await peer.after(0)
+  expect(peer.files()).toEqual([at('1000')])
+  writeFileSync(join(peer.folder, 'other file'), '')
+  for (const _ of [11, 12]) await peer.after(HOUR_MS)
+  expect(peer.files()).toEqual(['other file', at('1100'), at('1200')])
+  expect(peer.cidsIn(at('1200'))).toEqual([A])
+  expect([peer.folder, join(peer.folder, at('1200'))].map((path) => statSync(path).mode & 0o077)).toEqual([0, 0])
+})
+
+it('keeps the schedule over frequent restarts, and removes what a crash has left', async () => {
+  const peer = new Peer()
+  await peer.after(0)
+  writeFileSync(join(peer.folder, `${at('0900')}.tmp`), '')
+  for (let i = 0; i < 5; i++) {
+    peer.restart()
+    await peer.after(HOUR_MS / 4)
+  }
+  expect(peer.files()).toEqual([at('1000'), at('1100')])
+})
+
+it('backs up changes between the scheduled backups, less often as the pinset grows', async () => {
+  const peer = new Peer()
+  await peer.after(0)
+  peer.pin([A])
+  await peer.after(100)
+  expect(peer.cidsIn(interimAt('1000'))).toEqual([A])
+  peer.pin([B])
+  await peer.after(100)
+  expect(peer.cidsIn(interimAt('1000'))).toEqual([A])
+  await peer.after(100)
+  expect(peer.cidsIn(interimAt('1000'))).toEqual([A, B])
+  peer.pin([C])
+  await peer.after(60_000)
+  expect(peer.files()).toEqual([interimAt('1001'), at('1000')])
+  await peer.after(HOUR_MS - 60_000)
+  await peer.after(60_000)
+  expect(peer.files()).toEqual([at('1000'), at('1100')])
+})
+
+it('applies new settings at once, and backs up the last changes when it stops', async () => {
+  const peer = new Peer()
+  const backups = new ScheduledBackups()
+  onTestFinished(() => backups.stop())
+  backups.start(peer.deps, { ...peer.settings, intervalMs: 0 })
+  await peer.clock.advance(HOUR_MS)
+  expect([backups.hasTried, readdirSync(peer.configFolder)]).toEqual([false, []])
+  backups.configure(peer.settings)
+  await eventually(() => backups.hasTried, { intervalMs: 1 })
+  peer.pin([A])
+  await backups.stop()
+  expect(peer.files()).toEqual([interimAt('1100'), at('1100')])
+  expect(peer.cidsIn(interimAt('1100'))).toEqual([A])
 })
 
 it('a failed backup leaves no file, is reported, and is retried', async () => {
-  const { cluster, clock, logger, files, until, status } = started()
-  await until('pins-20261220T100000Z.backup')
-  cluster.fails = true
-  await clock.advance(HOUR_MS)
-  await eventually(() => logger.lines.some(({ level }) => level === 'error'), { intervalMs: 1 })
-  expect(files()).toEqual(['pins-20261220T100000Z.backup'])
-  expect(await status()).toEqual({ intervalMs: HOUR_MS, lastSuccessMs: clock.now() - HOUR_MS, error: 'no leader' })
-  cluster.fails = false
-  await clock.advance(HOUR_MS / 6)
-  await until('pins-20261220T111000Z.backup')
-  await expect.poll(status).toEqual({ intervalMs: HOUR_MS, lastSuccessMs: clock.now(), error: undefined })
+  const peer = new Peer()
+  await peer.after(0)
+  peer.failure = new Error('bad sector')
+  await peer.after(HOUR_MS)
+  expect(peer.files()).toEqual([at('1000')])
+  expect(await peer.status()).toMatchObject({ lastSuccessMs: peer.clock.now() - HOUR_MS, error: 'bad sector' })
+  peer.failure = undefined
+  await peer.after(HOUR_MS / 6)
+  expect(await peer.status()).toMatchObject({ lastSuccessMs: peer.clock.now(), error: undefined })
+})
+
+it('a busy cluster only delays a backup', async () => {
+  const peer = new Peer()
+  peer.failure = new ClusterError('BUSY', { queue: 'reads', limit: 1 })
+  expect(await peer.after(0)).toBe(false)
+  expect((await peer.status()).error).toBeUndefined()
+  peer.failure = undefined
+  await peer.after(60_000)
+  expect(peer.files()).toEqual([at('1001')])
+})
+
+it('makes no backup that would fill the disk', async () => {
+  const peer = new Peer()
+  Object.defineProperty(peer.pins, 'size', { value: 1e15 })
+  await peer.after(0)
+  expect([peer.files(), (await peer.status()).error]).toEqual([[], expect.stringContaining('reserve of the disk')])
 })
 
 it('a backup can be pinned in the cluster, for as long as its file is kept', async () => {
-  const { cluster, clock, logger } = started({ isPinned: true })
-  await eventually(() => logger.lines.some(({ fields }) => fields?.cid === CID), { intervalMs: 1 })
-  const [add] = cluster.adds
-  expect(add?.options).toMatchObject({
-    name: 'pins-20261220T100000Z.backup',
-    expireAt: BigInt(clock.now() + 2 * HOUR_MS) * 1_000_000n,
+  const peer = new Peer({ isPinned: true })
+  await peer.after(0)
+  expect(peer.api.adds[0]?.options).toMatchObject({
+    name: at('1000'),
+    expireAt: BigInt(peer.clock.now() + 2 * HOUR_MS) * 1_000_000n,
   } satisfies Partial<AddOptions>)
 })
 
-it('the new backup is kept although others are dated in the future', async () => {
-  const folder = temporaryFolder()
+it('backups that are dated in the future neither delay nor displace a new one', async () => {
+  const peer = new Peer()
   const future = ['pins-20300101T000000Z.backup', 'pins-20310101T000000Z.backup']
   const old = ['pins-20200101T000000Z.backup', 'pins-20210101T000000Z.backup']
-  for (const name of [...old, ...future]) writeFileSync(join(folder, name), '')
-  const { clock, files, status } = started({ folder })
-  const schedule = vi.spyOn(clock, 'schedule')
-  await eventually(() => schedule.mock.calls.length === 1, { intervalMs: 1 })
-  await clock.advance(HOUR_MS)
-  await eventually(() => schedule.mock.calls.length === 2, { intervalMs: 1 })
-  expect(files()).toEqual([old[1], 'pins-20261220T110000Z.backup', ...future])
-  expect((await status()).lastSuccessMs).toBe(clock.now())
+  mkdirSync(peer.folder)
+  for (const name of [...old, ...future]) writeFileSync(join(peer.folder, name), '')
+  await peer.after(0)
+  expect(peer.files()).toEqual([old[1], at('1000'), ...future])
+  expect((await peer.status()).lastSuccessMs).toBe(peer.clock.now())
+})
+
+describe.each([
+  ['raft', 'first'],
+  ['crdt', undefined],
+])('a %s peer', (_, clusterId) => {
+  /** Has one pin in its backup of 10:00, and three in that of 10:01. */
+  async function withPins(deps: Partial<BackupDeps> = {}): Promise<Peer> {
+    const peer = new Peer({}, deps)
+    peer.clusterId = clusterId
+    peer.pin([A])
+    await peer.after(0)
+    peer.pin([B, C])
+    await peer.after(60_000)
+    return peer
+  }
+
+  it('that has lost its log keeps its backups and names the newest, until the pins are back', async () => {
+    const peer = await withPins()
+    const file = join(peer.folder, interimAt('1001'))
+    peer.loseLog()
+    await peer.after(60_000)
+    expect(peer.logger.lines.filter(({ level }) => level === 'warn')).toMatchObject([
+      { text: expect.stringContaining(`restore ${file}`) },
+    ])
+    for (let hour = 0; hour < 5; hour++) {
+      peer.restart()
+      await peer.after(HOUR_MS)
+    }
+    expect(peer.files()).toEqual([
+      interimAt('1001'),
+      `${interimAt('1001')}.unrestored`,
+      at('1000'),
+      at('1402'),
+      at('1502'),
+    ])
+    expect(peer.cidsIn(interimAt('1001'))).toEqual([A, B, C])
+    // As `pin import` of the orphans does.
+    peer.pin([A, B, C], '')
+    await peer.after(0)
+    expect((await peer.status()).unrestored).toBe(file)
+    peer.pin([A, B, C])
+    await peer.after(HOUR_MS)
+    expect(peer.files()).toEqual([at('1502'), at('1602')])
+  })
+
+  it('that has lost its log falls back to an older backup if the newest is damaged', async () => {
+    const peer = await withPins()
+    const latest = join(peer.folder, interimAt('1001'))
+    writeFileSync(latest, readFileSync(latest, 'utf8').replace('photos', 'phot0s'))
+    peer.loseLog()
+    await peer.after(60_000)
+    expect((await peer.status()).unrestored).toBe(join(peer.folder, at('1000')))
+  })
+
+  it('that has lost its log goes on backing up if its marked backup gets damaged', async () => {
+    const peer = await withPins()
+    peer.loseLog()
+    await peer.after(60_000)
+    writeFileSync(join(peer.folder, interimAt('1001')), '')
+    peer.restart()
+    await peer.after(HOUR_MS)
+    expect(await peer.status()).toMatchObject({ lastSuccessMs: peer.clock.now(), error: undefined })
+  })
+
+  it('gives up a lost pinset for good when its mark is deleted', async () => {
+    const peer = await withPins()
+    peer.loseLog()
+    await peer.after(60_000)
+    rmSync(join(peer.folder, `${interimAt('1001')}.unrestored`))
+    peer.restart()
+    await peer.after(60_000)
+    expect((await peer.status()).unrestored).toBeUndefined()
+  })
+
+  it.each<[string, (peer: Peer) => void, Partial<BackupDeps>?]>([
+    ['has unpinned everything', (peer) => Object.assign(peer, { index: 6 }).pins.clear()],
+    ['has rejoined a cluster that has most of its pins', (peer) => [peer.loseLog(), peer.pin([A, B])]],
+    ['is a follower', (peer) => peer.loseLog(), { isFollower: true }],
+  ])('that %s reports no loss', async (_, change, deps) => {
+    const peer = await withPins(deps)
+    change(peer)
+    peer.restart()
+    await peer.after(60_000)
+    expect(await peer.status()).toMatchObject({ unrestored: undefined, error: undefined })
+  })
 })

@@ -97,7 +97,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }}: The pinset lacks most of what a peer has pinned, as after all peers have lost their state."
-          description: "Restore a backup, or import the list of pins that `ipfs-cluster-ctl health` names."
+          description: "Run the command that `ipfs-cluster-ctl health` prints. It restores a backup, or else imports a list of CIDs."
           runbook_url: docs/operations/runbook.md#clusterpinsetlost
       - alert: ClusterPeerNotSynced
         expr: |-

@@ -36,7 +36,7 @@ async function troubledPeers(cluster: TestCluster) {
     })
   }
   await writeFile(join(a.setup.folder, 'backups'), 'not a directory')
-  await a.configure({ 'cluster.backup_interval': '24h', ...(await issueCertificate(cluster.folder, 1)) })
+  await a.configure(await issueCertificate(cluster.folder, 1))
   return { a, b, c, targets: ports.map((port) => `127.0.0.1:${port}`) }
 }
 

@@ -1,11 +1,14 @@
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
 import { addText, pinnedEverywhere, unpin } from '../src/pins.ts'
 import { getJson, statusOf } from '../src/small-disk.ts'
 import { backupOf, state } from '../src/state.ts'
+import { inTerminal } from '../src/terminal.ts'
 
-/** The procedure of docs/operations/backup.md#without-a-running-cluster. */
+/** The procedures of docs/operations/backup.md#restoring-a-backup. */
 
 it('a restored peer becomes leader despite init_peerset and a stale peer, and former holders keep their pins', async () => {
   await using cluster = await TestCluster.create()
@@ -41,4 +44,40 @@ it('a restored peer becomes leader despite init_peerset and a stale peer, and fo
   )
   await unpin(first, own)
   await within(20_000, peers, async () => expect(second.log).toMatch(new RegExp(`IPFS: unpinned.*${own}`)))
+})
+
+it('a peer that has lost its log prints the command that brings back its names and versions', async () => {
+  await using cluster = await TestCluster.create()
+  const peer = await cluster.addPeer({ ipfs: 'embedded' })
+  await cluster.startFixed()
+  const documents = join(cluster.folder, 'Documents')
+  await mkdir(documents)
+  for (const day of ['Monday', 'Tuesday', 'Wednesday']) {
+    await writeFile(join(documents, 'diary'), day)
+    await peer.ctlOk('save', documents)
+  }
+  const versions = await peer.ctlOk('pin', 'versions', '-q', 'Documents')
+  await peer.stop()
+  await rm(join(peer.setup.folder, 'raft'), { recursive: true })
+  const { stdout } = await peer.service(['doctor'])
+  const [, file = 'no backup'] = /^WARN {2}backup: .* state restore .*\/(.*\.backup)/m.exec(stdout) ?? []
+
+  peer.start()
+  await peer.ready()
+  let command = ''
+  await within(20_000, [peer], async () => {
+    command = /`(ipfs-cluster-ctl [^`]*restore [^`]*\.backup'?)`/.exec((await peer.ctl('health')).stdout)?.[1] ?? ''
+    expect(command).not.toBe('')
+  })
+  expect(command).toContain(file)
+  expect(peer.log).toContain(command)
+  expect((await peer.service(['doctor'])).stdout).toContain(command)
+  await peer.ctlOk('ipfs', 'gc', '--force')
+
+  expect(await inTerminal(cluster.folder, [command])).toMatchObject({ code: 0 })
+  expect(await peer.ctlOk('pin', 'versions', '-q', 'Documents')).toBe(versions)
+  const restored = join(cluster.folder, 'restored')
+  await peer.ctlOk('get', '-o', restored, versions.split('\n')[1] ?? '')
+  expect(await readFile(join(restored, 'diary'), 'utf8')).toBe('Tuesday')
+  await within(30_000, [peer], async () => expect(await peer.ctl('health')).toMatchObject({ code: 0 }))
 })

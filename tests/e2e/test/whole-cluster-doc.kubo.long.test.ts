@@ -136,7 +136,7 @@ row('the tutorial builds a cluster and restores its pins, accounts and sites on 
       'ipfs-cluster-ctl config reload',
       async (line) => {
         await addKeys(first, nightly)
-        expect(await ctl(first, line)).toContain('changed: cluster.backup_interval')
+        expect(await ctl(first, line)).toContain('cluster.backup_folder')
         await within(10_000, all, async () => expect(first.log).toContain('the backup is pinned in the cluster'))
       },
     ],

@@ -1,13 +1,21 @@
 import { goDuration } from '@cluster/interface'
 import { about, positiveInt } from '@cluster/interface/settings'
 import * as z from 'zod'
-import type { BackupSettings } from './scheduled.ts'
+
+export interface BackupSettings {
+  /** Backup interval in milliseconds; 0 disables backups. */
+  readonly intervalMs: number
+  readonly folder: string
+  readonly keep: number
+  /** Whether each backup is also pinned in the cluster. */
+  readonly isPinned: boolean
+}
 
 /** The settings for scheduled backups in the `cluster` section of service.json. */
 export const backupKeys = z.object({
   backup_interval: about(
-    goDuration.meta({ hidden: true }).prefault('0s'),
-    'How often this peer backs up the cluster pinset to a file, for example `24h`. `0s` disables backups. Enabling it on one peer is enough.',
+    goDuration.meta({ hidden: true }).prefault('24h'),
+    'How often this peer backs up the cluster pinset to a file. In between, it keeps one interim backup up to date. `0s` disables both.',
   ),
   backup_folder: about(
     z.string().meta({ hidden: true }).prefault('backups'),

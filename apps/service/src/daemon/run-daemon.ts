@@ -1,6 +1,7 @@
 import { UsageError } from '@cluster/cli'
 import { isClusterError, type Logger } from '@cluster/interface'
 import { systemClock } from '@cluster/runtime'
+import { missingDataWarning } from '../backup/advice.ts'
 import type { Session } from '../commands/base-command.ts'
 import { modeOf } from '../config/consensus.ts'
 import { loadConfig } from '../config/load.ts'
@@ -56,8 +57,10 @@ export async function runDaemon(options: DaemonOptions, runPeer: RunPeer): Promi
     const [problem] = await machineProblems(effective, session.folder)
     if (problem !== undefined) throw new Failure('starting cluster', problem)
     const environment = await runtimeEnvironmentOf(session.folder, session.env)
+    const missingData = await during('preparing data', () => missingDataWarning(effective, session.folder))
     for (const warning of [
       ...expired,
+      ...(missingData ? [missingData] : []),
       ...startWarnings(effective, identity.id, environment),
       ...modeWarnings(effective, session.env),
     ]) {

@@ -16,9 +16,12 @@ export interface MachineInfo {
   readonly isContainer: boolean
 }
 
+/** The start of a command for the peer in `folder`. */
+export const serviceCommand = (folder: string): string =>
+  `ipfs-cluster-service${folder === defaultFolder() ? '' : ` --config ${shellWord(folder)}`}`
+
 /** The command that starts the peer in `folder`. */
-export const daemonCommand = (folder: string): string =>
-  `ipfs-cluster-service ${folder === defaultFolder() ? '' : `--config ${shellWord(folder)} `}daemon`
+export const daemonCommand = (folder: string): string => `${serviceCommand(folder)} daemon`
 
 /** Says how much an embedded node may store, and with whom it shares that. */
 export function storageAdvice({ ipfs_connector: { embedded } }: ServiceConfig, folder: string): readonly string[] {
@@ -56,9 +59,15 @@ export function joinAdvice(id: PeerId, config: ServiceConfig, folder: string, ma
 
 /** Returns undefined if the peer cannot create join tokens, which need raft, a secret and the REST API. */
 function inviteCommand(config: ServiceConfig): string | undefined {
+  const ctl = config.consensus.raft && config.cluster.secret && ctlCommand(config)
+  return ctl && `${ctl} peers invite`
+}
+
+/** The start of a ctl command for this peer, on its machine. Undefined without the REST API. */
+export function ctlCommand(config: ServiceConfig): string | undefined {
   const { restapi } = config.api
   const host = ownHostOf(config)
-  if (!config.consensus.raft || !config.cluster.secret || !restapi || !host) return undefined
+  if (!restapi || !host) return undefined
   const isTls = restapi.ssl_cert_file !== ''
   const hasUsers = restapi.basic_auth_credentials !== null
   return [
@@ -67,7 +76,6 @@ function inviteCommand(config: ServiceConfig): string | undefined {
     isTls && '--https',
     hasUsers && '--basic-auth <user>:<password>',
     hasUsers && !isTls && '--force-http',
-    'peers invite',
   ]
     .filter(Boolean)
     .join(' ')

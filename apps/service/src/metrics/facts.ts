@@ -2,8 +2,10 @@ import { PeerFacts } from '@cluster/core'
 import type { Clock } from '@cluster/interface'
 import type { PeerHealthFacts } from '@cluster/interface/health'
 import { within } from '@cluster/runtime'
-import { type BackupStatus, backupStatus } from '../backup/scheduled.ts'
+import { restoreAdvice } from '../backup/advice.ts'
+import type { ScheduledBackups } from '../backup/scheduled.ts'
 import { backupSettingsOf } from '../backup/section.ts'
+import { type BackupStatus, backupStatus } from '../backup/status.ts'
 import { modeOf } from '../config/consensus.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import { sharedSettingDigests } from '../config/shared-settings.ts'
@@ -18,6 +20,7 @@ export interface CertificateFacts {
 export interface FactsDeps {
   readonly ipfs: Pick<Ipfs, 'connector' | 'freeBytes' | 'routing'>
   readonly apis: { readonly certificates: readonly CertificateFacts[] }
+  readonly backups: Pick<ScheduledBackups, 'hasTried'>
   /** Returns the current configuration. */
   readonly config: () => ServiceConfig
   readonly configFolder: string
@@ -54,14 +57,17 @@ export class DaemonFacts extends PeerFacts {
   }
 
   async health(): Promise<Partial<PeerHealthFacts>> {
-    const network = this.#deps.config().ipfs_connector.embedded?.network
+    const { backups, config, configFolder } = this.#deps
+    const status = backups.hasTried ? await this.backup() : undefined
+    const network = config().ipfs_connector.embedded?.network
     const routing = this.#deps.ipfs.routing?.() ?? []
     return {
       ...((network === 'private' || network === 'fetching') && { refusesStrangers: true }),
       ...(routing.length > 0 && { routing }),
-      backup: await this.backup(),
+      backup: status && { intervalMs: status.intervalMs, lastSuccessMs: status.lastSuccessMs, error: status.error },
+      restoreAdvice: status?.unrestored && restoreAdvice(config(), configFolder, status.unrestored),
       certificates: this.certificates().map(({ api, expiresMs }) => ({ api, expiresMs })),
-      settings: sharedSettingDigests(this.#deps.config()),
+      settings: sharedSettingDigests(config()),
     }
   }
 

@@ -7,6 +7,7 @@ import { CLUSTER_RPC_PROTOCOL } from '@cluster/rpc'
 import { Stops, systemRandom } from '@cluster/runtime'
 import { startWebhooks, type Webhooks } from '@cluster/webhooks'
 import pjson from '../../package.json' with { type: 'json' }
+import { restoreAdvice } from '../backup/advice.ts'
 import { ScheduledBackups } from '../backup/scheduled.ts'
 import { backupSettingsOf } from '../backup/section.ts'
 import { modeOf } from '../config/consensus.ts'
@@ -113,7 +114,8 @@ async function startDaemonPeer(
   const tracing = await tracingOf(options, observers)
   const ipfs = await createIpfs(config, configFolder, { clock, logger: logger.child('ipfshttp'), relay: relay.nodes })
   const apis = new Apis({ config, configFolder, clock, logger, metrics, tracing })
-  const facts = new DaemonFacts({ ipfs, apis, config: () => live?.config ?? config, configFolder, clock })
+  const backups = new ScheduledBackups()
+  const facts = new DaemonFacts({ ipfs, apis, backups, config: () => live?.config ?? config, configFolder, clock })
   const early = lateAccounts(config, logger.child('cluster'))
   const late = lateApi({
     accounts: early.accounts,
@@ -166,7 +168,7 @@ async function startDaemonPeer(
         listening.abort(new ClusterError('STOPPED', {}))
         await inviter.close()
         await apis.stop()
-        await early.flush()
+        await Promise.all([early.flush(), backups.stop()])
       },
     },
   })
@@ -178,7 +180,7 @@ async function startDaemonPeer(
   early.open(peer.cluster.accounts, peer.session.readiness.whenCaughtUp(listening))
   late.open(peer.cluster)
   metrics?.follow(peer, network.host, facts)
-  return { ...peer, ready: serve(options, peer, ipfs, listening.signal) }
+  return { ...peer, ready: serve(options, peer, { ipfs, backups }, listening.signal) }
 }
 
 /** A peer runs even if its webhooks cannot start, so they get their endpoints in a second step. */
@@ -259,14 +261,18 @@ function invitingPeerOf(
 }
 
 /** Applies configuration reloads, and starts the daemon's own tasks once the peer is ready. */
-async function serve(options: RunPeerOptions, peer: Peer, ipfs: Ipfs, signal: AbortSignal): Promise<void> {
-  const { live, clock } = options
-  const { cluster } = peer
+async function serve(
+  options: RunPeerOptions,
+  peer: Peer,
+  { ipfs, backups }: { ipfs: Ipfs; backups: ScheduledBackups },
+  signal: AbortSignal,
+): Promise<void> {
+  const { live, configFolder, clock } = options
+  const { cluster, session } = peer
   const logger = options.logger.child('cluster')
-  let backups: ScheduledBackups | undefined
   const configure = (config: ServiceConfig) => {
     peer.configure(peerSettings(config, options.leaveOnShutdown))
-    backups?.configure(backupSettingsOf(config.cluster))
+    backups.configure(backupSettingsOf(config.cluster))
   }
   if (live !== undefined) {
     onReload(live, signal, async (next) => {
@@ -287,8 +293,13 @@ async function serve(options: RunPeerOptions, peer: Peer, ipfs: Ipfs, signal: Ab
   }
   void warnIfEmpty(peer, options.formerData, logger)
   ipfs.onDoubt(() => void recoverLocalPins(peer).catch((err: unknown) => logger.warn(errorText(err))))
-  backups = new ScheduledBackups({ cluster, configFolder: options.configFolder, clock, logger }, signal)
-  backups.configure(backupSettingsOf((live?.config ?? options.config).cluster))
+  const config = live?.config ?? options.config
+  const adviceFor = (file: string) => restoreAdvice(config, configFolder, file)
+  const isFollower = config.cluster.follower_mode
+  backups.start(
+    { cluster, session, isFollower, adviceFor, configFolder, clock, logger },
+    backupSettingsOf(config.cluster),
+  )
   // Startup does not wait for IPFS, because the peer can vote and replicate the pinset without it.
   void reportIpfs(ipfs, logger)
 }

@@ -7,6 +7,9 @@ import { type ConditionRule, onAlert, onEachPeer } from './rule.ts'
 
 const HOUR_MS = 3_600_000
 
+const lostPins = (name: string): string => `Most pins of ${name} are not in the pinset`
+const orphaned = onAlert('pinset_lost', lostPins)
+
 const TABLE = {
   ClusterWithoutLeader: {
     severity: 'critical',
@@ -83,8 +86,15 @@ const TABLE = {
     severity: 'warning',
     scope: 'peer',
     meaning: 'The pinset lacks most of what a peer has pinned, as after all peers have lost their state.',
-    fix: 'Restore a backup, or import the list of pins that `ipfs-cluster-ctl health` names.',
-    ...onAlert('pinset_lost', (name) => `Most pins of ${name} are not in the pinset`),
+    fix: 'Run the command that `ipfs-cluster-ctl health` prints. It restores a backup, or else imports a list of CIDs.',
+    ...orphaned,
+    test(facts, now) {
+      const restorable = facts.peers.flatMap(({ peer, peername, restoreAdvice: fix }) =>
+        fix === undefined ? [] : { summary: lostPins(peername || peer), peer, fix },
+      )
+      // A backup also has the names, which a list of orphans lacks.
+      return restorable.length > 0 ? restorable : orphaned.test(facts, now)
+    },
   },
   ClusterPeerNotSynced: {
     severity: 'warning',

@@ -8,6 +8,8 @@ export interface PeerHealthFacts extends PeerOverview {
   readonly backup?:
     | { readonly intervalMs: number; readonly lastSuccessMs?: number | undefined; readonly error?: string | undefined }
     | undefined
+  /** Says how to restore the peer's backup. Set while the pinset lacks the pins that it has lost since. */
+  readonly restoreAdvice?: string | undefined
   /** The TLS certificates that the peer's APIs serve. */
   readonly certificates?: readonly { readonly api: string; readonly expiresMs: number }[] | undefined
   /** The webhook endpoints that have responded with status 410. */

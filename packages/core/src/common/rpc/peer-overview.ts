@@ -83,6 +83,7 @@ const overview = z.object({
   refusesStrangers: z.boolean().exactOptional(),
   alerts: z.array(alert).max(OVERVIEW_ALERTS_MAX).exactOptional(),
   backup: z.object({ intervalMs: z.number(), lastSuccessMs: time.optional(), error: z.string().optional() }).optional(),
+  restoreAdvice: z.string().optional(),
   certificates: z.array(z.object({ api: z.string(), expiresMs: time })).optional(),
   disabledWebhooks: z.array(z.string()).optional(),
   settings: z.record(z.string(), z.string()).optional(),

@@ -1,0 +1,75 @@
+/** The files in a peer's backup directory (docs/reference/backups.md#scheduled-backups). */
+
+import { createReadStream } from 'node:fs'
+import { readdir } from 'node:fs/promises'
+import { join } from 'node:path'
+import { type BackupTrailer, isClusterError } from '@cluster/interface'
+import { checkBackup } from '@cluster/runtime/backup'
+import { fromDisk, isMissing } from '@cluster/runtime/files'
+
+/** The suffix of an empty file that marks the backup of a pinset that this peer has lost. */
+export const UNRESTORED = '.unrestored'
+
+/**
+ * Matches names such as `pins-20261220T181448Z.backup`. The time is in UTC. An interim backup has a time too, so that a
+ * command that names one can never restore a later, empty pinset.
+ */
+const NAME = /^(?:pins|interim)-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z\.backup$/
+export const nameOf = (kind: 'pins' | 'interim', ms: number): string =>
+  `${kind}-${new Date(ms).toISOString().replace(/[-:]|\.\d+/g, '')}.backup`
+export const timeOf = (name: string): number => Date.parse(name.replace(NAME, '$1-$2-$3T$4:$5:$6Z'))
+export const isInterim = (name: string): boolean => name.startsWith('interim-')
+
+export interface Listing {
+  /** Newest first. */
+  readonly all: readonly string[]
+  /** Those of `all` that are marked. */
+  readonly unrestored: readonly string[]
+  /** What interrupted backups have left. */
+  readonly partial: readonly string[]
+}
+
+/** Throws DISK_FAILED. */
+export async function listBackups(folder: string): Promise<Listing> {
+  const names: readonly string[] = await fromDisk(folder, () =>
+    readdir(folder).catch((err: unknown) => (isMissing(err) ? [] : Promise.reject(err))),
+  )
+  // A scheduled backup deletes the interim one, so an interim one of the same second is newer.
+  const all = names
+    .filter((name) => NAME.test(name))
+    .sort((a, b) => timeOf(b) - timeOf(a) || Number(isInterim(b)) - Number(isInterim(a)))
+  return {
+    all,
+    unrestored: all.filter((name) => names.includes(name + UNRESTORED)),
+    partial: names.filter((name) => name.endsWith('.tmp') && NAME.test(name.slice(0, -'.tmp'.length))),
+  }
+}
+
+/** A file that a wrong clock has dated in the future does not count, since it would hide that backups have stopped. */
+export const lastTimeIn = ({ all }: Listing, now: number): number | undefined =>
+  all
+    .filter((name) => !isInterim(name))
+    .map(timeOf)
+    .find((ms) => ms <= now)
+
+export interface GoodBackup {
+  readonly file: string
+  readonly trailer: BackupTrailer
+}
+
+/** The newest backup whose checksum is right. Throws DISK_FAILED. */
+export async function newestGoodBackup(folder: string, now: number): Promise<GoodBackup | undefined> {
+  const { all } = await listBackups(folder)
+  // A scheduled backup that a wrong clock has dated in the future may be old. An interim one is deleted by the next.
+  const plausible = all.filter((name) => isInterim(name) || timeOf(name) <= now)
+  for (const name of new Set([...plausible, ...all])) {
+    const file = join(folder, name)
+    const trailer = await fromDisk(file, () =>
+      checkBackup(createReadStream(file), file).catch((err: unknown) => {
+        if (!isMissing(err) && !isClusterError(err, 'BACKUP_DAMAGED')) throw err
+      }),
+    )
+    if (trailer) return { file, trailer }
+  }
+  return undefined
+}
