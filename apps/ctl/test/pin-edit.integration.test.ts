@@ -44,3 +44,15 @@ it('pin edit suggests the name that was probably meant', async () => {
     stderr: expect.stringContaining('Did you mean "photos"?'),
   })
 })
+
+it('pin edit selects by the metadata key __proto__, and sets it, like any other', async () => {
+  const { api, host } = await startCluster()
+  const received: string[] = []
+  const editPins: ClusterApi['editPins'] = async function* ({ filter }, edit) {
+    received.push(JSON.stringify([filter?.metadata, edit.metadata]))
+    yield []
+  }
+  Object.assign(api, { editPins })
+  await runProgram(['-l', host, 'pin', 'edit', '--yes', '--with-metadata', '__proto__=a', '--metadata', '__proto__=b'])
+  expect(received).toEqual(['[{"__proto__":"a"},{"__proto__":"b"}]'])
+})

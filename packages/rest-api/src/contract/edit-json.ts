@@ -12,7 +12,7 @@ export function editBody(z: typeof ZOD) {
     filter: z
       .strictObject({
         search: z.string().min(1).optional(),
-        metadata: z.record(z.string(), z.string()).optional(),
+        metadata: z.dictionary(z.string()).optional(),
         after: time.optional(),
         before: time.optional(),
       })
@@ -23,7 +23,7 @@ export function editBody(z: typeof ZOD) {
       replication_factor_min: factor,
       replication_factor_max: factor,
       expire_at: time.nullable().optional().describe('null removes the expiry'),
-      metadata: z.record(z.string(), z.string().nullable()).optional().describe('null removes a key; others are kept'),
+      metadata: z.dictionary(z.string().nullable()).optional().describe('null removes a key; others are kept'),
       origins: z.array(z.string()).optional(),
     }),
   })
