@@ -50,6 +50,14 @@ test('a call times out', async () => {
   await expect(createClient({ host, timeoutMs: 20 }).id()).rejects.toMatchObject({ status: 0 })
 })
 
+test.each([60_000.5, 2 ** 31, 2 ** 32, Number.POSITIVE_INFINITY])(
+  'a call waits with a timeout of %d ms',
+  async (timeoutMs) => {
+    const host = await customServer((_, response) => setTimeout(() => response.end('{"version":"1.1.6"}'), 10))
+    expect(await createClient({ host, timeoutMs }).version()).toBe('1.1.6')
+  },
+)
+
 test('a stream times out', async () => {
   const api: ClusterApi = fakeApi()
   api.pins = async function* (_filter, { signal } = {}) {

@@ -319,7 +319,7 @@ export class Exchange {
   async #try(endpoint: Endpoint, route: Route, call: Call): Promise<TransportResponse> {
     const { transport, headers, timeoutMs } = this.#deps
     const { params = {}, query = '', body, signal } = call
-    const timeout = timeoutMs > 0 && !call.isEndless ? AbortSignal.timeout(timeoutMs) : undefined
+    const timeout = timeoutMs > 0 && !call.isEndless ? timeoutSignal(timeoutMs) : undefined
     const signals = [signal, timeout].filter((limit) => limit !== undefined)
     try {
       const response = await transport({
@@ -350,3 +350,6 @@ export class Exchange {
     }
   }
 }
+
+/** `AbortSignal.timeout` rejects fractions, and fires at once after more than 2^31 - 1 ms, which is 24 days. */
+const timeoutSignal = (ms: number): AbortSignal => AbortSignal.timeout(Math.min(Math.ceil(ms), 2 ** 31 - 1))
