@@ -54,6 +54,7 @@ export {
   accountLineOf,
   ChangeFeed,
   type Difference,
+  damageIn,
   decodePinRecord,
   differencesOf,
   encodePinRecord,

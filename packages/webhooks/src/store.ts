@@ -1,3 +1,4 @@
+import { damageIn } from '@cluster/core'
 import type { Logger } from '@cluster/interface'
 import { flushDriveCache, makeFolder, onDisk } from '@cluster/runtime/files'
 import { ClassicLevel } from 'classic-level'
@@ -27,9 +28,17 @@ export const noStore: Store = {
 
 const rangeOf = (name: string) => ({ gt: `${name} `, lt: `${name}!` })
 
-/** Opens a store in LevelDB. Writes that arrive while the disk is busy are synced together. */
+/**
+ * Opens a store in LevelDB. A corrupt one is replaced with an empty one. Writes that arrive while the disk is busy are
+ * synced together.
+ */
 export async function openStore(folder: string, logger: Logger): Promise<Store> {
   await onDisk(folder, () => makeFolder(folder))
+  const why = await damageIn(folder)
+  if (why !== undefined) {
+    logger.error('the queue of webhook events is corrupt, and has been reset: its events are lost', { folder, why })
+    await onDisk(folder, () => ClassicLevel.destroy(folder))
+  }
   const db = new ClassicLevel<string, unknown>(folder, { valueEncoding: 'json' })
   await onDisk(folder, () => db.open())
   const unwritten = new Map<string, unknown>()
