@@ -1,6 +1,7 @@
-import { existsSync, mkdirSync, realpathSync, rmSync, statSync } from 'node:fs'
+import { existsSync, realpathSync, rmSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { errorText } from '@cluster/interface'
+import { makeFolder } from '@cluster/runtime/files'
 import { configureOtherClients } from '@cluster/runtime/http'
 import type { Config } from '@oclif/core/config'
 import { type InstalledPlugin, installed, registerAll } from './installed.ts'
@@ -22,7 +23,7 @@ export async function managePlugins(
   words: readonly string[],
 ): Promise<void> {
   const { commands, ModuleLoader } = await import('./oclif-plugins.ts')
-  mkdirSync(host.folder, { recursive: true })
+  await makeFolder(host.folder, 0o777)
   const folder = realpathSync(host.folder)
   process.env[config.scopedEnvVarKey('DATA_DIR')] = folder
   configureOtherClients()

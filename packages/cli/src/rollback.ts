@@ -1,6 +1,7 @@
 import { constants, existsSync, readFileSync } from 'node:fs'
-import { cp, mkdir, rename, rm, writeFile } from 'node:fs/promises'
+import { cp, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { makeFolder } from '@cluster/runtime/files'
 import { UsageError } from './usage-error.ts'
 
 /** What npm and oclif change in a plugin directory. Plugins may keep other files there. */
@@ -12,7 +13,7 @@ const remove = (path: string) => rm(path, { recursive: true, force: true })
 
 /** Makes the installed packages of `to` a copy of those of `from`. Safe to repeat after an interruption. */
 export async function copyPackages(from: string, to: string): Promise<void> {
-  await mkdir(to, { recursive: true })
+  await makeFolder(to, 0o777)
   const options = {
     recursive: true,
     verbatimSymlinks: true,
@@ -48,7 +49,7 @@ export async function withRollback(folder: string, change: (temporary: string) =
       `process ${pid} is changing the plugins. Fix: wait for it, or if it is not, delete ${at('pid')}`,
     )
   await restore()
-  await mkdir(work, { recursive: true })
+  await makeFolder(work, 0o777)
   await writeFile(at('pid'), String(process.pid), { flag: 'wx' })
   // Outlive npm, which a signal may also reach, to verify or restore the packages.
   const outlive = () => undefined

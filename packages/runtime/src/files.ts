@@ -35,14 +35,14 @@ export async function measureDisk(path: string): Promise<{ readonly total: numbe
 }
 
 /**
- * Creates a directory and its parents with mode 0700. An existing directory is left unchanged. Avoids Node's
- * `recursive` option, which hangs on file systems where directories cannot be created, such as /proc.
+ * Creates a directory and its parents, by default with mode 0700. An existing directory is left unchanged. Avoids
+ * Node's `recursive` option, which hangs on file systems where directories cannot be created, such as /proc.
  */
-export async function makeFolder(folder: string): Promise<void> {
+export async function makeFolder(folder: string, mode = 0o700): Promise<void> {
   if (isFolder(folder)) return
   const parent = dirname(folder)
-  if (parent !== folder) await makeFolder(parent)
-  await mkdir(folder, { mode: 0o700 }).catch((err: unknown) => {
+  if (parent !== folder) await makeFolder(parent, mode)
+  await mkdir(folder, { mode }).catch((err: unknown) => {
     // Another process may have created the directory concurrently.
     if (!isFolder(folder)) throw err
   })

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, renameSync, statSync } from 'node:fs'
-import { mkdir, readdir, rename, rm, rmdir } from 'node:fs/promises'
+import { readdir, rename, rm, rmdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { syncPath } from './files.ts'
+import { makeFolder, syncPath } from './files.ts'
 
 /**
  * Matches the entries that are not part of the peer's current state, such as backups and staged directories. They are
@@ -81,7 +81,7 @@ export class FolderSwap {
     for (; count >= keep; count--) await rm(`${prefix}.${count - 1}`, { recursive: true, force: true })
     for (let n = count; n > 0; n--) await rename(`${prefix}.${n - 1}`, `${prefix}.${n}`)
     if (this.#isInPlace()) {
-      await mkdir(this.#inside('leaving'), { recursive: true, mode: 0o700 })
+      await makeFolder(this.#inside('leaving'))
       await syncPath(this.#path)
       await this.#finishLeaving()
     } else await move(this.#path, `${prefix}.0`)

@@ -1,9 +1,9 @@
 import { createHash, randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { mkdir, unlink } from 'node:fs/promises'
+import { unlink } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { ClusterError, errorText, type MultiaddrText, type PeerId } from '@cluster/interface'
-import { isMissing, readJson, syncPath, writeDurably } from '@cluster/runtime/files'
+import { isMissing, makeFolder, readJson, syncPath, writeDurably } from '@cluster/runtime/files'
 import { FolderSwap } from '@cluster/runtime/folder-swap'
 import * as z from 'zod'
 import { initPeerOf } from '../config/init-peerset.ts'
@@ -140,7 +140,7 @@ export class RaftFolder {
 
   /** Throws DISK_FAILED. */
   async create(): Promise<void> {
-    await this.#onDisk(this.path, () => mkdir(this.path, { recursive: true, mode: 0o700 }))
+    await this.#onDisk(this.path, () => makeFolder(this.path))
   }
 
   /**
@@ -308,7 +308,7 @@ export class RaftFolder {
 
   async #writeBeside(file: string, content: object): Promise<void> {
     await this.#onDisk(file, async () => {
-      await mkdir(dirname(file), { recursive: true, mode: 0o700 })
+      await makeFolder(dirname(file))
       await writeDurably(file, `${JSON.stringify(content)}\n`)
     })
   }

@@ -1,7 +1,7 @@
 import * as fs from 'node:fs'
-import { mkdir, open, readdir, rename, unlink } from 'node:fs/promises'
+import { open, readdir, rename, unlink } from 'node:fs/promises'
 import { promisify } from 'node:util'
-import { measureDisk } from '@cluster/runtime/files'
+import { makeFolder, measureDisk } from '@cluster/runtime/files'
 
 export interface OpenFile {
   /** Fills `into` from `position`. Returns the number of bytes read, which is short only at the end of the file. */
@@ -97,7 +97,7 @@ class NodeFile implements OpenFile {
 export const nodeFileSystem: FileSystem = {
   open: async (path, mode) => new NodeFile(await openFd(path, flags[mode]), mode),
   list: async (folder) => (await readdir(folder)).sort(),
-  makeFolder: async (path) => void (await mkdir(path, { recursive: true })),
+  makeFolder: (path) => makeFolder(path, 0o777),
   rename,
   remove: unlink,
   freeBytes: async (path) => (await measureDisk(path)).free,
