@@ -16,6 +16,7 @@ import { escapeError, escapeStrings } from './format/escape.ts'
 import { countOf } from './format/human.ts'
 import { NAMED, NOT_RECORDED, REQUESTED, restoredText } from './format/restored.ts'
 import { withOverwriteWarning } from './overwrites.ts'
+import { listInput } from './standard-input.ts'
 import { printSteps } from './steps.ts'
 
 /** No path is longer, so the input is not a list. */
@@ -77,7 +78,7 @@ function pathOf(text: string, number: number): string | undefined {
 export async function readPaths(max: number): Promise<readonly string[]> {
   const paths: string[] = []
   let invalid = 0
-  for await (const { path } of pathsOf(process.stdin, () => invalid++))
+  for await (const { path } of pathsOf(listInput(), () => invalid++))
     if (paths.push(path) > max) throw unreadable(`the list has more than ${max} lines: split it, or use a filter`)
   if (invalid > 0) throw unreadable(`nothing was changed, because of ${countOf(invalid, 'invalid line')}`)
   return paths
@@ -89,7 +90,7 @@ export async function pinList(
   options: Partial<PinOptions>,
   { isDryRun }: { readonly isDryRun: boolean },
 ): Promise<void> {
-  const { stdin } = process
+  const stdin = listInput()
   // After an error, a pipe that is still open would keep the process running.
   using _ = { [Symbol.dispose]: () => void stdin.destroy() }
   let invalid = 0
@@ -111,7 +112,7 @@ export async function unpinList(
   { isConfirmed, ...options }: BulkOptions & { readonly isDryRun: boolean; readonly isConfirmed: boolean },
 ): Promise<void> {
   const { isDryRun, purges } = options
-  await using input = await openRereadable('-')
+  await using input = await openRereadable('-', listInput)
   let invalid = 0
   const paths = () => pathsOf(input.read(), () => invalid++)
   await rejectTruncated(paths())

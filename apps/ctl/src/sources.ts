@@ -1,4 +1,4 @@
-import { closeSync, existsSync, fstatSync, openSync, readSync, realpathSync } from 'node:fs'
+import { closeSync, existsSync, openSync, readSync, realpathSync } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
 import { basename, resolve } from 'node:path'
 import { crc32 } from 'node:zlib'
@@ -7,6 +7,7 @@ import { RestError } from '@cluster/rest-api/client'
 import { get } from '@cluster/runtime/http'
 import { ClientError } from './client-error.ts'
 import { escapeForTerminal } from './format/escape.ts'
+import { checkStandardInput } from './standard-input.ts'
 import { type Entry, nativePath, statOf, type WalkOptions, walk, withoutSlash } from './walk.ts'
 
 /**
@@ -44,9 +45,7 @@ export const isStream = (path: string): boolean =>
 export async function checkSources(paths: readonly string[], { recursive }: Pick<SourceOptions, 'recursive'>) {
   const stdins = paths.filter(isStdin)
   if (stdins.length > 1) throw new ClientError('', `the standard input can be added only once: ${stdins.join(', ')}`)
-  // Node would read a directory as an empty stream.
-  if (stdins.length > 0 && fstatSync(0).isDirectory())
-    throw new ClientError('', 'the standard input is a directory: pass its path, with --recursive')
+  if (stdins.length > 0) checkStandardInput('pass its path, with --recursive')
   for (const path of paths.filter((each) => !isUrl(each) && !isStdin(each))) {
     const found = statOf(withoutSlash(path))
     if (found.isDirectory() && !recursive)

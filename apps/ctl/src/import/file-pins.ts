@@ -1,6 +1,7 @@
 import { createReadStream } from 'node:fs'
 import { errorText, type Pin, Utf8Stream } from '@cluster/interface'
 import { ClientError } from '../client-error.ts'
+import { listInput } from '../standard-input.ts'
 import { mentionsCid } from './cid-search.ts'
 import type { Read, ReadPin } from './exported-pins.ts'
 import { jsonPins } from './json-pins.ts'
@@ -25,7 +26,7 @@ export async function* filePins(file: string, layout: Layout, mustBeComplete = f
   const leading: Exclude<Read<Pin>, ReadPin>[] = []
   let hasCids = false
   try {
-    const text = textOf(file === '-' ? process.stdin : createReadStream(file))
+    const text = textOf(file === '-' ? listInput() : createReadStream(file))
     const end = new TruncationCheck()
     for await (const next of pinsIn(mustBeComplete ? end.watchWithChecksum(text) : end.watch(text), layout)) {
       if (hasCids || 'value' in next || mentionsCid(next.cid ?? '')) {
