@@ -25,12 +25,12 @@ const countOf = (replicas: readonly Replica[]): number => distinctReplicas(repli
 export function replicationOf(minimum: number, replicas: readonly Replica[]): Replication {
   const having = (...states: Replica['state'][]) => replicas.filter(({ state }) => states.includes(state))
   const [held, reachable] = [countOf(having('pinned')), countOf(having('pinned', 'pinning', 'queued', 'failed'))]
-  const required = minimum > 0 ? minimum : Math.max(countOf(replicas) > 1 ? 2 : 1, reachable)
+  const fewest = minimum > 0 ? minimum : Math.min(Math.max(countOf(replicas), 1), 2)
+  const required = minimum > 0 ? minimum : Math.max(fewest, reachable)
   // Factor -1 waits for each of the peers that share a node ID: they may be clones with separate disks.
   const confirmed = minimum > 0 ? held : reachable - countOf(having('pinning', 'queued', 'failed'))
   const unreachable = having('unreachable').map(({ name }) => name)
-  const isStored = held > 0 && countOf(having('pinned', 'unreachable')) >= minimum
-  const counts = { confirmed, required, isStored, unreachable }
+  const counts = { confirmed, required, isStored: held >= fewest, unreachable }
   if (confirmed >= required) return { status: 'pinned', ...counts }
 
   const status = having('pinned', 'pinning', 'failed').length > 0 ? 'pinning' : 'queued'

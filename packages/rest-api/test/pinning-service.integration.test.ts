@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { type PeerPinStatus, PinType, pinOf, TrackerStatus } from '@cluster/interface'
+import { type PeerPinStatus, PinType, pinOf, replicationOf, TrackerStatus } from '@cluster/interface'
 import { eventually, type FakeClusterApi, fakePeer, MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { base58btc } from 'multiformats/bases/base58'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
@@ -198,6 +198,21 @@ describe('a list', () => {
 })
 
 describe('a pin', () => {
+  test.each([
+    ['unreachable', 'pinning'],
+    ['failed', 'pinning'],
+    ['pinned', 'pinned'],
+  ] as const)('for both of two peers, whose second copy is %s, is %s', async (state, status) => {
+    const { api, send } = await startService(fakeApi({ others: [OTHER] }))
+    pinned(api, A, 1)
+    const replication = replicationOf(-1, [
+      { name: 'one', state: 'pinned' },
+      { name: 'two', state },
+    ])
+    vi.spyOn(api, 'status').mockResolvedValue({ ...(await api.status(A)), replication })
+    expect((await send('GET', `/pins/${A}`)).json.status).toBe(status)
+  })
+
   test('is created with delegates and a stable timestamp', async () => {
     const { api, send } = await startService()
     const addresses = ['/ip4/10.0.0.1/tcp/4001/p2p/12D3KooWLzX5Qmi7uM3NncjSNkvGjZdBZe4hTvgVvHH8EBWwFcqd']

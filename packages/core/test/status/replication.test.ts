@@ -86,18 +86,18 @@ describe.each([
     await world.clock.advance(60_000)
     expect(world.first.state.pins.has(old)).toBe(true)
     const short = { status: 'pinning', confirmed: 1, required: 2, fault: expect.stringContaining('peer1') }
-    for (const cid of [old, next]) expect(await verdictOn(cid)).toMatchObject({ ...short, isStored: true })
+    expect(await verdictOn(old)).toMatchObject({ ...short, isStored: true })
+    expect(await verdictOn(next)).toMatchObject({ ...short, isStored: false })
     expect(await underReplicated()).toBe(2)
   })
 
   it.each([
     ['factor -1', {}],
     ['factor 2', on(PEERS[0], PEERS[1])],
-  ])('with %s, what the survivor of two peers holds is stored', async (_, options) => {
-    // As after a restart, the survivor has never seen the other replica.
+  ])('with %s, what only the survivor of two peers has ever held is not stored', async (_, options) => {
     await start(2, options, () => world.peer(1).ipfs.stuck.add(old))
     await crash(1)
-    expect(await verdictOn(old)).toMatchObject({ status: 'pinning', isStored: true })
+    expect(await verdictOn(old)).toMatchObject({ status: 'pinning', isStored: false })
   })
 
   it('a listing fails, instead of denying that anything is stored, if no peer reports its statuses', async () => {

@@ -25,7 +25,7 @@ export const replication = s.named('Replication', () =>
     ),
     isStored: s.doc(
       s.boolean,
-      'whether a peer is known to hold the pin, and only unreachable ones keep it from its minimum; one replica is enough for factor -1',
+      'whether the pin is known to have its minimum of replicas, which for factor -1 is two unless there is only one peer; those on unreachable peers count if they were confirmed before',
     ),
     unreachable: s.doc(s.list(s.string), 'names of the peers that should hold the pin, and were skipped'),
     fault: s.optional(s.string, 'why the pin cannot get its required replicas until a peer recovers or is replaced'),

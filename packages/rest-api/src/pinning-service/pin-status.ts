@@ -3,6 +3,7 @@ import {
   COMPOSITE_STATUSES,
   formatTime,
   type GlobalPinInfo,
+  isEverywhere,
   jsonMap,
   jsonString,
   jsonStrings,
@@ -31,7 +32,10 @@ function serviceStatusOf(info: GlobalPinInfo): RequestStatus | undefined {
   let bits = 0
   for (const { status } of info.peerMap.values()) bits |= status
   if (bits & TrackerStatus.sharded || (info.replication === undefined && !(bits & ALLOCATED))) return undefined
-  if (info.replication !== undefined) return info.replication.isStored ? 'pinned' : info.replication.status
+  const { replication } = info
+  if (replication?.isStored) return 'pinned'
+  // A single copy of a pin for all peers stays, and the others follow once their peers can take them.
+  if (replication !== undefined) return isEverywhere(info) && replication.confirmed > 0 ? 'pinning' : replication.status
   // Without a verdict the factor is unknown, so one replica may be too few.
   const { confirmed, status } = replicationOf(-1, replicasIn(info))
   return confirmed >= 2 ? 'pinned' : status
