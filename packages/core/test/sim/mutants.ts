@@ -125,8 +125,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     edits: [
       {
         file: 'services/accounts/leader/observe.ts',
-        right: 'replicationOf(request.replicationFactorMin, replicas)',
-        wrong: 'replicationOf(1, replicas)',
+        right: 'replicationOf(request.replicationFactorMin,',
+        wrong: 'replicationOf(1,',
       },
     ],
   },

@@ -185,7 +185,12 @@ function statusOf({ request, allocated, answers, nodes }: Watched, now: number):
     return Math.abs(now - request.createdAt) >= answer.timeoutMs ? 'failed' : 'pinning'
   }
   const replicas = allocated.map((name) => ({ name, state: stateOf(answers.get(name)), node: nodes.get(name) }))
-  return replicationOf(request.replicationFactorMin, replicas).status
+  // A failed version no longer stands for its name, so with factor -1 a full peer must count like one that is off.
+  const skipsFailed =
+    request.replicationFactorMin < 0 && replicas.some(({ state }) => state === 'pinned' || state === 'pinning')
+  const skipped = (replica: Replica): Replica =>
+    skipsFailed && replica.state === 'failed' ? { ...replica, state: 'unreachable' } : replica
+  return replicationOf(request.replicationFactorMin, replicas.map(skipped)).status
 }
 
 /**
