@@ -123,6 +123,21 @@ describe.each(['dag/import', 'dag/put?pin=true', 'block/put?pin=true', `pin/add?
   },
 )
 
+test.each(['dag/import', 'dag/put?pin=true', 'block/put?pin=true'])(
+  '%s fails if the content has fewer copies than its minimum factor',
+  async (command) => {
+    const { api, clock, post } = await start()
+    const [pin, statusOf] = [api.pin.bind(api), api.status.bind(api)]
+    vi.spyOn(api, 'pin').mockImplementation(async (wanted) => ({ ...(await pin(wanted)), replicationFactorMin: 2 }))
+    vi.spyOn(api, 'status').mockImplementation((cid) => {
+      clock.skip(11_000)
+      return statusOf(cid)
+    })
+    const { body, trailers } = await post(command, car(A))
+    expect(body + trailers.join()).toContain('has only 1 of 2 required copies')
+  },
+)
+
 /** Each status takes 11 seconds. */
 function reportAlways({ api, clock }: Awaited<ReturnType<typeof start>>, status: TrackerStatus) {
   const statusOf = api.status.bind(api)

@@ -10,9 +10,9 @@ import {
 } from '@cluster/interface'
 import { mapInParallel } from '@cluster/runtime/parallel'
 import type { CompleteApi } from '../http/complete-api.ts'
+import { awaitReplicas } from './await-replicas.ts'
 import { cidWriter } from './cid-base.ts'
 import type { Exchange } from './exchange.ts'
-import { awaitFirstReplica } from './first-replica.ts'
 import type { Parameters } from './parameters.ts'
 import { parseArgument } from './paths.ts'
 import { replacePin } from './pin-update.ts'
@@ -98,7 +98,7 @@ export const pinAdd: Command = (exchange, { api, clock, limit }) => {
   return forEachPath(exchange, clock, async (path) => {
     const pin = await api.pinPath(path, options, limit)
     // A peer of another cluster pins its uploads offline, and stops protecting their blocks when it gets the response.
-    if (signal) await awaitFirstReplica(pin, { api, clock }, signal)
+    if (signal) await awaitReplicas(pin, { api, clock }, signal)
     return pin.cid
   })
 }

@@ -3,8 +3,8 @@ import { PassThrough } from 'node:stream'
 import { type CidText, ClusterError, type Pin, pinOf } from '@cluster/interface'
 import { boundaryOf } from '../add/add-sources.ts'
 import { parseMultipart } from '../add/multipart.ts'
+import { awaitReplicas } from './await-replicas.ts'
 import type { Exchange } from './exchange.ts'
-import { awaitFirstReplica } from './first-replica.ts'
 import { readErrorOf, streamErrorOf } from './local-dag.ts'
 import { clientGone, forward, textOf } from './pass-through.ts'
 import { type PutDeps, withoutPin } from './put.ts'
@@ -56,6 +56,6 @@ export async function dagImport(exchange: Exchange, deps: PutDeps): Promise<void
     if (PinErrorMsg === '') written.push(await api.pin(pinOf(cid), limit))
     lines += `${JSON.stringify({ Root: { Cid: { '/': cid }, PinErrorMsg } })}\n`
   }
-  for (const pin of written) await awaitFirstReplica(pin, deps, signal)
+  for (const pin of written) await awaitReplicas(pin, deps, signal, { copies: pin.replicationFactorMin })
   exchange.json(lines + stats)
 }

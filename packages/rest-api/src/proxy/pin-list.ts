@@ -4,10 +4,10 @@ import { parseCidText } from '../http/ids.ts'
 import { endWithTrailers, startStream } from '../http/list-format.ts'
 import { ListParameters } from '../http/list-parameters.ts'
 import { LineWriter } from '../http/stream.ts'
+import { awaitReplicas } from './await-replicas.ts'
 import { cidWriter } from './cid-base.ts'
 import type { Command, CommandDeps } from './commands.ts'
 import type { Exchange } from './exchange.ts'
-import { awaitFirstReplica } from './first-replica.ts'
 import type { Parameters } from './parameters.ts'
 import { parseArgument } from './paths.ts'
 
@@ -89,7 +89,7 @@ export const pinList: Command = async (exchange, deps) => {
     for (const arg of args) {
       const pin = await pinOfArgument(arg, listing, deps)
       // "Not pinned" would make the client overwrite a pending pin. No peer holds the root of shards.
-      if (signal && pin.type !== PinType.meta) await awaitFirstReplica(pin, deps, signal, wait)
+      if (signal && pin.type !== PinType.meta) await awaitReplicas(pin, deps, signal, wait)
       pins.push(pin)
     }
     answer(pins.some(({ type }) => type === PinType.meta) ? 'unknown' : 'true')

@@ -6,9 +6,9 @@ import { asObject, asString } from '../contract/json-values.ts'
 import { parseCidText } from '../http/ids.ts'
 import { parseQuery } from '../http/query.ts'
 import { LineWriter } from '../http/stream.ts'
+import { awaitReplicas } from './await-replicas.ts'
 import type { CommandDeps } from './commands.ts'
 import { type Exchange, ipfsErrorLine } from './exchange.ts'
-import { awaitFirstReplica } from './first-replica.ts'
 import type { IpfsNode } from './ipfs-node.ts'
 import { lacksChildren } from './local-dag.ts'
 import { clientGone, forward, textOf } from './pass-through.ts'
@@ -58,7 +58,8 @@ const pinAll = async (exchange: Exchange, response: IncomingMessage, read: typeo
         if (errors.length === 0) start = deps.clock.monotonic()
         // Kubo lets a client put a parent before its children, which it sends only after this response.
         const isExempt = () => lacksChildren(pin.cid, res.req, deps.node, signal)
-        const isPinned = await awaitFirstReplica(pin, deps, signal, { start, isExempt }).then(() => true, failed)
+        const wait = { copies: pin.replicationFactorMin, start, isExempt }
+        const isPinned = await awaitReplicas(pin, deps, signal, wait).then(() => true, failed)
         if (isPinned && writer.push(line)) await writer.flush()
       }
     }

@@ -1,4 +1,4 @@
-import { type Clock, ClusterError, type Pin, replicasIn } from '@cluster/interface'
+import { type Clock, ClusterError, type Pin, replicasIn, replicationOf } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
 import type { CompleteApi } from '../http/complete-api.ts'
 
@@ -10,6 +10,8 @@ const POLL_MIN_MS = 25
 const POLL_MAX_MS = 1_000
 
 interface WaitOptions {
+  /** How many replicas to wait for. Default: one. */
+  readonly copies?: number
   /** When the timeouts began. Pins of one request share it, so that their timeouts do not add up. */
   readonly start?: number
   /** A limit that also applies while a peer is pinning. */
@@ -21,26 +23,30 @@ interface WaitOptions {
 }
 
 /**
- * Resolves once a peer has pinned content that a client has stored in the proxied daemon. Until then, the daemon's
- * garbage collection can delete the only copy. Throws IPFS_FAILED if no peer is going to pin it.
+ * Resolves once peers have pinned content that a client has stored in the proxied daemon. Until then, the daemon's
+ * garbage collection can delete the only copy. Throws IPFS_FAILED if too few peers are going to pin it.
  */
-export async function awaitFirstReplica(
+export async function awaitReplicas(
   pin: Pin,
   { api, clock }: { readonly api: CompleteApi; readonly clock: Clock },
   signal: AbortSignal,
-  { start = clock.monotonic(), maxMs = Number.POSITIVE_INFINITY, onPending, isExempt }: WaitOptions = {},
+  { copies = 1, start = clock.monotonic(), maxMs = Number.POSITIVE_INFINITY, onPending, isExempt }: WaitOptions = {},
 ): Promise<void> {
   for (let interval = POLL_MIN_MS; ; interval = Math.min(2 * interval, POLL_MAX_MS)) {
     const replicas = replicasIn(await api.status(pin.cid, { signal }), pin.timestamp)
     const states = new Set(replicas.map(({ state }) => state))
-    if (states.has('pinned')) return
+    const { confirmed, required } = replicationOf(Math.max(copies, 1), replicas)
+    if (confirmed >= required) return
     if (interval === POLL_MIN_MS && (await isExempt?.())) return
     const waited = clock.monotonic() - start
     const timeout = states.has('queued') ? START_TIMEOUT_MS : ERROR_TIMEOUT_MS
     if (waited >= maxMs || (!states.has('pinning') && waited >= timeout)) {
       if (waited >= maxMs && (states.has('pinning') || states.has('queued'))) onPending?.()
       const faults = replicas.map(({ name, state, error }) => `${name}: ${error || state}`).join('; ')
-      const why = `${pin.cid} is in the pinset, but no peer has pinned it (${faults}). Keep the original: garbage collection can delete its blocks`
+      const why =
+        confirmed === 0
+          ? `${pin.cid} is in the pinset, but no peer has pinned it (${faults}). Keep the original: garbage collection can delete its blocks`
+          : `${pin.cid} is in the pinset, but has only ${confirmed} of ${required} required copies (${faults}). Keep the original until these peers are repaired`
       throw new ClusterError('IPFS_FAILED', { why })
     }
     await pause(clock, interval, signal)
