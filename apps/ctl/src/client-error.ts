@@ -34,7 +34,8 @@ export class SilentExit extends Error {
 
 /**
  * The exit codes of Go's ipfs-cluster-ctl (docs/internals/go/cli.md#exit-codes-of-ipfs-cluster-ctl), plus the verdicts of
- * `peers check` (`unsafe`) and of `health` (`warning`, `critical`), and that of a backup or a download that lacks files.
+ * `peers check` (`unsafe`) and of `health` (`warning`, `critical`), and that of a backup or a download that lacks files,
+ * or of an upload that has a single copy.
  */
 export const EXIT = {
   ok: 0,

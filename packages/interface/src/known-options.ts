@@ -65,6 +65,7 @@ const RESULT_KEYS: Keys<SizedPin> & Keys<GlobalPinInfo> & Keys<AddedOutput> = {
   bytes: true,
   existed: true,
   version: true,
+  singleCopy: true,
 }
 
 /**

@@ -2,6 +2,13 @@ import type { PeerId } from './pin.ts'
 import type { AbortOptions } from './runtime.ts'
 import type { PinFault } from './verify.ts'
 
+declare module './ports.ts' {
+  interface AddedOutput {
+    /** Set on the last output if factor -1 has yielded a single copy in a cluster of several peers: why, and the fix. */
+    singleCopy?: string
+  }
+}
+
 /** The replicas of one pin. It is under-replicated if `confirmed < required`, and unavailable if `confirmed` is 0. */
 export interface ReplicaCount {
   /** Number of reachable members whose IPFS node holds the pin. */
@@ -20,8 +27,9 @@ export interface Replication {
   /** The minimum replication factor. For factor -1: the reachable peers, but at least two unless there is only one. */
   readonly required: number
   /**
-   * Whether a peer is known to hold the pin, and only unreachable ones keep it from its minimum. One replica is enough
-   * for factor -1. The pinning service lists such pins as `pinned`. To know that an original can go, use `status`.
+   * Whether the pin is known to have its minimum of replicas, which for factor -1 is two unless there is only one peer.
+   * Those on unreachable peers count if they were confirmed before. The pinning service lists such pins as `pinned`.
+   * To know that an original can go, use `status`.
    */
   readonly isStored: boolean
   /** The names of the peers that should hold the pin, and were skipped. */

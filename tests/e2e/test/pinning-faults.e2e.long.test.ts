@@ -118,7 +118,9 @@ describe('pinning under faults', () => {
     await cluster.startFixed()
     const large = join(cluster.folder, 'large')
     await writeFile(large, randomBytes(3 * 2 ** 20))
-    const added = (await roomy.ctlOk('add', '-Q', large)).trim()
+    const { code, stdout, stderr } = await roomy.ctl('add', '-Q', large)
+    expect({ code, stderr }).toEqual({ code: 6, stderr: expect.stringContaining(`${full.name} has none (it is full)`) })
+    const added = stdout.trim()
     const small = await addText(roomy, 'small', 'there is room for this')
     await pinnedEverywhere(roomy, small, cluster.peers)
     await within(20_000, cluster.peers, async () => {

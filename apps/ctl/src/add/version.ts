@@ -10,7 +10,7 @@ import { requireRaft, requireScopes, VERSION_SCOPES } from '../requirements.ts'
 import { versionIdOf, waitForRequest } from '../wait.ts'
 
 export interface VersionPlan {
-  /** Call this with the last output of the upload. Waits for the replicas if `timeoutMs` is set. */
+  /** Call this with the last output of the upload. Waits for the replicas if `timeoutMs` is set, unless it has a single copy. */
   finish(root: AddedOutput, timeoutMs: number | undefined): Promise<void>
 }
 
@@ -29,7 +29,8 @@ export async function planVersion(
     async finish(root, timeoutMs) {
       const id = versionIdOf(root)
       noteFollowing(previous, 'no longer follows')
-      if (timeoutMs !== undefined) await waitForRequest(session.client, { id }, timeoutMs)
+      if (timeoutMs !== undefined && root.singleCopy === undefined)
+        await waitForRequest(session.client, { id }, timeoutMs)
     },
   }
 }

@@ -6,14 +6,14 @@ import { type AddFlags, addFlags, addOptions } from '../add/flags.ts'
 import { Input } from '../add/input.ts'
 import { printAdded } from '../add/print.ts'
 import { asUsageError, planVersion } from '../add/version.ts'
-import { ClientError, EXIT } from '../client-error.ts'
+import { ClientError } from '../client-error.ts'
 import { defaultName, pinKeepingName, warnIfNotNewest } from '../default-name.ts'
 import { allocationsArgument } from '../peer-arguments.ts'
 import { isLocal, isUrl } from '../sources.ts'
 import { UploadProgress } from '../upload-progress.ts'
 import { type GlobalFlags, outputOf, type Session } from './base-command.ts'
 import { requireReadScope, waitWithProgress } from './pin/status-after.ts'
-import { UploadCommand } from './upload-command.ts'
+import { failIfIncomplete, UploadCommand } from './upload-command.ts'
 
 type Flags = AddFlags & GlobalFlags
 export type Naming = Partial<Pick<AddOptions, 'name' | 'keepExisting' | 'metadata' | 'keep'>>
@@ -45,6 +45,10 @@ contacted peer), and is pinned once all of it has arrived. With --local it is
 sent only to the contacted peer's IPFS daemon, and the allocated peers fetch it
 from there when they pin it.
 
+The command succeeds once the copies exist, also with --local. It fails if there
+are fewer than the minimum factor. If "every peer" yields a single copy, as when
+one of two peers is off or full, the content stays pinned and the exit code is 6.
+
 An upload above 1 MiB sends only the blocks that the cluster lacks. If it is
 interrupted, run the same command again to resume it: the peers keep its blocks
 for 24 hours, unless they run out of space. Go peers and earlier releases
@@ -74,8 +78,9 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
     if (flags.nocopy) throw noCopyError(paths)
     const input = await Input.open(paths, flags)
     if (session === undefined) await printHashes(input, options, flags)
-    else await this.#store(session, input, options, flags)
-    if (input.live?.unreadable.size) throw incompleteError(input.live.unreadable.size)
+    const root = session && (await this.#store(session, input, options, flags))
+    const unreadable = input.live?.unreadable.size
+    failIfIncomplete(root?.singleCopy, unreadable ? incompleteText(unreadable) : undefined)
   }
 
   /** The options that name the pin. */
@@ -88,7 +93,8 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
     return name === undefined ? {} : { name, keepExisting: true }
   }
 
-  async #store(session: Session, input: Input, given: Options, flags: Flags): Promise<void> {
+  /** Returns the last result. */
+  async #store(session: Session, input: Input, given: Options, flags: Flags): Promise<AddedOutput | undefined> {
     const { client } = session
     const { paths, live } = input
     if (flags.wait) await requireReadScope(session, '--wait')
@@ -108,12 +114,17 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
       ? withResends(attempts, () => upload(input.sources(), options))
       : backUp({ client, host, paths, live, options, upload, rereads: flags.reread, onWarning: input.warn }))
     input.reportOmissions()
-    if (given.noPin || last?.cid === undefined) return
+    if (given.noPin || last?.cid === undefined) return last
     const timeoutMs = flags.wait ? flags['wait-timeout'] : undefined
-    if (version !== undefined) return await version.finish(last, timeoutMs)
+    if (version !== undefined) {
+      await version.finish(last, timeoutMs)
+      return last
+    }
     if (last.existed && !given.keepExisting) await pinKeepingName(session, last.cid, options)
     await warnIfNotNewest(session, options.name, last.cid)
-    if (timeoutMs !== undefined) await this.#wait(client, last.cid, options.replicationFactorMin, timeoutMs)
+    if (timeoutMs !== undefined && last.singleCopy === undefined)
+      await this.#wait(client, last.cid, options.replicationFactorMin, timeoutMs)
+    return last
   }
 
   /** Prints the progress and the results, and returns the last of those. */
@@ -164,12 +175,8 @@ const noCopyError = (paths: readonly string[]): ClientError =>
     ? new ClientError('', 'nocopy is not supported: blocks are sent to peers whose IPFS daemons cannot access the URL')
     : new ClientError('', 'nocopy option is only valid for URLs')
 
-const incompleteError = (count: number): ClientError =>
-  new ClientError(
-    '',
-    `this version is incomplete: ${count} ${count === 1 ? 'entry' : 'entries'} could not be read. Fix: change the permissions, or use --ignore PATH`,
-    EXIT.incomplete,
-  )
+const incompleteText = (count: number): string =>
+  `this version is incomplete: ${count} ${count === 1 ? 'entry' : 'entries'} could not be read. Fix: change the permissions, or use --ignore PATH`
 
 async function printHashes(input: Input, options: Options, flags: Flags): Promise<void> {
   const out = outputOf(flags.encoding)

@@ -14,7 +14,7 @@ import { isLocal, nameOf } from '../sources.ts'
 import { StatusLine } from '../status-line.ts'
 import { UploadProgress } from '../upload-progress.ts'
 import type { GlobalFlags, Session } from './base-command.ts'
-import { ignoreFlags, UploadCommand } from './upload-command.ts'
+import { failIfIncomplete, ignoreFlags, UploadCommand } from './upload-command.ts'
 
 /** Each failed attempt means that another edit has succeeded. */
 const ATTEMPTS_MAX = 32
@@ -71,7 +71,8 @@ abstract class EditCommand extends UploadCommand {
           process.stderr.write(
             `warning: ${quoted(name)} is a backup: this edit counts as one of its versions, and the next one will lack it, unless you make it in the saved folder too\n`,
           )
-        return last && (await version.finish(last, flags.wait ? flags['wait-timeout'] : undefined))
+        if (last !== undefined) await version.finish(last, flags.wait ? flags['wait-timeout'] : undefined)
+        return failIfIncomplete(last?.singleCopy)
       } catch (err) {
         line.clear()
         if (attempt === attemptsMax || !(err instanceof RestError && err.code === 'NAME_CHANGED')) asUsageError(err)

@@ -44,10 +44,13 @@ import { UploadProgress } from '../upload-progress.ts'
 import { versionIdOf } from '../wait.ts'
 import { nativePath } from '../walk.ts'
 import type { Session } from './base-command.ts'
-import { ignoreFlags, replicationFlag, UploadCommand } from './upload-command.ts'
+import { failIfIncomplete, ignoreFlags, replicationFlag, UploadCommand } from './upload-command.ts'
 
 /** Any CID does to find out whether a peer lists shares. */
 const EMPTY_CID = 'bafkqaaa'
+
+const UNFINISHED =
+  'An existing site switches to this version once it is replicated. Run the command again then, to finish and get the URL'
 
 const isUnsupported = (err: unknown): err is RestError =>
   err instanceof RestError && err.code === 'ACCOUNTS_UNSUPPORTED'
@@ -183,6 +186,7 @@ $ ipfs-cluster-ctl sites rollback blog`
     const metadata = { [PinKey.fromPublish]: 'true', ...byCid }
     if ('cid' in content) return client.setNamedPin(name, content.cid, { ...replication, metadata }, { keep })
     const upload = await this.#upload(job, content.files, { name, keep: keep ?? 'inherit', metadata })
+    failIfIncomplete(upload.singleCopy, upload.singleCopy && UNFINISHED)
     return { id: versionIdOf(upload), name, cid: upload.cid }
   }
 

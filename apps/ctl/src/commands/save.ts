@@ -64,7 +64,7 @@ A file is read only if its size, times or inode have changed since the last run.
 Sockets, pipes, devices and files that vanish are skipped, and a file that
 changes is stored as it was read. Each is named on standard error. If an entry
 cannot be read, the rest is stored, the last complete version is kept, and the
-exit code is 6.`
+exit code is 6. It is 6 too if only one of several peers could store the version.`
 
   static override flags = {
     ...(Object.fromEntries(flags) as typeof addFlags),

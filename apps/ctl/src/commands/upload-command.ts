@@ -1,7 +1,9 @@
 import { Flags } from '@cluster/cli'
 import type { ErrorCode } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
+import { ClientError, EXIT } from '../client-error.ts'
 import { pinByCidFlags } from '../flags.ts'
+import { escapeError } from '../format/escape.ts'
 import type { StatusLine } from '../status-line.ts'
 import type { UploadProgress } from '../upload-progress.ts'
 import { BaseCommand } from './base-command.ts'
@@ -25,6 +27,12 @@ const DISCONNECTED = [0, 502, 503, 504]
 /** Whether an upload was cut off. After any other failure, another attempt may well fail in the same way. */
 export const isInterruption = (err: unknown): boolean =>
   err instanceof RestError && (err.code === undefined ? DISCONNECTED.includes(err.status) : OUTAGES.includes(err.code))
+
+/** Ends a command whose upload is pinned, but falls short in the given ways. */
+export function failIfIncomplete(...shortfalls: readonly (string | undefined)[]): void {
+  const text = shortfalls.flatMap((shortfall) => (shortfall ? escapeError(shortfall) : [])).join('\n')
+  if (text !== '') throw new ClientError('', text, EXIT.incomplete)
+}
 
 /** Without the short name that it has in `pin add`: for an upload, -r means --recursive. */
 export const replicationFlag = {

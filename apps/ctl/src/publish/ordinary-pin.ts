@@ -1,6 +1,7 @@
 import { type CidText, isUnsetTime, kindOf, pinViews } from '@cluster/interface'
 import { shareUrl, startSharing } from '@cluster/rest-api/client'
 import { waitWithProgress } from '../commands/pin/status-after.ts'
+import { failIfIncomplete } from '../commands/upload-command.ts'
 import { escapeError } from '../format/escape.ts'
 import { isVersion, lookUp, quoted } from '../pin-names.ts'
 import { unlessGone } from '../unless-gone.ts'
@@ -47,12 +48,13 @@ async function keepPinned(job: Job, cid: CidText, name: string): Promise<void> {
 /** `why` says why a name has not become a site. */
 export async function finishOrdinaryPin(
   job: Job,
-  { cid, existed }: Pick<Upload, 'cid' | 'existed'>,
+  { cid, existed, singleCopy }: Pick<Upload, 'cid' | 'existed' | 'singleCopy'>,
   name: string,
   why: string | undefined,
 ): Promise<void> {
   const { client, content, gateway, replication, timeoutMs } = job
   if (existed) await keepPinned(job, cid, name)
+  failIfIncomplete(singleCopy, singleCopy && 'Run the command again once it is replicated, to get the URL')
   const minimum = await client.allocation(cid).then(
     (pin) => pin.replicationFactorMin,
     () => replication.replicationFactorMin,

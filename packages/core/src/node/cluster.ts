@@ -84,9 +84,9 @@ import {
 } from '../membership/peers/index.ts'
 import type { Placement } from '../replication/placement/index.ts'
 import type { AccountService } from '../services/accounts/index.ts'
-import type { InputDeps } from '../services/content/adder/input.ts'
 import type { GcDeps } from '../services/content/gc.ts'
 import {
+  type AddDeps,
   addBlocks,
   addInput,
   collectGarbage,
@@ -141,7 +141,7 @@ export interface ClusterDeps {
   readonly peersDeps: PeersDeps
   readonly undoDeps: UndoDeps
   readonly bulkDeps: BulkDeps
-  readonly addDeps: InputDeps
+  readonly addDeps: AddDeps
   readonly filesDeps: FilesDeps
   readonly gcDeps: GcDeps
   readonly verifyDeps: VerifyDeps

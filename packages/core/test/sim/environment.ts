@@ -17,8 +17,8 @@ export type Invariant =
   /** The same as for `drain`. */
   | 'removal'
   /**
-   * The blocks of an acknowledged add are on the members, and stay there until they are pinned. In a run of uploads,
-   * they stay until the unpin.
+   * The blocks of an acknowledged add are on as many members as its minimum, and stay there until they are pinned. In a
+   * run of uploads, they stay until the unpin.
    */
   | 'add'
   /**

@@ -74,9 +74,10 @@ export class Operator {
 
   async add(preferred?: Host): Promise<void> {
     const content = this.newContent()
-    const isAdded = await this.#write('add', content, preferred, (api, options, placement) =>
-      addDag(api, content.dag, placement, options),
-    )
+    const isAdded = await this.#write('add', content, preferred, async (api, options, placement) => {
+      await addDag(api, content.dag, placement, options)
+      this.#world.oracle.checkCopies(content, placement.replicationFactorMin)
+    })
     if (isAdded) this.#world.oracle.afterAdd(content)
   }
 

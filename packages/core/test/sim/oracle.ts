@@ -118,6 +118,13 @@ export class Oracle {
     content.isOnlyUploaded = false
   }
 
+  /** Call this at the moment when an add succeeds. */
+  checkCopies({ dag, hitAt }: Content, minimum: number): void {
+    const held = this.#world.hosts.filter(({ ipfs }) => dag.blocks.every(({ cid }) => ipfs.blocks.has(cid))).length
+    if (hitAt < 0 && held < minimum)
+      this.#world.violate('add', `the add of ${dag.cid} was acknowledged with ${held} of ${minimum} copies`)
+  }
+
   afterAdd(content: Content): void {
     const { dag } = content
     if (content.hitAt >= 0 || this.#world.members.some(({ ipfs }) => ipfs.holds(dag))) return

@@ -1,4 +1,4 @@
-import type { AbortOptions, AddOptions, ClusterApi, UploadPart } from '@cluster/interface'
+import type { AbortOptions, AddedOutput, AddOptions, ClusterApi, UploadPart } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { CarBufferWriter } from '@ipld/car'
 import { addOptions, collect, pieces, upload } from '../support/uploads.ts'
@@ -18,8 +18,13 @@ export interface Sending extends AbortOptions {
 const FORMAT = { cidVersion: 1, rawLeaves: true, chunker: `size-${CHUNK_BYTES}` } as const
 const SHARDED = { shard: true, shardSize: BigInt(3.5 * CHUNK_BYTES) }
 
-/** Uploads a DAG as a client would. */
-export async function addDag(api: ClusterApi, dag: Dag, pin: Partial<AddOptions>, sending: Sending): Promise<void> {
+/** Uploads a DAG as a client would, and returns the last result. */
+export async function addDag(
+  api: ClusterApi,
+  dag: Dag,
+  pin: Partial<AddOptions>,
+  sending: Sending,
+): Promise<AddedOutput> {
   const { kind, signal } = sending
   const call = signal ? { signal } : {}
   const options = addOptions({ ...FORMAT, ...pin, local: kind === 'local', ...(kind === 'sharded' && SHARDED) })
@@ -28,8 +33,10 @@ export async function addDag(api: ClusterApi, dag: Dag, pin: Partial<AddOptions>
     if (kind === 'incremental' && api.addBlocks) return api.addBlocks(partsOf(api, dag, sending), options, call)
     return api.add(upload({ type: 'file', path: 'file', content: halves(dag.bytes, sending) }), options, call)
   }
-  const cids = (await collect(send())).map(({ cid }) => cid)
-  if (!cids.includes(dag.cid)) throw new RangeError(`the add of ${dag.cid} returned ${cids}`)
+  const outputs = await collect(send())
+  const [cids, last] = [outputs.map(({ cid }) => cid), outputs.at(-1)]
+  if (!last || !cids.includes(dag.cid)) throw new RangeError(`the add of ${dag.cid} returned ${cids}`)
+  return last
 }
 
 async function* halves(bytes: Uint8Array, { midway }: Sending): AsyncGenerator<Uint8Array> {

@@ -62,7 +62,9 @@ it.each([
   for (let n = 0; n < 50; n++) {
     await world.run(collect(world.first.cluster.add(`upload ${n}`, { local })))
     await world.clock.advance(200)
-    expect(await verdict(n % 3)).toMatchObject({ status: 'healthy', detail: expect.stringContaining('being pinned') })
+    // A local upload has waited for other peers, so its pin may be complete.
+    const detail = local ? expect.any(String) : expect.stringContaining('being pinned')
+    expect(await verdict(n % 3)).toMatchObject({ status: 'healthy', detail })
     const { cluster } = world.peer((n + 1) % 3)
     expect([(await world.run(cluster.conditions())).present, cluster.alerts()]).toEqual([[], []])
   }

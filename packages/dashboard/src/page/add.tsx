@@ -221,7 +221,8 @@ const Result = ({ cid, name, isFile, existed }: { cid: string; name: string; isF
 
 const Upload = (state: UploadState) => {
   const { phase, sent, size, root, error, files, nameNote } = state
-  const title = { sending: t.sending, storing: t.storing, done: t.done, failed: t.failed }[phase]
+  const done = root?.singleCopy === undefined ? t.done : t.singleCopy
+  const title = { sending: t.sending, storing: t.storing, done, failed: t.failed }[phase]
   const isPlain = !entered.value.car && !entered.value['wrap-with-directory']
   const isRunning = phase === 'sending' || phase === 'storing'
   return (
@@ -243,6 +244,13 @@ const Upload = (state: UploadState) => {
           <button type="button" class="button" onClick={forgetUpload}>
             {t.again}
           </button>
+        </div>
+      )}
+      {root?.singleCopy !== undefined && (
+        <div class="result">
+          <p class="banner" role="alert">
+            {root.singleCopy}
+          </p>
         </div>
       )}
       {nameNote !== undefined && error === undefined && !root?.existed && (

@@ -217,6 +217,7 @@ export const texts = {
     sending: 'Uploading',
     storing: 'Upload complete, storing on peers',
     done: 'Added',
+    singleCopy: 'Added, but only one peer has a copy',
     failed: 'Upload failed',
     sent: (sent: string, size: string) => `${sent} of ${size}`,
     total: (n: number, size: string) => `${count(n, 'file', 'files')}, ${size}`,

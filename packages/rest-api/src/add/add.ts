@@ -104,16 +104,22 @@ export const uploadHandlers = ({ api, clock }: AddDeps) => {
     failure: (message) => errorBody(500, message).trimEnd(),
     json: (res, status, text, headers) => writeJson(res, status, `${text}\n`, [...JSON_TYPE, ...headers]),
   }
+  const goResponder: AddResponseFormat = {
+    ...responder,
+    encode: ({ singleCopy: _, ...output }) => addedOutput.encode(output),
+  }
   const handlerOf =
-    (adderFor: (contentType: string) => Adder, { answersAtEnd = false } = {}) =>
+    (adderFor: (contentType: string) => Adder, { answersAtEnd = false, isGoRoute = false } = {}) =>
     async (request: RestRequest, reply: FastifyReply) => {
       const add = adderFor(request.header('content-type'))
       const names = withoutKuboNames(request.query)
       const parsed = parseAddOptions(names, clock, request.knownPeers)
-      await respondToAdd({ clock, responder }, { request, res: hijackReply(reply), add, parsed, answersAtEnd })
+      const res = hijackReply(reply)
+      const format = isGoRoute && !wantsNdjson(res.req) ? goResponder : responder
+      await respondToAdd({ clock, responder: format }, { request, res, add, parsed, answersAtEnd })
     }
   return {
-    add: handlerOf((contentType) => multipartAdder(api, boundaryOf(contentType))),
+    add: handlerOf((contentType) => multipartAdder(api, boundaryOf(contentType)), { isGoRoute: true }),
     upload: handlerOf((contentType) => multipartAdder(api, boundaryOf(contentType)), { answersAtEnd: true }),
     addBlocks: handlerOf((contentType) => blocksAdder(api, contentType)),
   }

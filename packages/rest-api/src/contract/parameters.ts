@@ -159,7 +159,10 @@ export const ADD_OPTIONS: readonly Parameter[] = [
     'hamt-size-estimation',
     'what counts towards the 256 KiB above which a directory becomes a HAMT: links (default) or block',
   ),
-  boolean('local', 'store the blocks only on the contacted peer, from which the other allocated peers then fetch them'),
+  boolean(
+    'local',
+    'store the blocks only on the contacted peer, from which the other allocated peers then fetch them; the response waits for the minimum of copies',
+  ),
   boolean('wrap-with-directory', 'wrap the upload in a directory'),
   boolean('progress', 'also report the number of bytes read so far'),
   boolean('stream-channels', 'stream the response line by line while adding; the default is true'),

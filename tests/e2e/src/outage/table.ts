@@ -12,9 +12,6 @@ const ACCOUNT = 'accounts create $NAME'
 const TOKEN = 'TOKEN=tokens create $NAME --label laptop'
 const REQUEST = '--account $NAME pin add --name photo $EVERYWHERE'
 const WAIT = '--wait --wait-timeout 20s'
-const SHORT_WAIT = '--wait --wait-timeout 8s'
-/** A wait for a replica fails at once, or times out if the pin is queued on a peer whose IPFS node is down. */
-const WAIT_FAILS = [1, 62]
 const PEER_IS_DOWN = ['stopped', 'unreachable'] as const
 
 const isPinned = (cid: string) => ({ line: `status --no-table ${cid}`, prints: ['$HERE * PINNED', '$OTHER * PINNED'] })
@@ -27,10 +24,11 @@ export const TABLE: Readonly<Record<string, readonly Row[]>> = {
   add: [
     // This row comes first, since the upload is refused once the metrics of the absent peer have expired.
     {
-      line: `add -Q --replication 3 ${SHORT_WAIT} --name $NAME $FILE`,
-      needsPeer: { why: 'three replicas need three peers', code: WAIT_FAILS },
-      after: ['pin rm $NAME'],
+      line: 'add -Q --replication 3 --name $NAME $FILE',
+      needsPeer: { why: 'three replicas need three peers', code: 2 },
     },
+    { line: 'add -Q $FILE', effect: isPinned('$OUTPUT') },
+    { line: 'add -Q --local $FILE', effect: isPinned('$OUTPUT') },
     { line: `add -Q ${WAIT} $FILE`, effect: isPinned('$OUTPUT') },
     { line: `add -Q --replication 2 ${WAIT} $FILE`, effect: isPinned('$OUTPUT') },
     { line: `add -Q --replication 1 ${WAIT} $FILE`, effect: { line: 'cat $OUTPUT', prints: '$NAME' } },
@@ -122,7 +120,7 @@ export const TABLE: Readonly<Record<string, readonly Row[]>> = {
     {
       given: ['add --name $NAME --wait $FILE', 'pin rm $NAME'],
       line: 'history --purge --yes',
-      needsPeer: { why: 'each peer ends its own grace period', code: 1 },
+      needsPeer: { why: 'each peer ends its own grace period', code: 1, outages: PEER_IS_DOWN },
     },
   ],
   undo: [{ given: [PINNED, 'pin rm $NAME'], line: 'undo $NAME', effect: isPinned('$CID') }],

@@ -3,7 +3,7 @@
 export { ReplicaChecker } from './check/checker.ts'
 export { type ScrubStore, scrubFile } from './check/record.ts'
 export { BlockReader, type Pulling } from './read/reader.ts'
-export type { Vacancies } from './send/destination-set.ts'
+export type { Receipt, Vacancies } from './send/destination-set.ts'
 export { BlockSender } from './send/sender.ts'
 export type { Transfer } from './send/transfer.ts'
 export type { Collections } from './store/collections.ts'

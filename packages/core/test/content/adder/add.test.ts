@@ -255,26 +255,26 @@ describe('the placement of an add', () => {
 })
 
 describe('failures of an add', () => {
-  it('drops a failing destination, which stays allocated if no peer can replace it', async () => {
+  it('drops a failing destination if the minimum does not need it', async () => {
     world.crash(1)
     const big = Uint8Array.from({ length: 3_000_000 }, (_, i) => (i * i) >> 8)
-    const lines = await add(factors(3), file('big', big))
-    expect(lines.at(-1)?.allocations).toContain(PEERS[1])
+    const lines = await add({ replicationFactorMin: 2, replicationFactorMax: 3 }, file('big', big))
+    expect(lines.at(-1)?.allocations).not.toContain(PEERS[1])
     expect(world.peer(2).ipfs.blocks.size).toBe(world.first.ipfs.blocks.size)
-    expect(world.first.state.pins.get(lines.at(-1)?.cid ?? '')?.allocations).toHaveLength(3)
+    expect(world.first.state.pins.get(lines.at(-1)?.cid ?? '')?.allocations).toHaveLength(2)
   })
 
   it.each([100, 9_000_000])('drops a destination whose IPFS hangs after a timeout: %i bytes', async (length) => {
     world.peer(1).ipfs.hung = true
     const random = Uint8Array.from({ length }, (_, i) => (i * i) >> 8)
     let lines: AddedOutput[] | undefined
-    const adding = add(factors(3), file('big', random)).then((all) => {
+    const adding = add({ replicationFactorMin: 2, replicationFactorMax: 3 }, file('big', random)).then((all) => {
       lines = all
     })
     for (let i = 0; lines === undefined && i < 1_000; i++) await world.clock.advance(100)
     expect(lines).toHaveLength(1)
     await adding
-    expect(world.first.state.pins.get(lines?.[0]?.cid ?? '')?.allocations).toHaveLength(3)
+    expect(world.first.state.pins.get(lines?.[0]?.cid ?? '')?.allocations).toHaveLength(2)
     expect(world.peer(2).ipfs.blocks.size).toBe(world.first.ipfs.blocks.size)
   })
 

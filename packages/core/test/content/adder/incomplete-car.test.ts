@@ -54,7 +54,7 @@ describe.each([{}, { shard: true, shardSize: 130n }])('a CAR file, added with %o
   it('may lack blocks that any peer has', async () => {
     store(1, folder)
     store(2, x, y)
-    await add(root, [root, z], { ...options, local: true })
+    await world.run(add(root, [root, z], { ...options, local: true }))
     expect(isPinned(root)).toBe(true)
   })
 

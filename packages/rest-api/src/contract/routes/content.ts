@@ -31,6 +31,10 @@ export const addedOutput = s.named('AddedOutput', () =>
     allocations: s.omitEmpty(s.orUndefined(s.strings(s.peerId))),
     existed: s.optional(s.onlyTrue),
     version: s.optional(s.string, 'with `keep`, on the last line: the ID of the pin request of the version'),
+    singleCopy: s.optional(
+      s.string,
+      'on the last line, if factor -1 has yielded a single copy in a cluster of several peers: why, and the fix. `POST /add` sends it only with `Accept: application/x-ndjson`',
+    ),
   }),
 )
 

@@ -12,7 +12,7 @@ export function wireAccounts(
     following,
   }: Pick<AccountServiceDeps, 'placement' | 'status' | 'pins' | 'sites' | 'following'>,
 ): AccountService {
-  const { self, version, clock, random, remote, settings, logger, consensus, history } = inputs.common
+  const { self, version, clock, random, remote, isConnected, settings, logger, consensus, history } = inputs.common
   const { credentials, peerSet, gate, pinset, gatedPinset, view, changes, policy, steadyClock } = inputs.common
   const { capacity } = inputs.capacity
   const { adminStates, monitor, peerNames } = inputs.membership
@@ -36,6 +36,7 @@ export function wireAccounts(
     adminStates,
     monitor,
     peerNames,
+    isConnected,
     checker,
     collections: inputs.storage.blockStore.collections,
     sender,

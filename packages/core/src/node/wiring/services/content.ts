@@ -1,6 +1,5 @@
 import { Reclaimer } from '../../../capacity/reclaimer.ts'
 import { isAnyCollectable } from '../../../replication/retention/index.ts'
-import type { InputDeps } from '../../../services/content/adder/input.ts'
 import type { GcDeps } from '../../../services/content/gc.ts'
 import { type AddDeps, collectUnattended, type FilesDeps } from '../../../services/content/index.ts'
 import type { RepoStatDeps } from '../../../services/content/repo-stat.ts'
@@ -8,7 +7,7 @@ import type { VerifyDeps } from '../../../services/content/verify.ts'
 import type { ServiceInputs } from './inputs.ts'
 
 export interface ContentParts {
-  readonly addDeps: InputDeps
+  readonly addDeps: AddDeps
   readonly filesDeps: FilesDeps
   readonly verifyDeps: VerifyDeps
   readonly repoStatDeps: RepoStatDeps
@@ -24,7 +23,7 @@ export function wireContent(
   inputs: ServiceInputs,
   { pins, placement }: Pick<AddDeps, 'pins' | 'placement'>,
 ): ContentParts {
-  const { self, clock, random, remote, logger, consensus } = inputs.common
+  const { self, clock, random, remote, isConnected, logger, consensus } = inputs.common
   const { peerSet, pinset, gatedPinset, policy, failureLog } = inputs.common
   const { capacity } = inputs.capacity
   const { adminStates, identity, monitor, peerNames } = inputs.membership
@@ -41,6 +40,7 @@ export function wireContent(
       adminStates,
       monitor,
       peerNames,
+      isConnected,
       sender,
       reader,
       pins,

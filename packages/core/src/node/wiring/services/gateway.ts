@@ -18,10 +18,10 @@ export function wireGateway(
   inputs: ServiceInputs,
   { pins, placement }: Pick<AddDeps, 'pins' | 'placement'>,
 ): GatewayParts {
-  const { self, clock, remote, host, logger, consensus, history } = inputs.common
+  const { self, clock, remote, isConnected, host, logger, consensus, history } = inputs.common
   const { isRestart, peerSet, pinset, gatedPinset, policy, rawIpfs } = inputs.common
   const { operations, capacity } = inputs.capacity
-  const { adminStates, monitor } = inputs.membership
+  const { adminStates, monitor, peerNames } = inputs.membership
   const { reader, sender } = inputs.storage
   const blocks = wireBlockSource(inputs)
   operations.on('pinned', (cid) => blocks.fetched(cid))
@@ -48,6 +48,8 @@ export function wireGateway(
     capacity,
     adminStates,
     monitor,
+    peerNames,
+    isConnected,
     sender,
     reader,
     pins,

@@ -21,7 +21,7 @@ export async function commitRoot(job: Job, wanted: Pin, { cid, ...sized }: Root)
     if (existing.type === PinType.data && existing.maxDepth === 0)
       await deps.pins.pin({ ...existing, ...RECURSIVE }, options)
     const { allocations } = existing
-    await outputs.push({ name: '', cid, bytes: undefined, size: undefined, allocations, existed: true })
+    await outputs.push({ name: '', cid, bytes: undefined, size: undefined, allocations, existed: true }, true)
     return existing
   }
   const version = await owner?.pin(wanted, sized)

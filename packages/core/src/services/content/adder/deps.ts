@@ -2,7 +2,7 @@ import type { CidText, Clock, ConsensusSession, Logger, Monitor, PeerId, PeerSet
 import type { Capacity } from '../../../capacity/capacity.ts'
 import type { ConsensusPolicy } from '../../../common/consensus-policy.ts'
 import type { RemotePeers } from '../../../common/rpc/remote-peers.ts'
-import type { AdminStates } from '../../../membership/peers/index.ts'
+import type { AdminStates, PeerNames } from '../../../membership/peers/index.ts'
 import type { Placement } from '../../../replication/placement/index.ts'
 import type { BlockReader, BlockSender } from '../../../storage/blocks/index.ts'
 import type { PinService } from '../../pins/index.ts'
@@ -14,6 +14,8 @@ export interface AddDeps {
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly adminStates: Pick<AdminStates, 'has'>
   readonly monitor: Pick<Monitor, 'latest' | 'latestOf'>
+  readonly peerNames: Pick<PeerNames, 'list' | 'nameOf' | 'nodeOf'>
+  readonly isConnected: (peer: PeerId) => boolean
   readonly state: { get(cid: CidText): Promise<Pin | undefined> }
   readonly pins: Pick<PinService, 'pin' | 'withFactors' | 'beginSharded'>
   readonly placement: Pick<Placement, 'allocate' | 'replacements' | 'isUp' | 'reserve' | 'rooms'>

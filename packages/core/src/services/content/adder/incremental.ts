@@ -1,16 +1,14 @@
 import { verifyBlock } from '@cluster/importer'
 import type { AddedOutput, AddOptions, CidText, UploadPart } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
-import { Deadline, unlessAborted } from '@cluster/runtime'
 import { sizeFromRoot } from '../../../capacity/root-size.ts'
 import { refuseUnsupported, run, type UploadOptions } from './add.ts'
 import { blockReader, DagCheck } from './dag-check.ts'
 import type { AddDeps } from './deps.ts'
 import { type Job, type Root, refuse } from './job.ts'
+import { withKeepAlive } from './keep-alive.ts'
 import { Upload } from './upload.ts'
 
-/** Proxies close a response that is silent for a minute, and completing a large DAG takes longer. */
-const KEEP_ALIVE_MS = 10_000
 const KEY_MAX = 64
 
 /** Adds a DAG that the client has built, and of which it sends only the blocks that the cluster lacks. */
@@ -81,16 +79,4 @@ async function replay(parts: AsyncIterable<UploadPart>, upload: Upload, job: Job
     return sized.map((root) => ({ ...root, isDeclared: true }))
   }
   return await withKeepAlive(finish(), job)
-}
-
-async function withKeepAlive<T>(work: Promise<T>, { deps, outputs }: Job): Promise<T> {
-  for (;;) {
-    using interval = new Deadline(deps.clock, KEEP_ALIVE_MS)
-    try {
-      return await unlessAborted(work, interval.signal)
-    } catch (err) {
-      if (err !== interval.signal.reason) throw err
-    }
-    await outputs.push({ name: '', cid: undefined, bytes: undefined, size: undefined, allocations: undefined })
-  }
 }

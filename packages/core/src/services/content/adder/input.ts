@@ -10,12 +10,9 @@ import {
   type PartialAddOptions,
   rejectUnknownPinOptions,
 } from '@cluster/interface'
-import type { PeerNames } from '../../../membership/peers/index.ts'
 import { type AdminUpload, add, addCar, type UploadOptions } from './add.ts'
 import type { AddDeps } from './deps.ts'
 import { refuse } from './job.ts'
-
-export type InputDeps = AddDeps & { readonly peerNames: Pick<PeerNames, 'list'> }
 
 const CHOICES: Readonly<Record<string, readonly unknown[]>> = {
   format: ['unixfs', 'car'],
@@ -42,7 +39,7 @@ function refuseInvalid(given: PartialAddOptions): void {
   }
 }
 
-function optionsOf({ peerNames }: InputDeps, given: PartialAddOptions = {}): AddOptions {
+function optionsOf({ peerNames }: AddDeps, given: PartialAddOptions = {}): AddOptions {
   // Up to 1.1.0, callers had to pass every option, and could add keys of their own.
   const isComplete = DEFAULTS.entries().every(([name, value]) => value === undefined || name in given)
   if (!isComplete) rejectUnknownPinOptions(given, 'add')
@@ -58,7 +55,7 @@ async function* copied(content: AsyncIterable<Uint8Array>): AsyncIterable<Uint8A
 
 /** Adds what the REST client takes: any input, partial options and peers by name. */
 export async function* addInput(
-  deps: InputDeps,
+  deps: AddDeps,
   upload: AdminUpload,
   input: AddInput,
   given?: PartialAddOptions,

@@ -12,7 +12,7 @@ const WEIGHT_MAX = 256 * 1024
 const weightOf = ({ name }: Item): number => 256 + name.length
 
 /**
- * The response to an add. The last root's result is held back until its pin is committed, because clients take that CID
+ * The response to an add. The last root's result is held back until its pin and its copies exist, because clients take that CID
  * as proof of success. Results keep their order, so those that follow a held one are held too.
  */
 export class Outputs implements AsyncIterable<AddedOutput> {
@@ -68,6 +68,13 @@ export class Outputs implements AsyncIterable<AddedOutput> {
     const last = this.#held.at(-1)
     if (last?.cid === cid) this.#held[this.#held.length - 1] = { ...last, version }
     else await this.push({ name: '', cid, bytes: undefined, size: undefined, allocations: undefined, version }, true)
+  }
+
+  /** Marks the last result, whichever root it is of, since clients take that for the outcome. */
+  async reportSingleCopy(cid: CidText | undefined, singleCopy: string): Promise<void> {
+    const last = this.#held.at(-1)
+    if (last !== undefined) this.#held[this.#held.length - 1] = { ...last, singleCopy }
+    else await this.push({ name: '', cid, bytes: undefined, size: undefined, allocations: undefined, singleCopy }, true)
   }
 
   /** Call this after the commit. */

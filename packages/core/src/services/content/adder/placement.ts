@@ -1,7 +1,8 @@
 import { type AbortOptions, type AddOptions, type PeerId, type Pin, type PinOptions, pinOf } from '@cluster/interface'
 import { assertWritable } from '../../../common/consensus.ts'
 import { livePeers } from '../../../membership/peers/index.ts'
-import type { Vacancies } from '../../../storage/blocks/index.ts'
+import type { Receipt, Vacancies } from '../../../storage/blocks/index.ts'
+import { assertMinimum } from './copies.ts'
 import type { AddDeps } from './deps.ts'
 import type { Job } from './job.ts'
 
@@ -97,17 +98,20 @@ export async function replacementsOf(
 
 /**
  * Allocates an add to the peers that have stored it. If they are fewer than its minimum, other peers have to fetch it when
- * they pin it. A destination that has failed is the last resort.
+ * they pin it. Throws if there are too few of those.
  */
 export async function allocatedAsStored(
   job: Job,
   planned: Destinations,
-  { receivers, chosen }: Omit<Vacancies, 'count'>,
+  { receipt, chosen }: { readonly receipt: Receipt; readonly chosen: readonly PeerId[] },
 ): Promise<Destinations> {
   if (!planned.areReplaceable) return planned
-  const count = Math.max(0, planned.pin.replicationFactorMin - receivers.length)
+  const { receivers } = receipt
+  const minimum = planned.pin.replicationFactorMin
+  const count = Math.max(0, minimum - receivers.length)
   const spare = count === 0 ? [] : await replacementsOf(job, planned, { count, receivers, chosen })
-  const allocations = [...new Set([...receivers, ...spare, ...chosen])].slice(0, receivers.length + count)
+  const allocations = [...receivers, ...spare]
+  if (!job.addOptions.noPin) assertMinimum(job, minimum, allocations, receipt)
   return { ...planned, allocations, pin: { ...planned.pin, allocations } }
 }
 

@@ -1,5 +1,5 @@
 import { hasherNamed } from '@cluster/importer'
-import { type Block, type CidText, type PeerId, type Pin, PinType, pinOf } from '@cluster/interface'
+import { type Block, type CidText, type Pin, PinType, pinOf } from '@cluster/interface'
 import { isIdentity } from '@cluster/interface/forms'
 import { CidSet } from '@cluster/pinset'
 import { within } from '@cluster/runtime'
@@ -10,7 +10,7 @@ import { linkChunks } from '../../../common/links.ts'
 import { logPinned } from '../../../common/log-lines.ts'
 import type { Transfer } from '../../../storage/blocks/index.ts'
 import type { PartPins } from '../../pins/index.ts'
-import { awaitProtected } from './await-protected.ts'
+import { awaitCopies, type Committed } from './copies.ts'
 import { type Job, type Root, refuse, type Sink } from './job.ts'
 import type { Imported } from './outputs.ts'
 import { pinOptionsOf } from './placement.ts'
@@ -46,7 +46,7 @@ export class Sharder implements Sink {
   readonly #shards: CID[] = []
   /** The shards that are stored, with the pins that have yet to be committed. */
   readonly #uncommitted = new Map<Shard, Pin>()
-  readonly #done: { readonly pin: Pin; readonly receivers: readonly PeerId[] }[] = []
+  readonly #done: Committed[] = []
   readonly #pins: PartPins
   #root: Pin | undefined
   #total = 0n
@@ -100,7 +100,7 @@ export class Sharder implements Sink {
     const { deps, addOptions, outputs, signal } = this.#job
     await this.flush()
     for (const [shard, pin] of this.#uncommitted) await this.#commit(shard, pin)
-    for (const { pin, receivers } of this.#done) await awaitProtected(deps, pin, receivers, signal)
+    const singleCopy = await awaitCopies(this.#job, this.#done)
     const { root: dag, blocks } = linkNodes(this.#shards)
     const transfer = deps.sender.open([deps.self], { bytesMax: Number.MAX_SAFE_INTEGER }, signal)
     this.#dagTransfer = transfer
@@ -119,6 +119,7 @@ export class Sharder implements Sink {
     this.#root = { ...pinOf(root, options), type: PinType.meta, maxDepth: 0, reference: dag.toString() }
     await this.#pins.finish(this.#root, { signal })
     await outputs.push({ name, cid: dag.toString(), bytes: undefined, size: this.#total, allocations: undefined })
+    if (singleCopy !== undefined) await outputs.reportSingleCopy(root, singleCopy)
     return this.#root
   }
 
@@ -193,7 +194,7 @@ export class Sharder implements Sink {
   async #commit(shard: Shard, request: Pin): Promise<void> {
     this.#renewLeases()
     const pin = await this.#pins.pin(request, { signal: this.#job.signal })
-    this.#done.push({ pin, receivers: await shard.upload.confirm([pin.cid]) })
+    this.#done.push({ pin, minimum: pin.replicationFactorMin, receipt: await shard.upload.confirm([pin.cid]) })
     this.#uncommitted.delete(shard)
   }
 }

@@ -3,11 +3,12 @@ import { cidFromBytes } from '@cluster/interface/forms'
 import { yieldToEventLoop } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { BATCH_BLOCKS, BATCH_BYTES, SMALL_BYTES } from '../../../common/rpc/uploads.ts'
-import type { Transfer, Vacancies } from '../../../storage/blocks/index.ts'
-import { awaitProtected } from './await-protected.ts'
+import type { Receipt, Transfer, Vacancies } from '../../../storage/blocks/index.ts'
 import { commitRoot } from './commit.ts'
+import { awaitCopies } from './copies.ts'
 import { dagBlocks } from './dag-blocks.ts'
 import type { Job, Root, Sink } from './job.ts'
+import { withKeepAlive } from './keep-alive.ts'
 import type { Imported } from './outputs.ts'
 import { allocatedAsStored, type Destinations, fallbackOf, placementOf, replacementsOf } from './placement.ts'
 import { assertFitForVersion } from './version-root.ts'
@@ -118,12 +119,14 @@ export class Upload implements Sink {
     const pins: Pin[] = []
     for (const root of job.addOptions.noPin ? [] : roots)
       pins.push(await commitRoot(job, { ...pin, cid: root.cid }, root))
-    const receivers = await this.confirm(cids)
-    for (const pin of pins) await awaitProtected(job.deps, pin, receivers, job.signal)
+    const receipt = await this.confirm(cids)
+    const committed = pins.map((each) => ({ pin: each, minimum: pin.replicationFactorMin, receipt }))
+    const singleCopy = await withKeepAlive(awaitCopies(job, committed), job)
+    if (singleCopy !== undefined) await job.outputs.reportSingleCopy(cids.at(-1), singleCopy)
   }
 
-  /** Call this once the roots are in the pinset. Returns the peers that have all blocks. */
-  async confirm(roots: readonly CidText[]): Promise<readonly PeerId[]> {
+  /** Call this once the roots are in the pinset. */
+  async confirm(roots: readonly CidText[]): Promise<Receipt> {
     return (await this.#start()).confirm(roots)
   }
 

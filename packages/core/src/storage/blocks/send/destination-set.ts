@@ -18,6 +18,14 @@ export interface Vacancies {
   readonly receivers: readonly PeerId[]
 }
 
+/** What has become of the peers that were chosen for an upload. */
+export interface Receipt {
+  /** Those that have stored all blocks. */
+  readonly receivers: readonly PeerId[]
+  /** The error of each of the others. */
+  readonly failures: ReadonlyMap<PeerId, unknown>
+}
+
 export interface DestinationTerms {
   /** Set if the client sends only blocks that no peer has. All attempts at one such upload have the same `key`. */
   readonly incremental?: { readonly key: string } | undefined
@@ -68,6 +76,12 @@ export class DestinationSet {
   /** The chosen peers that have not failed. */
   get receivers(): readonly PeerId[] {
     return this.#chosen.filter((peer) => this.alive([peer]).length > 0)
+  }
+
+  get receipt(): Receipt {
+    const { receivers } = this
+    const failed = this.all.filter(({ peer }) => this.#chosen.includes(peer) && !receivers.includes(peer))
+    return { receivers, failures: new Map(failed.map(({ peer, failure }) => [peer, failure])) }
   }
 
   /** Final after `choose`. */

@@ -12,7 +12,7 @@ import { PEER_TIMEOUT_MS, within } from '@cluster/runtime'
 import { BATCH_BLOCKS, BATCH_BYTES, SMALL_BYTES } from '../../../common/rpc/uploads.ts'
 import { type SendDeps, storeOn, trustedPeers } from './deps.ts'
 import type { Destination } from './destination.ts'
-import { DestinationSet, type DestinationTerms, isAlive } from './destination-set.ts'
+import { DestinationSet, type DestinationTerms, isAlive, type Receipt } from './destination-set.ts'
 
 /**
  * How long a batch waits for more blocks. A destination learns of an upload by its first batch, and a slow upload
@@ -48,7 +48,7 @@ export interface TransferTerms extends DestinationTerms {
  *
  * Invariant: `confirm` resolves only if a member has stored every block, and its lease has lasted from its first block
  * until the commit. Anything else drops a destination, and `#assertAlive` fails the upload when none is left. A peer
- * that takes a stream has no lease to confirm: see `awaitProtected`.
+ * that takes a stream has no lease to confirm: see `awaitCopies`, which also counts the copies.
  */
 export class Transfer {
   readonly destinations: DestinationSet
@@ -186,19 +186,16 @@ export class Transfer {
     }
   }
 
-  /**
-   * Call this after the roots are committed, since a peer can be removed or lose its lease until then. Returns the
-   * peers that have all blocks.
-   */
-  async confirm(roots: readonly CidText[]): Promise<readonly PeerId[]> {
+  /** Call this after the roots are committed, since a peer can be removed or lose its lease until then. */
+  async confirm(roots: readonly CidText[]): Promise<Receipt> {
     this.#stop()
     if (this.isPartial) this.destinations.dropAll(new Error('the fallback has not been completed'))
     const { all, chosen } = this.destinations
     await Promise.all(all.map((destination) => destination.end(chosen.includes(destination.peer) ? roots : [])))
     this.#assertMembers()
-    const { receivers } = this.destinations
-    this.#endEarlierAttempts(roots, receivers)
-    return receivers
+    const { receipt } = this.destinations
+    this.#endEarlierAttempts(roots, receipt.receivers)
+    return receipt
   }
 
   /** Aborts all calls, and ends the leases, unless another attempt at an incremental upload can use them. */
