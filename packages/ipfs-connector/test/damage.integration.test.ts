@@ -9,7 +9,7 @@ import { CID } from 'multiformats/cid'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { Repo } from '../src/embedded/repo.ts'
 import type { StoredBlock } from '../src/embedded/store/stored-block.ts'
-import { collect, spyOnFiles, startNode, tempFolder } from './nodes.ts'
+import { collect, sizesIn, spyOnFiles, startNode, tempFolder } from './nodes.ts'
 
 const blockOf = (text: string): StoredBlock => {
   const { cid, data } = rawBlock(text)
@@ -164,10 +164,29 @@ it.each([
   const { repo, damages } = await opened(folder)
   expect(damages).toEqual([expect.stringContaining('pack 1 has')])
   expect(await repo.pin('pinned')).toMatchObject({ isSuspect: true })
-  expect(await repo.sizes(blocks.map(({ key }) => key))).toEqual(blocks.map((_, i) => (i < left ? 2_000 : undefined)))
+  expect(
+    await sizesIn(
+      repo,
+      blocks.map(({ key }) => key),
+    ),
+  ).toEqual(blocks.map((_, i) => (i < left ? 2_000 : undefined)))
   expect(repo.size).toBe(left * 2_000)
   await repo.put(blocks)
   expect(repo.size).toBe(TOTAL)
+})
+
+it.each([
+  ['deleted', (file: string) => rm(file), 0],
+  ['truncated', (file: string) => truncate(file, 10_000), 4],
+])('does not take the blocks of a pack for stored that was %s while it was open', async (_, damage, left) => {
+  const folder = await closedRepo()
+  const { repo } = await opened(folder)
+  expect(await repo.mayHaveLostBlocks()).toBe(false)
+  await damage(join(folder, FIRST_PACK))
+  expect(await repo.mayHaveLostBlocks()).toBe(true)
+  expect(await Promise.all(blocks.map(({ key }) => repo.has(key)))).toEqual(blocks.map((_, i) => i < left))
+  await repo.put(blocks)
+  for (const { key, data } of blocks) expect(await repo.get(key)).toEqual(Buffer.from(data))
 })
 
 it('keeps its blocks when the whole database is lost', async () => {

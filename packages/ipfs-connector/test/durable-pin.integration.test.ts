@@ -9,7 +9,7 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 import { Repo, type RepoOptions } from '../src/embedded/repo.ts'
 import { Database } from '../src/embedded/store/database.ts'
 import { headerBytesOf } from '../src/embedded/store/pack-format.ts'
-import { packBytes, spyOnFiles, startNode, stored, tempFolder } from './nodes.ts'
+import { packBytes, sizesIn, spyOnFiles, startNode, stored, tempFolder } from './nodes.ts'
 
 const open = async (options?: RepoOptions) => {
   const folder = join(await tempFolder(), 'repo')
@@ -78,7 +78,7 @@ it('acknowledges no block and no pin whose data a failed fsync has lost, althoug
   for (const call of [() => repo.sync(), () => repo.sync(outset), () => repo.putPin('a', -1, undefined, outset)]) {
     await expect(call()).rejects.toMatchObject({ code: 'IPFS_READ_ONLY' })
   }
-  expect([await repo.sizes([kept.key, lost.key]), repo.size, await repo.pin('a')]).toEqual([
+  expect([await sizesIn(repo, [kept.key, lost.key]), repo.size, await repo.pin('a')]).toEqual([
     [4, undefined],
     4,
     undefined,
@@ -95,7 +95,7 @@ it('appends during an fsync, and acknowledges those blocks only after the next o
   const pinned = repo.putPin('a', -1)
   await first.reached
   await repo.put([B])
-  expect([await repo.sizes([A.key, B.key]), repo.size]).toEqual([[1, 2], 3])
+  expect([await sizesIn(repo, [A.key, B.key]), repo.size]).toEqual([[1, 2], 3])
   const fsyncs: number[] = []
   sync.mockImplementation(async () => fsyncs.push(repo.size))
   const synced = repo.sync().then(() => [...fsyncs])
@@ -147,7 +147,7 @@ it.each(['has ended', 'is writing', 'is comparing'])('a failed fsync also loses 
   const statuses = [...(await synced), ...(await stored)].map(({ status }) => status)
   expect(statuses).toEqual(['rejected', state === 'has ended' ? 'fulfilled' : 'rejected'])
   await expect(repo.sync(outset)).rejects.toMatchObject({ code: 'IPFS_READ_ONLY' })
-  expect([await repo.sizes([A.key, B.key, C.key]), repo.size]).toEqual([[1, undefined, undefined], 1])
+  expect([await sizesIn(repo, [A.key, B.key, C.key]), repo.size]).toEqual([[1, undefined, undefined], 1])
   expect([await packBytes(folder), damages]).toEqual([headerBytesOf(A.key) + 1, []])
   await repo.put([B, C])
   await repo.sync()
@@ -178,8 +178,8 @@ it('neither seals a pack nor removes a block during an fsync', async () => {
   const calls = [repo.sync()]
   await fsync.reached
   calls.push(repo.put([B]), repo.remove([A.key]), repo.put([C]))
-  expect(await repo.sizes([A.key, B.key])).toEqual([1, undefined])
+  expect(await sizesIn(repo, [A.key, B.key])).toEqual([1, undefined])
   fsync.resume()
   await Promise.all(calls)
-  expect([await repo.sizes([A.key, B.key, C.key]), repo.size]).toEqual([[undefined, 2, 4], 6])
+  expect([await sizesIn(repo, [A.key, B.key, C.key]), repo.size]).toEqual([[undefined, 2, 4], 6])
 })

@@ -11,7 +11,7 @@ import { Repo } from '../src/embedded/repo.ts'
 import { keyBetween } from '../src/embedded/store/database.ts'
 import { MIB } from '../src/embedded/store/space.ts'
 import { ALL, format1Folder, LARGE, SMALL, UNPINNED } from './format-1.ts'
-import { collect, fillDisk, packBytes, smallDisk, stored } from './nodes.ts'
+import { collect, fillDisk, packBytes, sizesIn, smallDisk, stored } from './nodes.ts'
 
 const bytesOf = (blocks: typeof ALL): number => blocks.reduce((sum, { data }) => sum + data.length, 0)
 
@@ -25,7 +25,12 @@ async function open(folder: string) {
 
 async function expectContent(repo: Repo, blocks = ALL): Promise<void> {
   for (const { key, data } of blocks.map(stored)) expect((await repo.get(key))?.length).toBe(data.length)
-  expect(await repo.sizes(blocks.map((block) => stored(block).key))).toEqual(blocks.map(({ data }) => data.length))
+  expect(
+    await sizesIn(
+      repo,
+      blocks.map((block) => stored(block).key),
+    ),
+  ).toEqual(blocks.map(({ data }) => data.length))
   for (const { root } of [LARGE, SMALL]) expect(await repo.pin(root)).toMatchObject({ depth: -1, isSuspect: false })
   expect(repo.size).toBe(bytesOf(blocks))
 }
@@ -51,7 +56,7 @@ it('does not vouch for a corrupt block of format 1 by moving it', async () => {
   await level.close()
   const { repo, logged } = await open(folder)
   await logged('migrated')
-  expect([await repo.isIndexed(key), await repo.get(key)]).toEqual([true, undefined])
+  expect([(await repo.recordOf(key)) !== undefined, await repo.get(key)]).toEqual([true, undefined])
 })
 
 it('moves the blocks of format 1 to packs while they are in use, and frees their old space', async () => {

@@ -61,6 +61,8 @@ export const packBytes = async (repoFolder: string): Promise<number> => {
 
 export const stored = ({ cid, data }: Block): StoredBlock => ({ key: keyOf(CID.parse(cid)), data })
 
+export const sizesIn = async (repo: Repo, keys: readonly string[]) => (await repo.stats(keys)).map((stat) => stat?.size)
+
 /** Collects garbage, frees its space, and returns the number of removed blocks. */
 export const collect = async (repo: Repo): Promise<number> => {
   const { length } = await Array.fromAsync(new GarbageCollector(repo).collect(new AbortController().signal))

@@ -1,4 +1,4 @@
-import { readFile } from 'node:fs/promises'
+import { readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type Block, IpfsPinStatus, type PullRequest, pinOf, type ReadAhead } from '@cluster/interface'
 import { node, rawBlock, stream, tree } from '@cluster/ipfs-connector/testing'
@@ -36,6 +36,20 @@ describe('a pin of an embedded node', () => {
     const pack = await readFile(join(folder, 'repo/packs/00000001.pack'), 'latin1')
     const stored = [...pack.matchAll(/file leaf (\d+)/g)].map(([, number]) => Number(number))
     expect(stored).toEqual(leaves.map((_, i) => i))
+  })
+
+  it('pulls the leaves again whose pack has been deleted', async () => {
+    const folder = await tempFolder()
+    const { root, blocks, leaves } = tree('lost', 20)
+    const before = await startNode(folder)
+    await before.blockPut(stream(leaves))
+    await before.stop()
+    const ipfs = await startNode(folder)
+    await ipfs.blockPut(stream(blocks.slice(-1)))
+    ipfs.onBadBlock(() => {})
+    await rm(join(folder, 'repo/packs/00000001.pack'))
+    await ipfs.pin(pinOf(root), { members: membersWith(blocks).members })
+    expect(await ipfs.readBack(pinOf(root), { isWhole: true })).toMatchObject({ blocks: 21, bad: 0 })
   })
 
   it('pulls the blocks of seven versions once, if they are pinned at the same time', async () => {

@@ -459,8 +459,12 @@ export class EmbeddedConnector implements IpfsConnector {
   async blockSizes(cids: readonly CidText[], { signal }: AbortOptions = {}): Promise<readonly (number | undefined)[]> {
     signal?.throwIfAborted()
     const parsed = cids.map((cid) => parseCid(cid))
-    const sizes = await this.#mounted.repo.sizesOnDisk(parsed.map(keyOf))
-    return parsed.map((cid, i) => (isIdentity(cid) ? cid.multihash.size : sizes[i]))
+    const stats = await this.#mounted.repo.stats(parsed.map(keyOf))
+    return parsed.map((cid, i) => (isIdentity(cid) ? cid.multihash.size : stats[i]?.size))
+  }
+
+  async mayHaveLostBlocks(): Promise<boolean> {
+    return await this.#mounted.repo.mayHaveLostBlocks()
   }
 
   async blockGet(text: CidText, options: { isOffline?: boolean } & AbortOptions = {}): Promise<Uint8Array> {

@@ -7,9 +7,9 @@ import { DAG_PB, type Repo } from './repo.ts'
 
 /** The bytes that a stored leaf adds to the progress of a pin, or undefined if the block has to be read or fetched. */
 export async function leafBytes(repo: Repo, cid: CID, key: string, isLeaf: boolean): Promise<number | undefined> {
-  if (isLeaf) return isIdentity(cid) ? 0 : (await repo.sizes([key]))[0]
-  const [stat] = cid.code === DAG_PB ? await repo.stats([key]) : []
-  return stat?.isLeaf ? stat.size : undefined
+  if (isLeaf && isIdentity(cid)) return 0
+  const [stat] = isLeaf || cid.code === DAG_PB ? await repo.stats([key]) : []
+  return isLeaf || stat?.isLeaf ? stat?.size : undefined
 }
 
 /**

@@ -135,9 +135,9 @@ export class GarbageCollector {
     const visit: Walk['visit'] = async (cid, key, isLeaf, signal) => {
       marked.add(key)
       if (isLeaf || walked.has(`${cid.code} ${key}`)) return undefined
-      if (cid.code === DAG_PB && (await this.#repo.areLeaves([key]))[0]) return void remember(cid, key, false)
+      if (cid.code === DAG_PB && (await this.#repo.recordOf(key))?.isLeaf) return void remember(cid, key, false)
       // This comes before the read, or a block that is being written would look corrupt.
-      if (mayBePartial && !isIdentity(cid) && !(await this.#repo.isIndexed(key))) return undefined
+      if (mayBePartial && !isIdentity(cid) && !(await this.#repo.recordOf(key))) return undefined
       const data = isIdentity(cid) ? cid.multihash.digest : await this.#repo.get(key)
       if (data !== undefined) return mayBePartial && !isDecodable(cid, data) ? undefined : data
       if (mayBePartial) {

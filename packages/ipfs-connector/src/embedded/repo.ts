@@ -15,7 +15,7 @@ import { Ballast } from './store/space.ts'
 import type { StoredBlock } from './store/stored-block.ts'
 import { Sweeper } from './store/sweeper.ts'
 
-/** The codec that `stats` and `areLeaves` are about. */
+/** The codec that `stats` and `recordOf` are about. */
 export const DAG_PB = 0x70
 const EPOCH = `${TABLE.meta}epoch`
 const EPOCHS = 2 ** 32
@@ -189,37 +189,34 @@ export class Repo {
     await this.#store.packs.close()
   }
 
-  async has(key: BlockKey): Promise<boolean> {
-    return (await this.sizes([key]))[0] !== undefined
-  }
-
-  /** Unlike `has`, this is also true for a corrupt block. */
-  async isIndexed(key: BlockKey): Promise<boolean> {
-    this.#assertOpen()
-    return (await this.#store.locate([key]))[0] !== undefined
-  }
-
-  /** Describes each block without reading it. Has undefined for a block that is missing or known to be corrupt. */
+  /**
+   * The one test of whether blocks are stored. Has undefined for a block that is missing, is known to be corrupt, or lay
+   * in a pack that has been deleted or truncated. It costs one `stat` for each pack, and reads no intact block.
+   */
   async stats(keys: readonly BlockKey[]): Promise<(BlockStat | undefined)[]> {
     this.#assertOpen()
     return await this.#store.stats(keys)
   }
 
-  async sizes(keys: readonly BlockKey[]): Promise<(number | undefined)[]> {
-    return (await this.stats(keys)).map((stat) => stat?.size)
+  /** `stats` for one block. */
+  async has(key: BlockKey): Promise<boolean> {
+    return (await this.stats([key]))[0] !== undefined
   }
 
-  /** Like `sizes`, but also notices a pack that has been truncated or deleted since the start. */
-  async sizesOnDisk(keys: readonly BlockKey[]): Promise<(number | undefined)[]> {
-    const sizes = await this.sizes(keys)
-    const lost = await this.#store.truncated(keys.filter((_, i) => sizes[i] !== undefined))
-    return keys.map((key, i) => (lost.has(key) ? undefined : sizes[i]))
-  }
-
-  /** Whether each block had no links as dag-pb when it was stored. The index knows that even if the block is corrupt now. */
-  async areLeaves(keys: readonly BlockKey[]): Promise<boolean[]> {
+  /** False if `stats` would find every block of the index. It costs one `stat` for each pack of the repository. */
+  async mayHaveLostBlocks(): Promise<boolean> {
     this.#assertOpen()
-    return (await this.#store.locate(keys)).map((location) => Boolean(location?.leafSince))
+    return await this.#store.mayHaveLostBlocks()
+  }
+
+  /**
+   * What the index has recorded about a block, which may have been lost since. The collector needs that to know whether
+   * an unreadable block hides others.
+   */
+  async recordOf(key: BlockKey): Promise<Pick<BlockStat, 'isLeaf'> | undefined> {
+    this.#assertOpen()
+    const [location] = await this.#store.locate([key])
+    return location && { isLeaf: location.leafSince > 0 }
   }
 
   /**

@@ -18,7 +18,10 @@ import type { ConnectorPort } from './port.ts'
 const RUN_READS = 8
 const RUN_MS = 100
 
-export const completeConnector = (ipfs: IpfsConnector, clock: Clock): ConnectorPort => ({
+export const completeConnector = (
+  ipfs: IpfsConnector & Partial<Pick<ConnectorPort, 'mayHaveLostBlocks'>>,
+  clock: Clock,
+): ConnectorPort => ({
   id: (...args) => ipfs.id(...args),
   pin: (...args) => ipfs.pin(...args),
   unpin: (...args) => ipfs.unpin(...args),
@@ -55,6 +58,7 @@ export const completeConnector = (ipfs: IpfsConnector, clock: Clock): ConnectorP
   freeBytes: async (options) => ipfs.freeBytes?.(options),
   readBack: (pin, options) => ipfs.readBack?.(pin, options) ?? readBack(diskOf(ipfs, clock), pin, options ?? {}),
   scanBlocks: async (options) => ipfs.scanBlocks?.(options) ?? false,
+  mayHaveLostBlocks: async () => ipfs.mayHaveLostBlocks?.() ?? false,
   onBadBlock: (listener) => ipfs.onBadBlock?.(listener) ?? (() => {}),
 
   mayUnpin: () => !ipfs.keepsPins,

@@ -32,6 +32,8 @@ interface Calls
     | 'scanBlocks'
     | 'onBadBlock'
   > {
+  /** Whether the node has signs that a pin which it lists may lack blocks. */
+  mayHaveLostBlocks(): Promise<boolean>
   // Nothing else can supply these results. Undefined means unknown.
   sourceCount(): number | undefined
   repositoryId(): string | undefined

@@ -2,6 +2,7 @@ import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { type BlockKey, cidOfKey, isDataOf } from '@cluster/connector-kit'
 import { type Clock, ClusterError, type Logger } from '@cluster/interface'
+import { yieldToEventLoop } from '@cluster/runtime'
 import { FingerprintSet } from '@cluster/runtime/fingerprints'
 import type { CID } from 'multiformats/cid'
 import type { KeySet } from '../key-set.ts'
@@ -18,6 +19,7 @@ const MAX_BACKLOG = 8_192
 /** How many blocks of a release before 1.1.0 are read at a time. Each can have several megabytes. */
 const LEGACY_READS = 8
 const RUN_BLOCKS = 1_024
+const STATS_PER_TURN = 256
 
 /** `cid` identifies a corrupt or missing block. Without it, the database is damaged, which may affect any pin. */
 export type OnDamage = (why: string, cid?: CID, isNew?: boolean) => void
@@ -45,6 +47,12 @@ export interface BlockStat {
   readonly size: number
   /** Whether the block is known to have no links as dag-pb. */
   readonly isLeaf: boolean
+}
+
+interface Indexed {
+  readonly size: number
+  /** Undefined if the block has not been migrated. */
+  readonly location: Location | undefined
 }
 
 interface Put {
@@ -107,26 +115,33 @@ export class BlockStore {
     return this.#corrupt.size > 0
   }
 
-  /** Reads no pack. A block that is known to be corrupt counts as missing. */
-  async stats(keys: readonly BlockKey[]): Promise<(BlockStat | undefined)[]> {
-    const stats = await this.#stats(keys)
-    return keys.map((key, i) => (this.#corrupt.has(key) ? undefined : stats[i]))
+  /** See `Repo.mayHaveLostBlocks`. */
+  async mayHaveLostBlocks(): Promise<boolean> {
+    if (this.hasCorruptBlocks) return true
+    for (const [i, [pack, length]] of [...this.index.lengths].entries()) {
+      if (this.packs.fileSize(pack) < length) return true
+      if (i % STATS_PER_TURN === STATS_PER_TURN - 1) await yieldToEventLoop()
+    }
+    return false
   }
 
-  /** Returns the blocks that lie beyond the end of their pack's file, and reports them as corrupt. */
-  async truncated(keys: readonly BlockKey[]): Promise<ReadonlySet<BlockKey>> {
-    const locations = await this.locate(keys)
+  /** See `Repo.stats`. */
+  async stats(keys: readonly BlockKey[]): Promise<(BlockStat | undefined)[]> {
+    const indexed = await this.#indexed(keys)
     const fileSizes = new Map<number, number>()
-    const lost = new Set<BlockKey>()
-    for (const [i, key] of keys.entries()) {
-      const location = locations[i]
-      if (location === undefined) continue
-      const fileSize = fileSizes.get(location.pack) ?? (await this.packs.fileSize(location.pack))
+    const liesInFile = (location: Location): boolean => {
+      const fileSize = fileSizes.get(location.pack) ?? this.packs.fileSize(location.pack)
       fileSizes.set(location.pack, fileSize)
-      // Only a read tells a lost block from one that a compaction has just moved.
-      if (endOf(location) > fileSize && (await this.get(key)) === undefined) lost.add(key)
+      return endOf(location) <= fileSize
     }
-    return lost
+    const stats: (BlockStat | undefined)[] = []
+    for (const [i, key] of keys.entries()) {
+      const block = this.#corrupt.has(key) ? undefined : indexed[i]
+      // Only a read tells a lost block from one that a compaction has just moved. It also reports the loss.
+      const isLost = block?.location !== undefined && !liesInFile(block.location) && !(await this.get(key))
+      stats.push(block && !isLost ? { size: block.size, isLeaf: Boolean(block.location?.leafSince) } : undefined)
+    }
+    return stats
   }
 
   async get(key: BlockKey, check?: Check): Promise<Uint8Array | undefined> {
@@ -193,9 +208,9 @@ export class BlockStore {
   remove(keys: readonly BlockKey[]): Promise<void> {
     return this.turns.run(async () => {
       await this.syncPack()
-      const stats = await this.#stats(keys)
+      const indexed = await this.#indexed(keys)
       for (const [i, key] of keys.entries()) {
-        this.index.set(key, undefined, -(stats[i]?.size ?? 0))
+        this.index.set(key, undefined, -(indexed[i]?.size ?? 0))
         this.trust(key)
       }
       if (this.index.backlog >= MAX_BACKLOG) await this.flushToFree()
@@ -346,18 +361,20 @@ export class BlockStore {
     return needed
   }
 
-  async #stats(keys: readonly BlockKey[]): Promise<(BlockStat | undefined)[]> {
+  /** What the index says, whether or not the data is still there. */
+  async #indexed(keys: readonly BlockKey[]): Promise<(Indexed | undefined)[]> {
     const step = this.index.hasLegacy ? LEGACY_READS : keys.length
-    const stats: (BlockStat | undefined)[] = []
+    const indexed: (Indexed | undefined)[] = []
     for (let i = 0; i < keys.length; i += step) {
       const some = keys.slice(i, i + step)
       for (const [j, found] of (await this.#find(some)).entries()) {
         const key = some[j] ?? ''
-        if (found !== undefined && 'pack' in found && this.#isLost(key, found)) this.#corrupt.add(key)
-        stats.push(found && { size: found.length, isLeaf: 'pack' in found && found.leafSince > 0 })
+        const location = found !== undefined && 'pack' in found ? found : undefined
+        if (location !== undefined && this.#isLost(key, location)) this.#corrupt.add(key)
+        indexed.push(found && { size: found.length, location })
       }
     }
-    return stats
+    return indexed
   }
 
   /** Whether the block was in the lost part of a pack. The index has such entries only until it is rebuilt. */

@@ -94,9 +94,13 @@ export class Packs {
     return this.#unreadable.has(pack)
   }
 
-  /** Returns 0 if the file is missing or inaccessible. */
-  async fileSize(pack: number): Promise<number> {
-    return (await stat(this.#pathOf(pack)).catch(() => undefined))?.size ?? 0
+  /** Returns 0 if the file is missing or inaccessible. It is synchronous, since the thread pool would cost several times more. */
+  fileSize(pack: number): number {
+    try {
+      return statSync(this.#pathOf(pack)).size
+    } catch {
+      return 0
+    }
   }
 
   /** Also true of a pack that something has truncated. An append would fill the gap with zeros, and hide the loss. */

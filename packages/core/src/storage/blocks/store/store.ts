@@ -197,14 +197,15 @@ export class BlockStore implements Startable {
 
   /** Fetches what this peer lacks of the DAGs, and leases them. Returns false if IPFS has not found all blocks. */
   async completeDags({ upload, roots, bytesMax }: CompleteDags, options: AbortOptions = {}): Promise<boolean> {
-    const { leases, ledger } = this.#deps
+    const { leases, ledger, ipfs } = this.#deps
     const lease = leases.running(upload)
     using _ = leases.use(lease)
     const links: CID[] = []
+    const trustsPins = !(await ipfs.mayHaveLostBlocks())
     for (const root of roots) {
       // IPFS would take the corrupt blocks for present.
       if (await ledger.isDamaged(root)) return false
-      if (confirms(await ledger.get(root), RECURSIVE) && (await this.#isPinned(root, options)))
+      if (trustsPins && confirms(await ledger.get(root), RECURSIVE) && (await this.#isPinned(root, options)))
         lease.pinnedRoots.push(root)
       else links.push(parseCid(root))
     }
