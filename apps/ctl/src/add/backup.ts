@@ -10,6 +10,7 @@ import {
   replicasIn,
 } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
+import { TRUST_WINDOW_MS } from '@cluster/runtime'
 import { escapeForTerminal } from '../format/escape.ts'
 import { isLocal } from '../sources.ts'
 import { withResends } from './attempts.ts'
@@ -29,7 +30,7 @@ const DAG_OPTIONS = [
 ] as const
 
 export interface Backup {
-  readonly client: Pick<RestClient, 'status'>
+  readonly client: Pick<RestClient, 'status'> & Partial<Pick<RestClient, 'verify'>>
   readonly host: string
   readonly paths: readonly string[]
   readonly live: LiveSources
@@ -45,7 +46,11 @@ export async function backUp(backup: Backup): Promise<AddedOutput | undefined> {
   const cache = new FileCache([host, paths.map((path) => resolve(path)), DAG_OPTIONS.map((key) => options[key])])
   // A stream can be read only once, so its upload must not depend on a cache that may be stale.
   const isRepeatable = paths.every(isLocal)
-  if (backup.rereads || !isRepeatable || !(await isIntact(client, cache.root))) cache.clear()
+  const startedAt = Date.now()
+  const ageMs = startedAt - cache.checkedAt
+  // A check in the future was timed by a wrong clock.
+  const isDue = !(ageMs >= 0 && ageMs < TRUST_WINDOW_MS)
+  if (backup.rereads || !isRepeatable || !(await isIntact(client, cache.root, isDue))) cache.clear()
   const prepareResend = () => {
     cache.clear()
     return isRepeatable
@@ -54,23 +59,37 @@ export async function backUp(backup: Backup): Promise<AddedOutput | undefined> {
     { onWarning, prepareResend, mustRestart: () => isRepeatable && live.mustRestart },
     () => backup.upload(live.read(cache), { ...options, isIncomplete: live.unreadable.size > 0 }),
   )
+  // Without the cache, the upload has asked about every block, which makes the peers check it.
+  const checkedAt = isDue || cache.isEmpty ? startedAt : cache.checkedAt
   if (last?.cid !== undefined)
-    await cache.save(last.cid, Date.now()).catch((err: unknown) => {
+    await cache.save(last.cid, checkedAt, Date.now()).catch((err: unknown) => {
       const fix = 'Fix: set XDG_CACHE_HOME to a writable directory'
       onWarning(escapeForTerminal(`warning: the next backup must read the files again: ${errorText(err)}. ${fix}`))
     })
   return last
 }
 
-/** Whether a running peer has the DAG, and none knows of damage that the local files could repair. */
-async function isIntact(client: Backup['client'], root: CidText | undefined): Promise<boolean> {
+/**
+ * Whether a running peer has the DAG, and none knows of damage that the local files could repair. With `isDue`, the
+ * peers first look for such damage.
+ */
+async function isIntact(client: Backup['client'], root: CidText | undefined, isDue: boolean): Promise<boolean> {
   if (root === undefined) return false
   try {
     const states = replicasIn(await client.status(root)).map(({ state }) => state)
-    return states.includes('pinned') && !states.includes('failed')
+    return states.includes('pinned') && !states.includes('failed') && (!isDue || (await readsBack(client, root)))
   } catch (err) {
-    // The upload reports any fault of the peer.
+    // Only an administrator may verify. The upload reports any fault of the peer.
     if (err instanceof RestError) return false
     throw err
   }
+}
+
+/** Has the peers read all blocks of the DAG, which spares the local files and the network. A peer may be off. */
+async function readsBack(client: Backup['client'], cid: CidText): Promise<boolean> {
+  const checks = await Array.fromAsync(client.verify?.({ cid }) ?? [])
+  return (
+    checks.every(({ faults }) => faults.length === 0) &&
+    checks.some(({ pins, pending, notChecked, error }) => pins > pending && notChecked === undefined && error === '')
+  )
 }

@@ -33,10 +33,12 @@ function isRacy({ mtimeMs, ctimeMs, mtimeNs }: BigIntStats, nowMs: number): bool
 const keyOf = (value: unknown): string => hash('sha256', JSON.stringify(value)).slice(0, 32)
 const prefixOf = (key: string): number => Number.parseInt(key.slice(0, 12), 16)
 
-/** The file is in gzip format, for its checksum. Its first line is the root, and each other is `KEY CID SIZE`. */
+/** The file is in gzip format, for its checksum. Its first line is `ROOT CHECKED_AT`, and each other is `KEY CID SIZE`. */
 export class FileCache {
   /** The DAG that includes all remembered files. */
   readonly root: CidText | undefined
+  /** When the peers last checked the blocks of all remembered files, in Unix milliseconds. */
+  readonly checkedAt: number
   readonly #file: string
   /** The lines stay in buffers, since on the heap they would take several times the room. */
   readonly #text: Buffer
@@ -50,7 +52,9 @@ export class FileCache {
     this.#file = join(cacheFolder(), keyOf([FORMAT, identity]))
     const text = read(this.#file)
     this.#text = text
-    this.root = this.#lineAt(0) || undefined
+    const [root, checkedAt = 0] = this.#lineAt(0).split(' ')
+    this.root = root || undefined
+    this.checkedAt = Number(checkedAt)
     for (let at = text.indexOf('\n') + 1; at > 0 && at < text.length; at = text.indexOf('\n', at) + 1)
       this.#known.set(prefixOf(this.#lineAt(at)), at)
   }
@@ -82,14 +86,14 @@ export class FileCache {
   }
 
   /** Call this once `root` is pinned. Also removes the caches of backups that have ceased. */
-  async save(root: CidText, nowMs: number): Promise<void> {
+  async save(root: CidText, checkedAt: number, nowMs: number): Promise<void> {
     if (this.#next.length + this.#pending.length === 0 && this.root === undefined) return
     const folder = dirname(this.#file)
     mkdirSync(folder, { recursive: true, mode: 0o700 })
     for (const file of readdirSync(folder).map((name) => join(folder, name)))
       if (nowMs - (statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? nowMs) > UNUSED_MAX_MS)
         rmSync(file, { force: true })
-    const text = Buffer.concat([Buffer.from(`${root}\n`), ...this.#next, Buffer.from(this.#pending)])
+    const text = Buffer.concat([Buffer.from(`${root} ${checkedAt}\n`), ...this.#next, Buffer.from(this.#pending)])
     await writeDurably(this.#file, gzipSync(text, { level: 1 }))
   }
 

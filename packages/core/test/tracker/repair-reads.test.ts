@@ -1,7 +1,7 @@
 import type { ReadPass } from '@cluster/interface'
+import { TRUST_WINDOW_MS } from '@cluster/runtime'
 import { VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
-import { TRUST_WINDOW_MS } from '../../src/common/trust-window.ts'
 import { RepairReads } from '../../src/storage/tracker/repair-reads.ts'
 
 /** Two versions whose first repair has failed. */

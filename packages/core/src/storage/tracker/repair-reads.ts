@@ -1,5 +1,5 @@
 import type { CidText, Clock, ReadBack, ReadPass } from '@cluster/interface'
-import { TRUST_WINDOW_MS } from '../../common/trust-window.ts'
+import { TRUST_WINDOW_MS } from '@cluster/runtime'
 
 /**
  * Lets the repairs of all pins share one pass, so that a retry reads only the bad blocks and those above them.

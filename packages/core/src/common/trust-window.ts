@@ -1,2 +1,0 @@
-/** How long uploads and repairs rely on a block that was found intact, instead of reading it again. */
-export const TRUST_WINDOW_MS = 7 * 24 * 3_600_000
