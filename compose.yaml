@@ -7,6 +7,8 @@ name: ipfs-cluster
 x-ipfs: &ipfs
   image: ipfs/kubo:v0.43.0
   restart: unless-stopped
+  # The image runs the scripts of this directory at each start.
+  configs: [{ source: kubo-sync, target: /container-init.d/sync.sh }]
 
 x-cluster: &cluster
   build: .
@@ -65,6 +67,12 @@ services:
   ipfs2:
     <<: *ipfs
     volumes: ["ipfs2:/data/ipfs"]
+
+configs:
+  # By default, Kubo acknowledges blocks that are not on disk yet. Inline content needs Docker Compose 2.23.1.
+  kubo-sync:
+    content: |
+      sed -i 's/"sync": *false/"sync": true/' "$$IPFS_PATH/config"
 
 volumes:
   cluster0:

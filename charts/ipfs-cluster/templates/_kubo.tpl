@@ -18,6 +18,8 @@ ipfs config Datastore.StorageMax {{ quote .Values.kubo.storageMax }}
 {{- range $section, $value := .Values.kubo.config }}
 {{- if or $value (not (kindIs "map" $value)) }}{{ include "cluster.kuboConfig" (list $section $value) }}{{ end }}
 {{- end }}
+# By default, Kubo acknowledges blocks that are not on disk yet. `ipfs config` cannot address the list that has this key.
+sed -i 's/"sync": *false/"sync": true/' "$IPFS_PATH/config"
 exec ipfs daemon
 {{- end }}
 

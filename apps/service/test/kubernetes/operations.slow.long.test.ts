@@ -60,7 +60,7 @@ describe('the containers of the chart', needs('helm, curl and network namespaces
     expect(await pod.exec(`ipfs cat ${cid}`)).toBe('kept')
     expect(JSON.parse(read('config'))).toMatchObject({
       Addresses: { API: '/ip4/127.0.0.1/tcp/5001' },
-      Datastore: { HashOnRead: true, StorageMax: '90GB', Spec: { type: 'mount' } },
+      Datastore: { HashOnRead: true, StorageMax: '90GB', Spec: { mounts: [{ sync: true }, {}] } },
       Provide: { Strategy: 'pinned' },
       // `lowpower` sets LowWater.
       Swarm: { ConnMgr: { LowWater: 20, HighWater: 200 } },
