@@ -77,7 +77,7 @@ it.each<[string, readonly PinsetCheck[] | Error]>([
   ['the only replica is still being pinned', [{ ...INTACT, pending: 1 }]],
   ['the check is incomplete', [{ ...INTACT, error: 'timeout' }]],
   ['some blocks cannot be checked', [{ ...INTACT, notChecked: { count: 1, examples: [] } }]],
-  ['the user may not verify', new RestError(403, 'forbidden', 'FORBIDDEN')],
+  ['the user may not verify', new RestError(403, 'forbidden', 'ACCESS_DENIED')],
 ])('reads the files again after seven days if %s', async (_, checks) => {
   await saveOn(0)
   expect([await saveOn(7, checks), await saveOn(8, checks)]).toEqual(['files', 'cache'])

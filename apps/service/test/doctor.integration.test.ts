@@ -200,14 +200,14 @@ describe('doctor', () => {
   it.each([
     ['0.20.0', true, []],
     ['0.19.2', true, [/^FAIL .*Kubo 0.19.2 is too old: the oldest supported version is 0.20/]],
-    ['0.43.1', false, [/^WARN .*"sync": false.*power failure/]],
+    ['0.43.1', false, [/^FAIL .*"sync": false.*power failure/]],
   ])('checks Kubo %s with sync %s', async (version, sync, lines) => {
     await using kubo = await FakeKubo.start()
     Object.assign(kubo, { version, config: { Datastore: { Spec: { type: 'flatfs', path: 'blocks', sync } } } })
     const folder = folderWith({ ipfs_connector: { ipfshttp: { node_multiaddress: kubo.api } } })
     expect((await doctor(folder)).about('Kubo')).toEqual(lines.map((line) => expect.stringMatching(line)))
-    for (const command of ['version', 'config/show'])
-      kubo.fail(command, { type: 'answer', status: 403, body: 'forbidden' })
+    kubo.config = {}
+    kubo.fail('version', { type: 'answer', status: 403, body: 'forbidden' })
     const { code, about } = await doctor(folder)
     expect([code, about('Kubo')]).toEqual([0, []])
   })

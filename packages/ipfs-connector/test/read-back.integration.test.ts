@@ -83,7 +83,7 @@ describe('a repair in Kubo', () => {
     for (const { cid } of leaves) fake.repo.damage(cid)
     const found = await kubo.readBack(pinOf(root), { ...whole, copiesOf: copiesFrom(blocks) })
     expect(found).toMatchObject({ repaired: 200, bad: 0 })
-    expect(Object.fromEntries(fake.counts)).toEqual({ 'block/get': 401, 'dag/import': 1 })
+    expect(Object.fromEntries(fake.counts)).toEqual({ 'block/get': 401, 'config/show': 1, 'dag/import': 1 })
   })
 
   it('stores a parent before reading its children, which are collectable until then', async () => {

@@ -61,7 +61,7 @@ export const ipfsHttpConfig = z.strictObject({
     .optional()
     .describe(
       "Any directory on the disk that holds Kubo's blocks, as this peer sees it, or `none` to go by `StorageMax` alone. " +
-        "Set it if this peer cannot read Kubo's repository, and Kubo runs with `--repo-dir` or keeps its blocks on another disk.",
+        "The peer measures that disk, and flushes it unless Kubo syncs its blocks. Set it if this peer cannot read Kubo's repository.",
     ),
   authorization: z
     .string()

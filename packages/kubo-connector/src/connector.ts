@@ -39,6 +39,7 @@ import { proxiedPin } from './cluster-proxy.ts'
 import type { IpfsHttpConfig } from './config.ts'
 import { diskOf, expectPinnableRoot, type KuboDisk } from './disk.ts'
 import { endpointOf } from './endpoint.ts'
+import { type Durability, Flusher } from './flusher.ts'
 import { nameSourceOf, resolved } from './name-source.ts'
 import { NAME, nameOver } from './names.ts'
 import { expectLocal, hasUndecodableBlock, type PinCall, pinAdd, pinUpdate } from './pin.ts'
@@ -91,8 +92,7 @@ export interface KuboFacts {
   readonly version: string | undefined
   /** Says that the version is too old, if it is. */
   readonly unsupported: string | undefined
-  /** Whether a power failure can lose the blocks of an acknowledged pin. */
-  readonly hasUnflushedBlocks: boolean | undefined
+  readonly durability: Durability
 }
 
 /** `API.Authorizations` can forbid single commands. */
@@ -130,6 +130,7 @@ export class KuboConnector implements IpfsConnector {
   readonly #release: Release
   readonly #disk: KuboDisk
   readonly #blocks: BlockWriter
+  readonly #flusher: Flusher
   /** The nodes that this connector has added to Kubo's peering list. It removes no others, which may be a user's. */
   readonly #peered = new Set<PeerId>()
   readonly #names: PinNames
@@ -152,7 +153,8 @@ export class KuboConnector implements IpfsConnector {
     this.#rpc = new KuboRpc({ endpoint, address, authorization, clock, log })
     const deps = { rpc: this.#rpc, clock, timeoutMs: config.ipfs_request_timeout }
     this.#release = new Release(deps)
-    this.#disk = diskOf(this.#rpc, this.#release, deps.timeoutMs)
+    this.#flusher = new Flusher({ rpc: this.#rpc, clock, log, inspect: () => this.#durability({}) })
+    this.#disk = diskOf(this.#rpc, this.#release, this.#flusher, deps.timeoutMs)
     this.#blocks = new BlockWriter(this.#rpc)
     this.#names = new PinNames({ ...deps, release: this.#release })
     this.#recursive = new PinList(deps, 'recursive')
@@ -166,6 +168,7 @@ export class KuboConnector implements IpfsConnector {
   /** Aborts all calls in progress. */
   async stop(): Promise<void> {
     this.#rpc.close()
+    this.#flusher.stop()
   }
 
   async id(options: AbortOptions = {}): Promise<IpfsId> {
@@ -180,14 +183,18 @@ export class KuboConnector implements IpfsConnector {
   /** Finds out whether the daemon's version and datastore are fit for a cluster. */
   async inspect(options: AbortOptions = {}): Promise<KuboFacts> {
     const { version, unsupported } = (await this.#release.capabilities(options).catch(unlessRefused)) ?? {}
-    const config = await this.#json('config/show', z.unknown(), options).catch(unlessRefused)
-    return { version, unsupported, hasUnflushedBlocks: config === undefined ? undefined : hasUnflushedBlocks(config) }
+    return { version, unsupported, durability: await this.#durability(options) }
   }
 
   async pin(pin: Pin, options: PinCallOptions & PinLocalOptions = {}): Promise<void> {
     const cid = canonicalCid(pin.cid)
     if (pin.maxDepth !== 0 && this.#blocks.held.takePinned(cid)) return
-    if (await this.#isPinned(cid, pin.maxDepth, options)) return
+    if (!(await this.#isPinned(cid, pin.maxDepth, options))) await this.#pin(pin, cid, options)
+    // A pin that exists may be as new: a user's, or that of an attempt which was interrupted before its flush.
+    await this.#flusher.flush(options)
+  }
+
+  async #pin(pin: Pin, cid: CidText, options: PinCallOptions & PinLocalOptions): Promise<void> {
     this.#changed()
     void dialOrigins(pin, (address) => this.#dialOrigin(address, options), this.#clock, options)
     const call = { rpc: this.#rpc, clock: this.#clock, pinTimeoutMs: this.#config.pin_timeout }
@@ -280,6 +287,11 @@ export class KuboConnector implements IpfsConnector {
   }
 
   async pinLocal(cids: readonly CidText[], options: PinLocalOptions = {}): Promise<void> {
+    await this.#pinLocal(cids, options)
+    await this.#flusher.flush(options)
+  }
+
+  async #pinLocal(cids: readonly CidText[], options: PinLocalOptions): Promise<void> {
     const call = { rpc: this.#rpc, clock: this.#clock, pinTimeoutMs: LOCAL_TIMEOUT_MS }
     // Skip CIDs that are already pinned; Kubo would remove those pins and recreate them under another name.
     const all = cids.map(canonicalCid)
@@ -442,12 +454,9 @@ export class KuboConnector implements IpfsConnector {
   async freeBytes(options: AbortOptions = {}): Promise<bigint | undefined> {
     const { blocks_disk } = this.#config
     if (blocks_disk !== undefined) return blocks_disk === 'none' ? undefined : freeBytesIn(blocks_disk)
-    // Kubo also fails this call if it was started with `--repo-dir`, and its default repository does not exist.
-    const reported = await this.#json('diag/sys', system, options).catch(unlessRefused)
+    const reported = await this.#system(options)
     if (this.#location === undefined || this.#clock.monotonic() >= this.#location.until) {
-      const config = await this.#json('config/show', z.unknown(), options).catch(unlessRefused)
-      const repoDir = repoDirIn(await this.#rpc.commandLine(options.signal))
-      const where = await locateBlocks(config, reported?.environment?.IPFS_PATH ?? '', repoDir)
+      const where = await this.#locate(await this.#kuboConfig(options), reported, options)
       this.#location = { where, until: this.#clock.monotonic() + LOCATION_TTL_MS }
     }
     const { where } = this.#location
@@ -456,6 +465,31 @@ export class KuboConnector implements IpfsConnector {
     if (reported === undefined) return undefined
     // `free_space` includes space reserved for root. In Kubo 0.43, `total_space` is the space available to other users.
     return BigInt(Math.min(reported.diskinfo.free_space, reported.diskinfo.total_space))
+  }
+
+  /** Kubo also fails this call if it was started with `--repo-dir`, and its default repository does not exist. */
+  #system(options: AbortOptions) {
+    return this.#json('diag/sys', system, options).catch(unlessRefused)
+  }
+
+  #kuboConfig(options: AbortOptions): Promise<unknown> {
+    return this.#json('config/show', z.unknown(), options).catch(unlessRefused)
+  }
+
+  async #locate(config: unknown, reported: z.output<typeof system> | undefined, { signal }: AbortOptions) {
+    const repoDir = repoDirIn(await this.#rpc.commandLine(signal))
+    return await locateBlocks(config, reported?.environment?.IPFS_PATH ?? '', repoDir)
+  }
+
+  async #durability(options: AbortOptions): Promise<Durability> {
+    const config = await this.#kuboConfig(options)
+    if (config !== undefined && !hasUnflushedBlocks(config)) return { by: 'kubo' }
+    const { blocks_disk } = this.#config
+    if (blocks_disk !== undefined && blocks_disk !== 'none')
+      return { by: 'peer', folder: blocks_disk, isConfigured: true }
+    if (config === undefined) return { by: 'unknown' }
+    const where = await this.#locate(config, await this.#system(options), options)
+    return typeof where === 'string' ? { by: 'nobody' } : { by: 'peer', folder: where.folder, isConfigured: false }
   }
 
   /** Kubo keeps blocks by a temporary pin. */
@@ -495,6 +529,7 @@ export class KuboConnector implements IpfsConnector {
     } catch (cause) {
       throw await this.#putFailure(cause, options)
     }
+    await this.#flusher.flush(options)
     this.#changed()
   }
 

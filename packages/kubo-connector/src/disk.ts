@@ -5,6 +5,7 @@ import { base32upper } from 'multiformats/bases/base32'
 import type { CID } from 'multiformats/cid'
 import * as z from 'zod'
 import { BlockSizes } from './block-sizes.ts'
+import type { Flusher } from './flusher.ts'
 import { Overwriter } from './overwrite.ts'
 import type { Release } from './release.ts'
 import type { KuboRpc } from './rpc.ts'
@@ -85,14 +86,18 @@ export interface KuboDisk extends BlockDisk {
   sizes(cids: readonly CidText[], signal: AbortSignal | undefined): Promise<readonly (number | undefined)[]>
 }
 
-export function diskOf(rpc: KuboRpc, release: Release, timeoutMs: number): KuboDisk {
+export function diskOf(rpc: KuboRpc, release: Release, flusher: Flusher, timeoutMs: number): KuboDisk {
   const read: KuboDisk['read'] = (cid, signal) => readBlock(rpc, cid, timeoutMs, signal)
   const overwriter = new Overwriter({ rpc, release, read, timeoutMs })
   const sizes = new BlockSizes(rpc, timeoutMs)
   return {
     clock: rpc.clock,
     read: async (cid, signal) => (overwriter.isReplacing(cid) ? 'corrupt' : read(cid, signal)),
-    replace: (blocks, signal) => overwriter.overwrite(blocks, signal),
+    async replace(blocks, signal) {
+      const failure = await overwriter.overwrite(blocks, signal)
+      await flusher.flush({ signal })
+      return failure
+    },
     async fetch(cid, signal) {
       await overwriter.untilReplaced(cid, signal)
       return blockGet(rpc, cid, timeoutMs, signal)

@@ -81,8 +81,8 @@ it.each<[string, { before?: Work; work: Work; lookups: number; changes: number }
   await before?.(kubo)
   fake.counts.clear()
   await work(kubo)
-  const { 'pin/ls': asked = 0, version = 0, ...changed } = Object.fromEntries(fake.counts)
-  expect(version).toBeLessThanOrEqual(1)
+  const { 'pin/ls': asked = 0, version = 0, 'config/show': configs = 0, ...changed } = Object.fromEntries(fake.counts)
+  expect(Math.max(version, configs)).toBeLessThanOrEqual(1)
   expect({ lookups: asked, changes: Object.values(changed).reduce((sum, count) => sum + count, 0) }).toEqual({
     lookups,
     changes,

@@ -49,6 +49,7 @@ it('checks for an existing pin of the requested depth before pinning', async () 
     'version',
     `pin/ls?stream=true&names=true&arg=${cid}&type=direct`,
     `pin/add?arg=${cid}&recursive=true&fast-provide-root=false&progress=true&name=ipfs-cluster`,
+    'config/show',
     `pin/ls?stream=true&arg=${cid}&type=recursive&require-stored=true`,
     `pin/ls?stream=true&arg=${other}&type=direct&require-stored=true`,
     `pin/add?arg=${other}&recursive=false&fast-provide-root=false&progress=true&name=ipfs-cluster`,
@@ -410,7 +411,7 @@ it('stores all blocks in one request, whatever their hash functions', async () =
   const long = CID.createV1(0x55, Digest.create(0x13, createHash('sha512').update(data).digest())).toString()
   const { blocks } = tree('one request')
   await kubo.blockPut(stream([...blocks, { cid: long, data }, { cid: 'bafkqaaa', data: new Uint8Array() }]))
-  expect(fake.calls).toEqual(['dag/import?allow-big-block=true&fast-provide-root=false&stats=true'])
+  expect(fake.calls).toEqual(['dag/import?allow-big-block=true&fast-provide-root=false&stats=true', 'config/show'])
   expect(fake.repo.blockCount).toBe(blocks.length + 1)
 })
 

@@ -69,7 +69,7 @@ describe('a small upload', () => {
       await kubo.pin(pinOf(block.cid), { isOffline: true })
       for (const { cid } of nodes.splice(0)) await kubo.unpin(cid)
     }
-    expect(counts()).toEqual({ 'dag/import': 10, 'pin/ls': 20, 'pin/add': 10, 'pin/rm': 10 })
+    expect(counts()).toEqual({ 'config/show': 1, 'dag/import': 10, 'pin/ls': 20, 'pin/add': 10, 'pin/rm': 10 })
     expect(fake.connections).toBe(2)
   })
 

@@ -38,11 +38,29 @@ export async function checkClock(folder: string, now: number): Promise<readonly 
 }
 
 const IPFS_TIMEOUT_MS = 5_000
-const UNFLUSHED = warn(
-  'Kubo',
-  'its flatfs datastore has "sync": false, the default since 0.33, so a power failure can lose blocks that were just stored',
-  `unless other machines keep replicas, set "sync": true in Datastore.Spec of Kubo's config and restart it; writes are then slower`,
-)
+const SYNC_FIX = `stop Kubo, set "sync": true in Datastore.Spec of its config, and start it`
+const DISK_FIX = 'if Kubo runs on this machine, set ipfs_connector.ipfshttp.blocks_disk to any directory on its disk'
+
+type Durability = Awaited<ReturnType<KuboConnector['inspect']>>['durability']
+
+async function checkDurability(durability: Durability, configFolder: string): Promise<readonly Finding[]> {
+  const risk = 'so a power failure can lose acknowledged content'
+  if (durability.by === 'kubo') return []
+  if (durability.by === 'unknown') {
+    const text = `it refuses config/show, and by default does not sync its blocks, ${risk}`
+    return [fail('Kubo', text, `allow /api/v0/config/show in its API.Authorizations. Or, ${DISK_FIX}`)]
+  }
+  if (durability.by === 'peer' && (durability.isConfigured || (await mayPeerRead(durability.folder, configFolder))))
+    return [pass('Kubo', `the peer flushes the disk of ${durability.folder} before it acknowledges content`)]
+  const text = `its flatfs datastore has "sync": false and the peer cannot reach its disk, ${risk}`
+  return [fail('Kubo', text, `${SYNC_FIX}. Or, ${DISK_FIX}`)]
+}
+
+/** Kubo's repository is private, so root may have found one that is closed to the user of the peer. */
+async function mayPeerRead(blocksFolder: string, configFolder: string): Promise<boolean> {
+  const [blocks, { uid }] = await Promise.all([stat(blocksFolder), stat(configFolder)])
+  return [0, blocks.uid, process.getuid?.()].includes(uid)
+}
 
 export async function checkIpfs(
   config: ServiceConfig,
@@ -61,12 +79,12 @@ export async function checkIpfs(
   try {
     const options = { signal: AbortSignal.timeout(IPFS_TIMEOUT_MS) }
     const { id } = await connector.id(options)
-    const { version, unsupported, hasUnflushedBlocks } = await connector.inspect(options)
+    const { version, unsupported, durability } = await connector.inspect(options)
     const kubo = version === undefined ? '' : `, Kubo ${version}`
     return [
       pass('IPFS', `${ipfshttp.node_multiaddress} is reachable, peer id ${id}${kubo}`),
       ...(unsupported === undefined ? [] : [fail('Kubo', unsupported, 'upgrade Kubo')]),
-      ...(hasUnflushedBlocks ? [UNFLUSHED] : []),
+      ...(await checkDurability(durability, configFolder)),
     ]
   } catch (err) {
     if (!isClusterError(err, 'IPFS_UNREACHABLE')) return [failed('IPFS', err)]

@@ -1,0 +1,86 @@
+import { type AbortOptions, type Clock, ClusterError, errorText, type Logger } from '@cluster/interface'
+import { unlessAborted } from '@cluster/runtime'
+import { DiskSync } from './disk-sync.ts'
+import type { KuboRpc } from './rpc.ts'
+
+/** Who writes Kubo's blocks to disk before they are acknowledged. It is unknown if Kubo does not show its configuration. */
+export type Durability =
+  | { readonly by: 'kubo' }
+  /** `isConfigured`: the folder is `blocks_disk`, and was not found by reading Kubo's repository. */
+  | { readonly by: 'peer'; readonly folder: string; readonly isConfigured: boolean }
+  | { readonly by: 'nobody' }
+  | { readonly by: 'unknown' }
+
+/** Kubo may be restarted with another configuration between two requests. */
+const DURABILITY_TTL_MS = 60_000
+
+interface FlusherDeps {
+  readonly rpc: Pick<KuboRpc, 'outages'>
+  readonly clock: Clock
+  readonly log: Logger
+  readonly inspect: () => Promise<Durability>
+}
+
+/**
+ * Makes Kubo's blocks durable if Kubo does not. It flushes their whole file system, because Kubo does not say which
+ * blocks a pin has fetched, and one flush is much cheaper than an fsync for each file.
+ */
+export class Flusher {
+  readonly #deps: FlusherDeps
+  #known: { readonly durability: Durability; readonly outages: number; readonly until: number } | undefined
+  #disk: DiskSync | undefined
+  #last: Promise<unknown> = Promise.resolve()
+  /** The flush that has not begun yet, and so covers the writes of every caller until then. */
+  #next: Promise<void> | undefined
+  #isStopped = false
+
+  constructor(deps: FlusherDeps) {
+    this.#deps = deps
+  }
+
+  /** Resolves once all that Kubo has written so far is on disk, if that is in this peer's power. */
+  flush({ signal }: AbortOptions): Promise<void> {
+    if (this.#next === undefined) {
+      this.#next = this.#last.then(() => {
+        this.#next = undefined
+        return this.#flush()
+      })
+      // The callers get the error.
+      this.#last = this.#next.catch(() => {})
+    }
+    return unlessAborted(this.#next, signal)
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    this.#disk?.close()
+  }
+
+  async #flush(): Promise<void> {
+    const durability = await this.#durability()
+    if (this.#isStopped) throw new ClusterError('STOPPED', {})
+    if (durability.by !== 'peer') return
+    const { folder } = durability
+    if (this.#disk?.folder !== folder) {
+      this.#disk?.close()
+      this.#disk = new DiskSync(folder)
+    }
+    await this.#disk.run().catch((cause: unknown) => {
+      const why = `cannot flush Kubo's blocks in ${folder}: ${errorText(cause)}. Check that disk, or set "sync": true in Datastore.Spec of Kubo's config`
+      throw new ClusterError('IPFS_FAILED', { why }, { cause })
+    })
+  }
+
+  async #durability(): Promise<Durability> {
+    const { rpc, clock, log, inspect } = this.#deps
+    const [known, { outages }] = [this.#known, rpc]
+    if (known?.outages === outages && clock.monotonic() < known.until) return known.durability
+    const durability = await inspect()
+    if (durability.by !== known?.durability.by && (durability.by === 'nobody' || durability.by === 'unknown'))
+      log.warn(
+        `a power failure may lose acknowledged content, since this peer cannot flush Kubo's disk. Set "sync": true in Datastore.Spec of Kubo's config, or set ipfs_connector.ipfshttp.blocks_disk`,
+      )
+    this.#known = { durability, outages, until: clock.monotonic() + DURABILITY_TTL_MS }
+    return durability
+  }
+}

@@ -1,0 +1,95 @@
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { rawBlock, stream } from '@cluster/connector-kit/testing'
+import { pinOf } from '@cluster/interface'
+import { ipfsHttpConfig, KuboConnector } from '@cluster/kubo-connector'
+import { eventually, FakeKubo, MemoryLogger, VirtualClock } from '@cluster/testkit'
+import { expect, it, onTestFinished, vi } from 'vitest'
+
+const [a, b, c] = [rawBlock('a'), rawBlock('b'), rawBlock('c')]
+/** Stands in for `sync`. It logs its arguments, waits while the file `hold` exists, and fails if `fail` does. */
+const SYNC = `#!/bin/sh
+cd "$(dirname "$0")"
+echo "$*" >> calls
+while [ -e hold ]; do sleep 0.01; done
+if [ -e fail ]; then echo 'sync: Input/output error' >&2; exit 1; fi
+`
+
+async function open({ sync = false, isReachable = true } = {}) {
+  const folder = mkdtempSync(join(tmpdir(), 'kubo flush-'))
+  const at = (name: string) => join(folder, name)
+  writeFileSync(at('sync'), SYNC, { mode: 0o755 })
+  writeFileSync(at('calls'), '')
+  mkdirSync(at('disk'))
+  vi.stubEnv('PATH', `${folder}:${process.env.PATH}`)
+  const fake = await FakeKubo.start({ everythingExists: true })
+  const spec = { type: 'flatfs', path: 'blocks', sync }
+  fake.config = { Datastore: { Spec: spec } }
+  const config = ipfsHttpConfig.parse({ node_multiaddress: fake.api, ...(isReachable && { blocks_disk: at('disk') }) })
+  const [log, clock] = [new MemoryLogger(), new VirtualClock()]
+  const kubo = new KuboConnector({ config, log, clock })
+  onTestFinished(async () => {
+    await kubo.stop()
+    await fake[Symbol.asyncDispose]()
+    vi.unstubAllEnvs()
+    rmSync(folder, { recursive: true })
+  })
+  const flushes = () => readFileSync(at('calls'), 'utf8').split('\n').slice(0, -1)
+  return { kubo, fake, spec, log, clock, at, flushes }
+}
+
+it.each<[string, (kubo: KuboConnector) => Promise<void>]>([
+  ['an upload', (kubo) => kubo.blockPut(stream([a]))],
+  ['a pin', (kubo) => kubo.pin(pinOf(a.cid))],
+  ['a batch of pins', (kubo) => kubo.pinLocal([b.cid])],
+])('%s succeeds only if the disk has been flushed', async (_, write) => {
+  const { kubo, at, flushes } = await open()
+  await kubo.blockPut(stream([b]))
+  writeFileSync(at('fail'), '')
+  const message = expect.stringMatching(/cannot flush .*Input\/output error.*"sync": true/)
+  await expect(write(kubo)).rejects.toMatchObject({ code: 'IPFS_FAILED', message })
+  rmSync(at('fail'))
+  await write(kubo)
+  expect(flushes()).toEqual(Array(3).fill(`-f ${at('disk')}`))
+})
+
+it('flushes all disks if it cannot open the directory', async () => {
+  const { kubo, at, flushes } = await open()
+  rmSync(at('disk'), { recursive: true })
+  await kubo.blockPut(stream([a]))
+  expect(flushes()).toEqual([''])
+})
+
+it('the writes that end during a flush share the next one', async () => {
+  const { kubo, fake, at, flushes } = await open()
+  writeFileSync(at('hold'), '')
+  const first = kubo.blockPut(stream([a]))
+  await eventually(() => flushes().length === 1)
+  const others = [b, c].map((block) => kubo.blockPut(stream([block])))
+  await eventually(() => fake.repo.blockCount === 3)
+  // Both responses precede this one.
+  await kubo.id()
+  rmSync(at('hold'))
+  await Promise.all([first, ...others])
+  expect(flushes()).toHaveLength(2)
+})
+
+it('leaves it to a Kubo that syncs its blocks, until that is reconfigured', async () => {
+  const { kubo, spec, clock, flushes } = await open({ sync: true })
+  await kubo.blockPut(stream([a]))
+  expect(flushes()).toEqual([])
+  spec.sync = false
+  await clock.advance(60_000)
+  await kubo.blockPut(stream([b]))
+  expect(flushes()).toHaveLength(1)
+})
+
+it('warns once if it cannot reach the disk', async () => {
+  const { kubo, log, clock, flushes } = await open({ isReachable: false })
+  await kubo.blockPut(stream([a]))
+  await clock.advance(60_000)
+  await kubo.blockPut(stream([b]))
+  const warnings = log.lines.filter(({ level }) => level === 'warn').map(({ text }) => text)
+  expect([flushes(), warnings]).toEqual([[], [expect.stringContaining('a power failure may lose')]])
+})
