@@ -71,14 +71,15 @@ export const waitForStatus = (client: Status, options: WaitOptions, watch = real
     return info
   })
 
-/** Waits until a pin request is pinned. Throws ClientError if it fails, or on timeout. */
+/** Waits until a pin request, or whichever `find` returns in its place, is pinned. Throws ClientError if it fails, or on timeout. */
 export const waitForRequest = (
   client: Pick<RestClient, 'request' | 'status'>,
   { id }: Pick<PinRequest, 'id'>,
   timeoutMs: number,
+  find = (signal: AbortSignal | undefined): Promise<PinRequest> => client.request(id, { signal }),
 ): Promise<PinRequest> =>
   poll(timeoutMs, realStopwatch, async (signal) => {
-    const request = await client.request(id, { signal })
+    const request = await find(signal)
     if (request.status === 'failed') throw waitError('pinned', request.error ?? '')
     if (request.status !== 'pinned') return undefined
     // The request is pinned, whether or not the skipped peers can be looked up.

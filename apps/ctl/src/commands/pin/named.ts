@@ -28,7 +28,7 @@ import { noteSites } from '../../publish/sites.ts'
 import { reviewIfSite } from '../../publish/stored.ts'
 import { similarName } from '../../similar-name.ts'
 import { requireAccounts } from '../../unknown-route.ts'
-import { waitForRequest } from '../../wait.ts'
+import { waitForName } from '../../wait-for-name.ts'
 import { BaseCommand, type Session } from '../base-command.ts'
 import { requireReadScope, waitWithProgress } from './status-after.ts'
 
@@ -104,7 +104,7 @@ $ ipfs-cluster-ctl pin versions dataset`
     noteFollowing(previous, 'no longer follows')
     noteFollowing(version, 'follows')
     await noteSites(session, version)
-    const latest = flags.wait ? await waitForRequest(client, version, flags['wait-timeout']) : version
+    const latest = flags.wait ? await waitForName(session, version, flags['wait-timeout']) : version
     await printList(out, versionFormat(session), (print) => print(latest))
   }
 }
@@ -138,7 +138,7 @@ async function newestPinned(session: Session, { name, pins }: Named): Promise<Pi
 
 async function newestOncePinned(session: Session, named: Named, timeoutMs: number): Promise<PinWithStatus> {
   const request = named.pins[0]?.request
-  if (request !== undefined) return waitForRequest(session.client, request, timeoutMs)
+  if (request !== undefined) return waitForName(session, request, timeoutMs)
   const version = await withStatus(session, currentPin(named))
   const { cid, mode, replicationFactorMin: minimum } = version
   await waitWithProgress(session.client, { cid, mode, target: 'pinned', minimum, timeoutMs })
