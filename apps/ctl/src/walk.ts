@@ -7,6 +7,9 @@ import { ClientError } from './client-error.ts'
 import { escapeForTerminal } from './format/escape.ts'
 import type { Ignores } from './ignore-rules.ts'
 
+/** The importer refuses an upload with a path of more names. */
+const LEVELS_MAX = 1_000
+
 export interface WalkOptions {
   hidden: boolean
   ignores: Ignores
@@ -29,6 +32,10 @@ export interface Entry {
 /** The error for a socket, a pipe or a device. */
 export class SpecialFileError extends ClientError {}
 
+export class TooDeepError extends ClientError {
+  static readonly why = `is more than ${LEVELS_MAX} levels deep`
+}
+
 /** The path for system calls. As a string, it would lose the bytes that are not UTF-8. */
 export const nativePath = (path: string): string | Buffer =>
   path.isWellFormed() ? path : Buffer.from(encodeFileName(path))
@@ -41,6 +48,9 @@ export const withoutSlash = (path: string): string => join(dirname(path), basena
 
 /** The code of a failed system call, also from the error of `statOf`. */
 export const errnoOf = (err: unknown): unknown => (isObject(err) ? (err.code ?? errnoOf(err.cause)) : undefined)
+
+/** Node's message also has the system call and the path. */
+export const reasonOf = (err: unknown): string => /\bE[A-Z]+: ([^,]+),/.exec(errorText(err))?.[1] ?? errorText(err)
 
 /** Only the bigint kind of stat has exact nanoseconds and inodes. Throws ClientError. */
 export function statOf(path: string): BigIntStats {
@@ -59,11 +69,13 @@ export function statOf(path: string): BigIntStats {
 /** Yields the entry at `root` and all below it, parents first. Entries are sorted by name, as in `ipfs add`. */
 export function* walk(root: string, options: WalkOptions): Generator<Entry> {
   /** `below` is the path relative to `root`, against which ignore rules are matched. */
-  function* visit(path: string, name: string, below: string): Generator<Entry> {
+  function* visit(path: string, name: string, below: string, level: number): Generator<Entry> {
     let entry: Entry
     let children: readonly string[] = []
     try {
       entry = entryOf(path, name, below === '')
+      if (level > LEVELS_MAX)
+        throw new TooDeepError('', `${escapeForTerminal(path)} ${TooDeepError.why}. Fix: leave it out with --ignore`)
       if (entry.stats.isDirectory()) children = childrenOf(path, (child) => options.ignores(below + child, root))
     } catch (err) {
       if (options.onFault === undefined) throw err
@@ -72,10 +84,10 @@ export function* walk(root: string, options: WalkOptions): Generator<Entry> {
     yield entry
     for (const child of children) {
       if (child.startsWith('.') && !options.hidden) options.onHidden?.(join(path, child))
-      else yield* visit(join(path, child), `${name}/${child}`, `${below}${child}/`)
+      else yield* visit(join(path, child), `${name}/${child}`, `${below}${child}/`, level + 1)
     }
   }
-  yield* visit(withoutSlash(root), basename(resolve(root)), '')
+  yield* visit(withoutSlash(root), basename(resolve(root)), '', 1)
 }
 
 function entryOf(path: string, name: string, isRoot: boolean): Entry {

@@ -14,6 +14,7 @@ import { join } from 'node:path'
 import { createImporter } from '@cluster/importer'
 import { type AddSource, type GlobalPinInfo, TrackerStatus } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
+import { needs } from '@cluster/testkit'
 import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { type Backup, backUp } from '../src/add/backup.ts'
@@ -214,6 +215,22 @@ describe('while a folder is read', () => {
     await expect(night({ meanwhile })).rejects.toThrow('was moved or unmounted')
   })
 })
+
+// The limit of a path on macOS is too low for so many levels.
+it(
+  'a branch that is deeper than an upload may be is named, and the rest is stored',
+  needs('Linux', process.platform === 'linux'),
+  async () => {
+    const deepest = 'd/'.repeat(998)
+    mkdirSync(at(`${deepest}d/d/d`), { recursive: true })
+    writeFileSync(at(`${deepest}f`), 'f')
+    expect(await night()).toMatchObject({
+      read: ['a', 'b', `${deepest}f`, 'sub/c'],
+      isIncomplete: true,
+      warnings: [`warning: skipped ${deepest}d/d: it is more than 1000 levels deep`],
+    })
+  },
+)
 
 it('warns of an argument that lies in another', () => {
   const onWarning = vi.fn()

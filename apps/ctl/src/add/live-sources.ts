@@ -2,12 +2,22 @@
 
 import { accessSync, closeSync, constants, existsSync, openSync, realpathSync } from 'node:fs'
 import { join, relative, resolve, sep } from 'node:path'
-import { type AddSource, errorText } from '@cluster/interface'
+import type { AddSource } from '@cluster/interface'
 import { ClientError } from '../client-error.ts'
 import { escapeForTerminal } from '../format/escape.ts'
 import { quoted } from '../pin-names.ts'
 import { FileChangedError, isLocal, type SourceOptions, sourceOf, sourcesOf } from '../sources.ts'
-import { type Entry, errnoOf, nativePath, SpecialFileError, statOf, walk, withoutSlash } from '../walk.ts'
+import {
+  type Entry,
+  errnoOf,
+  nativePath,
+  reasonOf,
+  SpecialFileError,
+  statOf,
+  TooDeepError,
+  walk,
+  withoutSlash,
+} from '../walk.ts'
 import { cacheFolder, type FileCache, fingerprintOf } from './file-cache.ts'
 
 /** After these errors, the entry that was listed no longer exists. */
@@ -158,7 +168,8 @@ export class LiveSources {
     if (err instanceof SpecialFileError) this.#warn(`skipped ${path}: it is a socket, a pipe or a device`)
     else if (VANISHED.includes(errnoOf(err))) this.#warn(`skipped ${path}: it has vanished`)
     else {
-      if (!this.unreadable.has(path)) this.#warn(`skipped ${path}: it cannot be read (${reasonOf(err)})`)
+      const why = err instanceof TooDeepError ? TooDeepError.why : `cannot be read (${reasonOf(err)})`
+      if (!this.unreadable.has(path)) this.#warn(`skipped ${path}: it ${why}`)
       this.unreadable.add(path)
     }
   }
@@ -176,9 +187,6 @@ function nestedIn(paths: readonly string[]): readonly string[] {
     folders.some((each) => each !== path && resolve(path).startsWith(join(resolve(each), sep))),
   )
 }
-
-/** Node's message also has the system call and the path. */
-const reasonOf = (err: unknown): string => /\bE[A-Z]+: ([^,]+),/.exec(errorText(err))?.[1] ?? errorText(err)
 
 function folderIdOf(path: string): string | undefined {
   const stats = statOf(withoutSlash(path))
