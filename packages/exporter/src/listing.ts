@@ -6,8 +6,8 @@ import type { GetBlock } from './blocks.ts'
 import { changeOf, entryOf, type Found } from './entry.ts'
 import type { ResolvedPath } from './paths.ts'
 import { type Item, inRounds, READS_PER_ROUND } from './rounds.ts'
-import { directoryLinks, nodeOf, prefixLengthOf, readNode, shardNodeOf, type UnixFsNode } from './unixfs.ts'
-import { whyUnreadable } from './unreadable.ts'
+import { directoryLinks, nodeOf, prefixLengthOf, shardNodeOf, type UnixFsNode, withNode } from './unixfs.ts'
+import { addName, malformed, whyUnreadable, withNodeOr } from './unreadable.ts'
 
 /** The approximate memory of a link or an entry, besides its strings. */
 const ITEM_BYTES = 512
@@ -31,6 +31,8 @@ interface Link {
   /** Only in a HAMT. */
   readonly bucket?: string | undefined
   readonly shardOf?: CID | undefined
+  /** Why the name cannot be part of a path. */
+  readonly fault?: string
 }
 
 const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1')
@@ -53,33 +55,61 @@ function rootOf(tree: Tree): Link {
 
 interface Opened extends Found {
   readonly link: Link
-  /** Set if the block cannot be read. */
-  readonly error?: string
+  /** Set if the block cannot be read or decoded. */
+  readonly error?: string | undefined
 }
 
-function open(link: Link, block: UnixFsNode | { readonly error: string } | undefined): Opened {
-  if (block && 'error' in block) return { ...open(link, undefined), ...block }
-  const node = block && (link.shardOf ? shardNodeOf(block, link.shardOf) : block)
-  return { link, cid: block?.cid ?? cidOf(link), size: link.size, node }
+/** A comparison cannot tell what a part that is left out would have changed. */
+const skips = ({ skipsUnreadable, base }: Options): boolean => skipsUnreadable === true && base === undefined
+
+const unopened = (link: Link, error = link.fault): Opened => ({
+  link,
+  cid: cidOf(link),
+  size: link.size,
+  node: undefined,
+  error,
+})
+
+async function open(link: Link, skipsUnreadable: boolean): Promise<Opened> {
+  if (!link.needsBlock) return unopened(link)
+  const [cid, { get }] = [cidOf(link), link.tree]
+  const use = (node: UnixFsNode): Opened => ({
+    link,
+    cid,
+    size: link.size,
+    node: link.shardOf ? shardNodeOf(node, link.shardOf) : node,
+  })
+  const instead = (why: string) => unopened(link, why)
+  try {
+    const block = { cid, bytes: await get(cid) }
+    return await (skipsUnreadable ? withNodeOr(get, block, use, instead) : withNode(get, block, use))
+  } catch (err) {
+    return instead(whyUnreadable(err, skipsUnreadable))
+  }
 }
 
 const isDirectory = (opened: Opened): opened is Opened & { node: UnixFsNode } => opened.node?.type === 'directory'
 
-function linksIn(opened: Opened): Link[] {
+function linksIn(opened: Opened, checksNames: boolean): Link[] {
   if (!isDirectory(opened)) return []
   const { node, link } = opened
   const prefixLength = node.unixFs && prefixLengthOf(node.unixFs)
-  return directoryLinks(node).map(({ cid, name, size, shardOf }, i) => ({
-    ...linkOf(link.tree, cid, name, size),
-    bucket: node.links[i]?.Name?.slice(0, prefixLength),
-    shardOf,
-    ...(shardOf && { needsBlock: true }),
-  }))
+  const names = new Set<string>()
+  return directoryLinks(node).map(({ cid, name, size, shardOf }, i) => {
+    const fault = checksNames && !shardOf ? addName(names, name, cid) : undefined
+    return {
+      ...linkOf(link.tree, cid, name, size),
+      bucket: node.links[i]?.Name?.slice(0, prefixLength),
+      shardOf,
+      ...(shardOf && { needsBlock: true }),
+      ...(fault !== undefined && { needsBlock: false, fault: `it ${fault}` }),
+    }
+  })
 }
 
 /** A step that holds `links`, and opens the first `count` of them for `next`. */
 function stepOf(
-  { skipsUnreadable, base }: Options,
+  options: Options,
   path: string,
   links: readonly Link[],
   count: number,
@@ -90,17 +120,10 @@ function stepOf(
     bytes: links.reduce((sum, { cid, name }) => sum + ITEM_BYTES + cid.length + name.length, path.length),
     reads: wanted.filter(({ needsBlock }) => needsBlock).length,
     async read() {
-      const unreadable = (err: unknown) => ({ error: whyUnreadable(err, skipsUnreadable && !base) })
-      const blocks = await Promise.all(wanted.map((link) => blockOf(link).catch(unreadable)))
-      return async () => next(wanted.map((link, i) => open(link, blocks[i])))
+      const opened = await Promise.all(wanted.map((link) => open(link, skips(options))))
+      return async () => next(opened)
     },
   }
-}
-
-async function blockOf(link: Link): Promise<UnixFsNode | undefined> {
-  if (!link.needsBlock) return undefined
-  const cid = cidOf(link)
-  return readNode(link.tree.get, { cid, bytes: await link.tree.get(cid) })
 }
 
 /** Whether these are one link of each tree. */
@@ -118,7 +141,7 @@ function match(options: Options, prefix: string, links: readonly Link[]): Items 
     const sorted = [...shards, ...links.filter((link) => !isShard(link))]
     const count = Math.min(shards.length, READS_PER_ROUND)
     const next = async (opened: readonly Opened[]) => [
-      ...(await unreadableShards(prefix, opened)),
+      ...(await leftOut(prefix, opened)),
       ...descend(options, prefix, opened, sorted.slice(count)),
     ]
     return [stepOf(options, prefix, sorted, count, next)]
@@ -129,30 +152,43 @@ function match(options: Options, prefix: string, links: readonly Link[]): Items 
     .flatMap(([name, same]) =>
       // A malformed directory can repeat a name.
       (isPair(same) ? [same] : same.map((link) => [link])).map((group) =>
-        stepOf(options, prefix, group, group.length, (opened) => visit(options, prefix + name, opened)),
+        stepOf(options, prefix, group, group.length, (opened) =>
+          group[0]?.fault ? leftOut(prefix, opened) : visit(options, prefix + name, opened),
+        ),
       ),
     )
 }
 
-/** The names in such a shard are unknown, so its directory stands for them. */
-function unreadableShards(prefix: string, shards: readonly Opened[]): Promise<Items> {
+/** The directory stands for the unknown names in an unreadable shard, and for a name that cannot be part of a path. */
+function leftOut(prefix: string, blocks: readonly Opened[]): Promise<Items> {
   const name = Buffer.from(prefix.slice(0, -1) || '.', 'latin1')
-  const itemOf = async (shard: Opened) => ({
-    result: { ...(await entryOf(name, shard)), isFolder: true, error: shard.error },
+  const itemOf = async (block: Opened) => ({
+    result: { ...(await entryOf(name, block)), isFolder: true, error: block.error },
     bytes: ITEM_BYTES + name.length,
   })
-  return Promise.all(shards.filter(({ error }) => error !== undefined).map(itemOf))
+  return Promise.all(blocks.filter(({ error }) => error !== undefined).map(itemOf))
 }
 
 /** Continues with the links in blocks of a directory, and with `rest`. */
 function descend(options: Options, prefix: string, blocks: readonly Opened[], rest: readonly Link[] = []): Items {
-  const links = [...blocks.flatMap(linksIn), ...rest]
+  const links = [...blocks.flatMap((block) => linksIn(block, skips(options))), ...rest]
   const [a, b] = blocks.map(({ node }) => node?.unixFs)
   // HAMTs of the same fanout have a name in the same bucket. Any other pair is matched once all its shards are read.
   const isAligned =
     rest.length === 0 && isPair(blocks.map(({ link }) => link)) && a?.type === b?.type && a?.fanout === b?.fanout
   const groups = isAligned ? [...Map.groupBy(links, ({ bucket }) => bucket).values()] : [links]
   return groups.flatMap((group) => match(options, prefix, group))
+}
+
+async function describe(options: Options, name: Buffer, opened: Opened): Promise<ContentEntry> {
+  const { link, node, error } = opened
+  try {
+    return { ...(await entryOf(name, opened)), ...(error !== undefined && { error }) }
+  } catch (err) {
+    // Only now is a block decoded that is not UnixFS.
+    if (node === undefined || !skips(options)) throw err
+    return describe(options, name, unopened(link, malformed(node.cid, err)))
+  }
 }
 
 /** Returns the entry at a path, which is undefined for the root, and the steps below it. */
@@ -170,12 +206,8 @@ async function visit(options: Options, path: string | undefined, opened: readonl
   const isListed = base ? change !== undefined : !(isRoot && isDirectory(shown))
   if (!isListed && !(isRoot && includesSelf)) return below
   const name = path ?? (isDirectory(shown) ? '.' : shown.link.name)
-  const { error } = shown
-  const result = {
-    ...(await entryOf(Buffer.from(name, 'latin1'), shown)),
-    ...(change && { change }),
-    ...(error && { error }),
-  }
+  const entry = await describe(isRoot ? {} : options, Buffer.from(name, 'latin1'), shown)
+  const result = { ...entry, ...(change && { change }) }
   return [{ result, bytes: ITEM_BYTES + name.length + shown.link.cid.length + (result.target?.length ?? 0) }, ...below]
 }
 
@@ -183,6 +215,5 @@ async function visit(options: Options, path: string | undefined, opened: readonl
 export function listingOf(tree: Tree, options: Options = {}): AsyncIterable<readonly ContentEntry[]> {
   // Links are told apart by their tree, which may also be the base.
   const roots = [...(options.base ? [options.base] : []), { ...tree }].map(rootOf)
-  // Without the root, there is nothing to go on with.
   return inRounds(stepOf({}, '', roots, roots.length, (opened) => visit(options, undefined, opened)))
 }

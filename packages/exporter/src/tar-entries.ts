@@ -12,7 +12,7 @@ import {
   type UnixFsNode,
   withNode,
 } from './unixfs.ts'
-import { whyUnreadable } from './unreadable.ts'
+import { addName, whyUnreadable, withNodeOr } from './unreadable.ts'
 
 const SLASH = Buffer.from('/')
 const UP = Buffer.from('../')
@@ -25,9 +25,10 @@ export interface TarOptions {
   /** Only these relative paths, what is below them, and the directories on the way. Each must exist. */
   readonly paths?: readonly string[] | undefined
   /**
-   * Goes on if `get` throws CONTENT_UNAVAILABLE, and marks the entry with a hard link to the error message. UnixFS has no
-   * hard links, and an extractor that does not know the marker fails at it. A file that has begun is first filled with
-   * zeros. The marker of a directory that has begun means that some of its entries are left out.
+   * Goes on if an entry cannot be decoded or archived, or if `get` throws CONTENT_UNAVAILABLE, and marks the entry with a
+   * hard link to the error message. UnixFS has no hard links, and an extractor that does not know the marker fails at it.
+   * A file that has begun is first filled with zeros. The marker of a directory that has begun means that some of its
+   * entries are left out.
    */
   readonly skipsUnreadable?: boolean | undefined
 }
@@ -49,44 +50,72 @@ interface Directory {
   readonly prefix: string | undefined
 }
 
-interface File {
-  readonly size: number
-  isLost: boolean
+interface Walk extends Pick<TarOptions, 'skipsUnreadable'> {
+  readonly selection: PathSelection | undefined
+}
+
+interface Owned {
+  /** The link to the file or directory whose block has this link. */
+  readonly owner?: Owned
+  /** Set once nothing more below this link is wanted. */
+  isDropped?: boolean
 }
 
 /** Only the root is in no directory. */
-type EntryLink = Omit<DirectoryLink, 'size'> & { readonly directory?: Directory; readonly file?: undefined }
-type Link = EntryLink | (FilePart & { readonly file: File })
+type EntryLink = Owned & Omit<DirectoryLink, 'size'> & { readonly directory?: Directory; readonly fileSize?: undefined }
+type PartLink = Owned & FilePart & { readonly owner: Owned; readonly fileSize: number }
+type Link = EntryLink | PartLink
 type Found = { readonly link: Link } & ({ readonly node: UnixFsNode } | { readonly why: string })
 
 /** Walks the directories and the content of their files as one DAG, so that reading ahead stops at neither. */
+function blocksOf(get: GetBlock, root: EntryLink, rootBytes: Uint8Array, { selection, skipsUnreadable }: Walk) {
+  return walkInOrder<Link, Found>(get, {
+    root,
+    bytes: rootBytes,
+    open(link, bytes) {
+      const block = { cid: link.cid, bytes }
+      const use = (node: UnixFsNode) => open(link, node, selection)
+      // Without the root, there is nothing to go on with.
+      if (!skipsUnreadable || link.owner === undefined) return withNode(get, block, use)
+      return withNodeOr(get, block, use, (why) => ({ value: { link, why }, links: [] }))
+    },
+    isSkipped(link) {
+      // Each link is asked before those below it, which hands the flag down.
+      if (link.owner?.isDropped) link.isDropped = true
+      return link.isDropped === true
+    },
+    onError: (link, err) => ({ link, why: whyUnreadable(err, skipsUnreadable) }),
+  })
+}
+
 export async function* tarItemsOf(get: GetBlock, root: UnixFsNode, options: TarOptions): AsyncGenerator<TarItem> {
   const { allowsParentNames = false, paths, skipsUnreadable } = options
   const selection = paths && new PathSelection(paths)
   const top = Buffer.from(options.name ?? root.cid.toString())
-  checkName({ cid: root.cid, names: new Set() }, top)
-  const blocks = walkInOrder<Link, Found>(get, {
-    root: { cid: root.cid, name: top, shardOf: undefined },
-    bytes: root.bytes,
-    open: (link, bytes) => withNode(get, { cid: link.cid, bytes }, (node) => open(link, node, selection)),
-    isSkipped: ({ file }) => file?.isLost === true,
-    onError: (link, err) => ({ link, why: whyUnreadable(err, skipsUnreadable) }),
-  })
+  const topFault = addName(new Set(), top, root.cid)
+  if (topFault !== undefined) throw new Error(`the archive ${topFault}`)
+  const rootLink = { cid: root.cid, name: top, shardOf: undefined }
   /** The paths of the latest directory, and of the latest entry. */
   let [directoryPath, path]: [Buffer, Buffer] = [top, top]
   let isWhole = true
-  for await (const found of blocks) {
-    const { link } = found
-    const node = 'node' in found ? found.node : undefined
-    if (link.file === undefined && link.directory !== undefined)
-      path = link.shardOf
-        ? directoryPath.subarray(0, link.directory.pathLength)
-        : addEntry(link.directory, directoryPath, link.name, allowsParentNames && node?.type === 'file')
+  /** Sets `path`. An entry whose name cannot be used is left out, and its directory stands for it. */
+  const enter = (found: Found, link: EntryLink, directory: Directory): Found => {
+    const isFile = 'node' in found && found.node.type === 'file'
+    const added = link.shardOf ? undefined : addEntry(directory, directoryPath, link, allowsParentNames && isFile)
+    path = added instanceof Buffer ? added : directoryPath.subarray(0, directory.pathLength)
+    if (typeof added !== 'string') return found
+    if (!skipsUnreadable) throw new Error(`${directory.cid} ${added}`)
+    link.isDropped = true
+    return { link, why: `it ${added}` }
+  }
+  for await (const block of blocksOf(get, rootLink, root.bytes, { selection, skipsUnreadable })) {
+    const { link } = block
+    const found = link.fileSize === undefined && link.directory ? enter(block, link, link.directory) : block
     if ('why' in found) {
-      if (link.file === undefined) isWhole = false
-      else link.file.isLost = true
+      if (link.fileSize === undefined) isWhole = false
+      else link.owner.isDropped = true
       yield { type: 'unreadable', path, why: found.why }
-    } else if (link.file !== undefined) yield { type: 'content', data: found.node.data }
+    } else if (link.fileSize !== undefined) yield { type: 'content', data: found.node.data }
     else if (link.shardOf === undefined) {
       selection?.see(path.toString('latin1', top.length + SLASH.length))
       if (found.node.type === 'directory') directoryPath = path
@@ -97,19 +126,28 @@ export async function* tarItemsOf(get: GetBlock, root: UnixFsNode, options: TarO
   if (isWhole) selection?.checkAllSeen()
 }
 
-function open(link: Link, found: UnixFsNode, selection: PathSelection | undefined) {
+/** Throws for a block that is malformed, or that an archive cannot hold. */
+function open(
+  link: Link,
+  found: UnixFsNode,
+  selection: PathSelection | undefined,
+): { value: Found; links: readonly Link[] } {
   const opened = (node: UnixFsNode, links: readonly Link[]) => ({ value: { link, node }, links })
-  const withParts = (node: UnixFsNode, offset: number, file: File) =>
+  const withParts = (node: UnixFsNode, offset: number, owner: Owned, fileSize: number) =>
     opened(
       node,
-      partsOf(node, offset, { start: 0, end: file.size }).map((part) => ({ ...part, file })),
+      partsOf(node, offset, { start: 0, end: fileSize }).map((part) => ({ ...part, owner, fileSize })),
     )
-  if (link.file !== undefined) return withParts(partOf(link, found), link.offset, link.file)
-  const { shardOf, directory } = link
+  if (link.fileSize !== undefined) return withParts(partOf(link, found), link.offset, link.owner, link.fileSize)
+  const { cid, shardOf, directory } = link
   const node = shardOf === undefined ? found : shardNodeOf(found, shardOf)
-  if (node.type === 'file') return withParts(node, 0, { size: node.size, isLost: false })
-  if (node.type !== 'directory') return opened(node, [])
-  return opened(node, linksIn(node, (shardOf && directory) ?? directoryAt(link, selection), selection))
+  if (node.type === 'other') throw new Error(`${cid} is not UnixFS: download it as a CAR`)
+  if (!Number.isSafeInteger(node.size)) throw new Error(`${cid} declares the impossible size of ${node.size} bytes`)
+  if (node.type === 'file') return withParts(node, 0, link, node.size)
+  if (node.type === 'directory')
+    return opened(node, linksIn(node, link, (shardOf && directory) ?? directoryAt(link, selection), selection))
+  if (node.data.includes(0)) throw new Error(`the target of the symlink ${cid} contains a NUL byte`)
+  return opened(node, [])
 }
 
 function directoryAt({ cid, name, directory: parent }: EntryLink, selection: PathSelection | undefined): Directory {
@@ -120,29 +158,25 @@ function directoryAt({ cid, name, directory: parent }: EntryLink, selection: Pat
 }
 
 /** The wanted entries in one block of a directory, and then its further blocks. */
-function linksIn(node: UnixFsNode, directory: Directory, selection: PathSelection | undefined): Link[] {
+function linksIn(node: UnixFsNode, owner: Owned, directory: Directory, selection: PathSelection | undefined): Link[] {
   const { prefix } = directory
   const isWanted = ({ name }: EntryLink) => prefix === undefined || selection?.leadsTo(prefix + name.toString('latin1'))
-  const links = directoryLinks(node).map((link) => ({ ...link, directory }))
+  const links = directoryLinks(node).map((link) => ({ ...link, owner, directory }))
   return [...links.filter((link) => !link.shardOf && isWanted(link)), ...links.filter(({ shardOf }) => shardOf)]
 }
 
-/** Adds a name to its directory, and returns the path of the entry. `path` starts with that of the directory. */
-function addEntry(directory: Directory, path: Buffer, name: Buffer, allowsParent: boolean): Buffer {
+/**
+ * Adds a name to its directory, and returns the path of the entry, or what is wrong with the name. `path` starts with that
+ * of the directory.
+ */
+function addEntry(
+  directory: Directory,
+  path: Buffer,
+  { cid, name }: EntryLink,
+  allowsParent: boolean,
+): Buffer | string {
   let [target, rest] = [directory, name]
   while (allowsParent && target.parent !== undefined && rest.subarray(0, UP.length).equals(UP))
     [target, rest] = [target.parent, rest.subarray(UP.length)]
-  checkName(target, rest)
-  return Buffer.concat([path.subarray(0, target.pathLength), SLASH, rest])
-}
-
-/** Rejects a name that would make an extractor leave the directory, or replace an earlier entry. */
-function checkName({ cid, names: earlier }: Pick<Directory, 'cid' | 'names'>, name: Buffer): void {
-  const key = name.toString('latin1')
-  const isUnsafe = ['', '.', '..'].includes(key) || key.includes('/') || key.includes('\0')
-  if (isUnsafe || earlier.has(key)) {
-    const fault = isUnsafe ? 'an entry with the unsafe name' : 'two entries named'
-    throw new Error(`${cid} has ${fault} ${JSON.stringify(name.toString())}: download it as a CAR`)
-  }
-  earlier.add(key)
+  return addName(target.names, rest, cid) ?? Buffer.concat([path.subarray(0, target.pathLength), SLASH, rest])
 }

@@ -47,10 +47,8 @@ function entryHeaderOf(node: UnixFsNode, path: Buffer, now: Date): Uint8Array {
     mode: (mode ?? usual) & 0o1777,
     ...(mtime ? { mtime: new Date(Number(mtime.secs) * 1000) } : { mtime: now, ctime: now }),
   })
-  if (node.type === 'other') throw new Error(`${node.cid} is not UnixFS: download it as a CAR`)
   if (node.type === 'file') return headerOf({ ...fields(0o644), type: 'File', size: node.size }, path)
   if (node.type === 'directory') return headerOf({ ...fields(0o755), type: 'Directory' }, path)
-  if (node.data.includes(0)) throw new Error(`the target of the symlink ${node.cid} contains a NUL byte`)
   return headerOf({ ...fields(0o777), type: 'SymbolicLink' }, path, Buffer.from(node.data))
 }
 

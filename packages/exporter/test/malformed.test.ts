@@ -1,7 +1,7 @@
 import { buffer } from 'node:stream/consumers'
 import { type BlockDisk, readBack, unixFsOf } from '@cluster/connector-kit'
 import { createImporter } from '@cluster/importer'
-import type { AddSource } from '@cluster/interface'
+import { type AddSource, ClusterError } from '@cluster/interface'
 import { VirtualClock } from '@cluster/testkit'
 import { CarReader } from '@ipld/car'
 import * as dagPb from '@ipld/dag-pb'
@@ -127,6 +127,19 @@ describe('a large file that 1.3.0 has stored malformed', () => {
       const gone = (await store.node(film)).links[0]?.Hash
       const get: Store['get'] = async (cid) => (cid.equals(gone) ? Promise.reject(new Error('gone')) : store.get(cid))
       await expect(buffer(tarOf(get, await store.node(root), new Date(0)))).rejects.toThrow('gone')
+    })
+
+    it('costs only itself if such a block is unavailable, but an outage ends the archive', async () => {
+      const { store, root, film } = await stored()
+      const gone = (await store.node(film)).links[0]?.Hash
+      const top = await store.node(root)
+      const archived = (err: Error) => {
+        const get: Store['get'] = async (cid) => (cid.equals(gone) ? Promise.reject(err) : store.get(cid))
+        return buffer(tarOf(get, top, new Date(0), { skipsUnreadable: true }))
+      }
+      const unavailable = new ClusterError('CONTENT_UNAVAILABLE', { cid: 'it', why: 'no copy' })
+      expect(`${await archived(unavailable)}`).toMatch(/no copy.*notes.*last/s)
+      await expect(archived(new Error('gone'))).rejects.toThrow('gone')
     })
 
     it('is named by each check that reaches it, with the fix', async () => {

@@ -23,7 +23,7 @@ export interface ContentEntry {
   /** How the entry differs from the `base` of the listing. With `metadata`, only its mode or time does. */
   readonly change?: 'added' | 'removed' | 'modified' | 'metadata' | undefined
   /**
-   * Only with `skipsUnreadable`: why a block of the entry cannot be read. If `isFolder` is set, the directory has been
+   * Only with `skipsUnreadable`: why the entry cannot be read or decoded. If `isFolder` is set, the directory has been
    * listed before, and lacks some entries. Otherwise the type of the entry is unknown.
    */
   readonly error?: string | undefined
@@ -37,7 +37,7 @@ export interface FolderOptions {
   readonly includesSelf?: boolean | undefined
   /** An IPFS path to compare with. Only the entries that differ are listed, at any depth. */
   readonly base?: string | undefined
-  /** An entry whose block no peer returns is listed with an `error`, and the listing goes on. Not with `base`. */
+  /** An entry that is malformed or unavailable is listed with an `error`, and the listing goes on. Not with `base`. */
   readonly skipsUnreadable?: boolean | undefined
 }
 
@@ -78,8 +78,8 @@ export interface ContentDag {
   car(options?: CarOptions): AsyncIterable<Uint8Array>
   /**
    * A tar archive of a UnixFS DAG. Its top entry is `name`, or else the CID. `paths` limits it to these relative paths, what
-   * is below them, and the directories on the way. With `skipsUnreadable`, the archive marks the entries with a block
-   * that no peer returns, and goes on (docs/reference/apis.md#damaged-content).
+   * is below them, and the directories on the way. With `skipsUnreadable`, the archive marks the entries that are
+   * malformed or unavailable, and goes on (docs/reference/apis.md#damaged-content).
    */
   tar(options?: {
     readonly name?: string | undefined
