@@ -16,26 +16,19 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type ByteRange, ClusterError, type ContentDag, type ContentEntry } from '@cluster/interface'
 import { freePort } from '@cluster/testkit'
-import { Header, type HeaderData } from 'tar'
 import { expect, it, onTestFinished } from 'vitest'
 import { progressText } from '../src/download/progress.ts'
 import { runProgram } from './run-program.ts'
 import { startCluster } from './server.ts'
+import { END, entry } from './tar.ts'
 
 const A = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
-const END = Buffer.alloc(1024)
-
-function entry(path: string, type: Header['type'], text = '', fields: HeaderData = {}): Buffer {
-  const mode = type === 'Directory' ? 0o755 : 0o644
-  const isLink = type === 'SymbolicLink' || type === 'Link'
-  const record = Buffer.alloc(text && !isLink ? 1024 : 512)
-  new Header({ path, type, mode, ...fields, ...(isLink ? { linkpath: text, size: 0 } : { size: text.length }) }).encode(
-    record,
-  )
-  if (!isLink) record.write(text, 512, 'latin1')
-  return record
-}
 const TOP = entry('r', 'Directory')
+
+const savedIn = (folder: string, recursive = false) =>
+  readdirSync(folder, { recursive, encoding: 'utf8' })
+    .filter((name) => !name.startsWith('.ipfs-cluster-partial-'))
+    .sort()
 
 async function serve(...parts: readonly (Buffer | Error)[]) {
   const folder = mkdtempSync(join(tmpdir(), 'get-'))
@@ -133,17 +126,48 @@ it.each([
   ['an absolute name', 'unsafe', [entry('/r/x', 'File', 'a'), END]],
   ['a second top entry', 'unsafe', [entry('rx', 'File', 'a'), END]],
   ['a name below a symlink', 'unsafe', [entry('r/l', 'SymbolicLink', '../..'), entry('r/l/x', 'File', 'a'), END]],
-  ['a file over a symlink', 'EEXIST', [entry('r/l', 'SymbolicLink', '../../x'), entry('r/l', 'File', 'a'), END]],
-  ['a directory over a symlink', 'EEXIST', [entry('r/l', 'SymbolicLink', '../..'), entry('r/l', 'Directory'), END]],
-  ['a duplicate', 'EEXIST', [entry('r/a', 'File', 'a'), entry('r/a', 'File', 'b'), END]],
-  ['a pipe', 'unsupported', [entry('r/a', 'FIFO'), END]],
   ['a marker outside the target', 'unsafe', [entry('r/../x', 'Link', 'why'), END]],
   ['a missing end marker', 'cut short', [entry('r/a', 'File', 'a')]],
   ['a broken connection', 'error saving', [entry('r/a', 'File', 'a'), new Error('lost')]],
-])('get fails and leaves nothing behind for %s', async (_, message, parts) => {
+])('get fails and saves nothing for %s', async (_, message, parts) => {
   const { folder, get } = await serve(TOP, ...parts)
   expect(await get()).toMatchObject({ code: 1, stderr: expect.stringContaining(message) })
-  expect(readdirSync(folder)).toEqual([])
+  expect(savedIn(folder)).toEqual([])
+})
+
+const LONG = 'n'.repeat(256)
+const DEEP = Array.from({ length: 21 }, (_, level) => `r${`/${'d'.repeat(200)}`.repeat(level + 1)}`)
+const CLASH = 'this disk cannot tell its name from that of another entry'
+
+it.each([
+  ['a long name', `${LONG}: name too long`, [entry(`r/${LONG}`, 'File', 'x'.repeat(600))]],
+  ['a name of 70 kB', 'n: name too long', [entry(`r/${'n'.repeat(70_000)}`, 'File', 'x')]],
+  ['a long path', 'd: name too long', DEEP.map((path) => entry(path, 'Directory'))],
+  ['a long symlink', 'l: name too long', [entry('r/l', 'SymbolicLink', 't'.repeat(70_000))]],
+  ['a name that is taken', `a: ${CLASH}`, [entry('r/a', 'File', 'second')]],
+  ['a file over a symlink', `l: ${CLASH}`, [entry('r/l', 'SymbolicLink', '../../x'), entry('r/l', 'File', 'x')]],
+  [
+    'a directory over a symlink, with its entries',
+    `l: ${CLASH}`,
+    [entry('r/l', 'SymbolicLink', '../..'), entry('r/l', 'Directory'), entry('r/l/x', 'File', 'x')],
+  ],
+  [
+    'a refused file that is also damaged',
+    'too long',
+    [entry(`r/${LONG}`, 'File', '\0'), entry(`r/${LONG}`, 'Link', '!')],
+  ],
+  ['a pipe', 'p: it has the unsupported type FIFO', [entry('r/p', 'FIFO')]],
+])('get names %s, and saves the rest', async (_, message, parts) => {
+  const { folder, target, get } = await serve(TOP, entry('r/a', 'File', 'a'), ...parts, entry('r/z', 'File', 'z'), END)
+  const { code, stderr } = await get()
+  expect([code, ...stderr.split('\n')]).toEqual([
+    6,
+    expect.stringMatching(`^not saved: .*${message}$`),
+    expect.stringContaining('1 entry could not be written'),
+    '',
+  ])
+  expect(['a', 'z'].map((name) => readFileSync(join(target, name), 'utf8'))).toEqual(['a', 'z'])
+  expect(readdirSync(folder)).toEqual(['out'])
 })
 
 it('get accepts a trailing slash only for a directory, and names a missing parent', async () => {
@@ -185,11 +209,11 @@ it('get saves a file in an existing directory, and replaces it only with --force
 it('get merges a directory into an existing one, and changes nothing if an entry is in the way', async () => {
   const entries = [entry('r/a', 'File', 'a'), entry('r/d', 'Directory'), entry('r/d/b', 'File', 'b')]
   const { folder, target, get } = await serve(TOP, ...entries, END)
-  const files = () => readdirSync(target, { recursive: true }).sort()
+  const files = () => savedIn(target, true)
   mkdirSync(target)
   symlinkSync(folder, join(target, 'd'))
   expect((await get()).code).toBe(1)
-  expect([readdirSync(folder), readdirSync(target)]).toEqual([['out'], ['d']])
+  expect([readdirSync(folder), savedIn(target)]).toEqual([['out'], ['d']])
   rmSync(join(target, 'd'))
   mkdirSync(join(target, 'd'))
   for (const name of ['d/b', 'd/c']) writeFileSync(join(target, name), 'mine')
@@ -203,12 +227,34 @@ const listed = (name: string, isFolder = false): ContentEntry => ({ name, isFold
 const LISTING = [listed('.', true), listed('a'), listed('d', true), listed('d/b')]
 const TREE = [TOP, entry('r/a', 'File', 'a'), entry('r/d', 'Directory'), entry('r/d/b', 'File', 'b'), END]
 
-it.each([[[]], [['--force']], [['--missing']]])('get %j finds a conflict before it downloads', async (flags) => {
+it('get finds a conflict before it downloads', async () => {
   const { target, get, list, downloads } = await serve(...TREE)
   list(...LISTING)
   mkdirSync(join(target, 'd/b'), { recursive: true })
-  expect(await get(...flags)).toMatchObject({ code: 1, stderr: expect.stringContaining('d/b already exists') })
+  expect(await get()).toMatchObject({ code: 1, stderr: expect.stringContaining('d/b already exists') })
   expect(downloads).toEqual([])
+})
+
+it.each(['--force', '--missing'])(
+  'get %s names an entry that something is in the way of, and saves the rest',
+  async (flag) => {
+    const { target, get, list } = await serve(...(flag === '--force' ? TREE : [...TREE.slice(0, 2), END]))
+    list(...LISTING)
+    mkdirSync(join(target, 'd/b/mine'), { recursive: true })
+    expect(await get(flag)).toMatchObject({
+      code: 6,
+      stderr: expect.stringMatching(/^not saved: d\/b: .* already exists.*\nerror/),
+    })
+    expect(filesIn(target)).toEqual(['a', 'd', 'd/b', 'd/b/mine'])
+  },
+)
+
+it('get --missing names an entry whose name this disk cannot look up', async () => {
+  const { target, get, list } = await serve(...TREE)
+  list(...LISTING, listed(LONG))
+  mkdirSync(target)
+  expect(await get('--missing')).toMatchObject({ code: 6, stderr: expect.stringContaining(`${LONG}: name too long`) })
+  expect(filesIn(target)).toEqual(['a', 'd', 'd/b'])
 })
 
 it('get --missing asks only for what is missing, by its exact name', async () => {
@@ -237,7 +283,7 @@ it('get replaces symlinks only with --force, and never writes through them', asy
   mkdirSync(target)
   symlinkSync('../outside', join(target, 'a'))
   symlinkSync('..', join(target, 'd'))
-  expect([(await get('--missing')).code, (await get('--force')).code]).toEqual([1, 0])
+  expect([(await get('--missing')).code, (await get('--force')).code]).toEqual([6, 0])
   expect(['a', 'd/b'].map((name) => readFileSync(join(target, name), 'utf8'))).toEqual(['a', 'b'])
   expect(readdirSync(folder)).toEqual(['out'])
 })
@@ -290,7 +336,7 @@ it.each([
 ])('get saves nothing if %s', async (_, message, parts) => {
   const { folder, get } = await serve(...parts)
   const { code, stderr } = await get()
-  expect([code, stderr, readdirSync(folder)]).toEqual([1, expect.stringContaining(message), []])
+  expect([code, stderr, savedIn(folder)]).toEqual([1, expect.stringContaining(message), []])
   expect(stderr).not.toContain('not saved')
 })
 
@@ -305,6 +351,18 @@ it('get --missing names what the listing cannot read, unless a file is there, an
   expect(await get('--missing')).toMatchObject(failed)
   expect(await get('--missing')).toMatchObject({ ...failed, stdout: '' })
   expect(downloads).toEqual([{ paths: ['a'], skipsUnreadable: true }])
+})
+
+it.each([[[]], [['--recursive']]])('ls %j names what the peer cannot read, and lists the rest', async (flags) => {
+  const { run, list } = await serve()
+  list({ ...listed('.', true), error: 'no shard' }, listed('a'), { ...listed('bad'), error: 'no copy' }, listed('z'))
+  expect(await run('ls', ...flags, A)).toEqual({
+    code: 6,
+    stdout: expect.stringMatching(/^file .* a\nfile .* z\n$/),
+    stderr: expect.stringMatching(
+      /^not listed: some entries of \.: no shard\nnot listed: bad: no copy\nerror .* 2 entries/,
+    ),
+  })
 })
 
 it('get --format tar does not accept an archive with unreadable entries', async () => {
@@ -342,9 +400,12 @@ it('get --force restores over an earlier restore, whose directories stay read-on
   expect([codes, modes, readFileSync(join(target, 'link'), 'utf8')]).toEqual([[1, 0], [0o500, 0o500], 'a'])
 })
 
-it('get removes the read-only directories of a failed download', async () => {
-  const { folder, get } = await serve(...READ_ONLY)
-  expect([(await get()).code, readdirSync(folder)]).toEqual([1, []])
+it('get removes the read-only directories of a failed download that it cannot go on from', async () => {
+  const { folder, target, get } = await serve(...READ_ONLY)
+  expect((await get()).code).toBe(1)
+  const other = await serve(TOP, END)
+  other.list(listed('.', true))
+  expect([(await other.run('get', '-o', target, A)).code, filesIn(folder)]).toEqual([0, ['out']])
 })
 
 it("get gives a single file its stored time, but never that of the peer's clock", async () => {

@@ -4,11 +4,11 @@ import { posix } from 'node:path'
 import { Args, Flags } from '@cluster/cli'
 import type { RestClient } from '@cluster/rest-api/client'
 import { ClientError, DownloadError, EXIT, SilentExit } from '../client-error.ts'
-import type { Existing } from '../download/conflicts.ts'
 import { toStdout } from '../download/output.ts'
-import { planDownload } from '../download/plan.ts'
+import { EVERYTHING, planDownload } from '../download/plan.ts'
 import { withProgress } from '../download/progress.ts'
-import { type Place, placeOf, save } from '../download/save.ts'
+import { placeOf, save, type Target } from '../download/save.ts'
+import { hasKeptStage } from '../download/stage.ts'
 import { Unsaved } from '../download/unsaved.ts'
 import { escapeForTerminal } from '../format/escape.ts'
 import { currentPin, isIncomplete, resolveContent } from '../pin-names.ts'
@@ -28,8 +28,10 @@ download is complete, and nothing is replaced unless you use --force. Conflicts
 are found before the download. To bring back deleted files, and leave all others
 as they are, use --missing.
 
-If no peer has an intact copy of a block, the files that need it are named on
-standard error, all others are saved, and the exit code is 6.
+An entry that no peer can read, or that your disk refuses, is named on standard
+error, all others are saved, and the exit code is 6. If the connection breaks or
+the disk is full, repeat the command: it goes on where it has stopped. Runs of
+zeros become holes, so a sparse file stays sparse.
 
 Content added with --preserve-mode and --preserve-mtime gets its permissions
 and times back. As with tar, the umask applies: run "umask 0" first to restore
@@ -88,32 +90,29 @@ function verbOf(saved: string | undefined, { count }: Unsaved): string {
   return count === 0 ? 'saved' : 'saved the rest in'
 }
 
-interface Download {
+interface Download extends Target {
   readonly format: 'car' | 'tar' | 'raw' | undefined
-  readonly place: Place
-  readonly existing: Existing
   readonly line: StatusLine
-  readonly unsaved: Unsaved
 }
 
 /** Returns the path of the result, or undefined if there is nothing to download. */
-async function download(
-  client: RestClient,
-  path: string,
-  { format, place, existing, line, unsaved }: Download,
-): Promise<string | undefined> {
-  const isPlanned = !format && (place.directory !== undefined || (existing === 'keep' && existsSync(place.file)))
-  const { paths, bytes, unreadable } = isPlanned ? await planDownload(client, path, place, existing) : {}
-  unreadable?.forEach(unsaved.add)
-  if (paths?.length === 0) return undefined
-  const { untar } = await import('../download/untar.ts')
-  const chunks = withProgress(line, (onSize) => {
-    if (bytes !== undefined) onSize(bytes)
-    return client.download(path, { format: format ?? 'tar', paths, skipsUnreadable: !format, onSize })
-  })
-  return save(place, existing, (to, onFile) => {
-    if (!format) return untar(chunks, to, onFile, unsaved.add)
-    onFile()
-    return writeFile(to, chunks, { flush: true })
-  })
+async function download(client: RestClient, path: string, options: Download): Promise<string | undefined> {
+  const { format, place, existing, line } = options
+  if (format)
+    return save(options, (stage, onFile) => {
+      onFile()
+      const chunks = withProgress(line, (onSize) => client.download(path, { format, onSize }))
+      return writeFile(stage.content, chunks, { flush: true })
+    })
+  const { fetchPlan } = await import('../download/fetch.ts')
+  if (hasKeptStage(place.file))
+    return save(options, async (stage, onFile) => {
+      stage.resume()
+      const plan = await planDownload(client, path, options, stage)
+      await fetchPlan(plan, { client, path, stage, line, onFile })
+    })
+  const isCompared = place.directory !== undefined || (existing === 'keep' && existsSync(place.file))
+  const plan = isCompared ? await planDownload(client, path, options) : EVERYTHING
+  if (plan.archives.length === 0) return undefined
+  return save(options, (stage, onFile) => fetchPlan(plan, { client, path, stage, line, onFile }))
 }

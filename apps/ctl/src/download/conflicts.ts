@@ -4,6 +4,12 @@ import { escapeForTerminal } from '../format/escape.ts'
 /** What happens to the files and symlinks that exist. */
 export type Existing = 'refuse' | 'replace' | 'keep'
 
+export class ConflictError extends Error {}
+
+/** Without a flag, a conflict refuses the whole download. Otherwise it costs one entry, like any other error. */
+export const isRefusal = (err: unknown, existing: Existing): boolean =>
+  err instanceof ConflictError && existing === 'refuse'
+
 /**
  * Decides what to do with an entry that belongs at `path`, and throws for a conflict. Only a real directory is merged, so
  * nothing is written through a symlink. `subject` names the path in the error.
@@ -26,5 +32,5 @@ export function actionAt(
     ...(canReplace ? ['replace it with --force'] : []),
   ]
   const why = canKeep ? '' : `, and is not a ${isFolder ? 'directory' : 'file'}`
-  throw new Error(`${subject} already exists${why}: ${fixes.join(', or ')}`)
+  throw new ConflictError(`${subject} already exists${why}: ${fixes.join(', or ')}`)
 }

@@ -1,7 +1,11 @@
-import { accessSync, chmodSync, constants, lstatSync, mkdtempSync, readdirSync, statSync, unlinkSync } from 'node:fs'
+import { chmodSync, lstatSync, readdirSync, statSync, unlinkSync } from 'node:fs'
 import { basename, dirname, sep } from 'node:path'
-import { actionAt, type Existing } from './conflicts.ts'
-import { childOf, discard, move, unlock } from './staged.ts'
+import { escapeForTerminal } from '../format/escape.ts'
+import { actionAt, type Existing, isRefusal } from './conflicts.ts'
+import { below, type EntryPath } from './entry-path.ts'
+import { move, unlock } from './read-only.ts'
+import { Stage } from './stage.ts'
+import type { Unsaved } from './unsaved.ts'
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
@@ -19,6 +23,12 @@ export interface Place {
   readonly file: string
   /** Set if the target is an existing directory, into which a directory is merged. */
   readonly directory?: string
+}
+
+export interface Target {
+  readonly place: Place
+  readonly existing: Existing
+  readonly unsaved: Unsaved
 }
 
 /** With `name`, the target may be an existing directory. As with `ipfs get`, a file is then saved in it under that name. */
@@ -40,76 +50,100 @@ function checkFile({ file, directory }: Place, isDirectory: boolean, existing: E
   return actionAt(path, isDirectory, existing, 'it') !== 'keep'
 }
 
-/** Yields the renames that merge the directory `from` into `to`. It follows no symlink. Names need not be UTF-8. */
-function* mergeOf(
-  from: Buffer,
-  to: Buffer,
-  existing: Existing,
-  enter: (directory: Buffer) => void,
-): Generator<readonly [from: Buffer, to: Buffer, mustUnlink: boolean]> {
+interface Merge {
+  readonly stage: Stage
+  readonly target: string
+  readonly existing: Existing
+  enter(directory: Buffer): void
+}
+
+/** Yields the entries of a staged directory that are to be moved into the target. It follows no symlink. */
+function* movesIn(directory: EntryPath, merge: Merge): Generator<readonly [path: EntryPath, mustUnlink: boolean]> {
+  const { stage, target, existing } = merge
+  const [from, to] = [stage.pathOf(directory), below(target, directory)]
   if (statSync(to).dev !== statSync(from).dev)
     throw new Error(`${to} is on another file system: download its part of the content separately`)
-  enter(to)
-  accessSync(to, constants.W_OK)
+  merge.enter(to)
   unlock(from)
-  for (const name of readdirSync(from, 'buffer')) {
-    const [source, target] = [childOf(from, name), childOf(to, name)]
-    const isDirectory = lstatSync(source).isDirectory()
-    const action = actionAt(target, isDirectory, existing)
-    if (action === 'merge') yield* mergeOf(source, target, existing, enter)
-    else if (action !== 'keep') yield [source, target, isDirectory && action === 'replace']
+  for (const name of readdirSync(from, 'latin1')) {
+    const path = directory === '' ? name : `${directory}/${name}`
+    try {
+      const isDirectory = lstatSync(stage.pathOf(path)).isDirectory()
+      const action = actionAt(below(target, path), isDirectory, existing)
+      if (action === 'merge') yield* movesIn(path, merge)
+      else if (action !== 'keep') yield [path, isDirectory && action === 'replace']
+    } catch (err) {
+      if (isRefusal(err, existing)) throw err
+      stage.skip(path, err)
+    }
   }
 }
 
+function mergeInto(merge: Merge): void {
+  const { stage, target } = merge
+  // Find every conflict before the first rename, so that a refusal changes nothing.
+  for (const [path, mustUnlink] of [...movesIn('', merge)])
+    stage.attempt(path, () => {
+      // A directory cannot be renamed over a symlink.
+      if (mustUnlink) unlinkSync(below(target, path))
+      move(stage.pathOf(path), below(target, path))
+    })
+}
+
+function keep(stage: Stage): void {
+  const folder = stage.keep()
+  if (folder === undefined) return
+  process.stderr.write(`what has arrived is kept in ${escapeForTerminal(folder)}: repeat this command to go on\n`)
+}
+
 /**
- * Lets `write` create a file or directory in a temporary directory, and moves it to its place once it is complete.
- * `write` calls `onFile` before it writes anything but a directory. Returns the path of the result.
+ * Lets `write` create a file or directory in a stage, and moves it to its place once it is complete. After a failure, the
+ * stage is kept. `write` calls `onFile` before it writes anything but a directory. Returns the path of the result, or
+ * undefined if nothing was written.
  */
 export async function save(
-  place: Place,
-  existing: Existing,
-  write: (path: string, onFile: () => void) => Promise<void>,
-): Promise<string> {
+  { place, existing, unsaved }: Target,
+  write: (stage: Stage, onFile: () => void) => Promise<void>,
+): Promise<string | undefined> {
   const { file: path, directory: target } = place
   const isInside = target !== undefined
   const check = (isDirectory = false) => checkFile(place, isDirectory, existing)
   if (!isInside) check()
   // An earlier download may have restored read-only directories. They are writable only until the end of this call.
   const modes = new Map<Buffer | string, number>()
-  const relock = () => {
-    for (const [directory, mode] of [...modes].reverse()) chmodSync(directory, mode)
-  }
   const enter = (directory: Buffer | string) => {
     const mode = existing === 'refuse' ? undefined : unlock(directory)
     if (mode !== undefined) modes.set(directory, mode)
   }
   if (isInside) enter(target)
   // An existing directory may be a mount point, into which nothing can be renamed from outside.
-  const folder = mkdtempSync(`${dirname(path)}${sep}.ipfs-cluster-partial-`)
+  const stage = new Stage(path, unsaved)
+  const cleanUp = () => {
+    stage.discard()
+    for (const [directory, mode] of [...modes].reverse()) chmodSync(directory, mode)
+  }
   const stop = (signal: NodeJS.Signals) => {
-    discard(folder)
-    relock()
+    keep(stage)
+    cleanUp()
     process.kill(process.pid, signal)
   }
   for (const signal of SIGNALS) process.once(signal, stop)
   try {
-    const staged = `${folder}${sep}content`
-    await write(staged, () => (isInside ? check() : checkFileName(path)))
-    if (isInside && lstatSync(staged).isDirectory()) {
-      // Find every conflict before the first rename, so that a refusal changes nothing.
-      for (const [from, to, mustUnlink] of [...mergeOf(Buffer.from(staged), Buffer.from(target), existing, enter)]) {
-        // A directory cannot be renamed over a symlink.
-        if (mustUnlink) unlinkSync(to)
-        move(from, to)
-      }
+    await write(stage, () => (isInside ? check() : checkFileName(path)))
+    const isDirectory = lstatSync(stage.content, { throwIfNoEntry: false })?.isDirectory()
+    if (isDirectory === undefined) return undefined
+    if (isInside && isDirectory) {
+      mergeInto({ stage, target: target.replace(/(.)\/$/, '$1'), existing, enter })
       return target
     }
     // Check again, because the download may have taken hours.
-    if (check(lstatSync(staged).isDirectory())) move(staged, path)
+    if (check(isDirectory)) move(stage.content, path)
     return path
+  } catch (err) {
+    keep(stage)
+    throw err
   } finally {
     for (const signal of SIGNALS) process.off(signal, stop)
-    discard(folder)
-    relock()
+    cleanUp()
   }
 }

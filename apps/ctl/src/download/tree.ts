@@ -10,6 +10,20 @@ async function listsTrees(client: RestClient, path: string): Promise<boolean> {
   return false
 }
 
+/** Lists one directory, and marks what cannot be read if the peer can. */
+export async function* entriesAt(client: RestClient, path: string): AsyncGenerator<ContentEntry> {
+  let isEmpty = true
+  try {
+    for await (const entry of client.folder(path, { skipsUnreadable: true })) {
+      isEmpty = false
+      yield entry
+    }
+  } catch (err) {
+    if (!(isEmpty && err instanceof RestError && err.status === 400)) throw err
+    yield* client.folder(path)
+  }
+}
+
 /** Yields the entry at a path, and then all below it that differ from `base`, in one request. */
 export async function* treeAt(
   client: RestClient,

@@ -1,25 +1,22 @@
 import { ClientError, EXIT } from '../client-error.ts'
 import { escapeForTerminal } from '../format/escape.ts'
 import type { StatusLine } from '../status-line.ts'
+import { errnoOf, reasonOf } from '../walk.ts'
 import type { Existing } from './conflicts.ts'
+import { type EntryPath, shown } from './entry-path.ts'
 
-/** An entry with a block that the peer cannot read. */
-export interface Unreadable {
-  /** Relative to the downloaded directory, which is `.` itself. */
-  readonly path: string
-  readonly why: string
-  /** Set for a directory of which only some entries, with unknown names, are affected. */
-  readonly isPartial: boolean
-}
+/** What is lost of an entry, if not all of it. */
+export type Part = 'some entries' | 'the time' | 'the permissions'
 
-export const REPAIR_FIX = 'Fix: bring back a peer that has a copy, or add the originals again'
+export const REPAIR_FIX = 'bring back a peer that has a copy, or add the originals again'
+const DISK_FIX = 'use another disk or --output, or download each entry by itself under another name'
 
-/** The listing and the archive may both report a directory. Beyond this many, it is named twice. */
+/** The listing and the archive may both report a part of an entry. Beyond this many, it is named twice. */
 const REMEMBERED_MAX = 10_000
 
 /** Names the entries that a download leaves out. */
 export class Unsaved {
-  count = 0
+  readonly #counts = { unreadable: 0, refused: 0 }
   readonly #line: StatusLine
   readonly #named = new Set<string>()
 
@@ -27,20 +24,39 @@ export class Unsaved {
     this.#line = line
   }
 
-  readonly add = ({ path, why, isPartial }: Unreadable): void => {
-    const text = `not saved: ${isPartial ? 'some entries of ' : ''}${path}: ${why}`
-    if (this.#named.has(text)) return
-    if (isPartial && this.#named.size < REMEMBERED_MAX) this.#named.add(text)
-    this.count++
-    this.#line.clear()
-    process.stderr.write(`${escapeForTerminal(text)}\n`)
+  get count(): number {
+    return this.#counts.unreadable + this.#counts.refused
+  }
+
+  /** For an entry that the peer cannot send. */
+  unreadable(path: EntryPath, why: string, part?: Part): void {
+    if (this.#name(path, why, part)) this.#counts.unreadable++
+  }
+
+  /** For an entry that cannot be written here. */
+  refused(path: EntryPath, err: unknown, part?: Part): void {
+    const why = errnoOf(err) === 'EEXIST' ? 'this disk cannot tell its name from that of another entry' : reasonOf(err)
+    if (this.#name(path, why, part)) this.#counts.refused++
   }
 
   error(output: string, existing: Existing): ClientError {
-    const what = `${this.count} ${this.count === 1 ? 'entry' : 'entries'}`
     // --missing would keep the files that --force has not replaced.
     const again = `then repeat this command${existing === 'refuse' ? ' with --missing' : ''}`
-    const text = `${what} could not be read. ${REPAIR_FIX}, and ${again}`
-    return new ClientError(`saving ${escapeForTerminal(output)}`, text, EXIT.incomplete)
+    const sentence = (count: number, text: string) =>
+      count === 0 ? [] : [`${count} ${count === 1 ? 'entry' : 'entries'} could not be ${text}`]
+    const sentences = [
+      ...sentence(this.#counts.unreadable, `read. Fix: ${REPAIR_FIX}, and ${again}`),
+      ...sentence(this.#counts.refused, `written as stored. Fix: ${DISK_FIX}`),
+    ]
+    return new ClientError(`saving ${escapeForTerminal(output)}`, sentences.join('. '), EXIT.incomplete)
+  }
+
+  #name(path: EntryPath, why: string, part: Part | undefined): boolean {
+    const text = `not saved: ${part ? `${part} of ` : ''}${shown(path)}: ${why}`
+    if (this.#named.has(text)) return false
+    if (part && this.#named.size < REMEMBERED_MAX) this.#named.add(text)
+    this.#line.clear()
+    process.stderr.write(`${escapeForTerminal(text)}\n`)
+    return true
   }
 }

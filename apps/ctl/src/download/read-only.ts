@@ -2,7 +2,7 @@
 import { chmodSync, closeSync, fchmodSync, lstatSync, openSync, readdirSync, renameSync, rmSync } from 'node:fs'
 import { sep } from 'node:path'
 
-export const childOf = (parent: Buffer, name: Buffer): Buffer => Buffer.concat([parent, Buffer.from(sep), name])
+const childOf = (parent: Buffer, name: Buffer): Buffer => Buffer.concat([parent, Buffer.from(sep), name])
 
 /** If `path` is a directory to which its owner lacks full access, grants that and returns the former mode. */
 export function unlock(path: Buffer | string): number | undefined {
@@ -33,8 +33,18 @@ function unlockAll(directory: Buffer): void {
     if (entry.isDirectory()) unlockAll(childOf(directory, entry.name))
 }
 
-export function discard(directory: string): void {
-  unlockAll(Buffer.from(directory))
+export function discard(path: Buffer | string): void {
+  if (lstatSync(path, { throwIfNoEntry: false })?.isDirectory()) unlockAll(Buffer.from(path))
   // The retries are for a write that is still running in the thread pool when a signal arrives.
-  rmSync(directory, { recursive: true, force: true, maxRetries: 3 })
+  rmSync(path, { recursive: true, force: true, maxRetries: 3 })
+}
+
+/** Lets `change` add or remove entries of a directory, which keeps its mode. */
+export function changing(directory: Buffer, change: () => void): void {
+  const mode = unlock(directory)
+  try {
+    change()
+  } finally {
+    if (mode !== undefined) chmodSync(directory, mode)
+  }
 }

@@ -1,0 +1,143 @@
+import { hash } from 'node:crypto'
+import { lstatSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join, resolve, sep } from 'node:path'
+import { errnoOf } from '../walk.ts'
+import { below, type EntryPath } from './entry-path.ts'
+import { discard } from './read-only.ts'
+import type { Part, Unsaved } from './unsaved.ts'
+
+const PREFIX = '.ipfs-cluster-partial-'
+const DISK_FULL: readonly unknown[] = ['ENOSPC', 'EDQUOT']
+
+/** As long as the name from `mkdtemp`, so that the rename makes no path too long. */
+const keptFolderOf = (target: string): string =>
+  `${dirname(target)}${sep}${PREFIX}${hash('sha256', resolve(target)).slice(0, 6)}`
+
+/** The CID of what a stage holds. */
+function cidIn(folder: string): string | undefined {
+  try {
+    return readFileSync(`${folder}${sep}cid`, 'utf8')
+  } catch {
+    return undefined
+  }
+}
+
+export const hasKeptStage = (target: string): boolean => cidIn(keptFolderOf(target)) !== undefined
+
+/**
+ * The temporary directory of a download. While it is in use, it has a random name. Only `keep` gives it the name that
+ * the next download looks for, so neither a concurrent download nor one after a crash sees a file that is half written.
+ */
+export class Stage {
+  /** The file or directory that is being downloaded. A kept stage has only finished files in it. */
+  readonly content: string
+  readonly unsaved: Unsaved
+  /** Whether there is anything worth keeping. */
+  hasData = false
+  readonly #folder: string
+  readonly #keptFolder: string
+  readonly #interrupted = new AbortController()
+  #cid: string | undefined
+  #isAbandoned = false
+
+  constructor(target: string, unsaved: Unsaved) {
+    this.#folder = mkdtempSync(`${dirname(target)}${sep}${PREFIX}`)
+    this.#keptFolder = keptFolderOf(target)
+    this.content = `${this.#folder}${sep}content`
+    this.unsaved = unsaved
+  }
+
+  /** Aborted before the stage is kept. A writer must then take its unfinished file out of `content`, synchronously. */
+  get signal(): AbortSignal {
+    return this.#interrupted.signal
+  }
+
+  /** The CID of the content, once it is known. */
+  get cid(): string | undefined {
+    return this.#cid
+  }
+
+  /** Takes over the stage that an earlier download has kept, if it is as private as this one. */
+  resume(): void {
+    const [own, kept] = [lstatSync(this.#folder), lstatSync(this.#keptFolder, { throwIfNoEntry: false })]
+    if (kept?.uid !== own.uid || kept.mode !== own.mode) return
+    renameSync(this.#keptFolder, this.#folder)
+    this.#cid = cidIn(this.#folder)
+    this.hasData = true
+  }
+
+  /** Call this before each write of an archive. Throws rather than mix two versions, as of an IPNS name. */
+  expect(cid: string): void {
+    if (this.#cid === undefined) writeFileSync(`${this.#folder}${sep}cid`, cid)
+    else if (this.#cid !== cid) throw new Error(`the content has changed from ${this.#cid} to ${cid}`)
+    this.#cid = cid
+  }
+
+  clear(): void {
+    for (const name of readdirSync(this.#folder)) discard(`${this.#folder}${sep}${name}`)
+    this.#cid = undefined
+    this.hasData = false
+  }
+
+  pathOf(path: EntryPath): Buffer {
+    return below(this.content, path)
+  }
+
+  /** Where the beginning of a file waits for its rest. */
+  unfinishedOf(path: EntryPath): string {
+    return `${this.#folder}${sep}unfinished-${hash('sha256', path).slice(0, 32)}`
+  }
+
+  /** Names an entry that has failed, unless the whole disk has: then it throws `err`. */
+  skip(path: EntryPath, err: unknown, part?: Part): void {
+    // Without the top entry, there is no rest to save.
+    if ((path === '' && part === undefined) || DISK_FULL.includes(errnoOf(err)) || !this.#isWritable()) throw err
+    this.unsaved.refused(path, err, part)
+  }
+
+  /** Runs one step for an entry, and returns whether it has succeeded. See `skip`. */
+  attempt(path: EntryPath, step: () => void, part?: Part): boolean {
+    try {
+      step()
+      return true
+    } catch (err) {
+      this.skip(path, err, part)
+      return false
+    }
+  }
+
+  /** Call this if `content` may have a file that is not finished. The stage is then never kept. */
+  abandon(): void {
+    this.#isAbandoned = true
+  }
+
+  /** Leaves what has arrived for the next download. Returns its directory, or undefined if it is not kept. */
+  keep(): string | undefined {
+    this.#interrupted.abort()
+    if (this.#isAbandoned || !this.hasData || this.#cid === undefined) return undefined
+    try {
+      renameSync(this.#folder, this.#keptFolder)
+      return join(this.#keptFolder)
+    } catch {
+      // The disk has failed, or a concurrent download has kept its own stage.
+      return undefined
+    }
+  }
+
+  /** Removes the stage, unless it has been kept. */
+  discard(): void {
+    discard(this.#folder)
+  }
+
+  /** File systems disagree on their error codes, so a write shows whether the disk still works. */
+  #isWritable(): boolean {
+    const probe = `${this.#folder}${sep}probe`
+    try {
+      writeFileSync(probe, 'x')
+      rmSync(probe)
+      return true
+    } catch {
+      return false
+    }
+  }
+}
