@@ -46,7 +46,7 @@ export const MAN_FACTS: Readonly<Record<string, { environment: Table; files: Tab
       3: 'The command is unknown.',
       4: '"peers check" found that the peer is not safe to stop or wipe, or "health" has warnings.',
       5: '"health" found a critical issue.',
-      6: 'What was stored or restored lacks files that could not be read.',
+      6: 'What was stored, listed or restored lacks entries that could not be read or written.',
       62: 'The time for --wait ran out.',
     },
   },

@@ -46,6 +46,16 @@ describe('ls', () => {
     expect(await ls(A)).toMatchObject({ code: 2, stdout: expect.stringMatching(/photos\n.*a block is missing/s) })
   })
 
+  it.each([[[]], [['-r']]])('%j names what the peer cannot read, lists the rest, and exits with 6', async (flags) => {
+    const bad = [{ ...TOP, name: 'bad', isFolder: false }, TOP].map((entry) => ({ ...entry, error: 'no copy' }))
+    const { ls } = await serve(TOP, ...bad, { ...TOP, name: 'z' })
+    expect(await ls(...flags, A)).toEqual({
+      code: 6,
+      stdout: `dir       5 B  ${A}  z\n`,
+      stderr: expect.stringMatching(/^not listed: bad: no copy\nnot listed: some entries of \.: no copy\n.* 2 entries/),
+    })
+  })
+
   it('shows modes, times and links in a pipe only with --long', async () => {
     const link = { ...TOP, name: 'd/l', isFolder: false, target: 'a\n', mtime: { secs: 86_400, nsecs: 1 } }
     const { ls } = await serve(TOP, { ...TOP, name: 'd', mode: 0o750 }, link)

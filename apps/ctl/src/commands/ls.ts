@@ -2,7 +2,10 @@ import { Args, Flags } from '@cluster/cli'
 import type { ContentEntry } from '@cluster/interface'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { requiredArgument } from '../arguments.ts'
-import { treeAt } from '../download/tree.ts'
+import { ClientError, EXIT } from '../client-error.ts'
+import { entriesAt, treeAt } from '../download/tree.ts'
+import { REPAIR_FIX } from '../download/unsaved.ts'
+import { escapeForTerminal } from '../format/escape.ts'
 import { humanBytes } from '../format/human.ts'
 import { localTime } from '../format/time.ts'
 import { resolvePath } from '../pin-names.ts'
@@ -22,6 +25,9 @@ On a terminal, or with --long, it also prints the stored permissions and times
 The peer reads one block per entry for its type and size, except for raw entries:
 files of one block that were added with --cid-version 1 or --raw-leaves.
 
+An entry that the peer cannot read is named on standard error, all others are
+listed, and the exit code is 6.
+
 To list the pins of the cluster, use "pin ls".`
   static override argsUsage = '<CID|Path|Name>'
   static override args = { path: Args.string() }
@@ -37,17 +43,31 @@ To list the pins of the cluster, use "pin ls".`
     const session = await this.session(flags)
     const { client, out } = session
     const path = await resolvePath(session, text)
-    const entries = flags.recursive ? withoutTop(treeAt(client, path)) : client.folder(path)
+    const listed = flags.recursive ? treeAt(client, path, { skipsUnreadable: true }) : entriesAt(client, path)
+    const faults = { count: 0 }
+    const entries = readable(listed, faults)
     // Go peers and release 0.0.0 lack the route.
     await requireRoute(
       `cannot list directories${flags.recursive ? ' recursively' : ''}`,
       out.stream(entries, ROUTES.folder.answer.codec, (flags.long ?? process.stdout.isTTY) ? longText : entryText),
     )
+    if (faults.count === 0) return
+    const why = `${faults.count} ${faults.count === 1 ? 'entry' : 'entries'} could not be read. Fix: ${REPAIR_FIX}`
+    throw new ClientError(`listing ${escapeForTerminal(path)}`, why, EXIT.incomplete)
   }
 }
 
-async function* withoutTop(entries: AsyncIterable<ContentEntry>): AsyncIterable<ContentEntry> {
-  for await (const entry of entries) if (entry.name !== '.') yield entry
+/** Leaves out the listed directory itself, and names and counts what the peer cannot read. */
+async function* readable(entries: AsyncIterable<ContentEntry>, faults: { count: number }): AsyncIterable<ContentEntry> {
+  for await (const entry of entries) {
+    const { name, isFolder, error } = entry
+    if (error !== undefined) {
+      faults.count++
+      process.stderr.write(
+        `${escapeForTerminal(`not listed: ${isFolder ? 'some entries of ' : ''}${name}: ${error}`)}\n`,
+      )
+    } else if (name !== '.') yield entry
+  }
 }
 
 /** The columns have fixed widths and the name comes last, so that each entry can be printed as it arrives. */
