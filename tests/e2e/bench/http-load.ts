@@ -62,7 +62,7 @@ export async function load(options: LoadOptions): Promise<Load> {
     send()
     await once(socket, 'close')
   }
-  await Promise.all(Array.from({ length: options.connections }, exchange))
+  await Promise.all(Array.from({ length: Math.min(options.connections, count) }, exchange))
   const seconds = (performance.now() - from) / 1000
   const sorted = times.sort((a, b) => a - b)
   const at = (share: number): number =>
