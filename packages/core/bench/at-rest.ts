@@ -2,9 +2,9 @@ import { spawnSync } from 'node:child_process'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { pinOf } from '@cluster/interface'
+import { type Pin, pinOf } from '@cluster/interface'
 import { encodePinRecord } from '@cluster/pinset'
-import { MemoryLogger, systemClock } from '@cluster/testkit'
+import { checkRecords, MemoryLogger, systemClock } from '@cluster/testkit'
 import { CID } from 'multiformats/cid'
 import { create } from 'multiformats/hashes/digest'
 import { levelStores, PinState } from '../src/index.ts'
@@ -24,7 +24,8 @@ if (folder === undefined) {
     const state = await PinState.open({ stores: levelStores(root), clock: systemClock, logger })
     await state.replaceWith(1, pins(Number(count)))
     await state.close()
-    spawnSync(process.execPath, ['--conditions=@cluster/source', script, count, root], { stdio: 'inherit' })
+    const args = ['--conditions=@cluster/source', script, count, root]
+    process.exitCode = spawnSync(process.execPath, args, { stdio: 'inherit' }).status ?? 1
   } finally {
     await rm(root, { recursive: true, force: true })
   }
@@ -39,16 +40,23 @@ if (folder === undefined) {
   console.log(
     `listed: first chunk after ${first.toFixed(1)} ms, all after ${Math.round(performance.now() - listed)} ms, ${rss()}`,
   )
+  await checkRecords('the pinset', { count: Number(count), at: (n) => pinAt(n).cid }, numbered(state))
   await state.close()
+}
+
+async function* numbered(state: PinState) {
+  for await (const pins of state.list()) for (const { name, cid } of pins) yield [Number(name.slice(4)), cid] as const
+}
+
+function pinAt(n: number): Pin {
+  const digest = new Uint8Array(32)
+  new DataView(digest.buffer).setUint32(0, Math.imul(n, 2_654_435_761) >>> 0)
+  new DataView(digest.buffer).setUint32(28, n)
+  return pinOf(CID.createV1(0x70, create(0x12, digest)).toString(), { name: `pin-${n}` })
 }
 
 async function* pins(total: number) {
   for (let n = 0; n < total; n += 500) {
-    yield Array.from({ length: Math.min(500, total - n) }, (_, i) => {
-      const digest = new Uint8Array(32)
-      new DataView(digest.buffer).setUint32(0, Math.imul(n + i, 2_654_435_761) >>> 0)
-      new DataView(digest.buffer).setUint32(28, n + i)
-      return encodePinRecord(pinOf(CID.createV1(0x70, create(0x12, digest)).toString(), { name: `pin-${n + i}` }))
-    })
+    yield Array.from({ length: Math.min(500, total - n) }, (_, i) => encodePinRecord(pinAt(n + i)))
   }
 }

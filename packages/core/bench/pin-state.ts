@@ -4,11 +4,12 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { monitorEventLoopDelay } from 'node:perf_hooks'
+import { createInterface } from 'node:readline'
 import { setTimeout } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { type Pin, type PinCriteria, pinOf, storedPinJson } from '@cluster/interface'
 import { type Entry, EntryType } from '@cluster/raft'
-import { MemoryLogger, systemClock } from '@cluster/testkit'
+import { checkRecords, MemoryLogger, systemClock } from '@cluster/testkit'
 import { CID } from 'multiformats/cid'
 import { create } from 'multiformats/hashes/digest'
 import { metaPut } from '../../pinset/src/pin-level.ts'
@@ -38,6 +39,32 @@ const pinAt = (n: number): Pin => {
     allocations: PEERS,
     timestamp,
   }
+}
+
+/** Throws unless the lines are the JSON of the first `count` pins, as `at` has them. */
+async function checkLines(
+  where: string,
+  lines: AsyncIterable<string>,
+  count: number,
+  at: (n: number) => Pin | undefined = pinAt,
+) {
+  async function* numbered() {
+    for await (const line of lines)
+      yield [Buffer.from(CID.parse(JSON.parse(line).cid).multihash.digest).readUInt32BE(28), line] as const
+  }
+  const lineAt = (n: number) => {
+    const pin = at(n)
+    return pin && storedPinJson(pin)
+  }
+  await checkRecords(where, { count, at: lineAt }, numbered())
+}
+
+async function* linesOf(state: PinState): AsyncGenerator<string> {
+  for await (const pins of state.list()) for (const pin of pins) yield storedPinJson(pin)
+}
+
+async function* linesIn(file: string): AsyncGenerator<string> {
+  yield* createInterface({ input: createReadStream(file) })
 }
 
 const rss = (): string => `${Math.round(process.memoryUsage.rss() / 1e6)} MB RSS`
@@ -71,6 +98,7 @@ try {
       clock: systemClock,
       logger,
     })
+    const written = (n: number) => (isNamed ? pinAt(n) : { ...pinAt(n), name: '' })
     const entries: Entry[] = []
     const total = batch === 1 ? APPLIED / 10 : APPLIED
     for (let n = 0; n < total; n++) {
@@ -78,12 +106,13 @@ try {
         index: n + 1,
         term: 1,
         type: EntryType.command,
-        data: encodeLogOp({ type: 'pin', pin: isNamed ? pinAt(n) : { ...pinAt(n), name: '' } }),
+        data: encodeLogOp({ type: 'pin', pin: written(n) }),
       })
     }
     const from = started()
     for (let at = 0; at < entries.length; at += batch) await state.apply(entries.slice(at, at + batch))
     report(`apply, ${isNamed ? 'batches of' : 'unnamed,'} ${batch}`, total, from)
+    await checkLines('the pinset', linesOf(state), total, written)
     await state.close()
   }
 
@@ -179,6 +208,8 @@ try {
   const from = started()
   state = await PinState.open({ stores, clock: systemClock, logger })
   report('open', state.count, from)
+  await checkLines('the restored pinset', linesOf(state), PINS)
+  await checkLines('the export', linesIn(join(root, 'export.jsonl')), PINS)
   await state.close()
   // Simulate a store from a release that did not save pinset digests, so that the digest has to be computed from all
   // pins.
@@ -191,19 +222,22 @@ try {
     while (state.digestAt(9) === undefined) await setTimeout(1)
   })
   await state.buildIndex()
+  // Spread the writes over the whole key range.
+  const changed = Array.from({ length: APPLIED }, (_, n) => (n * 7_919) % PINS)
   for (const type of ['pin', 'unpin'] as const) {
     const first = state.appliedIndex() + 1
-    const entries: Entry[] = Array.from({ length: APPLIED }, (_, n) => ({
-      index: first + n,
+    const entries: Entry[] = changed.map((n, i) => ({
+      index: first + i,
       term: 1,
       type: EntryType.command,
-      // Spread the writes over the whole key range.
-      data: encodeLogOp({ type, pin: pinAt((n * 7_919) % PINS) }),
+      data: encodeLogOp({ type, pin: pinAt(n) }),
     }))
     const again = started()
     for (let at = 0; at < entries.length; at += 256) await state.apply(entries.slice(at, at + 256))
     report(`${type} existing pins`, APPLIED, again)
   }
+  const removed = new Set(changed)
+  await checkLines('the pinset', linesOf(state), PINS, (n) => (removed.has(n) ? undefined : pinAt(n)))
   await state.close()
 } finally {
   await rm(root, { recursive: true, force: true })

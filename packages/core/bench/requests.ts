@@ -8,6 +8,7 @@ import { PinState } from '@cluster/consensus-raft'
 import type { RequestQuery } from '@cluster/interface'
 import { levelStores } from '@cluster/pinset'
 import { silentLogger, systemClock } from '@cluster/runtime'
+import { checkRecords } from '@cluster/testkit'
 import { cidOf } from '../test/support/cids.ts'
 
 /**
@@ -53,7 +54,20 @@ const QUERIES: Readonly<Record<string, (n: number) => readonly [RequestQuery, fo
   'a search that finds nothing': () => [{ name: 'none' }, 0],
 }
 
-const stores = [await storeWith(Number(values.requests)), await storeWith(FEW)]
+async function* requestsIn({ rows }: PinState) {
+  for (let n = 0; n < ACCOUNTS; n++) {
+    let cursor: string | undefined
+    do {
+      const { requests, next } = await queryRequests(rows, [`a${n}`], { cursor, limit: 1_000 })
+      for (const { createdAt, account, name, cid, status } of requests)
+        yield [createdAt - 1, [account, name, cid, status]] as const
+      cursor = next
+    } while (cursor !== undefined)
+  }
+}
+
+const sizes = [Math.ceil(Number(values.requests) / BATCH) * BATCH, FEW]
+const stores = await Array.fromAsync(sizes, storeWith)
 for (const [what, queryOf] of Object.entries(QUERIES)) {
   const times = stores.map((): number[] => [])
   for (let i = 0; i < 5 * ACCOUNTS; i++)
@@ -67,3 +81,6 @@ for (const [what, queryOf] of Object.entries(QUERIES)) {
   const [many = 0, few = 0] = times.map((all) => all.sort((a, b) => a - b)[all.length >> 1])
   console.log(`${what}: ${many.toFixed(2)} ms against ${few.toFixed(2)} ms, ratio ${(many / few).toFixed(2)}`)
 }
+const at = (n: number) => [`a${n % ACCOUNTS}`, `pin-${n}`, cidOf(`${n}`), 'pinned']
+for (const [i, store] of stores.entries())
+  await checkRecords('the store', { count: sizes[i] ?? 0, at }, requestsIn(store))

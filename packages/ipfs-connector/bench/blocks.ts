@@ -76,6 +76,15 @@ async function fill(ipfs: EmbeddedConnector, shape: string, count: number) {
   return { pin: pinOf(root), blocks: stored - garbage, garbage }
 }
 
+/** Reads a DAG, and returns its number of blocks. Throws if one is missing, or is not what its CID was made from. */
+async function readDag(ipfs: EmbeddedConnector, cid: CID): Promise<number> {
+  const data = await ipfs.blockGet(cid.toString(), { isOffline: true })
+  assert(hash('sha256', data, 'buffer').equals(cid.multihash.digest), `${cid} has other bytes than were stored`)
+  let blocks = 1
+  if (cid.code === dagPb.code) for (const { Hash } of dagPb.decode(data).Links) blocks += await readDag(ipfs, Hash)
+  return blocks
+}
+
 function liveBytes(): number {
   // The second collection waits until the first has freed its buffers.
   gc()
@@ -130,6 +139,7 @@ async function* rowsOf(shape: string, count: number): AsyncGenerator<string> {
     const columns = [ms / 1_000, (ms * 1_000) / blocks, bytes / 1e6, bytes / blocks].map((n) => n.toFixed(1))
     yield `| ${[shape, count.toLocaleString('en'), step, ...columns].join(' | ')} |`
   }
+  assert.equal(await readDag(ipfs, CID.parse(pin.cid)), blocks)
 }
 
 const { values } = parseArgs({

@@ -12,7 +12,7 @@ import { join } from 'node:path'
 import { type Block, type IpfsConnector, pinOf } from '@cluster/interface'
 import { ipfsHttpConfig, KuboConnector } from '@cluster/ipfs-connector'
 import { EmbeddedConnector, embeddedConfig } from '@cluster/ipfs-connector/embedded'
-import { MemoryLogger, systemClock } from '@cluster/testkit'
+import { checkBytes, checkRecords, MemoryLogger, systemClock } from '@cluster/testkit'
 import { CID } from 'multiformats/cid'
 import { create } from 'multiformats/hashes/digest'
 
@@ -42,6 +42,18 @@ const pinAll = (connector: IpfsConnector, blocks: readonly Block[], concurrency:
   return Promise.all(Array.from({ length: concurrency }, worker))
 }
 
+/** Throws unless the node has the pins of these blocks, and no others. */
+async function checkPins(connector: IpfsConnector, blocks: readonly Block[]): Promise<void> {
+  const numbers = new Map(blocks.map(({ cid }, n) => [cid, n]))
+  const listed = await Array.fromAsync(connector.pinLs(), ({ cid }) => [numbers.get(cid) ?? -1, cid] as const)
+  await checkRecords('IPFS', { count: blocks.length, at: (n) => blocks[n]?.cid }, listed)
+}
+
+async function checkBlocks(connector: IpfsConnector, blocks: readonly Block[]): Promise<void> {
+  for (const { cid, data } of blocks)
+    await checkBytes(cid, [data], [await connector.blockGet(cid, { isOffline: true })])
+}
+
 const child = fork(join(import.meta.dirname, 'fake-kubo.ts'), { execArgv: ['--conditions=@cluster/source'] })
 const [address] = await once(child, 'message')
 const kubo = new KuboConnector({ config: ipfsHttpConfig.parse({ node_multiaddress: address }), ...deps })
@@ -50,8 +62,12 @@ const config = embeddedConfig.parse({ folder, listen_multiaddresses: ['/ip4/127.
 const embedded = new EmbeddedConnector({ config, ...deps })
 await embedded.start()
 
+const pinned: Block[] = []
 for (const concurrency of [10, 100]) {
-  const { ms, cpuMs } = await timed(() => pinAll(kubo, blocksOf(PINS, 32), concurrency))
+  const blocks = blocksOf(PINS, 32)
+  const { ms, cpuMs } = await timed(() => pinAll(kubo, blocks, concurrency))
+  pinned.push(...blocks)
+  await checkPins(kubo, pinned)
   const rate = Math.round((PINS / ms) * 1_000)
   console.log(
     `fake Kubo, ${concurrency} pins at a time: ${rate} pins/s, ${Math.round((cpuMs / PINS) * 1_000)} us CPU each`,
@@ -61,6 +77,7 @@ for (const [name, connector] of [['fake Kubo', kubo] as const, ['embedded', embe
   for (const [count, size] of [[5_000, 1_024] as const, [400, 262_144] as const]) {
     const blocks = blocksOf(count, size)
     const { ms, cpuMs } = await timed(() => connector.blockPut(ReadableStream.from(blocks)))
+    await checkBlocks(connector, blocks)
     const megabytes = (count * size) / 1e6
     const rates = `${Math.round((count / ms) * 1_000)} blocks/s, ${Math.round((megabytes / ms) * 1_000)} MB/s`
     console.log(`${name}, blocks of ${size} bytes: ${rates}, ${(cpuMs / megabytes).toFixed(1)} ms CPU per MB`)
@@ -69,6 +86,8 @@ for (const [name, connector] of [['fake Kubo', kubo] as const, ['embedded', embe
 const local = blocksOf(2_000, 1_024)
 await embedded.blockPut(ReadableStream.from(local))
 const { ms } = await timed(() => pinAll(embedded, local, 10))
+await checkPins(embedded, local)
+await checkBlocks(embedded, local)
 console.log(`embedded, 10 pins of local content at a time: ${Math.round((local.length / ms) * 1_000)} pins/s`)
 
 await embedded.stop()

@@ -2,6 +2,8 @@
  * Measures encoding and decoding speed, compared with JSON and with a plain copy of the same bytes.
  * Run: node --conditions=@cluster/source packages/msgpack/bench/codec.ts
  */
+
+import { deepStrictEqual } from 'node:assert'
 import { array, bytes, field, nullable, struct, text, uint } from '../src/index.ts'
 
 const entry = struct('hashicorp', {
@@ -44,6 +46,7 @@ const rows = {
   ),
   'JSON.parse': measure(() => JSON.parse(json)),
 }
+deepStrictEqual(message.decode(encoded), value)
 console.log(`an append message of 64 entries of 300 bytes (${encoded.length} bytes)`)
 for (const [name, ns] of Object.entries(rows)) {
   console.log(`${name.padEnd(28)} ${(ns / 1000).toFixed(1).padStart(8)} us  ${(ns / copy).toFixed(1)}x copy`)

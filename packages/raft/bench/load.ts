@@ -5,6 +5,8 @@ import { count, ms, quantile, ratio } from './report.ts'
 export interface Load {
   readonly proposers: number
   readonly commits: number
+  /** The number of proposals that succeeded. */
+  readonly acknowledged: number
   /** The median latency, in milliseconds. */
   readonly p50: number
   readonly p99: number
@@ -13,7 +15,7 @@ export interface Load {
 }
 
 export const PROPOSERS = [1, 16, 64, 256]
-const COMMAND = Buffer.alloc(300, 7)
+export const COMMAND = Buffer.alloc(300, 7)
 
 /** Sampling interval of the event-loop delay monitor. Node includes it in the reported delay. */
 const RESOLUTION_MS = 1
@@ -35,7 +37,15 @@ export async function measureLoad(leader: RaftNode, proposers: number, seconds: 
   const reads = await callers(proposers, seconds / 2, () => leader.readIndex())
   latencies.sort((a, b) => a - b)
   const [p50, p99] = [quantile(latencies, 0.5), quantile(latencies, 0.99)]
-  return { proposers, commits, p50, p99, loopP99: delay.percentile(99) / 1e6 - RESOLUTION_MS, reads }
+  return {
+    proposers,
+    commits,
+    acknowledged: latencies.length,
+    p50,
+    p99,
+    loopP99: delay.percentile(99) / 1e6 - RESOLUTION_MS,
+    reads,
+  }
 }
 
 export const LOAD_HEAD = [

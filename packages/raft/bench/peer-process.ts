@@ -30,6 +30,8 @@ export class PeerProcess {
   readonly id: string
   readonly #setup: PeerSetup
   #child: ChildProcess | undefined
+  /** The number of commands that this node has acknowledged, over all its starts. */
+  acknowledged = 0
   isLeader = false
   leader: string | undefined
   onReport: (report: Report) => void = () => undefined
@@ -47,6 +49,8 @@ export class PeerProcess {
         this.isLeader = report.isLeader
         this.leader = report.leader
       }
+      if (report.type === 'load') this.acknowledged += report.load.acknowledged
+      if (report.type === 'accepted') this.acknowledged++
       this.onReport(report)
     })
     this.#child.on('exit', () => {

@@ -8,7 +8,7 @@ import { tcp } from '@libp2p/tcp'
 import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
 import { Counter } from './counter.ts'
-import { measureLoad } from './load.ts'
+import { COMMAND, measureLoad } from './load.ts'
 import type { Order, PeerSetup, Report } from './peer-process.ts'
 
 const setup: PeerSetup = JSON.parse(process.argv[2] ?? '')
@@ -45,7 +45,7 @@ async function write(): Promise<void> {
   if (isWriting) return
   isWriting = true
   while (node.isLeader) {
-    await node.propose(Buffer.from('x')).then(
+    await node.propose(COMMAND).then(
       () => say({ type: 'accepted', at: performance.timeOrigin + performance.now() }),
       () => undefined,
     )

@@ -1,8 +1,9 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { syncsPerSecond } from './limits.ts'
-import { LOAD_HEAD, loadRow, PROPOSERS } from './load.ts'
+import { COMMAND, LOAD_HEAD, loadRow, PROPOSERS } from './load.ts'
 import { createPeers, type PeerProcess, untilLed } from './peer-process.ts'
+import { checkLogs } from './read-log.ts'
 import { count, ms, quantile, table } from './report.ts'
 
 async function withPeers<T>(folder: string, use: (peers: readonly PeerProcess[]) => Promise<T>): Promise<T> {
@@ -10,10 +11,19 @@ async function withPeers<T>(folder: string, use: (peers: readonly PeerProcess[])
   const peers = await createPeers(own, 3)
   try {
     for (const peer of peers) peer.start()
-    return await use(peers)
+    const result = await use(peers).finally(async () => {
+      for (const peer of peers) peer.signal('SIGKILL')
+      for (const peer of peers) await peer.ended()
+    })
+    const acknowledged = peers.reduce((sum, peer) => sum + peer.acknowledged, 0)
+    await checkLogs(
+      own,
+      peers.map(({ id }) => id),
+      COMMAND,
+      acknowledged,
+    )
+    return result
   } finally {
-    for (const peer of peers) peer.signal('SIGKILL')
-    for (const peer of peers) await peer.ended()
     await rm(own, { recursive: true, force: true })
   }
 }

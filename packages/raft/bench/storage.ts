@@ -1,12 +1,21 @@
 import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type Entry, FileStorage, silentLogger } from '@cluster/raft'
+import { checkRecords } from '@cluster/testkit'
 import { count, ratio, table } from './report.ts'
 
 const ENTRY_BYTES = 300
 
 const entriesFrom = (first: number, length: number): Entry[] =>
   Array.from({ length }, (_, i) => ({ index: first + i, term: 1, type: 0, data: Buffer.alloc(ENTRY_BYTES, i) }))
+
+/** Throws unless the log consists of `steps` batches from `entriesFrom`. */
+const checkEntries = (entries: readonly Entry[], steps: number, batch: number): Promise<void> =>
+  checkRecords(
+    'the log',
+    { count: steps * batch, at: (n) => Buffer.alloc(ENTRY_BYTES, n % batch) },
+    entries.values().map(({ index, data }) => [index - 1, Buffer.from(data)] as const),
+  )
 
 async function withStorage<T>(
   folder: string,
@@ -36,6 +45,10 @@ export async function appendBench(folder: string, limit: number, seconds: number
       }
       const result = (steps * 1_000) / (performance.now() - start)
       await storage.close()
+      const again = reopen()
+      const { entries } = await again.open()
+      await again.close()
+      await checkEntries(entries, steps, batch)
       return result
     })
     rows.push([String(batch), count(rate), ratio(rate, limit), count(rate * batch)])
@@ -69,6 +82,7 @@ export async function restartBench(folder: string, megabytes: number): Promise<s
     const from = performance.now()
     await readAll(own)
     const reading = (performance.now() - from) / 1_000
+    await checkEntries(entries, steps, batch)
     return (
       `${megabytes} MB, ${count(entries.length)} entries in ${seconds.toFixed(2)} s: ${count(megabytes / seconds)} MB/s, ` +
       `${ratio(reading, seconds)} the speed of reading the files`

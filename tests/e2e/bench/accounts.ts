@@ -6,6 +6,7 @@ import { cidOf } from '../src/pins.ts'
 import { untilIdle } from './clusters.ts'
 import { startFakeKubos } from './fake-kubos.ts'
 import { load } from './http-load.ts'
+import { WrittenPins } from './read-pins.ts'
 
 /**
  * Compares pins with a token against pins on a cluster without accounts. The load alternates between two clusters of
@@ -20,7 +21,7 @@ await using running = new AsyncDisposableStack()
 async function bearerOf(host: string): Promise<string> {
   const admin = createClient({ host, auth: ROOT })
   await admin.createAccount('bench')
-  return `Bearer ${(await admin.createToken({ account: 'bench', scopes: ['pin', 'unpin'] })).token}`
+  return `Bearer ${(await admin.createToken({ account: 'bench', scopes: ['read', 'pin', 'unpin'] })).token}`
 }
 
 /** Waits until all requests are `pinned`. Returns how many of this round got there per second. */
@@ -31,6 +32,8 @@ async function confirmationRate(host: string, startedAt: number): Promise<number
   return (1_000 * PINS_PER_ROUND) / (performance.now() - startedAt)
 }
 const confirmed: number[] = []
+/** For each cluster, reads back its pins. */
+const checks: (() => Promise<void>)[] = []
 
 /** Starts a cluster, and returns a function that measures one round in pins per second. */
 async function startCluster(hasToken: boolean): Promise<(round: number) => Promise<number>> {
@@ -42,8 +45,10 @@ async function startCluster(hasToken: boolean): Promise<(round: number) => Promi
   const { leader } = JSON.parse(await (await fetch(`${cluster.peers[0]?.restUrl}/health/ready`)).text())
   const url = cluster.peers.find(({ id }) => id === leader)?.restUrl ?? ''
   const credentials = hasToken ? { authorization: await bearerOf(url) } : {}
+  const written = new WrittenPins()
+  checks.push(() => written.check(cluster.peers, credentials))
   return async (round) => {
-    const path = (n: number) => `/pins/${cidOf(`pin ${round} ${n}`)}?name=pin-${n}`
+    const path = (n: number) => written.note(`/pins/${cidOf(`pin ${round} ${n}`)}?name=pin-${n}`)
     const startedAt = performance.now()
     const { perSecond } = await load({
       url,
@@ -64,6 +69,7 @@ const [withToken, without] = [await startCluster(true), await startCluster(false
 for (const pinRound of [withToken, without]) await pinRound(-1)
 const rounds: (readonly [number, number])[] = []
 for (let round = 0; round < Number(values.rounds); round++) rounds.push([await withToken(round), await without(round)])
+for (const check of checks) await check()
 const [ours = 0, theirs = 0] = rounds.sort(([a, b], [c, d]) => a / b - c / d)[rounds.length >> 1] ?? []
 console.log(
   `pins per second with a token: ${ours.toFixed(0)} against ${theirs.toFixed(0)}, ratio ${(ours / theirs).toFixed(2)}`,

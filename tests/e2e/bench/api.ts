@@ -7,11 +7,12 @@ import { parseArgs } from 'node:util'
 import { FAKE_PEER_ID } from '@cluster/testkit'
 import { slowness } from '../src/machine.ts'
 import { cidOf } from '../src/pins.ts'
-import { type BenchCluster, type BenchPeer, startBoth, untilIdle } from './clusters.ts'
+import { type BenchCluster, type BenchPeer, checkWritten, startBoth, untilIdle } from './clusters.ts'
 import { goPrograms } from './go-peers.ts'
 import { READS, warmUp } from './held-pins.ts'
 import { type Load, type LoadOptions, list, load } from './http-load.ts'
 import { cpuMs, memoryMb } from './process-stats.ts'
+import { checkImported } from './read-pins.ts'
 import { writeState } from './state-file.ts'
 
 /**
@@ -147,7 +148,7 @@ async function pins(clusters: readonly BenchCluster[]): Promise<void> {
       const results = await sequentially(clusters, async (cluster) => {
         const leader = await cluster.leader()
         const peer = to === 'leader' ? leader : (cluster.peers.find((each) => each !== leader) ?? leader)
-        const path = (n: number) => `/pins/${cidOf(`${to} ${connections} ${n}`)}`
+        const path = (n: number) => cluster.written.note(`/pins/${cidOf(`${to} ${connections} ${n}`)}`)
         return measured(cluster, peer, { method: 'POST', connections, seconds: SECONDS, path })
       })
       const share = (results[0]?.load.perSecond ?? 0) / syncs
@@ -228,6 +229,7 @@ async function lists(count: number): Promise<void> {
       await underListing(cluster)
       await untilIdle(cluster)
     }
+    for (const { peers } of clusters) await checkImported(peers, count)
   } finally {
     for (const cluster of clusters) await cluster[Symbol.asyncDispose]()
     rmSync(folder, { recursive: true })
@@ -242,6 +244,7 @@ if (wanted.has('reads') || wanted.has('pins')) {
     for (const cluster of clusters) await warmUp(cluster)
     if (wanted.has('reads')) await reads(clusters)
     if (wanted.has('pins')) await pins(clusters)
+    await checkWritten(clusters)
   } finally {
     for (const cluster of clusters) await cluster[Symbol.asyncDispose]()
   }

@@ -24,8 +24,9 @@ async function ratesOf(cluster: BenchCluster, write: () => Promise<number>): Pro
 }
 
 /** Prepares a stream of pins through `POST /bulk`. */
-function inBulk(url: string, round: number, pins: number): () => Promise<number> {
+function inBulk(cluster: BenchCluster, url: string, round: number, pins: number): () => Promise<number> {
   const cids = Array.from({ length: pins }, (_, n) => cidOf(`bulk ${round} ${n}`))
+  for (const cid of cids) cluster.written.note(`/pins/${cid}`)
   const changes = cids.values().map((cid) => ({ type: 'pin' as const, pin: pinOf(cid) }))
   return async () => {
     for await (const { cid, error } of createClient({ host: url }).bulk(changes))
@@ -38,7 +39,7 @@ function inBulk(url: string, round: number, pins: number): () => Promise<number>
 async function singly(cluster: BenchCluster, url: string, round: number, seconds: number): Promise<BulkRates> {
   const best = { acknowledged: 0, pinned: 0 }
   for (const connections of CONNECTIONS) {
-    const path = (n: number) => `/pins/${cidOf(`single ${connections} ${round} ${n}`)}`
+    const path = (n: number) => cluster.written.note(`/pins/${cidOf(`single ${connections} ${round} ${n}`)}`)
     const rates = await ratesOf(
       cluster,
       async () => (await load({ url, method: 'POST', connections, seconds, path })).count,
@@ -55,5 +56,5 @@ export type BulkRates = Record<'acknowledged' | 'pinned', number>
 export async function bulkRates(cluster: BenchCluster, round: number, seconds: number): Promise<BulkRates> {
   const { restUrl: url } = await cluster.leader()
   if (cluster.name === 'go') return singly(cluster, url, round, seconds)
-  return ratesOf(cluster, inBulk(url, round, Math.ceil(seconds * PINS_PER_SECOND)))
+  return ratesOf(cluster, inBulk(cluster, url, round, Math.ceil(seconds * PINS_PER_SECOND)))
 }

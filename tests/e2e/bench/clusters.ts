@@ -5,6 +5,7 @@ import type { Peer } from '../src/peer.ts'
 import { type FakeKubos, startFakeKubos } from './fake-kubos.ts'
 import { createGoPeers, type GoPeer, goPrograms } from './go-peers.ts'
 import { cpuMs, type Measured } from './process-stats.ts'
+import { WrittenPins } from './read-pins.ts'
 
 const PEERS = 3
 /**
@@ -21,6 +22,7 @@ export interface BenchCluster extends AsyncDisposable {
   readonly name: 'ours' | 'go' | 'earlier'
   readonly peers: readonly BenchPeer[]
   readonly kubos: FakeKubos
+  readonly written: WrittenPins
   leader(): Promise<BenchPeer>
   /** The number of leadership changes that the peers have logged so far. */
   changesOfLeader(): number
@@ -44,6 +46,7 @@ export async function startOurs({ state }: ClusterOptions = {}, earlier?: Progra
     name: earlier === undefined ? 'ours' : 'earlier',
     peers,
     kubos,
+    written: new WrittenPins(),
     leader: async () => {
       const response = await fetch(`${peers[0]?.restUrl}/health/ready`)
       const { leader }: { leader?: string } = JSON.parse(await response.text())
@@ -85,6 +88,7 @@ export async function startGo(program: string, { state }: ClusterOptions = {}): 
     name: 'go',
     peers,
     kubos,
+    written: new WrittenPins(),
     leader: () => eventually(() => oneOf(peers.filter(({ leads }) => leads))),
     changesOfLeader: () => peers.reduce((sum, { log }) => sum + electionsIn(log), 0),
     async [Symbol.asyncDispose]() {
@@ -100,6 +104,11 @@ const electionsIn = (log: GoPeer['log']): number => [...log.matchAll(/entering (
 export async function startBoth(options: ClusterOptions = {}): Promise<readonly BenchCluster[]> {
   const go = goPrograms()
   return [await startOurs(options), ...(go === undefined ? [] : [await startGo(go.service, options)])]
+}
+
+/** Throws unless all peers have the pins that were written to their cluster. */
+export async function checkWritten(clusters: readonly BenchCluster[]): Promise<void> {
+  for (const { written, peers } of clusters) await written.check(peers)
 }
 
 function oneOf<T>(found: readonly T[]): T {

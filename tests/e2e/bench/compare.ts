@@ -4,7 +4,7 @@ import { eventually } from '@cluster/testkit'
 import { CTL, runCommand } from '../src/command.ts'
 import { cidOf } from '../src/pins.ts'
 import { type BulkRates, bulkRates } from './bulk.ts'
-import { type BenchCluster, startBoth, startOurs, untilCaughtUp, untilIdle } from './clusters.ts'
+import { type BenchCluster, checkWritten, startBoth, startOurs, untilCaughtUp, untilIdle } from './clusters.ts'
 import { printHead, printRow, programsIn, rotated, spread } from './comparison.ts'
 import { goPrograms } from './go-peers.ts'
 import { READS, warmUp } from './held-pins.ts'
@@ -102,7 +102,8 @@ async function pins(clusters: readonly BenchCluster[], counts: readonly number[]
       const loads = new Map<Name, Load>()
       for (const cluster of rotated(clusters, round)) {
         const { restUrl: url } = await cluster.leader()
-        const path = (n: number) => `/pins/${cidOf(`${connections}${query} ${round} ${n}`)}${query}`
+        const path = (n: number) =>
+          cluster.written.note(`/pins/${cidOf(`${connections}${query} ${round} ${n}`)}${query}`)
         loads.set(cluster.name, await load({ url, method: 'POST', connections, seconds: SECONDS, path }))
         await untilCaughtUp(cluster)
       }
@@ -125,12 +126,14 @@ async function firstPins(): Promise<void> {
   const rounds = await inRounds(async (round) => {
     await using running = new AsyncDisposableStack()
     const clusters = (await startClusters()).map((cluster) => running.use(cluster))
-    return await ofEach(rotated(clusters, round), async (cluster) => {
+    const rates = await ofEach(rotated(clusters, round), async (cluster) => {
       for (const each of clusters) await untilIdle(each)
       const { restUrl: url } = await cluster.leader()
-      const path = (n: number) => `/pins/${cidOf(`first ${n}`)}`
+      const path = (n: number) => cluster.written.note(`/pins/${cidOf(`first ${n}`)}`)
       return (await load({ url, method: 'POST', connections: 1, count: FIRST_PINS, path })).perSecond
     })
+    await checkWritten(clusters)
+    return rates
   })
   row(`the first ${FIRST_PINS} pins after a start, 1 client, pins/s`, rounds)
 }
@@ -148,6 +151,7 @@ async function bulk(): Promise<void> {
   row('pins in bulk (Go: best rate of single requests), pins/s', of('acknowledged'))
   row('the same until every IPFS node has them, pins/s', of('pinned'))
   const changes = await ofEach(clusters, async (cluster) => cluster.changesOfLeader() - (before.get(cluster) ?? 0))
+  await checkWritten(clusters)
   row('changes of leader that the peers logged meanwhile', [changes])
 }
 
@@ -157,12 +161,15 @@ async function failoverMs(cluster: BenchCluster): Promise<number> {
   const leader = await cluster.leader()
   const follower = cluster.peers.find((peer) => peer !== leader)
   if (leader.pid === undefined || follower === undefined) throw new Error(`${cluster.name} is not running`)
+  const url = cluster.written.note(`${follower.restUrl}/pins/${cidOf('failover')}`)
   process.kill(leader.pid, 'SIGKILL')
   const pin = async () => {
-    const response = await fetch(`${follower.restUrl}/pins/${cidOf('failover')}`, { method: 'POST' })
+    const response = await fetch(url, { method: 'POST' })
     if (!response.ok) throw new Error(await response.text())
   }
-  return (await timed(() => eventually(pin, { timeoutMs: 120_000 }))).ms
+  const { ms } = await timed(() => eventually(pin, { timeoutMs: 120_000 }))
+  await cluster.written.check(cluster.peers.filter((peer) => peer !== leader))
+  return ms
 }
 
 async function failover(): Promise<void> {
@@ -200,6 +207,7 @@ if (['idle', 'ctl', 'pins', 'reads'].some((name) => wanted.has(name))) {
     if (wanted.has('reads')) await reads(clusters)
     if (wanted.has('pins')) await pins(clusters, CLIENTS)
     if (wanted.has('pins')) await pins(clusters, [64], TWO_REPLICAS)
+    await checkWritten(clusters)
   } finally {
     for (const cluster of clusters) await cluster[Symbol.asyncDispose]()
   }

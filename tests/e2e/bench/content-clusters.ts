@@ -5,6 +5,7 @@ import type { Peer } from '../src/peer.ts'
 import type { BenchPeer } from './clusters.ts'
 import { createGoPeers } from './go-peers.ts'
 import type { Measured } from './process-stats.ts'
+import { checkContent, fromKubo, fromPeer, type Original } from './read-content.ts'
 
 export const PEERS = 3
 const READY_MS = 120_000
@@ -148,6 +149,14 @@ export async function untilPinned({ peers }: ContentCluster, cids: readonly stri
       missing = missing.filter((cid) => !pinned.has(cid))
     }
   }
+}
+
+/** What was added, by its CID. */
+export type Added = ReadonlyMap<string, Original>
+
+/** Throws unless each IPFS node returns the added bytes. An embedded node is asked through its peer. */
+export async function readBack({ peers, kubos }: ContentCluster, added: Added): Promise<void> {
+  for (const [n, peer] of peers.entries()) await checkContent(kubos[n] ? fromKubo(kubos[n]) : fromPeer(peer), added)
 }
 
 /** Throws unless each peer's Kubo confirms what `untilPinned` was told. */

@@ -3,7 +3,8 @@ import { appendFile, mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { runCommand } from '../src/command.ts'
 import type { BenchPeer } from './clusters.ts'
-import { type ContentCluster, jsonLines, type Side, untilPinned } from './content-clusters.ts'
+import { type Added, type ContentCluster, jsonLines, type Side, untilPinned } from './content-clusters.ts'
+import type { Original } from './read-content.ts'
 
 export const MIB = 2 ** 20
 export const SMALL_BYTES = 10_000
@@ -51,7 +52,7 @@ export interface Run {
   readonly cluster: ContentCluster
   readonly content: Content
   /** What the earlier rows have pinned. */
-  readonly pinned: Set<string>
+  readonly pinned: Map<string, Original>
 }
 
 export interface Row {
@@ -61,8 +62,8 @@ export interface Row {
   readonly bytes: number
   /** The rows that must run before this one, even if they are not reported. */
   readonly needs?: readonly string[]
-  /** Returns the CIDs that every peer must then pin. */
-  start(run: Run): Promise<readonly string[]>
+  /** Returns what every peer must then pin. */
+  start(run: Run): Promise<Added>
 }
 
 /** Runs a command of the side's ctl that must succeed, and returns its output. */
@@ -73,9 +74,11 @@ export async function ctl(side: Side, peer: BenchPeer | undefined, ...args: stri
   return stdout.trim()
 }
 
-export const add = async ({ side, cluster }: Pick<Run, 'side' | 'cluster'>, ...args: string[]): Promise<string[]> => [
-  await ctl(side, cluster.peers[0], 'add', '-Q', ...args),
-]
+export const add = async (
+  { side, cluster }: Pick<Run, 'side' | 'cluster'>,
+  path: string,
+  ...flags: string[]
+): Promise<Added> => new Map([[await ctl(side, cluster.peers[0], 'add', '-Q', ...flags, path), path]])
 
 async function upload(url: string, file: Blob): Promise<string> {
   const body = new FormData()
@@ -86,14 +89,14 @@ async function upload(url: string, file: Blob): Promise<string> {
 }
 
 /** Uses the REST API, as an application would. A ctl for each upload would measure the start of a process. */
-export async function uploadAll(cluster: ContentCluster, files: readonly Blob[], clients: number): Promise<string[]> {
-  const cids: string[] = []
+export async function uploadAll(cluster: ContentCluster, files: readonly Blob[], clients: number): Promise<Added> {
+  const added = new Map<string, Blob>()
   const waiting = files.values()
   const client = async () => {
-    for (const file of waiting) cids.push(await upload(`${cluster.peers[0]?.restUrl}/add`, file))
+    for (const file of waiting) added.set(await upload(`${cluster.peers[0]?.restUrl}/add`, file), file)
   }
   await Promise.all(Array.from({ length: clients }, client))
-  return cids
+  return added
 }
 
 /** Makes each IPFS node fetch a block that only one other has, so that embedded nodes are connected too. */
@@ -113,13 +116,13 @@ export const rowsOf = ({ mebibytes, files, uploads }: Sizes): readonly Row[] => 
     name: 'local',
     bytes: mebibytes * MIB,
     title: `\`add --local\` of ${mebibytes} MiB`,
-    start: (run) => add(run, '--local', run.content.local),
+    start: (run) => add(run, run.content.local, '--local'),
   },
   {
     name: 'files',
     bytes: files * SMALL_BYTES,
     title: `\`add -r\` of ${files.toLocaleString('en')} files of 10 kB`,
-    start: (run) => add(run, '-r', run.content.files),
+    start: (run) => add(run, run.content.files, '-r'),
   },
   {
     name: 'again',
@@ -141,7 +144,7 @@ export const rowsOf = ({ mebibytes, files, uploads }: Sizes): readonly Row[] => 
     needs: ['large', 'local', 'files', 'uploads'],
     start: async ({ cluster, pinned }) => {
       await cluster.join()
-      return [...pinned]
+      return pinned
     },
   },
 ]

@@ -5,7 +5,14 @@ import { join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { eventually } from '@cluster/testkit'
 import { untilIdle } from './clusters.ts'
-import { type ContentCluster, confirmInKubo, type Side, startContentCluster, untilPinned } from './content-clusters.ts'
+import {
+  type ContentCluster,
+  confirmInKubo,
+  readBack,
+  type Side,
+  startContentCluster,
+  untilPinned,
+} from './content-clusters.ts'
 import { type Content, type Row, type Run, rowsOf, warmUp, writeContent } from './content-rows.ts'
 import { count, isChosen, option, rowsToRun } from './options.ts'
 import {
@@ -86,14 +93,14 @@ async function measure(row: Row, run: Run, round: number): Promise<Results> {
   const { side, cluster } = run
   await cutProfiles(run, undefined)
   const before = { costs: COSTS.map(([, read]) => read(run, row)), client: clientCpuMs() }
-  const { ms, value: cids } = await timed(async () => {
-    const cids = await row.start(run)
-    await untilPinned(cluster, cids)
-    return cids
+  const { ms, value: added } = await timed(async () => {
+    const added = await row.start(run)
+    await untilPinned(cluster, [...added.keys()])
+    return added
   })
   const clientMs = clientCpuMs() - before.client
-  await confirmInKubo(cluster, cids)
-  for (const cid of cids) run.pinned.add(cid)
+  await confirmInKubo(cluster, [...added.keys()])
+  for (const [cid, original] of added) run.pinned.set(cid, original)
   await settle(cluster)
   const results: Results = new Map([
     [`${row.title}, s`, ms / 1_000],
@@ -118,7 +125,7 @@ async function runSide(side: Side, content: Content, round: number) {
   await using cluster = await startContentCluster(side, env)
   await warmUp(cluster)
   await settle(cluster)
-  const run: Run = { side, cluster, content, pinned: new Set() }
+  const run: Run = { side, cluster, content, pinned: new Map() }
   const results: Results = new Map()
   for (const row of ROWS) {
     const measured = await measure(row, run, round)
@@ -133,7 +140,9 @@ async function runSide(side: Side, content: Content, round: number) {
   const together = (key: 'all' | 'peak') => hosts.map((host) => host.reduce((sum, each) => sum + each[key], 0))
   results.set(MEMORY.together, together('all')[0] ?? 0)
   results.set(MEMORY.peaks, Math.max(...together('peak')))
-  return { results, pinned: run.pinned }
+  // Last, since reading fills caches and takes memory.
+  await readBack(cluster, run.pinned)
+  return { results, pinned: new Set(run.pinned.keys()) }
 }
 
 const MEMORY = {

@@ -10,6 +10,7 @@ import { startFakeKubos } from './fake-kubos.ts'
 import { goPrograms } from './go-peers.ts'
 import { load } from './http-load.ts'
 import { seconds, timed } from './process-stats.ts'
+import { WrittenPins } from './read-pins.ts'
 
 /**
  * Measures crdt mode: write throughput, and the first sync of a new peer. Includes Go if GO_CLUSTER_SERVICE points to
@@ -38,6 +39,7 @@ const ALL = [OURS, ...(GO_SERVICE === undefined ? [] : [{ name: 'Go', service: G
 
 /** Peers of either implementation, each with a mock IPFS daemon of its own. */
 class CrdtCluster implements AsyncDisposable {
+  readonly written = new WrittenPins()
   readonly #resources = new AsyncDisposableStack()
   readonly #cluster: TestCluster
 
@@ -93,12 +95,19 @@ async function untilSynced(peer: Peer): Promise<void> {
 async function firstSync(writer: Implementation, connections: number, joiners: readonly Implementation[]) {
   await using cluster = new CrdtCluster(await TestCluster.create())
   const { restUrl: url } = await cluster.start(writer)
-  await load({ url, method: 'POST', connections, count: PINS, path: (n) => `/pins/${cidOf(`pin ${n}`)}` })
+  await load({
+    url,
+    method: 'POST',
+    connections,
+    count: PINS,
+    path: (n) => cluster.written.note(`/pins/${cidOf(`pin ${n}`)}`),
+  })
   await untilIdle(cluster)
   for (const joiner of joiners) {
     const peer = await cluster.init(joiner)
     peer.start()
     const { ms } = await timed(() => untilSynced(peer))
+    await cluster.written.check([peer])
     await peer.kill()
     console.log(`| ${writer.name} | ${connections} | ${joiner.name} | ${seconds(ms)} |`)
   }
@@ -118,11 +127,12 @@ async function writes(): Promise<void> {
     for (const [name, cluster] of clusters) {
       await untilIdle(cluster)
       const [url = ''] = cluster.peers.map(({ restUrl }) => restUrl)
-      const path = (n: number) => `/pins/${cidOf(`pin ${round} ${n}`)}`
+      const path = (n: number) => cluster.written.note(`/pins/${cidOf(`pin ${round} ${n}`)}`)
       const rate = await load({ url, method: 'POST', connections: CLIENTS, seconds: WRITE_SECONDS, path })
       if (round > 0) console.log(`| ${name} | ${round} | ${rate.perSecond.toFixed(0)} | ${rate.p99Ms.toFixed(0)} |`)
       await untilIdle(cluster)
     }
+  for (const { written, peers } of clusters.values()) await written.check(peers)
 }
 
 const wanted = values.only.split(',')

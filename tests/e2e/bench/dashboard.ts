@@ -6,6 +6,7 @@ import { TestCluster } from '../src/cluster.ts'
 import { runCommand, SERVICE } from '../src/command.ts'
 import { untilIdle } from './clusters.ts'
 import { cpuMs, seconds, timed } from './process-stats.ts'
+import { checkImported } from './read-pins.ts'
 import { writeState } from './state-file.ts'
 
 /**
@@ -129,3 +130,4 @@ try {
 } finally {
   await browser.close()
 }
+await checkImported([peer], PINS)

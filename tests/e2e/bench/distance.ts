@@ -4,11 +4,12 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { labObstacle, missingProgram } from '../lab/namespace.ts'
 import { untilIdle } from './clusters.ts'
-import { confirmInKubo, type Side, untilPinned } from './content-clusters.ts'
+import { type Added, confirmInKubo, readBack, type Side, untilPinned } from './content-clusters.ts'
 import { add, ctl, MIB, noise, SMALL_BYTES, uploadAll } from './content-rows.ts'
 import { bytesSent, type DistantCluster, plainTcpMs, startDistantCluster } from './distant-cluster.ts'
 import { count, isChosen, rowsToRun } from './options.ts'
 import { cpuMs, timed } from './process-stats.ts'
+import type { Original } from './read-content.ts'
 import { chooseSides, type Results, type Round, runRound, startTable } from './sides.ts'
 
 /**
@@ -64,7 +65,7 @@ interface Run {
   readonly cluster: DistantCluster
   readonly content: Content
   /** What every peer pins. */
-  readonly pinned: Set<string>
+  readonly pinned: Map<string, Original>
 }
 
 /** Measures the part of a row that counts. */
@@ -81,27 +82,28 @@ interface Row {
 }
 
 /** Measures until every peer has the pins that `start` returns. */
-async function replicate({ cluster, pinned }: Run, measure: Measure, start: () => Promise<readonly string[]>) {
-  const cids = await measure(async () => {
-    const cids = await start()
-    await untilPinned(cluster, cids)
-    return cids
+async function replicate({ cluster, pinned }: Run, measure: Measure, start: () => Promise<Added>) {
+  const added = await measure(async () => {
+    const added = await start()
+    await untilPinned(cluster, [...added.keys()])
+    return added
   })
-  await confirmInKubo(cluster, cids)
-  for (const cid of cids) pinned.add(cid)
+  await confirmInKubo(cluster, [...added.keys()])
+  for (const [cid, original] of added) pinned.set(cid, original)
 }
 
 const upload =
   (shape: keyof Shapes): Row['run'] =>
   (run, measure) =>
-    replicate(run, measure, () => add(run, '-r', run.content.everywhere[shape]))
+    replicate(run, measure, () => add(run, run.content.everywhere[shape], '-r'))
 
 const read =
   (shape: keyof Shapes): Row['run'] =>
   async (run, measure) => {
     const [holder, reader] = run.cluster.peers
     const [source, copy] = [run.content.remote[shape], join(run.content.folder, 'copy')]
-    const [cid = ''] = await add(run, '-r', '--wait', '--rmin=1', '--rmax=1', `--allocations=${holder?.id}`, source)
+    const added = await add(run, source, '-r', '--wait', '--rmin=1', '--rmax=1', `--allocations=${holder?.id}`)
+    const [cid = ''] = added.keys()
     await measure(() => ctl(run.side, reader, 'get', '-o', copy, cid))
     await promisify(execFile)('diff', ['-rq', source, copy])
     await rm(copy, { recursive: true })
@@ -110,10 +112,10 @@ const read =
 async function joinPeer(run: Run, measure: Measure): Promise<void> {
   const { cluster, content, pinned } = run
   const uploaded = await uploadAll(cluster, content.uploads, 64)
-  await untilPinned(cluster, uploaded)
+  await untilPinned(cluster, [...uploaded.keys()])
   await replicate(run, measure, async () => {
     await cluster.join()
-    return [...pinned, ...uploaded]
+    return new Map([...pinned, ...uploaded])
   })
 }
 
@@ -158,7 +160,7 @@ interface Sample {
 
 async function runCluster(side: Side, content: Content, roundTripMs: number) {
   await using cluster = await startDistantCluster(side, { roundTripMs, isLate: IS_LATE })
-  const run: Run = { side, cluster, content, pinned: new Set() }
+  const run: Run = { side, cluster, content, pinned: new Map() }
   const processes = () => [...cluster.peers, ...cluster.kubos]
   const totals = () => ({
     cpuMs: processes().reduce((sum, each) => sum + cpuMs(each), 0),
@@ -180,7 +182,8 @@ async function runCluster(side: Side, content: Content, roundTripMs: number) {
       samples.set(row, { ms, cpuMs: after.cpuMs - before.cpuMs, sent: after.sent - before.sent, ...baseline })
       return value
     })
-  return { samples, pinned: run.pinned }
+  await readBack(cluster, run.pinned)
+  return { samples, pinned: new Set(run.pinned.keys()) }
 }
 
 /** Runs each row without and with the delay, in two clusters, so that neither run finds the other's content. */

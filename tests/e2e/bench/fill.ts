@@ -9,6 +9,7 @@ import { eventually } from '@cluster/testkit'
 import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { cpuMs, memoryMb, timed } from './process-stats.ts'
+import { checkContent, fromPeer } from './read-content.ts'
 
 /**
  * Fills one peer that has an embedded node with uploads of random data, each until it is pinned. For each GiB it prints
@@ -29,26 +30,33 @@ const MAX_WRITTEN = 1.5
 
 const noise = randomFillSync(Buffer.alloc(MIB))
 
-/** A new start makes each block unique, at little cost for the client. */
-function* form(): Generator<string | Buffer> {
-  yield `--${BOUNDARY}\r\ncontent-disposition: form-data; name="file"; filename="file"\r\n\r\n`
+/** The content of an upload. A new start makes each block unique, at little cost for the client. */
+function* contentOf(n: number): Generator<Buffer> {
   for (let i = 0; i < UPLOAD_MIB; i++) {
     const chunk = Buffer.from(noise)
-    for (let at = 0; at < MIB; at += BLOCK_BYTES) randomFillSync(chunk, at, 16)
+    for (let at = 0; at < MIB; at += BLOCK_BYTES) chunk.write(`${n} ${i} ${at} `, at)
     yield chunk
   }
+}
+
+function* form(n: number): Generator<string | Buffer> {
+  yield `--${BOUNDARY}\r\ncontent-disposition: form-data; name="file"; filename="file"\r\n\r\n`
+  yield* contentOf(n)
   yield `\r\n--${BOUNDARY}--\r\n`
 }
 
-async function upload({ restUrl, id }: Peer): Promise<void> {
+/** Returns the CID. */
+async function upload({ restUrl, id }: Peer, n: number): Promise<string> {
   const headers = { 'content-type': `multipart/form-data; boundary=${BOUNDARY}` }
   const post = request(`${restUrl}/add?stream-channels=false`, { method: 'POST', headers })
-  const [[response]] = await Promise.all([once(post, 'response'), pipeline(form(), post)])
+  const [[response]] = await Promise.all([once(post, 'response'), pipeline(form(n), post)])
   const body = await text(response)
   if (response.statusCode !== 200) throw new Error(`the upload failed: ${body}`)
-  const url = `${restUrl}/pins/${JSON.parse(body).at(-1).cid}`
+  const { cid } = JSON.parse(body).at(-1)
+  const url = `${restUrl}/pins/${cid}`
   const isPinned = async () => JSON.parse(await (await fetch(url)).text()).peer_map[id].status === 'pinned'
   await eventually(isPinned, { timeoutMs: 60_000, intervalMs: 20 })
+  return cid
 }
 
 /** The bytes that the process has passed to `write` and its relatives, for files and sockets. */
@@ -59,12 +67,13 @@ const peer = await cluster.addPeer()
 await cluster.startFixed()
 console.log('| GiB | MiB/s | CPU s | bytes written per byte | memory, MB | without mapped files | open files |')
 console.log('| --- | --- | --- | --- | --- | --- | --- |')
+const cids: string[] = []
 const speeds: number[] = []
 const writtenAtStart = writtenBy(peer)
 for (let gibibyte = 1; gibibyte <= GIBIBYTES; gibibyte++) {
   const [written, cpu] = [writtenBy(peer), cpuMs(peer)]
   const { ms } = await timed(async () => {
-    for (let done = 0; done < 1_024; done += UPLOAD_MIB) await upload(peer)
+    for (let done = 0; done < 1_024; done += UPLOAD_MIB) cids.push(await upload(peer, cids.length))
   })
   const speed = 1_024_000 / ms
   speeds.push(speed)
@@ -75,6 +84,10 @@ for (let gibibyte = 1; gibibyte <= GIBIBYTES; gibibyte++) {
 }
 const ratio = (speeds.at(-1) ?? 0) / (speeds[0] ?? 1)
 const written = (writtenBy(peer) - writtenAtStart) / (GIBIBYTES * 1_024 * MIB)
+await checkContent(
+  fromPeer(peer),
+  cids.map((cid, n) => [cid, contentOf(n)]),
+)
 console.log(`\nThe last GiB is ${ratio.toFixed(2)} times as fast as the first (target: at least ${MIN_SPEED_RATIO}).`)
 console.log(`The peer wrote ${written.toFixed(2)} bytes per byte (target: below ${MAX_WRITTEN}).`)
 if (ratio < MIN_SPEED_RATIO || written >= MAX_WRITTEN) process.exitCode = 1

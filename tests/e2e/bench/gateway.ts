@@ -12,6 +12,7 @@ import { printHead, printRow, rotated, spread } from './comparison.ts'
 import { load } from './http-load.ts'
 import { isChosen } from './options.ts'
 import { timed } from './process-stats.ts'
+import { checkContent } from './read-content.ts'
 
 /**
  * Reads the same content from Kubo's gateway and from ours. Prints the table of docs/reference/performance.md#gateway. Needs a
@@ -117,6 +118,7 @@ async function compare(): Promise<void> {
     const ratios = ours.map((own) => spread(own.map((value, round) => value / (base[round] ?? Number.NaN))))
     lines.push([title, ...[base, ...ours].map(spread)], ['ratio to Kubo', '', ...ratios])
   }
+  for (const { url } of sides) await checkContent((path) => fetch(`${url}/ipfs/${path}`), [[root, site]])
   printHead(
     ROUNDS,
     sides.map(({ title }) => title),

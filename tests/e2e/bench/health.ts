@@ -6,6 +6,7 @@ import { TestCluster } from '../src/cluster.ts'
 import { startWith, untilIdle } from './clusters.ts'
 import { startFakeKubos } from './fake-kubos.ts'
 import { cpuMs, seconds } from './process-stats.ts'
+import { checkImported } from './read-pins.ts'
 import { writeState } from './state-file.ts'
 
 /**
@@ -66,6 +67,7 @@ async function measure(pins: number): Promise<void> {
   const perCountMs = rounds[Math.floor(ROUNDS / 2)] ?? Number.NaN
   const range = `${rounds[0]?.toFixed(1)} to ${rounds.at(-1)?.toFixed(1)}`
   const idle = (await cpuOf(() => sleep(IDLE_MS))) / IDLE_MS / peers.length
+  await checkImported(peers, pins)
   const percent = (share: number) => `${(100 * share).toFixed(2)} % of a core`
   console.log(
     `${pins} pins: ${perCountMs.toFixed(1)} ms of CPU per count (${range}), ${percent(perCountMs / PING_INTERVAL_MS)}; ` +

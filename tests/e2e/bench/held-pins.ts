@@ -23,9 +23,10 @@ export const READS = {
 export async function warmUp(cluster: BenchCluster): Promise<void> {
   console.error(`warming up the peers: ${cluster.name}`)
   const { restUrl: url } = await cluster.leader()
-  await load({ url, method: 'POST', connections: 16, count: HELD, path: (n) => `/pins/${HELD_CIDS[n % HELD]}` })
+  const pathOf = (cid: string | undefined) => cluster.written.note(`/pins/${cid}`)
+  await load({ url, method: 'POST', connections: 16, count: HELD, path: (n) => pathOf(HELD_CIDS[n % HELD]) })
   // V8 needs a few seconds to optimize hot code.
-  await load({ url, method: 'POST', connections: 16, seconds: 6, path: (n) => `/pins/${cidOf(`warm ${n}`)}` })
+  await load({ url, method: 'POST', connections: 16, seconds: 6, path: (n) => pathOf(cidOf(`warm ${n}`)) })
   await untilCaughtUp(cluster)
   for (const path of Object.values(READS)) await load({ url, connections: 16, seconds: 4, path })
 }

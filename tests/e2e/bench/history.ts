@@ -5,6 +5,7 @@ import { cidOf } from '../src/pins.ts'
 import { startFakeKubos } from './fake-kubos.ts'
 import { postAll } from './load.ts'
 import { timed } from './process-stats.ts'
+import { WrittenPins } from './read-pins.ts'
 
 /**
  * Compares the pin throughput of two three-peer clusters, one running another build of the service. The load alternates
@@ -24,6 +25,9 @@ const CLIENTS = 64
 
 await using running = new AsyncDisposableStack()
 
+/** For each cluster, reads back its pins. */
+const checks: (() => Promise<void>)[] = []
+
 /** Starts a cluster and returns a function that times one round of pins, in milliseconds. */
 async function startCluster(service: string | undefined): Promise<(round: number, name: string) => Promise<number>> {
   const fakes = running.use(await startFakeKubos(3))
@@ -33,8 +37,12 @@ async function startCluster(service: string | undefined): Promise<(round: number
   await cluster.startFixed()
   const { leader } = JSON.parse(await (await fetch(`${cluster.peers[0]?.restUrl}/health/ready`)).text())
   const url = cluster.peers.find(({ id }) => id === leader)?.restUrl
+  const written = new WrittenPins()
+  checks.push(() => written.check(cluster.peers))
   return async (round, name) => {
-    const urls = Array.from({ length: PINS }, (_, n) => `${url}/pins/${cidOf(`pin ${round} ${n}`)}?name=${name}`)
+    const urls = Array.from({ length: PINS }, (_, n) =>
+      written.note(`${url}/pins/${cidOf(`pin ${round} ${n}`)}?name=${name}`),
+    )
     const { ms } = await timed(() => postAll(urls, CLIENTS))
     await eventually(async () => (await (await fetch(`${url}/pins?filter=queued,pinning`)).text()) === '', {
       timeoutMs: 120_000,
@@ -55,6 +63,7 @@ for (const name of ['new', 'overwritten']) {
     const [ours = Number.NaN, theirs = Number.NaN] = clusters.map((cluster) => times.get(cluster))
     ratios.push(theirs / ours)
   }
+  for (const check of checks) await check()
   ratios.sort((a, b) => a - b)
   const [low, median, high] = [0.25, 0.5, 0.75].map((share) => ratios[Math.floor(share * rounds)]?.toFixed(2))
   console.log(`${name} pins: median throughput ratio ${median}, quartiles ${low} and ${high}`)

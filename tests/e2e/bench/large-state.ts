@@ -12,6 +12,7 @@ import { untilIdle } from './clusters.ts'
 import { startFakeKubos } from './fake-kubos.ts'
 import { load } from './http-load.ts'
 import { cpuMs, type Measured, memoryMb, seconds, timed } from './process-stats.ts'
+import { checkExported, checkImported, WrittenPins } from './read-pins.ts'
 import { writeState } from './state-file.ts'
 
 /**
@@ -172,9 +173,13 @@ async function joinTo(peer: Peer, joiner: Peer): Promise<void> {
   await sleep(REST_SECONDS * 1_000)
   const atRestBytes = (await traffic(joiner)) - beforeRest
   console.log(`idle: ${(atRestBytes / REST_SECONDS).toFixed(0)} bytes/s between two peers`)
+  const written = new WrittenPins()
+  const cids = Array.from({ length: WRITES }, (_, n) => cidOf(`written ${n}`))
+  for (const cid of cids) written.note(`/pins/${cid}`)
   const beforeWrites = await traffic(joiner)
-  for (let n = 0; n < WRITES; n++) await pin(peer, cidOf(`written ${n}`))
+  for (const cid of cids) await pin(peer, cid)
   console.log(`per pin: ${(((await traffic(joiner)) - beforeWrites) / WRITES).toFixed(0)} bytes between two peers`)
+  await written.check([peer, joiner])
 }
 
 async function measure(pins: number): Promise<void> {
@@ -191,8 +196,10 @@ async function measure(pins: number): Promise<void> {
   await peer.configure({
     'observations.metrics': { enable_stats: true, prometheus_endpoint: `/ip4/127.0.0.1/tcp/${metricsPort}` },
   })
-  if (wanted.has('export'))
+  if (wanted.has('export')) {
     console.log(`export: ${await command(peer, 'export', '-f', file)} (Go: 11-14 s for a million)`)
+    await checkExported(file, pins)
+  }
   for (let round = 1; round <= STARTS; round++) {
     console.log(`restart: ${await start(peer)} (Go: 4.3-5.2 s for a million)`)
     if (round < STARTS) await stop(peer)
@@ -203,6 +210,7 @@ async function measure(pins: number): Promise<void> {
   if (wanted.has('lists')) await lists(peer, metricsPort)
   console.log(`data directory: ${await diskMb(folder)} MB`)
   if (joins) await joinTo(peer, await cluster.addPeer({ ...MODE, ipfs: { kubo: fakes.apis[1] ?? '' } }))
+  await checkImported(cluster.peers, pins)
   await stop(peer)
 }
 

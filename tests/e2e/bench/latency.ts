@@ -25,3 +25,4 @@ console.log(`\npeak memory of a peer: ${Math.max(...cluster.peers.map((peer) => 
 const elections = cluster.elections()
 console.log(`elections: ${elections.length === 0 ? 'none' : `\n${elections.join('\n')}`}`)
 if (elections.length > 0) process.exitCode = 1
+await cluster.readBack()

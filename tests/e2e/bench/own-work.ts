@@ -8,6 +8,8 @@ import { cidOf } from '../src/pins.ts'
 import { startWith, untilIdle } from './clusters.ts'
 import { startFakeKubos } from './fake-kubos.ts'
 import { type Load, list, load } from './http-load.ts'
+import { checkContent, fromPeer } from './read-content.ts'
+import { checkImported, WrittenPins } from './read-pins.ts'
 import { writeState } from './state-file.ts'
 
 const PEERS = 3
@@ -23,6 +25,8 @@ export interface BusyCluster extends AsyncDisposable {
   writeDuring(work: () => Promise<unknown>): Promise<Load>
   /** Raft's log lines about elections since the cluster became idle. Rejected pre-votes change nothing, and are omitted. */
   elections(): readonly string[]
+  /** Throws unless the cluster returns all that was imported, pinned and added. */
+  readBack(): Promise<void>
 }
 
 export async function startBusyCluster(size: { pins: number; megabytes: number }): Promise<BusyCluster> {
@@ -49,9 +53,11 @@ export async function startBusyCluster(size: { pins: number; megabytes: number }
   const { restUrl: url } = leader
   const allocations = () => list(`${url}/allocations`)
   const statuses = () => list(`${url}/pins`)
-  const add = () => leader.ctlOk('add', '-Q', file)
-  let written = 0
-  const path = () => `/pins/${cidOf(`written ${written++}`)}`
+  const added = new Map<string, string>()
+  const add = async () => added.set((await leader.ctlOk('add', '-Q', file)).trim(), file)
+  const written = new WrittenPins()
+  let next = 0
+  const path = () => written.note(`/pins/${cidOf(`written ${next++}`)}`)
   const owned = running.move()
   return {
     peers,
@@ -68,6 +74,11 @@ export async function startBusyCluster(size: { pins: number; megabytes: number }
       return result
     },
     elections: () => peers.flatMap(({ log }, i) => electionsIn(log.slice(marks[i]))),
+    async readBack() {
+      await checkImported(peers, size.pins)
+      await written.check(peers)
+      await checkContent(fromPeer(leader), added)
+    },
     [Symbol.asyncDispose]: () => owned.disposeAsync(),
   }
 }

@@ -6,6 +6,7 @@ import { cidOf } from '../src/pins.ts'
 import { startFakeKubos } from './fake-kubos.ts'
 import { postAll } from './load.ts'
 import { cpuMs, seconds, timed } from './process-stats.ts'
+import { WrittenPins } from './read-pins.ts'
 
 /**
  * Measures the time from pinning over REST until every pin is PINNED on all three peers, with zero-latency fake IPFS
@@ -67,7 +68,8 @@ async function run(concurrent: number): Promise<void> {
   }
   await cluster.startFixed()
   const leader = await leaderOf(cluster.peers)
-  const urls = Array.from({ length: PINS }, (_, n) => `${leader.restUrl}/pins/${cidOf(`pin ${n}`)}`)
+  const written = new WrittenPins()
+  const urls = Array.from({ length: PINS }, (_, n) => written.note(`${leader.restUrl}/pins/${cidOf(`pin ${n}`)}`))
   const cpu = cluster.peers.map(cpuMs)
   const from = performance.now()
   await postAll(urls, CLIENTS)
@@ -81,6 +83,7 @@ async function run(concurrent: number): Promise<void> {
   // Listing all statuses is slow, so do it after the measurement.
   const listed = await timed(() => statusesPinned(leader))
   if (listed.value !== PINS) throw new Error(`${listed.value} of ${PINS} are PINNED on ${PEERS} peers`)
+  await written.check(cluster.peers)
   console.log(
     `${PINS} pins, ${PEERS} peers, concurrent_pins ${concurrent}: acknowledged after ${seconds(acknowledged)}, ` +
       `PINNED everywhere after ${seconds(all)}, and listed in ${seconds(listed.ms)}; CPU us per pin on each peer: ${each.join(', ')}`,

@@ -8,6 +8,8 @@ import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { postAll } from './load.ts'
 import { seconds, timed } from './process-stats.ts'
+import { checkContent, fromKubo } from './read-content.ts'
+import { WrittenPins } from './read-pins.ts'
 
 /**
  * Benchmarks one peer with a real Kubo. It measures the pinning of content that Kubo already has, and compares `ctl
@@ -52,12 +54,14 @@ async function pins(kubo: Kubo, peer: Peer): Promise<void> {
   const alone = await byKubo('')
   // Also measure named pins: the cluster names its pins, which costs Kubo five disk writes per pin instead of four.
   const named = await byKubo('&name=bench')
-  const byCluster = (await localContent(kubo, count)).map((cid) => `${peer.restUrl}/pins/${cid}`)
+  const written = new WrittenPins()
+  const byCluster = (await localContent(kubo, count)).map((cid) => written.note(`${peer.restUrl}/pins/${cid}`))
   const cluster = await timed(async () => {
     await postAll(byCluster, CLIENTS * 4)
     const left = async () => (await fetch(`${peer.restUrl}/pins?filter=queued,pinning,pin_error`)).text()
     await eventually(async () => (await left()) === '', { timeoutMs: 300_000, intervalMs: 100 })
   })
+  await written.check([peer])
   console.log(
     `${count} pins of content that Kubo has: PINNED after ${seconds(cluster.ms)}; ` +
       `Kubo alone, ${CLIENTS} at a time: ${seconds(alone.ms)}; ${(alone.ms / cluster.ms).toFixed(2)} of its rate, and ` +
@@ -84,9 +88,13 @@ async function adds(what: string, kubo: Kubo, peer: Peer, make: (name: string) =
   for (let round = 0; round < ADD_ROUNDS; round++) {
     const [first, second] = [await make(`${round}a`), await make(`${round}b`)]
     await settle(peer.setup.folder)
-    const { ms: ipfs } = await timed(() => kubo.ipfs('add', '-r', '-Q', first))
+    const { ms: ipfs, value: firstCid } = await timed(() => kubo.ipfs('add', '-r', '-Q', first))
     await settle(peer.setup.folder)
-    const { ms: ctl } = await timed(() => peer.ctlOk('add', '-r', '-Q', second))
+    const { ms: ctl, value: secondCid } = await timed(() => peer.ctlOk('add', '-r', '-Q', second))
+    await checkContent(fromKubo(kubo), [
+      [firstCid.trim(), first],
+      [secondCid.trim(), second],
+    ])
     rounds.push({ ctl, ipfs, ratio: ipfs / ctl })
     await Promise.all([first, second].map((path) => rm(path, { recursive: true })))
   }

@@ -7,6 +7,7 @@ import type { Peer } from '../src/peer.ts'
 import { cidOf } from '../src/pins.ts'
 import { startFakeKubos } from './fake-kubos.ts'
 import { cpuMs, seconds, timed } from './process-stats.ts'
+import { WrittenPins } from './read-pins.ts'
 
 /**
  * `pnpm bench scale [--sizes 3,10,30] [--idle SECONDS] [--no-failures]`. Real peers join by tokens, in turn. At each
@@ -129,6 +130,7 @@ async function switchOff(peers: readonly Peer[]): Promise<void> {
   if (writer === undefined) return check('the cluster has non-voters', false)
   await Promise.all(off.map((peer) => peer.kill()))
   const left = peers.filter((peer) => !off.includes(peer))
+  const written = new WrittenPins()
   let writes = 0
   let failed = 0
   let slowestMs = 0
@@ -136,7 +138,8 @@ async function switchOff(peers: readonly Peer[]): Promise<void> {
     const url = `${writer.restUrl}/pins/${cidOf(`scale ${writes++}`)}`
     const { ms, value } = await timed(() => fetch(url, { method: 'POST' }))
     await value.arrayBuffer()
-    if (!value.ok) failed++
+    if (value.ok) written.note(url)
+    else failed++
     slowestMs = Math.max(slowestMs, ms)
     return (await withRole(left, 'follower')).length >= followers.length
   }
@@ -146,6 +149,7 @@ async function switchOff(peers: readonly Peer[]): Promise<void> {
       return false
     }),
   )
+  await written.check(left)
   const outcome = `${failed} of ${writes} failed, the slowest took ${seconds(slowestMs)}`
   check(`writes go on without ${off.length - 1} non-voters and one voter: ${outcome}`, failed === 0)
   check(`a non-voter takes the lost vote: ${isReplaced ? 'after' : 'not within'} ${seconds(ms)}`, isReplaced)

@@ -6,6 +6,8 @@ import type { Peer } from '../src/peer.ts'
 import { addText, cidOf, pin } from '../src/pins.ts'
 import { postAll } from './load.ts'
 import { timed } from './process-stats.ts'
+import { checkContent, fromKubo } from './read-content.ts'
+import { WrittenPins } from './read-pins.ts'
 
 /**
  * Measures how much slower adding, pinning and repairing become while pins with unretrievable content are queued
@@ -44,6 +46,9 @@ type Sites = readonly [Site, Site, Site]
 
 const content = (): string => randomBytes(CONTENT_BYTES / 2).toString('hex')
 
+/** What to read back at the end, so that reading delays no measurement. */
+const stored: { readonly holders: readonly Site[]; readonly cid: string; readonly text: string }[] = []
+
 /** Polls Kubo directly, so that the measurement does not depend on what the cluster reports. */
 async function untilPinned(sites: readonly Site[], cids: readonly string[]): Promise<void> {
   const holds = async ({ kubo }: Site) => {
@@ -71,18 +76,26 @@ async function untilClassified(sites: Sites, queued: readonly string[]): Promise
 
 async function add(sites: Sites): Promise<number> {
   const text = content()
-  return (await timed(async () => untilPinned(sites, [await addText(sites[0].peer, 'file', text)]))).ms
+  const { ms, value: cid } = await timed(async () => {
+    const cid = await addText(sites[0].peer, 'file', text)
+    await untilPinned(sites, [cid])
+    return cid
+  })
+  stored.push({ holders: sites, cid, text })
+  return ms
 }
 
 async function pinFromMember(sites: Sites): Promise<number> {
+  const text = content()
   const form = new FormData()
-  form.append('file', new Blob([content()]))
+  form.append('file', new Blob([text]))
   const response = await fetch(`${sites[1].kubo.url}/add`, { method: 'POST', body: form })
   const cid = String(JSON.parse(await response.text()).Hash)
   const { ms } = await timed(async () => {
     await pin(sites[0].peer, cid)
     await untilPinned(sites, [cid])
   })
+  stored.push({ holders: sites, cid, text })
   return ms
 }
 
@@ -96,7 +109,11 @@ async function repair(sites: Sites, queued: readonly string[]): Promise<{ ms: nu
     throw new RangeError('three peers are needed')
   const query = `&replication=2&user-allocations=${source.peer.id},${failing.peer.id}`
   const cids: string[] = []
-  while (cids.length < REPAIRED_PINS) cids.push(await addText(source.peer, 'file', content(), query))
+  for (const text of Array.from({ length: REPAIRED_PINS }, content)) {
+    const cid = await addText(source.peer, 'file', text, query)
+    cids.push(cid)
+    stored.push({ holders: [source, target], cid, text })
+  }
   await untilPinned([source, failing], cids)
   const isAllocated = async () =>
     (await (await fetch(`${source.peer.restUrl}/allocations/${cids[0]}`)).text()).includes(target.peer.id)
@@ -148,8 +165,9 @@ async function measure(sites: Sites): Promise<void> {
   const idle = await medians(sites, [])
   for (const warmUp of [pinFromMember, add]) await warmUp(sites)
   const queued = Array.from({ length: QUEUED }, (_, i) => cidOf(`unretrievable ${i}`))
+  const written = new WrittenPins()
   await postAll(
-    queued.map((cid) => `${sites[0].peer.restUrl}/pins/${cid}`),
+    queued.map((cid) => written.note(`${sites[0].peer.restUrl}/pins/${cid}`)),
     64,
   )
   const burstEnd = performance.now()
@@ -157,6 +175,9 @@ async function measure(sites: Sites): Promise<void> {
   await untilClassified(sites, queued)
   const classifiedMs = performance.now() - burstEnd
   const busy = await medians(sites, queued)
+  await written.check(sites.map(({ peer }) => peer))
+  for (const { holders, cid, text } of stored)
+    for (const { kubo } of holders) await checkContent(fromKubo(kubo), [[cid, new Blob([text])]])
 
   console.log(
     `\n| median of ${ROUNDS}, ms | idle | ${QUEUED.toLocaleString('en')} unretrievable pins queued | ratio | goal |`,
