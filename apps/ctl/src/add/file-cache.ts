@@ -1,12 +1,12 @@
 /** Remembers the DAG of each file of a backup, so that the next one reads only what has changed. */
 
 import { hash } from 'node:crypto'
-import { type BigIntStats, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
+import { type BigIntStats, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { homeFolder } from '@cluster/cli'
 import type { CidText, DagLink } from '@cluster/interface'
-import { writeDurably } from '@cluster/runtime/files'
+import { makeFolder, writeDurably } from '@cluster/runtime/files'
 import type { Entry } from '../walk.ts'
 
 /** Changing this number discards all caches, as a change of their format or of the importer's DAGs requires. */
@@ -89,7 +89,7 @@ export class FileCache {
   async save(root: CidText, checkedAt: number, nowMs: number): Promise<void> {
     if (this.#next.length + this.#pending.length === 0 && this.root === undefined) return
     const folder = dirname(this.#file)
-    mkdirSync(folder, { recursive: true, mode: 0o700 })
+    await makeFolder(folder)
     for (const file of readdirSync(folder).map((name) => join(folder, name)))
       if (nowMs - (statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? nowMs) > UNUSED_MAX_MS)
         rmSync(file, { force: true })
