@@ -171,6 +171,13 @@ it('edits give the CID that the edited folder has, and concurrent ones are all a
   expect((await peer.ctl('files', 'add', join(home, 'site/sub/a'), 'site/sub')).stderr).toContain('--force')
 })
 
+it('concurrent edits that wait all succeed, although each releases the version before it', async () => {
+  const names = [...'abcdef']
+  await run('mkdir inbox', `echo 1 | tee inbox/first ${names.join(' ')}`, 'ipfs-cluster-ctl save --keep 1 inbox')
+  await Promise.all(names.map((name) => peer.ctlOk('files', 'add', '--wait', join(home, name), 'inbox/')))
+  expect((await peer.ctlOk('ls', 'inbox')).trim().split('\n')).toHaveLength(names.length + 1)
+})
+
 it('the encrypted backup is restored only with the key, and a failed night makes no version', async () => {
   const [createKey = '', ...commands] = commandsUnder('Encrypting')
   expect(await cron('~/nightly-backup')).toContain('.backup-key')

@@ -7,7 +7,8 @@ import type { Session } from '../commands/base-command.ts'
 import { newestVersion, noteFollowing } from '../following.ts'
 import { escapeError } from '../format/escape.ts'
 import { requireRaft, requireScopes, VERSION_SCOPES } from '../requirements.ts'
-import { versionIdOf, waitForRequest } from '../wait.ts'
+import { versionIdOf } from '../wait.ts'
+import { waitForName } from '../wait-for-name.ts'
 
 export interface VersionPlan {
   /** Call this with the last output of the upload. Waits for the replicas if `timeoutMs` is set, unless it has a single copy. */
@@ -30,7 +31,7 @@ export async function planVersion(
       const id = versionIdOf(root)
       noteFollowing(previous, 'no longer follows')
       if (timeoutMs !== undefined && root.singleCopy === undefined)
-        await waitForRequest(session.client, { id }, timeoutMs)
+        await waitForName(session, { id, name, createdAt: previous?.createdAt ?? 0 }, timeoutMs)
     },
   }
 }
