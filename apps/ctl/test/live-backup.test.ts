@@ -72,7 +72,7 @@ async function night({ meanwhile, statuses = [TrackerStatus.pinned], hasLostBloc
     return { name: '', cid: root?.cid, bytes: undefined, size: undefined, allocations: [] }
   }
   const peerMap = new Map(statuses.map((status, i) => [`peer${i}`, { status, error: '' }]))
-  const client = { status: async () => ({ peerMap, allocations: [] }) as unknown as GlobalPinInfo }
+  const client = { status: async () => ({ peerMap, allocations: [] }) as unknown as GlobalPinInfo, async *verify() {} }
   live.scan()
   const last = await backUp({
     client,

@@ -30,7 +30,7 @@ const DAG_OPTIONS = [
 ] as const
 
 export interface Backup {
-  readonly client: Pick<RestClient, 'status'> & Partial<Pick<RestClient, 'verify'>>
+  readonly client: Pick<RestClient, 'status' | 'verify'>
   readonly host: string
   readonly paths: readonly string[]
   readonly live: LiveSources
@@ -87,7 +87,7 @@ async function isIntact(client: Backup['client'], root: CidText | undefined, isD
 
 /** Has the peers read all blocks of the DAG, which spares the local files and the network. A peer may be off. */
 async function readsBack(client: Backup['client'], cid: CidText): Promise<boolean> {
-  const checks = await Array.fromAsync(client.verify?.({ cid }) ?? [])
+  const checks = await Array.fromAsync(client.verify({ cid }))
   return (
     checks.every(({ faults }) => faults.length === 0) &&
     checks.some(({ pins, pending, notChecked, error }) => pins > pending && notChecked === undefined && error === '')
