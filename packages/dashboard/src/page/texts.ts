@@ -299,7 +299,7 @@ export const texts = {
         completedAt === undefined ? 'None' : dateTime(millisOf(completedAt)),
         unverifiablePins > 0 && `${count(unverifiablePins, 'pin has', 'pins have')} a format that cannot be verified`,
         progress !== undefined && `the current scrub is at ${Math.floor(progress * 100)}%`,
-        intervalMs === 0 && 'scrub_interval is not set',
+        intervalMs === 0 && 'scrubs are turned off',
       ]
         .filter((part) => part !== false)
         .join('; '),

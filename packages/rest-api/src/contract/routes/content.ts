@@ -84,7 +84,7 @@ const namespaces = [...PATH_NAMESPACES, 'name']
 const SKIP_UNREADABLE = option.boolean(
   'skip-unreadable',
   'skipsUnreadable',
-  'In a tar or a listing, mark the entries with a block that no peer returns, and go on.',
+  'In a tar or a listing, mark the entries that are malformed or unavailable, and go on.',
 )
 
 const DOWNLOAD_OPTIONS = [
