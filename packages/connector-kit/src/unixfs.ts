@@ -4,6 +4,8 @@ import { salvage } from './malformed-unixfs.ts'
 
 export interface UnixFsMessage {
   readonly unixFs: UnixFS
+  /** What was decoded, which is always well-formed. */
+  readonly message: Uint8Array
   /** Set if a release up to 1.3.0 has written the message malformed. A lost time is then missing. */
   readonly isSalvaged: boolean
   /** The positions of the links whose block sizes are lost, and so are 0. Only the linked blocks have them. */
@@ -15,8 +17,9 @@ export function unixFsOf({ Data, Links }: PBNode): UnixFsMessage | undefined {
   if (Data === undefined) return undefined
   const salvaged = salvage(Data, Links)
   try {
-    const unixFs = UnixFS.unmarshal(salvaged?.message ?? Data)
-    return { unixFs, isSalvaged: salvaged !== undefined, lostSizes: salvaged?.lostSizes ?? [] }
+    const message = salvaged?.message ?? Data
+    const unixFs = UnixFS.unmarshal(message)
+    return { unixFs, message, isSalvaged: salvaged !== undefined, lostSizes: salvaged?.lostSizes ?? [] }
   } catch {
     return undefined
   }

@@ -3,7 +3,7 @@ import { type ContentEntry, decodeFileName } from '@cluster/interface'
 import type { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import { statOf } from './paths.ts'
-import { DATA_FIELD, dagSizeOf, fieldsOf, type UnixFsNode } from './unixfs.ts'
+import { dagSizeOf, fieldsOf, type UnixFsNode } from './unixfs.ts'
 
 const MODE_FIELD = 7
 
@@ -16,10 +16,10 @@ export interface Found {
 }
 
 function metadataOf(node: UnixFsNode | undefined): Pick<ContentEntry, 'mode' | 'mtime'> {
-  if (node?.unixFs === undefined) return {}
+  if (node?.unixFs === undefined || node.message === undefined) return {}
   const { mode, mtime } = node.unixFs
   // `UnixFS` makes up a mode if none is stored.
-  const hasMode = fieldsOf(node.bytes, DATA_FIELD).some((data) => fieldsOf(data, MODE_FIELD).length > 0)
+  const hasMode = fieldsOf(node.message, MODE_FIELD).length > 0
   return { ...(hasMode && { mode }), ...(mtime && { mtime: { secs: Number(mtime.secs), nsecs: mtime.nsecs ?? 0 } }) }
 }
 

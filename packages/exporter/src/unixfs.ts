@@ -17,6 +17,8 @@ export interface UnixFsNode extends DagBlock {
   readonly size: number
   readonly links: readonly dagPb.PBLink[]
   readonly unixFs?: UnixFS
+  /** The encoding of `unixFs`. Unlike that in `bytes`, it is never malformed. */
+  readonly message?: Uint8Array
 }
 
 const TYPES: Readonly<Record<string, UnixFsNode['type']>> = {
@@ -36,11 +38,11 @@ export function decode({ cid, bytes }: DagBlock): { node: UnixFsNode; lostSizes:
     return { node: { cid, bytes, type: 'file', data: bytes, size: bytes.length, links: [] }, lostSizes: [] }
   const decoded = cid.code === dagPb.code ? dagPb.decode(bytes) : { Links: [] }
   const links = decoded.Links
-  const { unixFs, lostSizes = [] } = unixFsOf(decoded) ?? {}
+  const { unixFs, message = EMPTY, lostSizes = [] } = unixFsOf(decoded) ?? {}
   if (unixFs === undefined) return { node: { cid, bytes, type: 'other', data: EMPTY, size: 0, links }, lostSizes }
   const data = unixFs.data ?? EMPTY
   const size = Number(unixFs.fileSize())
-  return { node: { cid, bytes, type: TYPES[unixFs.type] ?? 'other', data, size, links, unixFs }, lostSizes }
+  return { node: { cid, bytes, type: TYPES[unixFs.type] ?? 'other', data, size, links, unixFs, message }, lostSizes }
 }
 
 /** Decodes a block. Throws if it is not valid DAG-PB, or if it is one of the few that only `readNode` can decode. */

@@ -24,13 +24,15 @@ const paint = (chunk: Uint8Array) => {
   for (let i = 0; i < chunk.length; i++) chunk[i] = byteAt(i)
 }
 
-/** Bytes that a decoder takes for nothing, for a valid size, for content, for another type and for further sizes. */
+/** Bytes that a decoder takes for nothing, for an endless number, for a valid size, for content, for another type, for further sizes and for a mode. */
 const TELLING = [
   [0, 0, 0, 0],
+  [0xff, 0xff, 0xff, 0xff],
   [0x80, 0x80, 0x80, 0x09],
   [0x12, 0x02, 0x41, 0x41],
   [0x08, 0x01, 0x08, 0x01],
   [0x20, 0x01, 0x20, 0x01],
+  [0x38, 0x01, 0x38, 0x01],
 ].map((bytes) => Uint8Array.from(bytes))
 const garbages = fc
   .infiniteStream(fc.oneof(fc.constantFrom(...TELLING), fc.uint8Array({ minLength: 4, maxLength: 4 })))
@@ -86,17 +88,22 @@ describe('a large file that 1.3.0 has stored malformed', () => {
 
   describe('in a folder', () => {
     const SIZE = 3 * 2 ** 31 + 200
-    async function stored() {
+    async function stored(garbage = zeros) {
       const { store, right } = await largeFile(SIZE, { ...BALANCED, maxFileLinks: 46 })
       const film = { ...file('home/film', ''), stored: { cid: `${right}`, size: SIZE } }
-      const root = await malform(store, await folderOf(store, film, file('home/notes', 'last')), zeros)
+      const root = await malform(store, await folderOf(store, film, file('home/notes', 'last')), garbage)
       return { store, root, film: (await resolvePath(store.get, `/ipfs/${root}/film`)).cid }
     }
 
-    it('is listed with its size', async () => {
-      const { store, root } = await stored()
-      expect((await listed(store, root)).map(({ size }) => size)).toEqual([BigInt(SIZE), 4n])
-    })
+    it.each(TELLING.map((bytes) => [bytes]))(
+      'is listed with its size and no mode, after the bytes %s',
+      async (bytes) => {
+        const { store, root } = await stored(() => bytes)
+        const entries = await listed(store, root)
+        expect(entries.map(({ size }) => size)).toEqual([BigInt(SIZE), 4n])
+        expect(entries[0]).not.toHaveProperty('mode')
+      },
+    )
 
     it('is whole in an archive, and so is what follows it', async () => {
       const { store, root } = await stored()
