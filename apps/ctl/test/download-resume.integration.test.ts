@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import fs, {
   chmodSync,
+  cpSync,
   linkSync,
   lstatSync,
   mkdirSync,
@@ -8,6 +9,7 @@ import fs, {
   readdirSync,
   readFileSync,
   readlinkSync,
+  renameSync,
   rmSync,
   truncateSync,
   writeFileSync,
@@ -203,6 +205,19 @@ describe('over a line that breaks', () => {
     await get(100_000)
     chmodSync(kept(), 0o777)
     writeFileSync(join(kept(), 'content/a'), noise(30_000), 'latin1')
+    expect((await get(Infinity)).code).toBe(0)
+    expect(itemsAt(target)).toEqual(PHOTOS)
+  })
+
+  it('get takes nothing from a directory that only looks like its own, as downloaded content can', async () => {
+    const { target, get, kept } = await serve({ [A]: PHOTOS })
+    await get(100_000)
+    const folder = kept()
+    cpSync(folder, target, { recursive: true })
+    discard(folder)
+    renameSync(target, folder)
+    chmodSync(folder, 0o700)
+    writeFileSync(join(folder, 'content/a'), noise(30_000), 'latin1')
     expect((await get(Infinity)).code).toBe(0)
     expect(itemsAt(target)).toEqual(PHOTOS)
   })

@@ -1,5 +1,5 @@
 // Goes on from the stage of an interrupted download of the same content.
-import { chmodSync, constants, existsSync, lstatSync, lutimesSync, openSync, readdirSync, renameSync } from 'node:fs'
+import { chmodSync, constants, lstatSync, lutimesSync, openSync, readdirSync, renameSync } from 'node:fs'
 import { dirname } from 'node:path'
 import type { ContentEntry } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
@@ -25,7 +25,8 @@ export class StagedEntries {
   progressOf(path: EntryPath, entry: ContentEntry): Progress {
     const at = this.#stage.pathOf(path)
     const found = this.#isListed(path) ? lstatSync(at, { throwIfNoEntry: false }) : undefined
-    if (found === undefined) return isFile(entry) && existsSync(this.#stage.unfinishedOf(path)) ? 'begun' : 'absent'
+    const isBegun = () => lstatSync(this.#stage.unfinishedOf(path), { throwIfNoEntry: false })?.isFile() === true
+    if (found === undefined) return isFile(entry) && isBegun() ? 'begun' : 'absent'
     // The type of an unreadable entry is unknown.
     if (entry.error !== undefined) return found.isDirectory() ? 'absent' : 'finished'
     // A file can be short after a power failure.

@@ -13,10 +13,13 @@ const DISK_FULL: readonly unknown[] = ['ENOSPC', 'EDQUOT']
 const keptFolderOf = (target: string): string =>
   `${dirname(target)}${sep}${PREFIX}${hash('sha256', resolve(target)).slice(0, 6)}`
 
+/** The name has the inode of the stage, so that a directory that has come with downloaded content is never taken for one. */
+const cidFileIn = (folder: string): string => `${folder}${sep}cid-${lstatSync(folder, { bigint: true }).ino}`
+
 /** The CID of what a stage holds. */
 function cidIn(folder: string): string | undefined {
   try {
-    return readFileSync(`${folder}${sep}cid`, 'utf8')
+    return readFileSync(cidFileIn(folder), 'utf8')
   } catch {
     return undefined
   }
@@ -68,7 +71,7 @@ export class Stage {
 
   /** Call this before each write of an archive. Throws rather than mix two versions, as of an IPNS name. */
   expect(cid: string): void {
-    if (this.#cid === undefined) writeFileSync(`${this.#folder}${sep}cid`, cid)
+    if (this.#cid === undefined) writeFileSync(cidFileIn(this.#folder), cid)
     else if (this.#cid !== cid) throw new Error(`the content has changed from ${this.#cid} to ${cid}`)
     this.#cid = cid
   }
