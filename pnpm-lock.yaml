@@ -867,6 +867,9 @@ importers:
       '@cluster/connector-kit':
         specifier: workspace:^
         version: link:../connector-kit
+      '@cluster/exporter':
+        specifier: workspace:^
+        version: link:../exporter
       '@cluster/host':
         specifier: workspace:^
         version: link:../host
@@ -912,9 +915,6 @@ importers:
       classic-level:
         specifier: ^3.0.0
         version: 3.0.0
-      ipfs-unixfs-exporter:
-        specifier: ^16.2.2
-        version: 16.2.2
       ipns:
         specifier: ^11.0.1
         version: 11.0.1
@@ -1146,9 +1146,6 @@ importers:
       fastify:
         specifier: ^5.12.8
         version: 5.12.8
-      ipfs-unixfs:
-        specifier: ^13.1.1
-        version: 13.1.1
       multiformats:
         specifier: ^14.0.5
         version: 14.0.5

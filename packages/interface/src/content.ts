@@ -74,6 +74,8 @@ export interface ContentDag {
   readonly size: bigint
   /** Set if the DAG is a UnixFS file, or a symlink, whose content is its target. */
   readonly file: ContentFile | undefined
+  /** For a file of several blocks, the size of the content below each link of `block`. */
+  readonly partSizes?: readonly bigint[] | undefined
   /** A CARv1 with the blocks along the path, followed by those of the DAG in depth-first order. */
   car(options?: CarOptions): AsyncIterable<Uint8Array>
   /**

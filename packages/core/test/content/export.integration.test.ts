@@ -46,7 +46,7 @@ it('reads a large file that 1.3.0 has stored malformed', async () => {
   const root = await malform(store, right, () => new Uint8Array(4))
   expect(root).not.toEqual(right)
   const dag = await open(root)
-  expect(dag.file?.size).toBe(BigInt(size))
+  expect([dag.file?.size, dag.partSizes?.reduce((sum, part) => sum + part)]).toEqual([BigInt(size), BigInt(size)])
   expect(String(await bytesOf(dag.file?.read({ start: size - 3, end: size })))).toBe('aaa')
 })
 

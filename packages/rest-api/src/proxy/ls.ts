@@ -1,6 +1,5 @@
 import { ClusterError, type ContentDag, type ContentEntry, jsonString } from '@cluster/interface'
 import * as dagPb from '@ipld/dag-pb'
-import { UnixFS } from 'ipfs-unixfs'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import type { CompleteApi } from '../http/complete-api.ts'
@@ -47,8 +46,8 @@ const nodeOf = ({ cid, block }: ContentDag) => (codecOf(cid) === dagPb.code ? da
 
 /** As in Kubo, a file lists its parts, which have no names. */
 function partsOf(dag: ContentDag): ContentEntry[] {
-  const { Data, Links = [] } = nodeOf(dag) ?? {}
-  const sizes = Data === undefined ? [] : UnixFS.unmarshal(Data).blockSizes
+  const { Links = [] } = nodeOf(dag) ?? {}
+  const sizes = dag.partSizes ?? []
   return Links.map(({ Hash }, i) => ({ name: '', cid: Hash.toString(), size: sizes[i] ?? 0n, isFolder: false }))
 }
 

@@ -76,6 +76,7 @@ export async function dagAt(deps: FilesDeps, path: string, options: AbortOptions
       block: root.bytes,
       size: dagSizeOf(root),
       file: isFile ? { ...names, size: BigInt(root.size), isFolder: false, read } : undefined,
+      partSizes: root.unixFs?.blockSizes,
       car: (selection) => stream((get) => carOf(get, root, blocks, selection)),
       tar: ({ name, paths, skipsUnreadable } = {}) =>
         stream(
