@@ -10,8 +10,8 @@ const TYPE = { tag: 0x08, max: 5 }
 
 const SALVAGED =
   'a release up to 1.3.0 has stored a malformed size or date. The content is intact, and "get" restores it, but other ' +
-  'IPFS programs cannot read it. Fix: for the right CID, run "save" again if this is a backup. Otherwise "get" it, ' +
-  '"add" it again with the same options, and remove this pin'
+  'IPFS programs cannot read it. Fix: for the right CID, run "save" again if this is a backup, whose older ' +
+  'versions stay listed here. Otherwise "get" it, "add" it again with the same options, and remove this pin'
 const INVALID =
   'a block matches its hash, but is not valid UnixFS, so its file cannot be read. Fix: add the original again'
 

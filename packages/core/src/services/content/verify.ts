@@ -25,6 +25,7 @@ import { partsOf } from '../../common/cluster-dag.ts'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
 import type { IpfsPort } from '../../common/ipfs/index.ts'
 import { isIpfsUnreachable } from '../../common/ipfs-unreachable.ts'
+import { type NamedPinDeps, showNames } from '../../common/named-pins.ts'
 import { pinnedHere } from '../../common/pinned-here.ts'
 import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
 import { callWhileResponsive } from '../../common/rpc/responsive.ts'
@@ -34,7 +35,7 @@ import type { ReplicaObserver } from '../../replication/replicas/observer.ts'
 import type { ReplicaChecker } from '../../storage/blocks/index.ts'
 import type { ControlledTracker } from '../../storage/tracker/controlled-tracker.ts'
 
-export interface VerifyDeps {
+export interface VerifyDeps extends NamedPinDeps {
   readonly self: PeerId
   readonly identity: OwnIdentity
   readonly state: StateReader
@@ -193,7 +194,7 @@ export async function verifyHere(
       filesLeft -= files.length
       examples.push({
         cid: info.cid,
-        name: info.name,
+        name: (await showNames(deps, info, options)).name,
         why,
         ...(files.length > 0 && { files }),
         ...(files.length < paths.length && { hasMoreFiles: true }),

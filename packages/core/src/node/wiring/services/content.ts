@@ -52,6 +52,7 @@ export function wireContent(
     filesDeps: { pinset, ipfs: watchedIpfs, reader, clock },
     verifyDeps: {
       self,
+      consensus,
       state: gatedPinset,
       ipfs: watchedIpfs,
       tracker: gatedTracker,
