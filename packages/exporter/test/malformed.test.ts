@@ -72,12 +72,12 @@ describe('a large file that 1.3.0 has stored malformed', () => {
     ['those of several subtrees', 3 * 2 ** 31 + 2 ** 30 + 200, { ...BALANCED, maxFileLinks: 2 }],
     ['those below a root that is intact', 2 ** 33 + 200, { ...BALANCED, maxFileLinks: 2 }],
     ['those of a trickle DAG', 9_000_000_200, { ...BALANCED, layout: 'trickle', maxFileLinks: 100 }],
-  ])('is read at any offset, if it has lost %s', async (_, size, variant) => {
+  ])('is listed, and read at any offset, if it has lost %s', async (_, size, variant) => {
     const { store, right } = await largeFile(size, variant)
     const property = fc.asyncProperty(garbages, fc.maxSafeNat(), async (garbage, at) => {
       const root = await malform(store, right, garbage)
       expect(`${root}`).not.toBe(`${right}`)
-      expect((await store.node(root)).size).toBe(size)
+      expect((await listed(store, root)).map(({ size, mode }) => [size, mode])).toEqual([[BigInt(size), undefined]])
       for (const { start, end } of [...rangesOf(size), { start: at % size, end: (at % size) + 1 }]) {
         const expected = Uint8Array.from({ length: end - start }, (_, i) => byteAt(start + i))
         expect((await store.read(root, { start, end })).equals(expected)).toBe(true)

@@ -85,7 +85,7 @@ describe('blocks', () => {
 it('a path leads through a directory that 1.3.0 has stored with a malformed date', async () => {
   const connector = await startNode(await tempFolder())
   const file = rawBlock('photo')
-  const Data = Uint8Array.of(0x08, 0x01, 0x42, 0x06, 0x08, 0x00, 0x0e, 0xff, 0xff, 0xff)
+  const Data = Uint8Array.of(0x08, 0x01, 0x42, 0x06, 0x08, 0x00, 0x1e, 0xff, 0xff, 0xff)
   const data = dagPb.encode({ Data, Links: [{ Name: 'file', Hash: CID.parse(file.cid) }] })
   const folder = { cid: `${CID.createV1(dagPb.code, await sha256.digest(data))}`, data }
   await connector.blockPut(stream([file, folder]))
