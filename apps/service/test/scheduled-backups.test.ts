@@ -247,6 +247,13 @@ describe.each([
     expect(peer.files()).toEqual([at('1502'), at('1602')])
   })
 
+  it('that has lost its log does not overwrite the backup that it made in the same second', async () => {
+    const peer = await withPins()
+    peer.loseLog()
+    await peer.after(0)
+    expect(peer.cidsIn(interimAt('1001'))).toEqual([A, B, C])
+  })
+
   it('that has lost its log falls back to an older backup if the newest is damaged', async () => {
     const peer = await withPins()
     const latest = join(peer.folder, interimAt('1001'))

@@ -98,7 +98,7 @@ export class BackupSchedule {
     const { session, clock } = this.#deps
     // Until the schedule is open, that file may be the only record of a lost pinset.
     if (this.#isOpen && session.pinset.appliedIndex() !== this.#savedIndex)
-      await this.#save(nameOf('interim', clock.now()), signal)
+      await this.#save('interim', clock.now(), signal)
   }
 
   /** Resumes the schedule from the files, and protects them if they have a pinset that this peer has lost. */
@@ -129,9 +129,8 @@ export class BackupSchedule {
     const { clock, logger } = this.#deps
     const { folder, keep, isPinned } = this.#settings
     const now = clock.now()
-    const name = nameOf('pins', now)
+    const name = await this.#save('pins', now, signal)
     const file = join(folder, name)
-    await this.#save(name, signal)
     this.#scheduledMs = now
     logger.info('the pinset was backed up', { file })
     const { all, unrestored } = await listBackups(folder)
@@ -145,17 +144,21 @@ export class BackupSchedule {
       })
   }
 
-  /** Writes a backup, reads it back, and then deletes the former interim one. */
-  async #save(name: string, signal: AbortSignal): Promise<void> {
+  /** Writes a backup, reads it back, and then deletes the former interim one. Returns its name. */
+  async #save(kind: 'pins' | 'interim', ms: number, signal: AbortSignal): Promise<string> {
     const { cluster, session, configFolder, clock } = this.#deps
     const { folder } = this.#settings
     await onDisk(folder, () => makeFolder(folder))
     await requireSpace(folder, session.pinset.count * PIN_BYTES)
+    const { all, unrestored } = await listBackups(folder)
+    let name = nameOf(kind, ms)
+    // After a quick restart, or with a clock that resumes from its last time, the backup of a lost pinset has this name.
+    for (let later = ms + 1_000; unrestored.includes(name); later += 1_000) name = nameOf(kind, later)
     this.#savedIndex = (await saveBackup(cluster.backup({ signal }), join(folder, name))).index
     this.#savedAt = clock.monotonic()
     await rm(errorFileIn(configFolder), { force: true })
-    const { all, unrestored } = await listBackups(folder)
     await this.#remove(all.filter((other) => isInterim(other) && other !== name && !unrestored.includes(other)))
+    return name
   }
 
   async #remove(names: readonly string[]): Promise<void> {
