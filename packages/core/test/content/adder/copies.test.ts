@@ -103,6 +103,14 @@ describe.each([
     expect((await add('incremental', options)).singleCopy).toContain('peer1')
   })
 
+  it('an upload that keeps an existing pin counts only the copies of that pin', async () => {
+    await start(3)
+    await add('plain', { ...factor(1), userAllocations: [world.peer(2).id] })
+    await add('plain', { keepExisting: true })
+    await stop(2)
+    await expect(add('plain', { keepExisting: true })).rejects.toThrow(/only 0 of 1 required copies.*peer2 has none/)
+  })
+
   it('counts the copy that a full peer has from an earlier upload', async () => {
     await start(2)
     await add('plain')

@@ -49,7 +49,7 @@ export function assertMinimum(job: Job, minimum: number, peers: readonly PeerId[
 export interface Committed {
   /** The pin that is in effect, which may be an earlier one. */
   readonly pin: Pin
-  /** The minimum factor of the upload. */
+  /** The minimum factor of the upload, or of the pin that it has kept. */
   readonly minimum: number
   readonly receipt: Receipt
 }
@@ -70,7 +70,8 @@ export async function awaitCopies(job: Job, all: readonly Committed[]): Promise<
 
 async function awaitMinimum(job: Job, { pin, minimum, receipt }: Committed): Promise<string | undefined> {
   const { deps } = job
-  const holders = [...receipt.receivers]
+  // A receiver keeps no copy of a pin that is allocated to other peers.
+  const holders = receipt.receivers.filter((peer) => isAllocatedTo(pin, peer))
   const isEnough = (more: readonly PeerId[] = []) => verdictOn(deps, minimum, [...holders, ...more]).isStored
   if (isEnough()) return undefined
 
@@ -145,5 +146,6 @@ function explain({ deps, owner }: Job, holders: readonly PeerId[], causes: Cause
       : []),
     ...(isShared ? ['give each peer its own IPFS node'] : []),
   ]
-  return `, on ${holders.map(nameOf).join(', ')}; ${reasons.join('; ')}. Fix: ${fixes.join(', and ')}. ${then}`
+  const where = holders.length === 0 ? '' : `, on ${holders.map(nameOf).join(', ')}`
+  return `${where}; ${reasons.join('; ')}. Fix: ${fixes.join(', and ')}. ${then}`
 }

@@ -120,7 +120,8 @@ export class Upload implements Sink {
     for (const root of job.addOptions.noPin ? [] : roots)
       pins.push(await commitRoot(job, { ...pin, cid: root.cid }, root))
     const receipt = await this.confirm(cids)
-    const committed = pins.map((each) => ({ pin: each, minimum: pin.replicationFactorMin, receipt }))
+    const minimumOf = (inEffect: Pin) => (job.addOptions.keepExisting ? inEffect : pin).replicationFactorMin
+    const committed = pins.map((each) => ({ pin: each, minimum: minimumOf(each), receipt }))
     const singleCopy = await withKeepAlive(awaitCopies(job, committed), job)
     if (singleCopy !== undefined) await job.outputs.reportSingleCopy(cids.at(-1), singleCopy)
   }
