@@ -68,6 +68,18 @@ it('stores a block again whose pack was deleted while it was open', async () => 
   expect((await readFile(join(folder, 'packs/00000002.pack'))).includes(Buffer.from(second.data))).toBe(true)
 })
 
+it('goes on in a new pack if the active one was deleted between two writes', async () => {
+  const folder = join(await tempFolder(), 'repo')
+  const { repo } = await opened(folder)
+  const [first, second] = blocks as [StoredBlock, StoredBlock]
+  await repo.put([first])
+  await repo.sync()
+  await rm(join(folder, FIRST_PACK))
+  await repo.put([second])
+  await repo.sync()
+  expect((await readFile(join(folder, 'packs/00000002.pack'))).includes(Buffer.from(second.data))).toBe(true)
+})
+
 it('acknowledges no block in a pack that was deleted while it was being written', async () => {
   const folder = join(await tempFolder(), 'repo')
   const { repo } = await opened(folder)

@@ -103,11 +103,12 @@ export class Packs {
     }
   }
 
-  /** Also true of a pack that something has truncated. An append would fill the gap with zeros, and hide the loss. */
+  /** Also true of a pack that something has deleted or truncated. An append would be lost, or fill the gap with zeros. */
   get isFull(): boolean {
     const active = this.#active
     if (active === undefined) return false
-    return active.length >= this.#packBytes || active.records >= PACK_RECORDS || isTruncated(active)
+    const isLost = isTruncated(active) || isDeleted(active.file, this.#pathOf(active.pack))
+    return active.length >= this.#packBytes || active.records >= PACK_RECORDS || isLost
   }
 
   /** Appends all blocks or none, with one system call. They can be read at once, but are not durable before `sync`. */
