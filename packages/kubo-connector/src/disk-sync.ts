@@ -26,7 +26,7 @@ export class DiskSync {
 
   /** Calls must not overlap. */
   async run(): Promise<void> {
-    this.#shell ??= startShell(this.folder)
+    if (!this.#shell?.isRunning()) this.#shell = startShell(this.folder)
     const answer = await this.#shell.ask()
     if (answer !== '0') {
       this.close()
@@ -57,6 +57,7 @@ function startShell(folder: string) {
       const { done, value } = await lines.next()
       return done ? failure : value
     },
+    isRunning: () => child.exitCode === null && child.signalCode === null,
     end: () => void child.stdin.end(),
   }
 }
