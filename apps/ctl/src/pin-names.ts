@@ -138,8 +138,9 @@ function pinToDownload(named: Named): NamedPin {
   const current = currentPin(named)
   if (isIncomplete(current)) warnOfIncomplete(named)
   const pinned = pinToRead(current, named.pins)
-  if (pinned === current) return current
-  const why = `the newest version of ${quoted(named.name)} is not pinned yet`
+  const hasFailed = named.pins.some(({ addedAt }) => addedAt > current.addedAt)
+  if (pinned === current && !hasFailed) return current
+  const why = `the newest version of ${quoted(named.name)} ${hasFailed ? 'has failed' : 'is not pinned yet'}`
   process.stderr.write(`warning: ${why}, so this is the earlier version ${escapeForTerminal(pinned.cid)}\n`)
   return pinned
 }

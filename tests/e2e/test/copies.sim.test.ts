@@ -25,6 +25,9 @@ async function newFolder(bytes = 20): Promise<{ name: string; dir: string; file:
 }
 
 const run = (...words: string[]) => peers.run(() => ctl(here, words))
+async function passMinutes(minutes: number): Promise<void> {
+  for (let i = 0; i < minutes; i++) await peers.run(() => peers.pause(60_000))
+}
 const SINGLE = /only one copy is confirmed, on peer0; peer1 has none \(it is full\); peer2 has none \(.+\)\. Fix: /
 
 describe('with one of three peers full, and another without its IPFS node', () => {
@@ -113,4 +116,25 @@ describe('with one of three peers full, and another without its IPFS node', () =
     await peers.run(() => until(peers, async () => expect(await second.holds(cid)).toBe(true)))
     await peers.run(() => ctlOk(here, ['add', file]))
   })
+})
+
+it('a backup with a single copy stands for its name again when its holder returns', async () => {
+  await using started = await MemoryPeers.start()
+  const [holder, ...others] = started.members
+  if (holder === undefined) throw new Error('expected three peers')
+  peers = started
+  here = holder
+  const { name, dir, file } = await newFolder()
+  expect((await run('save', dir)).code).toBe(0)
+  for (const { node } of others) node.fake.repo = { repoSize: 10n ** 12n, storageMax: 10n ** 12n }
+  await peers.run(() => peers.pause(40_000))
+  await writeFile(file, 'newer')
+  expect((await run('save', dir)).code).toBe(6)
+
+  holder.node.fake.away = true
+  await passMinutes(5)
+  expect((await run('cat', `${name}/index.html`)).stderr).toContain('has failed, so this is the earlier version')
+  holder.node.fake.away = false
+  await passMinutes(5)
+  expect(await run('cat', `${name}/index.html`)).toMatchObject({ code: 0, stdout: 'newer', stderr: '' })
 })

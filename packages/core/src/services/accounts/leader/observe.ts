@@ -213,9 +213,10 @@ function findingOf(watched: Watched, confirmed: Progress | undefined, now: numbe
   const size = sizes.length === 0 ? undefined : Math.max(...sizes)
   if (confirmed !== undefined) return { status: 'pinned', size }
   const status = statusOf(watched, now)
-  // The status stays `failed` through the retries, instead of changing with each attempt.
-  if (request.status === 'failed' || status === 'failed') return { status: 'failed', error: NOT_FETCHED, size }
-  const hasBegun = status !== 'queued' && now - request.createdAt >= PINNING_AFTER_MS
+  // The status stays `failed` through the retries, instead of changing with each attempt, until a peer has the content.
+  const isStillFailed = request.status === 'failed' && holdersOf(watched).length === 0
+  if (isStillFailed || status === 'failed') return { status: 'failed', error: NOT_FETCHED, size }
+  const hasBegun = request.status === 'failed' || (status !== 'queued' && now - request.createdAt >= PINNING_AFTER_MS)
   return { status: hasBegun ? 'pinning' : request.status, size }
 }
 
