@@ -10,7 +10,7 @@ import { shellWord } from './shell-word.ts'
 
 /**
  * The first of these that exists belongs to the peer's user. LevelDB replaces CURRENT at every start, so it names who
- * runs the peer, whoever owns the volume.
+ * runs the peer, even if another user owns the volume.
  */
 const WITNESSES = ['raft/state/CURRENT', 'crdt/state/CURRENT', IDENTITY_FILE]
 

@@ -9,7 +9,7 @@ import { checkContent, fromPeer } from '../bench/read-content.ts'
 import { checkImported, WrittenPins } from '../bench/read-pins.ts'
 import { writeState } from '../bench/state-file.ts'
 
-/** A stand-in for a peer, with a fixed response for each path. */
+/** A fake peer, with a fixed response for each path. */
 async function peerWith(responses: Readonly<Record<string, string>>): Promise<{ restUrl: string }> {
   const server = createServer(({ url = '' }, response) =>
     response.writeHead(url in responses ? 200 : 404).end(responses[url]),
