@@ -1,32 +1,27 @@
-import { mkdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { rmSync } from 'node:fs'
+import { join } from 'node:path'
 import { MemoryLogger } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
-import { findingLine } from '../src/doctor/finding.ts'
+import { loadConfig } from '../src/config/load.ts'
+import { warn } from '../src/doctor/finding.ts'
+import { changeFindings } from '../src/upgrade/changes.ts'
 import { ephemeralKindOf } from '../src/upgrade/ephemeral.ts'
-import { upgradeFindings } from '../src/upgrade/run-check.ts'
-import { changed, goldenText } from './config/golden-file.ts'
-import { temporaryFolder } from './folder.ts'
+import { upgradedPeer } from './upgraded-peer.ts'
 
-/** The directory of a peer that `version` has used. */
-function peerOf(settings: Parameters<typeof changed>[0], version = '1.1.0') {
-  const folder = temporaryFolder()
-  const write = (name: string, text = '', seconds = 1_000) => {
-    mkdirSync(dirname(join(folder, name)), { recursive: true })
-    writeFileSync(join(folder, name), text, { mode: 0o600 })
-    utimesSync(join(folder, name), seconds, seconds)
-  }
-  const mode = 'consensus' in settings ? 'crdt' : 'raft'
-  write('service.json', JSON.stringify(changed(settings)))
-  write('identity.json', goldenText('identity.json'))
-  write(`${mode}/pinned/CURRENT`)
-  write(`${mode}.format`, JSON.stringify({ format: mode === 'raft' ? 3 : 1, version }))
-  async function lines(wanted: string, env = {}) {
-    const findings = await Array.fromAsync(upgradeFindings({ folder, force: false, logger: new MemoryLogger(), env }))
-    return findings.filter(({ subject }) => subject === wanted).map(findingLine)
-  }
-  return { folder, write, lines }
-}
+const peerOf: typeof upgradedPeer = (settings, version = '1.1.0') => upgradedPeer(settings, version)
+
+it.each([
+  ['1.3.0', ['FAIL', 'WARN']],
+  ['2.0.0', []],
+])('runs every check of release 2.0.0 only for earlier data, even if one throws: %s', async (version, levels) => {
+  const { folder } = upgradedPeer({}, version)
+  const loaded = await loadConfig({ folder, env: {}, logger: new MemoryLogger() })
+  const findings = changeFindings({ ...loaded, folder, self: undefined, env: {} }, [
+    { release: '2.0.0', check: () => Promise.reject(new Error('unreadable')) },
+    { release: '2.0.0', check: () => warn('subject', 'text', 'fix') },
+  ])
+  expect(await Array.fromAsync(findings, ({ level }) => level)).toEqual(levels)
+})
 
 describe('a peer that its tags kept free of pins', () => {
   const gateway = { 'informer.tags.tags': { role: 'gateway' } }

@@ -28,11 +28,11 @@ export async function* upgradeFindings(session: Session): AsyncGenerator<Finding
   if (holderOfFolder(session.folder) !== undefined) yield await peersFinding(value.config, session.env)
 }
 
-async function* dataFindings({ folder }: Session, loaded: LoadedConfig): AsyncGenerator<Finding> {
+async function* dataFindings({ folder, env }: Session, loaded: LoadedConfig): AsyncGenerator<Finding> {
   try {
     const self = (await readIdentityFile(folder))?.id
     yield await formatFinding(folder, loaded, self)
-    yield* changeFindings({ ...loaded, folder, self })
+    yield* changeFindings({ ...loaded, folder, self, env })
   } catch (err) {
     yield failed('data', err)
   }
