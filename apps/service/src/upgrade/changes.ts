@@ -4,6 +4,7 @@ import { modeOf } from '../config/consensus.ts'
 import { type Finding, failed } from '../doctor/finding.ts'
 import { defaultGroup, ephemeralRepository, twoCrdtPeers } from './changes-1.2.ts'
 import { dataFormatOf } from './format-marker.ts'
+import { fullKubo } from './full-kubo.ts'
 import type { UpgradedPeer } from './upgraded-peer.ts'
 
 interface Change {
@@ -17,6 +18,7 @@ const CHANGES: readonly Change[] = [
   { release: '1.2.0', check: defaultGroup },
   { release: '1.2.0', check: ephemeralRepository },
   { release: '1.2.0', check: twoCrdtPeers },
+  { release: '2.0.0', check: fullKubo },
 ]
 
 /** Warns of the changes that affect a peer, since the release that last used its data. */

@@ -55,7 +55,7 @@ export class Capacity implements Startable {
     })
     this.members = new MemberSpace(metrics, deps.isLive, clock)
     this.own = new OwnSpace({ autoGc: deps.autoGc, clock, logger })
-    this.garbage = new Garbage(() => config?.gc_when_full !== false && ipfs.mayUnpin())
+    this.garbage = new Garbage(() => (config?.gc_when_full ?? ipfs.isPrivate()) && ipfs.mayUnpin())
     this.assertStateRoom = () => assertStateRoom({ self, stateDisk })
     this.own.stateDiskHas(stateDisk?.shortage)
     stateDisk?.onChange(() => this.own.stateDiskHas(stateDisk.shortage))

@@ -105,7 +105,7 @@ function setup(
     ipfs,
     state: { get: async () => undefined },
     remote: { pinSizes: async () => [] },
-    config: undefined,
+    config: { gc_when_full: true },
     metrics: () => [],
     isLive: () => false,
     isBusy: () => false,
@@ -269,6 +269,13 @@ describe('a pin of unknown size that fills the disk', () => {
     expect(await pin(large)).toMatchObject(NO_SPACE)
     expect(ipfs.downloaded).toBe(downloaded)
     expect(await pin(ipfs.offer(await fileDag('later', 5_000)))).toBeUndefined()
+  })
+
+  it('keeps its blocks in a shared node if the settings lack gc_when_full, as those of a Go peer do', async () => {
+    const { ipfs, pin, collections } = setup(() => ({ config: {} }))
+    expect(await pin(ipfs.offer(unsized(await fileDag('a', 400_000))))).toMatchObject(NO_SPACE)
+    await ipfs.clock.advance(10 * 60_000)
+    expect(collections).toEqual([])
   })
 
   it('is stopped at the reserve', async () => {

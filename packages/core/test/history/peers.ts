@@ -46,7 +46,7 @@ export class Peers {
     this.#settings = {
       ...defaultSettings,
       allocateBy: ['freespace'],
-      disk: { metric_ttl: 30_000, metric_type: 'freespace' },
+      disk: { metric_ttl: 30_000, metric_type: 'freespace', gc_when_full: true },
       raft: { ...defaultSettings.raft, trailingEntries: 0, snapshotThreshold: 1, snapshotIntervalMs: 10_000 },
       cluster: { ...defaultSettings.cluster, history: { ...defaultHistorySettings, ...history } },
     }

@@ -281,7 +281,7 @@ function settingsOf(random: SeededRandom, tag: string, graceMinutes: readonly nu
     cluster: { ...defaultSettings.cluster, repinGraceMs: random.pick(graceMinutes) * MINUTE },
     raft: { tickMs: 500, heartbeatIntervalMs: 2_000, leaderLeaseMs: 4_500, electionTimeoutMs: 4_500, ...snapshots },
     allocateBy: [`tag:${tag}`, 'freespace'],
-    disk: { metric_ttl: 30 * SECOND, metric_type: 'freespace' },
+    disk: { metric_ttl: 30 * SECOND, metric_type: 'freespace', gc_when_full: true },
     pinQueue: { metric_ttl: 30 * SECOND, weight_bucket_size: 100_000 },
   }
 }

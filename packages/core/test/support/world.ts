@@ -226,7 +226,7 @@ export class World extends MemoryConsensus {
     const settings: PeerOptions['settings'] = {
       cluster,
       allocateBy: region === undefined ? ['freespace'] : ['tag:region', 'freespace'],
-      disk: { metric_ttl: 30_000, metric_type: 'freespace' },
+      disk: { metric_ttl: 30_000, metric_type: 'freespace', gc_when_full: true },
       tags: region === undefined ? undefined : { metric_ttl: 30_000, tags: { region } },
       pinQueue: undefined,
       monitorCheckIntervalMs: 15_000,

@@ -31,7 +31,7 @@ export const diskConfig = z
       .optional()
       .describe(
         'Run garbage collection when the peer lacks the room for a pin, an add or a download, or is full after an unpin. ' +
-          'Like `ipfs gc`, this removes all unpinned blocks, except those that `cluster.auto_gc` keeps. Default: true.',
+          'Like `ipfs gc`, this removes all unpinned blocks, except those that `cluster.auto_gc` keeps. Default: true for an embedded node, and false for Kubo, which may have content of your own.',
       ),
   })
   .describe('Publishes the free or used space of the IPFS repository. A full peer gets no new pins.')
@@ -72,7 +72,7 @@ export type PinQueueConfig = z.output<typeof pinQueueConfig>
 
 /** The section `informer` of a new service.json. */
 export const informersInit = {
-  disk: { metric_ttl: '30s', metric_type: 'freespace' },
+  disk: { metric_ttl: '30s', metric_type: 'freespace', gc_when_full: true },
   pinqueue: { metric_ttl: '30s', weight_bucket_size: 100_000 },
   tags: { tags: { group: 'default' } },
 } as const
