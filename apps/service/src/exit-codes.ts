@@ -100,6 +100,8 @@ export const EXIT_CODES: Readonly<Record<ErrorCode, ExitCode>> = {
   RATE_LIMITED: EXIT.refused,
   REQUEST_NOT_FOUND: EXIT.refused,
   VERSION_REFUSED: EXIT.refused,
+  PUBLISH_REFUSED: EXIT.refused,
+  HIDDEN_ENTRIES: EXIT.refused,
   NAME_NOT_FOUND: EXIT.refused,
   NAME_AMBIGUOUS: EXIT.refused,
   NAME_CHANGED: EXIT.refused,

@@ -58,6 +58,8 @@ export const ERROR_DATA = {
   RATE_LIMITED: z.object({ limit: z.number(), retryAfterMs: z.number() }),
   REQUEST_NOT_FOUND: z.object({ id: z.string() }),
   VERSION_REFUSED: z.object({ why: z.string() }),
+  PUBLISH_REFUSED: z.object({ why: z.string() }),
+  HIDDEN_ENTRIES: z.object({ cid: z.string(), entries: z.string() }),
   NAME_NOT_FOUND: z.object({ name: z.string() }),
   NAME_AMBIGUOUS: z.object({ name: z.string(), cids: z.array(z.string()) }),
   NAME_CHANGED: z.object({ name: z.string(), cid: z.string() }),

@@ -214,6 +214,15 @@ export const ERRORS: ErrorTable = {
     text: ({ why }) => why,
     fix: 'check the name and the content of the upload',
   },
+  PUBLISH_REFUSED: {
+    text: ({ why }) => why,
+    fix: 'publish a copy without the private parts',
+  },
+  HIDDEN_ENTRIES: {
+    text: ({ cid, entries }) =>
+      `nothing was published: ${cid} has hidden entries: ${entries}. Fix: leave them out, or publish them too with --hidden (in the API, the metadata pin-publish-hidden=true, or hidden=true for POST /sites)`,
+    fix: 'publish the folder from the disk, which leaves them out',
+  },
   NAME_NOT_FOUND: {
     text: ({ name }) => `no pin is named ${JSON.stringify(name)}, or all of its versions have failed`,
     fix: 'find the name with `ipfs-cluster-ctl pin ls --search`',

@@ -226,6 +226,8 @@ const collect = async (
         'TOKEN_INVALID',
         'NAME_CHANGED',
         'VERSION_REFUSED',
+        'PUBLISH_REFUSED',
+        'HIDDEN_ENTRIES',
       ])
     )
       return responder.reject(res, err, RESPONSE_HEADERS)
