@@ -427,8 +427,7 @@ describe('doctor', () => {
   })
 
   it.each([
-    [{}, /^PASS .*is unset.*serves anyone/],
-    [{ network: 'private' }, /^PASS .*is private/],
+    [{}, /^PASS .*is private/],
     [{ network: 'public', bootstrap: [] }, /^WARN .*announces nothing/],
   ])('says what an embedded node with %j shares', async (settings, line) => {
     const ipfs_connector = { embedded: { ...quiet.ipfs_connector.embedded, ...settings } }

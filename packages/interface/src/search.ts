@@ -17,8 +17,8 @@ export interface DialFailure {
 
 /** The result of a search for the providers of a pin. */
 export type ProviderSearch =
-  /** The node never searches: it has no `network` setting, is private, or has neither routers nor bootstrap peers. */
-  | { readonly outcome: 'unconfigured' | 'private' | 'no-routers' }
+  /** The node never searches: it is private, or has neither routers nor bootstrap peers. */
+  | { readonly outcome: 'private' | 'no-routers' }
   /** The search has started, and has no result yet. */
   | { readonly outcome: 'searching' }
   /** Neither a router nor the DHT has answered. Each of `errors` names a router and its error. */

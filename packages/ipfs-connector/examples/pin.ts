@@ -9,9 +9,11 @@ import { create } from 'multiformats/hashes/digest'
 /** Stores a block in the Kubo daemon at `kuboAddress`, then pins it on an embedded node in `folder`. */
 export const run = async (kuboAddress: string, folder: string, print: (line: string) => void): Promise<void> => {
   const kubo = new KuboConnector({ config: ipfsHttpConfig.parse({ node_multiaddress: kuboAddress }) })
+  const { addresses } = await kubo.id()
   const config = embeddedConfig.parse({
     folder: join(folder, 'ipfs'),
     listen_multiaddresses: ['/ip4/127.0.0.1/tcp/0'],
+    peering: addresses,
     pin_timeout: '30s',
   })
   const embedded = new EmbeddedConnector({ config })
@@ -24,7 +26,6 @@ export const run = async (kuboAddress: string, folder: string, print: (line: str
       yield { cid, data }
     })(),
   )
-  await embedded.connectSwarms((await kubo.id()).addresses)
   await embedded.pin(pinOf(cid), { onProgress: ({ blocks }) => print(`${blocks} block`) })
   const pinned = (await embedded.pinLsCid({ cid, maxDepth: -1 })) === IpfsPinStatus.recursive
   print(`${cid} is ${pinned ? 'pinned' : 'not pinned'}`)

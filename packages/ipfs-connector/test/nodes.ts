@@ -9,7 +9,8 @@ import type { Block, Clock } from '@cluster/interface'
 import { EmbeddedConnector, embeddedConfig } from '@cluster/ipfs-connector/embedded'
 import { MemoryLogger, systemClock } from '@cluster/testkit'
 import { CID } from 'multiformats/cid'
-import { onTestFinished, type TestContext, vi } from 'vitest'
+import { assert, onTestFinished, type TestContext, vi } from 'vitest'
+import { Exchange } from '../src/embedded/exchange.ts'
 import { GarbageCollector } from '../src/embedded/garbage-collector.ts'
 import type { Repo } from '../src/embedded/repo.ts'
 import type { StoredBlock } from '../src/embedded/store/stored-block.ts'
@@ -70,7 +71,14 @@ export const collect = async (repo: Repo): Promise<number> => {
   return length
 }
 
-/** Starts an embedded node that is stopped after the test. */
+/** Makes a node treat every other node as that of a member, like an ordinary IPFS node. */
+export function trustAll(node: Exchange | EmbeddedConnector): void {
+  const exchange = node instanceof Exchange ? node : node.access
+  assert(exchange instanceof Exchange)
+  exchange.isTrusted = () => true
+}
+
+/** Starts an embedded node that is stopped after the test. Unless `config` has a `network`, it trusts all nodes. */
 export const startNode = async (
   folder: string,
   config: Record<string, unknown> = {},
@@ -85,5 +93,6 @@ export const startNode = async (
   })
   onTestFinished(() => node.stop())
   await node.start()
+  if (config.network === undefined) trustAll(node)
   return node
 }

@@ -41,7 +41,7 @@ it('says that it had nobody to ask', async () => {
 })
 
 it.each([
-  [undefined, 'tcp/PORT', 'unconfigured', { reason: 'failed', detail: expect.stringContaining('ECONNREFUSED') }],
+  ['fetching', 'tcp/PORT', undefined, { reason: 'failed', detail: expect.stringContaining('ECONNREFUSED') }],
   ['fetching', 'udp/PORT/quic-v1', undefined, { reason: 'transport' }],
   ['private', 'tcp/PORT', 'private', { reason: 'untrusted' }],
 ])('with the network %s, reports why an origin at %s is no source', async (network, transport, outcome, failure) => {
@@ -55,7 +55,7 @@ it.each([
 })
 
 it('fetches from an origin that is a stranger, although its first addresses are QUIC or closed', async () => {
-  const origin = await start({ folder: await temporaryFolder() })
+  const origin = await start({ folder: await temporaryFolder(), network: 'public', routers: [], bootstrap: [] })
   const cid = 'bafkreibm6jg3ux5qumhcn2b3flc3tyu6dmlb4xa7u5bf44yegnrjhc4yeq'
   await origin.blockPut(Readable.from([{ cid, data: Buffer.from('hello') }]))
   const { id, addresses } = await origin.id()
@@ -70,6 +70,16 @@ it('fetches from an origin that is a stranger, although its first addresses are 
     }),
   )
   expect(Buffer.from(await node.blockGet(cid)).toString()).toBe('hello')
+})
+
+it('takes other nodes for strangers unless it is configured otherwise', async () => {
+  const [node, other] = [
+    await start({ folder: await temporaryFolder() }),
+    await start({ folder: await temporaryFolder() }),
+  ]
+  await other.connectSwarms((await node.id()).addresses)
+  await eventually(() => expect(node.access?.hasStrangers).toBe(true))
+  expect([node.canSearch, node.canProvide]).toEqual([false, false])
 })
 
 it('rejects a peering address without a peer ID', () => {

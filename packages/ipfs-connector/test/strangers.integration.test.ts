@@ -5,13 +5,13 @@ import { CID } from 'multiformats/cid'
 import { expect, it, onTestFinished } from 'vitest'
 import { Exchange, type ExchangeOptions } from '../src/embedded/exchange.ts'
 import { limitStrangers, STRANGER_CONNECTIONS_MAX } from '../src/embedded/strangers.ts'
-import { stored } from './nodes.ts'
+import { stored, trustAll } from './nodes.ts'
 
 const { signal } = new AbortController()
 const cidOf = (text: string) => CID.parse(rawBlock(text).cid)
 
 /** The clock stands still, so no want is ever resent. `lookups` has the blocks that other nodes made it look up. */
-async function start(texts: readonly string[], options: Pick<ExchangeOptions, 'network' | 'peering'> = {}) {
+async function start(texts: readonly string[], options: Partial<ExchangeOptions> = {}) {
   const blocks = new Map(texts.map((text) => [stored(rawBlock(text)).key, text]))
   const lookups: string[] = []
   const get = async (key: string) => {
@@ -28,8 +28,10 @@ async function start(texts: readonly string[], options: Pick<ExchangeOptions, 'n
     announce: [],
     clock,
     logger: new MemoryLogger(),
+    network: 'public',
     ...options,
   })
+  if (options.network === undefined) trustAll(node)
   onTestFinished(() => node.stop())
   const want = (text: string, strangers?: Set<string>) => {
     const block = node.fetchForWalk(cidOf(text), true, signal, strangers)

@@ -5,13 +5,12 @@ export type Network = (typeof NETWORKS)[number]
 
 export const NETWORK_PATH = ['ipfs_connector', 'embedded', 'network'] as const
 
-const EFFECTS: Readonly<Record<Network | 'unset', string>> = {
+const EFFECTS: Readonly<Record<Network, string>> = {
   private: 'exchanges blocks only within the cluster and with the nodes in `peering`',
   fetching: 'searches the IPFS network for pinned content that no peer has, and serves no strangers',
   public: 'searches the IPFS network, announces its pins there, and serves anyone',
-  unset: 'does not search the IPFS network, but serves anyone who connects',
 }
 
 /** Says what the setting means, for `init` and `doctor`. */
-export const describeNetwork = (network: Network | undefined): string =>
-  `${NETWORK_PATH.join('.')} is ${network ?? 'unset'}: the node ${EFFECTS[network ?? 'unset']}`
+export const describeNetwork = (network: Network): string =>
+  `${NETWORK_PATH.join('.')} is ${network}: the node ${EFFECTS[network]}`

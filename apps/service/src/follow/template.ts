@@ -1,13 +1,13 @@
 import { isDeepStrictEqual } from 'node:util'
 import { ClusterError, parseDuration } from '@cluster/interface'
 import * as z from 'zod'
-import { NETWORK_PATH } from '../config/ipfs-network.ts'
 import { initFile, type ServiceConfig, serviceSchema } from '../config/schema.ts'
 import { isObject, type Json, type JsonObject, leaves, setAt, valueAt } from '../config/walk.ts'
 
 /**
  * The keys that a follower takes from a template: how to reach the cluster, whom to trust, and what to report. The
  * template is a stranger's file, so a key that names a path, a listener or an API must never be added here.
+ * Nor must `network`, with which the operator could make a volunteer's machine contact strangers.
  */
 export const TEMPLATE_KEYS: readonly string[] = Object.entries({
   cluster: [
@@ -80,8 +80,6 @@ export function usablePart(template: JsonObject, url: string): JsonObject {
   }
   if (problems.length > 0) throw new ClusterError('CONFIG_INVALID', { file: url, problems })
   addLighterLoad(part, template)
-  // The other values would let the operator make a volunteer's machine contact strangers.
-  if (valueAt(template, NETWORK_PATH) === 'private') setAt(part, NETWORK_PATH, 'private')
   return part
 }
 

@@ -83,7 +83,7 @@ function keepsOwn(key: string, own: Json | undefined, offered: Json, invitingIpf
   if (!isNetworkSetting) return onlyRemoves(key, offered)
   // An inviting peer with Kubo has no network settings.
   if (invitingIpfs === 'kubo') return true
-  // `private` is never a default, so the operator has chosen it.
+  // `init` writes `private` only if the operator or an earlier cluster has chosen it.
   return own === 'private'
 }
 

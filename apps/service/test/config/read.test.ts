@@ -147,6 +147,7 @@ describe('ipfs_connector.embedded', () => {
     expect(ipfs_connector).toEqual({
       embedded: {
         folder: '/conf/ipfs',
+        network: 'private',
         peering: [],
         listen_multiaddress: ['/ip4/0.0.0.0/tcp/4001', '/ip6/::/tcp/4001'],
         announce_multiaddress: [],

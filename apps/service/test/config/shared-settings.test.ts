@@ -144,8 +144,8 @@ describe('the network settings of an embedded node', () => {
     expect(joiner.ipfs_connector).toEqual(peer(node(settings)).ipfs_connector)
   })
 
-  it('are absent after an invitation from an earlier release', () => {
-    expect(networkOf(joined({ settings: {}, hasUsers: false }, node({ network: 'fetching' })))).toBeUndefined()
+  it('make the node private if the inviting peer, of an earlier release, has none', () => {
+    expect(networkOf(joined({ settings: {}, hasUsers: false }, node({ network: 'fetching' })))).toBe('private')
   })
 
   it('stay if the node is private, or the inviting peer has Kubo', async () => {
@@ -153,9 +153,10 @@ describe('the network settings of an embedded node', () => {
     expect(networkOf(joined({ ...(await offerOf({})), ipfs: 'kubo' }, node({ network: 'fetching' })))).toBe('fetching')
   })
 
-  it('differ from absent ones, but not from a peer with Kubo', async () => {
+  it('differ from other ones, but not from absent ones that mean the same, nor from a peer with Kubo', async () => {
     const closed = peer(node({ network: 'private', allow_private_addresses: false }))
-    expect(await differences(closed, peer(node({})))).toEqual(['ipfs_connector.embedded.network'])
+    expect(await differences(closed, peer(node({ network: 'public' })))).toEqual(['ipfs_connector.embedded.network'])
+    expect(await differences(closed, peer(node({})))).toEqual([])
     expect(await differences(closed, peer())).toEqual([])
   })
 

@@ -60,13 +60,10 @@ describe("a follower's configuration", () => {
     expect((await load(template)).config).toEqual((await load()).config)
   })
 
-  it.each([
-    ['private', 'private'],
-    ['public', undefined],
-  ])("takes the template's network %s as %s", async (network, taken) => {
+  it.each([undefined, 'fetching', 'public'])("has a private node if the template's network is %s", async (network) => {
     const { load } = await follower({ ipfs_connector: { embedded: {} } })
-    const { config } = await load({ ...TEMPLATE, ipfs_connector: { embedded: { network } } })
-    expect(config.ipfs_connector.embedded?.network).toBe(taken)
+    const { config } = await load({ ...TEMPLATE, ipfs_connector: { embedded: network ? { network } : {} } })
+    expect(config.ipfs_connector.embedded?.network).toBe('private')
   })
 
   it('takes exactly the keys that the reference lists, and none names a path, a listener or an API', () => {

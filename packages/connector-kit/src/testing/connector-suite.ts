@@ -278,6 +278,8 @@ export const connectorSuite = (
 
     it('connects to other nodes and ignores unreachable addresses', async () => {
       const [idA, idB] = [await a.id(), await b.id()]
+      a.access?.trust([idB.id ?? ''])
+      b.access?.trust([idA.id ?? ''])
       await b.connectSwarms([`/ip4/127.0.0.1/tcp/1/p2p/${idB.id}`, ...idA.addresses, 'nonsense'])
       expect(await b.swarmPeers()).toEqual([idA.id])
       await vi.waitFor(async () => expect(await a.swarmPeers()).toEqual([idB.id]), WAIT)

@@ -47,7 +47,6 @@ const found = (providers: number, ...unreachable: DialFailure[]): ProviderSearch
 })
 
 it.each<[SearchReport, RegExp, string]>([
-  [{ search: { outcome: 'unconfigured' } }, /not searched.*network is not set/, '"fetching"'],
   [{ search: { outcome: 'private' } }, /not searched.*"private"/, 'peering'],
   [{ search: { outcome: 'unanswered', errors: ['r: refused'] } }, /no router answered: r: refused/, 'routers'],
   [{ search: found(0) }, /found no provider/, 'check the CID'],
@@ -85,7 +84,8 @@ it('says why the cluster allows no search', async () => {
   expect((await seen())?.error).toMatch(/^the IPFS network was not searched: the content may be an upload/)
 })
 
-it.each(['private', 'unconfigured'] as const)('names both steps to a search if the node is %s', async (outcome) => {
+it('names both steps to a search if the node is private', async () => {
+  const outcome = 'private'
   await stall({ search: { outcome } })
   expect((await seen())?.fix).toMatch(/network to "fetching".*also run `ipfs-cluster-ctl pin edit \w+ --metadata/)
   await world.run(

@@ -66,13 +66,12 @@ export const embeddedSection = z.strictObject({
       'TCP or WebSocket multiaddresses of IPFS nodes to stay connected to, each ending in `/p2p/ID`. Like the nodes of ' +
         'other peers, they are asked for blocks and may fetch any block.',
     ),
-  // The next four keys have no default in the schema, because `init` would always write it, and 1.1.0 does not know them.
   network: z
     .enum(['private', 'fetching', 'public'])
-    .optional()
+    .default('private')
     .describe(
       '`private`: exchange blocks only within the cluster and with `peering`. `fetching`: also search the IPFS network for ' +
-        'pinned content that no peer has. `public`: also announce pins, and serve anyone. Absent: never search or announce, but serve anyone.',
+        'pinned content that no peer has. `public`: also announce pins, and serve anyone. `init` writes `fetching`.',
     ),
   routers: z
     .array(

@@ -128,7 +128,7 @@ export class EmbeddedConnector implements IpfsConnector {
     const { config, clock = systemClock, log = silentLogger, onManyChanges, onDoubt } = options
     this.#relay = options.relay
     this.#config = config
-    this.canSearch = config.network === 'fetching' || config.network === 'public'
+    this.canSearch = config.network !== 'private'
     this.canProvide = config.network === 'public' && config.bootstrap?.length !== 0
     this.keepsPins = config.unpin_disable
     this.pinTimeoutMs = config.pin_timeout
@@ -264,9 +264,7 @@ export class EmbeddedConnector implements IpfsConnector {
 
   /** Dials the origins of a pin in the background, and reports it if no search will add to them. */
   #openSources(pin: Pin, strangers: Set<PeerId>, options: PinCallOptions): void {
-    const { network } = this.#config
-    if (network === undefined || network === 'private')
-      options.onSearch?.({ search: { outcome: network ?? 'unconfigured' } })
+    if (!this.canSearch) options.onSearch?.({ search: { outcome: 'private' } })
     const deadline = () => this.#deadline(DIAL_TIMEOUT_MS, () => new Error('dial timed out'), options)
     const { exchange } = this.#mounted
     void connectOrigins(pin, { exchange, clock: this.#clock, config: this.#config, strangers, deadline }, options)
@@ -329,7 +327,7 @@ export class EmbeddedConnector implements IpfsConnector {
   }
 
   get access(): IpfsConnector['access'] {
-    return this.#config.network === undefined ? undefined : this.#node?.exchange
+    return this.#node?.exchange
   }
 
   async swarmPeers(): Promise<readonly PeerId[]> {

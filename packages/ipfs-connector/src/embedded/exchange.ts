@@ -19,8 +19,7 @@ type Components = Parameters<ServiceFactoryMap[string]>[0]
 export type Host = Libp2p<{ internals: { components: Components; relays: Relays } }>
 
 export interface ExchangeOptions extends Omit<BitswapOptions, 'trustsNode' | 'servesStrangers' | 'onStrangerTransfer'> {
-  /** Default: every node is trusted. */
-  network?: 'private' | 'fetching' | 'public' | undefined
+  network: 'private' | 'fetching' | 'public'
   /** The addresses of nodes that are always trusted. */
   peering?: readonly MultiaddrText[] | undefined
   repo: Pick<Repo, 'has' | 'get' | 'put'>
@@ -105,7 +104,7 @@ export class Exchange {
       },
       connectionProtector: batchedWrites(),
       streamMuxers: [pacedYamux()],
-      connectionManager: { maxConnections: TRUSTED_CONNECTIONS + (options.network ? STRANGER_CONNECTIONS_MAX : 0) },
+      connectionManager: { maxConnections: TRUSTED_CONNECTIONS + STRANGER_CONNECTIONS_MAX },
       // libp2p would start and stop the components a second time if they were a service themselves.
       services: { identify: identify(), internals: (components: Components) => ({ components, relays }) },
     })
@@ -158,7 +157,7 @@ export class Exchange {
   }
 
   isTrusted(node: PeerId): boolean {
-    return this.#options.network === undefined || this.#members.has(node) || this.#listed.has(node)
+    return this.#members.has(node) || this.#listed.has(node)
   }
 
   get hasStrangers(): boolean {

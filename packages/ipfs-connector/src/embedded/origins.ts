@@ -58,14 +58,12 @@ async function dialLikeProvider(
 /** Connects to the origins of a pin, and reports those that cannot be dialed. */
 export function connectOrigins(pin: Pin, deps: OriginDeps, options: PinCallOptions): Promise<void> {
   const { exchange, clock, config, strangers } = deps
-  const { network } = config
-  const guardsAccounts = network !== undefined && !config.allow_private_addresses
   const dial: DialOrigin = async (address) => {
     const node = address.split('/p2p/').at(-1) ?? ''
     if (node === exchange.id) return undefined
-    if (network === 'private' && !exchange.isTrusted(node)) return { reason: 'untrusted' }
+    if (config.network === 'private' && !exchange.isTrusted(node)) return { reason: 'untrusted' }
     try {
-      const isGuarded = guardsAccounts && isOfAccount(pin, address)
+      const isGuarded = !config.allow_private_addresses && isOfAccount(pin, address)
       if (isGuarded || address.includes('/p2p-circuit')) {
         await dialLikeProvider(deps, { node, address, isGuarded }, options.signal)
         return undefined
@@ -79,7 +77,7 @@ export function connectOrigins(pin: Pin, deps: OriginDeps, options: PinCallOptio
         if (exchange.peers.includes(node)) return undefined
         return { reason: address.startsWith('/dnsaddr/') ? 'no-address' : 'transport' }
       }
-      const dialed = network ? exchange.dialSource(address, strangers, signal) : exchange.connect(address, signal)
+      const dialed = exchange.dialSource(address, strangers, signal)
       await exchange.relayUnlessDialed([address], Promise.allSettled([dialed]))
       if (!exchange.peers.includes(node)) await dialed
       return undefined

@@ -58,6 +58,7 @@ async function announce(bootstrap: string[]): Promise<Exchange> {
     privateKey,
     listen,
     announce: [],
+    network: 'public',
     clock: systemClock,
     logger: silentLogger,
   })

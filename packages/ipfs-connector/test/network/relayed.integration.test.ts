@@ -10,6 +10,7 @@ import { Exchange, type ExchangeOptions } from '../../src/embedded/exchange.ts'
 import { AddressGuard } from '../../src/embedded/network/address-guard.ts'
 import { Dialer } from '../../src/embedded/network/dialer.ts'
 import { limitStrangers } from '../../src/embedded/strangers.ts'
+import { trustAll } from '../nodes.ts'
 
 const { signal } = new AbortController()
 const BLOCK = rawBlock('relayed')
@@ -24,8 +25,10 @@ async function start(options: Partial<ExchangeOptions> = {}) {
     announce: [],
     clock,
     logger: new MemoryLogger(),
+    network: 'public',
     ...options,
   })
+  if (options.network === undefined) trustAll(node)
   onTestFinished(() => node.stop())
   return Object.assign(node, { clock, address: node.addresses[0] ?? '' })
 }

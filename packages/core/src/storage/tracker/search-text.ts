@@ -73,10 +73,6 @@ export function dialReason(role: 'origin' | 'provider', failures: readonly DialF
 }
 
 const OUTCOMES = {
-  unconfigured: {
-    cause: `${NOT_SEARCHED}: ${EMBEDDED}.network is not set, so only connected nodes were asked`,
-    fix: `set ${EMBEDDED}.network to "fetching" and restart the peer, or ${NAME_ORIGIN}`,
-  },
   private: {
     cause: `${NOT_SEARCHED}: ${EMBEDDED}.network is "private"`,
     fix: `list a node that has the content in ${EMBEDDED}.peering or set ${EMBEDDED}.network to "fetching", and restart the peer`,
@@ -91,7 +87,7 @@ const OUTCOMES = {
   },
 } satisfies Record<string, Reason>
 
-export const isOff = ({ outcome }: ProviderSearch): boolean => outcome === 'unconfigured' || outcome === 'private'
+export const isOff = ({ outcome }: ProviderSearch): boolean => outcome === 'private'
 
 /** `off` says why the node would not search either. The fix then has to name both steps. */
 export function refusalReason({ cause, fix, override }: Refusal, off?: Reason): Reason {
