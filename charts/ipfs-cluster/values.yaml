@@ -40,7 +40,7 @@ gateway:
   # Serves the cluster's content to browsers on port 8090, without authentication.
   enabled: false
   # `published` serves only what `publish` has published. `all` serves every pin to anyone who knows its CID.
-  # If empty, a peer keeps what its configuration says, and serves every pin if that has no gateway section.
+  # If empty, a peer keeps what its configuration says, which is `published` by default.
   serve: ""
   # How browsers reach the gateway, such as https://example.net. `publish` and the dashboard build their links from it.
   publicUrl: ""

@@ -50,7 +50,7 @@ it('init keeps the identity from a legacy service.json', async () => {
   expect(readFileSync(join(folder, 'identity.json'), 'utf8')).toBe(goldenText('identity.json'))
 })
 
-it('only a gateway that init has added serves just published content by default', async () => {
+it('a gateway serves just published content by default, also if a variable adds it after init', async () => {
   const env = { CLUSTER_GATEWAY_DOMAINS: 'example.net' }
   const served = async (atInit: Environment) => {
     const folder = temporaryFolder()
@@ -59,9 +59,8 @@ it('only a gateway that init has added serves just published content by default'
     return readConfig(JSON.parse(text), 'service.json', folder, env).config.api.gateway?.serve
   }
   expect(await served(env)).toBe('published')
-  expect(await served({ ...env, CLUSTER_GATEWAY_SERVE: '' })).toBe('published')
   expect(await served({ ...env, CLUSTER_GATEWAY_SERVE: 'all' })).toBe('all')
-  expect(await served({})).toBeUndefined()
+  expect(await served({})).toBe('published')
 })
 
 it('init writes nothing if the secret prompt is left empty', async () => {

@@ -26,11 +26,10 @@ export const gatewaySection = z.strictObject({
     ),
   serve: z
     .enum(['published', 'all'])
-    .optional()
+    .default('published')
     .describe(
       '`published` serves only sites, and the CIDs for which `publish` has printed a URL. ' +
-        '`all` serves every pin to anyone who knows its CID. Both hide the pins from other websites. ' +
-        'If unset, every pin is served, and the CORS settings alone decide who can list them. `init` writes `published`.',
+        '`all` serves every pin to anyone who knows its CID.',
     ),
   public_url: z
     .string()
@@ -94,7 +93,7 @@ export function gatewayInfoOf(config: GatewayConfig, addresses: readonly string[
   return {
     url: url?.origin,
     hasSubdomains: config.domains.some((domain) => domainToASCII(domain) === url?.hostname),
-    ...(config.serve !== undefined && { hidesPins: true }),
+    hidesPins: true,
     ...(config.serve === 'published' && { isPublishedOnly: true }),
   }
 }

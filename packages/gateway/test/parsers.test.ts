@@ -152,7 +152,7 @@ describe('the section', () => {
     [{ public_url: 'https://example.net', domains: ['Example.NET'] }, [], 'https://example.net', true],
     [{}, ['/unix/a'], undefined, false],
   ])('%j with the listeners %j has the URL %s', (config, addresses, url, hasSubdomains) => {
-    expect(gatewayInfoOf(gatewaySection.parse(config), addresses)).toEqual({ url, hasSubdomains })
+    expect(gatewayInfoOf(gatewaySection.parse(config), addresses)).toMatchObject({ url, hasSubdomains })
   })
 
   it.each([

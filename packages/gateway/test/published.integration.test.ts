@@ -64,10 +64,9 @@ describe('a gateway that serves only what is published', () => {
 })
 
 it.each([
-  [{ serve: 'published' }, true, true],
-  [{ serve: 'all' }, true, undefined],
-  [{}, undefined, undefined],
-])('%j tells the APIs to hide the pins: %s, and `publish` to mark its CIDs: %s', (config, ...expected) => {
-  const { hidesPins, isPublishedOnly } = gatewayInfoOf(gatewaySection.parse(config), ['/ip4/127.0.0.1/tcp/8090'])
-  expect([hidesPins, isPublishedOnly]).toEqual(expected)
+  [{}, true],
+  [{ serve: 'published' }, true],
+  [{ serve: 'all' }, undefined],
+])('%j tells `publish` to mark its CIDs: %s', (config, expected) => {
+  expect(gatewayInfoOf(gatewaySection.parse(config), ['/ip4/127.0.0.1/tcp/8090']).isPublishedOnly).toBe(expected)
 })

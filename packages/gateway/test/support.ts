@@ -83,7 +83,7 @@ export async function startGateway(
 ) {
   const source = new MemorySource()
   const listen = { http_listen_multiaddress: '/ip4/127.0.0.1/tcp/0', domains: ['example.net', 'localhost'] }
-  const gateway = createGateway({ source, ...deps }, gatewaySection.parse({ ...listen, ...config }))
+  const gateway = createGateway({ source, ...deps }, gatewaySection.parse({ ...listen, serve: 'all', ...config }))
   await gateway.start()
   onTestFinished(() => gateway.stop())
   const port = gateway.addresses[0]?.split('/').at(-1)

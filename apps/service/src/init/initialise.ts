@@ -352,9 +352,6 @@ async function configOf(
   // A joining peer has copied the routers of its cluster, or their absence, unless the inviting peer has Kubo.
   if (isObject(node) && node.network !== undefined && (offer === undefined || offer.ipfs === 'kubo'))
     node.routers ??= [...INITIAL_ROUTERS]
-  const gateway = valueAt(file, ['api', 'gateway'])
-  // The schema has no default, so that files that predate this setting keep their behaviour.
-  if (isObject(gateway)) gateway.serve ??= 'published'
   const ofOtherMode = new Map([...ignored].filter(([, section]) => section.startsWith('consensus.')))
   // A join comes here twice.
   if (offer?.secret === undefined)

@@ -40,7 +40,7 @@ describe('the Helm chart', needs('helm', hasHelm), () => {
   it('opens the gateway only on request, through a Service without the API', () => {
     expect(JSON.stringify(render())).not.toMatch(/8090|GATEWAY/)
     const values = ['gateway.enabled=true', 'gateway.publicUrl=https://example.net', 'gateway.domains={example.net}']
-    const [{ env, ports }] = statefulSetOf(...values, 'gateway.serve=published').template.spec.containers
+    const [{ env, ports }] = statefulSetOf(...values).template.spec.containers
     const variables = Object.fromEntries(env.map(({ name, value }: Container['env'][number]) => [name, value]))
     const { config } = readConfig(JSON.parse(JSON.stringify(initFile())), 'service.json', '/', variables)
     expect(config.api.gateway).toMatchObject({

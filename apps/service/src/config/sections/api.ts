@@ -86,7 +86,7 @@ export const gateway = about(
         gatewaySection.shape.http_listen_multiaddress,
         httpAddresses.meta({ unsetByEmpty: true }).prefault('/ip4/127.0.0.1/tcp/8090'),
       ),
-      serve: gatewaySection.shape.serve.meta({ ...hidden, unsetByEmpty: true }),
+      serve: gatewaySection.shape.serve.meta({ unsetByEmpty: true }),
       domains: gatewaySection.shape.domains.meta({ unsetByEmpty: true }),
     })
     .superRefine(({ ssl_cert_file, ssl_key_file }, ctx) => together(ctx, { ssl_cert_file, ssl_key_file })),
