@@ -69,7 +69,8 @@ export class DagReader {
   readonly #signal: AbortSignal
   #read: BlockReader | undefined
   #reads = 0
-  readonly #openVersion: (root: string) => Promise<DagReader>
+  /** Opens another version of the site. */
+  readonly version: (root: string) => Promise<DagReader>
   /** The reader whose blocks are sent, which is another for a file of an earlier version. */
   #sender: DagReader = this
   /** The paths of the entity that was found last. A takedown of one of them also ends a running download. */
@@ -80,7 +81,7 @@ export class DagReader {
     this.#denylist = denylist
     this.#cache = reading.cache
     this.#signal = options.signal
-    this.#openVersion = (root) => DagReader.open(reading, { ...target, root: parseCid(root) }, options)
+    this.version = (root) => DagReader.open(reading, { ...target, root: parseCid(root) }, options)
   }
 
   /** Reads the blocks that will be sent. */
@@ -133,12 +134,12 @@ export class DagReader {
   async findInVersions(roots: readonly string[], names: readonly string[]) {
     for (const root of roots)
       try {
-        const dag = await this.#openVersion(root)
+        const dag = await this.version(root)
         const entity = await dag.find(names)
         const file = entity && (await dag.nodeUnlessDirectory(entity))
         if (entity === undefined || file?.type !== 'file') continue
         this.#sender = dag
-        return { dag, entity, file }
+        return { root, dag, entity, file }
       } catch (err) {
         // The version has expired, or has just been released.
         if (!isClusterError(err, 'CONTENT_NOT_FOUND')) throw err

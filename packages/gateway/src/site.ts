@@ -3,13 +3,19 @@ import { isClusterError } from '@cluster/interface'
 import { type Answer, redirect, refusal, varyingBy, withHeaders } from './answer.ts'
 import { described, entityAnswer, findFile, notFound, type RedirectsCache, redirectsOf } from './content.ts'
 import type { DagReader, Entity } from './dag-reader.ts'
+import { hasContentHash } from './hashed-names.ts'
 import { applyRules, destinationOf, isHiding, isRedirect, locationOf, type Rule } from './redirects/match.ts'
 import { REDIRECTS_BYTES_MAX, type Redirects } from './redirects/parse.ts'
+import { SiteRules } from './redirects/site-rules.ts'
 import { fileAnswer, type Context as RequestContext } from './representations.ts'
 import { isDagFormat } from './request.ts'
 import { encodePath, unicodeFormsOf } from './url-path.ts'
 
-type Context = RequestContext & { readonly redirects: Redirects }
+type Context = RequestContext & {
+  readonly redirects: Redirects
+  readonly rules: SiteRules
+  readonly cache: RedirectsCache
+}
 type Names = readonly string[]
 
 const INDEX = 'index.html'
@@ -17,15 +23,23 @@ const NOT_FOUND = ['404.html']
 const SETTINGS = ['_redirects', '_headers']
 /** What an open page needs to keep running. Images, data and source maps may have been removed for what they show. */
 const ASSET = /\.([cm]?js|css|wasm|woff2?|[ot]tf)$/i
+/** Forced rewrites may lead in a circle. */
+const HOPS_MAX = 4
 const NO_QUERY: ReadonlyMap<string, string> = new Map()
 
 const isAsset = (names: Names): boolean => ASSET.test(names.at(-1) ?? '')
 const isSettings = (names: Names): boolean => names.length === 1 && SETTINGS.includes(names[0] ?? '')
 const isHtml = ({ body }: Answer): boolean => typeof body !== 'string' && body.type.startsWith('text/html')
 
-async function hasListings({ request, target, dag, redirects: { rules = [] } }: Context): Promise<boolean> {
+async function hasListings(context: Context): Promise<boolean> {
+  const { dag, redirects } = context
   // A listing or an archive would give away the files that a rule hides.
-  if (rules.some(isHiding)) return false
+  if (redirects.rules?.some(isHiding) || !(await wantsListings(context))) return false
+  for (const names of context.rules.coveredPaths()) if (await dag.has(await storedNames(dag, names))) return false
+  return true
+}
+
+async function wantsListings({ request, target, dag, redirects: { rules = [] } }: Context): Promise<boolean> {
   if (target.site?.hasListings !== false) return true
   // A site without a home page is a collection of files, which has no other way in.
   return (
@@ -95,12 +109,16 @@ async function listingAnswer(context: Context, names: Names, hasFinalSlash?: boo
 async function earlierAsset(context: Context, names: Names): Promise<Answer | undefined> {
   const { request, target } = context
   // A service worker that was removed must not be installed again.
-  if (!isAsset(names) || request.headers['service-worker'] === 'script') return undefined
+  if (!isAsset(names) || !hasContentHash(names) || request.headers['service-worker'] === 'script') return undefined
   const found = await context.dag.findInVersions(target.site?.earlierVersions() ?? [], names)
-  return found && fileAnswer({ ...withoutQuery(context), dag: found.dag }, found.entity, found.file)
+  if (found === undefined) return undefined
+  // What that version has hidden was never public.
+  const { rules = [] } = await siteRedirects(await context.dag.version(found.root), context.cache)
+  if (new SiteRules(rules, request).ruleFor(names)?.isForced) return undefined
+  return fileAnswer({ ...withoutQuery(context), dag: found.dag }, found.entity, found.file)
 }
 
-/** Serves another path in place of the missing one. Rules apply once: not to the destination of a rule. */
+/** Serves another path in place of the missing one. */
 async function fallback(context: Context, names: Names, status: number): Promise<Answer | undefined> {
   const { request, target } = context
   const answer =
@@ -116,11 +134,14 @@ async function fallback(context: Context, names: Names, status: number): Promise
 const isForAssets = (rule: Rule): boolean =>
   rule.status === 410 || rule.status === 451 || ASSET.test(rule.to.replace(/[?#].*/, ''))
 
-async function ruleAnswer(context: Context, rule: Rule): Promise<Answer | undefined> {
+async function ruleAnswer(context: Context, rule: Rule, hops = 0): Promise<Answer | undefined> {
   const { status } = rule
   if (rule.unsupported !== undefined) return refusal(status, rule.unsupported)
   if (isRedirect(status)) return redirect(status, locationOf(rule, context.request.search))
-  const answer = await fallback(context, destinationOf(rule), status)
+  const destination = destinationOf(rule)
+  const behind = context.rules.ruleBehind(rule, destination, context.target.names)
+  if (behind !== undefined) return hops < HOPS_MAX ? ruleAnswer(context, behind, hops + 1) : undefined
+  const answer = await fallback(context, destination, status)
   if (answer !== undefined || status === 200) return answer
   return (
     (await fallback(context, NOT_FOUND, status)) ?? refusal(status, notFound(context, context.target.names).message)
@@ -145,30 +166,6 @@ async function archiveAnswer(context: Context): Promise<Answer | undefined> {
   return entity && described(context, entity, await entityAnswer(context, entity, false))
 }
 
-/** Returns the other paths that may lead to the same page. */
-function aliasesOf(names: Names): Names[] {
-  const last = names.at(-1)
-  if (last === undefined) return [[INDEX]]
-  const page = last.replace(/\.html$/, '')
-  const aliases = [names.with(-1, page === last ? `${last}.html` : page)]
-  return page === 'index' ? [...aliases, names.slice(0, -1)] : page === last ? [...aliases, [...names, INDEX]] : aliases
-}
-
-/** Returns the rule for a request, and the headers that have chosen it. */
-function ruleFor({ request, target, redirects: { rules = [] } }: Context): { rule: Rule | undefined; vary: string[] } {
-  const vary = new Set<string>()
-  const apply = (some: readonly Rule[], names: Names) =>
-    applyRules(some, names, request, ({ name }) => {
-      vary.add('Cookie')
-      if (name === 'language') vary.add('Accept-Language')
-    })
-  const own = apply(rules, target.names)
-  // A rule that hides a page does so under each of its URLs.
-  const hiding = rules.filter((rule) => isHiding(rule) && !rule.splat && rule.line < (own?.line ?? Infinity))
-  const other = aliasesOf(target.names).flatMap((names) => apply(hiding, names) ?? [])[0]
-  return { rule: other ?? own, vary: [...vary] }
-}
-
 async function siteRedirects(dag: DagReader, cache: RedirectsCache): Promise<Redirects> {
   try {
     return await redirectsOf(dag, cache, REDIRECTS_BYTES_MAX.site)
@@ -181,8 +178,10 @@ async function siteRedirects(dag: DagReader, cache: RedirectsCache): Promise<Red
 
 export async function siteAnswer(given: RequestContext, cache: RedirectsCache): Promise<Answer> {
   const { request, target, dag } = given
-  const context = { ...given, redirects: await siteRedirects(dag, cache) }
-  const { rule, vary } = ruleFor(context)
+  const redirects = await siteRedirects(dag, cache)
+  const rules = new SiteRules(redirects.rules ?? [], request)
+  const context = { ...given, redirects, rules, cache }
+  const rule = rules.ruleFor(target.names)
   const unforced = async () =>
     (isDagFormat(request.formats[0]) ? await archiveAnswer(context) : undefined) ??
     (await pathAnswer(context, target.names, request.hasFinalSlash)) ??
@@ -192,5 +191,5 @@ export async function siteAnswer(given: RequestContext, cache: RedirectsCache): 
   if (answer === undefined) throw notFound(context, target.names)
   // The next version of a site may change any response, even a permanent redirect.
   const cacheControl = answer.status === 200 ? 'public, no-cache' : 'no-store'
-  return varyingBy(withHeaders(answer, { 'Cache-Control': cacheControl }), vary)
+  return varyingBy(withHeaders(answer, { 'Cache-Control': cacheControl }), [...rules.vary])
 }

@@ -104,32 +104,68 @@ it.each([
 
 describe('after a redeploy', () => {
   it('an open page finds its assets in the newest version that has them, before a catch-all rule', async () => {
-    const { source, roots, visit, seen } = await start([SPA, { 'a.js': 'two' }, { 'a.js': 'one', b: { 'c.css': 'c' } }])
-    expect([await seen('/a.js'), await seen('/b/c.css')]).toEqual(['200 two', '200 c'])
-    expect(JSON.stringify((await visit('/a.js')).headers)).not.toContain(roots[1])
+    const { source, roots, visit, seen } = await start([
+      SPA,
+      { 'a.3f9a1c2b.js': 'two' },
+      { 'a.3f9a1c2b.js': 'one', b: { 'c.3f9a1c2b.css': 'c' } },
+    ])
+    expect([await seen('/a.3f9a1c2b.js'), await seen('/b/c.3f9a1c2b.css')]).toEqual(['200 two', '200 c'])
+    expect(JSON.stringify((await visit('/a.3f9a1c2b.js')).headers)).not.toContain(roots[1])
     source.blocks.delete(roots[1] ?? '')
-    expect(await seen('/a.js')).toBe('200 one')
+    expect(await seen('/a.3f9a1c2b.js')).toBe('200 one')
   })
 
-  it.each(['a.html', 'a.pdf', 'a.png', 'a.svg', 'a.json', 'a.js.map', 'a'])('%s is gone', async (name) => {
-    const { seen } = await start([{ 'index.html': '' }, { [name]: 'old' }])
-    expect(await seen(`/${name}`)).toBe('404 plain')
+  const removed = async (path: string, rules = {}) => {
+    const tree = path.split('/').reduceRight<string | Tree>((entry, name) => ({ [name]: entry }), 'old') as Tree
+    return (await start([{ 'index.html': '' }, { ...tree, ...rules }])).seen(`/${path}`)
+  }
+
+  it.each([
+    'assets/index-BxK3fA9z.js',
+    'assets/index-DiwrgTda.js',
+    'assets/vendor-C_-x9kQe.css',
+    'assets/index.4e2a91bc.js',
+    'static/js/main.3f9a1c2b.chunk.js',
+    '8e0d62a9c1f4b7d35a20.woff2',
+    '_next/static/chunks/main-app-0a1b2c3d4e5f6071.js',
+    '_next/static/k2Yx8-QwErTy1uIoP0aSd/_buildManifest.js',
+    `css/main.min.${'5d41402abc4b2a76'.repeat(4)}.css`,
+    '_astro/hoisted.DkfoPqrs.js',
+    '_app/immutable/chunks/DkfoPqrs.js',
+    'chunk-QWERTYUI.js',
+    'app-5FQGJX7Z.js',
+  ])('%s has a content hash, and stays', async (path) => {
+    expect(await removed(path)).toBe('200 old')
+  })
+
+  it.each([
+    ...['config.js', 'passwords.js', 'assets/config.js', 'assets/app-settings.js', 'assets/app-Settings.js'],
+    ...['config-20260105.js', 'config-20260105a.js', 'keys-internal.js', 'keys-INTERNAL.js', 'keys-PROD2026.js'],
+    ...['userData.js', 'app.apiKeys2.js', 'env-prod-eu1.js', 'jquery-3.7.1.min.js', 'Roboto-SemiBold.woff2'],
+    ...['report-2026.pdf', 'invoice-20260105.pdf', 'IMG_12345678.jpg', 'scan-3f9a1c2b.pdf', 'a.3f9a1c2b.js.map'],
+    ...['a.html', 'a.json', 'a', '3f9a1c2b/config.js'],
+  ])('%s is gone', async (path) => {
+    expect(await removed(path)).toBe('404 plain')
+  })
+
+  it('a script that a forced rule has hidden does not appear when both are removed', async () => {
+    expect(await removed('admin/a.3f9a1c2b.js', { _redirects: '/admin/* /login 302!' })).toBe('404 plain')
   })
 
   it('a missing script is no page, unless a visitor navigates to it', async () => {
-    const { seen } = await start([SPA, { 'sw.js': 'worker', 'node.js': { 'index.html': 'old' } }])
+    const { seen } = await start([SPA, { 'sw.3f9a1c2b.js': 'worker', 'node.js': { 'index.html': 'old' } }])
     expect(await seen('/node.js')).toBe('404 plain')
     expect(await seen('/node.js', { accept: 'text/html,*/*' })).toBe('200 home')
-    expect(await seen('/sw.js', { 'service-worker': 'script' })).toBe('404 plain')
+    expect(await seen('/sw.3f9a1c2b.js', { 'service-worker': 'script' })).toBe('404 plain')
   })
 
   it('a rule can move or withdraw a script', async () => {
-    const _redirects = '/a.js /new.js 302\n/b.js / 410\n/v/* /:splat 200'
+    const _redirects = '/a.3f9a1c2b.js /new.js 302\n/b.3f9a1c2b.js / 410\n/v/* /:splat 200'
     const { seen } = await start([
       { ...SPA, _redirects },
-      { 'a.js': 'a', 'b.js': 'b', 'c.js': 'c' },
+      { 'a.3f9a1c2b.js': 'a', 'b.3f9a1c2b.js': 'b', 'c.3f9a1c2b.js': 'c' },
     ])
-    expect([await seen('/a.js'), await seen('/b.js'), await seen('/v/c.js')]).toEqual([
+    expect([await seen('/a.3f9a1c2b.js'), await seen('/b.3f9a1c2b.js'), await seen('/v/c.3f9a1c2b.js')]).toEqual([
       '302 /new.js',
       '410 plain',
       '200 c',
@@ -142,9 +178,9 @@ it.each([
   ['/guide/start', 'start', ['/guide/start.html', '/alias']],
   ['/folder', 'folder', ['/folder/', '/folder/index', '/folder/index.html']],
   ['/404.html', 'sorry', ['/404', '/missing']],
-  ['/old.js', 'script', ['/old.js']],
+  ['/old.3f9a1c2b.js', 'script', ['/old.3f9a1c2b.js']],
 ])('a takedown of %s, or of its CID, covers every URL of the file', async (path, text, urls) => {
-  const { source, visit } = await start([DOCS, { 'old.js': 'script' }])
+  const { source, visit } = await start([DOCS, { 'old.3f9a1c2b.js': 'script' }])
   for (const rule of [`/ipns/${host}${path}`, `/ipfs/${source.leaf(text)}`]) {
     source.rules.clear()
     source.rules.add(rule)
@@ -170,6 +206,23 @@ describe('the rules of Netlify and Cloudflare Pages', () => {
     ['/a.html /404.html 404!', '/a', '404 sorry'],
     ['/dir/index.html /404.html 404!', '/dir/', '404 sorry'],
     ['/dir /404.html 404!', '/dir/index', '404 sorry'],
+    ['/a.html /b 302!', '/a', '302 /b'],
+    ['/dir/ /b 302!', '/dir/index.html', '302 /b'],
+    ['/a.html /a 301!', '/a', '200 a'],
+    ['/index.html / 301!\n/* /index.html 200', '/', '200 home'],
+    ['/index.html / 301!\n/* /index.html 200', '/route', '200 home'],
+    ['/:lang /:lang/home 302!', '/', '200 home'],
+    ['/dir/* 404!\n/en/* /:splat 200', '/en/dir/index.html', '404 sorry'],
+    ['/dir/* 404!\n/en/* /:splat 200', '/en/a', '200 a'],
+    ['/en/* /:splat 200\n/a.html 410!', '/en/a', '410 sorry'],
+    ['/dir/* /login 302!\n/en/* /:splat 200!', '/en/dir/', '302 /login'],
+    ['/dir/* /a 200!\n/en/* /:splat 404', '/en/dir/', '200 a'],
+    ['/dir/* 404!\n/get f=:f /:f 200', '/get?f=dir', '404 sorry'],
+    ['/dir/* 404!\n/b /dir/index.html 200', '/b', '404 sorry'],
+    ['/ /a.html 200\n/* 404!', '/', '200 a'],
+    ['/404.html 404!\n/* /404.html 404', '/b', '404 sorry'],
+    ['/ /en/ 302!\n/en/* /:splat 200', '/en/', '200 home'],
+    ['/* /dir/:splat 200!', '/', '200 dir'],
     ['https://Site.example/* https://www.site.example/:splat 301!', '/a', '301 https://www.site.example/a', HTTPS],
     [`https://${host}/* https://www.site.example/:splat 301!`, '/a', '301 https://www.site.example/a'],
     ['https://other.example/* /b 301!', '/a', '200 a'],
@@ -233,6 +286,23 @@ describe('the rules of Netlify and Cloudflare Pages', () => {
     for (const path of ['/a/f', '/a/f?format=raw', '/', '/?format=tar'])
       expect(await hidden.seen(path)).toBe('404 plain')
   })
+
+  it.each(['/a/* /login 302!', '/a/f /login 302! Language=de', '/a/* /b/f 200!', '/ / 200\n/* /login 302!'])(
+    'leave no listing, archive or block that has a file behind %j',
+    async (_redirects) => {
+      const { visit } = await start([{ a: { f: 'f' }, b: { f: 'g' }, _redirects }], { hasListings: true })
+      for (const path of ['/', '/?format=tar', '/?format=car', '/?format=raw'])
+        expect((await visit(path)).status, path).toBe(404)
+    },
+  )
+
+  it.each(['/old/* /a/:splat 301!', 'https://other.example/* /a 301!', `/* https://${host}/:splat 301!`])(
+    'keep the archives if %j hides no file',
+    async (_redirects) => {
+      const { visit } = await start([{ a: { f: 'f' }, _redirects }])
+      expect((await visit('/?format=tar', HTTPS)).headers['content-type']).toBe('application/x-tar')
+    },
+  )
 
   it('stop applying after their takedown, and leave the site up', async () => {
     const { source, seen } = await start([{ ...FILES, _redirects: '/a /b 301!' }])
