@@ -112,6 +112,8 @@ export interface WantedSite {
   readonly host?: string | undefined
   /** Serves directory listings and archives even if there is an index page. Default: as before, or false. */
   readonly hasListings?: boolean | undefined
+  /** Also publishes the hidden entries of the versions that the named pin has now. */
+  readonly allowsHidden?: boolean | undefined
 }
 
 /** How browsers reach the gateway of a peer. */
@@ -126,6 +128,8 @@ export interface GatewayInfo {
   readonly domains?: readonly string[] | undefined
   /** Whether it serves only sites and the CIDs that were published without one. */
   readonly isPublishedOnly?: boolean | undefined
+  /** Whether the peer checks content before it becomes public. Releases up to 1.3.0 do not. */
+  readonly checksContent?: boolean | undefined
   /** Whether the peer's APIs without users hide the pins from other websites. */
   readonly hidesPins?: boolean | undefined
 }

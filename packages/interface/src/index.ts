@@ -283,6 +283,7 @@ export type {
   UploadPart,
   WriteOptions,
 } from './ports.ts'
+export { privacyOf } from './privacy.ts'
 export { HIDDEN_VALUE, publicUrl } from './public-url.ts'
 export type { BlockRun, PullRequest, ReadAhead, ReadAheadClaim } from './pull.ts'
 export { replicationStatusOf, successorOf, withSuccessor } from './replacement.ts'

@@ -14,6 +14,8 @@ export const PinKey = {
   recordKey: 'pin-record-key',
   /** `CID` or `CID UNIX_MS`: the content is published without a site, until that time. Releases up to 1.2.0 serve only the first form. */
   published: 'pin-published',
+  /** `true`: the content may become public with its hidden entries. */
+  publishHidden: 'pin-publish-hidden',
   /** `true`: `publish` has made this version, and not another job, such as a backup. It serves nothing by itself. */
   fromPublish: 'published',
   /** `CID ACCOUNT...`: some of the accounts that request the CID. */
@@ -57,7 +59,13 @@ export const PinKey = {
 /** The values of `PinKey.recordKind`: a site, a takedown and a denylist. */
 export const RECORD_KINDS = ['site', 'block', 'list'] as const
 
-const USER_CHOICES: readonly string[] = [PinKey.placement, PinKey.published, PinKey.fromPublish, PinKey.search]
+const USER_CHOICES: readonly string[] = [
+  PinKey.placement,
+  PinKey.published,
+  PinKey.publishHidden,
+  PinKey.fromPublish,
+  PinKey.search,
+]
 
 /** Whether an edit must leave the key alone. Users may revise the keys that only store a choice of theirs. */
 export const isReservedKey = (key: string): boolean =>
@@ -86,6 +94,7 @@ export interface PinMarks {
   readonly recordKey: string | undefined
   /** As it was sent: `publishedUntil` tells whether it applies. */
   readonly published: string | undefined
+  readonly allowsHidden: boolean
   readonly isFromPublish: boolean
   readonly savedFrom: string | undefined
   readonly isPlacedByUser: boolean
@@ -110,6 +119,7 @@ export const pinMarks = ({ metadata }: Pick<Pin, 'metadata'>): PinMarks => ({
   recordKind: RECORD_KINDS.find((kind) => kind === metadata[PinKey.recordKind]),
   recordKey: metadata[PinKey.recordKey],
   published: metadata[PinKey.published],
+  allowsHidden: metadata[PinKey.publishHidden] === 'true',
   isFromPublish: metadata[PinKey.fromPublish] === 'true',
   savedFrom: metadata[PinKey.savedFrom],
   isPlacedByUser: metadata[PinKey.placement] === 'manual',

@@ -15,14 +15,18 @@ async function setUp() {
 
 test('the client returns the gateway, sites and takedowns unchanged', async () => {
   const { client } = await setUp()
-  expect(await client.gateway()).toEqual({ url: 'https://example.net', hasSubdomains: true })
+  expect(await client.gateway()).toEqual({ url: 'https://example.net', hasSubdomains: true, checksContent: true })
   expect(await client.sites()).toEqual([SITE, GRANT])
   expect(await client.takedowns()).toEqual([BLOCK, LIST])
 })
 
 test('a peer without a gateway has no URL', async () => {
   const { url } = await startServer(fakeApi())
-  expect(await createClient({ host: url }).gateway()).toEqual({ url: undefined, hasSubdomains: false })
+  expect(await createClient({ host: url }).gateway()).toEqual({
+    url: undefined,
+    hasSubdomains: false,
+    checksContent: true,
+  })
 })
 
 test('the cluster receives the arguments of the client', async () => {

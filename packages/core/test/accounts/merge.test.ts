@@ -13,7 +13,9 @@ const tomorrow = () => nanosOf(now() + 86_400_000)
 
 /** Two clusters that both have what `fill` writes. */
 async function split(fill: (cluster: Cluster) => Promise<void>) {
-  const [{ cluster: kept }, { cluster: other }] = await Promise.all([virtualPeer(), virtualPeer()])
+  const peers = await Promise.all([virtualPeer(), virtualPeer()])
+  for (const { ipfs } of peers) for (const text of 'abcd') ipfs.blocks.set(cidOf(text), Buffer.from(text))
+  const [{ cluster: kept }, { cluster: other }] = peers
   await fill(kept)
   await flat(other.restore(once(await backupOf(kept)), ROOT))
   const merge = async () => {

@@ -30,6 +30,7 @@ function sitesOf({ sites }: ClusterApi) {
 async function setUp() {
   const peer = await onePeer()
   const { cluster } = peer
+  for (const text of ['a', 'b', 'c', 'stuck']) peer.ipfs.blocks.set(cidOf(text), Buffer.from(text))
   const served = (address: SiteAddress) => cluster.gatewaySource.resolveSite(address)
   const deploy = async (cid: string, owner = ADMIN_ACCOUNT) => {
     const view = cluster.viewOf(owner, ALL)

@@ -21,7 +21,8 @@ const edit = (api: ClusterApi, selection: PinSelection, change: PinEdit, isDryRu
   flat(api.editPins?.(selection, change, { isDryRun }))
 
 async function start() {
-  const { cluster } = await virtualPeer()
+  const { cluster, ipfs } = await virtualPeer()
+  ipfs.blocks.set(a, Buffer.from('a'))
   const admin = cluster.viewOf(ADMIN_ACCOUNT, ALL)
   const set = async (name: string, ...cids: string[]) => {
     for (const cid of cids) await reaches(admin, (await admin.requests.set({ cid, name }, { keep: 3 })).id, 'pinned')

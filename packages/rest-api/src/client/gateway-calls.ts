@@ -31,7 +31,8 @@ export interface GatewayCalls {
 export const gatewayCalls = (exchange: Exchange, calls: RouteCalls) =>
   ({
     shares: (o) => Array.fromAsync(calls.shares(o)),
-    setSite: ({ name, label, host, hasListings }, o) => calls.setSite({ ...o, name, label, host, hasListings }),
+    setSite: ({ name, label, host, hasListings, allowsHidden }, o) =>
+      calls.setSite({ ...o, name, label, host, hasListings, allowsHidden }),
     removeSite: ({ host, subdomain }, o) => calls.removeSite({ ...o, host, subdomain }),
     grantHost: (host, account, o) => calls.grantHost({ ...o, host, account }),
     blockPath: (path, o) => calls.blockPath({ ...o, path }),

@@ -32,7 +32,7 @@ function addressOf({ query }: RestRequest): SiteAddress {
  * A gateway that serves only what is published serves CIDs on that host all the same.
  */
 export async function gatewayInfo(api: CompleteApi, options: AbortOptions): Promise<GatewayInfo> {
-  const info = api.gateway()
+  const info = { ...api.gateway(), checksContent: true }
   const host = URL.parse(info.url ?? '')?.hostname ?? ''
   if (info.isPublishedOnly || hostRouter(info.domains ?? [], host)(host).kind !== 'site') return info
   return (await api.isSiteHost(host, options)) ? { ...info, isSiteHost: true } : info

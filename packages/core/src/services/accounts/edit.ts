@@ -3,6 +3,7 @@
 import { differingOptions, ifUnchanged, type RequestRecord, scanRequests, targetOf } from '@cluster/accounts'
 import { type AbortOptions, ClusterError, type Pin, type PinEdit, PinType } from '@cluster/interface'
 import { type AccountEdit, type AccountSteps, type StepOptions, withEdit } from '../pins/index.ts'
+import { checkNewLink } from '../publishing/check.ts'
 import type { AccountDeps } from './deps.ts'
 import { checkedPin, type Put, place, recordOfPin, versionId } from './plan.ts'
 import { finishRename, siteServing } from './rename.ts'
@@ -72,6 +73,7 @@ async function prepareEdit(
   const request = { ...recordOfPin(deps, account, id, pin), createdAt, keep, size, isSizeFinal, isWrapped }
   const keys = differingOptions(stored, request)
   if (keys.length === 0) return { commands: [], result: { change: 'keep' } }
+  await checkNewLink(deps, pin, stored, { ...options, account })
   const needsPeers = keys.includes('replication')
   const held = await deps.state.get(targetOf(stored).cid)
   const isSharded = held?.type === PinType.meta

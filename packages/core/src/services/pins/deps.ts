@@ -17,10 +17,11 @@ import type { PartSettings } from '../../common/settings/cluster.ts'
 import type { Placement } from '../../replication/placement/index.ts'
 import type { UndoDeps } from '../../storage/history/deps.ts'
 import type { History } from '../../storage/history/history.ts'
+import type { PublishDeps } from '../publishing/check.ts'
 import type { StatusService } from '../status/index.ts'
 
 /** For pinning and unpinning. */
-export interface WriteDeps {
+export interface WriteDeps extends Pick<PublishDeps, 'reader'> {
   readonly self: PeerId
   readonly settings: PartSettings
   readonly policy: ConsensusPolicy

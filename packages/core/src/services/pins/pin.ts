@@ -14,16 +14,18 @@ import {
   type WriteOptions,
 } from '@cluster/interface'
 import { cidToBytes, LIBP2P_KEY } from '@cluster/interface/forms'
+import { isPart } from '@cluster/pinset'
 import { assertWritable } from '../../common/consensus.ts'
 import { logPinned } from '../../common/log-lines.ts'
 import { overwrittenOptions } from '../../common/overwrites.ts'
 import { asOwnPin, isRequested, ownPin, readPin, requestedError } from '../../common/own-pins.ts'
-import { keptPublication } from '../../common/published.ts'
+import { keptPublication, withOwnCid } from '../../common/published.ts'
 import { assertNoRecord, assertSameOwner } from '../../common/record-pins.ts'
 import { replicationFault } from '../../common/settings/cluster.ts'
 import { isPast, now } from '../../common/time.ts'
 import { asOperation, parseOperation } from '../../storage/history/operation.ts'
 import { catchUpIfNew, markedMetadata, type Provenance } from '../../storage/search/mark.ts'
+import { checkNewLink } from '../publishing/check.ts'
 import type { WriteDeps } from './deps.ts'
 import { asNewestOfName } from './names.ts'
 
@@ -64,6 +66,9 @@ export interface PlanOptions extends ChangeOptions, Provenance {
   readonly preferred?: readonly PeerId[]
 }
 
+/** The parts of sharded content have the metadata of its root, but are not published themselves. */
+const isPublishing = (request: Pin, { isRestore }: PlanOptions): boolean => !isRestore && !isPart(request)
+
 /**
  * Validates a pin request and returns the resulting pin, with the cluster's defaults and the allocations filled in. Has
  * no side effects. `gained` lists the newly allocated peers. The pin is committed even if it is unchanged, because the
@@ -87,7 +92,8 @@ export async function planPin(
   // Shards would take the place of the replicas that accounts have asked for.
   if (effective?.type === PinType.data && request.type !== PinType.data && isRequested(effective))
     throw requestedError(effective)
-  const given = asOwnPin(request)
+  const mayPublish = isPublishing(request, options)
+  const given = asOwnPin(mayPublish ? { ...request, metadata: withOwnCid(request.cid, request.metadata) } : request)
   const wanted = from === undefined ? given : await updatedPin(deps, from, given, existing)
   const metadata = options.isRestore
     ? wanted.metadata
@@ -96,6 +102,7 @@ export async function planPin(
         ...keptPublication(given.metadata, existing, deps.clock.now()),
       }
   const pin = checkPin(deps, withFactors(deps, { ...wanted, metadata }), existing)
+  if (mayPublish) await checkNewLink(deps, pin, existing, options)
   const isRepeated = existing?.maxDepth === pin.maxDepth && successorOf(existing) === undefined
   const timestamp = options.keepsTimestamp && isRepeated ? existing.timestamp : now(deps.clock)
   const asGiven = { pin: { ...pin, timestamp }, gained: [], existing }

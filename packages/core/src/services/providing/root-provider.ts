@@ -15,7 +15,7 @@ import {
 } from '@cluster/interface'
 import { Loop, pause } from '@cluster/runtime'
 import type { IpfsPort } from '../../common/ipfs/index.ts'
-import { mayBeBackup } from '../gateway/blocks/backups.ts'
+import { mayBeBackup } from '../publishing/backups.ts'
 
 /** DHT nodes keep a record for 48 hours, so it outlasts one failed renewal. */
 export const RENEW_MS = 22 * 3_600_000

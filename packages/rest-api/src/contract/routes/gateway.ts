@@ -18,6 +18,7 @@ const gatewayInfo = s.named('GatewayInfo', () =>
     hasSubdomains: s.keyed('subdomains', s.doc(s.boolean, "whether it serves subdomains of the URL's host")),
     domains: s.optional(s.strings(string), 'all domains whose subdomains it serves'),
     isPublishedOnly: s.keyed('published_only', s.optional(s.boolean, 'true if it serves only what was published')),
+    checksContent: s.keyed('checks_content', s.optional(s.boolean, 'true if the peer checks what is published')),
     hidesPins: s.keyed('hides_pins', s.optional(s.boolean, 'true if other websites cannot list the pins by default')),
   }),
 )
@@ -111,6 +112,7 @@ const LISTING = option.custom(
     format: (isOn: boolean) => String(isOn),
   },
 )
+const HIDDEN = option.boolean('hidden', 'allowsHidden', 'also publish the hidden entries of the versions')
 const SUBDOMAIN = option.string('subdomain', 'subdomain', 'the subdomain, such as blog or blog.alice')
 const ACCOUNT = option.string('account', 'account', 'the account that may use the host; required')
 const PATH = option.string('path', 'path', 'a CID, /ipfs/CID/path, /ipns/HOST/path or a URL; required')
@@ -137,7 +139,7 @@ export const GATEWAY_ROUTES = {
     'pin and unpin',
     'Publish a named pin under a subdomain of the gateway, or under a host name.',
     one(site),
-    { query: [NAME, LABEL, HOST, LISTING, DRY_RUN] },
+    { query: [NAME, LABEL, HOST, LISTING, HIDDEN, DRY_RUN] },
   ),
   removeSite: route(
     'DELETE /sites',

@@ -34,6 +34,7 @@ export function wireGateway(
     history,
     peerSet,
     capacity,
+    reader,
     clock,
     logger,
   })

@@ -15,7 +15,7 @@ export function wirePins(
   const { peerSet, gatedPinset, view, changes, policy, steadyClock } = inputs.common
   const { capacity } = inputs.capacity
   const { monitor, peerNames } = inputs.membership
-  const { gatedTracker, checker, watchedIpfs } = inputs.storage
+  const { gatedTracker, checker, reader, watchedIpfs } = inputs.storage
   const pins = new PinService({
     self,
     state: gatedPinset,
@@ -31,6 +31,7 @@ export function wirePins(
     capacity,
     peerNames,
     checker,
+    reader,
     collections: inputs.storage.blockStore.collections,
     monitor,
     placement,
@@ -54,6 +55,7 @@ export function wirePins(
     capacity,
     peerNames,
     checker,
+    reader,
     collections: inputs.storage.blockStore.collections,
     placement,
     remote,

@@ -1,4 +1,4 @@
-import { versionsOf } from '@cluster/accounts'
+import { isHolding, versionsOf } from '@cluster/accounts'
 import {
   type AbortOptions,
   ADMIN_ACCOUNT,
@@ -6,7 +6,6 @@ import {
   type CidText,
   ClusterError,
   type GatewaySource,
-  pinMarks,
   type Site,
   type SiteAddress,
   type SiteApi,
@@ -14,6 +13,7 @@ import {
   type WantedSite,
 } from '@cluster/interface'
 import { AccountStore, type AccountStoreDeps } from '../../accounts/index.ts'
+import { assertPublishable, type PublishDeps } from '../../publishing/check.ts'
 import {
   assertRecordsKnown,
   type GatewayRecord,
@@ -44,7 +44,7 @@ import {
 const SUBDOMAINS_MAX = 100
 const NAME_BYTES_MAX = 1_024
 
-export type SiteDeps = RecordDeps & AccountStoreDeps & { readonly state: StateReader }
+export type SiteDeps = RecordDeps & AccountStoreDeps & PublishDeps & { readonly state: StateReader }
 
 type SetOptions = Parameters<SiteApi['set']>[1]
 
@@ -119,10 +119,6 @@ export class SiteService {
       throw new ClusterError('BAD_REQUEST', {
         why: `a site needs a named pin with a name of 1 to ${NAME_BYTES_MAX} bytes`,
       })
-    if (versionsOf(this.#store.tables, account, name).some((version) => pinMarks(version).savedFrom !== undefined))
-      throw new ClusterError('BAD_REQUEST', {
-        why: `${JSON.stringify(name)} is a backup, and a site would make its files public, the hidden ones too. Fix: "publish" the folder under another name`,
-      })
     const address = addressFor(account, wanted)
     const owner = { account, generation: this.#generationOf(account), name }
     let claim: Claim = owner
@@ -138,9 +134,17 @@ export class SiteService {
     await this.#inTurn(account, async () => {
       if (decide(await readRecord(this.#deps.state, cidOf(address))) === undefined) return
       await this.#assertRoom(account, address, options)
+      await this.#checkVersions(account, wanted, options)
       if (!options.isDryRun) await writeRecord(this.#deps, { kind: 'site', key: keyOf(address) }, decide, options)
     })
     return siteOf(this.#store, address, claim)
+  }
+
+  /** Any version may be served, once the newer ones are gone. Those of a site are public already. */
+  async #checkVersions(account: string, { name, allowsHidden }: WantedSite, options: AbortOptions): Promise<void> {
+    if ((await this.#list(account, options)).some((site) => site.name === name)) return
+    for (const version of versionsOf(this.#store.tables, account, name).filter(isHolding))
+      await assertPublishable(this.#deps, version, { ...options, account, allowsHidden })
   }
 
   async #remove(account: string | undefined, given: SiteAddress, options: ChangeOptions = {}): Promise<Site> {

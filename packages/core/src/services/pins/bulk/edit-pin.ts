@@ -13,7 +13,9 @@ import {
 import { differingKeys } from '@cluster/pinset'
 import { readModifyWrite } from '../../../common/consensus.ts'
 import { ownPin } from '../../../common/own-pins.ts'
+import { withOwnCid } from '../../../common/published.ts'
 import { assertNoRecord } from '../../../common/record-pins.ts'
+import { checkNewLink } from '../../publishing/check.ts'
 import type { WriteDeps } from '../deps.ts'
 import { type PlanOptions, planReallocation, refuse, withFactors } from '../pin.ts'
 import { weightOf } from './plan.ts'
@@ -22,7 +24,7 @@ import { weightOf } from './plan.ts'
 const WEIGHT_MAX = 64 * 1024
 
 export function withEdit(pin: Pin, edit: PinEdit): Pin {
-  const metadata = Object.entries({ ...pin.metadata, ...edit.metadata })
+  const metadata = Object.entries({ ...pin.metadata, ...withOwnCid(pin.cid, edit.metadata ?? {}) })
   return {
     ...pin,
     name: edit.name ?? pin.name,
@@ -40,6 +42,7 @@ async function planEdit(deps: WriteDeps, stored: Pin, edit: PinEdit, options: Pl
   const keys = differingKeys(stored, pin)
   if (weightOf(pin) > Math.max(WEIGHT_MAX, weightOf(stored)))
     throw refuse(`the name, metadata and origins would have ${weightOf(pin)} characters: the maximum is ${WEIGHT_MAX}`)
+  await checkNewLink(deps, pin, stored, options)
   const unmoved = { pin, keys, gained: [], size: undefined }
   if (!keys.includes('replication') || pin.replicationFactorMax < 0) return unmoved
   if (pin.type === PinType.meta) {
