@@ -14,9 +14,7 @@ import {
   type RequestQuery,
   type Site,
   type SiteApi,
-  storedPinJson,
 } from '@cluster/interface'
-import { withTrailer } from '@cluster/runtime/backup'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { runProgram } from './run-program.ts'
 import { startCluster } from './server.ts'
@@ -329,21 +327,6 @@ describe('publish', () => {
       expect(api.pinset.size).toBe(0)
     },
   )
-
-  it('refuses a backup or a long export before the upload, alone or in a directory, but not similar text', async () => {
-    const { state, folder, ctl, publish } = await start()
-    const lines = ['{"account":{"name":"alice"}}\n', `${storedPinJson(pinOf(B))}\n`] as const
-    const backup = await Array.fromAsync(withTrailer(ReadableStream.from(lines), { cluster: null, index: 1, time: '' }))
-    const file = join(folder, 'data')
-    const refusal = { code: 1, stdout: '', stderr: expect.stringContaining('data" is a backup') }
-    for (const text of [backup.join(''), lines[1].repeat(2_000)]) {
-      writeFileSync(file, text)
-      expect([await publish(), await ctl(`publish ${file}`)]).toEqual([refusal, refusal])
-    }
-    expect(state.uploads).toEqual([])
-    writeFileSync(file, lines.join(''))
-    expect((await publish()).code).toBe(0)
-  })
 
   it('refuses a directory without content', async () => {
     const { state, folder, publish } = await start()

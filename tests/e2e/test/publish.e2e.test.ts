@@ -72,12 +72,15 @@ it('a redeploy keeps the scripts of open pages, and the choice of listings at ev
   const publish = async (version: string, flags = '') => {
     const assets = join(cluster.folder, site(version, version), 'assets')
     mkdirSync(assets, { recursive: true })
-    for (const type of ['js', 'pdf']) writeFileSync(join(assets, `${version}.${type}`), version)
+    for (const type of ['js', 'pdf']) writeFileSync(join(assets, `${version}.3f9a1c2b.${type}`), version)
     await ctl(`publish ${version} --name app ${flags}`.trim())
     return (await get('/assets/')).status
   }
   expect([await publish('v1'), await publish('v2', '--listing'), await publish('v3')]).toEqual([404, 200, 200])
-  expect([await (await get('/assets/v1.js')).text(), (await get('/assets/v1.pdf')).status]).toEqual(['v1', 404])
+  expect([await (await get('/assets/v1.3f9a1c2b.js')).text(), (await get('/assets/v1.3f9a1c2b.pdf')).status]).toEqual([
+    'v1',
+    404,
+  ])
   await ctl('sites add app --domain app.example --listing')
   expect((await get('/assets/', 'app.example')).status).toBe(200)
   expect([await publish('v3', '--no-listing'), (await get('/assets/', 'app.example')).status]).toEqual([404, 404])

@@ -42,9 +42,12 @@ afterAll(() => cluster[Symbol.asyncDispose]())
 describe('with one of three peers off, ctl', () => {
   it('publishes a file of a stored directory under its name, until the link expires', async () => {
     await store('office', ['Brief ü.docx', '.env'])
-    expect(await ctl('publish', 'office')).toMatchObject({ code: 1, stderr: expect.stringContaining('".env"') })
+    expect(await ctl('publish', '--stored', 'office')).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('".env"'),
+    })
     const publish = async (time: string) =>
-      JSON.parse(await peer.ctlOk('publish', 'office/Brief ü.docx', '--expire-in', time, '--json'))
+      JSON.parse(await peer.ctlOk('publish', '--stored', 'office/Brief ü.docx', '--expire-in', time, '--json'))
     const { url, cid } = await publish('1h')
     const response = await fetch(url)
     expect(await response.text()).toBe('Brief ü.docx')
@@ -59,7 +62,7 @@ describe('with one of three peers off, ctl', () => {
     const cid = await store('minutes', ['may.txt'])
     const backup = join(cluster.folder, 'pins.backup')
     const isAgain = { code: 0, stderr: expect.stringContaining(`"minutes" is public again`) }
-    await peer.ctlOk('publish', 'minutes')
+    await peer.ctlOk('publish', '--stored', 'minutes')
     await peer.ctlOk('backup', backup)
     await peer.ctlOk('sites', 'rm', cid)
     expect(await ctl('undo', 'minutes')).toMatchObject(isAgain)
@@ -74,8 +77,24 @@ describe('with one of three peers off, ctl', () => {
     await peer.ctlOk('pin', 'set', 'www', secret, '--wait')
     expect(await ctl('sites', 'add', 'www', '--domain', 'www.example.org')).toMatchObject(refusal)
     await peer.ctlOk('pin', 'set', 'www', plain, '--wait')
+    await expect.poll(() => peer.ctlOk('pin', 'versions', 'www')).not.toContain(secret)
     await peer.ctlOk('sites', 'add', 'www', '--domain', 'www.example.org')
     expect(await ctl('pin', 'set', 'www', secret)).toMatchObject(refusal)
+  })
+
+  it('serves hidden entries only with --hidden', async () => {
+    const refusal = { code: 1, stderr: expect.stringContaining('hidden entries: ".nojekyll"') }
+    const [one, two] = [await store('one', ['a', '.nojekyll']), await store('two', ['b', '.nojekyll'])]
+    await peer.ctlOk('pin', 'set', 'pages', one, '--keep', '3', '--wait')
+    for (const words of [
+      ['sites', 'add', 'pages', '--domain', 'pages.example.org'],
+      ['pin', 'set', 'pages', two, '--wait'],
+      ['sites', 'rollback', 'pages'],
+    ]) {
+      expect(await ctl(...words)).toMatchObject(refusal)
+      await peer.ctlOk(...words, '--hidden')
+    }
+    await peer.ctlOk('publish', join(cluster.folder, 'uploads', 'two'), '--name', 'pages', '--hidden')
   })
 
   it("shares a file once a site has the gateway's host, and stops by its URL", async () => {
@@ -93,7 +112,7 @@ describe('with one of three peers off, ctl', () => {
 
   it('makes a site of stored content', async () => {
     await store('manual', ['index.html', 'guide.html'])
-    await peer.ctlOk('publish', 'manual', '--name', 'help', '--domain', 'help.example.org')
+    await peer.ctlOk('publish', '--stored', 'manual', '--name', 'help', '--domain', 'help.example.org')
     const headers = { 'x-forwarded-host': 'help.example.org' }
     const guide = async () => (await fetch(`http://127.0.0.1:${domainPort}/guide`, { headers })).text()
     await expect.poll(guide).toBe('guide.html')
@@ -170,7 +189,8 @@ describe('with one of three peers off, the dashboard', NEEDS_CHROMIUM, () => {
     await press('Share Fotos ü')
     await press('Create link')
     expect(await peer.ctlOk('sites', 'ls', '--all')).not.toContain('Fotos')
-    await page.getByLabel('Also publish these hidden entries: ".notes"').check()
+    await page.getByRole('alert').getByText('hidden entries: ".notes"').waitFor()
+    await page.getByLabel('Also publish the hidden entries').check()
     await check('8-hidden')
     await press('Create link')
     const link = page.getByRole('dialog').getByRole('link', { name: /format=tar/ })
@@ -178,6 +198,7 @@ describe('with one of three peers off, the dashboard', NEEDS_CHROMIUM, () => {
 
     await page.goto(`${peer.restUrl}/ui/#/pins/${await store('project', ['a.txt', '.git/config'])}`)
     await press('Share project')
+    await press('Create link')
     await page.getByRole('alert').getByText('contains ".git/"').waitFor()
     await check('9-refused')
   })

@@ -26,6 +26,7 @@ import { SERVES_ALL, SERVES_ALL_FIX } from '../publish/shares.ts'
 import { type SiteFiles, siteFiles } from '../publish/site-files.ts'
 import {
   addressFlags,
+  hiddenConsent,
   listingFlag,
   note,
   printPublished,
@@ -76,19 +77,21 @@ Hidden entries are skipped unless you use --hidden, except for .well-known.
 of its target, which must itself be a published entry of the directory. Any other
 link, and a pipe, socket or device, is an error unless you --ignore it.
 
-If no such path exists, the argument is stored content: the name or CID of a pin,
-or a path below one. Nothing can be left out of it, so hidden entries need
---hidden, and .git, .env and backups are refused.
+With --stored, the argument is the name or CID of a pin, or a path below one.
+Nothing can be left out of it, so the peer refuses .git, .env and backups, and
+other hidden entries need --hidden.
 
 $ ipfs-cluster-ctl publish letter.docx --expire-in 24h
+$ ipfs-cluster-ctl publish --stored photos/2026
 $ ipfs-cluster-ctl publish ./site --name blog
 $ ipfs-cluster-ctl publish ./site --name blog --domain www.example.org
 $ ipfs-cluster-ctl sites rollback blog`
-  static override argsUsage = '<path|name|CID>'
+  static override argsUsage = '<path> | --stored <name|CID>'
   static override args = { path: Args.string() }
   static override strict = true
   static override flags = {
     name: Flags.string({ char: 'n', description: 'The named pin that holds the versions of the site' }),
+    stored: Flags.boolean({ description: 'Publish content that is in the cluster, and not a path on the disk' }),
     keep: Flags.integer({
       min: 1,
       description: `Number of pinned versions to keep. Default: as before, or ${DEFAULT_KEEP}`,
@@ -112,25 +115,26 @@ $ ipfs-cluster-ctl sites rollback blog`
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Publish)
     const wanted = siteArgument(flags)
-    const path = requiredArgument(args.path, 'a file, a directory, or the name or CID of a pin')
+    const path = requiredArgument(args.path, 'a file or a directory, or with --stored the name or CID of a pin')
     const expiresAt = expiryArgument(flags, this.now())
-    const local = isLocal(path) ? localContent(path, flags) : undefined
+    const local = flags.stored ? undefined : localContent(path, flags)
     const session = await this.session(flags)
     const gateway = await requireGateway(session.client.gateway())
     if (gateway.url === undefined) throw new ClientError('', NO_GATEWAY)
-    const scopes: readonly Scope[] = wanted || gateway.isPublishedOnly ? VERSION_SCOPES : ['read', 'add']
+    const scopes: readonly Scope[] = wanted || !local || gateway.isPublishedOnly ? VERSION_SCOPES : ['read', 'add']
     await requireScopes(
       session,
       'publish',
       scopes.filter((scope) => local || scope !== 'add'),
     )
     if (expiresAt !== undefined) await requireExpiry(session, gateway)
-    const content = local ?? (await storedContent(session, path, flags.hidden))
     if (local === undefined) refuseUploadFlags(path, flags)
+    const content = local ?? (await storedContent(session, gateway, path))
     const job: Job = {
       ...session,
       gateway,
       content,
+      allowsHidden: flags.hidden,
       expiresAt,
       replication: {
         replicationFactorMin: flags.replication || flags['replication-min'],
@@ -139,11 +143,7 @@ $ ipfs-cluster-ctl sites rollback blog`
       userAllocations: await allocationsArgument(session.client, flags.allocations),
       timeoutMs: flags['wait-timeout'],
     }
-    for (const text of local?.notes ?? [
-      `${quoted(path)} is not on the disk, so this publishes the stored content`,
-      ...rulesOf(job).notes,
-    ])
-      note(text)
+    for (const text of local?.notes ?? rulesOf(job).notes) note(text)
     if (wanted === undefined) return this.#asOrdinaryPin(job, await pinNameOf(job))
     if (needsSite(job, wanted)) await requireRaft(job, 'a site', 'omit --name and its flags, to get the URL of the CID')
     else if ((await job.client.ready()).sync !== undefined)
@@ -183,7 +183,7 @@ $ ipfs-cluster-ctl sites rollback blog`
     const { client, content, gateway, replication } = job
     // Only the peer knows the CID of an upload, and puts it in the place of `true`.
     const byCid = !hasSite && gateway.isPublishedOnly && { [PinKey.published]: 'cid' in content ? content.cid : 'true' }
-    const metadata = { [PinKey.fromPublish]: 'true', ...byCid }
+    const metadata = { [PinKey.fromPublish]: 'true', ...byCid, ...hiddenConsent(job.allowsHidden) }
     if ('cid' in content) return client.setNamedPin(name, content.cid, { ...replication, metadata }, { keep })
     const upload = await this.#upload(job, content.files, { name, keep: keep ?? 'inherit', metadata })
     failIfIncomplete(upload.singleCopy, upload.singleCopy && UNFINISHED)
@@ -228,7 +228,7 @@ $ ipfs-cluster-ctl sites rollback blog`
       cidVersion: 1,
       rawLeaves: true,
       recursive: true,
-      hidden: true,
+      hidden: job.allowsHidden,
       sizeHint: bytes,
     }
     const added = client.add(progress.sources(files.sources()), options, { onProgress: progress.onBlocks })
@@ -244,20 +244,23 @@ $ ipfs-cluster-ctl sites rollback blog`
   }
 }
 
-/** A path on the disk goes before a pin of that name. If it cannot be read, the upload says why. */
-function isLocal(path: string): boolean {
+/** If the path cannot be read for another reason, the upload says why. */
+function requirePath(path: string): void {
   try {
-    return /^\.{0,2}\//.test(path)
-      ? !path.startsWith('/ipfs/')
-      : !!lstatSync(nativePath(path), { throwIfNoEntry: false })
-  } catch {
-    return true
+    lstatSync(nativePath(path))
+  } catch (err) {
+    if (!(err instanceof Error && 'code' in err && (err.code === 'ENOENT' || err.code === 'ENOTDIR'))) return
+    throw new ClientError(
+      `reading ${quoted(path)}`,
+      'no such file or directory. Fix: check the path. To publish the content of a pin or a CID, add --stored',
+    )
   }
 }
 
 type SelectionFlags = { hidden: boolean; ignore: readonly string[]; 'ignore-rules-path': string | undefined }
 
 function localContent(path: string, flags: SelectionFlags): LocalContent & Pick<SiteFiles, 'notes'> {
+  requirePath(path)
   const { ignores, warnings } = ignoreRulesOf(flags['ignore-rules-path'], flags.ignore, [path])
   const files = siteFiles(path, { hidden: flags.hidden, ignores })
   const isFolder = statSync(nativePath(path)).isDirectory()

@@ -22,9 +22,12 @@ import { quoted } from '../pin-names.ts'
 import { ownShares, removeShare, SERVES_ALL, sharesAt, sharesIfAny } from '../publish/shares.ts'
 import {
   addressFlags,
+  hiddenConsent,
+  hiddenFlag,
   listingFlag,
   note,
   printPublished,
+  requireContentCheck,
   setSite,
   sharedTimeout,
   sitesOf,
@@ -32,7 +35,6 @@ import {
   waitUntilServed,
   wantedSite,
 } from '../publish/sites.ts'
-import { reviewVersion } from '../publish/stored.ts'
 import { requireSiteUrl, urlsOf } from '../publish/urls.ts'
 import { requireGateway } from '../unknown-route.ts'
 import { BaseCommand, type Session } from './base-command.ts'
@@ -84,26 +86,23 @@ export class SitesAdd extends BaseCommand {
 The site serves the newest version of the named pin that is replicated, and
 follows "pin set". A named pin can have several addresses. An account's
 subdomains end in its name, and it can use only the host names that an
-administrator has given it with "sites grant". A version with .git or .env is
-refused, and other hidden entries are named.
+administrator has given it with "sites grant". The peer refuses backups and
+versions with .git or .env, and other hidden entries need --hidden.
 
 $ ipfs-cluster-ctl sites add blog
 $ ipfs-cluster-ctl sites add blog --domain www.example.org`
   static override argsUsage = '<name>'
   static override args = { name: Args.string() }
   static override strict = true
-  static override flags = { ...addressFlags, ...listingFlag }
+  static override flags = { ...addressFlags, ...listingFlag, ...hiddenFlag }
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(SitesAdd)
-    const wanted = wantedSite(nameOf(args.name), flags)
+    const wanted = { ...wantedSite(nameOf(args.name), flags), allowsHidden: flags.hidden || undefined }
     const session = await this.session(flags)
     const gateway = await requireGateway(session.client.gateway())
-    const versions = await requireVersions(session, wanted.name)
-    // The newest pinned version is served first, and then any later one that gets pinned.
-    const served = versions.findIndex(({ status }) => status === 'pinned')
-    for (const { cid, status } of served < 0 ? versions : versions.slice(0, served + 1))
-      if (status !== 'failed') await reviewVersion(session, wanted.name, `/ipfs/${cid}`)
+    await requireVersions(session, wanted.name)
+    requireContentCheck(gateway)
     // Without a gateway or subdomains here, the site may be meant for another peer's gateway.
     if (wanted.host === undefined ? gateway.hasSubdomains : gateway.url !== undefined)
       await requireSiteUrl(session, gateway, [await setSite(session, wanted, { isDryRun: true })])
@@ -155,6 +154,7 @@ $ ipfs-cluster-ctl sites rollback blog`
   static override strict = true
   static override flags = {
     to: Flags.string({ helpValue: 'CID', description: 'The version to switch to. Default: the previous one' }),
+    ...hiddenFlag,
     'wait-timeout': waitTimeoutFlag('How long to wait for the site'),
   }
   protected override readonly printsValue = true
@@ -170,9 +170,9 @@ $ ipfs-cluster-ctl sites rollback blog`
     const target = rollbackTarget(name, versions, to)
     await requireReplica(session, target)
     const hasSite = (await sitesOf(session, target)).length > 0
-    if (hasSite) await reviewVersion(session, name, `/ipfs/${target.cid}`)
     // With other options, the version could lose replicas or its expiry.
-    const { cid, mode, metadata, origins, replicationFactorMin, replicationFactorMax, expiresAt } = target
+    const { cid, mode, origins, replicationFactorMin, replicationFactorMax, expiresAt } = target
+    const metadata = { ...target.metadata, ...hiddenConsent(flags.hidden) }
     const expireAt = expiresAt === undefined ? undefined : nanosOf(expiresAt)
     const options = { mode, metadata, origins, replicationFactorMin, replicationFactorMax, expireAt }
     const version = await client.setNamedPin(name, cid, options)

@@ -14,6 +14,7 @@ export interface LocalContent extends Pick<StoredContent, 'name' | 'isFolder'> {
 export interface Job extends Session {
   readonly gateway: GatewayInfo
   readonly content: LocalContent | StoredContent
+  readonly allowsHidden: boolean
   /** When the link expires, in Unix milliseconds. */
   readonly expiresAt: number | undefined
   readonly replication: Replication

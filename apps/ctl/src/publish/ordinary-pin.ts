@@ -1,4 +1,4 @@
-import { type CidText, isUnsetTime, kindOf, pinViews } from '@cluster/interface'
+import { type CidText, isUnsetTime, kindOf, PinKey, pinViews, publishedMark } from '@cluster/interface'
 import { shareUrl, startSharing } from '@cluster/rest-api/client'
 import { waitWithProgress } from '../commands/pin/status-after.ts'
 import { failIfIncomplete } from '../commands/upload-command.ts'
@@ -7,7 +7,7 @@ import { isVersion, lookUp, quoted } from '../pin-names.ts'
 import { unlessGone } from '../unless-gone.ts'
 import { type Job, rulesOf, type Upload } from './job.ts'
 import { noteShare } from './shares.ts'
-import { note, printPublished } from './sites.ts'
+import { hiddenConsent, note, printPublished } from './sites.ts'
 
 /** Also warns of the files and links that need a site. */
 export function cidUrls(job: Job, cid: CidText): readonly string[] {
@@ -38,7 +38,9 @@ async function keepPinned(job: Job, cid: CidText, name: string): Promise<void> {
   // A version needs no second pin, which would outlive it. In crdt mode, a new pin may not be visible yet.
   const isHeld = kept === undefined ? 'cid' in content && content.isPin : kindOf(kept) !== 'upload'
   if (!isHeld) {
-    await client.pin(cid, { ...replication, userAllocations, name })
+    // With the mark, stored content that the peer refuses to publish gets no pin.
+    const marks = { [PinKey.published]: publishedMark(cid, job.expiresAt), ...hiddenConsent(job.allowsHidden) }
+    await client.pin(cid, { ...replication, userAllocations, name, ...('cid' in content && { metadata: marks }) })
     if ('cid' in content) note(`This now has a pin of its own, which stays until you run "pin rm ${cid}".`)
   } else if (kept === undefined) note('The link also ends when this version is released or removed.')
   else if (!isUnsetTime(kept.expireAt))
@@ -62,7 +64,8 @@ export async function finishOrdinaryPin(
   // A stored pin has just been read, and need not wait for a peer that is down.
   if ('files' in content || !content.isPin)
     await waitWithProgress(client, { cid, mode: 'recursive', target: 'pinned', minimum, timeoutMs })
-  if (gateway.isPublishedOnly) await startSharing(client, cid, job.expiresAt)
+  // The mark also has the peer check stored content, before its URL is given out.
+  if (gateway.isPublishedOnly || 'cid' in content) await startSharing(client, cid, job)
   if (why !== undefined) {
     note(`This is an ordinary pin with the URL of its CID: ${escapeError(why)}.`)
     note('Each version has another URL, and older versions are not freed: remove them with "pin rm".')

@@ -5,8 +5,7 @@
 
 import { lstatSync, readdirSync, realpathSync, statSync } from 'node:fs'
 import { join, relative, sep } from 'node:path'
-import { decodeFileName, errorText } from '@cluster/interface'
-import { privacyOf } from '@cluster/rest-api/client'
+import { decodeFileName, errorText, privacyOf } from '@cluster/interface'
 import { ClientError } from '../client-error.ts'
 import type { Ignores } from '../ignore-rules.ts'
 import { quoted } from '../pin-names.ts'

@@ -2,9 +2,7 @@
 
 import { closeSync, lstatSync, openSync, readSync, statSync } from 'node:fs'
 import { basename, dirname, join, posix } from 'node:path'
-import { type AddSource, errorText } from '@cluster/interface'
-import { privacyOf } from '@cluster/rest-api/client'
-import { isBackupText } from '@cluster/runtime/backup'
+import { type AddSource, errorText, privacyOf } from '@cluster/interface'
 import { ClientError } from '../client-error.ts'
 import { skippedText } from '../commands/upload-command.ts'
 import { countOf } from '../format/human.ts'
@@ -27,9 +25,8 @@ import { realPathOf, type Selection, type SiteEntries, type SiteEntry, siteEntri
 const INDEX = 'index.html'
 /** A generator writes all links in one style, so a sample of the pages shows it. */
 const PAGES_SAMPLED = 20
-/** The default size of a chunk, by which the gateway judges a file. */
-const CHUNK_BYTES = 256 << 10
-const TRAILER_BYTES_MAX = 1 << 10
+/** How much of a page or a settings file is read for the warnings. */
+const SAMPLE_BYTES = 256 << 10
 
 export interface SiteFiles extends Pick<RuleCheck, 'siteOnly' | 'hiddenByRules'> {
   readonly bytes: number
@@ -51,12 +48,12 @@ function resolved(given: string): string {
   }
 }
 
-function readPart(source: string, length: number, position = 0): Buffer {
+function readPart(source: string, length: number): Buffer {
   const buffer = Buffer.alloc(length)
   let descriptor: number | undefined
   try {
     descriptor = openSync(nativePath(source), 'r')
-    return buffer.subarray(0, readSync(descriptor, buffer, { position }))
+    return buffer.subarray(0, readSync(descriptor, buffer))
   } catch (err) {
     throw new ClientError(`reading ${quoted(source)}`, errorText(err))
   } finally {
@@ -85,7 +82,7 @@ function netlifyWarnings(root: string): string[] {
     let text: string
     try {
       if (!statSync(nativePath(path)).isFile()) return []
-      text = readPart(path, CHUNK_BYTES).toString()
+      text = readPart(path, SAMPLE_BYTES).toString()
     } catch {
       // Most sites have no such file, and one that cannot be read is no part of this site.
       return []
@@ -94,13 +91,6 @@ function netlifyWarnings(root: string): string[] {
       .filter((name) => new RegExp(`^\\s*\\[\\[${name.slice(1)}]]`, 'm').test(text))
       .map((name) => `warning: the ${name.slice(1)} in ${quoted(path)} do not apply. Fix: write them in ${name}`)
   })
-}
-
-function isBackup({ source, size }: NonNullable<SiteEntry['file']>): boolean {
-  if (readPart(source, 2).toString() !== '{"') return false
-  const end = readPart(source, TRAILER_BYTES_MAX, Math.max(size - TRAILER_BYTES_MAX, 0))
-  const lastLine = end.subarray(end.lastIndexOf('\n', -2) + 1)
-  return isBackupText(lastLine) || isBackupText(readPart(source, Math.min(size, CHUNK_BYTES)))
 }
 
 function* notesOf({ entries, skipped }: SiteEntries, hasHomeRule: boolean): Iterable<string> {
@@ -121,7 +111,7 @@ function cidWarnings(entries: readonly SiteEntry[]): Pick<SiteFiles, 'siteOnly' 
     .filter(({ path }) => path.endsWith('.html'))
     .sort((a, b) => a.path.length - b.path.length)
     .slice(0, PAGES_SAMPLED)
-    .flatMap(({ path, file }) => (file ? linksOf(path, readPart(file.source, CHUNK_BYTES).toString()) : []))
+    .flatMap(({ path, file }) => (file ? linksOf(path, readPart(file.source, SAMPLE_BYTES).toString()) : []))
   const ignored = (...paths: string[]) =>
     paths.filter((path) => files.has(path)).map((path) => `${path} applies only to a site, and not at this URL`)
   const broken = (kind: string, link: Link | undefined) =>
@@ -154,9 +144,6 @@ export function siteFiles(given: string, selection: Selection): SiteFiles {
   const { entries, problems } = site
   const rules = checkRuleFiles(directoryOf(entries))
   for (const [path, why] of rules.problems) problems.set(path, why)
-  for (const { path, file } of problems.size === 0 ? entries : [])
-    if (file && isBackup(file))
-      problems.set(path, "is a backup or an export of a cluster's pins, which no gateway serves")
   if (problems.has('')) throw new ClientError('', `${quoted(given)} ${problems.get('')}`)
   if (problems.size > 0)
     throw new ClientError(

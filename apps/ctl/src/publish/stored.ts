@@ -1,12 +1,10 @@
-/** Checks stored content before it becomes public. */
+/** Finds the stored content that `publish --stored` names. The peer checks it for private files. */
 
 import { posix } from 'node:path'
-import { type AbortOptions, type CidText, type ContentEntry, errorText } from '@cluster/interface'
-import { RestError, type Review, reviewContent } from '@cluster/rest-api/client'
+import { type CidText, type GatewayInfo, privacyOf } from '@cluster/interface'
 import { ClientError } from '../client-error.ts'
 import type { Session } from '../commands/base-command.ts'
-import { escapeForTerminal } from '../format/escape.ts'
-import { quoted, requestsIfAny, resolveContent } from '../pin-names.ts'
+import { quoted, resolveContent } from '../pin-names.ts'
 import { unlessGone } from '../unless-gone.ts'
 import {
   checkRuleFiles,
@@ -17,10 +15,7 @@ import {
   RULE_BYTES_MAX,
   type RuleCheck,
 } from './rule-files.ts'
-import { note, sitesOf } from './sites.ts'
-
-/** A version may not have been fetched yet, and the search for it can take minutes. */
-const REVIEW_MS = 30_000
+import { requireContentCheck } from './sites.ts'
 
 export interface StoredContent {
   readonly cid: CidText
@@ -32,84 +27,44 @@ export interface StoredContent {
   readonly rules: RuleCheck
 }
 
-type Checked = Review & { readonly rules: RuleCheck }
-
-/** Throws ClientError if the content must not be published. `text` is what the user called it. */
-async function check(
-  { client }: Session,
-  text: string,
-  content: { readonly path: string; readonly name: string },
-  options: AbortOptions = {},
-): Promise<Checked> {
-  const entries: Directory['entries'][number][] = []
-  const onEntry = ({ name, isFolder, target }: ContentEntry) =>
-    void entries.push({ path: name, kind: isFolder ? 'directory' : target === undefined ? 'file' : 'symbolic link' })
-  const review = await reviewContent(client, content, { ...options, onEntry })
-  if (review.refusal !== undefined)
-    throw new ClientError('', `nothing was published: ${quoted(text)} ${escapeForTerminal(review.refusal)}`)
+async function describe({ client }: Session, path: string) {
+  const list = (isRecursive: boolean) => Array.fromAsync(client.folder(path, { isRecursive, includesSelf: true }))
+  const top = await list(false)
+  // Only the rules are compared with all files.
+  const [root, ...below] = top.some(({ name }) => name === REDIRECTS) ? await list(true) : top
+  const entries: Directory['entries'] = below.map(({ name, isFolder, target }) => ({
+    path: name,
+    kind: isFolder ? 'directory' : target === undefined ? 'file' : 'symbolic link',
+  }))
+  const isFile = (name: string) => entries.some((entry) => entry.path === name && entry.kind === 'file')
   const read = async (name: string) =>
-    entries.some(({ path, kind }) => path === name && kind === 'file')
-      ? Buffer.concat(
-          await Array.fromAsync(client.cat(`${content.path}/${name}`, { ...options, length: RULE_BYTES_MAX })),
-        )
+    isFile(name)
+      ? Buffer.concat(await Array.fromAsync(client.cat(`${path}/${name}`, { length: RULE_BYTES_MAX })))
       : undefined
   const rules = checkRuleFiles({ entries, redirects: await read(REDIRECTS), headers: await read(HEADERS) })
-  return { ...review, rules }
+  return { cid: root?.cid ?? '', isFolder: root?.isFolder ?? false, rules }
 }
 
-/** Finds and checks the content of a name, a CID or a path below one. Throws ClientError. */
-export async function storedContent(session: Session, text: string, allowsHidden: boolean): Promise<StoredContent> {
-  const { client } = session
-  const missing = (why: string) => new ClientError(`reading ${quoted(text)}`, `no such file or directory, and ${why}`)
-  const { path: given, named } = await resolveContent(session, text).catch((err: unknown) => {
-    throw err instanceof ClientError ? missing(err.message) : err
-  })
+/** Finds the content of a name, a CID or a path below one. Throws ClientError. */
+export async function storedContent(session: Session, gateway: GatewayInfo, text: string): Promise<StoredContent> {
+  requireContentCheck(gateway)
+  const { path: given, named } = await resolveContent(session, text)
   const path = posix.normalize(given)
   const [namespace, root = '', ...below] = path.split('/').filter(Boolean)
-  const pin = namespace === 'ipfs' ? await client.allocation(root).catch(unlessGone) : undefined
-  if (pin === undefined) throw missing('no pin has that CID')
+  const pin = namespace === 'ipfs' ? await session.client.allocation(root).catch(unlessGone) : undefined
+  if (pin === undefined) throw new ClientError(`reading ${quoted(text)}`, 'no pin has that CID')
   if (pin.mode === 'direct')
     throw new ClientError('', `only the root block of ${quoted(text)} is pinned. Fix: pin all of it with "pin add"`)
+  // The peer gets only the CID at the end of the path.
+  if ([named?.name ?? pin.name, ...below].some((each) => privacyOf(each) === 'secret'))
+    throw new ClientError('', `${quoted(text)} may hold secrets, and is never published`)
   const name = below.length > 0 ? posix.basename(path) : (named?.name ?? pin.name)
-  const { rules, ...review } = await check(session, text, { path, name })
+  const { cid, isFolder, rules } = await describe(session, path)
   if (rules.problems.size > 0)
     throw new ClientError(
       '',
       `nothing was published: ${problemsText(rules.problems)}. Fix: correct that in a copy from "get", and publish the copy`,
     )
-  if (review.hidden !== undefined && !allowsHidden)
-    throw new ClientError(
-      '',
-      `nothing was published: ${quoted(text)} has hidden entries: ${escapeForTerminal(review.hidden)}. Fix: publish them too with --hidden, or publish the folder from the disk, which leaves them out`,
-    )
   const isPin = below.length === 0
-  return { cid: isPin ? root : review.cid, name, isFolder: review.isFolder, isPin, rules }
-}
-
-/** For content that is about to be served as the site `name`: refuses secrets, and names what is hidden or unchecked. */
-export async function reviewVersion(session: Session, name: string, path: string): Promise<void> {
-  const signal = AbortSignal.timeout(REVIEW_MS)
-  let review: Checked
-  try {
-    review = await check(session, name, { path, name: '' }, { signal })
-  } catch (err) {
-    if (!(err instanceof RestError) && !signal.aborted) throw err
-    return note(`warning: ${quoted(name)} was not checked for hidden files: ${escapeForTerminal(errorText(err))}`)
-  }
-  const { problems, notes } = review.rules
-  for (const text of notes) note(text)
-  if (problems.size > 0) note(`warning: ${problemsText(problems)}`)
-  if (review.hidden !== undefined)
-    note(`warning: the site serves the hidden entries of ${quoted(name)}: ${escapeForTerminal(review.hidden)}`)
-}
-
-/** Like `reviewVersion`, if the named pin has a site. The token may lack the scope to tell. */
-export async function reviewIfSite(session: Session, name: string, path: string): Promise<void> {
-  const sites = await requestsIfAny(session, name)
-    .then((found) => (found ? sitesOf(session, { account: found.account, name }) : []))
-    .catch((err: unknown) => {
-      if (err instanceof RestError) return []
-      throw err
-    })
-  if (sites.length > 0) await reviewVersion(session, name, path)
+  return { cid: isPin ? root : cid, name, isFolder, isPin, rules }
 }

@@ -23,9 +23,6 @@ export {
 } from './rest-client.ts'
 export { affectsAllPins, isTransportError, RestError } from './rest-error.ts'
 export {
-  privacyOf,
-  type Review,
-  reviewContent,
   shareArchiveUrl,
   shareUrl,
   startSharing,

@@ -24,8 +24,7 @@ import {
   resolveName,
   withStatus,
 } from '../../pin-names.ts'
-import { noteSites } from '../../publish/sites.ts'
-import { reviewIfSite } from '../../publish/stored.ts'
+import { hiddenConsent, hiddenFlag, noteSites, requireCheckIfSite } from '../../publish/sites.ts'
 import { similarName } from '../../similar-name.ts'
 import { requireAccounts } from '../../unknown-route.ts'
 import { waitForName } from '../../wait-for-name.ts'
@@ -84,6 +83,7 @@ $ ipfs-cluster-ctl pin versions dataset`
     follow: Flags.boolean({ description: 'Also pin the future versions of /ipns/KEY or /ipns/DOMAIN' }),
     ...pinByCidFlags,
     ...versionFlags,
+    ...hiddenFlag,
     ...addWaitFlags,
     wait: Flags.boolean({ char: 'w', description: 'Wait until the new version is pinned' }),
   }
@@ -91,13 +91,14 @@ $ ipfs-cluster-ctl pin versions dataset`
   async run(): Promise<void> {
     const { args, flags } = await this.parse(PinSet)
     const name = nameOf(args.name)
-    const options = pinOptionsArgument(flags, this.now())
+    const given = pinOptionsArgument(flags, this.now())
+    const options = { ...given, metadata: { ...given.metadata, ...hiddenConsent(flags.hidden) } }
     const session = await this.session(flags)
     const { client, out } = session
     const { path } = await resolveName(session, args.path ?? '', pathArgument)
     if (flags.wait) await requireReadScope(session, '--wait')
     const { keep, follow: follows } = flags
-    if (!follows) await reviewIfSite(session, name, path)
+    await requireCheckIfSite(session, name)
     const previous = follows ? undefined : await newestVersion(session, name)
     const call = requireAccounts(client.setNamedPin(name, path, options, { keep, follows }))
     const version = await (follows ? call.catch(explainEarlierRelease) : call)

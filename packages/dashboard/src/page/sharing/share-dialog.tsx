@@ -1,5 +1,5 @@
 import type { GatewayInfo, Share } from '@cluster/interface'
-import { cidUrl, type Review, reviewContent, shareArchiveUrl, shareUrl, startSharing } from '@cluster/rest-api/client'
+import { cidUrl, RestError, shareArchiveUrl, shareUrl, startSharing } from '@cluster/rest-api/client'
 import { useState } from 'preact/hooks'
 import { Icon } from '../components.tsx'
 import { ipfsPath } from '../content-path.ts'
@@ -21,33 +21,33 @@ type Content = Pick<Share, 'cid' | 'name'>
 
 interface Shareable {
   readonly gateway: GatewayInfo
-  readonly review: Review
+  readonly isFolder: boolean
   readonly share: Share | undefined
 }
 
 /** Returns a text if the content cannot be shared. */
-async function load({ cid, name }: Content, signal: AbortSignal): Promise<Shareable | string> {
+async function load({ cid }: Content, signal: AbortSignal): Promise<Shareable | string> {
   const gateway = await server.gateway({ signal })
   const use = gatewayUse(gateway, new URL(location.href))
   if (use !== 'link' && use !== 'frame') return pinTexts.gateway.unusable[use](gateway.url ?? '')
   if (cidUrl(gateway, cid) === undefined) return t.noLinks
-  const [review, shares] = await Promise.all([
-    reviewContent(server, { path: ipfsPath([cid]), name }, { signal }),
-    server.shares({ cid, signal }),
-  ])
-  const share = shares.find(isOwn)
-  if (review.refusal !== undefined && share === undefined) return `${titleOf({ cid, name })} ${review.refusal}.`
-  return { gateway, review, share }
+  const [isFolder, shares] = await Promise.all([isFolderAt(cid, signal), server.shares({ cid, signal })])
+  return { gateway, isFolder, share: shares.find(isOwn) }
 }
 
-const Links = ({ content, gateway, review, share }: Shareable & { content: Content }) => (
+async function isFolderAt(cid: string, signal: AbortSignal): Promise<boolean> {
+  for await (const { isFolder } of server.folder(ipfsPath([cid]), { signal, includesSelf: true })) return isFolder
+  return false
+}
+
+const Links = ({ content, gateway, isFolder, share }: Shareable & { content: Content }) => (
   <>
     <dl class="share-links">
       <dt>{t.link}</dt>
       <dd>
-        <PublicUrl url={shareUrl(gateway, content, !review.isFolder) ?? ''} />
+        <PublicUrl url={shareUrl(gateway, content, !isFolder) ?? ''} />
       </dd>
-      {review.isFolder && (
+      {isFolder && (
         <>
           <dt>{t.archive}</dt>
           <dd>
@@ -66,22 +66,24 @@ const Links = ({ content, gateway, review, share }: Shareable & { content: Conte
   </>
 )
 
-const Choices = ({ hidden }: Pick<Review, 'hidden'>) => (
+const Choices = ({ canExpire, hasHidden }: Record<'canExpire' | 'hasHidden', boolean>) => (
   <>
     <p>{t.intro}</p>
-    <Field name={t.expiry}>
-      <select name="expiry">
-        {Object.entries(t.expiries).map(([value, text]) => (
-          <option key={value} value={value}>
-            {text}
-          </option>
-        ))}
-      </select>
-    </Field>
-    {hidden !== undefined && (
+    {canExpire && (
+      <Field name={t.expiry}>
+        <select name="expiry">
+          {Object.entries(t.expiries).map(([value, text]) => (
+            <option key={value} value={value}>
+              {text}
+            </option>
+          ))}
+        </select>
+      </Field>
+    )}
+    {hasHidden && (
       <label class="share-consent">
-        <input type="checkbox" required />
-        {t.hidden(hidden)}
+        <input type="checkbox" name="hidden" required />
+        {t.hidden}
       </label>
     )}
   </>
@@ -89,7 +91,8 @@ const Choices = ({ hidden }: Pick<Review, 'hidden'>) => (
 
 async function createShare(cid: string, entered: FormData): Promise<Share> {
   const hours = HOURS[textIn(entered, 'expiry')]
-  await startSharing(server, cid, hours === undefined ? undefined : Date.now() + hours * HOUR_MS)
+  const expiresAt = hours === undefined ? undefined : Date.now() + hours * HOUR_MS
+  await startSharing(server, cid, { expiresAt, allowsHidden: entered.has('hidden') })
   const own = (await server.shares({ cid })).find(isOwn)
   if (own === undefined) throw new Error(t.notServed)
   return own
@@ -99,8 +102,9 @@ const ShareForm = ({ content, onClose, ...loaded }: Shareable & { content: Conte
   const [share, setShare] = useState(loaded.share)
   const [error, setError] = useState<unknown>(undefined)
   const [isBusy, setBusy] = useState(false)
-  const { isPublishedOnly } = loaded.gateway
-  const isNew = isPublishedOnly && share === undefined
+  const { isPublishedOnly = false } = loaded.gateway
+  const isNew = share === undefined
+  const hasHidden = error instanceof RestError && error.code === 'HIDDEN_ENTRIES'
   const submit = async (event: SubmitEvent & { currentTarget: HTMLFormElement }) => {
     event.preventDefault()
     if (isBusy) return
@@ -112,7 +116,11 @@ const ShareForm = ({ content, onClose, ...loaded }: Shareable & { content: Conte
   }
   return (
     <form onSubmit={submit}>
-      {isNew ? <Choices hidden={loaded.review.hidden} /> : <Links {...loaded} content={content} share={share} />}
+      {isNew ? (
+        <Choices canExpire={isPublishedOnly} hasHidden={hasHidden} />
+      ) : (
+        <Links {...loaded} content={content} share={share} />
+      )}
       {error !== undefined && <ErrorMessage class="plan bad" role="alert" error={error} />}
       <footer>
         {isPublishedOnly && share !== undefined && (
@@ -144,7 +152,7 @@ const ShareDialog = ({ content, onClose }: { content: Content; onClose: () => vo
   )
 }
 
-/** Opens a dialog that checks the content, creates its link and shows it. */
+/** Opens a dialog that creates the link of the content, and shows it. */
 export const ShareButton = ({ onChange, ...content }: Content & { onChange?: () => void }) => {
   const [isOpen, setOpen] = useState(false)
   if (!(may('read') && may('pin') && may('unpin'))) return null
