@@ -4,6 +4,7 @@ import { ROUTES } from '@cluster/rest-api/contract'
 import { EXIT, SilentExit } from './client-error.ts'
 import {
   adviceLines,
+  linkLines,
   NAMED,
   NOT_RECORDED,
   REQUESTED,
@@ -44,6 +45,14 @@ export class Tally {
   stillRequested = 0
   /** Number of removed pins whose content stays pinned as a version of a named pin. */
   stillNamed = 0
+  /** Number of shares, sites and takedowns that were left as they are. */
+  links = 0
+  hasChanged = false
+
+  /** The steps that leave an undo unfulfilled. Links count only if nothing else has changed. */
+  get skipped(): number {
+    return this.counts.expired + (this.hasChanged ? 0 : this.links)
+  }
 
   add(step: RestoredPin): void {
     const { change, what, error, operation, isUnderReplicated } = step
@@ -54,6 +63,8 @@ export class Tally {
     this.stillRequested += Number(change === 'remove' && what === REQUESTED && error === '')
     this.stillNamed += Number(change === 'remove' && what === NAMED && error === '')
     this.lacksUndo ||= change === 'remove' && what === 'no undo'
+    this.links += Number(step.keepsLink === true)
+    this.hasChanged ||= change !== 'keep'
     this.operation ??= operation
     this.isUndoable ||= change === 'change' || change === 'remove'
     if (error !== '') this.counts.failed++
@@ -88,7 +99,7 @@ export interface StepsOptions {
   readonly isAccount?: boolean
   /** Whether a real run, too, prints the steps that keep or change something. */
   readonly listsConflicts?: boolean
-  /** Whether a pin that is skipped as expired fails the command too. */
+  /** Whether the command also fails if it skips a pin as expired, or could only have changed links. */
   readonly needsAll?: boolean
   summary(counts: StepCounts): string
   /** Counts the failures that are not among the steps, such as invalid lines. It is called after the last step. */
@@ -145,8 +156,9 @@ export async function printSteps(
           : [summary(counts)]),
         ...recordLines(tally, isDryRun),
         ...adviceLines(counts),
+        ...linkLines(tally.links),
         ...(operation ? [undoHint(operation)] : []),
       ].join('\n'),
     )
-  if (counts.failed + Number(needsAll) * counts.expired > 0) throw new SilentExit(EXIT.client)
+  if (counts.failed + Number(needsAll) * tally.skipped > 0) throw new SilentExit(EXIT.client)
 }

@@ -62,6 +62,26 @@ it('restores a backup on a stopped peer after printing the changes', async () =>
   expect(await pins()).toEqual([`${A} a`, `${B} b`])
 })
 
+it('takes revoked tokens and links from the state that it replaces, and from the backup only after a loss', async () => {
+  const { restore, peer, session } = stoppedPeer()
+  const state = async () => (await Array.fromAsync(storedStateOf(await peer(), session.logger).lines())).join('')
+  const line = (value: object) => `${JSON.stringify(value)}\n`
+  const account = line({ account: { name: 'alice', createdAt: 1, quota: {} } })
+  const token = {
+    id: 'a'.repeat(16),
+    account: 'alice',
+    hash: 'b'.repeat(64),
+    label: '',
+    scopes: ['read'],
+    createdAt: 1,
+  }
+  const shared = (cid: string) => line({ cid, metadata: { 'pin-published': cid } })
+  await restore([account, line({ token: { ...token, revokedAt: 2 } }), lineOf(A, 'a'), shared(B)])
+  await restore([account, line({ token }), shared(A), lineOf(B, 'b')])
+  expect(await state()).toContain('"revokedAt":2')
+  expect((await state()).match(/"pin-published":"\w+"/g)).toEqual([`"pin-published":"${B}"`])
+})
+
 it('an export does not overwrite a backup from before the data was replaced', async () => {
   const { folder, restore, peer } = stoppedPeer()
   const exportAgain = async () => assertNotCleaned((await peer()).config, join(folder, 'backup'), true)

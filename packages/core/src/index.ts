@@ -73,6 +73,7 @@ export { Ballast, type DiskSpace, diskSpaceOf, releaseBallastToOpen } from './ca
 export { LevelSizeStore } from './capacity/level-size-store.ts'
 export type { SizeStore, StoredSize } from './capacity/size-store.ts'
 export { measureSpace } from './capacity/space.ts'
+export { withLinkOf } from './common/merged-options.ts'
 export { type PeerMethods, peerMethods } from './common/rpc/methods.ts'
 export { createRemotePeers } from './common/rpc/rpc-remote-peers.ts'
 export type { SuppliedLocalPeer as LocalPeer, SuppliedRemotePeers as RemotePeers } from './common/rpc/supplied.ts'

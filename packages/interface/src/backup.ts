@@ -78,7 +78,7 @@ export interface RestoreOptions extends BulkOptions {
 export interface RestoredPin {
   readonly cid: CidText
   readonly name: string
-  /** `keep`: nothing is done, because the pin is not in the backup or has expired, or there is nothing to unpin. */
+  /** `keep`: nothing is done, because the pin is not in the backup, has expired or keeps its options, or there is nothing to unpin. */
   readonly change: 'add' | 'change' | 'remove' | 'keep'
   /**
    * Details about the step. For `change`: the comma-separated names of the pin options that differ. For an expired pin:
@@ -99,6 +99,8 @@ export interface RestoredPin {
   readonly operation?: string
   /** Set if the pin was restored although fewer peers are available than its minimum replication factor. */
   readonly isUnderReplicated?: true
+  /** Set by an undo or a restore that has left a share, a site or a takedown as it is, although it differed before. */
+  readonly keepsLink?: true
   /**
    * Set by an undo with `checksContent`, unless a peer has the content. `gone`: no peer has all of it. `unknown`: only a
    * peer that cannot be asked may have it. `unchecked`: a peer that may have it does not support the check.

@@ -29,13 +29,14 @@ interface AccountReader<Line> {
 }
 
 /**
- * Yields the pins of a backup in file order. Throws BACKUP_DAMAGED; a checksum mismatch is detected only at the end.
+ * Yields the pins of a backup in file order, and returns its trailer. Throws BACKUP_DAMAGED; a checksum mismatch is
+ * detected only at the end.
  */
 export async function* pinsOfBackup<Line>(
   bytes: AsyncIterable<Uint8Array>,
   file: string,
   accounts?: AccountReader<Line>,
-): AsyncGenerator<readonly Pin[]> {
+): AsyncGenerator<readonly Pin[], BackupTrailer | undefined> {
   const reader = new PinTextReader({ file, withAccounts: accounts !== undefined })
   const pinsOf = async (read: () => readonly Uint8Array[]): Promise<readonly Pin[]> => {
     const pins: Pin[] = []
@@ -53,6 +54,11 @@ export async function* pinsOfBackup<Line>(
     if (lines.length > 0) await accounts?.take(lines)
     return pins
   }
-  for await (const chunk of checked(bytes, file)) yield await pinsOf(() => reader.read(chunk))
+  let trailer: BackupTrailer | undefined
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    trailer = yield* checked(bytes, file)
+  }
+  for await (const chunk of chunks()) yield await pinsOf(() => reader.read(chunk))
   yield await pinsOf(() => reader.end())
+  return trailer
 }

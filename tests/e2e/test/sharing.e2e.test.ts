@@ -58,17 +58,16 @@ describe('with one of three peers off, ctl', () => {
     expect(await peer.ctlOk('pin', 'ls', cid)).toMatch(/Brief ü.docx.*Exp: ∞/)
   })
 
-  it('says when an undo or a restore brings back a link that was stopped', async () => {
+  it('says that an undo and a restore leave a stopped link as it is', async () => {
     const cid = await store('minutes', ['may.txt'])
     const backup = join(cluster.folder, 'pins.backup')
-    const isAgain = { code: 0, stderr: expect.stringContaining(`"minutes" is public again`) }
+    const stdout = expect.stringContaining('Shares, sites and takedowns stay as they are')
     await peer.ctlOk('publish', '--stored', 'minutes')
     await peer.ctlOk('backup', backup)
     await peer.ctlOk('sites', 'rm', cid)
-    expect(await ctl('undo', 'minutes')).toMatchObject(isAgain)
-    await peer.ctlOk('sites', 'rm', cid)
-    expect(await ctl('restore', backup)).toMatchObject(isAgain)
-    await peer.ctlOk('sites', 'rm', cid)
+    expect(await ctl('undo', 'minutes')).toMatchObject({ code: 1, stdout })
+    expect(await ctl('restore', backup)).toMatchObject({ code: 0, stdout })
+    expect(await peer.ctlOk('sites', 'ls', '--all')).not.toContain(cid)
   })
 
   it('serves no secret through "pin set" and "sites add", in either order', async () => {

@@ -15,13 +15,15 @@ import {
   restoreSummary,
   unheldWarning,
 } from '../format/restored.ts'
-import { notingPublications } from '../publish/shares.ts'
 import { printSteps, Tally } from '../steps.ts'
 import { isUnknownRoute, requireRoute } from '../unknown-route.ts'
 import { BaseCommand } from './base-command.ts'
 
 /** Maximum number of removals listed in the confirmation prompt. */
 const MAX_LISTED = 10
+
+/** The `what` of the pins in a backup that a restore does not add. */
+const LEFT_OUT: readonly string[] = ['expired', 'a site', 'a takedown']
 
 const PINS_ONLY =
   'A backup has pins, not content: the peers must still have it, or fetch it. "health" shows whether they do'
@@ -30,9 +32,11 @@ export class Restore extends BaseCommand {
   static override summary = 'Restore the pinset of the running cluster from a backup'
   static override description = `
 This command reads a backup made by "ipfs-cluster-ctl backup" from a file, a pipe, or
-standard input ("-"), and verifies it completely first. Missing pins are added, and
-pins whose options differ are reverted. Accounts, tokens and pin requests are
-restored too.
+standard input ("-"), and verifies it completely first. Missing pins are added. A pin
+that exists keeps its name and metadata, and gets the later expiry and the higher
+replication. Accounts, tokens and pin requests are restored too. Revoked tokens stay
+revoked. Shares, sites and takedowns stay as they are, except in a new cluster, which
+gets those of the backup.
 
 Pins that are not in the backup are kept, unless --remove is given. On a terminal, the
 command then shows the plan and asks for confirmation. "ipfs-cluster-ctl undo" restores
@@ -66,11 +70,11 @@ content is replicated, except for pins that have expired or that --merge leaves 
     'wait-timeout': impliedWaitFlag,
     'replication-min': Flags.integer({
       aliases: ['rmin'],
-      description: 'Override the minimum replication factor of every restored pin, unless it is -1',
+      description: 'Override the minimum replication factor of every added pin, unless it is -1',
     }),
     'replication-max': Flags.integer({
       aliases: ['rmax'],
-      description: 'Override the maximum replication factor of every restored pin, unless it is -1',
+      description: 'Override the maximum replication factor of every added pin, unless it is -1',
     }),
   }
   static override strict = true
@@ -107,7 +111,8 @@ content is replicated, except for pins that have expired or that --merge leaves 
       async function* steps() {
         for await (const step of client.restore(input.read(), { ...options, maxRemovals })) {
           hasAdded ||= step.change === 'add' && step.error === ''
-          if (waits && step.change === 'keep' && step.what !== '') skipped.add(step.cid)
+          if (waits && step.change === 'keep' && (flags.merge ? step.what !== '' : LEFT_OUT.includes(step.what)))
+            skipped.add(step.cid)
           yield step
         }
       }
@@ -119,7 +124,7 @@ content is replicated, except for pins that have expired or that --merge leaves 
       if (hasAdded && !isDryRun && !waits) process.stderr.write(`${PINS_ONLY}\n`)
     }
     // Go peers and release 0.0.0 cannot restore, and releases before 1.2.0 cannot merge.
-    await requireRoute(`does not support restore${flags.merge ? ' --merge' : ''}`, notingPublications(session, restore))
+    await requireRoute(`does not support restore${flags.merge ? ' --merge' : ''}`, restore())
     if (!waits) return
     const { waitForContent } = await import('../restored-content.ts')
     await waitForContent(client, input.read(), { skipped, timeoutMs: flags['wait-timeout'] ?? 0 })

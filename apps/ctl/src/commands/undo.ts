@@ -8,7 +8,6 @@ import { countOf } from '../format/human.ts'
 import { type StepCounts, undoSummary, VERSION } from '../format/restored.ts'
 import { entriesOf } from '../history-names.ts'
 import { lookUp, quoted, suggestName } from '../pin-names.ts'
-import { notingPublications } from '../publish/shares.ts'
 import { printSteps } from '../steps.ts'
 import { NO_HISTORY, requireRoute } from '../unknown-route.ts'
 import { BaseCommand, type Session } from './base-command.ts'
@@ -22,6 +21,7 @@ export class Undo extends BaseCommand {
   static override description = `
 This command restores the pins of one operation from "ipfs-cluster-ctl history", with
 all their options and shards. It removes nothing: pins that the operation added are kept.
+It leaves shares, sites and takedowns as they are. An expiry that has passed does not return.
 A name or a CID stands for the latest operation that removed or changed that pin.
 
 Garbage collection may have deleted the content since. The command asks the peers, and
@@ -29,8 +29,8 @@ lists each pin whose content is gone, or can only be on a peer that does not res
 That can take as long as reading the content. Go peers and releases up to 1.1.0 cannot
 check theirs, which causes only a warning.
 
-The exit code is 0 only if every pin of the operation is back: none has failed, has expired,
-is missing from the history or is listed for its content.
+The exit code is 0 only if every pin of the operation is back: none has failed, is missing
+from the history or is listed for its content. It is 1 if the operation has only changed links.
 
 $ ipfs-cluster-ctl undo photos`
   static override argsUsage = '<operation|Name|CID>'
@@ -66,7 +66,7 @@ async function undo(session: Session, text: string, isDryRun: boolean): Promise<
   const note = (count: number, rest: string) =>
     count > 0 && process.stderr.write(`The content of ${countOf(count, 'pin')} ${rest}\n`)
   try {
-    await notingPublications(session, () => printSteps(steps(), out, { isDryRun, summary, needsAll: true }))
+    await printSteps(steps(), out, { isDryRun, summary, needsAll: true })
   } finally {
     const waiting =
       ' Such a pin is listed again, and waits for its content: add the same files again, or remove it with "pin rm".'

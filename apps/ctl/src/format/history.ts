@@ -24,6 +24,9 @@ const operationLine = ({ operation, time, command, user, ...rest }: OperationInf
     ...stateOf(rest),
   ].join(' | ')
 
+const overwriteText = (command: string): string =>
+  command === 'share' || command === 'unshare' ? `${command}d` : 'overwritten'
+
 const namesText = ({ names = [], hasMoreNames }: OperationSummary): string =>
   `${names.join(', ')}${hasMoreNames ? ' and more' : ''}`
 
@@ -58,8 +61,8 @@ const DETAILS: readonly Column<OperationInfo>[] = [
   { header: 'KEPT UNTIL', cell: keptCell, isRare: true },
 ]
 
-const changesCell = ({ unpinned, overwritten }: OperationSummary): string =>
-  Object.entries({ unpinned, overwritten })
+const changesCell = ({ command, unpinned, overwritten }: OperationSummary): string =>
+  Object.entries({ unpinned, [overwriteText(command)]: overwritten })
     .flatMap(([change, count]) => (count > 0 ? [`${count} ${change}`] : []))
     .join(', ')
 
@@ -76,6 +79,10 @@ export const entryColumns = (of: 'operation' | 'pin'): readonly Column<HistoryEn
   ...(of === 'pin' ? [OPERATION, TIME] : []),
   { header: 'CID', cell: ({ pin }) => pin.cid, isOptional: of === 'pin' },
   { header: 'NAME', cell: ({ pin }) => pin.name, isText: true, isRare: true },
-  { header: 'CHANGE', cell: ({ change }) => (change === 'unpin' ? 'unpinned' : 'overwritten'), isText: true },
+  {
+    header: 'CHANGE',
+    cell: ({ change, command }) => (change === 'unpin' ? 'unpinned' : overwriteText(command)),
+    isText: true,
+  },
   ...(of === 'pin' ? DETAILS : [TIME, ...DETAILS].map((column) => ({ ...column, isOptional: true }))),
 ]

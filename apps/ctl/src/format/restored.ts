@@ -46,7 +46,7 @@ export function restoreSummary({ time, pins }: BackupTrailer, counts: StepCounts
     `${countOf(pins, 'pin')} in the backup of ${escapeForTerminal(time)}: ${add} ${toBe}added`,
     `${change} ${toBe}changed`,
     `${remove} ${toBe}removed`,
-    ...ifAny(keep, `${keep} kept (not in the backup)`),
+    ...ifAny(keep, `${keep} kept (not in the backup, or changed since)`),
     ...ifAny(failed, `${failed} failed`),
   ].join(', ')
 }
@@ -97,9 +97,15 @@ export const adviceLines = ({ expired, under_replicated: underReplicated }: Step
   ),
   ...ifAny(
     underReplicated,
-    `Under-replicated because the cluster has too few peers: ${countOf(underReplicated, 'pin')}. Add peers, or lower the replication factors with "restore --rmin N --rmax N".`,
+    `Under-replicated because the cluster has too few peers: ${countOf(underReplicated, 'pin')}. Add peers, or lower the replication factors with "pin edit --replication N".`,
   ),
 ]
+
+export const linkLines = (count: number): readonly string[] =>
+  ifAny(
+    count,
+    `Shares, sites and takedowns stay as they are, although ${count} differed. To change them, use "publish", "sites" or "denylist".`,
+  )
 
 export const NOT_RECORDED =
   'warning: the contacted peer or the leader keeps no history, so there is no undo, and unpinned content can be garbage-collected immediately'

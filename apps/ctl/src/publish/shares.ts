@@ -1,12 +1,11 @@
 /** Content that is published by its CID. */
 
 import { type GatewayInfo, nanosOf, type Share } from '@cluster/interface'
-import { RestError, shareArchiveUrl, stopSharing } from '@cluster/rest-api/client'
+import { shareArchiveUrl, stopSharing } from '@cluster/rest-api/client'
 import { ClientError } from '../client-error.ts'
 import type { Session } from '../commands/base-command.ts'
 import { escapeForTerminal } from '../format/escape.ts'
 import { shellWord } from '../format/shell.ts'
-import { addressText } from '../format/sites.ts'
 import { localTime } from '../format/time.ts'
 import { quoted } from '../pin-names.ts'
 import { isUnknownRoute } from '../unknown-route.ts'
@@ -37,35 +36,6 @@ export async function noteShare(
   const end = Math.max(...ends)
   const until = end < Infinity ? `${localTime(nanosOf(end))} UTC, or until ` : ''
   note(`The link works until ${until}you run "sites rm ${escapeForTerminal(share.cid)}".`)
-}
-
-/** The address and the name of all that is public. Empty if the caller cannot tell, or if every pin is served. */
-async function publicNames({ client }: Session): Promise<ReadonlyMap<string, string>> {
-  try {
-    if (!(await client.gateway()).isPublishedOnly) return new Map()
-    const [sites, shares] = await Promise.all([client.sites(), client.shares({})])
-    return new Map([
-      ...sites.map((site) => [addressText(site), site.name ?? ''] as const),
-      ...shares.map(({ cid, name }) => [cid, name] as const),
-    ])
-  } catch (err) {
-    if (err instanceof RestError) return new Map()
-    throw err
-  }
-}
-
-/** Runs a change that brings back earlier pins, whose options may publish them, and names what has become public. */
-export async function notingPublications(session: Session, change: () => Promise<void>): Promise<void> {
-  const before = await publicNames(session)
-  try {
-    await change()
-  } finally {
-    for (const [address, name] of await publicNames(session))
-      if (!before.has(address))
-        note(
-          `warning: ${quoted(name || address)} is public again. To take it offline, run "sites rm ${escapeForTerminal(address)}"`,
-        )
-  }
 }
 
 /** The shares with this name, CID or URL. */

@@ -19,13 +19,14 @@ import type { LoadedPeer } from '../daemon/load-peer.ts'
 import { during } from '../failure.ts'
 import { confirm } from '../prompt.ts'
 import { hasAccounts } from '../upgrade/accounts-marker.ts'
+import { CarriedOver } from './carried-over.ts'
 import { withRequestFactors } from './request-factors.ts'
 import { type Factors, isSkipped, RestoreNotes, withFactors, withoutExpired } from './restored-pins.ts'
 import { storedStateOf } from './stored-state.ts'
 import { withStoppedPeer } from './with-peer.ts'
 
 const ACCOUNTS_NOTE =
-  'accounts, tokens and pin requests are replaced too: those that the backup lacks are removed. Requests that have expired are restored without their expiry. Tokens that were revoked after the backup become valid again: check `ipfs-cluster-ctl tokens ls`'
+  'accounts, tokens and pin requests are replaced too: those that the backup lacks are removed. Requests that have expired are restored without their expiry.'
 
 export interface RestoreCommand {
   session: Session
@@ -50,32 +51,43 @@ export async function runRestore(command: RestoreCommand): Promise<void> {
     throw new UsageError('cannot prompt for confirmation while reading the backup from stdin. Fix: add --force')
   const { pins, time, format } = await during('reading the backup', () => checkBackup(backup.read(), backup.name))
   await withStoppedPeer(session, say, async (peer) => {
-    const summary = await during('reading the backup', () => preview(command, peer, backup))
+    const carried = new CarriedOver()
+    const summary = await during('reading the backup', () => preview(command, peer, backup, carried))
     output.write(`the backup of ${time} has ${pins} pins${summary.join('\n')}\n`)
     if (format === BACKUP_FORMAT_WITH_ACCOUNTS || hasAccounts(peer.config)) output.write(`${ACCOUNTS_NOTE}\n`)
     if (isDryRun) return
     const question = 'The pinset (state) of this peer will be replaced. Continue? [y/n]:'
     if (!session.force && !(await confirm(input, output, question)))
       throw new UsageError('not confirmed: nothing was restored. In a script, add --force')
-    const next = await during('restoring state', () => storedStateOf(peer, logger).restore(recordsOf(backup, factors)))
+    const next = await during('restoring state', () =>
+      storedStateOf(peer, logger).restore(carried.into(recordsOf(backup, factors))),
+    )
     logger.info(`state restored: ${pins} pins. ${next}`)
   })
 }
 
 /** Returns the lines of the summary. In a dry run, also prints each change. */
-async function preview(command: RestoreCommand, peer: LoadedPeer, backup: Rereadable): Promise<readonly string[]> {
+async function preview(
+  command: RestoreCommand,
+  peer: LoadedPeer,
+  backup: Rereadable,
+  carried: CarriedOver,
+): Promise<readonly string[]> {
   const { session, isDryRun, factors, output } = command
   const wanted = async function* (notes: RestoreNotes) {
     for await (const read of pinsOfBackup(backup.read(), backup.name)) {
       const pins = factors === undefined ? read : read.map((pin) => withFactors(pin, factors))
       notes.count(pins)
-      yield pins.filter((pin) => !isSkipped(pin, systemClock.now()))
+      yield pins
+        .filter((pin) => !isSkipped(pin, systemClock.now()) && !carried.decides(pin))
+        .map((pin) => carried.withLink(pin))
     }
   }
   try {
+    await carried.read(currentRecords(peer, session.logger, true))
     const notes = new RestoreNotes(systemClock.now())
     const counts = { added: 0, changed: 0, removed: 0 }
-    for await (const { what, line } of planOf(currentPins(peer, session.logger), wanted(notes))) {
+    for await (const { what, line } of planOf(currentPins(peer, session.logger, carried), wanted(notes))) {
       counts[what]++
       if (isDryRun) output.write(`${line}\n`)
     }
@@ -127,8 +139,12 @@ async function* planOf(now: AsyncIterable<readonly Pin[]>, backup: AsyncIterable
   }
 }
 
-async function* currentPins(peer: LoadedPeer, logger: Logger): AsyncGenerator<readonly Pin[]> {
-  const reader = new PinTextReader({ file: 'the current state' })
-  for await (const text of storedStateOf(peer, logger).lines())
-    yield reader.read(Buffer.from(text)).map((record) => decodePinRecord(record))
+async function* currentRecords(peer: LoadedPeer, logger: Logger, withAccounts: boolean) {
+  const reader = new PinTextReader({ file: 'the current state', withAccounts })
+  for await (const text of storedStateOf(peer, logger).lines()) yield reader.read(Buffer.from(text))
+}
+
+async function* currentPins(peer: LoadedPeer, logger: Logger, carried: CarriedOver): AsyncGenerator<readonly Pin[]> {
+  for await (const records of currentRecords(peer, logger, false))
+    yield records.map((record) => decodePinRecord(record)).filter((pin) => !carried.decides(pin))
 }

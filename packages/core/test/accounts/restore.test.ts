@@ -68,7 +68,7 @@ it('only an administrator can undo what a restore or a removal did to a quota', 
 
 it("the administrator's history lists operations that have changed no pin", async () => {
   const { cluster, alice, backup } = await filled()
-  await alice.pin(pinOf(b, { name: 'renamed' }))
+  await flat(alice.editPins?.({ cids: [a] }, { metadata: { k: null } }))
   await flat(cluster.restore(once(backup), ROOT))
   await account(cluster, 'empty')
   await cluster.accounts.remove('empty', ROOT)
@@ -153,10 +153,11 @@ it('a restore brings back the versions of a named pin, in their order, and relea
   await until(async () => expect(await versions()).toEqual([c, b, a]))
   await set(a, 3)
   await flat(cluster.restore(once(backup), { ...ROOT, removesOthers: true }))
-  expect(await versions()).toEqual([b, a])
-  await set(c)
-  expect(await versions()).toEqual([c, b])
-  await until(async () => expect(await cidsOf(cluster)).toEqual([b, c].sort()))
+  // The rollback to `a` is later than the backup, and stands.
+  expect(await versions()).toEqual([a, b])
+  await set(c, 2)
+  expect(await versions()).toEqual([c, a])
+  await until(async () => expect(await cidsOf(cluster)).toEqual([a, c].sort()))
 })
 
 it('old history entries are dropped', async () => {

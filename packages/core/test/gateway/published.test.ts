@@ -82,14 +82,9 @@ describe('a CID', () => {
     expect((await api.pinGet(cid)).metadata).not.toHaveProperty(PinKey.published)
   })
 
-  it('stays published as the target of a pin update, but not through the undo of its publication', async () => {
-    const { cluster, open, download } = await setUp()
+  it('stays published as the target of a pin update', async () => {
+    const { cluster, download } = await setUp()
     await cluster.pin(pinOf(`${page}`, { metadata: { [PinKey.published]: `${page}` } }))
-    await cluster.pin(pinOf(cid))
-    await flat(cluster.editPins({ cids: [cid] }, { metadata }))
-    const [{ operation = '' } = {}] = await cluster.operations({ limit: 1 })
-    await flat(cluster.undo(operation))
-    await expect(open(root)).rejects.toMatchObject(NOT_FOUND)
     await cluster.pin(pinOf(cid, { metadata }))
     await cluster.pin(pinOf(cid, { pinUpdate: `${page}` }))
     await download(root)

@@ -108,8 +108,8 @@ it('blocks the path of a site that cannot be read, and fails until it has the fi
   expect(blocked(...paths)).toEqual(paths)
 })
 
-it.each([false, true])('the records of release 1.1.0 go and return together; repeated: %s', async (isRepeated) => {
-  const { cluster, takedowns, serve, deploy, blocked } = await setUp()
+it.each([false, true])('the records of release 1.1.0 go together; repeated: %s', async (isRepeated) => {
+  const { takedowns, serve, deploy, blocked } = await setUp()
   const { root } = await deploy({ leak: 'secret' })
   // Without a site, each record has only the fields of that release.
   const unrelated = [`${root}/other`, '/ipns/example.com/leak']
@@ -121,9 +121,6 @@ it.each([false, true])('the records of release 1.1.0 go and return together; rep
   expect(blocked(...paths)).toEqual(paths)
   await takedowns.unblock(`${WWW}/leak`)
   expect(blocked(...paths)).toEqual(unrelated)
-  const [{ operation = '' } = {}] = await cluster.operations({ limit: 1 })
-  await flat(cluster.undo(operation))
-  expect(blocked(...paths)).toEqual(paths)
 })
 
 it('a host is also a subdomain of the longest domain', () =>

@@ -5,9 +5,7 @@ import {
   pinOf,
   type SiteAddress,
   type SiteDetails,
-  storedPinJson,
 } from '@cluster/interface'
-import { withTrailer } from '@cluster/runtime/backup'
 import { eventually } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { recordCid } from '../../src/services/gateway/records.ts'
@@ -118,9 +116,8 @@ describe('a site', () => {
     await cluster.sites.set({ name: 'blog' })
     const record = await cluster.pinGet(recordCid('site', 'subdomain blog'))
     const { listings, since, ...fields } = record.metadata
-    const line = `${storedPinJson({ ...record, metadata: fields })}\n`
-    const backup = withTrailer(ReadableStream.from([line]), { cluster: null, index: 1, time: new Date().toISOString() })
-    await flat(cluster.restore(once((await Array.fromAsync(backup)).join('')), ROOT))
+    await cluster.sites.remove(BLOG)
+    await cluster.pin({ ...record, metadata: fields })
     aheadMs = 2_000
     await deploy(c)
     const site = await details(BLOG)
@@ -158,7 +155,7 @@ describe('a site', () => {
     await account(cluster, 'alice')
     const granted = await cluster.sites.grant(host, 'alice')
     const results = await flat(cluster.restore(once(await backupOf(old.cluster)), ROOT))
-    expect(results).toContainEqual(expect.objectContaining({ error: expect.stringContaining('another account') }))
+    expect(results).toContainEqual(expect.objectContaining({ change: 'keep', what: 'a site' }))
     expect(await cluster.sites.list()).toEqual([granted])
   })
 
@@ -238,7 +235,7 @@ describe('an account', () => {
     await alice.set({ name: 'site-0', hasListings: true })
   })
 
-  it('loses its sites when it is removed, gets them back by an undo, and leaves none to its successor', async () => {
+  it('loses its sites when it is removed, does not get them back by an undo, and leaves none to its successor', async () => {
     const { cluster, served, deploy } = await setUp()
     const alice = sitesOf(await account(cluster, 'alice'))
     await deploy(a, 'alice')
@@ -247,6 +244,8 @@ describe('an account', () => {
     const { operation } = await cluster.accounts.remove('alice', { isForced: true })
     expect([await served(site), await cluster.sites.list()]).toEqual([undefined, []])
     await flat(cluster.undo(operation, ROOT))
+    expect(await served(site)).toBeUndefined()
+    await alice.set({ name: 'blog' })
     expect(await served(site)).toBe(a)
 
     await cluster.accounts.remove('alice', { isForced: true })

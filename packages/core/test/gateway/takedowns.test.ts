@@ -315,16 +315,17 @@ describe('records', () => {
     expect([await cluster.takedowns.list(), await blocked(cluster)]).toEqual([[], []])
   })
 
-  it('come back with a restore or an undo', async () => {
+  it('stay as they are through a restore and an undo, and come back in a new cluster', async () => {
     const { cluster } = await filled()
-    const [takedowns, backup] = [await cluster.takedowns.list(), await backupOf(cluster)]
+    const [former, backup] = [await cluster.takedowns.list(), await backupOf(cluster)]
     await cluster.takedowns.block(a, { reason: 'changed' })
     await cluster.takedowns.removeList('abuse')
-    expect((await flat(cluster.restore(once(backup), ROOT))).map(({ error }) => error)).toEqual(['', ''])
+    const takedowns = await cluster.takedowns.list()
+    for (const { operation } of await cluster.operations()) await flat(cluster.undo(operation))
+    expect(await flat(cluster.restore(once(backup), ROOT))).toMatchObject([{ keepsLink: true }, { keepsLink: true }])
     expect(await cluster.takedowns.list()).toEqual(takedowns)
-    await cluster.takedowns.unblock(a)
-    const [{ operation = '' } = {}] = await cluster.operations({ limit: 1 })
-    await flat(cluster.undo(operation))
-    expect(await blocked(cluster)).toEqual([A, B])
+    const next = await virtualPeer()
+    await flat(next.cluster.restore(once(backup), ROOT))
+    expect(await next.cluster.takedowns.list()).toEqual(former)
   })
 })

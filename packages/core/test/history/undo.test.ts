@@ -418,6 +418,7 @@ describe('a bulk change', () => {
     expect(await restore(small, backup, { isDryRun: true })).toMatchObject([step])
     expect(await restore(small, backup)).toMatchObject([step])
     expect(await pinset(small)).toMatchObject([{ replicationFactorMin: 3, allocations: [small.ids[0]] }])
+    await small.run(small.at(0).cluster.unpin(a))
     await restore(small, backup, { replicationMax: 1 })
     expect(await pinset(small)).toMatchObject([{ replicationFactorMin: 1, replicationFactorMax: 1 }])
   })

@@ -49,16 +49,16 @@ it('a backup contains all pins with their options, and its log index', async () 
 })
 
 describe('restoring', () => {
-  it('adds and reverts pins, and keeps or removes those that are not in the backup', async () => {
+  it('adds and completes pins, and keeps or removes those that are not in the backup', async () => {
     world = await World.start(1)
     const { cluster } = world.first
     for (const cid of [a, b, c]) await cluster.pin(pinOf(cid, { name: 'old' }))
     const backup = await backupOf(world.first)
     await cluster.unpin(a)
-    await cluster.pin(pinOf(b, { name: 'new', metadata: { k: 'v' } }))
+    await cluster.pin(pinOf(b))
     await cluster.pin(pinOf(d))
     const added = [a, 'add', '']
-    const changed = [b, 'change', 'name, metadata']
+    const changed = [b, 'change', 'name']
     const before = await pinsOf(world.first)
     expect(await restore(world.first, backup, { isDryRun: true, removesOthers: true })).toEqual(
       [added, changed, [d, 'remove', '']].sort(),
@@ -107,7 +107,7 @@ describe('restoring', () => {
     expect(timestamp).toBe(pin.timestamp)
   })
 
-  it('reports failed pins and continues, and skips expired pins', async () => {
+  it('leaves a recursive pin recursive, and skips expired pins', async () => {
     world = await World.start(1)
     const { cluster } = world.first
     await cluster.pin(pinOf(a, { mode: 'direct' }))
@@ -119,7 +119,7 @@ describe('restoring', () => {
     world.setAheadMs = 2 * 3_600_000
     const done = await restore(world.first, backup)
     expect(done).toContainEqual([b, 'add', ''])
-    expect(done).toContainEqual([a, 'change', 'mode'])
+    expect(done).toContainEqual([a, 'keep', 'mode'])
     expect(done).toContainEqual([c, 'keep', 'expired'])
     expect(done).toHaveLength(3)
     await expect(cluster.pinGet(c)).rejects.toMatchObject({ code: 'PIN_NOT_FOUND' })

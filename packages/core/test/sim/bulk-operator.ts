@@ -24,6 +24,20 @@ function someCommand({ random }: World) {
   return { kind, flaw }
 }
 
+/** A restore leaves a pin that exists its name and its metadata, and does not lower its replication. */
+function outcomeOf(kind: string, input: Pinset, before: Pinset): Pinset {
+  if (kind === 'mirror') return input
+  const higher = (a: number, b: number) => (Math.min(a, b) < 0 ? -1 : Math.max(a, b))
+  const merged = (pin: Pin, had = pin): Pin => ({
+    ...pin,
+    name: had.name || pin.name,
+    metadata: { ...pin.metadata, ...had.metadata },
+    replicationFactorMin: higher(pin.replicationFactorMin, had.replicationFactorMin),
+    replicationFactorMax: higher(pin.replicationFactorMax, had.replicationFactorMax),
+  })
+  return new Map([...input].map(([cid, pin]) => [cid, merged(pin, before.get(cid))]))
+}
+
 /**
  * Runs backups, restores, mirrors, undos and purges under faults. Only one command runs at a time, and all faults are
  * ended after each command, so that every change of the pinset can be attributed to one command.
@@ -84,7 +98,7 @@ export class BulkOperator {
         if (optionsOf(pin) !== optionsOf(before.get(cid))) world.violate('bulk', `a damaged input has changed ${cid}`)
     } else if (flaw === 'cutList') world.count('cutLists')
     else if (isDone && input.pins.size > 0) {
-      this.#requirePins('bulk', kind, after, input.pins)
+      this.#requirePins('bulk', kind, after, outcomeOf(kind, input.pins, before))
       for (const cid of removable) if (after.has(cid)) world.violate('bulk', `${kind} succeeded, but ${cid} stays`)
     }
 

@@ -81,7 +81,8 @@ const UndoDialog = ({ summary, onClose }: { summary: OperationSummary; onClose: 
   )
 }
 
-const effectOf = ({ unpinned, overwritten }: OperationSummary): string =>
+const effectOf = ({ command, unpinned, overwritten }: OperationSummary): string =>
+  t.links[command] ||
   [unpinned > 0 && t.unpinned(unpinned), overwritten > 0 && t.overwritten(overwritten)].filter(Boolean).join(', ') ||
   t.other
 
@@ -130,7 +131,7 @@ export const HistoryPage = () => {
                 type="button"
                 class="button"
                 aria-label={t.undoOf(summary.operation)}
-                disabled={summary.isUndone}
+                disabled={summary.isUndone || summary.command in t.links}
                 onClick={() => setChosen(summary)}
               >
                 {t.undo}
@@ -164,9 +165,9 @@ export const PinHistory = ({ cid, pin }: { cid: string; pin: Pin | undefined }) 
   return (
     <Panel title={t.title} more={<a href={to(['history'])}>{t.all}</a>}>
       <ul class="feed">
-        {value?.map(({ operation, change, user, time }) => (
+        {value?.map(({ operation, command, change, user, time }) => (
           <li key={`${operation} ${change}`}>
-            {t.changes[change]} {user && t.by(user)}
+            {t.links[command] ?? t.changes[change]} {user && t.by(user)}
             <time>{ago(time)}</time>
           </li>
         ))}

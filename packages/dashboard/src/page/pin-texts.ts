@@ -113,6 +113,7 @@ export const pinTexts = {
     older: 'Show older operations',
     unpinned: (n: number) => `Unpinned ${pins(n)}`,
     overwritten: (n: number) => `Changed ${pins(n)}`,
+    links: { share: 'Shared', unshare: 'Stopped sharing' } as Readonly<Record<string, string | undefined>>,
     other: 'Other changes',
     by: (user: string) => `by ${user}`,
     undone: 'undone in the pinset',
@@ -127,7 +128,7 @@ export const pinTexts = {
       ]
         .filter(Boolean)
         .join(' '),
-    nothing: 'There is nothing to undo: the pins are as they were before, or have expired.',
+    nothing: 'There is nothing to undo: the pins are as they were before. Links stay as they are.',
     failing: (n: number) => `${pins(n)} cannot be restored.`,
     content: {
       gone: (n: number, names: string) => `The content of ${pins(n)} is missing: ${names}. Add it again from a copy.`,

@@ -165,6 +165,11 @@ export class Accounts implements AccountsApi {
     const deps = this.#deps
     const { store, clock } = deps
     await this.#assertChangeable(name, options)
+    // Otherwise the sites would return with the account, by an undo or a restore.
+    if (options.isForced || store.tables.usage(name).pins === 0) {
+      const sites = deps.sites.of(name)
+      for (const site of await sites.list(options)) if (site.name !== undefined) await sites.remove(site, options)
+    }
     await store.commit({ type: 'close', name, isForced: options.isForced === true }, options)
     const started = newOperation(deps, 'remove-account', { ...options, hasGrace: true })
     const operation = formatOperation(started)

@@ -16,13 +16,16 @@ import {
 import { cidToBytes } from '@cluster/interface/forms'
 import { differingKeys, isPart, keyOfRecord } from '@cluster/pinset'
 import { yieldToEventLoop } from '@cluster/runtime'
+import { withLinkOf } from '../../common/merged-options.ts'
 import { ownPin, ownPins } from '../../common/own-pins.ts'
 import { formerPin, type StoredEntry } from '../../storage/history/entry.ts'
 import { isStartedBy } from '../../storage/history/grace-periods.ts'
 import { type Operation, parseOperation } from '../../storage/history/operation.ts'
 import { completeHistory } from '../../storage/history/queries.ts'
+import { asUndone } from '../pins/index.ts'
 import type { AccountDeps } from './deps.ts'
 import { pinOfRequest } from './shapes.ts'
+import { requestToWrite } from './steps.ts'
 import type { AccountRequests } from './view/requests.ts'
 
 const OPERATIONS_LIMIT = 100
@@ -77,7 +80,7 @@ export class HistoryView {
         const { change, pin } = each
         const matches = (cid ?? pin.cid) === pin.cid && (name ?? pin.name) === pin.name
         if (matches && change !== 'account' && !isTemporary(each))
-          found.push({ ...infoOf(each), ...stateOf(each, await each.isUndone()), change, pin })
+          found.push({ ...infoOf(each), ...stateOf(each, await isUndone(each)), change, pin })
       }
       if (found.length > 0) yield found
     }
@@ -99,7 +102,7 @@ export class HistoryView {
         if (wanted?.has(id) === false || (!found.has(id) && found.size >= limit) || isTemporary(change)) continue
         // An interrupted bulk removal may have unpinned only shards. It must be listed, so that it can be undone.
         if (hasGrace || !isPart(change.pin)) found.set(id, withChange(found.get(id), change))
-        if (!isPart(change.pin) && undone.get(id) !== false) undone.set(id, await change.isUndone())
+        if (!isPart(change.pin) && undone.get(id) !== false) undone.set(id, await isUndone(change))
       }
     return Array.from(found, ([id, { keptUntil, ...summary }]) => ({
       ...summary,
@@ -120,6 +123,10 @@ export class HistoryView {
 
 /** The pin that protects an upload until it is a version. It is listed if a user's bulk change has removed it. */
 const isTemporary = ({ pin, operation }: Change): boolean => kindOf(pin) === 'upload' && !operation.hasGrace
+
+/** A share or its stop has changed nothing that an undo would bring back. */
+const isUndone = async (change: Change): Promise<boolean> =>
+  !['share', 'unshare'].includes(change.operation.command) && change.isUndone()
 
 const infoOf = ({ operation: { id, command, user, time }, heldUntil }: Change): OperationInfo => ({
   operation: id,
@@ -197,7 +204,9 @@ const ofEntry = (deps: AccountDeps, entry: StoredEntry): Change[] =>
   ownPins([formerPin(entry)]).map((pin) => ({
     ...changeOf(deps, entry, pin, pin.cid),
     isUndone: () =>
-      ownPin(deps.state, pin.cid).then((now) => now !== undefined && differingKeys(now, pin).length === 0),
+      ownPin(deps.state, pin.cid).then(
+        (now) => now !== undefined && differingKeys(now, withLinkOf(now, asUndone(pin, now, deps.clock))).length === 0,
+      ),
   }))
 
 function ofFormer(deps: AccountDeps, former: Former | undefined): Change[] {
@@ -216,9 +225,8 @@ function ofFormer(deps: AccountDeps, former: Former | undefined): Change[] {
   const { change, request } = former
   const isUndone = async () => {
     const now = deps.store.tables.request(request.account, request.id)
-    return (
-      now?.status === 'pinned' && isListed(now) && (change === 'unpin' || differingOptions(now, request).length === 0)
-    )
+    if (now?.status !== 'pinned' || !isListed(now)) return false
+    return change === 'unpin' || differingOptions(now, requestToWrite(deps, request, 'undo')).length === 0
   }
   return [{ ...changeOf(deps, { operation, change }, pinOfRequest(request), targetOf(request).cid), isUndone }]
 }

@@ -1,6 +1,6 @@
 /** Renames versions. The ID of a version derives from its name, so another request takes its place. */
 
-import { type Command, ifUnchanged, type RequestRecord } from '@cluster/accounts'
+import { type Command, ifUnchanged, type RequestRecord, type StoredRequest, type Tables } from '@cluster/accounts'
 import type { AbortOptions } from '@cluster/interface'
 import type { AccountDeps } from './deps.ts'
 import type { Put } from './plan.ts'
@@ -25,14 +25,21 @@ export async function siteServing(
   return site?.host ?? site?.subdomain
 }
 
-/** The version that `former` has become by a rename, unless a site now depends on it. */
+/** The version that `former` has become by a rename. */
+export function renamedTo(tables: Tables, former: RequestRecord): StoredRequest | undefined {
+  const now = former.keep === undefined ? undefined : tables.requestAt(former.account, former.createdAt)
+  const isRenamed =
+    now?.keep !== undefined && now.id !== former.id && now.cid === former.cid && now.mode === former.mode
+  return isRenamed ? now : undefined
+}
+
+/** Like `renamedTo`, unless a site now depends on it. */
 export async function renamedVersion(
   deps: AccountDeps,
   former: RequestRecord,
   options: AbortOptions,
 ): Promise<RequestRecord | undefined> {
-  const now = former.keep === undefined ? undefined : deps.store.tables.requestAt(former.account, former.createdAt)
-  if (now?.keep === undefined || now.id === former.id || now.cid !== former.cid || now.mode !== former.mode)
-    return undefined
+  const now = renamedTo(deps.store.tables, former)
+  if (now === undefined) return undefined
   return (await siteServing(deps, now.account, [now.name], options)) === undefined ? now : undefined
 }

@@ -13,7 +13,8 @@ import { type AbortOptions, ClusterError, type RestoreOptions, type Rows } from 
 import type { AccountRestore, AccountUndo, Plan, Step } from '../pins/index.ts'
 import type { AccountDeps } from './deps.ts'
 import { AccountMerger } from './merge.ts'
-import { ownerOf, requestStep, restoreSteps, stepsOfLine } from './steps.ts'
+import { renamedTo } from './rename.ts'
+import { ownerOf, type Purpose, requestStep, restoreSteps, stepsOfLine } from './steps.ts'
 
 const keyOf = ({ account, id }: RequestRecord): Uint8Array => Buffer.from(`${account} ${id}`)
 
@@ -23,7 +24,7 @@ const isNewToken = ({ store }: AccountDeps, line: BackupLine): boolean =>
 /** Accounts and tokens that the backup lacks are always kept, and a revoked token stays revoked. */
 export const accountRestore = (deps: AccountDeps): AccountRestore => ({
   steps: restoreSteps(deps, { isAdmin: true }),
-  async begin(plan: Plan, options: RestoreOptions & AbortOptions) {
+  async begin(plan: Pick<Plan, 'add'>, options: RestoreOptions & AbortOptions) {
     const seen = await deps.history.stores.temporary()
     const generations = new Map<string, number>()
     let merger: AccountMerger | undefined
@@ -38,13 +39,17 @@ export const accountRestore = (deps: AccountDeps): AccountRestore => ({
         for (const line of lines) if ('account' in line) generations.set(line.account.name, line.account.createdAt)
         if (options.merges) merger ??= await AccountMerger.create(deps, seen, options)
         else {
-          const keys = lines.flatMap((line) => ('request' in line ? [keyOf(line.request)] : []))
+          const keys = lines.flatMap((line) =>
+            'request' in line
+              ? [keyOf(renamedTo(deps.store.tables, line.request) ?? line.request), keyOf(line.request)]
+              : [],
+          )
           await seen.level.batch(keys.map((key) => ({ type: 'put', key, value: new Uint8Array() })))
         }
         const steps: (Step | undefined)[] = []
         for (const line of lines) {
           const generation = generations.get(ownerOf(line))
-          const [step] = stepsFor(deps, line, generation)
+          const [step] = stepsFor(deps, line, generation, merger ? 'merge' : 'restore')
           steps.push(merger ? await merger.stepOf(line, generation, step) : step)
         }
         await plan.add(steps.filter((step) => step !== undefined))
@@ -72,7 +77,7 @@ export const accountUndo = (deps: AccountDeps, account?: string): AccountUndo =>
   async plan(plan, operation, { checksContent, ...options }) {
     let isFound = false
     const stepsOf = (former: Former): readonly Step[] => {
-      const steps = stepsFor(deps, lineOf(former), former.generation)
+      const steps = stepsFor(deps, lineOf(former), former.generation, 'undo')
       if (steps.length > 0 || !checksContent || former.request === undefined) return steps
       return [{ ...requestStep('keep', former.request, lineOf(former)), isRestored: true }]
     }
@@ -98,8 +103,13 @@ const isOther = ({ store }: AccountDeps, name: string, generation: number | unde
   generation !== undefined && (store.find(name)?.createdAt ?? generation) !== generation
 
 /** The name may belong to a new account by now, which must not inherit the former one's quota, tokens or pins. */
-function stepsFor(deps: AccountDeps, line: BackupLine, generation: number | undefined): readonly Step[] {
-  const steps = stepsOfLine(deps, line)
+function stepsFor(
+  deps: AccountDeps,
+  line: BackupLine,
+  generation: number | undefined,
+  purpose: Purpose,
+): readonly Step[] {
+  const steps = stepsOfLine(deps, line, purpose)
   const owner = ownerOf(line)
   if (!isOther(deps, owner, generation)) return steps
   const error = `it belongs to a former account named ${JSON.stringify(owner)}: remove the current one to restore it`

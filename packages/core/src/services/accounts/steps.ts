@@ -9,11 +9,20 @@ import {
   restoreCommandOf,
   type Tables,
 } from '@cluster/accounts'
-import { ADMIN_ACCOUNT, type ChangeOptions, type CidText, ClusterError, pinOf, QUOTA_NAMES } from '@cluster/interface'
+import {
+  ADMIN_ACCOUNT,
+  type ChangeOptions,
+  type CidText,
+  ClusterError,
+  pinMarks,
+  pinOf,
+  QUOTA_NAMES,
+} from '@cluster/interface'
+import { laterExpiry, mergedWithOlder, withLinkOf } from '../../common/merged-options.ts'
 import { type AccountSteps, orWithOneReplica, type Step } from '../pins/index.ts'
 import type { AccountDeps } from './deps.ts'
 import { place } from './plan.ts'
-import { finishRename, renamedVersion } from './rename.ts'
+import { finishRename, renamedTo, renamedVersion } from './rename.ts'
 import { pinOfRequest } from './shapes.ts'
 import { errorOf } from './store.ts'
 
@@ -33,8 +42,11 @@ function isStored(tables: Tables, line: BackupLine): boolean {
   return ('token' in line ? tables.token(line.token.id) : tables.account(line.account.name)) !== undefined
 }
 
-/** The step that makes the state match a line of a backup or the history. There is none if it already does. */
-export function stepsOfLine({ store: { tables }, clock }: AccountDeps, line: BackupLine): readonly Step[] {
+export type Purpose = 'undo' | 'restore' | 'merge'
+
+/** The step that brings back a line of a backup or the history. There is none if the state matches it already. */
+export function stepsOfLine(deps: AccountDeps, line: BackupLine, purpose: Purpose): readonly Step[] {
+  const { tables } = deps.store
   const step = (phase: 'accounts' | 'tokens', name: string, isNew: boolean, wanted = line): Step => ({
     change: isNew ? 'add' : 'change',
     pin: pinOf('', { name }),
@@ -55,15 +67,49 @@ export function stepsOfLine({ store: { tables }, clock }: AccountDeps, line: Bac
       stored !== undefined && (tables.revokedAt(stored) !== undefined || line.token.revokedAt === undefined)
     return isSame ? [] : [step('tokens', line.token.id, stored === undefined)]
   }
-  const { request } = line
-  const stored = tables.request(request.account, request.id)
+  return stepsOfRequest(deps, line, purpose)
+}
+
+function stepsOfRequest(
+  deps: AccountDeps,
+  line: Extract<BackupLine, { request: unknown }>,
+  purpose: Purpose,
+): readonly Step[] {
+  const { tables } = deps.store
+  const { request: former } = line
+  const stored =
+    tables.request(former.account, former.id) ?? (purpose === 'restore' ? renamedTo(tables, former) : undefined)
   // A failure in the backup must not release what has been requested again since.
   if (line.error !== undefined && stored !== undefined) return []
   const isPresent = stored !== undefined && stored.state === undefined
-  if (isPresent && differingOptions(stored, request).length === 0) return []
-  if (request.expiresAt !== undefined && request.expiresAt <= clock.now())
+  if (isPresent && differingOptions(stored, former).length === 0) return []
+  const request = purpose === 'merge' ? former : requestToWrite(deps, former, purpose)
+  const link = pinMarks(request).published !== pinMarks(former).published && ({ keepsLink: true } as const)
+  if (isPresent && differingOptions(stored, request).length === 0)
+    return link || purpose === 'restore' ? [{ ...requestStep('keep', stored), ...link }] : []
+  if (request.expiresAt !== undefined && request.expiresAt <= deps.clock.now())
     return [{ ...requestStep('keep', request), what: 'expired' }]
-  return [requestStep(stored !== undefined && isListed(stored) ? 'change' : 'add', request, line)]
+  const change = stored !== undefined && isListed(stored) ? 'change' : 'add'
+  return [{ ...requestStep(change, request, { ...line, request }), ...link }]
+}
+
+/** Like `asUndone` and `asRestored` for a pin. A restore decides about the link of a missing request in `planLinks`. */
+export function requestToWrite(
+  { store: { tables }, clock }: AccountDeps,
+  former: RequestRecord,
+  purpose: Exclude<Purpose, 'merge'>,
+): RequestRecord {
+  const stored = tables.request(former.account, former.id)
+  const now = stored ?? renamedTo(tables, former)
+  const current = now?.state === undefined ? now : undefined
+  if (purpose === 'undo') {
+    const hasExpired = (former.expiresAt ?? Infinity) <= clock.now() && pinMarks(former).uploadFor === undefined
+    return withLinkOf(current, hasExpired ? { ...former, expiresAt: current?.expiresAt } : former)
+  }
+  if (current === undefined) return stored !== undefined && isListed(stored) ? withLinkOf(undefined, former) : former
+  const expiresAt = laterExpiry(current.expiresAt, former.expiresAt)
+  const { id, createdAt, keep } = current
+  return withLinkOf(current, { ...former, ...mergedWithOlder(current, former), expiresAt, id, createdAt, keep })
 }
 
 export function requestStep(change: Step['change'], request: RequestRecord, line?: BackupLine): Step {

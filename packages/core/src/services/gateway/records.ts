@@ -1,6 +1,6 @@
 /**
  * Sites and takedowns are stored as pins of the administrator, with their fields in the metadata. So they need no log
- * command of their own, work in crdt mode and beside Go peers, and are part of backups, the history and undo.
+ * command of their own, work in crdt mode and beside Go peers, and are part of backups and the history.
  */
 
 import { hash } from 'node:crypto'
@@ -56,7 +56,7 @@ export interface RecordDeps extends OperationDeps {
 
 export interface RemoveOptions extends ChangeOptions {
   readonly hasGrace?: boolean
-  /** From `asOperation`, so that one undo brings several records back. */
+  /** From `asOperation`, so that the history has several records as one change. */
   readonly operation?: string
 }
 

@@ -4,6 +4,7 @@ export type { AccountEdit, AccountRestore, AccountSteps, AccountUndo, StepOption
 export { applyChanges } from './bulk/changes.ts'
 export { editPins } from './bulk/edit.ts'
 export { withEdit } from './bulk/edit-pin.ts'
+export { asUndone } from './bulk/former-pin.ts'
 export { expiryConflict, REMOVED_HERE } from './bulk/merge.ts'
 export type { Plan, Step } from './bulk/plan.ts'
 export { backupOf, restorePins } from './bulk/restore.ts'

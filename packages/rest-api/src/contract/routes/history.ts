@@ -35,7 +35,7 @@ const restoredPin = s.named('RestoredPin', () =>
     name: s.string,
     change: s.doc(
       change,
-      'what happens to the pin. `keep` means that nothing is done, because the pin is not in the backup or has expired, the CID to unpin is not pinned, or the line is invalid',
+      'what happens to the pin. `keep` means that nothing is done, because the pin is not in the backup, has expired or keeps its options, the CID to unpin is not pinned, or the line is invalid',
     ),
     what: s.doc(
       s.string,
@@ -47,6 +47,10 @@ const restoredPin = s.named('RestoredPin', () =>
     isUnderReplicated: s.optional(
       s.onlyTrue,
       'the pin is allocated to fewer peers than its minimum replication factor',
+    ),
+    keepsLink: s.optional(
+      s.onlyTrue,
+      'an undo or a restore has left a share, a site or a takedown as it is, although it differed before',
     ),
     content: s.optional(
       s.oneOf(['gone', 'unknown', 'unchecked']),

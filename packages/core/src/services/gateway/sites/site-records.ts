@@ -53,7 +53,7 @@ export const claimOf = ({
   isSinceLate: since === undefined,
 })
 
-/** The record of a removed account claims nothing. It stays, so that an undo of the removal brings the site back. */
+/** The record of a removed account claims nothing. It stays, so that an undo of the removal brings its hosts back. */
 export function currentClaim(store: AccountStore, record: GatewayRecord | undefined): Claim | undefined {
   if (record === undefined) return undefined
   const claim = claimOf(record)

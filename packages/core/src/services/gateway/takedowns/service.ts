@@ -175,8 +175,8 @@ export class TakedownService implements TakedownApi {
     const versions = await this.#versionsOf(name, options)
     const newest = versions.at(-1)
     if (newest === undefined) throw new ClusterError('TAKEDOWN_NOT_FOUND', { what: `the list ${quoted(name)}` })
-    // The newest goes last, so that no older one comes into force. Its content is kept, since a list that an undo
-    // brings back without it would stop the gateways.
+    // The newest goes last, so that no older one comes into force. Its content is kept, so that it can be
+    // downloaded and imported again.
     for (const { cid } of versions) await removeRecord(this.#deps, cid, { ...options, hasGrace: cid === newest.cid })
     return takedownOf(newest)
   }

@@ -35,8 +35,8 @@ export const oldestFirst = (versions: Iterable<GatewayRecord>): GatewayRecord[] 
   [...versions].sort((a, b) => createdAtOf(a) - createdAtOf(b) || (a.cid < b.cid ? -1 : 1))
 
 /**
- * The newest version of each list, in the order of the names. An older one is left by an interrupted import, a restore
- * or an undo, until the next import or removal.
+ * The newest version of each list, in the order of the names. An older one is left by an interrupted import or a
+ * restore, until the next import or removal.
  */
 export const currentLists = (versions: Iterable<GatewayRecord>): GatewayRecord[] =>
   [...new Map(oldestFirst(versions).map((record) => [record.key, record])).values()].sort((a, b) =>

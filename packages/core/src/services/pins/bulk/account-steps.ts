@@ -25,7 +25,7 @@ export interface AccountSteps {
 
 export interface AccountRestore {
   readonly steps: AccountSteps
-  begin(plan: Plan, options: RestoreOptions & AbortOptions): Promise<AccountPlanner>
+  begin(plan: Pick<Plan, 'add'>, options: RestoreOptions & AbortOptions): Promise<AccountPlanner>
 }
 
 interface AccountPlanner extends AsyncDisposable {

@@ -170,8 +170,10 @@ export class BulkOperation implements Disposable {
     await Promise.allSettled(sizes.filter((size) => size !== undefined))
     const tasks: Task[] = []
     for (const [i, step] of steps.entries()) {
-      const { pin, change, what } = step
-      const task: Task = { result: { cid: pin.cid, name: pin.name, change, what, error: '' } }
+      const { pin, change, what, keepsLink } = step
+      const task: Task = {
+        result: { cid: pin.cid, name: pin.name, change, what, error: '', ...(keepsLink && { keepsLink }) },
+      }
       tasks.push(task)
       await this.#attempt(task, () => this.#prepare(task, step, sizes[i]))
       // A real run reports a change, because it commits even an unchanged pin.

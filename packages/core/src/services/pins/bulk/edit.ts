@@ -5,6 +5,7 @@ import {
   isReservedKey,
   type Pin,
   type PinEdit,
+  PinKey,
   type PinSelection,
   pinHasText,
   pinOf,
@@ -43,7 +44,14 @@ export function editPins(
   }
   // A grace period for an account's renamed versions would take space that no quota accounts for.
   const purges = accounts.isExclusive
-  return applyBulkChange(deps, { command: 'edit', plan, accounts: accounts.steps }, { ...options, purges })
+  return applyBulkChange(deps, { command: commandOf(edit), plan, accounts: accounts.steps }, { ...options, purges })
+}
+
+/** The history shows a share and its stop as what they are. */
+function commandOf({ metadata = {}, ...others }: PinEdit): string {
+  const { [PinKey.published]: mark, ...rest } = metadata
+  if (mark === undefined || Object.values({ ...others, ...rest }).some((value) => value !== undefined)) return 'edit'
+  return mark === null ? 'unshare' : 'share'
 }
 
 /** Refuses what would fail for every pin. */

@@ -29,6 +29,7 @@ export interface Step {
   readonly edit?: PinEdit
   /** For an undo: the pin is back already, so it is reported only if its content is not. */
   readonly isRestored?: true
+  readonly keepsLink?: true
   /** Why the client's line is invalid. */
   readonly error?: string | undefined
   /** Set for an account, a token or a request. `pin` then only has the CID and name to report. */

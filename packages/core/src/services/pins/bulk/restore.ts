@@ -1,11 +1,11 @@
 import { accountLines, type BackupLine, parseBackupLine } from '@cluster/accounts'
 import {
   type AbortOptions,
+  type BackupTrailer,
   type ChangeOptions,
   type CidText,
   ClusterError,
   type Pin,
-  type PinsetView,
   PinType,
   type RestoredPin,
   type RestoreOptions,
@@ -21,13 +21,15 @@ import {
   pinsOfBackup,
   withNeeds,
 } from '@cluster/pinset'
+import { spoolGuard } from '../../../capacity/state-disk.ts'
 import { ownPins } from '../../../common/own-pins.ts'
 import type { BulkDeps } from '../deps.ts'
 import type { AccountRestore } from './account-steps.ts'
 import { applyBulkChange } from './apply.ts'
-import { stepsToRestore } from './former-pin.ts'
+import { asRestored, stepsKeepingLinks, stepsToRestore } from './former-pin.ts'
+import { addsLink, planLinks } from './lost-links.ts'
 import { pinMerger } from './merge.ts'
-import type { Plan, Step } from './plan.ts'
+import { Plan, type Step } from './plan.ts'
 
 /** Streams a backup of the pinset. The backup includes every write that was acknowledged before this call. */
 export async function* backupOf(deps: BulkDeps, options: AbortOptions = {}): AsyncGenerator<string> {
@@ -70,10 +72,15 @@ async function planRestore(
   options: RestoreOptions & AbortOptions,
 ): Promise<void> {
   const withFactors = factorsOf(options)
-  await using planner = await accounts.begin(plan, options)
+  await using waiting = await Plan.create(deps.history.stores, spoolGuard(deps.capacity.assertStateRoom))
+  const sort = async (steps: readonly Step[]) => {
+    await waiting.add(steps.filter(addsLink))
+    await plan.add(steps.filter((step) => !addsLink(step)))
+  }
+  await using planner = await accounts.begin({ add: sort }, options)
   await using removed = options.merges ? await deps.history.stores.temporary() : undefined
   const merged = removed && (await pinMerger(deps, removed, options))
-  const add = async (steps: readonly Step[]) => plan.add(merged ? await merged(steps) : steps)
+  const add = async (steps: readonly Step[]) => sort(merged ? await merged(steps) : steps)
   const others = {
     parse: parseBackupLine,
     take: (lines: readonly BackupLine[]) =>
@@ -83,8 +90,19 @@ async function planRestore(
   const roots = new Set<CidText>()
   /** Shards and cluster DAG nodes of adds that were still running when the backup was taken. */
   const unrooted: Pin[] = []
+  let trailer: BackupTrailer | undefined
+  let wasEmpty = true
+  async function* chunks(): AsyncGenerator<readonly Pin[]> {
+    trailer = yield* pinsOfBackup(backup, 'the backup', others)
+  }
+  async function* stored(): AsyncGenerator<readonly Pin[]> {
+    for await (const records of view.records(options.signal && { signal: options.signal })) {
+      wasEmpty &&= records.length === 0
+      yield ownPins(records.map((record) => decodePinRecord(record)))
+    }
+  }
   async function* wanted(): AsyncGenerator<readonly Pin[]> {
-    for await (const chunk of pinsOfBackup(backup, 'the backup', others)) {
+    for await (const chunk of chunks()) {
       const pins = ownPins(chunk).map(withFactors)
       for (const { type, cid } of pins) if (type === PinType.meta) roots.add(cid)
       unrooted.push(...pins.filter(isUnrooted))
@@ -93,12 +111,13 @@ async function planRestore(
   }
   const view = await deps.view(options)
   try {
-    for await (const differences of differencesOf(pinsOf(view, options), wanted()))
+    for await (const differences of differencesOf(stored(), wanted()))
       await add(differences.flatMap((difference) => stepsOf(deps, difference, options)))
     if (view.accounts !== undefined && !options.merges) await planner.end(view.accounts.rows)
   } finally {
     await view.close()
   }
+  await planLinks(deps, plan, { waiting, trailer, wasEmpty, merges: options.merges === true }, options)
   // When a sharded upload finishes, it pins its root and then marks its other pins as belonging to that root: first the
   // shards, then the cluster DAG nodes. A backup taken in between contains the root together with an unmarked node.
   // Such an upload had already stored all its content, so restore its shards and nodes too.
@@ -113,13 +132,13 @@ async function planRestore(
 
 const isUnrooted = (pin: Pin): boolean => isPart(pin) && !needsOf(pin).isRooted
 
-async function* pinsOf(view: PinsetView, { signal }: AbortOptions): AsyncGenerator<readonly Pin[]> {
-  const options = signal && { signal }
-  for await (const records of view.records(options)) yield ownPins(records.map((record) => decodePinRecord(record)))
-}
-
 function stepsOf({ clock }: BulkDeps, { stored, wanted }: Difference, options: RestoreOptions): readonly Step[] {
-  if (wanted !== undefined) return isUnrooted(wanted) ? [] : stepsToRestore(wanted, stored, clock)
+  if (wanted !== undefined) {
+    if (isUnrooted(wanted)) return []
+    // `planLinks` decides about the link of a missing pin, and a merge changes no pin that exists.
+    if (stored === undefined || options.merges) return stepsToRestore(wanted, stored, clock)
+    return stepsKeepingLinks(wanted, stored, clock, (former) => asRestored(former, stored))
+  }
   // Shards and cluster DAG nodes are removed together with their root.
   if (stored === undefined || isPart(stored) || options.merges) return []
   const { managed } = rulesOf(stored)

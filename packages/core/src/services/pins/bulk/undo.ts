@@ -6,7 +6,7 @@ import { formerPins } from '../../../storage/history/queries.ts'
 import type { BulkDeps } from '../deps.ts'
 import type { AccountUndo } from './account-steps.ts'
 import { applyBulkChange } from './apply.ts'
-import { stepsToRestore } from './former-pin.ts'
+import { asUndone, stepsKeepingLinks } from './former-pin.ts'
 import type { Plan, Step } from './plan.ts'
 
 /** Restores the pins that an operation unpinned or overwrote. Throws OPERATION_NOT_FOUND, HISTORY_INCOMPLETE. */
@@ -23,8 +23,11 @@ export async function* undoOperation(
   let lost = 0
   const stepsOf = async (pin: Pin): Promise<readonly Step[]> => {
     const former = isPart(pin) ? withNeeds(pin, undefined, { isRooted: true, adds: [] }) : pin
-    const steps = stepsToRestore(former, await ownPin(state, pin.cid), clock)
-    return steps.length === 0 && checksContent ? [{ change: 'keep', pin, what: '', isRestored: true }] : steps
+    const stored = await ownPin(state, pin.cid)
+    const steps = stepsKeepingLinks(former, stored, clock, (each) => asUndone(each, stored, clock))
+    const isBack = steps.every(({ change, what, keepsLink }) => change === 'keep' && what !== 'expired' && !keepsLink)
+    if (!isBack) return steps
+    return checksContent ? [{ change: 'keep', pin, what: '', isRestored: true }] : []
   }
   const plan = async (steps: Plan): Promise<void> => {
     let isFound =

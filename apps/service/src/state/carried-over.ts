@@ -1,0 +1,72 @@
+// biome-ignore-all lint/style/noRestrictedImports: reads backups
+
+/** What `state restore` takes from the state that it replaces: its revoked tokens, and its links. */
+
+import { parseBackupLine, type RequestRecord } from '@cluster/accounts'
+import { accountLineOf, decodePinRecord, encodePinRecord, withLinkOf } from '@cluster/core'
+import { isRecord, type Pin, pinMarks } from '@cluster/interface'
+
+type Records = AsyncIterable<readonly Uint8Array[]>
+
+const keyOf = ({ account, id }: RequestRecord): string => `${account} ${id}`
+
+export class CarriedOver {
+  readonly #revokedAt = new Map<string, number>()
+  /** The shared pins by CID, and the shared requests by `keyOf`. */
+  readonly #shares = new Map<string, Pick<Pin, 'metadata'>>()
+  /** Sites and takedowns. */
+  readonly #records: Uint8Array[] = []
+  #hasPins = false
+
+  /** Without a call, or with an empty state, the backup's links return: that is a restore after a disaster. */
+  async read(state: Records): Promise<void> {
+    let hasPins = false
+    for await (const records of state)
+      for (const record of records) {
+        const value = accountLineOf(record)
+        const line = value === undefined ? { pin: decodePinRecord(record) } : parseBackupLine(value)
+        if ('token' in line && line.token.revokedAt !== undefined)
+          this.#revokedAt.set(line.token.id, line.token.revokedAt)
+        if ('request' in line) this.#addShare(keyOf(line.request), line.request)
+        if (!('pin' in line)) continue
+        hasPins = true
+        this.#addShare(line.pin.cid, line.pin)
+        if (isRecord(line.pin)) this.#records.push(record)
+      }
+    this.#hasPins = hasPins
+  }
+
+  /** Amends the records of a backup. */
+  async *into(backup: Records): Records {
+    for await (const records of backup) yield records.flatMap((record) => this.#amended(record))
+    if (this.#hasPins) yield this.#records
+  }
+
+  /** Whether the replaced state decides if this pin exists. */
+  decides(pin: Pin): boolean {
+    return this.#hasPins && isRecord(pin)
+  }
+
+  withLink(pin: Pin): Pin {
+    return this.#hasPins ? withLinkOf(this.#shares.get(pin.cid), pin) : pin
+  }
+
+  #addShare(key: string, { metadata }: Pick<Pin, 'metadata'>): void {
+    if (pinMarks({ metadata }).published !== undefined) this.#shares.set(key, { metadata })
+  }
+
+  #amended(record: Uint8Array): readonly Uint8Array[] {
+    const value = accountLineOf(record)
+    if (value === undefined) {
+      const pin = decodePinRecord(record)
+      return this.decides(pin) ? [] : [encodePinRecord(this.withLink(pin))]
+    }
+    const line = parseBackupLine(value)
+    const recordOf = (changes: object) => [Buffer.from(JSON.stringify({ ...line, ...changes }))]
+    if ('token' in line && this.#revokedAt.has(line.token.id))
+      return recordOf({ token: { ...line.token, revokedAt: this.#revokedAt.get(line.token.id) } })
+    if ('request' in line && this.#hasPins)
+      return recordOf({ request: withLinkOf(this.#shares.get(keyOf(line.request)), line.request) })
+    return [record]
+  }
+}

@@ -1,0 +1,60 @@
+/**
+ * What an upload or a restore makes of a pin or a request that exists. It may lengthen its life and raise its
+ * replication, and takes nothing from it (docs/reference/backups.md#restoring).
+ */
+
+import { higher } from '@cluster/accounts'
+import { type Pin, PinKey } from '@cluster/interface'
+
+/** What pins and requests have in common. */
+type Options = Pick<Pin, 'name' | 'metadata' | 'origins' | 'replicationFactorMin' | 'replicationFactorMax'>
+
+/** These describe one write, or schedule the end of its pin, so no other write inherits them. */
+const MARKS_OF_A_WRITE: readonly string[] = [
+  PinKey.addedAt,
+  PinKey.adopted,
+  PinKey.following,
+  PinKey.incomplete,
+  PinKey.replacedBy,
+  PinKey.search,
+  PinKey.uploadFor,
+  PinKey.uploadKeep,
+]
+const CLUSTER_KEYS: readonly string[] = Object.values(PinKey)
+
+const without = ({ metadata }: Options, isLeftOut: (key: string) => boolean): Options['metadata'] =>
+  Object.fromEntries(Object.entries(metadata).filter(([key]) => !isLeftOut(key)))
+
+/** The later of two expiries, where undefined is never. */
+export const laterExpiry = <T extends bigint | number>(a: T | undefined, b: T | undefined): T | undefined =>
+  a === undefined || b === undefined ? undefined : a > b ? a : b
+
+const merged = (existing: Options, wanted: Options, metadata: Options['metadata']): Options => ({
+  name: existing.name || wanted.name,
+  metadata,
+  origins: [...new Set([...existing.origins, ...wanted.origins])],
+  replicationFactorMin: higher(existing.replicationFactorMin, wanted.replicationFactorMin),
+  replicationFactorMax: higher(existing.replicationFactorMax, wanted.replicationFactorMax),
+})
+
+/** For a write that is newer than `existing`, and so decides the cluster's own keys that it has. */
+export const mergedWithNewer = (existing: Options, wanted: Options): Options =>
+  merged(existing, wanted, {
+    ...wanted.metadata,
+    ...without(
+      existing,
+      (key) => MARKS_OF_A_WRITE.includes(key) || (CLUSTER_KEYS.includes(key) && key in wanted.metadata),
+    ),
+  })
+
+/** For the options in a backup. */
+export const mergedWithOlder = (existing: Options, wanted: Options): Options =>
+  merged(existing, wanted, { ...without(wanted, (key) => MARKS_OF_A_WRITE.includes(key)), ...existing.metadata })
+
+/** Gives a former pin or request the link that `current` has now, or none. */
+export function withLinkOf<T extends Pick<Pin, 'metadata'>>(current: Pick<Pin, 'metadata'> | undefined, former: T): T {
+  const { [PinKey.published]: before, ...metadata } = former.metadata
+  const now = current?.metadata[PinKey.published]
+  if (now === before) return former
+  return { ...former, metadata: now === undefined ? metadata : { ...metadata, [PinKey.published]: now } }
+}

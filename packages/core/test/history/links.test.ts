@@ -1,0 +1,143 @@
+import { keyOf } from '@cluster/connector-kit'
+import { type ClusterApi, nanosOf, type PinEdit, PinKey, pinOf, type RestoredPin } from '@cluster/interface'
+import { describe, expect, it } from 'vitest'
+import { ALL, account, backupOf, flat, once, ROOT } from '../accounts/support.ts'
+import { cidOf } from '../support/cids.ts'
+import { DagIpfs } from '../support/dag-ipfs.ts'
+import { blocks, leaf } from '../support/dags.ts'
+import { now, pass, reaches, until, virtualPeer } from '../support/virtual-peer.ts'
+
+const content = leaf('shared')
+const [cid, other] = [`${content}`, cidOf('other')]
+const MINUTE_MS = 60_000
+
+const operationOf = (steps: readonly RestoredPin[]): string => steps.at(-1)?.operation ?? ''
+
+async function start(holder: string) {
+  const { cluster, ipfs } = await virtualPeer()
+  new DagIpfs(ipfs).stored.set(keyOf(content), blocks.get(cid) as Uint8Array)
+  const view = holder === 'a request' ? await account(cluster, 'alice') : cluster.viewOf('admin', ALL)
+  const api: ClusterApi = holder === 'a request' ? view : cluster
+  const edit = async (change: PinEdit) => operationOf(await flat(api.editPins?.({ cids: [cid] }, change)))
+  const settled = async () => {
+    for (const { id } of (await view.requests.list({})).requests) await reaches(view, id, 'pinned')
+  }
+  if (holder === 'a version') await view.requests.set({ cid, name: 'first' })
+  else await api.pin(pinOf(cid, { name: 'first' }))
+  await settled()
+  return {
+    cluster,
+    edit,
+    share: () => edit({ metadata: { [PinKey.published]: cid } }),
+    stop: () => edit({ metadata: { [PinKey.published]: null } }),
+    async unpin() {
+      const request = (await view.requests.list({})).requests[0]?.id
+      return operationOf(await flat(api.bulk?.(ReadableStream.from([{ type: 'unpin', cid, request } as const]))))
+    },
+    operations: async () => (await api.operations?.()) ?? [],
+    undo: (operation: string) => flat(api.undo?.(operation)),
+    restore: (backup: string) => flat(cluster.restore(once(backup), ROOT)),
+    held: async () => (holder === 'a pin' ? await flat(api.pins(0)) : (await view.requests.list({})).requests),
+    isShared: () => settled().then(async () => (await cluster.sites.shares?.())?.length === 1),
+  }
+}
+
+describe.each(['a pin', 'a request', 'a version'])('%s', (holder) => {
+  it('is not shared again by undoing the stop or an earlier rename, nor by a restore', async () => {
+    const { cluster, edit, share, stop, undo, restore, held, isShared } = await start(holder)
+    await share()
+    const backup = await backupOf(cluster)
+    const rename = await edit({ name: 'second' })
+    expect(await undo(await stop())).toMatchObject([{ change: 'keep', keepsLink: true }])
+    await undo(rename)
+    expect(await held()).toMatchObject([{ name: 'first' }])
+    await restore(backup)
+    expect(await isShared()).toBe(false)
+  })
+
+  it('stays shared through the undo of the share or of an earlier rename, and through a restore', async () => {
+    const { cluster, edit, share, undo, restore, isShared } = await start(holder)
+    const backup = await backupOf(cluster)
+    const rename = await edit({ name: 'second' })
+    await undo(await share())
+    await undo(rename)
+    await restore(backup)
+    expect(await isShared()).toBe(true)
+  })
+
+  it.each(['undo', 'restore'])('comes back from an unpin without its link, by %s', async (how) => {
+    const { cluster, share, unpin, undo, restore, held, isShared } = await start(holder)
+    await share()
+    const backup = await backupOf(cluster)
+    const operation = await unpin()
+    expect(await (how === 'undo' ? undo(operation) : restore(backup))).toMatchObject([
+      { change: 'add', keepsLink: true },
+    ])
+    expect(await held()).toHaveLength(1)
+    expect(await isShared()).toBe(false)
+  })
+
+  it('gets its link back in a new cluster, but not once that has stopped it', async () => {
+    const lost = await start(holder)
+    await lost.share()
+    const backup = await backupOf(lost.cluster)
+    const { cluster } = await virtualPeer()
+    await cluster.pin(pinOf(other))
+    const before = await backupOf(cluster)
+    await flat(cluster.restore(once(backup), ROOT))
+    await until(async () => expect(await cluster.sites.shares?.()).toMatchObject([{ cid }]))
+    await flat(cluster.restore(once(before), { ...ROOT, removesOthers: true }))
+    expect(await flat(cluster.restore(once(backup), ROOT))).toContainEqual(
+      expect.objectContaining({ change: 'add', keepsLink: true }),
+    )
+  })
+
+  it('has its share and its stop in the history', async () => {
+    const { operations, share, stop } = await start(holder)
+    await share()
+    await stop()
+    expect((await operations()).map(({ command, isUndone }) => [command, isUndone])).toEqual([
+      ['unshare', undefined],
+      ['share', undefined],
+    ])
+  })
+
+  it('keeps its name, life, replication and metadata through a restore, and may gain', async () => {
+    const { cluster, edit, restore, held } = await start(holder)
+    const one = { replicationFactorMin: 1, replicationFactorMax: 1 }
+    await edit({ ...one, expireAt: nanosOf(now() + MINUTE_MS), metadata: { old: '1', both: 'old' } })
+    const backup = await backupOf(cluster)
+    const more = { replicationFactorMin: 1, replicationFactorMax: 2 }
+    await edit({ ...more, name: 'second', expireAt: null, metadata: { old: null, both: 'new' } })
+    await restore(backup)
+    expect(await restore(backup)).toMatchObject([{ change: 'keep' }])
+    await pass(10 * MINUTE_MS)
+    expect(await held()).toMatchObject([{ ...more, name: 'second', metadata: { old: '1', both: 'new' } }])
+  })
+
+  it('comes back for good by the undo of its expiry', async () => {
+    const { operations, edit, undo, held } = await start(holder)
+    await edit({ expireAt: nanosOf(now() + MINUTE_MS) })
+    await pass(10 * MINUTE_MS)
+    expect(await held()).toEqual([])
+    await undo((await operations())[0]?.operation ?? '')
+    await pass(10 * MINUTE_MS)
+    expect(await held()).toMatchObject([{ name: 'first' }])
+  })
+})
+
+it('a site stays as it is through an undo and a restore, and returns in a new cluster', async () => {
+  const { cluster, undo, restore } = await start('a version')
+  const without = await backupOf(cluster)
+  await cluster.sites.set({ name: 'first' })
+  const backup = await backupOf(cluster)
+  await flat(cluster.restore(once(without), { removesOthers: true }))
+  await cluster.sites.remove({ subdomain: 'first' })
+  const [removal] = await cluster.operations()
+  for (const steps of [await undo(removal?.operation ?? ''), await restore(backup)])
+    expect(steps).toMatchObject([{ change: 'keep', what: 'a site', keepsLink: true }])
+  expect(await cluster.sites.list()).toEqual([])
+  const next = await virtualPeer()
+  await flat(next.cluster.restore(once(backup), ROOT))
+  expect(await next.cluster.sites.list()).toMatchObject([{ subdomain: 'first' }])
+})
