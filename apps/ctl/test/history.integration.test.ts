@@ -161,7 +161,7 @@ describe('restore', () => {
   it('counts expired and under-replicated pins', async () => {
     const { run, file } = await peer([step('keep', { what: 'expired' }), step('change', { isUnderReplicated: true })])
     expect((await run('restore', file)).stdout).toMatch(
-      /expired: 1 pin\..*\nUnder-replicated .*too few peers: 1 pin\. .*--rmin/,
+      /expired: 1 pin\..*\nUnder-replicated .*too few peers: 1 pin\. .*pin edit/,
     )
     expect(JSON.parse((await run('--enc=json', 'restore', file)).stdout)).toEqual({
       add: 0,

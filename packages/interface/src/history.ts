@@ -15,11 +15,6 @@ export interface OperationInfo {
   readonly time: number
   /** The time until which this peer protects the unpinned content from garbage collection, in unix milliseconds. */
   readonly heldUntil: number | undefined
-  /**
-   * The deadline of the unpinned content on this peer, before which no automatic collection deletes it. Without
-   * `heldUntil`, an explicit collection does.
-   */
-  readonly keptUntil?: number | undefined
   /** The pins are as they were before the operation. */
   readonly isUndone?: true | undefined
 }

@@ -5,14 +5,9 @@ import { localTime } from './time.ts'
 
 const timeText = (ms: number): string => `${localTime(nanosOf(ms))} UTC`
 
-function stateOf({
-  isUndone,
-  heldUntil,
-  keptUntil,
-}: Pick<OperationInfo, 'isUndone' | 'heldUntil' | 'keptUntil'>): readonly string[] {
+function stateOf({ isUndone, heldUntil }: Pick<OperationInfo, 'isUndone' | 'heldUntil'>): readonly string[] {
   if (isUndone) return ['undone in the pinset']
-  if (heldUntil !== undefined) return [`content held until ${timeText(heldUntil)}`]
-  return keptUntil === undefined ? [] : [`content kept until ${timeText(keptUntil)} or "ipfs gc"`]
+  return heldUntil === undefined ? [] : [`content held until ${timeText(heldUntil)}`]
 }
 
 const operationLine = ({ operation, time, command, user, ...rest }: OperationInfo, what: readonly string[]): string =>
@@ -47,10 +42,9 @@ export const purgedText = ({ peer, pins, error }: Purged): string =>
 
 const minuteText = (ms: number): string => localTime(nanosOf(ms)).slice(0, -':00'.length)
 
-function keptCell({ isUndone, heldUntil, keptUntil }: OperationInfo): string {
+function keptCell({ isUndone, heldUntil }: OperationInfo): string {
   if (isUndone) return '(undone)'
-  if (heldUntil !== undefined) return minuteText(heldUntil)
-  return keptUntil === undefined ? '' : 'next gc'
+  return heldUntil === undefined ? '' : minuteText(heldUntil)
 }
 
 const OPERATION: Column<OperationInfo> = { header: 'OPERATION', cell: ({ operation }) => operation }

@@ -1,16 +1,20 @@
 /** Shows and finds the administrators' named pins in the pinset. An account's are only in its own view. */
 
-import { adminVersionCids, mayBeAdminVersion, versionNames } from '@cluster/accounts'
+import { adminVersionCids, isHolding, mayBeAdminVersion, queryRequests, Tables, versionNames } from '@cluster/accounts'
 import {
   type AbortOptions,
   ADMIN_ACCOUNT,
   type ConsensusSession,
   type ListOptions,
+  nanosOf,
   type Pin,
+  type Rows,
   type StateReader,
   withNamedPins,
 } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
+import { laterExpiry } from './merged-options.ts'
+import { isRequested, ownPins } from './own-pins.ts'
 
 export interface NamedPinDeps {
   readonly consensus: Pick<ConsensusSession, 'accountLog'>
@@ -21,18 +25,37 @@ type Listed = Pick<Pin, 'cid' | 'name' | 'metadata'>
 /** Pins per chunk, among those that only a named pin matches. */
 const CHUNK = 50
 
-/** Adds the names of its named pins to a pin or a status. */
+/** The largest page of requests. */
+const REQUESTS_MAX = 1_000
+
+const isPin = (item: Listed): item is Pin => 'maxDepth' in item
+
+/** The pinset has no expiry for a CID that is requested. It is unpinned once its own pin and all requests have expired. */
+async function expiryOf(rows: Rows, pin: Pin, options: AbortOptions): Promise<Pin['expireAt']> {
+  const accounts = [...new Set(new Tables(rows).needs(pin.cid).map(([account]) => account))].sort()
+  const { requests, next } = await queryRequests(rows, accounts, { cids: [pin.cid], limit: REQUESTS_MAX }, options)
+  const ends = [
+    ...ownPins([pin]).map(({ expireAt }) => expireAt),
+    ...requests.filter(isHolding).map(({ expiresAt }) => (expiresAt === undefined ? undefined : nanosOf(expiresAt))),
+  ]
+  return next === undefined ? ends.reduce(laterExpiry, ends[0]) : undefined
+}
+
+/** Adds the names of its named pins to a pin or a status, and to a pin the expiry that its requests give it. */
 export async function showNames<T extends Listed>(
   { consensus }: NamedPinDeps,
-  item: T,
+  stored: T,
   options: AbortOptions = {},
 ): Promise<T> {
   const rows = consensus.accountLog?.rows
-  if (rows === undefined || !mayBeAdminVersion(rows, item)) return item
+  if (rows === undefined) return stored
+  const item =
+    isPin(stored) && isRequested(stored) ? { ...stored, expireAt: await expiryOf(rows, stored, options) } : stored
+  if (!mayBeAdminVersion(rows, item)) return item
   return withNamedPins(item, await versionNames(rows, ADMIN_ACCOUNT, item.cid, options))
 }
 
-/** Like `showNames`. A chunk without versions of named pins passes through unchanged. */
+/** Like `showNames`. A chunk without requested pins passes through unchanged. */
 export async function* showAllNames<T extends Listed>(
   deps: NamedPinDeps,
   chunks: AsyncIterable<readonly T[]>,
@@ -40,7 +63,7 @@ export async function* showAllNames<T extends Listed>(
 ): AsyncIterable<readonly T[]> {
   const rows = deps.consensus.accountLog?.rows
   for await (const chunk of chunks)
-    yield rows !== undefined && chunk.some((item) => mayBeAdminVersion(rows, item))
+    yield rows !== undefined && chunk.some((item) => (isPin(item) ? isRequested(item) : mayBeAdminVersion(rows, item)))
       ? await Promise.all(chunk.map((item) => showNames(deps, item, options)))
       : chunk
 }

@@ -49,21 +49,21 @@ it.each(['a removed pin', 'a removed pin that IPFS had lost', 'an upload without
 )
 
 it.each(['by itself', 'in bulk'])(
-  'frees a pin that was removed %s at the one deadline that the history shows',
+  'frees a pin that was removed %s at its deadline, which the history shows if no collection can precede it',
   async (how) => {
     const { cluster, node, add, runOutOfRoom } = await start()
     const cid = await add('removed')
-    const keptUntil = expect.closeTo(world.clock.now() + GRACE_MS, -4)
+    const deadline = expect.closeTo(world.clock.now() + GRACE_MS, -4)
     if (how === 'by itself') await cluster.unpin(cid)
     else await world.run(Array.fromAsync(cluster.bulk(ReadableStream.from<BulkChange>([{ type: 'unpin', cid }]))))
-    const heldUntil = how === 'in bulk' ? keptUntil : undefined
-    expect(await cluster.operations()).toMatchObject([{ keptUntil, heldUntil }])
+    const heldUntil = how === 'in bulk' ? deadline : undefined
+    expect(await cluster.operations()).toMatchObject([{ heldUntil }])
     await world.clock.advance(GRACE_MS - 5_000)
     await runOutOfRoom()
     expect(node.has(cid)).toBe(true)
     await world.clock.advance(GRACE_MS / 2)
     expect(node.has(cid)).toBe(false)
-    expect((await cluster.operations())[0]).not.toHaveProperty('keptUntil')
+    expect(await cluster.operations()).toMatchObject([{ heldUntil: undefined }])
   },
 )
 

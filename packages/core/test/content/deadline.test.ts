@@ -135,8 +135,7 @@ it('seven versions, one in each grace period, need room for nine, and the histor
     await pass(endOfNight - now())
   }
   expect(Math.max(...copies)).toBe(9)
-  const [newest, older] = await cluster.operations()
-  expect([newest?.keptUntil, older?.keptUntil]).toEqual([(newest?.time ?? 0) + GRACE_MS, undefined])
+  const [newest] = await cluster.operations()
   await run(flat(cluster.undo(newest?.operation ?? '')))
   await until(async () => expect(await cluster.operations()).toMatchObject({ 0: { isUndone: true } }))
 })

@@ -115,6 +115,15 @@ describe.each(['a pin', 'a request', 'a version'])('%s', (holder) => {
     expect(await held()).toMatchObject([{ ...more, name: 'second', metadata: { old: '1', both: 'new' } }])
   })
 
+  it("shows its expiry in the administrator's list, until something else holds the CID for longer", async () => {
+    const { cluster, edit } = await start(holder)
+    const expireAt = nanosOf(Math.ceil(now() / 1_000) * 1_000 + MINUTE_MS)
+    await edit({ expireAt })
+    expect([await cluster.pinGet(cid), ...(await flat(cluster.pins(0)))]).toMatchObject([{ expireAt }, { expireAt }])
+    await (await account(cluster, 'bob')).pin(pinOf(cid))
+    expect((await cluster.pinGet(cid)).expireAt).toBeUndefined()
+  })
+
   it('comes back for good by the undo of its expiry', async () => {
     const { operations, edit, undo, held } = await start(holder)
     await edit({ expireAt: nanosOf(now() + MINUTE_MS) })

@@ -33,8 +33,8 @@ async function previewOf(operation: string, signal: AbortSignal): Promise<UndoTa
   return tally
 }
 
-const stateOf = ({ isUndone, heldUntil = 0, keptUntil = heldUntil }: OperationSummary): string | false =>
-  isUndone ? t.undone : keptUntil > Date.now() && t.held(dateTime(keptUntil))
+const stateOf = ({ isUndone, heldUntil = 0 }: OperationSummary): string | false =>
+  isUndone ? t.undone : heldUntil > Date.now() && t.held(dateTime(heldUntil))
 
 const UndoDialog = ({ summary, onClose }: { summary: OperationSummary; onClose: () => void }) => {
   const { operation } = summary

@@ -38,12 +38,11 @@ interface Change {
   readonly change: HistoryEntry['change'] | 'account'
   readonly pin: Pin
   readonly heldUntil: number | undefined
-  readonly keptUntil: number | undefined
   /** Whether the pin is as it was before the change, be it through `undo` or otherwise. */
   isUndone(): Promise<boolean>
 }
 
-const NO_DEADLINE = { heldUntil: undefined, keptUntil: undefined } as const
+const NO_DEADLINE = { heldUntil: undefined } as const
 
 type Filter = HistoryFilter & AbortOptions
 /** Yields the changes that one caller may see, newest first. It applies at least the filter's `operation`. */
@@ -80,7 +79,7 @@ export class HistoryView {
         const { change, pin } = each
         const matches = (cid ?? pin.cid) === pin.cid && (name ?? pin.name) === pin.name
         if (matches && change !== 'account' && !isTemporary(each))
-          found.push({ ...infoOf(each), ...stateOf(each, await isUndone(each)), change, pin })
+          found.push({ ...infoOf(each), ...stateOf(await isUndone(each)), change, pin })
       }
       if (found.length > 0) yield found
     }
@@ -104,10 +103,7 @@ export class HistoryView {
         if (hasGrace || !isPart(change.pin)) found.set(id, withChange(found.get(id), change))
         if (!isPart(change.pin) && undone.get(id) !== false) undone.set(id, await isUndone(change))
       }
-    return Array.from(found, ([id, { keptUntil, ...summary }]) => ({
-      ...summary,
-      ...stateOf({ keptUntil }, undone.get(id)),
-    }))
+    return Array.from(found, ([id, summary]) => ({ ...summary, ...stateOf(undone.get(id)) }))
   }
 
   /** A summary also counts the pins that do not match, so the operations are selected in a pass of their own. */
@@ -136,11 +132,7 @@ const infoOf = ({ operation: { id, command, user, time }, heldUntil }: Change): 
   heldUntil,
 })
 
-const stateOf = (
-  { keptUntil }: Pick<Change, 'keptUntil'>,
-  isUndone = false,
-): Pick<OperationInfo, 'keptUntil' | 'isUndone'> =>
-  isUndone ? { isUndone } : { ...(keptUntil !== undefined && { keptUntil }) }
+const stateOf = (isUndone = false): Pick<OperationInfo, 'isUndone'> => (isUndone ? { isUndone } : {})
 
 function withChange(later: OperationSummary | undefined, earlier: Change): OperationSummary {
   const { unpinned = 0, overwritten = 0, names = [], heldUntil = earlier.heldUntil } = later ?? {}
@@ -151,7 +143,6 @@ function withChange(later: OperationSummary | undefined, earlier: Change): Opera
     ...later,
     ...infoOf(earlier),
     heldUntil,
-    keptUntil: later?.keptUntil ?? earlier.keptUntil,
     unpinned: unpinned + Number(change === 'unpin'),
     overwritten: overwritten + Number(change === 'overwrite'),
     ...(isNew && (names.length < NAMES_MAX ? { names: [name, ...names] } : { hasMoreNames: true })),
@@ -232,19 +223,13 @@ function ofFormer(deps: AccountDeps, former: Former | undefined): Change[] {
 }
 
 function changeOf(
-  { history, clock }: AccountDeps,
+  { history }: AccountDeps,
   { operation, change }: Pick<StoredEntry, 'operation' | 'change'>,
   pin: Pin,
   held: CidText,
 ): Omit<Change, 'isUndone'> {
-  const period = history.gracePeriods.get(held)
-  if (!period?.until || !isStartedBy(period, { operation, change })) return { operation, change, pin, ...NO_DEADLINE }
-  const { until, isPinned } = period
-  return {
-    operation,
-    change,
-    pin,
-    heldUntil: isPinned ? until : undefined,
-    keptUntil: until > clock.now() ? until : undefined,
-  }
+  // The history promises only what no collection can break, on any kind of node.
+  const period = history.gracePeriods.getPinned(held)
+  const isHeld = period?.until && isStartedBy(period, { operation, change })
+  return { operation, change, pin, heldUntil: isHeld ? period.until : undefined }
 }

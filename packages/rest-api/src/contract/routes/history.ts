@@ -81,10 +81,6 @@ const operationFields: s.Fields<OperationInfo> = {
   user: s.doc(s.string, 'authenticated user; empty if authentication is off'),
   time: s.withDefault(s.timeMs, 0),
   heldUntil: s.nullable(s.timeMs, 'time until which this peer protects the unpinned content from garbage collection'),
-  keptUntil: s.optional(
-    s.timeMs,
-    'time until which this peer keeps the unpinned content; without held_until, POST /ipfs/gc deletes it sooner',
-  ),
   isUndone: s.optional(s.onlyTrue, 'the pins are as they were before the operation'),
 }
 const historyEntry = s.named('HistoryEntry', () =>
