@@ -82,7 +82,7 @@ it('add sends a block that the cluster has lost after claiming it, and prints ea
   })
   const { code, stdout, stderr } = await add('-q')
   expect([code, sent.length, stdout.trim().split('\n').length]).toEqual([0, 2, 3])
-  expect(stderr).toBe(`warning: no reachable peer has an intact copy of block ${lost}, so the input is read again\n`)
+  expect(stderr).toBe(`warning: the cluster could not supply block ${lost}, so the input is read again\n`)
 })
 
 it('add --replication sets both factors and overrides them, as in pin add', async () => {

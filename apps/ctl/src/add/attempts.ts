@@ -27,7 +27,7 @@ export async function withResends<T>(attempts: Attempts, upload: () => Promise<T
       // A block that is lacking again is not in the input either, as with an incomplete CAR file.
       if (cid !== undefined && !lacked.has(cid) && attempts.prepareResend()) {
         lacked.add(cid)
-        attempts.onWarning(`warning: no reachable peer has an intact copy of block ${cid}, so the input is read again`)
+        attempts.onWarning(`warning: the cluster could not supply block ${cid}, so the input is read again`)
       } else if (!attempts.mustRestart?.()) throw err
     }
   }

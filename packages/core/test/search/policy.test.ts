@@ -6,6 +6,7 @@ import {
   PinKey,
   pinOf,
   type ResolveNameOptions,
+  SCOPES,
 } from '@cluster/interface'
 import { describe, expect, it } from 'vitest'
 import { ALL, account, backupOf, flat, once, ROOT } from '../accounts/support.ts'
@@ -67,12 +68,12 @@ describe.each(['cluster', 'alice'] as const)('through %s', (who) => {
 
   it('an upload is not searched for, even after a pin or edit, until its owner says so', async () => {
     const peer = await setUp()
-    const { [who]: api, cluster, alice, maySearch } = peer
+    const { [who]: api, cluster, maySearch } = peer
     const cid = await upload(api)
     expect(await maySearch(cid)).toBe(false)
     await cluster.pin(pinOf(a))
     await cluster.pin(pinOf(cid, { pinUpdate: a }))
-    await alice.pin(pinOf(cid))
+    await cluster.viewOf('alice', SCOPES).pin(pinOf(cid))
     await flat(api.editPins?.({ cids: [cid] }, { name: 'edited' }))
     expect(await maySearch(cid)).toBe(false)
     await flat(api.editPins?.({ cids: [cid] }, { metadata: { [PinKey.search]: 'always' } }))
@@ -83,7 +84,7 @@ describe.each(['cluster', 'alice'] as const)('through %s', (who) => {
     '%s is searched for, unless it is only read',
     async (path) => {
       const { [who]: api, ipfs, maySearch } = await setUp()
-      ipfs.paths.set(path, a)
+      ipfs.paths.set(path, a).set('/ipns/docs.example', b)
       await api.pinPath(path, defaultPinOptions())
       expect([ipfs.isPathSearched, await maySearch(a)]).toEqual([true, true])
       await api.resolve(path)

@@ -34,4 +34,8 @@ export type AccountServiceDeps = PinsDeps &
     readonly whenReadable: (options: AbortOptions) => Promise<void>
   }
 
-export type AccountDeps = AccountServiceDeps & { readonly store: AccountStore }
+export type AccountDeps = AccountServiceDeps & {
+  readonly store: AccountStore
+  /** The accounts whose next upload through this peer is asked for all of its blocks. */
+  readonly mustSendAll: Set<string>
+}

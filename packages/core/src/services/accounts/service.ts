@@ -40,7 +40,8 @@ export class AccountService {
   readonly #views = lru<AccountView>(VIEWS_MAX)
 
   constructor(given: AccountServiceDeps) {
-    const deps: AccountDeps = { ...given, store: new AccountStore(given, (...args) => upgrade.before(...args)) }
+    const store = new AccountStore(given, (...args) => upgrade.before(...args))
+    const deps: AccountDeps = { ...given, store, mustSendAll: new Set() }
     const upgrade = new AccountsUpgrade(deps)
     this.#deps = deps
     const uses = new TokenUses(deps)

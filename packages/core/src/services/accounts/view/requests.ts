@@ -60,6 +60,7 @@ import {
   withShardFactors,
 } from '../plan.ts'
 import { pinOfRequest, publicPage, publicRequest } from '../shapes.ts'
+import { assertMayName } from './foreign-uploads.ts'
 
 /** These describe the content of a version, so a rollback to it keeps them. */
 const BACKUP_KEYS: readonly string[] = [PinKey.incomplete, PinKey.savedFrom]
@@ -302,6 +303,7 @@ export class AccountRequests implements RequestApi {
     former?: RequestRecord,
   ): Promise<Put> {
     const { deps, name } = this
+    if (!options.isUpload) await assertMayName(this, wanted.cid, options)
     const pin: Pin = checkedPin(deps, name, await withShardFactors(deps, name, wanted))
     // A token that publishes a CID can then read it from a gateway.
     if (publishedUntil(pin) !== undefined) this.need('read')

@@ -16,6 +16,7 @@ import { sizeFromRoot } from '../../../capacity/root-size.ts'
 import type { AdminUpload, UploadOwner } from '../../content/index.ts'
 import { checkedPin, recordOfPin, withoutPeers } from '../plan.ts'
 import { pinOfRequest } from '../shapes.ts'
+import { assertMayLeaveOut } from './foreign-uploads.ts'
 import type { AccountRequests } from './requests.ts'
 import { uploadLimit } from './upload-limit.ts'
 import { beginVersion } from './version-upload.ts'
@@ -112,6 +113,7 @@ export async function* upload(
       count(block.length)
       limit.assertFits(own)
     },
+    assertMayLeaveOut: (root) => assertMayLeaveOut(requests, root, options),
     existing(cid) {
       const request = requests.inMode(cid, 'recursive')
       return request !== undefined && isHolding(request) ? pinOfRequest(request) : undefined
@@ -130,10 +132,12 @@ export async function* upload(
       return undefined
     },
   }
+  const sendsAll = deps.mustSendAll.has(name)
   try {
     // An account sees the cluster as one peer, so `local` means nothing to it, and must not let it choose a peer.
     for await (const output of run({ ...addOptions, local: false, replicationFactorMin, replicationFactorMax }, owner))
       yield { ...output, allocations: output.allocations && [] }
+    if (sendsAll) deps.mustSendAll.delete(name)
   } catch (err) {
     withoutPeers(err)
   } finally {

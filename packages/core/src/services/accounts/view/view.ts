@@ -11,6 +11,7 @@ import {
   type PinListOptions,
   PinType,
   pinOf,
+  type ResolveOptions,
   withNamedPins,
 } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
@@ -25,6 +26,7 @@ import { accountUndo } from '../restore.ts'
 import { PEER_NAME, pinOfRequest, statusOfRequest, TRACKER_STATUSES } from '../shapes.ts'
 import { bulkSteps } from './bulk.ts'
 import type { RequestFeed } from './events.ts'
+import { assertMayEnter } from './foreign-uploads.ts'
 import type { AccountRequests } from './requests.ts'
 import { accountSites } from './sites.ts'
 import { decodableOnly, prompt, promptSources, type RunningBytes, upload } from './uploads.ts'
@@ -82,8 +84,7 @@ export function accountView(
     version: () => version,
     stateAge: () => consensus.stateAge(),
     readBarrier: (options) => pins.readBarrier(options),
-    resolve: (path, options) =>
-      pins.resolve(path, requests.has('pin') || requests.has('unpin') ? options : { ...options, searches: false }),
+    resolve: (path, options) => resolvePath(requests, path, options),
     changes(options = {}) {
       requests.need('read')
       return feed.read(requests, options)
@@ -98,7 +99,7 @@ export function accountView(
       ),
     async missingBlocks(blocks, options = {}) {
       await requests.begin(['add'], options)
-      return deps.sender.missingBlocks(blocks, options)
+      return deps.mustSendAll.has(name) ? blocks.map(({ cid }) => cid) : deps.sender.missingBlocks(blocks, options)
     },
     addBlocks: (parts, addOptions, options = {}) =>
       upload(requests, running, { addOptions, options }, (own, owner) =>
@@ -121,6 +122,12 @@ export function accountView(
       yield* applyChanges(deps, changes, { ...options, purges: true }, bulkSteps(requests))
     },
   }
+}
+
+async function resolvePath(requests: AccountRequests, path: string, given: ResolveOptions = {}): Promise<CidText> {
+  const options = requests.has('pin') || requests.has('unpin') ? given : { ...given, searches: false }
+  await assertMayEnter(requests, path, options)
+  return requests.deps.pins.resolve(path, options)
 }
 
 /** The request that stands for a CID, and the named pins that have the CID as a version. */
@@ -189,7 +196,7 @@ function writes(requests: AccountRequests): Writes {
   const { deps } = requests
   const resolve = (scope: 'pin' | 'unpin', path: string, options: AbortOptions = {}) => {
     requests.need(scope)
-    return deps.pins.resolve(path, { ...options, searches: true })
+    return resolvePath(requests, path, { ...options, searches: true })
   }
   const pin = async (wanted: Pin, options: ChangeOptions = {}) => {
     await requests.begin(['pin'], options)

@@ -62,6 +62,7 @@ export async function* addCar(
     const output = await importCar(car, put, { isRootLast: !addOptions.shard })
     const root = parseCid(output.cid)
     if (dag?.isSelfContained(root) === false) {
+      await job.owner?.assertMayLeaveOut?.(output.cid)
       await sink.flush([output.cid])
       await dag.assertStored(job, root)
       // Shards protect only the blocks that were in the file.

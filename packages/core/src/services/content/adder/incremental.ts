@@ -66,6 +66,7 @@ async function replay(parts: AsyncIterable<UploadPart>, upload: Upload, job: Job
   const all = roots
   const finish = async () => {
     const isWhole = all.every((cid) => dag.isSelfContained(parseCid(cid)))
+    for (const cid of isWhole ? [] : all) await owner?.assertMayLeaveOut?.(cid)
     await upload.flush(all, { isWhole })
     const read = blockReader(job)
     const sized: { cid: CidText; size?: number }[] = []

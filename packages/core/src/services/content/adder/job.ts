@@ -27,6 +27,8 @@ export interface UploadOwner {
   assertFits(bytes: number): void
   /** Called before each block is stored. Throws to stop the upload. */
   onBlock(block: Uint8Array, cid: CID): void
+  /** Called for each root unless the client has sent all blocks. Throws if stored ones may not complete it. */
+  assertMayLeaveOut?(root: CidText): Promise<void>
   /** The recursive pin that `pin` would overwrite. */
   existing?(cid: string): Pin | undefined
   /** Takes the place of the administrator's pin. The root of a CAR file has no size. Returns the ID of a version. */

@@ -4,12 +4,13 @@ import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { lru } from '@cluster/runtime/lru'
 import { decodableLinks } from '../../../common/links.ts'
 import { ownPin } from '../../../common/own-pins.ts'
+import { rootOwnersOf } from '../../../common/root-owners.ts'
 import type { BlockOwner } from '../../../common/rpc/block-owners.ts'
 import { isPast } from '../../../common/time.ts'
 import { AccountStore, type AccountStoreDeps } from '../../accounts/index.ts'
 import { recordCid, recordOf } from '../records.ts'
 import { currentClaim, keyOf } from '../sites/site-records.ts'
-import { isRecursive, rootOwnersOf, type ServedPinsDeps } from './served-pins.ts'
+import { isRecursive, type ServedPinsDeps } from './served-pins.ts'
 
 const ROOTS_CACHED = 8_192
 /** The largest page of requests. */

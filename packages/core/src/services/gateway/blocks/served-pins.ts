@@ -1,13 +1,8 @@
-import { type CidText, type Clock, isRecord, type Pin, PinType, rulesOf, type StateReader } from '@cluster/interface'
-import { CID } from 'multiformats/cid'
+import { type Clock, isRecord, type Pin, PinType, rulesOf, type StateReader } from '@cluster/interface'
+import type { CID } from 'multiformats/cid'
+import { rootOwnersOf } from '../../../common/root-owners.ts'
 import type { BlockOwner } from '../../../common/rpc/block-owners.ts'
 import { isPast } from '../../../common/time.ts'
-
-const RAW = 0x55
-const DAG_PB = 0x70
-/** The codecs under which the pinset is searched for a raw CID: also dag-cbor and dag-json. The index finds the rest. */
-const COMMON_CODECS = [RAW, DAG_PB, 0x71, 0x0129]
-const SHA2_256 = 0x12
 
 /** Whether the blocks below the root belong to a pin. Those of sharded content are held by its shards. */
 export const isRecursive = ({ type, maxDepth }: Pin): boolean => type === PinType.meta || maxDepth !== 0
@@ -47,15 +42,5 @@ export class ServedPins {
       if (pin !== undefined) direct ??= owner
     }
     return direct
-  }
-}
-
-export function* rootOwnersOf({ code, multihash }: CID): Generator<BlockOwner> {
-  const owner = (pin: CidText, codec: number) => ({ pin, codec, isRoot: true })
-  for (const codec of code === RAW ? COMMON_CODECS : [code]) {
-    const v1 = CID.createV1(codec, multihash)
-    yield owner(v1.toString(), codec)
-    if (codec === DAG_PB && multihash.code === SHA2_256 && multihash.size === 32)
-      yield owner(v1.toV0().toString(), codec)
   }
 }
