@@ -70,8 +70,7 @@ const RESULT_KEYS: Keys<SizedPin> & Keys<GlobalPinInfo> & Keys<AddedOutput> = {
 
 /**
  * Throws TypeError for unknown pin or add options. For example, if `expireIn` were silently ignored, the pin would
- * never expire. `options` may also be a pin or a status that the client returned, and may contain add options and
- * `signal`.
+ * never expire. `options` may also be a pin or a status that the client returned.
  */
 export function rejectUnknownPinOptions(options: object, call: 'pin' | 'add'): void {
   const names = Object.entries(options).flatMap(([name, value]) => (value === undefined ? [] : [name]))
@@ -80,7 +79,7 @@ export function rejectUnknownPinOptions(options: object, call: 'pin' | 'add'): v
   const isResult = names.some(
     (name) => !['allocations', 'replicas', 'replication'].includes(name) && Object.hasOwn(RESULT_KEYS, name),
   )
-  const accepted = [PIN_OPTIONS, ADD_OPTIONS, { signal: true }, isResult ? RESULT_KEYS : {}]
+  const accepted = [PIN_OPTIONS, call === 'add' ? ADD_OPTIONS : {}, isResult ? RESULT_KEYS : {}]
   const unknown = names.filter((name) => !accepted.some((known) => Object.hasOwn(known, name)))
   if (unknown.length === 0) return
   const known = Object.keys({ ...PIN_OPTIONS, ...(call === 'add' && ADD_OPTIONS) })

@@ -18,7 +18,10 @@ async function* later<T>(...items: T[]): AsyncIterable<T> {
 async function uploader(options: Parameters<typeof createClient>[0] = {}) {
   const api = fakeApi()
   // An upload that fails at once leaves an unused connection, for which the server would wait on its virtual clock.
-  const client = createClient({ ...options, idleConnections: 0, host: (await startServer(api)).url })
+  const client = createClient({
+    ...(options.transport ? options : { ...options, idleConnections: 0 }),
+    host: (await startServer(api)).url,
+  })
   return async (input: unknown, wrap = false) => {
     await Array.fromAsync(client.add(input as AddInput, { wrap }))
     return api.adds.at(-1)?.entries

@@ -15,6 +15,7 @@ test.each<object>([
   { expireIn: '1h' },
   { allocations: ['a'] },
   { replicas: 2 },
+  { signal: new AbortController().signal },
   { ...pinOf(CID), rmin: 1 },
 ])('the client rejects unknown pin options, case %#', async (options) => {
   const { api, client } = await start()
@@ -35,8 +36,6 @@ test('the client accepts its own results as pin options', async () => {
   const shared = {
     name: 'a',
     metadata: { k: 'v' },
-    rawLeaves: true,
-    signal: new AbortController().signal,
     x: undefined,
   }
   for (const options of [pin, rest, await client.status(cid), shared])
@@ -47,8 +46,8 @@ test('the client rejects a dry-run option that it would ignore', async () => {
   const { api, client } = await start()
   await client.pin(CID)
   const [misspelled, right]: object[] = [{ dryRun: true }, { isDryRun: true }]
-  expect(() => client.unpin(CID, right)).toThrow('unknown option isDryRun: unpin does not support dry runs')
-  expect(() => client.rebalance(misspelled)).toThrow('did you mean isDryRun?')
+  expect(() => client.unpin(CID, right)).toThrow('unknown unpin option: isDryRun. Valid options: signal, group')
+  expect(() => client.rebalance(misspelled)).toThrow('dryRun. Valid options: signal, isDryRun')
   expect(() => client.rebalance(right)).not.toThrow()
   expect(await api.pinGet(CID)).toMatchObject({ cid: CID })
 })

@@ -151,9 +151,10 @@ async function* statuses(
   options: StatusSelection,
 ): AsyncIterable<GlobalPinInfo> {
   const [cid] = cids
+  const { local = false, consistent = false } = options
   if (cid === undefined) yield* client.statusAll(filter, options)
-  else if (cids.length === 1) yield await client.status(cid, options)
-  else yield* client.statusCids(cids, options)
+  else if (cids.length === 1) yield await client.status(cid, { local, consistent })
+  else yield* client.statusCids(cids, { local, consistent })
 }
 
 /**

@@ -11,7 +11,7 @@ export type BrowserClientOptions = Omit<ClientOptions, 'transport'> & {
 
 /** Creates a REST API client for browsers. Throws TypeError for an invalid host or an unknown option. */
 export const createClient = (options: BrowserClientOptions = {}): RestClient => {
-  rejectUnknown(options, CLIENT_OPTIONS)
+  rejectUnknown('client', options, CLIENT_OPTIONS)
   return createRestClient({ ...options, transport: options.transport ?? createFetchTransport() })
 }
 export type {

@@ -15,7 +15,7 @@ export interface GatewayCalls {
   /** Publishes a named pin, which need not exist yet. The site serves its newest version that is replicated. */
   setSite(site: WantedSite, options?: { readonly isDryRun?: boolean | undefined } & CallOptions): Promise<Site>
   /** Stops serving a site, and keeps its named pin. */
-  removeSite(address: SiteAddress, options?: RemovalOptions): Promise<Site>
+  removeSite(address: SiteAddress | Site, options?: RemovalOptions): Promise<Site>
   /** Lets an account publish under a host, until an administrator removes that with `removeSite`. */
   grantHost(host: string, account: string, options?: CallOptions): Promise<Site>
 

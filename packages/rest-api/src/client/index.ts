@@ -1,6 +1,6 @@
 import { incrementalUpload } from './incremental-upload.ts'
 import { rejectUnknown } from './known-options.ts'
-import { createNodeTransport, type NodeTransportOptions } from './node-transport.ts'
+import { createNodeTransport, type NodeTransportOptions, TRANSPORT_OPTIONS } from './node-transport.ts'
 import { CLIENT_OPTIONS, type ClientOptions, clientWith, type RestClient } from './rest-client.ts'
 
 export * from './common.ts'
@@ -9,17 +9,13 @@ export { createNodeTransport, type NodeTransportOptions } from './node-transport
 export type NodeClientOptions = Omit<ClientOptions, 'transport'> &
   NodeTransportOptions & { readonly transport?: ClientOptions['transport'] }
 
-const OPTIONS = {
-  ...CLIENT_OPTIONS,
-  verifyTls: true,
-  idleConnections: true,
-  openLibp2p: true,
-} as const satisfies Record<keyof NodeClientOptions, true>
-
 /** Creates a REST API client for Node. Throws TypeError for an invalid host or an unknown option. */
 export const createClient = (options: NodeClientOptions = {}): RestClient => {
-  rejectUnknown(options, OPTIONS)
-  return clientWith(incrementalUpload, { ...options, transport: options.transport ?? createNodeTransport(options) })
+  // The options of Node's transport would have no effect on another.
+  rejectUnknown('client', options, [...CLIENT_OPTIONS, ...(options.transport ? [] : TRANSPORT_OPTIONS)])
+  const own = Object.entries(options).filter(([name]) => TRANSPORT_OPTIONS.some((each) => each === name))
+  const transport = options.transport ?? createNodeTransport(Object.fromEntries(own))
+  return clientWith(incrementalUpload, { ...options, transport })
 }
 export type {
   /** @deprecated Use `TransportResponse`. */

@@ -1,47 +1,70 @@
-import { DRY_RUN } from '../contract/parameters.ts'
+/**
+ * The client throws TypeError for an option that it does not know. Ignoring one would change what a call means: a
+ * misspelled `host` selects the local peer, a misspelled filter every pin, and a misspelled dry run applies the change.
+ */
+
+import type { PinOptions } from '@cluster/interface'
+import { CONSISTENT, isOption } from '../contract/parameters.ts'
 import type { Route } from '../contract/route.ts'
 import { ROUTES } from '../contract/routes.ts'
 
-/**
- * Throws TypeError for unknown client options. If they were ignored, a misspelled `host` would silently send all
- * requests to the default host, the local peer.
- */
-export function rejectUnknown(options: object, known: Readonly<Record<string, true>>): void {
+/** `K` is invariant, so the list fits a type only if it has all of its keys, and no others. */
+export interface Keys<in out K> extends ReadonlyArray<K> {}
+
+export const keys = <const K extends string>(...names: readonly K[]): Keys<K> => names
+
+/** Marks pin and add options. `rejectUnknownPinOptions` checks them, since they may also be a pin that was returned. */
+export const PIN_OPTIONS = 'pin options'
+
+type KeyOf<T> = T extends unknown ? keyof T : never
+type Data = string | number | Iterable<unknown> | AsyncIterable<unknown>
+type Known<Argument> = [Extract<Argument, Data>] extends [never]
+  ? keyof PinOptions extends KeyOf<Argument>
+    ? typeof PIN_OPTIONS
+    : Keys<KeyOf<Argument>>
+  : undefined
+type KnownOf<Arguments> = { readonly [At in keyof Arguments]-?: Known<NonNullable<Arguments[At]>> }
+
+/** For each method, what it knows at each of its arguments. */
+export type MethodOptions<Calls> = {
+  readonly [Name in keyof Calls]: Calls[Name] extends (...args: infer Arguments) => unknown ? KnownOf<Arguments> : never
+}
+
+type Row = readonly (readonly string[] | typeof PIN_OPTIONS | undefined)[]
+
+/** `owner` is what takes the options. One whose value is undefined counts as absent. */
+export function rejectUnknown(owner: string, options: unknown, known: readonly string[]): void {
+  if (options === undefined || options === null) return
+  const valid = `Valid options: ${known.join(', ')}`
   if (typeof options !== 'object')
-    throw new TypeError(`createClient takes an object: { host: ${JSON.stringify(options)} }`)
-  const unknown = Object.keys(options).filter((name) => !Object.hasOwn(known, name))
-  if (unknown.length === 0) return
-  throw new TypeError(`unknown client option: ${unknown.join(', ')}. Valid options: ${Object.keys(known).join(', ')}`)
+    throw new TypeError(`${owner} options must be an object, not a ${typeof options}. ${valid}`)
+  const unknown = Object.entries(options).filter(([name, value]) => value !== undefined && !known.includes(name))
+  if (unknown.length > 0)
+    throw new TypeError(`unknown ${owner} option: ${unknown.map(([name]) => name).join(', ')}. ${valid}`)
 }
 
-/** The client methods that accept `isDryRun` or always perform a dry run. */
-const DRY_RUNS: ReadonlySet<string> = new Set([
-  ...Object.entries<Route>(ROUTES).flatMap(([name, { query }]) => (query.includes(DRY_RUN) ? [name] : [])),
-  'peerDrain',
-  'pinDryRun',
-  'pinPathDryRun',
-])
-
-function rejectUnknownDryRun(call: string, options: unknown): void {
-  if (typeof options !== 'object' || options === null || Array.isArray(options)) return
-  for (const [name, value] of Object.entries(options)) {
-    if (!value || !/^(is)?[-_]?dry/i.test(name)) continue
-    if (!DRY_RUNS.has(call)) throw new TypeError(`unknown option ${name}: ${call} does not support dry runs`)
-    if (name !== 'isDryRun') throw new TypeError(`unknown option ${name} of ${call}: did you mean isDryRun?`)
-  }
+/** The arguments of a method of `RouteCalls`. The peer checks the keys of a body. */
+function rowOf({ path, bodySchema, query }: Route): Row {
+  const leading = (path.match(/:\w+/g)?.length ?? 0) + (bodySchema === undefined ? 0 : 1)
+  const options = query.filter(isOption).map(({ option }) => option)
+  return [...Array(leading), ['signal', ...options, ...(query.includes(CONSISTENT) ? ['onAge'] : [])]]
 }
 
-/**
- * Wraps the client so that a call throws TypeError for a misspelled or unsupported dry-run option, such as `dryRun`.
- * Ignoring the option would apply a change that the caller only wanted to preview.
- */
-export function withDryRunCheck<Client extends object>(client: Client): Client {
-  const calls = Object.entries(client).map(([name, call]) => [
-    name,
-    (...args: unknown[]) => {
-      for (const arg of args) rejectUnknownDryRun(name, arg)
+/** Makes each method check its arguments: by its row in `declared`, or else by its route. */
+export function withKnownOptions<Client extends object>(
+  client: Client,
+  declared: Readonly<Record<string, Row>>,
+): Client {
+  const calls = Object.entries(client).map(([name, call]) => {
+    // The cast is safe: a method that is not declared derives from the route of its name.
+    const row = declared[name] ?? rowOf(ROUTES[name as keyof typeof ROUTES])
+    const checked = (...args: unknown[]) => {
+      if (args.slice(row.length).some((arg) => arg !== undefined))
+        throw new TypeError(`${name} got ${args.length} arguments, but takes at most ${row.length}`)
+      for (const [at, known] of row.entries()) if (typeof known === 'object') rejectUnknown(name, args[at], known)
       return call(...args)
-    },
-  ])
+    }
+    return [name, checked]
+  })
   return Object.fromEntries(calls)
 }

@@ -3,6 +3,7 @@ import type { Duplex } from 'node:stream'
 import type { HttpClient, HttpRequest } from '@cluster/runtime/http'
 import type { Endpoint } from './host.ts'
 import { httpClientOf } from './http-client.ts'
+import { type Keys, keys, rejectUnknown } from './known-options.ts'
 import { requestOn } from './libp2p-request.ts'
 import type { Transport, TransportRequest, TransportResponse } from './transport.ts'
 
@@ -16,6 +17,8 @@ export interface NodeTransportOptions {
    */
   readonly openLibp2p?: ((address: string, options: { signal?: AbortSignal }) => Promise<Duplex>) | undefined
 }
+
+export const TRANSPORT_OPTIONS: Keys<keyof NodeTransportOptions> = keys('verifyTls', 'idleConnections', 'openLibp2p')
 
 const pairsOf = (raw: readonly string[], name: string): readonly string[] =>
   raw.flatMap((value, i) => (i % 2 === 1 && raw[i - 1]?.toLowerCase() === name ? [value] : []))
@@ -63,11 +66,9 @@ async function* copied(body: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Arra
 }
 
 /** A transport based on node:http, which loads in a few milliseconds and exposes trailers. */
-export const createNodeTransport = ({
-  verifyTls = true,
-  idleConnections = 16,
-  openLibp2p,
-}: NodeTransportOptions = {}): Transport => {
+export const createNodeTransport = (given: NodeTransportOptions = {}): Transport => {
+  rejectUnknown('transport', given, TRANSPORT_OPTIONS)
+  const { verifyTls = true, idleConnections = 16, openLibp2p } = given
   // Node reads `maxFreeSockets: 0` as its default of 256.
   const pool = { keepAlive: idleConnections > 0, maxFreeSockets: idleConnections }
   const clients = new Map<string, HttpClient>()

@@ -40,7 +40,8 @@ import { withFormatHint } from './format-refusal.ts'
 import { type GatewayCalls, gatewayCalls } from './gateway-calls.ts'
 import { type HistoryCalls, historyCalls } from './history-calls.ts'
 import { type Endpoint, parseHost } from './host.ts'
-import { withDryRunCheck } from './known-options.ts'
+import { type Keys, keys, type MethodOptions, rejectUnknown, withKnownOptions } from './known-options.ts'
+import { METHOD_OPTIONS } from './method-options.ts'
 import { type OperatorCalls, operatorCalls } from './operator-calls.ts'
 import { plainUpload, type Upload, type Uploader, type UploadOptions } from './plain-upload.ts'
 import { type RouteCalls, routeCalls } from './route-calls.ts'
@@ -68,14 +69,14 @@ export interface ClientOptions {
   readonly transport: Transport
 }
 
-export const CLIENT_OPTIONS = {
-  host: true,
-  tls: true,
-  auth: true,
-  account: true,
-  timeoutMs: true,
-  transport: true,
-} as const satisfies Record<keyof ClientOptions, true>
+export const CLIENT_OPTIONS: Keys<keyof ClientOptions> = keys(
+  'host',
+  'tls',
+  'auth',
+  'account',
+  'timeoutMs',
+  'transport',
+)
 
 export interface LocalOptions extends CallOptions {
   /** If true, the contacted peer handles the request alone, without involving the other peers. */
@@ -143,7 +144,7 @@ export interface PinSelection extends ReadOptions, SelectionOptions {
 
 /**
  * The methods whose name, arguments or documentation differ from those that derive from their routes (`RouteCalls`).
- * A new route needs no entry.
+ * A new route needs no entry. Each entry has a row in `METHOD_OPTIONS`.
  */
 interface DeclaredCalls
   extends OperatorCalls,
@@ -254,6 +255,7 @@ export const DEFAULT_HOST = '/ip4/127.0.0.1/tcp/9094'
 
 const authorization = (auth: Credentials | undefined): Readonly<Record<string, string>> => {
   if (auth === undefined) return {}
+  rejectUnknown('auth', auth, typeof auth === 'object' && 'token' in auth ? ['token'] : ['user', 'password'])
   if ('token' in auth) return { authorization: `Bearer ${auth.token}` }
   const bytes = new TextEncoder().encode(`${auth.user}:${auth.password}`)
   return { authorization: `Basic ${btoa(String.fromCharCode(...bytes))}` }
@@ -306,9 +308,13 @@ const selectionCall = (o: SelectionOptions, entries: readonly Entry[], filters: 
 }
 
 /**
- * Creates a client with the given transport, whose uploads are never incremental. Throws TypeError for an invalid host.
+ * Creates a client with the given transport, whose uploads are never incremental. Throws TypeError for an invalid host
+ * or an unknown option.
  */
-export const createRestClient = (options: ClientOptions): RestClient => clientWith(plainUpload, options)
+export function createRestClient(options: ClientOptions): RestClient {
+  rejectUnknown('client', options, CLIENT_OPTIONS)
+  return clientWith(plainUpload, options)
+}
 
 export function clientWith(uploader: Uploader, options: ClientOptions): RestClient {
   const exchange = new Exchange({
@@ -404,5 +410,5 @@ export function clientWith(uploader: Uploader, options: ClientOptions): RestClie
     setLogLevels: (levels, o) => calls.setLogLevels({ ...o, levels }),
   }
   for (const name of WITHOUT_METHOD) delete client[name]
-  return withDryRunCheck(client)
+  return withKnownOptions(client, METHOD_OPTIONS satisfies MethodOptions<DeclaredCalls>)
 }
