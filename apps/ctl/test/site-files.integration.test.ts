@@ -8,7 +8,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { ignoreRulesOf } from '../src/ignore-rules.ts'
 import { type SiteFiles, siteFiles } from '../src/publish/site-files.ts'
 
-const PLAIN = { hidden: false, ignores: ignoreRulesOf(undefined, [], []).ignores }
+const PLAIN = { hidden: false, ignores: ignoreRulesOf([], []).ignores }
 
 function folderWith(...files: string[]): string {
   const root = mkdtempSync(join(tmpdir(), 'ctl-site-'))
@@ -25,7 +25,13 @@ function linked(root: string, links: Record<string, string>): string {
   return root
 }
 
-const ignoring = (...rules: string[]) => ({ ...PLAIN, ignores: ignoreRulesOf(undefined, rules, []).ignores })
+const ignoring = (...rules: string[]) => ({
+  ...PLAIN,
+  ignores: ignoreRulesOf(
+    rules.map((text) => ({ text })),
+    [],
+  ).ignores,
+})
 
 async function contentsOf(site: SiteFiles) {
   const contents: Record<string, string> = {}
@@ -81,7 +87,7 @@ it('a _redirects file that the gateway would reject is refused, unless it is ign
   truncateSync(join(root, '_redirects'), 1_000_000)
   expect(() => siteFiles(root, PLAIN)).toThrow('"_redirects" is invalid')
   expect(() =>
-    siteFiles(root, { ...PLAIN, ignores: ignoreRulesOf(undefined, ['/_redirects'], []).ignores }),
+    siteFiles(root, { ...PLAIN, ignores: ignoreRulesOf([{ text: '/_redirects' }], []).ignores }),
   ).not.toThrow()
 })
 

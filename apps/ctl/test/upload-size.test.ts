@@ -17,7 +17,7 @@ it('the size hint and the total of an add count the files that are uploaded', as
   const files = { large: 1_000_000, 'sub/small': 7, '.hidden': 100, 'ignored.log': 1_000 }
   for (const [name, bytes] of Object.entries(files)) await writeFile(join(folder, name), Buffer.alloc(bytes))
   await symlink('large', join(folder, 'link'))
-  const options = { recursive: true, hidden: false, ignores: ignoreRulesOf(undefined, ['*.log'], []).ignores }
+  const options = { recursive: true, hidden: false, ignores: ignoreRulesOf([{ text: '*.log' }], []).ignores }
   expect(await sizeHintsOf([`${folder}/`, 'http://127.0.0.1:1/file'], options, DAG)).toEqual({ sizeHint: 1_000_007 })
   expect(await sizeHintsOf([join(folder, 'sub')], options, DAG)).toEqual({})
   const { signal } = new AbortController()
@@ -39,7 +39,7 @@ it.each<[string, (data: Buffer) => Buffer[], number]>([
   using _clock = vi.spyOn(performance, 'now').mockReturnValue(0)
   const { distinctSize } = await sizeHintsOf(
     [folder],
-    { recursive: true, hidden: false, ignores: ignoreRulesOf(undefined, [], []).ignores },
+    { recursive: true, hidden: false, ignores: ignoreRulesOf([], []).ignores },
     DAG,
   )
   expect(distinctSize).toBeGreaterThanOrEqual(leastMib * MIB)

@@ -1,6 +1,6 @@
 import type { AddOptions, AddSource } from '@cluster/interface'
 import { skippedText } from '../commands/upload-command.ts'
-import { type IgnoreRules, ignoreRulesOf, withoutIgnored } from '../ignore-rules.ts'
+import { type IgnoreRules, ignoreRulesOf, type Rule, readRules, withoutIgnored } from '../ignore-rules.ts'
 import { checkSources, contentOf, isLocal, linkWarnings, nameOf, type SourceOptions, sourcesOf } from '../sources.ts'
 import { StatusLine } from '../status-line.ts'
 import { sizeHintsOf, totalSizeOf } from '../upload-size.ts'
@@ -26,17 +26,17 @@ export class Input {
 
   /** Throws ClientError. */
   static async open(given: readonly string[], flags: InputFlags): Promise<Input> {
-    const { paths, rules } = withoutIgnored(given, flags.ignore)
-    const input = new Input(paths, { ...flags, ignore: [...rules] })
+    const { paths, rules } = withoutIgnored(given, readRules(flags))
+    const input = new Input(paths, rules, flags)
     await checkSources(paths, flags)
     if (!input.#isCar && !input.live) linkWarnings(paths).forEach(input.warn)
     input.#liveBytes = input.live?.scan() ?? 0
     return input
   }
 
-  private constructor(paths: readonly string[], flags: InputFlags) {
+  private constructor(paths: readonly string[], rules: readonly Rule[], flags: InputFlags) {
     this.paths = paths
-    this.#rules = ignoreRulesOf(flags['ignore-rules-path'], flags.ignore, paths)
+    this.#rules = ignoreRulesOf(rules, paths)
     this.#isCar = flags.format === 'car'
     this.#silent = { ...flags, ignores: this.#rules.ignores }
     this.#reporting = { ...this.#silent, onHidden: (path) => this.#hidden.add(path), onWarning: this.warn }

@@ -15,7 +15,7 @@ import { expireArgument, requiredArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
 import { pinOptionFlags, waitTimeoutFlag } from '../flags.ts'
 import { noteFollowing } from '../following.ts'
-import { ignoreRulesOf } from '../ignore-rules.ts'
+import { type IgnoreFlags, ignoreRulesOf, readRules } from '../ignore-rules.ts'
 import { allocationsArgument } from '../peer-arguments.ts'
 import { quoted } from '../pin-names.ts'
 import { type Job, type LocalContent, rulesOf, type Upload } from '../publish/job.ts'
@@ -257,11 +257,11 @@ function requirePath(path: string): void {
   }
 }
 
-type SelectionFlags = { hidden: boolean; ignore: readonly string[]; 'ignore-rules-path': string | undefined }
+type SelectionFlags = IgnoreFlags & { hidden: boolean }
 
 function localContent(path: string, flags: SelectionFlags): LocalContent & Pick<SiteFiles, 'notes'> {
   requirePath(path)
-  const { ignores, warnings } = ignoreRulesOf(flags['ignore-rules-path'], flags.ignore, [path])
+  const { ignores, warnings } = ignoreRulesOf(readRules(flags), [path])
   const files = siteFiles(path, { hidden: flags.hidden, ignores })
   const isFolder = statSync(nativePath(path)).isDirectory()
   return { files, name: basename(resolve(path)), isFolder, notes: [...warnings(), ...files.notes] }
@@ -269,7 +269,7 @@ function localContent(path: string, flags: SelectionFlags): LocalContent & Pick<
 
 /** Ignoring such a flag would publish what the user meant to leave out. */
 function refuseUploadFlags(path: string, flags: SelectionFlags): void {
-  if (flags.ignore.length > 0 || flags['ignore-rules-path'])
+  if (flags.ignore.length > 0 || flags['ignore-rules-path'].length > 0)
     throw new ClientError(
       '',
       `${quoted(path)} is stored content, of which nothing can be left out. Fix: publish a copy from "get"`,

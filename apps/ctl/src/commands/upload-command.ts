@@ -45,7 +45,11 @@ export const ignoreFlags = {
     default: [],
     description: 'Skip this path, or the files in added directories that match this .gitignore rule. Can be repeated',
   }),
-  'ignore-rules-path': Flags.string({ description: 'File with .gitignore rules, one per line' }),
+  'ignore-rules-path': Flags.string({
+    multiple: true,
+    default: [],
+    description: 'File with one .gitignore rule or path per line. Can be repeated',
+  }),
 }
 
 export const skippedText = (count: number): string =>
