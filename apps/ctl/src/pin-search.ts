@@ -10,11 +10,11 @@ interface SearchFlags {
   readonly cursor?: string | undefined
 }
 
-const FILTER_FLAGS = ['name', 'search', 'metadata', 'after', 'before'] as const
+const FILTER_FLAGS = ['name', 'search', 'metadata', 'after', 'before', 'limit', 'cursor'] as const
 
 /** Throws ClientError if a filter would have no effect. */
 export function refuseFilters(flags: SelectionFlagValues, args: readonly unknown[], { hasFilter = false } = {}): void {
-  const flag = hasFilter ? 'filter' : FILTER_FLAGS.find((name) => flags[name]?.length)
+  const flag = hasFilter ? 'filter' : FILTER_FLAGS.find((name) => [flags[name]].flat().some(Boolean))
   if (flag !== undefined && args.length > 0)
     throw new ClientError('', `--${flag} filters the whole pinset and cannot be combined with CIDs or names`)
 }

@@ -16,6 +16,7 @@ import {
 } from '@cluster/interface'
 import { FAKE_PEER_ID } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { COMMANDS } from '../src/commands/index.ts'
 import { runProgram } from './run-program.ts'
 import { OTHER, startCluster } from './server.ts'
 
@@ -89,11 +90,43 @@ it.each([
   [`ipfs gc ${A}`, A],
   [`pin update ${A} ${B} name`, 'name'],
   ['rebalance stop', 'stop'],
+  ['peers ls peer1', 'peer1'],
+  ['health metrics ping freespace', 'freespace'],
 ])('%s is rejected instead of running without its last argument', async (line, surplus) => {
   const { host } = await startCluster()
   const { code, stdout } = await runProgram(['-l', host, ...line.split(' ')])
   expect(stdout).toContain(`Unexpected argument: ${surplus}`)
   expect(code).toBe(1)
+})
+
+it('every command that takes no argument rejects one', async () => {
+  const commands = await Promise.all(
+    Object.entries(COMMANDS).map(async ([id, load]) => ({ id, command: await load() })),
+  )
+  const lenient = commands.filter(({ command }) => 'strict' in command && !command.strict && !command.argsUsage)
+  expect(lenient.map(({ id }) => id)).toEqual([])
+})
+
+it.each([
+  [`pin add ${A} --allocations a --allocs b`, 'flag -allocations takes one value, but is given 2 times'],
+  ['pin ls --name a --name b', 'flag -name takes one value'],
+  ['history --purge --limit 1', 'cannot also be provided when using --purge'],
+  ['rebalance --stop --dry-run', 'cannot also be provided when using --stop'],
+  ['peers maintenance a --undo --for 1h', 'cannot also be provided when using --undo'],
+])('%s is rejected instead of ignoring a flag', async (line, error) => {
+  const { host } = await startCluster()
+  const { code, stdout } = await runProgram(['-l', host, ...line.split(' ')])
+  expect([code, stdout]).toEqual([1, expect.stringContaining(error)])
+})
+
+it('--limit is rejected beside CIDs, to which it does not apply', async () => {
+  const { host } = await startCluster()
+  expect((await runProgram(['-l', host, 'pin', 'ls', A, B, '--limit', '1'])).stderr).toContain('cannot be combined')
+})
+
+it('a later global flag overrides an earlier one, as after an alias', async () => {
+  const { host } = await startCluster()
+  expect(await runProgram(['--enc', 'text', '-l', host, 'pin', 'ls', '--enc', 'json'])).toMatchObject({ code: 0 })
 })
 
 describe('pin add', () => {

@@ -36,6 +36,7 @@ export function pluginCommands(
   }
 
   class Ls extends Base {
+    static override strict = true
     static override summary = 'List the installed plugins and their commands'
 
     async run(): Promise<void> {

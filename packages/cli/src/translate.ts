@@ -49,7 +49,10 @@ export function translate(words: readonly string[], command: Declarations): Tran
     const all = given.filter((each) => each.name === name)
     const last = all.at(-1)
     flags[name] = last === undefined ? flag : asGiven(flag, last)
-    // Go takes the last value of a repeated flag, whereas oclif refuses the repetition.
+    // A later global flag overrides that of an alias. With a command's own, a user may expect both values to apply.
+    const other = all.find(({ value }) => value !== last?.value)
+    if (other !== undefined && flag.type === 'option' && !flag.multiple && command.flags?.[name] !== undefined)
+      throw new FlagError(`flag -${other.written} takes one value, but is given ${all.length} times`)
     for (const { value } of flag.type === 'option' && flag.multiple ? all : all.slice(-1)) {
       if (typeof value === 'boolean') argv.push(`--${name}`)
       else argv.push(`--${name}=${flag.type === 'option' && !flag.options && /^-./.test(value) ? ESCAPE : ''}${value}`)

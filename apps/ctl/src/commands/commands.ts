@@ -4,6 +4,7 @@ import { BaseCommand } from './base-command.ts'
 export class Commands extends BaseCommand {
   static override hidden = true
   static override summary = 'List all commands'
+  static override strict = true
 
   async run(): Promise<void> {
     await this.parse(Commands)

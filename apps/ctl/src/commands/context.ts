@@ -57,6 +57,7 @@ export class ContextRm extends NamedContextCommand {
 
 export class ContextLs extends BaseCommand {
   static override summary = 'List the contexts, and mark the one in use'
+  static override strict = true
 
   async run(): Promise<void> {
     const { flags } = await this.parse(ContextLs)

@@ -6,6 +6,7 @@ export class Dashboard extends BaseCommand {
   static override description = `
 Every peer serves a web dashboard for the cluster. This command prints the
 dashboard URL of the contacted peer.`
+  static override strict = true
 
   async run(): Promise<void> {
     const { flags } = await this.parse(Dashboard)

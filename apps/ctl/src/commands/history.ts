@@ -29,6 +29,7 @@ for confirmation. Its exit code is 0 only if every peer has confirmed the purge.
     limit: Flags.integer({ default: 100, description: 'Maximum number of operations to list' }),
     purge: Flags.boolean({
       description: 'End the grace period now, so that "ipfs gc" can delete the unpinned content',
+      exclusive: ['limit'],
     }),
     yes: Flags.boolean({ char: 'y', description: 'Purge without asking' }),
     ...tableFlag,

@@ -7,6 +7,7 @@ export class Id extends BaseCommand {
   static override description = `
 This command displays information about the peer that the tool is contacting
 (usually running in localhost).`
+  static override strict = true
 
   async run(): Promise<void> {
     const { flags } = await this.parse(Id)

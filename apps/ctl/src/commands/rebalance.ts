@@ -22,14 +22,17 @@ ${WATCH_HELP}`
     rate: Flags.integer({
       description: 'maximum pins moved per second (default: 32, or the rate of a running rebalance)',
     }),
-    stop: Flags.boolean({ description: 'stop a running rebalance; moves in progress are completed' }),
+    stop: Flags.boolean({
+      description: 'stop a running rebalance; moves in progress are completed',
+      exclusive: ['dry-run', 'rate'],
+    }),
   }
   static override strict = true
 
   async run(): Promise<void> {
     const { flags } = await this.parse(Rebalance)
     const { client, out } = await this.session(flags)
-    if (flags.stop && !flags['dry-run']) return client.rebalanceStop()
+    if (flags.stop) return client.rebalanceStop()
     const isDryRun = flags['dry-run']
     const rate = flags.rate === undefined ? {} : { perSecond: flags.rate }
     const last = await watch<Progress>(client.rebalance({ isDryRun, ...rate }), {

@@ -6,6 +6,7 @@ export class Version extends BaseCommand {
   static override description = `
 This command retrieves the IPFS Cluster version of the contacted peer (which may
 differ from the version of this tool).`
+  static override strict = true
 
   async run(): Promise<void> {
     const { flags } = await this.parse(Version)

@@ -28,6 +28,7 @@ consensus.crdt.trusted_peers.`
     upgrade: Flags.boolean({ char: 'u', description: 'no effect; accepted for compatibility' }),
     bootstrap: Flags.string({
       char: 'j',
+      multiple: true,
       description: 'join a cluster providing a comma-separated list of existing peers multiaddress(es)',
     }),
     join: Flags.string({
@@ -59,7 +60,8 @@ consensus.crdt.trusted_peers.`
     session.logger.info('Initializing. For verbose output run with "-l debug". Please wait...')
     const { runDaemon } = await import('../daemon/run-daemon.ts')
     const { runPeer } = await import('../peer/run-peer.ts')
-    const { bootstrap, leave, stats, tracing } = flags
+    const { leave, stats, tracing } = flags
+    const bootstrap = flags.bootstrap?.length ? flags.bootstrap.join() : undefined
     if (flags.join !== undefined || session.env.CLUSTER_JOINTOKEN || session.env.CLUSTER_JOINTOKEN_FILE) {
       const { joinOnStart } = await import('../init/join-on-start.ts')
       const options = { session, token: flags.join, hasBootstrap: Boolean(bootstrap), say: this.say }

@@ -9,6 +9,7 @@ This command provides a list of "alerts" that the cluster has seen.
 
 An alert is triggered when one of the metrics seen for a peer expires, and no
 new metrics have been received.`
+  static override strict = true
 
   async run(): Promise<void> {
     const { flags } = await this.parse(HealthAlerts)

@@ -6,6 +6,7 @@ export class HealthBandwidth extends BaseCommand {
   static override summary = 'Display bandwidth by protocol'
   static override description = `
 This command displays the libp2p bandwidth of the contacted peer, by protocol.`
+  static override strict = true
 
   async run(): Promise<void> {
     const { flags } = await this.parse(HealthBandwidth)

@@ -20,6 +20,7 @@ the cluster's connection state.`
       description: 'also draw connected IPFS nodes that do not belong to any cluster peer',
     }),
   }
+  static override strict = true
 
   async run(): Promise<void> {
     const { flags } = await this.parse(HealthGraph)

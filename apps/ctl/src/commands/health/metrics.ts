@@ -13,6 +13,7 @@ If no argument is provided, the command retrieves all currently existing metric
 types.`
   static override argsUsage = '[metric-name]'
   static override args = { name: Args.string() }
+  static override strict = true
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(HealthMetrics)

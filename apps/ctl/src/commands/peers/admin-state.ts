@@ -4,6 +4,7 @@ import { BaseCommand } from '../base-command.ts'
 
 export class PeersAdminState extends BaseCommand {
   static override summary = 'list the peers that are drained, leaving or in maintenance'
+  static override strict = true
 
   async run(): Promise<void> {
     const { flags } = await this.parse(PeersAdminState)

@@ -1,7 +1,6 @@
 import { Args, Flags } from '@cluster/cli'
 import type { PeerDrain } from '@cluster/interface'
 import { ROUTES } from '@cluster/rest-api/contract'
-import { ClientError } from '../../client-error.ts'
 import { escapeStrings } from '../../format/escape.ts'
 import { countOf } from '../../format/human.ts'
 import { departureLine, pausedText } from '../../format/moves.ts'
@@ -23,7 +22,10 @@ ${WATCH_HELP}`
   static override argsUsage = '<peer> [peer 2]...'
   static override args = { peer: Args.string() }
   static override flags = {
-    undo: Flags.boolean({ description: 'allow new allocations to the peer again; also cancels a pending "peers rm"' }),
+    undo: Flags.boolean({
+      description: 'allow new allocations to the peer again; also cancels a pending "peers rm"',
+      exclusive: ['force', 'dry-run'],
+    }),
     force: Flags.boolean({
       description: 'drain even if too few other peers remain; pins that cannot move stay on the drained peer',
     }),
@@ -33,7 +35,6 @@ ${WATCH_HELP}`
   async run(): Promise<void> {
     const { argv, flags } = await this.parse(PeersDrain)
     const { undo, force: isForced, 'dry-run': isDryRun } = flags
-    if (undo && isDryRun) throw new ClientError('', '--undo has no dry run')
     const { client, out } = await this.session(flags)
     const peers = await peersArgument(client, argv)
     await this.forEach(peers, async (peer) => {

@@ -17,6 +17,7 @@ contacted peer is not synced.
 The table shows the used and free space of each peer's IPFS node, as last
 measured. For whole IDs, addresses and errors, use --no-table.`
   static override flags = { ...tableFlag }
+  static override strict = true
 
   async run(): Promise<void> {
     const { flags } = await this.parse(PeersLs)

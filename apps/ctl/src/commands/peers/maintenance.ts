@@ -16,7 +16,7 @@ ${PEER_HELP}`
   static override args = { peer: Args.string() }
   static override flags = {
     for: Flags.string({ default: '2h', description: 'duration, such as 30m, 1h30m or 1d (maximum 30d)' }),
-    undo: Flags.boolean({ description: 'end the maintenance window now' }),
+    undo: Flags.boolean({ exclusive: ['for'], description: 'end the maintenance window now' }),
   }
   static override strict = true
 
