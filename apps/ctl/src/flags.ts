@@ -58,7 +58,7 @@ export const selectionFlags = {
   }),
   search: filterFlag({
     helpValue: 'TEXT',
-    description: 'Only pins with this text in a name, the CID or the metadata, in any case',
+    description: 'Only pins with this text in a name or the metadata, or whose CID begins with it, in any case',
   }),
   metadata: Flags.string({
     multiple: true,

@@ -20,8 +20,8 @@ export function refuseFilters(flags: SelectionFlagValues, args: readonly unknown
 }
 
 /**
- * Fails a listing if the peer has not searched. Release 0.0.0 filters by name, but ignores `search`. That shows in the
- * first item that does not match.
+ * Fails a listing if the peer has not searched. Release 0.0.0 ignores `search`, and releases up to 1.3.0 match any
+ * part of a CID. That shows in the first item that does not match.
  */
 export function checkSearch<T extends Pick<Pin, 'cid' | 'name' | 'metadata'>>(
   items: AsyncIterable<T>,
@@ -33,7 +33,7 @@ export function checkSearch<T extends Pick<Pin, 'cid' | 'name' | 'metadata'>>(
       if (!pinHasText(item, search))
         throw new RestError(
           501,
-          'the contacted peer ignores --search: it is an older release. Upgrade it, or select another peer with --host',
+          'the contacted peer ignores --search, or matches it inside CIDs: it is an older release. Upgrade it, or select another peer with --host',
         )
       yield item
     }

@@ -23,7 +23,7 @@ export type PinSelection =
   | {
       /** An empty filter selects all pins. */
       readonly filter: {
-        /** Part of the name, the CID, or a metadata key or value, in any case. */
+        /** Part of the name or of a metadata key or value, or the beginning of the CID, in any case. */
         readonly search?: string | undefined
         readonly metadata?: Readonly<Record<string, string>> | undefined
         /** The earliest and latest creation time, inclusive. */

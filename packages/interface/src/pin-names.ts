@@ -40,9 +40,17 @@ export const pinNamesOf = (pin: Named): readonly string[] =>
 /** Whether the pin, or one of its named pins, has exactly this name. */
 export const pinHasName = (pin: Named, name: string): boolean => pin.name === name || namedPinsOf(pin).includes(name)
 
-/** Whether the text is part of a name, the CID, or a metadata key or value, in any case. */
+/** Their values repeat the CID, and many pins have the same. Only the whole key finds them. */
+const CLUSTER_KEYS: ReadonlySet<string> = new Set(Object.values(PinKey))
+
+/** The first characters of a CID only tell its format, and the next one has few values. A search needs some more. */
+const shortestStartOf = (cid: string): number => (cid.startsWith('Qm') ? 6 : Math.min(cid.length, 10))
+
+/** Whether the text is part of a name or of a user's metadata, or the beginning of the CID, in any case. */
 export function pinHasText(pin: Named & Pick<Pin, 'cid'>, text: string): boolean {
   const part = text.toLowerCase()
-  const texts = [pin.name, pin.cid, ...namedPinsOf(pin), ...Object.entries(withoutNamedPins(pin).metadata).flat()]
-  return texts.some((each) => each.toLowerCase().includes(part))
+  if (part.length >= shortestStartOf(pin.cid) && pin.cid.toLowerCase().startsWith(part)) return true
+  if (Object.hasOwn(pin.metadata, part)) return true
+  const metadata = Object.entries(pin.metadata).filter(([key]) => !CLUSTER_KEYS.has(key))
+  return [pin.name, ...namedPinsOf(pin), ...metadata.flat()].some((each) => each.toLowerCase().includes(part))
 }

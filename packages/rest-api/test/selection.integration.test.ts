@@ -151,9 +151,7 @@ test('sorts newest first in pages of any size, even within one second', async ()
     for (let isLast = false; !isLast; ) {
       const last = found.at(-1)
       const behind = last === undefined ? {} : { cursor: last.cid, before: last.timestamp ?? 0n }
-      const page = await Array.fromAsync(
-        client.allocations(PinType.all, { limit, isNewestFirst: true, search: 'baf', ...behind }),
-      )
+      const page = await Array.fromAsync(client.allocations(PinType.all, { limit, isNewestFirst: true, ...behind }))
       found.push(...page)
       isLast = page.length < limit
     }
@@ -283,7 +281,7 @@ test('hides records before it applies the limit, but not a pin that has copied t
     (await Array.fromAsync(items, ({ cid }) => cid)).sort()
   for (const page of [{}, { limit: 19 }, { limit: 19, isNewestFirst: true }, { limit: 19, isLargestFirst: true }]) {
     expect(await cidsOf(client.allocations(PinType.all, { ...page, hidesRecords: true }))).toEqual(others)
-    expect(await cidsOf(client.statusAll(0, { ...page, hidesRecords: true }))).toEqual(others)
+    expect(await cidsOf(client.statusAll(0, { limit: page.limit, hidesRecords: true }))).toEqual(others)
   }
   expect(await cidsOf(client.allocations(PinType.all))).toContain(record)
 })

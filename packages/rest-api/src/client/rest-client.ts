@@ -110,7 +110,7 @@ export interface SelectionOptions {
   /** The CID of the last item on the previous page. The last page has fewer than `limit` items. */
   readonly cursor?: CidText | undefined
   readonly name?: string | undefined
-  /** Only pins whose name, CID or metadata contains this text (case-insensitive). */
+  /** Only pins whose name or metadata contains this text, or whose CID begins with it (case-insensitive). */
   readonly search?: string | undefined
   /** Only pins that are allocated to the peer with this id. */
   readonly holder?: PeerId | undefined

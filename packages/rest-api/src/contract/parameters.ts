@@ -100,7 +100,10 @@ export const SELECTION: readonly Parameter[] = [
     'CID of the last item on the previous page; when `limit` or `cursor` is set, pins are listed in a stable order',
   ),
   string('name', 'only pins with this name, and the versions of the named pin of this name'),
-  string('search', 'only pins with this text in their name, CID or metadata (case-insensitive)'),
+  string(
+    'search',
+    'only pins with this text in their name or in metadata that a user has set, or whose CID begins with it (case-insensitive). A CID needs 10 characters, or 6 if it begins with `Qm`',
+  ),
   string('holder', 'only pins that are allocated to this peer: its ID, name or ID prefix'),
   time('after', 'only pins created at or after this time'),
   time('before', 'only pins created at or before this time'),
