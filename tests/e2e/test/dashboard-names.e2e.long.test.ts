@@ -126,5 +126,41 @@ describe('the dashboard of a cluster with uploads, a site and a backup', NEEDS_C
     await page.unrouteAll({ behavior: 'wait' })
   })
 
+  it('renames all versions of a backup from the page of one', async () => {
+    const before = await versions()
+    await open(`pins/${before[0]}`)
+    await press('Edit')
+    await page.getByLabel('Name', { exact: true }).fill('Papers')
+    await press('Save')
+    await page.getByRole('heading', { name: 'Papers' }).waitFor()
+    expect(await peer.ctlOk('pin', 'versions', '-q', 'Papers')).toBe(`${before.join('\n')}\n`)
+  })
+
+  it.each(['list', 'page'])('unpins a name from its %s, and leaves another name with its CID alone', async (place) => {
+    const before = await peer.ctlOk('pin', 'versions', '-q', 'Papers')
+    await peer.ctlOk('pin', 'set', 'Papers-archive', 'Papers')
+    await open('pins?search=archive')
+    await page.reload()
+    await page.getByLabel('Select Papers-archive').waitFor()
+    if (place === 'list') await page.getByLabel('Select all loaded pins').check()
+    else await page.getByRole('link', { name: 'Papers-archive' }).click()
+    await press('Unpin')
+    await page.getByRole('dialog').getByRole('button', { name: 'Unpin' }).click()
+    await expect.poll(async () => (await peer.ctl('pin', 'versions', 'Papers-archive')).code).toBe(1)
+    expect(await peer.ctlOk('pin', 'versions', '-q', 'Papers')).toBe(before)
+  })
+
+  it('gives unrelated uploads of two files different names', async () => {
+    for (const text of ['one', 'another']) {
+      await open('add')
+      await page.reload()
+      const files = ['a', 'b'].map((name) => ({ name, mimeType: 'text/plain', buffer: Buffer.from(text + name) }))
+      await page.getByLabel('Choose files').setInputFiles(files)
+      await page.getByRole('link', { name: 'View pin' }).waitFor()
+    }
+    const names = (await peer.ctlOk('pin', 'ls', '--search', '2 files')).match(/2 files[^|]*/g)
+    expect(new Set(names).size).toBe(2)
+  })
+
   it('has no script errors', () => expect(errors).toEqual([]))
 })

@@ -3,8 +3,10 @@ import { server } from './server.ts'
 import { texts } from './texts.ts'
 import { may } from './viewer.ts'
 
+type Chosen = { name: string; nameNote?: string }
+
 /** The name for an upload that the user has not named. A site or a backup must not resolve to it. */
-export async function defaultName(name: string): Promise<{ name: string; nameNote?: string }> {
+export async function defaultName(name: string): Promise<Chosen> {
   if (!may('read')) return { name: '' }
   try {
     const { hasVersions } = await server.resolveName(name)
@@ -16,4 +18,11 @@ export async function defaultName(name: string): Promise<{ name: string; nameNot
     // The upload reports a fault of the peer.
     return err.code === 'NAME_NOT_FOUND' ? { name } : { name: '', nameNote: texts.add.mayBeTaken(name) }
   }
+}
+
+/** For files that have no name in common. Under the name of an earlier upload, they would count as its next version. */
+export async function freshName(base: string, count = 1): Promise<Chosen> {
+  const name = count === 1 ? base : `${base} (${count})`
+  const chosen = await defaultName(name)
+  return chosen.nameNote === texts.add.takesName(name) ? freshName(base, count + 1) : chosen
 }

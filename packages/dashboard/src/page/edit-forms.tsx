@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
 import { Field } from './controls.tsx'
 import { FormDialog, textIn } from './form-dialog.tsx'
-import { editPins } from './pin-actions.ts'
+import { editPins, editVersion } from './pin-actions.ts'
 import { entering, Metadata, PinFields, ReplicationAndExpiry } from './pin-fields.tsx'
 import { pinTexts } from './pin-texts.ts'
 import { type EditableOptions, editIn, NO_VALUES, type PinValues, valuesOf } from './pin-values.ts'
@@ -17,10 +17,18 @@ function useEdit(initial: PinValues) {
   return { fields: { values, onChange }, edit: () => editIn(values, shown) }
 }
 
-export const EditPin = ({ cid, options, onClose }: { cid: string; options: EditableOptions; onClose: () => void }) => {
+/** `hasVersions` tells whether the CID is a version of any name. */
+export const EditPin = (props: {
+  cid: string
+  options: EditableOptions
+  hasVersions: boolean
+  onClose: () => void
+}) => {
+  const { cid, options, hasVersions, onClose } = props
   const { fields, edit } = useEdit(valuesOf(options))
+  const save = async () => (hasVersions ? editVersion({ cid, name: options.name }, edit()) : editPins([cid], edit()))
   return (
-    <FormDialog title={t.title} action={texts.form.save} run={async () => editPins([cid], edit())} onClose={onClose}>
+    <FormDialog title={t.title} action={texts.form.save} run={save} onClose={onClose}>
       <PinFields {...fields} />
     </FormDialog>
   )

@@ -15,21 +15,22 @@ const REQUESTS_MAX = 1_000
 interface Names {
   readonly names: readonly Pick<PinRequest, 'account' | 'name'>[]
   readonly isComplete: boolean
-  /** The options of the administrators' newest version with this CID. */
-  readonly version?: EditableOptions | undefined
+  /** The options of the administrators' versions with this CID, newest first. */
+  readonly own: readonly EditableOptions[]
 }
 
 /** The named pins that a pin is a version of. They are in the requests for its CID, not in the pin. */
 export function useNamedPins(views: PinViews | undefined): Polled<Names> {
   const { effective: pin, requesters = [] } = views ?? {}
   const request = async (signal: AbortSignal): Promise<Names> => {
-    if (pin === undefined || requesters.length === 0) return { names: [], isComplete: true }
+    if (pin === undefined || requesters.length === 0) return { names: [], isComplete: true, own: [] }
     const { requests, next } = await server.requests({ cids: [pin.cid], limit: REQUESTS_MAX }, { signal })
     const versions = requests.filter(({ keep }) => keep !== undefined)
     const byName = new Map(versions.map((version) => [`${version.account}/${version.name}`, version]))
-    const own = requests.find(({ account }) => account === ADMIN_ACCOUNT)
-    const version = own && { ...own, expireAt: own.expiresAt === undefined ? undefined : nanosOf(own.expiresAt) }
-    return { names: [...byName.values()], isComplete: next === undefined, version }
+    const own = requests
+      .filter(({ account }) => account === ADMIN_ACCOUNT)
+      .map((each) => ({ ...each, expireAt: each.expiresAt === undefined ? undefined : nanosOf(each.expiresAt) }))
+    return { names: [...byName.values()], isComplete: next === undefined, own }
   }
   return usePolled(request, POLL_MS, [pin?.cid, ...requesters].join())
 }

@@ -1,10 +1,11 @@
 import {
   ADMIN_ACCOUNT,
-  type BulkChange,
   errorText,
   type Pin,
   type PinEdit,
+  type PinRequest,
   PinType,
+  pinNamesOf,
   type RestoredPin,
 } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
@@ -17,6 +18,7 @@ import { matchingPins, type PinFilter } from './pin-source.ts'
 import { pinTexts } from './pin-texts.ts'
 import { csvOf } from './pins-csv.ts'
 import { saveFile } from './save-file.ts'
+import { type Choice, type Choices, choicesOf, cidsOf, keyOf, removalsOf } from './selection.ts'
 import { longRunningClient, server, serverAs } from './server.ts'
 import { texts } from './texts.ts'
 import { UndoTally } from './undo-tally.ts'
@@ -105,12 +107,19 @@ export function undoAction(operation: string | undefined, describe: (count: numb
 
 export const nameOf = ({ name, cid }: Pick<Pin, 'cid' | 'name'>): string => name || short(cid)
 
+const showEdited = (steps: readonly RestoredPin[]) =>
+  notify({ text: pinTexts.edit.done(countPins(steps.filter(isChange))) })
+
 /** Changes the given options of pins and their versions, as one operation. */
 export async function editPins(cids: readonly string[], edit: PinEdit): Promise<void> {
-  const show = (steps: readonly RestoredPin[]) =>
-    notify({ text: pinTexts.edit.done(countPins(steps.filter(isChange))) })
-  if (Object.values(edit).every((value) => value === undefined)) return show([])
-  await applySteps(longRunningClient.editPins({ cids }, edit), show)
+  if (Object.values(edit).every((value) => value === undefined)) return showEdited([])
+  await applySteps(longRunningClient.editPins({ cids }, edit), showEdited)
+}
+
+/** A name moves with all of its versions. Otherwise the old name would stand for older content. */
+export async function editVersion({ cid, name: from }: Pick<Pin, 'cid' | 'name'>, { name, ...others }: PinEdit) {
+  if (name === undefined || Object.values(others).some((value) => value !== undefined)) await editPins([cid], others)
+  if (name !== undefined) await applySteps(longRunningClient.editPins({ names: [from] }, { name }), showEdited)
 }
 
 function unpinnedText(steps: readonly RestoredPin[]): string {
@@ -121,8 +130,8 @@ function unpinnedText(steps: readonly RestoredPin[]): string {
   return removed[0] !== undefined && count === 1 ? t.unpinnedOne(nameOf(removed[0])) : t.unpinned(count)
 }
 
-/** The removals of the administrators' versions that have one of the CIDs. */
-async function* versionRemovals(cids: readonly string[]): AsyncIterable<BulkChange> {
+/** The administrators' requests for the CIDs. */
+async function* adminRequests(cids: readonly string[]): AsyncIterable<PinRequest> {
   const wanted = new Set(cids)
   const client = serverAs(ADMIN_ACCOUNT)
   let cursor: string | undefined
@@ -133,29 +142,30 @@ async function* versionRemovals(cids: readonly string[]): AsyncIterable<BulkChan
       limit: VERSIONS_PAGE,
       ...(cids.length === 1 && { cids }),
     })
-    for (const { cid, id } of requests) if (wanted.has(cid)) yield { type: 'unpin', cid, request: id }
+    yield* requests.filter(({ cid }) => wanted.has(cid))
     cursor = next
   } while (cursor !== undefined)
 }
 
-/** Removes pins and their versions as one operation, and offers an undo. */
-export async function unpin(cids: readonly string[]): Promise<void> {
-  const versions = await Array.fromAsync(versionRemovals(cids))
-  const changes = [...versions, ...cids.map((cid) => ({ type: 'unpin', cid }) as const)]
+/** Removes the chosen pins and versions as one operation, and offers an undo. */
+export async function unpin(choices: readonly Choice[]): Promise<void> {
+  const changes = removalsOf(choices, await Array.fromAsync(adminRequests(cidsOf(choices))))
   await applySteps(longRunningClient.bulk(changes, { command: 'dashboard' }), (steps) =>
     notify({ text: unpinnedText(steps), ...undoUnpin(steps.find(isChange)?.operation) }),
   )
 }
 
-/** The names of all matching pins, by CID. Actions apply to exactly these pins, never to any that match later. */
-export async function selectMatching(filter: PinFilter): Promise<ReadonlyMap<string, string>> {
-  const names = new Map<string, string>()
-  for await (const { cid, name, type } of matchingPins(longRunningClient, filter)) {
+/** Actions apply to exactly the pins that match now, never to any that match later. */
+export async function selectMatching(filter: PinFilter): Promise<Choices> {
+  const choices = new Map<string, Choice>()
+  for await (const pin of matchingPins(longRunningClient, filter)) {
     // The parts of sharded content are unpinned with its root.
-    if (type !== PinType.data && type !== PinType.meta) continue
-    if (names.set(cid, name).size > SELECTED_MAX) throw new Error(pinTexts.list.tooMany(SELECTED_MAX))
+    if (pin.type !== PinType.data && pin.type !== PinType.meta) continue
+    for (const choice of choicesOf({ ...pin, names: pinNamesOf(pin) }, filter.search))
+      choices.set(keyOf(choice), choice)
+    if (choices.size > SELECTED_MAX) throw new Error(pinTexts.list.tooMany(SELECTED_MAX))
   }
-  return names
+  return choices
 }
 
 /** Downloads all matching pins. If the listing fails midway, there is no file. */

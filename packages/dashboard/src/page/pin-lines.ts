@@ -7,6 +7,8 @@ export interface PinRow {
   /** Unix milliseconds, or 0. It orders the pins of a name, for which `created` is too coarse. */
   readonly addedAt: number
   readonly isVersion?: boolean
+  /** Set if the row comes from the versions of a name, and so says nothing about the pin of its CID. */
+  readonly isOnlyVersion?: boolean
   readonly isTemporary?: boolean
   readonly expireAt: bigint | undefined
   readonly size: number | undefined

@@ -454,6 +454,7 @@ const rowOfVersion = ({ cid, name, createdAt, expiresAt, size }: PinRequest): Pi
   cid,
   name,
   names: [name],
+  isOnlyVersion: true,
   created: nanosOf(createdAt),
   addedAt: createdAt,
   expireAt: expiresAt === undefined ? undefined : nanosOf(expiresAt),

@@ -23,13 +23,15 @@ import { Gateway } from './gateway.tsx'
 import { PinHistory } from './history.tsx'
 import { NamedPins, useNamedPins } from './named-pins.tsx'
 import { Pending } from './pending.tsx'
-import { recover, unpin } from './pin-actions.ts'
+import { nameOf, recover, unpin } from './pin-actions.ts'
 import { PinPeers, Verification } from './pin-peers.tsx'
 import { pinTexts } from './pin-texts.ts'
+import type { EditableOptions } from './pin-values.ts'
 import { usePolled } from './poll.ts'
 import { peersInMaintenance, replicaStatusOf } from './replica-status.ts'
 import { ReplicaBadge } from './replicas.tsx'
 import { go, route, to } from './route.ts'
+import type { Choice } from './selection.ts'
 import { longRunningClient, server } from './server.ts'
 import { texts } from './texts.ts'
 
@@ -89,18 +91,21 @@ const Options = ({ effective: pin, requesters, size }: PinViews & { size: number
   </dl>
 )
 
-const UnpinDialog = ({ effective: pin, requesters, onClose }: PinViews & { onClose: () => void }) => {
+const UnpinDialog = ({ requesters, choice, onClose }: PinViews & { choice: Choice; onClose: () => void }) => {
   const accounts = accountsIn(requesters).join(', ')
   return (
     <FormDialog
       title={texts.pins.unpinTitle(1)}
       action={texts.pins.unpin}
       kind="danger"
-      run={() => unpin([pin.cid])}
+      run={() => unpin([choice])}
       onClose={onClose}
     >
       <p>{accounts === '' ? texts.pins.unpinText : accountTexts.pin.unpinText(accounts)}</p>
       {requesters.includes(ADMIN_ACCOUNT) && <p>{pinTexts.named.unpin}</p>}
+      <ul class="plain-list">
+        <li>{nameOf(choice)}</li>
+      </ul>
     </FormDialog>
   )
 }
@@ -110,8 +115,19 @@ function placeIn(cid: string) {
   const names = route.value.query.get('path')?.split('/') ?? []
   return {
     path: [cid, ...(names.every(isPathSegment) ? names : [])],
-    onOpen: (path: readonly string[]) => go(to(['pins', cid], { path: path.slice(1).join('/') })),
+    onOpen: (path: readonly string[]) => go(to(['pins', cid], { name: askedName(), path: path.slice(1).join('/') })),
   }
+}
+
+const askedName = () => route.value.query.get('name') ?? undefined
+
+/** What Edit and Unpin apply to, of the administrators' plain pin and versions: the one that the link has named. */
+function ownPinIn(cid: string, plain: Pin | undefined, versions: readonly EditableOptions[] = []) {
+  const all = [...(plain?.name ? [plain] : []), ...versions]
+  const options = all.find(({ name }) => name === askedName()) ?? all[0] ?? plain
+  // A plain pin without a name is listed under that of a version.
+  const hasPlainPin = !plain?.name || plain.name === options?.name
+  return options && { options, hasVersions: versions.length > 0, choice: { cid, name: options.name, hasPlainPin } }
 }
 
 export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverview }) => {
@@ -151,13 +167,13 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
   const [{ pin, peers }, status] = value
   const inMaintenance = peersInMaintenance(overview)
   const summary = replicaStatusOf(status, inMaintenance)
-  const own = views?.own ?? named.value?.version
+  const own = ownPinIn(cid, views?.own, named.value?.own)
   const close = () => {
     setDialog(undefined)
     refresh()
     named.refresh()
   }
-  const name = pin?.name || named.value?.names[0]?.name || ''
+  const name = own?.choice.name || pin?.name || named.value?.names[0]?.name || ''
   return (
     <>
       {back}
@@ -204,8 +220,8 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
         )}
         <PinHistory cid={cid} pin={pin} />
       </div>
-      {dialog === 'change' && own && <EditPin cid={cid} options={own} onClose={close} />}
-      {dialog === 'unpin' && views && <UnpinDialog {...views} onClose={close} />}
+      {dialog === 'change' && own && <EditPin cid={cid} {...own} onClose={close} />}
+      {dialog === 'unpin' && views && own && <UnpinDialog {...views} choice={own.choice} onClose={close} />}
     </>
   )
 }

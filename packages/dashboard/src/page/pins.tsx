@@ -11,13 +11,14 @@ import { ErrorMessage } from './error-message.tsx'
 import { FormDialog } from './form-dialog.tsx'
 import { exportMatching, recover, selectMatching, unpin } from './pin-actions.ts'
 import { PinForm } from './pin-form.tsx'
-import type { PinLine, PinRow } from './pin-lines.ts'
+import type { PinLine } from './pin-lines.ts'
 import { PIN_ORDERS, PIN_STATES, type PinFilter, type PinOrder, PinSource, SORTED_MAX } from './pin-source.ts'
 import { pinTexts } from './pin-texts.ts'
 import { peersInMaintenance, replicaStatusOf } from './replica-status.ts'
 import { ReplicaBadge } from './replicas.tsx'
 import { go, route, to } from './route.ts'
 import { SearchField } from './search-field.tsx'
+import { type Choice, type Choices, choiceOf, choicesOf, cidsOf, keyOf, withChoices } from './selection.ts'
 import { isUnreachable, needsLogin, server, serverAs } from './server.ts'
 import { texts } from './texts.ts'
 import { VirtualList } from './virtual-list.tsx'
@@ -128,7 +129,8 @@ const Cells = ({
   const date = kind === 'version' && row.addedAt > 0 ? dateTime(row.addedAt) : ''
   const text = (kind === 'version' ? date : line.name) || short(row.cid, 14, 8)
   const name = kind === 'version' ? pinTexts.list.version(line.name, text) : text
-  const ticked = pins.filter(({ cid }) => selected.value.has(cid)).length
+  const choices = pins.map((each) => choiceOf(each, line.name))
+  const ticked = choices.filter((each) => selected.value.has(keyOf(each))).length
   return (
     <>
       <span role="cell" class="check">
@@ -137,11 +139,14 @@ const Cells = ({
           checked={ticked === pins.length}
           indeterminate={ticked > 0 && ticked < pins.length}
           aria-label={t.select(name)}
-          onChange={() => toggleAll(selected, pins)}
+          onChange={() => toggleAll(selected, choices)}
         />
       </span>
       <span role="cell" class={`what is-${kind}`}>
-        <a href={to(['pins', row.cid])} title={name}>
+        <a
+          href={to(['pins', row.cid], row.names.length > 1 || row.isOnlyVersion ? { name: line.name } : {})}
+          title={name}
+        >
           {text}
         </a>
         {kind === 'name' ? (
@@ -229,14 +234,13 @@ const useLiveRows = (source: PinSource, overview: ClusterOverview): void => {
   }, [source])
 }
 
-/** The names of the selected pins, by CID. */
-type Selected = Signal<ReadonlyMap<string, string>>
+type Selected = Signal<Choices>
 
 /** Selects the pins, or deselects them if all are selected. */
-function toggleAll(selected: Selected, pins: readonly PinRow[]): void {
+function toggleAll(selected: Selected, choices: readonly Choice[]): void {
   const next = new Map(selected.value)
-  if (pins.every(({ cid }) => next.has(cid))) for (const { cid } of pins) next.delete(cid)
-  else for (const { cid, name } of pins) next.set(cid, name)
+  if (choices.every((each) => next.has(keyOf(each)))) for (const each of choices) next.delete(keyOf(each))
+  else for (const each of choices) next.set(keyOf(each), each)
   selected.value = next
 }
 
@@ -244,6 +248,7 @@ const Selection = ({ selected, filter, hasMore }: { selected: Selected; filter: 
   const [isConfirming, setConfirming] = useState(false)
   const [isEditing, setEditing] = useState(false)
   const { size } = selected.value
+  const choices = [...selected.value.values()]
   const clear = () => {
     selected.value = new Map()
   }
@@ -260,27 +265,27 @@ const Selection = ({ selected, filter, hasMore }: { selected: Selected; filter: 
       </button>
       <b>{t.selected(size)}</b>
       {hasMore && <ActionButton run={selectAll}>{pinTexts.list.selectAll}</ActionButton>}
-      <ActionButton run={() => recover([...selected.value.keys()])}>{t.recover}</ActionButton>
+      <ActionButton run={() => recover(cidsOf(choices))}>{t.recover}</ActionButton>
       <button type="button" class="button" onClick={() => setEditing(true)}>
         {texts.pin.edit}
       </button>
       <button type="button" class="button danger" onClick={() => setConfirming(true)}>
         {t.unpin}
       </button>
-      {isEditing && <EditSelection cids={[...selected.value.keys()]} onClose={() => setEditing(false)} />}
+      {isEditing && <EditSelection cids={cidsOf(choices)} onClose={() => setEditing(false)} />}
       {isConfirming && (
         <FormDialog
           title={t.unpinTitle(size)}
           action={t.unpin}
           kind="danger"
-          run={() => unpin([...selected.value.keys()]).then(clear)}
+          run={() => unpin(choices).then(clear)}
           onClose={() => setConfirming(false)}
         >
           <p>{t.unpinText}</p>
           <p>{pinTexts.named.unpin}</p>
           <ul class="plain-list">
-            {[...selected.value].slice(0, MAX_LISTED).map(([cid, name]) => (
-              <li key={cid}>{name || short(cid, 14, 8)}</li>
+            {choices.slice(0, MAX_LISTED).map((each) => (
+              <li key={keyOf(each)}>{each.name || short(each.cid, 14, 8)}</li>
             ))}
             {size > MAX_LISTED && <li>{t.andMore(size - MAX_LISTED)}</li>}
           </ul>
@@ -310,12 +315,10 @@ export const PinsPage = ({ overview }: { overview: ClusterOverview }) => {
   const inPinset = usePinCount(overview)
   const count = source.count(inPinset ?? overview.pins)
   const lines = source.lineCount(inPinset ?? overview.pins)
-  const { loaded } = source
-  const isAllSelected = loaded.length > 0 && loaded.every(({ cid }) => selected.value.has(cid))
+  const loaded = source.loaded.flatMap((row) => choicesOf(row, filter.search))
+  const isAllSelected = loaded.length > 0 && loaded.every((each) => selected.value.has(keyOf(each)))
   const selectLoaded = () => {
-    selected.value = new Map(
-      isAllSelected ? [] : [...selected.value, ...loaded.map(({ cid, name }) => [cid, name] as const)],
-    )
+    selected.value = isAllSelected ? new Map() : withChoices(selected.value, loaded)
   }
   const isCut = count >= source.maxRows
   const isComplete = !isCut && selected.value.size >= count && (!source.hasMore || selected.value.size > loaded.length)

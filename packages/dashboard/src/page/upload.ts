@@ -1,8 +1,9 @@
 import type { AddedOutput } from '@cluster/interface'
 import { parseJson, ROUTES } from '@cluster/rest-api/contract'
 import { signal } from '@preact/signals'
+import { dateTime } from '../format.ts'
 import { exceededText } from './accounts/quota.ts'
-import { defaultName } from './default-name.ts'
+import { defaultName, freshName } from './default-name.ts'
 import { optionsIn } from './pin-values.ts'
 import { API, isUnreachable, needsLogin, server } from './server.ts'
 import { texts } from './texts.ts'
@@ -51,8 +52,9 @@ export async function startUpload(files: readonly SelectedFile[], values: Upload
   // Percent-encode the file names, because the server decodes the names that any client sends.
   for (const { path, file } of files) form.append('file', file, path.split('/').map(encodeURIComponent).join('/'))
   const [top = ''] = tops
-  const wanted = tops.size === 1 ? top : texts.add.defaultName(files.length)
-  const { name = '', nameNote } = optionsIn(values).name ? {} : await defaultName(wanted)
+  const chooseName = () =>
+    tops.size === 1 ? defaultName(top) : freshName(`${texts.add.defaultName(files.length)}, ${dateTime(Date.now())}`)
+  const { name = '', nameNote } = optionsIn(values).name ? {} : await chooseName()
   const query = uploadQuery(values, name, tops.size)
   const xhr = new XMLHttpRequest()
   request = xhr

@@ -151,6 +151,6 @@ export const accountTexts = {
     onlyRequests: 'Only requests of accounts keep this CID pinned. To unpin it, remove those requests.',
     unpinText: (accounts: string) => `Only your own pin is removed. The content stays pinned for ${accounts}.`,
     someStay: (n: number, staying: number) =>
-      `Removed ${count(n, 'pin', 'pins')} of yours. ${count(staying, 'CID stays', 'CIDs stay')} pinned for accounts.`,
+      `Removed ${count(n, 'pin', 'pins')} of yours. ${count(staying, 'CID stays', 'CIDs stay')} pinned for accounts or other names.`,
   },
 } as const
