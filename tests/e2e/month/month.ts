@@ -65,7 +65,6 @@ class Month {
   readonly #random: SeededRandom
   readonly #log: (text: string) => void
   readonly #user: User
-  #isUpgraded = false
   #removals = 0
 
   constructor(machines: Machines, plan: Plan, random: SeededRandom, log: (text: string) => void) {
@@ -136,7 +135,7 @@ class Month {
     if (publishes) await user.publish()
     if (pinsFromNetwork) await user.pinFromNetwork()
     if (removal !== undefined) await user.remove(this.#removals++ % 3 === 1 ? 'name' : 'cid')
-    await user.backUp({ isUpgraded: this.#isUpgraded })
+    await user.backUp()
   }
 
   async #upgrade(): Promise<void> {
@@ -146,6 +145,5 @@ class Month {
       const other = this.#random.pick(members.filter((one) => one !== peer))
       await this.#user.writeDuring(other, this.#machines.upgrade(peer))
     }
-    this.#isUpgraded = true
   }
 }

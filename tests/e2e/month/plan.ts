@@ -45,9 +45,7 @@ export function planOf(random: SeededRandom): Plan {
   const [publishing, pinning, removing] = [everyFewDays(1), everyFewDays(1), everyFewDays(2)]
   const days = numbers.map((number): Day => {
     const event = events.get(number)
-    // Release 1.2.0 does not search the network while a peer is off.
-    const isOldSearch = number < upgrade && pinning.includes(number)
-    const needsAll = isOldSearch || event === 'upgrade' || event === 'replacement'
+    const needsAll = event === 'upgrade' || event === 'replacement'
     return {
       number,
       event,

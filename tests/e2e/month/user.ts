@@ -15,8 +15,6 @@ export interface Stored {
 
 const KEPT_BACKUPS = 7
 const KEPT_SITES = 3
-/** The backup command in the manual of release 1.2.0, which has no `save`. */
-const OLD_SAVE = `add -r -Q --hidden --preserve-mode --preserve-mtime --name Documents --keep ${KEPT_BACKUPS} --wait`
 const FACTORS = [[], ['--replication', '2'], ['--rmin', '2', '--rmax', '3']]
 
 /** Runs the commands of the manual, each of which must succeed, and remembers what the cluster then owes. */
@@ -28,7 +26,6 @@ export class User {
   #notes: Stored[] = []
   #removed: Stored | undefined
   #count = 0
-  #hasSaved = false
   readonly #machines: Machines
   readonly #random: SeededRandom
 
@@ -50,14 +47,11 @@ export class User {
   }
 
   /** docs/operations/nightly-backup.md */
-  async backUp({ isUpgraded }: { readonly isUpgraded: boolean }): Promise<void> {
+  async backUp(): Promise<void> {
     const before = this.backup?.files ?? new Map()
     const files = changed(this.#random, before, this.#backups.at(-KEPT_BACKUPS - this.#random.int(1, 2))?.files)
     await writeChanges(join(this.#machines.home, 'Documents'), before, files)
-    // The first `save` must be told that the versions of `add` are of the same folder.
-    const save = this.#hasSaved ? 'save' : 'save --name Documents'
-    const cid = await this.#ctl(...(isUpgraded ? save : OLD_SAVE).split(' '), 'Documents')
-    this.#hasSaved = isUpgraded
+    const cid = await this.#ctl('save', 'Documents')
     this.#backups.push({ name: 'Documents', cid, files })
   }
 

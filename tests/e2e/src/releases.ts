@@ -8,8 +8,8 @@ import type { Programs } from './command.ts'
 const ROOT = join(import.meta.dirname, '../../..')
 const CACHE = join(import.meta.dirname, '../.cache')
 
-/** The commit of the last release, 1.2.0. */
-export const LAST_RELEASE = 'af8553c8'
+/** The commit of the last release, 1.3.0. */
+export const LAST_RELEASE = '5d44e1bf'
 
 const BUILD = `
 git -C "$1" archive "$2" | tar -x

@@ -18,8 +18,13 @@ import {
   uploadEachKind,
 } from '../src/uploads.ts'
 
-/** An earlier release that is still in use. */
-const RELEASE_1_1 = 'c3e50ce9'
+/** Earlier releases that are still in use. */
+const [RELEASE_1_1, RELEASE_1_2] = ['c3e50ce9', 'af8553c8']
+
+it('a rolling upgrade from 1.2.0, and the way back, lose nothing', inHistory(RELEASE_1_2), async () => {
+  await using cluster = await TestCluster.create()
+  await expectUpgradeAndDowngrade(cluster, RELEASE_1_2)
+})
 
 it('a rolling upgrade from 1.1.0, and the way back, lose nothing', inHistory(RELEASE_1_1), async () => {
   await using cluster = await TestCluster.create()
