@@ -17,8 +17,8 @@ export interface BitswapOptions {
   repo: BlockSource
   /** Whether a node gets blocks and all wants. Call `refresh` when the answer changes. Default: every node does. */
   trustsNode?: (node: string) => boolean
-  /** Whether untrusted nodes get blocks too. Default: false. */
-  servesStrangers?: boolean
+  /** Whether untrusted nodes get blocks too. A function is asked for each want. Default: false. */
+  servesStrangers?: boolean | (() => boolean)
   /** Called when a block is served to a trusted node. */
   onServe?: () => void
   /**

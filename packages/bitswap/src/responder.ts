@@ -27,7 +27,7 @@ export interface BlockSource {
 export interface ResponderOptions {
   repo: BlockSource
   send: Send
-  servesStrangers?: boolean
+  servesStrangers?: boolean | (() => boolean)
   /** Called when a trusted node is sent a block, or is told that the local node has a block. */
   onServe: () => void
   onError: (err: unknown) => void
@@ -86,7 +86,8 @@ export class Responder {
   }
 
   get #isServed(): boolean {
-    return this.#isTrusted || this.#options.servesStrangers === true
+    const { servesStrangers = false } = this.#options
+    return this.#isTrusted || (typeof servesStrangers === 'function' ? servesStrangers() : servesStrangers)
   }
 
   forgetAll(): void {

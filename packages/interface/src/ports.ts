@@ -367,6 +367,10 @@ export interface IpfsConnector extends Startable {
    * Logs failures instead of throwing.
    */
   releaseSwarms?(nodes: readonly PeerId[], options?: AbortOptions): Promise<void>
+  /** True if the node gives blocks only to the cluster, and to nodes that the operator has chosen. Backups need that. */
+  readonly refusesStrangers?: boolean
+  /** Called before `start`. The node must then serve strangers only while `condition` holds. */
+  serveStrangersIf?(condition: () => boolean): void
   /** Defined after `start` if the node exchanges blocks freely only with the nodes of members. */
   readonly access?:
     | {

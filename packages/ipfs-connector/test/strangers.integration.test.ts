@@ -61,6 +61,18 @@ it.each(['private', 'fetching'] as const)(
   },
 )
 
+it('a public node serves no stranger until it may', async () => {
+  let isAllowed = false
+  const node = await start(['early', 'late'], { network: 'public', mayServeStrangers: () => isAllowed })
+  const stranger = await start([])
+  await stranger.connect(node.address, signal)
+  stranger.want('early')
+  await hasResponded(node)
+  expect(node.lookups).toEqual([])
+  isAllowed = true
+  expect(await stranger.want('late')).toEqual({ size: 4 })
+})
+
 it('a public node serves strangers, and a private one the nodes in `peering`', async () => {
   const reader = await start([])
   const open = await start(['open'], { network: 'public' })

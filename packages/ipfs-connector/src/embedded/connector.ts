@@ -99,6 +99,8 @@ export class EmbeddedConnector implements IpfsConnector {
   readonly isEmbedded = true
   readonly listsAtOnce = true
   readonly keepsPins: boolean
+  readonly refusesStrangers: boolean
+  #mayServeStrangers = () => true
   readonly pinTimeoutMs: number
   readonly #config: EmbeddedConfig
   readonly #clock: Clock
@@ -130,6 +132,7 @@ export class EmbeddedConnector implements IpfsConnector {
     this.#config = config
     this.canSearch = config.network !== 'private'
     this.canProvide = config.network === 'public' && config.bootstrap?.length !== 0
+    this.refusesStrangers = config.network !== 'public'
     this.keepsPins = config.unpin_disable
     this.pinTimeoutMs = config.pin_timeout
     this.#clock = clock
@@ -169,7 +172,8 @@ export class EmbeddedConnector implements IpfsConnector {
       }
       const deps = { onServe, relay: this.#relay, clock: this.#clock, logger: this.#logger }
       const { network, peering } = this.#config
-      const exchange = await Exchange.start({ privateKey, listen, announce, network, peering, repo, ...deps })
+      const access = { network, peering, mayServeStrangers: () => this.#mayServeStrangers() }
+      const exchange = await Exchange.start({ privateKey, listen, announce, repo, ...access, ...deps })
       this.#node = { repo, repositoryId, gc: new GarbageCollector(repo), exchange }
       this.#logger.info('embedded IPFS started', { id: exchange.id, addresses: exchange.addresses })
       this.#keepPeering()
@@ -324,6 +328,10 @@ export class EmbeddedConnector implements IpfsConnector {
     const { exchange } = this.#running
     for (const node of nodes)
       await exchange.release(node).catch((err: unknown) => this.#logger.debug('cannot release a node', { node, err }))
+  }
+
+  serveStrangersIf(condition: () => boolean): void {
+    this.#mayServeStrangers = condition
   }
 
   get access(): IpfsConnector['access'] {

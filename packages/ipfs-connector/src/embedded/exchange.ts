@@ -20,6 +20,8 @@ export type Host = Libp2p<{ internals: { components: Components; relays: Relays 
 
 export interface ExchangeOptions extends Omit<BitswapOptions, 'trustsNode' | 'servesStrangers' | 'onStrangerTransfer'> {
   network: 'private' | 'fetching' | 'public'
+  /** While this returns false, a public node serves no strangers. */
+  mayServeStrangers?: (() => boolean) | undefined
   /** The addresses of nodes that are always trusted. */
   peering?: readonly MultiaddrText[] | undefined
   repo: Pick<Repo, 'has' | 'get' | 'put'>
@@ -84,7 +86,7 @@ export class Exchange {
     this.#bitswap = new Bitswap(libp2p, {
       ...options,
       trustsNode: isTrusted,
-      servesStrangers: options.network === 'public',
+      servesStrangers: options.network === 'public' && (options.mayServeStrangers ?? true),
       onStrangerTransfer: this.#markBusy,
     })
   }
