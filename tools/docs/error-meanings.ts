@@ -46,6 +46,8 @@ export const MEANINGS: Readonly<Record<ErrorCode, string>> = {
   REQUEST_NOT_FOUND: 'the account has no pin request with this ID',
   PUBLISH_REFUSED: 'the content that would become public is a backup, has `.git` or `.env`, or cannot be read',
   HIDDEN_ENTRIES: 'the content that would become public has hidden entries, which the request has not allowed',
+  BACKUPS_EXPOSED:
+    'a backup, or a peer that enters the cluster, would put backups on an IPFS node that serves strangers',
   VERSION_REFUSED: 'an upload with `keep` is empty, has several roots, or has the name of a website or of a backup',
   NAME_NOT_FOUND: 'the name stands for no content',
   NAME_AMBIGUOUS: 'the times of the pins with a name do not tell which is the newest',

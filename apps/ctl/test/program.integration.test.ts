@@ -726,6 +726,9 @@ it('commands lists all commands', async () => {
       'restore',
       'history',
       'undo',
+      'public-backups',
+      'public-backups allow',
+      'public-backups refuse',
       'finalize-upgrade',
       ...['', ' create', ' ls', ' list', ' show', ' update', ' suspend', ' resume', ' rm', ' remove'].map(
         (word) => `accounts${word}`,

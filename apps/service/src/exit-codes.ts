@@ -99,6 +99,7 @@ export const EXIT_CODES: Readonly<Record<ErrorCode, ExitCode>> = {
   QUOTA_EXCEEDED: EXIT.refused,
   RATE_LIMITED: EXIT.refused,
   REQUEST_NOT_FOUND: EXIT.refused,
+  BACKUPS_EXPOSED: EXIT.joinRefused,
   VERSION_REFUSED: EXIT.refused,
   PUBLISH_REFUSED: EXIT.refused,
   HIDDEN_ENTRIES: EXIT.refused,

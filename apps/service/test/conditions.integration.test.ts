@@ -137,13 +137,6 @@ it('a healthy cluster is healthy on every surface', async () => {
   })
 })
 
-it('doctor names the peers that serve strangers while another refuses them', async () => {
-  expect(await verdictsAfter(facts({ refusesStrangers: true }))).toMatchObject({
-    health: { code: 0, status: 'healthy' },
-    doctor: [expect.stringMatching(/^WARN {2}sharing: .* from peer0, peer2/)],
-  })
-})
-
 it('doctor warns of failed routers, which leave the cluster healthy', async () => {
   const routing = [{ kind: 'router', name: 'own', state: 'failed', atMs: 0, error: 'refused' }] as const
   expect(await verdictsAfter(facts({ routing }, [FIRST]))).toMatchObject({

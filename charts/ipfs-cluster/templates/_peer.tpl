@@ -73,6 +73,9 @@ exec ipfs-cluster-service daemon $join
 # Pods that have lost their volumes must not bootstrap a second cluster while the pod with the data is down.
 - { name: CLUSTER_RAFT_WAITFORLEADERTIMEOUT, value: 0s }
 - { name: CLUSTER_RAFT_WRITETIMEOUT, value: 15s }
+{{- if .Values.kubo.swarmKeySecret }}
+- { name: CLUSTER_IPFSHTTP_PRIVATESWARM, value: "true" }
+{{- end }}
 {{- if include "cluster.metrics" . }}
 - { name: CLUSTER_METRICS_ENABLESTATS, value: "true" }
 - { name: CLUSTER_METRICS_PROMETHEUSENDPOINT, value: "{{ $any }}/tcp/8888" }

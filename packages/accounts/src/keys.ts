@@ -37,7 +37,7 @@ export const KEYS = {
   pending: (account: string): string => `w ${account} `,
   expiry: (time?: number): string => (time === undefined ? 'e ' : `e ${hex(time)} `),
   needs: (cid: CidText): string => `p ${cid}`,
-  versions: (account: string, name: string): string => `v ${account} ${digest(name)}`,
+  versions: (account: string, name?: string): string => `v ${account} ${name === undefined ? '' : digest(name)}`,
   history: (account?: string, index?: number): string =>
     account === undefined ? 'h ' : `h ${account} ${index === undefined ? '' : hex(index)}`,
   operation: (operation: string, account?: string, index?: number): string =>

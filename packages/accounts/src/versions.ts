@@ -8,14 +8,15 @@ import {
   type CidText,
   type Pin,
   type PinCriteria,
+  pinMarks,
   type Rows,
   requestersOf,
 } from '@cluster/interface'
 import { REQUESTERS_MAX } from './combine.ts'
 import { createdAtOf, KEYS, rangeOf } from './keys.ts'
 import { isHolding, isListed, type StoredRequest } from './records.ts'
-import { firstRows, scanRequests } from './scans.ts'
-import { Tables } from './tables.ts'
+import { firstRows, ownerNames, scanRequests } from './scans.ts'
+import { type NamedPin, Tables } from './tables.ts'
 
 /** Only this many of an account's requests for one CID, the newest, give it their names. */
 const REQUESTS_MAX = 100
@@ -37,6 +38,19 @@ export async function versionNames(
   const tables = new Tables(rows)
   const keys = await firstRows(rows, { ...rangeOf(KEYS.cid(account, cid)), ...(signal && { signal }) }, REQUESTS_MAX)
   return namesOf(keys.map(([key]) => tables.requestAt(account, createdAtOf(key))))
+}
+
+/** Whether any account has a version that `save` has made. */
+export async function hasBackupVersions(rows: Rows, options: AbortOptions = {}): Promise<boolean> {
+  const tables = new Tables(rows)
+  for (const account of await ownerNames(rows, options))
+    for await (const chunk of rows.scan({ ...rangeOf(KEYS.versions(account)), ...options }))
+      for (const [, value] of chunk) {
+        const { versions }: NamedPin = JSON.parse(value)
+        const requests = versions.flatMap((createdAt) => tables.requestAt(account, createdAt) ?? [])
+        if (requests.some((request) => pinMarks(request).savedFrom !== undefined)) return true
+      }
+  return false
 }
 
 /** Rules out most pins without reading a row. Every request of the administrators is a version of a named pin. */

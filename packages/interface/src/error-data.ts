@@ -57,6 +57,7 @@ export const ERROR_DATA = {
   QUOTA_EXCEEDED: z.object({ quota: z.enum(['pins', 'bytes', 'replication']), limit: z.number(), needed: z.number() }),
   RATE_LIMITED: z.object({ limit: z.number(), retryAfterMs: z.number() }),
   REQUEST_NOT_FOUND: z.object({ id: z.string() }),
+  BACKUPS_EXPOSED: z.object({ why: z.string() }),
   VERSION_REFUSED: z.object({ why: z.string() }),
   PUBLISH_REFUSED: z.object({ why: z.string() }),
   HIDDEN_ENTRIES: z.object({ cid: z.string(), entries: z.string() }),

@@ -210,6 +210,10 @@ export const ERRORS: ErrorTable = {
     text: ({ id }) => `pin request ${JSON.stringify(id)} not found`,
     fix: 'list the requests with `ipfs-cluster-ctl requests ls`',
   },
+  BACKUPS_EXPOSED: {
+    text: ({ why }) => why,
+    fix: 'give that peer an embedded node whose `network` is private or fetching, or set ipfs_connector.ipfshttp.private_swarm if its Kubo is in a private swarm. To accept that anyone who learns its CID can read a backup, run `ipfs-cluster-ctl public-backups allow` once, on a running cluster',
+  },
   VERSION_REFUSED: {
     text: ({ why }) => why,
     fix: 'check the name and the content of the upload',

@@ -63,7 +63,7 @@ export interface PeerOverview {
   readonly dashboards: readonly string[]
   /** Missing for an unreachable peer, a Go peer or a release before 1.1.0, as is `alerts`. */
   readonly scrub?: ScrubStatus
-  /** True if the peer has an embedded node that is `private` or `fetching`. */
+  /** True if the peer's IPFS node serves no strangers. For a peer that is down, this is what it last reported. */
   readonly refusesStrangers?: boolean
   /** Only the peer that makes the overview has it, if its embedded node searches the IPFS network. */
   readonly routing?: readonly RoutingStatus[]

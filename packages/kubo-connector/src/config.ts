@@ -53,6 +53,12 @@ export const ipfsHttpConfig = z.strictObject({
     .describe(
       'If `true`, pins stay in IPFS after they are removed from the pinset. They are unpinned once this setting is `false` again.',
     ),
+  private_swarm: z
+    .boolean()
+    .default(false)
+    .describe(
+      'Set this to `true` if no stranger can connect to this Kubo, for example because it has a swarm key. The peer may then store backups. It does not check this.',
+    ),
   blocks_disk: z
     .string()
     .refine((text) => text === 'none' || isAbsolute(text), {

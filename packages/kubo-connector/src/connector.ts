@@ -119,6 +119,7 @@ export class KuboConnector implements IpfsConnector {
   /** In Kubo, pinning and garbage collection share a lock. */
   readonly pinsHoldUpGc = true
   readonly keepsPins: boolean
+  readonly refusesStrangers: boolean
   readonly pinTimeoutMs: number
   readonly #config: IpfsHttpConfig
   readonly #clock: Clock
@@ -145,6 +146,7 @@ export class KuboConnector implements IpfsConnector {
       throw new ClusterError('BAD_REQUEST', { why: `invalid node_multiaddress: ${config.node_multiaddress}` })
     this.#config = config
     this.keepsPins = config.unpin_disable
+    this.refusesStrangers = config.private_swarm
     this.pinTimeoutMs = config.pin_timeout
     this.#clock = clock
     this.#log = log

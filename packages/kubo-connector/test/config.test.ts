@@ -14,6 +14,7 @@ describe('the ipfshttp section', () => {
       repogc_timeout: '24h0m0s',
       informer_trigger_interval: 0,
       unpin_disable: false,
+      private_swarm: false,
       authorization: '',
     })
   })

@@ -14,6 +14,8 @@ import {
   isOneOf,
   type Logger,
   nanosOf,
+  PINSET_BACKUP,
+  PinKey,
   type Pinset,
 } from '@cluster/interface'
 import { saveBackup } from '@cluster/runtime/backup'
@@ -183,7 +185,9 @@ async function pinFile(
   signal: AbortSignal,
 ): Promise<CidText> {
   const name = basename(file)
-  const options = addOptionsOf({ name, expireAt: nanosOf(Math.ceil(clock.now() + keep * intervalMs)), cidVersion: 1 })
+  const expireAt = nanosOf(Math.ceil(clock.now() + keep * intervalMs))
+  // The mark keeps the file, which has the CIDs of all pins, away from nodes that serve strangers.
+  const options = addOptionsOf({ name, expireAt, cidVersion: 1, metadata: { [PinKey.savedFrom]: PINSET_BACKUP } })
   const sources = addSourcesOf({ path: name, content: createReadStream(file) })
   let root: CidText | undefined
   for await (const { cid } of cluster.add(sources, options, { signal })) root = cid ?? root

@@ -9,7 +9,6 @@ import { findingOf } from './conditions.ts'
 import { type Finding, pass, warn } from './finding.ts'
 import { routingFindings } from './routing.ts'
 import { scrubFindings } from './scrub.ts'
-import { sharingFindings } from './sharing.ts'
 import { voterFindings } from './voters.ts'
 
 /** Queries the running peer. Returns a warning if that fails, or if another peer has the address of its API. */
@@ -66,7 +65,6 @@ export async function checkRunningPeer(
     ...(status.sync?.state === 'synced' ? [pass('sync', syncText(status.sync))] : []),
     ...(raft ? voterFindings(status, raft) : []),
     ...overview.peers.flatMap(scrubFindings),
-    ...sharingFindings(overview.peers),
     ...overview.peers.flatMap(({ routing }) => routingFindings(routing)),
   ].filter(({ level, subject }) => level !== 'PASS' || !problems.some((problem) => problem.subject === subject))
   const verdict = 'level' in reply ? [reply] : verdictFindings(reply)

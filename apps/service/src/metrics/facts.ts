@@ -59,10 +59,8 @@ export class DaemonFacts extends PeerFacts {
   async health(): Promise<Partial<PeerHealthFacts>> {
     const { backups, config, configFolder } = this.#deps
     const status = backups.hasTried ? await this.backup() : undefined
-    const network = config().ipfs_connector.embedded?.network
     const routing = this.#deps.ipfs.routing?.() ?? []
     return {
-      ...((network === 'private' || network === 'fetching') && { refusesStrangers: true }),
       ...(routing.length > 0 && { routing }),
       backup: status && { intervalMs: status.intervalMs, lastSuccessMs: status.lastSuccessMs, error: status.error },
       restoreAdvice: status?.unrestored && restoreAdvice(config(), configFolder, status.unrestored),

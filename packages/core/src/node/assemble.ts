@@ -2,6 +2,7 @@ import {
   assertNotDiverged,
   ClusterError,
   type ConsensusSession,
+  type PeerId,
   type SessionHooks,
   type Startable,
   type StateJournal,
@@ -89,6 +90,7 @@ export async function assemblePeer<Session extends ConsensusSession>(
   }
   const startTasks = async () => {
     parts.adminStates.settle(cluster.accounts)
+    await parts.backupGuard.assertMayRun()
     for (const task of wired.background) {
       // Refuse to start a task once `stop` has been called. `stop` would not stop the new task, and would close the
       // storage while the task is using it.
@@ -97,6 +99,11 @@ export async function assemblePeer<Session extends ConsensusSession>(
       await task.start()
       running.push(task)
     }
+  }
+
+  const refresh = (peers?: readonly PeerId[]) => {
+    releases.refresh(peers)
+    parts.backupGuard.nodes.refresh(peers)
   }
 
   const peer: AssembledPeer<Session> = {
@@ -112,12 +119,12 @@ export async function assemblePeer<Session extends ConsensusSession>(
     async start() {
       // A ping announces a new member, and this peer's own is the regular occasion to repeat failed queries.
       parts.monitor.onMetric(({ name, peer }) => {
-        if (name === 'ping') releases.refresh(peer === adapters.self ? undefined : [peer])
+        if (name === 'ping') refresh(peer === adapters.self ? undefined : [peer])
       })
       await parts.trustedNodes.start()
       await parts.monitor.start()
       await session.start()
-      releases.refresh()
+      refresh()
     },
     startTasks() {
       starting = startTasks()

@@ -11,6 +11,8 @@ import type { Capacity } from '../capacity/capacity.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { IpfsPort } from '../common/ipfs/index.ts'
 import { HOLDINGS } from '../common/rpc/holdings.ts'
+import type { NodeKind } from '../common/rpc/member-nodes.ts'
+import type { MemberRecords } from '../common/rpc/member-records.ts'
 import type { MemberReleases } from '../common/rpc/member-releases.ts'
 import { RUN_BYTES } from '../common/rpc/pull.ts'
 import type { LocalPeer } from '../common/rpc/remote-peers.ts'
@@ -58,6 +60,7 @@ export interface LocalPeerDeps {
   readonly consensus: ConsensusSession
   readonly credentials: CredentialPolicy
   readonly releases: Pick<MemberReleases, 'recorded'>
+  readonly nodes: Pick<MemberRecords<NodeKind>, 'recorded'>
   readonly needs: PinNeeds
   readonly host: Pick<HostInfo, 'webhooks'>
   readonly capacity: Capacity
@@ -110,6 +113,7 @@ export const localPeerOf = (deps: LocalPeerDeps): LocalPeer => {
     info: (options) => ownInfo(peersDeps, options),
     peers: (options) => allPeers(peersDeps, options),
     recordedRelease: async (peer) => deps.releases.recorded(peer),
+    recordedNode: async (peer) => deps.nodes.recorded(peer),
     links: (silent, options) => ownLinks(peersDeps, silent, options),
     peerAdd: (added, { from, ...options }) => peers.addFor(from, added, options),
     peerRemove: (removed, { from, ...options }) =>

@@ -15,7 +15,8 @@ import type { SizeStore } from '../capacity/size-store.ts'
 import type { StateDisk } from '../capacity/state-disk.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { IpfsPort, IpfsRemoval } from '../common/ipfs/index.ts'
-import type { ReleaseStore } from '../common/rpc/member-releases.ts'
+import type { RecordStore } from '../common/rpc/member-records.ts'
+import type { Release } from '../common/rpc/release.ts'
 import type { RemotePeers } from '../common/rpc/remote-peers.ts'
 import type { SuppliedRemotePeers } from '../common/rpc/supplied.ts'
 import type { ClusterSettings } from '../common/settings/cluster.ts'
@@ -24,6 +25,7 @@ import type { DiskInformerDeps } from '../membership/monitor/informer/disk.ts'
 import type { MetricCodec } from '../membership/monitor/monitor.ts'
 import type { PubSub } from '../membership/monitor/pubsub.ts'
 import type { AdminStateStore } from '../membership/peers/admin-states.ts'
+import type { NodeStores } from '../membership/peers/backup-guard.ts'
 import type { HostInfo } from '../membership/peers/deps.ts'
 import type { PeerNameStore } from '../membership/peers/peer-names.ts'
 import type { PeerConnections } from '../membership/peers/trusted-nodes.ts'
@@ -67,7 +69,9 @@ export interface PeerAdapters extends RaftAdapters {
   /** Persists the names of the peers. If this store is omitted, a restart forgets the names of those that are down. */
   peerNames?: PeerNameStore
   /** Persists what each member runs. If this store is omitted, a restart forgets that of the members that are down. */
-  peerReleases?: ReleaseStore
+  peerReleases?: RecordStore<Release>
+  /** Persists which IPFS nodes serve strangers. If these stores are omitted, a restart forgets that. */
+  peerNodes?: NodeStores
   /** Persists which replicas the members that are down had. If this store is omitted, a restart forgets that. */
   confirmations?: ConfirmationStore
   /**

@@ -173,6 +173,7 @@ async function open<Session extends ConsensusSession>(
         provider.supportsAccounts && serving === undefined ? credentials.requireOf(self) : undefined,
       prepareAccountsUpgrade: () =>
         provider.supportsAccounts && serving === undefined ? credentials.prepareUpgradeOf(self) : undefined,
+      node: ipfs.refusesStrangers() ? 'private' : 'public',
       holdsUpgrade: () => credentials.holdsUpgrade(serving?.cluster.accounts.isEnabled === true),
     }),
     isTrusted: (peer) => served().session.peers.isTrusted(peer),
@@ -181,6 +182,7 @@ async function open<Session extends ConsensusSession>(
         ? credentials.confirm(call)
         : undefined,
   })
+  options.ipfs.serveStrangersIf?.(() => serving?.internals.backupGuard.mayServeStrangers === true)
   // Register all protocols before the first connection is made. Go peers cache the protocol list from the first libp2p
   // identify response, so they would miss protocols registered later.
   for (const component of [server, provider, network, options.ipfs, ...(listeners ? [listeners] : [])]) {

@@ -2,8 +2,11 @@ import { join } from 'node:path'
 import type { Clock, DataFolder, Logger } from '@cluster/interface'
 import { LevelSizeStore } from '../capacity/level-size-store.ts'
 import { pendingCollectionFile } from '../capacity/pending-collection.ts'
-import { releasesFile } from '../common/rpc/releases-file.ts'
+import { NODE_KINDS } from '../common/rpc/member-nodes.ts'
+import { recordsFile } from '../common/rpc/records-file.ts'
+import { RELEASES } from '../common/rpc/release.ts'
 import { adminStateFile } from '../membership/peers/admin-state-file.ts'
+import { OWN_KINDS } from '../membership/peers/backup-guard.ts'
 import { peerNamesFile } from '../membership/peers/peer-names-file.ts'
 import { confirmationsFile } from '../replication/replicas/confirmations-file.ts'
 import { trustedTimeFile } from '../services/pins/expiry/trusted-time-file.ts'
@@ -25,6 +28,7 @@ type Stores = Pick<
   | 'adminStates'
   | 'peerNames'
   | 'peerReleases'
+  | 'peerNodes'
   | 'confirmations'
   | 'scrub'
   | 'verified'
@@ -45,7 +49,11 @@ export function storesIn(folder: DataFolder | undefined, { clock, logger }: { cl
     trustedTime: trustedTimeFile(folder.path),
     adminStates: adminStateFile(folder.path),
     peerNames: peerNamesFile(folder.path),
-    peerReleases: releasesFile(folder.path),
+    peerReleases: recordsFile(join(folder.path, 'peer-releases.json'), RELEASES),
+    peerNodes: {
+      members: recordsFile(join(folder.path, 'peer-nodes.json'), NODE_KINDS),
+      own: recordsFile(join(folder.path, 'own-node.json'), OWN_KINDS),
+    },
     confirmations: confirmationsFile(folder.path),
     scrub: scrubFile(folder.path),
     verified: verifiedFile(folder.path),

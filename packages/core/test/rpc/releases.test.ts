@@ -2,7 +2,7 @@ import { ClusterError, type PeerId } from '@cluster/interface'
 import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { holdingsOf, membersBefore } from '../../src/common/rpc/fallbacks.ts'
-import type { ReleaseRecords } from '../../src/common/rpc/member-releases.ts'
+import type { Records } from '../../src/common/rpc/member-records.ts'
 import { RELEASES, type Release } from '../../src/common/rpc/release.ts'
 import { createRemotePeers, type PeerClient } from '../../src/common/rpc/rpc-remote-peers.ts'
 import { lacking } from '../../src/common/rpc/supplied.ts'
@@ -24,7 +24,7 @@ const REPLIES: Record<Release, Record<string, unknown>> = {
 }
 
 /** A peer whose other members are `a`, `b` and `c`. Those in `running` are connected. */
-async function start(running: Record<PeerId, Release>, disk: { records: ReleaseRecords } = { records: {} }) {
+async function start(running: Record<PeerId, Release>, disk: { records: Records<Release> } = { records: {} }) {
   const calls: string[] = []
   const state = { isStarting: false, delay: Promise.resolve(), known: {} as Record<PeerId, Release> }
   const call = async (peer: PeerId, name: string) => {

@@ -188,6 +188,9 @@ class RecordingPeer implements LocalPeer {
   async invitations() {
     return [{ id: 'a1', peer: PEERS[0], state: 'used', expiresAt: 5, uses: 1, usedBy: [PEERS[1]] } as const]
   }
+  async recordedNode() {
+    return 'private'
+  }
   async recordedRelease() {
     return '1.1.0'
   }

@@ -50,6 +50,7 @@ type Root = Pick<Pin, 'cid' | 'maxDepth'>
 /** The connection from one peer process to its IPFS node. As with Kubo, requests are aborted when the process exits. */
 export class Connector implements IpfsConnector {
   readonly keepsPins = false
+  readonly refusesStrangers = true
   readonly pinTimeoutMs = PIN_TIMEOUT_MS
   readonly pinsHoldUpGc: boolean
   readonly canKeepBlocks: boolean

@@ -23,6 +23,7 @@ import { isIdentity, parseCid } from '@cluster/interface/forms'
 export class FakeIpfs implements IpfsConnector {
   pinsHoldUpGc = true
   keepsPins = false
+  refusesStrangers = true
   canKeepBlocks = true
   canSpareRoots = true
   /** The blocks that the last garbage collection was told to keep. */

@@ -228,6 +228,7 @@ const collect = async (
         'VERSION_REFUSED',
         'PUBLISH_REFUSED',
         'HIDDEN_ENTRIES',
+        'BACKUPS_EXPOSED',
       ])
     )
       return responder.reject(res, err, RESPONSE_HEADERS)

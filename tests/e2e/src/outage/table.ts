@@ -282,6 +282,20 @@ export const TABLE: Readonly<Record<string, readonly Row[]>> = {
       after: ['peers maintenance --undo $ABSENT'],
     },
   ],
+  'public-backups:allow': [
+    {
+      line: 'public-backups allow',
+      effect: { line: 'pin ls', prints: 'public backups allowed' },
+      after: ['public-backups refuse'],
+    },
+  ],
+  'public-backups:refuse': [
+    {
+      given: ['public-backups allow'],
+      line: 'public-backups refuse',
+      effect: { line: 'pin ls', lacks: 'public backups allowed' },
+    },
+  ],
   moves: [{ line: 'moves', prints: 'Copying: ' }],
   'moves:pause': [{ line: 'moves pause', effect: { line: 'moves', prints: 'Paused: yes' }, after: ['moves resume'] }],
   'moves:resume': [{ given: ['moves pause'], line: 'moves resume', effect: { line: 'moves', prints: 'Paused: no' } }],

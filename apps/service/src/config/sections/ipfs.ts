@@ -9,6 +9,7 @@ export const ipfshttp = about(
     // Make `node_multiaddress` a required key, as it is in Go, by removing its default value.
     node_multiaddress: shape.node_multiaddress.unwrap(),
     unpin_disable: shape.unpin_disable.meta({ hidden: true }),
+    private_swarm: shape.private_swarm.meta({ hidden: true }),
     authorization: shape.authorization.meta({ hidden: true, secret: true }),
   }),
   'The Kubo daemon that this peer uses.',

@@ -65,6 +65,7 @@ export const completeConnector = (
   progressTimeoutMs: () => ipfs.pinTimeoutMs ?? 0,
   needsSearchMarks: () => Boolean(ipfs.canSearch) || ipfs.access !== undefined,
   announcesRoots: () => ipfs.canProvide === true && ipfs.provide !== undefined,
+  refusesStrangers: () => ipfs.refusesStrangers === true,
   accessControl: () => ipfs.access,
 
   batchesPins: () => ipfs.pinLocal !== undefined,

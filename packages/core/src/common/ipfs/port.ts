@@ -53,6 +53,8 @@ interface Settings {
   needsSearchMarks(): boolean
   /** Whether the peer is to call `provide` for the roots of its pins. */
   announcesRoots(): boolean
+  /** Whether the node gives blocks only to the cluster and to nodes that the operator has chosen. */
+  refusesStrangers(): boolean
   /** Defined if the node exchanges blocks freely only with the nodes of members. */
   accessControl(): IpfsConnector['access']
 }

@@ -453,6 +453,15 @@ export const peerMethods = defineMethods({
     access: 'trusted',
     replyBytesMax: 1_024,
   }),
+  /** Like `Cluster.RecordedRelease`, for the kind of a member's IPFS node. Release 1.3.0 lacks this method. */
+  'Cluster.RecordedNode': unary({
+    ...small,
+    as: 'recordedNode',
+    arg: requiredPeerId(),
+    reply: maybeText,
+    access: 'trusted',
+    replyBytesMax: 1_024,
+  }),
   /** Ends anonymous access to the peer's APIs. A peer that is starting or joining serves it too, and knows no members. */
   'Cluster.RequireCredentials': unary({
     ...small,

@@ -12,9 +12,6 @@ export type Release = (typeof RELEASES)[number]
 export const isBefore = (release: Release, other: Release): boolean =>
   RELEASES.indexOf(release) < RELEASES.indexOf(other)
 
-export const oldestOf = (releases: readonly (string | undefined)[]): Release | undefined =>
-  RELEASES.find((release) => releases.includes(release))
-
 /** The latest version of the accounts that a release can apply, or 0. */
 export const accountsVersionOf = (release: Release): number =>
   isBefore(release, '1.0.0-format3') ? 0 : isBefore(release, '1.1.0') ? 1 : 2

@@ -1,5 +1,6 @@
 import { ClusterError, type PeerId } from '@cluster/interface'
 import { answers, type Handlers } from '@cluster/rpc'
+import { featureOf, type NodeKind } from './member-nodes.ts'
 import { type PeerMethods, peerMethods, UNCONDITIONAL } from './methods.ts'
 import type { LocalPeer } from './remote-peers.ts'
 
@@ -13,6 +14,7 @@ export interface EarlyHandlers {
   readonly requireCredentials?: () => Promise<void> | undefined
   readonly prepareAccountsUpgrade?: () => Promise<void> | undefined
   readonly holdsUpgrade?: () => boolean
+  readonly node?: NodeKind
 }
 
 const starting = (): never => {
@@ -22,7 +24,7 @@ const starting = (): never => {
 /** Creates the RPC handlers, which delegate to the local peer. `local` may throw while the peer is starting. */
 export function peerHandlers(
   local: () => LocalPeer,
-  { handshake = starting, deliver, requireCredentials, prepareAccountsUpgrade, holdsUpgrade }: EarlyHandlers = {},
+  { handshake = starting, deliver, requireCredentials, prepareAccountsUpgrade, holdsUpgrade, node }: EarlyHandlers = {},
 ): Required<Handlers<PeerMethods>> {
   return {
     ...answers(peerMethods, local),
@@ -82,6 +84,7 @@ export function peerHandlers(
       holdsUpgrade?.() ? 'accounts-v2-held' : 'accounts-v2',
       'site-takedowns',
       'pull-blocks',
+      ...(node ? [featureOf(node)] : []),
     ],
     'Consensus.Standing': async (theirs, { from }) => handshake(from, theirs),
   }

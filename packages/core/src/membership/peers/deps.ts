@@ -16,6 +16,7 @@ import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
 import type { IpfsPort } from '../../common/ipfs/index.ts'
 import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
 import type { AdminStates } from './admin-states.ts'
+import type { BackupGuard } from './backup-guard.ts'
 import type { OwnIdentity } from './identity.ts'
 import type { PeerNames } from './peer-names.ts'
 
@@ -58,6 +59,7 @@ export interface PeersDeps {
   readonly replicas: { readonly lastSeen: { begin(members: readonly PeerId[]): void } }
   readonly consensus: Pick<ConsensusSession, 'divergence' | 'readiness'>
   readonly adminStates: AdminStates
+  readonly backupGuard: Pick<BackupGuard, 'assertMayJoin'>
   readonly peerNames: Pick<PeerNames, 'list' | 'nameOf'>
   readonly monitor: Pick<Monitor, 'latest' | 'latestOf'>
   readonly addresses: Pick<PeerAddresses, 'addressesOf'>

@@ -91,7 +91,7 @@ function wireTasks(inputs: FacadeInputs): Tasks {
 export function wireLocalPeer(inputs: FacadeInputs): LocalPeer {
   const { self, version, clock, host, consensus, credentials, releases, gatedPinset, policy, needs } = inputs.common
   const { capacity } = inputs.capacity
-  const { links, invitations } = inputs.membership
+  const { links, invitations, backupGuard } = inputs.membership
   const { blockStore, gatedTracker, adoption, checker, watchedIpfs } = inputs.storage
   const { replicas } = inputs.replication
   const { peers, monitoring, placement, status, blocks } = inputs.services
@@ -108,6 +108,7 @@ export function wireLocalPeer(inputs: FacadeInputs): LocalPeer {
     consensus,
     credentials,
     releases,
+    nodes: backupGuard.nodes,
     needs,
     host,
     capacity,

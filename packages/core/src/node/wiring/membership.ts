@@ -1,6 +1,7 @@
 import type { Informer } from '@cluster/interface'
 import { informersOf, ttlsOf } from '../../membership/monitor/informer/informers.ts'
 import { PubSubMonitor } from '../../membership/monitor/monitor.ts'
+import { BackupGuard } from '../../membership/peers/backup-guard.ts'
 import { AdminStates, InvitationService, OwnIdentity, pingLifetimeMs } from '../../membership/peers/index.ts'
 import { PeerNames } from '../../membership/peers/peer-names.ts'
 import { SwarmLinks } from '../../membership/peers/swarms.ts'
@@ -13,7 +14,15 @@ import type { CommonParts } from './common.ts'
 export interface MembershipInputs {
   readonly ports: Pick<
     PeerPorts,
-    'logger' | 'adminStates' | 'upkeep' | 'peerNames' | 'freeBytes' | 'pubsubOf' | 'metricCodec' | 'connections'
+    | 'logger'
+    | 'adminStates'
+    | 'upkeep'
+    | 'peerNames'
+    | 'peerNodes'
+    | 'freeBytes'
+    | 'pubsubOf'
+    | 'metricCodec'
+    | 'connections'
   >
   readonly config: Pick<
     PeerSettings,
@@ -35,6 +44,7 @@ export interface MembershipParts extends MonitorParts {
   readonly links: SwarmLinks
   readonly trustedNodes: TrustedNodes
   readonly invitations: InvitationService
+  readonly backupGuard: BackupGuard
 }
 
 /** What this peer knows of the others, and what it measures for them. */
@@ -91,7 +101,27 @@ export function wireMembership(inputs: MembershipInputs): MembershipParts {
     logger,
   })
   const invitations = new InvitationService({ self, policy, host, peerSet, remote, consensus, clock })
-  return { adminStates, identity, informers, monitor, peerNames, links, trustedNodes, invitations }
+  const backupGuard = wireBackupGuard(inputs, peerNames)
+  return { adminStates, identity, informers, monitor, peerNames, links, trustedNodes, invitations, backupGuard }
+}
+
+function wireBackupGuard({ ports, common }: MembershipInputs, peerNames: PeerNames): BackupGuard {
+  const { self, clock, remote, isConnected, logger, consensus, policy, rawIpfs: ipfs, isRestart } = common
+  const { connections, peerNodes: stores } = ports
+  return new BackupGuard({
+    self,
+    consensus,
+    policy,
+    ipfs,
+    remote,
+    peerNames,
+    stores,
+    isRestart,
+    isConnected,
+    connections,
+    clock,
+    logger,
+  })
 }
 
 function wireMonitor(inputs: MembershipInputs, adminStates: AdminStates): MonitorParts {

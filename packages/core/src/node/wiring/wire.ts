@@ -46,6 +46,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
   const stored = [
     membership.adminStates,
     membership.peerNames,
+    membership.backupGuard,
     common.steadyClock,
     storage.verified,
     storage.checker,
@@ -72,6 +73,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     streams: [common.changes, services.accounts],
     rest: [
       membership.trustedNodes,
+      membership.backupGuard,
       services.takedowns,
       services.blocks,
       storage.checker,

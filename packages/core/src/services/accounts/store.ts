@@ -2,6 +2,7 @@ import {
   ACCOUNT_NAME,
   type Command,
   type Outcome,
+  type RequestRecord,
   type StoredAccount,
   Tables,
   withoutStaleCredit,
@@ -12,10 +13,12 @@ import {
   ClusterError,
   type ConsensusSession,
   type PeerSet,
+  pinMarks,
   type Rows,
 } from '@cluster/interface'
 import type { Capacity } from '../../capacity/capacity.ts'
 import { assertWritable, type WritableDeps } from '../../common/consensus.ts'
+import type { BackupGuard } from '../../membership/peers/index.ts'
 
 /** Limits for one proposal. They are below those of the RPC and of raft, even if every character takes three bytes. */
 const COMMANDS_MAX = 250
@@ -27,6 +30,8 @@ export interface AccountStoreDeps extends WritableDeps {
   readonly consensus: Pick<ConsensusSession, 'accountLog' | 'divergence'>
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly capacity: Pick<Capacity, 'assertStateRoom'>
+  /** Absent in the parts that write no requests. */
+  readonly backupGuard?: Pick<BackupGuard, 'assertMaySave'>
 }
 
 type BeforeCommit = (commands: readonly Command[], options: AbortOptions) => Promise<void>
@@ -75,6 +80,11 @@ export class AccountStore {
     if (!this.tables.isInUse) await log.commit([], signal && { signal })
   }
 
+  /** Throws BACKUPS_EXPOSED. */
+  async assertMaySave(account: string, options: AbortOptions): Promise<void> {
+    await this.#deps.backupGuard?.assertMaySave({ ...options, namesPeers: account === ADMIN_ACCOUNT })
+  }
+
   /** Commits one command, and throws its refusal. `followUp` is proposed together with it. */
   async commit(command: Command, options: AbortOptions, followUp: readonly Command[] = []): Promise<Outcome> {
     const [outcome = {}] = await this.commitAll([command, ...followUp], options)
@@ -85,6 +95,10 @@ export class AccountStore {
   async commitAll(commands: readonly Command[], { signal }: AbortOptions): Promise<readonly Outcome[]> {
     if (commands.length === 0) return []
     const log = this.writableLog()
+    const backup = commands
+      .filter((command) => command.type === 'put')
+      .find(({ request }) => this.#isNewBackup(request))
+    if (backup !== undefined) await this.assertMaySave(backup.request.account, { ...(signal && { signal }) })
     await this.#beforeCommit?.(commands, signal ? { signal } : {})
     if (commands.some(({ type }) => type === 'put')) this.#deps.capacity.assertStateRoom()
     const checked = await withoutStaleCredit(this.rows, commands, signal ? { signal } : {})
@@ -107,6 +121,11 @@ export class AccountStore {
     for (const { refusal } of outcomes?.map((text): Outcome => JSON.parse(text)) ?? [])
       if (refusal !== undefined) throw errorOf(refusal)
     return outcomes !== undefined
+  }
+
+  /** An edit or a rollback makes no node fetch anything new, but an undo or a restore may. */
+  #isNewBackup(request: RequestRecord): boolean {
+    return pinMarks(request).savedFrom !== undefined && this.tables.needs(request.cid).length === 0
   }
 
   #membersUpdate(): readonly Command[] {

@@ -19,6 +19,8 @@ import { usableBytesOf } from '../../capacity/usable.ts'
 import { Cached } from '../../common/cached.ts'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
 import { overviewOf } from '../../common/rpc/fallbacks.ts'
+import type { NodeKind } from '../../common/rpc/member-nodes.ts'
+import type { MemberRecords } from '../../common/rpc/member-records.ts'
 import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
 import type { ClusterSettings } from '../../common/settings/cluster.ts'
 import { type AdminStates, peerStateOf } from '../../membership/peers/index.ts'
@@ -32,6 +34,7 @@ export interface OverviewDeps extends OwnOverviewDeps, AllocationCheckDeps {
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly adminStates: Pick<AdminStates, 'has' | 'list'>
   readonly remote: Pick<RemotePeers, 'overview' | 'id'>
+  readonly nodes: Pick<MemberRecords<NodeKind>, 'recorded'>
   readonly monitor: Pick<Monitor, 'latest' | 'latestOf'> & { absent(): readonly PeerId[] }
   readonly capacity: Pick<Capacity, 'own' | 'isFull' | 'members'>
 }
@@ -184,6 +187,8 @@ export class Overview {
 
   /** The overview of a peer that has sent none. */
   #unknown(peer: PeerId, error: string): PeerOverview {
-    return { ...emptyOverview(peer, this.#deps.peerNames.nameOf(peer) ?? ''), error }
+    const { peerNames, nodes } = this.#deps
+    const isPrivate = nodes.recorded(peer) === 'private'
+    return { ...emptyOverview(peer, peerNames.nameOf(peer) ?? ''), error, ...(isPrivate && { refusesStrangers: true }) }
   }
 }

@@ -25,7 +25,7 @@ export interface OwnOverviewDeps {
   readonly policy: Pick<ConsensusPolicy, 'sync'>
   readonly identity: OwnIdentity
   readonly tracker: Pick<ControlledTracker, 'work'>
-  readonly ipfs: Pick<IpfsPort, 'repoStat' | 'workingSpace'>
+  readonly ipfs: Pick<IpfsPort, 'repoStat' | 'workingSpace' | 'refusesStrangers'>
   readonly capacity: Pick<Capacity, 'own'>
   readonly host: Pick<HostInfo, 'dashboards'>
   readonly healthFacts?: (() => Promise<Partial<PeerHealthFacts>>) | undefined
@@ -95,6 +95,7 @@ export class OwnOverview {
       freeBytes: space && (space.free > 0n ? space.free : 0n),
       dashboards: host.dashboards?.() ?? [],
       ...(scrub && { scrub }),
+      ...(this.#deps.ipfs.refusesStrangers() && { refusesStrangers: true }),
       alerts: this.#alerts()
         .slice(0, OVERVIEW_ALERTS_MAX)
         .map(({ name, peer, value }) => ({ name, peer, value })),

@@ -138,7 +138,7 @@ const peerOverview = s.named('PeerOverview', () =>
     dashboards: s.doc(s.strings(), 'dashboard URLs of the peer; some may only work on its own machine'),
     state: s.optional(s.oneOf(PEER_STATES)),
     scrub: s.optional(scrub),
-    refusesStrangers: s.optional(s.boolean, 'true if the peer has an embedded node that is `private` or `fetching`'),
+    refusesStrangers: s.optional(s.boolean, 'true if the IPFS node of the peer serves no strangers'),
     routing: s.optional(
       s.list(routingStatus),
       'the routers, bootstrap peers and DHTs of an embedded node that searches; only for the contacted peer',

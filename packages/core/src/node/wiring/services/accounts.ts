@@ -1,5 +1,6 @@
 import type { AccountServiceDeps } from '../../../services/accounts/deps.ts'
 import { AccountService } from '../../../services/accounts/index.ts'
+import type { MembershipParts } from '../membership.ts'
 import type { ServiceInputs } from './inputs.ts'
 
 export function wireAccounts(
@@ -15,9 +16,9 @@ export function wireAccounts(
   const { self, version, clock, random, remote, isConnected, settings, logger, consensus, history } = inputs.common
   const { credentials, peerSet, gate, pinset, gatedPinset, view, changes, policy, steadyClock } = inputs.common
   const { capacity } = inputs.capacity
-  const { adminStates, monitor, peerNames } = inputs.membership
+  const { adminStates, monitor, peerNames, backupGuard } = inputs.membership
   const { reader, sender, gatedTracker, checker, watchedIpfs } = inputs.storage
-  return new AccountService({
+  const deps: AccountServiceDeps & Pick<MembershipParts, 'backupGuard'> = {
     self,
     version,
     state: gatedPinset,
@@ -36,6 +37,7 @@ export function wireAccounts(
     adminStates,
     monitor,
     peerNames,
+    backupGuard,
     isConnected,
     checker,
     collections: inputs.storage.blockStore.collections,
@@ -52,5 +54,6 @@ export function wireAccounts(
     clock,
     steadyClock,
     logger,
-  })
+  }
+  return new AccountService(deps)
 }

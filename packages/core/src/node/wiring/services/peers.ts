@@ -16,7 +16,7 @@ export function wirePeers(inputs: ServiceInputs): PeerParts {
   const { self, version, clock, remote, addresses, host } = inputs.common
   const { isConnected, settings, logger, consensus, peerSet, policy } = inputs.common
   const { capacity } = inputs.capacity
-  const { adminStates, identity, informers, monitor, peerNames } = inputs.membership
+  const { adminStates, identity, informers, monitor, peerNames, backupGuard } = inputs.membership
   const { gatedTracker, watchedIpfs } = inputs.storage
   const { replicas, connectivity } = inputs.replication
   const peersDeps: PeersDeps = {
@@ -30,6 +30,7 @@ export function wirePeers(inputs: ServiceInputs): PeerParts {
     consensus,
     adminStates,
     peerNames,
+    backupGuard,
     monitor,
     addresses,
     host,

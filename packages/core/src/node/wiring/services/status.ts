@@ -15,7 +15,7 @@ export function wireStatus(
   const { self, version, clock, remote, host, isConnected, settings } = inputs.common
   const { logger, consensus, history, peerSet, gatedPinset, policy, failureLog } = inputs.common
   const { capacity } = inputs.capacity
-  const { adminStates, identity, monitor, peerNames } = inputs.membership
+  const { adminStates, identity, monitor, peerNames, backupGuard } = inputs.membership
   const { gatedTracker, adoption, checker, watchedIpfs } = inputs.storage
   const { allocator, replicas, connectivity } = inputs.replication
   return new StatusService({
@@ -34,6 +34,7 @@ export function wireStatus(
     adminStates,
     monitor,
     peerNames,
+    nodes: backupGuard.nodes,
     checker,
     adoption,
     allocator,

@@ -68,7 +68,9 @@ export async function beginVersion(
   const { deps, name: account } = requests
   const { store, placement } = deps
   const { name, ifCurrent } = given
+  const isMarked = pinMarks(given).savedFrom !== undefined
   if (given.keep === undefined) {
+    if (isMarked) await store.assertMaySave(account, options)
     if (given.isIncomplete || ifCurrent !== undefined) throw badRequest('incomplete and if-current need keep')
     return undefined
   }
@@ -79,6 +81,8 @@ export async function beginVersion(
   const [outdated] = ifCurrent === undefined ? [] : await membersBefore(deps, '1.2.0', options)
   if (outdated !== undefined) throw cannotCompare(outdated)
   const { versions, edited, retention } = await review({ requests, given, options })
+  if (isMarked || versions.some((version) => pinMarks(version).savedFrom !== undefined))
+    await store.assertMaySave(account, options)
   const previous = edited ?? versions[0]
   const factors = inheritedFactors(given, previous, store.account(account).quota)
   const addOptions = { ...given, ...factors, keepExisting: undefined }

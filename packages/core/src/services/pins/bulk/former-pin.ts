@@ -1,7 +1,7 @@
 /** What an undo or a restore makes of a former pin. Both bring back content, and leave links as they are. */
 
 import { higher } from '@cluster/accounts'
-import { type Clock, kindOf, modeOfDepth, type Pin, pinMarks, rulesOf } from '@cluster/interface'
+import { type Clock, kindOf, modeOfDepth, type Pin, PUBLIC_BACKUPS, pinMarks, rulesOf } from '@cluster/interface'
 import { differingKeys, isPart } from '@cluster/pinset'
 import { laterExpiry, mergedWithOlder, withLinkOf } from '../../../common/merged-options.ts'
 import { isPast } from '../../../common/time.ts'
@@ -13,6 +13,8 @@ type Time = Pick<Clock, 'now'>
 export function stepsToRestore(former: Pin, stored: Pin | undefined, clock: Time): readonly Step[] {
   const keys = stored === undefined ? [] : differingKeys(stored, former)
   if (stored !== undefined && keys.length === 0) return []
+  if (former.cid === PUBLIC_BACKUPS.cid)
+    return [{ change: 'keep', pin: former, what: 'only by `public-backups allow`' }]
   if (isPast(former.expireAt, clock)) return isPart(former) ? [] : [{ change: 'keep', pin: former, what: 'expired' }]
   return [{ change: stored === undefined ? 'add' : 'change', pin: former, what: keys.join(', ') }]
 }

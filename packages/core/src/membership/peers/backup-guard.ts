@@ -1,0 +1,179 @@
+/** Keeps backups away from IPFS nodes that serve strangers (docs/internals/content.md#backups-and-strangers). */
+
+import { hasBackupVersions } from '@cluster/accounts'
+import {
+  type AbortOptions,
+  ClusterError,
+  type ConsensusSession,
+  ERRORS,
+  type PeerId,
+  PINSET_BACKUP,
+  PinKey,
+  PUBLIC_BACKUPS,
+} from '@cluster/interface'
+import { within } from '@cluster/runtime'
+import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
+import type { IpfsPort } from '../../common/ipfs/index.ts'
+import { ownPin } from '../../common/own-pins.ts'
+import { memberNodes, NODE_KINDS, type NodeKind, queryNode } from '../../common/rpc/member-nodes.ts'
+import type { MemberRecords, MemberRecordsDeps, RecordStore } from '../../common/rpc/member-records.ts'
+import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
+import type { PeerNames } from './peer-names.ts'
+
+/** What this peer's own node has been so far. It is `new` until the peer has entered a cluster. */
+export const OWN_KINDS = [...NODE_KINDS, 'new'] as const
+type OwnKind = (typeof OWN_KINDS)[number]
+
+export interface NodeStores {
+  readonly members: RecordStore<NodeKind>
+  readonly own: RecordStore<OwnKind>
+}
+
+export interface BackupGuardDeps extends MemberRecordsDeps {
+  readonly consensus: Pick<ConsensusSession, 'pinset' | 'accountLog' | 'peers'>
+  readonly policy: Pick<ConsensusPolicy, 'catchUp'>
+  readonly ipfs: Pick<IpfsPort, 'refusesStrangers'>
+  readonly remote: Pick<RemotePeers, 'features' | 'overview' | 'recordedNode'>
+  readonly peerNames: Pick<PeerNames, 'nameOf'>
+  readonly stores: NodeStores | undefined
+  /** Whether the pinset had been written before this start. */
+  readonly isRestart: boolean
+}
+
+const QUERY_TIMEOUT_MS = 5_000
+const NAMES_MAX = 10
+
+/** Clients show only the message of an error. */
+const FIXES = ERRORS.BACKUPS_EXPOSED.fix
+
+const refusal = (why: string): ClusterError => new ClusterError('BACKUPS_EXPOSED', { why })
+
+export class BackupGuard {
+  readonly nodes: MemberRecords<NodeKind>
+  readonly #deps: BackupGuardDeps
+  #own: OwnKind | undefined
+
+  constructor(deps: BackupGuardDeps) {
+    this.#deps = deps
+    this.nodes = memberNodes({ ...deps, isLazy: () => !this.#guardsEntry || this.#kind === 'public' })
+  }
+
+  /** False while it is unknown whether a node that has become public holds backups. */
+  get mayServeStrangers(): boolean {
+    return this.#own === 'public'
+  }
+
+  async load(): Promise<void> {
+    const { self, consensus, stores, isRestart, logger } = this.#deps
+    await this.nodes.open(consensus.peers, stores?.members)
+    const stored = await stores?.own.read().catch((err: unknown) => {
+      logger.warn('cannot read whether the IPFS node has served strangers so far', { err })
+      return { [self]: 'new' } as const
+    })
+    // Releases up to 1.3.0 kept no record, and an upgrade must not stop a peer.
+    this.#own = this.#guardsEntry ? (stored?.[self] ?? (isRestart ? 'public' : 'new')) : 'public'
+    const own = this.#kind === 'private' ? 'private' : this.#own
+    if (this.#guardsEntry && own !== stored?.[self]) await this.#record(own)
+  }
+
+  stop(): Promise<void> {
+    return this.nodes.stop()
+  }
+
+  /** Call this before a backup enters the cluster. An account does not get to know the peers. Throws BACKUPS_EXPOSED. */
+  async assertMaySave({ namesPeers, ...options }: { readonly namesPeers: boolean } & AbortOptions): Promise<void> {
+    const { policy, consensus } = this.#deps
+    // The acceptance may just have been withdrawn, or a member added, through another peer.
+    await policy.catchUp(options)
+    if (await this.#isAccepted()) return
+    const { public: open = [], unknown = [] } = await this.#byKind(consensus.peers.storagePeers(), options)
+    if (open.length + unknown.length === 0) return
+    if (!namesPeers)
+      throw refusal('cannot store a backup: an IPFS node of this cluster may serve strangers. Fix: ask its operator')
+    throw refusal(
+      open.length > 0
+        ? `cannot store a backup: strangers could read it from the IPFS node of ${this.#names(open)}. Fix: ${FIXES}`
+        : `cannot store a backup: no running member knows whether the IPFS node of ${this.#names(unknown)} serves strangers. Fix: start each peer named once, or remove it with \`ipfs-cluster-ctl peers rm\``,
+    )
+  }
+
+  /** Call this before a peer is added. Throws BACKUPS_EXPOSED. */
+  async assertMayJoin(peer: PeerId, options: AbortOptions): Promise<void> {
+    const { consensus, policy, remote, clock } = this.#deps
+    if (!this.#guardsEntry || consensus.peers.storagePeers().includes(peer)) return
+    if (!(await this.#hasPrivateBackups(options))) return
+    const kind = await within(clock, QUERY_TIMEOUT_MS, options, (to) => queryNode(remote, peer, to))
+    if (kind === 'private') return
+    await policy.catchUp(options)
+    if (await this.#isAccepted()) return
+    throw refusal(
+      `this cluster has backups, but the IPFS node of ${peer} serves strangers, or that peer runs an earlier release. Fix: ${FIXES}`,
+    )
+  }
+
+  /**
+   * Call this once the peer has caught up, and before it pins. It covers the ways in that `assertMayJoin` does not see,
+   * such as a restart with another node. Throws BACKUPS_EXPOSED.
+   */
+  async assertMayRun(): Promise<void> {
+    if (this.#kind === 'private' || this.#own === 'public') return
+    const { consensus } = this.#deps
+    // A cluster that is restored on public nodes must start, or nobody could accept its backups.
+    const wasPrivate = async () =>
+      this.#own === 'private' || (await this.#byKind(consensus.peers.storagePeers(), {})).private !== undefined
+    if ((await this.#hasPrivateBackups({})) && (await wasPrivate()))
+      throw refusal('this cluster has backups, but the IPFS node of this peer serves strangers')
+    await this.#record('public')
+  }
+
+  get #kind(): NodeKind {
+    return this.#deps.ipfs.refusesStrangers() ? 'private' : 'public'
+  }
+
+  /** Only raft has versions, and decides who is a member. */
+  get #guardsEntry(): boolean {
+    return this.#deps.consensus.accountLog !== undefined
+  }
+
+  /** An account's request for that CID makes no own pin. */
+  async #isAccepted(): Promise<boolean> {
+    return (await ownPin(this.#deps.consensus.pinset, PUBLIC_BACKUPS.cid)) !== undefined
+  }
+
+  async #hasPrivateBackups(options: AbortOptions): Promise<boolean> {
+    const { pinset, accountLog } = this.#deps.consensus
+    if (await this.#isAccepted()) return false
+    if (accountLog !== undefined && (await hasBackupVersions(accountLog.rows, options))) return true
+    for await (const pins of pinset.list({ ...options, criteria: { metadata: [[PinKey.savedFrom, PINSET_BACKUP]] } }))
+      if (pins.some(({ metadata }) => metadata[PinKey.savedFrom] === PINSET_BACKUP)) return true
+    return false
+  }
+
+  async #byKind(peers: readonly PeerId[], options: AbortOptions) {
+    const kinds = await Promise.all(peers.map((peer) => this.#kindOf(peer, options)))
+    options.signal?.throwIfAborted()
+    return Object.groupBy(peers, (_, i) => kinds[i] ?? 'unknown')
+  }
+
+  async #kindOf(peer: PeerId, options: AbortOptions): Promise<NodeKind | undefined> {
+    if (peer === this.#deps.self) return this.#kind
+    const kind = await this.nodes.of(peer, options).catch(() => undefined)
+    if (kind !== 'private' || this.#deps.isConnected(peer)) return kind
+    // The peer may have changed its node while this one was down.
+    return (await this.nodes.recordedByOthers(peer, options)) ?? kind
+  }
+
+  #names(peers: readonly PeerId[]): string {
+    const names = peers.slice(0, NAMES_MAX).map((peer) => this.#deps.peerNames.nameOf(peer) || peer)
+    return names.join(', ') + (peers.length > NAMES_MAX ? ` and ${peers.length - NAMES_MAX} more` : '')
+  }
+
+  /** A peer must start on a full disk. The stores that matter more report it. */
+  async #record(own: OwnKind): Promise<void> {
+    const { self, stores, logger } = this.#deps
+    this.#own = own
+    await stores?.own
+      .write({ [self]: own })
+      .catch((err: unknown) => logger.warn('cannot record whether the IPFS node serves strangers', { err }))
+  }
+}
