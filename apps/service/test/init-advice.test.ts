@@ -53,7 +53,16 @@ it('only an embedded node has a storage limit to report', () => {
   expect(advice({})).toMatch(/at most 10 GB.* ipfs_connector.embedded.storage_max in \/conf\/service.json/)
   expect(storageAdvice(serviceSchema.parse(initFile('embedded')), '/conf').join()).toContain('may fill its disk')
   expect(advice({ storage_max: '500MB' })).toContain('at most 0.5 GB')
-  expect(storageAdvice(read(changed({})), '/conf')).toEqual([])
+  expect(storageAdvice(read(changed({})), '/conf').join()).not.toContain('storage_max')
+})
+
+it.each([
+  ['public', {}],
+  ['private', { 'ipfs_connector.ipfshttp.private_swarm': true }],
+  ['private', { ipfs_connector: { embedded: { network: 'fetching' } } }],
+  ['public', { ipfs_connector: { embedded: { network: 'public' } } }],
+])('says that the cluster is %s with %j', (kind, settings) => {
+  expect(storageAdvice(read(changed(settings)), '/conf').at(-1)).toContain(`this is a ${kind} cluster`)
 })
 
 const KUBO = { CLUSTER_IPFSHTTP_NODEMULTIADDRESS: '/dns4/kubo/tcp/5001' }

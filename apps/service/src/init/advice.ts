@@ -23,15 +23,21 @@ export const serviceCommand = (folder: string): string =>
 /** The command that starts the peer in `folder`. */
 export const daemonCommand = (folder: string): string => `${serviceCommand(folder)} daemon`
 
-/** Says how much an embedded node may store, and with whom it shares that. */
-export function storageAdvice({ ipfs_connector: { embedded } }: ServiceConfig, folder: string): readonly string[] {
-  if (embedded === undefined) return []
+const PRIVATE = 'this is a private cluster as long as the IPFS nodes of all peers, like this one, serve no strangers.'
+const PUBLIC =
+  'this is a public cluster: anyone who knows a CID can read its content from this IPFS node, so `save` is refused. For a private one, use `init --ipfs embedded`'
+
+/** Says who can read the content, and how much an embedded node may store. */
+export function storageAdvice({ ipfs_connector }: ServiceConfig, folder: string): readonly string[] {
+  const { embedded, ipfshttp } = ipfs_connector
+  if (embedded === undefined) return [ipfshttp?.private_swarm ? PRIVATE : PUBLIC]
   const gigabytes = Number((embedded.storage_max / 1e9).toPrecision(4))
   const limit =
     embedded.storage_max < WHOLE_DISK ? `stores at most ${gigabytes} GB` : 'may fill its disk, except for a reserve'
   return [
     `the embedded IPFS node ${limit}. To change that, set ipfs_connector.embedded.storage_max in ${join(folder, CONFIG_FILE)}`,
     describeNetwork(embedded.network),
+    embedded.network === 'public' ? PUBLIC : PRIVATE,
   ]
 }
 

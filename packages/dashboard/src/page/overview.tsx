@@ -158,6 +158,7 @@ export const OverviewPage = ({ overview }: { overview: ClusterOverview }) => (
   <>
     <h1>{t.title}</h1>
     <Health overview={overview} />
+    <p class="note">{overview.peers.every(({ refusesStrangers }) => refusesStrangers) ? t.isPrivate : t.isPublic}</p>
     <Stats overview={overview} />
     <Panel
       title={t.peers}

@@ -43,6 +43,8 @@ export const texts = {
   },
   overview: {
     title: 'Overview',
+    isPrivate: 'This cluster is private: none of its IPFS nodes serves strangers.',
+    isPublic: 'This cluster is public: anyone who knows a CID may be able to read its content over IPFS.',
     pins: 'Pins',
     inProgress: 'In progress',
     inProgressNone: 'queue is empty',
