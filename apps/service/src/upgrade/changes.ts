@@ -3,6 +3,7 @@
 import { modeOf } from '../config/consensus.ts'
 import { type Finding, failed } from '../doctor/finding.ts'
 import { defaultGroup, ephemeralRepository, twoCrdtPeers } from './changes-1.2.ts'
+import { exposedBackups } from './exposed-backups.ts'
 import { dataFormatOf } from './format-marker.ts'
 import { fullKubo } from './full-kubo.ts'
 import type { UpgradedPeer } from './upgraded-peer.ts'
@@ -19,6 +20,7 @@ const CHANGES: readonly Change[] = [
   { release: '1.2.0', check: ephemeralRepository },
   { release: '1.2.0', check: twoCrdtPeers },
   { release: '2.0.0', check: fullKubo },
+  { release: '2.0.0', check: exposedBackups },
 ]
 
 /** Warns of the changes that affect a peer, since the release that last used its data. */

@@ -1,0 +1,58 @@
+import { PUBLIC_BACKUPS, pinMarks, pinViews } from '@cluster/interface'
+import { type RestClient, RestError } from '@cluster/rest-api/client'
+import { holderOfFolder } from '@cluster/runtime/lock'
+import { type Finding, printable, warn } from '../doctor/finding.ts'
+import { clientOf } from '../status/own-client.ts'
+import type { UpgradedPeer } from './upgraded-peer.ts'
+
+const PAGE = 1_000
+
+// Release 1.3.0 rejects the key `private_swarm` in service.json.
+const FIX =
+  'give each such peer an embedded node whose `network` is private or fetching, or set CLUSTER_IPFSHTTP_PRIVATESWARM=true for a Kubo in a private swarm. ' +
+  'To accept that strangers can read the backups, run `public-backups allow` once with the new ipfs-cluster-ctl, which works before the upgrade too'
+
+/** Up to 1.3.0, any cluster took backups. */
+export async function exposedBackups(peer: UpgradedPeer): Promise<Finding | undefined> {
+  const { config, folder, env } = peer
+  const { embedded, ipfshttp } = config.ipfs_connector
+  const { backup_pin: pinsBackups } = config.cluster
+  if (config.consensus.raft === undefined && !pinsBackups) return undefined
+  const effect = `After the upgrade, the peers keep their replicas, but refuse \`save\`${pinsBackups ? ' and backup_pin' : ''}`
+  const isPublic = embedded ? embedded.network === 'public' : !ipfshttp?.private_swarm
+  const ask = async () => publicPeers(clientOf(config, { env }).client, peer, isPublic)
+  // The check of the peers reports why a running peer cannot be asked.
+  const names = holderOfFolder(folder) === undefined ? undefined : await ask().catch(() => undefined)
+  if (names === undefined)
+    return isPublic
+      ? warn('backups', `the IPFS node of this peer serves strangers. ${effect}`, `if you make backups, ${FIX}`)
+      : undefined
+  if (names.length === 0) return undefined
+  const text = `this cluster has backups, but the IPFS node of ${names.join(', ')} may serve strangers. ${effect}`
+  return warn('backups', text, FIX)
+}
+
+/** The peers that will stand in the way of the cluster's next backup. One that is down cannot tell what it runs. */
+async function publicPeers(client: RestClient, { config, self }: UpgradedPeer, isPublic: boolean): Promise<string[]> {
+  const { peers } = await client.overview()
+  const open = peers.filter(({ peer, refusesStrangers }) => (peer === self ? isPublic : !refusesStrangers))
+  if (open.length === 0 || (await isAccepted(client))) return []
+  if (!config.cluster.backup_pin && !(await hasSaved(client))) return []
+  return open.map(({ peer, peername, error }) => `${printable(peername || peer)}${error && ' (down)'}`)
+}
+
+const isAccepted = (client: RestClient): Promise<boolean> =>
+  client.allocation(PUBLIC_BACKUPS.cid).then(
+    (pin) => pinViews(pin).own !== undefined,
+    (err: unknown) => (err instanceof RestError && err.status === 404 ? false : Promise.reject(err)),
+  )
+
+async function hasSaved(client: RestClient): Promise<boolean> {
+  let cursor: string | undefined
+  do {
+    const page = await client.requests({ limit: PAGE, cursor })
+    if (page.requests.some((request) => pinMarks(request).savedFrom !== undefined)) return true
+    cursor = page.next
+  } while (cursor !== undefined)
+  return false
+}
