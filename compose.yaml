@@ -1,5 +1,6 @@
 # Three peers, each with its own Kubo:
 #   export CLUSTER_IDENTITYSEED=$(openssl rand -hex 32)    # keep it: all peer keys derive from it
+#   export CLUSTER_CREDENTIALS=admin:$(openssl rand -hex 16)    # keep it: the login of the API
 #   docker compose up --detach
 #   docker compose exec cluster0 ipfs-cluster-ctl peers ls
 name: ipfs-cluster
@@ -19,6 +20,10 @@ x-cluster: &cluster
 
 x-environment: &environment
   CLUSTER_IDENTITYSEED: ${CLUSTER_IDENTITYSEED:?generate one with openssl rand -hex 32 and keep it}
+  CLUSTER_RESTAPI_BASICAUTHCREDENTIALS: &login ${CLUSTER_CREDENTIALS:?set it to admin:PASSWORD and keep it}
+  # For ipfs-cluster-ctl in `docker compose exec`.
+  CLUSTER_CREDENTIALS: *login
+  IPFS_CLUSTER_HOST: http://127.0.0.1:9094
   CLUSTER_BOOTSTRAPEXPECT: "3"
   IPFS_CLUSTER_PEERS: /dns4/cluster0/tcp/9096,/dns4/cluster1/tcp/9096,/dns4/cluster2/tcp/9096
   # Docker may give containers an HTTP proxy, which cannot reach these hosts.
@@ -37,7 +42,7 @@ services:
       CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS: /ip4/0.0.0.0/tcp/9094
       CLUSTER_GATEWAY_HTTPLISTENMULTIADDRESS: /ip4/0.0.0.0/tcp/8090
       CLUSTER_GATEWAY_SERVE: published
-    # To serve other machines, publish the gateway as "8090:8090". The API has no users: keep it on loopback.
+    # To serve other machines, publish the gateway as "8090:8090". The API has no TLS: keep it on loopback.
     ports: ["127.0.0.1:9094:9094", "127.0.0.1:8090:8090"]
     volumes: ["cluster0:/data/ipfs-cluster"]
   cluster1:

@@ -1,9 +1,13 @@
-import { execFileSync } from 'node:child_process'
+import { execFile, execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
 import { ipfsHttpConfig, KuboConnector } from '@cluster/ipfs-connector'
-import { Kubo, kuboMissing, skipFor } from '@cluster/testkit'
+import { freePort, guardVariables, Kubo, kuboMissing, skipFor } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
 import { parse } from 'yaml'
+import { applyEnvironment } from '../src/config/environment.ts'
+import { TestPeer } from './running.ts'
 
 const compose = parse(readFileSync(new URL('../../../compose.yaml', import.meta.url), 'utf8'), { merge: true })
 
@@ -20,4 +24,32 @@ it('compose.yaml makes an existing Kubo sync its blocks', skipFor(await kuboMiss
   execFileSync('sh', ['-ec', script], { env: { ...process.env, IPFS_PATH: kubo.folder } })
   await kubo.restart()
   expect((await connector.inspect()).durability).toEqual({ by: 'kubo' })
+})
+
+it.each(['cluster0', 'cluster1', 'cluster2'])('%s of compose.yaml does not start without a login', (name) => {
+  const { CLUSTER_RESTAPI_BASICAUTHCREDENTIALS, CLUSTER_CREDENTIALS } = compose.services[name].environment
+  for (const value of [CLUSTER_RESTAPI_BASICAUTHCREDENTIALS, CLUSTER_CREDENTIALS])
+    expect(value).toMatch(/^\$\{CLUSTER_CREDENTIALS:\?[^}]+\}$/)
+})
+
+it('ipfs-cluster-ctl needs no flags in a container of compose.yaml, whose API requires the login', async () => {
+  const port = await freePort()
+  const env = Object.fromEntries(
+    Object.entries<string>(compose.services.cluster1.environment)
+      .filter(([name]) => /CREDENTIALS$|^IPFS_CLUSTER_HOST$/.test(name))
+      .map(([name, value]) => [name, value.replace(/^\$\{.*/, 'admin:secret').replace(':9094', `:${port}`)]),
+  )
+  const peer = await TestPeer.create()
+  const file = { api: { restapi: { http_listen_multiaddress: `/ip4/127.0.0.1/tcp/${port}` } } }
+  applyEnvironment(file, env)
+  Object.assign(peer.settings, file)
+  await peer.start()
+  const { stdout } = await promisify(execFile)(
+    join(import.meta.dirname, '../../ctl/bin/ipfs-cluster-ctl'),
+    ['peers', 'ls'],
+    {
+      env: { ...guardVariables(), PATH: process.env.PATH, HOME: peer.folder, ...env },
+    },
+  )
+  expect([stdout, (await fetch(`http://127.0.0.1:${port}/id`)).status]).toEqual([expect.stringContaining(peer.id), 401])
 })

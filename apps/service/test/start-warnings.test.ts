@@ -51,34 +51,6 @@ it('warns if other machines cannot reach this one, unless an announce address is
   expect(warningsOf({ 'cluster.announce_multiaddress': '/dns4/a.example/tcp/9096' }, [])).toEqual([])
 })
 
-describe('an API reachable from other machines', () => {
-  const OPEN = '/ip4/0.0.0.0/tcp/9094'
-  const warnings = (changes: Parameters<typeof changed>[0]) => startWarnings(read(changed(changes)), A, bare)
-
-  it.each([
-    ['restapi', 'api.restapi.http_listen_multiaddress', 'CLUSTER_RESTAPI_BASICAUTHCREDENTIALS=NAME:PASSWORD'],
-    ['pinsvcapi', 'api.pinsvcapi.http_listen_multiaddress', 'CLUSTER_PINSVCAPI_BASICAUTHCREDENTIALS=NAME:PASSWORD'],
-    [
-      'ipfsproxy',
-      'api.ipfsproxy.listen_multiaddress',
-      'listen on 127.0.0.1, or put an authenticating reverse proxy in front',
-    ],
-  ])('causes a warning without credentials: %s', (name, key, fix) => {
-    expect(warnings({ [key]: ['/ip4/127.0.0.1/tcp/1', OPEN] })).toEqual([
-      {
-        text: `api.${name} listens on ${OPEN} without credentials: anyone who can reach it can change the pinset`,
-        fix: expect.stringContaining(fix),
-      },
-    ])
-  })
-
-  it('is fine with credentials, as is a local-only API', () => {
-    const basic_auth_credentials = { admin: 'secret' }
-    expect(warnings({ 'api.restapi': { http_listen_multiaddress: OPEN, basic_auth_credentials } })).toEqual([])
-    expect(warnings({ 'api.restapi.http_listen_multiaddress': ['/ip6/::1/tcp/1', '/unix/run/api'] })).toEqual([])
-  })
-})
-
 describe('in a container', () => {
   const texts = (file: ReturnType<typeof goldenFile>, ephemeral = false) =>
     startWarnings(read(file), A, { ...bare, container: true, ephemeral }).map(({ text }) => text)

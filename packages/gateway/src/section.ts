@@ -93,7 +93,6 @@ export function gatewayInfoOf(config: GatewayConfig, addresses: readonly string[
   return {
     url: url?.origin,
     hasSubdomains: config.domains.some((domain) => domainToASCII(domain) === url?.hostname),
-    hidesPins: true,
     ...(config.serve === 'published' && { isPublishedOnly: true }),
   }
 }

@@ -130,8 +130,6 @@ export interface GatewayInfo {
   readonly isPublishedOnly?: boolean | undefined
   /** Whether the peer checks content before it becomes public. Releases up to 1.3.0 do not. */
   readonly checksContent?: boolean | undefined
-  /** Whether the peer's APIs without users hide the pins from other websites. */
-  readonly hidesPins?: boolean | undefined
 }
 
 /** Publishes named pins under host names. An account sees only its own sites. Writes may throw ACCOUNTS_UNSUPPORTED. */

@@ -2,7 +2,7 @@ import { get, type IncomingMessage } from 'node:http'
 import { eventually } from '@cluster/testkit'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { restApiConfig } from '../src/index.ts'
-import { busyCluster, CID } from './busy-cluster.ts'
+import { busyCluster } from './busy-cluster.ts'
 import { rawRequest } from './raw-request.ts'
 import { fakeApi, startServer } from './server-for-test.ts'
 
@@ -121,40 +121,7 @@ describe('access ends', () => {
   })
 })
 
-describe('private routes', () => {
-  const LINES = [`/peers/${PEER}/config`, `/peers/${PEER}/log`, '/backup', '/history', `/folder/ipfs/${CID}`].map(
-    (path) => `GET ${path}`,
-  )
-  const origin = 'https://app.example'
-
-  test.each([
-    [{}, undefined],
-    [{ headers: { 'Access-Control-Allow-Origin': ['*'] } }, undefined],
-    [{ cors_allowed_origins: ['*', origin] }, origin],
-  ])('with %j, the allowed origin is %s', async (config, allowed) => {
-    const { port } = await startServer(await busyCluster(), config)
-    const allowedFor = async (line: string) =>
-      (await send(port, line, { origin })).header('access-control-allow-origin')
-    for (const line of [...LINES, 'GET /peers/malformed/log']) expect(await allowedFor(line)).toBe(allowed)
-    expect(await allowedFor('GET /id')).toBe('*')
-  })
-
-  const host = 'cluster.example:9094'
-  const browser = { host, 'user-agent': 'Mozilla/5.0', 'accept-language': 'en' }
-  test.each<[string, Headers, object, boolean]>([
-    ['a browser under a domain name', browser, {}, true],
-    ['a page that disguises itself', { ...browser, 'user-agent': 'curl', 'x-forwarded-proto': 'https' }, {}, true],
-    ['curl under a domain name', { host, 'user-agent': 'curl/8' }, {}, false],
-    ['a browser behind a TLS proxy', { ...browser, 'sec-fetch-mode': 'cors' }, {}, false],
-    ['a browser under an IP address', { ...browser, host: '127.0.0.1:9094' }, {}, false],
-    ['a browser under a listed name', browser, { cors_allowed_origins: [`http://${host}`] }, false],
-    ['a browser that has logged in', { ...browser, ...ALICE }, USERS, false],
-  ])('DNS rebinding check: %s', async (_, headers, config, isDenied) => {
-    const { port } = await startServer(await busyCluster(), config)
-    for (const line of LINES) expect((await statusOf(port, line, headers)) === 403).toBe(isDenied)
-    expect(await statusOf(port, 'GET /id', headers)).toBe(200)
-  })
-
+describe('what an API without users withholds', () => {
   test.each([
     [{}, ''],
     [USERS, 'a "user"'],

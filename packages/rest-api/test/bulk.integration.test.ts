@@ -295,7 +295,7 @@ describe('behind a reverse proxy', () => {
 
   /** Sends the headers of a request, but no body yet. */
   async function proxied(bulk: (lines: AsyncIterable<BulkLine>) => AsyncIterable<RestoredPin[]>) {
-    const { url, port } = await startServer(Object.assign(fakeApi(), { bulk }))
+    const { url, port } = await startServer(Object.assign(fakeApi(), { bulk }), {}, undefined, { allowAnonymous: true })
     const request = httpRequest(`${url}/bulk`, { method: 'POST', headers: { 'x-forwarded-proto': 'https' } })
     request.flushHeaders()
     const response = once(request, 'response').then(([body]) => text(body))

@@ -26,7 +26,7 @@ test('changes to users, headers and CORS apply at run time, even to open connect
     const response = await fetch(`${url}/id`, { headers })
     return [response.status, response.headers.get('access-control-allow-origin'), response.headers.get('x-by')]
   }
-  expect(await ask()).toEqual([200, '*', null])
+  expect(await ask()).toEqual([403, '*', null])
   const section = { cors_allowed_origins: ['https://one.example'], headers: { 'X-By': ['us'] } }
   await server.configure(restApiConfig.parse({ ...section, basic_auth_credentials: { alice: 'a' } }))
   expect(await ask()).toEqual([401, 'https://one.example', 'us'])

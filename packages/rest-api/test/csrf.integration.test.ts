@@ -7,6 +7,12 @@ type Headers = readonly (readonly [string, string])[]
 
 const GATEWAY = { url: 'https://pages.example', hasSubdomains: true, domains: ['pages.example'] }
 
+const USERS = { basic_auth_credentials: { a: 'b' } }
+const WITH_PASSWORD: Headers = [
+  ['Origin', 'https://any.example'],
+  ['Authorization', `Basic ${btoa('a:b')}`],
+]
+
 const pinFrom = async (headers: Headers, config: Record<string, unknown> = {}, method = 'POST') => {
   const api = Object.assign(fakeApi(), { gateway: () => GATEWAY })
   const { port } = await startServer(api, config)
@@ -21,20 +27,12 @@ describe('CSRF protection', () => {
     ['from an opaque origin', [['Origin', 'null']]],
     ['from another port on this machine', [['Origin', 'http://127.0.0.1:1']]],
     ['from another site, without an Origin header', [['Sec-Fetch-Site', 'cross-site']]],
-    [
-      'through DNS rebinding',
-      [
-        ['Host', 'evil.example:PORT'],
-        ['Origin', 'http://evil.example:PORT'],
-      ],
-    ],
-  ])('rejects a write %s', async (_, headers) => {
-    for (const method of ['POST', 'DELETE']) {
-      const { status, body, isDone } = await pinFrom(headers, {}, method)
+  ])('rejects a request %s', async (_, headers) => {
+    for (const method of ['GET', 'POST', 'DELETE']) {
+      const { status, body, isDone } = await pinFrom(headers, { cors_allowed_methods: [method] }, method)
       expect([status, isDone]).toEqual([403, false])
       expect(body).toContain('cors_allowed_origins')
     }
-    expect(await pinFrom(headers, {}, 'GET')).toMatchObject({ status: 200, isDone: true })
   })
 
   test.each(['https://blog.pages.example', 'http://blog.pages.example.:8090', 'null'])(
@@ -72,51 +70,30 @@ describe('CSRF protection', () => {
       { cors_allowed_origins: ['https://*.example', 'https://app.example'] },
     ],
     [
-      'from any origin, if CORS allows the method',
-      [['Origin', 'https://any.example']],
-      { cors_allowed_methods: ['GET', 'POST'] },
+      'from any origin with a password, if CORS allows the method',
+      WITH_PASSWORD,
+      { ...USERS, cors_allowed_methods: ['GET', 'POST'] },
     ],
   ])('accepts a write %s', async (_, headers, config) => {
     expect(await pinFrom(headers, config)).toMatchObject({ status: 200, isDone: true })
   })
+
+  test.each([[{}], [{ cors_allowed_origins: [], cors_allowed_methods: [] }]])(
+    'with %j, a page cannot write with a password that the browser has stored',
+    async (config) => {
+      expect(await pinFrom(WITH_PASSWORD, { ...USERS, ...config })).toMatchObject({ status: 403, isDone: false })
+    },
+  )
 })
 
-describe('the pins of a peer that has a gateway', () => {
-  const page: Headers = [['Origin', 'https://app.example']]
-  const get = async (path: string, headers: Headers, config: Record<string, unknown> = {}, hidesPins = true) => {
-    const api = Object.assign(fakeApi(), { gateway: () => GATEWAY })
-    const { port } = await startServer(api, config, undefined, { hidesPins })
-    const response = await rawRequest(port, { path, headers })
-    return [
-      response.status,
-      response.headers.find(([name]) => name.toLowerCase() === 'access-control-allow-origin')?.[1],
-    ]
-  }
-
-  test.each(['/allocations', '/pins'])('are hidden at %s from a page that is not listed', async (path) => {
-    expect((await get(path, page))[1]).toBeUndefined()
-    const cors_allowed_origins = ['*', 'https://*.example']
-    expect((await get(path, [['Origin', 'https://blog.pages.example']], { cors_allowed_origins }))[1]).toBeUndefined()
-    expect((await get(path, page, { cors_allowed_origins }))[1]).toBe('https://app.example')
-  })
-
-  test('stay readable for web apps if the configuration does not set `serve`', async () => {
-    const browser: Headers = [...page, ['Host', 'api.example'], ['Accept-Language', 'en']]
-    expect(await get(`/pins/${CID}`, browser, {}, false)).toEqual([200, '*'])
-  })
-
-  test('are refused to a browser under a domain that is not listed', async () => {
-    const browser: Headers = [
-      ['Host', 'other.example'],
-      ['Accept-Language', 'en'],
-    ]
-    expect((await get('/allocations', browser))[0]).toBe(403)
-    expect((await get('/health', browser))[0]).toBe(204)
-  })
-
-  test('are shown to any page that has a password, which also learns of a wrong one', async () => {
-    const config = { basic_auth_credentials: { a: 'b' } }
-    expect(await get(`/pins/${CID}`, [...page, ['Authorization', `Basic ${btoa('a:b')}`]], config)).toEqual([200, '*'])
-    expect(await get('/pins', page, config)).toEqual([401, '*'])
-  })
+test('any page that has a password can read, and learns of a wrong one', async () => {
+  const { port } = await startServer(fakeApi(), USERS)
+  for (const [headers, status] of [
+    [WITH_PASSWORD, 200],
+    [WITH_PASSWORD.slice(0, 1), 401],
+  ] as const)
+    expect(await rawRequest(port, { path: `/pins/${CID}`, headers })).toMatchObject({
+      status,
+      headers: expect.arrayContaining([['Access-Control-Allow-Origin', '*']]),
+    })
 })

@@ -46,10 +46,11 @@ test('only explicitly listed origins may read a file', async () => {
   const allowed = async (config: object) => {
     const { port } = await serve([four, four], config)
     const headers: [string, string][] = [['Origin', 'https://app.example']]
-    return headerOf(await rawRequest(port, { path: PATH, headers }), 'access-control-allow-origin')
+    const response = await rawRequest(port, { path: PATH, headers })
+    return [response.status, headerOf(response, 'access-control-allow-origin')]
   }
-  expect(await allowed({})).toBeUndefined()
-  expect(await allowed({ cors_allowed_origins: ['https://app.example'] })).toBe('https://app.example')
+  expect(await allowed({})).toEqual([403, '*'])
+  expect(await allowed({ cors_allowed_origins: ['https://app.example'] })).toEqual([200, 'https://app.example'])
 })
 
 test('an early failure is an error response, and a later one closes the connection', async () => {

@@ -41,8 +41,8 @@ describe.each([
     })
     const stored = JSON.stringify({ Key: CID, Size: 1, Cid: { '/': CID } })
     const { port } = await (path.startsWith('/api')
-      ? startProxy((_, res) => res.end(stored), { api })
-      : startServer(api))
+      ? startProxy((_, res) => res.end(stored), { api, allowAnonymous: true })
+      : startServer(api, {}, undefined, { allowAnonymous: true }))
     const headers = { 'content-type': path === '/add/blocks' ? UPLOAD_TYPE : MULTIPART }
     const request = { method: 'POST', headers, body: BODY }
     return {
@@ -77,7 +77,7 @@ describe('behind a reverse proxy, the response to a slow upload', () => {
   /** Reports one result a minute before the body ends, and then runs `finish`. */
   async function slowUpload(finish: (wait: (ms: number) => Promise<unknown>) => Promise<unknown>) {
     const api = fakeApi()
-    const { url, clock } = await startServer(api)
+    const { url, clock } = await startServer(api, {}, undefined, { allowAnonymous: true })
     const headers = { ...GO, 'content-type': MULTIPART, 'content-length': BODY.length, 'x-forwarded-proto': 'https' }
     const request = httpRequest(`${url}/add`, { method: 'POST', headers })
     api.add = async function* (sources) {

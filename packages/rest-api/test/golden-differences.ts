@@ -37,6 +37,26 @@ const failedAdd = (status: number, message: string, row = 'Add that fails before
   },
 })
 
+const CORS_HEADERS: [string, string][] = [
+  ['Access-Control-Allow-Credentials', 'true'],
+  ['Access-Control-Allow-Origin', '*'],
+  ['Access-Control-Expose-Headers', 'Content-Type, X-Stream-Output, X-Chunked-Output, X-Content-Length'],
+]
+
+const foreignPage = (headers: [string, string][]): Difference => ({
+  row: 'A request that a web page of another site sends',
+  response: {
+    status: 403,
+    headers: [...headers, ['Content-Type', 'application/json'], ['Vary', 'Origin']],
+    body: `${JSON.stringify({
+      code: 403,
+      message:
+        'cross-origin writes from http://example.com are not allowed unless the origin is listed in cors_allowed_origins of this API, where "*" does not count',
+    })}\n`,
+    trailers: [],
+  },
+})
+
 const NOT_A_TIME =
   'parsing time "tomorrow" as "2006-01-02T15:04:05Z07:00": cannot parse "tomorrow" as "2006": expected a time such as 2030-12-31T23:59:59Z'
 const NO_PEERS = 'is not a number of peers, such as 2, or -1 for all'
@@ -64,21 +84,9 @@ export const DIFFERENCES: ReadonlyMap<string, Difference> = new Map<string, Diff
     'badopt-shard-size',
     rejectedOption('parameter shard_size is invalid: "x" is not a number of bytes, such as 104857600'),
   ],
-  [
-    'cors-post',
-    {
-      row: '`POST` and `DELETE` that a web page of another site sends',
-      response: {
-        status: 403,
-        headers: [
-          ['Content-Type', 'application/json'],
-          ['Vary', 'Origin'],
-        ],
-        body: '{"code":403,"message":"cross-origin writes from http://example.com are not allowed unless the origin is listed in cors_allowed_origins of this API"}\n',
-        trailers: [],
-      },
-    },
-  ],
+  ['cors-post', foreignPage([])],
+  ['cors-get', foreignPage(CORS_HEADERS)],
+  ['cors-get-404', foreignPage(CORS_HEADERS)],
   [
     'pin-bad-cid-truncated',
     {

@@ -1,9 +1,6 @@
-import { IncomingMessage } from 'node:http'
-import { Socket } from 'node:net'
 import type { InviteOptions } from '@cluster/interface'
 import { expect, test } from 'vitest'
 import { createClient } from '../src/client/index.ts'
-import { isFromThisMachine } from '../src/http/csrf.ts'
 import { INVITATION } from './busy-cluster.ts'
 import { rawRequest } from './raw-request.ts'
 import { fakeApi, startServer } from './server-for-test.ts'
@@ -47,17 +44,6 @@ test('without users, neither a website nor a proxied client can create a token',
   const { status, headers } = await post([])
   expect(status).toBe(200)
   expect(headers.map(([, value]) => value)).toContain('no-store')
-})
-
-test.each([
-  ['::ffff:127.0.0.1', true],
-  ['::1', true],
-  [undefined, true],
-  ['192.0.2.1', false],
-  [INVITATION.peer, false],
-])('a client at %s is on this machine: %s', (value, expected) => {
-  const socket = Object.defineProperty(new Socket(), 'remoteAddress', { value })
-  expect(isFromThisMachine(new IncomingMessage(socket))).toBe(expected)
 })
 
 test('with users, a password creates a token from anywhere, but a session does not', async () => {

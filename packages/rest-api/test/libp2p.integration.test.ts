@@ -16,13 +16,13 @@ const SECRET = new Uint8Array(32).fill(7)
 const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 
 /** Starts a REST server that is only reachable over libp2p. */
-const startServer = async (section: object = {}, clock: Clock = systemClock) => {
+const startServer = async (section: object = {}, clock: Clock = systemClock, hasClusterSecret = true) => {
   const api = fakeApi()
   const config = restApiConfig.parse({ http_listen_multiaddress: [], ...section })
   const server = createRestServer({ api, clock: new VirtualClock(), logger: new MemoryLogger() }, config)
   await server.start()
   const host = await createApiHost({ listen: ['/ip4/127.0.0.1/tcp/0'], secret: SECRET })
-  await serveLibp2p(host, server.attach, clock)
+  await serveLibp2p(host, server.attach, clock, { hasClusterSecret })
   onTestFinished(async () => {
     await host.stop()
     await server.stop()
@@ -37,6 +37,11 @@ const clientOf = async (host: string, secret = SECRET, timeoutMs = 30_000) => {
 }
 
 describe('the REST API over libp2p', () => {
+  test('needs credentials on a host that the cluster secret does not protect', async () => {
+    const { client } = await clientOf((await startServer({}, systemClock, false)).address)
+    await expect(client.id()).rejects.toMatchObject({ code: 'ACCESS_DENIED' })
+  })
+
   test('responds as it does over TCP', async () => {
     const { api, address } = await startServer()
     const { client } = await clientOf(address)

@@ -23,12 +23,20 @@ interface Settings {
   daemon?: boolean
   users?: IpfsProxyDeps['users']
   cors?: IpfsProxyDeps['cors']
+  allowAnonymous?: boolean
 }
 
 /** Starts a proxy in front of a fake daemon with scripted responses. */
 export const startProxy = async (
   response: (req: IncomingMessage, res: ServerResponse) => void,
-  { api = fakeApi(), daemon: hasDaemon, users, cors, ...section }: Partial<IpfsProxyConfig> & Settings = {},
+  {
+    api = fakeApi(),
+    daemon: hasDaemon,
+    users,
+    cors,
+    allowAnonymous,
+    ...section
+  }: Partial<IpfsProxyConfig> & Settings = {},
 ) => {
   const seen: Seen[] = []
   const daemon = createServer((req, res) => {
@@ -38,7 +46,7 @@ export const startProxy = async (
   await once(daemon.listen(0, '127.0.0.1'), 'listening')
   const clock = new VirtualClock()
   const proxy = createIpfsProxy(
-    { api, users, cors, clock, logger: new MemoryLogger() },
+    { api, users, cors, allowAnonymous, clock, logger: new MemoryLogger() },
     {
       ...defaultIpfsProxyConfig,
       listen_multiaddress: ['/ip4/127.0.0.1/tcp/0'],

@@ -17,7 +17,7 @@ const headerOf = (headers: readonly string[], name: string) =>
 
 describe('a forwarded request', () => {
   test('reaches the daemon unchanged, with the address of the client', async () => {
-    const { seen, port } = await startProxy(ok)
+    const { seen, port } = await startProxy(ok, { allowAnonymous: true })
     await rawRequest(port, {
       method: 'PATCH',
       path: '/any/path%20x/?a=1&a=2',
@@ -176,13 +176,14 @@ describe('a forwarded request', () => {
 })
 
 describe('an intercepted request', () => {
-  test('cannot write with a GET through DNS rebinding', async () => {
+  test('cannot be a GET through DNS rebinding, or from a page that the browser does not name', async () => {
     const { api, port } = await startProxy((_, res) => res.end())
-    const get = (host: string, command: string) =>
-      rawRequest(port, { method: 'GET', path: `/api/v0/${command}`, headers: [['Host', host]] })
+    const get = (host: string, command: string, ...more: [string, string][]) =>
+      rawRequest(port, { method: 'GET', path: `/api/v0/${command}`, headers: [['Host', host], ...more] })
     expect((await get('evil.example', `pin/add?arg=${CID}`)).status).toBe(403)
+    expect((await get('0.0.0.0', `pin/add?arg=${CID}`, ['Accept-Language', 'en'])).status).toBe(405)
     expect(api.pinset.size).toBe(0)
-    expect((await get('evil.example', 'pin/ls')).status).toBe(200)
+    expect((await get('evil.example', 'pin/ls')).status).toBe(403)
     for (const host of ['localhost:9095', '127.0.0.1', 'ipfs'])
       expect((await get(host, `pin/add?arg=${CID}`)).status).toBe(200)
   })
@@ -233,13 +234,14 @@ describe('an intercepted request', () => {
     )
     expect(seen.map(({ method, url }) => `${method} ${url}`).sort()).toEqual([
       'OPTIONS /api/v0/repo/stat',
+      'OPTIONS /api/v0/version',
       'POST /api/v0/version',
     ])
     await post('repo/stat?size-only=true')
-    expect(seen).toHaveLength(3)
+    expect(seen).toHaveLength(4)
     await clock.advance(1_001)
     await post('repo/stat?size-only=true')
-    expect(seen).toHaveLength(5)
+    expect(seen).toHaveLength(6)
   })
 
   test('is served while the daemon is down', async () => {

@@ -1,12 +1,13 @@
-// Tries every route of every API, as its route table lists it, with every kind of wrong credentials.
+// Tries every route of every API, as its route table lists it, with every kind of wrong credentials and of stranger.
 import { hash } from 'node:crypto'
+import { networkInterfaces } from 'node:os'
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import type { Scope } from '@cluster/interface'
 import { cidFromBytes } from '@cluster/interface/forms'
 import { type Credentials, createClient, startSharing } from '@cluster/rest-api/client'
 import { type Access, ROUTES, type Route } from '@cluster/rest-api/contract'
-import { eventually, FakeKubo } from '@cluster/testkit'
+import { eventually, FakeKubo, NEEDS_ROOT, needs } from '@cluster/testkit'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { UPLOAD_TYPE } from '../../../packages/rest-api/src/contract/content-types.ts'
 import { encodeParts } from '../../../packages/rest-api/src/contract/upload-frames.ts'
@@ -17,6 +18,7 @@ import { within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf } from '../src/pins.ts'
+import { startRelay } from '../src/relay.ts'
 
 /** Appears in all names, metadata and content of the victim and of the administrator. */
 const SECRET = 'confidential'
@@ -190,12 +192,20 @@ const CASES: readonly Case[] = [
   ),
 ]
 
-async function send({ port, attempt }: Case, target: Target, who: string, more: Record<string, string> = {}) {
+type Ports = Readonly<Record<Case['port'], number>>
+
+async function send(
+  { port, attempt }: Case,
+  target: Target,
+  who: string,
+  more: Record<string, string> = {},
+  ports: Ports = peer.setup.ports,
+) {
   const { path, ...request } = attempt(target)
   const authorization =
     who === 'administrator' ? `Basic ${btoa(`${ADMIN.user}:${ADMIN.password}`)}` : `Bearer ${tokens.get(who)}`
   const headers = { ...(who !== 'nobody' && { authorization }), ...more }
-  const response = await fetch(`http://127.0.0.1:${peer.setup.ports[port]}${path}`, { ...request, headers })
+  const response = await fetch(`http://127.0.0.1:${ports[port]}${path}`, { ...request, headers })
   const isEndless = response.headers.get('content-type') === 'text/event-stream'
   let body = ''
   for await (const chunk of response.body ?? []) {
@@ -334,6 +344,68 @@ describe('without the right credentials, nothing is revealed or changed', () => 
     await send(route, victim, 'reader')
     if (isRead) expect((await send(route, victim, 'without read')).all).not.toContain(SECRET)
     expect(await backup()).toEqual(before)
+  })
+})
+
+describe('a peer with the default settings', () => {
+  const OTHER_ADDRESS = Object.values(networkInterfaces())
+    .flat()
+    .find((each) => each?.family === 'IPv4' && !each.internal)?.address
+  const cleanup = new AsyncDisposableStack()
+  let plain: Peer
+  let before: unknown
+  const pinset = () => Array.fromAsync(createClient({ host: plain.restUrl }).allocations(2))
+
+  beforeAll(async () => {
+    const own = cleanup.use(await TestCluster.create())
+    plain = await own.addPeer({ ipfs: { kubo: kubo.api } })
+    await own.startFixed()
+    await createClient({ host: plain.restUrl }).pin(victim.cid, { name: SECRET })
+    before = await pinset()
+  })
+  afterAll(() => cleanup.disposeAsync())
+
+  const refusesAll = (code: string, headers: Record<string, string>, as?: Parameters<typeof startRelay>[1]) => () => {
+    let ports: Ports
+    beforeAll(async () => {
+      const via = async (api: Case['port']) =>
+        as === undefined ? plain.setup.ports[api] : cleanup.use(await startRelay(plain.setup.ports[api], as)).port
+      const [rest, pinsvc, proxy] = await Promise.all([via('rest'), via('pinsvc'), via('proxy')])
+      ports = { rest, pinsvc, proxy }
+    })
+    it.each(CASES)('$title', async (route) => {
+      const response = await send(route, victim, 'nobody', headers, ports)
+      if (route.access === 'open') expect(response.status).toBeLessThan(300)
+      else expect(response).toMatchObject(route.access === 'upload' ? { status: 401 } : { status: 403, code })
+      expectNothingIn(response.all, 'the response')
+    })
+    it('and none of that has changed the pinset', async () => expect(await pinset()).toEqual(before))
+  }
+
+  describe(
+    'refuses another machine',
+    needs('an address besides loopback', OTHER_ADDRESS !== undefined),
+    refusesAll('ACCESS_DENIED', {}, { from: OTHER_ADDRESS ?? '' }),
+  )
+  describe('refuses a client behind a reverse proxy', refusesAll('ACCESS_DENIED', { 'x-forwarded-for': '192.0.2.1' }))
+  describe('refuses another local user', NEEDS_ROOT, refusesAll('ACCESS_DENIED', {}, { uid: 65_534 }))
+  describe('refuses a foreign page', refusesAll('FOREIGN_PAGE', { origin: 'https://other.example' }))
+  describe('refuses a sandboxed page', refusesAll('FOREIGN_PAGE', { origin: 'null' }))
+  describe('refuses an image on a foreign page', refusesAll('FOREIGN_PAGE', { 'sec-fetch-site': 'cross-site' }))
+
+  it.each(['REST GET /pins', 'pinning service GET /pins', 'proxy pin/ls'])(
+    'serves %s to its own user',
+    async (title) => {
+      const route = known(Object.fromEntries(CASES.map((each) => [each.title, each])), title)
+      await within(10_000, [plain], async () =>
+        expect((await send(route, victim, 'nobody', {}, plain.setup.ports)).body).toContain(victim.cid),
+      )
+    },
+  )
+
+  it('opens the dashboard from a link on another website', async () => {
+    const response = await fetch(new URL('/ui', plain.restUrl), { headers: { 'sec-fetch-site': 'cross-site' } })
+    expect(await response.text()).toContain('<html')
   })
 })
 

@@ -105,9 +105,10 @@ describe('the client in a cross-origin page', NEEDS_CHROMIUM, () => {
   }
   const use = (auth?: typeof USER) => page.evaluate(tryClient, { host: peer.restUrl, type: DATA, auth })
 
-  it('is read-only by default, and reports a CORS error for other calls', async () => {
+  it('can do nothing by default, and reports the cause', async () => {
     const refused = expect.stringContaining(`CORS: the peer does not allow this request from origin ${origin}`)
-    expect(await use()).toEqual({ added: refused, pinned: refused, listed: [], unpinned: refused, knowsAge: false })
+    const listed = expect.stringContaining(`from ${origin} are not allowed unless the origin is listed`)
+    expect(await use()).toEqual({ added: refused, pinned: refused, listed, unpinned: refused, knowsAge: false })
   })
 
   it('has full access with the settings from the README, and distinguishes a wrong password from a CORS error', async () => {

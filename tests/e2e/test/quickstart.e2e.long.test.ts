@@ -31,6 +31,8 @@ row("three containers with the variables of Go's quickstart form one cluster", a
         CLUSTER_IPFSHTTP_NODEMULTIADDRESS: kubo.api,
         CLUSTER_CRDT_TRUSTEDPEERS: '*',
         CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS: '/ip4/0.0.0.0/tcp/9094',
+        // In Docker, a published port does not arrive on loopback.
+        CLUSTER_ALLOWANONYMOUS: 'true',
         CLUSTER_MONITORPINGINTERVAL: '2s',
       },
     })

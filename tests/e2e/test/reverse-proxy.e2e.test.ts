@@ -8,6 +8,7 @@ import { freePorts } from '../src/ports.ts'
 it("an upload that exceeds one of Caddy's limits fails, and names that limit", NEEDS_CADDY, async () => {
   await using cluster = await TestCluster.create()
   const peer = await cluster.addPeer()
+  await peer.configure({ 'cluster.allow_anonymous': true })
   await cluster.startFixed()
   const [small = 0, impatient = 0, unlimited = 0] = await freePorts(3)
   const site = (port: number, more = '') => `http://127.0.0.1:${port} {\n${more}reverse_proxy ${peer.restUrl}\n}\n`

@@ -55,7 +55,7 @@ export const SHARED_SETTINGS: Readonly<Record<string, SharedSetting>> = {
   'consensus.raft.voter_timeout': {},
   'api.restapi.basic_auth_credentials': usersOf('restapi'),
   'api.pinsvcapi.basic_auth_credentials': usersOf('pinsvcapi'),
-  // The default origins let every website read an API without users, but a peer may add its own hostname.
+  // A peer may add its own hostname.
   'api.restapi.cors_allowed_origins': COPIED_ONLY,
   'api.pinsvcapi.cors_allowed_origins': COPIED_ONLY,
   'ipfs_connector.embedded.network': ofEmbedded((node) => node.network),

@@ -5,7 +5,6 @@ import type { ServiceConfig } from '../config/schema.ts'
 import type { ConfigWarning } from '../config/warning.ts'
 import { isContainer, isEphemeral } from '../container.ts'
 import { listensEverywhere, ownIps, reachableAddresses } from '../reachable.ts'
-import { requiresCredentials } from '../upgrade/accounts-marker.ts'
 
 export interface RuntimeEnvironment {
   container: boolean
@@ -27,8 +26,6 @@ export const runtimeEnvironmentOf = async (
   ips: ownIps(),
 })
 
-const isOpen = (address: string): boolean => !isLoopback(address) && !address.startsWith('/unix/')
-
 export const warningLine = ({ text, fix }: ConfigWarning): string => `${text}. Fix: ${fix}`
 
 export function startWarnings(
@@ -39,7 +36,6 @@ export function startWarnings(
   const mode = modeOf(config)
   return [
     ...(mode.name === 'raft' ? peersetWarnings(mode.section, id) : crdtWarnings(mode.section, config.cluster)),
-    ...(requiresCredentials(config) ? markerWarnings(config) : openApiWarnings(config)),
     ...addressWarnings(config, environment),
     ...containerWarnings(config, environment),
   ]
@@ -55,38 +51,6 @@ export function modeWarnings(
   if (!asked || asked === name) return []
   const text = `IPFS_CLUSTER_CONSENSUS is ${asked}, but this peer was initialized with ${name}, and keeps using it`
   return [{ text, fix: 'unset the variable, or change the mode as described in docs/operations/consensus.md' }]
-}
-
-/** Warns about APIs that other machines can reach without authentication. */
-export function openApiWarnings({ api }: ServiceConfig): readonly ConfigWarning[] {
-  const { restapi, pinsvcapi, ipfsproxy } = api
-  const warnings: ConfigWarning[] = []
-  const check = (name: string, addresses: readonly string[], fix: string) => {
-    const open = addresses.filter(isOpen)
-    if (open.length === 0) return
-    const text = `api.${name} listens on ${open.join(', ')} without credentials: anyone who can reach it can change the pinset`
-    warnings.push({ text, fix })
-  }
-  for (const [name, section] of Object.entries({ restapi, pinsvcapi })) {
-    if (section === undefined || section.basic_auth_credentials !== null) continue
-    const addresses = [...section.http_listen_multiaddress, ...section.libp2p_listen_multiaddress]
-    check(
-      name,
-      addresses,
-      `set CLUSTER_${name.toUpperCase()}_BASICAUTHCREDENTIALS=NAME:PASSWORD, or listen on 127.0.0.1`,
-    )
-  }
-  const { listen_multiaddress = [] } = ipfsproxy ?? {}
-  check('ipfsproxy', listen_multiaddress, 'listen on 127.0.0.1, or put an authenticating reverse proxy in front of it')
-  return warnings
-}
-
-/** Warns if only the accounts keep an API that other machines can reach from serving anonymous clients. */
-export function markerWarnings(config: ServiceConfig): readonly ConfigWarning[] {
-  if (config.cluster.require_credentials || openApiWarnings(config).length === 0) return []
-  const text =
-    'an API without users is reachable from other machines: a new peer with this configuration would serve anonymous clients until it reaches the cluster'
-  return [{ text, fix: 'set cluster.require_credentials, or CLUSTER_REQUIRECREDENTIALS=true' }]
 }
 
 /** Warns about likely mistakes in `init_peerset`. An empty list is fine: the peer runs alone or joins a cluster. */

@@ -50,7 +50,7 @@ export class Apis {
   #attach: ((connection: Duplex) => void) | undefined
   #dashboards: readonly string[] = []
   #gateway: RunningGateway | undefined
-  /** The current users of the REST API, whom the proxy accepts too. */
+  /** The current users of the REST API, whom an API without users accepts too. */
   #users: HttpSection['basic_auth_credentials']
   /** The current CORS settings of the REST API, which a proxy without a daemon follows. */
   #cors: HttpSection | undefined
@@ -84,7 +84,7 @@ export class Apis {
       if (this.#attach === undefined) connection.destroy()
       else this.#attach(connection)
     }
-    await serveLibp2p(host, accept, clock)
+    await serveLibp2p(host, accept, clock, { hasClusterSecret: config.cluster.secret !== undefined })
   }
 
   /**
@@ -109,10 +109,11 @@ export class Apis {
       onStop(this.#gateway.service.stop)
       await this.#noteCertificate('gateway', gateway)
     }
-    const { hidesPins } = this.gateway()
+    const allowAnonymous = config.cluster.allow_anonymous
+    const users = () => this.#users
     if (ipfsproxy !== undefined) {
       const daemon = config.ipfs_connector.embedded === undefined
-      const deps = { ...depsFor('ipfsproxy'), users: () => this.#users, cors: () => this.#cors }
+      const deps = { ...depsFor('ipfsproxy'), allowAnonymous, users, cors: () => this.#cors }
       const proxy = createIpfsProxy(deps, ipfsproxy, { ...options, daemon })
       await startService(proxy, onStop)
       const upstream = daemon ? ipfsproxy.node_multiaddress : 'no daemon, since IPFS is embedded'
@@ -122,7 +123,7 @@ export class Apis {
       const { dashboard: hasPages, show_log: _, ...section } = restapi
       const ui: typeof dashboard = (app) => dashboard(app, { gateway: this.gateway })
       const pages = hasPages ? ui : undefined
-      const rest = createRestServer(depsFor('restapi'), httpSection(section), { ...options, pages, hidesPins })
+      const rest = createRestServer(depsFor('restapi'), httpSection(section), { ...options, pages, allowAnonymous })
       await startService(rest, onStop)
       this.#attach = rest.attach
       this.#servers.set('restapi', rest)
@@ -135,7 +136,11 @@ export class Apis {
       if (page !== undefined) logger.child('restapi').info(`Dashboard: ${page}`)
     }
     if (pinsvcapi !== undefined) {
-      const service = createPinningService(depsFor('pinsvcapi'), httpSection(pinsvcapi), { ...options, hidesPins })
+      const service = createPinningService(depsFor('pinsvcapi'), httpSection(pinsvcapi), {
+        ...options,
+        allowAnonymous,
+        fallbackUsers: users,
+      })
       await startService(service, onStop)
       this.#servers.set('pinsvcapi', service)
       await this.#listening('pinsvcapi', pinsvcapi, service, [], onStop)

@@ -67,6 +67,8 @@ export async function credentialsProblem(config: ServiceConfig, env: Environment
     if (!(err instanceof RestError) || !([401, 403, 429].includes(err.status) || err.code === 'TOKENS_SUSPENDED'))
       return undefined
     const origin = credentialsOf(config, env)?.origin
+    if (err.code === 'ACCESS_DENIED')
+      return { text: err.message, fix: "run this command as the peer's user, or as root" }
     if (origin === undefined)
       return { text: 'the peer requires credentials, but this command has none', fix: GIVE_CREDENTIALS }
     const fix = origin.startsWith('api.') ? RELOAD_USERS : GIVE_CREDENTIALS

@@ -56,8 +56,6 @@ interface RouteDetails {
   readonly isList?: true
   /** The list can be filtered by `meta-KEY=value`. */
   readonly hasMetadataFilter?: true
-  /** Other websites must not read the response, although the default CORS settings let them read the pinset. */
-  readonly isPrivate?: true
   /** The values of `:namespace`, if they are not those of an IPFS path. */
   readonly namespaces?: readonly string[]
   readonly managesAccounts?: true

@@ -1,7 +1,7 @@
 import { type Clock, ClusterError, errorText, isClusterError, type Logger } from '@cluster/interface'
-import type { FastifyContextConfig, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { Access } from '../contract/access.ts'
-import type { Credentials } from './authentication.ts'
+import type { Credentials, Users } from './authentication.ts'
 import {
   Authorization,
   type Caller,
@@ -12,8 +12,8 @@ import {
 } from './authorization.ts'
 import type { CompleteApi } from './complete-api.ts'
 import type { RestApiConfig } from './config.ts'
-import { type Cors, createCors, UPLOAD_CORS } from './cors.ts'
-import { isCrossSiteWrite, isGatewayPage, rebindableOrigin } from './csrf.ts'
+import { createCors, UPLOAD_CORS } from './cors.ts'
+import { isCrossSiteWrite, isGatewayPage } from './csrf.ts'
 import { errorStatus, isUnexpected } from './error-status.ts'
 import { disableBodyParsing } from './raw-bodies.ts'
 import { ERROR_CODE } from './raw-response.ts'
@@ -31,8 +31,6 @@ declare module 'fastify' {
     /** Required on the routes of an API. */
     access?: Access
     managesAccounts?: boolean
-    /** Only origins that `cors_allowed_origins` lists may read the response. `*` does not count. */
-    isPrivate?: true | undefined
   }
 }
 
@@ -71,7 +69,8 @@ export interface ScopeDeps {
    * Whether this API also responds to paths that match no route, instead of leaving them to the fastify application.
    */
   readonly answersAll: boolean
-  readonly hidesPins?: boolean | undefined
+  readonly allowAnonymous?: boolean | undefined
+  readonly fallbackUsers?: (() => Users) | undefined
 }
 
 const escapeHtml = (text: string): string => text.replace(/[&<>"']/g, (char) => `&#${char.charCodeAt(0)};`)
@@ -98,8 +97,7 @@ export const sendNothing = (reply: FastifyReply, status = 204): FastifyReply =>
   reply.code(status).type('application/json').send()
 
 /** The CORS rules and fixed headers derived from one configuration. */
-const rulesOf = (config: RequestConfig, { api, hidesPins = false }: ScopeDeps) => ({
-  hidesPins,
+const rulesOf = (config: RequestConfig, { api }: ScopeDeps) => ({
   config,
   cors: createCors(config, (origin) => isGatewayPage(origin, api.gateway())),
   fixed: Object.entries(config.headers).map(([name, values]): [string, unknown] =>
@@ -107,39 +105,15 @@ const rulesOf = (config: RequestConfig, { api, hidesPins = false }: ScopeDeps) =
   ),
 })
 
-const ALLOW_ORIGIN = 'access-control-allow-origin'
+const HOW_TO_LIST = 'the origin is listed in cors_allowed_origins of this API'
 
-/**
- * A gateway lets every page read content by its CID. So on a peer that has one, whatever names CIDs to a client without
- * credentials is as private as the content. Configurations without `serve` are exempt, since web apps rely on them.
- */
-const isPrivateRoute = (hidesPins: boolean, request: FastifyRequest, config: FastifyContextConfig): boolean =>
-  config.isPrivate ??
-  (hidesPins && config.access !== 'open' && request.clusterCaller !== undefined && request.clusterUser === undefined)
-
-/** Adds the fixed headers. On a private route or in an account, withdraws the CORS wildcard, which may be one of them. */
 const setHeaders = (
   reply: FastifyReply,
-  { hidesPins, fixed, cors }: ReturnType<typeof rulesOf>,
+  { fixed }: ReturnType<typeof rulesOf>,
   { config }: FastifyRequest['routeOptions'],
 ): void => {
   for (const [name, values] of fixed) reply.header(name, values)
-  if (config.access === 'upload') return void reply.headers(UPLOAD_CORS.response)
-  const isPrivate = isPrivateRoute(hidesPins, reply.request, config) || reply.request.clusterCaller?.view !== undefined
-  if (!isPrivate || reply.getHeader(ALLOW_ORIGIN) !== '*') return
-  const { origin } = reply.request.headers
-  if (origin !== undefined && cors.lists(origin)) reply.header(ALLOW_ORIGIN, origin)
-  else reply.removeHeader(ALLOW_ORIGIN)
-}
-
-/** The error for a request to a private route that may come from another site, by DNS rebinding. */
-const rebindingError = ({ raw, clusterUser }: FastifyRequest, cors: Cors): Error | undefined => {
-  // Credentials rule out DNS rebinding, since the browser has none for the attacker's domain.
-  const page = clusterUser === undefined ? rebindableOrigin(raw) : undefined
-  if (page === undefined || cors.lists(page)) return undefined
-  return new ClusterError('ACCESS_DENIED', {
-    why: `a browser cannot read this from ${page}, which could be DNS rebinding: add that origin to cors_allowed_origins, enable TLS or users, or use an IP address`,
-  })
+  if (config.access === 'upload') reply.headers(UPLOAD_CORS.response)
 }
 
 /** Redirects a request with a non-canonical path. */
@@ -161,7 +135,12 @@ function redirect(reply: FastifyReply, target: Target & { kind: 'redirect' }): F
  */
 export const prepareScope = (app: FastifyInstance, deps: ScopeDeps): Credentials => {
   const { config, logger } = deps
-  const authorization = new Authorization({ ...deps, users: () => config().basic_auth_credentials })
+  const authorization = new Authorization({
+    ...deps,
+    users: () => config().basic_auth_credentials,
+    listsOrigin: (origin) => rules().cors.lists(origin),
+    howToList: `${HOW_TO_LIST}, where "*" does not count`,
+  })
   const { credentials } = authorization
   deps.onConfigChange?.(() => authorization.usersChanged())
   app.addHook('onClose', async () => authorization.close())
@@ -189,7 +168,7 @@ export const prepareScope = (app: FastifyInstance, deps: ScopeDeps): Credentials
   const intercept = (reply: FastifyReply, routeOptions: FastifyRequest['routeOptions'], verdict: Verdict) => {
     const { request } = reply
     const { raw } = request
-    const { cors, hidesPins } = rules()
+    const { cors } = rules()
     setRequestInfo(raw, { user: verdict.user, route: routeOptions.url })
     if (!verdict.ok) {
       // Add CORS headers to the rejection, so that a web app can distinguish a wrong password from a CORS
@@ -211,15 +190,13 @@ export const prepareScope = (app: FastifyInstance, deps: ScopeDeps): Credentials
     reply.headers(cors.headers(raw))
     if (routeOptions.config.access !== 'upload' && isCrossSiteWrite(raw) && !cors.allowsWrite(raw)) {
       const { origin = 'another site' } = raw.headers
-      const allow = 'the origin is listed in cors_allowed_origins of this API'
-      return fail(reply, new ClusterError('FOREIGN_PAGE', { origin, allow }))
+      return fail(reply, new ClusterError('FOREIGN_PAGE', { origin, allow: HOW_TO_LIST }))
     }
     const target = parseTarget(request.originalUrl)
     if (target.kind === 'malformed') return reject(reply, 400, 'malformed path')
     if (target.kind === 'redirect') return redirect(reply, target)
     setHeaders(reply, rules(), routeOptions)
-    const denied = isPrivateRoute(hidesPins, request, routeOptions.config) && rebindingError(request, cors)
-    return denied ? fail(reply, denied) : undefined
+    return undefined
   }
 
   disableBodyParsing(app)

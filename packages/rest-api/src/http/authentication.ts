@@ -45,6 +45,16 @@ export type Identity =
   | Refusal
 
 const ANONYMOUS: Identity = { ok: true, user: undefined }
+
+/** A symbol is faster than a WeakMap (request-info.ts). */
+const AS_ANONYMOUS = Symbol('identity without credentials')
+type Request = IncomingMessage & { [AS_ANONYMOUS]?: Identity }
+
+/** Records whether a request may do without credentials. Until then, it may not. */
+export function setAnonymousError(request: Request, error: unknown): void {
+  request[AS_ANONYMOUS] = error === undefined ? ANONYMOUS : refusalOf(error)
+}
+
 const NO_CREDENTIALS: Identity = {
   ok: false,
   message: 'unauthorized: no auth provided',
@@ -167,8 +177,10 @@ export interface Credentials {
 }
 
 export interface Authentication extends Credentials {
-  /** Authenticates a request (docs/internals/go/rest.md#authentication). With users or accounts, credentials are required. */
+  /** Authenticates a request (docs/internals/go/rest.md#authentication). */
   identify(request: IncomingMessage): Identity
+  /** Whether no request can do without credentials. */
+  requiresCredentials(): boolean
   readonly hashes: HashVerifier
   /** Call this after the users have changed. */
   pruneSessions(): void
@@ -180,9 +192,10 @@ export const createAuthentication = (
   users: () => Users,
   clock: Clock,
   accounts: () => AccountsApi | undefined = () => undefined,
+  fallbackUsers: () => Users = () => null,
 ): Authentication => {
   const passwordOf = (user: string) => {
-    const all = users() ?? {}
+    const all = users() ?? fallbackUsers() ?? {}
     return Object.hasOwn(all, user) ? all[user] : undefined
   }
   const accessTokenIn = (request: IncomingMessage) => tokenIn(request, passwordOf)
@@ -210,13 +223,16 @@ export const createAuthentication = (
       : { ok: true, user: login.user, expires: true }
   }
   const areAccountsEnabled = () => accounts()?.isEnabled === true
-  const identify = (request: IncomingMessage): Identity => {
+  const requiresCredentials = () => users() !== null || accounts()?.requiresCredentials === true
+  const identify = (request: Request): Identity => {
     // Checked first, so that a peer that has not heard of the first account yet does not take it for an administrator.
     const token = accessTokenIn(request)
     const identity = token === undefined ? undefined : byAccessToken(token)
     if (identity !== undefined) return identity
-    if (users() === null && !accounts()?.requiresCredentials) return ANONYMOUS
     const { authorization } = request.headers
+    const anonymous = requiresCredentials() ? undefined : request[AS_ANONYMOUS]
+    // The credentials of a caller who needs none are ignored: `ipfs pin remote` always sends a key.
+    if (anonymous && (anonymous.ok || authorization === undefined || fallbackUsers() === null)) return anonymous
     return authorization === undefined ? byCookie(request) : byHeader(authorization, passwords, clock)
   }
   const permanentUserOf = (request: IncomingMessage): string | undefined => {
@@ -236,6 +252,7 @@ export const createAuthentication = (
 
   return {
     identify,
+    requiresCredentials,
     hashes: passwords.hashes,
     areAccountsEnabled,
     pruneSessions: () => sessions.prune(),

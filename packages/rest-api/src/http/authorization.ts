@@ -11,6 +11,7 @@ import {
   SCOPES,
 } from '@cluster/interface'
 import { ACCOUNT_HEADER, type Access, missingScope } from '../contract/access.ts'
+import { type AnonymousPolicy, andThen, anonymousError } from './anonymous.ts'
 import {
   type Authentication,
   type Credentials,
@@ -19,6 +20,7 @@ import {
   type Identity,
   type Refusal,
   refusalOf,
+  setAnonymousError,
   UPLOAD_TOKEN_NEEDED,
   type Users,
 } from './authentication.ts'
@@ -58,9 +60,11 @@ export function requireAccess(route: string, { access }: { readonly access?: Acc
   if (access === undefined) throw new TypeError(`${route} declares no scope: set its \`access\` in the route table`)
 }
 
-export interface AuthorizationDeps {
+export interface AuthorizationDeps extends AnonymousPolicy {
   readonly api: CompleteApi
+  /** With users of its own, an API requires credentials from everyone. */
   readonly users: () => Users
+  readonly fallbackUsers?: (() => Users) | undefined
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -98,6 +102,7 @@ const mayBeForged = (req: IncomingMessage): boolean =>
  */
 export class Authorization {
   readonly credentials: Credentials
+  readonly #deps: AuthorizationDeps
   readonly #api: CompleteApi
   readonly #authentication: Authentication
   readonly #logins: LoginGuard
@@ -107,10 +112,12 @@ export class Authorization {
   readonly #closed = new AbortController()
   #stopWatching: (() => void) | undefined
 
-  constructor({ api, users, clock, logger }: AuthorizationDeps) {
-    const authentication = createAuthentication(users, clock, () => api.accountsIfAny)
+  constructor(deps: AuthorizationDeps) {
+    const { api, users, fallbackUsers, clock, logger } = deps
+    const authentication = createAuthentication(users, clock, () => api.accountsIfAny, fallbackUsers)
     const streams = new OpenStreams(clock, (raw) => authentication.identify(raw).ok)
     setMaxListeners(0, this.#anonymous.signal)
+    this.#deps = deps
     this.#api = api
     this.#authentication = authentication
     this.#logins = new LoginGuard(clock, logger)
@@ -136,13 +143,22 @@ export class Authorization {
     this.#streams.check()
   }
 
-  /** Returns a promise, which never rejects, only for an access token, a selected account or a login to hash. */
+  /** Returns a promise, which never rejects, only if it has to look something up or to hash a login. */
   check(res: ServerResponse, route: RouteAccess): Verdict | Promise<Verdict> {
     if (route.access === 'open') return { ok: true, user: undefined }
     // Every web page can call this route and read the response, so it must not even test a password or a cookie.
     if (route.access === 'upload' && !hasBearerAccessToken(res.req)) return UPLOAD_TOKEN_NEEDED
     // Not in the constructor: a program may start its servers before the cluster behind `api` exists.
     this.#stopWatching ??= this.#api.accountsIfAny?.onChange(() => this.#accountsChanged())
+    if (this.#authentication.requiresCredentials()) return this.#authenticate(res, route)
+    const error = anonymousError(res.req, this.#deps, Boolean(this.#deps.fallbackUsers?.()))
+    return andThen(error instanceof Promise ? error.catch((err: unknown) => err) : error, (known) => {
+      setAnonymousError(res.req, known)
+      return this.#authenticate(res, route)
+    })
+  }
+
+  #authenticate(res: ServerResponse, route: RouteAccess): Verdict | Promise<Verdict> {
     const identity = this.#authentication.identify(res.req)
     if (identity.ok || identity.unverified === undefined || this.#logins.isLimited(res.req))
       return this.#checkAs(res, route, identity)

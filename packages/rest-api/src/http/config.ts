@@ -72,7 +72,7 @@ export const httpApiSection = z.strictObject({
     .meta({ secret: true })
     .prefault(null)
     .describe(
-      'Map of usernames to passwords, or to the hashes that a token join writes. `null` disables authentication: every client has full access.',
+      "Map of usernames to passwords, or to the hashes that a token join writes. With `null`, the API serves only the peer's own user and root on this machine, and the users of `api.restapi`.",
     ),
   http_log_file: z
     .string()
@@ -93,12 +93,12 @@ export const httpApiSection = z.strictObject({
     .prefault([])
     .describe(
       'Origins allowed to make cross-origin requests, such as `https://example.org`; `*` is a wildcard. ' +
-        'Empty allows all origins.',
+        'An entry that is just `*`, or an empty list, allows all origins, but only for requests with credentials.',
     ),
   cors_allowed_methods: methods
     .prefault([])
     .describe(
-      'HTTP methods allowed in cross-origin requests. Empty means GET, POST and HEAD. ' +
+      'HTTP methods allowed in cross-origin requests. Empty means GET. ' +
         'If `cors_allowed_origins` allows all origins, write requests from web pages must use one of these methods.',
     ),
   cors_allowed_headers: trimmedStrings
@@ -146,7 +146,7 @@ export type RestApiConfig = z.output<typeof restApiConfig>
 export const httpSettingsOf = (
   config: HttpTimes &
     Pick<RestApiConfig, 'http_listen_multiaddress' | 'ssl_cert_file' | 'ssl_key_file' | 'http_log_file'>,
-  labels: Pick<HttpServiceSettings, 'section' | 'what' | 'folder'>,
+  labels: Pick<HttpServiceSettings, 'section' | 'what' | 'folder' | 'isOwnerOnly'>,
 ): HttpServiceSettings => ({
   ...labels,
   listenKey: 'http_listen_multiaddress',

@@ -3,11 +3,9 @@ import { ACCOUNT_HEADER } from '../contract/access.ts'
 import type { RestApiConfig } from './config.ts'
 import { ERROR_CODE } from './raw-response.ts'
 
-/**
- * The methods and headers that are allowed if the configured list is empty, as in Go's CORS library
- * (docs/internals/go/rest.md#cors).
- */
-const DEFAULT_METHODS = ['GET', 'POST', 'HEAD']
+/** The methods that are allowed if the configured list is empty. Go adds POST, with which every page could write. */
+const DEFAULT_METHODS = ['GET']
+/** The headers that are allowed if the configured list is empty, as in Go (docs/internals/go/rest.md#cors). */
 const DEFAULT_HEADERS = ['accept', 'content-type', 'x-requested-with']
 /** With accounts, a listed origin may always send these, since it could not use the API otherwise. */
 const ACCOUNT_HEADERS = ['authorization', ACCOUNT_HEADER]
@@ -117,7 +115,9 @@ export const createCors = (config: CorsConfig, isUntrusted: (origin: string) => 
     headers: ({ headers: sent, method = '' }) => {
       const { origin } = sent
       if (origin === undefined || !allowsOrigin(origin) || !allowsMethod(method)) return PLAIN_VARY
-      return { ...credentials, ...allowOrigin(origin), ...exposed, ...PLAIN_VARY }
+      // A browser hides a response with `*` from a page that has sent stored credentials.
+      const allowed = lists(origin) ? { 'access-control-allow-origin': origin } : allowOrigin(origin)
+      return { ...credentials, ...allowed, ...exposed, ...PLAIN_VARY }
     },
   }
 }

@@ -30,44 +30,27 @@ export function isCrossSite({ headers, socket }: IncomingMessage): boolean {
 }
 
 /**
- * Whether a `GET` request may be a DNS rebinding attack. That is the case if it arrives on a loopback listener without
- * TLS, but its `Host` header is a public domain name. The `Origin` header cannot be checked, because browsers do not
- * send it with such a request. A local program that legitimately uses a domain name can send a `POST` instead.
+ * Whether a browser has sent this request without saying from which page. Browsers send `Sec-Fetch-*` only to HTTPS and
+ * loopback URLs, and a page cannot set those headers.
  */
-export function mayBeDnsRebinding({ method, headers: { host = '' }, socket }: IncomingMessage): boolean {
-  return method === 'GET' && !('encrypted' in socket) && isLoopback(socket.localAddress) && isDomainName(host)
+export function hidesItsPage({ headers, socket }: IncomingMessage): boolean {
+  if ('encrypted' in socket || headers['sec-fetch-mode'] !== undefined) return false
+  // A page may change these two headers, but cannot remove `Accept-Language`.
+  return headers['accept-language'] !== undefined || /^Mozilla\/(?!.*PowerShell)/.test(headers['user-agent'] ?? '')
 }
 
-/**
- * Returns the origin of a browser's request if an attacker could have pointed its domain at this server. Requests from
- * other clients, and from pages that were loaded over TLS, are accepted under any name.
- */
-export function rebindableOrigin({ headers, socket }: IncomingMessage): string | undefined {
-  const { host = '', 'user-agent': agent = '' } = headers
-  // Browsers send `Sec-Fetch-Mode` only to HTTPS and loopback URLs, so it reveals TLS at a reverse proxy. Unlike
-  // `X-Forwarded-Proto`, a page cannot set it.
-  if ('encrypted' in socket || headers['sec-fetch-mode'] !== undefined || !isDomainName(host)) return undefined
-  // A page may change these two headers, but cannot remove `Accept-Language`.
-  const isBrowser = headers['accept-language'] !== undefined || /^Mozilla\/(?!.*PowerShell)/.test(agent)
-  return isBrowser ? `http://${host}` : undefined
+/** The page that has made a request, if it may belong to another website. A link or an image has no origin. */
+export function foreignPageOf(req: IncomingMessage): { readonly origin: string | undefined } | undefined {
+  const { origin, host = '' } = req.headers
+  if (isCrossSite(req)) return { origin }
+  // After DNS rebinding, the browser takes the API for the page's own server, and sends no `Origin` with a GET.
+  return hidesItsPage(req) && isDomainName(host) ? { origin: `http://${host}` } : undefined
 }
 
 /** Hostnames without a dot are LAN names, not public domains. */
-const isDomainName = (host: string): boolean => {
+export const isDomainName = (host: string): boolean => {
   const name = withoutBrackets(urlOf(`http://${host}`)?.hostname ?? '')
   return name.includes('.') && isIP(name) === 0 && !isLocalName(name)
-}
-
-const isLoopback = (address = ''): boolean => /^(::ffff:)?127\.|^::1$/.test(address)
-
-const PROXY_HEADERS = ['forwarded', 'x-forwarded-for', 'x-forwarded-host', 'x-forwarded-proto', 'x-real-ip', 'via']
-
-/** Whether the client uses loopback or a Unix socket, and nothing suggests that it is a reverse proxy. */
-export function isFromThisMachine({ headers, socket }: IncomingMessage): boolean {
-  if (PROXY_HEADERS.some((name) => name in headers)) return false
-  // An open socket without an address is a Unix socket.
-  if (socket.remoteAddress === undefined) return !socket.destroyed
-  return isLoopback(socket.remoteAddress) && !isDomainName(headers.host ?? '')
 }
 
 /** Whether this is a cross-site request with an unsafe method. */
@@ -77,11 +60,9 @@ export const isCrossSiteWrite = (req: IncomingMessage): boolean =>
 /**
  * Whether a page may have come from the gateway, and so from any user of the cluster. Browsers may take such a page for
  * the same site as the API, or for a local one, and then send cookies or skip their checks of private networks. The
- * pages of the path gateway are sandboxed, so their origin is `null`.
+ * pages of the path gateway are sandboxed, so their origin is `null`, which any other page can take too.
  */
 export function isGatewayPage(origin: string, gateway: GatewayInfo | undefined): boolean {
-  // A gateway on a Unix socket may have no URL.
-  if (gateway === undefined || (gateway.url === undefined && !gateway.hidesPins)) return false
   const name = urlOf(origin)?.hostname.replace(/\.$/, '')
-  return name === undefined || (gateway.domains ?? []).some((domain) => name.endsWith(`.${domain}`))
+  return name === undefined || (gateway?.domains ?? []).some((domain) => name.endsWith(`.${domain}`))
 }

@@ -34,6 +34,8 @@ export interface HttpServiceSettings {
   readonly folder: string
   /** Set if the handler limits its own concurrency. Its requests then do not count against the limits of the APIs. */
   readonly isSelfLimited?: boolean
+  /** Whether only this user and root may connect to its Unix sockets, whatever the umask is. */
+  readonly isOwnerOnly?: boolean
 }
 
 export interface RequestHandler {
@@ -89,7 +91,7 @@ export const createHttpService = (
   settings: HttpServiceSettings,
   createHandler: () => Promise<RequestHandler>,
 ): HttpService => {
-  const { times, folder, section, listenKey, what } = settings
+  const { times, folder, section, listenKey, what, isOwnerOnly = false } = settings
   const limits = limitsOf(times)
   let listeners: Listener[] = []
   let close: () => Promise<void> = async () => {}
@@ -166,7 +168,12 @@ export const createHttpService = (
         for (const address of settings.addresses) {
           const server = createUnboundServer(limits, tls, listener)
           listeners.push(
-            await listen(server, address, { tls: tls !== undefined, key: `${section}.${listenKey}`, what }),
+            await listen(server, address, {
+              tls: tls !== undefined,
+              key: `${section}.${listenKey}`,
+              what,
+              isOwnerOnly,
+            }),
           )
         }
       } catch (err) {

@@ -4,6 +4,7 @@ import { createServer as createHttpsServer, Server as HttpsServer } from 'node:h
 import { connect, createServer as createNetServer, type ListenOptions, type Server, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { SecureContextOptions } from 'node:tls'
+import { isMainThread } from 'node:worker_threads'
 import { ClusterError, errorText } from '@cluster/interface'
 import { multiaddr } from '@multiformats/multiaddr'
 import { type GoListener, GoResponse } from './go-response.ts'
@@ -154,10 +155,16 @@ export interface Listener {
 /** Length of the accept queue. The kernel caps it at its own limit. */
 const BACKLOG = 65_535
 
-const bind = (server: Server, options: ListenOptions): Promise<void> =>
+const bind = (server: Server, options: ListenOptions, isOwnerOnly: boolean): Promise<void> =>
   new Promise((resolve, reject) => {
     server.once('error', reject)
-    server.listen({ ...options, backlog: BACKLOG }, () => resolve())
+    // `listen` creates the file before it returns. A client could connect before a `chmod`. A worker cannot set a umask.
+    const umask = isOwnerOnly && options.path !== undefined && isMainThread ? process.umask(0o077) : undefined
+    try {
+      server.listen({ ...options, backlog: BACKLOG }, () => resolve())
+    } finally {
+      if (umask !== undefined) process.umask(umask)
+    }
   })
 
 /**
@@ -181,7 +188,7 @@ const removeStaleSocket = async (path: string): Promise<boolean> => {
 export const listen = async (
   server: HttpServer,
   address: string,
-  { tls, key, what }: { tls: boolean; key: string; what: string },
+  { tls, key, what, isOwnerOnly }: { tls: boolean; key: string; what: string; isOwnerOnly: boolean },
 ): Promise<Listener> => {
   const options = listenOptionsOf(address, key)
   const front: Server = tls ? createNetServer(onlyTls(server)) : server
@@ -204,9 +211,9 @@ export const listen = async (
     if (err.code !== 'EADDRINUSE') throw err
     if (options.path === undefined || !(await removeStaleSocket(options.path)))
       throw new ClusterError('PORT_IN_USE', { address, what }, { cause: err })
-    await bind(front, options)
+    await bind(front, options, isOwnerOnly)
   }
-  await bind(front, options).catch(onBindError)
+  await bind(front, options, isOwnerOnly).catch(onBindError)
   return {
     address: boundAddress(front, address),
     close: () =>

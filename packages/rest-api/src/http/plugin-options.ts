@@ -2,6 +2,7 @@ import type { Clock, ClusterApi, Logger } from '@cluster/interface'
 import { systemClock } from '@cluster/runtime'
 import type { FastifyBaseLogger, FastifyInstance } from 'fastify'
 import type { RequestConfig } from './api-scope.ts'
+import type { Users } from './authentication.ts'
 import { CompleteApi } from './complete-api.ts'
 import { restApiConfig } from './config.ts'
 
@@ -26,8 +27,13 @@ export interface ApiOptions {
    * if the plugin has a prefix.
    */
   readonly answersAll?: boolean
-  /** Without users, hides the pins from websites that `cors_allowed_origins` does not list. Set it beside a gateway. */
-  readonly hidesPins?: boolean | undefined
+  /**
+   * Without users, an API serves only this process's user and root, on this machine. Set this to serve everyone, for
+   * example if your application authenticates requests itself. Other websites must still be listed in `config`.
+   */
+  readonly allowAnonymous?: boolean | undefined
+  /** The users whose credentials are accepted while `config` has none. Unlike those, they lock nobody out. */
+  readonly fallbackUsers?: (() => Users) | undefined
 }
 
 /** Adapts fastify's logger, which takes the fields before the message. */
@@ -53,5 +59,6 @@ export const withDefaults = (app: FastifyInstance, options: ApiOptions) => ({
   logger: options.logger ?? loggerOf(app.log),
   clock: options.clock ?? systemClock,
   answersAll: options.answersAll ?? app.prefix !== '',
-  hidesPins: options.hidesPins,
+  allowAnonymous: options.allowAnonymous,
+  fallbackUsers: options.fallbackUsers,
 })

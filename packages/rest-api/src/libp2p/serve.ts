@@ -9,15 +9,19 @@ export const LIBP2P_HTTP = '/libp2p-http'
 /** Maximum concurrent streams per client. Go clients open one stream per request. */
 const MAX_STREAMS = 1024
 
-/** Passes each inbound stream to `attach` as a connection. Returns a function that unregisters the protocol. */
+/**
+ * Passes each inbound stream to `attach` as a connection. Returns a function that unregisters the protocol. Set
+ * `hasClusterSecret` if the host is in a private network: an API without users then serves its clients.
+ */
 export const serveLibp2p = async (
   host: Pick<Libp2p, 'handle' | 'unhandle'>,
   attach: (connection: Duplex) => void,
   clock: Clock,
+  { hasClusterSecret = false }: { readonly hasClusterSecret?: boolean } = {},
 ): Promise<() => Promise<void>> => {
   await host.handle(
     LIBP2P_HTTP,
-    (stream, connection) => attach(new StreamSocket(stream, connection.remotePeer.toString(), clock)),
+    (stream, connection) => attach(new StreamSocket(stream, connection.remotePeer.toString(), clock, hasClusterSecret)),
     { maxInboundStreams: MAX_STREAMS },
   )
   return () => host.unhandle(LIBP2P_HTTP)

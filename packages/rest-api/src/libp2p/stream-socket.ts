@@ -21,6 +21,8 @@ const READ_BUFFER = 17 * 1024 * 1024
 export class StreamSocket extends Duplex {
   /** The remote peer id, for the access log. */
   readonly remoteAddress: string
+  /** Whether the client has proved that it knows the cluster secret. It then needs no credentials (anonymous.ts). */
+  readonly hasClusterSecret: boolean
   readonly #stream: Stream
   readonly #clock: Clock
   #idleLimitMs = 0
@@ -29,8 +31,9 @@ export class StreamSocket extends Duplex {
   #isFull = false
   #isResuming = false
 
-  constructor(stream: Stream, remotePeer: string, clock: Clock) {
+  constructor(stream: Stream, remotePeer: string, clock: Clock, hasClusterSecret = false) {
     super({ allowHalfOpen: true })
+    this.hasClusterSecret = hasClusterSecret
     this.#stream = stream
     this.#clock = clock
     this.remoteAddress = remotePeer

@@ -27,15 +27,16 @@ export type PinningService = ApiServer
 export const createPinningService = (
   deps: PinningServiceDeps,
   config: RestApiConfig = restApiConfig.parse({}),
-  { folder = '.', hidesPins }: { readonly folder?: string } & Pick<ApiOptions, 'hidesPins'> = {},
+  { folder = '.', ...access }: { readonly folder?: string } & Pick<ApiOptions, 'allowAnonymous' | 'fallbackUsers'> = {},
 ): PinningService => {
   const { api: cluster, onAnswer, logger = silentLogger, clock = systemClock, tracing } = deps
+  const isOwnerOnly = config.basic_auth_credentials === null && !access.allowAnonymous
   return configurable(config, (now) =>
     createHttpService(
       { logger, clock, tracing },
-      httpSettingsOf(config, { section: 'api.pinsvcapi', what: 'pinning services API', folder }),
+      httpSettingsOf(config, { section: 'api.pinsvcapi', what: 'pinning services API', folder, isOwnerOnly }),
       () => {
-        const options = { cluster, config: now, answersAll: true, hidesPins, logger, clock }
+        const options = { cluster, config: now, answersAll: true, ...access, logger, clock }
         return createFastifyHandler(pinningService, options, { onAnswer })
       },
     ),

@@ -3,7 +3,8 @@ import { type Clock, errorText, type Logger } from '@cluster/interface'
 import type { IpfsProxyConfig } from './config.ts'
 import type { IpfsNode } from './ipfs-node.ts'
 
-const CORS_HEADERS = ['Access-Control-Allow-Origin', 'Vary', 'Access-Control-Allow-Credentials']
+export const ALLOW_ORIGIN = 'Access-Control-Allow-Origin'
+const CORS_HEADERS = [ALLOW_ORIGIN, 'Vary', 'Access-Control-Allow-Credentials']
 const EXPOSED = 'Access-Control-Expose-Headers'
 /** Timeout for fetching headers from the IPFS daemon, so that the proxy still responds when the daemon hangs. */
 const TIMEOUT_MS = 5_000
@@ -52,6 +53,13 @@ export class ExtractedHeaders {
   async for(req: IncomingMessage, path: string): Promise<readonly string[]> {
     const [cors] = await Promise.all([this.#cors(req, path), this.#refresh()])
     return [...cors, ...this.#cached]
+  }
+
+  /** Whether the daemon's settings name this origin. If they allow all origins, it answers with `*`. */
+  async listsOrigin(origin: string): Promise<boolean> {
+    const headers = ['Origin', origin, 'Access-Control-Request-Method', 'POST']
+    const found = await this.#request('OPTIONS', this.#config.extract_headers_path, headers, [ALLOW_ORIGIN])
+    return found?.[1] === origin
   }
 
   /**

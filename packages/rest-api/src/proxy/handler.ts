@@ -7,7 +7,7 @@ import { type Refusal, refusalOf, type Users } from '../http/authentication.ts'
 import { Authorization, type Caller, requireAccess, responseOf } from '../http/authorization.ts'
 import { parseKuboBoolean } from '../http/booleans.ts'
 import type { CompleteApi } from '../http/complete-api.ts'
-import { isCrossSite, isGatewayPage, mayBeDnsRebinding } from '../http/csrf.ts'
+import { hidesItsPage, isCrossSite, isGatewayPage } from '../http/csrf.ts'
 import { isUnexpected } from '../http/error-status.ts'
 import type { HttpServiceDeps } from '../http/http-service.ts'
 import { type Names, namesOf } from '../http/parameter-names.ts'
@@ -21,7 +21,7 @@ import { pinAdd, pinRemove, pinUpdate, refusePin } from './commands.ts'
 import type { IpfsProxyConfig } from './config.ts'
 import { dagImport } from './dag-import.ts'
 import { type CommandRequest, Exchange, ipfsError } from './exchange.ts'
-import { ExtractedHeaders } from './extracted-headers.ts'
+import { ALLOW_ORIGIN, ExtractedHeaders } from './extracted-headers.ts'
 import { originForm } from './forwarding.ts'
 import { get } from './get.ts'
 import { id, version } from './identity.ts'
@@ -34,7 +34,7 @@ import { pinList } from './pin-list.ts'
 import { blockPut, dagPut } from './put.ts'
 import { repoGc, repoStat } from './repo.ts'
 import { timeoutOf } from './timeout.ts'
-import { admissionOf, type ProxyCors } from './web-apps.ts'
+import { admissionOf, corsFor, type ProxyCors } from './web-apps.ts'
 
 interface Intercepted {
   readonly access: Access
@@ -55,7 +55,6 @@ interface Intercepted {
 }
 
 const PREFIX = '/api/v0/'
-const ALLOW_ORIGIN = 'Access-Control-Allow-Origin'
 const METHODS = new Set(['POST', 'GET', 'PUT'])
 
 /** Kubo's short parameter names: the global ones, plus those of one command. */
@@ -161,8 +160,6 @@ const matchOf = ({ method = '' }: IncomingMessage, target: string): Match | unde
   return { ...others, path: encoded, arg, parameters }
 }
 
-/** The read-only commands that the cluster always answers itself. */
-const READS: ReadonlySet<Intercepted['run']> = new Set([pinList, repoStat])
 /** The commands whose output is raw bytes in any encoding. */
 const RAW: ReadonlySet<Intercepted['run']> = new Set([cat, get])
 
@@ -195,9 +192,6 @@ export const createProxyHandler = (
 ): ProxyHandler => {
   const { clock, logger } = deps
   for (const [name, command] of INTERCEPTED) requireAccess(name, command)
-  // As in Go, the proxy is open to everybody unless this peer requires credentials.
-  const users = () => (deps.api.accountsIfAny?.requiresCredentials ? (deps.users?.() ?? null) : null)
-  const authorization = new Authorization({ ...deps, users })
   const node = endpoint === undefined ? noIpfsNode : createIpfsNode(endpoint)
   const extracted = new ExtractedHeaders(node, config, deps)
   const passThrough = createPassThrough({ node, clock, logger })
@@ -205,7 +199,15 @@ export const createProxyHandler = (
   const allow =
     endpoint === undefined
       ? 'the origin is listed in api.restapi.cors_allowed_origins of this peer, where "*" does not count, and POST in its cors_allowed_methods'
-      : 'the origin is allowed in API.HTTPHeaders of the IPFS daemon'
+      : 'the origin is allowed in API.HTTPHeaders of the IPFS daemon, where "*" counts only for requests with credentials'
+  const authorization = new Authorization({
+    ...deps,
+    users: () => null,
+    fallbackUsers: deps.users,
+    listsOrigin: (origin) =>
+      endpoint === undefined ? corsFor(origin, deps.cors?.()) !== undefined : extracted.listsOrigin(origin),
+    howToList: allow,
+  })
 
   const respond = async (req: IncomingMessage, res: ServerResponse, match: Match, caller: Caller): Promise<void> => {
     const api = deps.api.within(caller.view)
@@ -217,13 +219,11 @@ export const createProxyHandler = (
       // all of Kubo's commands are POST requests.
       if (isCrossSite(req) && !daemonHeaders.includes(ALLOW_ORIGIN) && !res.hasHeader(ALLOW_ORIGIN))
         throw new ClusterError('FOREIGN_PAGE', { origin: req.headers.origin ?? 'another site', allow })
-      // A GET need not have an `Origin`, so any page could embed the content, or read it by DNS rebinding.
-      if (match.prefersDaemon && caller.user === undefined && req.method !== 'POST') {
+      // A GET need not have an `Origin`, so any page could embed the content, or write with an image.
+      if ((match.prefersDaemon || hidesItsPage(req)) && caller.user === undefined && req.method !== 'POST') {
         res.setHeader('Allow', 'POST')
         return exchange.fail(new Error(`${req.method} is not allowed: send a POST, as to Kubo`), 405)
       }
-      if (mayBeDnsRebinding(req) && !match.prefersDaemon && !READS.has(match.run))
-        throw new ClusterError('FOREIGN_PAGE', { origin: `http://${req.headers.host}`, allow: 'the request is a POST' })
       exchange.parameters.check()
       if (!RAW.has(match.run)) checkEncoding(exchange.parameters)
       await match.run(exchange, {
@@ -254,15 +254,17 @@ export const createProxyHandler = (
     // A preflight has no credentials. A refusal has the headers too, so that a web app can read its cause.
     if (admission?.isPreflight) return void res.writeHead(204, admission.headers).end()
     if (admission !== undefined) res.setHeaders(new Map(Object.entries(admission.headers)))
+    if (isFromGateway) {
+      const error = new ClusterError('FOREIGN_PAGE', {
+        origin,
+        allow: 'the page is neither sandboxed nor on the gateway',
+      })
+      return refuse(res, refusalOf(error))
+    }
     const verdict = await authorization.check(res, { access: found?.access ?? PASS_THROUGH })
     setRequestInfo(req, { user: verdict.user, route: undefined })
     if (res.destroyed) return
     if (!verdict.ok) return refuse(res, verdict)
-    if (isFromGateway)
-      return refuse(
-        res,
-        refusalOf(new ClusterError('FOREIGN_PAGE', { origin, allow: 'the page is not on the gateway' })),
-      )
     if (clean !== undefined) return void res.writeHead(301, ['Location', clean, 'Content-Length', '0']).end()
     if (found !== undefined && !isForDaemon(found, verdict)) return respond(req, res, found, verdict)
     if (endpoint !== undefined) return passThrough(req, res)
@@ -285,8 +287,10 @@ export const createProxyHandler = (
 
 export interface IpfsProxyDeps extends HttpServiceDeps {
   readonly api: ClusterApi
-  /** The administrators' passwords by username. They are required only while `accounts.requiresCredentials` is true. */
+  /** The administrators' passwords by username. The peer's own user needs none, unless `accounts.requiresCredentials`. */
   readonly users?: (() => Users) | undefined
+  /** Serves other machines and other users without credentials too. */
+  readonly allowAnonymous?: boolean | undefined
   /** Without a daemon, the web pages whose origins these settings list may use the proxy. `*` does not count. */
   readonly cors?: (() => ProxyCors | undefined) | undefined
 }

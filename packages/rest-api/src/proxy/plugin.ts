@@ -7,7 +7,7 @@ import { createProxyHandler, type IpfsProxyDeps } from './handler.ts'
 
 export interface IpfsProxyPluginOptions
   extends Pick<ApiOptions, 'cluster' | 'logger' | 'clock'>,
-    Pick<IpfsProxyDeps, 'users' | 'cors'> {
+    Pick<IpfsProxyDeps, 'users' | 'cors' | 'allowAnonymous'> {
   /** The proxy settings, with the keys of `api.ipfsproxy` in service.json. */
   readonly config?: Partial<IpfsProxyConfig>
   /** False if there is no daemon. Commands that would be forwarded then fail with 501. */
@@ -19,8 +19,8 @@ export const ipfsProxy: FastifyPluginAsync<IpfsProxyPluginOptions> = async (app,
   const { api, clock, logger } = withDefaults(app, { ...options, config: {} })
   const config = { ...defaultIpfsProxyConfig, ...options.config }
   const endpoint = options.daemon === false ? undefined : endpointOf(config)
-  const { users, cors } = options
-  const handler = createProxyHandler({ api, clock, logger, users, cors }, config, endpoint)
+  const { users, cors, allowAnonymous } = options
+  const handler = createProxyHandler({ api, clock, logger, users, cors, allowAnonymous }, config, endpoint)
   app.addHook('onClose', async () => handler.close())
   disableBodyParsing(app)
   app.all('/*', (request, reply) => {

@@ -36,6 +36,7 @@ export const createIpfsProxy = (
       tls: { cert: '', key: '' },
       logFile: config.log_file,
       folder,
+      isOwnerOnly: !deps.allowAnonymous,
     },
     () => {
       const { api: cluster, ...others } = deps

@@ -1,7 +1,7 @@
 // Without a daemon whose CORS headers it could copy, the proxy follows the REST API's settings.
 import type { IncomingMessage } from 'node:http'
 import type { RestApiConfig } from '../http/config.ts'
-import { createCors } from '../http/cors.ts'
+import { type Cors, createCors } from '../http/cors.ts'
 
 export type ProxyCors = Pick<
   RestApiConfig,
@@ -19,12 +19,11 @@ interface Admission {
 }
 
 /**
- * Returns the CORS headers for a page whose origin is listed, and undefined for any other request. `*` does not count:
- * it is the default, and every command is a POST, so it would let any page unpin and read content. An origin that the
- * REST API allows only to read is refused for the same reason.
+ * Returns the rules for an origin that is listed, and otherwise undefined. `*` does not count: it is the default, and
+ * every command is a POST, so it would let any page unpin and read content. An origin that the REST API allows only to
+ * read is refused for the same reason.
  */
-export function admissionOf(req: IncomingMessage, settings: ProxyCors | undefined): Admission | undefined {
-  const { origin } = req.headers
+export function corsFor(origin: string | undefined, settings: ProxyCors | undefined): Cors | undefined {
   if (origin === undefined || !settings?.cors_allowed_methods.some((method) => method.toUpperCase() === 'POST'))
     return undefined
   const cors = createCors(
@@ -33,10 +32,16 @@ export function admissionOf(req: IncomingMessage, settings: ProxyCors | undefine
       cors_allowed_origins: settings.cors_allowed_origins.filter((entry) => entry !== '*'),
       cors_allowed_methods: ['POST'],
     },
-    // Any page can take this origin, in a sandboxed frame.
-    (page) => page === 'null',
+    // The proxy refuses the gateway's pages before it asks.
+    () => false,
   )
-  if (!cors.lists(origin)) return undefined
+  return cors.lists(origin) ? cors : undefined
+}
+
+/** Returns the CORS headers for a page whose origin is listed, and undefined for any other request. */
+export function admissionOf(req: IncomingMessage, settings: ProxyCors | undefined): Admission | undefined {
+  const cors = corsFor(req.headers.origin, settings)
+  if (cors === undefined) return undefined
   const isPreflight = cors.isPreflight(req)
   return { isPreflight, headers: isPreflight ? cors.preflightHeaders(req, true) : cors.headers(req) }
 }

@@ -1,8 +1,9 @@
 import { ClusterError, isInvitationId } from '@cluster/interface'
 import { ROUTES } from '../contract/routes.ts'
+import { whyStranger } from '../http/anonymous.ts'
 import type { Credentials } from '../http/authentication.ts'
 import type { CompleteApi } from '../http/complete-api.ts'
-import { isCrossSite, isFromThisMachine } from '../http/csrf.ts'
+import { isCrossSite } from '../http/csrf.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import type { Handlers } from './handler-types.ts'
 import { optionsOf } from './options.ts'
@@ -10,20 +11,23 @@ import { optionsOf } from './options.ts'
 const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
 /** A token yields the cluster secret, so access to the API is not enough (docs/reference/security.md#who-can-create-a-join-token). */
-function refusalOf({ raw, user, token }: RestRequest, credentials: Credentials): string | undefined {
+async function refusalOf({ raw, user, token }: RestRequest, credentials: Credentials): Promise<string | undefined> {
   if (isCrossSite(raw)) return 'another website cannot create a join token, whatever the CORS settings allow'
   if (token !== undefined)
     return 'an access token cannot create a join token, since the cluster secret would outlive it: use the password'
   if (user !== undefined)
     return credentials.isPermanent(raw) ? undefined : 'a session cannot create a join token: use the password'
-  if (isFromThisMachine(raw)) return undefined
-  return "this API has no users, so it creates join tokens only for clients on the peer's own machine: run the command there, or set basic_auth_credentials"
+  const cause = await whyStranger(raw)
+  return (
+    cause &&
+    `cluster.allow_anonymous does not cover join tokens, and this request ${cause}: run the command as the peer's user on its machine, or set basic_auth_credentials`
+  )
 }
 
 export function invitationHandlers(api: CompleteApi, credentials: Credentials) {
   return {
-    invite: (request) => {
-      const why = refusalOf(request, credentials)
+    invite: async (request) => {
+      const why = await refusalOf(request, credentials)
       if (why !== undefined) throw new ClusterError('ACCESS_DENIED', { why })
       request.setHeader('cache-control', 'no-store')
       return api.invite({ ...optionsOf(ROUTES.invite, request.query), ...request.write })

@@ -173,7 +173,6 @@ export const addRoutes = (app: FastifyInstance, deps: RouteDeps): void => {
         config: {
           access: route.access,
           managesAccounts: route.managesAccounts === true,
-          isPrivate: route.isPrivate,
         },
         handler: (request, reply) => respond(requestOf(request, reply), reply),
       })

@@ -16,7 +16,7 @@ Run the printed command on the new machine, and then "ipfs-cluster-service daemo
 The new peer exchanges the token in the command for the cluster secret, so the contacted
 peer must be up at that time. Until it is used, treat the token like the secret.
 
-An API without users creates tokens only for clients on its own machine.
+An API without users creates tokens only for the peer's own user and root.
 --list and --revoke work through any peer.`
   static override flags = {
     ttl: Flags.string({ description: 'time until the token expires, such as 2h (default: 15m, maximum: 168h)' }),

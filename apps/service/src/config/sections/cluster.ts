@@ -47,13 +47,13 @@ const keys = z.strictObject({
   follower_mode: peer.follower_mode,
   require_credentials: about(
     z.boolean().meta({ hidden: true }).prefault(false),
-    'Whether all APIs refuse anonymous requests, including the IPFS proxy, which then accepts the users of `api.restapi`.',
+    "Whether all APIs refuse requests without credentials, even those of the peer's own user.",
     'Accounts have the same effect, but only once the peer has reached its cluster.',
   ),
   allow_anonymous: about(
     z.boolean().meta({ hidden: true }).prefault(false),
     "Whether an API without users serves everyone who can reach it, as in Go. By default it serves only the peer's own user and root, on this machine.",
-    'It has no effect with `require_credentials` or accounts.',
+    'Other websites must still be listed in `cors_allowed_origins`. It has no effect with `require_credentials` or accounts.',
   ),
   log_level: about(
     z

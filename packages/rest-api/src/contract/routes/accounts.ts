@@ -248,7 +248,7 @@ const REQUEST_QUERY = [
   option.boolean('count', 'withCount', 'also count the matches after the cursor'),
 ] as const
 
-const MANAGEMENT = { managesAccounts: true, isPrivate: true } as const
+const MANAGEMENT = { managesAccounts: true } as const
 
 export const ACCOUNT_ROUTES = {
   token: route(
@@ -269,7 +269,6 @@ export const ACCOUNT_ROUTES = {
     'any',
     'Describe the credentials of the request, with the quota and usage of their account.',
     one(whoAmI),
-    { isPrivate: true },
   ),
   accounts: route('GET /accounts', 'admin', 'List all accounts.', one(accountList), { isList: true, ...MANAGEMENT }),
   account: route('GET /accounts/:account', 'admin', 'Get the quota and usage of an account.', one(account), {
@@ -344,9 +343,9 @@ export const ACCOUNT_ROUTES = {
     'read',
     'Search the pin requests of the account or, for an administrator, of all accounts.',
     one(requestPage),
-    { query: REQUEST_QUERY, isList: true, hasMetadataFilter: true, isPrivate: true },
+    { query: REQUEST_QUERY, isList: true, hasMetadataFilter: true },
   ),
-  request: route('GET /requests/:id', 'read', 'Get a pin request.', one(pinRequest), { isPrivate: true }),
+  request: route('GET /requests/:id', 'read', 'Get a pin request.', one(pinRequest)),
   removeRequest: route('DELETE /requests/:id', 'unpin', 'Remove a pin request.', one(pinRequest), { query: [GROUP] }),
   setNamedPin: route(
     'POST /names/:name',

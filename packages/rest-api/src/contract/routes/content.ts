@@ -137,14 +137,13 @@ export const CONTENT_ROUTES = {
   ),
   resolveName: route('GET /names/:name', 'read', 'Get the CID that the name of a pin stands for.', one(nameTarget), {
     query: [CONSISTENT],
-    isPrivate: true,
   }),
   file: route(
     'GET /content/:namespace/*',
     'read',
     'Download the file at an IPFS path or at `/name/NAME/PATH`, or its DAG as an archive. Supports `Range`, `If-Range` and `If-None-Match`.',
     { kind: 'file' } as const,
-    { query: DOWNLOAD_OPTIONS, isPrivate: true, namespaces },
+    { query: DOWNLOAD_OPTIONS, namespaces },
   ),
   tar: route(
     'POST /tar/:namespace/*',
@@ -155,7 +154,6 @@ export const CONTENT_ROUTES = {
       query: [SKIP_UNREADABLE],
       body: 'json',
       bodySchema: (z) => z.strictObject({ paths: z.array(z.string().min(1)).max(TAR_PATHS_MAX) }),
-      isPrivate: true,
     },
   ),
   folder: route(
@@ -174,7 +172,6 @@ export const CONTENT_ROUTES = {
         ),
         SKIP_UNREADABLE,
       ],
-      isPrivate: true,
       namespaces,
     },
   ),

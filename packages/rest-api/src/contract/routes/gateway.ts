@@ -19,7 +19,6 @@ const gatewayInfo = s.named('GatewayInfo', () =>
     domains: s.optional(s.strings(string), 'all domains whose subdomains it serves'),
     isPublishedOnly: s.keyed('published_only', s.optional(s.boolean, 'true if it serves only what was published')),
     checksContent: s.keyed('checks_content', s.optional(s.boolean, 'true if the peer checks what is published')),
-    hidesPins: s.keyed('hides_pins', s.optional(s.boolean, 'true if other websites cannot list the pins by default')),
   }),
 )
 
@@ -125,14 +124,14 @@ export const GATEWAY_ROUTES = {
     'read',
     'List the sites and hosts of the account or, for an administrator, of all accounts.',
     one(siteList),
-    { isList: true, isPrivate: true },
+    { isList: true },
   ),
   shares: route(
     'GET /shares',
     'read',
     'List the content that the account or, for an administrator, any account has published by its CID.',
     stream(share),
-    { query: [option.string('cid', 'cid', 'only this CID; without it, the peer reads all pins')], isPrivate: true },
+    { query: [option.string('cid', 'cid', 'only this CID; without it, the peer reads all pins')] },
   ),
   setSite: route(
     'POST /sites',
@@ -154,7 +153,6 @@ export const GATEWAY_ROUTES = {
   }),
   takedowns: route('GET /denylist', 'admin', 'List the blocked paths and the imported denylists.', one(takedownList), {
     isList: true,
-    isPrivate: true,
   }),
   blockPath: route(
     'POST /denylist',

@@ -169,7 +169,6 @@ export const HISTORY_ROUTES = {
     'admin',
     'Download a consistent backup of the pinset. The last line holds the log index of the backup and a checksum.',
     { kind: 'text', codec: backupLine } as const,
-    { isPrivate: true },
   ),
   restore: route(
     'POST /restore',
@@ -206,14 +205,14 @@ export const HISTORY_ROUTES = {
     'read',
     'List the previous versions of unpinned and overwritten pins, newest first.',
     stream(historyEntry),
-    { query: [HISTORY_CID, HISTORY_NAME, OPERATION], isPrivate: true },
+    { query: [HISTORY_CID, HISTORY_NAME, OPERATION] },
   ),
   operations: route(
     'GET /history/operations',
     'read',
     'List the operations that unpinned or overwrote pins, newest first.',
     stream(operationSummary),
-    { query: [OPERATIONS_LIMIT, SEARCH], isPrivate: true },
+    { query: [OPERATIONS_LIMIT, SEARCH] },
   ),
   undo: route(
     'POST /history/:operation/undo',

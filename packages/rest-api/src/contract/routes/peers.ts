@@ -133,7 +133,7 @@ export const PEER_ROUTES = {
     one(peerNames),
     { isList: true },
   ),
-  logLevels: route('GET /log/levels', 'admin', 'Get the log levels of this peer.', one(logLevels), { isPrivate: true }),
+  logLevels: route('GET /log/levels', 'admin', 'Get the log levels of this peer.', one(logLevels)),
   setLogLevels: route(
     'POST /log/levels',
     'admin',
@@ -146,21 +146,18 @@ export const PEER_ROUTES = {
     'admin',
     'Get the most recent log lines of a peer. Empty unless that peer has `api.restapi.show_log` enabled.',
     one(logLines),
-    { isPrivate: true },
   ),
   peerConfig: route(
     'GET /peers/:peer/config',
     'admin',
     'Get the effective configuration of a peer, with the source of each value. Secrets are redacted.',
     one(configValues),
-    { isPrivate: true },
   ),
   reloadConfig: route(
     'POST /config/reload',
     'admin',
     'Reload service.json on this peer. Reports which settings changed, and which need a restart.',
     one(configReload),
-    { isPrivate: true },
   ),
   openapi: route('GET /openapi.json', 'any', 'Get the OpenAPI document.', one(openApi)),
   invite: route(
@@ -168,14 +165,14 @@ export const PEER_ROUTES = {
     'admin',
     "Create a token with which new peers fetch the cluster secret. Needs a password or, without users, a client on the peer's machine.",
     one(newInvitation),
-    { query: [TTL, USES, INVITE_ADDRESSES], isPrivate: true },
+    { query: [TTL, USES, INVITE_ADDRESSES] },
   ),
   invitations: route(
     'GET /invitations',
     'admin',
     'List the invitations of all members, without their tokens.',
     one(invitationList),
-    { isList: true, isPrivate: true },
+    { isList: true },
   ),
   revokeInvitation: route(
     'DELETE /invitations/:id',
