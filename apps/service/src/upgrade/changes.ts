@@ -2,6 +2,7 @@
 
 import { modeOf } from '../config/consensus.ts'
 import { type Finding, failed } from '../doctor/finding.ts'
+import { anonymousClients, otherWebsites } from './anonymous-access.ts'
 import { defaultGroup, ephemeralRepository, twoCrdtPeers } from './changes-1.2.ts'
 import { exposedBackups } from './exposed-backups.ts'
 import { dataFormatOf } from './format-marker.ts'
@@ -20,6 +21,8 @@ const CHANGES: readonly Change[] = [
   { release: '1.2.0', check: ephemeralRepository },
   { release: '1.2.0', check: twoCrdtPeers },
   { release: '2.0.0', check: fullKubo },
+  { release: '2.0.0', check: anonymousClients },
+  { release: '2.0.0', check: otherWebsites },
   { release: '2.0.0', check: exposedBackups },
 ]
 
