@@ -55,7 +55,7 @@ export const MEANINGS: Readonly<Record<ErrorCode, string>> = {
   PIN_REQUESTED: 'the CID cannot be unpinned, because accounts request it',
   UNAUTHORIZED: 'the credentials are missing or wrong',
   FOREIGN_PAGE: 'the request comes from a web page whose origin is not allowed',
-  ACCESS_DENIED: 'an API without users withholds private data from this request',
+  ACCESS_DENIED: 'the request needs credentials, or other ones than it has',
   BAD_REQUEST: 'a parameter, an argument or the body is invalid',
   PEER_UNREACHABLE: 'a connection to a peer could not be opened',
   SECRET_MISMATCH: 'two peers have different cluster secrets',

@@ -252,7 +252,7 @@ export const ERRORS: ErrorTable = {
     fix: 'send a username and password from basic_auth_credentials, or a token issued to one of those users',
   },
   FOREIGN_PAGE: {
-    text: ({ origin, allow }) => `cross-origin writes from ${origin} are not allowed unless ${allow}`,
+    text: ({ origin, allow }) => `requests from ${origin} are not allowed unless ${allow}`,
     fix: 'allow the origin if you trust it. Only browsers are affected: other clients send no Origin header',
   },
   ACCESS_DENIED: {

@@ -51,7 +51,7 @@ const foreignPage = (headers: [string, string][]): Difference => ({
     body: `${JSON.stringify({
       code: 403,
       message:
-        'cross-origin writes from http://example.com are not allowed unless the origin is listed in cors_allowed_origins of this API, where "*" does not count',
+        'requests from http://example.com are not allowed unless the origin is listed in cors_allowed_origins of this API, where "*" does not count',
     })}\n`,
     trailers: [],
   },

@@ -197,7 +197,7 @@ describe('an intercepted request', () => {
     const from = (origin: string) => post(`pin/add?arg=${CID}`, undefined, [['Origin', origin]])
     const refused = await from('https://evil.example')
     expect(refused.status).toBe(403)
-    expect(JSON.parse(refused.body).Message).toContain('cross-origin writes from https://evil.example are not allowed')
+    expect(JSON.parse(refused.body).Message).toContain('requests from https://evil.example are not allowed')
     expect(api.pinset.size).toBe(0)
     expect((await from('https://allowed.example')).status).toBe(200)
     expect(api.pinset.size).toBe(1)
