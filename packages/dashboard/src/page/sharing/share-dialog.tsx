@@ -10,6 +10,7 @@ import { gatewayUse } from '../gateway-use.ts'
 import { useOnce } from '../once.ts'
 import { pinTexts } from '../pin-texts.ts'
 import { server } from '../server.ts'
+import { sentence } from '../texts.ts'
 import { may } from '../viewer.ts'
 import { expiryText, isOwn, PublicUrl, stopShare, titleOf } from './parts.tsx'
 import { shareTexts as t } from './texts.ts'
@@ -98,6 +99,14 @@ async function createShare(cid: string, entered: FormData): Promise<Share> {
   return own
 }
 
+/** The user must see the entries that the peer names. The checkbox takes the place of its advice about hidden ones. */
+function refusalOf(error: unknown): string | undefined {
+  if (!(error instanceof RestError)) return undefined
+  const text = sentence(error.message.replace(/^.*?nothing was published: \S+/, 'this'))
+  if (error.code === 'HIDDEN_ENTRIES') return text.replace(/ Fix: leave them out.*$/, '')
+  return error.code === 'PUBLISH_REFUSED' ? text : undefined
+}
+
 const ShareForm = ({ content, onClose, ...loaded }: Shareable & { content: Content; onClose: () => void }) => {
   const [share, setShare] = useState(loaded.share)
   const [error, setError] = useState<unknown>(undefined)
@@ -121,7 +130,7 @@ const ShareForm = ({ content, onClose, ...loaded }: Shareable & { content: Conte
       ) : (
         <Links {...loaded} content={content} share={share} />
       )}
-      {error !== undefined && <ErrorMessage class="plan bad" role="alert" error={error} />}
+      {error !== undefined && <ErrorMessage class="plan bad" role="alert" summary={refusalOf(error)} error={error} />}
       <footer>
         {isPublishedOnly && share !== undefined && (
           <ActionButton kind="danger" run={() => stopShare(share).then(onClose, setError)}>
