@@ -43,7 +43,7 @@ describe('with one of three peers off, ctl', () => {
   it('publishes a file of a stored directory under its name, until the link expires', async () => {
     await store('office', ['Brief ü.docx', '.env'])
     expect(await ctl('publish', '--stored', 'office')).toMatchObject({
-      code: 1,
+      code: 2,
       stderr: expect.stringContaining('".env"'),
     })
     const publish = async (time: string) =>
@@ -72,7 +72,7 @@ describe('with one of three peers off, ctl', () => {
 
   it('serves no secret through "pin set" and "sites add", in either order', async () => {
     const [secret, plain] = [await store('app', ['index.html', 'a/.env']), await store('page', ['index.html'])]
-    const refusal = { code: 1, stderr: expect.stringContaining('"a/.env"') }
+    const refusal = { code: 2, stdout: expect.stringContaining('"a/.env"') }
     await peer.ctlOk('pin', 'set', 'www', secret, '--wait')
     expect(await ctl('sites', 'add', 'www', '--domain', 'www.example.org')).toMatchObject(refusal)
     await peer.ctlOk('pin', 'set', 'www', plain, '--wait')
@@ -82,7 +82,6 @@ describe('with one of three peers off, ctl', () => {
   })
 
   it('serves hidden entries only with --hidden', async () => {
-    const refusal = { code: 1, stderr: expect.stringContaining('hidden entries: ".nojekyll"') }
     const [one, two] = [await store('one', ['a', '.nojekyll']), await store('two', ['b', '.nojekyll'])]
     await peer.ctlOk('pin', 'set', 'pages', one, '--keep', '3', '--wait')
     for (const words of [
@@ -90,7 +89,8 @@ describe('with one of three peers off, ctl', () => {
       ['pin', 'set', 'pages', two, '--wait'],
       ['sites', 'rollback', 'pages'],
     ]) {
-      expect(await ctl(...words)).toMatchObject(refusal)
+      const { code, stdout, stderr } = await ctl(...words)
+      expect([code, stdout + stderr]).toEqual([2, expect.stringContaining('hidden entries: ".nojekyll"')])
       await peer.ctlOk(...words, '--hidden')
     }
     await peer.ctlOk('publish', join(cluster.folder, 'uploads', 'two'), '--name', 'pages', '--hidden')
@@ -188,7 +188,7 @@ describe('with one of three peers off, the dashboard', NEEDS_CHROMIUM, () => {
     await press('Share Fotos ü')
     await press('Create link')
     expect(await peer.ctlOk('sites', 'ls', '--all')).not.toContain('Fotos')
-    await page.getByRole('alert').getByText('hidden entries: ".notes"').waitFor()
+    expect(await page.getByRole('alert').textContent()).toContain('This has hidden entries: ".notes".')
     await page.getByLabel('Also publish the hidden entries').check()
     await check('8-hidden')
     await press('Create link')
@@ -198,7 +198,7 @@ describe('with one of three peers off, the dashboard', NEEDS_CHROMIUM, () => {
     await page.goto(`${peer.restUrl}/ui/#/pins/${await store('project', ['a.txt', '.git/config'])}`)
     await press('Share project')
     await press('Create link')
-    await page.getByRole('alert').getByText('contains ".git/"').waitFor()
+    expect(await page.getByRole('alert').textContent()).toContain('This contains ".git/"')
     await check('9-refused')
   })
 })

@@ -2,6 +2,7 @@ import { ADMIN_ACCOUNT, followedPath, type ResolvedName, type ResolveNameOptions
 import { assert, expect, it, vi } from 'vitest'
 import { AccountRequests } from '../../src/services/accounts/view/requests.ts'
 import { cidOf } from '../support/cids.ts'
+import { blocks, directory, leaf } from '../support/dags.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
 import { run, until, virtualPeer } from '../support/virtual-peer.ts'
 import { ALL, account } from './support.ts'
@@ -155,4 +156,15 @@ it('keeps a version that undo has brought back when only the sequence number cha
   await publish(2, 9)
   await publish(3, 8)
   expect([await cids(), await failures()]).toEqual([[2, 1].map(cid), [expect.stringContaining('9 was seen before')]])
+})
+
+it('keeps the version of a site if the name leads to a secret', async () => {
+  const { cluster, ipfs, cids, rounds, failures } = await setUp()
+  ipfs.blocks.set(cid(1), Buffer.from('version 1'))
+  await cluster.sites.set({ name })
+  const secret = `${directory(['.env', leaf('key')])}`
+  for (const [each, data] of blocks) ipfs.blocks.set(each, data)
+  ipfs.answer = async () => ({ ...record(2), cid: secret })
+  await rounds()
+  expect([await cids(), await failures()]).toEqual([[cid(1)], [expect.stringContaining('".env"')]])
 })

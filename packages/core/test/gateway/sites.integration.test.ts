@@ -291,6 +291,7 @@ it('one of several concurrent claims through three peers wins, and is served wit
     'HOST_REFUSED',
   ])
   const name = `pin-${claims.findIndex(({ status }) => status === 'fulfilled')}`
+  first.ipfs.blocks.set(a, Buffer.from('a'))
   await first.running.cluster.viewOf(ADMIN_ACCOUNT, ALL).requests.set({ cid: a, name })
   await eventually(async () => expect(await third.running.cluster.gatewaySource.resolveSite(BLOG)).toBe(a))
   await Promise.all([first.stop(), second.stop(), third.stop()])

@@ -23,6 +23,7 @@ import {
   type PinMode,
   type PinRequest,
   PinType,
+  pinMarks,
   publishedUntil,
   type RequestApi,
   type RequestPage,
@@ -32,10 +33,11 @@ import {
 } from '@cluster/interface'
 import { logPinned, logUnpinned } from '../../../common/log-lines.ts'
 import { overwrittenOptions } from '../../../common/overwrites.ts'
-import { keptPublication } from '../../../common/published.ts'
+import { keptPublication, withOwnCid } from '../../../common/published.ts'
 import { decodePing } from '../../../membership/peers/index.ts'
 import { asOperation, parseOperation } from '../../../storage/history/operation.ts'
 import { catchUpIfNew, markedMetadata, type Provenance } from '../../../storage/search/mark.ts'
+import { assertPublishable, checkNewLink } from '../../publishing/check.ts'
 import { accountOf } from '../admin.ts'
 import type { AccountDeps } from '../deps.ts'
 import {
@@ -173,8 +175,16 @@ export class AccountRequests implements RequestApi {
     const isSharded = (await this.deps.state.get(wanted.cid))?.type === PinType.meta
     const factors = isSharded ? {} : inheritedFactors(wanted, current, this.deps.store.account(this.name).quota)
     const put = await this.#plan(versionId(this.name, wanted), { ...wanted, ...factors }, 'update', options, current)
+    if (await this.#becomesPublic(put.request, options))
+      await assertPublishable(this.deps, put.request, { ...options, account: this.name })
     const upload = this.inMode(wanted.cid, 'recursive')?.id
     return { ...put, upload, request: { ...put.request, keep } }
+  }
+
+  /** Whether a site will serve a version that it does not serve yet. `publish` adds the site after its first version. */
+  async #becomesPublic(version: RequestRecord, options: AbortOptions): Promise<boolean> {
+    const site = (await this.deps.sites.of(this.name).list(options)).find(({ name }) => name === version.name)
+    return site === undefined ? pinMarks(version).isFromPublish : site.cid !== version.cid
   }
 
   /** The `keep` of the next version of a name. Throws BAD_REQUEST. */
@@ -304,7 +314,8 @@ export class AccountRequests implements RequestApi {
   ): Promise<Put> {
     const { deps, name } = this
     if (!options.isUpload) await assertMayName(this, wanted.cid, options)
-    const pin: Pin = checkedPin(deps, name, await withShardFactors(deps, name, wanted))
+    const asked = { ...wanted, metadata: withOwnCid(wanted.cid, wanted.metadata ?? {}) }
+    const pin: Pin = checkedPin(deps, name, await withShardFactors(deps, name, asked))
     // A token that publishes a CID can then read it from a gateway.
     if (publishedUntil(pin) !== undefined) this.need('read')
     const before = deps.store.tables.request(name, id)
@@ -319,6 +330,7 @@ export class AccountRequests implements RequestApi {
           ...(await markedMetadata(deps, pin, { stored: await deps.state.get(pin.cid), asked: pin.metadata }, options)),
           ...keptPublication(pin.metadata, overwritten, deps.clock.now()),
         }
+    await checkNewLink(deps, pin, this.#listed(id), { ...options, account: name })
     const allocations = options.allocations ?? (await place(deps, name, pin, { ...options, former, isWrapped }))
     const operation = how === 'create' ? undefined : asOperation(deps, 'pin', options).operation
     return {
