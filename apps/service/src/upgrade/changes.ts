@@ -5,6 +5,7 @@ import { type Finding, failed } from '../doctor/finding.ts'
 import { anonymousClients, otherWebsites } from './anonymous-access.ts'
 import { defaultGroup, ephemeralRepository, twoCrdtPeers } from './changes-1.2.ts'
 import { exposedBackups } from './exposed-backups.ts'
+import { foreignUploads } from './foreign-uploads.ts'
 import { dataFormatOf } from './format-marker.ts'
 import { fullKubo } from './full-kubo.ts'
 import type { UpgradedPeer } from './upgraded-peer.ts'
@@ -20,6 +21,7 @@ const CHANGES: readonly Change[] = [
   { release: '1.2.0', check: defaultGroup },
   { release: '1.2.0', check: ephemeralRepository },
   { release: '1.2.0', check: twoCrdtPeers },
+  { release: '2.0.0', check: foreignUploads },
   { release: '2.0.0', check: fullKubo },
   { release: '2.0.0', check: anonymousClients },
   { release: '2.0.0', check: otherWebsites },
