@@ -25,13 +25,13 @@ const run = (args: readonly string[], more: Partial<RunOptions> = {}) =>
 
 /**
  * Normalizes output for comparison with the recorded output of the Go program. It uses the recording's directory names,
- * removes the time and source location from log lines, and drops the hint on how to join.
+ * removes the time and source location from log lines, and drops our advice.
  */
 const comparable = (text: string): string =>
   text
     .replaceAll(place, '/mnt')
     .replace(/^\S+Z\t(\w+)\t(\w+)\t(?:\S+\.go:\d+\t)?/gm, '$1 $2 ')
-    .replace(/^(to start this peer|to let another peer join|that prints a token).*\n/gm, '')
+    .replace(/^(this is a public cluster|to start this peer|to let another peer join|that prints a token).*\n/gm, '')
 
 const withoutSecrets = (text: string): string =>
   text.replace(/"secret": "\w+"/, '"secret": ""').replace(/"peername": "[^"]*"/, '"peername": ""')
