@@ -1,15 +1,12 @@
 /** The name that `add` gives a pin. */
 
-import { type CidText, isUnsetTime, type PinOptions, PinType, pinMarks, pinViews } from '@cluster/interface'
+import { PinType } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import type { Session } from './commands/base-command.ts'
-import { escapeForTerminal } from './format/escape.ts'
 import { quoted, requestsIfAny } from './pin-names.ts'
 import { note } from './publish/sites.ts'
-import { allRequests } from './request-pages.ts'
 import { missingScopes } from './requirements.ts'
 import { isStream, isUrl, nameOf } from './sources.ts'
-import { unlessGone } from './unless-gone.ts'
 
 /**
  * The name of the only file or folder, or undefined if there is no default. Empty if that name has versions: a site or
@@ -41,44 +38,5 @@ async function hasPlainPin({ client }: Session, name: string): Promise<boolean> 
     // A Go peer cannot search, so it resolves no names either. The upload reports any other fault.
     if (err instanceof RestError) return false
     throw err
-  }
-}
-
-/** Gives content that was pinned already the options of its new upload, but keeps its name if it has one. */
-export async function pinKeepingName({ client }: Session, cid: CidText, upload: Partial<PinOptions>): Promise<void> {
-  const {
-    name = '',
-    metadata = {},
-    expireAt,
-    replicationFactorMin = 0,
-    replicationFactorMax = 0,
-    userAllocations = [],
-  } = upload
-  const options = { name, metadata, expireAt, replicationFactorMin, replicationFactorMax, userAllocations }
-  const pin = await client.allocation(cid).catch(unlessGone)
-  const own = pin && pinViews(pin).own
-  const kept = own?.name && pinMarks(own).uploadFor === undefined ? own.name : name
-  if (kept === name) return void (await client.pin(cid, options))
-  note(`This content is already pinned as ${quoted(kept)}, and keeps that name.`)
-  // Pinning it again would make it the newest pin of a name that the user has not mentioned.
-  const hasOptions =
-    !isUnsetTime(expireAt) ||
-    [replicationFactorMin, replicationFactorMax, userAllocations.length, Object.keys(metadata).length].some(Boolean)
-  if (hasOptions || !isUnsetTime(own?.expireAt)) await client.pin(cid, { ...options, name: kept })
-}
-
-/** On a peer of 1.1.0 or earlier, or with --keep-existing, an account's pin keeps its time when it is added again. */
-export async function warnIfNotNewest(session: Session, name: string, cid: CidText): Promise<void> {
-  try {
-    const who = name === '' ? undefined : await session.caller()
-    if (who?.account === undefined || missingScopes(who, ['read']).length > 0) return
-    const [newest] = await Array.fromAsync(allRequests(session.client, { name, limit: 1 }))
-    if (newest !== undefined && newest.cid !== cid)
-      note(
-        `warning: ${quoted(name)} still stands for ${escapeForTerminal(newest.cid)}, whose pin is newer. Fix: add with --name and --keep`,
-      )
-  } catch (err) {
-    // The upload has succeeded regardless.
-    if (!(err instanceof RestError)) throw err
   }
 }

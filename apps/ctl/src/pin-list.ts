@@ -15,7 +15,6 @@ import { type Confirm, terminalConfirm } from './confirm.ts'
 import { escapeError, escapeStrings } from './format/escape.ts'
 import { countOf } from './format/human.ts'
 import { NAMED, NOT_RECORDED, REQUESTED, restoredText } from './format/restored.ts'
-import { withOverwriteWarning } from './overwrites.ts'
 import { listInput } from './standard-input.ts'
 import { printSteps } from './steps.ts'
 
@@ -98,7 +97,7 @@ export async function pinList(
     for await (const { path } of pathsOf(stdin, () => invalid++)) yield { type: 'pin', path, options }
   }
   const steps = client.bulk(changes(), { command: 'pin', isDryRun })
-  await printSteps(isDryRun ? steps : withOverwriteWarning(steps), out, {
+  await printSteps(steps, out, {
     isDryRun,
     otherFailures: () => invalid,
     summary: ({ add, change, keep, failed }) =>

@@ -44,7 +44,7 @@ test('ambiguous metadata is refused rather than dropped', () => {
 })
 
 test('an upload sends only the options that are set', () => {
-  expect(String(uploadQuery(DEFAULT_UPLOAD, 'a', 1))).toBe('name=a&cid-version=1&keep-existing=true')
+  expect(String(uploadQuery(DEFAULT_UPLOAD, 'a', 1))).toBe('name=a&cid-version=1')
   const query = uploadQuery({ ...DEFAULT_UPLOAD, cidVersion: '0', trickle: true, metadata: [['k', '']] }, 'a', 2)
-  expect(String(query)).toBe('name=a&cid-version=0&layout=trickle&wrap-with-directory=true&keep-existing=true&meta-k=')
+  expect(String(query)).toBe('name=a&cid-version=0&layout=trickle&wrap-with-directory=true&meta-k=')
 })

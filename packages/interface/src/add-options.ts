@@ -24,7 +24,6 @@ export function addOptionsOf(options: PartialAddOptions = {}): AddOptions {
     hamtSizeEstimation: undefined,
     sizeHint: undefined,
     distinctSize: undefined,
-    keepExisting: undefined,
     verify: undefined,
     preserveMode: undefined,
     preserveMtime: undefined,

@@ -39,7 +39,6 @@ const ADD_OPTIONS: Keys<AddOptions> = {
   distinctSize: true,
   maxFileLinks: true,
   hamtSizeEstimation: true,
-  keepExisting: true,
   verify: true,
   keep: true,
   isIncomplete: true,
@@ -64,6 +63,7 @@ const RESULT_KEYS: Keys<SizedPin> & Keys<GlobalPinInfo> & Keys<AddedOutput> = {
   replication: true,
   bytes: true,
   existed: true,
+  kept: true,
   version: true,
   singleCopy: true,
 }

@@ -594,11 +594,6 @@ export interface AddOptions extends PinOptions {
   sizeHint?: number | undefined
   /** A lower bound on the bytes of the content's distinct blocks. A smaller peer refuses the upload at once. */
   distinctSize?: number | undefined
-  /**
-   * If the root is already pinned, that pin keeps its options, except that a direct pin becomes recursive. Not for
-   * sharded adds.
-   */
-  keepExisting?: boolean | undefined
   /** Makes the receiving peers read and repair all their copies of the blocks, even those that they have verified recently. */
   verify?: boolean | undefined
   /**
@@ -618,8 +613,10 @@ export interface AddedOutput {
   bytes: bigint | undefined
   size: bigint | undefined
   allocations: readonly PeerId[] | undefined
-  /** Set on an extra, last output if `keepExisting` has kept the pin of this root. */
+  /** Only for the temporary uploads of ctl 1.1.0 and 1.2.0: set on an extra, last output if the root had a pin. */
   existed?: true
+  /** Set on the last output if the root had a pin, which has kept options that differ from those of the upload. */
+  kept?: string
   /** With `keep`, set on the last output: the ID of the version's pin request, whose status tells when it is replicated. */
   version?: string
 }
@@ -641,7 +638,7 @@ export type UploadPart =
   /** Blocks of this total size were left out. */
   | { readonly type: 'skipped'; readonly bytes: number }
   /** An item for the response, which the peer completes with the allocations. */
-  | { readonly type: 'output'; readonly output: Omit<AddedOutput, 'allocations' | 'existed' | 'version'> }
+  | { readonly type: 'output'; readonly output: Omit<AddedOutput, 'allocations' | 'existed' | 'kept' | 'version'> }
   /** The last part, without which nothing is pinned. */
   | { readonly type: 'end'; readonly roots: readonly CidText[] }
 

@@ -11,8 +11,6 @@ export interface Requester {
   readonly user: string | undefined
   /** The IP address from which the request came, or the id of a peer. */
   readonly address: string | undefined
-  /** Called when pinning a CID again has replaced options of its pin. `operation` is set if that can be undone. */
-  readonly onOverwrite?: ((cid: string, options: readonly string[], operation?: string) => void) | undefined
   /** A user's changes with the same group are one operation in the history. */
   readonly group?: string | undefined
 }
@@ -21,6 +19,8 @@ export interface ChangeOptions extends AbortOptions {
   readonly by?: Requester
   /** Pinning a CID again keeps the timestamp of its pin, unless the depth changes or the pin was being replaced. */
   readonly keepsTimestamp?: boolean
+  /** Pinning a CID again takes nothing from its pin, as after an upload. */
+  readonly merges?: boolean
 }
 
 /** Components are started once, in dependency order, and stopped once, in reverse order. */

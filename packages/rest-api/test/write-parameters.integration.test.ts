@@ -32,7 +32,9 @@ const WITHOUT_PARAMETERS: readonly Route[] = [
 ]
 /** `POST /tar` writes nothing: its parameter only shapes the response. */
 const BOOLEANS = WRITES.filter((route) => route !== ROUTES.tar).flatMap((route) =>
-  route.query.filter(({ type }) => type === 'boolean').map((parameter) => ({ ...route, parameter, ...parameter })),
+  route.query
+    .filter(({ type, name }) => type === 'boolean' && name !== 'keep-existing')
+    .map((parameter) => ({ ...route, parameter, ...parameter })),
 )
 
 /** Starts a server whose fake cluster records every call with its boolean options. */
@@ -66,6 +68,11 @@ async function serve({ method, path, body: kind }: Route) {
     return calls.join() || `${response.status} ${response.body}`
   }
 }
+
+test.each([ROUTES.add, ROUTES.addBlocks])('$path accepts the keep-existing of ctl 1.3.0', async (route) => {
+  const ask = await serve(route)
+  expect(await ask('keep-existing=true')).toBe(await ask(''))
+})
 
 describe.each(BOOLEANS)('$name of $method $path', ({ parameter, name, ...route }) => {
   const nearMiss = name.toUpperCase().replaceAll('-', '_')

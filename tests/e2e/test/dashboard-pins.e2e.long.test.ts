@@ -139,7 +139,7 @@ describe('the pin pages of the dashboard', NEEDS_CHROMIUM, () => {
     await expectAccessible()
   })
 
-  it('keeps the options of a CID that is pinned or uploaded again', async () => {
+  it('keeps the name of a CID that is pinned or uploaded again', async () => {
     const before = await json(`/allocations/${report}`)
     await open('pins')
     await press('Pin')
@@ -151,16 +151,19 @@ describe('the pin pages of the dashboard', NEEDS_CHROMIUM, () => {
     await press('Cancel')
     await open('add')
     await upload('report')
-    await see(/^This content was already pinned.* It expires on .*2099/)
-    expect(await json(`/allocations/${report}`)).toEqual(before)
+    await see(/^This content was pinned already, and keeps its name "Quarterly report/)
+    expect(await json(`/allocations/${report}`)).toMatchObject({ name: before.name, metadata: before.metadata })
+    // The upload has ended the expiry.
+    await first.ctlOk('undo', report)
     await press('Add more')
   })
 
   it('makes a direct pin recursive when its content is uploaded', async () => {
     await pin(first, cidOf('direct'), '?mode=direct&name=direct&replication=1')
     await upload('direct')
-    await see('This content was already pinned.')
-    expect(await json(`/allocations/${cidOf('direct')}`)).toMatchObject({ name: 'direct', mode: 'recursive' })
+    await expect
+      .poll(() => json(`/allocations/${cidOf('direct')}`))
+      .toMatchObject({ name: 'direct', mode: 'recursive' })
     await press('Add more')
   })
 

@@ -15,7 +15,7 @@ beforeAll(async () => {
 })
 afterAll(() => cluster[Symbol.asyncDispose]())
 
-it('edits pins, and warns when a command overwrites their options', async () => {
+it('edits pins', async () => {
   const ctl = async (words: readonly string[], stdin = '') => {
     const result = await runCommand(CTL, ['--host', peer.restUrl, ...words], { stdin })
     expect(result.code, result.stdout + result.stderr).toBe(0)
@@ -35,23 +35,16 @@ it('edits pins, and warns when a command overwrites their options', async () => 
       /^1 changed, 0 failed\n.* undo \w+\n$/,
     )
 
-  for (const words of [
-    ['add', file],
-    ['pin', 'update', '--no-status', cid, cid],
-    ['pin', 'add', '-'],
-  ]) {
-    const { stderr } = await ctl(words, cid)
-    expect(stderr).toMatch(/^warning: replaced options of .*: name, replication, metadata\..*\n.* undo \w+\n$/)
-    await ctl(['undo', stderr.trim().split(' ').at(-1) ?? ''])
-  }
   const { name, metadata, replication_factor_max } = JSON.parse((await ctl(['--json', 'pin', 'ls', cid])).stdout)
   expect([name, metadata, replication_factor_max]).toEqual(['taxes', { b: '2' }, 1])
 })
 
-it('`add --keep-existing` does not make a pin of the same content expire', async () => {
+it('an upload says that a pin of the same content keeps its name and does not expire', async () => {
   const file = join(cluster.folder, 'report')
   await writeFile(file, 'the annual report')
   const added = await peer.ctlOk('add', '--wait', '--name', 'archive', file)
-  expect(await peer.ctlOk('add', '--keep-existing', '--expire-in', '1h', file)).toBe(added)
+  const again = await runCommand(CTL, ['--host', peer.restUrl, 'add', '--name', 'copy', '--expire-in', '1h', file])
+  expect(again).toMatchObject({ code: 0, stdout: added })
+  expect(again.stderr).toContain('keeps its name "archive", not "copy"; its expiry (never)')
   expect(await peer.ctlOk('pin', 'ls')).toMatch(/archive.*Exp: ∞/)
 })

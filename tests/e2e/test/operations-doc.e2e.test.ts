@@ -80,9 +80,10 @@ it('the commands in backup.md, troubleshooting.md and upgrading.md work and lose
     'ipfs-cluster-ctl restore --wait pins.backup': async () => {
       // Without IPFS, the pins return and their content does not.
       const { code, stdout } = await first.ctl('restore', '--wait', '--wait-timeout', '1s', file)
-      expect(stdout).toContain('1 added, 1 changed')
+      expect(stdout).toContain('1 added, 0 changed')
       expect(code).not.toBe(0)
-      expect(await pinsOf(first)).toEqual({ ...names, [cidOf('later')]: '' })
+      const [, renamed = ''] = Object.keys(names)
+      expect(await pinsOf(first)).toEqual({ ...names, [renamed]: 'other', [cidOf('later')]: '' })
     },
     'ipfs-cluster-service state restore --dry-run pins.backup': async (line) => {
       expect(await service(fresh, line)).toContain('100 added, 0 changed, 0 removed')

@@ -148,10 +148,7 @@ row('the tutorial builds a cluster and restores its pins, accounts and sites on 
       },
     ],
     ['ipfs-cluster-ctl restore pins.backup', (line) => ctl(fresh, line)],
-    [
-      'ipfs-cluster-ctl add --keep-existing notes.txt',
-      async (line) => expect(await ctl(fresh, line)).toContain(`added ${notes} `),
-    ],
+    ['ipfs-cluster-ctl add notes.txt', async (line) => expect(await ctl(fresh, line)).toContain(`added ${notes} `)],
     [
       'ipfs-cluster-ctl status',
       (line) =>

@@ -48,10 +48,6 @@ export const addFlags = {
   }),
   'only-hash': Flags.boolean({ description: 'Only print the CIDs. Nothing is stored, and no peer is contacted' }),
   'no-pin': Flags.boolean({ description: 'Do not pin after adding' }),
-  'keep-existing': Flags.boolean({
-    description:
-      'If the content is already pinned, keep the name, expiry and other options of that pin. Go peers ignore this',
-  }),
   'no-incremental': Flags.boolean({ description: 'Send all of the content, even what the cluster already has' }),
   verify: Flags.boolean({
     description:
@@ -121,7 +117,6 @@ export function addOptions(flags: AddFlags, nowMs: number, hasSeveral: boolean) 
     hidden: flags.hidden,
     wrap: flags['wrap-with-directory'] || hasSeveral,
     noPin: flags['no-pin'],
-    ...(flags['keep-existing'] && { keepExisting: true }),
     ...(flags.verify && { verify: true }),
     streamChannels: true,
     format: oneOf(FORMATS, flags.format, 'format'),

@@ -1,6 +1,7 @@
 import { crc32 } from 'node:zlib'
 import type { AddedOutput } from '@cluster/interface'
 import { ROUTES } from '@cluster/rest-api/contract'
+import { escapeForTerminal } from '../format/escape.ts'
 import { addedText } from '../format/text.ts'
 import type { Output } from '../output.ts'
 import type { StatusLine } from '../status-line.ts'
@@ -21,13 +22,7 @@ export async function printAdded(
   const buffered: AddedOutput[] = []
   let last: AddedOutput | undefined
   let index = 0
-  let kept: AddedOutput | undefined
   for await (const item of added) {
-    // This extra item only repeats the root.
-    if (item.existed) {
-      kept = item
-      continue
-    }
     last = item
     if (noStream && !quieter) buffered.push(item)
     else if (!quieter) {
@@ -43,5 +38,6 @@ export async function printAdded(
   if (quieter && last !== undefined) buffered.push(last)
   if (noStream && out.isJson) out.json(`[${buffered.map((item) => codec.encode(item)).join()}]`)
   else for (const item of buffered) await out.item(item, codec, text)
-  return kept ?? last
+  if (last?.kept !== undefined) process.stderr.write(`${escapeForTerminal(last.kept)}\n`)
+  return last
 }

@@ -7,7 +7,7 @@ import { Input } from '../add/input.ts'
 import { printAdded } from '../add/print.ts'
 import { asUsageError, planVersion } from '../add/version.ts'
 import { ClientError } from '../client-error.ts'
-import { defaultName, pinKeepingName, warnIfNotNewest } from '../default-name.ts'
+import { defaultName } from '../default-name.ts'
 import { allocationsArgument } from '../peer-arguments.ts'
 import { isLocal, isUrl } from '../sources.ts'
 import { UploadProgress } from '../upload-progress.ts'
@@ -16,7 +16,7 @@ import { requireReadScope, waitWithProgress } from './pin/status-after.ts'
 import { failIfIncomplete, UploadCommand } from './upload-command.ts'
 
 type Flags = AddFlags & GlobalFlags
-export type Naming = Partial<Pick<AddOptions, 'name' | 'keepExisting' | 'metadata' | 'keep'>>
+export type Naming = Partial<Pick<AddOptions, 'name' | 'metadata' | 'keep'>>
 type Options = ReturnType<typeof addOptions>
 
 export class Add extends UploadCommand {
@@ -31,6 +31,9 @@ Other commands take --name in place of the CID, and use the newest pin with that
 name. With --keep, the pin is a version of that name, and is released once that
 many newer versions are replicated. "save" is this command with the defaults of
 a backup, and its help says how --keep treats a folder that is in use.
+
+Content that is pinned already keeps its name and metadata, and gets the later
+expiry and the higher replication. To change or lower them, use "pin edit".
 
 Hidden entries of directories are skipped unless you use --hidden; their number
 is printed on standard error. Without --keep, a socket, pipe or device in a
@@ -90,7 +93,7 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
     { noPin, keep }: Partial<AddOptions>,
   ): Promise<Naming> {
     const name = this.isGiven('name') || noPin || keep !== undefined ? undefined : await defaultName(session, paths)
-    return name === undefined ? {} : { name, keepExisting: true }
+    return name === undefined ? {} : { name }
   }
 
   /** Returns the last result. */
@@ -120,8 +123,6 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
       await version.finish(last, timeoutMs)
       return last
     }
-    if (last.existed && !given.keepExisting) await pinKeepingName(session, last.cid, options)
-    await warnIfNotNewest(session, options.name, last.cid)
     if (timeoutMs !== undefined && last.singleCopy === undefined)
       await this.#wait(client, last.cid, options.replicationFactorMin, timeoutMs)
     return last

@@ -17,7 +17,6 @@ import { escapeError, escapeForTerminal } from '../format/escape.ts'
 import { isLibp2p, resolveHosts } from '../hosts.ts'
 import { Libp2pConnections, parseSecret, secretOf } from '../libp2p/connections.ts'
 import { Output } from '../output.ts'
-import { warningOfOverwrites } from '../overwrites.ts'
 import { withinRate } from '../rate-limit.ts'
 import { warningIfUntrusted } from '../untrusted-peer.ts'
 
@@ -298,9 +297,7 @@ function clientOptions(
   const { account } = flags
   // With an unset shell variable, the command would otherwise act on the whole cluster.
   if (account === '') throw new ClientError('', '--account is empty')
-  const transport = warningOfOverwrites(
-    createNodeTransport({ verifyTls: !flags['no-check-certificate'], openLibp2p: libp2p?.open }),
-  )
+  const transport = createNodeTransport({ verifyTls: !flags['no-check-certificate'], openLibp2p: libp2p?.open })
   const log = (text: string) => process.stderr.write(`${new Date().toISOString()}\tDEBUG\tapiclient\t${text}\n`)
   return {
     tls: flags.https || (auth !== undefined && !flags['force-http']),

@@ -173,7 +173,7 @@ $ ipfs-cluster-ctl sites rollback blog`
     refuseHiddenByRules(rulesOf(job))
     const upload =
       'files' in content
-        ? await this.#upload(job, content.files, { name, keepExisting: true })
+        ? await this.#upload(job, content.files, { name })
         : { cid: content.cid, existed: true as const }
     await finishOrdinaryPin(job, upload, name, why)
   }

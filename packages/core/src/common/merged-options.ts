@@ -1,10 +1,11 @@
 /**
  * What an upload or a restore makes of a pin or a request that exists. It may lengthen its life and raise its
- * replication, and takes nothing from it (docs/reference/backups.md#restoring).
+ * replication, and takes nothing from it (docs/reference/apis.md#content-that-is-pinned-already).
  */
 
 import { higher } from '@cluster/accounts'
-import { type Pin, PinKey } from '@cluster/interface'
+import { type Clock, kindOf, type Pin, PinKey } from '@cluster/interface'
+import { isPast } from './time.ts'
 
 /** What pins and requests have in common. */
 type Options = Pick<Pin, 'name' | 'metadata' | 'origins' | 'replicationFactorMin' | 'replicationFactorMax'>
@@ -19,6 +20,7 @@ const MARKS_OF_A_WRITE: readonly string[] = [
   PinKey.search,
   PinKey.uploadFor,
   PinKey.uploadKeep,
+  PinKey.versionOf,
 ]
 const CLUSTER_KEYS: readonly string[] = Object.values(PinKey)
 
@@ -37,8 +39,8 @@ const merged = (existing: Options, wanted: Options, metadata: Options['metadata'
   replicationFactorMax: higher(existing.replicationFactorMax, wanted.replicationFactorMax),
 })
 
-/** For a write that is newer than `existing`, and so decides the cluster's own keys that it has. */
-export const mergedWithNewer = (existing: Options, wanted: Options): Options =>
+/** A newer write decides the cluster's own keys that it has. */
+const mergedWithNewer = (existing: Options, wanted: Options): Options =>
   merged(existing, wanted, {
     ...wanted.metadata,
     ...without(
@@ -46,6 +48,23 @@ export const mergedWithNewer = (existing: Options, wanted: Options): Options =>
       (key) => MARKS_OF_A_WRITE.includes(key) || (CLUSTER_KEYS.includes(key) && key in wanted.metadata),
     ),
   })
+
+/** Whether a pin has anything to lose. One that has expired, or only protects an upload, is about to be removed. */
+export const isLasting = (pin: Pin | undefined, clock: Pick<Clock, 'now'>): pin is Pin =>
+  pin !== undefined && !isPast(pin.expireAt, clock) && kindOf(pin) !== 'upload'
+
+/** The result of an upload, or of an account's pin by CID. The replication factors of `wanted` must be filled in. */
+export function mergedPin(existing: Pin, wanted: Pin): Pin {
+  const options = mergedWithNewer(existing, wanted)
+  // A pin that keeps its name also keeps its place among the pins of that name.
+  const addedAt = options.name === wanted.name ? undefined : existing.metadata[PinKey.addedAt]
+  return {
+    ...wanted,
+    ...options,
+    ...(addedAt !== undefined && { metadata: { ...options.metadata, [PinKey.addedAt]: addedAt } }),
+    expireAt: laterExpiry(existing.expireAt, wanted.expireAt),
+  }
+}
 
 /** For the options in a backup. */
 export const mergedWithOlder = (existing: Options, wanted: Options): Options =>

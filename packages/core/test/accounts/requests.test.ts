@@ -41,7 +41,7 @@ describe('a CID that several parties pin', () => {
     await alice.pin(pinOf(a))
     await cluster.pin(pinOf(a, { name: 'own', expireAt: nanosOf(now() + 1_000) }))
     await until(async () => expect((await cluster.pinGet(a)).name).toBe(''))
-    await alice.pin(pinOf(a, { expireAt: nanosOf(now() + 200) }))
+    await flat(alice.editPins?.({ cids: [a] }, { expireAt: nanosOf(now() + 200) }))
     await until(async () => expect(await cidsOf(cluster)).toEqual([]))
     expect(await flat(alice.history?.())).toMatchObject([{ command: 'expire' }, { change: 'overwrite' }])
   })

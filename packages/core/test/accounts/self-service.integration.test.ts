@@ -96,7 +96,7 @@ it('an upload token neither changes nor reveals an existing pin of its content',
   const { cluster, alice, uploadToken } = await withAlice()
   const [{ cid = '' } = {}] = await upload(alice, ['text'], { name: 'mine' })
   const view = cluster.uploadViewOf(await uploadToken(4))
-  expect((await upload(view, ['text'], { name: 'theirs', keepExisting: true }))[0]?.existed).toBeFalsy()
+  expect((await upload(view, ['text'], { name: 'theirs' }))[0]?.kept).toBeFalsy()
   expect((await alice.requests.list({})).requests).toMatchObject([{ name: 'theirs' }, { name: 'mine' }])
   await expect(view.unpin(cid)).rejects.toEqual(code('SCOPE_MISSING'))
 })

@@ -6,9 +6,7 @@ import { Badge, Icon, Panel } from './components.tsx'
 import { fileUrl } from './content-path.ts'
 import { CopyButton, Field } from './controls.tsx'
 import { ErrorMessage } from './error-message.tsx'
-import { lookUp } from './look-up.ts'
 import { attempt } from './notices.tsx'
-import { useOnce } from './once.ts'
 import { entering, Metadata, ReplicationAndExpiry } from './pin-fields.tsx'
 import { pinTexts } from './pin-texts.ts'
 import { isSame } from './pin-values.ts'
@@ -187,14 +185,19 @@ const addMore = () => {
   forgetUpload()
 }
 
-const Existing = ({ cid }: { cid: string }) => {
-  const { value } = useOnce((signal) => lookUp({ cid }, { signal }), cid)
-  return <p class="banner">{pinTexts.add.exists(value?.existing?.expireAt)}</p>
-}
-
-const Result = ({ cid, name, isFile, existed }: { cid: string; name: string; isFile: boolean; existed: boolean }) => (
+const Result = ({
+  cid,
+  name,
+  isFile,
+  kept,
+}: {
+  cid: string
+  name: string
+  isFile: boolean
+  kept: string | undefined
+}) => (
   <div class="result">
-    {existed && <Existing cid={cid} />}
+    {kept !== undefined && <p class="banner">{kept}</p>}
     <p class="mono">
       {cid} <CopyButton text={cid} name={texts.pin.copyCid} />
     </p>
@@ -253,7 +256,7 @@ const Upload = (state: UploadState) => {
           </p>
         </div>
       )}
-      {nameNote !== undefined && error === undefined && !root?.existed && (
+      {nameNote !== undefined && error === undefined && root?.kept === undefined && (
         <div class="result">
           <p class="banner">{nameNote}</p>
         </div>
@@ -275,7 +278,7 @@ const Upload = (state: UploadState) => {
         <Result
           cid={root.cid}
           name={state.name}
-          existed={root.existed === true}
+          kept={root.kept}
           isFile={isPlain && files.length === 1 && files[0]?.path.includes('/') === false}
         />
       )}

@@ -93,8 +93,6 @@ export const pinTexts = {
   },
   add: {
     options: 'Options (set them before you choose files)',
-    exists: (expireAt?: bigint) =>
-      `This content was already pinned. The existing pin keeps its name and options. ${expiry(expireAt)}`.trim(),
     cidVersion: 'CID version',
     versions: { '1': '1 (bafy…)', '0': '0 (Qm…), as ipfs-cluster-ctl add' },
     hash: 'Hash function',

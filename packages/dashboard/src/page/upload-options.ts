@@ -35,7 +35,6 @@ export function uploadQuery(values: UploadValues, defaultName: string, roots: nu
     format: values.car && 'car',
     local: values.local,
     'wrap-with-directory': values['wrap-with-directory'] || roots > 1,
-    'keep-existing': true,
   }).filter(([, value]) => value)
   const meta = Object.entries(metadata).map(([key, value]) => [`meta-${key}`, value] as const)
   return new URLSearchParams([...set, ...meta].map(([key, value]): [string, string] => [key, String(value)]))

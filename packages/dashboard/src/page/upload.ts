@@ -5,7 +5,7 @@ import { dateTime } from '../format.ts'
 import { exceededText } from './accounts/quota.ts'
 import { defaultName, freshName } from './default-name.ts'
 import { optionsIn } from './pin-values.ts'
-import { API, isUnreachable, needsLogin, server } from './server.ts'
+import { API, isUnreachable, needsLogin } from './server.ts'
 import { texts } from './texts.ts'
 import { type UploadValues, uploadQuery } from './upload-options.ts'
 import { viewer } from './viewer.ts'
@@ -81,10 +81,7 @@ export async function startUpload(files: readonly SelectedFile[], values: Upload
   }
   xhr.onload = () => {
     if (xhr.status === 401) needsLogin.value = true
-    const outcome = outcomeOf(xhr, size)
-    update(outcome)
-    // The existing pin may have failed for lack of this content. If this request fails, the next retry finds it.
-    if (outcome.root?.existed && outcome.root.cid) server.recover(outcome.root.cid).catch(() => undefined)
+    update(outcomeOf(xhr, size))
   }
   xhr.open('POST', new URL(`add?${query}`, API))
   xhr.setRequestHeader('accept', 'application/x-ndjson')

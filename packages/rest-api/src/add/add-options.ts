@@ -106,7 +106,6 @@ export const parseAddOptions = (query: Query, clock: Clock, peers?: KnownPeers):
     hamtSizeEstimation: choiceOf(query, 'hamt-size-estimation', ['links', 'block'] as const),
     sizeHint: sizeHintOf(query.get('size-hint')),
     distinctSize: sizeHintOf(query.get('distinct-size')),
-    keepExisting: is('keep-existing') || undefined,
     verify: is('verify') || undefined,
     keep: keepOf(query),
     isIncomplete: is('incomplete') || undefined,

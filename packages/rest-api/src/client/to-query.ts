@@ -70,7 +70,6 @@ const addEntries = (options: Partial<AddOptions>): readonly Entry[] => [
   ['hidden', options.hidden],
   ['size-hint', options.sizeHint],
   ['distinct-size', options.distinctSize],
-  ['keep-existing', options.keepExisting],
   ['verify', options.verify],
   ['keep', options.keep],
   ['incomplete', options.isIncomplete || undefined],

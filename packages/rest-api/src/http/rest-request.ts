@@ -1,18 +1,10 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import {
-  type AccessToken,
-  type AccountView,
-  type ChangeOptions,
-  type Clock,
-  ClusterError,
-  type Requester,
-} from '@cluster/interface'
+import { type AccessToken, type AccountView, type ChangeOptions, type Clock, ClusterError } from '@cluster/interface'
 import type { FastifyReply } from 'fastify'
 import { GROUP } from '../contract/routes/history.ts'
 import type { Caller } from './authorization.ts'
 import { BodyChunks } from './body-chunks.ts'
 import type { ListParameters } from './list-parameters.ts'
-import { overwriteReporter } from './overwrites.ts'
 import { type KnownPeers, NO_KNOWN_PEERS, parsePeer } from './peer-parameters.ts'
 import { copyOf, parseQuery, type Query } from './query.ts'
 import type { WriteParameters } from './write-parameters.ts'
@@ -38,7 +30,6 @@ export class RestRequest implements Caller {
   readonly view: AccountView | undefined
   readonly revoked: AbortSignal | undefined
   readonly knownPeers: KnownPeers
-  readonly onOverwrite: Requester['onOverwrite']
   readonly #reply: FastifyReply | undefined
   readonly #raw: IncomingMessage
   readonly #res: ServerResponse
@@ -54,7 +45,6 @@ export class RestRequest implements Caller {
     this.view = caller?.view
     this.revoked = caller?.revoked
     this.knownPeers = knownPeers ?? NO_KNOWN_PEERS
-    this.onOverwrite = overwriteReporter(res)
     this.#reply = reply
     this.#raw = res.req
     this.#res = res

@@ -53,7 +53,7 @@ export async function dagImport(exchange: Exchange, deps: PutDeps): Promise<void
   const written: Pin[] = []
   for (const cid of (await roots) ?? []) {
     const PinErrorMsg = await readErrorOf(cid, req, deps.node, signal)
-    if (PinErrorMsg === '') written.push(await api.pin(pinOf(cid), limit))
+    if (PinErrorMsg === '') written.push(await api.pin(pinOf(cid), { ...limit, merges: true }))
     lines += `${JSON.stringify({ Root: { Cid: { '/': cid }, PinErrorMsg } })}\n`
   }
   for (const pin of written) await awaitReplicas(pin, deps, signal, { copies: pin.replicationFactorMin })

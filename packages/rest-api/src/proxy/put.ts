@@ -51,7 +51,7 @@ const pinAll = async (exchange: Exchange, response: IncomingMessage, read: typeo
     for await (const values of jsonLines(response)) {
       const written: [pin: Pin, line: string][] = []
       for (const { cid, line } of values.map(read)) {
-        const pin = await api.pin(pinOf(cid), limit).catch(failed)
+        const pin = await api.pin(pinOf(cid), { ...limit, merges: true }).catch(failed)
         if (pin !== undefined) written.push([pin, line])
       }
       for (const [pin, line] of written) {

@@ -18,6 +18,9 @@ of the Cluster's state and will be tracked from this point.
 When the request has succeeded, the command returns the status of the CID in the
 cluster and should be part of the list offered by "pin ls".
 
+If the CID is pinned already, the given options replace those of its pin. An
+account's pin instead keeps its name, the later expiry and the higher replication.
+
 An optional replication factor can be provided: -1 means "pin everywhere" and 0
 means use cluster's default setting (i.e., replication factor set in config).
 Positive values indicate how many peers should pin this content.
@@ -61,6 +64,10 @@ lines that failed and a summary, and exits with 0 only if every line was pinned.
         return out.value(await client.pinPathDryRun(path, options), ROUTES.planPath.answer.codec, pinText)
       }
       const pin = await session.client.pinPath(path, options)
+      if ((options.name !== '' && pin.name !== options.name) || (flags['expire-in'] && pin.expireAt === undefined))
+        process.stderr.write(
+          'This CID was pinned already, and keeps its name and expiry. To change them, use "pin edit".\n',
+        )
       await printAfter(session, pin, {
         codec: ROUTES.pinPath.answer.codec,
         target: 'pinned',

@@ -17,13 +17,13 @@ import { cidToBytes, LIBP2P_KEY } from '@cluster/interface/forms'
 import { isPart } from '@cluster/pinset'
 import { assertWritable } from '../../common/consensus.ts'
 import { logPinned } from '../../common/log-lines.ts'
-import { overwrittenOptions } from '../../common/overwrites.ts'
+import { laterExpiry } from '../../common/merged-options.ts'
 import { asOwnPin, isRequested, ownPin, readPin, requestedError } from '../../common/own-pins.ts'
 import { keptPublication, withOwnCid } from '../../common/published.ts'
-import { assertNoRecord, assertSameOwner } from '../../common/record-pins.ts'
+import { assertNoRecord } from '../../common/record-pins.ts'
 import { replicationFault } from '../../common/settings/cluster.ts'
 import { isPast, now } from '../../common/time.ts'
-import { asOperation, parseOperation } from '../../storage/history/operation.ts'
+import { asOperation } from '../../storage/history/operation.ts'
 import { catchUpIfNew, markedMetadata, type Provenance } from '../../storage/search/mark.ts'
 import { checkNewLink } from '../publishing/check.ts'
 import type { WriteDeps } from './deps.ts'
@@ -35,16 +35,10 @@ export const refuse = (why: string): ClusterError<'PIN_INVALID'> => new ClusterE
 export async function pinCid(deps: WriteDeps, request: Pin, options: ChangeOptions & Provenance = {}): Promise<Pin> {
   const { consensus, placement, capacity } = deps
   if (!options.isUpload) await catchUpIfNew(deps, request.cid, options)
-  const { pin: planned, gained, size, existing } = await planPin(deps, request, options)
+  const { pin: planned, gained, size } = await planPin(deps, request, options)
   placement.reserve(gained, size)
-  const pin = options.isUpload ? await asNewestOfName(deps, planned, options) : planned
-  const replaced = overwrittenOptions(existing, pin, options)
-  const write = replaced.length > 0 ? asOperation(deps, 'pin', options) : asPinOperation(deps, options)
-  await consensus.logPin(pin, write)
-  if (replaced.length > 0) {
-    const { id = '' } = parseOperation(write.operation ?? '') ?? {}
-    options.by?.onOverwrite?.(pin.cid, replaced, deps.history.hasRecorded(id) ? id : undefined)
-  }
+  const pin = options.isUpload && !options.keepsTimestamp ? await asNewestOfName(deps, planned, options) : planned
+  await consensus.logPin(pin, asPinOperation(deps, options))
   if (size !== undefined) capacity.sizes.known.record(pin, size)
   logPinned(deps, pin, options)
   return pin
@@ -60,7 +54,7 @@ const asPinOperation = (deps: WriteDeps, options: ChangeOptions): WriteOptions =
 export interface PlanOptions extends ChangeOptions, Provenance {
   /** The size of the content, if the caller has already started to look it up. */
   readonly size?: Promise<number | undefined> | undefined
-  /** The pin comes from a backup or the history, so it may replace a site or a takedown. */
+  /** The pin comes from a backup or the history, so its metadata stays as it is. */
   readonly isRestore?: boolean
   /** Peers that have blocks of the content, best first. */
   readonly preferred?: readonly PeerId[]
@@ -85,8 +79,7 @@ export async function planPin(
   // A pin update copies the options of the old pin, so catch up first to get the latest version of that pin.
   if (from !== undefined) await deps.policy.catchUp(options)
   const { effective, own: existing } = await readPin(deps.state, request.cid)
-  if (options.isRestore) assertSameOwner(existing, request)
-  else assertNoRecord(existing)
+  assertNoRecord(existing)
   // A pin may still be changed, since lowering its replication frees space.
   if (effective === undefined) deps.capacity.assertStateRoom()
   // Shards would take the place of the replicas that accounts have asked for.
@@ -259,8 +252,6 @@ export function strongerOptionsOf(existing: Pin, updated: Pin): Partial<Pin> {
     replicationFactorMin: higher(existing.replicationFactorMin, updated.replicationFactorMin),
     replicationFactorMax,
     allocations: replicationFactorMax < 0 ? [] : [...holders].slice(0, replicationFactorMax),
-    expireAt: existing.expireAt && updated.expireAt && maxOf(existing.expireAt, updated.expireAt),
+    expireAt: laterExpiry(existing.expireAt, updated.expireAt),
   }
 }
-
-const maxOf = (a: bigint, b: bigint): bigint => (a > b ? a : b)

@@ -13,7 +13,9 @@ import {
 import type { ChangeFeed } from '@cluster/pinset'
 import { mayBeTopOnly } from '../../common/cluster-dag.ts'
 import { untilKnown } from '../../common/first-sync.ts'
+import { isLasting, mergedPin } from '../../common/merged-options.ts'
 import { listWithVersions, showAllNames, showNames } from '../../common/named-pins.ts'
+import { ownPin } from '../../common/own-pins.ts'
 import type { Provenance } from '../../storage/search/mark.ts'
 import { pathSearch } from '../../storage/search/policy.ts'
 import { conditionAskedBy, type StatusService } from '../status/index.ts'
@@ -75,8 +77,12 @@ export class PinService {
     return this.#deps.ipfs.resolve(path, { ...options, ...(searches && pathSearch(this.#deps)) })
   }
 
-  pin(pin: Pin, options?: ChangeOptions & Provenance): Promise<Pin> {
-    return pinCid(this.#deps, this.#deps.placement.asRequested(pin), options)
+  async pin(pin: Pin, options?: ChangeOptions & Provenance): Promise<Pin> {
+    const deps = this.#deps
+    const existing = options?.merges ? await ownPin(deps.state, pin.cid) : undefined
+    if (!isLasting(existing, deps.clock)) return pinCid(deps, deps.placement.asRequested(pin), options)
+    const merged = mergedPin(existing, withFactors(deps, pin))
+    return pinCid(deps, merged, { ...options, keepsTimestamp: merged.name !== pin.name })
   }
 
   /** Returns the pin that `pin` would write. */

@@ -96,19 +96,19 @@ describe.each([
     expect(world.first.state.count).toBe(0)
   })
 
-  it.each([{}, { keepExisting: true }])('repeating an upload reports its single copy again: %j', async (options) => {
+  it('repeating an upload reports its single copy again', async () => {
     await start(2)
     await stop(1)
     await add('incremental')
-    expect((await add('incremental', options)).singleCopy).toContain('peer1')
+    expect((await add('incremental')).singleCopy).toContain('peer1')
   })
 
-  it('an upload that keeps an existing pin counts only the copies of that pin', async () => {
+  it('an upload waits for the minimum of the pin that it meets', async () => {
     await start(3)
-    await add('plain', { ...factor(1), userAllocations: [world.peer(2).id] })
-    await add('plain', { keepExisting: true })
+    await add('plain', factor(3))
+    await add('plain', factor(1))
     await stop(2)
-    await expect(add('plain', { keepExisting: true })).rejects.toThrow(/only 0 of 1 required copies.*peer2 has none/)
+    await expect(add('plain', factor(1))).rejects.toThrow(/of 3 required copies.*peer2 has none/)
   })
 
   it('counts the copy that a full peer has from an earlier upload', async () => {

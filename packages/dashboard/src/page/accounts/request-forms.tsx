@@ -6,6 +6,7 @@ import { Dialog, Field } from '../controls.tsx'
 import { FormDialog, textIn, timeIn } from '../form-dialog.tsx'
 import { contentIn } from '../look-up.ts'
 import { notify } from '../notices.tsx'
+import { pinTexts } from '../pin-texts.ts'
 import { sentence, texts } from '../texts.ts'
 import { FormTimeField } from '../time-field.tsx'
 import { exceededText } from './quota.ts'
@@ -31,7 +32,9 @@ export const CreateRequest = ({
     const expiry = timeIn(entered, 'expires')
     const options = { name: textIn(entered, 'name'), ...(expiry !== undefined && { expireAt: nanosOf(expiry) }) }
     const result = await ('cid' in content ? client.pin(content.cid, options) : client.pinPath(content.path, options))
-    notify({ text: t.requested(nameOf(result)) })
+    const isKept =
+      result.name !== (options.name || result.name) || (result.expireAt ?? Infinity) > (options.expireAt ?? Infinity)
+    notify({ text: isKept ? pinTexts.form.exists(nameOf(result), result.expireAt) : t.requested(nameOf(result)) })
   }
   const describe = (err: unknown) =>
     (err instanceof RestError && err.code === 'QUOTA_EXCEEDED' && exceededText(account, 1)) || sentence(errorText(err))

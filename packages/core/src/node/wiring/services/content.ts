@@ -45,6 +45,7 @@ export function wireContent(
       reader,
       pins,
       placement,
+      tracker: gatedTracker,
       remote,
       clock,
       logger,

@@ -40,6 +40,7 @@ export function wireGateway(
   })
   const takedowns = new TakedownService({
     self,
+    tracker: inputs.storage.gatedTracker,
     state: gatedPinset,
     consensus,
     policy,

@@ -20,7 +20,7 @@ export const bulkSteps = (requests: AccountRequests): AccountSteps => ({
       if (first === undefined) return { commands: [], result: { change: 'keep', what: version ? NAMED : 'not pinned' } }
       return {
         commands: requests.removals(removed, operation),
-        result: { name: first.name, what: version ? NAMED : 'no grace period' },
+        result: { name: first.name, what: version ? NAMED : requests.holdsRemovals(options) ? '' : 'no grace period' },
       }
     }
     requests.need('pin')

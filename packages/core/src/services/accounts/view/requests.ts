@@ -12,6 +12,7 @@ import {
 import {
   type AbortOptions,
   type Account,
+  ADMIN_ACCOUNT,
   type ChangeOptions,
   type CidText,
   ClusterError,
@@ -32,10 +33,10 @@ import {
   type WantedPin,
 } from '@cluster/interface'
 import { logPinned, logUnpinned } from '../../../common/log-lines.ts'
-import { overwrittenOptions } from '../../../common/overwrites.ts'
-import { keptPublication, withOwnCid } from '../../../common/published.ts'
+import { isLasting, mergedPin } from '../../../common/merged-options.ts'
+import { withOwnCid } from '../../../common/published.ts'
 import { decodePing } from '../../../membership/peers/index.ts'
-import { asOperation, parseOperation } from '../../../storage/history/operation.ts'
+import { asOperation } from '../../../storage/history/operation.ts'
 import { catchUpIfNew, markedMetadata, type Provenance } from '../../../storage/search/mark.ts'
 import { assertPublishable, checkNewLink } from '../../publishing/check.ts'
 import { accountOf } from '../admin.ts'
@@ -230,13 +231,25 @@ export class AccountRequests implements RequestApi {
       await this.deps.store.commitAll(late, options)
     const pin = pinOfRequest(request)
     logPinned(this.deps, pin, options)
-    const replaced = overwrittenOptions(before && pinOfRequest(before), pin, options)
-    if (replaced.length > 0) options.by?.onOverwrite?.(pin.cid, replaced, parseOperation(put.operation ?? '')?.id)
-    return before === undefined && request.keep === undefined ? request : makeNewest(this.deps, put, request, options)
+    const keepsTime = request.keep === undefined && (before === undefined || options.keepsTimestamp)
+    return keepsTime ? request : makeNewest(this.deps, put, request, options)
+  }
+
+  /** Content in a grace period takes space that no quota accounts for, so only an administrator's removal starts one. */
+  holdsRemovals({ by }: ChangeOptions): boolean {
+    // The user of an access token is `ACCOUNT:ID`.
+    return this.name !== ADMIN_ACCOUNT && by?.user !== undefined && !by.user.startsWith(`${this.name}:`)
+  }
+
+  /** The request that an upload meets, as a pin: the plain one, or else the version of `name`. */
+  metBy(cid: CidText, name: string | undefined): Pin | undefined {
+    const request =
+      name === undefined ? this.inMode(cid, 'recursive') : this.#listed(versionId(this.name, { cid, name }))
+    return request !== undefined && isHolding(request) ? pinOfRequest(request) : undefined
   }
 
   async removeAll(requests: readonly StoredRequest[], options: ChangeOptions): Promise<void> {
-    const { operation } = asOperation(this.deps, 'unpin', options)
+    const { operation } = asOperation(this.deps, 'unpin', { ...options, hasGrace: this.holdsRemovals(options) })
     await this.deps.store.commitAll(this.removals(requests, operation), options)
     for (const request of requests) logUnpinned(this.deps, pinOfRequest(request), options)
   }
@@ -315,21 +328,17 @@ export class AccountRequests implements RequestApi {
     const { deps, name } = this
     if (!options.isUpload) await assertMayName(this, wanted.cid, options)
     const asked = { ...wanted, metadata: withOwnCid(wanted.cid, wanted.metadata ?? {}) }
-    const pin: Pin = checkedPin(deps, name, await withShardFactors(deps, name, asked))
+    const given: Pin = checkedPin(deps, name, await withShardFactors(deps, name, asked))
     // A token that publishes a CID can then read it from a gateway.
-    if (publishedUntil(pin) !== undefined) this.need('read')
+    if (publishedUntil(given) !== undefined) this.need('read')
     const before = deps.store.tables.request(name, id)
     const isWrapped = before?.isWrapped
-    // An extension keeps the former metadata only if it brings none.
-    const keepsMetadata = how === 'extend' && before !== undefined && Object.keys(pin.metadata).length === 0
-    const plain = before && this.inMode(pin.cid, before.mode)
-    const overwritten = plain?.id === id && isHolding(plain) ? pinOfRequest(plain) : undefined
-    const metadata = keepsMetadata
-      ? pin.metadata
-      : {
-          ...(await markedMetadata(deps, pin, { stored: await deps.state.get(pin.cid), asked: pin.metadata }, options)),
-          ...keptPublication(pin.metadata, overwritten, deps.clock.now()),
-        }
+    // Setting a version again gives it the options that the user asks for. An upload token has a request of its own.
+    const met = before?.keep === undefined ? before && this.inMode(given.cid, before.mode) : options.isUpload && before
+    const existing = met && met.state === undefined ? pinOfRequest(met) : undefined
+    const pin = isLasting(existing, deps.clock) ? mergedPin(existing, given) : given
+    const stored = await deps.state.get(pin.cid)
+    const metadata = await markedMetadata(deps, pin, { stored, asked: pin.metadata }, options)
     await checkNewLink(deps, pin, this.#listed(id), { ...options, account: name })
     const allocations = options.allocations ?? (await place(deps, name, pin, { ...options, former, isWrapped }))
     const operation = how === 'create' ? undefined : asOperation(deps, 'pin', options).operation

@@ -1,4 +1,4 @@
-import { isHolding, outdatedByUpload } from '@cluster/accounts'
+import { outdatedByUpload } from '@cluster/accounts'
 import { linksOf } from '@cluster/connector-kit'
 import {
   type AddedOutput,
@@ -15,7 +15,6 @@ import type { CID } from 'multiformats/cid'
 import { sizeFromRoot } from '../../../capacity/root-size.ts'
 import type { AdminUpload, UploadOwner } from '../../content/index.ts'
 import { checkedPin, recordOfPin, withoutPeers } from '../plan.ts'
-import { pinOfRequest } from '../shapes.ts'
 import { assertMayLeaveOut } from './foreign-uploads.ts'
 import type { AccountRequests } from './requests.ts'
 import { uploadLimit } from './upload-limit.ts'
@@ -114,10 +113,7 @@ export async function* upload(
       limit.assertFits(own)
     },
     assertMayLeaveOut: (root) => assertMayLeaveOut(requests, root, options),
-    existing(cid) {
-      const request = requests.inMode(cid, 'recursive')
-      return request !== undefined && isHolding(request) ? pinOfRequest(request) : undefined
-    },
+    existing: (cid) => requests.metBy(cid, version && given.name),
     async pin(pin, { size, isDeclared }) {
       // A DAG that the client has built can link to blocks that it has not sent, so its size is only a lower bound.
       const sized =
@@ -128,7 +124,8 @@ export async function* upload(
       count(-Math.min(own, sized.size))
       if (version !== undefined) return version.commit(pin, sized)
       const put = await requests.planPlain(pin, { ...options, allocations: pin.allocations, isUpload: true })
-      await requests.commit({ ...put, request: { ...put.request, ...sized } }, options)
+      const keepsTimestamp = put.request.name !== pin.name
+      await requests.commit({ ...put, request: { ...put.request, ...sized } }, { ...options, keepsTimestamp })
       return undefined
     },
   }
@@ -156,6 +153,7 @@ export const adminUpload = (requests: AccountRequests): AdminUpload =>
       bytesMax: Number.MAX_SAFE_INTEGER,
       assertFits() {},
       onBlock() {},
+      existing: (cid) => requests.metBy(cid, addOptions.name),
       pin: (root) => version.commit(root),
     }
     yield* run(version.addOptions, { ...options, owner })

@@ -85,7 +85,7 @@ export async function beginVersion(
     await store.assertMaySave(account, options)
   const previous = edited ?? versions[0]
   const factors = inheritedFactors(given, previous, store.account(account).quota)
-  const addOptions = { ...given, ...factors, keepExisting: undefined }
+  const addOptions = { ...given, ...factors }
   checkedPin(deps, account, { ...addOptions, cid: '', userAllocations: [] })
   const others = await placement.versions.pinsOf({ account, name }, previous)
   // `planVersion` inherits only from versions, and an edit may start from a plain pin.

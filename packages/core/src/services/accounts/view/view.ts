@@ -118,8 +118,8 @@ export function accountView(
     },
     async *bulk(changes, options = {}) {
       await requests.begin(requests.has('unpin') ? [] : ['pin'], options)
-      // Content in a grace period would take space that no quota accounts for.
-      yield* applyChanges(deps, changes, { ...options, purges: true }, bulkSteps(requests))
+      const purges = options.purges === true || !requests.holdsRemovals(options)
+      yield* applyChanges(deps, changes, { ...options, purges }, bulkSteps(requests))
     },
   }
 }
@@ -201,7 +201,8 @@ function writes(requests: AccountRequests): Writes {
   const pin = async (wanted: Pin, options: ChangeOptions = {}) => {
     await requests.begin(['pin'], options)
     await catchUpIfNew(deps, wanted.cid, options)
-    return pinOfRequest(await requests.commit(await requests.planPlain(wanted, options), options))
+    const put = await requests.planPlain(wanted, options)
+    return pinOfRequest(await requests.commit(put, { ...options, keepsTimestamp: put.request.name !== wanted.name }))
   }
   const pinDryRun = async (wanted: Pin, options: AbortOptions = {}) => {
     await requests.begin(['pin'], options)

@@ -73,10 +73,9 @@ export async function* addCar(
   })
 }
 
-export function refuseUnsupported({ noCopy, keepExisting, shard, verify, local }: AddOptions): void {
+export function refuseUnsupported({ noCopy, verify, local }: AddOptions): void {
   if (verify && local)
     refuse('verify cannot be combined with local, which sends the other peers nothing: omit one of them')
-  if (keepExisting && shard) refuse('keep-existing cannot be combined with shard: omit one of them')
   if (noCopy) refuse("missing file path or URL, can't create filestore reference")
 }
 

@@ -1,4 +1,5 @@
 import {
+  type AbortOptions,
   type CidText,
   errorText,
   type PeerId,
@@ -37,16 +38,18 @@ export interface Waited {
 
 /** Resolves when enough of the peers have pinned a CID, or when too few of them are going to. */
 export async function awaitPinned(
-  { deps: { remote, clock }, signal }: Job,
+  { deps: { self, tracker, remote, clock }, signal }: Job,
   { cid, since, peers, full = [], isEnough }: Wait,
 ): Promise<Waited> {
   const start = clock.monotonic()
+  const statusOn = (peer: PeerId, to: AbortOptions) =>
+    peer === self ? tracker.status(cid, to) : remote.status(peer, cid, to)
   const pinned: PeerId[] = []
   const lacking = new Map(peers.map((peer) => [peer, 'it has not answered']))
   for (let interval = POLL_MIN_MS; ; interval = Math.min(2 * interval, POLL_MAX_MS)) {
     const waited = clock.monotonic() - start
     const awaited: PeerId[] = []
-    const ask = callAll([...lacking.keys()], (peer, to) => remote.status(peer, cid, to), { signal, clock })
+    const ask = callAll([...lacking.keys()], statusOn, { signal, clock })
     for await (const reply of ask) {
       const { peer } = reply
       const fetch = fetchOf(reply, since, full.includes(peer))

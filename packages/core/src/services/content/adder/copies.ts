@@ -47,10 +47,8 @@ export function assertMinimum(job: Job, minimum: number, peers: readonly PeerId[
 }
 
 export interface Committed {
-  /** The pin that is in effect, which may be an earlier one. */
+  /** The pin that is in effect, whose minimum may be that of an earlier one. */
   readonly pin: Pin
-  /** The minimum factor of the upload, or of the pin that it has kept. */
-  readonly minimum: number
   readonly receipt: Receipt
 }
 
@@ -68,8 +66,9 @@ export async function awaitCopies(job: Job, all: readonly Committed[]): Promise<
   return singleCopy
 }
 
-async function awaitMinimum(job: Job, { pin, minimum, receipt }: Committed): Promise<string | undefined> {
+async function awaitMinimum(job: Job, { pin, receipt }: Committed): Promise<string | undefined> {
   const { deps } = job
+  const minimum = pin.replicationFactorMin
   // A receiver keeps no copy of a pin that is allocated to other peers.
   const holders = receipt.receivers.filter((peer) => isAllocatedTo(pin, peer))
   const isEnough = (more: readonly PeerId[] = []) => verdictOn(deps, minimum, [...holders, ...more]).isStored

@@ -1,4 +1,14 @@
-import type { CidText, Clock, ConsensusSession, Logger, Monitor, PeerId, PeerSet, Pin } from '@cluster/interface'
+import type {
+  CidText,
+  Clock,
+  ConsensusSession,
+  Logger,
+  Monitor,
+  PeerId,
+  PeerSet,
+  Pin,
+  PinTracker,
+} from '@cluster/interface'
 import type { Capacity } from '../../../capacity/capacity.ts'
 import type { ConsensusPolicy } from '../../../common/consensus-policy.ts'
 import type { RemotePeers } from '../../../common/rpc/remote-peers.ts'
@@ -22,6 +32,7 @@ export interface AddDeps {
   readonly capacity: Pick<Capacity, 'sizes' | 'isFull' | 'assertStateRoom'>
   readonly sender: BlockSender
   readonly reader: Pick<BlockReader, 'open'>
+  readonly tracker: Pick<PinTracker, 'status'>
   readonly remote: Pick<RemotePeers, 'isGo' | 'status'>
   readonly clock: Clock
   readonly logger: Logger

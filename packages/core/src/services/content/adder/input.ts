@@ -18,7 +18,6 @@ const CHOICES: Readonly<Record<string, readonly unknown[]>> = {
   format: ['unixfs', 'car'],
   layout: ['balanced', 'trickle'],
   cidVersion: [0, 1],
-  keepExisting: [true, false],
   isIncomplete: [true, false],
   verify: [true, false],
   preserveMode: [true, false],

@@ -29,7 +29,7 @@ export interface UploadOwner {
   onBlock(block: Uint8Array, cid: CID): void
   /** Called for each root unless the client has sent all blocks. Throws if stored ones may not complete it. */
   assertMayLeaveOut?(root: CidText): Promise<void>
-  /** The recursive pin that `pin` would overwrite. */
+  /** The request that `pin` would meet. */
   existing?(cid: string): Pin | undefined
   /** Takes the place of the administrator's pin. The root of a CAR file has no size. Returns the ID of a version. */
   pin(pin: Pin, root: Omit<Root, 'cid'>): Promise<string | undefined> | Promise<void>

@@ -63,18 +63,18 @@ export class Outputs implements AsyncIterable<AddedOutput> {
       if (item.allocations === from) this.#held[i] = { ...item, allocations }
   }
 
-  /** Adds the ID to the root's result. The client of an incremental upload may have sent none. */
-  async reportVersion(cid: CidText, version: string): Promise<void> {
+  /**
+   * Adds to the last result, whichever root it is of, since clients take that for the outcome. The client of an
+   * incremental upload may have sent none.
+   */
+  async amendLast(
+    cid: CidText | undefined,
+    facts: Pick<AddedOutput, 'kept' | 'singleCopy' | 'version'>,
+  ): Promise<void> {
     const last = this.#held.at(-1)
-    if (last?.cid === cid) this.#held[this.#held.length - 1] = { ...last, version }
-    else await this.push({ name: '', cid, bytes: undefined, size: undefined, allocations: undefined, version }, true)
-  }
-
-  /** Marks the last result, whichever root it is of, since clients take that for the outcome. */
-  async reportSingleCopy(cid: CidText | undefined, singleCopy: string): Promise<void> {
-    const last = this.#held.at(-1)
-    if (last !== undefined) this.#held[this.#held.length - 1] = { ...last, singleCopy }
-    else await this.push({ name: '', cid, bytes: undefined, size: undefined, allocations: undefined, singleCopy }, true)
+    const isOther = facts.version !== undefined && last?.cid !== cid
+    if (last !== undefined && !isOther) this.#held[this.#held.length - 1] = { ...last, ...facts }
+    else await this.push({ name: '', cid, bytes: undefined, size: undefined, allocations: undefined, ...facts }, true)
   }
 
   /** Call this after the commit. */

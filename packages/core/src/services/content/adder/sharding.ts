@@ -8,8 +8,10 @@ import { CID } from 'multiformats/cid'
 import { assertWritable } from '../../../common/consensus.ts'
 import { linkChunks } from '../../../common/links.ts'
 import { logPinned } from '../../../common/log-lines.ts'
+import { mergedPin } from '../../../common/merged-options.ts'
 import type { Transfer } from '../../../storage/blocks/index.ts'
 import type { PartPins } from '../../pins/index.ts'
+import { existingPin, keptText } from './commit.ts'
 import { awaitCopies, type Committed } from './copies.ts'
 import { type Job, type Root, refuse, type Sink } from './job.ts'
 import type { Imported } from './outputs.ts'
@@ -100,7 +102,11 @@ export class Sharder implements Sink {
     const { deps, addOptions, outputs, signal } = this.#job
     await this.flush()
     for (const [shard, pin] of this.#uncommitted) await this.#commit(shard, pin)
-    const singleCopy = await awaitCopies(this.#job, this.#done)
+    const options = { ...pinOptionsOf(addOptions), userAllocations: [] }
+    const wanted = deps.pins.withFactors(pinOf(root, options))
+    const existing = await existingPin(this.#job, root)
+    const merged = existing?.type === PinType.meta ? mergedPin(existing, wanted) : wanted
+    const singleCopy = await awaitCopies(this.#job, await this.#raisedTo(merged))
     const { root: dag, blocks } = linkNodes(this.#shards)
     const transfer = deps.sender.open([deps.self], { bytesMax: Number.MAX_SAFE_INTEGER }, signal)
     this.#dagTransfer = transfer
@@ -108,19 +114,39 @@ export class Sharder implements Sink {
     await transfer.flush({ isWhole: true })
     const name = `${addOptions.name}-clusterDAG`
     const everywhere = { replicationFactorMin: -1, replicationFactorMax: -1 }
-    const options = { ...pinOptionsOf(addOptions), userAllocations: [] }
     // Pin each node of the cluster DAG non-recursively. These pins go to every peer, so a recursive pin would make
     // every peer fetch all shards.
     for (const { cid } of blocks) {
-      const node = pinOf(cid, { ...options, ...everywhere, name })
+      const node = pinOf(cid, { ...options, ...everywhere, name, expireAt: merged.expireAt })
       await this.#pins.pin({ ...node, type: PinType.clusterDag, maxDepth: 0, reference: root }, { signal })
     }
     await transfer.confirm(blocks.map(({ cid }) => cid))
-    this.#root = { ...pinOf(root, options), type: PinType.meta, maxDepth: 0, reference: dag.toString() }
-    await this.#pins.finish(this.#root, { signal })
+    this.#root = { ...merged, type: PinType.meta, maxDepth: 0, reference: dag.toString() }
+    await this.#pins.finish(this.#root, { signal, keepsTimestamp: merged.name !== wanted.name })
     await outputs.push({ name, cid: dag.toString(), bytes: undefined, size: this.#total, allocations: undefined })
-    if (singleCopy !== undefined) await outputs.reportSingleCopy(root, singleCopy)
+    const kept = keptText(wanted, merged)
+    if (kept !== undefined) await outputs.amendLast(root, { kept })
+    if (singleCopy !== undefined) await outputs.amendLast(root, { singleCopy })
     return this.#root
+  }
+
+  /** The shards were pinned before their root was known, which may have a longer life or more replicas already. */
+  async #raisedTo({ replicationFactorMin, replicationFactorMax, expireAt }: Pin): Promise<readonly Committed[]> {
+    const raised: Committed[] = []
+    for (const { pin, receipt } of this.#done) {
+      const isSame =
+        pin.replicationFactorMin === replicationFactorMin && pin.replicationFactorMax === replicationFactorMax
+      const request = {
+        ...pin,
+        replicationFactorMin,
+        replicationFactorMax,
+        expireAt,
+        ...(!isSame && { allocations: [] }),
+      }
+      const isEnough = isSame && pin.expireAt === expireAt
+      raised.push({ pin: isEnough ? pin : await this.#pins.pin(request, { signal: this.#job.signal }), receipt })
+    }
+    return raised
   }
 
   /**
@@ -194,7 +220,7 @@ export class Sharder implements Sink {
   async #commit(shard: Shard, request: Pin): Promise<void> {
     this.#renewLeases()
     const pin = await this.#pins.pin(request, { signal: this.#job.signal })
-    this.#done.push({ pin, minimum: pin.replicationFactorMin, receipt: await shard.upload.confirm([pin.cid]) })
+    this.#done.push({ pin, receipt: await shard.upload.confirm([pin.cid]) })
     this.#uncommitted.delete(shard)
   }
 }

@@ -120,10 +120,9 @@ export class Upload implements Sink {
     for (const root of job.addOptions.noPin ? [] : roots)
       pins.push(await commitRoot(job, { ...pin, cid: root.cid }, root))
     const receipt = await this.confirm(cids)
-    const minimumOf = (inEffect: Pin) => (job.addOptions.keepExisting ? inEffect : pin).replicationFactorMin
-    const committed = pins.map((each) => ({ pin: each, minimum: minimumOf(each), receipt }))
+    const committed = pins.map((each) => ({ pin: each, receipt }))
     const singleCopy = await withKeepAlive(awaitCopies(job, committed), job)
-    if (singleCopy !== undefined) await job.outputs.reportSingleCopy(cids.at(-1), singleCopy)
+    if (singleCopy !== undefined) await job.outputs.amendLast(cids.at(-1), { singleCopy })
   }
 
   /** Call this once the roots are in the pinset. */

@@ -1,7 +1,8 @@
-import type { AbortOptions, CidText, Pin } from '@cluster/interface'
+import type { AbortOptions, ChangeOptions, CidText, Pin } from '@cluster/interface'
 import { PinType } from '@cluster/interface'
 import { needsOf, withNeeds } from '@cluster/pinset'
 import { readModifyWrite } from '../../../common/consensus.ts'
+import { laterExpiry } from '../../../common/merged-options.ts'
 import type { WriteDeps } from '../deps.ts'
 import { asNewestOfName } from '../names.ts'
 import { planPin } from '../pin.ts'
@@ -35,18 +36,19 @@ export class PartPins {
       this.#pins.set(pin.cid, pin)
       const { isRooted, adds } = needsOf(stored)
       const needs = { isRooted, adds: [...adds.filter((add) => add !== name), name] }
-      return { type: 'pin', pin: withNeeds(this.#withReplicationOf(stored, pin), stored, needs) }
+      const expireAt = laterExpiry((stored ?? pin).expireAt, pin.expireAt)
+      return { type: 'pin', pin: withNeeds({ ...this.#withReplicationOf(stored, pin), expireAt }, stored, needs) }
     }
     await changePart(this.#deps, request.cid, join, options)
     return this.#pins.get(request.cid) ?? request
   }
 
   /** Pins the root and ends the add. If the same content was added before, its old shards are unpinned. */
-  async finish(root: Pin, options: AbortOptions): Promise<void> {
+  async finish(root: Pin, { keepsTimestamp = false, ...options }: ChangeOptions): Promise<void> {
     const deps = this.#deps
     const stored = await deps.state.get(root.cid)
     if (stored?.type === PinType.meta) await assertReplaceable(deps, stored, new Set(this.cids), options)
-    const former = await this.#pinRoot(root, options)
+    const former = await this.#pinRoot(root, keepsTimestamp, options)
     await this.release(root, options)
     this.end()
     if (former?.type !== PinType.meta) return
@@ -61,7 +63,7 @@ export class PartPins {
   }
 
   /** Pins the root. If that overwrites a pin of the same CID with a different cluster DAG, returns that pin. */
-  async #pinRoot(root: Pin, options: AbortOptions): Promise<Pin | undefined> {
+  async #pinRoot(root: Pin, keepsTimestamp: boolean, options: AbortOptions): Promise<Pin | undefined> {
     const deps = this.#deps
     let former: Pin | undefined
     const write = async (to: AbortOptions): Promise<Pin> => {
@@ -70,7 +72,8 @@ export class PartPins {
       // Treat the stored pin as the result of an earlier add only if its cluster DAG differs. If the DAG is the same,
       // the current add may have written that pin itself, in an attempt whose response was lost.
       if (stored?.reference !== root.reference) former = stored
-      return asNewestOfName(deps, (await planPin(deps, root, to)).pin, to)
+      const { pin } = await planPin(deps, root, { ...to, keepsTimestamp })
+      return keepsTimestamp ? pin : asNewestOfName(deps, pin, to)
     }
     await readModifyWrite(deps, 'logPin', write, options)
     return former
