@@ -354,7 +354,9 @@ describe('a peer with the default settings', () => {
   const cleanup = new AsyncDisposableStack()
   let plain: Peer
   let before: unknown
-  const pinset = () => Array.fromAsync(createClient({ host: plain.restUrl }).allocations(2))
+  // The peer measures a pin's size in the background.
+  const pinset = () =>
+    Array.fromAsync(createClient({ host: plain.restUrl }).allocations(2), (pin) => ({ ...pin, size: 0 }))
 
   beforeAll(async () => {
     const own = cleanup.use(await TestCluster.create())
