@@ -123,18 +123,26 @@ it('what is public already is not checked again', async () => {
   await cluster.pin(pinOf(`${hidden}`, { name: 'again' }))
 })
 
-describe('an upload with pin-published=true', () => {
+describe('an upload', () => {
   async function upload(api: ClusterApi | AccountView, path: string, more: Partial<AddOptions> = {}) {
     const sources = ReadableStream.from([{ type: 'file' as const, path, content: once('text') }])
     const options = addOptions({ wrap: true, hidden: true, metadata: { [PinKey.published]: 'true' }, ...more })
     return (await run(Array.fromAsync(api.add(sources, options)))).findLast(({ name }) => name === '')?.cid ?? ''
   }
 
+  it('may allow the hidden entries of a version with hidden=true, as ctl 1.3.0 does', async () => {
+    const { cluster } = await setUp()
+    const version = { name: 'blog', keep: 1, metadata: { [PinKey.fromPublish]: 'true' } }
+    await expect(upload(cluster, '.nojekyll', { ...version, hidden: false })).rejects.toThrow('hidden entries')
+    await upload(cluster, '.nojekyll', version)
+    await cluster.sites.set({ name: 'blog' })
+  })
+
   it.each([
     ['an administrator', false, {}],
     ['an administrator, in shards', false, { shard: true }],
     ['an account', true, {}],
-  ])('of %s is checked, and published', async (_, isAccount, more) => {
+  ])('with pin-published=true of %s is checked, and published', async (_, isAccount, more) => {
     const { cluster } = await setUp()
     const api = isAccount ? await account(cluster, 'alice') : cluster
     await expect(upload(api, '.env', more)).rejects.toMatchObject({ code: 'PUBLISH_REFUSED' })

@@ -156,7 +156,8 @@ async function commit({ requests, given, options }: Wanted, plan: Plan, root: Pi
   const { keep, replaces, surplus } = plan.retention
   const { [PinKey.incomplete]: _, ...metadata }: Record<string, string> = given.metadata
   if (plan.isIncomplete) metadata[PinKey.incomplete] = 'true'
-  if (pinMarks(given).published === 'true') metadata[PinKey.published] = cid
+  // The upload has asked for its hidden entries, which is all that ctl 1.3.0 says of `publish --hidden`.
+  if (given.hidden && pinMarks(given).isFromPublish) metadata[PinKey.publishHidden] = 'true'
   const version = withoutFollowing({ ...given, cid, metadata, userAllocations: [] })
   const put = await requests.planVersion(version, { ...options, keep, allocations, isUpload: true })
   const seen = { account: requests.name, name: given.name, versions: plan.versions.map(({ createdAt }) => createdAt) }
