@@ -97,7 +97,7 @@ async function photographAccounts(browser: Browser): Promise<void> {
   const token = await tokenOf('library', 'front desk', Date.now() + 100 * 86_400_000)
   for (const [i, kind] of KINDS.slice(1, 5).entries())
     await add(peer, `name=${kind}-2026`, { [`${kind}.tar`]: 650_000 * (i + 1) }, token)
-  await createClient({ host: peer.restUrl, auth: { token } }).pin(film, { name: 'film' })
+  await createClient({ host: peer.restUrl, auth: ADMIN, account: 'library' }).pin(film, { name: 'film' })
 
   const asLibrary = await cameraOn(browser, peer, `Bearer ${token}`)
   await asLibrary('own-pins', 'pins', async (page) => {

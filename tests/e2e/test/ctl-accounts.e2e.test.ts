@@ -43,6 +43,12 @@ async function upload(client: Client, text: string, flags = '--wait'): Promise<s
   await writeFile(join(cluster.folder, name), text)
   return client(`add -Q --cid-version 1 ${flags} ${name}`)
 }
+/** Content that any account may pin by its CID, like that from the IPFS network. */
+async function publicContent(text: string): Promise<string> {
+  const cid = await upload(admin, text)
+  await admin(`pin edit ${cid} --metadata pin-search=always`)
+  return cid
+}
 const undoIn = (text: string): string => /undo \w+/.exec(text)?.[0] ?? 'no undo'
 
 it('an account adds, reads, unpins and undoes with its token, until that is revoked', async () => {
@@ -108,7 +114,7 @@ it('a token without the scope read writes, but refuses to start what it cannot f
 })
 
 it('--wait fails with the quota that a pin exceeds, and an import keeps to the rate', async () => {
-  const cid = await upload(admin, 'x'.repeat(2_000))
+  const cid = await publicContent('x'.repeat(2_000))
   await admin('accounts create small --max-bytes 1kB --max-rate 10')
   const small = await withToken('small')
   for (const line of [`pin add --wait ${cid}`, `status --wait ${cid}`])
@@ -126,7 +132,7 @@ it('--wait fails with the quota that a pin exceeds, and an import keeps to the r
 })
 
 it('a named pin keeps its newest versions, separately for each account', async () => {
-  const [one, two, three] = await Promise.all(['1', '2', '3'].map((text) => upload(admin, `site ${text}`)))
+  const [one, two, three] = await Promise.all(['1', '2', '3'].map((text) => publicContent(`site ${text}`)))
   const alice = await withToken('alice')
   await admin(`pin set site ${one}`)
   for (const cid of [one, two, three]) expect(await alice(`pin set site ${cid} --keep 2 --wait`)).toContain('PINNED')

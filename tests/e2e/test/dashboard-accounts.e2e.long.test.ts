@@ -226,11 +226,8 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
       .getByLabel('Choose files')
       .setInputFiles(files.map((file) => ({ ...file, mimeType: 'text/plain' })))
     await alice.follow('View pin')
-    const both =
-      (await alice.page
-        .getByText(/^2 files, /)
-        .first()
-        .textContent()) ?? ''
+    const row = await alice.row('2 files, ').first().textContent()
+    const both = /2 files, .*?\d\d:\d\d/.exec(row ?? '')?.[0]
     for (const name of [`Download ${both}`, 'Preview dot', 'Preview read me']) await alice.press(name)
     await expectImage(alice.page, 'dot')
     await alice.see('a green dot')
@@ -285,9 +282,12 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
     await (
       await fetch(`${peer.restUrl}/add?cid-version=1`, { method: 'POST', body: form, headers: { authorization } })
     ).text()
+    const large = cidOf(Buffer.alloc(200_000, 1))
+    // Like content from the IPFS network, it is then open to all accounts.
+    await api.pin(large, { metadata: { 'pin-search': 'always' } })
     await alice.follow('Pins')
     await alice.press('Pin')
-    await alice.type('Content', cidOf(Buffer.alloc(200_000, 1)))
+    await alice.type('Content', large)
     await alice.type('Name$', 'large')
     await alice.confirm('Pin')
     await alice.page.getByLabel('Status').selectOption('failed')

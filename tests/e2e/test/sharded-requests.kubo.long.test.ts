@@ -36,8 +36,8 @@ it.each(['Kubo', 'embedded IPFS'])('a request for sharded content outlasts the s
     (name) => outputs.find((output) => output.name === name)?.cid,
   )
   const shards = outputs.filter(({ name }) => name.startsWith('shard-'))
-  await call(bob, 'POST', `/pins/${root}`)
-  await call(bob, 'POST', `/pins/${dag}?mode=direct`)
+  await adminOf(peer, 'bob').pin(root)
+  await adminOf(peer, 'bob').pin(dag, { mode: 'direct' })
   await within(20_000, [peer], async () => expect((await adminOf(peer).account('bob')).usage.pinned).toBe(2))
 
   const collected = new Set<string>()
