@@ -5,6 +5,8 @@
 set -e
 
 user=ipfs
+# An empty variable is unset. The program's own default lies outside the volume.
+export IPFS_CLUSTER_PATH="${IPFS_CLUSTER_PATH:-/data/ipfs-cluster}"
 folder=$IPFS_CLUSTER_PATH
 command=
 subcommand=

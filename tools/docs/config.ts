@@ -23,11 +23,11 @@ closest known key. Some keys exist only for compatibility with Go and have no ef
 the file and reports any of those that you have changed.
 
 Durations are strings such as \`"1m30s"\`, \`"200ms"\` or \`"7d"\`; Go and release 1.1 do not read days. The default column shows what \`init\` writes, followed by the value used
-when the key is omitted, if that differs. Relative paths are resolved against the configuration directory.
+when the key is omitted, if that differs. An omitted key never deletes, reveals or trusts more than the value from \`init\`. Relative paths are resolved against the configuration directory.
 
 Every key can be overridden by an environment variable. Its name is the section's prefix followed by the key in upper case
 without underscores: \`CLUSTER_RAFT_INITPEERSET\` sets \`consensus.raft.init_peerset\`. Write lists as comma-separated values and
-maps as \`NAME:VALUE,NAME:VALUE\`, or use JSON for either.
+maps as \`NAME:VALUE,NAME:VALUE\`, or use JSON for either. An empty variable counts as unset, so write \`[]\` or \`{}\` for an empty list or map.
 
 The file must have exactly one of \`consensus.raft\` and \`consensus.crdt\`: see [choosing a consensus mode](../operations/consensus.md). With
 crdt, \`init\` also writes a \`datastore\` section. It has no effect, but lets Go start in the same directory.

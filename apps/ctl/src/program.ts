@@ -8,10 +8,10 @@ import {
   PLUGINS_TOPIC,
   PluginExit,
   type Program,
+  prepareEnvironment,
   programHelp,
   readCommandLine,
   readProgramLine,
-  readSecretFiles,
   UnknownCommand,
   UsageError,
   watchOutput,
@@ -89,7 +89,7 @@ export async function main(words: readonly string[]): Promise<number> {
   let topic: string | undefined
   let program: Program | undefined
   try {
-    readSecretFiles(process.env)
+    prepareEnvironment(process.env)
     const read = await readLine(words)
     program = read.program
     if (read.asked.type === 'command') topic = read.asked.id

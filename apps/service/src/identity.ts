@@ -122,7 +122,7 @@ export async function findIdentity({
   if (keys === undefined && !hasVariables(env)) throw new ClusterError('CONFIG_MISSING', { file: path })
   const from = hasVariables(env) ? `${path} with CLUSTER_ID and CLUSTER_PRIVATEKEY from the environment` : path
   const given = withEnvironment(keys ?? {}, env)
-  if (isReference(keys?.private_key) && plainValue(env.CLUSTER_PRIVATEKEY ?? '') === '')
+  if (isReference(keys?.private_key) && env.CLUSTER_PRIVATEKEY === undefined)
     given.private_key = readReference(keys.private_key, {
       file: path,
       key: 'private_key',

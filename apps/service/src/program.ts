@@ -7,9 +7,9 @@ import {
   PLUGINS_TOPIC,
   PluginExit,
   type Program,
+  prepareEnvironment,
   programHelp,
   readProgramLine,
-  readSecretFiles,
   watchOutput,
   withPlugins,
 } from '@cluster/cli'
@@ -76,7 +76,7 @@ export async function main(argv: readonly string[]): Promise<number> {
   watchOutput(EXIT.io)
   hideSecrets(PROGRAM.name, argv, ['identity-seed', 'join'])
   try {
-    readSecretFiles(process.env)
+    prepareEnvironment(process.env)
     const { asked, program } = await readProgramLine(argv, PROGRAM, programWithPlugins)
     return await perform(program, asked)
   } catch (err) {

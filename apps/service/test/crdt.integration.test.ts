@@ -163,7 +163,7 @@ describe('a peer that replaces a Go peer', () => {
   }
 
   it('is refused while it knows only peers that it does not trust, until it has been synced', async () => {
-    const { daemon, folder } = await replacing({ CLUSTER_CRDT_TRUSTEDPEERS: '' })
+    const { daemon, folder } = await replacing({ CLUSTER_CRDT_TRUSTEDPEERS: '[]' })
     writeFileSync(join(folder, 'peerstore'), ADDRESS)
     await expect(daemon()).rejects.toMatchObject(refusal)
     await expect(daemon(ADDRESS, true)).rejects.toMatchObject(refusal)
@@ -288,7 +288,7 @@ it('doctor gives a crdt peer no advice about raft, and warns if it trusts nobody
     `CLUSTER${name || '_'}LISTENMULTIADDRESS`,
     port,
   ])
-  const { init, session, folder } = peer({ ...Object.fromEntries(listeners), CLUSTER_CRDT_TRUSTEDPEERS: '' })
+  const { init, session, folder } = peer({ ...Object.fromEntries(listeners), CLUSTER_CRDT_TRUSTEDPEERS: '[]' })
   await init()
   writeFileSync(join(folder, 'peerstore'), ADDRESS)
   const lines: string[] = []

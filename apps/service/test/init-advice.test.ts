@@ -77,7 +77,6 @@ it.each([
   [undefined, KUBO, 'embedded', 'kubo', 'CLUSTER_IPFSHTTP_NODEMULTIADDRESS is set'],
   [undefined, EMBEDDED, 'kubo', 'embedded', 'CLUSTER_EMBEDDED_STORAGEMAX is set'],
   [undefined, { ...KUBO, ...EMBEDDED }, 'embedded', 'embedded', 'like the inviting peer'],
-  [undefined, { CLUSTER_IPFSHTTP_NODEMULTIADDRESS: '' }, 'embedded', 'embedded', 'like the inviting peer'],
 ] as const)(
   'with --ipfs %s, the environment %j and an inviter with %s, a peer uses %s',
   (flag, env, ipfs, kind, why) => {

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
-import { readSecretFiles } from '@cluster/cli'
+import { prepareEnvironment } from '@cluster/cli'
 import { MemoryLogger } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
 import * as z from 'zod'
@@ -100,7 +100,7 @@ describe('secrets from _FILE variables', () => {
       env[`${name}_FILE`] = join(secrets, name)
       writeFileSync(join(secrets, name), `${value}\n`)
     }
-    readSecretFiles(env)
+    prepareEnvironment(env)
     await init(folder, false, false, env)
     const load = (env: Environment) => loadPeer({ folder, force: false, logger, env }, () => undefined)
     const json = (name: string) => JSON.parse(readFileSync(join(folder, name), 'utf8'))
@@ -117,15 +117,14 @@ describe('secrets from _FILE variables', () => {
           expect(readFileSync(join(each, name), 'utf8').includes(value), name).toBe(false)
   })
 
-  it('still apply when the variables are unset or empty', async () => {
+  it('still apply when the variables are unset', async () => {
     const { env, load } = await setUp()
     const { config } = await load(env)
     expect(fileOf(config)).toMatchObject({
       cluster: { secret },
       api: { restapi: { basic_auth_credentials: { ada: 'HUSH' } } },
     })
-    for (const later of [{}, Object.fromEntries(Object.keys(SECRETS).map((name) => [name, '']))])
-      expect(await load(later)).toMatchObject({ config, identity: { id } })
+    expect(await load({})).toMatchObject({ config, identity: { id } })
   })
 
   it.each(Object.entries(SECRETS))('stop the peer if the file of %s is gone, unless it is set', async (name, value) => {

@@ -10,7 +10,10 @@ const SECRET =
   /^(IPFS_CLUSTER_TOKEN|CLUSTER_(?:SECRET|PRIVATEKEY|CREDENTIALS|IDENTITYSEED|WEBHOOKS|\w+_PRIVATEKEY|\w+_BASICAUTHCREDENTIALS|\w+_AUTHORIZATION|\w+API_HEADERS))_FILE$/
 const BYTES_MAX = 64 * 1024
 
-type Environment = Record<string, string | undefined>
+export type Environment = Record<string, string | undefined>
+
+/** Settings lose their surrounding whitespace and quotes, so such a text is empty too. */
+export const isBlank = (text: string): boolean => /^(["']?)\s*\1$/.test(text.trim())
 
 /**
  * For each `NAME_FILE` environment variable of a secret, reads the file and sets the variable `NAME` to its content.
@@ -41,8 +44,7 @@ export function readSecretFile(path: string): string {
   const bytes = readAtMost(path, BYTES_MAX + 1)
   if (bytes.length > BYTES_MAX) throw new Error(`${path} has more than ${BYTES_MAX} bytes`)
   const value = decodeText(bytes).trim()
-  // Settings lose their quotes later, and an empty secret would turn the protection off.
-  if (/^(["']?)\s*\1$/.test(value)) throw new Error(`${path} is empty`)
+  if (isBlank(value)) throw new Error(`${path} is empty`)
   return value
 }
 

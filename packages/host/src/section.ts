@@ -81,7 +81,7 @@ export const hostKeys = z.object({
   secret: about(
     clusterSecret.meta({ secret: true }).prefault(''),
     'Key of the private network: 64 hexadecimal digits, the same on all peers.',
-    'Any peer with the secret can connect. If the secret is empty, anyone can connect. `init` generates a random secret.',
+    'Any peer with the secret can connect. `init` generates a random one. With `""`, anyone can connect, so the peer starts only with `allow_anonymous`, or with crdt if `trusted_peers` lacks `*`. A missing key is an error.',
   ),
   listen_multiaddress: about(
     multiaddresses,

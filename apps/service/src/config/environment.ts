@@ -1,7 +1,8 @@
 import { errorText, parseGoBool } from '@cluster/interface'
 import { serviceSchema } from './schema.ts'
-import { isObject, isUnsetByEmpty, type Json, type JsonObject, type Kind, leaves, setAt, valueAt } from './walk.ts'
+import { isObject, type Json, type JsonObject, type Kind, leaves, setAt, valueAt } from './walk.ts'
 
+/** No variable is empty, since every program begins with `prepareEnvironment`. */
 export type Environment = Readonly<Record<string, string | undefined>>
 
 /**
@@ -12,13 +13,10 @@ export const variableOf = ([_group, ...names]: readonly string[]): string =>
   ['CLUSTER', ...names.map((name) => name.replaceAll('_', '').toUpperCase())].join('_')
 
 /** All environment variables that override a key of service.json. */
-export const VARIABLES: ReadonlyMap<
-  string,
-  { path: readonly string[]; kind: Kind; secret: boolean; unsetByEmpty: boolean }
-> = new Map(
-  [...leaves(serviceSchema)].map(({ path, schema, kind, meta }) => [
+export const VARIABLES: ReadonlyMap<string, { path: readonly string[]; kind: Kind; secret: boolean }> = new Map(
+  [...leaves(serviceSchema)].map(({ path, kind, meta }) => [
     variableOf(path),
-    { path, kind, secret: meta.secret === true, unsetByEmpty: isUnsetByEmpty(schema) },
+    { path, kind, secret: meta.secret === true },
   ]),
 )
 
@@ -94,7 +92,7 @@ export const plainValue = (given: string): string => {
 
 /** `init` writes no gateway section, so any of its variables adds one. A container could not enable it otherwise. */
 function addGateway({ api }: JsonObject, env: Environment): void {
-  const isSet = [...VARIABLES].some(([name, { path }]) => path[1] === 'gateway' && plainValue(env[name] ?? '') !== '')
+  const isSet = [...VARIABLES].some(([name, { path }]) => path[1] === 'gateway' && env[name] !== undefined)
   if (isSet && isObject(api)) api.gateway ??= {}
 }
 
@@ -111,17 +109,15 @@ export function applyEnvironment(
   const problems: string[] = []
   const ignored = new Map<string, string>()
   addGateway(file, env)
-  for (const [name, { path, kind, secret, unsetByEmpty }] of VARIABLES) {
+  for (const [name, { path, kind, secret }] of VARIABLES) {
     const given = env[name]
-    const text = given === undefined ? undefined : plainValue(given)
+    if (given === undefined) continue
+    const text = plainValue(given)
     const section = path.slice(0, path[0] === 'cluster' ? 1 : 2)
-    if (text === undefined) continue
     if (!isObject(valueAt(file, section))) {
-      if (text !== '') ignored.set(name, section.join('.'))
+      ignored.set(name, section.join('.'))
       continue
     }
-    // Docker Compose turns an unset variable into an empty string. In that case, keep the value from service.json.
-    if (text === '' && (unsetByEmpty || kind === 'number' || kind === 'boolean')) continue
     try {
       setAt(file, path, fromText(text, kind))
       setBy.set(path.join('.'), name)

@@ -60,8 +60,8 @@ export async function loadConfig({ folder, env, logger }: LoadOptions): Promise<
   const local = parse(text, path)
   const source = local.source
   if (typeof source !== 'string' || source === '') {
-    const variables = resolveReferences(local, path, env)
-    const loaded = await resolveDataSymlink(readConfig(local, path, folder, variables))
+    resolveReferences(local, path, env)
+    const loaded = await resolveDataSymlink(readConfig(local, path, folder, env))
     return { ...loaded, warnings: [...duplicateKeyWarnings(text), ...loaded.warnings] }
   }
   const url = publicUrl(source)
@@ -140,7 +140,7 @@ export function readConfig(content: JsonObject, file: string, folder: string, en
   const skipped = dropInvalidPeerAddresses(config)
   const warnings = [
     ...oldKeys,
-    ...secretWarnings(config, env),
+    ...secretWarnings(config),
     ...variableWarnings(env),
     ...ignoredWarnings(ignored),
     ...shellWarnings(json),
@@ -254,12 +254,11 @@ function addPeersetAddresses(config: ServiceConfig, json: JsonObject): void {
   }
 }
 
-const secretWarnings = (config: ServiceConfig, env: Environment): readonly ConfigWarning[] => {
+const secretWarnings = (config: ServiceConfig): readonly ConfigWarning[] => {
   if (config.cluster.secret !== undefined) return []
-  const why = env.CLUSTER_SECRET === '' ? ' (CLUSTER_SECRET is set but empty)' : ''
   return [
     {
-      text: `Cluster secret is empty, cluster will start on unprotected network${why}`,
+      text: 'Cluster secret is empty, cluster will start on unprotected network',
       fix: 'set cluster.secret to the same 64 hexadecimal digits on all peers',
     },
   ]

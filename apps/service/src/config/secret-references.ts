@@ -47,16 +47,13 @@ export function readReference(
 }
 
 /**
- * Replaces the references in `json` with their secrets, and returns the variables that still apply. Only call this for
+ * Replaces the references in `json` with their secrets, unless variables override them. Only call this for
  * a local file: a remote configuration could otherwise have any file sent to its author. Throws CONFIG_INVALID.
  */
-export function resolveReferences(json: JsonObject, file: string, env: Environment): Environment {
-  const remaining = { ...env }
+export function resolveReferences(json: JsonObject, file: string, env: Environment): void {
   for (const [variable, { path, kind }] of SECRETS) {
     const reference = valueAt(json, path)
-    if (!isReference(reference) || plainValue(env[variable] ?? '') !== '') continue
-    // Docker Compose turns an unset variable into an empty one, which must not remove the secret.
-    delete remaining[variable]
+    if (!isReference(reference) || env[variable] !== undefined) continue
     const key = path.join('.')
     const text = readReference(reference, { file, key, variable })
     try {
@@ -66,5 +63,4 @@ export function resolveReferences(json: JsonObject, file: string, env: Environme
       throw new ClusterError('CONFIG_INVALID', { file, problems: [`${key}: ${reference} is ${secretSyntaxOf(kind)}`] })
     }
   }
-  return remaining
 }

@@ -10,7 +10,7 @@ import { isTracing } from '../tracing/section.ts'
 import { checkCertificates } from './certificates.ts'
 import type { Environment } from './environment.ts'
 import { socketsOf } from './listeners.ts'
-import { CONFIG_FILE } from './load.ts'
+import { CONFIG_FILE, type LoadedConfig } from './load.ts'
 import type { ServiceConfig } from './schema.ts'
 import type { ConfigWarning } from './warning.ts'
 
@@ -22,11 +22,11 @@ type Check = readonly [label: string, run: () => unknown]
  * are not in the schema, because they must not stop commands such as `state export`. Throws CONFIG_INVALID.
  */
 export async function validateConfig(
-  config: ServiceConfig,
+  { config, origins }: Pick<LoadedConfig, 'config' | 'origins'>,
   env: Environment,
   now: number,
 ): Promise<readonly ConfigWarning[]> {
-  const problems: string[] = []
+  const problems = [...secretProblems(config, origins.has('cluster.secret'))]
   for (const [label, run] of [...hostChecks(config), ...apiChecks(config), ...observationChecks(config, env)]) {
     try {
       await run()
@@ -38,6 +38,16 @@ export async function validateConfig(
   }
   if (problems.length > 0) throw new ClusterError('CONFIG_INVALID', { file: CONFIG_FILE, problems })
   return checkCertificates(config, now)
+}
+
+/** The secret is all that keeps a stranger from calling what the trusted peers may call. */
+function* secretProblems({ cluster, consensus }: ServiceConfig, isGiven: boolean): Generator<string> {
+  if (cluster.secret !== undefined) return
+  const secret = 'set it, or CLUSTER_SECRET, to the same 64 hexadecimal digits on all peers'
+  if (!isGiven) yield `cluster.secret: is missing: ${secret}. If the cluster has no secret, set it to ""`
+  if (cluster.allow_anonymous || (consensus.crdt && !consensus.crdt.trusted_peers.includes('*'))) return
+  const trusted = consensus.crdt ? ', or list the peers in consensus.crdt.trusted_peers' : ''
+  yield `cluster.secret: without it, anyone who reaches this peer can administer it: ${secret}${trusted}. If only trusted machines can reach it, set CLUSTER_ALLOWANONYMOUS=true`
 }
 
 /** The check of one value, or none if it is unset or empty. */

@@ -80,7 +80,7 @@ export const variableWarnings = (env: Environment): readonly { text: string; fix
   Object.keys(env)
     .filter((name) => name.startsWith('CLUSTER_') && !VARIABLES.has(name) && !OTHER_VARIABLES.includes(name))
     .filter((name) => !name.endsWith('_FILE') || env[name.slice(0, -'_FILE'.length)] === undefined)
-    .filter((name) => env[name] !== '' && !SERVICE_LINK.test(name) && !GO_ONLY.test(name))
+    .filter((name) => !SERVICE_LINK.test(name) && !GO_ONLY.test(name))
     .flatMap((name) => {
       const fix = fixFor(name)
       return fix === undefined ? [] : [{ text: `the environment variable ${name} is unknown`, fix }]

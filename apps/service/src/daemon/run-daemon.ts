@@ -15,6 +15,7 @@ import { parsePeers } from '../init/peers.ts'
 import { lockPeer } from '../lock-peer.ts'
 import type { RunningPeer, RunPeerOptions } from '../peer/run-peer.ts'
 import { LiveConfig } from '../reload/live-config.ts'
+import { refuseEmptyVariables } from '../upgrade/empty-variables.ts'
 import { checkFormerData } from '../upgrade/former-data.ts'
 import { prepareData } from '../upgrade/prepare-data.ts'
 import { loadLockedPeer } from './load-peer.ts'
@@ -53,7 +54,8 @@ export async function runDaemon(options: DaemonOptions, runPeer: RunPeer): Promi
     if (options.bootstrap !== undefined && bootstrap.length === 0) await requireExistingData(config)
     const settings = withFlags(loaded, options)
     const { config: effective } = settings
-    const expired = await validateConfig(effective, session.env, systemClock.now())
+    await refuseEmptyVariables({ ...session, config })
+    const expired = await validateConfig(settings, session.env, systemClock.now())
     const [problem] = await machineProblems(effective, session.folder)
     if (problem !== undefined) throw new Failure('starting cluster', problem)
     const environment = await runtimeEnvironmentOf(session.folder, session.env)
@@ -71,7 +73,7 @@ export async function runDaemon(options: DaemonOptions, runPeer: RunPeer): Promi
     await during('preparing data', () => prepareData({ config, identity }, session.logger))
     const live = new LiveConfig(settings, async () => {
       const fresh = withFlags(await (session.loadConfig ?? loadConfig)(session), options)
-      await validateConfig(fresh.config, session.env, systemClock.now())
+      await validateConfig(fresh, session.env, systemClock.now())
       return fresh
     })
     followLogLevels(live, session)

@@ -76,9 +76,9 @@ export async function checkConfig(session: Session): Promise<Checked<LoadedConfi
   }
 }
 
-async function checkValidity({ config }: LoadedConfig, { env }: Session): Promise<readonly Finding[]> {
+async function checkValidity(loaded: LoadedConfig, { env }: Session): Promise<readonly Finding[]> {
   try {
-    return (await validateConfig(config, env, systemClock.now())).map(({ text, fix }) => warn('certificate', text, fix))
+    return (await validateConfig(loaded, env, systemClock.now())).map(({ text, fix }) => warn('certificate', text, fix))
   } catch (err) {
     const isPem = isClusterError(err, 'CONFIG_INVALID') && err.data.file !== CONFIG_FILE
     return [failed(isPem ? 'certificate' : 'settings', err)]

@@ -71,7 +71,8 @@ export function configOf(
 ): LoadedConfig {
   const node = isEmbedded(own) ? 'embedded' : 'ipfshttp'
   const defaults = {
-    cluster: { listen_multiaddress: ANY_PORT },
+    // A public cluster needs no secret, as long as its template lists the trusted peers.
+    cluster: { listen_multiaddress: ANY_PORT, secret: '' },
     consensus: { crdt: {} },
     ipfs_connector: { [node]: node === 'embedded' ? { listen_multiaddress: ANY_PORT } : ipfshttpInit },
     // A stranger's pin must not cause the removal of what the user's Kubo has cached.

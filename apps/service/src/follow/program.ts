@@ -1,4 +1,4 @@
-import { completionCommand, type Program, readCommandLine, readSecretFiles, watchOutput } from '@cluster/cli'
+import { completionCommand, type Program, prepareEnvironment, readCommandLine, watchOutput } from '@cluster/cli'
 import pjson from '../../package.json' with { type: 'json' }
 import { EXIT } from '../exit-codes.ts'
 import type { Fixes } from '../failure.ts'
@@ -95,7 +95,7 @@ function withNameAsFlag(argv: readonly string[]): readonly string[] {
 export async function main(argv: readonly string[]): Promise<number> {
   watchOutput(EXIT.io)
   try {
-    readSecretFiles(process.env)
+    prepareEnvironment(process.env)
     const grammar = { commands: Object.keys(PROGRAM.commands), globals: PROGRAM.globals }
     return await perform(PROGRAM, readCommandLine(withNameAsFlag(argv), grammar))
   } catch (err) {

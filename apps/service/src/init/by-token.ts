@@ -8,7 +8,7 @@ import { secretFingerprint } from '@cluster/host/section'
 import { ClusterError, isClusterError } from '@cluster/interface'
 import { fromDisk, onDisk, writeDurably } from '@cluster/runtime/files'
 import type { Session } from '../commands/base-command.ts'
-import { type Environment, plainValue } from '../config/environment.ts'
+import type { Environment } from '../config/environment.ts'
 import { formatJson, parseJsonObject } from '../config/json.ts'
 import { CONFIG_FILE, readConfig } from '../config/load.ts'
 import type { ServiceConfig } from '../config/schema.ts'
@@ -74,7 +74,8 @@ export async function updatedConfig(session: Session, offer: Offer): Promise<Joi
     )
   const load = () => {
     const resolved = structuredClone(file)
-    return readConfig(resolved, path, folder, resolveReferences(resolved, path, env)).config
+    resolveReferences(resolved, path, env)
+    return readConfig(resolved, path, folder, env).config
   }
   const { secret } = load().cluster
   // Until the token is redeemed, any valid secret will do.
@@ -113,9 +114,8 @@ const digestsOf = (config: ServiceConfig) => withHashedPasswords(config).then(()
 /** Throws if an environment variable would keep the peer out of the cluster, or open its APIs. */
 export function checkJoiningConfig({ cluster, consensus }: ServiceConfig, offer: Offer, env: Environment): void {
   const ours = cluster.secret && secretFingerprint(cluster.secret)
-  const isOverridden = ours === undefined || plainValue(env.CLUSTER_SECRET ?? '') !== ''
   const problems = [
-    ...(isOverridden && ours !== offer.fingerprint
+    ...(env.CLUSTER_SECRET !== undefined && ours !== offer.fingerprint
       ? ['CLUSTER_SECRET is not the secret of the cluster to join, and would override it: unset the variable']
       : []),
     ...(mustRequireCredentials(offer) && !cluster.require_credentials

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import type { Readable, Writable } from 'node:stream'
-import { readSecret, UsageError } from '@cluster/cli'
+import { emptyVariablesOf, readSecret, UsageError } from '@cluster/cli'
 import { RaftFolder } from '@cluster/core'
 import { parseSecret } from '@cluster/host/section'
 import { ClusterError, errorText } from '@cluster/interface'
@@ -182,7 +182,6 @@ async function initialiseByToken(
 /** Returns the join token, if the peer is to join with one. */
 async function tokenOf(options: InitOptions): Promise<string | undefined> {
   const { session, source, customSecret, peers, seed } = options
-  // Docker Compose turns an unset variable into an empty string.
   const given = options.join ?? (plainValue(readSecret(session.env, 'CLUSTER_JOINTOKEN') ?? '') || undefined)
   if (given === undefined) return undefined
   if (options.consensus === 'crdt')
@@ -247,6 +246,15 @@ function checkChoices(options: InitOptions): Kinds {
     throw new UsageError(`error in the source URL "${source}": it must start with http:// or https://`)
   }
   checkNetwork(options)
+  // Scripts for Go, and for releases before 2.0.0, use this for a cluster whose secret they then publish.
+  if (
+    consensus === 'crdt' &&
+    !options.peers &&
+    emptyVariablesOf(options.session.env).includes('CLUSTER_CRDT_TRUSTEDPEERS')
+  )
+    throw new UsageError(
+      "CLUSTER_CRDT_TRUSTEDPEERS is empty, and without it the peer would trust everyone who has the secret. Fix: set it to '[]' to trust nobody else, or to '*'",
+    )
   return { ipfs: options.network === undefined ? ipfs : 'embedded', consensus }
 }
 
@@ -409,9 +417,6 @@ async function saveConfig(
 ): Promise<void> {
   const { folder, env, logger } = session
   for (const warning of variableWarnings(env)) logger.child('config').warn(warningLine(warning))
-  if (config.cluster.secret === undefined && source === undefined) {
-    logger.child('cluster').warn('Cluster secret is empty, cluster will start on unprotected network.')
-  }
   logger.child('config').info('Saving configuration')
   const file = join(folder, CONFIG_FILE)
   await during('saving configuration', async () => {

@@ -6,7 +6,6 @@ import { errorText, isClusterError } from '@cluster/interface'
 import { systemClock } from '@cluster/runtime'
 import type { Session } from '../commands/base-command.ts'
 import { raftOf } from '../config/consensus.ts'
-import { plainValue } from '../config/environment.ts'
 import { CONFIG_FILE, loadConfig } from '../config/load.ts'
 import { during, rootCauseOf } from '../failure.ts'
 import { generateIdentity } from '../identity.ts'
@@ -27,8 +26,7 @@ export async function joinOnStart(options: JoinOnStart): Promise<void> {
   const { session, token, hasBootstrap } = options
   const { folder, env, logger } = session
   if (!existsSync(join(folder, CONFIG_FILE))) {
-    if (token !== undefined || plainValue(env.CLUSTER_JOINTOKEN ?? '') || env.CLUSTER_JOINTOKEN_FILE)
-      await redeem(options)
+    if (token !== undefined || env.CLUSTER_JOINTOKEN || env.CLUSTER_JOINTOKEN_FILE) await redeem(options)
     return
   }
   if (token === undefined) return

@@ -1,4 +1,4 @@
-import { type Environment, plainValue, VARIABLES } from '../config/environment.ts'
+import { type Environment, VARIABLES } from '../config/environment.ts'
 import type { Offer } from '../invitations/messages.ts'
 
 export type NodeKind = NonNullable<Offer['ipfs']>
@@ -8,7 +8,7 @@ const NAMES = { kubo: 'a separate Kubo daemon', embedded: 'an embedded IPFS node
 /** The first variable that is set for a section of `ipfs_connector`. */
 const variableFor = (section: string, env: Environment): string | undefined =>
   [...VARIABLES].find(
-    ([name, { path }]) => path[0] === 'ipfs_connector' && path[1] === section && plainValue(env[name] ?? '') !== '',
+    ([name, { path }]) => path[0] === 'ipfs_connector' && path[1] === section && env[name] !== undefined,
   )?.[0]
 
 /** Chooses the IPFS node of a peer that joins with a token. The `notice` tells the user which, and why. */

@@ -2,11 +2,13 @@
 
 import { modeOf } from '../config/consensus.ts'
 import { type Finding, failed } from '../doctor/finding.ts'
+import { absentNetwork, absentScrubInterval, absentServe } from './absent-settings.ts'
 import { anonymousClients, otherWebsites } from './anonymous-access.ts'
 import { defaultGroup, ephemeralRepository, twoCrdtPeers } from './changes-1.2.ts'
+import { emptyVariables } from './empty-variables.ts'
 import { exposedBackups } from './exposed-backups.ts'
 import { foreignUploads } from './foreign-uploads.ts'
-import { dataFormatOf } from './format-marker.ts'
+import { dataFormatOf, isBefore } from './format-marker.ts'
 import { fullKubo } from './full-kubo.ts'
 import type { UpgradedPeer } from './upgraded-peer.ts'
 
@@ -22,6 +24,10 @@ const CHANGES: readonly Change[] = [
   { release: '1.2.0', check: ephemeralRepository },
   { release: '1.2.0', check: twoCrdtPeers },
   { release: '2.0.0', check: foreignUploads },
+  { release: '2.0.0', check: emptyVariables },
+  { release: '2.0.0', check: absentNetwork },
+  { release: '2.0.0', check: absentServe },
+  { release: '2.0.0', check: absentScrubInterval },
   { release: '2.0.0', check: fullKubo },
   { release: '2.0.0', check: anonymousClients },
   { release: '2.0.0', check: otherWebsites },
@@ -32,10 +38,8 @@ const CHANGES: readonly Change[] = [
 export async function* changeFindings(peer: UpgradedPeer, changes = CHANGES): AsyncGenerator<Finding> {
   const marker = await dataFormatOf(modeOf(peer.config).folder)
   if (marker === undefined) return
-  // The first release recorded no version.
-  const version = /^\d/.test(marker.version) ? marker.version : '0'
   for (const { release, check } of changes) {
-    if (version.localeCompare(release, 'en', { numeric: true }) >= 0) continue
+    if (!isBefore(marker, release)) continue
     // A check that fails must not hide the changes after it.
     const finding = await Promise.resolve(peer)
       .then(check)

@@ -49,6 +49,10 @@ export async function dataFormatOf(folder: Folder): Promise<FormatMarker | undef
   }
 }
 
+/** Whether the version that wrote the data precedes `release`. The first release recorded no version. */
+export const isBefore = ({ version }: FormatMarker, release: string): boolean =>
+  !/^\d/.test(version) || version.localeCompare(release, 'en', { numeric: true }) < 0
+
 /** Throws NEWER_DATA if only a newer version can read the data. */
 export async function rejectNewerData(folder: Folder): Promise<FormatMarker | undefined> {
   const marker = await dataFormatOf(folder)

@@ -1,13 +1,12 @@
 import { mkdtemp, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { readSecretFiles } from '@cluster/cli'
+import { prepareEnvironment } from '@cluster/cli'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { fromText, VARIABLES } from '../../src/config/environment.ts'
 import type { ServiceConfig } from '../../src/config/schema.ts'
 import { variableWarnings } from '../../src/config/variable-names.ts'
-import type { Json } from '../../src/config/walk.ts'
 import { changed, goldenFile, problemsOf, read } from './golden-file.ts'
 
 describe('environment variables', () => {
@@ -17,7 +16,7 @@ describe('environment variables', () => {
     const secrets = [...VARIABLES].filter(([, { secret }]) => secret).map(([name]) => name)
     expect(secrets.length).toBeGreaterThan(3)
     const env: Record<string, string> = Object.fromEntries(secrets.map((name) => [`${name}_FILE`, file]))
-    readSecretFiles(env)
+    prepareEnvironment(env)
     expect(secrets.filter((name) => env[name] !== 'abc')).toEqual([])
     expect(variableWarnings(env)).toEqual([])
   })
@@ -124,11 +123,6 @@ describe('environment variables', () => {
     expect(config.api.restapi?.http_listen_multiaddress).toEqual(['/ip4/127.0.0.1/tcp/9094'])
   })
 
-  it('count as unset if they are empty numbers or booleans, as Compose files produce', () => {
-    const empty = { CLUSTER_LEAVEONSHUTDOWN: '', CLUSTER_REPLICATIONFACTORMIN: '', CLUSTER_PEERNAME: '' }
-    expect(read(goldenFile(), empty)).toEqual(read(goldenFile()))
-  })
-
   it('apply to the embedded IPFS node', () => {
     const file = changed({ ipfs_connector: { embedded: {} } })
     expect(read(file, { CLUSTER_EMBEDDED_STORAGEMAX: '5GB' }).ipfs_connector.embedded?.storage_max).toBe(5e9)
@@ -152,32 +146,10 @@ describe('environment variables', () => {
     expect(connection_manager).toEqual({ high_water: 500, low_water: 100, grace_period: 120_000 })
   })
 
-  it.each<readonly [string, string, Json, (config: ServiceConfig) => unknown, unknown]>([
-    ['CLUSTER_PEERNAME', 'cluster.peername', 'me', (c) => c.cluster.peername, 'me'],
-    ['CLUSTER_STATESYNCINTERVAL', 'cluster.state_sync_interval', '7s', (c) => c.cluster.state_sync_interval, 7_000],
-    [
-      'CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS',
-      'api.restapi.http_listen_multiaddress',
-      '/ip4/0.0.0.0/tcp/9094',
-      (c) => c.api.restapi?.http_listen_multiaddress,
-      ['/ip4/0.0.0.0/tcp/9094'],
-    ],
-    [
-      'CLUSTER_IPFSPROXY_LISTENMULTIADDRESS',
-      'api.ipfsproxy.listen_multiaddress',
-      '/ip4/0.0.0.0/tcp/9095',
-      (c) => c.api.ipfsproxy?.listen_multiaddress,
-      ['/ip4/0.0.0.0/tcp/9095'],
-    ],
-  ])(
-    'keep the value from the file if they are empty and empty means the default: %s',
-    (name, key, value, get, expected) => {
-      expect(get(read(changed({ [key]: value }), { [name]: '' }))).toEqual(expected)
-    },
-  )
-
   it('can override an invalid value in the file', () => {
-    expect(read(changed({ 'cluster.secret': 'x' }), { CLUSTER_SECRET: '' }).cluster.secret).toBeUndefined()
+    expect(read(changed({ 'cluster.secret': 'x' }), { CLUSTER_SECRET: 'ab'.repeat(32) }).cluster.secret).toHaveLength(
+      32,
+    )
   })
 
   it.each([

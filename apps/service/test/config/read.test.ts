@@ -177,7 +177,6 @@ describe('warnings', () => {
     expect(warningsOf(changed({ 'cluster.secret': '' }))).toEqual([
       'Cluster secret is empty, cluster will start on unprotected network',
     ])
-    expect(warningsOf(goldenFile(), { CLUSTER_SECRET: '' })[0]).toContain('CLUSTER_SECRET is set but empty')
   })
 
   it('report a misspelled variable, but not one of another program', () => {

@@ -160,8 +160,8 @@ describe('the network settings of an embedded node', () => {
     expect(await differences(closed, peer())).toEqual([])
   })
 
-  it('come from variables, where only an empty list is a value', () => {
-    const env = { CLUSTER_EMBEDDED_NETWORK: '', CLUSTER_EMBEDDED_ROUTERS: '', CLUSTER_EMBEDDED_BOOTSTRAP: '[]' }
+  it('come from variables, where an empty list is a value', () => {
+    const env = { CLUSTER_EMBEDDED_ROUTERS: '[]', CLUSTER_EMBEDDED_BOOTSTRAP: '[]' }
     const { embedded } = read(changed(node({ network: 'private' })), env).ipfs_connector
     expect(embedded).toMatchObject({ network: 'private', routers: [], bootstrap: [] })
   })

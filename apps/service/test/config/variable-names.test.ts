@@ -56,10 +56,6 @@ describe('an unknown CLUSTER_ variable', () => {
   ])('%s is assumed to belong to another program', (name) => {
     expect(meant(name)).toEqual([])
   })
-
-  it('is ignored if it is empty', () => {
-    expect(meant('CLUSTER_PEER_NAME', '')).toEqual([])
-  })
 })
 
 it('every variable is suggested for any spelling of the path of its key', () => {

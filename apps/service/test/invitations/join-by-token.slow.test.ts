@@ -287,6 +287,7 @@ it('a new secret voids the tokens, and a cluster without a secret creates none',
   }
   await restartWith('cd'.repeat(32))
   expect(await machine().init(token)).toContain('the cluster or its secret has changed')
+  inviter.settings['cluster.allow_anonymous'] = true
   await restartWith('')
   await expect(clientOf(inviter).invite()).rejects.toThrow('this cluster has no secret')
 })
