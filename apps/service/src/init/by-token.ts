@@ -83,7 +83,7 @@ export async function updatedConfig(session: Session, offer: Offer): Promise<Joi
     setAt(file, ['cluster', 'secret'], offer.secret ?? '00'.repeat(32))
   setAt(file, ['consensus', 'raft', 'init_peerset'], [])
   const before = await digestsOf(load())
-  const warnings = copySettings(file, offer, session)
+  const warnings = copySettings(file, offer)
   const after = await digestsOf(load())
   const replaced: string[] = []
   for (const key of Object.keys(after)) {

@@ -353,7 +353,7 @@ async function configOf(
     setAt(file, NETWORK_PATH, 'fetching')
   }
   if (randomPorts) await withRandomPorts(file)
-  const warnings = offer === undefined ? [] : copySettings(file, offer, session)
+  const warnings = offer === undefined ? [] : copySettings(file, offer)
   if (network !== undefined) setAt(file, NETWORK_PATH, network)
   const { setBy, problems, ignored } = applyEnvironment(file, session.env)
   const node = valueAt(file, ['ipfs_connector', 'embedded'])

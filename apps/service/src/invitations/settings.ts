@@ -1,7 +1,5 @@
 /** How the shared settings get from the inviting peer to the new one (docs/reference/startup.md#shared-settings). */
 
-import { join } from 'node:path'
-import { applyEnvironment, type Environment } from '../config/environment.ts'
 import { type ServiceConfig, serviceSchema } from '../config/schema.ts'
 import { isReference } from '../config/secret-references.ts'
 import { SHARED_SETTINGS, withHashedPasswords } from '../config/shared-settings.ts'
@@ -27,7 +25,7 @@ function listensOnlyOnUnixSockets(api: JsonObject): boolean {
   return addresses.length > 0 && addresses.every((address) => String(address).startsWith('/unix/'))
 }
 
-/** The APIs that need no credentials, except those that are protected by the permissions of a Unix socket. */
+/** The APIs that have no users and listen on TCP. Releases 1.2.0 to 1.3.0 close the others when they join. */
 function openApisOf(file: JsonObject): string[] {
   if (valueAt(file, REQUIRE_CREDENTIALS) === true) return []
   return ['restapi', 'pinsvcapi', 'ipfsproxy'].filter((name) => {
@@ -91,7 +89,6 @@ function keepsOwn(key: string, own: Json | undefined, offered: Json, invitingIpf
 export function copySettings(
   file: JsonObject,
   offer: OfferedSettings & Pick<Offer, 'secret' | 'ipfs'>,
-  machine: { readonly folder: string; readonly env: Environment },
 ): readonly ConfigWarning[] {
   for (const { key, path } of FIELDS) {
     const section = valueAt(file, path.slice(0, -1))
@@ -102,9 +99,8 @@ export function copySettings(
     else setAt(file, path, offered)
   }
   if (mustRequireCredentials(offer)) setAt(file, REQUIRE_CREDENTIALS, true)
-  // Which APIs have users is only known once the token is redeemed.
-  if (offer.secret === undefined) return []
-  return [...(offer.openApis === undefined ? [notCopied(offer)] : []), ...closeApis(file, offer, machine)]
+  // The users only come with the secret, once the token is redeemed.
+  return offer.secret !== undefined && offer.openApis === undefined ? [notCopied(offer)] : []
 }
 
 /** The warning for an offer without users and webhooks, which releases before 1.2.0 never send. */
@@ -116,30 +112,3 @@ const notCopied = (offer: OfferedSettings): ConfigWarning => ({
       : ''),
   fix: 'if that peer has basic_auth_credentials or cluster.webhooks, copy them from its service.json',
 })
-
-/** Closes the APIs that would be open here, but are not known to be open on the inviting peer. */
-function closeApis(
-  file: JsonObject,
-  { openApis = ['restapi'] }: OfferedSettings,
-  { folder, env }: Parameters<typeof copySettings>[2],
-): readonly ConfigWarning[] {
-  const effective = structuredClone(file)
-  applyEnvironment(effective, env)
-  const warnings: ConfigWarning[] = []
-  for (const name of openApisOf(effective).filter((each) => !openApis.includes(each))) {
-    const why = 'because it would need no credentials here, and the inviting peer does not report it as open'
-    if (name === 'restapi') {
-      const socket = `/unix${join(folder, 'api-socket')}`
-      setAt(file, ['api', name, 'http_listen_multiaddress'], socket)
-      const text = `api.restapi listens on a Unix socket unless a variable overrides that, ${why}`
-      warnings.push({ text, fix: `pass --host ${socket} to ipfs-cluster-ctl` })
-    } else {
-      if (isObject(file.api)) delete file.api[name]
-      warnings.push({
-        text: `api.${name} is disabled, ${why}`,
-        fix: 'if you need it, add that section to service.json',
-      })
-    }
-  }
-  return warnings
-}

@@ -31,7 +31,7 @@ async function differences(...configs: [ServiceConfig, ServiceConfig]): Promise<
 
 function joined(offer: Parameters<typeof copySettings>[1], own: Keys = {}): ServiceConfig {
   const file = changed(own)
-  copySettings(file, { ...offer, secret: '' }, { folder: '/conf', env: {} })
+  copySettings(file, { ...offer, secret: '' })
   return read(file)
 }
 
@@ -79,11 +79,9 @@ describe('a token join', () => {
     expect(Object.keys(joined(offer).api)).toEqual(Object.keys(inviter.api))
   })
 
-  it('opens no API that the inviting peer has disabled or keeps on a Unix socket', async () => {
-    const api = { restapi: { http_listen_multiaddress: '/unix/a' }, ipfsproxy: { listen_multiaddress: '/unix/b' } }
-    expect(joined(await offeredSettings(peer({ api }), REDEEM)).api).toEqual({
-      restapi: expect.objectContaining({ http_listen_multiaddress: ['/unix/conf/api-socket'] }),
-    })
+  it("does not copy allow_anonymous, so the new peer's APIs serve no stranger", async () => {
+    const offer = await offeredSettings(peer({ 'cluster.allow_anonymous': true }), REDEEM)
+    expect(joined(offer).cluster.allow_anonymous).toBe(false)
   })
 
   it('takes no protection away from an existing configuration', async () => {
@@ -114,10 +112,10 @@ describe('a token join', () => {
     expect(readFileSync(join(folder, 'service.json.old.0'), 'utf8')).toBe(text)
   })
 
-  it('through an earlier release locks or disables the APIs that may be closed there', () => {
+  it('through an earlier release locks the APIs if that peer has users', () => {
     const settings = { 'cluster.require_credentials': 'false' }
     expect(joined({ settings, hasUsers: true }).cluster.require_credentials).toBe(true)
-    expect(Object.keys(joined({ settings, hasUsers: false }).api)).toEqual(['restapi'])
+    expect(joined({ settings, hasUsers: false }).cluster.require_credentials).toBe(false)
   })
 
   it('locks a peer that cannot get the users: an earlier release, or if they do not fit', async () => {
