@@ -18,8 +18,8 @@ const addPapers = async (api: ClusterApi, options: Partial<AddOptions> = {}): Pr
 }
 
 /** A peer with the account `bob`, and the papers of another owner. Its node is embedded, unless it is like Kubo. */
-async function withPapers({ owner = '', options = {} as Partial<AddOptions>, isKubo = false } = {}) {
-  const ipfs = Object.assign(new FakeIpfs(), { canSearch: !isKubo })
+async function withPapers({ owner = '', options = {} as Partial<AddOptions>, isKubo = false, isSwarm = false } = {}) {
+  const ipfs = Object.assign(new FakeIpfs(), { canSearch: !isKubo }, isSwarm && { ownerOf: async () => undefined })
   const { cluster } = await virtualPeer({ ipfs })
   const bob = await account(cluster, 'bob')
   const root = await addPapers(owner === '' ? cluster : await account(cluster, owner), options)
@@ -91,6 +91,7 @@ describe.each([
   ["an administrator's upload", {}],
   ["another account's upload", { owner: 'alice' }],
   ["another account's backup on Kubo", { owner: 'alice', options: BACKUP, isKubo: true }],
+  ["an administrator's upload in a private swarm of Kubo", { isKubo: true, isSwarm: true }],
 ])('an account does not get %s', (_, given) => {
   it.each(Object.entries(WAYS))('by %s', async (_, take) => {
     const scene = await withPapers(given)

@@ -63,7 +63,7 @@ export const completeConnector = (
 
   mayUnpin: () => !ipfs.keepsPins,
   progressTimeoutMs: () => ipfs.pinTimeoutMs ?? 0,
-  needsSearchMarks: () => Boolean(ipfs.canSearch) || ipfs.access !== undefined,
+  needsSearchMarks: () => Boolean(ipfs.canSearch) || ipfs.access !== undefined || isPrivateSwarm(ipfs),
   announcesRoots: () => ipfs.canProvide === true && ipfs.provide !== undefined,
   refusesStrangers: () => ipfs.refusesStrangers === true,
   accessControl: () => ipfs.access,
@@ -128,3 +128,6 @@ function refuse(action: string, subject: string, method: keyof IpfsConnector): P
   const why = `cannot ${action} ${JSON.stringify(subject)}: the IPFS connector has no method ${method}`
   return Promise.reject(new ClusterError('BAD_REQUEST', { why }))
 }
+
+/** Only a daemon that is shared with its users, as Kubo is, has `ownerOf`. */
+const isPrivateSwarm = (ipfs: IpfsConnector): boolean => ipfs.ownerOf !== undefined && ipfs.refusesStrangers === true

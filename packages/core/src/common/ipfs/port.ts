@@ -47,8 +47,8 @@ interface Settings {
   /** How long a pin may go without a new block (`pin_timeout`). 0 means no limit. */
   progressTimeoutMs(): number
   /**
-   * Whether the node searches only for the pins that `maySearch` allows, or is private and may do so later. Otherwise
-   * new pins get no search mark, and so look like Go's.
+   * Whether the node searches only for the pins that `maySearch` allows, or is private, so that uploads must be told
+   * from pins by CID. Otherwise new pins get no search mark, and so look like Go's.
    */
   needsSearchMarks(): boolean
   /** Whether the peer is to call `provide` for the roots of its pins. */
