@@ -1,6 +1,6 @@
 import type { PinRequest } from '@cluster/interface'
 import { expect, it } from 'vitest'
-import { choiceOf, choicesOf, removalsOf } from '../src/page/selection.ts'
+import { choiceOf, choicesOf, removalsOf, selectionOf } from '../src/page/selection.ts'
 
 const cid = 'bafkqaaa'
 /** A plain pin named "copy", whose CID is also a version of two names. */
@@ -9,6 +9,14 @@ const VERSIONS = ['Work', 'Work-archive'].map((name) => ({ id: name, cid, name, 
 
 it.each(['Work', 'Work-archive'])('unpinning %s leaves the other names of its CID alone', (name) => {
   expect(removalsOf([choiceOf(ROW, name)], VERSIONS)).toEqual([{ type: 'unpin', cid, request: name }])
+})
+
+it('an edit selects a CID that has several names only under the chosen one', () => {
+  const only = { cid: 'other', name: 'notes', names: ['notes'] }
+  expect(selectionOf([choiceOf(ROW, 'Work'), choiceOf(only, 'notes')])).toEqual({
+    cids: ['other'],
+    pins: [{ cid, name: 'Work' }],
+  })
 })
 
 it('unpinning a plain pin leaves the versions with its CID alone', () => {

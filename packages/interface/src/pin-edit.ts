@@ -18,6 +18,8 @@ export type PinSelection =
   | {
       readonly cids?: readonly CidText[] | undefined
       readonly names?: readonly string[] | undefined
+      /** Each selects a CID under one name, and leaves other names with that content alone. */
+      readonly pins?: readonly { readonly cid: CidText; readonly name: string }[] | undefined
       readonly filter?: undefined
     }
   | {
@@ -32,4 +34,5 @@ export type PinSelection =
       }
       readonly cids?: undefined
       readonly names?: undefined
+      readonly pins?: undefined
     }

@@ -71,6 +71,17 @@ describe('an edit', () => {
     expect(await cluster.pinGet(a)).toMatchObject({ name: 'tax', replicationFactorMax: -1 })
   })
 
+  it('of a CID under one name leaves the other names with that content alone', async () => {
+    const { cluster, set, versions } = await start()
+    await set('work', a, b)
+    await set('archive', a)
+    const results = await edit(cluster, { pins: ['archive', ''].map((name) => ({ cid: a, name })) }, ONE)
+    expect(results).toMatchObject([{ change: 'change', error: '' }])
+    expect((await versions()).filter(({ max }) => max === 1)).toMatchObject([{ name: 'archive', cid: a }])
+    const missing = await edit(cluster, { pins: [{ cid: b, name: 'archive' }] }, ONE)
+    expect(missing).toMatchObject([{ change: 'keep', error: expect.stringContaining('none of your pins') }])
+  })
+
   it('neither merges the versions of two names nor changes a site', async () => {
     const { cluster, admin, set } = await start()
     await set('one', a)

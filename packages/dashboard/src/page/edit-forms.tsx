@@ -5,6 +5,7 @@ import { editPins, editVersion } from './pin-actions.ts'
 import { entering, Metadata, PinFields, ReplicationAndExpiry } from './pin-fields.tsx'
 import { pinTexts } from './pin-texts.ts'
 import { type EditableOptions, editIn, NO_VALUES, type PinValues, valuesOf } from './pin-values.ts'
+import type { Choice } from './selection.ts'
 import { texts } from './texts.ts'
 
 const t = pinTexts.edit
@@ -19,14 +20,14 @@ function useEdit(initial: PinValues) {
 
 /** `hasVersions` tells whether the CID is a version of any name. */
 export const EditPin = (props: {
-  cid: string
+  choice: Choice
   options: EditableOptions
   hasVersions: boolean
   onClose: () => void
 }) => {
-  const { cid, options, hasVersions, onClose } = props
+  const { choice, options, hasVersions, onClose } = props
   const { fields, edit } = useEdit(valuesOf(options))
-  const save = async () => (hasVersions ? editVersion({ cid, name: options.name }, edit()) : editPins([cid], edit()))
+  const save = async () => (hasVersions ? editVersion(choice, edit()) : editPins([choice], edit()))
   return (
     <FormDialog title={t.title} action={texts.form.save} run={save} onClose={onClose}>
       <PinFields {...fields} />
@@ -35,7 +36,7 @@ export const EditPin = (props: {
 }
 
 /** The pins of a selection differ, so an empty field changes nothing, and removals have fields of their own. */
-export const EditSelection = ({ cids, onClose }: { cids: readonly string[]; onClose: () => void }) => {
+export const EditSelection = ({ choices, onClose }: { choices: readonly Choice[]; onClose: () => void }) => {
   const { fields, edit } = useEdit({ ...NO_VALUES, replication: 'keep' })
   const save = async (entered: FormData) => {
     const changes = edit()
@@ -43,7 +44,7 @@ export const EditSelection = ({ cids, onClose }: { cids: readonly string[]; onCl
       .split(/\r?\n/)
       .filter(Boolean)
       .map((key) => [key, null] as const)
-    await editPins(cids, {
+    await editPins(choices, {
       ...changes,
       // A stray space must not erase every name.
       name: changes.name || undefined,
@@ -52,7 +53,7 @@ export const EditSelection = ({ cids, onClose }: { cids: readonly string[]; onCl
     })
   }
   return (
-    <FormDialog title={t.titleOf(cids.length)} action={texts.form.save} run={save} onClose={onClose}>
+    <FormDialog title={t.titleOf(choices.length)} action={texts.form.save} run={save} onClose={onClose}>
       <Field name={texts.form.name} hint={t.keepHint}>
         <input value={fields.values.name} onInput={entering(fields.onChange)('name')} autocomplete="off" />
       </Field>

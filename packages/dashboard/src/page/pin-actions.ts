@@ -18,7 +18,7 @@ import { matchingPins, type PinFilter } from './pin-source.ts'
 import { pinTexts } from './pin-texts.ts'
 import { csvOf } from './pins-csv.ts'
 import { saveFile } from './save-file.ts'
-import { type Choice, type Choices, choicesOf, cidsOf, keyOf, removalsOf } from './selection.ts'
+import { type Choice, type Choices, choicesOf, cidsOf, keyOf, removalsOf, selectionOf } from './selection.ts'
 import { longRunningClient, server, serverAs } from './server.ts'
 import { texts } from './texts.ts'
 import { UndoTally } from './undo-tally.ts'
@@ -111,15 +111,15 @@ const showEdited = (steps: readonly RestoredPin[]) =>
   notify({ text: pinTexts.edit.done(countPins(steps.filter(isChange))) })
 
 /** Changes the given options of pins and their versions, as one operation. */
-export async function editPins(cids: readonly string[], edit: PinEdit): Promise<void> {
+export async function editPins(choices: readonly Choice[], edit: PinEdit): Promise<void> {
   if (Object.values(edit).every((value) => value === undefined)) return showEdited([])
-  await applySteps(longRunningClient.editPins({ cids }, edit), showEdited)
+  await applySteps(longRunningClient.editPins(selectionOf(choices), edit), showEdited)
 }
 
 /** A name moves with all of its versions. Otherwise the old name would stand for older content. */
-export async function editVersion({ cid, name: from }: Pick<Pin, 'cid' | 'name'>, { name, ...others }: PinEdit) {
-  if (name === undefined || Object.values(others).some((value) => value !== undefined)) await editPins([cid], others)
-  if (name !== undefined) await applySteps(longRunningClient.editPins({ names: [from] }, { name }), showEdited)
+export async function editVersion(choice: Choice, { name, ...others }: PinEdit) {
+  if (name === undefined || Object.values(others).some((value) => value !== undefined)) await editPins([choice], others)
+  if (name !== undefined) await applySteps(longRunningClient.editPins({ names: [choice.name] }, { name }), showEdited)
 }
 
 function unpinnedText(steps: readonly RestoredPin[]): string {

@@ -220,7 +220,7 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
         )}
         <PinHistory cid={cid} pin={pin} />
       </div>
-      {dialog === 'change' && own && <EditPin cid={cid} {...own} onClose={close} />}
+      {dialog === 'change' && own && <EditPin {...own} onClose={close} />}
       {dialog === 'unpin' && views && own && <UnpinDialog {...views} choice={own.choice} onClose={close} />}
     </>
   )

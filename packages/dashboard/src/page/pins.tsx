@@ -272,7 +272,7 @@ const Selection = ({ selected, filter, hasMore }: { selected: Selected; filter: 
       <button type="button" class="button danger" onClick={() => setConfirming(true)}>
         {t.unpin}
       </button>
-      {isEditing && <EditSelection cids={cidsOf(choices)} onClose={() => setEditing(false)} />}
+      {isEditing && <EditSelection choices={choices} onClose={() => setEditing(false)} />}
       {isConfirming && (
         <FormDialog
           title={t.unpinTitle(size)}

@@ -52,7 +52,7 @@ export const METHOD_OPTIONS = {
   folder: [_, call('isRecursive', 'includesSelf', 'base', 'skipsUnreadable')],
 
   editPins: [
-    keys('cids', 'names', 'filter'),
+    keys('cids', 'names', 'pins', 'filter'),
     keys('name', 'replicationFactorMin', 'replicationFactorMax', 'expireAt', 'metadata', 'origins'),
     DRY_RUN,
   ],

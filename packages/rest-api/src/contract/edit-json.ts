@@ -9,6 +9,11 @@ export function editBody(z: typeof ZOD) {
   return z.strictObject({
     cids: z.array(z.string()).max(100_000).optional(),
     names: z.array(z.string().min(1)).max(1_000).optional(),
+    pins: z
+      .array(z.strictObject({ cid: z.string(), name: z.string() }))
+      .max(100_000)
+      .optional()
+      .describe('each selects a CID under one name only'),
     filter: z
       .strictObject({
         search: z.string().min(1).optional(),
@@ -17,7 +22,7 @@ export function editBody(z: typeof ZOD) {
         before: time.optional(),
       })
       .optional()
-      .describe('in place of `cids` and `names`; an empty object selects all pins'),
+      .describe('in place of `cids`, `names` and `pins`; an empty object selects all pins'),
     set: z.strictObject({
       name: z.string().optional(),
       replication_factor_min: factor,
@@ -33,12 +38,13 @@ const timeJson = (time: UnixNanos | undefined) => (time === undefined ? undefine
 
 /** Unknown keys are passed on, so that the peer refuses them. */
 export const editJson = (
-  { cids, names, filter, ...unknown }: PinSelection,
+  { cids, names, pins, filter, ...unknown }: PinSelection,
   { replicationFactorMin, replicationFactorMax, expireAt, origins, ...others }: PinEdit,
 ): z.input<ReturnType<typeof editBody>> => ({
   ...unknown,
   cids: cids?.slice(),
   names: names?.slice(),
+  pins: pins?.slice(),
   filter: filter && { ...filter, after: timeJson(filter.after), before: timeJson(filter.before) },
   set: {
     replication_factor_min: replicationFactorMin,

@@ -29,19 +29,24 @@ async function parseCids(texts: readonly string[]): Promise<readonly CidText[]> 
   return cids
 }
 
+async function parsePins(pins: readonly { readonly cid: string; readonly name: string }[]) {
+  const cids = await parseCids(pins.map(({ cid }) => cid))
+  return cids.map((cid, i) => ({ cid, name: pins[i]?.name ?? '' }))
+}
+
 /** Handles `POST /bulk/edit`. */
 export async function* editPins(api: CompleteApi, clock: Clock, request: RestRequest) {
   // A peer that cannot edit pins refuses here, before the body is read.
   const apply = api.editPins
   const options = { ...optionsOf(ROUTES.editPins, request.query), signal: request.signal, by: request }
-  const { cids, names, filter, set } = await bodyOf(ROUTES.editPins, request, BODY_LIMIT)
-  if ((filter === undefined) === ((cids ?? names) === undefined))
-    throw badRequest('select the pins either with "cids" and "names", or with "filter"')
+  const { cids, names, pins, filter, set } = await bodyOf(ROUTES.editPins, request, BODY_LIMIT)
+  if ((filter === undefined) === ((cids ?? names ?? pins) === undefined))
+    throw badRequest('select the pins either with "cids", "names" and "pins", or with "filter"')
   if (JSON.stringify([set, filter]).length > OPTIONS_LIMIT)
     throw badRequest(`"set" and "filter" exceed ${OPTIONS_LIMIT} characters`)
   const selection = filter
     ? { filter: { ...filter, after: timeOf(filter.after), before: timeOf(filter.before) } }
-    : { cids: await parseCids(cids ?? []), names }
+    : { cids: await parseCids(cids ?? []), names, pins: pins && (await parsePins(pins)) }
   const { name, metadata, origins } = set
   const edit = {
     name,

@@ -67,15 +67,21 @@ function checkEdit(deps: BulkDeps, edit: PinEdit): void {
     withFactors(deps, withEdit(pinOf(''), edit))
 }
 
+const cidsOf = ({ cids = [], pins = [] }: PinSelection) => [...new Set([...cids, ...pins.map(({ cid }) => cid)])]
+
 /** `missing` returns a failed step for each CID and name that `selects` has not seen. */
-function selectorOf({ cids = [], names = [], filter }: PinSelection) {
+function selectorOf(selection: PinSelection) {
+  const { cids = [], names = [], pins = [], filter } = selection
+  const anyName = new Set(cids)
+  const pairs = new Set(pins.map(({ cid, name }) => `${cid} ${name}`))
+  const hasCid = ({ cid, name }: Pin) => anyName.has(cid) || pairs.has(`${cid} ${name}`)
   const unseen = (texts: readonly string[]) => new Map(texts.map((text) => [text, false]))
-  const seen = { cid: unseen(cids), name: unseen(names) }
+  const seen = { cid: unseen(cidsOf(selection)), name: unseen(names) }
   const fields = ['cid', 'name'] as const
   return {
     selects(pin: Pin): boolean {
       if (filter !== undefined) return matches(filter, pin)
-      const found = fields.filter((field) => seen[field].has(pin[field]))
+      const found = fields.filter((field) => (field === 'cid' ? hasCid(pin) : seen.name.has(pin.name)))
       for (const field of found) seen[field].set(pin[field], true)
       return found.length > 0
     },
@@ -103,12 +109,13 @@ function matches({ search, metadata = {}, after, before }: NonNullable<PinSelect
 /** Yields at least the selected pins of the pinset. */
 async function* candidates(
   { state }: BulkDeps,
-  { cids = [], names = [], filter }: PinSelection,
+  selection: PinSelection,
   options: AbortOptions,
 ): AsyncGenerator<readonly Pin[]> {
+  const { names = [], filter } = selection
   if (filter !== undefined) return yield* state.list(options)
   for (const name of names) yield* state.list({ criteria: { name }, ...options })
-  for (const chunk of chunksOf(cids))
+  for (const chunk of chunksOf(cidsOf(selection)))
     yield (await Promise.all(chunk.map((cid) => state.get(cid)))).filter((pin) => pin !== undefined)
 }
 
