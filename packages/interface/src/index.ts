@@ -232,6 +232,7 @@ export {
   publishedUntil,
   RECORD_KINDS,
   rulesOf,
+  withOwnCid,
   withoutSearchMark,
 } from './pin-kinds.ts'
 export { pinHasName, pinHasText, pinNamesOf, withNamedPins, withoutNamedPins } from './pin-names.ts'

@@ -147,6 +147,13 @@ export function publishedUntil(pin: Marked): number | undefined {
 export const publishedMark = (cid: Pin['cid'], until = Infinity): string =>
   until === Infinity ? cid : `${cid} ${Math.floor(until)}`
 
+/** Puts the CID in the place of `pin-published=true`, which is all that the client of an upload can send. */
+export const withOwnCid = <T extends string | null>(
+  cid: Pin['cid'],
+  asked: Readonly<Record<string, T>>,
+): Readonly<Record<string, T | string>> =>
+  asked[PinKey.published] === 'true' ? { ...asked, [PinKey.published]: cid } : asked
+
 export const isIncompleteVersion = ({ metadata }: Pick<Pin, 'metadata'>): boolean =>
   metadata[PinKey.incomplete] === 'true'
 

@@ -4,7 +4,7 @@
  */
 
 import { higher } from '@cluster/accounts'
-import { type Clock, kindOf, type Pin, PinKey } from '@cluster/interface'
+import { type Clock, kindOf, type Pin, PinKey, pinMarks } from '@cluster/interface'
 import { isPast } from './time.ts'
 
 /** What pins and requests have in common. */
@@ -57,11 +57,11 @@ export const isLasting = (pin: Pin | undefined, clock: Pick<Clock, 'now'>): pin 
 export function mergedPin(existing: Pin, wanted: Pin): Pin {
   const options = mergedWithNewer(existing, wanted)
   // A pin that keeps its name also keeps its place among the pins of that name.
-  const addedAt = options.name === wanted.name ? undefined : existing.metadata[PinKey.addedAt]
+  const place = without(existing, (key) => key !== PinKey.addedAt || options.name === wanted.name)
   return {
     ...wanted,
     ...options,
-    ...(addedAt !== undefined && { metadata: { ...options.metadata, [PinKey.addedAt]: addedAt } }),
+    metadata: { ...options.metadata, ...place },
     expireAt: laterExpiry(existing.expireAt, wanted.expireAt),
   }
 }
@@ -73,7 +73,7 @@ export const mergedWithOlder = (existing: Options, wanted: Options): Options =>
 /** Gives a former pin or request the link that `current` has now, or none. */
 export function withLinkOf<T extends Pick<Pin, 'metadata'>>(current: Pick<Pin, 'metadata'> | undefined, former: T): T {
   const { [PinKey.published]: before, ...metadata } = former.metadata
-  const now = current?.metadata[PinKey.published]
+  const now = current && pinMarks(current).published
   if (now === before) return former
   return { ...former, metadata: now === undefined ? metadata : { ...metadata, [PinKey.published]: now } }
 }

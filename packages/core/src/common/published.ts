@@ -16,10 +16,3 @@ export function keptPublication(
     ? { [PinKey.published]: publishedMark(existing.cid, until) }
     : undefined
 }
-
-/** Puts the CID in the place of `pin-published=true`, which is all that the client of an upload can send. */
-export const withOwnCid = <T extends string | null>(
-  cid: Pin['cid'],
-  asked: Readonly<Record<string, T>>,
-): Readonly<Record<string, T | string>> =>
-  asked[PinKey.published] === 'true' ? { ...asked, [PinKey.published]: cid } : asked

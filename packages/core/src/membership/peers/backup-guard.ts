@@ -10,6 +10,7 @@ import {
   PINSET_BACKUP,
   PinKey,
   PUBLIC_BACKUPS,
+  pinMarks,
 } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
@@ -145,7 +146,7 @@ export class BackupGuard {
     if (await this.#isAccepted()) return false
     if (accountLog !== undefined && (await hasBackupVersions(accountLog.rows, options))) return true
     for await (const pins of pinset.list({ ...options, criteria: { metadata: [[PinKey.savedFrom, PINSET_BACKUP]] } }))
-      if (pins.some(({ metadata }) => metadata[PinKey.savedFrom] === PINSET_BACKUP)) return true
+      if (pins.some((pin) => pinMarks(pin).savedFrom === PINSET_BACKUP)) return true
     return false
   }
 

@@ -12,6 +12,7 @@ import {
   PinType,
   successorOf,
   type WriteOptions,
+  withOwnCid,
 } from '@cluster/interface'
 import { cidToBytes, LIBP2P_KEY } from '@cluster/interface/forms'
 import { isPart } from '@cluster/pinset'
@@ -19,7 +20,7 @@ import { assertWritable } from '../../common/consensus.ts'
 import { logPinned } from '../../common/log-lines.ts'
 import { laterExpiry } from '../../common/merged-options.ts'
 import { asOwnPin, isRequested, ownPin, readPin, requestedError } from '../../common/own-pins.ts'
-import { keptPublication, withOwnCid } from '../../common/published.ts'
+import { keptPublication } from '../../common/published.ts'
 import { assertNoRecord } from '../../common/record-pins.ts'
 import { replicationFault } from '../../common/settings/cluster.ts'
 import { isPast, now } from '../../common/time.ts'

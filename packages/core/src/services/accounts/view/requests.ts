@@ -31,10 +31,10 @@ import {
   type RequestQuery,
   type Scope,
   type WantedPin,
+  withOwnCid,
 } from '@cluster/interface'
 import { logPinned, logUnpinned } from '../../../common/log-lines.ts'
 import { isLasting, mergedPin } from '../../../common/merged-options.ts'
-import { withOwnCid } from '../../../common/published.ts'
 import { decodePing } from '../../../membership/peers/index.ts'
 import { asOperation } from '../../../storage/history/operation.ts'
 import { catchUpIfNew, markedMetadata, type Provenance } from '../../../storage/search/mark.ts'

@@ -9,11 +9,11 @@ import {
   PinType,
   type RestoredPin,
   type WriteOptions,
+  withOwnCid,
 } from '@cluster/interface'
 import { differingKeys } from '@cluster/pinset'
 import { readModifyWrite } from '../../../common/consensus.ts'
 import { ownPin } from '../../../common/own-pins.ts'
-import { withOwnCid } from '../../../common/published.ts'
 import { assertNoRecord } from '../../../common/record-pins.ts'
 import { checkNewLink } from '../../publishing/check.ts'
 import type { WriteDeps } from '../deps.ts'
