@@ -3,6 +3,7 @@ import {
   type ClusterApi,
   nanosOf,
   type PinEdit,
+  PinKey,
   type PinSelection,
   PinType,
   pinOf,
@@ -80,6 +81,15 @@ describe('an edit', () => {
     expect((await versions()).filter(({ max }) => max === 1)).toMatchObject([{ name: 'archive', cid: a }])
     const missing = await edit(cluster, { pins: [{ cid: b, name: 'archive' }] }, ONE)
     expect(missing).toMatchObject([{ change: 'keep', error: expect.stringContaining('none of your pins') }])
+  })
+
+  it('that also allows hidden entries is a share in the history, and its reverse a stop', async () => {
+    const { cluster } = await start()
+    const cid = 'bafkqaaa'
+    await cluster.pin(pinOf(cid))
+    await edit(cluster, { cids: [cid] }, { metadata: { [PinKey.published]: cid, [PinKey.publishHidden]: 'true' } })
+    await edit(cluster, { cids: [cid] }, { metadata: { [PinKey.published]: null, [PinKey.publishHidden]: null } })
+    expect(await cluster.operations()).toMatchObject([{ command: 'unshare' }, { command: 'share' }])
   })
 
   it('neither merges the versions of two names nor changes a site', async () => {

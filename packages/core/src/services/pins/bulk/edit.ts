@@ -49,7 +49,7 @@ export function editPins(
 
 /** The history shows a share and its stop as what they are. */
 function commandOf({ metadata = {}, ...others }: PinEdit): string {
-  const { [PinKey.published]: mark, ...rest } = metadata
+  const { [PinKey.published]: mark, [PinKey.publishHidden]: _, ...rest } = metadata
   if (mark === undefined || Object.values({ ...others, ...rest }).some((value) => value !== undefined)) return 'edit'
   return mark === null ? 'unshare' : 'share'
 }
