@@ -12,7 +12,8 @@ export function hasContentHash(names: readonly string[]): boolean {
   const name = names.at(-1) ?? ''
   if (HASHED_DIRECTORY.test(names.join('/')) || HEX.test(name) || /^chunk-[A-Z2-7]{8}\./.test(name)) return true
   const [, hash = ''] = SHORT.exec(name) ?? []
-  if (!/.[A-Z]/.test(hash)) return false
+  // Five small letters in a row are a word more often than a part of a hash.
+  if (!/.[A-Z]/.test(hash) || /[a-z]{5}/.test(hash)) return false
   // Some hashes look like words, such as DiwrgTda. In Vite's own directory, they are hashes all the same.
   return !WORDS.test(hash) || (names.at(-2) === 'assets' && /[a-z]/.test(hash))
 }

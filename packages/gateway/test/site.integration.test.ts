@@ -142,6 +142,7 @@ describe('after a redeploy', () => {
     ...['config.js', 'passwords.js', 'assets/config.js', 'assets/app-settings.js', 'assets/app-Settings.js'],
     ...['config-20260105.js', 'config-20260105a.js', 'keys-internal.js', 'keys-INTERNAL.js', 'keys-PROD2026.js'],
     ...['userData.js', 'app.apiKeys2.js', 'env-prod-eu1.js', 'jquery-3.7.1.min.js', 'Roboto-SemiBold.woff2'],
+    ...['config-v2Backup.js', 'assets/user-myConfig.js'],
     ...['report-2026.pdf', 'invoice-20260105.pdf', 'IMG_12345678.jpg', 'scan-3f9a1c2b.pdf', 'a.3f9a1c2b.js.map'],
     ...['a.html', 'a.json', 'a', '3f9a1c2b/config.js'],
   ])('%s is gone', async (path) => {
