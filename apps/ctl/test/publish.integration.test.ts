@@ -131,6 +131,15 @@ describe('publish', () => {
     expect(await ctl(`add -r --ignore draft ${folder}`)).toMatchObject({ code: 0, stderr: warning })
   })
 
+  it('publishes nothing if a rule names its argument', async () => {
+    const { state, folder, publish } = await start()
+    expect(await publish(`--name blog --ignore ${folder}`)).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('leave out every argument'),
+    })
+    expect(state.uploads).toEqual([])
+  })
+
   it('suggests a lower --keep at a quota, and has the upload judged by it', async () => {
     const { state, publish } = await start()
     await publish()

@@ -15,7 +15,7 @@ import { expireArgument, requiredArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
 import { pinOptionFlags, waitTimeoutFlag } from '../flags.ts'
 import { noteFollowing } from '../following.ts'
-import { type IgnoreFlags, ignoreRulesOf, readRules } from '../ignore-rules.ts'
+import { type IgnoreFlags, ignoreRulesOf, readRules, withoutIgnored } from '../ignore-rules.ts'
 import { allocationsArgument } from '../peer-arguments.ts'
 import { quoted } from '../pin-names.ts'
 import { type Job, type LocalContent, rulesOf, type Upload } from '../publish/job.ts'
@@ -261,7 +261,7 @@ type SelectionFlags = IgnoreFlags & { hidden: boolean }
 
 function localContent(path: string, flags: SelectionFlags): LocalContent & Pick<SiteFiles, 'notes'> {
   requirePath(path)
-  const { ignores, warnings } = ignoreRulesOf(readRules(flags), [path])
+  const { ignores, warnings } = ignoreRulesOf(withoutIgnored([path], readRules(flags)).rules, [path])
   const files = siteFiles(path, { hidden: flags.hidden, ignores })
   const isFolder = statSync(nativePath(path)).isDirectory()
   return { files, name: basename(resolve(path)), isFolder, notes: [...warnings(), ...files.notes] }

@@ -65,7 +65,11 @@ export async function finishOrdinaryPin(
   if ('files' in content || !content.isPin)
     await waitWithProgress(client, { cid, mode: 'recursive', target: 'pinned', minimum, timeoutMs })
   // The mark also has the peer check stored content, before its URL is given out.
-  if (gateway.isPublishedOnly || 'cid' in content) await startSharing(client, cid, job)
+  if (gateway.isPublishedOnly || 'cid' in content)
+    await startSharing(client, cid, job).catch((err: unknown) => {
+      if ('files' in content) note(`The upload stays pinned, without a link, until you run "pin rm ${cid}".`)
+      throw err
+    })
   if (why !== undefined) {
     note(`This is an ordinary pin with the URL of its CID: ${escapeError(why)}.`)
     note('Each version has another URL, and older versions are not freed: remove them with "pin rm".')
