@@ -220,7 +220,7 @@ describe('the rules of Netlify and Cloudflare Pages', () => {
     ['/dir/* /a 200!\n/en/* /:splat 404', '/en/dir/', '200 a'],
     ['/dir/* 404!\n/get f=:f /:f 200', '/get?f=dir', '404 sorry'],
     ['/dir/* 404!\n/b /dir/index.html 200', '/b', '404 sorry'],
-    ['/ /a.html 200\n/* 404!', '/', '200 a'],
+    ['/b /a.html 200\n/* 404!', '/b', '200 a'],
     ['/404.html 404!\n/* /404.html 404', '/b', '404 sorry'],
     ['/ /en/ 302!\n/en/* /:splat 200', '/en/', '200 home'],
     ['/* /dir/:splat 200!', '/', '200 dir'],
