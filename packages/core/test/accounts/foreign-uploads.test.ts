@@ -3,6 +3,7 @@ import { parseCid } from '@cluster/interface/forms'
 import { CarBufferWriter } from '@ipld/car'
 import { CID } from 'multiformats/cid'
 import { describe, expect, it } from 'vitest'
+import { defaultSettings } from '../../src/node/default-settings.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
 import { addOptions, collect, file, upload } from '../support/uploads.ts'
 import { run, until, virtualPeer } from '../support/virtual-peer.ts'
@@ -144,6 +145,38 @@ it('an account can pin what another owner has pinned by its CID', async () => {
   await run(alice.pin(pinOf(cids[1] ?? '')))
   for (const cid of cids) await run(bob.pin(pinOf(cid)))
   expect(await cidsOf(bob)).toEqual(cids)
+})
+
+describe.each(['', 'alice'])('during the grace period of what %j has removed', (owner) => {
+  async function start() {
+    const ipfs = Object.assign(new FakeIpfs(), { canSearch: true, canSpareRoots: true })
+    const { cluster } = await virtualPeer({ ipfs, settings: { cluster: { ...defaultSettings.cluster, autoGc: true } } })
+    return { cluster, bob: await account(cluster, 'bob'), api: owner === '' ? cluster : await account(cluster, owner) }
+  }
+
+  it('only its owner can pin an upload again', async () => {
+    const { api, bob } = await start()
+    const root = await addPapers(api)
+    await run(api.unpin(root))
+    await expect(run(bob.pin(pinOf(root)))).rejects.toMatchObject(DENIED)
+    await expect(run(api.pin(pinOf(root)))).resolves.toMatchObject({ cid: root })
+  })
+
+  it('another account cannot pin a released version of a backup', async () => {
+    const { cluster, api, bob } = await start()
+    const root = await addPapers(api, { ...BACKUP, keep: 1 })
+    await run(collect(api.add(upload(file('papers/will', 'the new will')), addOptions({ ...BACKUP, keep: 1 }))))
+    await until(() => expect(cluster.pinGet(root)).rejects.toMatchObject({ code: 'PIN_NOT_FOUND' }))
+    await expect(run(bob.pin(pinOf(root)))).rejects.toMatchObject(DENIED)
+  })
+
+  it('another account can pin what was pinned by its CID', async () => {
+    const { api, bob } = await start()
+    const cid = 'QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn'
+    await run(api.pin(pinOf(cid)))
+    await run(api.unpin(cid))
+    await expect(run(bob.pin(pinOf(cid)))).resolves.toMatchObject({ cid })
+  })
 })
 
 it('a plain upload to Kubo stays public', async () => {

@@ -90,6 +90,11 @@ export class GraceRules {
     return period && { ...pinOf(cid), maxDepth: period.maxDepth }
   }
 
+  /** The log index at which a root was removed, for as long as collections spare its content. */
+  removalIndex(cid: CidText): number | undefined {
+    return this.#deps.periods.get(cid)?.index || undefined
+  }
+
   graceIndex(cid: CidText): number | undefined {
     return this.#deps.periods.getPinned(cid)?.index
   }

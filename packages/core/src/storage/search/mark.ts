@@ -36,7 +36,8 @@ export interface Provenance {
 }
 
 /** The cluster sets `auto`, and a user `always`. Both allow a search. */
-const hasOwnMark = (pin: Pick<Pin, 'metadata'>): boolean => ['auto', 'always'].includes(pinMarks(pin).search ?? '')
+export const hasOwnMark = (pin: Pick<Pin, 'metadata'>): boolean =>
+  ['auto', 'always'].includes(pinMarks(pin).search ?? '')
 
 /** Whether an effective pin, or a request behind it, has the mark. */
 export async function isMarked({ consensus }: Pick<MarkDeps, 'consensus'>, pin: Pin): Promise<boolean> {

@@ -3,14 +3,15 @@
  * IPFS would satisfy any request from the stored blocks, so whatever names a root asks here first.
  */
 
-import { queryRequests, targetOf } from '@cluster/accounts'
+import { namesWithHistory, queryRequests, targetOf } from '@cluster/accounts'
 import { plainPath } from '@cluster/connector-kit'
 import { type AbortOptions, ADMIN_ACCOUNT, type CidText, ClusterError, type Pin, pinMarks } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { CID } from 'multiformats/cid'
 import { isOnlyRequested } from '../../../common/own-pins.ts'
 import { RAW, rootOwnersOf } from '../../../common/root-owners.ts'
-import { isMarked } from '../../../storage/search/mark.ts'
+import { formerPin } from '../../../storage/history/entry.ts'
+import { hasOwnMark, isMarked } from '../../../storage/search/mark.ts'
 import type { AccountDeps } from '../deps.ts'
 
 /** The largest page of requests. */
@@ -51,6 +52,27 @@ async function isOpenTo({ deps, name }: Asker, pin: Pin, options: AbortOptions):
   return false
 }
 
+/**
+ * Whether the asker may pin a removed root whose content is still spared, such as last week's version of a backup.
+ * Undefined if the history has no such removal.
+ */
+async function isRemovedOpenTo({ deps, name }: Asker, cid: CidText, options: AbortOptions) {
+  const index = deps.history.grace.removalIndex(cid)
+  if (index === undefined || !deps.ipfs.needsSearchMarks()) return undefined
+  const requestOf = (owner: string) => {
+    const { request } = deps.store.tables.former(owner, index) ?? {}
+    return request?.cid === cid ? request : undefined
+  }
+  if (requestOf(name) !== undefined) return true
+  for await (const owner of namesWithHistory(deps.store.rows, options)) {
+    const request = requestOf(owner)
+    if (request !== undefined) return hasOwnMark(request)
+  }
+  for await (const [entry] of deps.history.entries({ ...options, after: index - 1, through: index }))
+    if (entry !== undefined) return name === ADMIN_ACCOUNT || hasOwnMark(formerPin(entry))
+  return undefined
+}
+
 /** Whether the block of `cid` is the root of another owner's unpublished upload. Administrators may use any content. */
 async function isForeignUpload(asker: Asker, cid: CidText, options: AbortOptions): Promise<boolean> {
   if (asker.has('admin')) return false
@@ -60,7 +82,8 @@ async function isForeignUpload(asker: Asker, cid: CidText, options: AbortOptions
   const open = new Set<number>()
   for (const [text, codec] of new Map(spellings.map(({ pin, codec }) => [pin, codec]))) {
     const pin = await asker.deps.state.get(text)
-    if (pin !== undefined) ((await isOpenTo(asker, pin, options)) ? open : closed).add(codec)
+    const isOpen = await (pin === undefined ? isRemovedOpenTo(asker, text, options) : isOpenTo(asker, pin, options))
+    if (isOpen !== undefined) (isOpen ? open : closed).add(codec)
   }
   // The codec decides what a block links to: whoever has a root's bytes as a raw block has none of its files.
   return closed.size > 0 && !open.has(asked.code)
