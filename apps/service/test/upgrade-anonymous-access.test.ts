@@ -1,7 +1,4 @@
-import { MemoryLogger, NEEDS_LINUX } from '@cluster/testkit'
 import { expect, test } from 'vitest'
-import { loadConfig } from '../src/config/load.ts'
-import { anonymousClients } from '../src/upgrade/anonymous-access.ts'
 import { upgradedPeer } from './upgraded-peer.ts'
 
 const USERS = { 'api.restapi.basic_auth_credentials': { alice: 'secret' } }
@@ -16,19 +13,12 @@ test.each([
   [REST, { CLUSTER_ALLOWANONYMOUS: 'true' }, undefined],
 ])('with %j and %j, upgrade-check says that other machines lose %s', async (settings, env, api) => {
   expect(await upgradedPeer(settings).lines('API', env)).toEqual(
-    api === undefined ? [] : [expect.stringContaining(`other machines need credentials for ${api}. Fix`)],
+    api === undefined ? [] : [expect.stringContaining(`other machines need credentials for ${api}, and`)],
   )
 })
 
-test('upgrade-check tells the operator of a service account that they will be refused', NEEDS_LINUX, async () => {
-  const { folder } = upgradedPeer({})
-  const peer = {
-    ...(await loadConfig({ folder, env: {}, logger: new MemoryLogger() })),
-    folder,
-    self: undefined,
-    env: {},
-  }
-  expect([0, 998, 1_000].map((uid) => anonymousClients(peer, uid)?.level)).toEqual([undefined, 'WARN', undefined])
+test('upgrade-check says that other local users lose an API on loopback', async () => {
+  expect(await upgradedPeer({}).lines('API')).toEqual([expect.stringContaining("only the peer's own user and root")])
 })
 
 test.each([

@@ -47,7 +47,7 @@ function* secretProblems({ cluster, consensus }: ServiceConfig, isGiven: boolean
   if (!isGiven) yield `cluster.secret: is missing: ${secret}. If the cluster has no secret, set it to ""`
   if (cluster.allow_anonymous || (consensus.crdt && !consensus.crdt.trusted_peers.includes('*'))) return
   const trusted = consensus.crdt ? ', or list the peers in consensus.crdt.trusted_peers' : ''
-  yield `cluster.secret: without it, anyone who reaches this peer can administer it: ${secret}${trusted}. If only trusted machines can reach it, set CLUSTER_ALLOWANONYMOUS=true`
+  yield `cluster.secret: without it, anyone who reaches this peer can administer it: ${secret}${trusted}. If only trusted machines can reach it, set CLUSTER_ALLOWANONYMOUS=true, which also opens the APIs that have no users`
 }
 
 /** The check of one value, or none if it is unset or empty. */

@@ -68,7 +68,7 @@ export async function credentialsProblem(config: ServiceConfig, env: Environment
       return undefined
     const origin = credentialsOf(config, env)?.origin
     if (err.code === 'ACCESS_DENIED')
-      return { text: err.message, fix: "run this command as the peer's user, or as root" }
+      return { text: err.message, fix: "run this command as the peer's user or as root, with an API on loopback" }
     if (origin === undefined)
       return { text: 'the peer requires credentials, but this command has none', fix: GIVE_CREDENTIALS }
     const fix = origin.startsWith('api.') ? RELOAD_USERS : GIVE_CREDENTIALS

@@ -1,18 +1,14 @@
 /** Up to 1.3.0, an API without users served everyone, and `*` in its CORS settings meant every website. */
 
-import { statSync } from 'node:fs'
 import { isLoopback } from '@cluster/interface'
 import { type Finding, warn } from '../doctor/finding.ts'
 import { requiresCredentials } from './accounts-marker.ts'
 import type { UpgradedPeer } from './upgraded-peer.ts'
 
-/** Linux gives the IDs below this one to the accounts of services. */
-const FIRST_PERSON_UID = 1_000
-
 const httpApisOf = ({ config: { api } }: UpgradedPeer) =>
   (['restapi', 'pinsvcapi'] as const).flatMap((name) => (api[name] ? [{ name, ...api[name] }] : []))
 
-export function anonymousClients(peer: UpgradedPeer, owner = statSync(peer.folder).uid): Finding | undefined {
+export function anonymousClients(peer: UpgradedPeer): Finding | undefined {
   const { config } = peer
   if (requiresCredentials(config) || config.cluster.allow_anonymous) return undefined
   const open = httpApisOf(peer).filter((api) => api.basic_auth_credentials === null)
@@ -26,12 +22,14 @@ export function anonymousClients(peer: UpgradedPeer, owner = statSync(peer.folde
   const fix =
     'set api.restapi.basic_auth_credentials, which then count for all APIs, and give clients a password. To serve everyone instead, set CLUSTER_ALLOWANONYMOUS=true'
   if (reachable.length > 0)
-    return warn('API', `after the upgrade, other machines need credentials for ${reachable.join(', ')}`, fix)
-  // Nobody logs in as a service, so its operators are probably other users.
-  const isService = process.platform === 'linux' && owner > 0 && owner < FIRST_PERSON_UID
-  if (!isService || !open.some(({ name }) => name === 'restapi')) return undefined
-  const text = `after the upgrade, only uid ${owner} and root can use this peer without credentials`
-  return warn('API', text, `run ipfs-cluster-ctl with sudo, or ${fix}`)
+    return warn(
+      'API',
+      `after the upgrade, other machines need credentials for ${reachable.join(', ')}, and so does this one at any address but loopback`,
+      fix,
+    )
+  if (!open.some(({ name }) => name === 'restapi')) return undefined
+  const text = "after the upgrade, only the peer's own user and root can use it without credentials"
+  return warn('API', text, `if other users or a reverse proxy call it, ${fix}`)
 }
 
 /** `init` has always written `*` with GET alone, which shows nothing about the pages that rely on it. */

@@ -52,13 +52,17 @@ export async function emptyVariables(peer: Peer): Promise<Finding | undefined> {
       ? `${path.join('.')} to "" in ${CONFIG_FILE}`
       : `${variableOf(path)}='${kind === 'list' ? '[]' : '{}'}'`,
   )
-  const cutOff = names.includes('CLUSTER_SECRET')
+  const hadNoSecret = names.includes('CLUSTER_SECRET')
+  const cutOff = hadNoSecret
     ? '. This peer has run without a secret, so with the one in its file it would be cut off from the others'
+    : ''
+  const better = hadNoSecret
+    ? '. Without a secret, the peer may also need CLUSTER_ALLOWANONYMOUS=true, which opens its APIs, so prefer to give all peers one secret'
     : ''
   return fail(
     'variables',
     `an empty variable no longer overrides ${CONFIG_FILE}, which changes the effect of ${names.join(', ')}${cutOff}`,
-    `to keep the settings in use, set ${fixes.join(', and ')}. To change them, remove the empty variables`,
+    `to keep the settings in use, set ${fixes.join(', and ')}. To change them, remove the empty variables${better}`,
   )
 }
 
