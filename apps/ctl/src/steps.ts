@@ -2,6 +2,7 @@ import type { RestoredPin } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { EXIT, SilentExit } from './client-error.ts'
+import { escapeForTerminal } from './format/escape.ts'
 import {
   adviceLines,
   linkLines,
@@ -91,6 +92,16 @@ function beforeSignal(report: () => void): Disposable {
   return { [Symbol.dispose]: stop }
 }
 
+/** Prints each note about a link once. In a dry run, all versions of a name have the same. */
+function notePrinter(isDryRun: boolean): (step: RestoredPin) => void {
+  const printed = new Set<string>()
+  return ({ linkNote, error }) => {
+    if (linkNote === undefined || error !== '' || printed.has(linkNote)) return
+    printed.add(linkNote)
+    process.stderr.write(`${isDryRun ? 'dry run: ' : ''}${escapeForTerminal(linkNote)}\n`)
+  }
+}
+
 /** Another run cannot restore what the history lacks. */
 const isFinal = (err: unknown): boolean => err instanceof RestError && err.code === 'HISTORY_INCOMPLETE'
 
@@ -117,6 +128,7 @@ export async function printSteps(
   { isDryRun, isAccount, listsConflicts, needsAll = false, summary, otherFailures }: StepsOptions,
 ): Promise<void> {
   const tally = new Tally()
+  const printNote = notePrinter(isDryRun)
   const reportIncomplete = () => {
     const hint =
       tally.operation === undefined
@@ -131,6 +143,7 @@ export async function printSteps(
       tally.add(step)
       if (isDryRun || step.error !== '' || (listsConflicts && step.change !== 'add'))
         await out.item(step, ROUTES.restore.answer.codec, restoredText)
+      printNote(step)
     }
   } catch (err) {
     // Warn about an incomplete operation only if the peer has reported at least one step. If it has not, it rejected

@@ -19,6 +19,18 @@ import { temporaryFolder } from './folder.ts'
 
 const A = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 const B = 'QmaRBkAqVsxHs1MnLUBeD7onrWyNnKYctSpBh4mkau5PFg'
+const SITE = 'bafkqabdtnf2gk'
+const VERSION = {
+  account: 'admin',
+  name: 'blog',
+  keep: 3,
+  mode: 'recursive',
+  metadata: {},
+  origins: [],
+  replicationFactorMin: -1,
+  replicationFactorMax: -1,
+  createdAt: 2,
+}
 const lineOf = (cid: string, name: string): string => `{"cid":"${cid}","name":"${name}"}\n`
 const say = () => undefined
 
@@ -80,6 +92,25 @@ it('takes revoked tokens and links from the state that it replaces, and from the
   await restore([account, line({ token }), shared(A), lineOf(B, 'b')])
   expect(await state()).toContain('"revokedAt":2')
   expect((await state()).match(/"pin-published":"\w+"/g)).toEqual([`"pin-published":"${B}"`])
+})
+
+it('keeps a site only if the backup gives it no other version', async () => {
+  const { restore, peer, session } = stoppedPeer()
+  const state = async () => (await Array.fromAsync(storedStateOf(await peer(), session.logger).lines())).join('')
+  const lines = (cid: string, ...pins: object[]) =>
+    [{ request: { ...VERSION, id: (cid === A ? 'a' : 'b').repeat(32), cid }, allocations: [] }, ...pins].map(
+      (value) => `${JSON.stringify(value)}\n`,
+    )
+  const site = {
+    cid: SITE,
+    name: 'site blog',
+    metadata: { 'pin-record': SITE, 'pin-record-kind': 'site', account: 'admin', generation: '0', name: 'blog' },
+  }
+  await restore(lines(A, site))
+  expect(await restore(lines(A))).not.toContain('site blog')
+  expect(await state()).toContain('site blog')
+  expect(await restore(lines(B))).toContain('site blog goes offline')
+  expect(await state()).not.toContain('site blog')
 })
 
 it('an export does not overwrite a backup from before the data was replaced', async () => {

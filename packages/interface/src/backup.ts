@@ -101,6 +101,8 @@ export interface RestoredPin {
   readonly isUnderReplicated?: true
   /** Set by an undo or a restore that has left a share, a site or a takedown as it is, although it differed before. */
   readonly keepsLink?: true
+  /** Tells the user that the step has started a link, or has removed a site that would have served the content. */
+  readonly linkNote?: string
   /**
    * Set by an undo with `checksContent`, unless a peer has the content. `gone`: no peer has all of it. `unknown`: only a
    * peer that cannot be asked may have it. `unchecked`: a peer that may have it does not support the check.

@@ -70,6 +70,15 @@ describe('with one of three peers off, ctl', () => {
     expect(await peer.ctlOk('sites', 'ls', '--all')).not.toContain(cid)
   })
 
+  it('brings back the versions of a removed website, and says how to serve them again', async () => {
+    await peer.ctlOk('pin', 'set', '--wait', 'off', await store('off-page', ['index.html']))
+    await peer.ctlOk('sites', 'add', 'off', '--domain', 'off.example.org')
+    await peer.ctlOk('pin', 'rm', 'off', '--yes')
+    const stderr = expect.stringContaining('run "sites add off --domain off.example.org"')
+    expect(await ctl('undo', 'off')).toMatchObject({ code: 0, stderr })
+    expect(await peer.ctlOk('sites', 'ls')).not.toContain('off.example.org')
+  })
+
   it('serves no secret through "pin set" and "sites add", in either order', async () => {
     const [secret, plain] = [await store('app', ['index.html', 'a/.env']), await store('page', ['index.html'])]
     const refusal = { code: 2, stdout: expect.stringContaining('"a/.env"') }

@@ -135,7 +135,7 @@ async function publish(peer: Peer, name: string, host: string): Promise<void> {
   )
 }
 
-it('an initial peer restored from an old copy stops, and the merge keeps the newer pins, accounts and sites of both sides', async () => {
+it('an initial peer restored from an old copy stops, and the merge keeps the newer pins, accounts and versions of both sides', async () => {
   await using cluster = await TestCluster.create()
   const [moved, added, permanent] = ['a.example.org', 'b.example.org', cidOf('permanent')]
   const tokens = { revoked: '', added: '' }
@@ -167,6 +167,8 @@ it('an initial peer restored from an old copy stops, and the merge keeps the new
   await expectMerged([initial, b, c], pins)
   expect((await admin.allocation(permanent)).expireAt).toBeUndefined()
   expect(await admin.accounts()).toMatchObject([{ name: 'added' }, { name: 'tenant', quota: { pins: 50 } }])
+  expect(await admin.sites()).toHaveLength(1)
+  await admin.setSite({ name: 'apart', host: added })
   expect(await admin.sites()).toMatchObject([
     { host: moved, name: 'new' },
     { host: added, cid: cidOf('apart') },

@@ -36,7 +36,7 @@ standard input ("-"), and verifies it completely first. Missing pins are added. 
 that exists keeps its name and metadata, and gets the later expiry and the higher
 replication. Accounts, tokens and pin requests are restored too. Revoked tokens stay
 revoked. Shares, sites and takedowns stay as they are, except in a new cluster, which
-gets those of the backup.
+gets those of the backup. No version is added to a site.
 
 Pins that are not in the backup are kept, unless --remove is given. On a terminal, the
 command then shows the plan and asks for confirmation. "ipfs-cluster-ctl undo" restores

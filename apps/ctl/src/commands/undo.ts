@@ -21,7 +21,8 @@ export class Undo extends BaseCommand {
   static override description = `
 This command restores the pins of one operation from "ipfs-cluster-ctl history", with
 all their options and shards. It removes nothing: pins that the operation added are kept.
-It leaves shares, sites and takedowns as they are. An expiry that has passed does not return.
+It makes nothing public: it starts no share, and adds no version to a site.
+An expiry that has passed does not return.
 A name or a CID stands for the latest operation that removed or changed that pin.
 
 Garbage collection may have deleted the content since. The command asks the peers, and

@@ -1,6 +1,7 @@
 // biome-ignore-all lint/style/noRestrictedImports: reads backups
 
 import type { Readable, Writable } from 'node:stream'
+import { type BackupLine, parseBackupLine } from '@cluster/accounts'
 import { UsageError } from '@cluster/cli'
 import { decodePinRecord, differencesOf, encodePinRecord, importPins, PinTextReader, pinsOfBackup } from '@cluster/core'
 import {
@@ -53,7 +54,7 @@ export async function runRestore(command: RestoreCommand): Promise<void> {
   await withStoppedPeer(session, say, async (peer) => {
     const carried = new CarriedOver()
     const summary = await during('reading the backup', () => preview(command, peer, backup, carried))
-    output.write(`the backup of ${time} has ${pins} pins${summary.join('\n')}\n`)
+    output.write(`the backup of ${time} has ${pins} pins${[...summary, ...carried.notes()].join('\n')}\n`)
     if (format === BACKUP_FORMAT_WITH_ACCOUNTS || hasAccounts(peer.config)) output.write(`${ACCOUNTS_NOTE}\n`)
     if (isDryRun) return
     const question = 'The pinset (state) of this peer will be replaced. Continue? [y/n]:'
@@ -75,7 +76,8 @@ async function preview(
 ): Promise<readonly string[]> {
   const { session, isDryRun, factors, output } = command
   const wanted = async function* (notes: RestoreNotes) {
-    for await (const read of pinsOfBackup(backup.read(), backup.name)) {
+    const accounts = { parse: parseBackupLine, take: async (lines: readonly BackupLine[]) => carried.see(lines) }
+    for await (const read of pinsOfBackup(backup.read(), backup.name, accounts)) {
       const pins = factors === undefined ? read : read.map((pin) => withFactors(pin, factors))
       notes.count(pins)
       yield pins

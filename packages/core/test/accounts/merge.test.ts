@@ -44,7 +44,7 @@ it('a merge adds missing pins, but brings back neither an expiry nor a removed p
   expect(await merge()).toEqual(steps.slice(2))
 })
 
-it('a merge neither moves a domain back nor changes the version that it serves', async () => {
+it('a merge starts no site, moves no domain back, and adds older versions only once their site is removed', async () => {
   const { kept, other, merge } = await split(async (cluster) => {
     await deploy(cluster, 'old', a)
     await deploy(cluster, 'new', b)
@@ -54,11 +54,11 @@ it('a merge neither moves a domain back nor changes the version that it serves',
   await kept.sites.set({ name: 'new', host })
   for (const cid of [c, d]) await deploy(other, 'new', cid)
   await other.sites.set({ name: 'old' })
+  expect((await merge()).filter((step) => step.includes(`sites rm ${host}`))).toHaveLength(2)
+  expect(await kept.sites.list()).toMatchObject([{ host, name: 'new', cid: b }])
+  await kept.sites.remove({ host })
   await merge()
-  expect(await kept.sites.list()).toMatchObject([
-    { host, name: 'new', cid: b },
-    { subdomain: 'old', cid: a },
-  ])
+  expect(await kept.sites.set({ name: 'new', host })).toMatchObject({ cid: b })
   expect(await cidsOf(kept.viewOf('admin', ALL))).toEqual([a, b, c, d].sort())
 })
 

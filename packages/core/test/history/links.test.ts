@@ -1,5 +1,14 @@
 import { keyOf } from '@cluster/connector-kit'
-import { type ClusterApi, nanosOf, type PinEdit, PinKey, pinOf, type RestoredPin } from '@cluster/interface'
+import {
+  type ClusterApi,
+  nanosOf,
+  PINSET_BACKUP,
+  type PinEdit,
+  PinKey,
+  PUBLIC_BACKUPS,
+  pinOf,
+  type RestoredPin,
+} from '@cluster/interface'
 import { describe, expect, it } from 'vitest'
 import { ALL, account, backupOf, flat, once, ROOT } from '../accounts/support.ts'
 import { cidOf } from '../support/cids.ts'
@@ -12,6 +21,7 @@ const [cid, other] = [`${content}`, cidOf('other')]
 const MINUTE_MS = 60_000
 
 const operationOf = (steps: readonly RestoredPin[]): string => steps.at(-1)?.operation ?? ''
+const notesOf = (steps: readonly RestoredPin[]) => steps.flatMap(({ linkNote }) => linkNote ?? [])
 
 async function start(holder: string) {
   const { cluster, ipfs } = await virtualPeer()
@@ -82,13 +92,25 @@ describe.each(['a pin', 'a request', 'a version'])('%s', (holder) => {
     await lost.share()
     const backup = await backupOf(lost.cluster)
     const { cluster } = await virtualPeer()
-    await cluster.pin(pinOf(other))
     const before = await backupOf(cluster)
-    await flat(cluster.restore(once(backup), ROOT))
+    await cluster.pin(pinOf(PUBLIC_BACKUPS.cid))
+    await cluster.pin(pinOf(other, { metadata: { [PinKey.savedFrom]: PINSET_BACKUP } }))
+    expect(notesOf(await flat(cluster.restore(once(backup), ROOT)))).toEqual([`${cid} is shared again`])
     await until(async () => expect(await cluster.sites.shares?.()).toMatchObject([{ cid }]))
     await flat(cluster.restore(once(before), { ...ROOT, removesOthers: true }))
     expect(await flat(cluster.restore(once(backup), ROOT))).toContainEqual(
       expect.objectContaining({ change: 'add', keepsLink: true }),
+    )
+  })
+
+  it.each(['has pins', 'has had pins'])('does not get its link back in another cluster that %s', async (past) => {
+    const lost = await start(holder)
+    await lost.share()
+    const { cluster } = await virtualPeer()
+    await cluster.pin(pinOf(other))
+    if (past === 'has had pins') await cluster.unpin(other)
+    expect(await flat(cluster.restore(once(await backupOf(lost.cluster)), ROOT))).toContainEqual(
+      expect.objectContaining({ cid, change: 'add', keepsLink: true }),
     )
   })
 
@@ -147,6 +169,68 @@ it('a site stays as it is through an undo and a restore, and returns in a new cl
     expect(steps).toMatchObject([{ change: 'keep', what: 'a site', keepsLink: true }])
   expect(await cluster.sites.list()).toEqual([])
   const next = await virtualPeer()
-  await flat(next.cluster.restore(once(backup), ROOT))
-  expect(await next.cluster.sites.list()).toMatchObject([{ subdomain: 'first' }])
+  expect(notesOf(await flat(next.cluster.restore(once(backup), ROOT)))).toEqual(['site first is back'])
+  await until(async () => expect(await next.cluster.sites.list()).toMatchObject([{ subdomain: 'first', cid }]))
+})
+
+it('takedowns return in another cluster that has pins, as after an interrupted restore, but sites do not', async () => {
+  const lost = await start('a version')
+  await lost.cluster.sites.set({ name: 'first' })
+  await lost.cluster.takedowns.block(`/ipfs/${cidOf('blocked')}`, { reason: 'abuse' })
+  const { cluster, restore } = await start('a version')
+  expect(notesOf(await restore(await backupOf(lost.cluster)))).toHaveLength(1)
+  expect(await cluster.takedowns.list()).toMatchObject([{ reason: 'abuse' }])
+  expect(await cluster.sites.list()).toEqual([])
+})
+
+describe.each(['undo', 'restore', 'merge'])('%s of a version whose name a site has', (how) => {
+  async function removed() {
+    const { cluster, ipfs } = await virtualPeer()
+    const page = leaf('page')
+    const { stored } = new DagIpfs(ipfs)
+    for (const each of [content, page]) stored.set(keyOf(each), blocks.get(`${each}`) as Uint8Array)
+    const view = cluster.viewOf('admin', ALL)
+    // A merge skips what this cluster has removed.
+    const source = how === 'merge' ? await start('a version') : undefined
+    const { id } = await view.requests.set({ cid, name: source ? 'unrelated' : 'first' })
+    await reaches(view, id, 'pinned')
+    const backup = await backupOf(source?.cluster ?? cluster)
+    const operation = operationOf(
+      await flat(cluster.bulk(ReadableStream.from([{ type: 'unpin', cid, request: id } as const]))),
+    )
+    await cluster.sites.set({ name: 'first' })
+    const options = { ...ROOT, merges: how === 'merge', removesOthers: how === 'restore' }
+    return {
+      cluster,
+      publish: async () => reaches(view, (await view.requests.set({ cid: `${page}`, name: 'first' })).id, 'pinned'),
+      versions: async () => (await view.requests.list({})).requests.map((request) => request.cid),
+      bringBack: (isDryRun = false) =>
+        flat(
+          how === 'undo'
+            ? cluster.undo(operation, { isDryRun })
+            : cluster.restore(once(backup), { ...options, isDryRun }),
+        ),
+    }
+  }
+
+  it('fails until the site is removed', async () => {
+    const { cluster, publish, versions, bringBack } = await removed()
+    await publish()
+    expect(await bringBack()).toContainEqual(
+      expect.objectContaining({ cid, code: 'PUBLISH_REFUSED', error: expect.stringContaining('sites rm first') }),
+    )
+    expect(await versions()).toEqual([`${leaf('page')}`])
+    await cluster.sites.remove({ subdomain: 'first' })
+    await bringBack()
+    expect(await versions()).toContain(cid)
+  })
+
+  it('removes a site that has no version, and says so', async () => {
+    const { cluster, versions, bringBack } = await removed()
+    const notes = [expect.stringContaining('sites add first')]
+    expect(notesOf(await bringBack(true))).toEqual(notes)
+    expect(await cluster.sites.list()).toHaveLength(1)
+    expect(notesOf(await bringBack())).toEqual(notes)
+    expect([await versions(), await cluster.sites.list()]).toEqual([[cid], []])
+  })
 })

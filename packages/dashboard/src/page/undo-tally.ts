@@ -14,6 +14,7 @@ export class UndoTally {
   failing = 0
   /** The first error. */
   error = ''
+  readonly #linkNotes = new Set<string>()
   readonly #doubts = new Map<NonNullable<RestoredPin['content']>, { count: number; names: string[] }>()
 
   count(step: RestoredPin): void {
@@ -21,6 +22,7 @@ export class UndoTally {
     this.error ||= error
     if (error !== '') return void this.failing++
     this.changes[change]++
+    if (step.linkNote !== undefined) this.#linkNotes.add(step.linkNote)
     if (content !== undefined) {
       const doubt = this.#doubts.get(content) ?? { count: 0, names: [] }
       if (doubt.count++ < MAX_EXAMPLES) doubt.names.push(step.name || short(step.cid))
@@ -31,10 +33,11 @@ export class UndoTally {
     if (this.examples.length < MAX_EXAMPLES) this.examples.push(step)
   }
 
-  /** Says which content is gone, and which the peers could not confirm. */
+  /** Says which content is gone, which the peers could not confirm, and which sites are removed. */
   get warnings(): readonly string[] {
-    return [...this.#doubts].map(([content, { count, names }]) =>
+    const doubts = [...this.#doubts].map(([content, { count, names }]) =>
       t.content[content](count, t.names(names, count > names.length)),
     )
+    return [...doubts, ...this.#linkNotes]
   }
 }

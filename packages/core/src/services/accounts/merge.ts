@@ -74,7 +74,7 @@ export class AccountMerger {
   }
 
   /**
-   * Dates a version before those that its name already has, so that a site keeps serving the same one. The time must be
+   * Dates a version before those that its name already has, so that the name stands for the same one. The time must be
    * unused, because the state machine would otherwise make the request the account's newest.
    */
   async #reserveTime({ account, name, keep, createdAt }: RequestRecord): Promise<number> {

@@ -23,6 +23,7 @@ import { type AccountSteps, orWithOneReplica, type Step } from '../pins/index.ts
 import type { AccountDeps } from './deps.ts'
 import { place } from './plan.ts'
 import { finishRename, renamedTo, renamedVersion } from './rename.ts'
+import { keepOffSites } from './restored-version.ts'
 import { pinOfRequest } from './shapes.ts'
 import { errorOf } from './store.ts'
 
@@ -171,7 +172,10 @@ export function restoreSteps(deps: AccountDeps, { isAdmin }: { readonly isAdmin:
         ignoresQuota: isAdmin,
         operation,
       }
-      const result = isUnderReplicated ? { isUnderReplicated } : {}
+      const result = {
+        ...(isUnderReplicated && { isUnderReplicated }),
+        ...(await keepOffSites(deps, line.request, options)),
+      }
       if (renamed === undefined) return { commands: [put], result }
       return {
         commands: [put],

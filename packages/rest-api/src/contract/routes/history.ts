@@ -52,6 +52,10 @@ const restoredPin = s.named('RestoredPin', () =>
       s.onlyTrue,
       'an undo or a restore has left a share, a site or a takedown as it is, although it differed before',
     ),
+    linkNote: s.optional(
+      s.nonEmpty(s.string),
+      'says that the step has started a link, or has removed a site that would have served the content',
+    ),
     content: s.optional(
       s.oneOf(['gone', 'unknown', 'unchecked']),
       'set by an undo with `check-content` if no peer has all of the content, if only a peer that cannot be asked may have it, or if a peer that may have it does not support the check',

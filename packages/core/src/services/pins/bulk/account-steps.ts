@@ -12,7 +12,10 @@ export interface StepOptions extends ChangeOptions {
 /** Carries out the steps that are about accounts rather than the administrator's pins. */
 export interface AccountSteps {
   handles(step: Step): boolean
-  /** Changes nothing. `result` corrects what is reported for the step. `followUp` is committed if `commands` succeed. */
+  /**
+   * Changes nothing, except that it may remove a site that serves nothing. `result` corrects what is reported for the
+   * step. `followUp` is committed if `commands` succeed.
+   */
   prepare(
     step: Step,
     options: StepOptions,

@@ -170,9 +170,17 @@ export class BulkOperation implements Disposable {
     await Promise.allSettled(sizes.filter((size) => size !== undefined))
     const tasks: Task[] = []
     for (const [i, step] of steps.entries()) {
-      const { pin, change, what, keepsLink } = step
+      const { pin, change, what, keepsLink, linkNote } = step
       const task: Task = {
-        result: { cid: pin.cid, name: pin.name, change, what, error: '', ...(keepsLink && { keepsLink }) },
+        result: {
+          cid: pin.cid,
+          name: pin.name,
+          change,
+          what,
+          error: '',
+          ...(keepsLink && { keepsLink }),
+          ...(linkNote && { linkNote }),
+        },
       }
       tasks.push(task)
       await this.#attempt(task, () => this.#prepare(task, step, sizes[i]))

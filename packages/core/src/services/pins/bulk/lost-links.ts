@@ -4,7 +4,16 @@
  */
 
 import { scanHistory } from '@cluster/accounts'
-import { type AbortOptions, type BackupTrailer, kindOf, pinMarks, rulesOf } from '@cluster/interface'
+import {
+  type AbortOptions,
+  type BackupTrailer,
+  kindOf,
+  PINSET_BACKUP,
+  type Pin,
+  PUBLIC_BACKUPS,
+  pinMarks,
+  rulesOf,
+} from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
 import { withLinkOf } from '../../../common/merged-options.ts'
 import { formerPins } from '../../../storage/history/queries.ts'
@@ -41,26 +50,42 @@ export interface LinkSource {
   readonly merges: boolean
 }
 
-/** Moves the waiting steps to the plan. They keep their links only if this cluster cannot have stopped those. */
+/** A new cluster may have pinned its own scheduled backup, and may need `public-backups allow` before a restore. */
+export const showsUse = (pin: Pin): boolean =>
+  pin.cid !== PUBLIC_BACKUPS.cid && pinMarks(pin).savedFrom !== PINSET_BACKUP
+
+const started = (step: Step): Step => ({
+  ...step,
+  linkNote: rulesOf(step.pin).managed ? `${step.pin.name} is back` : `${step.pin.cid} is shared again`,
+})
+
+/**
+ * Moves the waiting steps to the plan. Shares and sites return only in a cluster that has never been used. Another ID
+ * does not show that, since `state restore` and `state recover` change it. A takedown makes nothing public, so it also
+ * returns in a used cluster, such as one whose first restore was interrupted.
+ */
 export async function planLinks(deps: BulkDeps, plan: Plan, source: LinkSource, options: AbortOptions): Promise<void> {
   const { waiting, trailer, wasEmpty, merges } = source
   const { cluster } = deps.consensus.status()
   // Crdt clusters, and those that Go peers have started, have no ID.
-  const isNew = trailer?.cluster || cluster ? trailer?.cluster !== cluster : wasEmpty
+  const isOwnBackup = Boolean(cluster) && trailer?.cluster === cluster
   let changed: CidSet | undefined
   for (const phase of PHASES)
     for await (const steps of waiting.steps(phase, options)) {
-      if (isNew) changed ??= await cidsInHistory(deps, options)
+      if (!isOwnBackup) changed ??= await cidsInHistory(deps, options)
       const returns = ({ pin }: Step) =>
-        changed?.has(pin.cid) === false || (merges && ['takedown', 'denylist'].includes(kindOf(pin)))
-      await plan.add(steps.map((step) => (returns(step) ? step : withoutLink(step))))
+        ['takedown', 'denylist'].includes(kindOf(pin))
+          ? merges || changed?.has(pin.cid) === false
+          : wasEmpty && changed?.size === 0
+      await plan.add(steps.map((step) => (returns(step) ? started(step) : withoutLink(step))))
     }
 }
 
 async function cidsInHistory(deps: BulkDeps, { signal }: AbortOptions): Promise<CidSet> {
   const options = signal ? { signal } : {}
   const cids = new CidSet()
-  for await (const entries of formerPins(deps, options)) for (const { pin } of entries) cids.add(pin.cid)
+  for await (const entries of formerPins(deps, options))
+    for (const { pin } of entries) if (showsUse(pin)) cids.add(pin.cid)
   const rows = deps.consensus.accountLog?.rows
   for await (const chunk of rows ? scanHistory(rows, {}, options) : [])
     for (const { former } of chunk) if (former.request !== undefined) cids.add(former.request.cid)

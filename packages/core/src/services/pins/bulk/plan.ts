@@ -5,6 +5,7 @@ import {
   type CidText,
   ClusterError,
   errorText,
+  kindOf,
   type Pin,
   type PinEdit,
   PinType,
@@ -30,6 +31,7 @@ export interface Step {
   /** For an undo: the pin is back already, so it is reported only if its content is not. */
   readonly isRestored?: true
   readonly keepsLink?: true
+  readonly linkNote?: string
   /** Why the client's line is invalid. */
   readonly error?: string | undefined
   /** Set for an account, a token or a request. `pin` then only has the CID and name to report. */
@@ -47,7 +49,7 @@ export interface Step {
 /**
  * The phases of a plan, in execution order. The root of sharded content is pinned after its `parts` (shards and cluster
  * DAG nodes), so the root never exists without them. Removing sharded content is slow, so each root is reported on its
- * own.
+ * own. Sites follow their versions, because a restore adds no version to a site.
  */
 export const PHASES = [
   'accounts',
@@ -55,6 +57,7 @@ export const PHASES = [
   'parts',
   'pins',
   'requests',
+  'sites',
   'kept',
   'removals',
   'sharded removals',
@@ -81,6 +84,7 @@ function phaseOf({ change, pin, account }: Step): Phase {
   if (change === 'keep') return 'kept'
   if (change === 'remove') return pin.type === PinType.meta ? 'sharded removals' : 'removals'
   if (account !== undefined) return account.phase ?? 'requests'
+  if (kindOf(pin) === 'site') return 'sites'
   return isPart(pin) ? 'parts' : 'pins'
 }
 

@@ -27,7 +27,7 @@ import type { BulkDeps } from '../deps.ts'
 import type { AccountRestore } from './account-steps.ts'
 import { applyBulkChange } from './apply.ts'
 import { asRestored, stepsKeepingLinks, stepsToRestore } from './former-pin.ts'
-import { addsLink, planLinks } from './lost-links.ts'
+import { addsLink, planLinks, showsUse } from './lost-links.ts'
 import { pinMerger } from './merge.ts'
 import { Plan, type Step } from './plan.ts'
 
@@ -97,8 +97,9 @@ async function planRestore(
   }
   async function* stored(): AsyncGenerator<readonly Pin[]> {
     for await (const records of view.records(options.signal && { signal: options.signal })) {
-      wasEmpty &&= records.length === 0
-      yield ownPins(records.map((record) => decodePinRecord(record)))
+      const pins = records.map((record) => decodePinRecord(record))
+      wasEmpty &&= !pins.some(showsUse)
+      yield ownPins(pins)
     }
   }
   async function* wanted(): AsyncGenerator<readonly Pin[]> {
