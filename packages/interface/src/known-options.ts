@@ -64,6 +64,7 @@ const RESULT_KEYS: Keys<SizedPin> & Keys<GlobalPinInfo> & Keys<AddedOutput> = {
   bytes: true,
   existed: true,
   kept: true,
+  keptName: true,
   version: true,
   singleCopy: true,
 }

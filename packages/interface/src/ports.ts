@@ -617,6 +617,8 @@ export interface AddedOutput {
   existed?: true
   /** Set on the last output if the root had a pin, which has kept options that differ from those of the upload. */
   kept?: string
+  /** With `kept`, if the name of the upload has not taken effect: the name that the pin has. */
+  keptName?: string
   /** With `keep`, set on the last output: the ID of the version's pin request, whose status tells when it is replicated. */
   version?: string
 }

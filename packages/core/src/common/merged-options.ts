@@ -4,7 +4,16 @@
  */
 
 import { higher } from '@cluster/accounts'
-import { type Clock, kindOf, type Pin, PinKey, pinMarks } from '@cluster/interface'
+import {
+  type Clock,
+  kindOf,
+  millisOf,
+  type Pin,
+  PinKey,
+  pinMarks,
+  publishedMark,
+  publishedUntil,
+} from '@cluster/interface'
 import { isPast } from './time.ts'
 
 /** What pins and requests have in common. */
@@ -58,22 +67,48 @@ export function mergedPin(existing: Pin, wanted: Pin): Pin {
   const options = mergedWithNewer(existing, wanted)
   // A pin that keeps its name also keeps its place among the pins of that name.
   const place = without(existing, (key) => key !== PinKey.addedAt || options.name === wanted.name)
-  return {
+  const pin = {
     ...wanted,
     ...options,
     metadata: { ...options.metadata, ...place },
     expireAt: laterExpiry(existing.expireAt, wanted.expireAt),
   }
+  return pinMarks(wanted).published === undefined ? withLinkEndOf(existing, pin) : pin
+}
+
+/** Whether writing `pin` as it is would take the name, life or replicas of `existing`. */
+export function takesFrom(existing: Pin, pin: Pin): boolean {
+  const merged = mergedPin(existing, pin)
+  return (['name', 'expireAt', 'replicationFactorMin', 'replicationFactorMax'] as const).some(
+    (key) => merged[key] !== pin[key],
+  )
+}
+
+/** A pin has `expireAt`, and a request `expiresAt`. */
+type Expiring = Pick<Pin, 'metadata'> & { expireAt?: bigint | undefined; expiresAt?: number | undefined }
+type Marked = Expiring & Pick<Pin, 'cid'>
+
+const endOf = ({ expireAt, expiresAt = Infinity }: Expiring): number =>
+  expireAt === undefined ? expiresAt : millisOf(expireAt)
+
+/** A link ends with its pin or request. If `merged` outlives `existing`, its link still ends when it would have. */
+export function withLinkEndOf<T extends Marked>(existing: Expiring, merged: T): T {
+  const end = endOf(existing)
+  if (Math.min(endOf(merged), publishedUntil(merged) ?? 0) <= end) return merged
+  return { ...merged, metadata: { ...merged.metadata, [PinKey.published]: publishedMark(merged.cid, end) } }
 }
 
 /** For the options in a backup. */
 export const mergedWithOlder = (existing: Options, wanted: Options): Options =>
   merged(existing, wanted, { ...without(wanted, (key) => MARKS_OF_A_WRITE.includes(key)), ...existing.metadata })
 
-/** Gives a former pin or request the link that `current` has now, or none. */
-export function withLinkOf<T extends Pick<Pin, 'metadata'>>(current: Pick<Pin, 'metadata'> | undefined, former: T): T {
+/** Gives a former pin or request the link that `current` has now, with its end, or none. */
+export function withLinkOf<T extends Marked>(current: Expiring | undefined, former: T): T {
   const { [PinKey.published]: before, ...metadata } = former.metadata
   const now = current && pinMarks(current).published
-  if (now === before) return former
-  return { ...former, metadata: now === undefined ? metadata : { ...metadata, [PinKey.published]: now } }
+  if (current === undefined || now === undefined) return before === undefined ? former : { ...former, metadata }
+  return withLinkEndOf(
+    current,
+    now === before ? former : { ...former, metadata: { ...metadata, [PinKey.published]: now } },
+  )
 }

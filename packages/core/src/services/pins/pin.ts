@@ -49,7 +49,7 @@ export async function pinCid(deps: WriteDeps, request: Pin, options: ChangeOptio
  * Returns the options for writing a pin. The undo history derives the details of an untagged write from the pin. So
  * the write is tagged as an operation only if it has a user name, or if the pin's timestamp may not be its time.
  */
-const asPinOperation = (deps: WriteDeps, options: ChangeOptions): WriteOptions =>
+export const asPinOperation = (deps: WriteDeps, options: ChangeOptions): WriteOptions =>
   options.by?.user === undefined && !options.keepsTimestamp ? options : asOperation(deps, 'pin', options)
 
 export interface PlanOptions extends ChangeOptions, Provenance {

@@ -13,14 +13,13 @@ import {
 import type { ChangeFeed } from '@cluster/pinset'
 import { mayBeTopOnly } from '../../common/cluster-dag.ts'
 import { untilKnown } from '../../common/first-sync.ts'
-import { isLasting, mergedPin } from '../../common/merged-options.ts'
 import { listWithVersions, showAllNames, showNames } from '../../common/named-pins.ts'
-import { ownPin } from '../../common/own-pins.ts'
 import type { Provenance } from '../../storage/search/mark.ts'
 import { pathSearch } from '../../storage/search/policy.ts'
 import { conditionAskedBy, type StatusService } from '../status/index.ts'
 import type { BulkDeps, ExpiryDeps } from './deps.ts'
 import { unpinExpired } from './expiry/expiry.ts'
+import { Merges } from './merge.ts'
 import { pinCid, planPin, withFactors } from './pin.ts'
 import { replacePin } from './replacement.ts'
 import { pinAllNodes } from './shards/dag-nodes.ts'
@@ -36,9 +35,11 @@ export type PinsDeps = ExpiryDeps &
 /** Reads and changes the pinset. Bulk changes (`bulk/`) and reallocations (`Placement`) bypass it. */
 export class PinService {
   readonly #deps: PinsDeps
+  readonly #merges: Merges
 
   constructor(deps: PinsDeps) {
     this.#deps = deps
+    this.#merges = new Merges(deps)
   }
 
   async get(cid: CidText): Promise<SizedPin> {
@@ -78,11 +79,8 @@ export class PinService {
   }
 
   async pin(pin: Pin, options?: ChangeOptions & Provenance): Promise<Pin> {
-    const deps = this.#deps
-    const existing = options?.merges ? await ownPin(deps.state, pin.cid) : undefined
-    if (!isLasting(existing, deps.clock)) return pinCid(deps, deps.placement.asRequested(pin), options)
-    const merged = mergedPin(existing, withFactors(deps, pin))
-    return pinCid(deps, merged, { ...options, keepsTimestamp: merged.name !== pin.name })
+    if (options?.merges) return this.#merges.pin(pin, options)
+    return pinCid(this.#deps, this.#deps.placement.asRequested(pin), options)
   }
 
   /** Returns the pin that `pin` would write. */

@@ -3,7 +3,7 @@ import { type AddedOutput, type AddOptions, type AddSource, ClusterError, PinTyp
 import { settle } from '@cluster/testkit'
 import { CarWriter } from '@ipld/car'
 import { CID } from 'multiformats/cid'
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { linkNodes } from '../../../src/services/content/adder/sharding.ts'
 import { addOptions, collect, file, pieces, upload } from '../../support/uploads.ts'
 import { PEERS, World } from '../../support/world.ts'
@@ -323,11 +323,7 @@ describe('failures of an add', () => {
 
   it('fails if its only peer is forcibly removed while the pin is being written', async () => {
     const { consensus } = world.first.deps
-    const logPin = consensus.logPin.bind(consensus)
-    vi.spyOn(consensus, 'logPin').mockImplementationOnce(async (...args) => {
-      await consensus.peers.remove(PEERS[2], {})
-      return logPin(...args)
-    })
+    world.beforeRetry = () => consensus.peers.remove(PEERS[2], {})
     await expect(add({ ...factors(1), userAllocations: [PEERS[2]] }, hello())).rejects.toThrow('has left the cluster')
   })
 

@@ -1,23 +1,39 @@
-import { type AddOptions, type ClusterApi, nanosOf, PinKey, PinType, pinOf } from '@cluster/interface'
+import {
+  type AddOptions,
+  type ClusterApi,
+  millisOf,
+  nanosOf,
+  PinKey,
+  PinType,
+  pinOf,
+  publishedUntil,
+} from '@cluster/interface'
 import { describe, expect, it } from 'vitest'
-import { ALL, account, flat, ROOT } from '../../accounts/support.ts'
+import { ALL, account, backupOf, flat, once, ROOT } from '../../accounts/support.ts'
 import { addOptions, collect, file, upload } from '../../support/uploads.ts'
 import { now, pass, run, virtualPeer } from '../../support/virtual-peer.ts'
 
 const HOUR_MS = 3_600_000
 const inHours = (hours: number) => nanosOf(Math.ceil(now() / 1_000) * 1_000 + hours * HOUR_MS)
 const upTo = (max: number) => ({ replicationFactorMin: 1, replicationFactorMax: max })
+const fixedFor = (kind: string) => ({
+  ...(kind.includes('version') && { keep: 3 }),
+  ...(kind.includes('sharded') && { shard: true }),
+})
 
 async function start(kind: string) {
   const { cluster } = await virtualPeer()
   const alice = kind.includes('account') ? await account(cluster, 'alice') : undefined
   const api: ClusterApi = alice ?? cluster
-  const fixed = { ...(kind.includes('version') && { keep: 3 }), ...(kind.includes('sharded') && { shard: true }) }
   const add = async (options: Partial<AddOptions>, text = 'report') => {
     const outputs = await run(
-      collect(api.add(upload(file('a', text)), addOptions({ name: 'first', ...fixed, ...options }))),
+      collect(api.add(upload(file('a', text)), addOptions({ name: 'first', ...fixedFor(kind), ...options }))),
     )
-    return { cid: outputs.find(({ name }) => name === 'a')?.cid ?? '', kept: outputs.at(-1)?.kept }
+    return {
+      cid: outputs.find(({ name }) => name === 'a')?.cid ?? '',
+      kept: outputs.at(-1)?.kept,
+      last: outputs.at(-1),
+    }
   }
   const view = alice ?? (kind.includes('version') ? cluster.viewOf('admin', ALL) : cluster)
   return { cluster, api, add, get: (cid: string) => view.pinGet(cid) }
@@ -50,6 +66,29 @@ describe.each(['a pin', 'a sharded pin', "an account's pin", 'a version', "an ac
     await add({})
     expect((await get(cid)).metadata[PinKey.published]).toBe(cid)
   })
+
+  it('does not pass a longer life on to its link, unless the upload publishes it', async () => {
+    const { add, get } = await start(kind)
+    const [expireAt, metadata] = [inHours(1), { [PinKey.published]: 'true' }]
+    const { cid } = await add({ expireAt, metadata })
+    await add({ expireAt: inHours(2) })
+    await add({})
+    const pin = await get(cid)
+    expect([pin.expireAt, publishedUntil(pin)]).toEqual([undefined, millisOf(expireAt)])
+    await add({ metadata })
+    expect(publishedUntil(await get(cid))).toBe(Infinity)
+  })
+
+  it('does not pass the longer life that a restore gives it on to its link', async () => {
+    const { cluster, api, add, get } = await start(kind)
+    const { cid } = await add({})
+    const backup = await run(backupOf(cluster))
+    const expireAt = inHours(1)
+    await run(flat(api.editPins?.({ cids: [cid] }, { expireAt, metadata: { [PinKey.published]: cid } })))
+    await run(flat(cluster.restore(once(backup), ROOT)))
+    const pin = await get(cid)
+    expect([pin.expireAt, publishedUntil(pin)]).toEqual([undefined, millisOf(expireAt)])
+  })
 })
 
 it.each(['a pin', 'a sharded pin', "an account's pin"])(
@@ -59,10 +98,42 @@ it.each(['a pin', 'a sharded pin', "an account's pin"])(
     const { cid } = await add({})
     const newer = await add({}, 'newer')
     await pass(5_000)
-    expect((await add({ name: 'copy' })).kept).toContain('its name "first", not "copy"')
+    expect((await add({ name: 'copy' })).last).toMatchObject({
+      kept: expect.stringContaining('its name "first", not "copy"'),
+      keptName: 'first',
+    })
     expect([(await get(cid)).name, (await api.resolveName?.('first'))?.cid]).toEqual(['first', newer.cid])
     await add({})
     expect((await api.resolveName?.('first'))?.cid).toBe(cid)
+  },
+)
+
+it.each([0, 1])('a sharded pin loses nothing to a concurrent upload (order %i)', async (order) => {
+  const { api, get } = await start('a sharded pin')
+  const both = [upTo(2), { ...upTo(1), expireAt: inHours(1) }]
+  const adding = (order ? both.toReversed() : both).map((options) =>
+    collect(api.add(upload(file('a', 'report')), addOptions({ name: 'first', shard: true, ...options }))),
+  )
+  const cid = (await run(Promise.all(adding))).flat().find(({ name }) => name === 'a')?.cid ?? ''
+  expect(await get(cid)).toMatchObject({ ...upTo(2), expireAt: undefined })
+})
+
+it.each(['a pin', "an account's pin", 'a version', "an account's version"])(
+  '%s takes many uploads of its content at once',
+  async (kind) => {
+    const { api, get } = await start(kind)
+    // A hundred conditional writes that only retried would not finish in time.
+    const keys = Array.from({ length: kind === 'a pin' ? 100 : 20 }, (_, i) => `key${i}`)
+    const adding = keys.map((key) =>
+      collect(
+        api.add(
+          upload(file('a', 'report')),
+          addOptions({ name: 'first', ...fixedFor(kind), metadata: { [key]: 'x' } }),
+        ),
+      ),
+    )
+    const cid = (await run(Promise.all(adding)))[0]?.[0]?.cid ?? ''
+    expect(Object.keys((await get(cid)).metadata)).toEqual(expect.arrayContaining(keys))
   },
 )
 

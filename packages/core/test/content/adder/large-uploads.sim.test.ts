@@ -52,14 +52,21 @@ const add = (dag: Dag, options: Partial<AddOptions> = {}) =>
 /** Which nodes have a DAG after a collection of their own, at the moment at which its pin is written. */
 function holdersAtCommit(dag: Dag, through = world.first): boolean[] {
   const seen: boolean[] = []
-  const { consensus } = through.deps
-  const logPin = consensus.logPin.bind(consensus)
-  vi.spyOn(consensus, 'logPin').mockImplementationOnce((...args) => {
+  const writes = writesOf(through)
+  const logPin = writes.logPin.bind(writes)
+  vi.spyOn(writes, 'logPin').mockImplementationOnce((...args) => {
     for (const node of nodes) node.collect()
     seen.push(...nodes.map((node) => node.has(dag.root)))
     return logPin(...args)
   })
   return seen
+}
+
+/** What writes the pin of an upload. */
+function writesOf({ deps }: World['first']) {
+  const writes = deps.consensus.conditionalWrites
+  if (writes === undefined) throw new Error('expected conditional writes')
+  return writes
 }
 
 interface Attempt {
@@ -156,7 +163,7 @@ describe('a large upload', () => {
   })
 
   it('keeps nothing if it fails, since it cannot be resumed', async () => {
-    vi.spyOn(world.first.deps.consensus, 'logPin').mockRejectedValueOnce(new Error('no commit'))
+    vi.spyOn(writesOf(world.first), 'logPin').mockRejectedValueOnce(new Error('no commit'))
     await expect(add(big)).rejects.toThrow('no commit')
     await settle()
     expect(nodes.map(({ fake }) => fake.pinned.size)).toEqual([0, 0, 0])
@@ -168,7 +175,7 @@ describe('a large upload', () => {
     const { blockPut } = ipfs
     vi.spyOn(ipfs, 'blockPut').mockImplementationOnce(blockPut).mockRejectedValue(full)
     const pins: number[] = []
-    vi.spyOn(world.first.deps.consensus, 'logPin').mockImplementationOnce(async () => void pins.push(ipfs.pinned.size))
+    vi.spyOn(writesOf(world.first), 'logPin').mockImplementationOnce(async () => void pins.push(ipfs.pinned.size))
     disconnect()
     await add(big)
     expect(pins).toEqual([0])
@@ -178,9 +185,9 @@ describe('a large upload', () => {
     ['succeeds if its lease is renewed', false, /^added$/],
     ['fails if its only replica was given up', true, /has not confirmed that it has kept the blocks/],
   ])('%s while the pin is being written, as does a small one', async (_, isCutOff, outcome) => {
-    const { consensus } = world.first.deps
-    const logPin = consensus.logPin.bind(consensus)
-    vi.spyOn(consensus, 'logPin').mockImplementation(async (...args) => {
+    const writes = writesOf(world.first)
+    const logPin = writes.logPin.bind(writes)
+    vi.spyOn(writes, 'logPin').mockImplementation(async (...args) => {
       using renewals = vi.spyOn(world.peer(1).local, 'storeBatch')
       if (isCutOff) renewals.mockRejectedValue(new Error('lost'))
       await new Promise<void>((resolve) => world.clock.schedule(61_000, resolve))
@@ -244,9 +251,9 @@ describe('a destination that stops during an upload', () => {
   })
 
   it('does not fail the upload if it has stored all blocks, and stops while the pin is being written', async () => {
-    const { consensus } = world.first.deps
-    const logPin = consensus.logPin.bind(consensus)
-    vi.spyOn(consensus, 'logPin').mockImplementationOnce((...args) => {
+    const writes = writesOf(world.first)
+    const logPin = writes.logPin.bind(writes)
+    vi.spyOn(writes, 'logPin').mockImplementationOnce((...args) => {
       world.crash(1)
       return logPin(...args)
     })

@@ -1,5 +1,7 @@
+import { isDeepStrictEqual } from 'node:util'
 import {
   type Command,
+  ifUnchanged,
   isHolding,
   isListed,
   queryRequests,
@@ -17,6 +19,7 @@ import {
   type CidText,
   ClusterError,
   inheritedFactors,
+  isClusterError,
   type MultiaddrText,
   type PeerId,
   type Pin,
@@ -215,15 +218,63 @@ export class AccountRequests implements RequestApi {
     return this.#plan(plainId(this.name, wanted), wanted, this.has('unpin') ? 'update' : 'extend', options)
   }
 
-  /** `guarded` adds a precondition to a command. */
-  async commit(
-    put: Put,
+  async commit(put: Put, options: ChangeOptions): Promise<StoredRequest> {
+    const before = this.#listed(put.request.id)
+    const { request } = await this.deps.store.commit(put, options, unmarkOthers(this.deps, put))
+    return this.#committed(put, before, request, options)
+  }
+
+  /** Writes the request that `planPlain` plans. `sized` is what an upload knows of its content. */
+  mergePlain(wanted: Pin, options: PlanOptions, sized: Pick<RequestRecord, 'size' | 'isSizeFinal'> = {}) {
+    const plan = async () => {
+      const put = await this.planPlain(wanted, options)
+      return { ...put, request: { ...put.request, ...sized } }
+    }
+    return this.merge({ id: plainId(this.name, wanted), name: wanted.name }, plan, options)
+  }
+
+  /**
+   * Commits what `plan` makes of the request `id`, for a write that asks for `name`. Plans again if another write of
+   * that request comes first. `merged` is set if the request existed. `guarded` adds a precondition to a command.
+   */
+  async merge(
+    { id, name }: Pick<RequestRecord, 'id' | 'name'>,
+    plan: () => Promise<Put>,
     options: ChangeOptions,
-    guarded = (command: Command): Command => command,
+    guarded = (command: Command) => command,
+  ) {
+    const { store, policy, clock } = this.deps
+    const stored = () => store.tables.request(this.name, id)
+    for (;;) {
+      const seen = stored()
+      const put = await plan()
+      // The request of an upload token meets no other.
+      const isOwn = put.request.id !== id
+      const before = this.#listed(put.request.id)
+      // `create` leaves a request that exists as it is, and then has no `isRecorded` in its outcome.
+      const command =
+        isOwn || seen === undefined ? { ...put, how: 'create' as const } : ifUnchanged(seen, put, { ignoresTime: true })
+      const outcome = await store
+        .commit(guarded(command), options, unmarkOthers(this.deps, put).map(guarded))
+        .catch(async (err: unknown) => {
+          if (!isClusterError(err, 'BAD_REQUEST')) throw err
+          await policy.catchUp(options)
+          if (isDeepStrictEqual(stored(), seen)) throw err
+        })
+      if (outcome === undefined || (!isOwn && seen === undefined && outcome.isRecorded === undefined)) continue
+      const hasMet = !isOwn && seen !== undefined && seen.state === undefined && isLasting(pinOfRequest(seen), clock)
+      const keepsTimestamp = put.request.name !== name
+      const request = await this.#committed(put, before, outcome.request, { ...options, keepsTimestamp })
+      return { request, merged: hasMet ? pinOfRequest(request) : undefined }
+    }
+  }
+
+  async #committed(
+    put: Put,
+    before: StoredRequest | undefined,
+    request: StoredRequest | undefined,
+    options: ChangeOptions,
   ): Promise<StoredRequest> {
-    // Setting a version again is a rollback, which the user has asked for.
-    const before = put.request.keep === undefined ? this.#listed(put.request.id) : undefined
-    const { request } = await this.deps.store.commit(guarded(put), options, unmarkOthers(this.deps, put).map(guarded))
     if (request === undefined) throw new ClusterError('INTERNAL', { why: 'a request was committed without a result' })
     // The leader may have added a marked version while `put` was on its way. It adds none after `put`.
     const late = unmarkOthers(this.deps, put)
@@ -231,6 +282,7 @@ export class AccountRequests implements RequestApi {
       await this.deps.store.commitAll(late, options)
     const pin = pinOfRequest(request)
     logPinned(this.deps, pin, options)
+    // Setting a version again is a rollback, which the user has asked for.
     const keepsTime = request.keep === undefined && (before === undefined || options.keepsTimestamp)
     return keepsTime ? request : makeNewest(this.deps, put, request, options)
   }

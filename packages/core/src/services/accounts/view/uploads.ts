@@ -123,10 +123,7 @@ export async function* upload(
       // From here on, the state machine counts these bytes.
       count(-Math.min(own, sized.size))
       if (version !== undefined) return version.commit(pin, sized)
-      const put = await requests.planPlain(pin, { ...options, allocations: pin.allocations, isUpload: true })
-      const keepsTimestamp = put.request.name !== pin.name
-      await requests.commit({ ...put, request: { ...put.request, ...sized } }, { ...options, keepsTimestamp })
-      return undefined
+      return requests.mergePlain(pin, { ...options, allocations: pin.allocations, isUpload: true }, sized)
     },
   }
   const sendsAll = deps.mustSendAll.has(name)

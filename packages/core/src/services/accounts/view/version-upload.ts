@@ -24,6 +24,7 @@ import {
   pinMarks,
 } from '@cluster/interface'
 import { membersBefore } from '../../../common/rpc/fallbacks.ts'
+import type { Pinned } from '../../content/index.ts'
 import { holdersOf } from '../../pins/index.ts'
 import { withoutFollowing } from '../following.ts'
 import { checkedPin, versionId } from '../plan.ts'
@@ -42,8 +43,7 @@ export interface VersionUpload {
   readonly preferred: readonly PeerId[]
   /** The versions whose room in the quota the upload may use. */
   readonly displaced: readonly StoredRequest[]
-  /** Returns the ID of the version. */
-  commit(root: Pin, sized?: Sized): Promise<string>
+  commit(root: Pin, sized?: Sized): Promise<Pinned>
 }
 
 interface Wanted {
@@ -151,7 +151,7 @@ async function review({ requests, given, options }: Wanted, root?: CidText): Pro
   return { versions, edited, isIncomplete, retention }
 }
 
-async function commit({ requests, given, options }: Wanted, plan: Plan, root: Pin, sized: Sized): Promise<string> {
+async function commit({ requests, given, options }: Wanted, plan: Plan, root: Pin, sized: Sized): Promise<Pinned> {
   const { cid, allocations } = root
   const { keep, replaces, surplus } = plan.retention
   const { [PinKey.incomplete]: _, ...metadata }: Record<string, string> = given.metadata
@@ -159,16 +159,20 @@ async function commit({ requests, given, options }: Wanted, plan: Plan, root: Pi
   // The upload has asked for its hidden entries, which is all that ctl 1.3.0 says of `publish --hidden`.
   if (given.hidden && pinMarks(given).isFromPublish) metadata[PinKey.publishHidden] = 'true'
   const version = withoutFollowing({ ...given, cid, metadata, userAllocations: [] })
-  const put = await requests.planVersion(version, { ...options, keep, allocations, isUpload: true })
+  const planPut = async () => {
+    const put = await requests.planVersion(version, { ...options, keep, allocations, isUpload: true })
+    return { ...put, replaces, request: { ...put.request, ...sized } }
+  }
+  const id = versionId(requests.name, version)
   const seen = { account: requests.name, name: given.name, versions: plan.versions.map(({ createdAt }) => createdAt) }
   const isRequired = given.ifCurrent !== undefined
-  const { id } = await requests
-    .commit({ ...put, replaces, request: { ...put.request, ...sized } }, options, (command) =>
+  const { merged } = await requests
+    .merge({ id, name: given.name }, planPut, options, (command) =>
       isRequired || plan.isIncomplete ? ifSameVersions(seen, command, { isRequired }) : command,
     )
     .catch((err: unknown) => {
       throw isRequired && isClusterError(err, 'BAD_REQUEST') ? cannotCompare('the leader') : err
     })
   if (surplus.length > 0) await requests.removeAll(surplus, options)
-  return id
+  return { version: id, merged }
 }

@@ -201,8 +201,7 @@ function writes(requests: AccountRequests): Writes {
   const pin = async (wanted: Pin, options: ChangeOptions = {}) => {
     await requests.begin(['pin'], options)
     await catchUpIfNew(deps, wanted.cid, options)
-    const put = await requests.planPlain(wanted, options)
-    return pinOfRequest(await requests.commit(put, { ...options, keepsTimestamp: put.request.name !== wanted.name }))
+    return pinOfRequest((await requests.mergePlain(wanted, options)).request)
   }
   const pinDryRun = async (wanted: Pin, options: AbortOptions = {}) => {
     await requests.begin(['pin'], options)

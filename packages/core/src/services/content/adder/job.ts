@@ -31,8 +31,15 @@ export interface UploadOwner {
   assertMayLeaveOut?(root: CidText): Promise<void>
   /** The request that `pin` would meet. */
   existing?(cid: string): Pin | undefined
-  /** Takes the place of the administrator's pin. The root of a CAR file has no size. Returns the ID of a version. */
-  pin(pin: Pin, root: Omit<Root, 'cid'>): Promise<string | undefined> | Promise<void>
+  /** Takes the place of the administrator's pin. The root of a CAR file has no size. */
+  pin(pin: Pin, root: Omit<Root, 'cid'>): Promise<Pinned | undefined> | Promise<void>
+}
+
+export interface Pinned {
+  /** The ID of a version. */
+  readonly version?: string
+  /** The request that is in effect, if the upload has met one. */
+  readonly merged: Pin | undefined
 }
 
 /** One request to add content. */

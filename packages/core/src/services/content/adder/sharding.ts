@@ -11,7 +11,7 @@ import { logPinned } from '../../../common/log-lines.ts'
 import { mergedPin } from '../../../common/merged-options.ts'
 import type { Transfer } from '../../../storage/blocks/index.ts'
 import type { PartPins } from '../../pins/index.ts'
-import { existingPin, keptText } from './commit.ts'
+import { existingPin, keptOf } from './commit.ts'
 import { awaitCopies, type Committed } from './copies.ts'
 import { type Job, type Root, refuse, type Sink } from './job.ts'
 import type { Imported } from './outputs.ts'
@@ -122,10 +122,11 @@ export class Sharder implements Sink {
     }
     await transfer.confirm(blocks.map(({ cid }) => cid))
     this.#root = { ...merged, type: PinType.meta, maxDepth: 0, reference: dag.toString() }
-    await this.#pins.finish(this.#root, { signal, keepsTimestamp: merged.name !== wanted.name })
+    const isPinned = await this.#pins.finish(this.#root, { signal, keepsTimestamp: merged.name !== wanted.name })
+    if (!isPinned) return this.#finish(root)
     await outputs.push({ name, cid: dag.toString(), bytes: undefined, size: this.#total, allocations: undefined })
-    const kept = keptText(wanted, merged)
-    if (kept !== undefined) await outputs.amendLast(root, { kept })
+    const kept = keptOf(wanted, merged)
+    if (kept !== undefined) await outputs.amendLast(root, kept)
     if (singleCopy !== undefined) await outputs.amendLast(root, { singleCopy })
     return this.#root
   }

@@ -3,7 +3,7 @@
 import { higher } from '@cluster/accounts'
 import { type Clock, kindOf, modeOfDepth, type Pin, PUBLIC_BACKUPS, pinMarks, rulesOf } from '@cluster/interface'
 import { differingKeys, isPart } from '@cluster/pinset'
-import { laterExpiry, mergedWithOlder, withLinkOf } from '../../../common/merged-options.ts'
+import { laterExpiry, mergedWithOlder, withLinkEndOf, withLinkOf } from '../../../common/merged-options.ts'
 import { isPast } from '../../../common/time.ts'
 import type { Step } from './plan.ts'
 
@@ -43,12 +43,12 @@ export const asUndone = (former: Pin, stored: Pin | undefined, clock: Time): Pin
 export function asRestored(former: Pin, stored: Pin | undefined): Pin {
   if (stored?.type !== former.type || isPart(stored) || kindOf(stored) === 'upload') return former
   const maxDepth = higher(stored.maxDepth, former.maxDepth)
-  return {
+  return withLinkEndOf(stored, {
     ...former,
     ...mergedWithOlder(stored, former),
     expireAt: laterExpiry(stored.expireAt, former.expireAt),
     ...(maxDepth !== former.maxDepth && { maxDepth, mode: modeOfDepth(maxDepth) }),
     // The time decides which pin a name stands for.
     timestamp: stored.name === '' ? former.timestamp : stored.timestamp,
-  }
+  })
 }

@@ -2,7 +2,8 @@ import type { AbortOptions, ChangeOptions, CidText, Pin } from '@cluster/interfa
 import { PinType } from '@cluster/interface'
 import { needsOf, withNeeds } from '@cluster/pinset'
 import { readModifyWrite } from '../../../common/consensus.ts'
-import { laterExpiry } from '../../../common/merged-options.ts'
+import { isLasting, laterExpiry, takesFrom } from '../../../common/merged-options.ts'
+import { readPin } from '../../../common/own-pins.ts'
 import type { WriteDeps } from '../deps.ts'
 import { asNewestOfName } from '../names.ts'
 import { planPin } from '../pin.ts'
@@ -43,15 +44,19 @@ export class PartPins {
     return this.#pins.get(request.cid) ?? request
   }
 
-  /** Pins the root and ends the add. If the same content was added before, its old shards are unpinned. */
-  async finish(root: Pin, { keepsTimestamp = false, ...options }: ChangeOptions): Promise<void> {
+  /**
+   * Pins the root and ends the add. If the same content was added before, its old shards are unpinned. Returns false
+   * instead if the root would take something from a pin that was written meanwhile, which the shards must get first.
+   */
+  async finish(root: Pin, { keepsTimestamp = false, ...options }: ChangeOptions): Promise<boolean> {
     const deps = this.#deps
     const stored = await deps.state.get(root.cid)
     if (stored?.type === PinType.meta) await assertReplaceable(deps, stored, new Set(this.cids), options)
-    const former = await this.#pinRoot(root, keepsTimestamp, options)
+    const { former, isPinned } = await this.#pinRoot(root, keepsTimestamp, options)
+    if (!isPinned) return false
     await this.release(root, options)
     this.end()
-    if (former?.type !== PinType.meta) return
+    if (former?.type !== PinType.meta) return true
     try {
       await unpinParts(deps, former, options)
     } catch (err) {
@@ -60,15 +65,19 @@ export class PartPins {
         err,
       })
     }
+    return true
   }
 
-  /** Pins the root. If that overwrites a pin of the same CID with a different cluster DAG, returns that pin. */
-  async #pinRoot(root: Pin, keepsTimestamp: boolean, options: AbortOptions): Promise<Pin | undefined> {
+  /** `former` is the pin of the same CID that the root has overwritten, if it has a different cluster DAG. */
+  async #pinRoot(root: Pin, keepsTimestamp: boolean, options: AbortOptions) {
     const deps = this.#deps
     let former: Pin | undefined
-    const write = async (to: AbortOptions): Promise<Pin> => {
+    let isPinned = false
+    const write = async (to: AbortOptions): Promise<Pin | undefined> => {
       await deps.policy.catchUp(to)
-      const stored = await deps.state.get(root.cid)
+      const { effective: stored, own } = await readPin(deps.state, root.cid)
+      isPinned = !(isLasting(own, deps.clock) && own.type === PinType.meta && takesFrom(own, root))
+      if (!isPinned) return undefined
       // Treat the stored pin as the result of an earlier add only if its cluster DAG differs. If the DAG is the same,
       // the current add may have written that pin itself, in an attempt whose response was lost.
       if (stored?.reference !== root.reference) former = stored
@@ -76,7 +85,7 @@ export class PartPins {
       return keepsTimestamp ? pin : asNewestOfName(deps, pin, to)
     }
     await readModifyWrite(deps, 'logPin', write, options)
-    return former
+    return { former, isPinned }
   }
 
   /**
