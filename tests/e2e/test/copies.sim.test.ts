@@ -4,6 +4,7 @@ import { request } from 'node:http'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
+import { nanosOf } from '@cluster/interface'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { ADMIN } from '../src/accounts.ts'
 import { ctl, ctlOk } from '../src/outage/ctl.ts'
@@ -27,6 +28,18 @@ async function newFolder(bytes = 20): Promise<{ name: string; dir: string; file:
 const run = (...words: string[]) => peers.run(() => ctl(here, words))
 async function passMinutes(minutes: number): Promise<void> {
   for (let i = 0; i < minutes; i++) await peers.run(() => peers.pause(60_000))
+}
+function postAdd(content: string, query = '') {
+  const body = `--x\r\nContent-Disposition: form-data; name="file"; filename="a"\r\n\r\n${content}\r\n--x--\r\n`
+  return peers.run(async () => {
+    const headers = { 'content-type': 'multipart/form-data; boundary=x' }
+    const auth = `${ADMIN.user}:${ADMIN.password}`
+    // Node's default agent would open a real socket.
+    const createConnection = () => connect({ port: Number(new URL(here.restUrl).port) })
+    const sent = request(`${here.restUrl}/add${query}`, { method: 'POST', headers, auth, createConnection })
+    const [received] = await once(sent.end(body), 'response')
+    return { status: received.statusCode, output: JSON.parse(await text(received)) }
+  })
 }
 const SINGLE = /only one copy is confirmed, on peer0; peer1 has none \(it is full\); peer2 has none \(.+\)\. Fix: /
 
@@ -93,17 +106,8 @@ describe('with one of three peers full, and another without its IPFS node', () =
     const outputs = await peers.run(() => Array.fromAsync(client.add('through the client')))
     expect(outputs.at(-1)?.singleCopy).toMatch(SINGLE)
 
-    const body = '--x\r\nContent-Disposition: form-data; name="file"; filename="a"\r\n\r\nfrom curl\r\n--x--\r\n'
-    const response = await peers.run(async () => {
-      const headers = { 'content-type': 'multipart/form-data; boundary=x' }
-      const auth = `${ADMIN.user}:${ADMIN.password}`
-      // Node's default agent would open a real socket.
-      const createConnection = () => connect({ port: Number(new URL(here.restUrl).port) })
-      const sent = request(`${here.restUrl}/add`, { method: 'POST', headers, auth, createConnection })
-      const [received] = await once(sent.end(body), 'response')
-      return { status: received.statusCode, keys: Object.keys(JSON.parse(await text(received))) }
-    })
-    expect(response).toEqual({ status: 200, keys: ['name', 'cid', 'size', 'allocations'] })
+    const { status, output } = await postAdd('from curl')
+    expect({ status, keys: Object.keys(output) }).toEqual({ status: 200, keys: ['name', 'cid', 'size', 'allocations'] })
   })
 
   it('the second copy follows once there is room, and the command then exits with 0', async () => {
@@ -115,6 +119,38 @@ describe('with one of three peers full, and another without its IPFS node', () =
     await peers.run(() => peers.pause(90_000))
     await peers.run(() => until(peers, async () => expect(await second.holds(cid)).toBe(true)))
     await peers.run(() => ctlOk(here, ['add', file]))
+  })
+})
+
+it('concurrent uploads of one file through all peers leave a pin with the longest life', async () => {
+  await using started = await MemoryPeers.start()
+  const clients = started.members.map((member) => clientOf(member))
+  for (const [lasting, client] of clients.entries()) {
+    const adding = () =>
+      clients.map((each, i) =>
+        Array.fromAsync(each.add(`race ${lasting}`, i === lasting ? {} : { expireAt: nanosOf(Date.UTC(2100, 0)) })),
+      )
+    const cid = (await started.run(() => Promise.all(adding())))[0]?.[0]?.cid ?? ''
+    await started.run(() => started.pause(2_000))
+    expect((await started.run(() => client.allocation(cid))).expireAt).toBeUndefined()
+  }
+})
+
+it('add exits with 6 if the name that it was given has not taken effect, and POST /add says so', async () => {
+  await using started = await MemoryPeers.start()
+  peers = started
+  here = started.members[0] ?? here
+  const { name, file } = await newFolder(8)
+  expect((await run('add', '--name=mon', file)).code).toBe(0)
+  expect(await run('add', '--name=tue', file)).toMatchObject({
+    code: 6,
+    stderr: expect.stringMatching(/"tue" has not taken effect.*pin edit.*--keep 1/),
+  })
+  for (const flags of [[], ['--name=mon', '--expire-in=1h'], ['--name=tue', '--keep=1']])
+    expect((await run('add', ...flags, file)).code).toBe(0)
+  expect(await postAdd(`${name} `.slice(0, 8), '?name=wed')).toMatchObject({
+    status: 200,
+    output: { kept_name: 'mon' },
   })
 })
 

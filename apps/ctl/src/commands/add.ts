@@ -9,6 +9,7 @@ import { asUsageError, planVersion } from '../add/version.ts'
 import { ClientError } from '../client-error.ts'
 import { defaultName } from '../default-name.ts'
 import { allocationsArgument } from '../peer-arguments.ts'
+import { quoted } from '../pin-names.ts'
 import { isLocal, isUrl } from '../sources.ts'
 import { UploadProgress } from '../upload-progress.ts'
 import { type GlobalFlags, outputOf, type Session } from './base-command.ts'
@@ -34,6 +35,7 @@ a backup, and its help says how --keep treats a folder that is in use.
 
 Content that is pinned already keeps its name and metadata, and gets the later
 expiry and the higher replication. To change or lower them, use "pin edit".
+If --name has not taken effect for that reason, the exit code is 6.
 
 Hidden entries of directories are skipped unless you use --hidden; their number
 is printed on standard error. Without --keep, a socket, pipe or device in a
@@ -83,7 +85,9 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
     if (session === undefined) await printHashes(input, options, flags)
     const root = session && (await this.#store(session, input, options, flags))
     const unreadable = input.live?.unreadable.size
-    failIfIncomplete(root?.singleCopy, unreadable ? incompleteText(unreadable) : undefined)
+    const lostName =
+      this.isGiven('name') && root?.keptName !== undefined ? lostNameText(options.name, root.keptName) : undefined
+    failIfIncomplete(root?.singleCopy, unreadable ? incompleteText(unreadable) : undefined, lostName)
   }
 
   /** The options that name the pin. */
@@ -175,6 +179,9 @@ const noCopyError = (paths: readonly string[]): ClientError =>
   paths.every(isUrl)
     ? new ClientError('', 'nocopy is not supported: blocks are sent to peers whose IPFS daemons cannot access the URL')
     : new ClientError('', 'nocopy option is only valid for URLs')
+
+const lostNameText = (asked: string, kept: string): string =>
+  `the name ${quoted(asked)} has not taken effect, so removing ${quoted(kept)} removes this content. Fix: rename the pin with "pin edit --name", or add with --keep 1, which gives the name a version of its own (needs raft)`
 
 const incompleteText = (count: number): string =>
   `this version is incomplete: ${count} ${count === 1 ? 'entry' : 'entries'} could not be read. Fix: change the permissions, or use --ignore PATH`

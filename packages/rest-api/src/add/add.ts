@@ -106,7 +106,7 @@ export const uploadHandlers = ({ api, clock }: AddDeps) => {
   }
   const goResponder: AddResponseFormat = {
     ...responder,
-    encode: ({ singleCopy: _, kept: __, ...output }) => addedOutput.encode(output),
+    encode: ({ singleCopy: _, ...output }) => addedOutput.encode(output),
   }
   const handlerOf =
     (adderFor: (contentType: string) => Adder, { answersAtEnd = false, isGoRoute = false } = {}) =>

@@ -32,8 +32,9 @@ export const addedOutput = s.named('AddedOutput', () =>
     existed: s.optional(s.onlyTrue, 'only for ctl 1.1.0 and 1.2.0'),
     kept: s.optional(
       s.string,
-      'on the last line, if the root had a pin: the options that it keeps instead of those of the upload. `POST /add` sends it only with `Accept: application/x-ndjson`',
+      'on the last line, if the root had a pin: the options that it keeps instead of those of the upload',
     ),
+    keptName: s.optional(s.string, 'with `kept`, if the name of the upload has not taken effect: the name of the pin'),
     version: s.optional(s.string, 'with `keep`, on the last line: the ID of the pin request of the version'),
     singleCopy: s.optional(
       s.string,
