@@ -25,7 +25,7 @@ function grantOf(site: Pin): readonly Pin[] {
 export class CarriedOver {
   readonly #revokedAt = new Map<string, number>()
   /** The shared pins by CID, and the shared requests by `keyOf`. */
-  readonly #shares = new Map<string, Pick<Pin, 'metadata'>>()
+  readonly #shares = new Map<string, Pin | RequestRecord>()
   /** Sites and takedowns. */
   readonly #records: Pin[] = []
   /** The versions of the replaced state, by `versionOf`. */
@@ -90,8 +90,8 @@ export class CarriedOver {
     return this.#hasPins ? withLinkOf(this.#shares.get(pin.cid), pin) : pin
   }
 
-  #addShare(key: string, { metadata }: Pick<Pin, 'metadata'>): void {
-    if (pinMarks({ metadata }).published !== undefined) this.#shares.set(key, { metadata })
+  #addShare(key: string, shared: Pin | RequestRecord): void {
+    if (pinMarks(shared).published !== undefined) this.#shares.set(key, shared)
   }
 
   #amended(record: Uint8Array): readonly Uint8Array[] {
