@@ -16,13 +16,10 @@ import {
   pinMarks,
   type StateReader,
 } from '@cluster/interface'
-import { within } from '@cluster/runtime'
+import { catchUpBriefly } from '../../common/catch-up.ts'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
 import type { IpfsPort } from '../../common/ipfs/index.ts'
 import { isRequested } from '../../common/own-pins.ts'
-
-/** A leader that takes longer is probably gone. The write then waits for the next one, and reports its own errors. */
-const CATCH_UP_MS = 2_000
 
 export interface MarkDeps {
   readonly state: Pick<StateReader, 'get'>
@@ -81,7 +78,5 @@ export async function catchUpIfNew(deps: CatchUpDeps, cid: CidText, options: Abo
   if (!deps.ipfs.needsSearchMarks()) return
   const { leader = deps.self } = deps.consensus.status()
   if (leader === deps.self || (await deps.state.get(cid)) !== undefined) return
-  await within(deps.clock, CATCH_UP_MS, options, (to) => deps.policy.catchUp(to)).catch(() =>
-    options.signal?.throwIfAborted(),
-  )
+  await catchUpBriefly(deps, options)
 }
