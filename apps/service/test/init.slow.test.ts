@@ -44,7 +44,7 @@ const withOurDefaults = (text: string): string =>
   text
     .replace(/^\{\n(?= *"cluster")/, '$&  "$schema": "./service.schema.json",\n')
     .replace('"max_append_entries": 64', '"max_append_entries": 1024')
-    .replace(/^( *)"metric_type": "freespace"$/m, '$&,\n$1"gc_when_full": true')
+    .replace(/^( *)"metric_type": "\w+"$/m, '$&,\n$1"gc_when_full": true')
     .replace('"disable_repinning": true', '"disable_repinning": false')
     .replace(/^( *)"\/ip4\/0\.0\.0\.0\/tcp\/9096",\n/m, '$&$1"/ip6/::/tcp/9096",\n')
 
