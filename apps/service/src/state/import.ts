@@ -19,6 +19,7 @@ export interface ImportRequest {
   overrides: Overrides
   /** Accept an input without pins. By default that is an error, since it usually means that the export failed. */
   allowEmpty: boolean
+  allowsPublicBackups?: boolean | undefined
   logger: Logger
 }
 
@@ -44,7 +45,7 @@ export async function importState(request: ImportRequest): Promise<number> {
       })
   }
   try {
-    await storedStateOf(peer, logger).import(pins())
+    await storedStateOf(peer, logger, request.allowsPublicBackups).import(pins())
     return count
   } catch (err) {
     throw isClusterError(err, 'DATA_DAMAGED') && err.data.file === name ? badInput(err.data) : err

@@ -19,13 +19,14 @@ export interface ImportCommand {
   /** Comma-separated peers. */
   allocations: string
   allowEmpty: boolean
+  allowsPublicBackups?: boolean
   say(text: string): void
   input: Readable
   output: Pick<Writable, 'write'>
 }
 
 export async function runImport(command: ImportCommand): Promise<void> {
-  const { session, file, allowEmpty, say, output } = command
+  const { session, file, allowEmpty, allowsPublicBackups, say, output } = command
   const prompt = new Prompt(command.input, output)
   try {
     await withStoppedPeer(session, say, async (peer) => {
@@ -45,7 +46,7 @@ export async function runImport(command: ImportCommand): Promise<void> {
       const input = opened ?? prompt.rest()
       if (file === undefined) output.write('reading from stdin, Ctrl-D to finish\n')
       const name = file ?? 'stdin'
-      const request = { peer, input, name, overrides, allowEmpty, logger }
+      const request = { peer, input, name, overrides, allowEmpty, allowsPublicBackups, logger }
       const count = await during('importing state', () => importState(request)).finally(() => opened?.destroy())
       logger.info(`${count} pins read from ${name}`)
       logger.info('state successfully imported.  Make sure all peers have consistent states')

@@ -34,6 +34,7 @@ export interface RestoreCommand {
   /** The path of a file or a pipe, or `-` to read from `input`. */
   file: string
   isDryRun: boolean
+  allowsPublicBackups?: boolean
   factors?: Factors | undefined
   say(text: string): void
   input: Readable
@@ -61,7 +62,7 @@ export async function runRestore(command: RestoreCommand): Promise<void> {
     if (!session.force && !(await confirm(input, output, question)))
       throw new UsageError('not confirmed: nothing was restored. In a script, add --force')
     const next = await during('restoring state', () =>
-      storedStateOf(peer, logger).restore(carried.into(recordsOf(backup, factors))),
+      storedStateOf(peer, logger, command.allowsPublicBackups).restore(carried.into(recordsOf(backup, factors))),
     )
     logger.info(`state restored: ${pins} pins. ${next}`)
   })

@@ -5,6 +5,7 @@ import { isClusterError, type Logger, type PeerId, type StateReader } from '@clu
 import { type CrdtMode, modeOf, type RaftMode } from '../config/consensus.ts'
 import type { LoadedPeer } from '../daemon/load-peer.ts'
 import type { Finding } from '../doctor/finding.ts'
+import { checkingBackups } from './backup-check.ts'
 import { cleanCrdtFolder, crdtLines, replaceCrdtState, verifyCrdtState } from './crdt.ts'
 import { cleanRaftFolder } from './raft/clean.ts'
 import { raftLines } from './raft/export.ts'
@@ -30,9 +31,16 @@ export interface StoredState {
   verify(checkIpfs: (pinset: StateReader) => Promise<Finding>): AsyncGenerator<Finding>
 }
 
-export function storedStateOf({ config, identity }: LoadedPeer, logger: Logger): StoredState {
+/** `allowsPublicBackups` makes `import` and `restore` do what `public-backups allow` does. */
+export function storedStateOf(
+  { config, identity }: LoadedPeer,
+  logger: Logger,
+  allowsPublicBackups = false,
+): StoredState {
   const mode = modeOf(config)
-  return mode.name === 'raft' ? raftState(mode, identity.id, logger) : crdtState(mode, logger)
+  const state = mode.name === 'raft' ? raftState(mode, identity.id, logger) : crdtState(mode, logger)
+  const checked = (pins: Records) => checkingBackups(pins, config, allowsPublicBackups)
+  return { ...state, import: (pins) => state.import(checked(pins)), restore: (pins) => state.restore(checked(pins)) }
 }
 
 /**

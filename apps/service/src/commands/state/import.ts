@@ -38,6 +38,9 @@ and run "state cleanup" on them.`
       description: 'Overwrite allocations for all pins on import. Comma-separated list of peer names or IDs',
     }),
     'allow-empty': Flags.boolean({ description: 'accept a file without pins, which empties the pinset' }),
+    'allow-public-backups': Flags.boolean({
+      description: 'accept that strangers can read backups, like "ipfs-cluster-ctl public-backups allow"',
+    }),
   }
   static override strict = true
 
@@ -51,6 +54,7 @@ and run "state cleanup" on them.`
       replicationFactorMax: flags['replication-max'],
       allocations: flags.allocations,
       allowEmpty: flags['allow-empty'],
+      allowsPublicBackups: flags['allow-public-backups'],
       say: this.say,
       input: process.stdin,
       output: process.stdout,

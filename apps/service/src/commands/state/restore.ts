@@ -24,6 +24,9 @@ no downtime.`
       description: 'list what would be added, changed and removed, without changing anything',
     }),
     force: Flags.boolean({ char: 'f', description: 'skip confirmation prompt' }),
+    'allow-public-backups': Flags.boolean({
+      description: 'accept that strangers can read backups, like "ipfs-cluster-ctl public-backups allow"',
+    }),
     'replication-min': Flags.integer({
       aliases: ['rmin'],
       description: 'replace the minimum replication factor of every pin, except pins that are replicated to all peers',
@@ -46,6 +49,7 @@ no downtime.`
       file: args.file,
       isDryRun: flags['dry-run'],
       factors: parseFactors(flags['replication-min'], flags['replication-max']),
+      allowsPublicBackups: flags['allow-public-backups'],
       say: this.say,
       input: process.stdin,
       output: process.stdout,
