@@ -1,6 +1,7 @@
-import { PUBLIC_BACKUPS, pinMarks, pinViews } from '@cluster/interface'
+import { type PeerOverview, PUBLIC_BACKUPS, pinMarks, pinViews } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { holderOfFolder } from '@cluster/runtime/lock'
+import { servesStrangers } from '../config/ipfs-network.ts'
 import { type Finding, printable, warn } from '../doctor/finding.ts'
 import { clientOf } from '../status/own-client.ts'
 import type { UpgradedPeer } from './upgraded-peer.ts'
@@ -15,30 +16,41 @@ const FIX =
 /** Up to 1.3.0, any cluster took backups. */
 export async function exposedBackups(peer: UpgradedPeer): Promise<Finding | undefined> {
   const { config, folder, env } = peer
-  const { embedded, ipfshttp } = config.ipfs_connector
   const { backup_pin: pinsBackups } = config.cluster
   if (config.consensus.raft === undefined && !pinsBackups) return undefined
   const effect = `After the upgrade, the peers keep their replicas, but refuse \`save\`${pinsBackups ? ' and backup_pin' : ''}`
-  const isPublic = embedded ? embedded.network === 'public' : !ipfshttp?.private_swarm
+  const isPublic = servesStrangers(config)
   const ask = async () => publicPeers(clientOf(config, { env }).client, peer, isPublic)
   // The check of the peers reports why a running peer cannot be asked.
-  const names = holderOfFolder(folder) === undefined ? undefined : await ask().catch(() => undefined)
-  if (names === undefined)
+  const peers = holderOfFolder(folder) === undefined ? undefined : await ask().catch(() => undefined)
+  if (peers === undefined)
     return isPublic
       ? warn('backups', `the IPFS node of this peer serves strangers. ${effect}`, `if you make backups, ${FIX}`)
       : undefined
-  if (names.length === 0) return undefined
-  const text = `this cluster has backups, but the IPFS node of ${names.join(', ')} may serve strangers. ${effect}`
-  return warn('backups', text, FIX)
+  return findingFor(peers, effect)
+}
+
+/** A peer that is down may well be private, so accepting public backups is no advice for it. */
+export function findingFor(peers: readonly PeerOverview[], effect: string): Finding | undefined {
+  const { open, down } = Object.groupBy(peers, ({ error }) => (error === '' ? 'open' : 'down'))
+  const names = (some: readonly PeerOverview[]) => some.map((each) => printable(each.peername || each.peer)).join(', ')
+  const start = down && `start ${names(down)} once after the first peer is upgraded`
+  if (open !== undefined) {
+    const text = `this cluster has backups, but the IPFS node of ${names(open)} may serve strangers. ${effect}`
+    return warn('backups', text, start ? `${start}, and ${FIX}` : FIX)
+  }
+  if (down === undefined) return undefined
+  const text = `this cluster has backups, but ${names(down)} cannot tell whether its IPFS node serves strangers, since it is down`
+  return warn('backups', text, `${start}. Until then, \`save\` is refused`)
 }
 
 /** The peers that will stand in the way of the cluster's next backup. One that is down cannot tell what it runs. */
-async function publicPeers(client: RestClient, { config, self }: UpgradedPeer, isPublic: boolean): Promise<string[]> {
+async function publicPeers(client: RestClient, { config, self }: UpgradedPeer, isPublic: boolean) {
   const { peers } = await client.overview()
   const open = peers.filter(({ peer, refusesStrangers }) => (peer === self ? isPublic : !refusesStrangers))
   if (open.length === 0 || (await isAccepted(client))) return []
   if (!config.cluster.backup_pin && !(await hasSaved(client))) return []
-  return open.map(({ peer, peername, error }) => `${printable(peername || peer)}${error && ' (down)'}`)
+  return open
 }
 
 const isAccepted = (client: RestClient): Promise<boolean> =>
