@@ -87,6 +87,11 @@ const FAULTS: Record<ConditionName, Fault> = {
   ClusterBackupFailing: (world) =>
     facts({ backup: { intervalMs: 3_600_000, lastSuccessMs: world.clock.now(), error: 'ENOSPC' } })(world),
   ClusterBackupTooOld: (world) => facts({ backup: { intervalMs: 1_000, lastSuccessMs: world.clock.now() } })(world),
+  ClusterSavesRefused(world) {
+    facts({ refusesStrangers: false })(world)
+    for (const { deps } of world.peers.values())
+      vi.spyOn(deps.backupGuard, 'hasPrivateVersions').mockResolvedValue(true)
+  },
   ClusterCertificateExpiring: (world) =>
     facts({ certificates: [{ api: 'restapi', expiresMs: world.clock.now() + 2 * 86_400_000 }] })(world),
   ClusterFollowFailing: facts({

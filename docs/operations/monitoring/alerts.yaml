@@ -279,6 +279,15 @@ groups:
           summary: "{{ $labels.instance }}: The newest scheduled backup is older than 1.5 times `backup_interval`."
           description: "A peer makes backups only while it is ready. Meanwhile, make one by hand: see docs/operations/backup.md#creating-a-backup."
           runbook_url: docs/operations/runbook.md#clusterbackuptooold
+      - alert: ClusterSavesRefused
+        expr: |-
+          max by (cluster, namespace, service, job) (ipfscluster_condition{name="ClusterSavesRefused"}) == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.job }}: The cluster has backups, but refuses `save`, since an IPFS node serves strangers or is unknown."
+          description: "Run `ipfs-cluster-ctl save`, whose error names the peers and the fix. See docs/operations/security.md#who-can-read-your-content."
+          runbook_url: docs/operations/runbook.md#clustersavesrefused
       - alert: ClusterCertificateExpiring
         expr: |-
           ipfscluster_condition{name="ClusterCertificateExpiring"} == 1

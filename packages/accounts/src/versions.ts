@@ -15,7 +15,7 @@ import {
 import { REQUESTERS_MAX } from './combine.ts'
 import { createdAtOf, KEYS, rangeOf } from './keys.ts'
 import { isHolding, isListed, type StoredRequest } from './records.ts'
-import { firstRows, ownerNames, scanRequests } from './scans.ts'
+import { firstRows, ownerNames, scanHistory, scanRequests } from './scans.ts'
 import { type NamedPin, Tables } from './tables.ts'
 
 /** Only this many of an account's requests for one CID, the newest, give it their names. */
@@ -50,6 +50,14 @@ export async function hasBackupVersions(rows: Rows, options: AbortOptions = {}):
         const requests = versions.flatMap((createdAt) => tables.requestAt(account, createdAt) ?? [])
         if (requests.some((request) => pinMarks(request).savedFrom !== undefined)) return true
       }
+  return false
+}
+
+/** Whether the history has such a version. */
+export async function hasFormerBackups(rows: Rows, options: AbortOptions = {}): Promise<boolean> {
+  for await (const entries of scanHistory(rows, {}, options))
+    for (const { request } of entries.map(({ former }) => former))
+      if (request?.keep !== undefined && pinMarks(request).savedFrom !== undefined) return true
   return false
 }
 

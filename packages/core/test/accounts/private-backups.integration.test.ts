@@ -4,7 +4,7 @@ import { PINSET_BACKUP, PinKey, PUBLIC_BACKUPS, pinOf } from '@cluster/interface
 import { eventually } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { LibraryPeer } from '../support/library-peer.ts'
-import { cidsOf } from './support.ts'
+import { ALL, cidsOf } from './support.ts'
 
 const REFUSED = { code: 'BACKUPS_EXPOSED' }
 
@@ -44,7 +44,7 @@ it('a backup stays refused while a public member is down, even if it was private
   await recorded(first, third, 'private')
   await first.stop()
   await restart(third, 'public')
-  await recorded(second, third, 'public')
+  await recorded(second, third, 'opened')
   await expect(save(second)).rejects.toMatchObject(REFUSED)
   await third.stop()
   await first.start()
@@ -63,31 +63,36 @@ it('a backup is refused while nobody knows the node of a member that is down', a
   await expect(save(peers[0])).rejects.toThrow('no running member knows')
 })
 
-it.each([
+const BACKUPS: [string, (peer: LibraryPeer) => Promise<unknown>][] = [
   ['a version', save],
   [
     'a pinned backup of the pinset',
     ({ running }: LibraryPeer) =>
       Array.fromAsync(running.cluster.add('pins', { metadata: { [PinKey.savedFrom]: PINSET_BACKUP } })),
   ],
-])('a public peer can neither join nor be added to a cluster with %s, until that is accepted', async (_, backUp) => {
-  const [member, joiner] = [await create('private'), await create('public')]
-  const { cluster, session, context } = await member.start()
-  await backUp(member)
-  const bootstrap = [member.address]
-  await expect(joiner.start({ bootstrap })).rejects.toThrow(/has backups, but the IPFS node of .* serves strangers/)
-  await joiner.stop()
-  const waiting = await create('public')
-  const started = waiting.start({ initPeerset: bootstrap }).catch(() => undefined)
-  await context?.network.book.learn([waiting.address])
-  await eventually(() => expect(cluster.peerAdd(waiting.id)).rejects.toMatchObject(REFUSED))
-  expect(session.peers.storagePeers()).toEqual([member.id])
-  await waiting.stop()
-  await started
-  await cluster.pin(pinOf(PUBLIC_BACKUPS.cid))
-  await joiner.start({ bootstrap })
-  expect(session.peers.storagePeers()).toHaveLength(2)
-})
+]
+
+it.each(BACKUPS)(
+  'a public peer can neither join nor be added to a cluster with %s, until that is accepted',
+  async (_, backUp) => {
+    const [member, joiner] = [await create('private'), await create('public')]
+    const { cluster, session, context } = await member.start()
+    await backUp(member)
+    const bootstrap = [member.address]
+    await expect(joiner.start({ bootstrap })).rejects.toThrow(/has backups, but the IPFS node of .* serves strangers/)
+    await joiner.stop()
+    const waiting = await create('public')
+    const started = waiting.start({ initPeerset: bootstrap }).catch(() => undefined)
+    await context?.network.book.learn([waiting.address])
+    await eventually(() => expect(cluster.peerAdd(waiting.id)).rejects.toMatchObject(REFUSED))
+    expect(session.peers.storagePeers()).toEqual([member.id])
+    await waiting.stop()
+    await started
+    await cluster.pin(pinOf(PUBLIC_BACKUPS.cid))
+    await joiner.start({ bootstrap })
+    expect(session.peers.storagePeers()).toHaveLength(2)
+  },
+)
 
 it('a member that comes back with a public node does not start, with or without its data', async () => {
   const [first, , third] = await LibraryPeer.three()
@@ -104,6 +109,38 @@ it('a member that comes back with a public node does not start, with or without 
   await eventually(() => third.ipfs.pinned.has(cid))
 })
 
+it('a private member of release 1.3.0 does not start if its upgrade makes the node public', async () => {
+  const [first, second, third] = await LibraryPeer.three()
+  await save(first)
+  for (const peer of [first, second]) await recorded(peer, third, 'private')
+  await third.stop()
+  third.wipe('raft/own-node.json')
+  for (const _ of [1, 2]) await expect(restart(third, 'public')).rejects.toMatchObject(REFUSED)
+  await restart(third, 'private')
+})
+
+it('a public member of release 1.3.0 starts beside private ones', async () => {
+  const [first, second, third] = await LibraryPeer.three()
+  await save(first)
+  await Promise.all([first.stop(), second.stop(), third.stop()])
+  for (const peer of [first, second, third])
+    for (const file of ['own-node', 'peer-nodes']) peer.wipe(`raft/${file}.json`)
+  third.ipfs.refusesStrangers = false
+  await Promise.all([first.start(), second.start(), third.start()])
+  await expect(save(first, 'more')).rejects.toThrow('strangers could read it')
+})
+
+it.each(BACKUPS)('%s keeps a node from becoming public while its removal can be undone', async (_, backUp) => {
+  const peer = await create('private')
+  const { cluster } = await peer.start()
+  await backUp(peer)
+  const { requests } = cluster.viewOf('admin', ALL)
+  const [[version], [cid = '']] = [(await requests.list({})).requests, await cidsOf(cluster)]
+  await (version === undefined ? cluster.unpin(cid) : requests.remove(version.id))
+  await eventually(async () => expect(await cidsOf(cluster)).toEqual([]))
+  await expect(restart(peer, 'public')).rejects.toMatchObject(REFUSED)
+})
+
 it('a public peer with backups from release 1.3.0 starts and keeps them, but takes no more', async () => {
   const peer = await create('private')
   await peer.start()
@@ -115,4 +152,9 @@ it('a public peer with backups from release 1.3.0 starts and keeps them, but tak
   for (const _ of [1, 2]) await restart(peer, 'public')
   await expect(save(peer, 'more')).rejects.toMatchObject(REFUSED)
   expect([await cidsOf(peer.running.cluster), peer.ipfs.pinned.has(cid)]).toEqual([[cid], true])
+  const { cluster } = peer.running
+  const conditions = async () => (await cluster.overview()).conditions?.map(({ name }) => name)
+  expect(await conditions()).toContain('ClusterSavesRefused')
+  await cluster.pin(pinOf(PUBLIC_BACKUPS.cid))
+  expect(await conditions()).not.toContain('ClusterSavesRefused')
 })

@@ -299,6 +299,15 @@ const TABLE = {
       return isOverdue && `The newest backup on ${name} is from ${new Date(backup.lastSuccessMs).toISOString()}`
     }),
   },
+  ClusterSavesRefused: {
+    severity: 'warning',
+    scope: 'cluster',
+    delayMinutes: 15,
+    meaning: 'The cluster has backups, but refuses `save`, since an IPFS node serves strangers or is unknown.',
+    fix: 'Run `ipfs-cluster-ctl save`, whose error names the peers and the fix. See docs/operations/security.md#who-can-read-your-content.',
+    test: ({ refusesSaves }) =>
+      refusesSaves ? [{ summary: 'New backups are refused, because an IPFS node may serve strangers' }] : [],
+  },
   ClusterCertificateExpiring: {
     severity: 'warning',
     meaning: 'The TLS certificate of an API expires within two weeks, or has expired.',

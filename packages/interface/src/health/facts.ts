@@ -32,6 +32,8 @@ export interface HealthFacts {
   readonly peers: readonly PeerHealthFacts[]
   /** Says which new pins would get no allocation, and why. */
   readonly allocationError?: string | undefined
+  /** Whether the cluster has backups, and a member's node keeps it from taking more. */
+  readonly refusesSaves?: boolean
 }
 
 type Peers = Pick<ClusterOverview, 'peers'>

@@ -3,12 +3,17 @@ import { ifSupported } from '@cluster/rpc'
 import { MemberRecords, type MemberRecordsDeps } from './member-records.ts'
 import type { RemotePeers } from './remote-peers.ts'
 
-/** Whether an IPFS node serves strangers. These names are stored and sent to other peers. */
-export const NODE_KINDS = ['public', 'private'] as const
+/**
+ * Whether an IPFS node serves strangers. A member records a public node that it has known as private as `opened`. These
+ * names are stored and sent to other peers.
+ */
+export const NODE_KINDS = ['opened', 'public', 'private'] as const
 export type NodeKind = (typeof NODE_KINDS)[number]
 
 /** A peer lists its kind among its features, which it tells anyone, even before it has joined a cluster. */
 export const featureOf = (kind: NodeKind): string => `${kind}-node`
+
+export const wasPrivate = (kind: NodeKind | undefined): boolean => kind === 'private' || kind === 'opened'
 
 type Remote = Pick<RemotePeers, 'features' | 'overview' | 'recordedNode'>
 
@@ -21,10 +26,15 @@ export async function queryNode(remote: Remote, peer: PeerId, options?: AbortOpt
 }
 
 /** Records which members have an IPFS node that serves strangers. */
-export const memberNodes = ({ remote, ...deps }: MemberRecordsDeps & { readonly remote: Remote }) =>
-  new MemberRecords<NodeKind>(deps, {
+export function memberNodes({ remote, ...deps }: MemberRecordsDeps & { readonly remote: Remote }) {
+  const nodes: MemberRecords<NodeKind> = new MemberRecords<NodeKind>(deps, {
     subject: 'kind of IPFS node',
     answers: NODE_KINDS,
-    ask: (peer, options) => queryNode(remote, peer, options),
+    async ask(peer, options) {
+      const kind = await queryNode(remote, peer, options)
+      return kind === 'public' && wasPrivate(nodes.recorded(peer)) ? 'opened' : kind
+    },
     askAbout: (other, peer, options) => remote.recordedNode(other, peer, options),
   })
+  return nodes
+}

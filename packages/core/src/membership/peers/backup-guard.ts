@@ -1,6 +1,6 @@
 /** Keeps backups away from IPFS nodes that serve strangers (docs/internals/content.md#backups-and-strangers). */
 
-import { hasBackupVersions } from '@cluster/accounts'
+import { hasBackupVersions, hasFormerBackups } from '@cluster/accounts'
 import {
   type AbortOptions,
   ClusterError,
@@ -8,21 +8,23 @@ import {
   ERRORS,
   type PeerId,
   PINSET_BACKUP,
+  type Pin,
   PinKey,
   PUBLIC_BACKUPS,
   pinMarks,
 } from '@cluster/interface'
 import { within } from '@cluster/runtime'
+import { Cached } from '../../common/cached.ts'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
 import type { IpfsPort } from '../../common/ipfs/index.ts'
 import { ownPin } from '../../common/own-pins.ts'
-import { memberNodes, NODE_KINDS, type NodeKind, queryNode } from '../../common/rpc/member-nodes.ts'
+import { memberNodes, type NodeKind, queryNode, wasPrivate } from '../../common/rpc/member-nodes.ts'
 import type { MemberRecords, MemberRecordsDeps, RecordStore } from '../../common/rpc/member-records.ts'
 import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
 import type { PeerNames } from './peer-names.ts'
 
 /** What this peer's own node has been so far. It is `new` until the peer has entered a cluster. */
-export const OWN_KINDS = [...NODE_KINDS, 'new'] as const
+export const OWN_KINDS = ['public', 'private', 'new'] as const
 type OwnKind = (typeof OWN_KINDS)[number]
 
 export interface NodeStores {
@@ -36,6 +38,8 @@ export interface BackupGuardDeps extends MemberRecordsDeps {
   readonly ipfs: Pick<IpfsPort, 'refusesStrangers'>
   readonly remote: Pick<RemotePeers, 'features' | 'overview' | 'recordedNode'>
   readonly peerNames: Pick<PeerNames, 'nameOf'>
+  /** The pins in this peer's history. */
+  readonly formerPins: (options: AbortOptions) => AsyncIterable<readonly Pin[]>
   readonly stores: NodeStores | undefined
   /** Whether the pinset had been written before this start. */
   readonly isRestart: boolean
@@ -43,6 +47,7 @@ export interface BackupGuardDeps extends MemberRecordsDeps {
 
 const QUERY_TIMEOUT_MS = 5_000
 const NAMES_MAX = 10
+const VERSIONS_TTL_MS = 60_000
 
 /** Clients show only the message of an error. */
 const FIXES = ERRORS.BACKUPS_EXPOSED.fix
@@ -52,11 +57,17 @@ const refusal = (why: string): ClusterError => new ClusterError('BACKUPS_EXPOSED
 export class BackupGuard {
   readonly nodes: MemberRecords<NodeKind>
   readonly #deps: BackupGuardDeps
+  readonly #hasVersions: Cached<boolean>
+  /** Undefined for data without a record, until `assertMayRun` has asked the members. */
   #own: OwnKind | undefined
 
   constructor(deps: BackupGuardDeps) {
     this.#deps = deps
     this.nodes = memberNodes({ ...deps, isLazy: () => !this.#guardsEntry || this.#kind === 'public' })
+    this.#hasVersions = new Cached(deps.clock, VERSIONS_TTL_MS, async () => {
+      const { accountLog } = deps.consensus
+      return accountLog !== undefined && hasBackupVersions(accountLog.rows)
+    })
   }
 
   /** False while it is unknown whether a node that has become public holds backups. */
@@ -71,10 +82,9 @@ export class BackupGuard {
       logger.warn('cannot read whether the IPFS node has served strangers so far', { err })
       return { [self]: 'new' } as const
     })
-    // Releases up to 1.3.0 kept no record, and an upgrade must not stop a peer.
-    this.#own = this.#guardsEntry ? (stored?.[self] ?? (isRestart ? 'public' : 'new')) : 'public'
+    this.#own = this.#guardsEntry ? (stored?.[self] ?? (isRestart ? undefined : 'new')) : 'public'
     const own = this.#kind === 'private' ? 'private' : this.#own
-    if (this.#guardsEntry && own !== stored?.[self]) await this.#record(own)
+    if (this.#guardsEntry && own !== undefined && own !== stored?.[self]) await this.#record(own)
   }
 
   stop(): Promise<void> {
@@ -87,7 +97,8 @@ export class BackupGuard {
     // The acceptance may just have been withdrawn, or a member added, through another peer.
     await policy.catchUp(options)
     if (await this.#isAccepted()) return
-    const { public: open = [], unknown = [] } = await this.#byKind(consensus.peers.storagePeers(), options)
+    const kinds = await this.#byKind(consensus.peers.storagePeers(), options)
+    const [open, unknown] = [[...(kinds.public ?? []), ...(kinds.opened ?? [])], kinds.unknown ?? []]
     if (open.length + unknown.length === 0) return
     if (!namesPeers)
       throw refusal('cannot store a backup: an IPFS node of this cluster may serve strangers. Fix: ask its operator')
@@ -96,6 +107,16 @@ export class BackupGuard {
         ? `cannot store a backup: strangers could read it from the IPFS node of ${this.#names(open)}. Fix: ${FIXES}`
         : `cannot store a backup: no running member knows whether the IPFS node of ${this.#names(unknown)} serves strangers. Fix: start each peer named once, or remove it with \`ipfs-cluster-ctl peers rm\``,
     )
+  }
+
+  /** Whether a join token must keep out a node that serves strangers. That also protects plain uploads. */
+  async isPrivate(): Promise<boolean> {
+    return this.#kind === 'private' ? !(await this.#isAccepted()) : this.#hasPrivateBackups({})
+  }
+
+  /** Whether `save` is in use, and needs private nodes. It is cheap enough for `health`, but may lag behind `save`. */
+  async hasPrivateVersions(): Promise<boolean> {
+    return (await this.#hasVersions.get()) && !(await this.#isAccepted())
   }
 
   /** Call this before a peer is added. Throws BACKUPS_EXPOSED. */
@@ -118,16 +139,14 @@ export class BackupGuard {
    */
   async assertMayRun(): Promise<void> {
     if (this.#kind === 'private' || this.#own === 'public') return
-    const { consensus } = this.#deps
-    // A cluster that is restored on public nodes must start, or nobody could accept its backups.
-    const wasPrivate = async () =>
-      this.#own === 'private' || (await this.#byKind(consensus.peers.storagePeers(), {})).private !== undefined
-    if ((await this.#hasPrivateBackups({})) && (await wasPrivate()))
+    // Releases up to 1.3.0 kept no record, and an upgrade must not stop a peer that was public before.
+    const hasChanged = this.#own !== undefined || wasPrivate(await this.nodes.recordedByOthers(this.#deps.self, {}))
+    if (hasChanged && (await this.#hasPrivateBackups({})))
       throw refusal('this cluster has backups, but the IPFS node of this peer serves strangers')
     await this.#record('public')
   }
 
-  get #kind(): NodeKind {
+  get #kind(): 'public' | 'private' {
     return this.#deps.ipfs.refusesStrangers() ? 'private' : 'public'
   }
 
@@ -141,12 +160,16 @@ export class BackupGuard {
     return (await ownPin(this.#deps.consensus.pinset, PUBLIC_BACKUPS.cid)) !== undefined
   }
 
+  /** Removed backups count, since the nodes keep their blocks. */
   async #hasPrivateBackups(options: AbortOptions): Promise<boolean> {
     const { pinset, accountLog } = this.#deps.consensus
     if (await this.#isAccepted()) return false
-    if (accountLog !== undefined && (await hasBackupVersions(accountLog.rows, options))) return true
-    for await (const pins of pinset.list({ ...options, criteria: { metadata: [[PinKey.savedFrom, PINSET_BACKUP]] } }))
-      if (pins.some((pin) => pinMarks(pin).savedFrom === PINSET_BACKUP)) return true
+    for (const has of [hasBackupVersions, hasFormerBackups])
+      if (accountLog !== undefined && (await has(accountLog.rows, options))) return true
+    const current = () => pinset.list({ ...options, criteria: { metadata: [[PinKey.savedFrom, PINSET_BACKUP]] } })
+    for (const list of [current, this.#deps.formerPins])
+      for await (const pins of list(options))
+        if (pins.some((pin) => pinMarks(pin).savedFrom === PINSET_BACKUP)) return true
     return false
   }
 

@@ -7,6 +7,7 @@ import { PeerNames } from '../../membership/peers/peer-names.ts'
 import { SwarmLinks } from '../../membership/peers/swarms.ts'
 import { TrustedNodes } from '../../membership/peers/trusted-nodes.ts'
 import { mayLearnOfAccounts } from '../../services/accounts/index.ts'
+import { formerPin } from '../../storage/history/entry.ts'
 import type { PeerPorts, PeerSettings } from '../peer-adapters.ts'
 import type { CapacityParts } from './capacity.ts'
 import type { CommonParts } from './common.ts'
@@ -115,6 +116,9 @@ function wireBackupGuard({ ports, common }: MembershipInputs, peerNames: PeerNam
     ipfs,
     remote,
     peerNames,
+    async *formerPins(options) {
+      for await (const entries of common.history.entries(options)) yield entries.map((entry) => formerPin(entry))
+    },
     stores,
     isRestart,
     isConnected,

@@ -19,11 +19,9 @@ import { usableBytesOf } from '../../capacity/usable.ts'
 import { Cached } from '../../common/cached.ts'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
 import { overviewOf } from '../../common/rpc/fallbacks.ts'
-import type { NodeKind } from '../../common/rpc/member-nodes.ts'
-import type { MemberRecords } from '../../common/rpc/member-records.ts'
 import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
 import type { ClusterSettings } from '../../common/settings/cluster.ts'
-import { type AdminStates, peerStateOf } from '../../membership/peers/index.ts'
+import { type AdminStates, type BackupGuard, peerStateOf } from '../../membership/peers/index.ts'
 import { AllocationCheck, type AllocationCheckDeps } from './allocation-check.ts'
 import { OwnOverview, type OwnOverviewDeps } from './own-overview.ts'
 
@@ -34,7 +32,7 @@ export interface OverviewDeps extends OwnOverviewDeps, AllocationCheckDeps {
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly adminStates: Pick<AdminStates, 'has' | 'list'>
   readonly remote: Pick<RemotePeers, 'overview' | 'id'>
-  readonly nodes: Pick<MemberRecords<NodeKind>, 'recorded'>
+  readonly backupGuard: Pick<BackupGuard, 'nodes' | 'hasPrivateVersions'>
   readonly monitor: Pick<Monitor, 'latest' | 'latestOf'> & { absent(): readonly PeerId[] }
   readonly capacity: Pick<Capacity, 'own' | 'isFull' | 'members'>
 }
@@ -80,13 +78,14 @@ export class Overview {
     const isBlocked = allocationError !== undefined && settings.replicationFactorMin > 0
     const usableBytes = isBlocked ? 0n : this.#usableBytes(peers)
     const { replicas, scarcePins = 0 } = status
+    const refusesSaves = await this.#refusesSaves(peers)
     return {
       pins: state.count,
       ...(replicas && { replicas }),
       scarcePins,
       ...(usableBytes !== undefined && { usableBytes }),
       peers: peers.map(({ settings: _, following: __, ...overview }) => overview),
-      conditions: evaluate({ peers: facts, replicas, allocationError }, clock.now()).present,
+      conditions: evaluate({ peers: facts, replicas, allocationError, refusesSaves }, clock.now()).present,
     }
   }
 
@@ -104,7 +103,8 @@ export class Overview {
         ? own
         : { ...this.#unknown(peer, down.has(peer) ? NO_RESPONSE : ''), settings: neighbours?.get(peer)?.settings },
     )
-    const { present, unknown } = evaluate({ peers, replicas: status.replicas, allocationError }, clock.now())
+    const facts = { peers, replicas: status.replicas, allocationError, refusesSaves: await this.#refusesSaves(peers) }
+    const { present, unknown } = evaluate(facts, clock.now())
     return {
       present: present.filter(({ name, peer }) => peer === self || CONDITIONS[name].scope === 'cluster'),
       unknown,
@@ -154,6 +154,10 @@ export class Overview {
     return ready && this.#deps.policy.mayWrite ? this.#allocation.error() : undefined
   }
 
+  async #refusesSaves(peers: readonly PeerOverview[]): Promise<boolean> {
+    return peers.some(({ refusesStrangers }) => !refusesStrangers) && this.#deps.backupGuard.hasPrivateVersions()
+  }
+
   #askNeighbours(): Promise<Reports> {
     const { self, monitor, policy } = this.#deps
     const live = monitor
@@ -187,8 +191,8 @@ export class Overview {
 
   /** The overview of a peer that has sent none. */
   #unknown(peer: PeerId, error: string): PeerOverview {
-    const { peerNames, nodes } = this.#deps
-    const isPrivate = nodes.recorded(peer) === 'private'
+    const { peerNames, backupGuard } = this.#deps
+    const isPrivate = backupGuard.nodes.recorded(peer) === 'private'
     return { ...emptyOverview(peer, peerNames.nameOf(peer) ?? ''), error, ...(isPrivate && { refusesStrangers: true }) }
   }
 }

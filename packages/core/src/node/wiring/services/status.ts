@@ -34,7 +34,7 @@ export function wireStatus(
     adminStates,
     monitor,
     peerNames,
-    nodes: backupGuard.nodes,
+    backupGuard,
     checker,
     adoption,
     allocator,
