@@ -107,7 +107,7 @@ describe('with real Kubo nodes as strangers', skipFor(await kuboMissing()), () =
     const joiner = await cluster.addPeer({ ipfs: { kubo: own.api } })
     joiner.start({ args: ['--join', /--join (\S+)/.exec(await peer.ctlOk('peers', 'invite'))?.[1] ?? ''] })
     expect(await joiner.exited()).toBe(4)
-    expect(joiner.log).toContain('this cluster has backups')
+    expect(joiner.log).toContain('the cluster is private or has backups')
     await expectHidden(cid)
     await peer.stop()
 

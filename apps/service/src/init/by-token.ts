@@ -9,6 +9,7 @@ import { ClusterError, isClusterError } from '@cluster/interface'
 import { fromDisk, onDisk, writeDurably } from '@cluster/runtime/files'
 import type { Session } from '../commands/base-command.ts'
 import type { Environment } from '../config/environment.ts'
+import { servesStrangers } from '../config/ipfs-network.ts'
 import { formatJson, parseJsonObject } from '../config/json.ts'
 import { CONFIG_FILE, readConfig } from '../config/load.ts'
 import type { ServiceConfig } from '../config/schema.ts'
@@ -111,8 +112,16 @@ export async function updatedConfig(session: Session, offer: Offer): Promise<Joi
 
 const digestsOf = (config: ServiceConfig) => withHashedPasswords(config).then(() => sharedSettingDigests(config))
 
-/** Throws if an environment variable would keep the peer out of the cluster, or open its APIs. */
-export function checkJoiningConfig({ cluster, consensus }: ServiceConfig, offer: Offer, env: Environment): void {
+/** Throws if the peer would make a private cluster public, or if a variable would keep it out or open its APIs. */
+export function checkJoiningConfig(config: ServiceConfig, offer: Offer, env: Environment): void {
+  const { cluster, consensus } = config
+  if (offer.isPrivate && servesStrangers(config)) {
+    const why =
+      'the cluster is private or has backups, but the IPFS node of this peer serves strangers. The token is still valid'
+    const fix =
+      'run `init --force --ipfs embedded`, and then `daemon --join` again, or set ipfs_connector.ipfshttp.private_swarm if Kubo is in a private swarm. To accept that anyone who learns a CID can read its content, backups too, run `ipfs-cluster-ctl public-backups allow` on a member'
+    throw new Failure('joining', new ClusterError('BACKUPS_EXPOSED', { why }, { fix }))
+  }
   const ours = cluster.secret && secretFingerprint(cluster.secret)
   const problems = [
     ...(env.CLUSTER_SECRET !== undefined && ours !== offer.fingerprint

@@ -44,6 +44,8 @@ export interface InvitingPeer {
   /** The addresses of a member, which may be this peer. */
   addressesOf(member: PeerId): readonly MultiaddrText[]
   isReachable(member: PeerId): Promise<boolean>
+  /** Whether a new peer must have an IPFS node that serves no strangers. */
+  isPrivate(): Promise<boolean>
   config(): ServiceConfig
 }
 
@@ -131,7 +133,8 @@ export class Inviter implements LocalInvitations, JoinListener {
       if (joiner === this.#deps.self || (peer.members().includes(joiner) && (await peer.isReachable(joiner))))
         throw identityInUse(joiner)
       const offer = { ...this.#offer(peer, joiner), ...(await offeredSettings(peer.config(), request)), isRepeated }
-      if (!request.redeems) return { offer }
+      if (!request.redeems)
+        return { offer: { ...offer, isPrivate: !peer.members().includes(joiner) && (await peer.isPrivate()) } }
       await store.redeem(request.token, joiner)
       logger.info('invitation used: sending the cluster secret to a new peer', fields)
       return { offer: { ...offer, secret: Buffer.from(this.#secret()).toString('hex') } }

@@ -256,6 +256,7 @@ function invitingPeerOf(
         () => true,
         () => false,
       ),
+    isPrivate: () => peer.internals.backupGuard.isPrivate(),
     config: () => live?.config ?? config,
   }
 }

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { RaftFolder } from '@cluster/core'
-import { ClusterError } from '@cluster/interface'
+import { ClusterError, PUBLIC_BACKUPS } from '@cluster/interface'
 import { createClient } from '@cluster/rest-api/client'
 import { systemClock } from '@cluster/runtime'
 import { freePort, MemoryLogger } from '@cluster/testkit'
@@ -131,9 +131,28 @@ it('a new peer inherits the secret and the cluster-wide settings, and joins even
   await expect.poll(() => other.members()).toContain(joined)
 })
 
+it('a node that serves strangers is refused by a private cluster before it uses the token, until that is accepted', async () => {
+  const embedded = { network: 'fetching', listen_multiaddress: ANY_PORT }
+  const client = clientOf(await member({ ipfs_connector: { embedded } }))
+  const { token } = await client.invite()
+  const [joiner, other] = [machine(), machine()]
+  const refused = /serves strangers.*--ipfs embedded.*public-backups allow/s
+  expect(await other.init(token, { ipfs: 'embedded', network: 'public' })).toMatch(refused)
+  expect(other.written()).toEqual([])
+  await joiner.init(undefined)
+  expect(await joiner.join(token)).toMatch(refused)
+  expect(joiner.config().cluster.secret).not.toBe(SECRET)
+  await joiner.init(undefined, { session: joiner.session({}, true), ipfs: 'embedded' })
+  expect(await joiner.join(token)).toBe('ok')
+  expect(joiner.config().cluster.secret).toBe(SECRET)
+  await client.pin(PUBLIC_BACKUPS.cid)
+  expect(await other.init((await client.invite()).token)).toBe('ok')
+})
+
 it('a new peer gets the routers of a new configuration only if it searches, and the inviting peer has no embedded node', async () => {
   const embedded = { network: 'fetching', listen_multiaddress: ANY_PORT }
   const [withoutRouters, withKubo] = await Promise.all([member({ ipfs_connector: { embedded } }), member()])
+  await clientOf(withoutRouters).pin(PUBLIC_BACKUPS.cid)
   const routersAfter = async (inviter: TestPeer, network?: string) => {
     const joiner = machine()
     expect(await joiner.init((await clientOf(inviter).invite()).token, { ipfs: 'embedded', network })).toBe('ok')

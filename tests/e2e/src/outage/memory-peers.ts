@@ -158,6 +158,7 @@ export class MemoryPeers implements ThreePeers {
     })
     await inviter.open(join(this.folder, `${name}.json`), {
       members: () => ids,
+      isPrivate: () => peer.internals.backupGuard.isPrivate(),
       assertMember: () => {},
       cluster: () => peer.session.status().cluster,
       addressesOf: (member) => [addressOf(member)],
