@@ -80,6 +80,17 @@ it('neither a restore nor a version by CID makes such a node fetch a backup', as
   expect(await cidsOf(cluster)).toEqual([])
 })
 
+it.each([false, true])('a restore leaves out a pinned backup of the pinset there (merge: %s)', async (merges) => {
+  const { cluster: origin } = await virtualPeer()
+  const plain = await add(origin, 'plain', {})
+  const cid = await add(origin, 'pins', { metadata: { [PinKey.savedFrom]: PINSET_BACKUP } })
+  const backup = await run(backupOf(origin))
+  const { cluster } = await publicPeer()
+  const results = await run(flat(cluster.restore(once(backup), { merges })))
+  expect(results.find((result) => result.cid === cid)).toMatchObject(REFUSED)
+  expect(await cidsOf(cluster)).toEqual([plain])
+})
+
 it.each(['undo', 'restore'])('%s does not bring a withdrawn acceptance back', async (command) => {
   const { cluster } = await publicPeer()
   await run(cluster.pin(ACCEPTANCE))

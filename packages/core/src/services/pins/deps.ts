@@ -14,6 +14,7 @@ import type { Reads, Writes } from '../../common/consensus.ts'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
 import type { IpfsPort } from '../../common/ipfs/index.ts'
 import type { PartSettings } from '../../common/settings/cluster.ts'
+import type { BackupGuard } from '../../membership/peers/index.ts'
 import type { Placement } from '../../replication/placement/index.ts'
 import type { UndoDeps } from '../../storage/history/deps.ts'
 import type { History } from '../../storage/history/history.ts'
@@ -49,6 +50,7 @@ export interface ExpiryDeps extends WriteDeps {
 export type BulkDeps = WriteDeps &
   UndoDeps & {
     readonly consensus: Reads & Writes & Pick<ConsensusSession, 'divergence' | 'stateAge' | 'status' | 'formerPins'>
+    readonly backupGuard: Pick<BackupGuard, 'assertMaySave'>
     /** Opens a point-in-time view of the whole pinset. The caller must close it. */
     readonly view: (options: AbortOptions) => Promise<PinsetView>
   }

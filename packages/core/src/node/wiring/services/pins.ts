@@ -14,9 +14,10 @@ export function wirePins(
   const { self, clock, remote, settings, logger, consensus, history } = inputs.common
   const { peerSet, gatedPinset, view, changes, policy, steadyClock } = inputs.common
   const { capacity } = inputs.capacity
-  const { monitor, peerNames } = inputs.membership
+  const { monitor, peerNames, backupGuard } = inputs.membership
   const { gatedTracker, checker, reader, watchedIpfs } = inputs.storage
   const pins = new PinService({
+    backupGuard,
     self,
     state: gatedPinset,
     ipfs: watchedIpfs,
@@ -42,6 +43,7 @@ export function wirePins(
     logger,
   })
   const bulkDeps: BulkDeps = {
+    backupGuard,
     self,
     state: gatedPinset,
     ipfs: watchedIpfs,

@@ -10,9 +10,11 @@ import {
   isEverywhere,
   isOneOf,
   type PeerId,
+  PINSET_BACKUP,
   type Pin,
   type PinEdit,
   PinType,
+  pinMarks,
   type RestoredPin,
   rulesOf,
   type WriteOptions,
@@ -285,6 +287,8 @@ export class BulkOperation implements Disposable {
 
   async #prepareRestore(task: Task, former: Pin, options: PlanOptions): Promise<void> {
     const deps = this.#deps
+    if (task.result.change === 'add' && pinMarks(former).savedFrom === PINSET_BACKUP)
+      await deps.backupGuard.assertMaySave({ ...this.#writes, namesPeers: true })
     const { pin, gained, isUnderReplicated } = await planRestoredPin(deps, former, options)
     if (isUnderReplicated) task.result.isUnderReplicated = true
     if (pin.type === PinType.data) {
