@@ -547,6 +547,15 @@ describe.each([
     expect(steps).toEqual([])
   })
 
+  it('succeeds if that peer turns out to be one of ours, which had just started', async () => {
+    const outcome = outcomeOf([1], [], TrackerStatus.remote)
+    vi.mocked(world.peer(1).local.status).mockImplementationOnce(async () => {
+      goPeer = undefined
+      throw new ClusterError('STARTING', {})
+    })
+    expect(await outcome).toBe('added')
+  })
+
   it('does not wait for that peer if another one protects the blocks', async () => {
     expect(await outcomeOf([1, 2], [], TrackerStatus.pinQueued)).toBe('added')
   })

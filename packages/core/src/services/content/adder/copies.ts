@@ -110,10 +110,12 @@ function knownCause(deps: AddDeps, pin: Pin, peer: PeerId): string | undefined {
  */
 async function awaitProtected(job: Job, { pin, receipt: { receivers } }: Committed): Promise<void> {
   const { self, remote } = job.deps
-  if (receivers.some((peer) => peer === self || !remote.isGo(peer))) return
+  const isProtected = () => receivers.some((peer) => peer === self || !remote.isGo(peer))
+  if (isProtected()) return
   const peers = receivers.filter((peer) => isAllocatedTo(pin, peer))
   const { pinned, lacking } = await awaitPinned(job, { cid: pin.cid, peers, isEnough: ({ length }) => length > 0 })
-  if (pinned.length > 0 || peers.length === 0) return
+  // A peer that has just started counts as Go until it is identified.
+  if (pinned.length > 0 || peers.length === 0 || isProtected()) return
   const failures = [...lacking].map(([peer, status]) => `${peer} has not pinned ${pin.cid} (${status})`)
   throw new ClusterError('IPFS_FAILED', {
     why: `${failures.join('; ')}. A Go peer does not protect an upload from garbage collection. Keep the original, and run the command again`,
