@@ -181,7 +181,7 @@ const noCopyError = (paths: readonly string[]): ClientError =>
     : new ClientError('', 'nocopy option is only valid for URLs')
 
 const lostNameText = (asked: string, kept: string): string =>
-  `the name ${quoted(asked)} has not taken effect, so removing ${quoted(kept)} removes this content. Fix: rename the pin with "pin edit --name", or add with --keep 1, which gives the name a version of its own (needs raft)`
+  `the name ${quoted(asked)} has not taken effect, so removing ${kept === '' ? 'the existing pin' : quoted(kept)} removes this content. Fix: rename the pin with "pin edit --name", or add with --keep 1, which gives the name a version of its own (needs raft)`
 
 const incompleteText = (count: number): string =>
   `this version is incomplete: ${count} ${count === 1 ? 'entry' : 'entries'} could not be read. Fix: change the permissions, or use --ignore PATH`

@@ -34,7 +34,10 @@ export const addedOutput = s.named('AddedOutput', () =>
       s.string,
       'on the last line, if the root had a pin: the options that it keeps instead of those of the upload',
     ),
-    keptName: s.optional(s.string, 'with `kept`, if the name of the upload has not taken effect: the name of the pin'),
+    keptName: s.optional(
+      s.string,
+      'with `kept`, if the name of the upload has not taken effect: the name of the pin, or empty for a token that cannot read',
+    ),
     version: s.optional(s.string, 'with `keep`, on the last line: the ID of the pin request of the version'),
     singleCopy: s.optional(
       s.string,

@@ -218,6 +218,11 @@ export class AccountRequests implements RequestApi {
     return this.#plan(plainId(this.name, wanted), wanted, this.has('unpin') ? 'update' : 'extend', options)
   }
 
+  /** The result of a write that may have met a request. A caller without the scope `read` sees only what it has sent. */
+  shown(pin: Pin, { name, metadata, origins }: Pin): Pin {
+    return this.has('read') ? pin : { ...pin, name: pin.name === name ? name : '', metadata, origins }
+  }
+
   async commit(put: Put, options: ChangeOptions): Promise<StoredRequest> {
     const before = this.#listed(put.request.id)
     const { request } = await this.deps.store.commit(put, options, unmarkOthers(this.deps, put))

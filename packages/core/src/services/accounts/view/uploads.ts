@@ -122,8 +122,9 @@ export async function* upload(
           : { size, isSizeFinal: true as const }
       // From here on, the state machine counts these bytes.
       count(-Math.min(own, sized.size))
-      if (version !== undefined) return version.commit(pin, sized)
-      return requests.mergePlain(pin, { ...options, allocations: pin.allocations, isUpload: true }, sized)
+      const pinned = await (version?.commit(pin, sized) ??
+        requests.mergePlain(pin, { ...options, allocations: pin.allocations, isUpload: true }, sized))
+      return { ...pinned, merged: pinned.merged && requests.shown(pinned.merged, pin) }
     },
   }
   const sendsAll = deps.mustSendAll.has(name)

@@ -201,11 +201,12 @@ function writes(requests: AccountRequests): Writes {
   const pin = async (wanted: Pin, options: ChangeOptions = {}) => {
     await requests.begin(['pin'], options)
     await catchUpIfNew(deps, wanted.cid, options)
-    return pinOfRequest((await requests.mergePlain(wanted, options)).request)
+    return requests.shown(pinOfRequest((await requests.mergePlain(wanted, options)).request), wanted)
   }
   const pinDryRun = async (wanted: Pin, options: AbortOptions = {}) => {
     await requests.begin(['pin'], options)
-    return pinOfRequest((await requests.planPlain(wanted, { ...options, isDryRun: true })).request)
+    const { request } = await requests.planPlain(wanted, { ...options, isDryRun: true })
+    return requests.shown(pinOfRequest(request), wanted)
   }
   const unpin = async (cid: CidText, options: ChangeOptions = {}) => {
     await requests.begin(['unpin'], options)

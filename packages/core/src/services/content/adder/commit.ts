@@ -23,7 +23,7 @@ export function keptOf(wanted: Pin, pin: Pin): Pick<AddedOutput, 'kept' | 'keptN
   )
   const keepsName = wanted.name !== '' && name !== wanted.name
   const kept = [
-    keepsName && `its name ${JSON.stringify(name)}, not ${JSON.stringify(wanted.name)}`,
+    keepsName && `its name${name && ` ${JSON.stringify(name)}`}, not ${JSON.stringify(wanted.name)}`,
     secondOf(expireAt) !== secondOf(wanted.expireAt) &&
       `its expiry (${expireAt === undefined ? 'never' : formatTime(expireAt)})`,
     (min !== wanted.replicationFactorMin || max !== wanted.replicationFactorMax) &&
