@@ -58,7 +58,7 @@ it('backup writes a complete file or none, and restore sends it to the cluster',
     `add    ${A} | a`,
     `change ${A} | a (name)`,
     `keep   ${A} | a`,
-    '1 pin in the backup of 2026-12-20T10:00:00.000Z: 1 to be added, 1 to be changed, 0 to be removed, 1 kept (not in the backup)',
+    '1 pin in the backup of 2026-12-20T10:00:00.000Z: 1 to be added, 1 to be changed, 0 to be removed, 1 kept (not in the backup, or changed since)',
     '',
   ])
   expect(got).toEqual({ text, options: { isDryRun: true, removesOthers: false } })
@@ -66,7 +66,9 @@ it('backup writes a complete file or none, and restore sends it to the cluster',
   const restored = await run('restore', '--remove', file)
   expect(restored.code).toBe(1)
   expect(restored.stdout).toContain(`change ${A} | a (name): ERROR: no\n`)
-  expect(restored.stdout).toContain(': 1 added, 0 changed, 0 removed, 1 kept (not in the backup), 1 failed\n')
+  expect(restored.stdout).toContain(
+    ': 1 added, 0 changed, 0 removed, 1 kept (not in the backup, or changed since), 1 failed\n',
+  )
   expect(got.options).toEqual({ isDryRun: false, removesOthers: true })
 
   Object.assign(api, {

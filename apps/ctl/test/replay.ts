@@ -87,14 +87,16 @@ export function scriptOf(recording: Recording, args: readonly string[], nowMs: n
   }
   const statuses = () => lines(CODEC.status, readStatuses(stdout, recording.peerIds))
   const cidOfOutput = /Qm\w{44}|bafk\w+/.exec(stdout)?.[0] ?? subject
+  // Go responds with the pin as it was asked for.
+  const asAsked = (cid: string) => pinOf(cid, { name: argv.find((_, i) => argv[i - 1] === '--name') ?? '' })
   const pinCommand = (route: string, cid: string) => {
     const isPin = argv.some((word) => /^--?(no-status|ns)$/.test(word))
-    on(route, isPin ? reply(() => lines(CODEC.pin, readPins(stdout))) : CODEC.pin.encode(pinOf(cid)))
+    on(route, isPin ? reply(() => lines(CODEC.pin, readPins(stdout))) : CODEC.pin.encode(asAsked(cid)))
     on(`GET /pins/${cid}`, isPin ? CODEC.status.encode(statusOf(cid)) : reply(statuses))
   }
   // In these recordings, the API accepts the pin request, but the later status request shows a pinning error.
   if (/while attempting to reach status/.test(recording.stderr)) {
-    on(`POST /pins/ipfs/${subject}`, CODEC.pin.encode(pinOf(subject)))
+    on(`POST /pins/ipfs/${subject}`, CODEC.pin.encode(asAsked(subject)))
     on(`GET /pins/${subject}`, lines(CODEC.status, readStatuses(FAILED_STATUS.replace('CID', subject), {})))
     return script
   }

@@ -26,6 +26,7 @@ it('the guide publishes a site, rolls it back, gives it a domain and takes it of
   for (const request of requests) expect((await run(`${request} --head`)).stdout).toMatch(/^HTTP\/1.1 404/)
   expect(await peer.ctlOk('cat', 'blog/index.html')).toBe('<h1>Hello</h1>\n')
 
+  await run('ipfs-cluster-ctl pin rm index.html')
   const cid = (await run('ipfs-cluster-ctl add -Q --cid-version 1 --name mine site/index.html')).stdout.trim()
   expect((await fetch(`http://127.0.0.1:${port}/ipfs/${cid}`)).status).toBe(404)
   expect((await run('curl -L "$(ipfs-cluster-ctl publish site/index.html)"')).stdout).toBe('<h1>Oops</h1>\n')
