@@ -133,6 +133,8 @@ describe('after a redeploy', () => {
     '_astro/hoisted.DkfoPqrs.js',
     '_app/immutable/chunks/DkfoPqrs.js',
     'chunk-QWERTYUI.js',
+    'assets/guide_start.md.zt17qhgv.js',
+    'assets/index.md.COl-sAky.lean.js',
     'app-5FQGJX7Z.js',
   ])('%s has a content hash, and stays', async (path) => {
     expect(await removed(path)).toBe('200 old')
