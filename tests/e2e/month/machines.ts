@@ -129,6 +129,13 @@ export class Machines {
   async found(): Promise<void> {
     await this.start(this.steady)
     for (const peer of this.members.slice(1)) await this.#join(peer)
+    // Peers learn each other's names from pings, and a machine may be switched off within seconds.
+    for (const peer of this.members)
+      await eventually(async () => {
+        const pings = await this.ctl(peer, 'health', 'metrics', 'ping')
+        const silent = this.members.find(({ name }) => !pings.includes(name))
+        if (silent !== undefined) throw new Error(`${peer.name} has no ping of ${silent.name}: ${pings}`)
+      }, PATIENCE)
   }
 
   async start(peer: LabPeer): Promise<void> {
