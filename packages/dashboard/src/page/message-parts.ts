@@ -5,6 +5,7 @@ export const MANUAL_TITLES: Readonly<Record<string, string>> = {
   'operations/dead-machine': 'Replace a dead machine',
   'operations/failures': 'Peer failures and maintenance',
   'operations/majority-lost': 'Recovering from a lost quorum',
+  'operations/security': 'Security',
   'operations/split-brain': 'Recovering from a split brain',
   'operations/upgrading': 'Upgrading and changing settings',
   'operations/voters': 'Voters',
