@@ -95,7 +95,8 @@ describe('an account', () => {
     await (await account(cluster, 'alice')).pin(pinOf(a, { name: 'hers' }))
     const job = cluster.viewOf('alice', ['pin'])
     const pin = await job.pin(pinOf(a, { expireAt: nanosOf(now() + 1_000) }))
-    expect(pin).toMatchObject({ name: 'hers', expireAt: undefined })
+    expect(pin.expireAt).toBeUndefined()
+    expect(await cluster.viewOf('alice', ALL).pinGet(a)).toMatchObject({ name: 'hers', expireAt: undefined })
     const lines = async function* () {
       yield { type: 'unpin', cid: a } as const
     }

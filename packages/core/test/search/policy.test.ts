@@ -183,7 +183,7 @@ it('a node without `network` stores no mark, and an account sees none', async ()
   const { cluster, alice, ipfs } = await setUp()
   expect((await alice.requests.create({ cid: b })).metadata).toEqual({})
   await alice.pin(pinOf(b, { metadata: { k: 'v' } }))
-  expect((await cluster.viewOf('alice', ['pin']).pin(pinOf(b))).metadata).toEqual({ k: 'v' })
+  expect((await cluster.viewOf('alice', ['pin', 'read']).pin(pinOf(b))).metadata).toEqual({ k: 'v' })
   ipfs.canSearch = false
   expect((await cluster.pin(pinOf(a))).metadata).toEqual({})
 })
