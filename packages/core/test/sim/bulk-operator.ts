@@ -15,8 +15,17 @@ type Steps = (...args: Parameters<Work<unknown>>) => Promise<AsyncIterable<reado
 /** A write may still be committed this long after its command has failed. */
 const SETTLE_MS = 45 * SECOND
 
+/** The order of metadata keys has no meaning. */
 const optionsOf = (pin: Pin | undefined): string =>
-  JSON.stringify(pin && [pin.name, pin.mode, pin.replicationFactorMin, pin.replicationFactorMax, pin.metadata])
+  JSON.stringify(
+    pin && [
+      pin.name,
+      pin.mode,
+      pin.replicationFactorMin,
+      pin.replicationFactorMax,
+      Object.entries(pin.metadata).sort(),
+    ],
+  )
 
 function someCommand({ random }: World) {
   const kind = random.pick(['restore', 'restoreRemove', 'restoreRemove', 'mirror', 'mirror'] as const)
