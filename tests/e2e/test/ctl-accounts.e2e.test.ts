@@ -104,7 +104,8 @@ it('a token without the scope read writes, but refuses to start what it cannot f
   expect(await admin.run('accounts create ci')).toMatchObject({ code: 0, stderr: '' })
   const cid = await upload(await withToken('ci --scopes add'), 'build', '--name build')
   const pinner = await withToken('ci --scopes pin')
-  expect(await pinner(`pin add --name renamed ${cid}`)).toContain(`${cid} | build | PIN`)
+  expect(await pinner(`pin add --name renamed ${cid}`)).toContain(`${cid} |  | PIN`)
+  expect(await admin(`--account ci pin ls ${cid}`)).toContain(`${cid} | build | PIN`)
   expect(await pinner.run(`pin add --wait ${cidOf('other')}`)).toMatchObject({
     code: 1,
     stderr: expect.stringContaining('needs a token with the scope "read"'),

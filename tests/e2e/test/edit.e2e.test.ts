@@ -44,7 +44,7 @@ it('an upload says that a pin of the same content keeps its name and does not ex
   await writeFile(file, 'the annual report')
   const added = await peer.ctlOk('add', '--wait', '--name', 'archive', file)
   const again = await runCommand(CTL, ['--host', peer.restUrl, 'add', '--name', 'copy', '--expire-in', '1h', file])
-  expect(again).toMatchObject({ code: 0, stdout: added })
+  expect(again).toMatchObject({ code: 6, stdout: added })
   expect(again.stderr).toContain('keeps its name "archive", not "copy"; its expiry (never)')
   expect(await peer.ctlOk('pin', 'ls')).toMatch(/archive.*Exp: ∞/)
 })

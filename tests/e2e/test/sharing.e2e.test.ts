@@ -71,7 +71,7 @@ describe('with one of three peers off, ctl', () => {
   })
 
   it('brings back the versions of a removed website, and says how to serve them again', async () => {
-    await peer.ctlOk('pin', 'set', '--wait', 'off', await store('off-page', ['index.html']))
+    await peer.ctlOk('pin', 'set', '--wait', 'off', await store('off-page', ['index.html', 'off.html']))
     await peer.ctlOk('sites', 'add', 'off', '--domain', 'off.example.org')
     await peer.ctlOk('pin', 'rm', 'off', '--yes')
     const stderr = expect.stringContaining('run "sites add off --domain off.example.org"')
