@@ -1,4 +1,4 @@
-import { type PeerOverview, PUBLIC_BACKUPS, pinMarks, pinViews } from '@cluster/interface'
+import { errorText, type PeerOverview, PUBLIC_BACKUPS, pinMarks, pinViews } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { holderOfFolder } from '@cluster/runtime/lock'
 import { servesStrangers } from '../config/ipfs-network.ts'
@@ -20,14 +20,16 @@ export async function exposedBackups(peer: UpgradedPeer): Promise<Finding | unde
   if (config.consensus.raft === undefined && !pinsBackups) return undefined
   const effect = `After the upgrade, the peers keep their replicas, but refuse \`save\`${pinsBackups ? ' and backup_pin' : ''}`
   const isPublic = servesStrangers(config)
-  const ask = async () => publicPeers(clientOf(config, { env }).client, peer, isPublic)
-  // The check of the peers reports why a running peer cannot be asked.
-  const peers = holderOfFolder(folder) === undefined ? undefined : await ask().catch(() => undefined)
-  if (peers === undefined)
-    return isPublic
-      ? warn('backups', `the IPFS node of this peer serves strangers. ${effect}`, `if you make backups, ${FIX}`)
-      : undefined
-  return findingFor(peers, effect)
+  const own = isPublic
+    ? warn('backups', `the IPFS node of this peer serves strangers. ${effect}`, `if you make backups, ${FIX}`)
+    : undefined
+  if (holderOfFolder(folder) === undefined) return own
+  try {
+    return findingFor(await publicPeers(clientOf(config, { env }).client, peer, isPublic), effect)
+  } catch (err) {
+    const text = `cannot ask the running peer whether another member serves strangers: ${errorText(err)}. ${effect} if one does`
+    return own ?? warn('backups', text, 'repeat this check when the peer answers')
+  }
 }
 
 /** A peer that is down may well be private, so accepting public backups is no advice for it. */
