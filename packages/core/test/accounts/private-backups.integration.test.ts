@@ -82,6 +82,7 @@ it.each(BACKUPS)(
     await expect(joiner.start({ bootstrap })).rejects.toThrow(/has backups, but the IPFS node of .* serves strangers/)
     await joiner.stop()
     const waiting = await create('public')
+    // This peer is never added, so its start fails when the test stops it.
     const started = waiting.start({ initPeerset: bootstrap }).catch(() => undefined)
     await context?.network.book.learn([waiting.address])
     await eventually(() => expect(cluster.peerAdd(waiting.id)).rejects.toMatchObject(REFUSED))

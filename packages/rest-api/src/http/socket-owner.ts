@@ -99,6 +99,7 @@ async function inNextScan(keys: readonly string[]): Promise<Owner> {
       next = undefined
       return scan(connections)
     })
+    // The waiting requests get the error through `owners`. The next scan must run all the same.
     running = owners.catch(() => undefined)
     next = { connections, owners }
   }

@@ -181,6 +181,7 @@ export class BackupGuard {
 
   async #kindOf(peer: PeerId, options: AbortOptions): Promise<NodeKind | undefined> {
     if (peer === this.#deps.self) return this.#kind
+    // A peer that neither answers nor has a record is unknown, for which `save` is refused by its name.
     const kind = await this.nodes.of(peer, options).catch(() => undefined)
     if (kind !== 'private' || this.#deps.isConnected(peer)) return kind
     // The peer may have changed its node while this one was down.

@@ -85,7 +85,7 @@ async function isForeignUpload(asker: Asker, cid: CidText, options: AbortOptions
     const isOpen = await (pin === undefined ? isRemovedOpenTo(asker, text, options) : isOpenTo(asker, pin, options))
     if (isOpen !== undefined) (isOpen ? open : closed).add(codec)
   }
-  // The codec decides what a block links to: whoever has a root's bytes as a raw block has none of its files.
+  // A block's links depend on its codec, so owning a root's bytes as a raw block gives no access to its files.
   return closed.size > 0 && !open.has(asked.code)
 }
 
