@@ -310,6 +310,19 @@ export {
   withoutRequesters,
   withRequesters,
 } from './requested-pin.ts'
+export {
+  BACKUP_RETENTION,
+  isCalendar,
+  type KeptTerm,
+  keptTerms,
+  parseRetention,
+  type Retention,
+  type RetentionRule,
+  retentionAt,
+  retentionOf,
+  retentionText,
+  VERSIONS_MAX,
+} from './retention.ts'
 export type { AccountLog, Row, RowRange, Rows, RowWrite } from './rows.ts'
 export type {
   AbortOptions,
@@ -340,4 +353,5 @@ export { decodeLossy, decodeText, notUtf8, Utf8Stream } from './text.ts'
 export { formatTime, isUnsetTime, millisOf, nanosOf, parseTime, parseTypedTime } from './time.ts'
 export { jsonReplacer, withToJson } from './to-json.ts'
 export type { PinFault, PinsetCheck, VerifyOptions } from './verify.ts'
+export { dateOf, lastRunOf, type Term, termsOf, versionAt } from './versions.ts'
 export type { WithOptional } from './with-optional.ts'

@@ -38,6 +38,24 @@ export const PinKey = {
   incomplete: 'pin-incomplete',
   /** `HOST:PATH`: `save` has made this version. Its name cannot become a site. */
   savedFrom: 'pin-saved-from',
+  /** A hash of the ID of that machine, if it has one. */
+  savedOn: 'pin-saved-on',
+  /** `UNIX_MS`: when `save` last ran, as of this version. */
+  savedAt: 'pin-saved-at',
+  /** `MS`: how often `save` is meant to run. 0 for no schedule. */
+  savedEvery: 'pin-saved-every',
+  /** The size that the root of a backup declares. */
+  savedBytes: 'pin-saved-bytes',
+  /** The number of files that `save` has found. */
+  savedFiles: 'pin-saved-files',
+  /** The mount points that `save` has found, each encoded as a URI, and separated by spaces. */
+  savedMounts: 'pin-saved-mounts',
+  /** What this incomplete version has lost since the last good one, as a text for the user. */
+  loss: 'pin-loss',
+  /** The name's retention policy, as of this version, unless `keep` says it all. */
+  retention: 'pin-keep',
+  /** `UNIX_MS CREATED_AT:UNIX_MS...`: when this version became the newest, and the earlier times that it did. */
+  dates: 'pin-dates',
   /** The named pin that a temporary upload of ctl 1.1.0 or 1.2.0 is for. If it expires within a week, the quota judges it like a version. */
   uploadFor: 'publish-upload',
   /** The `keep` that this version will have. The default is that of the name. */
@@ -97,6 +115,19 @@ export interface PinMarks {
   readonly allowsHidden: boolean
   readonly isFromPublish: boolean
   readonly savedFrom: string | undefined
+  readonly savedOn: string | undefined
+  readonly savedAt: number | undefined
+  /** Undefined without a schedule. */
+  readonly everyMs: number | undefined
+  readonly savedBytes: number | undefined
+  readonly savedFiles: number | undefined
+  /** Still encoded. */
+  readonly savedMounts: readonly string[]
+  readonly loss: string | undefined
+  readonly retention: string | undefined
+  /** `dateOf` falls back on the time of creation. */
+  readonly date: number | undefined
+  readonly formerTerms: readonly (readonly [order: number, date: number])[]
   readonly isPlacedByUser: boolean
   readonly search: string | undefined
   readonly neededBy: readonly string[] | undefined
@@ -114,6 +145,13 @@ function sequenceOf(word: string): PinMarks['sequences'] {
   return key === undefined || sequence === undefined ? [] : [[key, BigInt(sequence)]]
 }
 
+const countOf = (text = ''): number | undefined => (/^\d{1,15}$/.test(text) ? Number(text) : undefined)
+
+function formerTermOf(word: string): PinMarks['formerTerms'] {
+  const [order, date] = word.split(':').map(countOf)
+  return order === undefined || date === undefined ? [] : [[order, date]]
+}
+
 /** Decodes the reserved keys. Other packages write them, but read them only through this one. Never throws. */
 export const pinMarks = ({ metadata }: Pick<Pin, 'metadata'>): PinMarks => ({
   recordKind: RECORD_KINDS.find((kind) => kind === metadata[PinKey.recordKind]),
@@ -122,6 +160,16 @@ export const pinMarks = ({ metadata }: Pick<Pin, 'metadata'>): PinMarks => ({
   allowsHidden: metadata[PinKey.publishHidden] === 'true',
   isFromPublish: metadata[PinKey.fromPublish] === 'true',
   savedFrom: metadata[PinKey.savedFrom],
+  savedOn: metadata[PinKey.savedOn],
+  savedAt: countOf(metadata[PinKey.savedAt]),
+  everyMs: countOf(metadata[PinKey.savedEvery]) || undefined,
+  savedBytes: countOf(metadata[PinKey.savedBytes]),
+  savedFiles: countOf(metadata[PinKey.savedFiles]),
+  savedMounts: metadata[PinKey.savedMounts]?.split(' ').filter(Boolean) ?? [],
+  loss: metadata[PinKey.loss],
+  retention: metadata[PinKey.retention],
+  date: countOf(metadata[PinKey.dates]?.split(' ')[0]),
+  formerTerms: metadata[PinKey.dates]?.split(' ').flatMap(formerTermOf) ?? [],
   isPlacedByUser: metadata[PinKey.placement] === 'manual',
   search: metadata[PinKey.search],
   neededBy: metadata[PinKey.neededBy]?.split(' '),
