@@ -19,6 +19,7 @@ import {
   withoutSlash,
 } from '../walk.ts'
 import { cacheFolder, type FileCache, fingerprintOf } from './file-cache.ts'
+import { MountPoints } from './mount-points.ts'
 
 /** After these errors, the entry that was listed no longer exists. */
 const VANISHED: readonly unknown[] = ['ENOENT', 'ENOTDIR', 'EISDIR']
@@ -32,6 +33,10 @@ const emptyError = (what: string): ClientError =>
 export class LiveSources {
   /** The existing entries that are left out. */
   readonly unreadable = new Set<string>()
+  /** How many files `scan` has found. */
+  files = 0
+  /** The absolute paths of the mount points that `scan` has found files on. */
+  readonly mounts = new Set<string>()
   /** Set if `read` has failed, but another call would get further. */
   mustRestart = false
   readonly #paths: readonly string[]
@@ -56,8 +61,14 @@ export class LiveSources {
     for (const root of this.#paths.filter(isLocal)) {
       let bytes = 0
       const faults = this.unreadable.size
-      for (const { path, stats } of this.#walk(root))
-        if (stats.isFile() && this.#mayRead(path)) bytes += Number(stats.size)
+      const mounts = new MountPoints(root)
+      for (const entry of this.#walk(root)) {
+        const mount = mounts.of(entry)
+        if (!entry.stats.isFile()) continue
+        this.files++
+        if (mount !== undefined) this.mounts.add(mount)
+        if (this.#mayRead(entry.path)) bytes += Number(entry.stats.size)
+      }
       const stats = statOf(withoutSlash(root))
       if (stats.isSymbolicLink())
         throw new ClientError(
