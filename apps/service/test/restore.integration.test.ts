@@ -11,7 +11,7 @@ import { rootCauseOf } from '../src/failure.ts'
 import { parseFactors } from '../src/state/restored-pins.ts'
 import { runRestore } from '../src/state/run-restore.ts'
 import { assertNotCleaned, storedStateOf } from '../src/state/stored-state.ts'
-import { holdsUpgrade } from '../src/upgrade/format-marker.ts'
+import { hasNewData, holdsUpgrade, raiseFormat } from '../src/upgrade/format-marker.ts'
 import { prepareData } from '../src/upgrade/prepare-data.ts'
 import { upgradeFindings } from '../src/upgrade/run-check.ts'
 import { goldenText } from './config/golden-file.ts'
@@ -137,7 +137,7 @@ describe('data on disk', () => {
     expect(readFileSync(note, 'utf8')).toMatch(/^\{"format":3,/)
   })
 
-  it('from 1.0.0 waits for the command, even through a restore, whereas a new cluster has format 4', async () => {
+  it('from 1.0.0 waits for the command, even through a restore, whereas a new cluster has format 5', async () => {
     const accounts = ['{"account":{"name":"alice","createdAt":1,"quota":{}}}\n']
     const { folder, session, restore, peer, check } = stoppedPeer()
     const holds = async () => holdsUpgrade(raftOf((await peer()).config).folder)
@@ -151,7 +151,23 @@ describe('data on disk', () => {
     expect(await check()).toMatchObject({ level: 'PASS', text: expect.stringContaining('finalize-upgrade') })
     const fresh = stoppedPeer()
     await fresh.restore(accounts)
-    expect((await fresh.check())?.text).toMatch(/has format 4, .* as is$/)
+    expect((await fresh.check())?.text).toMatch(/has format 5, .* as is$/)
+  })
+
+  it('from 1.3.0 gets only format 4 from a restore of accounts, and its format never falls', async () => {
+    const { folder, session, restore, peer, check } = stoppedPeer()
+    const data = async () => raftOf((await peer()).config).folder
+    await restore([lineOf(A, 'a')])
+    await prepareData(await peer(), session.logger)
+    expect(await hasNewData(await data())).toBe(true)
+    writeFileSync(join(folder, 'raft.format'), '{"format":3,"version":"1.3.0"}')
+    await prepareData(await peer(), session.logger)
+    await restore([lineOf(B, 'b')])
+    expect(await hasNewData(await data())).toBe(false)
+    await restore(['{"account":{"name":"alice","createdAt":1,"quota":{}}}\n'])
+    expect((await check())?.text).toMatch(/has format 4, .* The switch to format 5, .*finalize-upgrade/)
+    for (const format of [5, 4]) await raiseFormat(await data(), format)
+    expect((await check())?.text).toMatch(/has format 5, .* as is$/)
   })
 
   it('from an older version is upgraded after its pins are backed up', async () => {

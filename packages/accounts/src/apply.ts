@@ -41,7 +41,7 @@ export function applyCommand(tx: Transaction, index: number, command: Command): 
       writeFormer(tx, command.account, command.index)
       return {}
     case 'version':
-      tx.set(KEYS.version, command.version)
+      tx.set(KEYS.version, Math.max(tx.tables.version, command.version))
       return {}
     case 'recount':
       return recountRequests(tx, command)

@@ -20,15 +20,29 @@ const limits = quota.shape
 const target = { account: accountName, id: recordId }
 
 /** The latest version of the state machine's rules (README.md#versions). */
-export const ACCOUNTS_VERSION = 2
+export const ACCOUNTS_VERSION = 3
+
+/** The data format of a cluster with a version of the accounts (docs/reference/data-formats.md). */
+export const dataFormatFor = (version: number): number => version + 2
+
+const switchRequest = z.object({
+  type: z.enum(['upgrade', 'finalize']),
+  version: z.int().min(2).max(ACCOUNTS_VERSION).default(2),
+})
 
 /**
- * Asks the leader to check the members, and to propose the command `version`. It is no valid command itself, so every
- * peer ignores it if a leader of a release before 1.1.0 appends it to the log unchecked.
+ * Asks the leader to check the members, and to propose the command `version`. `finalize` is the operator's command, and
+ * the only kind that the leader accepts once there are accounts. A request is no valid command itself, so every peer
+ * ignores it if a leader that does not know it appends it to the log unchecked.
  */
-export const UPGRADE_REQUEST = '{"type":"upgrade"}'
-/** Like UPGRADE_REQUEST, but by the operator's command. Once there are accounts, the leader accepts only this one. */
-export const FINALIZE_REQUEST = '{"type":"finalize"}'
+export type SwitchRequest = z.infer<typeof switchRequest>
+
+/** Leaders up to 1.3.0 compare the whole text, which has no version. */
+export const encodeSwitchRequest = ({ type, version }: SwitchRequest): string =>
+  JSON.stringify(version === 2 ? { type } : { type, version })
+
+export const parseSwitchRequest = (text: string): SwitchRequest | undefined =>
+  /^\{"type":"(upgrade|finalize)"/.test(text) ? switchRequest.safeParse(JSON.parse(text)).data : undefined
 
 const SINCE_VERSION_2 = [
   /** Charges requests that were written by version 1 anew. `recounted` follows the last of them. */
@@ -111,7 +125,7 @@ const command = z.discriminatedUnion('type', [
   /** Drops a history entry. */
   z.object({ type: z.literal('forget'), account: accountName, index: z.int().nonnegative() }),
   /** Switches to the rules of a later version. Only a leader that has checked all members may propose it. */
-  z.object({ type: z.literal('version'), version: z.literal(ACCOUNTS_VERSION) }),
+  z.object({ type: z.literal('version'), version: z.int().min(2).max(ACCOUNTS_VERSION) }),
   ...SINCE_VERSION_2,
 ])
 

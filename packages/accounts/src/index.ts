@@ -18,11 +18,13 @@ export {
   ACCOUNTS_VERSION,
   type Command,
   type CommandOf,
-  FINALIZE_REQUEST,
+  dataFormatFor,
+  encodeSwitchRequest,
   type Outcome,
   parseCommand,
+  parseSwitchRequest,
   type Refusal,
-  UPGRADE_REQUEST,
+  type SwitchRequest,
   versionOf,
 } from './commands.ts'
 export { outdatedByNext, outdatedByUpload, versionsOf } from './displaced.ts'

@@ -35,6 +35,8 @@ export interface DataFolder {
   readonly ledgerPath: string
   readonly sizesPath: string
   readonly historyPath: string
+  /** Whether a peer has stored anything here. Without it, that is assumed. */
+  hasContent?(): Promise<boolean>
   clusterId(): Promise<string | undefined>
   /** The directories that this one has replaced, newest first. */
   backups(): readonly DataFolder[]
@@ -201,8 +203,8 @@ export interface SessionHooks {
   readonly stopWork: () => Promise<void>
   /** For a provider with accounts: resolves once a peer, which may be this one, refuses anonymous requests for good. */
   readonly requireCredentials?: (peer: PeerId, options: AbortOptions) => Promise<void>
-  /** Resolves once a peer, which may be this one, has marked its data as needing the latest version of the accounts. */
-  readonly prepareAccountsUpgrade?: (peer: PeerId, options: AbortOptions) => Promise<void>
+  /** Resolves once a peer, which may be this one, has marked its data as needing a version of the accounts. */
+  readonly prepareAccountsUpgrade?: (peer: PeerId, version: number, options: AbortOptions) => Promise<void>
   /** The peer's current tags, which name its failure domains. */
   readonly tags?: () => Readonly<Record<string, string>>
   /**

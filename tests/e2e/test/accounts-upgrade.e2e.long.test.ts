@@ -77,7 +77,7 @@ it("accounts change their rules at the operator's command, and then shut out the
   expect(await last.stop()).toBe(0)
   expect((await last.service(['state', 'downgrade'])).code).toBe(0)
   last.setup.programs = old
-  expect((await last.service(['daemon'])).stderr).toContain('in format 4')
+  expect((await last.service(['daemon'])).stderr).toContain('in format 5')
 
   // Without its data, the old release would replay the log and skip the suspension.
   expect((await last.service(['state', 'cleanup', '--force'])).code).toBe(0)
@@ -94,5 +94,5 @@ it("accounts change their rules at the operator's command, and then shut out the
   last.setup.programs = undefined
   expect(await last.service(['state', 'import', '--force', backup])).toMatchObject({ code: 0 })
   last.setup.programs = old
-  expect((await last.service(['daemon'])).stderr).toContain('in format 4')
+  expect((await last.service(['daemon'])).stderr).toContain('in format 5')
 })

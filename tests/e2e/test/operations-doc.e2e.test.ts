@@ -132,9 +132,9 @@ it('the commands in backup.md, troubleshooting.md and upgrading.md work and lose
       expect(acknowledged.filter((cid) => !(cid in held))).toEqual([])
     },
     'ipfs-cluster-ctl finalize-upgrade': async (line) => {
-      expect(await ctl(line)).toContain('raft.before-4.backup')
+      expect(await ctl(line)).toContain('raft.before-5.backup')
       for (const { setup } of peers)
-        expect(await readFile(join(setup.folder, 'raft.format'), 'utf8')).toContain('"format":4')
+        expect(await readFile(join(setup.folder, 'raft.format'), 'utf8')).toContain('"format":5')
     },
     'ipfs-cluster-service config show': async (line) => {
       const shown = await service(first, line)

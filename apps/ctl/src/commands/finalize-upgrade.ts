@@ -9,8 +9,8 @@ export class FinalizeUpgrade extends BaseCommand {
   static override summary = 'Switch an upgraded cluster to the latest data format'
   static override description = `
 Run this once all peers of a cluster with accounts are upgraded, and you no longer
-need a rolling downgrade. It enables suspensions, upload tokens and tokens that
-accounts create. Afterwards, release 1.0.0 and Go peers cannot be members.
+need a rolling downgrade. From then on, a quota counts the blocks that the versions
+of a name share only once. Releases up to 1.3.0 and Go peers can no longer be members.
 
 The contacted peer first saves a backup next to its data, and verifies it. If that
 fails, or a member is down or too old, the cluster does not switch. On a terminal,

@@ -20,7 +20,7 @@ import { Inviter, type InvitingPeer } from '../invitations/inviter.ts'
 import { LineLogger } from '../logging.ts'
 import { DaemonFacts } from '../metrics/facts.ts'
 import type { LiveConfig } from '../reload/live-config.ts'
-import { ACCOUNTS_V2_FORMAT, holdsUpgrade, markData } from '../upgrade/format-marker.ts'
+import { hasNewData, holdsUpgrade, raiseFormat } from '../upgrade/format-marker.ts'
 import { emptyPinsetWarning, type FormerData } from '../upgrade/former-data.ts'
 import { goStoppedAt } from '../upgrade/go-stop.ts'
 import { Apis } from './apis.ts'
@@ -154,7 +154,8 @@ async function startDaemonPeer(
     requiresCredentials: early.accounts.requiresCredentials,
     onCredentialsRequired: early.requireCredentials,
     holdsUpgrade: await holdsUpgrade(modeOf(config).folder),
-    onAccountsUpgrade: () => markData(modeOf(config).folder, ACCOUNTS_V2_FORMAT),
+    hasNewData: await hasNewData(modeOf(config).folder),
+    onAccountsUpgrade: (format) => raiseFormat(modeOf(config).folder, format),
     onRemoved: ipfs.whenUnneeded,
     tracing,
     signal: starting.signal,

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
+import { ACCOUNTS_VERSION, dataFormatFor } from '@cluster/accounts'
 import { lastApplied, RaftFolder } from '@cluster/core'
 import { ClusterError } from '@cluster/interface'
 import { makeFolder, onDisk, writeDurably } from '@cluster/runtime/files'
@@ -19,13 +20,20 @@ type Folder = ConsensusMode['folder']
 export const currentFormat = (folder: Folder): number => (folder instanceof RaftFolder ? 3 : 1)
 
 /**
- * Format 3 with version 2 of the accounts. Data gets this format only when its cluster switches to that version, so that
- * it can be downgraded until then.
+ * The later formats are format 3 with a later version of the accounts. Data gets one only when its cluster switches to
+ * that version, so that it can be downgraded until then.
  */
-export const ACCOUNTS_V2_FORMAT = 4
+export const LATEST_FORMAT = dataFormatFor(ACCOUNTS_VERSION)
+const ACCOUNTS_V2_FORMAT = dataFormatFor(2)
 
 /** The content of the marker file next to the data directory. */
-const FormatMarker = z.object({ format: z.int().positive(), version: z.string(), isHeld: z.boolean().optional() })
+const FormatMarker = z.object({
+  format: z.int().positive(),
+  version: z.string(),
+  isHeld: z.boolean().optional(),
+  /** The latest format of the release that created the data. Releases up to 1.3.0 drop this key. */
+  createdWith: z.int().optional(),
+})
 type FormatMarker = z.infer<typeof FormatMarker>
 
 const OLDEST: FormatMarker = { format: 1, version: 'of the first release' }
@@ -56,7 +64,7 @@ export const isBefore = ({ version }: FormatMarker, release: string): boolean =>
 /** Throws NEWER_DATA if only a newer version can read the data. */
 export async function rejectNewerData(folder: Folder): Promise<FormatMarker | undefined> {
   const marker = await dataFormatOf(folder)
-  const known = folder instanceof RaftFolder ? ACCOUNTS_V2_FORMAT : currentFormat(folder)
+  const known = folder instanceof RaftFolder ? LATEST_FORMAT : currentFormat(folder)
   if (marker === undefined || marker.format <= known) return marker
   throw new ClusterError('NEWER_DATA', { folder: folder.path, ...marker, known })
 }
@@ -74,10 +82,27 @@ export async function holdsUpgrade(folder: Folder): Promise<boolean> {
   return isHeld(marker) || (existsSync(accountsMarkerOf(folder)) && (await lastApplied(folder.statePath)) > 0)
 }
 
+/** Whether no earlier release of this program has written the data, so that nobody needs to go back to one. */
+export async function hasNewData(folder: Folder): Promise<boolean> {
+  const marker = await dataFormatOf(folder)
+  if (marker === undefined || (folder instanceof RaftFolder && folder.hasGoData())) return true
+  return Math.max(marker.format, marker.createdWith ?? 0) >= LATEST_FORMAT
+}
+
+/** Makes the releases that lack a format refuse the data. A leader of 1.3.0 may ask for less than the marker has. */
+export async function raiseFormat(folder: Folder, format: number): Promise<void> {
+  const marker = await dataFormatOf(folder)
+  if (format > (marker?.format ?? 0)) await markData(folder, { format })
+}
+
+export type Marks = Partial<Omit<FormatMarker, 'version'>>
+
 /** Records in the marker file that this version wrote the data. */
-export async function markData(folder: Folder, format: number = currentFormat(folder), isHeld = false): Promise<void> {
+export async function markData(folder: Folder, marks: Marks = {}): Promise<void> {
   const file = markerFile(folder)
-  const text = JSON.stringify({ format, version: pjson.version, ...(isHeld && { isHeld }) } satisfies FormatMarker)
+  const { format = currentFormat(folder), isHeld, createdWith } = marks
+  const marker: FormatMarker = { format, version: pjson.version, isHeld: isHeld || undefined, createdWith }
+  const text = JSON.stringify(marker)
   await onDisk(file, async () => {
     await makeFolder(dirname(file))
     await writeDurably(file, `${text}\n`)

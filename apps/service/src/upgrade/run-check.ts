@@ -14,7 +14,7 @@ import { assertOwnRepository } from '../peer/ipfs.ts'
 import { clientOf, credentialsProblem } from '../status/own-client.ts'
 import { hasAccounts } from './accounts-marker.ts'
 import { changeFindings } from './changes.ts'
-import { ACCOUNTS_V2_FORMAT, currentFormat, rejectNewerData } from './format-marker.ts'
+import { currentFormat, LATEST_FORMAT, rejectNewerData } from './format-marker.ts'
 
 /**
  * Checks whether this version can use the configuration and data, what it changes for this peer, and whether the peer
@@ -61,8 +61,8 @@ async function formatFinding(configFolder: string, loaded: LoadedConfig, self: P
       'before you restart, read what a downgrade then takes: docs/reference/data-formats.md#downgrading-to-an-earlier-format',
     )
   const pending =
-    marker.format < ACCOUNTS_V2_FORMAT && hasAccounts(loaded.config)
-      ? `. The switch to format ${ACCOUNTS_V2_FORMAT}, which cannot be undone, waits for \`ipfs-cluster-ctl finalize-upgrade\``
+    marker.format < LATEST_FORMAT && hasAccounts(loaded.config)
+      ? `. The switch to format ${LATEST_FORMAT}, which cannot be undone, waits for \`ipfs-cluster-ctl finalize-upgrade\``
       : ''
   return pass('data', `${what}: version ${pjson.version} can use it as is${pending}`)
 }

@@ -1,6 +1,6 @@
 // biome-ignore-all lint/style/noRestrictedImports: reads exports
 
-import { ACCOUNTS_VERSION, parseBackupLine, restoreCommandOf, versionOf } from '@cluster/accounts'
+import { parseBackupLine, restoreCommandOf, versionOf } from '@cluster/accounts'
 import { ClusterError, errorText, ownPinOf, type Pin, PinKey, withoutRequesters } from '@cluster/interface'
 import { accountLineOf, decodePinRecord, encodePinRecord, pinWrite } from '@cluster/pinset'
 import type { Index } from '@cluster/raft'
@@ -13,7 +13,7 @@ const badInput = (why: string, cause?: unknown): ClusterError => new ClusterErro
 
 /**
  * Fills an empty state at `index` with the records of an export or a backup, and writes the same as a snapshot. Throws
- * BAD_REQUEST if the accounts among them are invalid. With `upgradesAccounts`, accounts get the latest version even if no
+ * BAD_REQUEST if the accounts among them are invalid. Accounts get at least `accountsVersion`, and a later version if a
  * line needs it.
  */
 export async function importRecords(
@@ -21,7 +21,7 @@ export async function importRecords(
   index: Index,
   records: AsyncIterable<Records>,
   write: (snapshot: Uint8Array) => Promise<void>,
-  { upgradesAccounts = false }: { readonly upgradesAccounts?: boolean } = {},
+  { accountsVersion = 1 }: { readonly accountsVersion?: number } = {},
 ): Promise<void> {
   const iterator = records[Symbol.asyncIterator]()
   let first = await iterator.next()
@@ -37,7 +37,7 @@ export async function importRecords(
       teeToSnapshot(withoutAccounts(all(), 'the accounts must come before the pins'), write),
     )
   state.skipTo(index)
-  for await (const chunk of all()) await load(state, chunk, upgradesAccounts)
+  for await (const chunk of all()) await load(state, chunk, accountsVersion)
   const snapshot = await state.snapshot()
   try {
     for await (const bytes of snapshot.read()) await write(bytes)
@@ -56,14 +56,16 @@ export async function* withoutAccounts(records: AsyncIterable<Records>, why: str
     })
 }
 
-async function load(state: PinState, records: Records, upgradesAccounts: boolean): Promise<void> {
+async function load(state: PinState, records: Records, accountsVersion: number): Promise<void> {
   const lines = records.flatMap((record) => accountLineOf(record) ?? [])
-  const commands = lines.map(commandOf)
+  let version = 1
   // Every voter imports the same lines, so the version changes at a line, however the input is split into chunks.
-  const first = commands.findIndex(
-    (command) => versionOf(command) > 1 || (upgradesAccounts && command.type === 'account'),
-  )
-  if (first >= 0) commands.splice(first, 0, { type: 'version', version: ACCOUNTS_VERSION })
+  const commands = lines.map(commandOf).flatMap((command) => {
+    const needed = Math.max(versionOf(command), command.type === 'account' ? accountsVersion : 1)
+    if (needed <= version) return [command]
+    version = needed
+    return [{ type: 'version', version } as const, command]
+  })
   const outcomes = await state.load(commands)
   const refusal = outcomes.find((outcome) => outcome.refusal)?.refusal
   if (refusal !== undefined) throw badInput(`cannot import: ${new ClusterError(refusal.code, refusal.data).message}`)

@@ -1,4 +1,11 @@
-import { ACCOUNTS_VERSION, type Command, FINALIZE_REQUEST, Tables, UPGRADE_REQUEST } from '@cluster/accounts'
+import {
+  ACCOUNTS_VERSION,
+  type Command,
+  dataFormatFor,
+  parseSwitchRequest,
+  type SwitchRequest,
+  Tables,
+} from '@cluster/accounts'
 import {
   type AbortOptions,
   type Clock,
@@ -18,14 +25,25 @@ import type { RaftRemote } from '../remote.ts'
 /** Long enough for the other members to be asked about one that does not respond. */
 const QUERY_TIMEOUT_MS = 8_000
 
-const UPGRADE = JSON.stringify({ type: 'version', version: ACCOUNTS_VERSION } satisfies Command)
-const UPGRADE_ENTRY = Buffer.from(encodeAccountCommand(UPGRADE))
+const switchTo = (version: number): string => JSON.stringify({ type: 'version', version } satisfies Command)
+
+/** The version that a log entry switches to, or 1. */
+function versionSetBy(data: Uint8Array): number {
+  const index = SWITCHES.findIndex((entry) => entry.equals(data))
+  return index < 0 ? 1 : index + 2
+}
+const SWITCHES = Array.from({ length: ACCOUNTS_VERSION - 1 }, (_, i) =>
+  Buffer.from(encodeAccountCommand(switchTo(i + 2))),
+)
 
 type Propose<T> = (commands: readonly string[]) => Promise<T>
 
 /** The first account of a cluster switches the version with the members that are up. The operator's command needs all. */
-interface Scope {
+interface Switch {
+  readonly version: number
   readonly needsAll: boolean
+  /** The start of an error message. */
+  readonly what: string
 }
 
 const createsAccount = (command: string): boolean => JSON.parse(command)?.type === 'account'
@@ -49,7 +67,8 @@ export class AccountSupport {
   /** The peers that are being added without a check, and the number of first commands that are being proposed. */
   readonly #entering: PeerId[] = []
   #starting = 0
-  #upgrading = 0
+  /** The versions that are being switched to. */
+  readonly #upgrading: number[] = []
 
   constructor(deps: AccountSupportDeps) {
     this.#deps = deps
@@ -62,14 +81,8 @@ export class AccountSupport {
    * the commit. Throws ACCOUNTS_UNSUPPORTED, RELEASE_UNKNOWN.
    */
   async proposing<T>(commands: readonly string[], propose: Propose<T>, options: AbortOptions): Promise<T> {
-    const request = commands.length === 1 ? commands[0] : undefined
-    // A follower of 1.1.0 asks whenever a client uses a feature of version 2.
-    if (request === UPGRADE_REQUEST && this.#tables.isEnabled && this.#tables.version < ACCOUNTS_VERSION)
-      throw new ClusterError('ACCOUNTS_UNSUPPORTED', {
-        why: 'this needs data format 4: upgrade all peers, and run `ipfs-cluster-ctl finalize-upgrade`',
-      })
-    if (request === UPGRADE_REQUEST || request === FINALIZE_REQUEST)
-      return this.#upgrade(propose, { needsAll: request === FINALIZE_REQUEST }, options)
+    const request = commands.length === 1 ? parseSwitchRequest(commands[0] ?? '') : undefined
+    if (request !== undefined) return this.#upgrade(propose, request, options)
     if (this.#tables.isEnabled || (this.#tables.isInUse && !commands.some(createsAccount))) return propose(commands)
     this.#starting++
     try {
@@ -102,17 +115,10 @@ export class AccountSupport {
         throw new ClusterError('ACCOUNTS_UNSUPPORTED', {
           why: `this cluster uses accounts or named pins, but ${fault}`,
         })
-      const isUpgraded =
-        this.#tables.version > 1 ||
-        this.#upgrading > 0 ||
-        raft.entriesAfter(raft.appliedIndex).some(({ data }) => UPGRADE_ENTRY.equals(data))
-      if (isUpgraded)
-        await this.#prepareUpgrade(
-          [peer],
-          `this cluster uses version ${ACCOUNTS_VERSION} of accounts`,
-          { needsAll: true },
-          options,
-        )
+      const pending = raft.entriesAfter(raft.appliedIndex).map(({ data }) => versionSetBy(data))
+      const version = Math.max(this.#tables.version, ...this.#upgrading, ...new Set(pending))
+      const what = `this cluster uses version ${version} of accounts`
+      if (version > 1) await this.#prepareUpgrade([peer], { version, needsAll: true, what }, options)
       await admit()
       // This has the release recorded before the peer can go down. After a failure, its next ping does.
       this.#faultOf(peer, {}).catch(() => undefined)
@@ -127,33 +133,39 @@ export class AccountSupport {
     return [...new Set([...members, ...this.#entering])]
   }
 
-  /** Switches the cluster to the latest version of the accounts. Throws ACCOUNTS_UNSUPPORTED. */
-  async #upgrade<T>(propose: Propose<T>, scope: Scope, options: AbortOptions): Promise<T> {
-    if (this.#tables.version >= ACCOUNTS_VERSION) return propose([UPGRADE])
-    const what = `this needs version ${ACCOUNTS_VERSION} of accounts on all members`
+  /** Switches the cluster to a later version of the accounts. Throws ACCOUNTS_UNSUPPORTED. */
+  async #upgrade<T>(propose: Propose<T>, { type, version }: SwitchRequest, options: AbortOptions): Promise<T> {
+    if (this.#tables.version >= version) return propose([switchTo(version)])
+    // A follower of 1.1.0 asks whenever a client uses a feature of version 2.
+    if (type === 'upgrade' && this.#tables.isEnabled)
+      throw new ClusterError('ACCOUNTS_UNSUPPORTED', {
+        why: `this needs data format ${dataFormatFor(version)}: upgrade all peers, and run \`ipfs-cluster-ctl finalize-upgrade\``,
+      })
+    const what = `this needs version ${version} of accounts on all members`
+    const to = { version, needsAll: type === 'finalize', what }
     // While a member is known to stand in the way, these attempts must not keep other peers of its release from joining.
-    await this.#assertSupport(this.#peers(), what, options)
-    if (scope.needsAll) await this.#assertUp(this.#peers(), what, options)
-    this.#upgrading++
+    await this.#assertSupport(this.#peers(), to, options)
+    if (to.needsAll) await this.#assertUp(this.#peers(), what, options)
+    this.#upgrading.push(version)
     try {
       const prepared = new Set<PeerId>()
       // Another leader may have added a member in the meantime.
       for (let peers = this.#peers(); peers.length > 0; peers = this.#peers().filter((peer) => !prepared.has(peer))) {
-        await this.#prepareUpgrade(peers, what, scope, options)
+        await this.#prepareUpgrade(peers, to, options)
         for (const peer of peers) prepared.add(peer)
       }
-      return await propose([UPGRADE])
+      return await propose([switchTo(version)])
     } finally {
-      this.#upgrading--
+      this.#upgrading.splice(this.#upgrading.indexOf(version), 1)
     }
   }
 
   /** A prepared peer can no longer be downgraded, so none is prepared unless all support the version. */
-  async #prepareUpgrade(peers: readonly PeerId[], what: string, scope: Scope, options: AbortOptions): Promise<void> {
-    await this.#assertSupport(peers, what, options)
-    const prepare = async (peer: PeerId) => void (await this.#deps.prepareAccountsUpgrade?.(peer, options))
-    const why = await faultsOf(peers, scope.needsAll ? prepare : unlessDown(prepare), options)
-    if (why) throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why: `${what}, but ${why}` })
+  async #prepareUpgrade(peers: readonly PeerId[], to: Switch, options: AbortOptions): Promise<void> {
+    await this.#assertSupport(peers, to, options)
+    const prepare = async (peer: PeerId) => void (await this.#deps.prepareAccountsUpgrade?.(peer, to.version, options))
+    const why = await faultsOf(peers, to.needsAll ? prepare : unlessDown(prepare), options)
+    if (why) throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why: `${to.what}, but ${why}` })
   }
 
   async #assertAccounts(peers: readonly PeerId[], options: AbortOptions): Promise<void> {
@@ -174,13 +186,13 @@ export class AccountSupport {
     if (why) throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why: `${what}, but ${why}` })
   }
 
-  async #assertSupport(peers: readonly PeerId[], what: string, options: AbortOptions): Promise<void> {
+  async #assertSupport(peers: readonly PeerId[], { version, what }: Switch, options: AbortOptions): Promise<void> {
     const { raft, remote, clock } = this.#deps
     const ask = async (peer: PeerId) => {
       if (peer === raft.id) return undefined
-      const version = await within(clock, QUERY_TIMEOUT_MS, options, async (to) => remote.accountsVersion?.(peer, to))
+      const latest = await within(clock, QUERY_TIMEOUT_MS, options, async (to) => remote.accountsVersion?.(peer, to))
       // Releases before 1.1.0 report no version.
-      return (version ?? 1) < ACCOUNTS_VERSION ? `${peer} runs an earlier release` : undefined
+      return (latest ?? 1) < version ? `${peer} runs an earlier release` : undefined
     }
     const why = await faultsOf(peers, ask, options)
     if (why) throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why: `${what}, but ${why}` })

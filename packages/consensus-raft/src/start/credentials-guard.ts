@@ -6,8 +6,8 @@ import type { RaftSession } from '../session/session.ts'
 
 /**
  * Returns the step before this peer sends its log status to another. A member that has lost its disk starts to serve
- * once it has a status, so in a cluster with accounts it must require credentials first. If it has come back with a
- * release before 1.1.0 that would skip some of the log's commands, it gets no status.
+ * once it has a status, so in a cluster with accounts it must require credentials first. If it has come back with an
+ * earlier release that would skip some of the log's commands, it gets no status.
  */
 export const credentialsGuard =
   (

@@ -1,9 +1,12 @@
-import { FINALIZE_REQUEST, parseCommand, UPGRADE_REQUEST } from '@cluster/accounts'
+import { encodeSwitchRequest, parseCommand } from '@cluster/accounts'
 import { ClusterError } from '@cluster/interface'
 import { VirtualClock } from '@cluster/testkit'
 import { expect, it, vi } from 'vitest'
 import { encodeAccountCommand } from '../../src/log/account-command.ts'
 import { AccountSupport, type AccountSupportDeps } from '../../src/session/account-support.ts'
+
+const UPGRADE_REQUEST = encodeSwitchRequest({ type: 'upgrade', version: 3 })
+const FINALIZE_REQUEST = encodeSwitchRequest({ type: 'finalize', version: 3 })
 
 /** The name of each peer says what it runs. `down` has a record of the latest release, and `unknown` has none. */
 function leaderOf(
@@ -26,8 +29,12 @@ function leaderOf(
     state: { rows: { get: (key: string) => (isInUse && key === 'on' ? 'true' : undefined) } },
     remote: {
       accountSupport: async (peer: string) =>
-        peer === 'unknown' ? Promise.reject(new Error('no reply')) : isLatest(peer) ? 'supported' : peer,
-      accountsVersion: async (peer: string) => (isLatest(peer) ? 2 : 1),
+        peer === 'unknown'
+          ? Promise.reject(new Error('no reply'))
+          : isLatest(peer) || peer === '1.3.0'
+            ? 'supported'
+            : peer,
+      accountsVersion: async (peer: string) => (isLatest(peer) ? 3 : peer === '1.3.0' ? 2 : 1),
       clusterId: reach,
     },
     requireCredentials: reach,
@@ -89,16 +96,36 @@ it('lets only the earlier of a first command and the join of a Go peer succeed',
   await expect(starting.admitting('go', never, {})).rejects.toThrow('is a Go peer')
 })
 
-it('prepares no member for version 2 until all support it, and then admits no earlier release', async () => {
-  const prepared: string[] = []
-  const propose = async (commands: readonly string[]) => commands.map(encodeAccountCommand)
-  const upgrade = (...members: string[]) => leaderOf(members, { prepared }).proposing([UPGRADE_REQUEST], propose, {})
-  await expect(upgrade('latest', 'supported')).rejects.toThrow('supported runs an earlier release')
-  expect(prepared).toEqual([])
-  const log = await upgrade('latest')
-  expect(prepared).toEqual(['self', 'latest'])
-  await expect(leaderOf([], { log }).admitting('supported', vi.fn(), {})).rejects.toThrow('uses version 2')
-})
+it.each([
+  [2, 'supported'],
+  [3, '1.3.0'],
+])(
+  'prepares no member for version %i until all support it, and then admits no earlier release',
+  async (version, old) => {
+    const prepared: string[] = []
+    const propose = async (commands: readonly string[]) => commands.map(encodeAccountCommand)
+    const request = encodeSwitchRequest({ type: 'upgrade', version })
+    const upgrade = (...members: string[]) => leaderOf(members, { prepared }).proposing([request], propose, {})
+    await expect(upgrade('latest', old)).rejects.toThrow(`${old} runs an earlier release`)
+    expect(prepared).toEqual([])
+    const log = await upgrade('latest')
+    expect(prepared).toEqual(['self', 'latest'])
+    await expect(leaderOf([], { log }).admitting(old, vi.fn(), {})).rejects.toThrow(`uses version ${version}`)
+  },
+)
+
+it.each(['upgrade', 'finalize'] as const)(
+  'the request `%s` of 1.3.0 leads to version 2, which admits it',
+  async (type) => {
+    const request = `{"type":"${type}"}`
+    expect(encodeSwitchRequest({ type, version: 2 })).toBe(request)
+    const commands = await leaderOf(['latest']).proposing([request], async (each) => each, {})
+    expect(commands).toEqual(['{"type":"version","version":2}'])
+    const admit = vi.fn()
+    await leaderOf([], { log: commands.map(encodeAccountCommand) }).admitting('1.3.0', admit, {})
+    expect(admit).toHaveBeenCalledOnce()
+  },
+)
 
 it('a request to upgrade is no valid command, so it changes nothing if an earlier leader commits it', () => {
   expect(() => parseCommand(JSON.parse(UPGRADE_REQUEST))).toThrow()

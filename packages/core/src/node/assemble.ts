@@ -58,7 +58,7 @@ export async function assemblePeer<Session extends ConsensusSession>(
       journal,
       stopWork: () => work.run(),
       requireCredentials: (peer, options) => credentials.requireOf(peer, options),
-      prepareAccountsUpgrade: (peer, options) => credentials.prepareUpgradeOf(peer, options),
+      prepareAccountsUpgrade: (peer, version, options) => credentials.prepareUpgradeOf(peer, version, options),
       onTrace: traced?.record,
       tags: () => ownTags,
       presentPeers: (name) => metricStore.present(name),

@@ -4,13 +4,10 @@ import type { PeerAdapters } from './peer-adapters.ts'
 /** The policy exists before the other parts, since a starting peer must already answer the members' calls for it. */
 export const credentialPolicyOf = (
   options: Pick<PeerAdapters, 'requiresCredentials' | 'onCredentialsRequired' | 'onAccountsUpgrade' | 'holdsUpgrade'>,
-  { self, remote, folder, clock }: Pick<CredentialPolicyDeps, 'self' | 'remote' | 'folder' | 'clock'>,
+  deps: Pick<CredentialPolicyDeps, 'self' | 'remote' | 'folder' | 'hasNewData' | 'clock'>,
 ): CredentialPolicy =>
   new CredentialPolicy({
-    self,
-    remote,
-    folder,
-    clock,
+    ...deps,
     requiresCredentials: options.requiresCredentials,
     onCredentialsRequired: options.onCredentialsRequired,
     onAccountsUpgrade: options.onAccountsUpgrade,

@@ -81,14 +81,11 @@ export interface LocalPeerDeps {
   readonly clock: Clock
 }
 
-/** Implements the RPC methods that other peers call on this one. */
-export const localPeerOf = (deps: LocalPeerDeps): LocalPeer => {
-  const { self, tracker, ipfs, store, consensus, peers, monitoring, placement, status } = deps
-  const { policy, checker, needs, clock, peersDeps, undoDeps, gcDeps, verifyDeps } = deps
-  const collect = (options: { isForced?: boolean } & AbortOptions) =>
-    policy.allowsRemoteGc
-      ? collectLocalGarbage(gcDeps, options)
-      : Promise.reject(new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Cluster.RepoGCLocal' }))
+/** The calls that prepare this peer for accounts. */
+function accountCallsOf(
+  deps: LocalPeerDeps,
+): Pick<LocalPeer, 'requireCredentials' | 'prepareAccountsUpgrade' | 'prepareAccountsV3'> {
+  const { self, consensus } = deps
   /** Without raft, any peer can make the calls for accounts. With raft, so can another cluster that has the same secret. */
   const policyFor = (from: string) => {
     const { isCaughtUp, isEnabled } = deps.accounts.api
@@ -97,6 +94,21 @@ export const localPeerOf = (deps: LocalPeerDeps): LocalPeer => {
       throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why: `${self} belongs to another cluster` })
     return deps.credentials
   }
+  return {
+    requireCredentials: async ({ from }) => policyFor(from).requireOf(self),
+    prepareAccountsUpgrade: async ({ from }) => policyFor(from).prepareUpgradeOf(self, 2),
+    prepareAccountsV3: async ({ from }) => policyFor(from).prepareUpgradeOf(self, 3),
+  }
+}
+
+/** Implements the RPC methods that other peers call on this one. */
+export const localPeerOf = (deps: LocalPeerDeps): LocalPeer => {
+  const { self, tracker, ipfs, store, consensus, peers, monitoring, placement, status } = deps
+  const { policy, checker, needs, clock, peersDeps, undoDeps, gcDeps, verifyDeps } = deps
+  const collect = (options: { isForced?: boolean } & AbortOptions) =>
+    policy.allowsRemoteGc
+      ? collectLocalGarbage(gcDeps, options)
+      : Promise.reject(new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Cluster.RepoGCLocal' }))
   const pullBlocks: LocalPeer['pullBlocks'] = async ({ cids, bytesMax }, options) => {
     const run = await ipfs.blockGetRun(cids, { ...options, bytesMax: Math.min(bytesMax, RUN_BYTES) })
     // The caller asks for the others again, one by one.
@@ -157,8 +169,7 @@ export const localPeerOf = (deps: LocalPeerDeps): LocalPeer => {
     readReplica: (request, options) => deps.replicas.readHere(request, options),
     repoGcLocal: collect,
     repoGcForced: (options) => collect({ ...options, isForced: true }),
-    requireCredentials: async ({ from }) => policyFor(from).requireOf(self),
-    prepareAccountsUpgrade: async ({ from }) => policyFor(from).prepareUpgradeOf(self),
+    ...accountCallsOf(deps),
     progress: (questions, options) => deps.accounts.progress.report(questions, options),
     webhooks: async (question) => deps.host.webhooks?.(question) ?? '',
     pinSizes: (cids) => deps.capacity.sizes.answer(cids),

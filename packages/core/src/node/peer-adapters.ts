@@ -107,15 +107,21 @@ export interface PeerAdapters extends RaftAdapters {
    */
   onCredentialsRequired?: () => Promise<void>
   /**
-   * Called before the log gets account commands that releases before 1.1.0 would skip, and may be called again after a
-   * restart. Once it resolves, those releases must not be run on this peer's data.
+   * Called before the log gets account commands that need the data format `format`, and may be called again after a
+   * restart, also with an earlier format. Once it resolves, releases that lack it must not be run on this peer's data.
    */
-  onAccountsUpgrade?: () => Promise<void>
+  onAccountsUpgrade?: (format: number) => Promise<void>
   /**
    * Set this if the data may have to go back to release 1.0.0. The first account then leaves its format as it is, until
    * `accounts.finalizeUpgrade` is called. A cluster that already has accounts always waits for that call.
    */
   holdsUpgrade?: boolean
+  /**
+   * Whether no earlier release has written this peer's data. If that holds for all members, the first account brings the
+   * latest data format, which otherwise waits for `accounts.finalizeUpgrade`. The default is true if the peer starts
+   * without data.
+   */
+  hasNewData?: boolean
   /** Whether the peer refuses anonymous requests from its start, for example after `onCredentialsRequired`. */
   requiresCredentials?: boolean
   /** Free bytes on the disk that holds the blocks, if known. `createPeer` asks the connector by default. */

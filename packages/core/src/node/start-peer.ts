@@ -4,6 +4,7 @@ import {
   type Clock,
   ClusterError,
   type ConsensusSession,
+  type DataFolder,
   errorText,
   type PeerId,
 } from '@cluster/interface'
@@ -147,7 +148,7 @@ async function open<Session extends ConsensusSession>(
   consensus: ConsensusFactory<Session>,
   { releases, stops, signal }: { releases: MemberReleases; stops: Stops; signal: AbortSignal },
 ) {
-  const { self, network, remote, settings, clock, logger } = context
+  const { self, network, settings, clock, logger } = context
   const { listeners } = options
   const ipfs = ipfsPortOf(options.ipfs, clock)
   const webhooks = new WebhooksSlot()
@@ -164,16 +165,16 @@ async function open<Session extends ConsensusSession>(
   }
   const isConnected = (peer: string) => network.connections.isConnected(peer)
   const subscribers: Subscribers = new Map()
-  const credentials = credentialPolicyOf(options, { self, remote, folder, clock })
+  const credentials = credentialPolicyOf(options, { ...context, folder, hasNewData: await hasNewData(options, folder) })
+  const whileStarting = () => (provider.supportsAccounts && serving === undefined ? credentials : undefined)
   const server = network.serve({
     handlers: peerHandlers(() => served().local, {
       handshake: provider.handshake?.bind(provider),
       deliver: (from, topic, data) => subscribers.get(topic)?.(data, from),
-      requireCredentials: () =>
-        provider.supportsAccounts && serving === undefined ? credentials.requireOf(self) : undefined,
-      prepareAccountsUpgrade: () =>
-        provider.supportsAccounts && serving === undefined ? credentials.prepareUpgradeOf(self) : undefined,
+      requireCredentials: () => whileStarting()?.requireOf(self),
+      prepareAccountsUpgrade: (version) => whileStarting()?.prepareUpgradeOf(self, version),
       node: ipfs.refusesStrangers() ? 'private' : 'public',
+      hasNewData: credentials.hasNewData,
       holdsUpgrade: () => credentials.holdsUpgrade(serving?.cluster.accounts.isEnabled === true),
     }),
     isTrusted: (peer) => served().session.peers.isTrusted(peer),
@@ -240,6 +241,9 @@ async function open<Session extends ConsensusSession>(
   const offered = { ...context, version: ports.version, folder: options.folder, facts, webhooks }
   return { opened, policy, provider, offered }
 }
+
+const hasNewData = async (options: PeerOptions, folder: DataFolder | undefined): Promise<boolean> =>
+  options.hasNewData ?? (folder === undefined || (await folder.hasContent?.()) === false)
 
 const healthFactsOf = async (disk: StateDisk | undefined, options: PeerOptions, webhooks: WebhooksSlot) => ({
   stateShortage: disk?.shortage,

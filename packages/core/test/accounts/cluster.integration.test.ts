@@ -117,7 +117,7 @@ it('the first named pin needs a record of a member that is down, which any runni
     data: { peers: [down.id] },
   })
   await expect(setWith((peer) => (peer === first ? kept : ''))).resolves.toMatchObject({ name: 'site' })
-  expect(await second.running.internals.releases.of(down.id)).toBe('1.3.0')
+  expect(await second.running.internals.releases.of(down.id)).toBe('2.0.0-new')
 })
 
 it('a member that returns with a release without accounts gets no log entries until it is upgraded', async () => {

@@ -21,6 +21,8 @@ const REPLIES: Record<Release, Record<string, unknown>> = {
   '1.1.0': later('accounts', 'accounts-v2'),
   '1.2.0': later('accounts', 'accounts-v2-held', 'site-takedowns'),
   '1.3.0': later('accounts', 'accounts-v2', 'site-takedowns', 'pull-blocks'),
+  '2.0.0': later('accounts', 'accounts-v2-held', 'site-takedowns', 'pull-blocks', 'accounts-v3'),
+  '2.0.0-new': later('accounts', 'accounts-v2', 'site-takedowns', 'pull-blocks', 'accounts-v3', 'new-data'),
 }
 
 /** A peer whose other members are `a`, `b` and `c`. Those in `running` are connected. */

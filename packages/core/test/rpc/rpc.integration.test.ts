@@ -194,6 +194,9 @@ class RecordingPeer implements LocalPeer {
   async recordedRelease() {
     return '1.1.0'
   }
+  async prepareAccountsV3() {
+    return undefined
+  }
   async prepareAccountsUpgrade() {
     return undefined
   }
@@ -506,8 +509,8 @@ describe('peer RPC', () => {
       expect(await remote.revokeInvitation(to, id)).toEqual(await local.revokeInvitation(id))
     await expect(remote.requireCredentials(to)).resolves.toBeUndefined()
     await expect(remote.prepareAccountsUpgrade(to)).resolves.toBeUndefined()
-    expect(await remote.accountsVersion(to)).toBe(2)
-    expect([await remote.releaseOf(to), await remote.recordedRelease(to, to)]).toEqual(['1.3.0', '1.1.0'])
+    expect(await remote.accountsVersion(to)).toBe(3)
+    expect([await remote.releaseOf(to), await remote.recordedRelease(to, to)]).toEqual(['2.0.0', '1.1.0'])
     expect(await remote.features(to)).toContain('site-takedowns')
     expect(await remote.webhooks(to, 'events')).toBe('about events')
     expect(await remote.overview(to)).toEqual(OVERVIEW)

@@ -1,11 +1,11 @@
 import type { RaftFolder } from '@cluster/core'
 import type { Logger } from '@cluster/interface'
 import type { RaftMode } from '../../config/consensus.ts'
-import { markData } from '../../upgrade/format-marker.ts'
+import { type Marks, markData } from '../../upgrade/format-marker.ts'
 
 /**
  * Renames a peer's raft directory to a backup, and makes the peer forget its former cluster and any pending join. If
- * `successor` is given, that directory becomes the new raft directory, with the data format `format`.
+ * `successor` is given, that directory becomes the new raft directory, and `marks` go into its marker.
  * Otherwise the peer is free to bootstrap a new
  * cluster, unless it has stopped because it was running a second one: then it rejoins the first.
  */
@@ -13,7 +13,7 @@ export async function cleanRaftFolder(
   { section, folder }: RaftMode,
   logger: Logger,
   successor?: RaftFolder,
-  format?: number,
+  marks?: Marks,
 ): Promise<void> {
   const keep = section.backups_rotate
   // A repeated cleanup finds the record in the backup that the first one made.
@@ -24,7 +24,7 @@ export async function cleanRaftFolder(
   await folder.forgetJoin()
   if (successor === undefined) await folder.writeStartNote({ peerset: [], members, isAnew: members.length === 0 })
   else await folder.forgetStart()
-  await markData(folder, format)
+  await markData(folder, marks)
   const raftLogger = logger.child('raft')
   if (backup === undefined) raftLogger.info(`cleaning empty Raft data folder (${folder.path})`)
   else

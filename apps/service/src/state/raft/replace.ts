@@ -1,13 +1,13 @@
 import { randomBytes } from 'node:crypto'
 import { rm } from 'node:fs/promises'
-import { Tables } from '@cluster/accounts'
+import { ACCOUNTS_VERSION, dataFormatFor, Tables } from '@cluster/accounts'
 import { importRecords, lastApplied, levelStores, PinState, type RaftFolder } from '@cluster/core'
 import type { Logger, PeerId } from '@cluster/interface'
 import { FileStorage, type Index, type SnapshotMeta } from '@cluster/raft'
 import { systemClock } from '@cluster/runtime'
 import type { RaftMode } from '../../config/consensus.ts'
 import { markAccounts } from '../../upgrade/accounts-marker.ts'
-import { ACCOUNTS_V2_FORMAT, holdsUpgrade, markData } from '../../upgrade/format-marker.ts'
+import { currentFormat, hasNewData, holdsUpgrade, LATEST_FORMAT, raiseFormat } from '../../upgrade/format-marker.ts'
 import { cleanRaftFolder } from './clean.ts'
 
 /**
@@ -28,13 +28,15 @@ export async function replaceRaftState(
     await draft.create()
     await draft.keepOrigin({ by: 'operator' })
     const meta = snapshotOf(voters, await lastApplied(target.statePath))
+    const isNew = await hasNewData(target)
     // Several voters must build the same state, whichever release each of them runs.
-    const upgradesAccounts = voters.length === 1 && !(await holdsUpgrade(target))
-    const { hasAccounts, format } = await buildState(draft, { self, meta, upgradesAccounts }, pins, logger)
+    const accountsVersion = voters.length > 1 || (await holdsUpgrade(target)) ? 1 : isNew ? ACCOUNTS_VERSION : 2
+    const { hasAccounts, format } = await buildState(draft, { self, meta, accountsVersion }, pins, logger)
+    const marks = { format, ...(isNew && { createdWith: LATEST_FORMAT }) }
     // Written first, so that no crash leaves accounts without their marker.
     if (hasAccounts) await markAccounts(target)
-    if (format !== undefined) await markData(target, format)
-    await cleanRaftFolder(mode, logger, draft, format)
+    if (format > currentFormat(target)) await raiseFormat(target, format)
+    await cleanRaftFolder(mode, logger, draft, marks)
   } catch (err) {
     await rm(draft.path, { recursive: true, force: true })
     throw err
@@ -65,23 +67,23 @@ async function buildState(
   {
     self,
     meta,
-    upgradesAccounts,
-  }: { readonly self: PeerId; readonly meta: SnapshotMeta; readonly upgradesAccounts: boolean },
+    accountsVersion,
+  }: { readonly self: PeerId; readonly meta: SnapshotMeta; readonly accountsVersion: number },
   pins: AsyncIterable<readonly Uint8Array[]>,
   logger: Logger,
-): Promise<{ readonly hasAccounts: boolean; readonly format: number | undefined }> {
+): Promise<{ readonly hasAccounts: boolean; readonly format: number }> {
   const storage = new FileStorage({ folder: folder.path, nodeId: self, logger })
   await storage.open()
   try {
     const state = await PinState.open({ stores: levelStores(folder.statePath), clock: systemClock, logger })
     const sink = await storage.createSnapshot(meta)
     let hasAccounts: boolean
-    let format: number | undefined
+    let format: number
     try {
-      await importRecords(state, meta.index, pins, (bytes) => sink.write(bytes), { upgradesAccounts })
+      await importRecords(state, meta.index, pins, (bytes) => sink.write(bytes), { accountsVersion })
       const { isEnabled, version } = new Tables(state.rows)
       hasAccounts = isEnabled
-      if (version > 1) format = ACCOUNTS_V2_FORMAT
+      format = dataFormatFor(version)
     } catch (err) {
       await sink.abort()
       throw err

@@ -49,6 +49,7 @@ const SINCE = {
   hasContent: '1.2.0',
   storeAll: '1.2.0',
   pullBlocks: '1.3.0',
+  prepareAccountsV3: '2.0.0',
 } as const satisfies Partial<Record<keyof RemotePeers, Release>>
 
 /** The reply that stands in for that of a peer without the method. */

@@ -478,6 +478,14 @@ export const peerMethods = defineMethods({
     reply: empty(),
     access: 'open',
   }),
+  /** The same for version 3. */
+  'Cluster.PrepareAccountsV3': unary({
+    ...small,
+    as: 'prepareAccountsV3',
+    arg: empty(),
+    reply: empty(),
+    access: 'open',
+  }),
   /** Reports how far the peer has got with pins that accounts wait for. */
   'PinTracker.Progress': unary({
     as: 'progress',

@@ -4,9 +4,20 @@ import type { PeerMethods } from './methods.ts'
 
 /**
  * What a peer can run, by the methods that it has: each release has all those of the former ones. The last entry also
- * stands for later releases. These names are stored and sent to other peers.
+ * stands for later releases. These names are stored and sent to other peers. `2.0.0-new` is 2.0.0 with data that
+ * no earlier release has written, so that nobody needs to go back.
  */
-export const RELEASES = ['go', '0.0.0', '1.0.0-format2', '1.0.0-format3', '1.1.0', '1.2.0', '1.3.0'] as const
+export const RELEASES = [
+  'go',
+  '0.0.0',
+  '1.0.0-format2',
+  '1.0.0-format3',
+  '1.1.0',
+  '1.2.0',
+  '1.3.0',
+  '2.0.0',
+  '2.0.0-new',
+] as const
 export type Release = (typeof RELEASES)[number]
 
 export const isBefore = (release: Release, other: Release): boolean =>
@@ -14,7 +25,7 @@ export const isBefore = (release: Release, other: Release): boolean =>
 
 /** The latest version of the accounts that a release can apply, or 0. */
 export const accountsVersionOf = (release: Release): number =>
-  isBefore(release, '1.0.0-format3') ? 0 : isBefore(release, '1.1.0') ? 1 : 2
+  isBefore(release, '1.0.0-format3') ? 0 : isBefore(release, '1.1.0') ? 1 : isBefore(release, '2.0.0') ? 2 : 3
 
 type Query<T> = (peer: PeerId, options?: AbortOptions) => Promise<T>
 
@@ -39,6 +50,7 @@ export async function queryRelease(
   options?: AbortOptions,
 ): Promise<Release> {
   const features = await ifSupported(remote.features(peer, options))
+  if (features?.includes('accounts-v3')) return features.includes('new-data') ? '2.0.0-new' : '2.0.0'
   if (features?.includes('pull-blocks')) return '1.3.0'
   if (features?.includes('site-takedowns')) return '1.2.0'
   if (features !== undefined) return features.includes('accounts-v2') ? '1.1.0' : '1.0.0-format3'

@@ -12,8 +12,9 @@ export interface EarlyHandlers {
   readonly deliver?: (from: PeerId, topic: string, data: Uint8Array) => void
   /** Returns undefined to leave the call to the local peer. */
   readonly requireCredentials?: () => Promise<void> | undefined
-  readonly prepareAccountsUpgrade?: () => Promise<void> | undefined
+  readonly prepareAccountsUpgrade?: (version: number) => Promise<void> | undefined
   readonly holdsUpgrade?: () => boolean
+  readonly hasNewData?: boolean
   readonly node?: NodeKind
 }
 
@@ -22,16 +23,16 @@ const starting = (): never => {
 }
 
 /** Creates the RPC handlers, which delegate to the local peer. `local` may throw while the peer is starting. */
-export function peerHandlers(
-  local: () => LocalPeer,
-  { handshake = starting, deliver, requireCredentials, prepareAccountsUpgrade, holdsUpgrade, node }: EarlyHandlers = {},
-): Required<Handlers<PeerMethods>> {
+export function peerHandlers(local: () => LocalPeer, early: EarlyHandlers = {}): Required<Handlers<PeerMethods>> {
+  const { handshake = starting, deliver, requireCredentials, prepareAccountsUpgrade } = early
   return {
     ...answers(peerMethods, local),
     'Cluster.RequireCredentials': async (_, context) =>
       noReply(requireCredentials?.() ?? local().requireCredentials(context)),
     'Cluster.PrepareAccountsV2': async (_, context) =>
-      noReply(prepareAccountsUpgrade?.() ?? local().prepareAccountsUpgrade(context)),
+      noReply(prepareAccountsUpgrade?.(2) ?? local().prepareAccountsUpgrade(context)),
+    'Cluster.PrepareAccountsV3': async (_, context) =>
+      noReply(prepareAccountsUpgrade?.(3) ?? local().prepareAccountsV3(context)),
     'Cluster.IDStream': async function* (_, context) {
       yield await local().info(context)
     },
@@ -78,17 +79,21 @@ export function peerHandlers(
       if (peer.logCommands !== undefined) return peer.logCommands(commands, context)
       throw new ClusterError('CONSENSUS_UNSUPPORTED', { what: 'change accounts', capability: 'accounts' })
     },
-    // A leader of 1.1.0 switches by itself as soon as all members list `accounts-v2`.
-    'Consensus.Features': async () => [
-      'accounts',
-      holdsUpgrade?.() ? 'accounts-v2-held' : 'accounts-v2',
-      'site-takedowns',
-      'pull-blocks',
-      ...(node ? [featureOf(node)] : []),
-    ],
+    'Consensus.Features': async () => featuresOf(early),
     'Consensus.Standing': async (theirs, { from }) => handshake(from, theirs),
   }
 }
+
+const featuresOf = ({ holdsUpgrade, hasNewData, node }: EarlyHandlers): string[] => [
+  'accounts',
+  // A leader of 1.1.0 switches by itself as soon as all members list `accounts-v2`.
+  holdsUpgrade?.() ? 'accounts-v2-held' : 'accounts-v2',
+  'site-takedowns',
+  'pull-blocks',
+  'accounts-v3',
+  ...(hasNewData ? ['new-data'] : []),
+  ...(node ? [featureOf(node)] : []),
+]
 
 /** Go replies to these methods with an empty struct. */
 async function noReply(work: Promise<void>): Promise<undefined> {

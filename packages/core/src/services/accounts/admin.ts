@@ -74,7 +74,7 @@ export class Accounts implements AccountsApi {
     this.#upgrade = upgrade
     this.#rates = new RateLimiter(clock)
     this.#isEnabled = store.tables.isEnabled
-    if (store.tables.version > 1) deps.credentials.upgraded()
+    deps.credentials.setVersion(store.tables.version)
     const notify = () => {
       for (const listener of this.#listeners) listener()
     }
@@ -82,7 +82,7 @@ export class Accounts implements AccountsApi {
     consensus.accountLog?.onRows((writes) => {
       if (writes !== undefined && !writes.some(({ key }) => subjectOfKey(key) === 'access')) return
       this.#isEnabled = store.tables.isEnabled
-      if (store.tables.version > 1) deps.credentials.upgraded()
+      deps.credentials.setVersion(store.tables.version)
       notify()
     })
   }

@@ -1,4 +1,4 @@
-import { Tables } from '@cluster/accounts'
+import { ACCOUNTS_VERSION, dataFormatFor, Tables } from '@cluster/accounts'
 import {
   type AbortOptions,
   type Clock,
@@ -20,11 +20,12 @@ const unreachable = (peer: PeerId, err: unknown): ClusterError =>
 
 export interface CredentialPolicyDeps {
   readonly self: PeerId
-  readonly remote: Pick<RemotePeers, 'requireCredentials' | 'prepareAccountsUpgrade'>
+  readonly remote: Pick<RemotePeers, 'requireCredentials' | 'prepareAccountsUpgrade' | 'prepareAccountsV3'>
   readonly requiresCredentials?: boolean | undefined
   readonly onCredentialsRequired?: (() => Promise<void>) | undefined
-  readonly onAccountsUpgrade?: (() => Promise<void>) | undefined
+  readonly onAccountsUpgrade?: ((format: number) => Promise<void>) | undefined
   readonly holdsUpgrade?: boolean | undefined
+  readonly hasNewData?: boolean | undefined
   readonly folder?: { readonly path: string } | undefined
   readonly clock: Clock
 }
@@ -40,9 +41,10 @@ export class CredentialPolicy {
   /** By connection, since a peer that reconnects may have lost its disk. */
   readonly #confirmations = new WeakMap<object, Promise<void>>()
   #isRequired: boolean
-  #isUpgraded = false
-  #isPrepared = false
-  #preparation: Promise<void> | undefined
+  /** The version of the accounts that the cluster has, and the one that this peer's data is marked for. */
+  #version = 1
+  #prepared = 1
+  #preparation = Promise.resolve()
 
   constructor(deps: CredentialPolicyDeps) {
     this.#deps = deps
@@ -67,42 +69,49 @@ export class CredentialPolicy {
   }
 
   /**
-   * Resolves once releases before 1.1.0 refuse the data of `peer`, which may be this one. They would let in the wrong
-   * clients.
+   * Resolves once the releases that lack a version of the accounts refuse the data of `peer`, which may be this one. They
+   * would apply the log by other rules.
    */
-  async prepareUpgradeOf(peer: PeerId, options: AbortOptions = {}): Promise<void> {
+  async prepareUpgradeOf(peer: PeerId, version: number, options: AbortOptions = {}): Promise<void> {
     const { self, remote, onAccountsUpgrade } = this.#deps
-    if (peer !== self) return this.#call(peer, options, (to) => remote.prepareAccountsUpgrade(peer, to))
-    this.#preparation ??= onAccountsUpgrade?.().catch((err: unknown) => {
-      this.#preparation = undefined
-      throw err
-    })
+    const method = version === 2 ? 'prepareAccountsUpgrade' : 'prepareAccountsV3'
+    if (peer !== self) return this.#call(peer, options, (to) => remote[method](peer, to))
+    const mark = async () => {
+      if (this.#prepared >= version) return
+      await onAccountsUpgrade?.(dataFormatFor(version))
+      this.#prepared = version
+    }
+    // One at a time, so that an earlier format cannot overwrite a later one. The former call has reported its own failure.
+    this.#preparation = this.#preparation.then(mark, mark)
     await this.#preparation
-    this.#isPrepared = true
   }
 
   /** Whether only the operator's command may end downgrades of this peer. */
   holdsUpgrade(hasAccounts: boolean): boolean {
-    return !this.#isUpgraded && !this.#isPrepared && (hasAccounts || this.#deps.holdsUpgrade === true)
+    return this.#version === 1 && this.#prepared === 1 && (hasAccounts || this.#deps.holdsUpgrade === true)
+  }
+
+  get hasNewData(): boolean {
+    return this.#deps.hasNewData === true
   }
 
   /** The file for the backup that precedes the upgrade. A peer without a disk has none. */
   get upgradeBackup(): string | undefined {
     const { folder } = this.#deps
-    return folder && `${folder.path}.before-4.backup`
+    return folder && `${folder.path}.before-${dataFormatFor(ACCOUNTS_VERSION)}.backup`
   }
 
-  /** Call this once the cluster has the latest version of the accounts. */
-  upgraded(): void {
-    this.#isUpgraded = true
+  /** Call this with the cluster's version of the accounts. */
+  setVersion(version: number): void {
+    this.#version = Math.max(this.#version, version)
   }
 
   /**
    * Delays the call of a member until that member requires credentials, since it may act for an anonymous client. A
-   * member that has lost its disk may also have come back with a release before 1.1.0, whose calls are refused.
+   * member that has lost its disk may also have come back with an earlier release, whose calls are refused.
    */
   confirm({ from, name, connection }: IncomingCall): Promise<void> | undefined {
-    if (name === 'Cluster.RequireCredentials' || name === 'Cluster.PrepareAccountsV2') return undefined
+    if (name === 'Cluster.RequireCredentials' || name.startsWith('Cluster.PrepareAccounts')) return undefined
     const known = this.#confirmations.get(connection)
     if (known !== undefined) return known
     const confirmation = this.#confirm(from).catch((err: unknown) => {
@@ -123,7 +132,7 @@ export class CredentialPolicy {
   async #confirm(peer: PeerId): Promise<void> {
     const prepare = async () => {
       await this.requireOf(peer)
-      if (this.#isUpgraded) await this.prepareUpgradeOf(peer)
+      if (this.#version > 1) await this.prepareUpgradeOf(peer, this.#version)
     }
     const isPrepared = await isPreparedBy(prepare()).catch((err: unknown) => {
       // The caller retries after this error, and knows that nothing was written.
@@ -131,7 +140,7 @@ export class CredentialPolicy {
     })
     if (!isPrepared)
       throw new ClusterError('ACCOUNTS_UNSUPPORTED', {
-        why: `this cluster uses accounts, but ${peer} does not support ${this.#isUpgraded ? 'their current version' : 'them'}`,
+        why: `this cluster uses accounts, but ${peer} does not support ${this.#version > 1 ? 'their current version' : 'them'}`,
       })
   }
 }

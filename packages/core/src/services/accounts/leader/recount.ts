@@ -15,7 +15,7 @@ export function usageRecount(deps: AccountDeps): Startable {
     const { tables } = store
     if (tables.version < 2) return
     // A peer that has lost its disk gets the upgraded state without having been prepared.
-    await credentials.prepareUpgradeOf(self)
+    await credentials.prepareUpgradeOf(self, tables.version)
     if (!tables.isRecounted && isLeader(deps)) await recount(deps, { signal })
   }
   return new Loop({ name: 'upgrading the accounts', intervalMs: INTERVAL_MS, clock, logger, run })
