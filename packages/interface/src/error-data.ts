@@ -54,7 +54,12 @@ export const ERROR_DATA = {
   TOKEN_INVALID: z.object({ why: z.enum(['unknown', 'expired', 'revoked', 'used']) }),
   TOKENS_SUSPENDED: z.object({ limitMs: z.number() }),
   SCOPE_MISSING: z.object({ scope: z.string() }),
-  QUOTA_EXCEEDED: z.object({ quota: z.enum(['pins', 'bytes', 'replication']), limit: z.number(), needed: z.number() }),
+  QUOTA_EXCEEDED: z.object({
+    quota: z.enum(['pins', 'bytes', 'replication']),
+    limit: z.number(),
+    needed: z.number(),
+    countsVersionsInFull: z.boolean().optional(),
+  }),
   RATE_LIMITED: z.object({ limit: z.number(), retryAfterMs: z.number() }),
   REQUEST_NOT_FOUND: z.object({ id: z.string() }),
   BACKUPS_EXPOSED: z.object({ why: z.string() }),

@@ -198,8 +198,11 @@ export const ERRORS: ErrorTable = {
     fix: 'ask an administrator for a token with that scope',
   },
   QUOTA_EXCEEDED: {
-    text: ({ quota, limit, needed }) =>
-      `quota exceeded: the limit for ${quota} is ${limit}, and the account would need ${needed < 0 ? 'all peers' : `at least ${needed}`}`,
+    text: ({ quota, limit, needed, countsVersionsInFull }) =>
+      `quota exceeded: the limit for ${quota} is ${limit}, and the account would need ${needed < 0 ? 'all peers' : `at least ${needed}`}` +
+      (countsVersionsInFull
+        ? '. Each version counts in full until an administrator runs `ipfs-cluster-ctl finalize-upgrade`, after which the blocks that versions share count once'
+        : ''),
     fix: 'remove pins, keep fewer versions or ask for less, or have an administrator raise the quota (`ipfs-cluster-ctl accounts update`)',
   },
   RATE_LIMITED: {
