@@ -50,7 +50,7 @@ export class OwnSpace {
   /** Returns the space report for this peer's ping, or undefined if there is nothing to report. */
   report(): SpaceReport | undefined {
     const space = this.#space
-    const recent = this.#noSpace.filter(({ at }) => this.#clock.now() - at < REPORT_MS)
+    const recent = this.#noSpace.filter(({ at }) => Math.abs(this.#clock.now() - at) < REPORT_MS)
     if (space === undefined && recent.length === 0 && !this.isReadOnly && this.#stateShortage === undefined)
       return undefined
     return {

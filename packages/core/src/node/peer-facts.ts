@@ -44,7 +44,7 @@ export class PeerFacts {
     const { ipfs, clock } = this.#deps
     const error = await within(clock, WAIT_MS, {}, (to) => ipfs.id(to)).then((id) => id.error, errorText)
     if (error !== '') return { error, storage: undefined }
-    if (clock.now() >= this.#reuseUntilMs) {
+    if (clock.monotonic() >= this.#reuseUntilMs) {
       this.#measuring ??= this.#measure().finally(() => {
         this.#measuring = undefined
       })
@@ -64,12 +64,12 @@ export class PeerFacts {
   async #measure(): Promise<void> {
     const deps = this.#deps
     const { clock } = deps
-    const startMs = clock.now()
+    const startMs = clock.monotonic()
     try {
       const { used, free } = await within(clock, MEASURE_TIMEOUT_MS, {}, (to) => measureSpace(deps, undefined, to))
       const freeBytes = Math.max(0, Number(free))
       this.#storage = { freeBytes, totalBytes: Number(used) + freeBytes }
-      this.#reuseUntilMs = clock.now() + (clock.now() - startMs) * REUSE_FACTOR
+      this.#reuseUntilMs = clock.monotonic() + (clock.monotonic() - startMs) * REUSE_FACTOR
     } catch {
       // The disk informer logs why IPFS cannot measure its repository.
       this.#storage = undefined

@@ -1,8 +1,11 @@
 import { pinOf } from '@cluster/interface'
 import { expect, it, onTestFinished } from 'vitest'
+import { defaultHistorySettings } from '../../src/common/settings/history.ts'
 import { cidOf } from '../support/cids.ts'
 import { World } from '../support/world.ts'
 
+const HOUR_MS = 3_600_000
+const DAY_MS = 24 * HOUR_MS
 const [a, b] = [cidOf('a'), cidOf('b')]
 
 it.each([1, 3])('no pin expires early when the clocks of %i peers jump forward temporarily', async (count) => {
@@ -22,4 +25,25 @@ it.each([1, 3])('no pin expires early when the clocks of %i peers jump forward t
   world.setAheadMs = 365 * 86_400_000
   await world.clock.advance(4_200_000)
   expect(state.count).toBe(0)
+})
+
+it.each([
+  ['ahead for ten seconds', 365 * DAY_MS, 0, 10_000],
+  ['behind for ten seconds', -365 * DAY_MS, 0, 10_000],
+  ['set ahead for good', 0, 365 * DAY_MS, 0],
+])('removed content is held for its grace period if the clock is %s', async (_, during, after, ms) => {
+  const gracePeriodMs = 3 * HOUR_MS
+  const world = await World.start(1, { history: { ...defaultHistorySettings, gracePeriodMs } })
+  onTestFinished(() => world.stop())
+  const { cluster, ipfs } = world.first
+  await cluster.pin(pinOf(a))
+  await world.clock.advance(1_000)
+  world.setAheadMs = during
+  await Array.fromAsync(cluster.bulk(ReadableStream.from([{ type: 'unpin', cid: a } as const])))
+  await world.clock.advance(ms)
+  world.setAheadMs = after
+  await world.clock.advance(gracePeriodMs - 60_000)
+  expect(ipfs.pinned.has(a)).toBe(true)
+  await world.clock.advance(300_000)
+  expect(ipfs.pinned.has(a)).toBe(false)
 })

@@ -64,7 +64,7 @@ export async function wireCapacity(inputs: CapacityInputs): Promise<CapacityPart
 }
 
 async function openAutoGc({ ports, common }: CapacityInputs): Promise<AutoGc | undefined> {
-  const { settings, history, pinset, rawIpfs, clock, steadyClock } = common
+  const { settings, history, pinset, rawIpfs, clock, graceClock } = common
   if (!settings.autoGc || !rawIpfs.canAutoCollect()) {
     history.autoGc = undefined
     await Promise.all([history.flush(), ports.trash?.destroy()])
@@ -78,7 +78,7 @@ async function openAutoGc({ ports, common }: CapacityInputs): Promise<AutoGc | u
     gracePeriodMs,
     ipfs: rawIpfs,
     clock,
-    steadyClock,
+    steadyClock: graceClock,
     logger: ports.logger.child('diskinfo'),
   })
 }

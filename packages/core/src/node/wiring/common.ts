@@ -5,6 +5,7 @@ import type { IpfsPort } from '../../common/ipfs/index.ts'
 import { FailureLog } from '../../common/rpc/failure-log.ts'
 import type { MemberReleases } from '../../common/rpc/member-releases.ts'
 import type { PartSettings } from '../../common/settings/cluster.ts'
+import { defaultHistorySettings } from '../../common/settings/history.ts'
 import type { MetricStore } from '../../membership/monitor/metric-store.ts'
 import type { AdminRecords } from '../../membership/peers/index.ts'
 import { type CredentialPolicy, pinNeedsOf } from '../../services/accounts/index.ts'
@@ -63,6 +64,8 @@ export interface CommonParts extends Opened, Shared {
   readonly needs: PinNeeds
   readonly failureLog: FailureLog
   readonly steadyClock: SteadyClock
+  /** The time by which grace periods end. */
+  readonly graceClock: Pick<SteadyClock, 'now'>
   /** IPFS without the checks of `guardedIpfs` and `watchedIpfs`. */
   readonly rawIpfs: IpfsPort
 }
@@ -76,6 +79,7 @@ export function wireCommon({ ports, config, opened }: CommonInputs): CommonParts
   // The settings are copied, since `configure` mutates this object.
   const settings = { ...config.cluster }
   const logger = ports.logger.child('cluster')
+  const steadyClock = new SteadyClock(clock, logger, ports.trustedTime)
   const divergence = () => consensus.divergence()
   const gate = new ReadGate({ membership: consensus.readiness, clock, waitMs: READ_WAIT_MS, divergence })
   const catchUp = (options: AbortOptions) =>
@@ -105,7 +109,8 @@ export function wireCommon({ ports, config, opened }: CommonInputs): CommonParts
     policy: policyOf({ self, consensus, settings, clock }),
     needs: pinNeedsOf(consensus),
     failureLog: new FailureLog(logger),
-    steadyClock: new SteadyClock(clock, logger, ports.trustedTime),
+    steadyClock,
+    graceClock: steadyClock.forPeriodsOf((settings.history ?? defaultHistorySettings).gracePeriodMs),
     rawIpfs: ports.ipfs,
   }
 }

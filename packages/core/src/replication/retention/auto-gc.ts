@@ -7,6 +7,7 @@ import {
   type StateReader,
 } from '@cluster/interface'
 import { type IpfsPort, isPinnedRecursively, isRootPinned } from '../../common/ipfs/index.ts'
+import { isAhead } from '../../common/time.ts'
 import type { GracePeriod } from '../../storage/history/grace-periods.ts'
 import type { AutoGcState, History } from '../../storage/history/history.ts'
 import { migrateTrash, type TrashStore } from './former-trash.ts'
@@ -26,6 +27,11 @@ export interface AutoGcDeps {
   readonly logger: Logger
 }
 
+function afterOnePeriod({ clock, gracePeriodMs }: AutoGcDeps): AutoGcState {
+  const at = Math.round(clock.now()) + gracePeriodMs
+  return { notBefore: at, dueAt: at }
+}
+
 /**
  * Says when an automatic collection is due, and what it spares (docs/internals/content.md#automatic-collection).
  *
@@ -43,15 +49,13 @@ export class AutoGc {
 
   /** Call this before anything is stored or unpinned. Throws DISK_FAILED. */
   static async open(deps: AutoGcDeps): Promise<AutoGc> {
-    const { history, trash, ipfs, clock, gracePeriodMs } = deps
+    const { history, trash, ipfs } = deps
     const isNew = history.autoGc === undefined
     history.autoGc ??= {}
     const isMigrated = await migrateTrash({ ...deps, isNew })
     // A repository of unknown size counts as used, which only delays the first automatic collection.
-    if (isNew && !isMigrated && (await ipfs.repoStat().catch(() => undefined))?.repoSize !== 0n) {
-      const now = Math.round(clock.now())
-      history.autoGc = { notBefore: now + gracePeriodMs, dueAt: now + gracePeriodMs }
-    }
+    if (isNew && !isMigrated && (await ipfs.repoStat().catch(() => undefined))?.repoSize !== 0n)
+      history.autoGc = afterOnePeriod(deps)
     await history.flush()
     await trash?.destroy()
     return new AutoGc(deps)
@@ -91,7 +95,9 @@ export class AutoGc {
 
   /** Whether a collection is likely to free something. Reads no blocks. */
   async isDue(options: AbortOptions): Promise<boolean> {
-    const { history, state, ipfs, steadyClock, gracePeriodMs } = this.#deps
+    const { history, state, ipfs, clock, steadyClock, gracePeriodMs } = this.#deps
+    // Only a clock that was ahead at the first start has set it further off than one period.
+    if (isAhead((this.#state.notBefore ?? 0) - gracePeriodMs, clock)) history.autoGc = afterOnePeriod(this.#deps)
     const now = steadyClock.now()
     const overdue = now - gracePeriodMs / COLLECTIONS_PER_PERIOD
     const isOver = async (cid: CidText, { until }: GracePeriod) => {

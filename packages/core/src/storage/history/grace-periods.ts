@@ -21,6 +21,11 @@ export interface GracePeriod {
    * is kept only because it may belong to a root that is still in its grace period.
    */
   readonly until: number
+  /**
+   * What `GraceRules.followClock` needs to correct `until`: the length of the period, and its end by the latest time that
+   * the clock had shown. Releases up to 1.3.0 do not write it, and ignore it.
+   */
+  readonly term?: { readonly ms: number; readonly end: number } | undefined
   readonly type: Pin['type']
   readonly maxDepth: number
 }
@@ -37,6 +42,12 @@ const bothPinned = (earlier: GracePeriod, later: GracePeriod): GracePeriod => ({
   maxDepth: later.maxDepth === 0 ? earlier.maxDepth : later.maxDepth,
 })
 
+function laterDeadline(a: GracePeriod, b: GracePeriod): Pick<GracePeriod, 'until' | 'term'> {
+  const { until, term } = a.until > b.until ? a : b
+  if (a.term === undefined || b.term === undefined) return { until, term }
+  return { until, term: { ms: Math.max(a.term.ms, b.term.ms), end: Math.max(a.term.end, b.term.end) } }
+}
+
 /** Releases up to 1.2.0 take every record in the first range for a pinned root, and ignore the second. */
 const PINNED = { gt: Buffer.from('h'), lt: Buffer.from('i') }
 const UNPINNED = { gt: Buffer.from('u'), lt: Buffer.from('v') }
@@ -44,11 +55,14 @@ const CHUNK = 500
 
 const keyOf = (cid: CidText, isPinned: boolean): Uint8Array => Buffer.from(`${isPinned ? 'h' : 'u'}${cid}`, 'latin1')
 
-const encode = ({ index, operations, until, maxDepth, type, isForRequest }: GracePeriod): Uint8Array =>
-  Buffer.from(`${index} ${operations.join()} ${until} ${maxDepth} ${type} ${Number(isForRequest)}`)
+function encode({ index, operations, until, maxDepth, type, isForRequest, term }: GracePeriod): Uint8Array {
+  const words = [index, operations.join(), until, maxDepth, type, Number(isForRequest)]
+  return Buffer.from([...words, ...(term ? [term.ms, term.end] : [])].join(' '))
+}
 
 function decode(value: Uint8Array, isPinned: boolean): GracePeriod {
-  const [index, operations = '', until, maxDepth, code, isForRequest] = bufferOf(value).toString('latin1').split(' ')
+  const text = bufferOf(value).toString('latin1')
+  const [index, operations = '', until, maxDepth, code, isForRequest, ms, end] = text.split(' ')
   const type = Object.values(PinType).find((known) => known === Number(code)) ?? PinType.data
   return {
     isPinned,
@@ -56,6 +70,7 @@ function decode(value: Uint8Array, isPinned: boolean): GracePeriod {
     operations: operations.split(',').filter(Boolean),
     isForRequest: isForRequest === '1',
     until: Number(until),
+    term: end === undefined ? undefined : { ms: Number(ms), end: Number(end) },
     maxDepth: Number(maxDepth),
     type,
   }
@@ -132,7 +147,7 @@ export class GracePeriodStore {
   add(cid: CidText, period: GracePeriod): void {
     const other = this.get(cid) ?? period
     const merged = other.isPinned ? (period.isPinned ? bothPinned(other, period) : other) : period
-    this.set(cid, { ...merged, until: Math.max(period.until, other.until) })
+    this.set(cid, { ...merged, ...laterDeadline(period, other) })
   }
 
   /**

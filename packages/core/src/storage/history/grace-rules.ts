@@ -4,6 +4,7 @@ import { type AbortOptions, type CidText, type Clock, type Pin, PinType, pinOf }
 import { isPart } from '@cluster/pinset'
 import { isOnlyRequested, type OwnChange } from '../../common/own-pins.ts'
 import type { HistorySettings } from '../../common/settings/history.ts'
+import { CLOCK_STEP_MS, isAhead } from '../../common/time.ts'
 import { formerPin, type StoredEntry } from './entry.ts'
 import type { GracePeriod, GracePeriodStore } from './grace-periods.ts'
 import { type Operation, parseOperation } from './operation.ts'
@@ -18,12 +19,16 @@ const UNPINNED: GracePeriod = {
   maxDepth: -1,
 }
 
-const gracePeriodOf = ({ index, operation }: StoredEntry, pin: Pin, until: number): GracePeriod => ({
+type Deadline = Pick<GracePeriod, 'until' | 'term'>
+
+const NO_DEADLINE: Deadline = { until: 0, term: undefined }
+
+const gracePeriodOf = ({ index, operation }: StoredEntry, pin: Pin, deadline: Deadline): GracePeriod => ({
   isPinned: true,
   index,
   operations: [operation.id],
   isForRequest: isOnlyRequested(pin),
-  until,
+  ...deadline,
   type: pin.type,
   maxDepth: pin.maxDepth,
 })
@@ -33,6 +38,7 @@ interface GraceRulesDeps {
   /** The record of `History`, which changes in place. */
   readonly meta: {
     readonly savedAt?: number | undefined
+    latest?: number | undefined
     readonly gap?: object | undefined
     readonly autoGc?: object | undefined
   }
@@ -53,6 +59,9 @@ export class GraceRules {
   readonly #deps: GraceRulesDeps
   /** Covers the time for which this peer was off before this start, in Unix milliseconds. */
   readonly #downtime: { readonly from: number; readonly to: number }
+  /** The last offset of the system clock from the monotonic one. Undefined until the clock is first read. */
+  #offset: number | undefined
+  #hasJumped = false
 
   constructor(deps: GraceRulesDeps) {
     this.#deps = deps
@@ -71,8 +80,8 @@ export class GraceRules {
   fill(entry: StoredEntry, heldMs: number): void {
     const { index } = entry
     const pin = formerPin(entry)
-    const until = Math.round(this.#deps.clock.now() + Math.min(heldMs, this.#deps.settings.gracePeriodMs))
-    if (heldMs > 0) this.#deps.periods.add(pin.cid, gracePeriodOf(entry, pin, until))
+    const until = this.#deps.clock.now() + Math.min(heldMs, this.#deps.settings.gracePeriodMs)
+    if (heldMs > 0) this.#deps.periods.add(pin.cid, gracePeriodOf(entry, pin, this.#deadlineAt(until)))
     else if (entry.change === 'unpin') this.fillRemoval(pin.cid, index, entry.operation)
   }
 
@@ -105,31 +114,77 @@ export class GraceRules {
 
   /** The deadline stays, since this peer may have an unpinned copy that the new pin does not take over. */
   #endPinned(cid: CidText, index: number): void {
-    const until = this.#deps.periods.get(cid)?.until
+    const { until, term } = this.#deps.periods.get(cid) ?? NO_DEADLINE
     if (!this.#deps.periods.end(cid, index)) return
-    if (this.#deps.meta.autoGc !== undefined && until) this.spare(cid, until)
+    if (this.#deps.meta.autoGc !== undefined && until) this.#spare(cid, { until, term })
     this.#deps.onChange()
   }
 
   #spareRemoved(cid: CidText, index: number, operation: Operation | undefined): void {
     if (this.#deps.meta.autoGc === undefined) return
     const operations = operation === undefined ? [] : [operation.id]
-    this.#deps.periods.add(cid, { ...UNPINNED, index, operations, until: this.#deadlineOf(operation) })
+    this.#deps.periods.add(cid, { ...UNPINNED, index, operations, ...this.#deadlineOf(operation) })
   }
 
   /** Has automatic collections spare a root until a deadline, unless it is pinned for a grace period anyway. */
-  spare(cid: CidText, until = this.#deadlineOf()): void {
+  spare(cid: CidText, until?: number): void {
+    this.#spare(cid, until === undefined ? this.#deadlineOf() : this.#deadlineAt(until))
+  }
+
+  #spare(cid: CidText, deadline: Deadline): void {
     const period = this.#deps.periods.get(cid) ?? UNPINNED
-    if (!period.isPinned) this.#deps.periods.add(cid, { ...period, until })
+    if (!period.isPinned) this.#deps.periods.add(cid, { ...period, ...deadline })
   }
 
   /**
    * A period starts now, so that a wrong clock on another peer cannot shorten it. The exception is a removal from this
    * peer's downtime: otherwise the versions that it has missed would all take room for another period.
    */
-  #deadlineOf(removal?: Operation): number {
+  #deadlineOf(removal?: Operation): Deadline {
     const start = removal !== undefined && this.#wasOffDuring(removal) ? removal.time : this.#deps.clock.now()
-    return Math.round(start + this.#deps.settings.gracePeriodMs)
+    return this.#deadlineAt(start + this.#deps.settings.gracePeriodMs)
+  }
+
+  #deadlineAt(until: number): Deadline {
+    const end = Math.round(until + this.#readClock())
+    return { until: Math.round(until), term: { ms: this.#deps.settings.gracePeriodMs, end } }
+  }
+
+  /** Notes a jump of the clock, and returns how far it is behind the latest time that it has ever shown. */
+  #readClock(): number {
+    const { clock, meta } = this.#deps
+    const now = clock.now()
+    const offset = now - clock.monotonic()
+    this.#hasJumped ||= Math.abs(offset - (this.#offset ?? Infinity)) > CLOCK_STEP_MS
+    this.#offset = offset
+    meta.latest = Math.max(meta.latest ?? now, now)
+    return isAhead(meta.latest, clock) ? meta.latest - now : 0
+  }
+
+  /**
+   * Corrects the deadlines after a start or a jump of the clock. A period that has begun in the future starts anew. Nobody
+   * can tell which of the two times is right, so it gets its former end back if the clock returns.
+   */
+  async followClock(options: AbortOptions): Promise<void> {
+    const { periods, clock, flush, onChange } = this.#deps
+    this.#readClock()
+    if (!this.#hasJumped) return
+    this.#hasJumped = false
+    const corrected = ({ until, term }: Deadline): number => {
+      if (term === undefined) return until
+      if (!isAhead(term.end - term.ms, clock)) return Math.max(until, term.end)
+      return isAhead(until - term.ms, clock) ? Math.round(clock.now()) + term.ms : until
+    }
+    await flush()
+    for await (const chunk of periods.list(options)) {
+      for (const [cid, listed] of chunk) {
+        const period = corrected(listed) === listed.until ? undefined : periods.get(cid)
+        if (period === undefined) continue
+        periods.set(cid, { ...period, until: corrected(period) })
+        onChange()
+      }
+      await flush()
+    }
   }
 
   #wasOffDuring({ time }: Operation): boolean {
@@ -152,7 +207,7 @@ export class GraceRules {
       isPinned: true,
       index,
       operations: ['snapshot'],
-      until: this.#deadlineOf(),
+      ...this.#deadlineOf(),
     })
     return true
   }
@@ -195,10 +250,11 @@ export class GraceRules {
     else if (!periods.mayBeShared(period)) {
       const until = Math.min(period.until, Math.round(this.#deps.clock.now()))
       // The record outlasts the pin, since a root that is unpinned without one gets a new period.
-      if (autoGc !== undefined && until > 0) periods.set(cid, { ...UNPINNED, index: period.index, until })
+      if (autoGc !== undefined && until > 0)
+        periods.set(cid, { ...UNPINNED, index: period.index, ...this.#deadlineAt(until) })
       else periods.end(cid, period.index)
       return period.isPinned
-    } else if (period.until !== 0) periods.set(cid, { ...period, until: 0 })
+    } else if (period.until !== 0) periods.set(cid, { ...period, ...NO_DEADLINE })
     return false
   }
 
@@ -240,7 +296,10 @@ export class GraceRules {
     const mayBeShared =
       this.#deps.periods.mayBeShared({ type, index }) || (isPart({ type }) && this.#deps.meta.gap !== undefined)
     if (gracePeriodMs === 0 || !(operation.hasGrace || mayBeShared)) return false
-    this.#deps.periods.add(cid, gracePeriodOf(entry, pin, operation.hasGrace ? this.#deadlineOf(operation) : 0))
+    this.#deps.periods.add(
+      cid,
+      gracePeriodOf(entry, pin, operation.hasGrace ? this.#deadlineOf(operation) : NO_DEADLINE),
+    )
     this.#deps.onChange()
     return true
   }

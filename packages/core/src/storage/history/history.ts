@@ -16,6 +16,7 @@ import * as z from 'zod'
 import { SINGLE_COMMANDS } from '../../common/commands.ts'
 import { ownChangeOf } from '../../common/own-pins.ts'
 import type { HistorySettings } from '../../common/settings/history.ts'
+import { plausibleTimes } from '../../common/time.ts'
 import { bufferOf, decodeEntry, encodeEntry, entryKey, entryOf, formerPin, type StoredEntry } from './entry.ts'
 import { GracePeriodStore } from './grace-periods.ts'
 import { GraceRules } from './grace-rules.ts'
@@ -34,6 +35,8 @@ const Meta = z.object({
   bytes: z.number(),
   /** When this record was written, in Unix milliseconds. */
   savedAt: z.number().optional(),
+  /** The latest time that the clock has ever shown. */
+  latest: z.number().optional(),
   /**
    * The range of log entries that this peer skipped by installing a snapshot. Their history entries still have to be
    * fetched from other peers.
@@ -277,9 +280,14 @@ export class History implements StateJournal {
     const meta = this.#meta
     let early = 0
     let dropped: string | undefined
+    const timeOf = plausibleTimes(
+      this.#deps.clock,
+      ({ recordedAt }) => recordedAt,
+      () => this.entries(options),
+    )
     for await (const chunk of this.entries(options)) {
       for (const entry of chunk) {
-        const isOld = entry.recordedAt + Math.max(retentionMs, gracePeriodMs) <= now
+        const isOld = (await timeOf(entry)) + Math.max(retentionMs, gracePeriodMs) <= now
         // Without its entry, a pending unpin would be taken for a lost pin at the next start.
         const isNeeded = !isOld || (entry.change === 'unpin' && (await isPending(formerPin(entry).cid)))
         // A group of single commands is never marked as truncated, so its entries are dropped together.

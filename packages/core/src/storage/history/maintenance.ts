@@ -48,6 +48,7 @@ export class HistoryMaintenance implements Startable {
   async #run(signal: AbortSignal): Promise<number | undefined> {
     const { history, tracker, capacity, clock, steadyClock, logger } = this.#deps
     const options = { signal }
+    await history.grace.followClock(options)
     if (!(await fillGap(this.#deps, options))) return SOON_MS
     // The tracker postponed all unpins while history entries were missing, so run those unpins now.
     if (this.#hadGap) await tracker.released.unpinAll(options)

@@ -187,7 +187,7 @@ export class StatePinTracker implements PinTracker, Startable {
   async holding(cid: CidText, options: AbortOptions): Promise<Holding> {
     const { ipfs, ledger, state, clock } = this.#deps
     const operation = this.#operations.get(cid)
-    if (operation?.findings.isMissing && clock.now() - operation.state.since < MISSING_FOR_MS) return 'none'
+    if (operation?.findings.isMissing && Math.abs(clock.now() - operation.state.since) < MISSING_FOR_MS) return 'none'
     if (confirms(await ledger.get(cid), await state.get(cid)) && !this.#operations.lost.has(cid)) return 'pin'
     if (!(await hasRoot(ipfs, cid, options))) return 'none'
     if (await isPinnedRecursively(ipfs, cid, options)) return 'pin'

@@ -8,7 +8,7 @@ export interface HistoryParts {
 }
 
 export function wireHistory(inputs: ServiceInputs): HistoryParts {
-  const { self, clock, remote, logger, consensus, history, peerSet, policy, steadyClock } = inputs.common
+  const { self, clock, remote, logger, consensus, history, peerSet, policy, graceClock } = inputs.common
   const { capacity } = inputs.capacity
   const { peerNames } = inputs.membership
   const { blockStore, gatedTracker, checker, watchedIpfs } = inputs.storage
@@ -26,7 +26,7 @@ export function wireHistory(inputs: ServiceInputs): HistoryParts {
     capacity,
     remote,
     clock,
-    steadyClock,
+    steadyClock: graceClock,
     logger,
   }
   return { undoDeps, historyMaintenance: new HistoryMaintenance(undoDeps) }

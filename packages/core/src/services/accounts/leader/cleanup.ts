@@ -10,6 +10,7 @@ import { type AbortOptions, nanosOf, type Startable } from '@cluster/interface'
 import { Loop } from '@cluster/runtime'
 import { logUnpinned } from '../../../common/log-lines.ts'
 import { defaultHistorySettings } from '../../../common/settings/history.ts'
+import { plausibleTimes } from '../../../common/time.ts'
 import { formatOperation, newOperation, parseOperation } from '../../../storage/history/operation.ts'
 import { isPastForMajority } from '../../pins/index.ts'
 import type { AccountDeps } from '../deps.ts'
@@ -61,19 +62,21 @@ async function purgeTokens(deps: AccountDeps, options: AbortOptions): Promise<vo
 
 /** Drops whole operations, oldest first, so that `undo` never restores only a part of one. */
 async function pruneHistory(deps: AccountDeps, account: string, options: AbortOptions): Promise<void> {
-  const { store, settings, steadyClock } = deps
+  const { store, settings, clock, steadyClock } = deps
   const { retentionMs, gracePeriodMs } = settings.history ?? defaultHistorySettings
   const { pins = Number.POSITIVE_INFINITY } = store.find(account)?.quota ?? {}
   let surplus = store.tables.usage(account).history - Math.max(HISTORY_MIN, 4 * pins)
-  for await (const chunk of scanHistory(store.rows, { account, isOldestFirst: true }, options)) {
+  const scan = () => scanHistory(store.rows, { account, isOldestFirst: true }, options)
+  const timeOf = plausibleTimes(clock, ({ former }) => parseOperation(former.operation)?.time ?? 0, scan)
+  for await (const chunk of scan()) {
     const operations = new Set<string>()
-    const isDone = chunk.some(({ former }) => {
-      const { id = '', time = 0 } = parseOperation(former.operation) ?? {}
-      if (surplus <= 0 && time + Math.max(retentionMs, gracePeriodMs) > steadyClock.now()) return true
-      surplus -= weightOf(former)
-      operations.add(id)
-      return false
-    })
+    let isDone = false
+    for (const entry of chunk) {
+      isDone = surplus <= 0 && (await timeOf(entry)) + Math.max(retentionMs, gracePeriodMs) > steadyClock.now()
+      if (isDone) break
+      surplus -= weightOf(entry.former)
+      operations.add(parseOperation(entry.former.operation)?.id ?? '')
+    }
     const forgets: Command[] = []
     for (const operation of operations)
       for await (const entries of scanHistory(store.rows, { account, operation }, options)) {

@@ -1,10 +1,7 @@
 import type { Clock, Logger, Startable } from '@cluster/interface'
-import { Loop } from '@cluster/runtime'
+import { Loop, silentLogger } from '@cluster/runtime'
+import { CLOCK_STEP_MS } from '../../../common/time.ts'
 
-/**
- * If the system clock moves forward by more than this relative to the monotonic clock, it is considered to have jumped.
- */
-const STEP_MS = 60_000
 /**
  * After a restart, downtime looks the same as a forward jump of the system clock. If the clock is at most this far
  * ahead of the time that was last saved to disk, it is trusted immediately.
@@ -39,6 +36,7 @@ export interface TrustedTimeStore {
 export class SteadyClock implements Pick<Clock, 'now'>, Startable {
   readonly #clock: Clock
   readonly #logger: Logger
+  readonly #distrustMs: number
   readonly #store: TrustedTimeStore | undefined
   readonly #saving: Loop
   /** The last trusted offset of the system clock from the monotonic clock. */
@@ -46,7 +44,8 @@ export class SteadyClock implements Pick<Clock, 'now'>, Startable {
   /** The untrusted offset, and the monotonic time from which it will be trusted. */
   #doubt: { readonly offset: number; readonly until: number } | undefined
 
-  constructor(clock: Clock, logger: Logger, store?: TrustedTimeStore) {
+  constructor(clock: Clock, logger: Logger, store?: TrustedTimeStore, distrustMs = DISTRUST_MS) {
+    this.#distrustMs = distrustMs
     this.#clock = clock
     this.#logger = logger
     this.#store = store
@@ -95,16 +94,25 @@ export class SteadyClock implements Pick<Clock, 'now'>, Startable {
       this.#doubt = undefined
     }
     const aheadMs = offset - this.#offset
-    if (aheadMs <= STEP_MS) {
+    if (aheadMs <= CLOCK_STEP_MS) {
       this.#offset = offset
       this.#doubt = undefined
     } else if (this.#doubt === undefined) {
-      this.#doubt = { offset, until: monotonic + DISTRUST_MS }
+      this.#doubt = { offset, until: monotonic + this.#distrustMs }
       this.#logger.warn('the system clock jumped forward: pins that expire as a result are kept for an hour', {
         aheadMs,
       })
     }
     return monotonic + this.#offset
+  }
+
+  /**
+   * A clock that also ignores a forward jump for `ms` while this peer runs. By then every period of that length that had
+   * begun is over, so that no jump cuts one short.
+   */
+  forPeriodsOf(ms: number): Pick<Clock, 'now'> {
+    const slow = new SteadyClock(this.#clock, silentLogger, undefined, ms)
+    return { now: () => Math.min(this.now(), slow.now()) }
   }
 
   async #save(): Promise<void> {

@@ -39,6 +39,8 @@ export interface Lease extends BeginUpload {
   usedAt: number
   /** In wall-clock milliseconds, since it outlasts a restart. */
   expiresAt: number
+  /** The same in monotonic milliseconds, so that a jump of the clock does not move it. */
+  endsAt: number
 }
 
 export interface LeasesDeps extends RootDeps {
@@ -125,6 +127,8 @@ export class Leases {
     const lease = this.#leases.get(upload) ?? this.#create({ ...stored, upload }, { isShort: false, isRecovered: true })
     lease.bytes += stored.bytes
     lease.expiresAt = Math.max(lease.expiresAt, stored.expires)
+    const { clock } = this.#deps
+    lease.endsAt = clock.monotonic() + Math.min(lease.expiresAt - clock.now(), LEASE_MS)
     return lease
   }
 
@@ -193,8 +197,8 @@ export class Leases {
   /** A later attempt at an upload renews the leases of the earlier ones. */
   releaseExpired(): void {
     for (const lease of this.#leases.values()) if (lease.isShort && this.#hasRunOut(lease)) this.release(lease)
-    const now = this.#deps.clock.now()
-    const isValid = (lease: Lease) => lease.expiresAt > now || !this.#isIdle(lease)
+    const now = this.#deps.clock.monotonic()
+    const isValid = (lease: Lease) => lease.endsAt > now || !this.#isIdle(lease)
     const renewed = new Set(this.#leases.values().flatMap((lease) => (lease.key && isValid(lease) ? [lease.key] : [])))
     for (const lease of this.#interrupted()) if (!isValid(lease) && !renewed.has(lease.key)) this.release(lease)
     this.#releaseOverQuota()
@@ -241,6 +245,7 @@ export class Leases {
       begunAt: now,
       usedAt: now,
       expiresAt: 0,
+      endsAt: now,
     }
     this.#leases.set(upload, lease)
     return lease
@@ -249,6 +254,7 @@ export class Leases {
   #touch(lease: Lease): Lease {
     lease.usedAt = this.#deps.clock.monotonic()
     lease.expiresAt = Math.round(this.#deps.clock.now()) + LEASE_MS
+    lease.endsAt = lease.usedAt + LEASE_MS
     return lease
   }
 
@@ -278,7 +284,7 @@ export class Leases {
     const limited = this.#leases
       .values()
       .filter(({ bytesMax, isShort }) => !isShort && bytesMax < Number.MAX_SAFE_INTEGER)
-    for (const lease of [...limited].sort((a, b) => b.expiresAt - a.expiresAt)) {
+    for (const lease of [...limited].sort((a, b) => b.endsAt - a.endsAt)) {
       const [account = ''] = lease.key.split('/')
       const bytes = (used.get(account) ?? 0) + lease.bytes
       if (bytes > lease.bytesMax && this.#isIdle(lease)) this.release(lease)
