@@ -4,6 +4,7 @@ import type { PinRequest } from './accounts.ts'
 import type { SizedPin } from './pin.ts'
 import { PinKey, pinMarks, wordsOf } from './pin-kinds.ts'
 import { isUnsetTime, millisOf } from './time.ts'
+import { dateOf } from './versions.ts'
 
 /** Each part of a path that may be a name takes a lookup. */
 const SLASHES_MAX = 8
@@ -17,7 +18,12 @@ export interface NameTarget extends Pick<PinRequest, 'name' | 'cid'> {
 }
 
 /** A pin with a name. Versions and the pins of accounts are requests. An administrator's other pins are in the pinset. */
-export type NameHolder = Pick<PinRequest, 'cid'> & { readonly addedAt: number } & (
+export type NameHolder = Pick<PinRequest, 'cid'> & {
+  /** Orders the pins of a name. It is no date to show, since it stays ahead after a wrong clock. */
+  readonly addedAt: number
+  /** When the pin got the name, in Unix milliseconds. 0 if that is not known. */
+  readonly date: number
+} & (
     | { readonly request: PinRequest; readonly pin?: undefined }
     | { readonly pin: SizedPin; readonly request?: undefined }
   )
@@ -28,9 +34,10 @@ function exactTimeOf(pin: SizedPin): number | undefined {
 }
 
 export function nameHolderOf(from: PinRequest | SizedPin): NameHolder {
-  if ('createdAt' in from) return { cid: from.cid, addedAt: from.createdAt, request: from }
+  if ('createdAt' in from) return { cid: from.cid, addedAt: from.createdAt, date: dateOf(from), request: from }
   const stored = isUnsetTime(from.timestamp) ? 0 : millisOf(from.timestamp)
-  return { cid: from.cid, addedAt: Math.max(stored, exactTimeOf(from) ?? 0), pin: from }
+  const addedAt = Math.max(stored, exactTimeOf(from) ?? 0)
+  return { cid: from.cid, addedAt, date: addedAt < stored + 1_000 ? addedAt : stored, pin: from }
 }
 
 /**

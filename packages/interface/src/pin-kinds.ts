@@ -32,8 +32,10 @@ export const PinKey = {
   search: 'pin-search',
   /** The roots and unfinished adds that need a shard or a cluster DAG. */
   neededBy: 'shard-needed-by',
-  /** `CID UNIX_MS`: the exact time of an upload whose name has got another pin in the same second. */
+  /** `CID UNIX_MS`: the place of a pin in its name, if its time in whole seconds would not make it the newest. */
   addedAt: 'pin-added-at',
+  /** `true`: that place is beyond the pin's second, as after a wrong clock. The index finds the pin by this key. */
+  addedAhead: 'pin-added-ahead',
   /** `true`: this version lacks files that its folder had. */
   incomplete: 'pin-incomplete',
   /** `HOST:PATH`: `save` has made this version. Its name cannot become a site. */
@@ -93,7 +95,8 @@ export const isReservedKey = (key: string): boolean =>
 export function withoutSearchMark(metadata: Pin['metadata']): Pin['metadata'] {
   const isMarked = metadata[PinKey.search] === 'auto' || metadata[PinKey.search] === 'never'
   if (!isMarked && metadata[PinKey.addedAt] === undefined) return metadata
-  const isAdded = (key: string) => key === PinKey.addedAt || (isMarked && key === PinKey.search)
+  const isAdded = (key: string) =>
+    key === PinKey.addedAt || key === PinKey.addedAhead || (isMarked && key === PinKey.search)
   return Object.fromEntries(Object.entries(metadata).filter(([key]) => !isAdded(key)))
 }
 

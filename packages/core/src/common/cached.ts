@@ -1,14 +1,23 @@
 import type { Clock } from '@cluster/interface'
 
+/** A time to live, given how long the call took. */
+type Ttl = number | ((tookMs: number) => number)
+
+/** For a call whose cost grows with the data: it then takes at most 1% of the time. */
+export const costlyTtl =
+  (minMs: number): Ttl =>
+  (tookMs) =>
+    Math.max(minMs, 100 * tookMs)
+
 /** Caches the result of an expensive call for `ttlMs`. Concurrent callers share one call. */
 export class Cached<T> {
   readonly #clock: Clock
-  readonly #ttlMs: number
+  readonly #ttlMs: Ttl
   readonly #load: () => Promise<T>
   #result: Promise<T> | undefined
   #freshUntil = Number.NEGATIVE_INFINITY
 
-  constructor(clock: Clock, ttlMs: number, load: () => Promise<T>) {
+  constructor(clock: Clock, ttlMs: Ttl, load: () => Promise<T>) {
     this.#clock = clock
     this.#ttlMs = ttlMs
     this.#load = load
@@ -18,10 +27,12 @@ export class Cached<T> {
     if (this.#result === undefined || this.#clock.monotonic() >= this.#freshUntil) {
       // Callers share this call until it settles.
       this.#freshUntil = Number.POSITIVE_INFINITY
+      const startedAt = this.#clock.monotonic()
       this.#result = this.#load()
       this.#result.then(
         () => {
-          this.#freshUntil = this.#clock.monotonic() + this.#ttlMs
+          const now = this.#clock.monotonic()
+          this.#freshUntil = now + (typeof this.#ttlMs === 'number' ? this.#ttlMs : this.#ttlMs(now - startedAt))
         },
         () => {
           this.#result = undefined

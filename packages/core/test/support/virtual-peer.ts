@@ -1,4 +1,4 @@
-import type { AccountView, RequestStatus } from '@cluster/interface'
+import type { AccountView, Clock, RequestStatus } from '@cluster/interface'
 import { SeededRandom, VirtualClock } from '@cluster/testkit'
 import { expect, onTestFinished } from 'vitest'
 import { createPeer, type PeerOptions } from '../../src/index.ts'
@@ -24,6 +24,12 @@ function currentTest() {
 export const now = (): number => currentTest().clock.now()
 
 export const pass = (ms: number): Promise<void> => currentTest().clock.advance(ms)
+
+/** The clock of the current test, with a system time that is wrong by `off.ms`. */
+export function clockOffBy(off: { readonly ms: number }): Clock {
+  const { clock } = currentTest()
+  return { now: () => clock.now() + off.ms, monotonic: () => clock.monotonic(), schedule: clock.schedule.bind(clock) }
+}
 
 /** A cluster of one peer with real raft, in memory. Its time passes only in the functions of this module. */
 export async function virtualPeer(options: Partial<PeerOptions> = {}) {

@@ -4,8 +4,8 @@ import { holdersOf } from '../pins/index.ts'
 import type { AccountDeps } from './deps.ts'
 import type { Put } from './plan.ts'
 
-/** The clock of another peer may be ahead. A time far in the future would be passed on to all later requests. */
-const SKEW_MAX_MS = 60_000
+/** All later requests count on from this one, so it must leave them room. This is in the year 2255. */
+const PLACE_MAX = 9_000_000_000_000
 
 /**
  * A name means its newest pin, but a request that `put` has repeated keeps its creation time. This renews the time if
@@ -25,7 +25,7 @@ export async function makeNewest(
   // The log orders the versions of a name, so that one was set after this one.
   if (keep !== undefined && store.tables.named(account, name).versions[0] !== request.createdAt) return request
   const now = Math.round(clock.now())
-  const createdAt = Math.max(now, Math.min(newest.addedAt, now + SKEW_MAX_MS), store.tables.usage(account).latest + 1)
+  const createdAt = Math.max(now, Math.min(newest.addedAt, PLACE_MAX), store.tables.usage(account).latest + 1)
   const renewal: Put = { type: 'put', how: 'restore', request: { ...request, createdAt }, allocations: [] }
   const seen = { account, name, versions: store.tables.named(account, name).versions }
   // After a concurrent change the renewal is refused, and that change stands.

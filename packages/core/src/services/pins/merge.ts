@@ -30,7 +30,7 @@ async function planMerge(deps: WriteDeps, wanted: Pin, stored: Pin | undefined, 
   const keepsTimestamp = merged.name !== wanted.name
   const plan = await planPin(deps, deps.placement.asRequested(placed), { ...options, keepsTimestamp })
   deps.placement.reserve(plan.gained, plan.size)
-  const pin = options.isUpload && !keepsTimestamp ? await asNewestOfName(deps, plan.pin, options) : plan.pin
+  const pin = keepsTimestamp ? plan.pin : await asNewestOfName(deps, plan.pin, options)
   return { pin, size: plan.size, stored, keepsTimestamp }
 }
 

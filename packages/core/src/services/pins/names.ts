@@ -17,7 +17,10 @@ import {
   PinType,
   pinToRead,
 } from '@cluster/interface'
+import { isPart } from '@cluster/pinset'
+import { Cached, costlyTtl } from '../../common/cached.ts'
 import { ownPins } from '../../common/own-pins.ts'
+import { CLOCK_STEP_MS, isAhead } from '../../common/time.ts'
 import type { WriteDeps } from './deps.ts'
 
 type Deps = Pick<WriteDeps, 'state' | 'consensus'>
@@ -26,8 +29,10 @@ type Deps = Pick<WriteDeps, 'state' | 'consensus'>
 const NEWEST_MAX = 250
 const LISTED_MAX = 10
 const PREFIX = '/name/'
+const AHEAD = { [PinKey.addedAhead]: 'true' }
+const MARKED_AHEAD = { metadata: Object.entries(AHEAD) }
 
-/** The newest requests and the newest plain pins with a name. Those before `sinceMs` may be left out. */
+/** The newest requests and the newest plain pins with a name. With `sinceMs`, earlier ones may be left out, and others repeated. */
 export async function holdersOf(
   { state, consensus }: Deps,
   account: string,
@@ -36,10 +41,10 @@ export async function holdersOf(
 ): Promise<readonly NameHolder[]> {
   if (name === '') return []
   const options = signal ? { signal } : {}
-  const criteria = { name, since: sinceMs === undefined ? undefined : nanosOf(sinceMs) }
+  const searches = sinceMs === undefined ? [{}] : [{ since: nanosOf(sinceMs) }, MARKED_AHEAD]
   let plain: readonly NameHolder[] = []
-  if (account === ADMIN_ACCOUNT)
-    for await (const chunk of state.list({ criteria, ...options })) {
+  for (const criteria of account === ADMIN_ACCOUNT ? searches : [])
+    for await (const chunk of state.list({ criteria: { ...criteria, name }, ...options })) {
       const pins = ownPins(chunk).filter((pin) => pin.name === name && pin.type & (PinType.data | PinType.meta))
       plain = [...plain, ...pins.map(nameHolderOf)].sort((a, b) => b.addedAt - a.addedAt).slice(0, NEWEST_MAX)
     }
@@ -62,7 +67,7 @@ export async function resolveName(
     if (newest[0] === undefined) throw new ClusterError('NAME_NOT_FOUND', { name })
     if (newest.length > 1)
       throw new ClusterError('NAME_AMBIGUOUS', { name, cids: newest.slice(0, LISTED_MAX).map(({ cid }) => cid) })
-    const { cid, addedAt } = pinToRead(newest[0], holders)
+    const { cid, date: addedAt } = pinToRead(newest[0], holders)
     const rows = deps.consensus.accountLog?.rows
     return {
       name,
@@ -81,13 +86,40 @@ export async function ipfsPathOf(deps: Deps, account: string, path: string, opti
   return `/ipfs/${cid}${path.slice(PREFIX.length + name.length)}`
 }
 
-/** The pinset stores whole seconds. If that would not make a pin the newest of its name, this adds its exact time. */
-export async function asNewestOfName(deps: Deps, pin: Pin, options: AbortOptions): Promise<Pin> {
+/** Whether any pin or version has a place in the future, from a wrong clock. */
+async function isAnyAhead({ state, consensus, clock }: WriteDeps): Promise<boolean> {
+  const rows = consensus.accountLog?.rows
+  if (rows !== undefined && isAhead(new Tables(rows).usage(ADMIN_ACCOUNT).latest, clock)) return true
+  for (const criteria of [{ since: nanosOf(clock.now() + CLOCK_STEP_MS) }, MARKED_AHEAD])
+    for await (const chunk of state.list({ criteria }))
+      if (chunk.some((pin) => isAhead(nameHolderOf(pin).addedAt, clock))) return true
+  return false
+}
+
+const anyAheadOfPeer = new WeakMap<WriteDeps['state'], Cached<boolean>>()
+
+/**
+ * Gives a pin an exact place in its name, if its time in whole seconds would not make it the newest. Pins by CID come
+ * by the thousand, so their names are looked up only after a wrong clock, and those of one second stay tied.
+ */
+export async function asNewestOfName(
+  deps: WriteDeps,
+  pin: Pin,
+  options: { readonly isUpload?: boolean | undefined } & AbortOptions,
+): Promise<Pin> {
+  if (pin.name === '' || isPart(pin)) return pin
+  if (!options.isUpload) {
+    const anyAhead = anyAheadOfPeer.get(deps.state) ?? new Cached(deps.clock, costlyTtl(1_000), () => isAnyAhead(deps))
+    anyAheadOfPeer.set(deps.state, anyAhead)
+    if (!(await anyAhead.get())) return pin
+  }
   const nowMs = millisOf(pin.timestamp ?? 0n)
-  const sinceMs = nowMs - (nowMs % 1_000)
+  const second = nowMs - (nowMs % 1_000)
+  const sinceMs = options.isUpload ? second : second + 1_000
   const holders = await holdersOf(deps, ADMIN_ACCOUNT, pin.name, { ...options, sinceMs })
   const rivals = holders.filter(({ cid, addedAt }) => cid !== pin.cid && addedAt >= sinceMs)
   if (rivals.length === 0) return pin
   const exact = Math.max(nowMs, ...rivals.map(({ addedAt }) => addedAt + 1))
-  return { ...pin, metadata: { ...pin.metadata, [PinKey.addedAt]: `${pin.cid} ${exact}` } }
+  const place = { [PinKey.addedAt]: `${pin.cid} ${exact}`, ...(exact >= second + 1_000 && AHEAD) }
+  return { ...pin, metadata: { ...pin.metadata, ...place } }
 }

@@ -38,7 +38,7 @@ export async function pinCid(deps: WriteDeps, request: Pin, options: ChangeOptio
   if (!options.isUpload) await catchUpIfNew(deps, request.cid, options)
   const { pin: planned, gained, size } = await planPin(deps, request, options)
   placement.reserve(gained, size)
-  const pin = options.isUpload && !options.keepsTimestamp ? await asNewestOfName(deps, planned, options) : planned
+  const pin = options.keepsTimestamp ? planned : await asNewestOfName(deps, planned, options)
   await consensus.logPin(pin, asPinOperation(deps, options))
   if (size !== undefined) capacity.sizes.known.record(pin, size)
   logPinned(deps, pin, options)

@@ -82,7 +82,7 @@ export class PartPins {
       // the current add may have written that pin itself, in an attempt whose response was lost.
       if (stored?.reference !== root.reference) former = stored
       const { pin } = await planPin(deps, root, { ...to, keepsTimestamp })
-      return keepsTimestamp ? pin : asNewestOfName(deps, pin, to)
+      return keepsTimestamp ? pin : asNewestOfName(deps, pin, { ...to, isUpload: true })
     }
     await readModifyWrite(deps, 'logPin', write, options)
     return { former, isPinned }

@@ -1,0 +1,73 @@
+import { type AddOptions, type AddSource, type Clock, pinOf } from '@cluster/interface'
+import { describe, expect, it } from 'vitest'
+import { cidOf } from '../support/cids.ts'
+import { addOptions } from '../support/uploads.ts'
+import { clockOffBy, pass, run, virtualPeer } from '../support/virtual-peer.ts'
+import { once } from './support.ts'
+
+const YEAR = 365 * 86_400_000
+const KINDS = ['upload', 'sharded upload', 'version', 'pin by CID'] as const
+type Kind = (typeof KINDS)[number]
+const OPTIONS: Partial<Record<Kind, Partial<AddOptions>>> = { 'sharded upload': { shard: true }, version: { keep: 9 } }
+
+async function start() {
+  const off = { ms: 0 }
+  const clock: Clock = clockOffBy(off)
+  const { cluster } = await virtualPeer({ clock })
+  let count = 0
+  /** Gives new content the name "report", two seconds after the last. */
+  async function add(kind: Kind): Promise<string> {
+    await pass(2_000)
+    const text = `${++count}`
+    if (kind === 'pin by CID') return (await run(cluster.pin(pinOf(cidOf(text), { name: 'report' })))).cid
+    const source: AddSource = { type: 'file', path: 'file', content: once(text) }
+    const outputs = cluster.add(ReadableStream.from([source]), addOptions({ name: 'report', ...OPTIONS[kind] }))
+    return (await run(Array.fromAsync(outputs))).findLast(({ name }) => name === 'file')?.cid ?? ''
+  }
+  async function expectNewest(kind: Kind): Promise<void> {
+    const cid = await add(kind)
+    expect(await cluster.resolveName('report'), kind).toMatchObject({ cid })
+  }
+  return { cluster, clock, off, add, expectNewest }
+}
+
+describe.each(KINDS)('after one %s with the clock a year ahead', (first) => {
+  it.each(KINDS)('the name stands for each later %s, and for whatever follows', async (kind) => {
+    const { off, add, expectNewest } = await start()
+    off.ms = YEAR
+    await add(first)
+    off.ms = 0
+    for (const next of [kind, kind, ...KINDS, ...KINDS.toReversed()]) await expectNewest(next)
+  })
+})
+
+it.each(['upload', 'pin by CID'] as const)(
+  'each %s is the newest once the pin from the future is gone',
+  async (kind) => {
+    const { cluster, off, add, expectNewest } = await start()
+    off.ms = YEAR
+    const future = await add('upload')
+    off.ms = 0
+    await add(kind)
+    await run(cluster.unpin(future))
+    for (const _ of [1, 2]) await expectNewest(kind)
+  },
+)
+
+it.each(KINDS)('one %s with the clock a year behind is the newest until the next', async (kind) => {
+  const { off, add, expectNewest } = await start()
+  await add('upload')
+  off.ms = -YEAR
+  await expectNewest(kind)
+  off.ms = 0
+  await expectNewest(kind)
+})
+
+it.each(['upload', 'pin by CID'] as const)('the date of a later %s is that of the clock', async (kind) => {
+  const { cluster, clock, off, add } = await start()
+  off.ms = YEAR
+  await add(kind)
+  off.ms = 0
+  await add(kind)
+  expect((await cluster.resolveName('report')).addedAt).toBeCloseTo(clock.now(), -4)
+})
