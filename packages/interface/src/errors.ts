@@ -450,7 +450,7 @@ export const ERRORS: ErrorTable = {
   },
   CONFIG_MISSING: {
     text: ({ file }) => `open ${file}: no such file or directory`,
-    fix: 'run `ipfs-cluster-service init` first',
+    fix: 'if the peer has another directory, name it with --config or IPFS_CLUSTER_PATH. For a new peer, run `ipfs-cluster-service init` first',
   },
   CONFIG_UNREACHABLE: {
     text: ({ url, why }) => `could not fetch configuration from source: ${url}: ${why}`,

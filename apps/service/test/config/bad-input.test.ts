@@ -195,6 +195,7 @@ describe('a file that is not valid JSON', () => {
     await expect(loadConfig({ folder, env: {}, logger: new MemoryLogger() })).rejects.toMatchObject({
       code: 'CONFIG_MISSING',
       message: `open ${join(folder, 'service.json')}: no such file or directory`,
+      fix: expect.stringMatching(/--config.*init/),
     })
   })
 })
