@@ -22,6 +22,7 @@ import {
   replicationOf,
 } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
+import { accountAdvice } from './account-names.ts'
 import { cidArgument, eachArgument, filePathArgument, pathArgument } from './arguments.ts'
 import { ClientError } from './client-error.ts'
 import type { Session } from './commands/base-command.ts'
@@ -83,28 +84,34 @@ export async function lookUp(session: Connection, name: string): Promise<Named |
   return pins.length === 0 ? undefined : { name, pins: pins.sort((a, b) => b.addedAt - a.addedAt) }
 }
 
-export const didYouMean = (like: string): string => `Did you mean ${quoted(like)}?`
-
-/** Adds a suggestion for an unknown name to the error that the peer reports. */
-export async function suggestName(
-  { client }: Connection,
-  name: string,
+/** What the user may have meant by names that are unknown: those of an account, or a similar one. */
+export async function nameAdvice(
+  session: Connection,
+  names: readonly string[],
   formerNames?: readonly string[],
-): Promise<void> {
-  const like = await similarName(client, [name], formerNames)
-  if (like !== undefined) process.stderr.write(`No pin is named ${quoted(name)}. ${didYouMean(like)}\n`)
+): Promise<string | undefined> {
+  for (const name of names) {
+    const advice = await accountAdvice(session, { name })
+    if (advice !== undefined) return advice
+  }
+  const like = await similarName(session.client, names, formerNames)
+  return like === undefined ? undefined : `Did you mean ${quoted(like)}?`
 }
 
-const nameAdvice = (like: string | undefined, name: string): string =>
-  like === undefined
-    ? `To find a part of a name, use "pin ls --search ${escapeForTerminal(shellWord(name))}".`
-    : didYouMean(like)
+/** Adds a suggestion for an unknown name to the error that the peer reports. */
+export async function suggestName(session: Connection, name: string, formerNames?: readonly string[]): Promise<void> {
+  const advice = await nameAdvice(session, [name], formerNames)
+  if (advice !== undefined) process.stderr.write(`No pin is named ${quoted(name)}. ${advice}\n`)
+}
+
+const searchAdvice = (name: string): string =>
+  `To find a part of a name, use "pin ls --search ${escapeForTerminal(shellWord(name))}".`
 
 /** Like `lookUp`, for an argument that can only be a name. Throws ClientError. */
 export async function requireNamed(session: Connection, name: string): Promise<Named> {
   const named = await lookUp(session, name)
   if (named !== undefined) return named
-  const advice = nameAdvice(await similarName(session.client, [name]), name)
+  const advice = (await nameAdvice(session, [name])) ?? searchAdvice(name)
   throw new ClientError('', `no pin is named ${quoted(name)}\n${advice}`)
 }
 
@@ -191,13 +198,13 @@ export async function resolveName(
     failure = err
   }
   // `parse` lets a long name pass for a CID, so the search cannot wait for its verdict.
-  const like = failure === undefined ? await similarName(session.client, names) : undefined
+  const advice = failure === undefined ? await nameAdvice(session, names) : undefined
   const unknown = (doing: string) =>
     new ClientError(
       doing,
-      `${quoted(text)} is neither a CID nor the name of a pin\n${nameAdvice(like, names.at(-1) ?? '')}`,
+      `${quoted(text)} is neither a CID nor the name of a pin\n${advice ?? searchAdvice(names.at(-1) ?? '')}`,
     )
-  if (like !== undefined) throw unknown('')
+  if (advice !== undefined) throw unknown('')
   try {
     return { path: parse(text) }
   } catch (err) {

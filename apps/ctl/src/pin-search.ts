@@ -1,7 +1,9 @@
 import { type Pin, pinHasText } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
+import { accountAdvice } from './account-names.ts'
 import type { SelectionFlagValues } from './arguments.ts'
 import { ClientError } from './client-error.ts'
+import type { Session } from './commands/base-command.ts'
 import { shellWord } from './format/shell.ts'
 
 interface SearchFlags {
@@ -60,16 +62,26 @@ export async function* withoutRecords<T>(
   }
 }
 
-/** Passes a listing through, and points to `--search` if `--name` has matched nothing. */
-export function hintAtSearch<T>(items: AsyncIterable<T>, { name, cursor }: SearchFlags): AsyncIterable<T> {
-  if (!name || cursor) return items
+/**
+ * Passes a listing through, and points to `--search` if `--name` has matched nothing. With `session`, it also points to
+ * the accounts that have such a name, since an administrator's listing of pins lacks their names.
+ */
+export function hintAtSearch<T>(
+  items: AsyncIterable<T>,
+  { name, search, cursor }: SearchFlags,
+  session?: Session,
+): AsyncIterable<T> {
+  if (!(name || search) || cursor) return items
   return (async function* () {
     let isEmpty = true
     for await (const item of items) {
       isEmpty = false
       yield item
     }
-    if (isEmpty)
+    if (name && !isEmpty) return
+    const advice = session && (await accountAdvice(session, name ? { name } : { name: search, match: 'ipartial' }))
+    if (advice !== undefined) process.stderr.write(`${advice}\n`)
+    else if (name)
       process.stderr.write(
         `Nothing matches. --name takes a whole name: for a part of one, use --search ${shellWord(name)}\n`,
       )

@@ -109,7 +109,7 @@ fails, it prints the cause, and the exit code is 1.`
     const listed = columns && isWholeList && filter === 0 ? withoutRecords(list) : list()
     const notes = columns && new StatusNotes()
     await printList(out, { codec: ROUTES.statusAll.answer.codec, text: statusText, columns }, async (print) => {
-      for await (const info of hintAtSearch(checkSearch(checked(listed), flags), flags)) {
+      for await (const info of hintAtSearch(checkSearch(checked(listed), flags), flags, session)) {
         notes?.add(info)
         await print(info)
       }

@@ -62,7 +62,7 @@ The table leaves out the pins that store sites and takedowns: see "sites" and
           ? largestPins(client, filter, { ...selection, ...more }, (text) => notes.push(text))
           : client.allocations(filter, { ...selection, ...more })
       const pins = columns ? withoutRecords(list) : list()
-      for await (const pin of hintAtSearch(checkSearch(pins, flags), flags)) await print(pin)
+      for await (const pin of hintAtSearch(checkSearch(pins, flags), flags, session)) await print(pin)
     })
     for (const text of notes) process.stderr.write(`${text}\n`)
   }

@@ -12,10 +12,10 @@ import { type Column, printList } from '../../format/table.ts'
 import { localTime } from '../../format/time.ts'
 import {
   currentPin,
-  didYouMean,
   distinctPins,
   isVersion,
   type Named,
+  nameAdvice,
   nonePinned,
   type PinWithStatus,
   quoted,
@@ -25,7 +25,6 @@ import {
   withStatus,
 } from '../../pin-names.ts'
 import { hiddenConsent, hiddenFlag, noteSites, requireCheckIfSite } from '../../publish/sites.ts'
-import { similarName } from '../../similar-name.ts'
 import { requireAccounts } from '../../unknown-route.ts'
 import { waitForName } from '../../wait-for-name.ts'
 import { BaseCommand, type Session } from '../base-command.ts'
@@ -125,8 +124,8 @@ function explainEarlierRelease(err: unknown): never {
 export async function requireVersions(session: Session, name: string): Promise<readonly PinRequest[]> {
   const { versions } = await requestsNamed(session, name)
   if (versions.length > 0) return versions
-  const like = await similarName(session.client, [name])
-  if (like !== undefined) throw new ClientError('', `${quoted(name)} has no versions\n${didYouMean(like)}`)
+  const advice = await nameAdvice(session, [name])
+  if (advice !== undefined) throw new ClientError('', `${quoted(name)} has no versions\n${advice}`)
   throw new ClientError('', `${quoted(name)} has no versions. Fix: create one with "publish" or "pin set"`)
 }
 
