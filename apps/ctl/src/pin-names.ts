@@ -8,7 +8,6 @@ import {
   contentPath,
   currentPins,
   isCompleteCid,
-  isIncompleteVersion,
   isUnsetTime,
   millisOf,
   type NameHolder,
@@ -31,6 +30,7 @@ import { shellWord } from './format/shell.ts'
 import { allRequests } from './request-pages.ts'
 import { similarName } from './similar-name.ts'
 import { isUnknownRoute } from './unknown-route.ts'
+import { versionOf, warnIfIncomplete } from './versions/list.ts'
 
 type Connection = Pick<Session, 'client' | 'caller'>
 
@@ -133,17 +133,9 @@ export function currentPin({ name, pins }: Named): NamedPin {
   throw new ClientError('', [`${why}. Fix: use one of their CIDs:`, ...lines].join('\n  '))
 }
 
-export const isIncomplete = ({ request }: NamedPin): boolean => request !== undefined && isIncompleteVersion(request)
-
-function warnOfIncomplete({ name, pins }: Named): void {
-  const complete = pins.find((pin) => isVersion(pin) && !isIncomplete(pin) && pin.request?.status === 'pinned')
-  const other = complete === undefined ? '' : `; the last complete one is ${escapeForTerminal(complete.cid)}`
-  process.stderr.write(`warning: the newest version of ${quoted(name)} lacks files that could not be read${other}\n`)
-}
-
-function pinToDownload(named: Named): NamedPin {
+export function pinToDownload(named: Named): NamedPin {
   const current = currentPin(named)
-  if (isIncomplete(current)) warnOfIncomplete(named)
+  warnIfIncomplete(`the newest version of ${quoted(named.name)}`, versionOf(current), named)
   const pinned = pinToRead(current, named.pins)
   const hasFailed = named.pins.some(({ addedAt }) => addedAt > current.addedAt)
   if (pinned === current && !hasFailed) return current
@@ -180,7 +172,7 @@ export async function resolveName(
   session: Connection,
   text: string,
   parse: (text: string) => string,
-  { isWhole = false, select = currentPin } = {},
+  { isWhole = false, select = currentPin }: { isWhole?: boolean; select?: (named: Named) => { cid: CidText } } = {},
 ): Promise<{ readonly path: string; readonly named?: Named }> {
   const [, namespace, root = ''] = (contentPath(text) ?? '').split('/')
   if (text === '' || isCompleteCid(root) || namespace === 'ipns' || /^\/ip(fs|ld)(\/|$)/.test(text))
@@ -219,10 +211,6 @@ export async function resolveName(
 export const resolveContent = (session: Connection, text: string): ReturnType<typeof resolveName> =>
   resolveName(session, text, filePathArgument, { select: pinToDownload })
 
-/** Returns the IPFS path for a CID, a path, a gateway URL, or the name of a pin with an optional path after it. */
-export const resolvePath = async (session: Connection, text: string): Promise<string> =>
-  (await resolveContent(session, text)).path
-
 /** Returns the CID for a CID or the name of a pin. `doing` is as for `cidArgument`. */
 export async function resolveCid(session: Connection, text: string, doing?: string): Promise<CidText> {
   const { path, named } = await resolveName(session, text, (each) => cidArgument(each, doing), { isWhole: true })
@@ -230,11 +218,11 @@ export async function resolveCid(session: Connection, text: string, doing?: stri
 }
 
 /** Like `eachArgument`: all arguments are checked before the command acts on the first. */
-export async function resolveEach(
+export async function resolveEach<T>(
   args: readonly unknown[],
-  resolve: (text: string) => Promise<string>,
-): Promise<readonly string[]> {
-  const resolved: string[] = []
+  resolve: (text: string) => Promise<T>,
+): Promise<readonly T[]> {
+  const resolved: T[] = []
   for (const text of eachArgument(args, String)) resolved.push(await resolve(text))
   return resolved
 }

@@ -64,7 +64,7 @@ const PROGRAM: Omit<Program, 'commands'> = {
     'Add and read content': ['add', 'files', 'ls', 'diff', 'cat', 'get'],
     'Publish websites': ['publish', 'sites', 'denylist'],
     'Manage pins': ['pin', 'status', 'recover', 'verify'],
-    'Back up and undo': ['save', 'backup', 'restore', 'history', 'undo', 'public-backups'],
+    'Back up and undo': ['save', 'find', 'backup', 'restore', 'history', 'undo', 'public-backups'],
     'Operate the cluster': ['peers', 'rebalance', 'moves', 'config', 'ipfs', 'finalize-upgrade'],
     'Monitor the cluster': ['health', 'dashboard', 'id', 'version', 'log'],
     'Share the cluster': ['accounts', 'tokens', 'requests'],

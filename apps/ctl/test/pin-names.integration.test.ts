@@ -7,7 +7,7 @@ import { shellWord } from '../src/format/shell.ts'
 import { pinsIn, textOf } from '../src/import/file-pins.ts'
 import { Layout } from '../src/import/layout.ts'
 import { comparable } from '../src/import/requested-pins.ts'
-import { resolvePath } from '../src/pin-names.ts'
+import { resolveContent } from '../src/pin-names.ts'
 import { checkSearch } from '../src/pin-search.ts'
 import { similarName } from '../src/similar-name.ts'
 import { runProgram } from './run-program.ts'
@@ -37,7 +37,7 @@ describe('a name in place of a CID', () => {
     ['site/old/index.html', `/ipfs/${B}/index.html`],
     [`${B}/x`, `/ipfs/${B}/x`],
   ])('%j is %s', async (text, path) => {
-    expect(await resolvePath((await setUp('site', 'site/old')).session, text)).toBe(path)
+    expect((await resolveContent((await setUp('site', 'site/old')).session, text)).path).toBe(path)
   })
 
   it.each([
@@ -51,13 +51,13 @@ describe('a name in place of a CID', () => {
       { ...version, cid: A, createdAt: 1, status: 'pinned' },
     ]
     Object.assign(session.client, { requests: async () => ({ requests }) })
-    expect(await resolvePath(session, 'docs')).toBe(`/ipfs/${cid}`)
+    expect((await resolveContent(session, 'docs')).path).toBe(`/ipfs/${cid}`)
   })
 
   it('may look like a CID, but cannot shadow one', async () => {
     const { session } = await setUp('my-holiday-photos-of-2025', A)
-    expect(await resolvePath(session, 'my-holiday-photos-of-2025')).toBe(`/ipfs/${A}`)
-    expect(await resolvePath(session, A)).toBe(`/ipfs/${A}`)
+    expect((await resolveContent(session, 'my-holiday-photos-of-2025')).path).toBe(`/ipfs/${A}`)
+    expect((await resolveContent(session, A)).path).toBe(`/ipfs/${A}`)
   })
 
   it.each(['status', 'pin ls', 'recover'])('works with %s', async (command) => {

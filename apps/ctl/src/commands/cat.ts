@@ -1,6 +1,9 @@
 import { Flags } from '@cluster/cli'
+import { EXIT, SilentExit } from '../client-error.ts'
 import { toStdout } from '../download/output.ts'
-import { resolveEach, resolvePath } from '../pin-names.ts'
+import { resolveEach } from '../pin-names.ts'
+import { atFlag } from '../versions/at.ts'
+import { contentOf } from '../versions/read.ts'
 import { BaseCommand } from './base-command.ts'
 
 export class Cat extends BaseCommand {
@@ -10,9 +13,11 @@ This command writes files to standard output. It works through any peer, also
 one to which the pin is not allocated. A path can start with the name of a pin,
 as in website/index.html.
 
-If a download is cut short, the exit code is not 0. Errors go to standard error.`
+If a download is cut short, the exit code is not 0. It is 6 after printing a
+version that is incomplete. Errors go to standard error.`
   static override argsUsage = '<CID|Path|Name>...'
   static override flags = {
+    ...atFlag,
     offset: Flags.integer({ min: 0, description: 'number of bytes to skip in each file' }),
     length: Flags.integer({ min: 0, description: 'maximum number of bytes to print of each file' }),
   }
@@ -21,7 +26,9 @@ If a download is cut short, the exit code is not 0. Errors go to standard error.
     const { argv, flags } = await this.parse(Cat)
     const session = await this.session(flags)
     const { client } = session
-    const paths = await resolveEach(argv, (text) => resolvePath(session, text))
-    for (const path of paths) await toStdout(path, client.cat(path, { offset: flags.offset, length: flags.length }))
+    const files = await resolveEach(argv, (text) => contentOf(session, text, flags))
+    for (const { path, reading } of files)
+      await reading(() => toStdout(path, client.cat(path, { offset: flags.offset, length: flags.length })))
+    if (files.some(({ isIncomplete }) => isIncomplete)) throw new SilentExit(EXIT.incomplete)
   }
 }

@@ -1,11 +1,12 @@
-import { Args } from '@cluster/cli'
+import { Args, Flags } from '@cluster/cli'
 import type { ContentEntry } from '@cluster/interface'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { requiredArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
 import { treeAt } from '../download/tree.ts'
-import { distinctPins, quoted, resolveContent, resolvePath } from '../pin-names.ts'
+import { distinctPins, quoted, resolveContent } from '../pin-names.ts'
 import { requireRoute } from '../unknown-route.ts'
+import { contentOf } from '../versions/read.ts'
 import { BaseCommand, type Session } from './base-command.ts'
 
 const MARKS = { added: '+', removed: '-', modified: 'M', metadata: 'U' } as const
@@ -28,15 +29,21 @@ The exit code is 0 whether or not they differ.`
   static override argsUsage = '<CID|Path|Name> [CID|Path|Name]'
   static override args = { first: Args.string(), second: Args.string() }
   static override strict = true
+  static override flags = {
+    at: Flags.string({
+      helpValue: 'TIME',
+      description: 'start from the version of this time, as in "get": what has changed since 2026-12-24, or 3d',
+    }),
+  }
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Diff)
     const first = requiredArgument(args.first, 'a name, or two CIDs, paths or names')
     const session = await this.session(flags)
     const [base, path] =
-      args.second === undefined
+      args.second === undefined && flags.at === undefined
         ? await lastTwoVersions(session, first)
-        : [await resolvePath(session, first), await resolvePath(session, args.second)]
+        : [(await contentOf(session, first, flags)).path, (await resolveContent(session, args.second ?? first)).path]
     await requireRoute('cannot compare directories', printChanges(session, base, path))
   }
 }

@@ -11,8 +11,11 @@ import { placeOf, save, type Target } from '../download/save.ts'
 import { hasKeptStage } from '../download/stage.ts'
 import { Unsaved } from '../download/unsaved.ts'
 import { escapeForTerminal } from '../format/escape.ts'
-import { currentPin, isIncomplete, resolveContent } from '../pin-names.ts'
+import type { Named } from '../pin-names.ts'
 import { StatusLine } from '../status-line.ts'
+import { atFlag } from '../versions/at.ts'
+import { commandLine, versionsOf } from '../versions/list.ts'
+import { contentOf, type ReadFlags } from '../versions/read.ts'
 import { BaseCommand } from './base-command.ts'
 
 export class Get extends BaseCommand {
@@ -20,7 +23,8 @@ export class Get extends BaseCommand {
   static override description = `
 This command saves content under the last name in its path, or as --output. It
 works through any peer, also one to which the pin is not allocated. A path can
-start with the name of a pin, as in website/index.html.
+start with the name of a pin, as in website/index.html. That reads its newest
+version, or the one of --at. "find" searches all versions.
 
 If --output is an existing directory, a file is saved in it, and the entries of
 a directory are added to it, as with "ipfs get". Nothing appears before the
@@ -43,6 +47,7 @@ already exist keep their permissions.
   static override args = { path: Args.string() }
   static override strict = true
   static override flags = {
+    ...atFlag,
     output: Flags.string({
       char: 'o',
       description: 'the file or directory to create, an existing directory to save in, or - for standard output',
@@ -61,18 +66,22 @@ already exist keep their permissions.
       throw new ClientError('', '--missing keeps existing files, and cannot be combined with --force or "--output -"')
     const session = await this.session(flags)
     const { client, out } = session
-    const { path, named } = await resolveContent(session, args.path ?? '')
+    const { path, named, isIncomplete, reading } = await contentOf(session, args.path ?? '', flags)
     const typed = named === undefined ? path : (args.path ?? '')
     const name = `${posix.basename(posix.normalize(typed))}${format ? `.${format}` : ''}`
     const target = flags.output || `./${name}`
-    if (target === '-') return toStdout(path, format ? client.download(path, { format }) : client.cat(path))
+    if (target === '-') {
+      await reading(() => toStdout(path, format ? client.download(path, { format }) : client.cat(path)))
+      if (isIncomplete) throw new SilentExit(EXIT.incomplete)
+      return
+    }
     const existing = force ? 'replace' : missing ? 'keep' : 'refuse'
     const line = new StatusLine()
     const unsaved = new Unsaved(line)
     let saved: string | undefined
     try {
       const place = placeOf(target, flags.output || missing ? name : undefined)
-      saved = await download(client, path, { format, place, existing, line, unsaved })
+      saved = await reading(() => download(client, path, { format, place, existing, line, unsaved }))
     } catch (err) {
       throw new DownloadError(`saving ${target}`, err)
     }
@@ -80,9 +89,15 @@ already exist keep their permissions.
     if (out.isJson) out.json(JSON.stringify({ path, output, unsaved: unsaved.count || undefined }))
     else if (saved || unsaved.count === 0) out.line(`${verbOf(saved, unsaved)} ${escapeForTerminal(output)}`)
     if (unsaved.count > 0) throw unsaved.error(output, existing)
-    if (named?.name === typed.replace(/\/+$/, '') && isIncomplete(currentPin(named)))
-      throw new SilentExit(EXIT.incomplete)
+    if (saved === undefined) pointToEarlierVersions(named, flags)
+    if (isIncomplete) throw new SilentExit(EXIT.incomplete)
   }
+}
+
+function pointToEarlierVersions(named: Named | undefined, { at, account }: ReadFlags): void {
+  if (at !== undefined || named === undefined || versionsOf(named).length < 2) return
+  const find = commandLine('find', account, named.name, 'PATTERN')
+  process.stderr.write(`For a file that was deleted before the newest version, add --at TIME, or use: ${find}\n`)
 }
 
 function verbOf(saved: string | undefined, { count }: Unsaved): string {

@@ -29,6 +29,7 @@ export const COMMANDS: Readonly<Record<string, () => Promise<Program['commands']
   add: async () => (await import('./add.ts')).Add,
   ls: async () => (await import('./ls.ts')).Ls,
   diff: async () => (await import('./diff.ts')).Diff,
+  find: async () => (await import('./find.ts')).Find,
   cat: async () => (await import('./cat.ts')).Cat,
   get: async () => (await import('./get.ts')).Get,
   publish: async () => (await import('./publish.ts')).Publish,

@@ -8,8 +8,9 @@ import { REPAIR_FIX } from '../download/unsaved.ts'
 import { escapeForTerminal } from '../format/escape.ts'
 import { humanBytes } from '../format/human.ts'
 import { localTime } from '../format/time.ts'
-import { resolvePath } from '../pin-names.ts'
 import { requireRoute } from '../unknown-route.ts'
+import { atFlag } from '../versions/at.ts'
+import { contentOf } from '../versions/read.ts'
 import { BaseCommand } from './base-command.ts'
 
 export class Ls extends BaseCommand {
@@ -33,6 +34,7 @@ To list the pins of the cluster, use "pin ls".`
   static override args = { path: Args.string() }
   static override strict = true
   static override flags = {
+    ...atFlag,
     recursive: Flags.boolean({ char: 'r', description: 'also list all that is below each directory' }),
     long: Flags.boolean({ allowNo: true, description: 'show permissions, times and symlinks. Default on a terminal' }),
   }
@@ -42,14 +44,15 @@ To list the pins of the cluster, use "pin ls".`
     const text = requiredArgument(args.path, 'a CID, a path or a name. To list the pins, use "pin ls"')
     const session = await this.session(flags)
     const { client, out } = session
-    const path = await resolvePath(session, text)
+    const { path, reading } = await contentOf(session, text, flags)
     const listed = flags.recursive ? treeAt(client, path, { skipsUnreadable: true }) : entriesAt(client, path)
     const faults = { count: 0 }
     const entries = readable(listed, faults)
+    const format = (flags.long ?? process.stdout.isTTY) ? longText : entryText
     // Go peers and release 0.0.0 lack the route.
     await requireRoute(
       `cannot list directories${flags.recursive ? ' recursively' : ''}`,
-      out.stream(entries, ROUTES.folder.answer.codec, (flags.long ?? process.stdout.isTTY) ? longText : entryText),
+      reading(() => out.stream(entries, ROUTES.folder.answer.codec, format)),
     )
     if (faults.count === 0) return
     const why = `${faults.count} ${faults.count === 1 ? 'entry' : 'entries'} could not be read. Fix: ${REPAIR_FIX}`

@@ -18,3 +18,9 @@ export function localDate(ms: number): string {
   const at = new Date(ms)
   return `${at.getFullYear()}-${two(at.getMonth() + 1)}-${two(at.getDate())}`
 }
+
+/** A time such as `2006-01-02 15:04`, in the local time zone, in which `--at` reads it. */
+export function localMinute(ms: number): string {
+  const at = new Date(ms)
+  return `${localDate(ms)} ${two(at.getHours())}:${two(at.getMinutes())}`
+}

@@ -92,6 +92,13 @@ export const TABLE: Readonly<Record<string, readonly Row[]>> = {
   ],
 
   save: [{ line: SAVED, effect: { line: 'cat $NAME/index.html', prints: '$NAME' } }],
+  find: [
+    {
+      given: [SAVED, 'files add $FILE $NAME/new', 'files rm $NAME/index.html'],
+      line: 'find $NAME index',
+      prints: 'deleted * $NAME/index.html',
+    },
+  ],
   'files:add': [
     {
       given: [SAVED],

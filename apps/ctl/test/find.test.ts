@@ -1,0 +1,83 @@
+import fc from 'fast-check'
+import { afterEach, describe, expect, it, vi } from 'vitest'
+import { ClientError } from '../src/client-error.ts'
+import { localMinute } from '../src/format/time.ts'
+import { atArgument } from '../src/versions/at.ts'
+import { matcherOf } from '../src/versions/pattern.ts'
+
+describe('a pattern of find', () => {
+  it.each([
+    ['lease', 'flat/Old LEASE.pdf', true],
+    ['flat', 'flat/', true],
+    ['flat', 'flat/lease.pdf', false],
+    ['flat/', 'flat/2025/lease.pdf', true],
+    ['docs', 'lease.pdf', false],
+    ['docs', '', true],
+    ['*.PDF', 'flat/.lease.pdf', true],
+    ['*.pdf', 'lease.pdf.bak', false],
+    ['*.d', 'conf.d/a', false],
+    ['l??se.*', 'flat/lease.pdf', true],
+    ['202[45]', 'taxes/2025/', true],
+    ['taxes/*.pdf', 'old/taxes/a.pdf', true],
+    ['taxes/*.pdf', 'taxes/2025/a.pdf', false],
+    ['taxes/**/*.pdf', 'taxes/2025/a.pdf', true],
+    ['./taxes/a.pdf', 'taxes/a.pdf', true],
+    ['Docs/taxes/a.pdf', 'taxes/a.pdf', true],
+    ['/home/ann/Docs/taxes/*.pdf', 'taxes/a.pdf', true],
+    ['report [final]', 'report [final].doc', true],
+    ['#*#', '#draft#', true],
+    ['!*', 'draft', false],
+    ['r\u00e9sum\u00e9', 're\u0301sume\u0301.pdf', true],
+    ['resume', 'R\u00c9SUM\u00c9.pdf', true],
+    ['\u304c', '\u304b\u3099.txt', true],
+    ['οδος', 'ΟΔΟΣΗΜΑ', true],
+  ])('%j on %j is %s', (pattern, path, isMatch) => {
+    expect(matcherOf(pattern, 'Docs')(path)).toBe(isMatch)
+  })
+
+  it('finds a file by its own name, and never throws', () => {
+    const text = fc.string({ unit: fc.constantFrom(...'aZ.é*?[]-^!#\\ ()+{|$\n/'), minLength: 1 })
+    fc.assert(
+      fc.property(text, text, (pattern, path) => {
+        const matches = matcherOf(pattern, 'Docs')
+        matches(path)
+        expect(pattern.includes('/') || matches(`a/${pattern}`)).toBe(true)
+      }),
+      { numRuns: 1_000 },
+    )
+  })
+})
+
+describe('--at', () => {
+  const NOW = Date.UTC(2027, 0, 15)
+  afterEach(() => void vi.unstubAllEnvs())
+
+  it.each([
+    ['2026-12-24', '2026-12-24T22:59:59.999Z'],
+    ['2026-10-25', '2026-10-25T22:59:59.999Z'],
+    ['2026-03-29', '2026-03-29T21:59:59.999Z'],
+    ['2026-12-24 18:00', '2026-12-24T17:00:59.999Z'],
+    ['2026-12-24 18:00:05', '2026-12-24T17:00:05.999Z'],
+    ['2026-12-24T18:00:05+02:00', '2026-12-24T16:00:05.999Z'],
+    ['2026-12-24T18:00:05.25Z', '2026-12-24T18:00:05.250Z'],
+    ['12h', '2027-01-14T12:00:00.000Z'],
+    ['3d', '2027-01-12T00:00:00.000Z'],
+    ['2w', '2027-01-01T00:00:00.000Z'],
+  ])('reads %s in Berlin as %s', (text, time) => {
+    vi.stubEnv('TZ', 'Europe/Berlin')
+    expect(new Date(atArgument(text, NOW)).toISOString()).toBe(time)
+  })
+
+  it.each(['', '3m', '-3d', '3', '2026-02-30', '24.12.2026'])('refuses %j', (text) => {
+    expect(() => atArgument(text, NOW)).toThrow(ClientError)
+  })
+
+  it('covers the time that a printed date stands for', () => {
+    vi.stubEnv('TZ', 'Asia/Kolkata')
+    fc.assert(
+      fc.property(fc.integer({ min: 1e12, max: 4e12 }), (ms) => {
+        expect(atArgument(localMinute(ms), NOW)).toBe(ms - (ms % 60_000) + 59_999)
+      }),
+    )
+  })
+})

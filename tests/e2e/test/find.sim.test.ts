@@ -1,0 +1,262 @@
+import { mkdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { parseCid } from '@cluster/interface/forms'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { localMinute } from '../../../apps/ctl/src/format/time.ts'
+import { keyOf } from '../../../packages/connector-kit/src/index.ts'
+import { ctl, ctlOk } from '../src/outage/ctl.ts'
+import { MemoryPeers } from '../src/outage/memory-peers.ts'
+import type { Member } from '../src/outage/peers.ts'
+
+const ODD = 'odd \x1b[31m$(x)\n.txt'
+let peers: MemoryPeers
+let peer: Member
+/** The versions of "papers", oldest first. */
+const saved: { readonly cid: string; readonly date: string }[] = []
+const tokens: Record<string, string> = {}
+
+const run = (...words: string[]) => peers.run(() => ctl(peer, words))
+const ok = async (...words: string[]) => (await peers.run(() => ctlOk(peer, words))).trim()
+const at = (path: string) => join(peers.folder, path)
+const cid = (i: number) => saved[i]?.cid ?? ''
+const date = (i: number) => saved[i]?.date ?? ''
+
+/** Writes files, and deletes those without a text. */
+function change(files: Record<string, string | undefined>): void {
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(at(path)), { recursive: true })
+    if (text === undefined) rmSync(at(path), { recursive: true })
+    else writeFileSync(at(path), text)
+  }
+}
+
+const addVersion = (name: string, ...flags: string[]) =>
+  ok('add', '-r', '-Q', '--wait', '--keep=9', `--name=${name}`, ...flags, at(name))
+
+interface Found {
+  readonly path: string
+  readonly cid: string
+  readonly state: string
+  readonly get: string
+  readonly versions: readonly { readonly cid: string }[]
+}
+
+async function find(...words: string[]) {
+  const { stdout, ...rest } = await run('find', '--json', ...words)
+  const found: Found[] = JSON.parse(`[${stdout.replaceAll('}\n{', '},{')}]`)
+  return { ...rest, found, states: found.map(({ state, path }) => `${state} ${path}`) }
+}
+
+beforeAll(async () => {
+  peers = await MemoryPeers.start()
+  peer = peers.members[0] ?? peer
+  const steady = Array.from({ length: 50 }, (_, i) => [`papers/photos/${i}/p.jpg`, `photo ${i}`])
+  const nights = [
+    () => change({ ...Object.fromEntries(steady), 'papers/flat/Lease.txt': 'first', 'papers/tax': 'A' }),
+    () => change({ 'papers/flat/Lease.txt': 'second!', 'papers/tax': 'B', [`papers/${ODD}`]: 'odd' }),
+    () => utimesSync(at('papers/flat/Lease.txt'), 5, 5),
+    () => change({ 'papers/flat': undefined, 'papers/tax': undefined, 'papers/tax/2025': 'C' }),
+  ]
+  for (const night of nights) {
+    night()
+    saved.push({ cid: await ok('save', '--keep=9', at('papers')), date: localMinute(Date.now()) })
+    await peers.run(() => peers.pause(60_000))
+  }
+  for (const account of ['ann', 'bob']) {
+    await ok('accounts', 'create', account)
+    tokens[account] = await ok('tokens', 'create', account, '--scopes=read')
+  }
+  change({ 'laptop/diary': 'Monday', 'laptop/other': 'other' })
+  await addVersion('laptop', '--account=ann')
+  change({ 'laptop/diary': undefined })
+  await addVersion('laptop', '--account=ann')
+})
+afterAll(() => peers[Symbol.asyncDispose]())
+
+describe('find', () => {
+  it('prints each content of a deleted file once, with its dates and a command that gets it', async () => {
+    expect(await run('find', 'papers', 'lease')).toEqual({
+      code: 0,
+      stdout: [
+        `deleted      7 B  ${date(1)} to ${date(2)}  papers/flat/Lease.txt`,
+        `  ipfs-cluster-ctl get ${cid(2)}/flat/Lease.txt`,
+        `deleted      5 B  ${date(0).padEnd(36)}  papers/flat/Lease.txt`,
+        `  ipfs-cluster-ctl get ${cid(0)}/flat/Lease.txt\n`,
+      ].join('\n'),
+      stderr: '',
+    })
+    const texts = []
+    for (const { get } of (await find('papers', 'lease')).found) texts.push(await ok('cat', get))
+    expect(texts).toEqual(['second!', 'first'])
+  })
+
+  it('agrees with a listing of each version', async () => {
+    const { found } = await find('papers', '*')
+    for (const version of saved) {
+      const listed = [...(await ok('ls', '-r', '--json', version.cid)).matchAll(/"name": (".*")/g)]
+      const having = found.filter(({ versions }) => versions.some((each) => each.cid === version.cid))
+      expect(having.map(({ path }) => path).sort()).toEqual(
+        listed.map(([, name = '']) => `papers/${JSON.parse(name)}`).sort(),
+      )
+    }
+  })
+
+  it.each([
+    ['papers', 'tax', ['current papers/tax', 'changed papers/tax', 'changed papers/tax']],
+    ['papers/flat/', '*', ['deleted papers/flat/Lease.txt', 'deleted papers/flat/Lease.txt']],
+    ['papers/tax', '*', ['deleted papers/tax', 'deleted papers/tax', 'current papers/tax/2025']],
+    ['papers/photos/7', 'jpg', ['current papers/photos/7/p.jpg']],
+  ])('in %s, for %s, finds %j', async (name, pattern, states) => {
+    expect(await find(name, pattern)).toMatchObject({ code: 0, states })
+  })
+
+  it.each([
+    ['papers', 'letter', 'nothing matches "letter" in the 4 versions of "papers"'],
+    ['papers/photos', 'lease', 'nothing matches'],
+    ['papers/house', 'lease', '"papers/house" does not exist in the 4 versions'],
+  ])('in %s, for %s, exits with 1', async (name, pattern, why) => {
+    expect(await run('find', name, pattern)).toEqual({ code: 1, stdout: '', stderr: expect.stringContaining(why) })
+  })
+
+  it('prints no control character of a name', async () => {
+    const { stdout } = await run('find', 'papers', 'odd')
+    expect(stdout.replaceAll('\n', '')).not.toMatch(/\p{Cc}/u)
+    expect(stdout.trim().split('\n')).toHaveLength(2)
+  })
+
+  it('reads what the versions share once', async () => {
+    const spies = peers.members.map(({ node }) => vi.spyOn(node.stored, 'get'))
+    onTestFinished(() => {
+      for (const spy of spies) spy.mockRestore()
+    })
+    const shared = (await find('papers/photos/7', 'jpg')).found[0]?.cid ?? ''
+    const readsIn = async (...words: string[]) => {
+      for (const spy of spies) spy.mockClear()
+      await ok(...words)
+      return spies.flatMap(({ mock }) => mock.calls).filter(([key]) => key === keyOf(parseCid(shared))).length
+    }
+    const listing = await readsIn('ls', '-r', 'papers')
+    expect([listing > 0, await readsIn('find', 'papers', 'jpg')]).toEqual([true, listing])
+  })
+
+  it.each([
+    [3, 'lease', ['unknown papers/flat/Lease.txt', 'unknown papers/flat/Lease.txt'], ''],
+    [2, 'lease', ['deleted papers/flat/Lease.txt', 'deleted papers/flat/Lease.txt'], '/flat'],
+    [1, 'letter', [], ''],
+  ])('exits with 6 if version %i is damaged, and searches the rest', async (i, pattern, states, below) => {
+    const top = /"cid": "(\w+)",[^}]*"folder": true/.exec(await ok('ls', '--json', cid(i)))?.[1]
+    const key = keyOf(parseCid(below === '' ? cid(i) : (top ?? '')))
+    for (const { node } of peers.members) {
+      const block = node.stored.get(key)
+      node.stored.delete(key)
+      onTestFinished(() => void (block && node.stored.set(key, block)))
+    }
+    const result = await find('papers', pattern)
+    expect(result).toMatchObject({
+      code: 6,
+      states,
+      stderr: expect.stringContaining(`not searched: ${cid(i)}${below}`),
+    })
+    expect(result.stderr).not.toContain('nothing matches')
+  })
+})
+
+describe('--at', () => {
+  it('reads the version of a printed date, and names it', async () => {
+    expect(await run('cat', '--at', date(0), 'papers/flat/Lease.txt')).toEqual({
+      code: 0,
+      stdout: 'first',
+      stderr: `reading the version of "papers" of ${date(0)}: ${cid(0)}\n`,
+    })
+    expect(await ok('ls', '--at', date(1), 'papers/flat')).toMatch(/7 B .* Lease.txt/)
+    expect(await ok('diff', '--at', date(0), 'papers/tax')).toBe('-  tax\n+  ./\n+  2025')
+  })
+
+  it('brings back with --missing what was deleted before the newest version', async () => {
+    const restore = ['get', 'papers', '--missing', '-o', at('papers')]
+    expect((await run(...restore)).stderr).toContain('add --at TIME')
+    change({ 'papers/tax': undefined, 'papers/photos/1/p.jpg': 'edited' })
+    await ok(...restore, '--at', date(2))
+    const texts = ['flat/Lease.txt', 'photos/1/p.jpg'].map((path) => readFileSync(at(`papers/${path}`), 'utf8'))
+    expect(texts).toEqual(['second!', 'edited'])
+  })
+
+  it('names the oldest version if the date is before it', async () => {
+    expect(await run('get', '--at', '3d', 'papers', '-o', at('none'))).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining(`its oldest is of ${date(0)}`),
+    })
+  })
+
+  it('is refused for a CID', async () => {
+    expect(await run('ls', '--at', '3d', cid(0))).toMatchObject({ code: 1, stdout: '' })
+  })
+})
+
+describe('a path that the version lacks', () => {
+  it.each(['cat', 'ls', 'get', 'get -o -', 'get --missing'])(
+    'makes %s name the last version that has it',
+    async (line) => {
+      const { code, stdout, stderr } = await run(...line.split(' '), 'papers/flat/Lease.txt')
+      expect([code, stdout + stderr]).toEqual([
+        2,
+        expect.stringContaining(
+          '"flat/Lease.txt" does not exist in the newest version of "papers"\n' +
+            `The last version that has it is ${cid(2)} of ${date(2)}:\n  ipfs-cluster-ctl get ${cid(2)}/flat/Lease.txt\n`,
+        ),
+      ])
+    },
+  )
+
+  it('leads to find if no version has it', async () => {
+    expect((await run('cat', 'papers/lease.txt')).stderr).toContain('  ipfs-cluster-ctl find papers lease.txt\n')
+  })
+})
+
+it('a download of a whole incomplete version exits with 6, and names the last complete one', async () => {
+  change({ dump: 'all rows' })
+  const complete = await addVersion('dump')
+  await peers.run(() => peers.pause(60_000))
+  change({ dump: 'few' })
+  await addVersion('dump', '--metadata=pin-incomplete=true')
+  const bad = localMinute(Date.now())
+  await peers.run(() => peers.pause(60_000))
+  const stderr = expect.stringContaining(`is incomplete; the last complete one is ${complete} of`)
+  for (const words of [['cat'], ['get', '-o', '-'], ['get', '--at', bad, '-o', at('dump.out')]])
+    expect(await run(...words, 'dump')).toMatchObject({ code: 6, stderr })
+})
+
+describe("an account's backup", () => {
+  it('is searched with a token that may only read, and by an administrator with --account', async () => {
+    const token = `--token=${tokens.ann}`
+    const { found, states } = await find(token, 'laptop', 'diary')
+    expect([states, await ok('cat', token, found[0]?.get ?? '')]).toEqual([['deleted laptop/diary'], 'Monday'])
+    const command = `ipfs-cluster-ctl get --account ann ${found[0]?.get}`
+    expect(await ok('find', '--account=ann', 'laptop', 'diary')).toContain(command)
+    expect((await run('cat', '--account=ann', 'laptop/diary')).stderr).toContain(command)
+    expect(await ok('cat', '--account=ann', '--at=0h', 'laptop/other')).toBe('other')
+  })
+
+  it.each([
+    'get laptop/diary',
+    'find laptop diary',
+    'diff laptop',
+    'status laptop',
+    'verify laptop',
+    'history laptop',
+    'pin versions laptop',
+    'pin rm laptop',
+    'pin edit --replication 2 laptop',
+    'files rm laptop/other',
+    'sites add laptop',
+    'pin ls --name laptop',
+    'pin ls --search lapt',
+    'status --search LAPT',
+  ])('is named to an administrator, and to no other account, by %s', async (line) => {
+    expect((await run(...line.split(' '))).stderr).toContain(
+      'The account "ann" has the name "laptop": add --account ann',
+    )
+    const { stdout, stderr } = await run(`--token=${tokens.bob}`, ...line.split(' '))
+    expect(stdout + stderr).not.toMatch(/\bann\b|Did you mean/)
+  })
+})
