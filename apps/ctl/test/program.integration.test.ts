@@ -693,6 +693,7 @@ it('commands lists all commands', async () => {
       'add',
       'ls',
       'diff',
+      'find',
       'cat',
       'get',
       'publish',

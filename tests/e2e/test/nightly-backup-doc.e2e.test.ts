@@ -64,11 +64,13 @@ beforeAll(async () => {
     .replaceAll('ctl save', 'ctl save --keep 2')
     .replaceAll('http://127.0.0.1:9094', peer.restUrl)
     .replaceAll('/usr/local/bin', home)
+    .replaceAll('--at 2026-12-24', '--at 0d')
   await writeFile(join(home, 'nightly-backup'), blocksIn(page, 'bash')[0] ?? '', { mode: 0o700 })
   await run(
     'mkdir Documents',
     'echo hidden > Documents/.hidden',
     'echo Monday > Documents/diary',
+    'echo rent > Documents/Lease.pdf',
     'chmod 600 Documents/diary',
   )
   await run(...commandsUnder('1. Prepare'), ...commandsUnder('2. Back up'))
@@ -101,7 +103,7 @@ it.each([
 
 it('a restore has the hidden files, modes and times, and an older version its content', async () => {
   const folder = await restore(commandsUnder('4. Restore'))
-  await run(`diff -r Documents ${folder}`)
+  await run(`diff -r Documents ${folder}`, `diff -r Documents ${folder}/../christmas`)
   expect(await run(`stat -c '%a %Y' ${folder}/../diary`)).toBe('600 1000000000\n')
   expect(await peer.ctlOk('cat', `${(await versions())[1]}/diary`)).toContain('Tuesday')
 })
