@@ -114,7 +114,7 @@ describe('a daemon that cannot start', () => {
     const { code, stderr } = await run(['daemon'])
     expect(code).toBe(1)
     expect(stderr).toContain(
-      `error loading configurations: open ${at('service.json')}: no such file or directory. Fix: run`,
+      `error loading configurations: open ${at('service.json')}: no such file or directory. Fix: if the peer has another directory`,
     )
   })
 
