@@ -11,10 +11,11 @@ import {
 import { open } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
 import { createImporter } from '@cluster/importer'
 import { type AddSource, type GlobalPinInfo, TrackerStatus } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
-import { needs } from '@cluster/testkit'
+import { NEEDS_LINUX, needs } from '@cluster/testkit'
 import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { type Backup, backUp } from '../src/add/backup.ts'
@@ -122,6 +123,19 @@ describe('the next night', () => {
     vi.spyOn(Date, 'now').mockReturnValue(later)
     expect((await night()).read).toContain('b')
     expect((await night()).read).toEqual([])
+  })
+
+  // SQLite writes the index of its log, `db-shm`, through a shared mapping.
+  it('reads a file again that a program could write through mmap without changing its times', NEEDS_LINUX, async () => {
+    const db = new DatabaseSync(at('db'))
+    db.exec('pragma journal_mode = wal; pragma synchronous = off; create table t (n)')
+    vi.spyOn(Date, 'now').mockReturnValue(Number(statOf(at('db-shm')).ctimeMs) + 3_000)
+    await night()
+    db.exec('insert into t values (1)')
+    const { read, cid } = await night()
+    expect(read).toEqual(['db-shm', 'db-wal'])
+    expect((await night({ rereads: true })).cid).toBe(cid)
+    db.close()
   })
 
   it.each<[string, Night]>([

@@ -8,6 +8,7 @@ import { homeFolder } from '@cluster/cli'
 import type { CidText, DagLink } from '@cluster/interface'
 import { makeFolder, writeDurably } from '@cluster/runtime/files'
 import type { Entry } from '../walk.ts'
+import { MappedFiles } from './mapped-files.ts'
 
 /** Changing this number discards all caches, as a change of their format or of the importer's DAGs requires. */
 const FORMAT = 2
@@ -19,7 +20,7 @@ const UNUSED_MAX_MS = 90 * 86_400_000
 export const cacheFolder = (): string =>
   resolve(process.env.XDG_CACHE_HOME || join(homeFolder(process.env), '.cache'), 'ipfs-cluster-ctl', 'files')
 
-/** Differs after any write. It omits the device, whose number may change with each mount. */
+/** Differs after any write, except as `MappedFiles` says. It omits the device, whose number may change with each mount. */
 export const fingerprintOf = ({ size, mtimeNs, ctimeNs, ino, mode }: BigIntStats): string =>
   `${size} ${mtimeNs} ${ctimeNs} ${ino} ${mode}`
 
@@ -46,6 +47,7 @@ export class FileCache {
   readonly #known = new Map<number, number>()
   #next: Buffer[] = []
   #pending = ''
+  #mapped = new MappedFiles()
 
   /** `identity` has all that decides the DAGs, and where they are stored. */
   constructor(identity: unknown) {
@@ -70,19 +72,21 @@ export class FileCache {
 
   /** Forgets what an earlier attempt has imported. */
   beginUpload(): void {
+    this.#mapped = new MappedFiles()
     this.#next = []
     this.#pending = ''
   }
 
   /** Call this before the file is read. Returns the members of its `AddSource` that use and fill the cache. */
-  reuseOf({ name, stats }: Entry, nowMs: number): { stored?: DagLink; onImported?: (dag: DagLink) => void } {
+  reuseOf(entry: Entry, nowMs: number): { stored?: DagLink; onImported?: (dag: DagLink) => void } {
+    const { name, stats } = entry
     if (isRacy(stats, nowMs)) return {}
     const key = keyOf([name, fingerprintOf(stats)])
     const [found, cid = '', size] = this.#lineAt(this.#known.get(prefixOf(key)) ?? 0).split(' ')
-    return {
-      onImported: (dag) => this.#append(`${key} ${dag.cid} ${dag.size}\n`),
-      ...(found === key && { stored: { cid, size: Number(size) } }),
-    }
+    const onImported = (dag: DagLink) => this.#append(`${key} ${dag.cid} ${dag.size}\n`)
+    if (found === key) return { onImported, stored: { cid, size: Number(size) } }
+    const settledAt = this.#mapped.settledAt(entry, nowMs)
+    return settledAt === undefined || isRacy(stats, settledAt) ? {} : { onImported }
   }
 
   /** Call this once `root` is pinned. Also removes the caches of backups that have ceased. */
