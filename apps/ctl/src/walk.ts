@@ -17,6 +17,10 @@ export interface WalkOptions {
   onHidden?: ((path: string) => void) | undefined
   /** If set, an entry that cannot be added is passed here and left out. Otherwise, the walk throws. */
   onFault?: (path: string, err: unknown) => void
+  /** Whether to list a directory that has another device than its parent. If not, it counts as empty. */
+  entersMount?: (path: string) => boolean
+  /** Returns the names of a directory to go on with. It also gets those that are ignored. */
+  select?: (path: string, names: readonly string[]) => readonly string[]
 }
 
 /** A file, directory or symbolic link. */
@@ -69,14 +73,16 @@ export function statOf(path: string): BigIntStats {
 /** Yields the entry at `root` and all below it, parents first. Entries are sorted by name, as in `ipfs add`. */
 export function* walk(root: string, options: WalkOptions): Generator<Entry> {
   /** `below` is the path relative to `root`, against which ignore rules are matched. */
-  function* visit(path: string, name: string, below: string, level: number): Generator<Entry> {
+  function* visit(path: string, name: string, below: string, level: number, dev?: bigint): Generator<Entry> {
     let entry: Entry
     let children: readonly string[] = []
     try {
       entry = entryOf(path, name, below === '')
       if (level > LEVELS_MAX)
         throw new TooDeepError('', `${escapeForTerminal(path)} ${TooDeepError.why}. Fix: leave it out with --ignore`)
-      if (entry.stats.isDirectory()) children = childrenOf(path, (child) => options.ignores(below + child, root))
+      const isMount = dev !== undefined && entry.stats.dev !== dev
+      if (entry.stats.isDirectory() && !(isMount && options.entersMount?.(path) === false))
+        children = childrenOf(path, (child) => options.ignores(below + child, root), options.select)
     } catch (err) {
       if (options.onFault === undefined) throw err
       return options.onFault(path, err)
@@ -84,7 +90,7 @@ export function* walk(root: string, options: WalkOptions): Generator<Entry> {
     yield entry
     for (const child of children) {
       if (child.startsWith('.') && !options.hidden) options.onHidden?.(join(path, child))
-      else yield* visit(join(path, child), `${name}/${child}`, `${below}${child}/`, level + 1)
+      else yield* visit(join(path, child), `${name}/${child}`, `${below}${child}/`, level + 1, entry.stats.dev)
     }
   }
   yield* visit(withoutSlash(root), basename(resolve(root)), '', 1)
@@ -99,10 +105,12 @@ function entryOf(path: string, name: string, isRoot: boolean): Entry {
   throw new SpecialFileError('', `${escapeForTerminal(path)} is neither a file, a directory nor a symbolic link${fix}`)
 }
 
-const childrenOf = (path: string, ignores: Ignores): readonly string[] =>
-  readdirSync(nativePath(path), { withFileTypes: true, encoding: 'buffer' })
-    .flatMap((child) => {
-      const name = decodeFileName(child.name)
-      return ignores(child.isDirectory() ? `${name}/` : name) ? [] : name
-    })
-    .sort()
+function childrenOf(path: string, ignores: Ignores, select: WalkOptions['select']): readonly string[] {
+  const directories = new Set<string>()
+  const names = readdirSync(nativePath(path), { withFileTypes: true, encoding: 'buffer' }).map((child) => {
+    const name = decodeFileName(child.name)
+    if (child.isDirectory()) directories.add(name)
+    return name
+  })
+  return (select?.(path, names) ?? names).filter((name) => !ignores(directories.has(name) ? `${name}/` : name)).sort()
+}

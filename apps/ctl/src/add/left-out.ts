@@ -1,0 +1,71 @@
+/** Recognizes what lies in a saved folder, but is no user's data (docs/internals/content.md#what-a-backup-leaves-out). */
+
+import { existsSync, lstatSync, statfsSync } from 'node:fs'
+import { join } from 'node:path'
+import { nativePath } from '../walk.ts'
+
+/** The file systems of Linux that show the state of the kernel, by the numbers of statfs(2). */
+const VIRTUAL: readonly number[] = Object.values({
+  binfmt_misc: 0x42494e4d,
+  bpf: 0xcafe4a11,
+  cgroup: 0x27e0eb,
+  cgroup2: 0x63677270,
+  configfs: 0x62656570,
+  debugfs: 0x64626720,
+  devpts: 0x1cd1,
+  efivarfs: 0xde5e81e4,
+  fusectl: 0x65735543,
+  hugetlbfs: 0x958458f6,
+  mqueue: 0x19800202,
+  nfsd: 0x6e667364,
+  proc: 0x9fa0,
+  pstore: 0x6165676c,
+  rpc_pipefs: 0x67596969,
+  securityfs: 0x73636673,
+  selinuxfs: 0xf97cff8c,
+  sysfs: 0x62656572,
+  tracefs: 0x74726163,
+})
+const TMPFS = 0x01021994
+
+/** Whether a mount point is that of /proc, /sys, /dev or the like. */
+export function isVirtual(path: string): boolean {
+  const type = Number(BigInt.asUintN(32, statfsSync(nativePath(path), { bigint: true }).type))
+  if (VIRTUAL.includes(type)) return true
+  // /dev has the type of any other folder in memory. On macOS, types have no fixed numbers.
+  if (type !== TMPFS && process.platform === 'linux') return false
+  return lstatSync(nativePath(join(path, 'null')), { throwIfNoEntry: false })?.isCharacterDevice() === true
+}
+
+interface PeerFolder {
+  /** The folder has one name of each list. A copy of the configuration alone matches none. */
+  readonly marks: readonly (readonly string[])[]
+  /** A path that exists in it. */
+  readonly proof?: string
+  /** The names that are the peer's. It may have been given a folder that has other files too. */
+  readonly own: RegExp
+}
+
+const PEER_FOLDERS: readonly PeerFolder[] = [
+  // The configuration directory of a peer or a follower that has run.
+  {
+    marks: [['service.json'], ['cluster.lock', 'raft.format', 'crdt.format']],
+    own: /^((service|identity)\.(schema\.)?json.*|(raft|crdt)(\.(format|start|old\.\d+|before-.*))?|cluster\.lock|peerstore|ipfs|webhooks|api-socket|template\.json|go-stopped|badger3?|pebble)$/,
+  },
+  // `ipfs_connector.embedded.folder`.
+  { marks: [['repo'], ['key']], proof: 'repo/packs/ID', own: /^(repo|key)$/ },
+  // Its `repo`, which may be on a disk of its own.
+  { marks: [['packs'], ['CURRENT']], proof: 'packs/ID', own: /^/ },
+  // The `data_folder` of raft or crdt.
+  { marks: [['pinned'], ['state'], ['wal', 'dag']], proof: 'pinned/CURRENT', own: /^/ },
+]
+
+/** If the directory with these entries is a peer's, returns the entries that are not. */
+export function besidePeer(path: string, names: readonly string[]): readonly string[] | undefined {
+  const found = PEER_FOLDERS.filter(
+    ({ marks, proof }) =>
+      marks.every((any) => any.some((name) => names.includes(name))) &&
+      (proof === undefined || existsSync(nativePath(join(path, proof)))),
+  )
+  return found.length === 0 ? undefined : names.filter((name) => !found.some(({ own }) => own.test(name)))
+}
