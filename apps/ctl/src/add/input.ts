@@ -1,14 +1,15 @@
 import type { AddOptions, AddSource } from '@cluster/interface'
 import { skippedText } from '../commands/upload-command.ts'
 import { type IgnoreRules, ignoreRulesOf, type Rule, readRules, withoutIgnored } from '../ignore-rules.ts'
-import { checkSources, contentOf, isLocal, linkWarnings, nameOf, type SourceOptions, sourcesOf } from '../sources.ts'
+import { checkSources, contentOf, isLocal, linkWarnings, nameOf, sourcesOf } from '../sources.ts'
 import { StatusLine } from '../status-line.ts'
 import { sizeHintsOf, totalSizeOf } from '../upload-size.ts'
 import type { AddFlags } from './flags.ts'
-import { LiveSources } from './live-sources.ts'
+import { type LiveOptions, LiveSources } from './live-sources.ts'
 
 type InputFlags = Pick<AddFlags, 'recursive' | 'hidden' | 'ignore' | 'ignore-rules-path'> &
-  Partial<Pick<AddFlags, 'format' | 'keep' | 'preserve-mode' | 'preserve-mtime'>>
+  Partial<Pick<AddFlags, 'format' | 'keep' | 'preserve-mode' | 'preserve-mtime'>> &
+  Pick<LiveOptions, 'sideFiles'>
 
 /** The paths of a command that uploads, and the messages about what is left out of them. */
 export class Input {
@@ -19,8 +20,8 @@ export class Input {
   readonly #rules: IgnoreRules
   readonly #isCar: boolean
   /** For the walks that only measure. */
-  readonly #silent: SourceOptions
-  readonly #reporting: SourceOptions
+  readonly #silent: LiveOptions
+  readonly #reporting: LiveOptions
   readonly #hidden = new Set<string>()
   #liveBytes = 0
 

@@ -15,11 +15,14 @@ import {
   SpecialFileError,
   statOf,
   TooDeepError,
+  type WalkOptions,
   walk,
   withoutSlash,
 } from '../walk.ts'
 import { cacheFolder, type FileCache, fingerprintOf } from './file-cache.ts'
+import { besidePeer, isVirtual } from './left-out.ts'
 import { MountPoints } from './mount-points.ts'
+import { SideFiles } from './side-files.ts'
 
 /** After these errors, the entry that was listed no longer exists. */
 const VANISHED: readonly unknown[] = ['ENOENT', 'ENOTDIR', 'EISDIR']
@@ -29,6 +32,11 @@ const emptyError = (what: string): ClientError =>
     '',
     `${what} is empty, and would displace a good version. Fix: check the path, and that its disk is mounted`,
   )
+
+export interface LiveOptions extends SourceOptions {
+  /** If set, the upload gets side files for owners and hard links. */
+  sideFiles?: { readonly isWrapped: boolean } | undefined
+}
 
 export class LiveSources {
   /** The existing entries that are left out. */
@@ -40,10 +48,10 @@ export class LiveSources {
   /** Set if `read` has failed, but another call would get further. */
   mustRestart = false
   readonly #paths: readonly string[]
-  readonly #options: SourceOptions
+  readonly #options: LiveOptions
   readonly #warned = new Set<string>()
 
-  constructor(paths: readonly string[], options: SourceOptions) {
+  constructor(paths: readonly string[], options: LiveOptions) {
     this.#paths = paths
     this.#options = options
   }
@@ -88,6 +96,7 @@ export class LiveSources {
     const wasComplete = this.unreadable.size === 0
     this.mustRestart = false
     cache?.beginUpload()
+    const sides = this.#options.sideFiles && new SideFiles(this.#options.sideFiles.isWrapped)
     for (const root of this.#paths) {
       if (!isLocal(root)) {
         yield* sourcesOf([root], this.#options)
@@ -96,9 +105,15 @@ export class LiveSources {
       const before = folderIdOf(root)
       for (const entry of this.#walk(root)) {
         const source = sourceOf(entry, this.#options)
-        if (source.type === 'file') yield* this.#file(entry, { ...source, ...cache?.reuseOf(entry, Date.now()) })
-        else yield source
+        if (source.type === 'file')
+          yield* this.#file(
+            entry,
+            { ...source, stored: sides?.dagOf(entry), ...cache?.reuseOf(entry, Date.now()) },
+            sides,
+          )
+        else yield* this.#withSideFiles(entry, source, sides)
       }
+      yield* sides?.finishArgument() ?? []
       // All its remaining files have then "vanished".
       if (folderIdOf(root) !== before)
         throw new ClientError(
@@ -106,6 +121,7 @@ export class LiveSources {
           `${quoted(root)} was moved or unmounted while it was being read. Fix: run the command again`,
         )
     }
+    yield* sides?.finish() ?? []
     this.mustRestart ||= wasComplete && this.unreadable.size > 0
     if (this.mustRestart)
       throw new ClientError(
@@ -119,8 +135,32 @@ export class LiveSources {
     // The cache changes with each backup, so a folder that holds it would never be unchanged.
     const cache = `${relative(root, cacheFolder())}/`
     const ignores = (path: string) => path === cache || byRules(path, root)
-    for (const entry of walk(root, { hidden, ignores, onHidden, onFault: (path, err) => this.#skip(path, err) }))
+    const onFault = (path: string, err: unknown) => this.#skip(path, err)
+    for (const entry of walk(root, { hidden, ignores, onHidden, onFault, ...this.#leavingOut(withoutSlash(root)) }))
       if (!(entry.stats.isFile() && this.unreadable.has(entry.path))) yield entry
+  }
+
+  /** A peer's directory that the user names is saved whole. */
+  #leavingOut(root: string): Pick<WalkOptions, 'entersMount' | 'select'> {
+    let isNamed = false
+    return {
+      entersMount: (path) => {
+        if (!isVirtual(path)) return true
+        this.#say(`note: left out the content of ${path}: it is a virtual file system`)
+        return false
+      },
+      select: (path, names) => {
+        const others = isNamed ? undefined : besidePeer(path, names)
+        isNamed ||= others !== undefined && path === root
+        if (others === undefined || isNamed) return names
+        this.#say(`note: left out the keys and the data of the cluster peer in ${path}`)
+        return others
+      },
+    }
+  }
+
+  #withSideFiles(entry: Entry, source: AddSource, sides: SideFiles | undefined): Iterable<AddSource> {
+    return sides?.add(entry, source, () => !this.unreadable.has(entry.path)) ?? [source]
   }
 
   /** Opening each file would make a virus scanner or a cloud drive fetch it. */
@@ -145,11 +185,15 @@ export class LiveSources {
   }
 
   /** Reads the first chunk ahead, since an entry cannot be withdrawn from an upload. */
-  async *#file(entry: Entry, source: Extract<AddSource, { type: 'file' }>): AsyncIterable<AddSource> {
+  async *#file(
+    entry: Entry,
+    source: Extract<AddSource, { type: 'file' }>,
+    sides?: SideFiles,
+  ): AsyncIterable<AddSource> {
     const chunks = source.content[Symbol.asyncIterator]()
     try {
       const first = source.stored ? undefined : await chunks.next()
-      yield { ...source, content: this.#content(entry, chunks, first) }
+      yield* this.#withSideFiles(entry, { ...source, content: this.#content(entry, chunks, first) }, sides)
     } catch (err) {
       this.#skip(entry.path, err)
     } finally {
@@ -186,7 +230,11 @@ export class LiveSources {
   }
 
   #warn(text: string): void {
-    if (!this.#warned.has(text)) this.#options.onWarning?.(escapeForTerminal(`warning: ${text}`))
+    this.#say(`warning: ${text}`)
+  }
+
+  #say(text: string): void {
+    if (!this.#warned.has(text)) this.#options.onWarning?.(escapeForTerminal(text))
     this.#warned.add(text)
   }
 }

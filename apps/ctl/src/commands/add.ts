@@ -81,7 +81,9 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
     if (options.format === 'car' && options.wrap)
       throw new ClientError('', 'only a single CAR file can be added and wrap-with-directory is not supported')
     if (flags.nocopy) throw noCopyError(paths)
-    const input = await Input.open(paths, flags)
+    const keepsOwners = this.versionCause === 'save' && options.preserveMode && options.preserveMtime
+    const sideFiles = keepsOwners ? { isWrapped: options.wrap } : undefined
+    const input = await Input.open(paths, { ...flags, sideFiles })
     if (session === undefined) await printHashes(input, options, flags)
     const root = session && (await this.#store(session, input, options, flags))
     const unreadable = input.live?.unreadable.size
