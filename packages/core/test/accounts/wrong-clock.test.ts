@@ -1,9 +1,9 @@
-import { type AddOptions, type AddSource, type Clock, pinOf } from '@cluster/interface'
+import { type AddOptions, type AddSource, type Clock, ClusterError, pinOf } from '@cluster/interface'
 import { describe, expect, it } from 'vitest'
 import { cidOf } from '../support/cids.ts'
 import { addOptions } from '../support/uploads.ts'
 import { clockOffBy, pass, run, virtualPeer } from '../support/virtual-peer.ts'
-import { once } from './support.ts'
+import { account, once } from './support.ts'
 
 const YEAR = 365 * 86_400_000
 const KINDS = ['upload', 'sharded upload', 'version', 'pin by CID'] as const
@@ -70,4 +70,18 @@ it.each(['upload', 'pin by CID'] as const)('the date of a later %s is that of th
   off.ms = 0
   await add(kind)
   expect((await cluster.resolveName('report')).addedAt).toBeCloseTo(clock.now(), -4)
+})
+
+it('a request that follows one from the future gets its whole timeout, and no more', async () => {
+  const off = { ms: YEAR }
+  const { cluster, ipfs } = await virtualPeer({ clock: clockOffBy(off) })
+  const { requests } = await account(cluster, 'alice')
+  await run(requests.create({ cid: cidOf('early') }))
+  off.ms = 0
+  ipfs.failingPins.set(cidOf('late'), new ClusterError('IPFS_NO_SPACE', { cid: '', why: 'full' }))
+  const { id } = await run(requests.create({ cid: cidOf('late') }))
+  await pass(20_000)
+  expect(await requests.get(id)).toMatchObject({ status: 'pinning' })
+  await pass(30_000)
+  expect(await requests.get(id)).toMatchObject({ status: 'failed' })
 })

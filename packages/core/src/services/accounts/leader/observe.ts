@@ -16,6 +16,7 @@ import type { Progress, ProgressQuestion } from '../../../common/rpc/progress.ts
 import { decodePing } from '../../../membership/peers/index.ts'
 import type { AccountDeps } from '../deps.ts'
 import type { ProgressReporter } from '../progress.ts'
+import { ageOf } from './request-age.ts'
 
 const TIMEOUT_MS = 5_000
 /** Most pins are done sooner, which saves them the log entry for `pinning`. */
@@ -45,6 +46,7 @@ export interface Pending {
 
 interface Watched extends Pending {
   readonly pin: Pin
+  readonly ageMs: number
   /** Whether the size has yet to be checked against a quota. */
   readonly checksQuota: boolean
   /** Including those that are down. */
@@ -73,14 +75,14 @@ export async function observe(
     const checksQuota = !request.isSizeFinal && store.find(request.account)?.quota.bytes !== undefined
     const allocated = isEverywhere(pin) ? peerSet.storagePeers() : pin.allocations
     asked.push([
-      { request, reads, pin, checksQuota, allocated, answers: new Map(), nodes },
+      { request, reads, pin, ageMs: ageOf(deps, request), checksQuota, allocated, answers: new Map(), nodes },
       live.filter((peer) => allocated.includes(peer)),
     ])
   }
   await ask(deps, reporter, asked, ({ checksQuota }) => (checksQuota ? 'bound' : undefined), options)
   const all = asked.map(([watched]) => watched)
   const confirmed = await confirm(deps, reporter, all, options)
-  for (const watched of all) findings.set(watched.request, findingOf(watched, confirmed.get(watched), deps.clock.now()))
+  for (const watched of all) findings.set(watched.request, findingOf(watched, confirmed.get(watched)))
   return [...findings].flatMap(([{ account, id, replicationFactorMin, ...known }, finding]): Report[] => {
     const isNew =
       finding.status !== known.status ||
@@ -120,7 +122,7 @@ async function confirm(
 ): Promise<ReadonlyMap<Watched, Progress>> {
   const confirmed = new Map<Watched, Progress>()
   const sizing = new Map<Watched, readonly [Watched, readonly PeerId[]]>()
-  const isReplicated = (watched: Watched) => statusOf(watched, deps.clock.now()) === 'pinned'
+  const isReplicated = (watched: Watched) => statusOf(watched) === 'pinned'
   for (const watched of all.filter(isReplicated).filter(admit))
     if (watched.request.isSizeFinal) confirmed.set(watched, { status: 'pinned' })
     else sizing.set(watched, [{ ...watched, answers: new Map() }, holdersOf(watched).slice(0, 1)])
@@ -177,12 +179,12 @@ async function ask(
 const holdersOf = ({ answers }: Watched): PeerId[] =>
   [...answers].flatMap(([peer, { status }]) => (status === 'pinned' ? peer : [])).sort()
 
-function statusOf({ request, allocated, answers, nodes }: Watched, now: number): Replication['status'] {
+function statusOf({ request, allocated, answers, nodes, ageMs }: Watched): Replication['status'] {
   const stateOf = (answer: Progress | undefined): Replica['state'] => {
     if (answer === undefined || answer.isUnreachable) return 'unreachable'
     if (answer.timeoutMs === undefined) return answer.status
     // Clients stop waiting at `failed`, so an attempt that began before the request must not use up its timeout.
-    return Math.abs(now - request.createdAt) >= answer.timeoutMs ? 'failed' : 'pinning'
+    return ageMs >= answer.timeoutMs ? 'failed' : 'pinning'
   }
   const replicas = allocated.map((name) => ({ name, state: stateOf(answers.get(name)), node: nodes.get(name) }))
   // A failed version no longer stands for its name, so with factor -1 a full peer must count like one that is off.
@@ -205,18 +207,18 @@ function isUndecodable({ request, allocated, answers, checksQuota }: Watched, co
   return count > 0 && (!isByAdmin(request) || count === allocated.length)
 }
 
-function findingOf(watched: Watched, confirmed: Progress | undefined, now: number): Finding {
+function findingOf(watched: Watched, confirmed: Progress | undefined): Finding {
   if (isUndecodable(watched, confirmed)) return { status: 'failed', error: NOT_DECODABLE, releases: true }
   const { request } = watched
   const answers = [...watched.answers.values()]
   const sizes = [...answers, confirmed].flatMap((answer) => answer?.bytes ?? [])
   const size = sizes.length === 0 ? undefined : Math.max(...sizes)
   if (confirmed !== undefined) return { status: 'pinned', size }
-  const status = statusOf(watched, now)
+  const status = statusOf(watched)
   // The status stays `failed` through the retries, instead of changing with each attempt, until a peer has the content.
   const isStillFailed = request.status === 'failed' && holdersOf(watched).length === 0
   if (isStillFailed || status === 'failed') return { status: 'failed', error: NOT_FETCHED, size }
-  const hasBegun = request.status === 'failed' || (status !== 'queued' && now - request.createdAt >= PINNING_AFTER_MS)
+  const hasBegun = request.status === 'failed' || (status !== 'queued' && watched.ageMs >= PINNING_AFTER_MS)
   return { status: hasBegun ? 'pinning' : request.status, size }
 }
 
