@@ -185,7 +185,11 @@ test('lists a name once, and no temporary pin', async () => {
 })
 
 test('dates the versions of a name, and finds those on later pages without loading these', async () => {
-  const version = (i: number, createdAt: number) => ({ cid: cids[i], name: 'backup', createdAt }) as PinRequest
+  // The first version was saved with a clock that was ahead.
+  const version = (i: number, createdAt: number) => {
+    const metadata: PinRequest['metadata'] = { [PinKey.dates]: `${9 - createdAt}` }
+    return { cid: cids[i], name: 'backup', createdAt, metadata } as PinRequest
+  }
   // The backup has returned to the content of an old pin.
   const { api, source } = await open(NEWEST, [version(300, 2), version(0, 1)])
   const requested = (i: number) => ({
@@ -194,6 +198,7 @@ test('dates the versions of a name, and finds those on later pages without loadi
   })
   fill(api, cids, (i) => (i % 300 === 0 ? requested(i) : { name: `pin ${i}` }))
   expect(await shown(source, 2)).toEqual(['name backup 300 2', 'pin pin 1 1 1'])
+  expect(source.line(0)?.pins.map(({ date }) => date)).toEqual([7, 8])
   expect(source.loaded).toHaveLength(100)
 })
 

@@ -4,8 +4,10 @@ export interface PinRow {
   /** Its own name, and those of the named pins that have it as a version. */
   readonly names: readonly string[]
   readonly created: bigint | undefined
-  /** Unix milliseconds, or 0. It orders the pins of a name, for which `created` is too coarse. */
+  /** Orders the pins of a name, for which `created` is too coarse. */
   readonly addedAt: number
+  /** The date to show, in Unix milliseconds, or 0. */
+  readonly date: number
   readonly isVersion?: boolean
   /** Set if the row comes from the versions of a name, and so says nothing about the pin of its CID. */
   readonly isOnlyVersion?: boolean

@@ -1,4 +1,5 @@
 import {
+  dateOf,
   type GlobalPinInfo,
   kindOf,
   millisOf,
@@ -185,7 +186,7 @@ export class PinSource {
     const byCid = new Map(rows.map((row) => [row.cid, row]))
     for (const version of versions) {
       const row = byCid.get(version.cid)
-      if (row !== undefined) byCid.set(row.cid, { ...row, addedAt: version.addedAt })
+      if (row !== undefined) byCid.set(row.cid, { ...row, addedAt: version.addedAt, date: version.date })
       else if (this.isUnfiltered && this.#total === undefined) byCid.set(version.cid, version)
     }
     return [...byCid.values()]
@@ -406,7 +407,8 @@ export class PinSource {
       // status.
       if (filter === 0) this.statuses.set(info.cid, info)
       const { cid, name, created, size } = info
-      yield { cid, name, names: pinNamesOf(info), created, addedAt: millisOf(created ?? 0n), expireAt: undefined, size }
+      const date = millisOf(created ?? 0n)
+      yield { cid, name, names: pinNamesOf(info), created, addedAt: date, date, expireAt: undefined, size }
     }
   }
 
@@ -444,19 +446,21 @@ const rowOf = (pin: SizedPin): PinRow => ({
   names: pinNamesOf(pin),
   created: pin.timestamp,
   addedAt: nameHolderOf(pin).addedAt,
+  date: nameHolderOf(pin).date,
   isVersion: isVersion(pin),
   isTemporary: kindOf(pin) === 'upload',
   expireAt: pin.expireAt,
   size: pin.size,
 })
 
-const rowOfVersion = ({ cid, name, createdAt, expiresAt, size }: PinRequest): PinRow => ({
+const rowOfVersion = ({ cid, name, createdAt, metadata, expiresAt, size }: PinRequest): PinRow => ({
   cid,
   name,
   names: [name],
   isOnlyVersion: true,
   created: nanosOf(createdAt),
   addedAt: createdAt,
+  date: dateOf({ createdAt, metadata }),
   expireAt: expiresAt === undefined ? undefined : nanosOf(expiresAt),
   size,
 })

@@ -126,7 +126,7 @@ const Cells = ({
   const info = source.statuses.get(row.cid)
   const summary = info && replicaStatusOf(info, inMaintenance)
   const size = info?.size ?? row.size
-  const date = kind === 'version' && row.addedAt > 0 ? dateTime(row.addedAt) : ''
+  const date = kind === 'version' && row.date > 0 ? dateTime(row.date) : ''
   const text = (kind === 'version' ? date : line.name) || short(row.cid, 14, 8)
   const name = kind === 'version' ? pinTexts.list.version(line.name, text) : text
   const choices = pins.map((each) => choiceOf(each, line.name))
@@ -163,7 +163,7 @@ const Cells = ({
         ) : (
           line.name !== '' && <small class="mono">{short(row.cid, 14, 8)}</small>
         )}
-        {kind === 'pin' && row.addedAt > 0 && <small class="age">{ago(row.addedAt)}</small>}
+        {kind === 'pin' && row.date > 0 && <small class="age">{ago(row.date)}</small>}
       </span>
       <span role="cell" class="copy">
         <CopyButton text={row.cid} name={pinTexts.list.copy(name)} />
@@ -175,7 +175,7 @@ const Cells = ({
         <small>{size === undefined ? '–' : bytes(size)}</small>
       </span>
       <span role="cell" class="wide">
-        <small>{row.addedAt > 0 && ago(row.addedAt)}</small>
+        <small>{row.date > 0 && ago(row.date)}</small>
       </span>
       <span role="cell" class="wide">
         {/* A listing by status does not include the expiry. */}

@@ -1,4 +1,4 @@
-import type { PinRequest, RequestStatus } from '@cluster/interface'
+import { dateOf, type PinRequest, type RequestStatus } from '@cluster/interface'
 import { ago, bytes, short } from '../../format.ts'
 import { Badge, TableHead } from '../components.tsx'
 import { CopyButton } from '../controls.tsx'
@@ -21,7 +21,7 @@ export interface RequestAction {
 }
 
 const RequestRow = ({ request, onAction }: { request: PinRequest; onAction: (action: RequestAction) => void }) => {
-  const { cid, status, error, size, createdAt, expiresAt } = request
+  const { cid, status, error, size, expiresAt } = request
   const button = (kind: RequestAction['kind']) => (
     <button
       type="button"
@@ -54,7 +54,7 @@ const RequestRow = ({ request, onAction }: { request: PinRequest; onAction: (act
       </td>
       <td>
         <small>
-          {ago(createdAt)}
+          {ago(dateOf(request))}
           {expiresAt !== undefined && `, ${t.expires(ago(expiresAt))}`}
         </small>
       </td>
