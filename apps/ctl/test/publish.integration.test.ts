@@ -96,7 +96,7 @@ async function start(gateway: GatewayInfo = { url: 'http://localhost:8080', hasS
       state.uploads.push(options)
       const { keep } = options
       if (keep !== undefined) {
-        const { id } = await requests.set({ ...options, cid: A }, { keep: keep === 'inherit' ? undefined : keep })
+        const { id } = await requests.set({ ...options, cid: A }, { keep: typeof keep === 'number' ? keep : undefined })
         yield { name: '', cid: A, bytes: undefined, size: undefined, version: id }
         return
       }

@@ -318,7 +318,6 @@ export {
   parseRetention,
   type Retention,
   type RetentionRule,
-  retentionAt,
   retentionOf,
   retentionText,
   VERSIONS_MAX,

@@ -42,6 +42,8 @@ const ADD_OPTIONS: Keys<AddOptions> = {
   verify: true,
   keep: true,
   isIncomplete: true,
+  acceptsLoss: true,
+  takesOver: true,
   ifCurrent: true,
 }
 
@@ -66,6 +68,7 @@ const RESULT_KEYS: Keys<SizedPin> & Keys<GlobalPinInfo> & Keys<AddedOutput> = {
   kept: true,
   keptName: true,
   version: true,
+  loss: true,
   singleCopy: true,
 }
 

@@ -597,12 +597,16 @@ export interface AddOptions extends PinOptions {
   /** Makes the receiving peers read and repair all their copies of the blocks, even those that they have verified recently. */
   verify?: boolean | undefined
   /**
-   * Makes the root a version of the named pin `name`, which keeps this many versions. With `inherit`, it keeps as many
-   * as before, or 1. Needs raft.
+   * Makes the root a version of the named pin `name`, which keeps this many versions, or those of a policy such as
+   * `7,7d,5w,12m`. With `inherit`, it keeps as many as before, or 1. Needs raft.
    */
-  keep?: number | 'inherit' | undefined
-  /** With `keep`: the version lacks files, so it never releases the last complete one. */
+  keep?: number | string | undefined
+  /** With `keep`: the version lacks files, so it releases no complete one. */
   isIncomplete?: boolean | undefined
+  /** For a backup: the version is good, even if it has lost most of the last one. */
+  acceptsLoss?: boolean | undefined
+  /** For a backup: this machine and folder become its source. */
+  takesOver?: boolean | undefined
   /** With `keep`: the version is an edit of this CID. Fails with NAME_CHANGED unless the name still stands for it. */
   ifCurrent?: CidText | undefined
 }
@@ -621,6 +625,8 @@ export interface AddedOutput {
   keptName?: string
   /** With `keep`, set on the last output: the ID of the version's pin request, whose status tells when it is replicated. */
   version?: string
+  /** With `version`, if a backup has lost so much that the version counts as incomplete: what it has lost. */
+  loss?: string
 }
 
 /** A block without its data. */

@@ -1,4 +1,4 @@
-/** Which versions a name keeps (docs/reference/accounts.md#named-pins). Peers apply this rule, and clients explain it. */
+/** Which versions a name keeps (docs/reference/retention.md). Peers apply this rule, and clients explain it. */
 
 import type { PinRequest } from './accounts.ts'
 import { ClusterError } from './errors.ts'
@@ -66,20 +66,19 @@ export function parseRetention(keep: number | string): Retention {
 
 type Version = Pick<PinRequest, 'createdAt' | 'metadata' | 'status' | 'keep'>
 
-/** The policy that a version was written with. Undefined if release 1.3.0 has only passed on that of the name. */
-export function retentionAt(version: Pick<Version, 'keep' | 'metadata'>): Retention | undefined {
-  const { keep = 1 } = version
-  const { retention, savedFrom } = pinMarks(version)
-  const marked = readRetention(retention ?? '')
-  if (typeof marked !== 'string' && (keep === VERSIONS_MAX || retentionText(marked) === `${keep}`)) return marked
-  if (keep === VERSIONS_MAX) return undefined
-  // Seven was the default of `save` up to 1.3.0.
-  return keep === BACKUP_RETENTION.last && savedFrom !== undefined ? BACKUP_RETENTION : { last: keep }
-}
-
 /** The policy of a name. Its versions are newest first. */
-export const retentionOf = (versions: readonly Version[]): Retention =>
-  versions.values().map(retentionAt).find(Boolean) ?? { last: VERSIONS_MAX }
+export function retentionOf(versions: readonly Pick<Version, 'keep' | 'metadata'>[]): Retention {
+  const { keep = 1, metadata = {} } = versions[0] ?? {}
+  // A peer of 1.3.0 passes on only `keep` to a new version.
+  for (const version of versions) {
+    if (version.keep !== keep) break
+    const marked = readRetention(pinMarks(version).retention ?? '')
+    if (typeof marked !== 'string' && (keep === VERSIONS_MAX || retentionText(marked) === `${keep}`)) return marked
+  }
+  // Seven was the default of `save` up to 1.3.0.
+  const isFormerDefault = keep === BACKUP_RETENTION.last && pinMarks({ metadata }).savedFrom !== undefined
+  return isFormerDefault ? BACKUP_RETENTION : { last: keep }
+}
 
 /** From the best to the worst. A version displaces only those that are no better. */
 const GRADES: readonly ((version: Version) => boolean)[] = [
@@ -100,7 +99,7 @@ export function keptTerms<T extends Version>(versions: readonly T[]): readonly K
   for (const [grade, isAsGood] of GRADES.entries()) {
     const rivals = versions.filter(isAsGood)
     // A lower policy applies to a version only once one that is as good has it.
-    const former = rivals.values().map(retentionAt).find(Boolean) ?? latest
+    const former = retentionOf(versions.slice(versions.findIndex(isAsGood)))
     const own = applied(termsOf(rivals), (rule) => Math.max(latest[rule] ?? 0, former[rule] ?? 0)).filter(
       ({ version }) => !GRADES[grade - 1]?.(version),
     )

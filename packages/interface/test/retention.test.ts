@@ -76,6 +76,7 @@ describe('a policy', () => {
     ['an explicit 7', [[7, '7']], '7'],
     ['another count', [[3]], '3'],
     ['a version that 1.3.0 has added', [[100], [100, '1,30d']], '1,30d'],
+    ['the highest count, set by 1.3.0', [[100], [7]], '100'],
     ['a count that 1.3.0 has set', [[2, '1,30d']], '2'],
   ] as const)('follows from %s', (_, stored, text) => {
     const versions = stored.map(([keep, policy]: readonly [number, string?]) => ({

@@ -107,10 +107,10 @@ describe('incomplete versions', () => {
   it.each([
     [1, 'a b? c? d?', 'd? a'],
     [1, 'a b? c', 'c'],
-    [3, 'a b c d? e? f? g?', 'g? f? c'],
+    [3, 'a b c d? e? f? g?', 'g? f? e? c b a'],
     [3, 'a b? c? c? b?', 'b? c? a'],
-    [2, 'a a? b? c?', 'c? a'],
-    [2, 'a b? b c?', 'c? b'],
+    [2, 'a a? b? c?', 'c? b? a'],
+    [2, 'a b? b c?', 'c? b a'],
     [2, 'a? b? c?', 'c? b?'],
   ])('with keep %i, the uploads %s leave %s', async (keep, uploads, left) => {
     const { cluster, save, versions } = await start()
@@ -122,16 +122,16 @@ describe('incomplete versions', () => {
   it('stay incomplete after a rollback', async () => {
     const { admin, save, versions } = await start()
     await save('a')
-    await admin.requests.set({ name: 'docs', cid: await save('b', { isIncomplete: true }) })
+    await admin.requests.set({ name: 'docs', cid: await save('b', { isIncomplete: true }), metadata: { text: 'b' } })
     await save('c', { keep: 2, isIncomplete: true })
-    expect(await versions()).toBe('c? a')
+    expect(await versions()).toBe('c? b? a')
   })
 
   it('follow a lower keep', async () => {
     const { save, versions } = await start()
     for (const text of 'abcd') await save(text, { keep: 5, isIncomplete: text !== 'a' })
     await save('e', { keep: 2, isIncomplete: true })
-    expect(await versions()).toBe('e? a')
+    expect(await versions()).toBe('e? d? a')
   })
 
   it('keep the complete one if they race', async () => {
@@ -140,15 +140,15 @@ describe('incomplete versions', () => {
     await Promise.all(
       [...'bcd'].map((text) => upload(cluster, text, { keep: 2, isIncomplete: true, metadata: { text } })),
     )
-    await until(async () => expect((await admin.requests.account()).usage).toMatchObject({ pins: 2, pinned: 2 }))
-    expect(await versions()).toMatch(/^.\? a$/)
+    await until(async () => expect((await admin.requests.account()).usage).toMatchObject({ pins: 3, pinned: 3 }))
+    expect(await versions()).toMatch(/^.\? .\? a$/)
   })
 
   it('stay incomplete when they are edited', async () => {
     const { save, versions } = await start()
     await save('a')
     await save('c', { keep: 2, ifCurrent: await save('b', { isIncomplete: true }) })
-    expect(await versions()).toBe('c? a')
+    expect(await versions()).toBe('c? b? a')
   })
 })
 

@@ -1,4 +1,11 @@
-import { type AddOptions, addOptionsOf, type Clock, ClusterError } from '@cluster/interface'
+import {
+  type AddOptions,
+  addOptionsOf,
+  type Clock,
+  ClusterError,
+  parseRetention,
+  retentionText,
+} from '@cluster/interface'
 import { METADATA_FORMAT, VERSION_SUFFIX } from '../contract/part-name.ts'
 import { booleanIn } from '../http/booleans.ts'
 import { parseCidText } from '../http/ids.ts'
@@ -34,9 +41,7 @@ const versionOf = (query: Query): number | undefined => {
 const keepOf = (query: Query): AddOptions['keep'] => {
   const text = query.get('keep')
   if (text === undefined || text === 'inherit') return text
-  if (!/^\d{1,10}$/.test(text))
-    throw invalid(`parameter keep invalid: ${JSON.stringify(text)} is neither a whole number nor inherit`)
-  return Number(text)
+  return /^\d{1,10}$/.test(text) ? Number(text) : retentionText(parseRetention(text))
 }
 
 /** As in Kubo, 0 selects the default. */
@@ -109,6 +114,8 @@ export const parseAddOptions = (query: Query, clock: Clock, peers?: KnownPeers):
     verify: is('verify') || undefined,
     keep: keepOf(query),
     isIncomplete: is('incomplete') || undefined,
+    acceptsLoss: is('accept') || undefined,
+    takesOver: is('take-over') || undefined,
     ifCurrent: current === undefined ? undefined : parseCidText(current),
   })
   return { options, lateError: lateErrorOf(version, options) }

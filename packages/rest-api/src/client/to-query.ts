@@ -73,6 +73,8 @@ const addEntries = (options: Partial<AddOptions>): readonly Entry[] => [
   ['verify', options.verify],
   ['keep', options.keep],
   ['incomplete', options.isIncomplete || undefined],
+  ['accept', options.acceptsLoss || undefined],
+  ['take-over', options.takesOver || undefined],
   ['if-current', options.ifCurrent],
 ]
 

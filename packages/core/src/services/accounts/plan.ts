@@ -1,15 +1,7 @@
 /** Turns what an account wants into a command. */
 
 import { hash } from 'node:crypto'
-import {
-  type CommandOf,
-  higher,
-  KEEP_MAX,
-  needsWrapper,
-  type RequestRecord,
-  TIME_MAX,
-  targetOf,
-} from '@cluster/accounts'
+import { type CommandOf, higher, needsWrapper, type RequestRecord, TIME_MAX, targetOf } from '@cluster/accounts'
 import {
   type AbortOptions,
   ClusterError,
@@ -50,11 +42,6 @@ export const versionId = (account: string, { name = '', cid, mode = 'recursive' 
   idOf('version', account, name, cid, mode)
 export const freshId = ({ self, clock, history, random }: AccountDeps): string =>
   idOf(self, clock.now(), history.nextSerial(), random.next())
-
-export function checkKeep(keep: number): number {
-  if (Number.isInteger(keep) && keep >= 1 && keep <= KEEP_MAX) return keep
-  throw badRequest(`keep is ${keep}, but must be from 1 to ${KEEP_MAX}`)
-}
 
 /** Validates the options, and fills in the replication factors. Throws BAD_REQUEST, PIN_INVALID, QUOTA_EXCEEDED. */
 export function checkedPin(deps: AccountDeps, account: string, { cid, ...options }: WantedPin): Pin {

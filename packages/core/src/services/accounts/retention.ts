@@ -1,33 +1,103 @@
-import { isHolding, type StoredRequest } from '@cluster/accounts'
-import { isIncompleteVersion } from '@cluster/interface'
+/**
+ * The state machine only counts a name's versions. One that has a calendar, or an incomplete version, is therefore stored
+ * with the highest `keep`, and the peers remove what its policy does not keep (docs/reference/retention.md).
+ */
 
-/** How a new version displaces the others. */
-export interface Retention {
-  readonly keep: number
-  /** The version that is released once the new one is pinned, in place of the oldest. */
-  readonly replaces?: string | undefined
-  /** Still older incomplete versions, which are left over from a higher `keep`. */
-  readonly surplus: readonly StoredRequest[]
+import { ifSameVersions, isHolding, type RequestRecord, type StoredRequest, versionsOf } from '@cluster/accounts'
+import {
+  type AbortOptions,
+  BACKUP_RETENTION,
+  dateOf,
+  isCalendar,
+  isIncompleteVersion,
+  keptTerms,
+  PinKey,
+  parseRetention,
+  pinMarks,
+  type Retention,
+  retentionOf,
+  retentionText,
+  VERSIONS_MAX,
+} from '@cluster/interface'
+import { formatOperation, newOperation } from '../../storage/history/operation.ts'
+import type { AccountDeps } from './deps.ts'
+
+type Name = Pick<RequestRecord, 'account' | 'name'>
+type Marked = Pick<RequestRecord, 'metadata'>
+
+/** An order that is ahead of the clock by more than this cannot serve as the date. */
+const AHEAD_MAX_MS = 1_000
+
+export const isBackup = (versions: readonly Marked[]): boolean =>
+  versions.some((version) => pinMarks(version).savedFrom !== undefined)
+
+/** The policy of a name with its next version. Throws BAD_REQUEST. */
+export function nextRetention(
+  { store: { tables } }: AccountDeps,
+  next: Name & Marked,
+  asked?: number | string,
+): Retention {
+  if (asked !== undefined) return parseRetention(asked)
+  const versions = versionsOf(tables, next.account, next.name)
+  if (versions.length === 0) return isBackup([next]) ? BACKUP_RETENTION : { last: 1 }
+  const policy = retentionOf(versions)
+  const { keep } = tables.named(next.account, next.name)
+  // The version that raised `keep` may have been removed since, for example by a restore.
+  return isCalendar(policy) || keep === VERSIONS_MAX ? policy : { last: Math.max(keep, policy.last) }
 }
 
-const isPinned = ({ status }: StoredRequest): boolean => status === 'pinned'
+/** The `keep` to store for a policy and all versions that it applies to. */
+export const storedKeep = (policy: Retention, hasIncomplete: boolean): number =>
+  isCalendar(policy) || hasIncomplete ? VERSIONS_MAX : policy.last
+
+/** Gives the next version its `keep` and the marks that only the peer may write. */
+export function withRetention(deps: AccountDeps, next: RequestRecord, policy: Retention): RequestRecord {
+  const { tables } = deps.store
+  const versions = versionsOf(tables, next.account, next.name)
+  const all = [next, ...versions.filter(({ id }) => id !== next.id)]
+  const keep = storedKeep(policy, all.some(isIncompleteVersion))
+  const { [PinKey.retention]: _, [PinKey.dates]: __, ...given }: Record<string, string> = next.metadata
+  const isMarked = keep === VERSIONS_MAX || isBackup(all)
+  const isAhead = tables.usage(next.account).latest > next.createdAt + AHEAD_MAX_MS
+  const metadata = {
+    ...given,
+    ...(isMarked && { [PinKey.retention]: retentionText(policy) }),
+    ...((isMarked || isAhead) && { [PinKey.dates]: datesOf(next, versions) }),
+  }
+  return { ...next, keep, metadata }
+}
+
+/** Content that returns is still the version of the periods that it was kept for. */
+function datesOf(next: RequestRecord, versions: readonly StoredRequest[]): string {
+  const same = versions.find((version) => version.id === next.id && isHolding(version))
+  if (same === undefined) return `${next.createdAt}`
+  const isUnchanged = same === versions[0]
+  const former = keptTerms(versions).filter(
+    ({ version, order }) => version === same && !(isUnchanged && order === same.createdAt),
+  )
+  return [isUnchanged ? dateOf(same) : next.createdAt, ...former.map(({ order, date }) => `${order}:${date}`)].join(' ')
+}
 
 /**
- * The state machine keeps the newest `keep` versions, complete or not. So an incomplete version replaces an earlier
- * one, or else raises `keep`, to leave the last complete version among them. `others` are newest first.
+ * Removes the versions that the policy does not keep, oldest first. The leader calls this when a version is pinned, and
+ * any peer when it has added one, so that a leader that has failed or runs 1.3.0 only delays it.
  */
-export function retentionOfIncomplete(others: readonly StoredRequest[], keep: number): Retention {
-  const held = others.filter(isHolding)
-  const complete = held.filter((version) => !isIncompleteVersion(version))
-  const last = complete.find(isPinned) ?? complete[0]
-  if (last === undefined) return { keep, surplus: [] }
-  const newer = held.slice(0, held.indexOf(last))
-  // The new version and the complete one take two of the places.
-  const excess = newer.filter(isIncompleteVersion).slice(Math.max(0, keep - 2))
-  const replaced = excess.find(isPinned) ?? excess[0]
-  return {
-    keep: Math.max(keep, newer.length + (replaced === undefined ? 2 : 1)),
-    replaces: replaced?.id,
-    surplus: excess.filter((version) => version !== replaced),
+export async function releaseOutdated(
+  deps: AccountDeps,
+  { account, name }: Name,
+  options: AbortOptions,
+): Promise<void> {
+  const { store, policy } = deps
+  for (let attempt = 0; attempt < VERSIONS_MAX; attempt++) {
+    const named = store.tables.named(account, name)
+    if (named.isFrozen || named.keep < VERSIONS_MAX) return
+    const versions = versionsOf(store.tables, account, name)
+    const kept = new Set(keptTerms(versions).map(({ version }) => version))
+    const { id } = versions.findLast((version) => !kept.has(version)) ?? {}
+    if (id === undefined) return
+    const operation = formatOperation(newOperation(deps, 'replace'))
+    const seen = { account, name, versions: named.versions }
+    await store.commitAll([ifSameVersions(seen, { type: 'remove', account, id, operation })], options)
+    await policy.catchUp(options)
   }
 }

@@ -39,6 +39,10 @@ export const addedOutput = s.named('AddedOutput', () =>
       'with `kept`, if the name of the upload has not taken effect: the name of the pin, or empty for a token that cannot read',
     ),
     version: s.optional(s.string, 'with `keep`, on the last line: the ID of the pin request of the version'),
+    loss: s.optional(
+      s.string,
+      'with `version`, if a backup has lost so much that the version counts as incomplete: what it has lost',
+    ),
     singleCopy: s.optional(
       s.string,
       'on the last line, if factor -1 has yielded a single copy in a cluster of several peers: why, and the fix. `POST /add` sends it only with `Accept: application/x-ndjson`',

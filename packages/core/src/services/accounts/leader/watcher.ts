@@ -12,6 +12,7 @@ import { PROGRESS_MAX } from '../../../common/rpc/progress.ts'
 import { formatOperation, newOperation } from '../../../storage/history/operation.ts'
 import type { AccountDeps } from '../deps.ts'
 import type { ProgressReporter } from '../progress.ts'
+import { releaseOutdated } from '../retention.ts'
 import { observe, type Pending, type Reads } from './observe.ts'
 
 /** Requests per account and round, if many accounts are waiting. */
@@ -150,7 +151,10 @@ export class RequestWatcher implements Startable {
       const operation = formatOperation(newOperation(deps, 'replace'))
       return { type: 'remove', account, id, ifRetired: true, operation }
     })
-    await deps.store.commitAll([...removals, ...(await observe(deps, this.#reporter, others, options))], options)
+    const reports = await observe(deps, this.#reporter, others, options)
+    const outcomes = await deps.store.commitAll([...removals, ...reports], options)
+    for (const { request } of outcomes.slice(removals.length))
+      if (request?.keep !== undefined && request.status === 'pinned') await releaseOutdated(deps, request, options)
   }
 
   /** Up to half are the requests that are being read, so that their results are collected however long a sweep takes. */

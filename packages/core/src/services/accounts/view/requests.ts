@@ -23,7 +23,6 @@ import {
   type MultiaddrText,
   type PeerId,
   type Pin,
-  PinKey,
   type PinMode,
   type PinRequest,
   PinType,
@@ -32,7 +31,9 @@ import {
   type RequestApi,
   type RequestPage,
   type RequestQuery,
+  type Retention,
   type Scope,
+  VERSIONS_MAX,
   type WantedPin,
   withOwnCid,
 } from '@cluster/interface'
@@ -43,6 +44,7 @@ import { asOperation } from '../../../storage/history/operation.ts'
 import { catchUpIfNew, markedMetadata, type Provenance } from '../../../storage/search/mark.ts'
 import { assertPublishable, checkNewLink } from '../../publishing/check.ts'
 import { accountOf } from '../admin.ts'
+import { marksOfRollback } from '../backup-marks.ts'
 import type { AccountDeps } from '../deps.ts'
 import {
   adminVersions,
@@ -54,27 +56,15 @@ import {
   withoutFollowing,
 } from '../following.ts'
 import { makeNewest } from '../newest.ts'
-import {
-  checkedPin,
-  checkKeep,
-  freshId,
-  type Put,
-  place,
-  plainId,
-  recordOfPin,
-  versionId,
-  withShardFactors,
-} from '../plan.ts'
+import { checkedPin, freshId, type Put, place, plainId, recordOfPin, versionId, withShardFactors } from '../plan.ts'
+import { nextRetention, releaseOutdated, withRetention } from '../retention.ts'
 import { pinOfRequest, publicPage, publicRequest } from '../shapes.ts'
 import { assertMayName } from './foreign-uploads.ts'
-
-/** These describe the content of a version, so a rollback to it keeps them. */
-const BACKUP_KEYS: readonly string[] = [PinKey.incomplete, PinKey.savedFrom]
 
 const ID = /^[0-9a-f]{32}$/
 const PAGE = 1_000
 
-type VersionOptions = { readonly keep?: number | undefined } & ChangeOptions
+type VersionOptions = { readonly keep?: number | string | undefined } & ChangeOptions
 
 type PlanOptions = { isDryRun?: boolean | undefined; allocations?: readonly PeerId[] } & ChangeOptions & Provenance
 
@@ -145,13 +135,11 @@ export class AccountRequests implements RequestApi {
 
   async set(wanted: WantedPin, options: VersionOptions = {}): Promise<PinRequest> {
     await this.begin(['pin', 'unpin'], options)
-    const put = await this.planVersion(withoutFollowing(wanted), options)
-    const before = Object.entries(this.#listed(put.request.id)?.metadata ?? {})
-    const metadata = {
-      ...put.request.metadata,
-      ...Object.fromEntries(before.filter(([key]) => BACKUP_KEYS.includes(key))),
-    }
-    return this.#write({ ...put, request: { ...put.request, metadata } }, options)
+    await this.deps.policy.catchUp(options)
+    const versions = versionsOf(this.deps.store.tables, this.name, wanted.name ?? '')
+    const marks = marksOfRollback(versions, this.#listed(versionId(this.name, wanted)))
+    const version = withoutFollowing({ ...wanted, metadata: { ...wanted.metadata, ...marks } })
+    return this.#write(await this.planVersion(version, options), options)
   }
 
   async follow(path: string, wanted: Omit<WantedPin, 'cid'>, options: VersionOptions = {}): Promise<PinRequest> {
@@ -174,7 +162,7 @@ export class AccountRequests implements RequestApi {
     // An outdated `keep` could release versions.
     await this.deps.policy.catchUp(options)
     const [current] = versionsOf(tables, this.name, name)
-    const keep = this.keepOf(name, options.keep)
+    const policy = nextRetention(this.deps, { account: this.name, name, metadata: wanted.metadata ?? {} }, options.keep)
     // Sharded content has the factors of its shards.
     const isSharded = (await this.deps.state.get(wanted.cid))?.type === PinType.meta
     const factors = isSharded ? {} : inheritedFactors(wanted, current, this.deps.store.account(this.name).quota)
@@ -182,7 +170,9 @@ export class AccountRequests implements RequestApi {
     if (await this.#becomesPublic(put.request, options))
       await assertPublishable(this.deps, put.request, { ...options, account: this.name })
     const upload = this.inMode(wanted.cid, 'recursive')?.id
-    return { ...put, upload, request: { ...put.request, keep } }
+    const request = withRetention(this.deps, put.request, policy)
+    await this.#assertRoom(request, policy, options)
+    return { ...put, upload, request }
   }
 
   /** Whether a site will serve a version that it does not serve yet. `publish` adds the site after its first version. */
@@ -191,12 +181,17 @@ export class AccountRequests implements RequestApi {
     return site === undefined ? pinMarks(version).isFromPublish : site.cid !== version.cid
   }
 
-  /** The `keep` of the next version of a name. Throws BAD_REQUEST. */
-  keepOf(name: string, asked: number | undefined): number {
+  /** With one more version, the state machine would release the oldest, which the policy may want to keep. */
+  async #assertRoom(version: RequestRecord, policy: Retention, options: AbortOptions): Promise<void> {
     const { tables } = this.deps.store
-    const { keep, versions } = tables.named(this.name, name)
-    // The version that lowered `keep` may have been removed since, for example by a restore.
-    return checkKeep(asked ?? Math.max(keep, tables.requestAt(this.name, versions[0] ?? 0)?.keep ?? 0))
+    const isFull = () => tables.named(this.name, version.name).versions.length >= VERSIONS_MAX
+    const onlyCounts = policy.last === version.keep
+    if (onlyCounts || !isFull() || this.#listed(version.id) !== undefined) return
+    await releaseOutdated(this.deps, version, options)
+    if (isFull())
+      throw new ClusterError('VERSION_REFUSED', {
+        why: `${JSON.stringify(version.name)} has ${VERSIONS_MAX} versions, which is the maximum. Fix: remove one with "pin rm NAME --cid CID"`,
+      })
   }
 
   async remove(id: string, options: ChangeOptions = {}): Promise<PinRequest> {
@@ -289,7 +284,13 @@ export class AccountRequests implements RequestApi {
     logPinned(this.deps, pin, options)
     // Setting a version again is a rollback, which the user has asked for.
     const keepsTime = request.keep === undefined && (before === undefined || options.keepsTimestamp)
-    return keepsTime ? request : makeNewest(this.deps, put, request, options)
+    const newest = keepsTime ? request : await makeNewest(this.deps, put, request, options)
+    // The version is stored whether or not this succeeds, and the next one tries again.
+    if (request.keep !== undefined)
+      await releaseOutdated(this.deps, request, options).catch((err: unknown) =>
+        this.deps.logger.warn('cannot release outdated versions', { name: request.name, err }),
+      )
+    return newest
   }
 
   /** Content in a grace period takes space that no quota accounts for, so only an administrator's removal starts one. */

@@ -122,7 +122,7 @@ export async function* upload(
           : { size, isSizeFinal: true as const }
       // From here on, the state machine counts these bytes.
       count(-Math.min(own, sized.size))
-      const pinned = await (version?.commit(pin, sized) ??
+      const pinned = await (version?.commit(pin, size, sized) ??
         requests.mergePlain(pin, { ...options, allocations: pin.allocations, isUpload: true }, sized))
       return { ...pinned, merged: pinned.merged && requests.shown(pinned.merged, pin) }
     },
@@ -152,7 +152,7 @@ export const adminUpload = (requests: AccountRequests): AdminUpload =>
       assertFits() {},
       onBlock() {},
       existing: (cid) => requests.metBy(cid, addOptions.name),
-      pin: (root) => version.commit(root),
+      pin: (root, { size }) => version.commit(root, size),
     }
     yield* run(version.addOptions, { ...options, owner })
   }

@@ -1,6 +1,8 @@
 /** An upload that becomes a version of a named pin (docs/reference/accounts.md#uploading-a-version). */
 
+import { isDeepStrictEqual } from 'node:util'
 import {
+  differingOptions,
   ifSameVersions,
   isHolding,
   outdatedByNext,
@@ -10,6 +12,7 @@ import {
 } from '@cluster/accounts'
 import {
   type AddOptions,
+  BACKUP_RETENTION,
   type ChangeOptions,
   type CidText,
   ClusterError,
@@ -21,18 +24,23 @@ import {
   type Pin,
   PinKey,
   type PinRequest,
+  parseRetention,
   pinMarks,
+  type Retention,
+  retentionOf,
+  retentionText,
 } from '@cluster/interface'
 import { membersBefore } from '../../../common/rpc/fallbacks.ts'
 import type { Pinned } from '../../content/index.ts'
 import { holdersOf } from '../../pins/index.ts'
+import { assertSameSource, marksOfUpload } from '../backup-marks.ts'
 import { withoutFollowing } from '../following.ts'
 import { checkedPin, versionId } from '../plan.ts'
-import { type Retention, retentionOfIncomplete } from '../retention.ts'
+import { isBackup, nextRetention, storedKeep } from '../retention.ts'
 import type { AccountRequests } from './requests.ts'
 
 /** A commit is planned again each time that the versions of the name change under it. */
-const ATTEMPTS_MAX = 10
+const ATTEMPTS_MAX = 100
 
 type Sized = Pick<RequestRecord, 'size' | 'isSizeFinal'>
 
@@ -43,7 +51,8 @@ export interface VersionUpload {
   readonly preferred: readonly PeerId[]
   /** The versions whose room in the quota the upload may use. */
   readonly displaced: readonly StoredRequest[]
-  commit(root: Pin, sized?: Sized): Promise<Pinned>
+  /** `bytes` is the size that the root declares. */
+  commit(root: Pin, bytes: number | undefined, sized?: Sized): Promise<Pinned>
 }
 
 interface Wanted {
@@ -68,21 +77,26 @@ export async function beginVersion(
   const { deps, name: account } = requests
   const { store, placement } = deps
   const { name, ifCurrent } = given
-  const isMarked = pinMarks(given).savedFrom !== undefined
   if (given.keep === undefined) {
-    if (isMarked) await store.assertMaySave(account, options)
-    if (given.isIncomplete || ifCurrent !== undefined) throw badRequest('incomplete and if-current need keep')
+    if (isBackup([given])) await store.assertMaySave(account, options)
+    if (given.isIncomplete || given.acceptsLoss || given.takesOver || ifCurrent !== undefined)
+      throw badRequest('incomplete, accept, take-over and if-current need keep')
+    // A name stands for its newest pin, so this one would be restored in place of the backup.
+    if (name !== '' && !given.noPin && isBackup(versionsOf(store.tables, account, name)))
+      throw new ClusterError('VERSION_REFUSED', {
+        why: `${JSON.stringify(name)} is the name of a backup. Fix: choose another name`,
+      })
     return undefined
   }
   if (name === '') throw badRequest('keep needs a name')
   if (given.noPin || given.shard) throw badRequest('keep cannot be combined with no-pin or shard')
-  await requests.begin(['add', 'pin', 'unpin'], options)
+  await requests.begin(['add', 'pin'], options)
   await store.assertSupported(options)
   const [outdated] = ifCurrent === undefined ? [] : await membersBefore(deps, '1.2.0', options)
   if (outdated !== undefined) throw cannotCompare(outdated)
-  const { versions, edited, retention } = await review({ requests, given, options })
-  if (isMarked || versions.some((version) => pinMarks(version).savedFrom !== undefined))
-    await store.assertMaySave(account, options)
+  const first = await review({ requests, given, options })
+  const { versions, edited } = first
+  if (isBackup([given, ...versions])) await store.assertMaySave(account, options)
   const previous = edited ?? versions[0]
   const factors = inheritedFactors(given, previous, store.account(account).quota)
   const addOptions = { ...given, ...factors }
@@ -93,13 +107,12 @@ export async function beginVersion(
   return {
     addOptions,
     preferred: placement.versions.holdersOf(others),
-    // The state machine gives no credit for a version that is replaced.
-    displaced: retention.replaces === undefined ? outdatedByNext(versions, retention.keep) : [],
-    async commit(root, sized = {}) {
+    displaced: outdatedByNext(versions, keepFor(first, given.isIncomplete)),
+    async commit(root, bytes, sized = {}) {
       for (let attempt = 1; ; attempt++) {
         const plan = await review(wanted, root.cid)
         try {
-          return await commit(wanted, plan, root, sized)
+          return await commit(wanted, plan, { root, bytes, sized })
         } catch (err) {
           if (!isClusterError(err, 'NAME_CHANGED') || attempt === ATTEMPTS_MAX) throw err
         }
@@ -110,10 +123,11 @@ export async function beginVersion(
 
 interface Plan {
   readonly versions: readonly StoredRequest[]
+  /** The version that has the same content. */
+  readonly same: StoredRequest | undefined
   /** The pin that `ifCurrent` names. */
   readonly edited: Pin | PinRequest | undefined
-  readonly isIncomplete: boolean
-  readonly retention: Retention
+  readonly policy: Retention
 }
 
 /** Judges the upload by the latest state: before it starts, and again with its `root`. */
@@ -127,11 +141,7 @@ async function review({ requests, given, options }: Wanted, root?: CidText): Pro
     throw new ClusterError('VERSION_REFUSED', {
       why: `${JSON.stringify(name)} is a website, which would serve this content. Fix: choose another name, or use "publish"`,
     })
-  const savedFrom = versions.map((version) => pinMarks(version).savedFrom).find(Boolean)
-  if (savedFrom !== undefined && pinMarks(given).savedFrom === undefined && ifCurrent === undefined)
-    throw new ClusterError('VERSION_REFUSED', {
-      why: `${JSON.stringify(name)} is the backup of ${savedFrom}, whose versions this upload would release. Fix: choose another name, or use "save"`,
-    })
+  assertSameSource(versions, given)
   const [current, tied] = ifCurrent === undefined ? [] : currentPins(await holdersOf(deps, account, name, options))
   // The name stands for the root if a commit was repeated because its reply was lost.
   if (
@@ -142,37 +152,70 @@ async function review({ requests, given, options }: Wanted, root?: CidText): Pro
   const edited = current?.request ?? current?.pin
   const id = root && versionId(account, { name, cid: root })
   const same = versions.find((version) => version.id === id)
-  // If only new files are missing, the upload repeats a complete version, which must stay one.
-  const repeatsComplete = same !== undefined && isHolding(same) && !isIncompleteVersion(same)
-  const isIncomplete = !repeatsComplete && (given.isIncomplete || isIncompleteVersion(edited ?? given))
-  const keep = requests.keepOf(name, given.keep === 'inherit' ? undefined : given.keep)
-  const others = versions.filter((version) => version !== same)
-  const retention = isIncomplete ? retentionOfIncomplete(others, keep) : { keep, surplus: [] }
-  return { versions, edited, isIncomplete, retention }
+  const asked = askedOf(given)
+  const policy = nextRetention(deps, { ...given, account }, asked)
+  const keepsPolicy = () => isDeepStrictEqual(policy, nextRetention(deps, { ...given, account }))
+  const onlyAdds = versions.length === 0 || (isBackup(versions) && keepsPolicy() && !given.acceptsLoss)
+  if (!onlyAdds || !isBackup([given]) || ifCurrent !== undefined) requests.need('unpin')
+  return { versions, same, edited, policy }
 }
 
-async function commit({ requests, given, options }: Wanted, plan: Plan, root: Pin, sized: Sized): Promise<Pinned> {
+/** ctl 1.3.0 sends its default for a new backup as a number, so later ones confirm that number in the metadata. */
+function askedOf(given: AddOptions): string | undefined {
+  const { keep, metadata } = given
+  if (keep === undefined || keep === 'inherit') return undefined
+  return retentionText(keep === BACKUP_RETENTION.last ? retentionOf([{ keep, metadata }]) : parseRetention(keep))
+}
+
+interface Uploaded {
+  readonly root: Pin
+  readonly bytes: number | undefined
+  readonly sized: Sized
+}
+
+async function commit({ requests, given, options }: Wanted, plan: Plan, uploaded: Uploaded): Promise<Pinned> {
+  const { versions, same, edited } = plan
+  const { root, bytes, sized } = uploaded
   const { cid, allocations } = root
-  const { keep, replaces, surplus } = plan.retention
-  const { [PinKey.incomplete]: _, ...metadata }: Record<string, string> = given.metadata
-  if (plan.isIncomplete) metadata[PinKey.incomplete] = 'true'
+  const nowMs = Math.round(requests.deps.clock.now())
+  const { loss, metadata: marked } = marksOfUpload({ versions, given, same, bytes, nowMs })
+  const { [PinKey.incomplete]: _, ...metadata }: Record<string, string> = marked
+  // If only new files are missing, the upload repeats a complete version, which must stay one.
+  const repeatsComplete = same !== undefined && isHolding(same) && !isIncompleteVersion(same)
+  const lacksFiles = given.isIncomplete || loss !== undefined || isIncompleteVersion(edited ?? given)
+  if (lacksFiles && !repeatsComplete) metadata[PinKey.incomplete] = 'true'
   // The upload has asked for its hidden entries, which is all that ctl 1.3.0 says of `publish --hidden`.
   if (given.hidden && pinMarks(given).isFromPublish) metadata[PinKey.publishHidden] = 'true'
   const version = withoutFollowing({ ...given, cid, metadata, userAllocations: [] })
+  const keep = retentionText(plan.policy)
   const planPut = async () => {
     const put = await requests.planVersion(version, { ...options, keep, allocations, isUpload: true })
-    return { ...put, replaces, request: { ...put.request, ...sized } }
+    const operation = same && onlyRenews(same, put.request) ? undefined : put.operation
+    return { ...put, operation, request: { ...put.request, ...sized } }
   }
   const id = versionId(requests.name, version)
-  const seen = { account: requests.name, name: given.name, versions: plan.versions.map(({ createdAt }) => createdAt) }
+  const seen = { account: requests.name, name: given.name, versions: versions.map(({ createdAt }) => createdAt) }
   const isRequired = given.ifCurrent !== undefined
+  const dependsOnVersions = isRequired || isBackup([given]) || keepFor(plan, lacksFiles) !== plan.policy.last
   const { merged } = await requests
     .merge({ id, name: given.name }, planPut, options, (command) =>
-      isRequired || plan.isIncomplete ? ifSameVersions(seen, command, { isRequired }) : command,
+      dependsOnVersions ? ifSameVersions(seen, command, { isRequired }) : command,
     )
     .catch((err: unknown) => {
       throw isRequired && isClusterError(err, 'BAD_REQUEST') ? cannotCompare('the leader') : err
     })
-  if (surplus.length > 0) await requests.removeAll(surplus, options)
-  return { version: id, merged }
+  return { version: id, merged, ...(loss !== undefined && { loss }) }
+}
+
+const keepFor = ({ policy, versions }: Plan, isIncomplete = false): number =>
+  storedKeep(policy, isIncomplete || versions.some(isIncompleteVersion))
+
+/** A night without changes only records its time, which is nothing to undo. */
+function onlyRenews(before: StoredRequest, after: RequestRecord): boolean {
+  const timeless = (request: RequestRecord) => ({
+    ...request,
+    createdAt: 0,
+    metadata: { ...request.metadata, [PinKey.savedAt]: '' },
+  })
+  return differingOptions(timeless(before), timeless(after)).length === 0
 }

@@ -43,8 +43,8 @@ export async function commitRoot(job: Job, given: Pin, { cid, ...sized }: Root):
   // ctl 1.1.0 and 1.2.0 upload to a temporary pin, and remove it unless they are told that it is another one.
   const other = pinMarks(given).uploadFor === undefined ? undefined : await existingPin(job, cid)
   const wanted = other === undefined ? given : { ...given, name: '', metadata: {}, expireAt: other.expireAt }
-  const { version, merged } = (await owner?.pin(wanted, sized)) ?? {}
-  if (version !== undefined) await outputs.amendLast(cid, { version })
+  const { version, merged, loss } = (await owner?.pin(wanted, sized)) ?? {}
+  if (version !== undefined) await outputs.amendLast(cid, { version, ...(loss && { loss }) })
   const pin =
     owner === undefined
       ? await deps.pins.pin(wanted, { signal, isUpload: true, merges: true, ...(by && { by }) })

@@ -19,6 +19,8 @@ const CHOICES: Readonly<Record<string, readonly unknown[]>> = {
   layout: ['balanced', 'trickle'],
   cidVersion: [0, 1],
   isIncomplete: [true, false],
+  acceptsLoss: [true, false],
+  takesOver: [true, false],
   verify: [true, false],
   preserveMode: [true, false],
   preserveMtime: [true, false],

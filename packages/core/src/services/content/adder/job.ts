@@ -38,6 +38,8 @@ export interface UploadOwner {
 export interface Pinned {
   /** The ID of a version. */
   readonly version?: string
+  /** What a version of a backup has lost, if that is suspicious. */
+  readonly loss?: string
   /** The request that is in effect, if the upload has met one. */
   readonly merged: Pin | undefined
 }

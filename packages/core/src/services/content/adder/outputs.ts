@@ -69,7 +69,7 @@ export class Outputs implements AsyncIterable<AddedOutput> {
    */
   async amendLast(
     cid: CidText | undefined,
-    facts: Pick<AddedOutput, 'kept' | 'keptName' | 'singleCopy' | 'version'>,
+    facts: Pick<AddedOutput, 'kept' | 'keptName' | 'singleCopy' | 'version' | 'loss'>,
   ): Promise<void> {
     const last = this.#held.at(-1)
     const isOther = facts.version !== undefined && last?.cid !== cid
