@@ -147,14 +147,14 @@ export function pinToDownload(named: Named): NamedPin {
 /** Any pin of a name, with its status. Only a request has an ID and an account. */
 export type PinWithStatus = Omit<PinRequest, 'id' | 'account'> & Partial<Pick<PinRequest, 'id' | 'account'>>
 
-export async function withStatus({ client }: Connection, { request, pin, addedAt }: NamedPin): Promise<PinWithStatus> {
+export async function withStatus({ client }: Connection, { request, pin, date }: NamedPin): Promise<PinWithStatus> {
   if (request !== undefined) return request
   const { cid, name, metadata, origins, mode, replicationFactorMin, replicationFactorMax, expireAt } = pin
   const info = await client.status(cid)
   const { status } = info.replication ?? replicationOf(replicationFactorMin, replicasIn(info))
   const options = { name, metadata, origins, mode, replicationFactorMin, replicationFactorMax }
   const expiresAt = isUnsetTime(expireAt) ? undefined : millisOf(expireAt)
-  return { cid, ...options, createdAt: addedAt, expiresAt, status, size: pin.size }
+  return { cid, ...options, createdAt: date, expiresAt, status, size: pin.size }
 }
 
 /** The change that removes this pin, and no other of its CID. */

@@ -5,7 +5,8 @@ import { RestError, type WhoAmI } from '@cluster/rest-api/client'
 import { ClientError } from './client-error.ts'
 import type { Session } from './commands/base-command.ts'
 
-export const VERSION_SCOPES: readonly Scope[] = ['read', 'add', 'pin', 'unpin']
+export const BACKUP_SCOPES: readonly Scope[] = ['read', 'add', 'pin']
+export const VERSION_SCOPES: readonly Scope[] = [...BACKUP_SCOPES, 'unpin']
 
 export const missingScopes = (who: WhoAmI | undefined, scopes: readonly Scope[]): readonly Scope[] =>
   who === undefined || who.isAdministrator ? [] : scopes.filter((each) => !who.scopes.includes(each))

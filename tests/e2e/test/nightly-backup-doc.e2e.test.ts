@@ -136,7 +136,7 @@ it(
     }
     await run('rmdir Documents/lost+found', 'chmod 644 Documents/.hidden')
     expect(await peer.ctlOk('cat', 'Documents/diary')).toContain('Saturday')
-    expect(await versions()).toEqual([expect.any(String), complete])
+    expect(await versions()).toEqual([expect.any(String), expect.any(String), complete, expect.any(String)])
     const { code, stderr } = await peer.ctl('get', 'Documents', '--missing', '-o', join(home, 'Documents'))
     expect([code, stderr]).toEqual([6, expect.stringContaining(`the last complete one is ${complete}`)])
   },

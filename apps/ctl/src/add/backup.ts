@@ -7,6 +7,8 @@ import {
   type AddSource,
   type CidText,
   errorText,
+  PinKey,
+  pinMarks,
   replicasIn,
 } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
@@ -28,6 +30,8 @@ const DAG_OPTIONS = [
   'preserveMode',
   'preserveMtime',
 ] as const
+
+const MOUNTS_LENGTH_MAX = 2_000
 
 export interface Backup {
   readonly client: Pick<RestClient, 'status' | 'verify'>
@@ -55,9 +59,10 @@ export async function backUp(backup: Backup): Promise<AddedOutput | undefined> {
     cache.clear()
     return isRepeatable
   }
+  const census = isRepeatable && pinMarks({ metadata: options.metadata ?? {} }).savedFrom ? censusOf(backup) : {}
   const last = await withResends(
     { onWarning, prepareResend, mustRestart: () => isRepeatable && live.mustRestart },
-    () => backup.upload(live.read(cache), { ...options, isIncomplete: live.unreadable.size > 0 }),
+    () => backup.upload(live.read(cache), { ...options, ...census, isIncomplete: live.unreadable.size > 0 }),
   )
   // Without the cache, the upload has asked about every block, which makes the peers check it.
   const checkedAt = isDue || cache.isEmpty ? startedAt : cache.checkedAt
@@ -67,6 +72,24 @@ export async function backUp(backup: Backup): Promise<AddedOutput | undefined> {
       onWarning(escapeForTerminal(`warning: the next backup must read the files again: ${errorText(err)}. ${fix}`))
     })
   return last
+}
+
+/** What the peer compares with the last good version, and cannot see in the root. */
+function censusOf({ live, options }: Backup): Pick<AddOptions, 'metadata'> {
+  const mounts = [...live.mounts].map((path) => encodeURI(path.toWellFormed())).sort((a, b) => a.length - b.length)
+  // The mount points go into the URL of the upload. The shortest are the disks, rather than those of containers.
+  let length = 0
+  const listed = mounts.filter((path) => {
+    length += path.length + 1
+    return length <= MOUNTS_LENGTH_MAX
+  })
+  return {
+    metadata: {
+      ...options.metadata,
+      [PinKey.savedFiles]: `${live.files}`,
+      ...(listed.length > 0 && { [PinKey.savedMounts]: listed.join(' ') }),
+    },
+  }
 }
 
 /**

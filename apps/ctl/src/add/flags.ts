@@ -1,7 +1,7 @@
 /** The flags of `add` and `save`, and the options of the upload that they select. */
 
 import { Flags } from '@cluster/cli'
-import type { AddOptions } from '@cluster/interface'
+import { type AddOptions, isCalendar, parseRetention, retentionText } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import type { Interfaces } from '@oclif/core'
 import { expireArgument, metadataArgument } from '../arguments.ts'
@@ -27,6 +27,14 @@ function profileOf(name: string) {
   throw new ClientError('parsing profile', `${JSON.stringify(name)} is neither ${Object.keys(PROFILES).join(' nor ')}`)
 }
 
+/** A count stays a number, which all releases understand. */
+const keepFlag = Flags.custom<number | string>({
+  parse: async (text) => {
+    const policy = parseRetention(text)
+    return isCalendar(policy) ? retentionText(policy) : policy.last
+  },
+})
+
 export const addFlags = {
   recursive: Flags.boolean({ char: 'r', description: 'Add directory paths recursively' }),
   quiet: Flags.boolean({ char: 'q', description: 'Write only hashes to output (one per line)' }),
@@ -42,7 +50,11 @@ export const addFlags = {
     default: '',
     description: "Sets a name for this pin. On a terminal, the default is the file's name",
   }),
-  keep: Flags.integer({ min: 1, max: 100, description: 'Make a version of --name, and keep this many. Needs raft' }),
+  keep: keepFlag({
+    helpValue: 'POLICY',
+    description:
+      'Make a version of --name, and keep this many, or one for so many hours, days, weeks, months and years, as in 3,24h,7d,5w,12m,2y. Needs raft',
+  }),
   reread: Flags.boolean({
     description: 'With --keep: also read the files whose size, times and inode have not changed',
   }),

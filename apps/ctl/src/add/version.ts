@@ -6,7 +6,7 @@ import { ClientError } from '../client-error.ts'
 import type { Session } from '../commands/base-command.ts'
 import { newestVersion, noteFollowing } from '../following.ts'
 import { escapeError } from '../format/escape.ts'
-import { requireRaft, requireScopes, VERSION_SCOPES } from '../requirements.ts'
+import { BACKUP_SCOPES, requireRaft, requireScopes, VERSION_SCOPES } from '../requirements.ts'
 import { versionIdOf } from '../wait.ts'
 import { waitForName } from '../wait-for-name.ts'
 
@@ -23,7 +23,8 @@ export async function planVersion(
 ): Promise<VersionPlan> {
   if (name === '') throw new ClientError('', `${what} needs --name`)
   if (noPin) throw new ClientError('', `${what} and --no-pin cannot be combined`)
-  await requireScopes(session, what, VERSION_SCOPES)
+  // The peer decides whether a night of a backup needs more.
+  await requireScopes(session, what, what === 'save' ? BACKUP_SCOPES : VERSION_SCOPES)
   await requireRaft(session, what, 'use "add" without --keep, and remove older pins with "pin rm"')
   const previous = await newestVersion(session, name)
   return {

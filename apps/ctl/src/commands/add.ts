@@ -17,7 +17,7 @@ import { requireReadScope, waitWithProgress } from './pin/status-after.ts'
 import { failIfIncomplete, UploadCommand } from './upload-command.ts'
 
 type Flags = AddFlags & GlobalFlags
-export type Naming = Partial<Pick<AddOptions, 'name' | 'metadata' | 'keep'>>
+export type Naming = Partial<Pick<AddOptions, 'name' | 'metadata' | 'keep' | 'acceptsLoss' | 'takesOver'>>
 type Options = ReturnType<typeof addOptions>
 
 export class Add extends UploadCommand {
@@ -89,7 +89,8 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
     const unreadable = input.live?.unreadable.size
     const lostName =
       this.isGiven('name') && root?.keptName !== undefined ? lostNameText(options.name, root.keptName) : undefined
-    failIfIncomplete(root?.singleCopy, unreadable ? incompleteText(unreadable) : undefined, lostName)
+    const loss = root?.loss && lossText(root.loss)
+    failIfIncomplete(root?.singleCopy, unreadable ? incompleteText(unreadable) : undefined, loss, lostName)
   }
 
   /** The options that name the pin. */
@@ -187,6 +188,9 @@ const lostNameText = (asked: string, kept: string): string =>
 
 const incompleteText = (count: number): string =>
   `this version is incomplete: ${count} ${count === 1 ? 'entry' : 'entries'} could not be read. Fix: change the permissions, or use --ignore PATH`
+
+const lossText = (loss: string): string =>
+  `this version is incomplete: ${loss}. The good versions stay. Fix: check the disks and the command or, if the change is intended, run it once with --accept`
 
 async function printHashes(input: Input, options: Options, flags: Flags): Promise<void> {
   const out = outputOf(flags.encoding)

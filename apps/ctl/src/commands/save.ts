@@ -1,9 +1,9 @@
-import { hostname } from 'node:os'
-import { resolve } from 'node:path'
 import { Flags } from '@cluster/cli'
-import { type AddOptions, PinKey, pinMarks } from '@cluster/interface'
+import { type AddOptions, BACKUP_RETENTION, PinKey, pinMarks, retentionText } from '@cluster/interface'
 import { type AddFlags, addFlags, BACKUP_CHUNKER } from '../add/flags.ts'
+import { machineMark, sourceOf } from '../add/source.ts'
 import { ClientError } from '../client-error.ts'
+import { durationArgument } from '../duration.ts'
 import { escapeForTerminal } from '../format/escape.ts'
 import { shellWord } from '../format/shell.ts'
 import { isVersion, lookUp, quoted, requestsNamed } from '../pin-names.ts'
@@ -20,11 +20,13 @@ const DEFAULTS: Readonly<Record<string, unknown>> = {
   'raw-leaves': true,
   'cid-version': 1,
   chunker: BACKUP_CHUNKER,
-  keep: 7,
+  keep: retentionText(BACKUP_RETENTION),
   wait: true,
   'wait-timeout': 6 * 3_600_000,
   quieter: true,
 } satisfies Partial<AddFlags>
+
+const EVERY_MIN_MS = 1_000
 
 /** The help lists only these flags. */
 const LISTED: readonly string[] = ['keep', 'ignore', 'ignore-rules-path', 'reread', 'verify', 'replication']
@@ -48,7 +50,7 @@ async function refuseOtherCase(session: Session, name: string, source: string): 
 }
 
 export class Save extends Add {
-  static override summary = 'Back up a folder, and keep its last seven versions'
+  static override summary = 'Back up a folder, and keep a year of its versions'
   static override description = `
 Stores a folder or file as a new version of its name, waits until that is
 replicated, and prints its CID. Needs raft. It takes all flags of "add", and has
@@ -56,19 +58,30 @@ these defaults; turn one off as in --hidden=false:
 
   -r -Q --hidden --preserve-mode --preserve-mtime
   --raw-leaves --cid-version 1 --chunker buzhash
-  --keep 7 --wait --wait-timeout 6h
+  --keep 7,7d,5w,12m --wait --wait-timeout 6h
 
-A name that has versions keeps as many as before, unless you give --keep.
+That keeps the last 7 versions, and the newest of each of 7 days, 5 weeks and
+12 months. A name keeps its policy until you give another --keep. A token needs
+the scope "unpin" only to change it, and for --accept.
 A file is read only if its size, times or inode have changed since the last run.
 
 Sockets, pipes, devices and files that vanish are skipped, and a file that
-changes is stored as it was read. Each is named on standard error. If an entry
-cannot be read, the rest is stored, the last complete version is kept, and the
-exit code is 6. It is 6 too if only one of several peers could store the version.`
+changes is stored as it was read. Each is named on standard error.
+
+A version is incomplete if an entry cannot be read, or if it has lost a mounted
+disk, or most of its files or bytes. It is stored, but displaces no complete
+one, and the exit code is 6. It is 6 too if only one of several peers could
+store the version.`
 
   static override flags = {
     ...(Object.fromEntries(flags) as typeof addFlags),
     name: Flags.string({ char: 'n', default: '', description: "The name of the backup. Default: the folder's name" }),
+    every: Flags.string({
+      helpValue: 'TIME',
+      description: 'How often this backup runs, such as 1d. "health" then reports a missed run. 0 ends that',
+    }),
+    accept: Flags.boolean({ description: 'Count this version as complete, although it has lost much of the last one' }),
+    'take-over': Flags.boolean({ description: 'Continue the backup of another machine or folder under its name' }),
   }
 
   protected override readonly versionCause = 'save'
@@ -79,23 +92,47 @@ exit code is 6. It is 6 too if only one of several peers could store the version
     paths: readonly string[],
     options: Partial<AddOptions>,
   ): Promise<Naming> {
+    const { flags } = await this.parse(Save)
     const [path = ''] = paths
     const isNamed = this.isGiven('name')
     const name = isNamed || paths.length > 1 || !isLocal(path) ? options.name : nameOf(path)
     if (!name) return {}
-    const source = `${hostname()}:${isLocal(path) ? resolve(path) : '-'}`
     const named = await lookUp(session, name)
     const versions = named?.pins.filter(isVersion).flatMap(({ request }) => request ?? []) ?? []
     const earlier = versions.map((version) => pinMarks(version).savedFrom).find(Boolean)
-    // A run by hand must not shorten the retention of a scheduled backup.
-    const keep = this.isGiven('keep') || versions.length === 0 ? options.keep : 'inherit'
+    const source = sourceOf(path, isNamed && !flags['take-over'] ? earlier : undefined)
     if (!isNamed && named === undefined) await refuseOtherCase(session, name, source)
-    if (isNamed || named === undefined || earlier === source)
-      return { name, keep, metadata: { ...options.metadata, [PinKey.savedFrom]: source } }
-    const owner = earlier === undefined ? 'other content' : `the backup of ${escapeForTerminal(earlier)}`
-    throw new ClientError(
-      '',
-      `${quoted(name)} is already the name of ${owner}. Fix: choose another --name or, if this is the same folder, add --name ${shellWord(name)}`,
-    )
+    // The peer compares the sources of backups too, unless it runs 1.3.0.
+    if (!isNamed && !flags['take-over'] && named !== undefined && earlier !== source) throw nameTaken(name, earlier)
+    const isKeepGiven = this.isGiven('keep')
+    const machine = machineMark()
+    const marks = {
+      [PinKey.savedFrom]: source,
+      ...(machine && { [PinKey.savedOn]: machine }),
+      ...(flags.every !== undefined && { [PinKey.savedEvery]: `${everyArgument(flags.every)}` }),
+      ...(isKeepGiven && { [PinKey.retention]: `${options.keep}` }),
+    }
+    return {
+      name,
+      // A plain 7 asks for the default policy, and is one that a peer of 1.3.0 understands.
+      keep: isKeepGiven ? options.keep : versions.length === 0 ? BACKUP_RETENTION.last : 'inherit',
+      metadata: { ...options.metadata, ...marks },
+      ...(flags.accept && { acceptsLoss: true }),
+      ...(flags['take-over'] && { takesOver: true }),
+    }
   }
+}
+
+function everyArgument(text: string): number {
+  const ms = durationArgument('every', text)
+  if (ms === 0 || ms >= EVERY_MIN_MS) return Math.round(ms)
+  throw new ClientError('parsing every', `${JSON.stringify(text)} must be 0, or at least 1s`)
+}
+
+function nameTaken(name: string, earlier: string | undefined): ClientError {
+  const [owner, fix] =
+    earlier === undefined
+      ? ['other content', `if this is the same folder, add --name ${shellWord(name)}`]
+      : [`the backup of ${escapeForTerminal(earlier)}`, 'if that backup has moved here, add --take-over']
+  return new ClientError('', `${quoted(name)} is already the name of ${owner}. Fix: choose another --name or, ${fix}`)
 }

@@ -2,9 +2,12 @@ import {
   type AccessToken,
   type Account,
   type AccountRemoval,
+  dateOf,
   isIncompleteVersion,
   nanosOf,
   type PinRequest,
+  retentionOf,
+  retentionText,
 } from '@cluster/interface'
 import type { WhoAmI } from '@cluster/rest-api/client'
 import { countOf, humanBytes } from './human.ts'
@@ -83,9 +86,9 @@ export function requestText(request: PinRequest): string {
     `${request.status.toUpperCase()}${error ? `: ${error}` : ''}`,
     `Repl. Factor: ${min === -1 ? '-1' : `${min}--${max}`}`,
     `Exp: ${timeText(request.expiresAt)}`,
-    `Created: ${timeText(request.createdAt)}`,
+    `Created: ${timeText(dateOf(request))}`,
     ...(size === undefined ? [] : [sizeText(size)]),
-    ...(keep === undefined ? [] : [`Keep: ${keep}`]),
+    ...(keep === undefined ? [] : [`Keep: ${retentionText(retentionOf([request]))}`]),
     // There is no "Final: no", because a release before 1.1.0 does not report that a failure is final.
     ...(request.isFinal ? ['Final: yes'] : []),
     ...(isIncompleteVersion(request) ? ['Incomplete: yes'] : []),

@@ -1,15 +1,13 @@
 import { Args, Flags } from '@cluster/cli'
-import { isIncompleteVersion, nanosOf, type PinRequest } from '@cluster/interface'
+import type { PinRequest } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { pathArgument, pinOptionsArgument, requiredArgument } from '../../arguments.ts'
 import { ClientError } from '../../client-error.ts'
 import { addWaitFlags, pinByCidFlags, pinOptionFlags } from '../../flags.ts'
 import { newestVersion, noteFollowing } from '../../following.ts'
-import { requestText } from '../../format/accounts.ts'
-import { humanBytes } from '../../format/human.ts'
-import { type Column, printList } from '../../format/table.ts'
-import { localTime } from '../../format/time.ts'
+import { printList } from '../../format/table.ts'
+import { versionFormat, withReasons } from '../../format/versions.ts'
 import {
   currentPin,
   distinctPins,
@@ -34,27 +32,8 @@ const { codec } = ROUTES.request.answer
 export const nameOf = (name: string | undefined): string => requiredArgument(name, 'a name')
 const { name: _, allocations: __, ...versionFlags } = pinOptionFlags
 
-const COLUMNS: readonly Column<PinRequest>[] = [
-  { header: 'CID', cell: ({ cid }) => cid },
-  { header: 'ADDED (UTC)', cell: ({ createdAt }) => (createdAt === 0 ? '' : localTime(nanosOf(createdAt))) },
-  { header: 'SIZE', cell: ({ size }) => (size === undefined ? '' : humanBytes(BigInt(size))) },
-  {
-    header: 'STATUS',
-    cell: ({ status, error, metadata }) =>
-      `${status.toUpperCase()}${isIncompleteVersion({ metadata }) ? ' (incomplete)' : ''}${error ? `: ${error}` : ''}`,
-    isText: true,
-  },
-]
-
 /** Every pin of a name is printed in the format of a request, with the fields that it lacks left empty. */
 const printable = ({ id = '', account = '', ...pin }: PinWithStatus): PinRequest => ({ id, account, ...pin })
-
-/** A table on a terminal. Scripts get the lines of `requests ls`. */
-const versionFormat = ({ out }: Session) => ({
-  codec,
-  text: requestText,
-  columns: process.stdout.isTTY && !out.isJson ? COLUMNS : undefined,
-})
 
 export class PinSet extends BaseCommand {
   static override summary = 'Make a CID the current version of a named pin'
@@ -183,7 +162,9 @@ $ CID=$(ipfs-cluster-ctl pin get --pinned website)`
 
 export class PinVersions extends NameCommand {
   static override summary = 'List all pins with a name, newest first'
-  static override description = '"get CID" downloads a version, and "pin rm NAME --cid CID" removes it.'
+  static override description = `
+Each version is listed with the rules of --keep that keep it.
+"get CID" downloads a version, and "pin rm NAME --cid CID" removes it.`
   static override flags = { quiet: Flags.boolean({ char: 'q', description: 'Print only the CIDs' }) }
 
   async run(): Promise<void> {
@@ -191,13 +172,13 @@ export class PinVersions extends NameCommand {
     const name = nameOf(args.name)
     const session = await this.session(flags)
     const named = await requireNamed(session, name)
-    const pins = distinctPins(named)
+    const versions = named.pins.filter(isVersion).flatMap(({ request }) => request ?? [])
     const format = flags.quiet
       ? { codec, text: ({ cid }: PinRequest) => cid, columns: undefined }
-      : versionFormat(session)
+      : withReasons(versionFormat(session), versions)
     await printList(session.out, format, async (print) => {
-      for (const pin of pins) await print(printable(await withStatus(session, pin)))
+      for (const pin of distinctPins(named)) await print(printable(await withStatus(session, pin)))
     })
-    if (!flags.quiet) noteFollowing(named.pins.find(isVersion)?.request, 'follows')
+    if (!flags.quiet) noteFollowing(versions[0], 'follows')
   }
 }
