@@ -5,7 +5,9 @@ import { readFileSync } from 'node:fs'
 const NAME = '.ipfs-cluster-owners'
 const NAMES = /^\.ipfs-cluster-owners(?:\.([1-9]\d*))?$/
 export const SIDE_FILE_MODE = 0o600
-export const HEADER = '# ipfs-cluster: owners and hard links, format 1\n'
+/** Millions of lines. A larger file is an ordinary one. */
+export const SIDE_FILE_BYTES_MAX = 256 * 1024 * 1024
+const HEADER = '# ipfs-cluster: owners and hard links, format 1\n'
 
 const ID = String.raw`(\d{1,10})(?:\(([\w.$@-]+)\))?`
 const TEXT = String.raw`("(?:[^"\\\x00-\x1f]|\\["\\/bfnrt]|\\u[0-9a-fA-F]{4})+")`

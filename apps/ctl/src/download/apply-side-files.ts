@@ -24,22 +24,14 @@ import { below, type EntryPath, entryPathOf, parentOf, shown } from './entry-pat
 import { changing } from './read-only.ts'
 import type { Stage } from './stage.ts'
 
-export interface SideOptions {
-  /** The owner that the directories above the download give to its top. */
-  ownerAbove(): Promise<Owner | undefined>
-  onWarning(text: string): void
-}
-
-/** Removes the side files from a stage, and applies them. */
-export async function applySideFiles(stage: Stage, { ownerAbove, onWarning }: SideOptions): Promise<void> {
-  if (lstatSync(stage.content, { throwIfNoEntry: false }) === undefined) return
-  const inherited = await ownerAbove()
-  if (inherited === undefined && stage.sideFiles.size === 0) return
+/** Removes the side files from a stage, applies them, and returns warnings. `inherited` is the owner of its top. */
+export function applySideFiles(stage: Stage, inherited: Owner | undefined): readonly string[] {
+  if (inherited === undefined && stage.sideFiles.size === 0) return []
   const folder = openSync(dirname(stage.content), 'r')
   try {
     const restorer = new Restorer(stage, folder)
     restorer.run(inherited)
-    restorer.warnings().forEach(onWarning)
+    return restorer.warnings()
   } finally {
     closeSync(folder)
   }

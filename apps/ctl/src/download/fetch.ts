@@ -1,5 +1,9 @@
+import { lstatSync } from 'node:fs'
 import type { RestClient } from '@cluster/rest-api/client'
+import { escapeForTerminal } from '../format/escape.ts'
 import type { StatusLine } from '../status-line.ts'
+import { applySideFiles } from './apply-side-files.ts'
+import { ownerAbove } from './owner-above.ts'
 import type { Plan } from './plan.ts'
 import { withProgress } from './progress.ts'
 import { finishFile, type Unfinished } from './resume.ts'
@@ -22,7 +26,7 @@ function sourceOf(top: string, { path, entry }: Unfinished): string {
   return path === '' ? top : `${top}/${entry.name}`
 }
 
-/** Downloads what a plan lists into the stage. */
+/** Downloads what a plan lists into the stage, and applies its side files. */
 export async function fetchPlan({ unfinished, archives }: Plan, { client, path, stage, line, onFile }: Fetch) {
   for (const file of unfinished) {
     if (file.path === '') onFile()
@@ -40,4 +44,7 @@ export async function fetchPlan({ unfinished, archives }: Plan, { client, path, 
     })
     await untar(chunks, stage, { paths, onFile })
   }
+  if (lstatSync(stage.content, { throwIfNoEntry: false }) === undefined) return
+  const warnings = applySideFiles(stage, await ownerAbove(client, path, stage.unsaved))
+  for (const text of warnings) process.stderr.write(`${escapeForTerminal(text)}\n`)
 }

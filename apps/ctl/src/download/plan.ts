@@ -1,12 +1,14 @@
 // Compares content with the target of a download, and with what has arrived earlier, before any of it is fetched.
 import { lstatSync } from 'node:fs'
+import { posix } from 'node:path'
 import type { ContentEntry } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { TAR_BODY_BYTES_MAX, TAR_PATHS_MAX } from '@cluster/rest-api/contract'
+import { mayBeSideFile } from '../side-file.ts'
 import { isUnknownRoute } from '../unknown-route.ts'
 import { actionAt, type Existing, isRefusal } from './conflicts.ts'
 import { below, type EntryPath, entryPathOf, parentOf } from './entry-path.ts'
-import { StagedEntries, type Unfinished } from './resume.ts'
+import { isFile, StagedEntries, type Unfinished } from './resume.ts'
 import type { Target } from './save.ts'
 import type { Stage } from './stage.ts'
 import { treeAt } from './tree.ts'
@@ -46,6 +48,10 @@ class Planner implements Plan {
   readonly #staged: StagedEntries | undefined
   /** Those whose entries need a look. */
   readonly #directories = new Map<EntryPath, Directory>()
+  /** The directories that are on the way to a wanted entry. */
+  readonly #entered = new Set<EntryPath>()
+  /** The side files that are wanted only if their directory is entered. */
+  readonly #sideFiles = new Map<EntryPath, ContentEntry>()
   #requestBytes = 0
 
   constructor(target: Target, begun: StagedEntries | undefined) {
@@ -70,12 +76,26 @@ class Planner implements Plan {
     if (/(^|\/)\.{0,2}(\/|$)/.test(path)) throw new Error(`the name ${JSON.stringify(name)} is unsafe`)
     const parent = this.#directories.get(parentOf(path))
     try {
-      if (parent !== undefined) this.#compare(path, entry, parent)
+      if (parent === undefined) return
+      if (isFile(entry) && mayBeSideFile(posix.basename(path), entry.mode, entry.mtime !== undefined))
+        this.#compareSideFile(path, entry, parent)
+      else this.#compare(path, entry, parent)
     } catch (err) {
       if (isRefusal(err, existing)) throw err
       // Otherwise the download meets the same error.
       if (!parent?.isWanted) unsaved.refused(path, err)
     }
+  }
+
+  /** Call this after the last entry. */
+  finish(): void {
+    for (const [directory, entry] of this.#sideFiles) if (this.#entered.has(directory)) this.#want(entry)
+  }
+
+  /** A side file does not reach the target, so it is never missing there, and conflicts with nothing. */
+  #compareSideFile(path: EntryPath, entry: ContentEntry, parent: Directory): void {
+    if (parent.isBegun) this.#compare(path, entry, { ...parent, isMerged: false })
+    else if (!parent.isWanted) this.#sideFiles.set(parentOf(path), entry)
   }
 
   #compare(path: EntryPath, entry: ContentEntry, parent: Directory): void {
@@ -107,6 +127,7 @@ class Planner implements Plan {
       this.#requestBytes = 0
     }
     last.paths?.push(exactName)
+    for (let at = parentOf(entryPathOf(exactName)); !this.#entered.has(at); at = parentOf(at)) this.#entered.add(at)
     last.bytes = (last.bytes ?? 0) + Number(size)
     this.#requestBytes += bytes
   }
@@ -147,6 +168,7 @@ async function planOf(entries: AsyncGenerator<ContentEntry>, target: Target, sta
   if (progress === 'absent' && (place.directory === undefined || existing === 'replace')) return EVERYTHING
   const planner = new Planner(target, progress === 'begun' ? staged : undefined)
   for await (const entry of entries) planner.add(entry)
+  planner.finish()
   return planner
 }
 

@@ -24,6 +24,7 @@ export class StagedEntries {
   /** Call this in depth-first order, and only for the entries of a directory that has begun. Removes what does not match. */
   progressOf(path: EntryPath, entry: ContentEntry): Progress {
     const at = this.#stage.pathOf(path)
+    if (isFile(entry)) this.#stage.noteFile(path, entry.mode, entry.mtime !== undefined)
     const found = this.#isListed(path) ? lstatSync(at, { throwIfNoEntry: false }) : undefined
     const isBegun = () => lstatSync(this.#stage.unfinishedOf(path), { throwIfNoEntry: false })?.isFile() === true
     if (found === undefined) return isFile(entry) && isBegun() ? 'begun' : 'absent'
@@ -53,7 +54,7 @@ export class StagedEntries {
   }
 }
 
-const isFile = ({ isFolder, target, error }: ContentEntry): boolean =>
+export const isFile = ({ isFolder, target, error }: ContentEntry): boolean =>
   !isFolder && target === undefined && error === undefined
 
 const directoryOf = (stage: Stage, path: EntryPath): Buffer =>

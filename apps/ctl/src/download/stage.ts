@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto'
 import { lstatSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { dirname, join, resolve, sep } from 'node:path'
+import { dirname, join, posix, resolve, sep } from 'node:path'
+import { mayBeSideFile } from '../side-file.ts'
 import { errnoOf } from '../walk.ts'
 import { below, type EntryPath } from './entry-path.ts'
 import { discard } from './read-only.ts'
@@ -35,6 +36,8 @@ export class Stage {
   /** The file or directory that is being downloaded. A kept stage has only finished files in it. */
   readonly content: string
   readonly unsaved: Unsaved
+  /** The files that may be side files, until their content is read. */
+  readonly sideFiles = new Set<EntryPath>()
   /** Whether there is anything worth keeping. */
   hasData = false
   readonly #folder: string
@@ -78,8 +81,14 @@ export class Stage {
 
   clear(): void {
     for (const name of readdirSync(this.#folder)) discard(`${this.#folder}${sep}${name}`)
+    this.sideFiles.clear()
     this.#cid = undefined
     this.hasData = false
+  }
+
+  /** Call this for each file that is, or is going to be, in the stage. */
+  noteFile(path: EntryPath, mode: number | undefined, hasTime: boolean): void {
+    if (mayBeSideFile(posix.basename(path), mode, hasTime)) this.sideFiles.add(path)
   }
 
   pathOf(path: EntryPath): Buffer {

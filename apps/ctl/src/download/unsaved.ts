@@ -6,7 +6,7 @@ import type { Existing } from './conflicts.ts'
 import { type EntryPath, shown } from './entry-path.ts'
 
 /** What is lost of an entry, if not all of it. */
-export type Part = 'some entries' | 'the time' | 'the permissions'
+export type Part = 'some entries' | 'the time' | 'the permissions' | 'the owner'
 
 export const REPAIR_FIX = 'bring back a peer that has a copy, or add the originals again'
 const DISK_FIX = 'use another disk or --output, or download each entry by itself under another name'

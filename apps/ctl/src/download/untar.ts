@@ -151,6 +151,7 @@ class Tree {
     else if (type !== 'Directory') throw new Error(`it has the unsupported type ${type}`)
     else if (this.#shared.has(path) && lstatSync(at, { throwIfNoEntry: false })?.isDirectory()) unlock(at)
     else mkdirSync(at, { mode: (mode & 0o1777) | 0o700 })
+    if (type === 'File') this.#stage.noteFile(path, mode, header.ctime === undefined)
   }
 
   #closeFile(): void {
