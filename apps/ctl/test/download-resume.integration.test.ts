@@ -18,7 +18,7 @@ import { syncBuiltinESMExports } from 'node:module'
 import { connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type ByteRange, ClusterError, type ContentDag, type ContentEntry } from '@cluster/interface'
+import { type ByteRange, ClusterError, type ContentDag, type ContentEntry, nanosOf, pinOf } from '@cluster/interface'
 import { freePort, SeededRandom } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { discard } from '../src/download/read-only.ts'
@@ -120,7 +120,7 @@ async function serve(versions: Record<string, readonly Item[]>) {
     return runProgram(['-l', `/ip4/127.0.0.1/tcp/${port}`, 'get', '-o', target, ...flags, cid])
   }
   const kept = () => join(home, readdirSync(home).find((name) => name !== 'out') ?? 'nothing')
-  return { home, target, get, line, kept }
+  return { api, home, target, get, line, kept }
 }
 
 const PHOTOS = [
@@ -144,6 +144,18 @@ describe('over a line that breaks', () => {
     const codes = []
     while (codes.length < 7 && codes.at(-1) !== 0) codes.push((await get(50_000, flags)).code)
     expect([codes.at(-1), readdirSync(home)]).toEqual([0, ['out']])
+    expect(itemsAt(target)).toEqual(PHOTOS)
+  })
+
+  it('get --at goes on with the version of its date, although a newer one has come', async () => {
+    const { api, target, get, line } = await serve({ [A]: PHOTOS, [B]: [folder('.')] })
+    const pin = (cid: string, date: string) =>
+      api.pinset.set(cid, { ...pinOf(cid, { name: 'photos' }), timestamp: nanosOf(Date.parse(date)) })
+    pin(A, '2026-12-20')
+    expect((await get(140_000, ['--at', '2026-12-24'], 'photos')).code).toBe(1)
+    pin(B, '2026-12-28')
+    expect((await get(Infinity, ['--at', '2026-12-24'], 'photos')).code).toBe(0)
+    expect(line.carried).toBeLessThan(PHOTOS_BYTES)
     expect(itemsAt(target)).toEqual(PHOTOS)
   })
 

@@ -188,6 +188,21 @@ describe('--at', () => {
     })
   })
 
+  it('finds content that has returned under each of its dates', async () => {
+    const dates = []
+    for (const text of ['yes', 'no', 'yes']) {
+      change({ 'notes/answer': text })
+      for (const path of ['notes/answer', 'notes']) utimesSync(at(path), 5, 5)
+      await ok('save', at('notes'))
+      dates.push(localMinute(Date.now()))
+      await peers.run(() => peers.pause(60_000))
+    }
+    const texts = []
+    for (const each of dates) texts.push(await ok('cat', '--at', each, 'notes/answer'))
+    expect(texts).toEqual(['yes', 'no', 'yes'])
+    expect(await ok('find', 'notes', 'answer')).toContain(`current      3 B  ${dates[0]} to ${dates[2]}`)
+  })
+
   it('is refused for a CID', async () => {
     expect(await run('ls', '--at', '3d', cid(0))).toMatchObject({ code: 1, stdout: '' })
   })
@@ -211,6 +226,17 @@ describe('a path that the version lacks', () => {
   it('leads to find if no version has it', async () => {
     expect((await run('cat', 'papers/lease.txt')).stderr).toContain('  ipfs-cluster-ctl find papers lease.txt\n')
   })
+})
+
+it('a restore after a night that has lost most files leads to the night before', async () => {
+  change(Object.fromEntries(Array.from({ length: 200 }, (_, i) => [`home/disk/${i}`, `${i}`.repeat(9_000)])))
+  change({ 'home/own': 'own' })
+  const complete = await ok('save', at('home'))
+  change({ 'home/disk': undefined })
+  expect((await run('save', at('home'))).code).toBe(6)
+  const stderr = expect.stringContaining(`the last complete one is ${complete}`)
+  expect(await run('get', 'home', '-o', at('home.out'))).toMatchObject({ code: 6, stderr })
+  expect(await run('find', 'home', '199')).toMatchObject({ code: 0, stderr })
 })
 
 it('a download of a whole incomplete version exits with 6, and names the last complete one', async () => {
