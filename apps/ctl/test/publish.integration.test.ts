@@ -442,7 +442,7 @@ describe('add --keep', () => {
   it('has incomplete versions shown by "pin versions"', async () => {
     const { state, ctl } = await start()
     state.versions = [versionOf(A, { metadata: { [PinKey.incomplete]: 'true' } }), versionOf(B)]
-    expect((await ctl('pin versions blog')).stdout).toMatch(/Incomplete: yes\n.*Keep: 5\n$/)
+    expect((await ctl('pin versions blog')).stdout).toMatch(/Incomplete: yes \| Kept: last\n.*Keep: 5 \| Kept: last\n$/)
     fakeTerminalOutput()
     expect((await ctl('pin versions blog')).stdout).toContain('PINNED (incomplete)')
   })

@@ -243,7 +243,7 @@ describe('parameters', () => {
 
   test.each([
     ['format=zip', 'format parameter is invalid: "zip" is neither unixfs nor car'],
-    ['keep=', 'parameter keep invalid: "" is neither a whole number nor inherit'],
+    ['keep=', 'keep is "", but must be a number, or a list'],
     ['if-current=', 'invalid cid'],
     ['layout=tower', 'layout parameter is invalid: "tower" is neither balanced nor trickle'],
     ['cid-version=x', 'parameter cid-version invalid: "x" is neither 0 nor 1'],

@@ -51,7 +51,8 @@ export class User {
     const before = this.backup?.files ?? new Map()
     const files = changed(this.#random, before, this.#backups.at(-KEPT_BACKUPS - this.#random.int(1, 2))?.files)
     await writeChanges(join(this.#machines.home, 'Documents'), before, files)
-    const cid = await this.#ctl('save', 'Documents')
+    // The restored database can be half of the folder, and is gone the next day.
+    const cid = await this.#ctl('save', '--keep', `${KEPT_BACKUPS}`, '--accept', 'Documents')
     this.#backups.push({ name: 'Documents', cid, files })
   }
 
