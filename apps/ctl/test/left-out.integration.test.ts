@@ -13,7 +13,14 @@ const NODE = ['key', ...below('repo', REPO)]
 const RAFT = ['pinned/CURRENT', 'state/CURRENT', 'wal/000000000001.wal', 'cluster.json']
 const CRDT = ['pinned/CURRENT', 'state/CURRENT', 'dag/CURRENT']
 const CONFIG = ['service.json', 'service.schema.json', 'identity.json', 'peerstore']
-const PEER = [...CONFIG, 'raft.format', 'raft.start', ...below('raft', RAFT), ...below('ipfs', NODE)]
+const PEER = [
+  ...CONFIG,
+  'raft.format',
+  'raft.start',
+  'backups/pins-20261220T030000Z.backup',
+  ...below('raft', RAFT),
+  ...below('ipfs', NODE),
+]
 
 function homeWith(paths: readonly string[]): string {
   const home = mkdtempSync(join(tmpdir(), 'left-out-'))

@@ -50,7 +50,7 @@ const PEER_FOLDERS: readonly PeerFolder[] = [
   // The configuration directory of a peer or a follower that has run.
   {
     marks: [['service.json'], ['cluster.lock', 'raft.format', 'crdt.format']],
-    own: /^((service|identity)\.(schema\.)?json.*|(raft|crdt)(\.(format|start|old\.\d+|before-.*))?|cluster\.lock|peerstore|ipfs|webhooks|api-socket|template\.json|go-stopped|badger3?|pebble)$/,
+    own: /^((service|identity)\.(schema\.)?json.*|(raft|crdt)(\.(format|start|old\.\d+|before-.*))?|cluster\.lock|peerstore|backups|backup-error\.txt|ipfs|webhooks|api-socket|template\.json|go-stopped|badger3?|pebble)$/,
   },
   // `ipfs_connector.embedded.folder`.
   { marks: [['repo'], ['key']], proof: 'repo/packs/ID', own: /^(repo|key)$/ },
