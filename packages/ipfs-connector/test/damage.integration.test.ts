@@ -103,7 +103,7 @@ it.each([
   expect(damages).toEqual([expect.stringContaining(why)])
   for (const { key } of blocks) expect(await repo.get(key), 'the packs restore the index').toBeDefined()
   expect(repo.size).toBe(TOTAL)
-  await repo.putPin('older', -1, undefined, { epoch: 0 })
+  await repo.putPin('older', -1, undefined, { ...repo.outset, epoch: 0 })
   await repo.putPin('newer', -1)
   const suspect: Record<string, boolean> = {}
   for await (const pins of repo.pins()) for (const { cid, isSuspect } of pins) suspect[cid] = isSuspect

@@ -1,4 +1,14 @@
-import { cidOfKey, configValue, isDataOf, keyOf, plainPath, readBack, type Walk, walkDag } from '@cluster/connector-kit'
+import {
+  cidOfKey,
+  configValue,
+  isDataOf,
+  keyOf,
+  linksOf,
+  plainPath,
+  readBack,
+  type Walk,
+  walkDag,
+} from '@cluster/connector-kit'
 import type { RelayOptions } from '@cluster/host/transport'
 import {
   type AbortOptions,
@@ -41,6 +51,7 @@ import { lookUpName, type NameLookup, resolveSubPath } from './name-lookup.ts'
 import type { Network } from './network/network.ts'
 import { connectOrigins } from './origins.ts'
 import { PinFetcher, type PinFetcherDeps } from './pin-fetcher.ts'
+import { ancestorBelow, PinnedSubtrees } from './pinned-subtrees.ts'
 import { Pulls, pullDag } from './pull-dag.ts'
 import { Repo } from './repo.ts'
 import { RoutingLog } from './routing-log.ts'
@@ -247,22 +258,33 @@ export class EmbeddedConnector implements IpfsConnector {
     if (!options.isOffline) this.#openSources(pin, fetcher.strangers, options)
     const get = (cid: CID, isLeaf: boolean, signal: AbortSignal) =>
       this.#getForWalk(cid, isLeaf, signal, options, fetcher)
+    const isRecursive = pin.maxDepth < 0
+    const subtrees = new PinnedSubtrees(repo, work, { maySkip: !isSuspect })
+    const ancestors = new WeakMap<CID, string>()
+    const links: Walk['links'] = (cid, data) => {
+      const found = linksOf(cid, data)
+      const ancestor = ancestorBelow(cid, data, ancestors.get(cid))
+      for (const link of found) ancestors.set(link, ancestor)
+      return found
+    }
     const visit: Walk['visit'] = async (cid, key, isLeaf, signal) => {
       await work.hold(key)
       // If the pin may be corrupt (`isSuspect`), read even its leaf blocks, since only reading reveals corruption.
       const unread = isSuspect ? undefined : await leafBytes(repo, cid, key, isLeaf)
       const block = unread === undefined ? await get(cid, isLeaf, signal) : undefined
       onBlock(block?.size ?? unread ?? 0)
-      return block?.data
+      return isRecursive && block?.data && (await subtrees.skips(cid, block.data, ancestors.get(cid)))
+        ? undefined
+        : block?.data
     }
     const members = options.isOffline ? undefined : options.members
-    const pull = { repo, work, signal, onBlock, pulls: this.#pulls, store: this.#store }
-    const canPull = members !== undefined && !isSuspect && pin.maxDepth < 0
+    const pull = { repo, work, subtrees, signal, onBlock, pulls: this.#pulls, store: this.#store }
+    const canPull = members !== undefined && !isSuspect && isRecursive
     if (!canPull || !(await pullDag({ ...pull, members }, root))) {
       progress = { blocks: 0, bytes: 0 }
-      await walkDag({ root, depth: pin.maxDepth, signal, visit, concurrency: PIN_CONCURRENCY })
+      await walkDag({ root, depth: pin.maxDepth, signal, visit, links, concurrency: PIN_CONCURRENCY })
     }
-    if (!isHeld) await repo.putPin(cid, pin.maxDepth, signal, outset)
+    if (!isHeld) await repo.putPin(cid, pin.maxDepth, signal, outset, subtrees.unsaved)
     this.#changed()
   }
 
@@ -497,7 +519,13 @@ export class EmbeddedConnector implements IpfsConnector {
     const { repo, exchange, gc } = this.#mounted
     using deadline = this.#deadline(0, () => new Error('no limit'), options)
     await gc.afterRemoval()
-    return await readBack(diskOf(repo, exchange, this.#clock), pin, { ...options, signal: deadline.signal })
+    let distrusting: Promise<void> | undefined
+    const distrust = async () => {
+      // A disk that takes no write must not stop a check. Until a restart, the pins are distrusted all the same.
+      if (await repo.pin(canonicalCid(pin.cid))) await repo.distrustPins().catch(() => {})
+    }
+    const disk = diskOf(repo, exchange, this.#clock, () => (distrusting ??= distrust()))
+    return await readBack(disk, pin, { ...options, signal: deadline.signal })
   }
 
   async scanBlocks(options: ScanOptions): Promise<boolean> {

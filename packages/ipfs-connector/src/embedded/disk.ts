@@ -16,9 +16,9 @@ export async function leafBytes(repo: Repo, cid: CID, key: string, isLeaf: boole
  * Block-level access to the embedded repository. The repository treats a corrupt block as missing, so writing or
  * fetching the block replaces it.
  */
-export const diskOf = (repo: Repo, exchange: Exchange, clock: Clock): BlockDisk => ({
+export const diskOf = (repo: Repo, exchange: Exchange, clock: Clock, onMissing: () => Promise<void>): BlockDisk => ({
   clock,
-  read: async (cid) => (await repo.get(keyOf(cid), 'hash')) ?? 'missing',
+  read: async (cid) => (await repo.get(keyOf(cid), 'hash')) ?? onMissing().then(() => 'missing' as const),
   hashesReads: true,
   hasLeaf: async (cid, isLeaf) => (await leafBytes(repo, cid, keyOf(cid), isLeaf)) !== undefined,
   async replace(blocks) {

@@ -1,5 +1,5 @@
 import { type BlockKey, isDataOf, keyOf, linksOf, type Walk, walkDag } from '@cluster/connector-kit'
-import { ClusterError, type GcOptions, type Pin } from '@cluster/interface'
+import { type CidText, ClusterError, type GcOptions, type Pin } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { FingerprintSet } from '@cluster/runtime/fingerprints'
 import type { CID } from 'multiformats/cid'
@@ -23,9 +23,12 @@ interface Marks {
  */
 export class GarbageCollector {
   readonly #repo: Repo
-  readonly #work = new Set<KeySet>()
+  /** The blocks and the whole DAGs that each operation holds. */
+  readonly #work = new Map<KeySet, CidText[]>()
   /** The blocks that the running collection keeps. */
   #marked: KeySet | undefined
+  /** The held DAGs that the running collection has yet to mark. */
+  #unmarked: CidText[] | undefined
   #removing: Promise<void> | undefined
 
   constructor(repo: Repo) {
@@ -34,12 +37,17 @@ export class GarbageCollector {
 
   begin(): Work {
     const keys = new KeySet()
-    this.#work.add(keys)
+    const dags: CidText[] = []
+    this.#work.set(keys, dags)
     return {
       hold: async (key) => {
         keys.add(key)
         this.#marked?.add(key)
         await this.#removing
+      },
+      holdDag: (root) => {
+        dags.push(root)
+        this.#unmarked?.push(root)
       },
       [Symbol.dispose]: () => void this.#work.delete(keys),
     }
@@ -58,12 +66,17 @@ export class GarbageCollector {
     const marks = { marked: new KeySet(), walked: new FingerprintSet() }
     // What is held from now on is marked, so the operations that begin later cost the sweep nothing.
     this.#marked = marks.marked
-    const kept = [marks.marked, ...this.#work]
+    const kept = [marks.marked, ...this.#work.keys()]
+    const unmarked = [...this.#work.values()].flat()
+    this.#unmarked = unmarked
     const isGarbage = (key: BlockKey) => !kept.some((keys) => keys.has(key))
     try {
       using sweep = await this.#repo.sweeper.begin(signal)
       await this.#markPinned(marks, signal, options)
-      const takeNeeded = () => options.takeNeeded?.() ?? []
+      const takeNeeded = () => [
+        ...unmarked.splice(0).map((cid) => ({ cid, maxDepth: -1 })),
+        ...(options.takeNeeded?.() ?? []),
+      ]
       // Rebuilding the index brings back the blocks, but not their pins.
       if (indexVersion !== undefined && indexVersion !== (await this.#repo.sweeper.indexVersion())) {
         const why = 'garbage collection aborted: the index of the repository was damaged, and may lack pins. Try again'
@@ -80,9 +93,11 @@ export class GarbageCollector {
         await this.#removing
         yield* removed
       }
+      await this.#repo.pruneAncestors(isGarbage, signal)
     } finally {
       this.#removing = undefined
       this.#marked = undefined
+      this.#unmarked = undefined
     }
   }
 
@@ -96,6 +111,7 @@ export class GarbageCollector {
         const unreadable = await this.#mark({ root: parseCid(cid), depth, signal }, marks, {
           recover: isForced ? recover : undefined,
         })
+        if (unreadable !== undefined) await this.#repo.distrustPins()
         // Only a forced collection may delete the blocks below an unreadable one, and any unmarked block may be one.
         if (unreadable === undefined || isForced) continue
         const why = `the pin of ${cid} lacks block ${unreadable}, so the blocks below it would be deleted. Wait for the repair, add the content again, or unpin it (if it is in orphans.txt: \`pin add\`, then \`pin rm\`); \`ipfs gc --force\` deletes them`
@@ -178,4 +194,6 @@ export interface Work extends Disposable {
    * operation ends.
    */
   hold(key: BlockKey): Promise<void>
+  /** Protects a whole DAG. If it is still pinned after this call, its blocks stay until the operation ends. */
+  holdDag(root: CidText): void
 }

@@ -10,6 +10,8 @@ export interface StoredPin {
   isSuspect: boolean
   /** The pin record itself is corrupt. Even its CID may be wrong. */
   isCorrupt: boolean
+  /** The repository's `soundness` when the walk of the pin began. Releases up to 1.3.0 neither write nor read it. */
+  soundness: number | undefined
 }
 
 const checksumOf = (cid: string, depth: number, epoch: number): number => crc32(`${cid} ${depth} ${epoch}`)
@@ -18,8 +20,8 @@ const checksumOf = (cid: string, depth: number, epoch: number): number => crc32(
  * Encodes a pin record. `epoch` is the repository's corruption epoch, which changes whenever its database is damaged. Pass
  * the epoch that was current before the first block of the pin was read.
  */
-export const encodePin = (cid: string, depth: number, epoch: number): string =>
-  JSON.stringify([depth, epoch, checksumOf(cid, depth, epoch)])
+export const encodePin = (cid: string, depth: number, epoch: number, soundness: number): string =>
+  JSON.stringify([depth, epoch, checksumOf(cid, depth, epoch), soundness])
 
 /**
  * Decodes a pin record. `current` is the repository's corruption epoch, which changes whenever its database is damaged. A
@@ -27,9 +29,9 @@ export const encodePin = (cid: string, depth: number, epoch: number): string =>
  */
 export const decodePin = (cid: string, record: string, current: number): StoredPin => {
   // Releases before 1.0.0 may have written only the depth, or the depth and the epoch, without a checksum.
-  const [depth, epoch = 0, checksum] = numbersIn(record)
+  const [depth, epoch = 0, checksum, soundness] = numbersIn(record)
   const isCorrupt = depth === undefined || (checksum !== undefined && checksum !== checksumOf(cid, depth, epoch))
-  return { cid, depth: isCorrupt ? -1 : depth, isSuspect: isCorrupt || epoch !== current, isCorrupt }
+  return { cid, depth: isCorrupt ? -1 : depth, isSuspect: isCorrupt || epoch !== current, isCorrupt, soundness }
 }
 
 const numbersIn = (record: string): readonly number[] => {

@@ -6,6 +6,7 @@ import { FingerprintSet } from '@cluster/runtime/fingerprints'
 import { lru } from '@cluster/runtime/lru'
 import type { CID } from 'multiformats/cid'
 import type { Work } from './garbage-collector.ts'
+import { ancestorBelow, type PinnedSubtrees } from './pinned-subtrees.ts'
 import { DAG_PB, type Repo } from './repo.ts'
 import type { StoredBlock } from './store/stored-block.ts'
 
@@ -27,6 +28,7 @@ export interface PullDeps {
   readonly repo: Pick<Repo, 'stats' | 'getRun'>
   readonly pulls: Pulls
   readonly work: Work
+  readonly subtrees: PinnedSubtrees
   readonly members: ReadAhead
   readonly store: (blocks: readonly StoredBlock[]) => Promise<void>
   /** Called for each block, whether it was pulled or found. */
@@ -34,26 +36,38 @@ export interface PullDeps {
   readonly signal: AbortSignal
 }
 
+interface Link {
+  readonly cid: CID
+  readonly ancestor: string | undefined
+}
+
 /**
- * Walks a whole DAG, and pulls the blocks that the repository lacks from the members. They are stored in the order in
+ * Walks a DAG as far as no other pin has it, and pulls the blocks that the repository lacks from the members. They are stored in the order in
  * which a download reads them. Returns false at the first block that no member supplies.
  */
 export async function pullDag(deps: PullDeps, root: CID): Promise<boolean> {
-  const { members, signal, onBlock } = deps
+  const { members, subtrees, signal, onBlock } = deps
   using source = new Source(deps)
   const readAhead: ReadAhead<CID> = { pull: source.pull, allow: (claim) => members.allow(claim) }
   const reached = new FingerprintSet()
-  const open = ({ cid }: { readonly cid: CID }, data: Uint8Array) => {
-    const links = source.leafBytes.has(data) ? [] : linksOf(cid, data)
+  const follow = ({ cid, ancestor: own }: Link, data: Uint8Array, isSkipped: boolean) => {
+    const links = isSkipped ? [] : linksOf(cid, data)
+    const ancestor = ancestorBelow(cid, data, own)
     // The same bytes may have links under one codec and none under another.
     const unreached = links.filter((link) => reached.add(`${link.code} ${keyOf(link)}`))
-    return { value: { cid, data }, links: unreached.map((link) => ({ cid: link })) }
+    return { value: { cid, data }, links: unreached.map((link) => ({ cid: link, ancestor })) }
+  }
+  const open = (link: Link, data: Uint8Array) => {
+    const skips = source.leafBytes.has(data) || subtrees.skips(link.cid, data, link.ancestor)
+    return skips instanceof Promise
+      ? skips.then((isSkipped) => follow(link, data, isSkipped))
+      : follow(link, data, skips)
   }
   const batch: StoredBlock[] = []
   let bytes = 0
   try {
     for await (const { cid, data } of walkInOrder(Object.assign(source.get, { readAhead }), {
-      root: { cid: root },
+      root: { cid: root, ancestor: undefined },
       open,
     })) {
       signal.throwIfAborted()

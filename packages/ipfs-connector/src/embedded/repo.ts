@@ -18,6 +18,7 @@ import { Sweeper } from './store/sweeper.ts'
 /** The codec that `stats` and `recordOf` are about. */
 export const DAG_PB = 0x70
 const EPOCH = `${TABLE.meta}epoch`
+const SOUNDNESS = `${TABLE.meta}soundness`
 const EPOCHS = 2 ** 32
 
 export interface RepoOptions {
@@ -33,13 +34,22 @@ export interface RepoOptions {
 export interface Outset {
   /** Changes whenever the database is found damaged. */
   readonly epoch: number
+  /** Changes whenever a pin is found to lack a block. */
+  readonly soundness: number
   readonly lastLoss?: unknown
 }
+
+/** The records of `PinnedSubtrees`, by block. A missing record deletes the stored one. */
+type Ancestors = Iterable<readonly [key: BlockKey, record?: string]>
+
+const changesOf = (ancestors: Ancestors): Change[] =>
+  Array.from(ancestors, ([key, record]) => [TABLE.above + key, record])
 
 interface PinWrite {
   readonly cid: string
   /** Undefined to remove the pin. */
   readonly record: string | undefined
+  readonly ancestors?: Ancestors
   /** Throws if the pin must not be written any more. */
   readonly check: () => void
   refusal?: { readonly err: unknown }
@@ -58,6 +68,7 @@ export class Repo {
   readonly #sync: (item: undefined) => Promise<void>
   /** A new epoch starts when the database is damaged. Pins from earlier epochs are suspect: they may lack blocks. */
   #epoch = 0
+  #soundness = 0
   #closing: Promise<void> | undefined
 
   private constructor(store: BlockStore, { onReindexed = () => {} }: RepoOptions) {
@@ -139,6 +150,7 @@ export class Repo {
         await load(repo.#store)
       })
       repo.#epoch = Number((await db.get(EPOCH)) ?? 0) || 0
+      repo.#soundness = Number((await db.get(SOUNDNESS)) ?? 0)
       // From this write on, releases before 1.1.0 refuse the repository.
       await ballast.makeRoomFor(() => (isIntact ? repo.#store.flush() : repo.#newEpoch()))
     } catch (err) {
@@ -161,7 +173,7 @@ export class Repo {
 
   /** Read it before an operation first stores or looks for a block, and pass it to `sync` or `putPin`. */
   get outset(): Outset {
-    return { epoch: this.#epoch, lastLoss: this.#store.lastLoss }
+    return { epoch: this.#epoch, soundness: this.#soundness, lastLoss: this.#store.lastLoss }
   }
 
   /** For garbage collection. */
@@ -271,6 +283,45 @@ export class Repo {
     return record === undefined ? undefined : this.#pinOf(cid, record)
   }
 
+  /** Whether the CID has a recursive pin, and no pin has been found to lack a block since that one was made. */
+  async hasSoundPin(cid: string): Promise<boolean> {
+    const pin = await this.pin(cid)
+    return pin !== undefined && pin.depth < 0 && !pin.isSuspect && pin.soundness === this.#soundness
+  }
+
+  /** Call this when a pin lacks a block, which any other may share. From then on, only newer pins are sound. */
+  async distrustPins(): Promise<void> {
+    this.#assertOpen()
+    this.#soundness = randomInt(1, EPOCHS)
+    await this.#writeToFree([[SOUNDNESS, String(this.#soundness)]])
+  }
+
+  async ancestorOf(key: BlockKey): Promise<string | undefined> {
+    this.#assertOpen()
+    return await this.#store.deps.db.get(TABLE.above + key)
+  }
+
+  async putAncestors(ancestors: Ancestors): Promise<void> {
+    this.#assertOpen()
+    await this.#store.commits.run(() => this.#store.index.write(changesOf(ancestors)))
+  }
+
+  /** Deletes the records of ancestors for the blocks that a collection has removed. */
+  async pruneAncestors(isGarbage: (key: BlockKey) => boolean, signal: AbortSignal): Promise<void> {
+    this.#assertOpen()
+    for await (const keys of this.#store.deps.db.keys(TABLE.above)) {
+      signal.throwIfAborted()
+      const removed = keys.filter(isGarbage)
+      if (removed.length > 0) await this.#writeToFree(changesOf(removed.map((key) => [key])))
+    }
+  }
+
+  /** For the writes of a collection, which must succeed on a full disk. */
+  #writeToFree(changes: readonly Change[]): Promise<void> {
+    const store = this.#store
+    return store.turns.run(() => store.deps.ballast.makeRoomFor(() => store.flush(changes)))
+  }
+
   /** Yields all pins in CID order, from a snapshot taken at the time of the call. */
   async *pins(): AsyncGenerator<StoredPin[]> {
     this.#assertOpen()
@@ -303,12 +354,18 @@ export class Repo {
    * Stores a pin. Resolves once the pin and all previously stored blocks are durable. Writes nothing if `signal` is
    * aborted, because the CID may have been unpinned in the meantime.
    */
-  putPin(cid: string, depth: number, signal?: AbortSignal, outset = this.outset): Promise<void> {
+  putPin(
+    cid: string,
+    depth: number,
+    signal?: AbortSignal,
+    outset = this.outset,
+    ancestors: Ancestors = [],
+  ): Promise<void> {
     const check = () => {
       signal?.throwIfAborted()
       this.#store.assertNoLossSince(outset.lastLoss)
     }
-    return this.#changePin({ cid, record: encodePin(cid, depth, outset.epoch), check })
+    return this.#changePin({ cid, record: encodePin(cid, depth, outset.epoch, outset.soundness), ancestors, check })
   }
 
   removePin(cid: string): Promise<void> {
@@ -328,7 +385,7 @@ export class Repo {
     for (const write of writes) {
       try {
         write.check()
-        changes.push([TABLE.pins + write.cid, write.record])
+        changes.push([TABLE.pins + write.cid, write.record], ...changesOf(write.ancestors ?? []))
       } catch (err) {
         write.refusal = { err }
       }

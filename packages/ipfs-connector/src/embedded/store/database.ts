@@ -15,11 +15,19 @@ const AFTER_ALL = '~'
 /**
  * The key prefixes of the tables. Releases before 1.1.0 have `blocks`, `meta` and `pins`, as sublevels.
  *
+ * - `above`: an ancestor of each branch of a pinned DAG. Releases up to 1.3.0 ignore it
  * - `at`: the location of each block in a pack
  * - `blocks`: the blocks that such a release stored, until they are migrated
  * - `packs`: the length up to which each pack is indexed
  */
-export const TABLE = { at: '!at!', blocks: '!blocks!', meta: '!meta!', packs: '!packs!', pins: '!pins!' } as const
+export const TABLE = {
+  above: '!above!',
+  at: '!at!',
+  blocks: '!blocks!',
+  meta: '!meta!',
+  packs: '!packs!',
+  pins: '!pins!',
+} as const
 
 /** A change without a value deletes the key. */
 export type Change = readonly [key: string, value?: string | Uint8Array | undefined]
