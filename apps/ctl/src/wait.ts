@@ -16,6 +16,9 @@ import { ClientError, EXIT } from './client-error.ts'
 import { escapeForTerminal } from './format/escape.ts'
 
 const POLL_MS = 250
+/** Most waits are short, so a pause is only a share of the time so far. */
+const POLL_MIN_MS = 15
+const POLL_SHARE = 1 / 8
 /**
  * How long a command without `--wait` waits for the peers to finish pinning or unpinning before it prints the status.
  */
@@ -144,7 +147,8 @@ export async function poll<T>(
   watch: Stopwatch,
   check: (signal: AbortSignal | undefined) => Promise<T | undefined>,
 ): Promise<T> {
-  const end = timeoutMs > 0 ? watch.elapsed() + timeoutMs : Number.POSITIVE_INFINITY
+  const start = watch.elapsed()
+  const end = timeoutMs > 0 ? start + timeoutMs : Number.POSITIVE_INFINITY
   for (;;) {
     // The contacted peer may hang, so each request has a timeout.
     using limit = new Deadline(systemClock, timeoutMs > 0 ? Math.max(end - watch.elapsed(), MIN_REQUEST_MS) : 0)
@@ -154,7 +158,9 @@ export async function poll<T>(
     if (result !== undefined) return result
     const left = end - watch.elapsed()
     if (left <= 0) throw timedOut()
-    await watch.pause(Math.min(POLL_MS, left))
+    await watch.pause(
+      Math.min(Math.max(Math.round((watch.elapsed() - start) * POLL_SHARE), POLL_MIN_MS), POLL_MS, left),
+    )
   }
 }
 

@@ -87,6 +87,15 @@ describe('waiting for a status', () => {
     },
   )
 
+  it('notices a quick result without a fixed pause, and asks four times a second in a long wait', async () => {
+    const quick = new Script('pinning', 'pinning', 'pinned')
+    await quick.wait()
+    expect(quick.ms).toBe(30)
+    const slow = new Script('pinning')
+    await expect(slow.wait({ timeoutMs: 100_000 })).rejects.toThrow()
+    expect(slow.polls).toBeLessThan(430)
+  })
+
   it.each([100, 1_000, 2_600])('times out after %d ms with exit code 62', async (timeoutMs) => {
     const script = new Script('pinning')
     const err = await script.wait({ timeoutMs }).catch((thrown) => thrown)
