@@ -98,6 +98,16 @@ describe('a pin of an embedded node', () => {
     expect(await ipfs.readBack(pinOf(root), { isWhole: true })).toMatchObject({ blocks: 101, bad: 0 })
   })
 
+  it('asks only the members if it is offline', async () => {
+    const ipfs = await startNode(await tempFolder())
+    const { root, blocks } = tree('offline')
+    const pin = (held: readonly Block[]) =>
+      ipfs.pin(pinOf(root), { isOffline: true, members: membersWith(held).members })
+    await expect(pin(blocks.slice(1))).rejects.toMatchObject({ code: 'CONTENT_NOT_HERE' })
+    await pin(blocks)
+    expect(await ipfs.readBack(pinOf(root), { isWhole: true })).toMatchObject({ blocks: 4, bad: 0 })
+  })
+
   it('is not made if the pulled blocks do not fit', async () => {
     const ipfs = await startNode(await tempFolder(), { storage_max: '6kB' })
     const { root, blocks } = tree('too large'.padEnd(100), 80)

@@ -45,6 +45,9 @@ class Peer {
   })
   isLeaving = false
   hasLeader = true
+  room = 1e12
+  /** What the other members supply. */
+  supplied: readonly Block[] = []
   store: BlockStore
 
   constructor(kind: Partial<IpfsConnector> = {}) {
@@ -55,12 +58,18 @@ class Peer {
   #start(): BlockStore {
     const { ipfs, state, operations, clock } = this
     const store = new BlockStore({
-      reader: { forPinning: () => ({ pull: async () => [], allow: () => 0, [Symbol.dispose]() {} }) },
+      reader: {
+        forPinning: () => ({
+          pull: async () => this.supplied.map(({ data }) => data),
+          allow: () => 0,
+          [Symbol.dispose]() {},
+        }),
+      },
       self: 'me',
       ipfs: completeFake(ipfs),
       verified: new VerifiedBlocks({ ipfs: completeFake(), clock, logger: new MemoryLogger() }),
       capacity: {
-        room: async () => 1e12,
+        room: async () => this.room,
         sizes: { stored: () => {} },
         uploads: { admit: (_, __, write) => write(), recovered: () => {}, end: () => {} },
       },
@@ -323,6 +332,42 @@ describe('a lease', () => {
     request.resolve()
     await settle()
     expect(ledger.marks.size).toBe(0)
+  })
+})
+
+describe('a nearly full peer', () => {
+  const { root, blocks, leaves } = tree('night')
+  async function complete(peer: Peer, stored: readonly Block[]): Promise<boolean> {
+    await peer.ipfs.blockPut(stream(stored))
+    await peer.store.beginUpload(plainTerms('u'))
+    return peer.store.completeDags({ upload: 'u', roots: [root], bytesMax: Number.MAX_SAFE_INTEGER })
+  }
+
+  it('completes and leases an upload whose blocks it has', async () => {
+    const peer = Object.assign(new Peer(), { room: 10 })
+    expect([await complete(peer, blocks), await peer.keeps(leaves[0] ?? one)]).toEqual([true, true])
+  })
+
+  it('does not let IPFS fetch the others, which nothing would count', async () => {
+    const [peer, other] = [Object.assign(new Peer(), { room: 1e6 }), new Peer()]
+    await other.ipfs.blockPut(stream(blocks))
+    peer.node.connectTo([other.node])
+    expect([await complete(peer, blocks.slice(1)), peer.node.fetchedBytes]).toEqual([false, 0])
+  })
+
+  it.each([
+    [24, true],
+    [23, false],
+  ])('pulls 12 missing bytes from the members if it has room for %i: %s', async (room, isComplete) => {
+    const peer = Object.assign(new Peer(), { room, supplied: leaves.slice(0, 1) })
+    const { pin } = peer.ipfs
+    vi.spyOn(peer.ipfs, 'pin').mockImplementation(async (node, options) => {
+      const run = await options?.members?.pull([], { bytesMax: 0, isNeeded: true })
+      if (run?.length) await peer.ipfs.blockPut(stream(peer.supplied))
+      return pin(node, options)
+    })
+    await peer.restart()
+    expect(await complete(peer, blocks.slice(1))).toBe(isComplete)
   })
 })
 

@@ -277,7 +277,7 @@ export class EmbeddedConnector implements IpfsConnector {
         ? undefined
         : block?.data
     }
-    const members = options.isOffline ? undefined : options.members
+    const { members } = options
     const pull = { repo, work, subtrees, signal, onBlock, pulls: this.#pulls, store: this.#store }
     const canPull = members !== undefined && !isSuspect && isRecursive
     if (!canPull || !(await pullDag({ ...pull, members }, root))) {

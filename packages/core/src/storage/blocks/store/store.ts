@@ -210,7 +210,10 @@ export class BlockStore implements Startable {
       else links.push(parseCid(root))
     }
     using members = this.#deps.reader.forPinning(undefined, () => [], options)
-    return links.length === 0 || (await fetchDags(this.#deps, lease, { links, bytesMax, members }, options))
+    return (
+      links.length === 0 ||
+      (await fetchDags(this.#deps, lease, { links, bytesMax, members, isMostlyStored: true }, options))
+    )
   }
 
   /** Has IPFS fetch the DAGs of several pins as one, and leases them until the result is disposed of. Undefined if that fails. */

@@ -27,7 +27,7 @@ import { refsOf, type StoredCopies } from './stored-copies.ts'
 const STALL_MS = 10_000
 /** Kubo loses a request for a block now and then, and repeats it only after 30 s. Sending the rest of a batch is cheap. */
 const BATCH_STALL_MS = 2_000
-/** Fetched bytes show only in measurements of the disk. With less room, the caller sends the blocks, which are counted. */
+/** What IPFS fetches by itself shows only in measurements of the disk. With less room, it gets only blocks that are counted. */
 const FETCH_ROOM = 1_000_000_000
 
 /** Blocks of one upload, all in memory. */
@@ -115,6 +115,8 @@ interface Fetch {
   readonly bytesMax: number
   readonly stallMs?: number
   readonly members?: ReadAhead | undefined
+  /** Set if most blocks are probably stored, which makes an attempt worthwhile with little room too. */
+  readonly isMostlyStored?: boolean
 }
 
 /**
@@ -132,10 +134,14 @@ export async function fetchDags(deps: Deps, lease: Lease, fetch: Fetch, options:
 async function tryFetch(
   deps: Deps,
   lease: Lease,
-  { links, bytes = 0, bytesMax, stallMs = STALL_MS, members }: Fetch,
+  { links, bytes = 0, bytesMax, stallMs = STALL_MS, members, isMostlyStored }: Fetch,
   options: AbortOptions,
 ): Promise<boolean | undefined> {
   const { ipfs, gate, capacity, clock } = deps
+  if (ipfs.leaseProtection() !== 'pin') return false
+  const roomAtStart = await capacity.room(options)
+  const isTight = roomAtStart < FETCH_ROOM
+  if (isTight && !isMostlyStored) return false
   const attempt = async (closing: AbortSignal): Promise<boolean | undefined> => {
     using stall = new Deadline(clock, stallMs, options)
     const full = new AbortController()
@@ -144,13 +150,15 @@ async function tryFetch(
       await ipfs.blockPut(each([node]), { signal })
       await ipfs.pin(pinOf(node.cid), {
         signal,
-        members,
+        isOffline: isTight,
+        // The other half is left to concurrent uploads, which do not know of these bytes.
+        members: isTight && members ? limitedTo(roomAtStart / 2, members, full) : members,
         onProgress({ bytes: fetched = 0 }) {
           stall.restart()
           // Without a signal, a measurement cannot fail.
           void capacity
             .room({})
-            .then((room) => (room < FETCH_ROOM || fetched > bytesMax + node.data.length) && full.abort())
+            .then((room) => ((!isTight && room < FETCH_ROOM) || fetched > bytesMax + node.data.length) && full.abort())
         },
       })
     }
@@ -164,8 +172,21 @@ async function tryFetch(
       return closing.aborted ? undefined : false
     }
   }
-  if (ipfs.leaseProtection() !== 'pin' || (await capacity.room(options)) < FETCH_ROOM) return false
   return gate.pass(attempt, options)
+}
+
+/** Aborts `full` instead of supplying more than `bytesMax`. */
+function limitedTo(bytesMax: number, members: ReadAhead, full: AbortController): ReadAhead {
+  let bytes = 0
+  return {
+    allow: (claim) => members.allow(claim),
+    async pull(cids, request) {
+      const run = await members.pull(cids, request)
+      for (const data of run) bytes += data?.length ?? 0
+      if (bytes > bytesMax) full.abort()
+      return full.signal.aborted ? [] : run
+    },
+  }
 }
 
 /** Gives the leases a new node, and records it before `write` stores it, so that it is found after a crash. */
