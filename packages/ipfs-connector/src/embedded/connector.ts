@@ -41,6 +41,7 @@ import {
 import { canonicalCid, isIdentity, parseCid } from '@cluster/interface/forms'
 import { Deadline, pause, Semaphore, silentLogger, systemClock, unlessAborted, untilAborted } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import * as raw from 'multiformats/codecs/raw'
 import { bytesOf, type EmbeddedConfig } from './config.ts'
 import { diskOf, leafBytes } from './disk.ts'
 import { Exchange, type WalkedBlock } from './exchange.ts'
@@ -52,7 +53,7 @@ import type { Network } from './network/network.ts'
 import { connectOrigins } from './origins.ts'
 import { PinFetcher, type PinFetcherDeps } from './pin-fetcher.ts'
 import { ancestorBelow, PinnedSubtrees } from './pinned-subtrees.ts'
-import { Pulls, pullDag } from './pull-dag.ts'
+import { NO_MEMBERS, Pulls, pullDag } from './pull-dag.ts'
 import { Repo } from './repo.ts'
 import { RoutingLog } from './routing-log.ts'
 import { freeBytesIn } from './store/space.ts'
@@ -277,8 +278,10 @@ export class EmbeddedConnector implements IpfsConnector {
         ? undefined
         : block?.data
     }
-    const { members } = options
-    const pull = { repo, work, subtrees, signal, onBlock, pulls: this.#pulls, store: this.#store }
+    // Without members, a pull only reads in runs, which is faster than `walkDag`. It must not wait for other pulls.
+    const isLocal = options.isOffline && options.members === undefined && root.code !== raw.code
+    const [members, pulls] = isLocal ? [NO_MEMBERS, new Pulls()] : [options.members, this.#pulls]
+    const pull = { repo, work, subtrees, signal, onBlock, pulls, store: this.#store }
     const canPull = members !== undefined && !isSuspect && isRecursive
     if (!canPull || !(await pullDag({ ...pull, members }, root))) {
       progress = { blocks: 0, bytes: 0 }
