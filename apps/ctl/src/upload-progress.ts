@@ -34,7 +34,7 @@ export class UploadProgress {
 
   async *sources(sources: AsyncIterable<AddSource>): AsyncIterable<AddSource> {
     for await (const source of sources) {
-      if (source.type === 'file') this.#read += source.stored?.size ?? 0
+      if (source.type !== 'symlink') this.#read += source.stored?.size ?? 0
       if (source.type === 'file') yield { ...source, content: this.content(source.content, source.path) }
       else yield source
     }

@@ -1,5 +1,5 @@
 import { type AddOptions, ClusterError, encodeFileName } from '@cluster/interface'
-import { hamtDirectory } from './hamt.ts'
+import { type Hashed, hamtDirectory } from './hamt.ts'
 import { linkBytes, type NamedLink, type Node, type NodeMaker } from './nodes.ts'
 
 /** A directory is encoded as a HAMT if its estimated size exceeds this many bytes. */
@@ -21,7 +21,9 @@ function unpack(packed: Packed): Node {
 
 class Directory {
   readonly children = new Map<string, Directory | Packed>()
+  shards: Hashed[] | undefined
   metadata: Uint8Array | undefined
+  onBuilt: ((node: Node) => void) | undefined
 }
 
 /** Collects the directories of an upload, and encodes them as UnixFS nodes once all their entries are known. */
@@ -32,8 +34,17 @@ export class DirectoryTree {
     return this.#root.children.size === 0
   }
 
-  addDirectory(path: readonly string[], metadata?: Uint8Array): void {
-    this.#reach(path).metadata ??= metadata
+  addDirectory(path: readonly string[], metadata?: Uint8Array, onBuilt?: Directory['onBuilt']): void {
+    const directory = this.#reach(path)
+    directory.metadata ??= metadata
+    directory.onBuilt ??= onBuilt
+  }
+
+  /** Adds a stored shard to the directory at `path`, which makes that a HAMT. */
+  addShard(path: readonly string[], buckets: Uint8Array, node: Node): void {
+    const directory = this.#reach(path)
+    directory.shards ??= []
+    directory.shards.push({ name: '', hash: buckets, node })
   }
 
   add(path: readonly string[], node: Node): void {
@@ -57,6 +68,7 @@ export class DirectoryTree {
       }
       open.pop()
       const node = await directoryNode(make, at, estimation)
+      at.onBuilt?.(node)
       open.at(-1)?.links.push({ name: at.name, node })
       yield { path: at.path, node }
     }
@@ -85,7 +97,9 @@ interface PendingDirectory {
   readonly name: string
   readonly path: string
   readonly links: NamedLink[]
+  readonly shards: readonly Hashed[]
   readonly metadata: Uint8Array | undefined
+  readonly onBuilt: Directory['onBuilt']
   readonly below: Iterator<{ name: string; child: Directory }>
 }
 
@@ -96,7 +110,8 @@ function pendingDirectory(name: string, path: string, directory: Directory): Pen
     if (child instanceof Directory) directories.push({ name, child })
     else links.push({ name, node: unpack(child) })
   }
-  return { name, path, links, metadata: directory.metadata, below: sorted(directories).values() }
+  const { shards = [], metadata, onBuilt } = directory
+  return { name, path, links, shards, metadata, onBuilt, below: sorted(directories).values() }
 }
 
 function needsHamt({ links, metadata }: PendingDirectory, estimation: Estimation): boolean {
@@ -110,9 +125,9 @@ function needsHamt({ links, metadata }: PendingDirectory, estimation: Estimation
 }
 
 async function directoryNode(make: NodeMaker, directory: PendingDirectory, estimation: Estimation): Promise<Node> {
-  const { links, metadata } = directory
+  const { links, shards, metadata } = directory
   // A HAMT has its own order, so skip the sort, which would take seconds for a huge directory.
-  if (needsHamt(directory, estimation)) return hamtDirectory(make, links, metadata)
+  if (shards.length > 0 || needsHamt(directory, estimation)) return hamtDirectory(make, links, shards, metadata)
   return make.unixFs({ type: 'directory' }, sorted(links), metadata)
 }
 

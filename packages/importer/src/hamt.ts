@@ -3,12 +3,13 @@ import { yieldToEventLoop } from '@cluster/runtime'
 import { murmur3128 } from '@multiformats/murmur3'
 import type { NamedLink, Node, NodeMaker } from './nodes.ts'
 
-const FANOUT = 256
-const MURMUR3_64 = 0x22
+export const FANOUT = 256
+export const MURMUR3_64 = 0x22
 /** Yield to the event loop after this many names. Hashing a name takes about 20 µs. */
 const NAMES_PER_YIELD = 64
 
-interface Hashed extends NamedLink {
+/** An entry, or a stored shard. That has no name, and its `hash` has only the buckets that lead to it. */
+export interface Hashed extends NamedLink {
   hash: Uint8Array
 }
 
@@ -18,9 +19,10 @@ interface Hashed extends NamedLink {
 export async function hamtDirectory(
   make: NodeMaker,
   entries: readonly NamedLink[],
+  shards: readonly Hashed[],
   metadata?: Uint8Array,
 ): Promise<Node> {
-  const hashed: Hashed[] = []
+  const hashed: Hashed[] = [...shards]
   for (const entry of entries) {
     hashed.push({ ...entry, hash: await hashOf(entry.name) })
     if (hashed.length % NAMES_PER_YIELD === 0) await yieldToEventLoop()
@@ -29,7 +31,7 @@ export async function hamtDirectory(
 }
 
 /** Hashes an entry's name to the first 64 bits of murmur3-128. Each level of the HAMT consumes one byte of the hash. */
-async function hashOf(name: string): Promise<Uint8Array> {
+export async function hashOf(name: string): Promise<Uint8Array> {
   const { digest } = await murmur3128.digest(encodeFileName(name))
   return digest.subarray(0, 8)
 }
@@ -49,7 +51,8 @@ async function shard(make: NodeMaker, entries: readonly Hashed[], level: number,
     const prefix = index.toString(16).toUpperCase().padStart(2, '0')
     const [first, ...others] = slots.get(index) ?? []
     if (first === undefined) continue
-    if (others.length === 0) links.push({ name: prefix + first.name, node: first.node })
+    const isInPlace = first.name !== '' || first.hash.length === level + 1
+    if (others.length === 0 && isInPlace) links.push({ name: prefix + first.name, node: first.node })
     else links.push({ name: prefix, node: await shard(make, [first, ...others], level + 1) })
   }
   const data = bitfield([...slots.keys()])

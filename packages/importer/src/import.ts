@@ -62,13 +62,9 @@ export async function importSources(deps: ImportDeps, sources: AsyncIterable<Add
     if (source.type === 'directory' && path.length === 0) wrap = true
     top = wrap ? '' : first
     const inTree = wrap || path.length > 1
-    if (source.type === 'directory') {
-      tree.addDirectory(path, metadataOf(source, deps.options))
-      continue
-    }
-    const node = await importEntry(deps, source, wrap ? path : path.slice(1))
+    const node = await importSource(deps, source, { tree, path, below: wrap ? path : path.slice(1) })
+    if (node === undefined) continue
     const cid = cidFromBytes(node.cid)
-    if (source.type === 'file' && deps.link) source.onImported?.({ cid, size: Number(node.size) })
     // An unnamed entry, such as a form field, is named after its CID, as in Kubo.
     if (inTree) tree.add(path.length === 0 ? [cid] : path, node)
     else roots.push(node)
@@ -103,18 +99,40 @@ async function closeTree({ make, emit, options }: ImportDeps, tree: DirectoryTre
   throw new ClusterError('INTERNAL', { why: `no directory ${root} in the upload` })
 }
 
+/** Returns the node of an entry. A directory that has yet to be built, or a shard of one, goes into `tree` instead. */
+async function importSource(
+  deps: ImportDeps,
+  source: AddSource,
+  { tree, path, below }: { readonly tree: DirectoryTree } & Record<'path' | 'below', readonly string[]>,
+): Promise<Node | undefined> {
+  const onImported = source.type === 'symlink' || !deps.link ? undefined : source.onImported
+  const onBuilt = onImported && (({ cid, size }: Node) => onImported({ cid: cidFromBytes(cid), size: Number(size) }))
+  let node = linkedNode(deps, source)
+  if (node !== undefined && source.type === 'file' && source.buckets)
+    return void tree.addShard(path, source.buckets, node)
+  if (node === undefined) {
+    if (source.type === 'directory') return void tree.addDirectory(path, metadataOf(source, deps.options), onBuilt)
+    node = await importEntry(deps, source, below)
+  }
+  onBuilt?.(node)
+  return node
+}
+
+/** Links to the `stored` DAG of an entry, if it has one and the sink allows that. */
+function linkedNode({ link }: ImportDeps, source: AddSource): Node | undefined {
+  if (source.type === 'symlink' || !source.stored || !link) return undefined
+  link(source.stored)
+  // Only the nodes of a file need the `fileSize` of their children.
+  return { cid: cidToBytes(source.stored.cid), size: BigInt(source.stored.size), fileSize: 0n }
+}
+
 /** Builds the DAG of a file or symlink. `below` is its path within the top-level directory, for progress reports. */
 async function importEntry(
   deps: ImportDeps,
   source: Exclude<AddSource, { type: 'directory' }>,
   below: readonly string[],
 ): Promise<Node> {
-  const { make, chunker, options, link } = deps
-  if (source.type === 'file' && source.stored && link) {
-    link(source.stored)
-    // Only the nodes of a file need the `fileSize` of their children.
-    return { cid: cidToBytes(source.stored.cid), size: BigInt(source.stored.size), fileSize: 0n }
-  }
+  const { make, chunker, options } = deps
   const metadata = metadataOf(source, options)
   if (source.type === 'symlink')
     return make.unixFs({ type: 'symlink', data: encodeFileName(source.target) }, [], metadata)

@@ -19,7 +19,7 @@ export interface ImportSink {
   readonly emit: ImportDeps['emit']
   /** Returns a buffer of exactly `size` bytes for a block, which `put` then receives. It lets a sink reuse memory. */
   readonly allocate?: Allocate
-  /** Receives the `stored` DAG of a file instead of its blocks. Without this function, every file is read. */
+  /** Receives the `stored` DAG of a file or directory instead of its blocks. Without this function, every file is read. */
   readonly link?: ImportDeps['link']
 }
 

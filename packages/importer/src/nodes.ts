@@ -8,7 +8,7 @@ import { create } from 'multiformats/hashes/digest'
 import type { Hasher } from './hashers.ts'
 import { encodeUnixFs, fileSizeOf, TAG, TYPES, type UnixFs } from './unixfs.ts'
 
-const DAG_PB = 0x70
+export const DAG_PB = 0x70
 const SHA2_256 = 0x12
 /** Yield to the event loop after encoding this many links, which takes 4 ms. A directory can have 7,000 links. */
 const LINKS_PER_YIELD = 1_000

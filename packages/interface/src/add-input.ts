@@ -123,9 +123,10 @@ function copyMetadata({ mode, mtime }: Fields, source: AddSource, options: Parti
   if (options.preserveMtime && mtime !== undefined) source.mtime = timeOf(mtime, JSON.stringify(source.path))
 }
 
-const reuseOf = ({ stored, onImported }: Fields): object => ({
+const reuseOf = ({ stored, onImported, buckets }: Fields): object => ({
   ...(isObject(stored) && { stored }),
   ...(typeof onImported === 'function' && { onImported }),
+  ...(ArrayBuffer.isView(buckets) && { buckets }),
 })
 
 function sourceOf(entry: unknown, options: PartialAddOptions): AddSource {
@@ -140,7 +141,7 @@ function sourceOf(entry: unknown, options: PartialAddOptions): AddSource {
   if (type === undefined && 'content' in entry) return fileOf(path, content)
   if (type === undefined && path) return { type: 'directory', path }
   if (path !== undefined) {
-    if (type === 'directory') return { type, path }
+    if (type === 'directory') return { ...reuseOf(entry), type, path }
     if (type === 'symlink' && typeof target === 'string') return { type, path, target }
   }
   throw invalid(name, "pass { path, content }, { path } for a directory, or { type: 'symlink', path, target }")

@@ -547,19 +547,27 @@ export interface DagLink {
   readonly size: number
 }
 
-/** Lets an incremental upload skip files that the cluster has. Any other upload ignores these members. */
-interface FileReuse {
-  /** Is linked in place of the file, whose content is not read. The upload fails if the cluster lacks any part of it. */
+/** Lets an incremental upload skip files and directories that the cluster has. Any other upload ignores these members. */
+interface Reuse {
+  /**
+   * Is linked in place of the entry, whose content is not read. The upload fails if the cluster lacks any part of it.
+   * Leave out the entries of a directory if its `onImported` has been called when the next source is asked for.
+   */
   stored?: DagLink | undefined
-  /** Receives the DAG of the file, which includes its mode and time, for `stored` in a later upload. */
+  /** Receives the DAG of the entry, which includes its mode and time, for `stored` in a later upload. */
   onImported?: ((dag: DagLink) => void) | undefined
+}
+
+interface ShardReuse {
+  /** Makes `stored` a shard of the HAMT at `path`, which these buckets lead to. Reading `content` must then throw. */
+  buckets?: Uint8Array | undefined
 }
 
 /** An entry of an upload. For a `path` or `target` that is not UTF-8, use `decodeFileName`. */
 export type AddSource = FileMetadata &
   (
-    | ({ type: 'file'; path: string; content: AsyncIterable<Uint8Array> } & FileReuse)
-    | { type: 'directory'; path: string }
+    | ({ type: 'file'; path: string; content: AsyncIterable<Uint8Array> } & Reuse & ShardReuse)
+    | ({ type: 'directory'; path: string } & Reuse)
     | { type: 'symlink'; path: string; target: string }
   )
 

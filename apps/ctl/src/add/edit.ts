@@ -1,12 +1,16 @@
 /** Changes one path of a stored folder. Like a backup, it uploads new directories that link to the unchanged entries. */
 
-import type { AddSource, CidText, ContentEntry, FileMetadata } from '@cluster/interface'
+import type { AddSource, CidText, ContentEntry, DagLink, FileMetadata } from '@cluster/interface'
 import type { RestClient } from '@cluster/rest-api/client'
 import { ClientError } from '../client-error.ts'
 import { quoted } from '../pin-names.ts'
 
 /** The name of the folder in the upload, which no CID depends on. */
 const TOP = 'folder'
+/** After a removal, a HAMT with fewer entries may fit into one block, which takes them all to find out. */
+const SURELY_HAMT = 12_000
+
+type Client = Pick<RestClient, 'folder' | 'download'>
 
 export interface OpenedFolder {
   /** The mode and the time of the folder itself. */
@@ -28,11 +32,12 @@ const ABSENT: AsyncIterable<Uint8Array> = {
   },
 }
 
-/** Lists the directories along `path`. Throws ClientError. */
+/** Reads the directories along `path`. Throws ClientError. */
 export async function openFolder(
-  client: Pick<RestClient, 'folder'>,
+  client: Client,
   root: CidText,
   path: readonly string[],
+  { isRemoval }: { readonly isRemoval: boolean },
 ): Promise<OpenedFolder> {
   const kept: AddSource[] = []
   let directory: CidText | undefined = root
@@ -42,15 +47,16 @@ export async function openFolder(
       throw new ClientError('', `${quoted(path.slice(0, depth).join('/'))} is not a directory`)
     if (directory === undefined) break
     const at = [TOP, ...path.slice(0, depth)].join('/')
-    const [self, ...entries]: ContentEntry[] = await Array.fromAsync(
-      client.folder(`/ipfs/${directory}`, { includesSelf: true }),
-    )
+    const mayShrink = isRemoval && depth === path.length - 1
+    const opened: OpenedDirectory =
+      (await openHamt(client, { directory, at, wanted }, mayShrink)) ?? (await list(client, { directory, at, wanted }))
+    const { self } = opened
     if (self?.dagSize !== undefined && !self.isFolder)
       throw new ClientError('', 'that name stands for a file, not a folder')
     if (self?.name !== '.') throw new ClientError('', 'this peer cannot edit folders. Fix: upgrade it, or use another')
     kept.push({ type: 'directory', path: at, mode: self.mode, mtime: self.mtime })
-    existing = entries.find(({ name, exactName = name }) => exactName === wanted)
-    for (const entry of entries) if (entry !== existing) kept.push(linkTo(entry, at))
+    existing = opened.existing
+    for (const source of opened.others()) kept.push(source)
     directory = existing?.cid
   }
   return {
@@ -64,8 +70,60 @@ export async function openFolder(
   }
 }
 
-function linkTo({ name, exactName = name, cid, dagSize = 0n }: ContentEntry, directory: string): AddSource {
-  if (!isEntryName(exactName))
+/** A stored directory, its path in the upload, and the name in it that leads to the change. */
+interface Step {
+  readonly directory: CidText
+  readonly at: string
+  readonly wanted: string
+}
+
+interface OpenedDirectory {
+  readonly self: ContentEntry | undefined
+  readonly existing: ContentEntry | undefined
+  /** Links to all that the edit leaves alone. */
+  others(): Iterable<AddSource>
+}
+
+async function list(client: Client, { directory, at, wanted }: Step): Promise<OpenedDirectory> {
+  const [self, ...entries] = await Array.fromAsync(client.folder(`/ipfs/${directory}`, { includesSelf: true }))
+  const existing = entries.find(({ name, exactName = name }) => exactName === wanted)
+  function* others() {
+    for (const entry of entries) {
+      const { name, exactName = name, cid, dagSize = 0n } = entry
+      if (entry !== existing) yield linkTo(exactName, { cid, size: Number(dagSize) }, at)
+    }
+  }
+  return { self, existing, others }
+}
+
+/** Reads only the shards on the way to the name. Undefined for a directory that has to be listed. */
+async function openHamt(
+  client: Client,
+  { directory, at, wanted }: Step,
+  mayShrink: boolean,
+): Promise<OpenedDirectory | undefined> {
+  const { hamtPathTo } = await import('@cluster/importer')
+  const get = async (cid: CidText) =>
+    Buffer.concat(await Array.fromAsync(client.download(`/ipfs/${cid}`, { format: 'raw' })))
+  const hamt = await hamtPathTo(get, directory, wanted)
+  if (hamt === undefined || (mayShrink && hamt.estimate < SURELY_HAMT)) return undefined
+  const { entries, shards } = hamt
+  const link = entries.get(wanted)
+  const existing = link && (await describe(client, link.cid))
+  function* others(): Iterable<AddSource> {
+    for (const [name, dag] of entries) if (name !== wanted) yield linkTo(name, dag, at)
+    for (const { buckets, dag } of shards) yield { type: 'file', path: at, content: ABSENT, stored: dag, buckets }
+  }
+  return { self: await describe(client, directory), existing: existing && { ...existing, name: wanted }, others }
+}
+
+async function describe(client: Client, cid: CidText): Promise<ContentEntry | undefined> {
+  for await (const self of client.folder(`/ipfs/${cid}`, { includesSelf: true })) return self
+  return undefined
+}
+
+function linkTo(name: string, stored: DagLink, directory: string): AddSource {
+  if (!isEntryName(name))
     throw new ClientError('', `the folder has an entry named ${quoted(name)}, which an edit would not preserve`)
-  return { type: 'file', path: `${directory}/${exactName}`, content: ABSENT, stored: { cid, size: Number(dagSize) } }
+  return { type: 'file', path: `${directory}/${name}`, content: ABSENT, stored }
 }

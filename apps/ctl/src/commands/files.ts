@@ -50,7 +50,7 @@ abstract class EditCommand extends UploadCommand {
     for (let attempt = 1; ; attempt++) {
       const { name, pin, path } = await locate(session, edit)
       const version = await planVersion(session, { name, noPin: false }, edit.command)
-      const folder = await openFolder(client, pin.cid, path)
+      const folder = await openFolder(client, pin.cid, path, { isRemoval: edit.source === undefined })
       if (attempt > 1 && folder.existing?.cid !== seen?.cid)
         throw new ClientError(
           '',

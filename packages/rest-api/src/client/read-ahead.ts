@@ -24,9 +24,9 @@ export interface ReadAhead {
   close(): void
 }
 
-/** A `stored` file makes any upload large, because only an incremental one can leave it unread. */
+/** A `stored` entry makes any upload large, because only an incremental one can leave it unread. */
 const weightOf = (source: AddSource): number =>
-  source.type === 'file' && source.stored ? Number.POSITIVE_INFINITY : ENTRY_BYTES + source.path.length
+  source.type !== 'symlink' && source.stored ? Number.POSITIVE_INFINITY : ENTRY_BYTES + source.path.length
 
 async function* piecesOf(sources: AsyncIterable<AddSource> | Iterable<AddSource>): AsyncGenerator<Piece, void> {
   for await (const source of sources) {
