@@ -19,6 +19,8 @@ export interface WalkOptions {
   onFault?: (path: string, err: unknown) => void
   /** Whether to list a directory that has another device than its parent. If not, it counts as empty. */
   entersMount?: (path: string) => boolean
+  /** Asked after a directory has been yielded. If false, its entries are left out. */
+  descends?: (directory: Entry) => boolean
   /** Returns the names of a directory to go on with. It also gets those that are ignored. */
   select?: (path: string, names: readonly string[]) => readonly string[]
 }
@@ -88,6 +90,7 @@ export function* walk(root: string, options: WalkOptions): Generator<Entry> {
       return options.onFault(path, err)
     }
     yield entry
+    if (children.length > 0 && options.descends?.(entry) === false) return
     for (const child of children) {
       if (child.startsWith('.') && !options.hidden) options.onHidden?.(join(path, child))
       else yield* visit(join(path, child), `${name}/${child}`, `${below}${child}/`, level + 1, entry.stats.dev)

@@ -8,7 +8,7 @@ import type { AddFlags } from './flags.ts'
 import { type LiveOptions, LiveSources } from './live-sources.ts'
 
 type InputFlags = Pick<AddFlags, 'recursive' | 'hidden' | 'ignore' | 'ignore-rules-path'> &
-  Partial<Pick<AddFlags, 'format' | 'keep' | 'preserve-mode' | 'preserve-mtime'>> &
+  Partial<Pick<AddFlags, 'format' | 'keep' | 'quieter' | 'preserve-mode' | 'preserve-mtime'>> &
   Pick<LiveOptions, 'sideFiles'>
 
 /** The paths of a command that uploads, and the messages about what is left out of them. */

@@ -2,7 +2,7 @@
 
 import { accessSync, closeSync, constants, existsSync, openSync, realpathSync } from 'node:fs'
 import { join, relative, resolve, sep } from 'node:path'
-import type { AddSource } from '@cluster/interface'
+import type { AddSource, DagLink } from '@cluster/interface'
 import { ClientError } from '../client-error.ts'
 import { escapeForTerminal } from '../format/escape.ts'
 import { quoted } from '../pin-names.ts'
@@ -19,7 +19,8 @@ import {
   walk,
   withoutSlash,
 } from '../walk.ts'
-import { cacheFolder, type FileCache, fingerprintOf } from './file-cache.ts'
+import { DirectoryPrints, fingerprintOf } from './directory-prints.ts'
+import { cacheFolder, type FileCache } from './file-cache.ts'
 import { besidePeer, isVirtual } from './left-out.ts'
 import { MountPoints } from './mount-points.ts'
 import { SideFiles } from './side-files.ts'
@@ -34,6 +35,8 @@ const emptyError = (what: string): ClientError =>
   )
 
 export interface LiveOptions extends SourceOptions {
+  /** If set, only the root is printed, so the upload need not name the entries of unchanged directories. */
+  quieter?: boolean
   /** If set, the upload gets side files for owners and hard links. */
   sideFiles?: { readonly isWrapped: boolean } | undefined
 }
@@ -50,6 +53,7 @@ export class LiveSources {
   readonly #paths: readonly string[]
   readonly #options: LiveOptions
   readonly #warned = new Set<string>()
+  readonly #scanned = new DirectoryPrints()
 
   constructor(paths: readonly string[], options: LiveOptions) {
     this.#paths = paths
@@ -72,11 +76,17 @@ export class LiveSources {
       const mounts = new MountPoints(root)
       for (const entry of this.#walk(root)) {
         const mount = mounts.of(entry)
-        if (!entry.stats.isFile()) continue
+        if (!entry.stats.isFile()) {
+          this.#scanned.add(entry)
+          continue
+        }
         this.files++
         if (mount !== undefined) this.mounts.add(mount)
-        if (this.#mayRead(entry.path)) bytes += Number(entry.stats.size)
+        if (!this.#mayRead(entry.path)) continue
+        bytes += Number(entry.stats.size)
+        this.#scanned.add(entry)
       }
+      this.#scanned.finish()
       const stats = statOf(withoutSlash(root))
       if (stats.isSymbolicLink())
         throw new ClientError(
@@ -103,7 +113,8 @@ export class LiveSources {
         continue
       }
       const before = folderIdOf(root)
-      for (const entry of this.#walk(root)) {
+      const linked = new WeakSet<Entry>()
+      for (const entry of this.#walk(root, (entry) => !linked.has(entry))) {
         const source = sourceOf(entry, this.#options)
         if (source.type === 'file')
           yield* this.#file(
@@ -111,7 +122,7 @@ export class LiveSources {
             { ...source, stored: sides?.dagOf(entry), ...cache?.reuseOf(entry, Date.now()) },
             sides,
           )
-        else yield* this.#withSideFiles(entry, source, sides)
+        else yield* this.#withSideFiles(entry, this.#cached(entry, source, cache, linked), sides)
       }
       yield* sides?.finishArgument() ?? []
       // All its remaining files have then "vanished".
@@ -130,13 +141,33 @@ export class LiveSources {
       )
   }
 
-  *#walk(root: string): Iterable<Entry> {
+  /** Lets a directory that is unchanged since the last backup be linked. It is then added to `linked`. */
+  #cached(entry: Entry, source: AddSource, cache: FileCache | undefined, linked: WeakSet<Entry>): AddSource {
+    if (source.type === 'symlink') cache?.addSymlink(entry)
+    if (source.type !== 'directory' || cache === undefined) return source
+    const print = this.#options.quieter ? this.#scanned.prints.get(entry.name) : undefined
+    const reuse = cache.reuseOfDirectory(entry, print)
+    const onImported = (dag: DagLink) => {
+      reuse.onImported?.(dag)
+      if (reuse.stored) linked.add(entry)
+    }
+    return { ...source, ...reuse, onImported }
+  }
+
+  *#walk(root: string, descends: WalkOptions['descends'] = () => true): Iterable<Entry> {
     const { hidden, onHidden, ignores: byRules } = this.#options
     // The cache changes with each backup, so a folder that holds it would never be unchanged.
     const cache = `${relative(root, cacheFolder())}/`
     const ignores = (path: string) => path === cache || byRules(path, root)
     const onFault = (path: string, err: unknown) => this.#skip(path, err)
-    for (const entry of walk(root, { hidden, ignores, onHidden, onFault, ...this.#leavingOut(withoutSlash(root)) }))
+    for (const entry of walk(root, {
+      hidden,
+      ignores,
+      onHidden,
+      onFault,
+      descends,
+      ...this.#leavingOut(withoutSlash(root)),
+    }))
       if (!(entry.stats.isFile() && this.unreadable.has(entry.path))) yield entry
   }
 

@@ -12,7 +12,7 @@ import {
   sideFileName,
 } from '../side-file.ts'
 import type { Entry } from '../walk.ts'
-import { fingerprintOf } from './file-cache.ts'
+import { fingerprintOf } from './directory-prints.ts'
 
 /** A directory whose entries are being uploaded. */
 interface Open extends SideFile {
