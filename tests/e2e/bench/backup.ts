@@ -7,27 +7,31 @@ import { CTL, runCommand } from '../src/command.ts'
 import { untilIdle } from './clusters.ts'
 import { printHead, printRow, rotated, spread } from './comparison.ts'
 import { noise } from './content-rows.ts'
-import { timed } from './process-stats.ts'
+import { cpuMs, memoryMb, timed } from './process-stats.ts'
 
 /**
  * Backs up a changing folder with `save` to one embedded peer, and with restic to a local repository, and restores it.
  * Prints the table of docs/reference/performance.md#backups. Needs a build, restic and GNU time.
  *
- * `pnpm bench backup [--rounds N] [--files N] [--mebibytes N] [--only backup]`
+ * `pnpm bench backup [--rounds N] [--files N] [--mebibytes N] [--many N] [--only backup]`
+ *
+ * `--many` is the number of files in a second folder, which is saved and restored only once. 0 leaves it out.
  */
 const { values } = parseArgs({
   options: {
     rounds: { type: 'string', default: '3' },
     files: { type: 'string', default: '5000' },
     mebibytes: { type: 'string', default: '256' },
+    many: { type: 'string', default: '200000' },
     only: { type: 'string', default: 'backup' },
   },
   strict: false,
 })
-const [ROUNDS, FILES] = [Number(values.rounds), Number(values.files)]
+const [ROUNDS, FILES, MANY] = [Number(values.rounds), Number(values.files), Number(values.many)]
 const MIB = 2 ** 20
 const LARGE_MIB = Number(values.mebibytes) / 4
 const SMALL_BYTES = 10_000
+const TINY_BYTES = 100
 const FILES_PER_FOLDER = 100
 
 const filesIn = (folder: string): string[] =>
@@ -41,8 +45,10 @@ const bytesIn = (folder: string): number =>
     .filter((file) => !file.endsWith('ballast'))
     .reduce((sum, file) => sum + (statSync(file, { throwIfNoEntry: false })?.size ?? 0), 0)
 
-/** What happens to the folder before each night. */
-const NIGHTS: Readonly<Record<string, (folder: string, next: (bytes: number) => Buffer) => void>> = {
+/** What happens to the folder before a night. */
+type Change = (folder: string, next: (bytes: number) => Buffer) => void
+
+const NIGHTS: Readonly<Record<string, Change>> = {
   'the first night'(folder, next) {
     for (let n = 0; n < FILES; n++) {
       const parent = join(folder, `${Math.floor(n / FILES_PER_FOLDER)}`)
@@ -62,9 +68,30 @@ const NIGHTS: Readonly<Record<string, (folder: string, next: (bytes: number) => 
   },
 }
 
-type Sample = { readonly night: string; readonly side: string } & Record<'s' | 'MiB added' | 'peak MB', number>
+const MANY_FILES = `${MANY.toLocaleString('en')} files`
 
-async function runRound(round: number): Promise<Sample[]> {
+const writeMany: Change = (folder, next) => {
+  for (let n = 0; n < MANY; n++) {
+    const index = Math.floor(n / FILES_PER_FOLDER)
+    const parent = join(folder, `${Math.floor(index / FILES_PER_FOLDER)}/${index % FILES_PER_FOLDER}`)
+    if (n % FILES_PER_FOLDER === 0) mkdirSync(parent, { recursive: true })
+    writeFileSync(join(parent, `${n}`), next(TINY_BYTES))
+  }
+}
+const changeOne: Change = (folder, next) => writeFileSync(join(folder, '0/0/0'), next(TINY_BYTES))
+
+const UNITS = ['s', 'MiB added', 'peak MB'] as const
+/** Only `save` has a peer. */
+const PEER_UNITS = ['peer CPU s', 'peer peak MB'] as const
+
+type Sample = Record<'night' | 'side', string> & Record<(typeof UNITS | typeof PEER_UNITS)[number], number>
+
+/** Runs the nights on a new peer, and then the restore, whose row has the name `restore`. */
+async function runRound(
+  round: number,
+  nights: readonly (readonly [string, Change])[],
+  restore: string,
+): Promise<Sample[]> {
   await using cluster = await TestCluster.create()
   const peer = await cluster.addPeer()
   await cluster.startFixed()
@@ -101,15 +128,26 @@ async function runRound(round: number): Promise<Sample[]> {
     spawnSync('sync', ['-f', cluster.folder])
     await untilIdle(cluster)
     const before = bytesIn(store)
+    const cpuBefore = cpuMs(peer)
+    // This resets the peak to the current size.
+    writeFileSync(`/proc/${peer.pid}/clear_refs`, '5')
     const { ms, value } = await timed(() => run(...words))
-    samples.push({ night, side, s: ms / 1_000, 'MiB added': (bytesIn(store) - before) / MIB, 'peak MB': value })
+    const ofPeer = { 'peer CPU s': (cpuMs(peer) - cpuBefore) / 1_000, 'peer peak MB': memoryMb(peer).peak }
+    samples.push({
+      night,
+      side,
+      s: ms / 1_000,
+      'MiB added': (bytesIn(store) - before) / MIB,
+      'peak MB': value,
+      ...ofPeer,
+    })
   }
-  for (const [night, change] of Object.entries(NIGHTS)) {
+  for (const [i, [night, change]] of nights.entries()) {
     change(files, next)
-    for (const side of rotated(sides, round)) await measure(night, side, side.save)
+    for (const side of rotated(sides, round + i)) await measure(night, side, side.save)
   }
   for (const side of rotated(sides, round)) {
-    await measure('restore', side, side.restore)
+    await measure(restore, side, side.restore)
     await run('diff', '-rq', files, side.copy)
     rmSync(restored, { recursive: true })
   }
@@ -120,10 +158,17 @@ async function main(): Promise<void> {
   const missing = ['restic', 'time'].filter((program) => spawnSync(program, ['--help']).error)
   if (missing.length > 0) return console.error(`not measuring backups: install ${missing.join(' and ')}`)
   const samples: Sample[] = []
-  for (let round = 0; round < ROUNDS; round++) samples.push(...(await runRound(round)))
-  const columns = (['s', 'MiB added', 'peak MB'] as const).flatMap((unit) =>
-    ['save', 'restic'].map((side) => ({ side, unit })),
-  )
+  for (let round = 0; round < ROUNDS; round++)
+    samples.push(...(await runRound(round, Object.entries(NIGHTS), 'restore')))
+  const changes = Array.from({ length: ROUNDS }, () => [`${MANY_FILES}, one changed`, changeOne] as const)
+  if (MANY > 0)
+    samples.push(
+      ...(await runRound(0, [[`${MANY_FILES}, the first night`, writeMany], ...changes], `${MANY_FILES}, restore`)),
+    )
+  const columns = [
+    ...UNITS.flatMap((unit) => ['save', 'restic'].map((side) => ({ side, unit }))),
+    ...PEER_UNITS.map((unit) => ({ side: 'save', unit })),
+  ]
   printHead(
     ROUNDS,
     columns.map(({ side, unit }) => `${side}, ${unit}`),
