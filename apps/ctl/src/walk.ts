@@ -91,9 +91,11 @@ export function* walk(root: string, options: WalkOptions): Generator<Entry> {
     }
     yield entry
     if (children.length > 0 && options.descends?.(entry) === false) return
+    // `join` would normalize the whole path again for each entry.
+    const prefix = children.length > 0 ? join(path, '_').slice(0, -1) : ''
     for (const child of children) {
-      if (child.startsWith('.') && !options.hidden) options.onHidden?.(join(path, child))
-      else yield* visit(join(path, child), `${name}/${child}`, `${below}${child}/`, level + 1, entry.stats.dev)
+      if (child.startsWith('.') && !options.hidden) options.onHidden?.(prefix + child)
+      else yield* visit(prefix + child, `${name}/${child}`, `${below}${child}/`, level + 1, entry.stats.dev)
     }
   }
   yield* visit(withoutSlash(root), basename(resolve(root)), '', 1)
