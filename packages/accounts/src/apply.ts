@@ -2,7 +2,14 @@ import { ADMIN_ACCOUNT, QUOTA_NAMES } from '@cluster/interface'
 import type { Command, CommandOf, Outcome } from './commands.ts'
 import { KEYS } from './keys.ts'
 import type { Former, StoredAccount } from './records.ts'
-import { putRequest, recountRequests, removeRequest, reportRequest, restoreFailure } from './request-commands.ts'
+import {
+  putRequest,
+  recordComparison,
+  recountRequests,
+  removeRequest,
+  reportRequest,
+  restoreFailure,
+} from './request-commands.ts'
 import { writeFormer } from './request-store.ts'
 import { purgeTokens, putToken, redeemToken, revokeToken, touchTokens } from './token-commands.ts'
 import type { Transaction } from './transaction.ts'
@@ -60,6 +67,8 @@ export function applyCommand(tx: Transaction, index: number, command: Command): 
       return purgeTokens(tx, command)
     case 'failed':
       return restoreFailure(tx, command)
+    case 'compared':
+      return recordComparison(tx, command)
   }
 }
 

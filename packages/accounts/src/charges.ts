@@ -1,10 +1,12 @@
-/** An account is charged once for a CID: the largest size among its requests for it, apart from retired ones. */
+/** An account is charged once for a CID: the largest `ownCharge` among its requests for it, apart from retired ones. */
 
 import type { CidText } from '@cluster/interface'
 import type { StoredRequest } from './records.ts'
 import type { Tables } from './tables.ts'
 
-export type Charged = Pick<StoredRequest, 'account' | 'cid' | 'size' | 'state' | 'sharesCharge'>
+export type Charged = Pick<StoredRequest, 'account' | 'cid' | 'size' | 'state' | 'sharesCharge' | 'share'>
+
+export const ownCharge = ({ share, size = 0 }: Charged): number => share?.bytes ?? size
 
 /** The number of requests with each size. */
 type Sizes = Map<number, number>
@@ -18,12 +20,13 @@ export const chargeOf = (tables: Tables, { account, cid }: Charged): number =>
 export function chargeChange(
   tables: Tables,
   removed: readonly (Charged | undefined)[],
-  added?: Charged,
+  ...added: readonly (Charged | undefined)[]
 ): { readonly bytes: number; readonly sizes: ReadonlyMap<CidText, Sizes> } {
   const changed = new Map<CidText, Sizes>()
   const count = (request: Charged | undefined, sign: 1 | -1): number => {
-    if (!request?.size) return 0
-    const { account, cid, size, state, sharesCharge } = request
+    const size = request && ownCharge(request)
+    if (!size) return 0
+    const { account, cid, state, sharesCharge } = request
     if (!sharesCharge) return sign * size
     if (state === 'retired') return 0
     const sizes = changed.get(cid) ?? new Map(tables.sizes(account, cid))
@@ -34,5 +37,6 @@ export function chargeChange(
     else sizes.delete(size)
     return largest(sizes) - before
   }
-  return { bytes: removed.reduce((sum, request) => sum + count(request, -1), 0) + count(added, 1), sizes: changed }
+  const freed = removed.reduce((sum, request) => sum + count(request, -1), 0)
+  return { bytes: added.reduce((sum, request) => sum + count(request, 1), freed), sizes: changed }
 }

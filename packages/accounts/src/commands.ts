@@ -19,6 +19,10 @@ const peers = z.array(z.string()).readonly()
 const limits = quota.shape
 const target = { account: accountName, id: recordId }
 
+/** A version has at most `bytes` in blocks that the version with the ID `base` lacks. */
+const difference = z.object({ base: recordId, bytes: z.int().nonnegative() })
+export type Difference = z.infer<typeof difference>
+
 /** The latest version of the state machine's rules (README.md#versions). */
 export const ACCOUNTS_VERSION = 3
 
@@ -90,7 +94,8 @@ const command = z.discriminatedUnion('type', [
   z.object({ type: z.literal('members'), members: peers }),
   z.object({
     type: z.literal('put'),
-    request: requestRecord,
+    /** `difference` lowers the charge of a new version. Versions 1 and 2 ignore it. */
+    request: requestRecord.extend({ difference: difference.optional() }),
     /**
      * What to do if the ID exists. `create` keeps the request, `update` overwrites it, and `extend` does so without
      * lowering its replication or expiry. `restore` also tries to keep the given `createdAt`.
@@ -127,6 +132,8 @@ const command = z.discriminatedUnion('type', [
   /** Switches to the rules of a later version. Only a leader that has checked all members may propose it. */
   z.object({ type: z.literal('version'), version: z.int().min(2).max(ACCOUNTS_VERSION) }),
   ...SINCE_VERSION_2,
+  /** The leader has had two versions compared. */
+  z.object({ type: z.literal('compared'), ...target, difference }),
 ])
 
 export type Command = z.infer<typeof command>
@@ -134,6 +141,7 @@ export type CommandOf<T extends Command['type']> = Extract<Command, { type: T }>
 
 /** The first version that understands all of a command. It must not be proposed before the cluster has that version. */
 export function versionOf(command: Command): number {
+  if (command.type === 'compared') return 3
   if (command.type === 'account') return command.account.suspendedAt === undefined ? 1 : 2
   if (command.type === 'token') return isTemporary(command.token) ? 2 : 1
   return TYPES_SINCE_VERSION_2.has(command.type) ? 2 : 1

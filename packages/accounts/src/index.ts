@@ -59,10 +59,12 @@ export {
   requestsByCid,
   scanAccounts,
   scanHistory,
+  scanNames,
   scanRequests,
   scanTemporaryTokens,
   scanTokens,
 } from './scans.ts'
+export { nextBase, openComparisons } from './shares.ts'
 export { withoutStaleCredit } from './stale-credit.ts'
 export { type Need, type StoredUsage, Tables } from './tables.ts'
 export { needsWrapper, targetOf } from './target.ts'

@@ -3,11 +3,12 @@
  * requests. A replacement is judged by the state after it, and meanwhile an account may hold up to twice its quota.
  */
 
-import { type Charged, chargeChange, chargeOf } from './charges.ts'
+import { chargeChange, chargeOf, ownCharge } from './charges.ts'
 import { higher } from './combine.ts'
 import type { Refusal } from './commands.ts'
 import { uploadTargetOf } from './displaced.ts'
 import { isHolding, type StoredRequest } from './records.ts'
+import { bytesChange } from './shares.ts'
 import type { Tables } from './tables.ts'
 
 /** Even an account with a quota of one pin must be able to replace a replacement that is stuck. */
@@ -37,7 +38,7 @@ const sizeAfter = (write: Write): number => write.after.size ?? Number(startsHol
 
 /** The bytes that an account gets back if the requests are removed. */
 export const bytesFreedBy = (tables: Tables, requests: readonly StoredRequest[]): number =>
-  Math.abs(chargeChange(tables, requests).bytes)
+  Math.max(0, -bytesChange(tables, requests))
 
 export function checkQuota(tables: Tables, write: Write): Verdict {
   const { before, after } = write
@@ -57,8 +58,7 @@ export function checkQuota(tables: Tables, write: Write): Verdict {
 
 function checkBytes(tables: Tables, limit: number, write: Write): Verdict {
   const { before, after } = write
-  const size = sizeAfter(write)
-  const sized: Charged = { ...after, size, sharesCharge: true }
+  const sized: StoredRequest = { ...after, size: sizeAfter(write), sharesCharge: true }
   const growth = chargeChange(tables, [before], sized).bytes
   if (growth <= 0 && !isRecheckDue(write)) return { credit: before?.credit }
 
@@ -69,11 +69,15 @@ function checkBytes(tables: Tables, limit: number, write: Write): Verdict {
   const othersCredit = gone.reduce((sum, request) => sum - (request?.credit ?? 0), credit)
   // A credit assumes that its content is freed if the replacement fails, which another request for the CID prevents.
   const shared = chargeOf(tables, after) + chargeChange(tables, [before]).bytes
-  const needed = bytes - Math.max(0, othersCredit - shared) + chargeChange(tables, gone, sized).bytes
+  // Two versions that inherit one charge only seem to need more room, until the leader has compared them.
+  const growthWithout = (requests: readonly StoredRequest[]) =>
+    Math.min(growth, bytesChange(tables, [before, ...requests], sized))
+  const needed = bytes - Math.max(0, othersCredit - shared) + growthWithout(displaced)
   // Temporary uploads and credited bytes were only accepted for a while, so they make no room for anything else.
   const lasting = displaced.filter((request) => uploadTargetOf(request) === undefined)
-  const freed = lasting.reduce((sum, request) => sum - (request.credit ?? 0), bytesFreedBy(tables, lasting))
-  const isNoLarger = freed >= Math.max(size, chargeOf(tables, after))
+  const freedAtMost = after.share === undefined ? bytesFreedBy(tables, lasting) : growth - growthWithout(lasting)
+  const freed = lasting.reduce((sum, request) => sum - (request.credit ?? 0), freedAtMost)
+  const isNoLarger = freed >= Math.max(ownCharge(sized), chargeOf(tables, after))
   if (needed > limit && !isNoLarger) return exceeded('bytes', limit, needed)
   // Only the bytes that this request adds are freed if it fails.
   const added = growth - chargeChange(tables, [before]).bytes

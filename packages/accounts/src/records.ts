@@ -83,6 +83,15 @@ export type RequestRecord = z.infer<typeof requestRecord>
 
 export const requestStatus = z.enum(REQUEST_STATUSES)
 
+/** The reduced charge of a version; see shares.ts. */
+export interface Share {
+  readonly bytes: number
+  /** The ID of the version that is charged for the other blocks. Without one, `bytes` covers all blocks. */
+  readonly base?: string | undefined
+  /** The ID of the version that it was last compared with, unless it has inherited a charge since. */
+  readonly comparedWith?: string | undefined
+}
+
 export interface StoredRequest extends RequestRecord {
   readonly status: z.infer<typeof requestStatus>
   readonly error?: string | undefined
@@ -102,6 +111,7 @@ export interface StoredRequest extends RequestRecord {
   readonly sharesCharge?: true | undefined
   /** While it is pending: the part of its size that is made up for by the requests that it will displace. */
   readonly credit?: number | undefined
+  readonly share?: Share | undefined
 }
 
 export const isListed = ({ state }: StoredRequest): boolean => state === undefined || state === 'released'
@@ -115,7 +125,8 @@ export const isPending = ({ state, status }: StoredRequest): boolean =>
 
 /** Leaves out what the cluster has found out or decided about a request. */
 export function recordOf(request: StoredRequest): RequestRecord {
-  const { status, error, state, replaces, replacedBy, retiredIn, isRestored, sharesCharge, credit, ...record } = request
+  const { status, error, state, replaces, replacedBy, retiredIn, isRestored, sharesCharge, credit, share, ...record } =
+    request
   return record
 }
 

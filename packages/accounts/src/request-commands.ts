@@ -1,12 +1,13 @@
 import { isDeepStrictEqual } from 'node:util'
 import { ADMIN_ACCOUNT, ERRORS } from '@cluster/interface'
 import { higher } from './combine.ts'
-import type { CommandOf, Outcome } from './commands.ts'
+import type { CommandOf, Difference, Outcome } from './commands.ts'
 import { outdated, outdatedBy, outdatedByUpload, replacedBy, uploadTargetOf, versionsOf } from './displaced.ts'
 import { KEYS } from './keys.ts'
 import { checkQuota } from './quota.ts'
 import { isHolding, isListed, type RequestRecord, type StoredRequest, TIME_MAX } from './records.ts'
-import { recordRequest, writeRequest } from './request-store.ts'
+import { recordRequest, writeRequest, writeShare } from './request-store.ts'
+import { awaitsVerdict, keptShare, shareAfter } from './shares.ts'
 import type { Tables } from './tables.ts'
 import { needsWrapper } from './target.ts'
 import type { Transaction } from './transaction.ts'
@@ -20,7 +21,8 @@ function isOpen(tables: Tables, name: string): boolean {
 
 export function putRequest(tx: Transaction, command: CommandOf<'put'>): Outcome {
   const { tables } = tx
-  const { request: wanted, how, replaces, allocations } = command
+  const { how, replaces, allocations } = command
+  const { difference, ...wanted } = command.request
   const { account: name } = wanted
   if (!isOpen(tables, name)) return { refusal: { code: 'ACCOUNT_NOT_FOUND', data: { account: name } } }
   const before = tables.request(name, wanted.id)
@@ -41,7 +43,10 @@ export function putRequest(tx: Transaction, command: CommandOf<'put'>): Outcome 
   const updated = withProgress(tx, asked, before, replaces ?? before?.replaces)
   const after: StoredRequest = command.ignoresQuota ? { ...updated, isRestored: true } : updated
   const displaced = () => displacedBy(tables, after, command)
-  const { refusal, credit } = command.ignoresQuota ? {} : checkQuota(tables, { before, after, displaced })
+  const offered = before && isHolding(before) ? undefined : difference
+  const share = offered ? shareAfter(tables, after, offered) : keptShare(before, after)
+  const write = { before, after: { ...after, share }, displaced }
+  const { refusal, credit } = command.ignoresQuota ? {} : checkQuota(tables, write)
   if (refusal !== undefined) return { refusal }
 
   const isRecorded = before !== undefined && differs(before, after) && recordRequest(tx, 'overwrite', before)
@@ -52,6 +57,7 @@ export function putRequest(tx: Transaction, command: CommandOf<'put'>): Outcome 
       isHolding(replaced) ? { ...replaced, state: 'replaced', replacedBy: after.id } : retired(replaced),
     )
   writeRequest(tx, before, { ...after, credit }, { allocations, time: wanted.createdAt })
+  compareVersion(tx, after, offered)
   if (after.keep !== undefined) configureName(tx, after, { isFrozen: how === 'restore' })
   settleOlder(tx, after)
   return { request: after, isRecorded }
@@ -95,6 +101,21 @@ export function restoreFailure(tx: Transaction, { request, error }: CommandOf<'f
   writeRequest(tx, undefined, restored)
   if (restored.keep !== undefined) configureName(tx, restored, { isFrozen: true })
   return { request: restored }
+}
+
+/** Checks no quota, since it only lowers a charge. */
+export function recordComparison(tx: Transaction, { account, id, difference }: CommandOf<'compared'>): Outcome {
+  const version = tx.tables.request(account, id)
+  if (version !== undefined && !awaitsVerdict(versionsOf(tx.tables, account, version.name)))
+    compareVersion(tx, version, difference)
+  return {}
+}
+
+function compareVersion(tx: Transaction, { account, id }: StoredRequest, difference: Difference | undefined): void {
+  const version = difference && tx.tables.request(account, id)
+  if (difference === undefined || version === undefined) return
+  const share = shareAfter(tx.tables, version, difference)
+  if (share !== undefined && !isDeepStrictEqual(share, version.share)) writeShare(tx, version, share)
 }
 
 /** Any write charges a request by the current rules. */

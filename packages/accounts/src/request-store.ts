@@ -1,7 +1,8 @@
 import { chargeChange } from './charges.ts'
 import { type Placing, updateHold } from './combine.ts'
 import { indexKeysOf, KEYS, requestKey } from './keys.ts'
-import { type Former, isHolding, isListed, recordOf, type StoredRequest } from './records.ts'
+import { type Former, isHolding, isListed, recordOf, type Share, type StoredRequest } from './records.ts'
+import { canShare, dependentsOf, inheritedShare, keptShare } from './shares.ts'
 import { targetOf } from './target.ts'
 import type { Transaction } from './transaction.ts'
 
@@ -10,8 +11,20 @@ type Maybe = StoredRequest | undefined
 /**
  * The only place that writes a request. It keeps the indexes, the usage and the pin in step. `placing` is set if the
  * account has just asked for the request, and rewrites the pin even if nothing changes, so that peers retry it.
+ * A version keeps the share that it has.
  */
-export function writeRequest(tx: Transaction, before: Maybe, written: Maybe, placing?: Placing): void {
+export function writeRequest(tx: Transaction, seen: Maybe, written: Maybe, placing?: Placing): void {
+  // The version may have inherited a charge since the caller has read it.
+  const before = seen?.share === undefined ? seen : tx.tables.requestAt(seen.account, seen.createdAt)
+  write(tx, before, written && { ...written, share: keptShare(before, written) }, placing)
+  if (before === undefined || canShare(written)) return
+  for (const heir of dependentsOf(tx.tables, before)) writeShare(tx, heir, inheritedShare(heir, before))
+}
+
+export const writeShare = (tx: Transaction, version: StoredRequest, share: Share): void =>
+  write(tx, version, { ...version, share })
+
+function write(tx: Transaction, before: Maybe, written: Maybe, placing?: Placing): void {
   const after = written && tx.tables.version > 1 ? withCharge(written) : written
   const subject = after ?? before
   if (subject === undefined) return

@@ -1,7 +1,7 @@
 import { type AbortOptions, ADMIN_ACCOUNT, type Row, type RowRange, type Rows } from '@cluster/interface'
 import { createdAtOf, entryOfKey, KEYS, rangeOf, timeRange } from './keys.ts'
 import type { Former, StoredAccount, StoredRequest, TokenRecord } from './records.ts'
-import { Tables } from './tables.ts'
+import { type NamedPin, Tables } from './tables.ts'
 
 export interface FormerEntry {
   readonly owner: string
@@ -45,6 +45,17 @@ export const scanRequests = (
 export async function ownerNames(rows: Rows, options: AbortOptions): Promise<readonly string[]> {
   const accounts = await Array.fromAsync(scanAccounts(rows, options))
   return [ADMIN_ACCOUNT, ...accounts.flat().map(({ name }) => name)].sort()
+}
+
+/** The named pins of all accounts. */
+export async function* scanNames(rows: Rows, options: AbortOptions): AsyncGenerator<{ account: string; name: string }> {
+  const tables = new Tables(rows)
+  for (const account of await ownerNames(rows, options))
+    for await (const chunk of values<NamedPin>(rows, KEYS.versions(account), options))
+      for (const { versions } of chunk) {
+        const name = tables.requestAt(account, versions[0] ?? 0)?.name
+        if (name !== undefined) yield { account, name }
+      }
 }
 
 /** Up to `limit` rows from the start of a range. */

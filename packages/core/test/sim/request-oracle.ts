@@ -40,7 +40,10 @@ const isReplacement = ({ replaces, keep }: StoredRequest): boolean => (replaces 
 function bytesOf(requests: readonly StoredRequest[]): number {
   const charged = requests.filter(({ sharesCharge, state }) => !sharesCharge || state !== 'retired')
   const groups = Map.groupBy(charged, ({ sharesCharge, cid, id }) => (sharesCharge ? cid : id))
-  return [...groups.values()].reduce((sum, same) => sum + Math.max(...same.map(({ size = 0 }) => size)), 0)
+  return [...groups.values()].reduce(
+    (sum, same) => sum + Math.max(...same.map(({ share, size = 0 }) => share?.bytes ?? size)),
+    0,
+  )
 }
 
 const textOf = ({ account, id, cid }: StoredRequest): string => `the request ${id.slice(0, 6)} of ${account} for ${cid}`

@@ -20,8 +20,9 @@ import {
 } from '@cluster/interface'
 
 export function publicRequest(request: StoredRequest): PinRequest {
-  const { state, replaces, replacedBy, retiredIn, isSizeFinal, isWrapped, isRestored, sharesCharge, credit, ...rest } =
+  const { state, replaces, replacedBy, retiredIn, isSizeFinal, isWrapped, isRestored, sharesCharge, ...charged } =
     request
+  const { credit, share, ...rest } = charged
   return { ...rest, metadata: withoutSearchMark(rest.metadata), ...(state === 'released' && { isFinal: true }) }
 }
 
