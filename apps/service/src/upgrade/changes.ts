@@ -4,6 +4,7 @@ import { modeOf } from '../config/consensus.ts'
 import { type Finding, failed } from '../doctor/finding.ts'
 import { absentNetwork, absentScrubInterval, absentServe } from './absent-settings.ts'
 import { anonymousClients, otherWebsites } from './anonymous-access.ts'
+import { backupQuotas } from './backup-quotas.ts'
 import { defaultGroup, ephemeralRepository, twoCrdtPeers } from './changes-1.2.ts'
 import { emptyVariables } from './empty-variables.ts'
 import { exposedBackups } from './exposed-backups.ts'
@@ -32,6 +33,7 @@ const CHANGES: readonly Change[] = [
   { release: '2.0.0', check: anonymousClients },
   { release: '2.0.0', check: otherWebsites },
   { release: '2.0.0', check: exposedBackups },
+  { release: '2.0.0', check: backupQuotas },
 ]
 
 /** Warns of the changes that affect a peer, since the release that last used its data. */
