@@ -3,6 +3,23 @@ import * as z from 'zod'
 
 export const PROGRESS_MAX = 200
 
+const comparison = z.object({
+  /** Asks for the size. The DAGs of one series are likely to share most of their blocks. */
+  series: z.string().optional(),
+  /** Asks for the bytes that the DAG adds to this one. */
+  base: z.string().optional(),
+})
+export type Comparison = z.infer<typeof comparison>
+
+const compared = z.object({
+  /** What the root declares, if all sizes in the DAG are true. */
+  size: z.int().nonnegative().exactOptional(),
+  /** A size in the DAG is false. */
+  isFalse: z.boolean().exactOptional(),
+  added: z.int().nonnegative().exactOptional(),
+})
+export type Compared = z.infer<typeof compared>
+
 /** `size` asks for a lower `bound`, or for the final size: as the root block declares it, or from reading all blocks. */
 export const progressRequest = z
   .array(
@@ -13,6 +30,8 @@ export const progressRequest = z
       mode: z.enum(PIN_MODES),
       isWrapped: z.literal(true).optional(),
       size: z.enum(['bound', 'declared', 'measured']).optional(),
+      /** The reply waits for the result, and the DAG need not be pinned. Release 1.3.0 ignores this. */
+      compare: comparison.optional(),
     }),
   )
   .max(PROGRESS_MAX)
@@ -37,6 +56,7 @@ export const progressReply = z
       /** A lower bound, unless `sizing` is `done`. */
       bytes: z.int().nonnegative().optional(),
       sizing: z.enum(['running', 'done', 'impossible']).optional(),
+      compared: compared.optional(),
     }),
   )
   .max(PROGRESS_MAX)

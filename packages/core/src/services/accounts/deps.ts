@@ -9,6 +9,7 @@ import type { ControlledTracker } from '../../storage/tracker/controlled-tracker
 import type { AddDeps, FilesDeps } from '../content/index.ts'
 import type { PinService, PinsDeps } from '../pins/index.ts'
 import type { StatusService } from '../status/index.ts'
+import type { VersionComparer } from './compare.ts'
 import type { CredentialPolicy } from './credential-policy.ts'
 import type { AccountStore } from './store.ts'
 
@@ -23,7 +24,10 @@ export type AccountServiceDeps = PinsDeps &
     readonly status: Pick<StatusService, 'ofPin'>
     readonly checker: Pick<ReplicaChecker, 'check' | 'poll'>
     readonly tracker: Pick<ControlledTracker, 'status' | 'explain' | 'isRepairing'>
-    readonly ipfs: Pick<IpfsPort, 'holdsBlocks' | 'pinLsCid' | 'acceptsAnyDag' | 'progressTimeoutMs' | 'resolveName'>
+    readonly ipfs: Pick<
+      IpfsPort,
+      'holdsBlocks' | 'pinLsCid' | 'acceptsAnyDag' | 'progressTimeoutMs' | 'resolveName' | 'blockSizes'
+    >
     readonly remote: Pick<RemotePeers, 'progress' | 'releaseOf'>
     readonly sites: { of(account: string): Omit<SiteApi, 'grant'> }
     /** Shared with the overview, which reports it. The name follower keeps it up to date. */
@@ -36,6 +40,7 @@ export type AccountServiceDeps = PinsDeps &
 
 export type AccountDeps = AccountServiceDeps & {
   readonly store: AccountStore
+  readonly comparer: VersionComparer
   /** The accounts whose next upload through this peer is asked for all of its blocks. */
   readonly mustSendAll: Set<string>
 }

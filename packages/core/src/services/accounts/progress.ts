@@ -39,7 +39,9 @@ export class ProgressReporter {
   }
 
   async #answer(question: ProgressQuestion, options: AbortOptions): Promise<Progress> {
-    const { state, tracker } = this.#deps
+    const { state, tracker, comparer } = this.#deps
+    if (question.compare !== undefined)
+      return { status: 'queued', compared: await comparer.answer({ cid: question.cid, ...question.compare }, options) }
     const { cid, mode } = targetOf(question)
     const stored = await state.get(cid)
     // This peer has not applied the request yet.

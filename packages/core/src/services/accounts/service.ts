@@ -4,12 +4,14 @@ import { lru } from '@cluster/runtime/lru'
 import type { AdminUpload } from '../content/index.ts'
 import type { AccountEdit, AccountRestore, AccountUndo } from '../pins/index.ts'
 import { Accounts } from './admin.ts'
+import { VersionComparer } from './compare.ts'
 import type { AccountDeps, AccountServiceDeps } from './deps.ts'
 import { accountEdit } from './edit.ts'
 import { adminHistory, type HistoryView } from './history.ts'
 import { requestCleanup } from './leader/cleanup.ts'
 import { NameFollower } from './leader/name-follower.ts'
 import { usageRecount } from './leader/recount.ts'
+import { ChargeSharing } from './leader/sharing.ts'
 import { RequestWatcher } from './leader/watcher.ts'
 import { ProgressReporter } from './progress.ts'
 import { accountRestore, accountUndo } from './restore.ts'
@@ -41,7 +43,7 @@ export class AccountService {
 
   constructor(given: AccountServiceDeps) {
     const store = new AccountStore(given, (...args) => upgrade.before(...args))
-    const deps: AccountDeps = { ...given, store, mustSendAll: new Set() }
+    const deps: AccountDeps = { ...given, store, comparer: new VersionComparer(given), mustSendAll: new Set() }
     const upgrade = new AccountsUpgrade(deps)
     this.#deps = deps
     const uses = new TokenUses(deps)
@@ -57,6 +59,7 @@ export class AccountService {
           new RequestWatcher(deps, this.progress),
           requestCleanup(deps),
           usageRecount(deps),
+          new ChargeSharing(deps).task,
           uses.task,
           new NameFollower(deps).task,
         ]

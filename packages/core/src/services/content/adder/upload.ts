@@ -118,7 +118,7 @@ export class Upload implements Sink {
     job.outputs.reallocate(this.#allocations.promise, allocations)
     const pins: Pin[] = []
     for (const root of job.addOptions.noPin ? [] : roots)
-      pins.push(await commitRoot(job, { ...pin, cid: root.cid }, root))
+      pins.push(await withKeepAlive(commitRoot(job, { ...pin, cid: root.cid }, root), job))
     const receipt = await this.confirm(cids)
     const committed = pins.map((each) => ({ pin: each, receipt }))
     const singleCopy = await withKeepAlive(awaitCopies(job, committed), job)
