@@ -64,7 +64,7 @@ export {
   scanTemporaryTokens,
   scanTokens,
 } from './scans.ts'
-export { nextBase, openComparisons } from './shares.ts'
+export { likelyBases, openComparisons, possibleBases } from './shares.ts'
 export { withoutStaleCredit } from './stale-credit.ts'
 export { type Need, type StoredUsage, Tables } from './tables.ts'
 export { needsWrapper, targetOf } from './target.ts'

@@ -13,6 +13,8 @@ import type { Tables } from './tables.ts'
 
 type Maybe = StoredRequest | undefined
 
+const GROWTH_MIN = 0.05
+
 /** Whether a request can have a base, and be one. The size must be final, since it has to cover all blocks. */
 export const canShare = (request: Maybe): boolean =>
   request?.keep !== undefined &&
@@ -27,9 +29,22 @@ export const keptShare = (before: Maybe, after: Maybe): Share | undefined =>
 /** A credit assumes that the bytes are freed if the version fails, but a dependent would inherit them. */
 const canBeBase = (request: StoredRequest): boolean => canShare(request) && request.credit === undefined
 
-/** The version that the next upload of a name is compared with. */
-export const nextBase = (tables: Tables, account: string, name: string): Maybe =>
-  tables.version > 2 ? versionsOf(tables, account, name).find(canBeBase) : undefined
+/** The versions that a new one can depend on, newest first. */
+export const possibleBases = (tables: Tables, account: string, name: string): readonly StoredRequest[] =>
+  tables.version > 2 ? versionsOf(tables, account, name).filter(canBeBase) : []
+
+/**
+ * Which of `others`, nearest first, a version of this size is worth comparing with. If it has grown much, it may have
+ * got back what a farther one has, as after a night with an unmounted disk.
+ */
+export function likelyBases(others: readonly StoredRequest[], size: number): readonly StoredRequest[] {
+  const [nearest, ...farther] = others
+  if (nearest === undefined) return []
+  const growth = size - (nearest.size ?? 0)
+  const fuller =
+    growth > size * GROWTH_MIN ? farther.find((other) => (other.size ?? 0) >= size - growth / 2) : undefined
+  return fuller === undefined ? [nearest] : [nearest, fuller]
+}
 
 function dependsOn(find: (id: string) => Maybe, version: StoredRequest, id: string): boolean {
   for (let next: Maybe = version; next !== undefined; next = next.share?.base ? find(next.share.base) : undefined)
@@ -80,7 +95,7 @@ export function bytesChange(tables: Tables, removed: readonly Maybe[], added?: S
 export const awaitsVerdict = (versions: readonly StoredRequest[]): boolean =>
   versions.some(({ credit }) => credit !== undefined)
 
-/** The versions of a name that have yet to be compared with their nearest possible base, newest first. */
+/** The versions of a name that have yet to be compared with a likely base, newest first. */
 export function* openComparisons(
   tables: Tables,
   account: string,
@@ -92,8 +107,13 @@ export function* openComparisons(
   const byId = new Map(versions.map((version) => [version.id, version]))
   for (const [at, version] of versions.entries()) {
     // After a rollback or an undo, only a newer version may be left.
-    const nearest = [...versions.slice(at + 1), ...versions.slice(0, at).reverse()]
-    const base = nearest.find((other) => !dependsOn((id) => byId.get(id), other, version.id))
-    if (base !== undefined && base.id !== version.share?.comparedWith) yield { version, base }
+    const others = [...versions.slice(at + 1), ...versions.slice(0, at).reverse()].filter(
+      (other) => !dependsOn((id) => byId.get(id), other, version.id),
+    )
+    const { base = '', comparedWith } = version.share ?? {}
+    const [nearest, fuller] = likelyBases(others, version.size ?? 0)
+    // The nearest comes last, since only the latest comparison is recorded.
+    const next = comparedWith === undefined ? (byId.get(base) ?? fuller ?? nearest) : nearest
+    if (next !== undefined && next.id !== comparedWith) yield { version, base: next }
   }
 }

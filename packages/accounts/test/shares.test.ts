@@ -1,7 +1,15 @@
 import type { Quota } from '@cluster/interface'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { type CommandOf, isHolding, nextBase, openComparisons, type RequestRecord, versionsOf } from '../src/index.ts'
+import {
+  type CommandOf,
+  isHolding,
+  likelyBases,
+  openComparisons,
+  possibleBases,
+  type RequestRecord,
+  versionsOf,
+} from '../src/index.ts'
 import { operation, requestsIn } from './actions.ts'
 import { State } from './state.ts'
 
@@ -33,8 +41,10 @@ function accountWith(quota: Quota, version = 3) {
     return { account, id, cid, name, ...options, mode: 'recursive', createdAt: 1 } as const
   }
   const put = (blocks: Blocks, { name = 'docs', ...fields }: Partial<RequestRecord> = {}, more: Partial<Put> = {}) => {
-    const base = nextBase(tables, account, name) ?? versionsOf(tables, account, name)[0]
-    const difference = base && { base: base.id, bytes: without(blocks, blocksOf(base)) }
+    const bases = version > 2 ? possibleBases(tables, account, name) : versionsOf(tables, account, name)
+    const [difference] = likelyBases(bases, sum(blocks))
+      .map((base) => ({ base: base.id, bytes: without(blocks, blocksOf(base)) }))
+      .sort((a, b) => a.bytes - b.bytes)
     const sized = { size: sum(blocks), isSizeFinal: true, difference } as const
     const request = { ...requestOf(blocks, name), keep: 100, ...sized, ...fields }
     return state.apply({ type: 'put', how: 'update', allocations: [], request, ...more }).refusal?.code ?? 'ok'
@@ -105,6 +115,17 @@ it('a version that comes back between two others is not paid for twice', () => {
   put(nights[1], { createdAt, ...{ difference: undefined } }, { how: 'restore', ignoresQuota: true })
   settle()
   expect(bytes()).toBe(930)
+})
+
+it.each([2, 3])('content that returns after a night without it counts once, if saved at version %i', (version) => {
+  const { state, save, remove, settle, bytes } = accountWith({ bytes: version === 2 ? 3_000 : 1_000 }, version)
+  for (const blocks of [night(0), night(1), night(2), { empty: 1 }, night(4)]) expect(save(blocks)).toBe('pinned')
+  state.apply({ type: 'version', version: 3 })
+  settle()
+  expect(bytes()).toBe(641)
+  for (const n of [1, 2]) remove(night(n))
+  settle()
+  expect(bytes()).toBe(621)
 })
 
 it('a rollback costs nothing', () => {
