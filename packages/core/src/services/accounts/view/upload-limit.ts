@@ -6,9 +6,17 @@ import type { AccountStore } from '../store.ts'
 /** For an account with more requests, its total usage stands in for the size of the largest. */
 const SCANNED_MAX = 1_000
 
+interface Context {
+  /** What the account's other running uploads have sent. */
+  othersBytes(): number
+  /** The versions of a named pin that the upload will take the place of. */
+  readonly displaced: readonly StoredRequest[]
+  /** The versions whose blocks the upload can use without a charge. Only the commit knows how many it does use. */
+  readonly bases: readonly StoredRequest[]
+}
+
 /**
- * Limits how much an upload may send. `othersBytes` is what the account's other running uploads have sent, and
- * `displaced` are the versions of a named pin that the upload will take the place of.
+ * Limits how much an upload may send.
  *
  * Repeating an upload costs no quota, but a repeat can only be recognized by its root, which comes last. So an upload
  * may exceed a quota while it is no larger than content that the account has, and the commit decides. Throws
@@ -17,12 +25,13 @@ const SCANNED_MAX = 1_000
 export async function uploadLimit(
   store: AccountStore,
   name: string,
-  { othersBytes, displaced }: { readonly othersBytes: () => number; readonly displaced: readonly StoredRequest[] },
+  { othersBytes, displaced, bases }: Context,
   options: AbortOptions,
 ): Promise<Pick<UploadOwner, 'bytesMax' | 'assertFits' | 'isAtLimit'>> {
   const { quota } = store.account(name)
   const usage = store.tables.usage(name)
-  const freed = bytesFreedBy(store.tables, displaced)
+  const shared = Math.max(0, ...bases.map(({ size = 0 }) => size))
+  const freed = bytesFreedBy(store.tables, displaced) + shared
   const room = quota.bytes === undefined ? Number.MAX_SAFE_INTEGER : Math.max(0, quota.bytes - usage.bytes + freed)
   const repeatMax = room < usage.bytes ? await largestSize(store, name, options) : 0
   const assertFits = (bytes: number) => {
@@ -39,7 +48,7 @@ export async function uploadLimit(
   }
   // Content of unknown size takes at least one byte, unless it is a repeat.
   if (usage.pins === 0) assertFits(1)
-  const isAtLimit = room === 0 || usage.pins >= (quota.pins ?? Number.POSITIVE_INFINITY)
+  const isAtLimit = room <= shared || usage.pins >= (quota.pins ?? Number.POSITIVE_INFINITY)
   return { bytesMax: Math.max(room, repeatMax), assertFits, isAtLimit }
 }
 

@@ -1,4 +1,4 @@
-import { outdatedByUpload } from '@cluster/accounts'
+import { outdatedByUpload, possibleBases } from '@cluster/accounts'
 import { linksOf } from '@cluster/connector-kit'
 import {
   type AddedOutput,
@@ -18,6 +18,7 @@ import { checkedPin, recordOfPin, withoutPeers } from '../plan.ts'
 import { assertMayLeaveOut } from './foreign-uploads.ts'
 import type { AccountRequests } from './requests.ts'
 import { uploadLimit } from './upload-limit.ts'
+import { type Sized, sizeOfVersion, withSharingAdvice } from './version-size.ts'
 import { beginVersion } from './version-upload.ts'
 
 /** For each account, the bytes of its running uploads through this peer. They share what is left of its quota. */
@@ -97,12 +98,9 @@ export async function* upload(
     else running.set(name, total)
   }
   const othersBytes = () => (running.get(name) ?? 0) - own
-  const limit = await uploadLimit(
-    store,
-    name,
-    { othersBytes, displaced: version?.displaced ?? outdatedByUpload(store.tables, wanted) },
-    options,
-  )
+  const displaced = version?.displaced ?? outdatedByUpload(store.tables, wanted)
+  const bases = version ? possibleBases(store.tables, name, given.name) : []
+  const limit = await uploadLimit(store, name, { othersBytes, displaced, bases }, options)
   const owner: UploadOwner = {
     ...limit,
     name,
@@ -116,12 +114,13 @@ export async function* upload(
     existing: (cid) => requests.metBy(cid, version && given.name),
     async pin(pin, { size, isDeclared }) {
       // A DAG that the client has built can link to blocks that it has not sent, so its size is only a lower bound.
-      const sized =
+      const known: Sized =
         size === undefined || isDeclared
           ? { size: Math.max(own, size ?? sizeFromRoot(pin.cid, -1, last) ?? 0) }
-          : { size, isSizeFinal: true as const }
+          : { size, isSizeFinal: true }
+      const sized = version ? await sizeOfVersion(requests, { ...pin, name: given.name }, known, options) : known
       // From here on, the state machine counts these bytes.
-      count(-Math.min(own, sized.size))
+      count(-Math.min(own, sized.size ?? 0))
       const pinned = await (version?.commit(pin, size, sized) ??
         requests.mergePlain(pin, { ...options, allocations: pin.allocations, isUpload: true }, sized))
       return { ...pinned, merged: pinned.merged && requests.shown(pinned.merged, pin) }
@@ -134,7 +133,7 @@ export async function* upload(
       yield { ...output, allocations: output.allocations && [] }
     if (sendsAll) deps.mustSendAll.delete(name)
   } catch (err) {
-    withoutPeers(err)
+    withoutPeers(version ? withSharingAdvice(requests, given.name, err) : err)
   } finally {
     count(-own)
   }

@@ -38,11 +38,10 @@ import { withoutFollowing } from '../following.ts'
 import { checkedPin, versionId } from '../plan.ts'
 import { isBackup, nextRetention, storedKeep } from '../retention.ts'
 import type { AccountRequests } from './requests.ts'
+import type { Sized } from './version-size.ts'
 
 /** A commit is planned again each time that the versions of the name change under it. */
 const ATTEMPTS_MAX = 100
-
-type Sized = Pick<RequestRecord, 'size' | 'isSizeFinal'>
 
 export interface VersionUpload {
   /** With the replication factors that the version inherits. */

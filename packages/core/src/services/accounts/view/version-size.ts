@@ -1,0 +1,36 @@
+/** Settles the size and the charge of an uploaded version before its commit (docs/internals/sizing-versions.md). */
+
+import { type CommandOf, likelyBases, possibleBases } from '@cluster/accounts'
+import { type AbortOptions, ClusterError, isClusterError, type Pin } from '@cluster/interface'
+import { versionId } from '../plan.ts'
+import type { AccountRequests } from './requests.ts'
+
+export type Sized = Pick<CommandOf<'put'>['request'], 'size' | 'isSizeFinal' | 'difference'>
+
+/** `known` is what the upload itself has found. If no peer can tell more, the leader has all blocks read. */
+export async function sizeOfVersion(
+  { deps, name: account }: AccountRequests,
+  { cid, name, allocations }: Pick<Pin, 'cid' | 'name' | 'allocations'>,
+  known: Sized,
+  options: AbortOptions,
+): Promise<Sized> {
+  const { tables } = deps.store
+  if (tables.request(account, versionId(account, { name, cid }))?.isSizeFinal) return known
+  const [base, fuller] = likelyBases(possibleBases(tables, account, name), known.size ?? 0)
+  if (known.isSizeFinal && base === undefined) return known
+  const series = known.isSizeFinal ? undefined : versionId(account, { name, cid: '' })
+  const { size, added } = await deps.comparer.ask({ cid, series, base: base?.cid }, allocations, options)
+  const sized: Sized = size === undefined ? known : { size, isSizeFinal: true }
+  const second = fuller && (await deps.comparer.ask({ cid, base: fuller.cid }, allocations, options)).added
+  if (fuller !== undefined && second !== undefined && (added === undefined || second < added))
+    return { ...sized, difference: { base: fuller.id, bytes: second } }
+  return base === undefined || added === undefined ? sized : { ...sized, difference: { base: base.id, bytes: added } }
+}
+
+/** Adds the advice to switch to the data format that charges shared blocks once, if that would help. */
+export function withSharingAdvice({ deps, name: account }: AccountRequests, name: string, err: unknown): unknown {
+  const { tables } = deps.store
+  if (!isClusterError(err, 'QUOTA_EXCEEDED') || err.data.quota !== 'bytes') return err
+  const wouldHelp = tables.version < 3 && tables.named(account, name).versions.length > 0
+  return wouldHelp ? new ClusterError('QUOTA_EXCEEDED', { ...err.data, countsVersionsInFull: true }) : err
+}
