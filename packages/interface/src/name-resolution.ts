@@ -45,7 +45,10 @@ export function nameHolderOf(from: PinRequest | SizedPin): NameHolder {
  * pinset do not tell which one that is, since a guess could return outdated content.
  */
 export function currentPins(holders: readonly NameHolder[]): readonly NameHolder[] {
-  const usable = holders.filter(({ request }) => request?.keep === undefined || request.status !== 'failed')
+  const all = holders.filter(({ request }) => request?.keep === undefined || request.status !== 'failed')
+  const versions = all.filter(({ request }) => request?.keep !== undefined)
+  // A pin that merely has the name of a backup must not be restored in its place.
+  const usable = versions.some(({ request }) => request && pinMarks(request).savedFrom !== undefined) ? versions : all
   const latest = usable.reduce((most, { addedAt }) => Math.max(most, addedAt), -Infinity)
   const newest = usable.filter(({ addedAt }) => addedAt === latest)
   const requested = newest.find(({ request }) => request !== undefined)

@@ -202,6 +202,14 @@ describe('a name', () => {
     await until(async () => expect(await cidsOf(cluster)).toEqual([plain.cid, next].sort()))
   })
 
+  it('stays with a backup when a pin by CID gets it too', async () => {
+    const { cluster, save } = await start()
+    const cid = await save('a', { metadata: { [PinKey.savedFrom]: 'laptop:/docs' } })
+    await pass(2_000)
+    await cluster.pin(pinOf(cidOf('other'), { name: 'docs' }))
+    expect(await cluster.resolveName('docs')).toMatchObject({ cid })
+  })
+
   it('starts a path, within the account of the caller', async () => {
     const { cluster } = await start()
     const alice = await account(cluster, 'alice')
