@@ -53,7 +53,7 @@ import type { Network } from './network/network.ts'
 import { connectOrigins } from './origins.ts'
 import { PinFetcher, type PinFetcherDeps } from './pin-fetcher.ts'
 import { ancestorBelow, PinnedSubtrees } from './pinned-subtrees.ts'
-import { NO_MEMBERS, Pulls, pullDag } from './pull-dag.ts'
+import { Pulls, pullDag } from './pull-dag.ts'
 import { Repo } from './repo.ts'
 import { RoutingLog } from './routing-log.ts'
 import { freeBytesIn } from './store/space.ts'
@@ -265,7 +265,7 @@ export class EmbeddedConnector implements IpfsConnector {
     const links: Walk['links'] = (cid, data) => {
       const found = linksOf(cid, data)
       const ancestor = ancestorBelow(cid, data, ancestors.get(cid))
-      for (const link of found) ancestors.set(link, ancestor)
+      for (const link of found) if (link.code !== raw.code) ancestors.set(link, ancestor)
       return found
     }
     const visit: Walk['visit'] = async (cid, key, isLeaf, signal) => {
@@ -278,10 +278,8 @@ export class EmbeddedConnector implements IpfsConnector {
         ? undefined
         : block?.data
     }
-    // Without members, a pull only reads in runs, which is faster than `walkDag`. It must not wait for other pulls.
-    const isLocal = options.isOffline && options.members === undefined && root.code !== raw.code
-    const [members, pulls] = isLocal ? [NO_MEMBERS, new Pulls()] : [options.members, this.#pulls]
-    const pull = { repo, work, subtrees, signal, onBlock, pulls, store: this.#store }
+    const { members } = options
+    const pull = { repo, work, subtrees, signal, onBlock, pulls: this.#pulls, store: this.#store }
     const canPull = members !== undefined && !isSuspect && isRecursive
     if (!canPull || !(await pullDag({ ...pull, members }, root))) {
       progress = { blocks: 0, bytes: 0 }

@@ -17,9 +17,6 @@ const UNWRITTEN_BYTES = 32 << 20
 const ENTRY_BYTES = 300
 const MISSING = new Error('no member has supplied the block')
 
-/** For a walk of what is stored, which reads a megabyte ahead. */
-export const NO_MEMBERS: ReadAhead = { pull: async () => [], allow: () => 1 << 20 }
-
 /** The blocks that are on their way into the repository, so that versions which are pinned together pull each once. */
 export class Pulls {
   /** `requests` are those of all the pins that wait for the pull. */
