@@ -1,6 +1,7 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
+import { InFlight } from '../../../packages/core/src/replication/placement/allocator/in-flight.ts'
 import { BlockSender } from '../../../packages/core/src/storage/blocks/index.ts'
 import { ctlOk } from '../src/outage/ctl.ts'
 import { MemoryPeers } from '../src/outage/memory-peers.ts'
@@ -56,4 +57,17 @@ it('files add builds only the shards of a large directory that it changes', asyn
   expect(await builtBy('files', 'add', '--wait', at('many/new'), 'many/')).toBeLessThanOrEqual(4)
   const listed = (await ok('ls', '--json', 'many')).match(/"name"/g)
   expect([listed?.length, await ok('cat', 'many/new')]).toEqual([readdirSync(at('many')).length, 'new'])
+})
+
+it('a version reserves no room on the peers that have its predecessor', async () => {
+  const add = vi.spyOn(InFlight.prototype, 'add')
+  onTestFinished(() => add.mockRestore())
+  const reserved: number[] = []
+  for (const night of ['first', 'second']) {
+    write('thrice/file', night.padEnd(1_000))
+    await ok('save', '--replication=3', at('thrice'))
+    reserved.push(add.mock.calls.reduce((sum, [holders, bytes = 0]) => sum + holders.length * bytes, 0))
+    add.mockClear()
+  }
+  expect(reserved).toEqual([3_000, 0])
 })

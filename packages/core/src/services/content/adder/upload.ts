@@ -49,7 +49,7 @@ export class Upload implements Sink {
     this.#job = job
     this.#placement = placement
     this.#yieldedAt = job.deps.clock.monotonic()
-    if (!placement.hasChoice) this.#started = this.#send([])
+    if (!placement.hasChoice) this.#started = this.#send(job.owner?.preferred ?? [])
   }
 
   /** Call this once the whole content is flushed. Returns where it is to be pinned. */
@@ -178,13 +178,13 @@ export class Upload implements Sink {
   async #send(holders: readonly PeerId[]): Promise<Transfer> {
     if (this.#isAbandoned) throw new Error('the upload has failed')
     const { deps, addOptions, owner, incremental, signal } = this.#job
-    const { destinations, allocations, areReplaceable, pin } = this.#placement
+    const { destinations, allocations, areReplaceable, hasChoice, pin } = this.#placement
     const { sizeHint, distinctSize } = addOptions
     this.#allocations.resolve(allocations)
     const gained = allocations.filter((peer) => !holders.includes(peer))
     if (!isEverywhere(pin)) deps.placement.reserve(gained, sizeHint)
     const fallback = this.#fallback?.destinations
-    const fullNote = fallback === undefined && gained.length < allocations.length ? HOLDERS_NOTE : ''
+    const fullNote = hasChoice && fallback === undefined && gained.length < allocations.length ? HOLDERS_NOTE : ''
     const terms = {
       incremental,
       distinctSize,
