@@ -78,6 +78,20 @@ describe('retention', () => {
     expect([await policy(), await texts()]).toEqual([count, [...'gfedcba'].slice(0, Number(count))])
   })
 
+  it('keeps the default policy if the name is removed during an upload', async () => {
+    const { owner, save, list, policy } = await start()
+    await save('first')
+    async function* content() {
+      yield Buffer.from('second')
+      for (const { id } of await list()) await owner.requests.remove(id)
+      yield Buffer.alloc(1_000)
+    }
+    const sources = ReadableStream.from([{ type: 'file' as const, path: 'f', content: content() }])
+    await run(Array.fromAsync(owner.add(sources, addOptions({ name: 'docs', keep: 'inherit', metadata: SOURCE }))))
+    await save('third')
+    expect([await policy(), (await list()).length]).toEqual(['7,7d,5w,12m', 2])
+  })
+
   it('gives a backup of 1.3.0 the calendar', async () => {
     const { cluster, session, save, texts, wall } = await start()
     await save('old', { keep: 7, metadata: { [PinKey.retention]: '7' } })
