@@ -94,5 +94,6 @@ it("accounts change their rules at the operator's command, and then shut out the
   last.setup.programs = undefined
   expect(await last.service(['state', 'import', '--force', backup])).toMatchObject({ code: 0 })
   last.setup.programs = old
-  expect((await last.service(['daemon'])).stderr).toContain('in format 5')
+  // The data of the old release waits for the command, so it gets only the format that the file needs.
+  expect((await last.service(['daemon'])).stderr).toContain('in format 4')
 })

@@ -1,0 +1,146 @@
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { expect, it } from 'vitest'
+import { ADMIN, adminOf, newAccount, WITH_ADMIN } from '../src/accounts.ts'
+import { Backup, BULK_BYTES, packBytes, type Route } from '../src/backups.ts'
+import { leaderOf, within } from '../src/checks.ts'
+import { TestCluster } from '../src/cluster.ts'
+import { CTL, type Programs } from '../src/command.ts'
+import type { Peer } from '../src/peer.ts'
+import { releaseAt } from '../src/releases.ts'
+import { inHistory } from '../src/upgrades.ts'
+
+const RELEASE_1_3 = '5d44e1bf'
+const options = inHistory(RELEASE_1_3)
+const DAY_MS = 86_400_000
+const CHANGES_MAX = BULK_BYTES / 20
+
+/** From its next start, a peer's clock shows noon of a past day, so that no test runs past midnight. */
+function setDay(peers: readonly Peer[], daysAgo: number): void {
+  const behindMs = (Date.now() % DAY_MS) + (daysAgo - 0.5) * DAY_MS
+  const clock = encodeURIComponent(`const { now } = Date; Date.now = () => now() - ${behindMs}`)
+  for (const { setup } of peers)
+    setup.env = { NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --import=data:text/javascript,${clock}` }
+}
+
+async function restart(peer: Peer, programs?: Programs): Promise<void> {
+  expect(await peer.stop()).toBe(0)
+  peer.setup.programs = programs
+  peer.start()
+  await peer.ready()
+}
+
+const formatsOf = (peers: readonly Peer[]): Promise<number[]> =>
+  Promise.all(
+    peers.map(async ({ setup }) => JSON.parse(await readFile(join(setup.folder, 'raft.format'), 'utf8')).format),
+  )
+
+/** Three peers of 1.3.0, whose administrator and tenant each have a default backup and one with `--keep 3`. */
+async function backedUp(cluster: TestCluster, old: Programs) {
+  const peers = await cluster.addPeers(3, { programs: old })
+  const [peer] = peers
+  if (!peer) throw new Error('three peers')
+  for (const each of peers) await each.configure(WITH_ADMIN)
+  setDay(peers, 2)
+  await cluster.startFixed()
+  const token = await newAccount(peer, 'tenant')
+  await adminOf(peer).setQuota('tenant', { bytes: 20 * BULK_BYTES })
+  const logins = { admin: ['--basic-auth', `${ADMIN.user}:${ADMIN.password}`], tenant: ['--token', token] }
+  const backupsWith = (kind: string, flags: readonly string[], seed: number) =>
+    Object.entries(logins).map(
+      ([who, login], i) => new Backup(`${who}-${kind}`, cluster.folder, login, flags, seed + i),
+    )
+  const [defaults, counted] = [backupsWith('default', [], 1), backupsWith('three', ['--keep', '3'], 3)]
+  const route = { ctl: old.ctl, peer }
+  for (const backup of [...defaults, ...counted]) expect(await backup.save(route)).toBeGreaterThan(BULK_BYTES)
+  await Promise.all(peers.map((each) => each.stop()))
+  setDay(peers, 1)
+  for (const each of peers) each.start()
+  await Promise.all(peers.map((each) => each.ready()))
+  for (let night = 1; night < 7; night++)
+    await Promise.all([...defaults, ...(night < 3 ? counted : [])].map((backup) => backup.save(route)))
+  return { peers, defaults, counted, all: [...defaults, ...counted] }
+}
+
+const lastNights = ({ nights }: Backup, count: number): number[] => [...nights.keys()].slice(-count)
+
+it('backups of 1.3.0 restore, and go on with their changes alone, in each step of an upgrade', options, async () => {
+  const old = await releaseAt(RELEASE_1_3)
+  await using cluster = await TestCluster.create()
+  const { peers, defaults, counted, all } = await backedUp(cluster, old)
+  const leader = await leaderOf(peers)
+  const [upgraded, member] = peers.filter((peer) => peer !== leader)
+  if (!upgraded || !member) throw new Error('three peers')
+  const latest = { ctl: CTL, peer: upgraded }
+
+  /** Night 0 is the only one of its day. A peer of 1.3.0 may leave versions for the next night to release. */
+  const saveAll = async (route: Route, { isExact }: { isExact: boolean }) => {
+    const stored = await packBytes(route.peer)
+    for (const sent of await Promise.all(all.map((backup) => backup.save(route))))
+      expect(sent).toBeLessThan(CHANGES_MAX)
+    expect((await packBytes(route.peer)) - stored).toBeLessThan(CHANGES_MAX)
+    await within(30_000, peers, async () => {
+      for (const backup of counted) expect(await backup.kept(latest), backup.name).toEqual(lastNights(backup, 3))
+      for (const backup of defaults) {
+        const wanted = [0, ...lastNights(backup, 7)]
+        expect(await backup.kept(latest), backup.name).toEqual(isExact ? wanted : expect.arrayContaining(wanted))
+      }
+    })
+  }
+
+  await restart(upgraded)
+  await Promise.all(all.map((backup) => backup.expectRestores(latest)))
+  await saveAll(latest, { isExact: false })
+  await saveAll({ ctl: old.ctl, peer: member }, { isExact: false })
+  await saveAll({ ctl: CTL, peer: member }, { isExact: false })
+  await saveAll({ ctl: old.ctl, peer: upgraded }, { isExact: false })
+  expect(await leaderOf(peers)).toBe(leader)
+  await expect(adminOf(upgraded).finalizeUpgrade()).rejects.toThrow('runs an earlier release')
+
+  for (const peer of [member, leader]) await restart(peer)
+  await saveAll({ ctl: old.ctl, peer: leader }, { isExact: true })
+  // The way back is still open.
+  await restart(member, old)
+  await saveAll({ ctl: old.ctl, peer: member }, { isExact: true })
+  await expect(adminOf(upgraded).finalizeUpgrade()).rejects.toThrow('runs an earlier release')
+  await restart(member)
+  expect(await formatsOf(peers)).toEqual([4, 4, 4])
+
+  const usage = async () => (await adminOf(upgraded).account('tenant')).usage.bytes
+  expect(await usage()).toBeGreaterThan(11 * BULK_BYTES)
+  expect(await adminOf(upgraded).finalizeUpgrade()).toMatchObject({ hasSwitched: true })
+  expect(await formatsOf(peers)).toEqual([5, 5, 5])
+  await within(60_000, peers, async () => expect(await usage()).toBeLessThan(2.2 * BULK_BYTES))
+  await saveAll(latest, { isExact: true })
+  await Promise.all(all.map((backup) => backup.expectRestores(latest)))
+})
+
+it('a first account keeps the way back to 1.3.0 open, and the switch shuts that release out', options, async () => {
+  const old = await releaseAt(RELEASE_1_3)
+  await using cluster = await TestCluster.create()
+  const [founder, joiner] = [await cluster.addPeer({ programs: old }), await cluster.addPeer()]
+  const peers = [founder, joiner]
+  for (const peer of peers) await peer.configure(WITH_ADMIN)
+  founder.start()
+  await founder.ready()
+  await restart(founder)
+  joiner.start({ args: ['--bootstrap', founder.address] })
+  await joiner.ready()
+  await newAccount(joiner, 'tenant')
+  expect(await formatsOf(peers)).toEqual([4, 4])
+  await restart(founder, old)
+  await within(30_000, peers, () => adminOf(founder).suspendAccount('tenant'))
+
+  await restart(founder)
+  await within(30_000, peers, () => adminOf(founder).finalizeUpgrade())
+  expect(await founder.stop()).toBe(0)
+  founder.setup.programs = old
+  expect((await founder.service(['daemon'])).stderr).toContain('in format 5; this version reads formats up to 4')
+  founder.setup.programs = undefined
+  founder.start()
+  await founder.ready()
+  const late = await cluster.addPeer({ programs: old })
+  late.start({ args: ['--bootstrap', founder.address] })
+  await within(60_000, [late], async () => expect(late.log).toContain('runs an earlier release'))
+  expect(await Array.fromAsync(adminOf(founder).peers())).toHaveLength(2)
+})
