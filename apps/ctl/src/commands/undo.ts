@@ -101,7 +101,9 @@ async function latestOperation(session: Session, text: string, isDryRun: boolean
     const { cid, name, timestamp } = entry.pin
     if (name === text) return true
     if (!isRename(entry) || isUnsetTime(timestamp)) return false
-    return versions.some((now) => now.cid === cid && Math.abs(now.addedAt - millisOf(timestamp)) < 1_000)
+    // Peers of release 1.3.0 give the order of a version as its time.
+    const isThen = (time: number) => Math.abs(time - millisOf(timestamp)) < 1_000
+    return versions.some((now) => now.cid === cid && (isThen(now.date) || isThen(now.addedAt)))
   }
   // The removal of a pin with the same content and another name is not what the user means.
   const latest = entries.find((entry) => isCompleteCid(text) || hasName(entry) || entry.change === 'overwrite')

@@ -5,6 +5,7 @@ import {
   dateOf,
   isIncompleteVersion,
   type NameHolder,
+  PinKey,
   type PinRequest,
   pinMarks,
 } from '@cluster/interface'
@@ -17,8 +18,8 @@ export type Version = Pick<PinRequest, 'cid' | 'createdAt' | 'metadata' | 'statu
 type Pins = { readonly pins: readonly NameHolder[] }
 
 /** An administrator's pin that got its name without `--keep` counts as a version too. */
-export const versionOf = ({ cid, addedAt, request }: NameHolder): Version =>
-  request ?? { cid, createdAt: addedAt, metadata: {}, status: 'pinned' }
+export const versionOf = ({ cid, addedAt, date, request }: NameHolder): Version =>
+  request ?? { cid, createdAt: addedAt, metadata: { [PinKey.dates]: `${date}` }, status: 'pinned' }
 
 /** Newest first. As in `pinToRead`, a version from a followed path counts once it is pinned. */
 export const versionsOf = ({ pins }: Pins): readonly Version[] =>

@@ -1,9 +1,9 @@
-import { type AddOptions, type AddSource, type Clock, ClusterError, pinOf } from '@cluster/interface'
+import { type AddOptions, type AddSource, type Clock, ClusterError, millisOf, pinOf } from '@cluster/interface'
 import { describe, expect, it } from 'vitest'
 import { cidOf } from '../support/cids.ts'
 import { addOptions } from '../support/uploads.ts'
 import { clockOffBy, pass, run, virtualPeer } from '../support/virtual-peer.ts'
-import { account, once } from './support.ts'
+import { ALL, account, flat, once } from './support.ts'
 
 const YEAR = 365 * 86_400_000
 const KINDS = ['upload', 'sharded upload', 'version', 'pin by CID'] as const
@@ -84,4 +84,17 @@ it('a request that follows one from the future gets its whole timeout, and no mo
   expect(await requests.get(id)).toMatchObject({ status: 'pinning' })
   await pass(30_000)
   expect(await requests.get(id)).toMatchObject({ status: 'failed' })
+})
+
+it('a later version has the date of the clock in the pins, the status and the history of its account', async () => {
+  const { cluster, clock, off, add } = await start()
+  off.ms = YEAR
+  await add('version')
+  off.ms = 0
+  const cid = await add('version')
+  const view = cluster.viewOf('admin', ALL)
+  const times = [(await view.pinGet(cid)).timestamp, (await run(view.status(cid))).created]
+  await run(view.requests.remove((await view.requests.list({ cids: [cid] })).requests[0]?.id ?? ''))
+  times.push((await run(flat(cluster.history({ cid }))))[0]?.pin.timestamp)
+  for (const time of times) expect(millisOf(time ?? 0n)).toBeCloseTo(clock.now(), -4)
 })

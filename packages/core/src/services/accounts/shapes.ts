@@ -6,6 +6,7 @@
 import type { RequestRecord, StoredPage, StoredRequest } from '@cluster/accounts'
 import {
   type CidText,
+  dateOf,
   type GlobalPinInfo,
   nanosOf,
   type PeerId,
@@ -42,7 +43,7 @@ export function pinOfRequest(request: RequestRecord): SizedPin {
     replicationFactorMax,
     expireAt,
   })
-  return { ...pin, timestamp: nanosOf(request.createdAt), ...(size !== undefined && { size }) }
+  return { ...pin, timestamp: nanosOf(dateOf(request)), ...(size !== undefined && { size }) }
 }
 
 export const TRACKER_STATUSES: Readonly<Record<RequestStatus, TrackerStatus>> = {
@@ -58,7 +59,7 @@ export const PEER_NAME = 'cluster'
 export function statusOfRequest(self: PeerId, cid: CidText, request: StoredRequest | undefined): GlobalPinInfo {
   const { name = '', origins = [], error = '', size } = request ?? {}
   const metadata = withoutSearchMark(request?.metadata ?? {})
-  const created = request && nanosOf(request.createdAt)
+  const created = request && nanosOf(dateOf(request))
   const status = request === undefined ? TrackerStatus.unpinned : TRACKER_STATUSES[request.status]
   const peer = {
     peername: PEER_NAME,
