@@ -4,6 +4,7 @@ import { CONDITION_NAMES, CONDITIONS, type ConditionName, type PeerHealthFacts }
 import { fakeReadyStatus, MemoryLogger } from '@cluster/testkit'
 import { Registry } from 'prom-client'
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { StoppedBackups } from '../../../packages/core/src/services/status/stopped-backups.ts'
 import { cidOf } from '../../../packages/core/test/support/cids.ts'
 import { PEERS, World } from '../../../packages/core/test/support/world.ts'
 import { conditionsOf } from '../../../packages/webhooks/src/conditions.ts'
@@ -91,6 +92,10 @@ const FAULTS: Record<ConditionName, Fault> = {
     facts({ refusesStrangers: false })(world)
     for (const { deps } of world.peers.values())
       vi.spyOn(deps.backupGuard, 'hasPrivateVersions').mockResolvedValue(true)
+  },
+  ClusterSaveOverdue() {
+    const spy = vi.spyOn(StoppedBackups.prototype, 'lines').mockResolvedValue([{ summary: 'Stopped', instance: 'a' }])
+    onTestFinished(() => spy.mockRestore())
   },
   ClusterCertificateExpiring: (world) =>
     facts({ certificates: [{ api: 'restapi', expiresMs: world.clock.now() + 2 * 86_400_000 }] })(world),

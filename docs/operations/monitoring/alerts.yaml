@@ -288,6 +288,15 @@ groups:
           summary: "{{ $labels.job }}: The cluster has backups, but refuses `save`, since an IPFS node serves strangers or is unknown."
           description: "Run `ipfs-cluster-ctl save`, whose error names the peers and the fix. See docs/operations/security.md#who-can-read-your-content."
           runbook_url: docs/operations/runbook.md#clustersavesrefused
+      - alert: ClusterSaveOverdue
+        expr: |-
+          max by (cluster, namespace, service, job) (ipfscluster_condition{name="ClusterSaveOverdue"}) == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.job }}: A backup with `save --every` has missed a run, or its last two runs were incomplete or did not get their replicas."
+          description: "Run `ipfs-cluster-ctl save` on that machine, and check its schedule. If the backup has ended, run `save --every 0` there, or remove it with `ipfs-cluster-ctl pin rm NAME`, adding `--account` for that of an account."
+          runbook_url: docs/operations/runbook.md#clustersaveoverdue
       - alert: ClusterCertificateExpiring
         expr: |-
           ipfscluster_condition{name="ClusterCertificateExpiring"} == 1

@@ -59,6 +59,7 @@ export {
   requestsByCid,
   scanAccounts,
   scanHistory,
+  scanNamedPins,
   scanNames,
   scanRequests,
   scanTemporaryTokens,
@@ -69,4 +70,10 @@ export { withoutStaleCredit } from './stale-credit.ts'
 export { type Need, type StoredUsage, Tables } from './tables.ts'
 export { needsWrapper, targetOf } from './target.ts'
 export { type PinUpdate, type StateSource, Transaction } from './transaction.ts'
-export { adminVersionCids, hasBackupVersions, hasFormerBackups, mayBeAdminVersion, versionNames } from './versions.ts'
+export {
+  adminVersionCids,
+  hasBackupVersions,
+  hasFormerBackups,
+  mayBeAdminVersion,
+  versionNames,
+} from './versions.ts'

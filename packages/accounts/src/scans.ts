@@ -3,6 +3,8 @@ import { createdAtOf, entryOfKey, KEYS, rangeOf, timeRange } from './keys.ts'
 import type { Former, StoredAccount, StoredRequest, TokenRecord } from './records.ts'
 import { type NamedPin, Tables } from './tables.ts'
 
+const NAMES_CHUNK = 200
+
 export interface FormerEntry {
   readonly owner: string
   readonly index: number
@@ -47,11 +49,21 @@ export async function ownerNames(rows: Rows, options: AbortOptions): Promise<rea
   return [ADMIN_ACCOUNT, ...accounts.flat().map(({ name }) => name)].sort()
 }
 
+/** The named pins of an account. A caller reads their versions one by one, so the chunks are small. */
+export async function* scanNamedPins(
+  rows: Rows,
+  account: string,
+  options: AbortOptions,
+): AsyncGenerator<readonly NamedPin[]> {
+  for await (const chunk of rows.scan({ ...rangeOf(KEYS.versions(account)), chunk: NAMES_CHUNK, ...options }))
+    yield chunk.map(([, value]): NamedPin => JSON.parse(value))
+}
+
 /** The named pins of all accounts. */
 export async function* scanNames(rows: Rows, options: AbortOptions): AsyncGenerator<{ account: string; name: string }> {
   const tables = new Tables(rows)
   for (const account of await ownerNames(rows, options))
-    for await (const chunk of values<NamedPin>(rows, KEYS.versions(account), options))
+    for await (const chunk of scanNamedPins(rows, account, options))
       for (const { versions } of chunk) {
         const name = tables.requestAt(account, versions[0] ?? 0)?.name
         if (name !== undefined) yield { account, name }

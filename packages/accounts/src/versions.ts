@@ -15,8 +15,8 @@ import {
 import { REQUESTERS_MAX } from './combine.ts'
 import { createdAtOf, KEYS, rangeOf } from './keys.ts'
 import { isHolding, isListed, type StoredRequest } from './records.ts'
-import { firstRows, ownerNames, scanHistory, scanRequests } from './scans.ts'
-import { type NamedPin, Tables } from './tables.ts'
+import { firstRows, ownerNames, scanHistory, scanNamedPins, scanRequests } from './scans.ts'
+import { Tables } from './tables.ts'
 
 /** Only this many of an account's requests for one CID, the newest, give it their names. */
 const REQUESTS_MAX = 100
@@ -44,9 +44,8 @@ export async function versionNames(
 export async function hasBackupVersions(rows: Rows, options: AbortOptions = {}): Promise<boolean> {
   const tables = new Tables(rows)
   for (const account of await ownerNames(rows, options))
-    for await (const chunk of rows.scan({ ...rangeOf(KEYS.versions(account)), ...options }))
-      for (const [, value] of chunk) {
-        const { versions }: NamedPin = JSON.parse(value)
+    for await (const chunk of scanNamedPins(rows, account, options))
+      for (const { versions } of chunk) {
         const requests = versions.flatMap((createdAt) => tables.requestAt(account, createdAt) ?? [])
         if (requests.some((request) => pinMarks(request).savedFrom !== undefined)) return true
       }

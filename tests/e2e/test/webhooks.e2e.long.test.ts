@@ -1,12 +1,6 @@
-import { randomBytes } from 'node:crypto'
-import { once } from 'node:events'
 import { existsSync } from 'node:fs'
-import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
-import { text } from 'node:stream/consumers'
 import { FakeKubo } from '@cluster/testkit'
-import { Webhook } from 'standardwebhooks'
 import { expect, it, onTestFinished } from 'vitest'
 import { ADMIN, adminOf, newAccount, WITH_ADMIN } from '../src/accounts.ts'
 import { within } from '../src/checks.ts'
@@ -14,31 +8,9 @@ import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf } from '../src/pins.ts'
 import { freePorts } from '../src/ports.ts'
+import { secret, startReceiver } from '../src/webhook-receiver.ts'
 
-const secret = `whsec_${randomBytes(32).toString('base64')}`
 const AS_ADMIN = `Basic ${btoa(`${ADMIN.user}:${ADMIN.password}`)}`
-
-interface Received {
-  readonly id: string
-  readonly type: string
-  readonly data: Record<string, unknown>
-  readonly status: number
-}
-
-/** A receiver that verifies each signature, and responds with `status`. */
-async function startReceiver() {
-  const receiver = { url: '', status: 204, received: [] as Received[] }
-  const server = createServer(async (request, response) => {
-    const event = new Webhook(secret).verify(await text(request), request.headers as Record<string, string>)
-    const { status } = receiver
-    receiver.received.push({ ...(event as Received), id: String(request.headers['webhook-id']), status })
-    response.writeHead(status).end()
-  })
-  await once(server.listen(0, '127.0.0.1'), 'listening')
-  onTestFinished(() => void server.close().closeAllConnections())
-  receiver.url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/path-token`
-  return receiver
-}
 
 async function call(peer: Peer, method: string, path: string, authorization = AS_ADMIN): Promise<string> {
   const response = await fetch(peer.restUrl + path, { method, headers: { authorization } })

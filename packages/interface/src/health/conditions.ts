@@ -308,6 +308,14 @@ const TABLE = {
     test: ({ refusesSaves }) =>
       refusesSaves ? [{ summary: 'New backups are refused, because an IPFS node may serve strangers' }] : [],
   },
+  ClusterSaveOverdue: {
+    severity: 'warning',
+    scope: 'cluster',
+    meaning:
+      'A backup with `save --every` has missed a run, or its last two runs were incomplete or did not get their replicas.',
+    fix: 'Run `ipfs-cluster-ctl save` on that machine, and check its schedule. If the backup has ended, run `save --every 0` there, or remove it with `ipfs-cluster-ctl pin rm NAME`, adding `--account` for that of an account.',
+    test: ({ stoppedBackups }) => stoppedBackups,
+  },
   ClusterCertificateExpiring: {
     severity: 'warning',
     meaning: 'The TLS certificate of an API expires within two weeks, or has expired.',

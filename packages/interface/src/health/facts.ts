@@ -1,6 +1,7 @@
 import type { ClusterOverview, PeerOverview } from '../overview.ts'
 import type { QuorumStatus } from '../peer-status.ts'
 import type { PeerId } from '../pin.ts'
+import type { BackupLine } from './backups.ts'
 
 /** What the conditions test about a peer. The members beyond its overview travel only between trusted peers. */
 export interface PeerHealthFacts extends PeerOverview {
@@ -34,6 +35,8 @@ export interface HealthFacts {
   readonly allocationError?: string | undefined
   /** Whether the cluster has backups, and a member's node keeps it from taking more. */
   readonly refusesSaves?: boolean
+  /** Undefined if the peer may have missed runs of `save`. */
+  readonly stoppedBackups?: readonly BackupLine[] | undefined
 }
 
 type Peers = Pick<ClusterOverview, 'peers'>

@@ -24,8 +24,9 @@ import type { ClusterSettings } from '../../common/settings/cluster.ts'
 import { type AdminStates, type BackupGuard, peerStateOf } from '../../membership/peers/index.ts'
 import { AllocationCheck, type AllocationCheckDeps } from './allocation-check.ts'
 import { OwnOverview, type OwnOverviewDeps } from './own-overview.ts'
+import { StoppedBackups, type StoppedBackupsDeps } from './stopped-backups.ts'
 
-export interface OverviewDeps extends OwnOverviewDeps, AllocationCheckDeps {
+export interface OverviewDeps extends OwnOverviewDeps, AllocationCheckDeps, StoppedBackupsDeps {
   readonly settings: Pick<ClusterSettings, 'replicationFactorMin' | 'replicationFactorMax' | 'monitorPingIntervalMs'>
   readonly policy: Pick<ConsensusPolicy, 'sync' | 'mayWrite' | 'distrusts'>
   readonly state: Pick<StateReader, 'count'>
@@ -50,12 +51,14 @@ export class Overview {
   readonly #deps: OverviewDeps
   readonly #own: OwnOverview
   readonly #allocation: AllocationCheck
+  readonly #backups: StoppedBackups
   readonly #neighbours: Cached<Reports>
 
   constructor(deps: OverviewDeps, alerts: () => readonly Alert[]) {
     this.#deps = deps
     this.#own = new OwnOverview(deps, alerts)
     this.#allocation = new AllocationCheck(deps)
+    this.#backups = new StoppedBackups(deps)
     this.#neighbours = new Cached(deps.clock, deps.settings.monitorPingIntervalMs, () => this.#askNeighbours())
   }
 
@@ -69,9 +72,10 @@ export class Overview {
     const { self, peerSet, settings, clock, state } = this.#deps
     const call = (peer: PeerId, to: AbortOptions) => (peer === self ? this.here(status, to) : this.#ask(peer, to))
     const members = [...peerSet.storagePeers()].sort()
-    const [reports, allocationError] = await Promise.all([
+    const [reports, allocationError, stoppedBackups] = await Promise.all([
       this.#gather([...new Set([...members, self])], call, options),
       this.#allocationError(status),
+      this.#backups.lines(status),
     ])
     const facts = this.#describe(members, (peer) => reports.get(peer) ?? this.#unknown(peer, NO_RESPONSE))
     const peers = facts.filter(({ peer }) => peer !== self || members.includes(self))
@@ -85,7 +89,8 @@ export class Overview {
       scarcePins,
       ...(usableBytes !== undefined && { usableBytes }),
       peers: peers.map(({ settings: _, following: __, ...overview }) => overview),
-      conditions: evaluate({ peers: facts, replicas, allocationError, refusesSaves }, clock.now()).present,
+      conditions: evaluate({ peers: facts, replicas, allocationError, refusesSaves, stoppedBackups }, clock.now())
+        .present,
     }
   }
 
@@ -95,7 +100,11 @@ export class Overview {
    */
   async conditions(status: PeerStatus, options?: AbortOptions): Promise<Evaluation> {
     const { self, peerSet, clock } = this.#deps
-    const [own, allocationError] = await Promise.all([this.here(status, options), this.#allocationError(status)])
+    const [own, allocationError, stoppedBackups] = await Promise.all([
+      this.here(status, options),
+      this.#allocationError(status),
+      this.#backups.lines(status),
+    ])
     const neighbours = Object.keys(own.settings ?? {}).length > 0 ? await this.#neighbours.get() : undefined
     const down = new Set(this.unreachablePeers())
     const peers = this.#describe(peerSet.storagePeers(), (peer) =>
@@ -103,7 +112,8 @@ export class Overview {
         ? own
         : { ...this.#unknown(peer, down.has(peer) ? NO_RESPONSE : ''), settings: neighbours?.get(peer)?.settings },
     )
-    const facts = { peers, replicas: status.replicas, allocationError, refusesSaves: await this.#refusesSaves(peers) }
+    const refusesSaves = await this.#refusesSaves(peers)
+    const facts = { peers, replicas: status.replicas, allocationError, refusesSaves, stoppedBackups }
     const { present, unknown } = evaluate(facts, clock.now())
     return {
       present: present.filter(({ name, peer }) => peer === self || CONDITIONS[name].scope === 'cluster'),
