@@ -61,6 +61,7 @@ beforeAll(async () => {
   await symlink(CTL, join(home, 'ipfs-cluster-ctl'))
   // With two versions instead of seven, the third night already releases one.
   page = (await pageText('nightly-backup'))
+    .replaceAll(' --keep 7', '')
     .replaceAll('ctl save', 'ctl save --keep 2')
     .replaceAll('http://127.0.0.1:9094', peer.restUrl)
     .replaceAll('/usr/local/bin', home)

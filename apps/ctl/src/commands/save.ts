@@ -67,6 +67,7 @@ A file is read only if its size, times or inode have changed since the last run.
 
 Sockets, pipes, devices and files that vanish are skipped, and a file that
 changes is stored as it was read. Each is named on standard error.
+A peer's own directory, and /proc and the like, are left out.
 
 A version is incomplete if an entry cannot be read, or if it has lost a mounted
 disk, or most of its files or bytes. It is stored, but displaces no complete
