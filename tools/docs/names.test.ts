@@ -50,7 +50,7 @@ const VARIABLE = /\bCLUSTER_[A-Z_]*[A-Z]\b/g
 const SETTING = /^(cluster|consensus|api|ipfs_connector|pin_tracker|informer|observations)(\.[a-z_]+)+\b(?!\()/g
 const PATH = /^((apps|packages|tools|tests|charts|docs)|[\w-]+\/src)(\/[\w.-]+)+$/g
 /** File names, host names and a pin status that look like settings or variables. */
-const LOOKALIKE = /\.(ts|pem|key|org)$|^CLUSTER_ERROR$/
+const LOOKALIKE = /\.(ts|pem|key|org|lock)$|^CLUSTER_ERROR$/
 
 function unknownNames(code: string): string[] {
   const all = (pattern: RegExp): string[] => code.match(pattern)?.filter((name) => !LOOKALIKE.test(name)) ?? []
