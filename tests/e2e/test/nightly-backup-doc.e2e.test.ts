@@ -109,6 +109,17 @@ it('a restore has the hidden files, modes and times, and an older version its co
   expect(await peer.ctlOk('cat', `${(await versions())[1]}/diary`)).toContain('Tuesday')
 })
 
+it('a backup keeps the permissions that the umask would take, and other content does not', async () => {
+  await run('mkdir -m 775 team', 'echo plan > team/plan', 'chmod 664 team/plan')
+  const modes = await run(
+    'umask 077',
+    'ipfs-cluster-ctl get -o saved $(ipfs-cluster-ctl save team) > /dev/null',
+    'ipfs-cluster-ctl get -o added $(ipfs-cluster-ctl add -rQ --preserve-mode --preserve-mtime team) > /dev/null',
+    'stat -c %a saved saved/plan added added/plan',
+  )
+  expect(modes).toBe('775\n664\n700\n600\n')
+})
+
 it('the cron line fits on a screen', async () => {
   const lines = blocksIn(await pageText('nightly-backup'), 'crontab')
     .join('')

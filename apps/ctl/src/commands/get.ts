@@ -40,8 +40,8 @@ zeros become holes, so a sparse file stays sparse.
 Content added with --preserve-mode and --preserve-mtime gets its permissions
 and times back. As with tar, the umask applies: run "umask 0" first to restore
 write access for others. Setuid and setgid are never restored. Directories that
-already exist keep their permissions. A backup made by "save" also gets its hard
-links back and, if you are root, its owners.
+already exist keep their permissions. A backup made by "save" gets its permissions
+back whatever the umask, and also its hard links and, if you are root, its owners.
 
 "--format car" exports the DAG, which "add --format car" imports again.`
   static override argsUsage = '<CID|Path|Name>'

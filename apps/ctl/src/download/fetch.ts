@@ -3,6 +3,7 @@ import type { RestClient } from '@cluster/rest-api/client'
 import { escapeForTerminal } from '../format/escape.ts'
 import type { StatusLine } from '../status-line.ts'
 import { applySideFiles } from './apply-side-files.ts'
+import { isOfBackup } from './of-backup.ts'
 import { ownerAbove } from './owner-above.ts'
 import type { Plan } from './plan.ts'
 import { withProgress } from './progress.ts'
@@ -42,7 +43,7 @@ export async function fetchPlan({ unfinished, archives }: Plan, { client, path, 
       if (bytes !== undefined) onSize(bytes)
       return client.download(path, { format: 'tar', paths, skipsUnreadable: true, onSize })
     })
-    await untar(chunks, stage, { paths, onFile })
+    await untar(chunks, stage, { paths, onFile, ignoresUmask: () => isOfBackup(client, path) })
   }
   if (lstatSync(stage.content, { throwIfNoEntry: false }) === undefined) return
   const warnings = applySideFiles(stage, await ownerAbove(client, path, stage.unsaved))

@@ -14,6 +14,8 @@ export interface UntarOptions {
   readonly paths: readonly string[] | undefined
   /** Called before anything is written if the top entry is not a directory. */
   onFile(): void
+  /** Whether stored permissions apply in spite of the umask. It is asked only if that makes a difference. */
+  ignoresUmask?(): Promise<boolean>
 }
 
 /**
@@ -34,9 +36,14 @@ export async function untar(archive: AsyncIterable<Uint8Array>, stage: Stage, op
     stage.expect(top.path)
     const tree = new Tree(stage, options.paths)
     stage.signal.onabort = () => tree.interrupt()
+    const umask = process.umask()
+    let ignoresUmask: boolean | undefined
     for (let entry: Entry | undefined = top; entry !== undefined; entry = await nextEntry(reader)) {
-      const { size = 0 } = entry.header
-      tree.begin(entry === top ? '' : pathBelow(top, entry), entry)
+      const { size = 0, mode = 0, ctime, type } = entry.header
+      // An entry with a ctime, such as a stream, has neither a time nor a mode of its own.
+      const isMasked = (mode & umask) !== 0 && ctime === undefined && (type === 'File' || type === 'Directory')
+      if (isMasked) ignoresUmask ??= (await options.ignoresUmask?.()) ?? false
+      tree.begin(entry === top ? '' : pathBelow(top, entry), entry, isMasked && ignoresUmask)
       if (size > 0) for await (const chunk of reader.stream(size)) tree.append(chunk)
       if (size > 0) await reader.skip(paddingOf(size))
     }
@@ -80,7 +87,7 @@ class Tree {
       for (let at = parentOf(entryPathOf(path)); !this.#shared.has(at); at = parentOf(at)) this.#shared.add(at)
   }
 
-  begin(path: EntryPath, entry: Entry): void {
+  begin(path: EntryPath, entry: Entry, ignoresUmask = false): void {
     if (this.#refused !== undefined && `${path}/`.startsWith(`${this.#refused}/`)) return
     this.#refused = undefined
     const isMarker = entry.header.type === 'Link'
@@ -96,6 +103,10 @@ class Tree {
     if (isMarker) this.#stage.unsaved.unreadable(path, entry.target.toString())
     else if (this.#stage.attempt(path, () => this.#create(path, entry))) this.#open.push({ path, header: entry.header })
     else this.#refused = path
+    if (!ignoresUmask || this.#refused !== undefined) return
+    const { mode = 0, type } = entry.header
+    const wanted = type === 'File' ? mode & 0o777 : (mode & 0o1777) | 0o700
+    this.#stage.attempt(path, () => chmodSync(this.#stage.pathOf(path), wanted), 'the permissions')
   }
 
   append(chunk: Uint8Array): void {
