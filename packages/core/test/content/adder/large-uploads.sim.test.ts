@@ -350,12 +350,12 @@ describe('an incremental upload', () => {
   it('is given up after a day', async () => {
     await interrupt(on(1))
     const collectAfter = async (ms: number) => {
-      world.setAheadMs = ms
+      world.clock.skip(ms)
       await world.clock.advance(61_000)
       await world.run(world.peer(1).cluster.repoGc({ local: true }))
       return inMib(nodes[1].bytes)
     }
-    expect([await collectAfter(LEASE_MS - 600_000), await collectAfter(LEASE_MS)]).toEqual([16, 0])
+    expect([await collectAfter(LEASE_MS - 600_000), await collectAfter(600_000)]).toEqual([16, 0])
   })
 
   it('is given up by a forced collection once it is idle', async () => {
