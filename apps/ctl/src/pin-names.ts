@@ -117,7 +117,7 @@ export async function requireNamed(session: Connection, name: string): Promise<N
 
 /** The newest pin of each CID, newest first. */
 export const distinctPins = ({ pins }: Named): readonly NamedPin[] =>
-  [...Map.groupBy(pins, ({ cid }) => cid).values()].flatMap((same) => same.slice(0, 1))
+  [...Map.groupBy(pins, ({ cid }) => cid).values()].flatMap((same) => same.find(isVersion) ?? same.slice(0, 1))
 
 export const nonePinned = (name: string): ClientError =>
   new ClientError('', `no version of ${quoted(name)} is pinned: "pin versions" shows why`)
@@ -137,7 +137,7 @@ export function pinToDownload(named: Named): NamedPin {
   const current = currentPin(named)
   warnIfIncomplete(`the newest version of ${quoted(named.name)}`, versionOf(current), named)
   const pinned = pinToRead(current, named.pins)
-  const hasFailed = named.pins.some(({ addedAt }) => addedAt > current.addedAt)
+  const hasFailed = named.pins.some(({ addedAt, request }) => addedAt > current.addedAt && request?.status === 'failed')
   if (pinned === current && !hasFailed) return current
   const why = `the newest version of ${quoted(named.name)} ${hasFailed ? 'has failed' : 'is not pinned yet'}`
   process.stderr.write(`warning: ${why}, so this is the earlier version ${escapeForTerminal(pinned.cid)}\n`)
