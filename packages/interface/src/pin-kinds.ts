@@ -50,7 +50,7 @@ export const PinKey = {
   savedBytes: 'pin-saved-bytes',
   /** The number of files that `save` has found. */
   savedFiles: 'pin-saved-files',
-  /** The mount points that `save` has found, each encoded as a URI, and separated by spaces. */
+  /** The mount points that `save` has found, each relative to the source, encoded as a URI, and separated by spaces. */
   savedMounts: 'pin-saved-mounts',
   /** What this incomplete version has lost since the last good one, as a text for the user. */
   loss: 'pin-loss',

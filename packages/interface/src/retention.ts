@@ -73,7 +73,7 @@ export function retentionOf(versions: readonly Pick<Version, 'keep' | 'metadata'
   for (const version of versions) {
     if (version.keep !== keep) break
     const marked = readRetention(pinMarks(version).retention ?? '')
-    if (typeof marked !== 'string' && (keep === VERSIONS_MAX || retentionText(marked) === `${keep}`)) return marked
+    if (typeof marked !== 'string' && (isCalendar(marked) ? keep === VERSIONS_MAX : marked.last <= keep)) return marked
   }
   // Seven was the default of `save` up to 1.3.0.
   const isFormerDefault = keep === BACKUP_RETENTION.last && pinMarks({ metadata }).savedFrom !== undefined

@@ -73,6 +73,8 @@ it('a name refuses another folder until that takes over, but not a dump under a 
   })
   await peer.ctlOk('save', '--name', 'home', '--take-over', other)
   expect((await peer.ctl('save', '--name', 'home', at('laptop'))).code).toBe(1)
+  await writeFile(at('note'), 'no folder')
+  expect((await peer.ctl('save', '--name', 'home', at('note'))).code).toBe(1)
   await peer.ctlOk('save', '--name', 'dump', at('desktop/0'))
   await rm(at('desktop/0'))
   await peer.ctlOk('save', '--name', 'dump', at('desktop/1'))

@@ -1,6 +1,6 @@
 /** Uploads local files as a version, at the cost of their changes (docs/internals/content.md#backups). */
 
-import { resolve } from 'node:path'
+import { relative, resolve } from 'node:path'
 import {
   type AddedOutput,
   type AddOptions,
@@ -75,8 +75,10 @@ export async function backUp(backup: Backup): Promise<AddedOutput | undefined> {
 }
 
 /** What the peer compares with the last good version, and cannot see in the root. */
-function censusOf({ live, options }: Backup): Pick<AddOptions, 'metadata'> {
-  const mounts = [...live.mounts].map((path) => encodeURI(path.toWellFormed())).sort((a, b) => a.length - b.length)
+function censusOf({ live, options, paths: [source = ''] }: Backup): Pick<AddOptions, 'metadata'> {
+  const mounts = [...live.mounts]
+    .map((path) => encodeURI(relative(source, path).toWellFormed() || '.'))
+    .sort((a, b) => a.length - b.length)
   // The mount points go into the URL of the upload. The shortest are the disks, rather than those of containers.
   let length = 0
   const listed = mounts.filter((path) => {

@@ -1,11 +1,10 @@
 /** Where a backup comes from. The peer accepts a name's versions only from one source. */
 
 import { createHmac } from 'node:crypto'
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, readFileSync, statSync } from 'node:fs'
 import { hostname } from 'node:os'
-import { dirname, resolve } from 'node:path'
+import { basename, dirname, join, resolve } from 'node:path'
 import { isLocal } from '../sources.ts'
-import { statOf, withoutSlash } from '../walk.ts'
 
 const MACHINE_ID = '/etc/machine-id'
 
@@ -15,7 +14,9 @@ export function sourceOf(path: string, earlier?: string): string {
   const source = `${hostname()}:${resolve(path)}`
   // A nightly dump often has the date in its file name.
   const isSibling = earlier !== undefined && dirname(earlier) === dirname(source)
-  return isSibling && !statOf(withoutSlash(path)).isDirectory() ? earlier : source
+  if (!isSibling) return source
+  const isFolder = (at: string) => statSync(at, { throwIfNoEntry: false })?.isDirectory()
+  return isFolder(path) || isFolder(join(dirname(path), basename(earlier))) ? source : earlier
 }
 
 /** Tells apart machines with one host name. machine-id(5) asks programs to reveal only a keyed hash of the ID. */

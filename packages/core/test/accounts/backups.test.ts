@@ -5,6 +5,7 @@ import {
   dateOf,
   isIncompleteVersion,
   lastRunOf,
+  nanosOf,
   PinKey,
   pinMarks,
   retentionOf,
@@ -109,6 +110,8 @@ describe('retention', () => {
     ['lower the policy', { keep: 1 }],
     ['change it', { keep: '30d' }],
     ['accept a loss', { acceptsLoss: true }],
+    ['lower the replication', { replicationFactorMin: 1, replicationFactorMax: 1 }],
+    ['displace a version with one that expires', { expireAt: nanosOf(Date.UTC(2100, 0)) }],
   ])('does not let a token without unpin %s', async (_, night) => {
     const { save, owner, policy } = await start()
     await save('a')
@@ -162,17 +165,27 @@ describe('a suspicious night', () => {
   })
 
   it.each<[string, Night]>([
-    [' bytes', { ...census(10, '/docs/photos'), bytes: 400 }],
-    ['4 of 10 files', census(4, '/docs/photos')],
-    ['mounted at /docs/photos', census(10)],
+    [' bytes', { ...census(10, 'my%20photos'), bytes: 400 }],
+    ['4 of 10 files', census(4, 'my%20photos')],
+    ['mounted at "my photos"', census(10)],
+    ['mounted at', { takesOver: true, metadata: { ...census(10).metadata, [PinKey.savedFrom]: 'new:/docs' } }],
   ])('reports "%s", and displaces nothing until it is accepted', async (why, night) => {
     const { save, owner, texts } = await start()
-    for (const text of 'ab') expect(await save(text, { keep: 2, ...census(10, '/docs/photos') })).toBeUndefined()
+    for (const text of 'ab') expect(await save(text, { keep: 2, ...census(10, 'my%20photos') })).toBeUndefined()
     for (const text of 'cde') expect(await save(text, night)).toContain(why)
     expect(await texts()).toEqual(['e?', 'd?', 'b', 'a'])
     expect(await save('e', { ...night, acceptsLoss: true, as: owner })).toBeUndefined()
     expect(await save('f', night)).toBeUndefined()
     expect(await texts()).toEqual(['f', 'e'])
+  })
+
+  it('leaves a quota the room of the version that the next good one displaces', async () => {
+    const { cluster, save, texts, policy } = await start()
+    await run(cluster.accounts.setQuota('alice', { bytes: 350_000 }))
+    for (const text of 'abc') await save(text.repeat(100_000), { keep: 3, metadata: { text } })
+    await save('d')
+    for (const text of 'efg') await save(text.repeat(100_000), { metadata: { text } })
+    expect([await policy(), await texts()]).toEqual(['3', ['g', 'f', 'e']])
   })
 
   it('ends when the content is back', async () => {

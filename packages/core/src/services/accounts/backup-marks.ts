@@ -1,5 +1,6 @@
 /** What the peer checks and records when `save` adds a version (docs/reference/retention.md). */
 
+import querystring from 'node:querystring'
 import { isHolding, type StoredRequest } from '@cluster/accounts'
 import { type AddOptions, ClusterError, dateOf, formatTime, nanosOf, PinKey, pinMarks } from '@cluster/interface'
 
@@ -69,7 +70,14 @@ export function marksOfUpload(night: Night): { readonly metadata: Metadata; read
   // An edit is no run of `save`, and its user has seen what it removes.
   if (given.ifCurrent !== undefined) {
     const edited = versions.find(({ cid }) => cid === given.ifCurrent)
-    return { metadata: { ...sent, ...inherited, ...picked(edited, [PinKey.loss, PinKey.savedMounts]), ...sized } }
+    return {
+      metadata: {
+        ...sent,
+        ...inherited,
+        ...picked(edited, [PinKey.loss, PinKey.savedFiles, PinKey.savedMounts]),
+        ...sized,
+      },
+    }
   }
   const metadata = { ...inherited, ...sent, ...sized, [PinKey.savedAt]: `${nowMs}` }
   const good = versions.find((version) => isHolding(version) && pinMarks(version).loss === undefined)
@@ -83,11 +91,16 @@ function lossOf(good: StoredRequest, metadata: Metadata): string | undefined {
   const [before, now] = [pinMarks(good), pinMarks({ metadata })]
   const ifMostLost = (had: number | undefined, has: number | undefined, unit: string) =>
     had !== undefined && has !== undefined && 2 * has < had ? `it has ${has} of ${had} ${unit}` : []
-  // ctl 1.3.0 reports neither files nor mount points, and those of another source have other paths.
-  const knowsMounts = now.savedFiles !== undefined && now.savedFrom === before.savedFrom
+  // ctl 1.3.0 reports neither files nor mount points.
+  const knowsMounts = now.savedFiles !== undefined
   const unmounted = knowsMounts ? before.savedMounts.filter((path) => !now.savedMounts.includes(path)) : []
   const losses = [
-    unmounted.length > 0 ? `no disk with files is mounted at ${unmounted.slice(0, 3).join(', ')}` : [],
+    unmounted.length > 0
+      ? `no disk with files is mounted at ${unmounted
+          .slice(0, 3)
+          .map((path) => JSON.stringify(querystring.unescape(path)))
+          .join(', ')}`
+      : [],
     ifMostLost(before.savedFiles, now.savedFiles, 'files'),
     ifMostLost(before.savedBytes ?? good.size, now.savedBytes, 'bytes'),
   ].flat()

@@ -1,6 +1,6 @@
 /**
  * The state machine only counts a name's versions. One that has a calendar, or an incomplete version, is therefore stored
- * with the highest `keep`, and the peers remove what its policy does not keep (docs/reference/retention.md).
+ * with a higher `keep`, and the peers remove what its policy does not keep (docs/reference/retention.md).
  */
 
 import { ifSameVersions, isHolding, type RequestRecord, type StoredRequest, versionsOf } from '@cluster/accounts'
@@ -43,21 +43,30 @@ export function nextRetention(
   const policy = retentionOf(versions)
   const { keep } = tables.named(next.account, next.name)
   // The version that raised `keep` may have been removed since, for example by a restore.
-  return isCalendar(policy) || keep === VERSIONS_MAX ? policy : { last: Math.max(keep, policy.last) }
+  return isCalendar(policy) || keep === VERSIONS_MAX || keep === versions[0]?.keep
+    ? policy
+    : { last: Math.max(keep, policy.last) }
 }
 
-/** The `keep` to store for a policy and all versions that it applies to. */
-export const storedKeep = (policy: Retention, hasIncomplete: boolean): number =>
-  isCalendar(policy) || hasIncomplete ? VERSIONS_MAX : policy.last
+/**
+ * The `keep` to store for the next version. The state machine must release nothing that the policy keeps. A count gets
+ * the lowest such number, since a quota has room for a version in place of those that the state machine will release.
+ */
+export function storedKeep(policy: Retention, isIncomplete: boolean, others: readonly StoredRequest[]): number {
+  if (isCalendar(policy) || isIncomplete) return VERSIONS_MAX
+  if (policy.last === 1 || !others.some(isIncompleteVersion)) return policy.last
+  const oldest = others.filter((each) => each.status === 'pinned' && !isIncompleteVersion(each))[policy.last - 2]
+  return oldest === undefined ? VERSIONS_MAX : Math.min(others.indexOf(oldest) + 2, VERSIONS_MAX)
+}
 
 /** Gives the next version its `keep` and the marks that only the peer may write. */
 export function withRetention(deps: AccountDeps, next: RequestRecord, policy: Retention): RequestRecord {
   const { tables } = deps.store
   const versions = versionsOf(tables, next.account, next.name)
-  const all = [next, ...versions.filter(({ id }) => id !== next.id)]
-  const keep = storedKeep(policy, all.some(isIncompleteVersion))
+  const others = versions.filter(({ id }) => id !== next.id)
+  const keep = storedKeep(policy, isIncompleteVersion(next), others)
   const { [PinKey.retention]: _, [PinKey.dates]: __, ...given }: Record<string, string> = next.metadata
-  const isMarked = keep === VERSIONS_MAX || isBackup(all)
+  const isMarked = keep === VERSIONS_MAX || keep !== policy.last || isBackup([next, ...others])
   const isAhead = tables.usage(next.account).latest > next.createdAt + AHEAD_MAX_MS
   const metadata = {
     ...given,
@@ -90,8 +99,9 @@ export async function releaseOutdated(
   const { store, policy } = deps
   for (let attempt = 0; attempt < VERSIONS_MAX; attempt++) {
     const named = store.tables.named(account, name)
-    if (named.isFrozen || named.keep < VERSIONS_MAX) return
     const versions = versionsOf(store.tables, account, name)
+    const retention = retentionOf(versions)
+    if (named.isFrozen || (!isCalendar(retention) && retention.last === versions[0]?.keep)) return
     const kept = new Set(keptTerms(versions).map(({ version }) => version))
     const { id } = versions.findLast((version) => !kept.has(version)) ?? {}
     if (id === undefined) return

@@ -185,7 +185,7 @@ export class AccountRequests implements RequestApi {
   async #assertRoom(version: RequestRecord, policy: Retention, options: AbortOptions): Promise<void> {
     const { tables } = this.deps.store
     const isFull = () => tables.named(this.name, version.name).versions.length >= VERSIONS_MAX
-    const onlyCounts = policy.last === version.keep
+    const onlyCounts = version.keep !== VERSIONS_MAX || policy.last === VERSIONS_MAX
     if (onlyCounts || !isFull() || this.#listed(version.id) !== undefined) return
     await releaseOutdated(this.deps, version, options)
     if (isFull())

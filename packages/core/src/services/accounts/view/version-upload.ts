@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import {
   differingOptions,
+  higher,
   ifSameVersions,
   isHolding,
   outdatedByNext,
@@ -20,6 +21,8 @@ import {
   inheritedFactors,
   isClusterError,
   isIncompleteVersion,
+  isUnsetTime,
+  millisOf,
   type PeerId,
   type Pin,
   PinKey,
@@ -154,9 +157,18 @@ async function review({ requests, given, options }: Wanted, root?: CidText): Pro
   const asked = askedOf(given)
   const policy = nextRetention(deps, { ...given, account }, asked)
   const keepsPolicy = () => isDeepStrictEqual(policy, nextRetention(deps, { ...given, account }))
-  const onlyAdds = versions.length === 0 || (isBackup(versions) && keepsPolicy() && !given.acceptsLoss)
+  const [newest] = versions
+  const onlyAdds = newest === undefined || (isBackup(versions) && keepsPolicy() && !weakens(given, newest))
   if (!onlyAdds || !isBackup([given]) || ifCurrent !== undefined) requests.need('unpin')
   return { versions, same, edited, policy }
+}
+
+/** Whether the next version is worth less than those that it will displace. */
+function weakens(given: AddOptions, newest: StoredRequest): boolean {
+  const factors = ['replicationFactorMin', 'replicationFactorMax'] as const
+  const isLower = factors.some((key) => given[key] !== 0 && higher(given[key], newest[key]) !== given[key])
+  const expiresAt = isUnsetTime(given.expireAt) ? Infinity : millisOf(given.expireAt)
+  return isLower || given.acceptsLoss === true || expiresAt < (newest.expiresAt ?? Infinity)
 }
 
 /** ctl 1.3.0 sends its default for a new backup as a number, so later ones confirm that number in the metadata. */
@@ -206,8 +218,12 @@ async function commit({ requests, given, options }: Wanted, plan: Plan, uploaded
   return { version: id, merged, ...(loss !== undefined && { loss }) }
 }
 
-const keepFor = ({ policy, versions }: Plan, isIncomplete = false): number =>
-  storedKeep(policy, isIncomplete || versions.some(isIncompleteVersion))
+const keepFor = ({ policy, versions, same }: Plan, isIncomplete = false): number =>
+  storedKeep(
+    policy,
+    isIncomplete,
+    versions.filter((version) => version !== same),
+  )
 
 /** A night without changes only records its time, which is nothing to undo. */
 function onlyRenews(before: StoredRequest, after: RequestRecord): boolean {
