@@ -1,6 +1,6 @@
 import type { BlockRun, ReadAhead, ReadAheadClaim } from '@cluster/interface'
-import { isIdentity } from '@cluster/interface/forms'
-import { CID } from 'multiformats/cid'
+import { decodeCid, isIdentity } from '@cluster/interface/forms'
+import type { CID } from 'multiformats/cid'
 import { INLINE_DEPTH_MAX } from './links.ts'
 
 /** The size of a default chunk. It is the smallest run, and the least that a single read in flight counts as. */
@@ -90,7 +90,7 @@ class Entry<Link extends Linked, Value> {
 
   get link(): Link {
     const link = this.#link
-    if (typeof link.cid === 'string') link.cid = CID.decode(new Uint8Array(Buffer.from(link.cid, 'latin1')))
+    if (typeof link.cid === 'string') link.cid = decodeCid(new Uint8Array(Buffer.from(link.cid, 'latin1')))
     return link as Link
   }
 

@@ -51,7 +51,7 @@ export const writeBase32 = (bytes: Uint8Array, { codes }: Alphabet, out: Uint8Ar
 }
 
 /** Decodes `text` from index `start`. Returns undefined for a character outside the alphabet or for leftover bits. */
-export const fromBase32 = (text: string, start: number, { values }: Alphabet): Uint8Array | undefined => {
+export const fromBase32 = (text: string, start: number, { values }: Alphabet): Uint8Array<ArrayBuffer> | undefined => {
   const out = new Uint8Array(((text.length - start) * 5) >> 3)
   let buffer = 0
   let bits = 0

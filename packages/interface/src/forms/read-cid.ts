@@ -5,9 +5,11 @@ import { base58btc } from 'multiformats/bases/base58'
 import { base64, base64pad, base64url, base64urlpad } from 'multiformats/bases/base64'
 import type { MultibaseCodec } from 'multiformats/bases/interface'
 import { CID } from 'multiformats/cid'
+import { Digest } from 'multiformats/hashes/digest'
 import { cidTypoHint, isCommonCid } from '../cid-text.ts'
 import { ClusterError, errorText } from '../errors.ts'
-import { V0_TEXT_LENGTH, v0Bytes } from './cid-v0.ts'
+import { BASE32_LOWER, fromBase32 } from './base32.ts'
+import { isV0, V0_TEXT_LENGTH, v0Bytes } from './cid-v0.ts'
 
 /** The bases accepted when parsing a CID. Output always uses the canonical base. */
 export const CID_BASES: readonly MultibaseCodec<string>[] = [
@@ -41,16 +43,34 @@ export const checkLength = (text: string): void => {
 /** Maximum number of input characters quoted in an error. */
 const SHOWN_MAX = 100
 
-const isCommon = (text: string): boolean => isCommonCid(text)
+const DAG_PB = 0x70
+const SHA2_256 = 0x12
+const DIGEST_BYTES = 32
 
-/** Gets a CIDv0 behind the prefix of base58. The library's decoder explains an invalid one. */
-const v0Decoder = { decode: (text: string) => v0Bytes(text.slice(1)) ?? base58btc.decode(text) }
+/**
+ * Like `CID.decode`, but the result may keep `bytes`. A CID with sha2-256 gets copies of its parts instead of views: V8
+ * keeps a small array in its heap, and moves it to a buffer of its own for the first view, which is slow to make and free.
+ */
+export const decodeCid = (bytes: Uint8Array<ArrayBuffer>): CID => {
+  const [version, codec = 0x80, hash, size] = bytes
+  const isV1 = version === 1 && codec < 0x80 && hash === SHA2_256 && size === DIGEST_BYTES
+  if (!(isV1 && bytes.length === 4 + DIGEST_BYTES) && !isV0(bytes)) return CID.decode(bytes)
+  const multihash = new Digest(SHA2_256, DIGEST_BYTES, bytes.slice(-DIGEST_BYTES), isV1 ? bytes.slice(2) : bytes)
+  return isV1 ? new CID(1, codec, multihash, bytes) : new CID(0, DAG_PB, multihash, bytes)
+}
+
+const commonBytes = (text: string): Uint8Array<ArrayBuffer> | undefined => {
+  if (!isCommonCid(text)) return undefined
+  return text.length === V0_TEXT_LENGTH ? v0Bytes(text) : fromBase32(text, 1, BASE32_LOWER)
+}
 
 const decode = (text: string): CID => {
+  const bytes = commonBytes(text)
+  if (bytes !== undefined) return decodeCid(bytes)
   checkLength(text)
   if (text.length < 2) throw new TypeError('cid too short')
-  if (text.length === V0_TEXT_LENGTH && text.startsWith('Qm')) return CID.parse(text, v0Decoder)
-  if (isCommon(text)) return CID.parse(text)
+  // The library explains what is wrong with this CIDv0.
+  if (text.length === V0_TEXT_LENGTH && text.startsWith('Qm')) return CID.parse(text)
   const decoder = baseByPrefix.get(text.charAt(0))
   if (decoder === undefined) throw new TypeError('selected encoding not supported')
   try {
@@ -62,19 +82,10 @@ const decode = (text: string): CID => {
   }
 }
 
-/** The blocks of a batch pass several layers as text, and parsing a CID takes longer than hashing a small block. */
-const CACHED_MAX = 4_096
-const cached = new Map<string, CID>()
-
 /** Parses a CID in any base. Its `toString` returns the canonical form. Throws BAD_REQUEST with Go's error message. */
 export const parseCid = (text: string): CID => {
-  const known = cached.get(text)
-  if (known !== undefined) return known
   try {
-    const cid = decode(text)
-    if (cached.size >= CACHED_MAX) cached.clear()
-    if (isCommon(text)) cached.set(text, cid)
-    return cid
+    return decode(text)
   } catch (cause) {
     throw new ClusterError('BAD_REQUEST', { why: `invalid cid: ${cidTypoHint(text) ?? errorText(cause)}` }, { cause })
   }

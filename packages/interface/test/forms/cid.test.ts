@@ -1,7 +1,15 @@
 // The testkit helpers are imported by file path. This package cannot depend on @cluster/testkit, because testkit
 // depends on this package.
 
-import { canonicalCid, cidFromBytes, cidToBytes, fromSnapshotKey, snapshotKey } from '@cluster/interface/forms'
+import {
+  canonicalCid,
+  cidFromBytes,
+  cidToBytes,
+  decodeCid,
+  fromSnapshotKey,
+  parseCid,
+  snapshotKey,
+} from '@cluster/interface/forms'
 import { base32upper } from 'multiformats/bases/base32'
 import { base58btc } from 'multiformats/bases/base58'
 import { CID } from 'multiformats/cid'
@@ -40,6 +48,17 @@ describe('CID conversions match the multiformats library', () => {
     }
   })
 
+  test('a decoded or parsed CID has the same parts', () => {
+    for (let i = 0; i < 2_000; i++) {
+      const multihash = create(random.pick([0x12, 0x12, 0x1b]), random.bytes(random.pick([20, 32, 32, 33])))
+      const v1 = CID.createV1(random.pick([0, 0x55, 0x70, 0x71, 0x129]), multihash)
+      for (const cid of [v1, CID.createV0(create(0x12, random.bytes(32)))]) {
+        expect(decodeCid(Uint8Array.from(cid.bytes))).toStrictEqual(CID.decode(cid.bytes))
+        expect(parseCid(cid.toString())).toStrictEqual(CID.decode(cid.bytes))
+      }
+    }
+  })
+
   test('corrupt bytes have the same outcome', () => {
     const seeds = [CID.createV0(create(0x12, random.bytes(32))), CID.createV1(0x55, create(0x12, random.bytes(32)))]
     for (let i = 0; i < 4_000; i++) {
@@ -50,6 +69,7 @@ describe('CID conversions match the multiformats library', () => {
         outcome(() => cidFromBytes(cut)),
         Buffer.from(cut).toString('hex'),
       ).toBe(outcome(() => CID.decode(cut).toString()))
+      expect(outcome(() => decodeCid(cut))).toStrictEqual(outcome(() => CID.decode(cut)))
     }
   })
 
