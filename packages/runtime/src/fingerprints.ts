@@ -7,6 +7,11 @@ const TABLES = 1_024
 /** Double hashing takes 50 probes at this load, in return for tables that are nearly full. */
 const MAX_LOAD = 0.98
 const MIN_LOAD = 0.94
+/**
+ * A table also grows by its size, up to this many slots, which are 2 MB in all. In steps of 4% alone, a set would leave
+ * 25 times its memory in old tables, which only a full garbage collection frees.
+ */
+const SPARE_SLOTS = 128
 /** The first word of a slot without a fingerprint. A search goes on past a tombstone. */
 const FREE = 0
 const TOMBSTONE = 1
@@ -120,7 +125,7 @@ export class FingerprintSet {
   #resize(table: Table): void {
     const old = table.words
     // With a prime number of slots, every step reaches all of them.
-    table.slots = primeFrom(Math.ceil(table.size / MIN_LOAD) + 3)
+    table.slots = primeFrom(Math.ceil(table.size / MIN_LOAD) + Math.min(table.size, SPARE_SLOTS) + 3)
     table.tombstones = 0
     table.words = new Uint16Array(table.slots * this.#slotWords)
     for (let from = 0; from < old.length; from += this.#slotWords) {

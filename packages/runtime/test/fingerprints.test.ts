@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { FingerprintSet } from '../src/fingerprints.ts'
 
 const texts = (prefix: string, length: number) => Array.from({ length }, (_, i) => `${prefix} ${i}`)
@@ -44,4 +44,20 @@ it('accepts a ranked string again only with a higher rank', () => {
   const added = texts('added', 5_000)
   const accepted = (rank: number) => added.filter((text) => set.add(text, rank)).length / added.length
   expect([0, 0, 65_536, 65_535, 65_537, 2 ** 32 - 1, 2 ** 31].map(accepted)).toEqual([1, 0, 1, 0, 1, 1, 0])
+})
+
+it('leaves little garbage while it grows', () => {
+  let bytes = 0
+  class Counted extends Uint16Array {
+    constructor(length: number) {
+      super(length)
+      bytes += this.byteLength
+    }
+  }
+  vi.stubGlobal('Uint16Array', Counted)
+  onTestFinished(() => void vi.unstubAllGlobals())
+  const set = new FingerprintSet()
+  for (const text of texts('added', 100_000)) set.add(text)
+  expect(bytes / set.size).toBeGreaterThan(14)
+  expect(bytes / set.size).toBeLessThan(60)
 })
