@@ -1,12 +1,22 @@
 /** The part of an edit that concerns requests: an account's pins, and the versions of named pins. */
 
-import { differingOptions, ifUnchanged, type RequestRecord, scanRequests, targetOf } from '@cluster/accounts'
+import {
+  differingOptions,
+  ifUnchanged,
+  type RequestRecord,
+  type StoredRequest,
+  scanHistory,
+  scanRequests,
+  targetOf,
+  versionsOf,
+} from '@cluster/accounts'
 import { type AbortOptions, ClusterError, type Pin, type PinEdit, PinType } from '@cluster/interface'
-import { type AccountEdit, type AccountSteps, type StepOptions, withEdit } from '../pins/index.ts'
+import { parseOperation } from '../../storage/history/operation.ts'
+import { type AccountEdit, type AccountSteps, type Step, type StepOptions, withEdit } from '../pins/index.ts'
 import { checkNewLink } from '../publishing/check.ts'
 import type { AccountDeps } from './deps.ts'
 import { checkedPin, type Put, place, recordOfPin, versionId } from './plan.ts'
-import { finishRename, siteServing } from './rename.ts'
+import { ageKey, finishRename, siteServing, startRename } from './rename.ts'
 import { pinOfRequest } from './shapes.ts'
 import { committer, requestStep } from './steps.ts'
 
@@ -17,6 +27,12 @@ const renamesVersion = ({ name }: PinEdit, request: RequestRecord): boolean =>
 
 const refusal = (from: string, why: string): ClusterError =>
   new ClusterError('BAD_REQUEST', { why: `cannot rename the versions of ${JSON.stringify(from)}: ${why}` })
+
+/** The oldest comes first, so that both names stand for the newest version if a rename stops between two versions. */
+function editStep(request: RequestRecord): Step {
+  const step = requestStep('change', request)
+  return { ...step, what: '', account: { ...step.account, key: ageKey(request, 'oldest') } }
+}
 
 export const accountEdit = (deps: AccountDeps, account: string, edit: PinEdit): Omit<AccountEdit, 'isExclusive'> => ({
   steps: {
@@ -36,7 +52,7 @@ export const accountEdit = (deps: AccountDeps, account: string, edit: PinEdit): 
       const other = renamed.find(({ name }) => name !== renamed[0]?.name)
       if (other !== undefined)
         throw refusal(other.name, 'versions of another name are selected too. Rename one name at a time')
-      await plan.add(requests.map((request) => ({ ...requestStep('change', request), what: '' })))
+      await plan.add(requests.map(editStep))
     }
     await checkRename(deps, renamed, edit.name ?? '', options)
   },
@@ -53,16 +69,20 @@ async function checkRename(deps: AccountDeps, versions: readonly RequestRecord[]
       from,
       `that would change what the site ${site} serves. Run "sites rm ${site}", rename, and then serve the new name with "sites add"`,
     )
-  // An interrupted rename leaves copies under the new name, and can be repeated.
-  const isCopy = (taken: RequestRecord | undefined) =>
-    versions.some(({ cid, keep }) => cid === taken?.cid && keep === taken.keep)
-  if (!tables.named(account, to).versions.every((at) => isCopy(tables.requestAt(account, at))))
+  // An interrupted rename leaves copies and moved versions under the new name, and can be repeated.
+  const isCopy = (taken: RequestRecord) => versions.some(({ cid, keep }) => cid === taken.cid && keep === taken.keep)
+  const others = new Set(versionsOf(tables, account, to).flatMap((taken) => (isCopy(taken) ? [] : taken.cid)))
+  for await (const chunk of others.size > 0 ? scanHistory(deps.store.rows, { account }, options) : [])
+    for (const { change, request, operation } of chunk.map(({ former }) => former))
+      if (change === 'unpin' && request?.name === from && parseOperation(operation)?.command === 'edit')
+        others.delete(request.cid)
+  if (others.size > 0)
     throw refusal(from, `${JSON.stringify(to)} has versions too, which --keep would then remove. Choose another name`)
 }
 
 async function prepareEdit(
   deps: AccountDeps,
-  stored: RequestRecord,
+  stored: StoredRequest,
   edit: PinEdit,
   options: StepOptions,
 ): ReturnType<AccountSteps['prepare']> {
@@ -87,5 +107,6 @@ async function prepareEdit(
   // `update` would make an older version the newest.
   const put: Put = { type: 'put', how: 'restore', request, allocations, operation }
   const followUp = id === stored.id ? undefined : finishRename(stored, put, operation)
-  return { commands: [ifUnchanged(stored, put)], followUp, result: { what: keys.join(', ') } }
+  const first = followUp ? startRename(deps.store.tables, stored, put) : put
+  return { commands: [ifUnchanged(stored, first)], followUp, result: { what: keys.join(', ') } }
 }

@@ -1,9 +1,34 @@
 /** Renames versions. The ID of a version derives from its name, so another request takes its place. */
 
-import { type Command, ifUnchanged, type RequestRecord, type StoredRequest, type Tables } from '@cluster/accounts'
+import {
+  type Command,
+  higher,
+  ifUnchanged,
+  type RequestRecord,
+  type StoredRequest,
+  type Tables,
+  TIME_MAX,
+} from '@cluster/accounts'
 import type { AbortOptions } from '@cluster/interface'
 import type { AccountDeps } from './deps.ts'
 import type { Put } from './plan.ts'
+
+/** Sorts the steps of versions by age. */
+export const ageKey = ({ account, id, createdAt }: RequestRecord, first: 'oldest' | 'newest'): string =>
+  `${account} ${`${first === 'oldest' ? createdAt : TIME_MAX - createdAt}`.padStart(15, '0')} ${id}`
+
+/**
+ * The command that starts a rename. The copy stores nothing new, so it needs no room, unless the quota has yet to accept
+ * the version for good. The copies that an interrupted rename leaves cannot pile up, since they count for other names.
+ */
+export function startRename(tables: Tables, old: StoredRequest, put: Put): Put {
+  const { account, name, isSizeFinal, replicationFactorMax: max } = put.request
+  const { pins = Infinity, replication = -1 } = tables.account(account)?.quota ?? {}
+  const isAccepted = isSizeFinal && old.state === undefined && old.credit === undefined
+  const hasReplicas = max === old.replicationFactorMax || higher(replication, max) === replication
+  const hasPins = tables.usage(account).pins - tables.named(account, name).versions.length <= pins
+  return isAccepted && hasReplicas && hasPins ? { ...put, ignoresQuota: true } : put
+}
 
 /**
  * The commands that complete a rename once `put` holds the content under the new name. Creation times are unique, so the
@@ -38,7 +63,7 @@ export async function renamedVersion(
   deps: AccountDeps,
   former: RequestRecord,
   options: AbortOptions,
-): Promise<RequestRecord | undefined> {
+): Promise<StoredRequest | undefined> {
   const now = renamedTo(deps.store.tables, former)
   if (now === undefined) return undefined
   return (await siteServing(deps, now.account, [now.name], options)) === undefined ? now : undefined

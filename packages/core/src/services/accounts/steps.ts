@@ -22,7 +22,7 @@ import { laterExpiry, mergedWithOlder, withLinkOf } from '../../common/merged-op
 import { type AccountSteps, orWithOneReplica, type Step } from '../pins/index.ts'
 import type { AccountDeps } from './deps.ts'
 import { place } from './plan.ts'
-import { finishRename, renamedTo, renamedVersion } from './rename.ts'
+import { finishRename, renamedTo, renamedVersion, startRename } from './rename.ts'
 import { keepOffSites } from './restored-version.ts'
 import { pinOfRequest } from './shapes.ts'
 import { errorOf } from './store.ts'
@@ -178,7 +178,7 @@ export function restoreSteps(deps: AccountDeps, { isAdmin }: { readonly isAdmin:
       }
       if (renamed === undefined) return { commands: [put], result }
       return {
-        commands: [put],
+        commands: [startRename(deps.store.tables, renamed, put)],
         followUp: finishRename(renamed, put, operation),
         result: { ...result, change: 'change' },
       }

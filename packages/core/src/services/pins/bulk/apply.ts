@@ -1,5 +1,6 @@
 import type { Command } from '@cluster/accounts'
 import {
+  type AbortOptions,
   type BatchedWrite,
   type BulkOptions,
   type ChangeOptions,
@@ -348,9 +349,12 @@ export class BulkOperation implements Disposable {
       tasks.filter(({ commands }) => commands !== undefined),
       ({ result }) => (result.change === 'remove' ? 'remove' : 'other'),
     )
-    await this.#commitCommands(other)
+    // A client that goes away must not leave a rename half done.
+    const options = other.some(({ followUp }) => followUp) ? {} : this.#writes
+    await this.#commitCommands(other, options)
     await this.#commitCommands(
       other.flatMap(({ result, followUp }) => (followUp && result.error === '' ? { result, commands: followUp } : [])),
+      options,
     )
     for (const task of remove) await this.#attempt(task, async () => this.#assertMayRemove())
     await this.#commitCommands(remove.filter(({ result }) => result.error === ''))
@@ -359,13 +363,13 @@ export class BulkOperation implements Disposable {
       await this.#commitPins(batch, failedBefore)
   }
 
-  async #commitCommands(tasks: readonly Task[]): Promise<void> {
+  async #commitCommands(tasks: readonly Task[], options: AbortOptions = this.#writes): Promise<void> {
     const owners = tasks.flatMap((task) => task.commands?.map(() => task) ?? [])
     try {
       if (this.#fatal !== undefined) throw this.#fatal
       const outcomes = await this.#accounts?.commit(
         tasks.flatMap(({ commands }) => commands ?? []),
-        this.#writes,
+        options,
       )
       for (const [i, task] of owners.entries()) {
         const { error, isRecorded = false } = outcomes?.[i] ?? {}
