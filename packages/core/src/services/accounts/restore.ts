@@ -13,8 +13,9 @@ import { type AbortOptions, ClusterError, type RestoreOptions, type Rows } from 
 import type { AccountRestore, AccountUndo, Plan, Step } from '../pins/index.ts'
 import type { AccountDeps } from './deps.ts'
 import { AccountMerger } from './merge.ts'
-import { renamedTo } from './rename.ts'
+import { ageKey, renamedTo } from './rename.ts'
 import { ownerOf, type Purpose, requestStep, restoreSteps, stepsOfLine } from './steps.ts'
+import { withinQuota } from './undo-versions.ts'
 
 const keyOf = ({ account, id }: RequestRecord): Uint8Array => Buffer.from(`${account} ${id}`)
 
@@ -73,13 +74,24 @@ export const accountRestore = (deps: AccountDeps): AccountRestore => ({
 
 /** With `account`, only that account's own requests count, and not its quota. */
 export const accountUndo = (deps: AccountDeps, account?: string): AccountUndo => ({
-  steps: restoreSteps(deps, { isAdmin: account === undefined }),
+  steps:
+    account === undefined
+      ? restoreSteps(deps, { isAdmin: true })
+      : withinQuota(deps, account, restoreSteps(deps, { isAdmin: false })),
   async plan(plan, operation, { checksContent, ...options }) {
     let isFound = false
     const stepsOf = (former: Former): readonly Step[] => {
       const steps = stepsFor(deps, lineOf(former), former.generation, 'undo')
       if (steps.length > 0 || !checksContent || former.request === undefined) return steps
       return [{ ...requestStep('keep', former.request, lineOf(former)), isRestored: true }]
+    }
+    // All entries of a version need the same key, although its time may differ among them.
+    const keys = new Map<string, string>()
+    const newestFirst = (step: Step, { request }: Former): Step => {
+      if (account === undefined || request?.keep === undefined) return step
+      const key = keys.get(request.id) ?? ageKey(request, 'newest')
+      keys.set(request.id, key)
+      return { ...step, account: { ...step.account, key } }
     }
     // The newest entry comes first, and a later step overwrites it, so each request gets its oldest version.
     for await (const chunk of scanHistory(deps.store.rows, { account, operation }, options)) {
@@ -88,7 +100,7 @@ export const accountUndo = (deps: AccountDeps, account?: string): AccountUndo =>
           account === undefined || (former.request !== undefined && !isOther(deps, owner, former.generation)),
       )
       isFound ||= entries.length > 0
-      await plan.add(entries.flatMap(({ former }) => stepsOf(former)))
+      await plan.add(entries.flatMap(({ former }) => stepsOf(former).map((step) => newestFirst(step, former))))
     }
     return isFound
   },
