@@ -28,7 +28,9 @@ it('upgrade-check names the accounts whose backups will keep more versions under
   const finding = await quotaFinding(
     clientWith(['alice', { bytes: 1 }, BACKUP], ...unaffected, ['bob', { pins: 9 }, BACKUP]),
   )
-  expect(JSON.stringify(finding)).toMatch(/a quota: alice, bob\. .*finalize-upgrade/)
+  expect(JSON.stringify(finding)).toMatch(
+    /a quota: alice, bob\. .*finalize-upgrade.*one more.*save --keep 7.*unpin.*pin rm/,
+  )
 })
 
 it('upgrade-check of a stopped peer warns only if it has accounts', async () => {

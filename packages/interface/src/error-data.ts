@@ -59,6 +59,8 @@ export const ERROR_DATA = {
     limit: z.number(),
     needed: z.number(),
     countsVersionsInFull: z.boolean().optional(),
+    /** Set for a backup that has versions. `keep` is a number of versions that would make room, or 0. */
+    backup: z.object({ name: z.string(), keep: z.number(), isCalendar: z.boolean() }).optional(),
   }),
   RATE_LIMITED: z.object({ limit: z.number(), retryAfterMs: z.number() }),
   REQUEST_NOT_FOUND: z.object({ id: z.string() }),

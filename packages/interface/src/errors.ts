@@ -198,10 +198,14 @@ export const ERRORS: ErrorTable = {
     fix: 'ask an administrator for a token with that scope',
   },
   QUOTA_EXCEEDED: {
-    text: ({ quota, limit, needed, countsVersionsInFull }) =>
+    text: ({ quota, limit, needed, countsVersionsInFull, backup }) =>
       `quota exceeded: the limit for ${quota} is ${limit}, and the account would need ${needed < 0 ? 'all peers' : `at least ${needed}`}` +
+      (backup?.isCalendar ? '. A calendar needs room for one more version than it keeps' : '') +
+      (backup
+        ? `. Have the quota raised, ${backup.keep > 0 ? `keep fewer versions with \`save --keep ${backup.keep}\` and a token with the scope unpin, ` : ''}or remove a version with \`pin rm ${JSON.stringify(backup.name)} --cid CID\``
+        : '') +
       (countsVersionsInFull
-        ? '. Each version counts in full until an administrator runs `ipfs-cluster-ctl finalize-upgrade`, after which the blocks that versions share count once'
+        ? '. If the versions share blocks, it also helps that an administrator runs `ipfs-cluster-ctl finalize-upgrade`: until then, each counts in full'
         : ''),
     fix: 'remove pins, keep fewer versions or ask for less, or have an administrator raise the quota (`ipfs-cluster-ctl accounts update`)',
   },

@@ -9,9 +9,9 @@ import type { UpgradedPeer } from './upgraded-peer.ts'
 const PAGE = 1_000
 
 const EFFECT =
-  'After the upgrade, a backup with the default of 7 versions keeps about 25. Each counts as a pin, and in full towards the bytes until `finalize-upgrade`'
+  'After the upgrade, a backup with the default of 7 versions keeps about 25. Each counts as a pin, and in full towards the bytes until `finalize-upgrade`. Afterwards, only the blocks that they share count once. `save` fails unless the quota has room for one more version than is kept'
 const FIX =
-  'allow 30 pins for each backup (`ipfs-cluster-ctl accounts update`), and run `ipfs-cluster-ctl finalize-upgrade` once all peers are upgraded. Until then, `save` fails if the versions exceed the bytes'
+  'raise the quota to the pins and bytes of 30 versions for each backup (`ipfs-cluster-ctl accounts update`). Or, after the upgrade, keep only seven with `save --keep 7` and a token with the scope unpin, or remove versions with `pin rm NAME --cid CID`'
 
 /** Up to 1.3.0, a backup kept seven versions, and a quota may be sized for that. */
 export async function backupQuotas({ config, folder, env }: UpgradedPeer): Promise<Finding | undefined> {

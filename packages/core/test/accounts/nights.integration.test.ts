@@ -1,14 +1,15 @@
 import { join } from 'node:path'
 import { createImporter } from '@cluster/importer'
-import type { AccountView, Block, Quota, UploadPart } from '@cluster/interface'
+import { type AccountView, type Block, PinKey, type Quota, type UploadPart } from '@cluster/interface'
 import { EmbeddedConnector, embeddedConfig } from '@cluster/ipfs-connector/embedded'
 import { node, rawBlock } from '@cluster/ipfs-connector/testing'
 import { eventually } from '@cluster/testkit'
 import { expect, it, vi } from 'vitest'
 import { VersionComparer } from '../../src/services/accounts/compare.ts'
+import { AccountStore } from '../../src/services/accounts/store.ts'
 import { LibraryPeer } from '../support/library-peer.ts'
 import { addOptions, file, upload } from '../support/uploads.ts'
-import { account, reaches } from './support.ts'
+import { account, flat, reaches } from './support.ts'
 
 const FILES = 300
 const FOLDER_BYTES = FILES * 2_000
@@ -29,7 +30,7 @@ async function blocksOf(night: number, more = ''): Promise<Block[]> {
 }
 
 /** Sends what `sent` lacks, like `save`, and waits until the version is pinned. */
-async function save(view: AccountView, blocks: readonly Block[], sent: Set<string>) {
+async function save(view: AccountView, blocks: readonly Block[], sent: Set<string>, more = {}) {
   const root = blocks.at(-1)?.cid ?? ''
   async function* parts(): AsyncGenerator<UploadPart> {
     yield { type: 'start', key: 'key' }
@@ -39,12 +40,14 @@ async function save(view: AccountView, blocks: readonly Block[], sent: Set<strin
         : { type: 'block', ...block }
     yield { type: 'end', roots: [root] }
   }
-  const options = addOptions({ name: 'docs', keep: 100 })
+  const options = addOptions({ name: 'docs', keep: 100, ...more })
   await Array.fromAsync(view.addBlocks?.(parts(), options) ?? [])
   for (const { cid } of blocks) sent.add(cid)
   const { id = '' } = (await view.requests.list({ cids: [root] })).requests[0] ?? {}
   return id
 }
+
+const errorsOf = (results: readonly { error: string }[]) => results.flatMap(({ error }) => error || [])
 
 async function start(quota: Quota, options: { holdsUpgrade?: boolean } = {}) {
   const peer = await LibraryPeer.create()
@@ -63,6 +66,21 @@ async function start(quota: Quota, options: { holdsUpgrade?: boolean } = {}) {
     },
     alice,
     sent,
+    /** Newest first. */
+    versions: async (name: string) =>
+      (await alice.requests.list({})).requests.filter((request) => request.name === name).map(({ cid }) => cid),
+    /** Returns the errors. */
+    rename: async (from: string, name: string) => errorsOf(await flat(alice.editPins?.({ names: [from] }, { name }))),
+    undo: async (operation = '') => errorsOf(await flat(alice.undo?.(operation))),
+    latest: async () => (await alice.operations?.())?.[0]?.operation,
+    /** Removes versions in one operation, and returns its ID. */
+    async remove(versions: readonly { id: string; cid: string }[]) {
+      async function* lines() {
+        yield* versions.map(({ id, cid }) => ({ type: 'unpin', cid, request: id }) as const)
+      }
+      return (await flat(alice.bulk?.(lines())))[0]?.operation
+    },
+    setQuota: (change: Quota) => cluster.accounts.setQuota('alice', change),
     bytes: async () => (await peer.running.cluster.accounts.get('alice')).usage.bytes,
     /** Returns the request, and how much the peer has read for it. */
     async night(n: number) {
@@ -147,4 +165,82 @@ it('before the switch a refusal names it, and afterwards the stored versions cou
   await finalize()
   await eventually(async () => expect(await bytes()).toBeLessThan(1.1 * FOLDER_BYTES))
   expect(await bytes()).toBeGreaterThan(FOLDER_BYTES + 3 * LOG_BYTES)
+})
+
+async function withNights(quota: Quota, options = {}) {
+  const started = await start(quota, options)
+  const nights = []
+  for (let n = 0; n < 4; n++) nights.push(await started.night(n))
+  return { ...started, nights, cids: await started.versions('docs'), used: await started.bytes() }
+}
+
+it.each([
+  ['bytes', { bytes: 1.3 * FOLDER_BYTES }, false],
+  ['pins', { pins: 4 }, false],
+  ['bytes at format 3', { bytes: 4.5 * FOLDER_BYTES }, true],
+])('a rename and its undo need no room in a quota of %s', async (_, quota, holdsUpgrade) => {
+  const { rename, undo, latest, versions, bytes, cids, used } = await withNights(quota, { holdsUpgrade })
+  expect(await rename('docs', 'papers')).toEqual([])
+  expect([await versions('docs'), await versions('papers')]).toEqual([[], cids])
+  await eventually(async () => expect(await bytes()).toBe(used))
+  expect(await undo(await latest())).toEqual([])
+  expect([await versions('docs'), await versions('papers')]).toEqual([cids, []])
+  await eventually(async () => expect(await bytes()).toBe(used))
+})
+
+it.each([0, 2])('a rename that has stopped after %i versions can be repeated, but not multiplied', async (moved) => {
+  const { rename, versions, cids } = await withNights({ pins: 4 })
+  const { commitAll } = AccountStore.prototype
+  using spy = vi.spyOn(AccountStore.prototype, 'commitAll')
+  spy.mockImplementation(async function (this: AccountStore, commands, options) {
+    if (commands[0]?.type !== 'remove') return commitAll.call(this, commands, options)
+    await commitAll.call(this, commands.slice(0, 2 * moved), options)
+    throw new Error('the leader is gone')
+  })
+  await expect(rename('docs', 'papers')).rejects.toThrow('the leader is gone')
+  spy.mockRestore()
+  expect([await versions('docs'), await versions('papers')]).toEqual([cids.slice(0, 4 - moved), cids])
+  await rename('docs', 'copies')
+  expect(await versions('copies')).toEqual([])
+  expect(await rename('docs', 'papers')).toEqual([])
+  expect([await versions('docs'), await versions('papers')]).toEqual([[], cids])
+})
+
+it.each([[[0, 1, 2, 3]], [[0]], [[2]], [[3]]])('an account can undo the removal of the nights %j', async (gone) => {
+  const { remove, undo, versions, bytes, nights, cids, used } = await withNights({ bytes: 1.3 * FOLDER_BYTES })
+  expect(await undo(await remove(nights.filter((_, n) => gone.includes(n))))).toEqual([])
+  expect(await versions('docs')).toEqual(cids)
+  await eventually(async () => expect(await bytes()).toBe(used))
+})
+
+it.each([{ pins: 2 }, { bytes: FOLDER_BYTES + 4.5 * LOG_BYTES }])(
+  'an undo with room for %j brings back the newest versions',
+  async (quota) => {
+    const { remove, undo, versions, setQuota, nights, cids } = await withNights({})
+    const operation = await remove(nights)
+    await setQuota(quota)
+    expect(await undo(operation)).toHaveLength(2)
+    expect(await versions('docs')).toEqual(cids.slice(0, 2))
+  },
+)
+
+it('an undo without room for the newest version brings back no older one', async () => {
+  const { alice, sent, night, remove, undo, versions, setQuota } = await start({})
+  const note = rawBlock('small')
+  const id = await save(alice, [note, node({ note }, 1)], sent)
+  await reaches(alice, id, 'pinned')
+  const operation = await remove([await alice.requests.get(id), await night(1)])
+  await setQuota({ bytes: FOLDER_BYTES / 2 })
+  expect(await undo(operation)).toHaveLength(2)
+  expect(await versions('docs')).toEqual([])
+})
+
+it.each([{ bytes: 7_500 }, { pins: 7 }])('a backup that has outgrown %j is told what helps', async (quota) => {
+  const { alice, sent } = await start(quota)
+  const metadata = { [PinKey.savedFrom]: 'laptop:/dump', [PinKey.retention]: '7' }
+  const night = async (n: number, keep: string | number) =>
+    reaches(alice, await save(alice, [rawBlock(`${n}`.padEnd(1_000))], sent, { keep, metadata }), 'pinned')
+  for (let n = 0; n < 7; n++) await night(n, '7,7d')
+  await expect(night(7, 'inherit')).rejects.toThrow(/one more version.*save --keep 7.*unpin.*pin rm "docs" --cid/)
+  for (const n of [7, 8]) await night(n, 7)
 })

@@ -18,7 +18,7 @@ import { checkedPin, recordOfPin, withoutPeers } from '../plan.ts'
 import { assertMayLeaveOut } from './foreign-uploads.ts'
 import type { AccountRequests } from './requests.ts'
 import { uploadLimit } from './upload-limit.ts'
-import { type Sized, sizeOfVersion, withSharingAdvice } from './version-size.ts'
+import { type Sized, sizeOfVersion, withQuotaAdvice } from './version-size.ts'
 import { beginVersion } from './version-upload.ts'
 
 /** For each account, the bytes of its running uploads through this peer. They share what is left of its quota. */
@@ -133,7 +133,7 @@ export async function* upload(
       yield { ...output, allocations: output.allocations && [] }
     if (sendsAll) deps.mustSendAll.delete(name)
   } catch (err) {
-    withoutPeers(version ? withSharingAdvice(requests, given.name, err) : err)
+    withoutPeers(withQuotaAdvice(requests, given, err))
   } finally {
     count(-own)
   }

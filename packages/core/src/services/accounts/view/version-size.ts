@@ -1,8 +1,19 @@
 /** Settles the size and the charge of an uploaded version before its commit (docs/internals/sizing-versions.md). */
 
-import { type CommandOf, likelyBases, possibleBases } from '@cluster/accounts'
-import { type AbortOptions, ClusterError, isClusterError, type Pin } from '@cluster/interface'
+import { type CommandOf, likelyBases, possibleBases, versionsOf } from '@cluster/accounts'
+import {
+  type AbortOptions,
+  type AddOptions,
+  BACKUP_RETENTION,
+  ClusterError,
+  isCalendar,
+  isClusterError,
+  type Pin,
+  parseRetention,
+  retentionOf,
+} from '@cluster/interface'
 import { versionId } from '../plan.ts'
+import { isBackup } from '../retention.ts'
 import type { AccountRequests } from './requests.ts'
 
 export type Sized = Pick<CommandOf<'put'>['request'], 'size' | 'isSizeFinal' | 'difference'>
@@ -27,10 +38,18 @@ export async function sizeOfVersion(
   return base === undefined || added === undefined ? sized : { ...sized, difference: { base: base.id, bytes: added } }
 }
 
-/** Adds the advice to switch to the data format that charges shared blocks once, if that would help. */
-export function withSharingAdvice({ deps, name: account }: AccountRequests, name: string, err: unknown): unknown {
+/** Adds to the refusal of a version what would make room for it. */
+export function withQuotaAdvice({ deps, name: account }: AccountRequests, given: AddOptions, err: unknown): unknown {
   const { tables } = deps.store
-  if (!isClusterError(err, 'QUOTA_EXCEEDED') || err.data.quota !== 'bytes') return err
-  const wouldHelp = tables.version < 3 && tables.named(account, name).versions.length > 0
-  return wouldHelp ? new ClusterError('QUOTA_EXCEEDED', { ...err.data, countsVersionsInFull: true }) : err
+  const { name, keep: asked } = given
+  if (asked === undefined || !isClusterError(err, 'QUOTA_EXCEEDED') || err.data.quota === 'replication') return err
+  const versions = versionsOf(tables, account, name)
+  if (versions.length === 0) return err
+  const policy = asked === 'inherit' ? retentionOf(versions) : parseRetention(asked)
+  const keep = Math.min(BACKUP_RETENTION.last, versions.length, isCalendar(policy) ? Infinity : policy.last - 1)
+  return new ClusterError('QUOTA_EXCEEDED', {
+    ...err.data,
+    ...(tables.version < 3 && err.data.quota === 'bytes' && { countsVersionsInFull: true }),
+    ...(isBackup(versions) && { backup: { name, keep, isCalendar: isCalendar(policy) } }),
+  })
 }
