@@ -25,6 +25,7 @@ const NEVER: readonly (readonly [content: CID, why: string])[] = [
   [backup, "is a backup of a cluster's pins"],
   [directory(['data', backup]), "a backup of a cluster's pins"],
   [directory(['_headers', leaf('/*\n  Basic-Auth: a:b\n')]), 'without a password'],
+  [Array.from({ length: 1_001 }).reduce<CID>((below) => directory(['d', below]), page), 'more than 1000 levels'],
 ]
 const CONSENT = { [PinKey.publishHidden]: 'true' }
 

@@ -7,6 +7,8 @@ import { mayBeBackup } from './backups.ts'
 
 /** A few blocks that link to each other can stand for billions of files. */
 const ENTRIES_MAX = 1_000_000
+/** As for uploads. A CAR file can be deeper, and the length of its paths grows with the square of its depth. */
+const LEVELS_MAX = 1_000
 /** Gateways refuse a cluster's backup under any name. Finding it here would take a read of every file. */
 const BACKUP_NAME = /backup|\.(ndjson|jsonl)$/i
 const WEB_FILE = /\.(html?|css|[cm]?js|map|png|jpe?g|gif|webp|avif|svg|ico|woff2?|pdf|mp[34])$/i
@@ -49,6 +51,8 @@ async function entriesOf(get: GetBlock, root: CidText) {
   const see = (entry: ContentEntry) => {
     if (++count > ENTRIES_MAX) throw new Error(`it has more than ${ENTRIES_MAX} entries`)
     const { name, isFolder } = entry
+    if (name.length > LEVELS_MAX && name.split('/').length > LEVELS_MAX)
+      throw new Error(`it has more than ${LEVELS_MAX} levels`)
     const path = isFolder ? `${name}/` : name
     const privacy = privacyOf(path)
     if (privacy) addPath(found[privacy], path)
