@@ -17,6 +17,8 @@ const DOWN = { ...INTACT, pins: 0, error: 'unreachable' }
 const FAULT = { cid: 'Qm', why: 'corrupt' } as unknown as PinsetCheck['faults'][number]
 let home: string
 let startMs: number
+/** Whether the last upload had the peers read their copy of each block. */
+let hasVerified: boolean
 
 beforeEach(() => {
   home = mkdtempSync(join(tmpdir(), 'backup-recheck-'))
@@ -32,7 +34,7 @@ afterEach(() => {
 })
 
 /** Returns what the backup of that day has relied on. `checks` is the cluster's answer to `verify`. */
-async function saveOn(day: number, checks: readonly PinsetCheck[] | Error = [INTACT]) {
+async function saveOn(day: number, checks: readonly PinsetCheck[] | Error = [INTACT], rereads = false) {
   vi.spyOn(Date, 'now').mockReturnValue(startMs + day * DAY_MS)
   let basis = 'cache'
   const peerMap = new Map([['a', { status: TrackerStatus.pinned, error: '' }]])
@@ -51,12 +53,13 @@ async function saveOn(day: number, checks: readonly PinsetCheck[] | Error = [INT
     }
   }
   const upload: Backup['upload'] = async (sources, options) => {
+    hasVerified = options.verify === true
     const [root] = await createImporter(options)(watched(sources), { async put() {}, async emit() {}, link() {} })
     return { name: '', cid: root?.cid, bytes: undefined, size: undefined, allocations: [] }
   }
   const paths = [join(home, 'docs')]
   const live = new LiveSources(paths, { recursive: true, hidden: true, ignores: () => false })
-  await backUp({ client, host: 'here', paths, live, options: {}, rereads: false, onWarning() {}, upload })
+  await backUp({ client, host: 'here', paths, live, options: {}, rereads, onWarning() {}, upload })
   return basis
 }
 
@@ -81,4 +84,17 @@ it.each<[string, readonly PinsetCheck[] | Error]>([
 ])('reads the files again after seven days if %s', async (_, checks) => {
   await saveOn(0)
   expect([await saveOn(7, checks), await saveOn(8, checks)]).toEqual(['files', 'cache'])
+})
+
+it.each<[string, readonly PinsetCheck[] | Error, boolean]>([
+  ['the peers find the last version intact', [INTACT], false],
+  ['a peer finds damage', [{ ...INTACT, faults: [FAULT] }], true],
+  ['the user may not verify', new RestError(403, 'forbidden', 'ACCESS_DENIED'), true],
+])('--reread trusts no unread block if %s', async (_, checks, verifies) => {
+  await saveOn(0)
+  expect([await saveOn(1, checks, true), hasVerified]).toEqual(['files', verifies])
+})
+
+it('--reread trusts no unread block if it does not know the last version', async () => {
+  expect([await saveOn(0, [INTACT], true), hasVerified]).toEqual(['files', true])
 })

@@ -54,7 +54,10 @@ export async function backUp(backup: Backup): Promise<AddedOutput | undefined> {
   const ageMs = startedAt - cache.checkedAt
   // A check in the future was timed by a wrong clock.
   const isDue = !(ageMs >= 0 && ageMs < TRUST_WINDOW_MS)
-  if (backup.rereads || !isRepeatable || !(await isIntact(client, cache.root, isDue))) cache.clear()
+  const isSound = isRepeatable && (await isIntact(client, cache.root, isDue || backup.rereads))
+  if (backup.rereads || !isSound) cache.clear()
+  // An upload trusts the blocks that were verified lately, so it would not notice damage that is newer.
+  const verifying = backup.rereads && !isSound && !options.local && { verify: true }
   const prepareResend = () => {
     cache.clear()
     return isRepeatable
@@ -62,12 +65,13 @@ export async function backUp(backup: Backup): Promise<AddedOutput | undefined> {
   const census = isRepeatable && pinMarks({ metadata: options.metadata ?? {} }).savedFrom ? censusOf(backup) : {}
   const last = await withResends(
     { onWarning, prepareResend, mustRestart: () => isRepeatable && live.mustRestart },
-    () => backup.upload(live.read(cache), { ...options, ...census, isIncomplete: live.unreadable.size > 0 }),
+    () =>
+      backup.upload(live.read(cache), { ...options, ...census, ...verifying, isIncomplete: live.unreadable.size > 0 }),
   )
   // Without the cache, the upload has asked about every block, which makes the peers check it.
   const checkedAt = isDue || cache.isEmpty ? startedAt : cache.checkedAt
   if (last?.cid !== undefined)
-    await cache.save(last.cid, checkedAt, Date.now()).catch((err: unknown) => {
+    await cache.save(last.cid, checkedAt, Date.now(), { keepsRoot: backup.rereads }).catch((err: unknown) => {
       const fix = 'Fix: set XDG_CACHE_HOME to a writable directory'
       onWarning(escapeForTerminal(`warning: the next backup must read the files again: ${errorText(err)}. ${fix}`))
     })

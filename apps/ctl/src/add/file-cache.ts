@@ -121,11 +121,11 @@ export class FileCache {
     return settledAt === undefined || isRacy(stats, settledAt) ? {} : { onImported }
   }
 
-  /** Call this once `root` is pinned. Also removes the caches of backups that have ceased. */
-  async save(root: CidText, checkedAt: number, nowMs: number): Promise<void> {
+  /** Call this once `root` is pinned. Also removes the caches of backups that have ceased. `keepsRoot` records it even without files. */
+  async save(root: CidText, checkedAt: number, nowMs: number, { keepsRoot = false } = {}): Promise<void> {
     this.#prints.finish()
     const lines = [Buffer.from(`${root} ${checkedAt}\n`)]
-    if (this.#write(this.#top, lines).bytes === 0 && this.root === undefined) return
+    if (this.#write(this.#top, lines).bytes === 0 && this.root === undefined && !keepsRoot) return
     const folder = dirname(this.#file)
     await makeFolder(folder)
     for (const file of readdirSync(folder).map((name) => join(folder, name)))

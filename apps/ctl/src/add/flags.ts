@@ -56,7 +56,7 @@ export const addFlags = {
       'Make a version of --name, and keep this many, or one for so many hours, days, weeks, months and years, as in 3,24h,7d,5w,12m,2y. Needs raft',
   }),
   reread: Flags.boolean({
-    description: 'With --keep: also read the files whose size, times and inode have not changed',
+    description: 'With --keep: also read the files that seem unchanged, and have the peers check their copies',
   }),
   'only-hash': Flags.boolean({ description: 'Only print the CIDs. Nothing is stored, and no peer is contacted' }),
   'no-pin': Flags.boolean({ description: 'Do not pin after adding' }),
