@@ -47,10 +47,14 @@ export function rankOf(name: string): bigint | undefined {
 
 const idText = ({ id, name }: Id): string => (name === undefined ? `${id}` : `${id}(${name})`)
 
+export const formatOwner = ({ user, group }: Owner): string => `${idText(user)} ${idText(group)}`
+
+export const parseOwner = (text: string): Owner | undefined =>
+  parseSideFile(`${HEADER}"." owner ${text}\n`)?.owners.get('.')
+
 export function formatSideFile({ owners, links }: SideFile): string {
   let text = HEADER
-  for (const [name, { user, group }] of owners)
-    text += `${JSON.stringify(name)} owner ${idText(user)} ${idText(group)}\n`
+  for (const [name, owner] of owners) text += `${JSON.stringify(name)} owner ${formatOwner(owner)}\n`
   for (const [name, first] of links) text += `${JSON.stringify(name)} link ${JSON.stringify(first)}\n`
   return text
 }

@@ -52,6 +52,8 @@ export const PinKey = {
   savedFiles: 'pin-saved-files',
   /** The mount points that `save` has found, each relative to the source, encoded as a URI, and separated by spaces. */
   savedMounts: 'pin-saved-mounts',
+  /** `USER GROUP`, as in a side file: the owner of what `save` has stored, unless a side file names another. */
+  savedOwner: 'pin-saved-owner',
   /** What this incomplete version has lost since the last good one, as a text for the user. */
   loss: 'pin-loss',
   /** The name's retention policy, as of this version, unless `keep` says it all. */
@@ -126,6 +128,7 @@ export interface PinMarks {
   readonly savedFiles: number | undefined
   /** Still encoded. */
   readonly savedMounts: readonly string[]
+  readonly savedOwner: string | undefined
   readonly loss: string | undefined
   readonly retention: string | undefined
   /** `dateOf` falls back on the time of creation. */
@@ -169,6 +172,7 @@ export const pinMarks = ({ metadata }: Pick<Pin, 'metadata'>): PinMarks => ({
   savedBytes: countOf(metadata[PinKey.savedBytes]),
   savedFiles: countOf(metadata[PinKey.savedFiles]),
   savedMounts: metadata[PinKey.savedMounts]?.split(' ').filter(Boolean) ?? [],
+  savedOwner: metadata[PinKey.savedOwner],
   loss: metadata[PinKey.loss],
   retention: metadata[PinKey.retention],
   date: countOf(metadata[PinKey.dates]?.split(' ')[0]),

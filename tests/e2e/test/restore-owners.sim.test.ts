@@ -231,6 +231,51 @@ describe('owners', NEEDS_ROOT, () => {
     expect(treeAt(out())).toEqual(treeAt(at(path)))
   })
 
+  async function saveAsOwner(): Promise<string> {
+    const ids = process as { geteuid(): number; getegid(): number }
+    const mocks = [vi.spyOn(ids, 'geteuid').mockReturnValue(61_001), vi.spyOn(ids, 'getegid').mockReturnValue(61_002)]
+    const cid = await save().finally(() => {
+      for (const mock of mocks) mock.mockRestore()
+    })
+    expect(await ok('ls', '-r', cid)).not.toContain(SIDE)
+    return cid
+  }
+
+  it.each(['', 'a/b', 'a/other'])('come back for "%s" of a folder that its owner has saved', async (path) => {
+    // Its own content, since a CID does not tell two backups apart.
+    write('a/other', name)
+    for (const top of [await saveAsOwner(), name]) {
+      rmSync(out(), { recursive: true, force: true })
+      await ok('get', join(top, path), '-o', out())
+      expect(treeAt(out())).toEqual(treeAt(at(path)))
+    }
+  })
+
+  it('stay through an edit and a rollback', async () => {
+    const cid = await saveAsOwner()
+    for (const [i, words] of [
+      ['files', 'rm', '--wait', `${name}/a/other`],
+      ['pin', 'set', name, cid],
+    ].entries()) {
+      await ok(...words)
+      await ok('get', `${name}/a/b/file`, '-o', `${out()}${i}`)
+      expect(ownerOf(`${out()}${i}`)).toBe('61001:61002')
+    }
+  })
+
+  it('come back for a single file, from the version that is named', async () => {
+    write('a/other', name)
+    const cid = await ok('save', '--name', name, at('a/other'))
+    lchownSync(at('a/other'), 61_003, 61_003)
+    expect(await ok('save', '--name', `${name}-twin`, at('a/other'))).toBe(cid)
+    const owners = []
+    for (const [i, source] of [name, `${name}-twin`, cid].entries()) {
+      await ok('get', source, '-o', `${out()}${i}`)
+      owners.push(ownerOf(`${out()}${i}`))
+    }
+    expect(owners).toEqual(['61001:61002', '61003:61003', '0:0'])
+  })
+
   it('come back with --missing, which changes no existing entry', async () => {
     await save()
     rmSync(at('a/b/file'))

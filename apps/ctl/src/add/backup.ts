@@ -14,6 +14,7 @@ import {
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { TRUST_WINDOW_MS } from '@cluster/runtime'
 import { escapeForTerminal } from '../format/escape.ts'
+import { formatOwner } from '../side-file.ts'
 import { isLocal } from '../sources.ts'
 import { withResends } from './attempts.ts'
 import { FileCache } from './file-cache.ts'
@@ -78,7 +79,7 @@ export async function backUp(backup: Backup): Promise<AddedOutput | undefined> {
   return last
 }
 
-/** What the peer compares with the last good version, and cannot see in the root. */
+/** What the root does not tell: the owner, and what the peer compares with the last good version. */
 function censusOf({ live, options, paths: [source = ''] }: Backup): Pick<AddOptions, 'metadata'> {
   const mounts = [...live.mounts]
     .map((path) => encodeURI(relative(source, path).toWellFormed() || '.'))
@@ -89,11 +90,13 @@ function censusOf({ live, options, paths: [source = ''] }: Backup): Pick<AddOpti
     length += path.length + 1
     return length <= MOUNTS_LENGTH_MAX
   })
+  const owner = live.owner()
   return {
     metadata: {
       ...options.metadata,
       [PinKey.savedFiles]: `${live.files}`,
       ...(listed.length > 0 && { [PinKey.savedMounts]: listed.join(' ') }),
+      ...(owner && { [PinKey.savedOwner]: formatOwner(owner) }),
     },
   }
 }

@@ -6,6 +6,7 @@ import type { AddSource, DagLink } from '@cluster/interface'
 import { ClientError } from '../client-error.ts'
 import { escapeForTerminal } from '../format/escape.ts'
 import { quoted } from '../pin-names.ts'
+import type { Owner } from '../side-file.ts'
 import { FileChangedError, isLocal, type SourceOptions, sourceOf, sourcesOf } from '../sources.ts'
 import {
   type Entry,
@@ -99,6 +100,14 @@ export class LiveSources {
     if (total === 0 && this.unreadable.size > 0)
       throw new ClientError('', 'no file can be read, so no version was made. Fix: check the permissions, and the disk')
     return total
+  }
+
+  /** The owner of all that no side file names, if owners are recorded. */
+  owner(): Owner | undefined {
+    const isWrapped = this.#options.sideFiles?.isWrapped
+    if (isWrapped === undefined) return undefined
+    const [root = ''] = this.#paths
+    return new SideFiles(isWrapped).ownerOfTop(isWrapped ? undefined : statOf(withoutSlash(root)))
   }
 
   /** Throws at its end, before the peer commits, if the version would be wrong. */

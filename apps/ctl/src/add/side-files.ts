@@ -47,6 +47,11 @@ export class SideFiles {
     if (isWrapped) this.#enter('.', this.#saver)
   }
 
+  /** The owner of the top of the upload. Without `stats`, that is a wrapping directory. */
+  ownerOfTop(stats: Entry['stats'] | undefined): Owner {
+    return stats === undefined ? this.#saver : this.#ownerOf(Number(stats.uid), Number(stats.gid))
+  }
+
   /** The DAG of a file that this upload has imported under another name. */
   dagOf(entry: Entry): DagLink | undefined {
     return entry.stats.nlink > 1n ? this.#firsts.get(keyOf(entry))?.dag : undefined

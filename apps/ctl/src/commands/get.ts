@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { posix } from 'node:path'
 import { Args, Flags } from '@cluster/cli'
+import type { PinMarks } from '@cluster/interface'
 import type { RestClient } from '@cluster/rest-api/client'
 import { ClientError, DownloadError, EXIT, SilentExit } from '../client-error.ts'
 import { toStdout } from '../download/output.ts'
@@ -67,7 +68,7 @@ back whatever the umask, and also its hard links and, if you are root, its owner
       throw new ClientError('', '--missing keeps existing files, and cannot be combined with --force or "--output -"')
     const session = await this.session(flags)
     const { client, out } = session
-    const { path, named, isIncomplete, reading } = await contentOf(session, args.path ?? '', flags)
+    const { path, named, marks, isIncomplete, reading } = await contentOf(session, args.path ?? '', flags)
     const typed = named === undefined ? path : (args.path ?? '')
     const name = `${posix.basename(posix.normalize(typed))}${format ? `.${format}` : ''}`
     const target = flags.output || `./${name}`
@@ -82,7 +83,7 @@ back whatever the umask, and also its hard links and, if you are root, its owner
     let saved: string | undefined
     try {
       const place = placeOf(target, flags.output || missing ? name : undefined)
-      saved = await reading(() => download(client, path, { format, place, existing, line, unsaved }))
+      saved = await reading(() => download(client, path, { format, marks, place, existing, line, unsaved }))
     } catch (err) {
       throw new DownloadError(`saving ${target}`, err)
     }
@@ -108,12 +109,13 @@ function verbOf(saved: string | undefined, { count }: Unsaved): string {
 
 interface Download extends Target {
   readonly format: 'car' | 'tar' | 'raw' | undefined
+  readonly marks: PinMarks | undefined
   readonly line: StatusLine
 }
 
 /** Returns the path of the result, or undefined if there is nothing to download. */
 async function download(client: RestClient, path: string, options: Download): Promise<string | undefined> {
-  const { format, place, existing, line } = options
+  const { format, marks, place, existing, line } = options
   if (format)
     return save(options, (stage, onFile) => {
       onFile()
@@ -125,10 +127,10 @@ async function download(client: RestClient, path: string, options: Download): Pr
     return save(options, async (stage, onFile) => {
       stage.resume()
       const plan = await planDownload(client, path, options, stage)
-      await fetchPlan(plan, { client, path, stage, line, onFile })
+      await fetchPlan(plan, { client, path, marks, stage, line, onFile })
     })
   const isCompared = place.directory !== undefined || (existing === 'keep' && existsSync(place.file))
   const plan = isCompared ? await planDownload(client, path, options) : EVERYTHING
   if (plan.archives.length === 0) return undefined
-  return save(options, (stage, onFile) => fetchPlan(plan, { client, path, stage, line, onFile }))
+  return save(options, (stage, onFile) => fetchPlan(plan, { client, path, marks, stage, line, onFile }))
 }

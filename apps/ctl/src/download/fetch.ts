@@ -1,9 +1,10 @@
 import { lstatSync } from 'node:fs'
+import type { PinMarks } from '@cluster/interface'
 import type { RestClient } from '@cluster/rest-api/client'
 import { escapeForTerminal } from '../format/escape.ts'
 import type { StatusLine } from '../status-line.ts'
 import { applySideFiles } from './apply-side-files.ts'
-import { isOfBackup } from './of-backup.ts'
+import { backupsWith, savedOwnerOf } from './of-backup.ts'
 import { ownerAbove } from './owner-above.ts'
 import type { Plan } from './plan.ts'
 import { withProgress } from './progress.ts'
@@ -15,6 +16,8 @@ interface Fetch {
   readonly client: RestClient
   /** The IPFS path of the content. */
   readonly path: string
+  /** The marks of its version, if the user has named that. */
+  readonly marks: PinMarks | undefined
   readonly stage: Stage
   readonly line: StatusLine
   /** Called before a download of a single file writes anything. */
@@ -28,7 +31,15 @@ function sourceOf(top: string, { path, entry }: Unfinished): string {
 }
 
 /** Downloads what a plan lists into the stage, and applies its side files. */
-export async function fetchPlan({ unfinished, archives }: Plan, { client, path, stage, line, onFile }: Fetch) {
+export async function fetchPlan({ unfinished, archives }: Plan, { client, path, marks, stage, line, onFile }: Fetch) {
+  let found: Promise<readonly PinMarks[]> | undefined
+  const backups = () => (found ??= backupsWith(client, path))
+  const ignoresUmask = async () => (await backups()).length > 0
+  // A resumed download may have had its entries with times already.
+  let mayBeBackup = archives.length === 0 || archives.some(({ paths }) => paths !== undefined)
+  const onDated = () => {
+    mayBeBackup = true
+  }
   for (const file of unfinished) {
     if (file.path === '') onFile()
     await finishFile(stage, file, (offset) =>
@@ -43,9 +54,11 @@ export async function fetchPlan({ unfinished, archives }: Plan, { client, path, 
       if (bytes !== undefined) onSize(bytes)
       return client.download(path, { format: 'tar', paths, skipsUnreadable: true, onSize })
     })
-    await untar(chunks, stage, { paths, onFile, ignoresUmask: () => isOfBackup(client, path) })
+    await untar(chunks, stage, { paths, onFile, ignoresUmask, onDated })
   }
   if (lstatSync(stage.content, { throwIfNoEntry: false }) === undefined) return
-  const warnings = applySideFiles(stage, await ownerAbove(client, path, stage.unsaved))
+  let owner = await ownerAbove(client, path, stage.unsaved)
+  if (mayBeBackup && process.geteuid?.() === 0) owner ??= savedOwnerOf(marks ? [marks] : await backups())
+  const warnings = applySideFiles(stage, owner)
   for (const text of warnings) process.stderr.write(`${escapeForTerminal(text)}\n`)
 }

@@ -16,6 +16,8 @@ export interface UntarOptions {
   onFile(): void
   /** Whether stored permissions apply in spite of the umask. It is asked only if that makes a difference. */
   ignoresUmask?(): Promise<boolean>
+  /** Called for each entry that has a time of its own, as those of a backup do. */
+  onDated?(): void
 }
 
 /**
@@ -42,6 +44,7 @@ export async function untar(archive: AsyncIterable<Uint8Array>, stage: Stage, op
       const { size = 0, mode = 0, ctime, type } = entry.header
       // An entry with a ctime, such as a stream, has neither a time nor a mode of its own.
       const isMasked = (mode & umask) !== 0 && ctime === undefined && (type === 'File' || type === 'Directory')
+      if (ctime === undefined) options.onDated?.()
       if (isMasked) ignoresUmask ??= (await options.ignoresUmask?.()) ?? false
       tree.begin(entry === top ? '' : pathBelow(top, entry), entry, isMasked && ignoresUmask)
       if (size > 0) for await (const chunk of reader.stream(size)) tree.append(chunk)

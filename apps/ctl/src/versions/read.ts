@@ -1,7 +1,7 @@
 /** Which version `get`, `ls`, `cat` and `diff` read, and what they say about it. */
 
 import { posix } from 'node:path'
-import { isIncompleteVersion, termsOf, versionAt } from '@cluster/interface'
+import { isIncompleteVersion, type PinMarks, pinMarks, termsOf, versionAt } from '@cluster/interface'
 import { affectsAllPins, RestError } from '@cluster/rest-api/client'
 import { filePathArgument } from '../arguments.ts'
 import { ClientError, DownloadError } from '../client-error.ts'
@@ -21,6 +21,8 @@ export interface Content {
   /** The IPFS path. */
   readonly path: string
   readonly named?: Named
+  /** Those of the version, for a name. */
+  readonly marks?: PinMarks
   /** Whether this is all of a version that is incomplete, so that a download of it must not exit with 0. */
   readonly isIncomplete: boolean
   /** Runs a read. If the version lacks the path, its error names the last version that has it. */
@@ -61,6 +63,7 @@ export async function contentOf(session: Session, text: string, { at, account }:
   return {
     path,
     named,
+    marks: pinMarks(version),
     isIncomplete: below === '' && isIncompleteVersion(version),
     reading: (read) =>
       read().catch(async (err: unknown) => {

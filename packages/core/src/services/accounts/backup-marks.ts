@@ -14,6 +14,7 @@ const CONTENT_KEYS: readonly string[] = [
   PinKey.savedBytes,
   PinKey.savedFiles,
   PinKey.savedMounts,
+  PinKey.savedOwner,
 ]
 
 const picked = (version: StoredRequest | undefined, keys: readonly string[]): Metadata =>
@@ -74,7 +75,7 @@ export function marksOfUpload(night: Night): { readonly metadata: Metadata; read
       metadata: {
         ...sent,
         ...inherited,
-        ...picked(edited, [PinKey.loss, PinKey.savedFiles, PinKey.savedMounts]),
+        ...picked(edited, [PinKey.loss, PinKey.savedFiles, PinKey.savedMounts, PinKey.savedOwner]),
         ...sized,
       },
     }
