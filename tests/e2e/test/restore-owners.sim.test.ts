@@ -284,6 +284,18 @@ describe('owners', NEEDS_ROOT, () => {
     expect(['a/b/file', 'a/b', 'a/other'].map((path) => ownerOf(at(path)))).toEqual(['61001:61002', '5:5', '5:5'])
   })
 
+  it('are not set on an existing directory, and one warning says how to', async () => {
+    await save()
+    mkdirSync(out('a'), { recursive: true })
+    expect(await run('get', name, '-o', out())).toMatchObject({
+      code: 0,
+      stderr: `warning: the existing directory ${out()} keeps an owner that it did not have in the backup, as does 1 other. Fix: chown 61001:61002 ${out()}\n`,
+    })
+    expect([ownerOf(out()), ownerOf(out('a/other'))]).toEqual(['0:0', '61001:61002'])
+    for (const path of ['', 'a']) lchownSync(out(path), 61_001, 61_002)
+    expect(await run('get', name, '--force', '-o', out())).toMatchObject({ code: 0, stderr: '' })
+  })
+
   it('are named once for a user who cannot set them', async () => {
     await save()
     spies.push(vi.spyOn(process as { geteuid(): number }, 'geteuid').mockReturnValue(1_000))

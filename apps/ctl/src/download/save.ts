@@ -1,6 +1,7 @@
 import { chmodSync, lstatSync, readdirSync, statSync, unlinkSync } from 'node:fs'
 import { basename, dirname, sep } from 'node:path'
 import { escapeForTerminal } from '../format/escape.ts'
+import { shellWord } from '../format/shell.ts'
 import { actionAt, type Existing, isRefusal } from './conflicts.ts'
 import { below, type EntryPath } from './entry-path.ts'
 import { move, unlock } from './read-only.ts'
@@ -54,6 +55,8 @@ interface Merge {
   readonly stage: Stage
   readonly target: string
   readonly existing: Existing
+  /** The existing directories that belonged to another user when they were saved, with the stored `UID:GID`. */
+  readonly foreign: [directory: Buffer, owner: string][]
   enter(directory: Buffer): void
 }
 
@@ -61,8 +64,12 @@ interface Merge {
 function* movesIn(directory: EntryPath, merge: Merge): Generator<readonly [path: EntryPath, mustUnlink: boolean]> {
   const { stage, target, existing } = merge
   const [from, to] = [stage.pathOf(directory), below(target, directory)]
-  if (statSync(to).dev !== statSync(from).dev)
+  const [staged, found] = [statSync(from), statSync(to)]
+  if (found.dev !== staged.dev)
     throw new Error(`${to} is on another file system: download its part of the content separately`)
+  // Only root's download has other owners than its user.
+  if (process.geteuid?.() === 0 && staged.uid !== 0 && staged.uid !== found.uid)
+    merge.foreign.push([to, `${staged.uid}:${staged.gid}`])
   merge.enter(to)
   unlock(from)
   for (const name of readdirSync(from, 'latin1')) {
@@ -88,6 +95,17 @@ function mergeInto(merge: Merge): void {
       if (mustUnlink) unlinkSync(below(target, path))
       move(stage.pathOf(path), below(target, path))
     })
+  warnOfOwners(merge)
+}
+
+/** A user is locked out of a new home, or a mount point, that stays root's. */
+function warnOfOwners({ foreign: [first, ...others] }: Merge): void {
+  if (first === undefined) return
+  const path = first[0].toString().replace(/(.)\/$/, '$1')
+  const more = others.length === 0 ? '' : `, as ${others.length === 1 ? 'does 1 other' : `do ${others.length} others`}`
+  const fix = `chown ${first[1]} ${shellWord(path)}`
+  const text = `warning: the existing directory ${path} keeps an owner that it did not have in the backup${more}. Fix: ${fix}`
+  process.stderr.write(`${escapeForTerminal(text)}\n`)
 }
 
 function keep(stage: Stage): void {
@@ -133,7 +151,7 @@ export async function save(
     const isDirectory = lstatSync(stage.content, { throwIfNoEntry: false })?.isDirectory()
     if (isDirectory === undefined) return undefined
     if (isInside && isDirectory) {
-      mergeInto({ stage, target: target.replace(/(.)\/$/, '$1'), existing, enter })
+      mergeInto({ stage, target: target.replace(/(.)\/$/, '$1'), existing, enter, foreign: [] })
       return target
     }
     // Check again, because the download may have taken hours.
