@@ -17,6 +17,8 @@ const PEER = [
   ...CONFIG,
   'raft.format',
   'raft.start',
+  'identity.json.old.0',
+  ...below('webhooks', ['CURRENT', 'LOCK', 'LOG', 'MANIFEST-000002', '000003.log']),
   'backups/pins-20261220T030000Z.backup',
   ...below('raft', RAFT),
   ...below('ipfs', NODE),
@@ -51,12 +53,14 @@ it.each([
   ['the data_folder of crdt', CRDT],
 ])('leaves out the directory of %s, with one note', async (_, paths) => {
   const home = homeWith(below('a/b', paths))
-  const notes = [`note: left out the keys and the data of the cluster peer in ${home}/a/b`]
+  const names = [...new Set(paths.map((path) => path.split('/')[0]))].sort().join(', ')
+  const notes = [`note: left out the keys and the data of the cluster peer in ${home}/a/b: ${names}`]
   expect(await saved(home)).toEqual({ files: ['diary'], notes, unreadable: 0 })
 })
 
 it('saves the other files in the directory of a peer', async () => {
-  expect((await saved(homeWith(below('a', [...PEER, 'thesis.tex'])))).files).toEqual(['a/thesis.tex', 'diary'])
+  const own = ['backups/db.sql', 'service.json.mine', 'thesis.tex', 'webhooks/app.js']
+  expect((await saved(homeWith(below('a', [...PEER, ...own])))).files).toEqual([...below('a', own), 'diary'])
 })
 
 it.each([

@@ -1,7 +1,7 @@
 /** Recognizes what lies in a saved folder, but is no user's data (docs/internals/content.md#what-a-backup-leaves-out). */
 
-import { existsSync, lstatSync, statfsSync } from 'node:fs'
-import { join } from 'node:path'
+import { existsSync, lstatSync, readdirSync, statfsSync } from 'node:fs'
+import { basename, dirname, join } from 'node:path'
 import { nativePath } from '../walk.ts'
 
 /** The file systems of Linux that show the state of the kernel, by the numbers of statfs(2). */
@@ -46,11 +46,19 @@ interface PeerFolder {
   readonly own: RegExp
 }
 
+/** The configuration directory of a peer or a follower that has run has these. */
+const CONFIG_MARKS: PeerFolder['marks'] = [['service.json'], ['cluster.lock', 'raft.format', 'crdt.format']]
+
+/** Its folders whose names a user's folder may have too, with the peer's files in them. */
+const SHARED = new Map([
+  ['backups', /^(pins|interim)-\d{8}T\d{6}Z\.backup(\.tmp|\.unrestored)?$/],
+  ['webhooks', /^(CURRENT|LOCK|LOG(\.old)?|MANIFEST-\d+|\d{6,}\.(log|ldb|dbtmp))$/],
+])
+
 const PEER_FOLDERS: readonly PeerFolder[] = [
-  // The configuration directory of a peer or a follower that has run.
   {
-    marks: [['service.json'], ['cluster.lock', 'raft.format', 'crdt.format']],
-    own: /^((service|identity)\.(schema\.)?json.*|(raft|crdt)(\.(format|start|old\.\d+|before-.*))?|cluster\.lock|peerstore|backups|backup-error\.txt|ipfs|webhooks|api-socket|template\.json|go-stopped|badger3?|pebble)$/,
+    marks: CONFIG_MARKS,
+    own: /^((service|identity)\.(schema\.)?json(\.tmp|\.old\.\d+)?|(raft|crdt)(\.(format|start|old\.\d+|before-.*))?|cluster\.lock|peerstore|backup-error\.txt|ipfs|webhooks\.old\.\d+|api-socket|template\.json|go-stopped|badger3?|pebble)$/,
   },
   // `ipfs_connector.embedded.folder`.
   { marks: [['repo'], ['key']], proof: 'repo/packs/ID', own: /^(repo|key)$/ },
@@ -60,12 +68,30 @@ const PEER_FOLDERS: readonly PeerFolder[] = [
   { marks: [['pinned'], ['state'], ['wal', 'dag']], proof: 'pinned/CURRENT', own: /^/ },
 ]
 
+/** `has` tells whether a directory has an entry. */
+const isMarked = (marks: PeerFolder['marks'], has: (name: string) => boolean): boolean =>
+  marks.every((any) => any.some(has))
+
+function hasOnlyPeerFiles(path: string): boolean {
+  const own = SHARED.get(basename(path))
+  try {
+    return own !== undefined && readdirSync(nativePath(path)).every((name) => own.test(name))
+  } catch {
+    // It is a file, or the walk reports why it cannot be read.
+    return false
+  }
+}
+
 /** If the directory with these entries is a peer's, returns the entries that are not. */
 export function besidePeer(path: string, names: readonly string[]): readonly string[] | undefined {
+  const shared = SHARED.get(basename(path))
+  if (shared && isMarked(CONFIG_MARKS, (name) => existsSync(nativePath(join(dirname(path), name)))))
+    return names.some((name) => shared.test(name)) ? names.filter((name) => !shared.test(name)) : undefined
   const found = PEER_FOLDERS.filter(
     ({ marks, proof }) =>
-      marks.every((any) => any.some((name) => names.includes(name))) &&
+      isMarked(marks, (name) => names.includes(name)) &&
       (proof === undefined || existsSync(nativePath(join(path, proof)))),
   )
-  return found.length === 0 ? undefined : names.filter((name) => !found.some(({ own }) => own.test(name)))
+  if (found.length === 0) return undefined
+  return names.filter((name) => !found.some(({ own }) => own.test(name)) && !hasOnlyPeerFiles(join(path, name)))
 }

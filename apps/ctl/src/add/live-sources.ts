@@ -28,6 +28,8 @@ import { SideFiles } from './side-files.ts'
 
 /** After these errors, the entry that was listed no longer exists. */
 const VANISHED: readonly unknown[] = ['ENOENT', 'ENOTDIR', 'EISDIR']
+/** More than a peer's configuration directory has. */
+const NAMED_MAX = 24
 
 const emptyError = (what: string): ClientError =>
   new ClientError(
@@ -193,7 +195,10 @@ export class LiveSources {
         const others = isNamed ? undefined : besidePeer(path, names)
         isNamed ||= others !== undefined && path === root
         if (others === undefined || isNamed) return names
-        this.#say(`note: left out the keys and the data of the cluster peer in ${path}`)
+        const kept = new Set(others)
+        const left = names.filter((name) => !kept.has(name))
+        const listed = [...left.slice(0, NAMED_MAX), ...(left.length > NAMED_MAX ? ['and more'] : [])].join(', ')
+        this.#say(`note: left out the keys and the data of the cluster peer in ${path}: ${listed}`, `peer ${path}`)
         return others
       },
     }
@@ -273,9 +278,10 @@ export class LiveSources {
     this.#say(`warning: ${text}`)
   }
 
-  #say(text: string): void {
-    if (!this.#warned.has(text)) this.#options.onWarning?.(escapeForTerminal(text))
-    this.#warned.add(text)
+  /** Says one text for each `topic`. */
+  #say(text: string, topic = text): void {
+    if (!this.#warned.has(topic)) this.#options.onWarning?.(escapeForTerminal(text))
+    this.#warned.add(topic)
   }
 }
 
