@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
+import { linkSync, mkdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { parseCid } from '@cluster/interface/forms'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
@@ -118,6 +118,13 @@ describe('find', () => {
     expect(await run('find', name, pattern)).toEqual({ code: 1, stdout: '', stderr: expect.stringContaining(why) })
   })
 
+  it("lists no side file, but a user's file with such a name", async () => {
+    change({ 'linked/a': 'a', 'linked/own/.ipfs-cluster-owners': 'mine' })
+    linkSync(at('linked/a'), at('linked/b'))
+    await ok('save', at('linked'))
+    expect((await find('linked', 'owners')).states).toEqual(['current linked/own/.ipfs-cluster-owners'])
+  })
+
   it('prints no control character of a name', async () => {
     const { stdout } = await run('find', 'papers', 'odd')
     expect(stdout.replaceAll('\n', '')).not.toMatch(/\p{Cc}/u)
@@ -213,8 +220,9 @@ describe('a path that the version lacks', () => {
     'makes %s name the last version that has it',
     async (line) => {
       const { code, stdout, stderr } = await run(...line.split(' '), 'papers/flat/Lease.txt')
-      expect([code, stdout + stderr]).toEqual([
+      expect([code, stdout, stderr]).toEqual([
         2,
+        '',
         expect.stringContaining(
           '"flat/Lease.txt" does not exist in the newest version of "papers"\n' +
             `The last version that has it is ${cid(2)} of ${date(2)}:\n  ipfs-cluster-ctl get ${cid(2)}/flat/Lease.txt\n`,
@@ -230,13 +238,16 @@ describe('a path that the version lacks', () => {
 
 it('a restore after a night that has lost most files leads to the night before', async () => {
   change(Object.fromEntries(Array.from({ length: 200 }, (_, i) => [`home/disk/${i}`, `${i}`.repeat(9_000)])))
-  change({ 'home/own': 'own' })
+  change({ 'home/sub/own': 'own' })
   const complete = await ok('save', at('home'))
   change({ 'home/disk': undefined })
   expect((await run('save', at('home'))).code).toBe(6)
   const stderr = expect.stringContaining(`the last complete one is ${complete}`)
   expect(await run('get', 'home', '-o', at('home.out'))).toMatchObject({ code: 6, stderr })
-  expect(await run('find', 'home', '199')).toMatchObject({ code: 0, stderr })
+  expect(await run('get', 'home/sub', '-o', at('sub.out'))).toMatchObject({ code: 6, stderr })
+  expect(await run('get', 'home/sub/own', '-o', at('own.out'))).toMatchObject({ code: 0, stderr })
+  expect(await run('cat', 'home/sub/own')).toMatchObject({ code: 0, stdout: 'own' })
+  expect(await find('home', '199')).toMatchObject({ code: 0, stderr, states: ['unknown home/disk/199'] })
 })
 
 it('a download of a whole incomplete version exits with 6, and names the last complete one', async () => {

@@ -29,6 +29,6 @@ version that is incomplete. Errors go to standard error.`
     const files = await resolveEach(argv, (text) => contentOf(session, text, flags))
     for (const { path, reading } of files)
       await reading(() => toStdout(path, client.cat(path, { offset: flags.offset, length: flags.length })))
-    if (files.some(({ isIncomplete }) => isIncomplete)) throw new SilentExit(EXIT.incomplete)
+    for (const { isIncomplete } of files) if (await isIncomplete()) throw new SilentExit(EXIT.incomplete)
   }
 }

@@ -1,6 +1,6 @@
 import { posix } from 'node:path'
 import { Args } from '@cluster/cli'
-import { type CidText, nanosOf, termsOf } from '@cluster/interface'
+import { type CidText, isIncompleteVersion, nanosOf, termsOf } from '@cluster/interface'
 import { filePathArgument, requiredArgument } from '../arguments.ts'
 import { ClientError, EXIT } from '../client-error.ts'
 import { REPAIR_FIX } from '../download/unsaved.ts'
@@ -29,7 +29,7 @@ the last version that have it (in local time), and the command that gets it:
   current  the newest version has it
   changed  the newest version has other content at that path
   deleted  the newest version has nothing at that path
-  unknown  the newest version could not be read completely
+  unknown  the newest version is incomplete, or could not be read completely
 
 The exit code is 1 if nothing matches. If a part of a version cannot be read, it
 is named on standard error, the rest is searched, and the exit code is 6.
@@ -76,8 +76,8 @@ $ ipfs-cluster-ctl find Documents/taxes '*.pdf'`
     }
     const { matches } = search
     const isAccount = (await session.caller())?.account !== undefined
-    const isNewestRead = !unread.has(newest.cid)
-    print(session.out, matches, { name, versions, isNewestRead, isAccount, account: flags.account })
+    const isNewestWhole = !unread.has(newest.cid) && !isIncompleteVersion(newest)
+    print(session.out, matches, { name, versions, isNewestWhole, isAccount, account: flags.account })
     const all = `${countOf(cids.size, 'version')} of ${quoted(name)}`
     if (unread.size > 0) {
       const why = `${unread.size} of the ${all} could not be searched completely. Fix: ${REPAIR_FIX}`
@@ -91,7 +91,7 @@ $ ipfs-cluster-ctl find Documents/taxes '*.pdf'`
 interface Listing {
   readonly name: string
   readonly versions: readonly Version[]
-  readonly isNewestRead: boolean
+  readonly isNewestWhole: boolean
   readonly isAccount: boolean
   readonly account: string | undefined
 }
@@ -105,14 +105,14 @@ function sourceOf({ path, entry, versions: [version = ''] }: Match, isAccount: b
 }
 
 function print(out: Output, matches: readonly Match[], listing: Listing): void {
-  const { name, versions, isNewestRead, isAccount, account } = listing
+  const { name, versions, isNewestWhole, isAccount, account } = listing
   const terms = termsOf(versions)
   const isCurrent = (match: Match) => match.versions[0] === versions[0]?.cid
   const currentPaths = new Set(matches.filter(isCurrent).map(({ path }) => path))
   const stateOf = (match: Match) => {
     if (isCurrent(match)) return 'current'
     if (currentPaths.has(match.path)) return 'changed'
-    return isNewestRead ? 'deleted' : 'unknown'
+    return isNewestWhole ? 'deleted' : 'unknown'
   }
   for (const match of matches) {
     const { size, isFolder, cid } = match.entry

@@ -74,7 +74,7 @@ back whatever the umask, and also its hard links and, if you are root, its owner
     const target = flags.output || `./${name}`
     if (target === '-') {
       await reading(() => toStdout(path, format ? client.download(path, { format }) : client.cat(path)))
-      if (isIncomplete) throw new SilentExit(EXIT.incomplete)
+      if (await isIncomplete()) throw new SilentExit(EXIT.incomplete)
       return
     }
     const existing = force ? 'replace' : missing ? 'keep' : 'refuse'
@@ -92,7 +92,7 @@ back whatever the umask, and also its hard links and, if you are root, its owner
     else if (saved || unsaved.count === 0) out.line(`${verbOf(saved, unsaved)} ${escapeForTerminal(output)}`)
     if (unsaved.count > 0) throw unsaved.error(output, existing)
     if (saved === undefined) pointToEarlierVersions(named, flags)
-    if (isIncomplete) throw new SilentExit(EXIT.incomplete)
+    if (await isIncomplete()) throw new SilentExit(EXIT.incomplete)
   }
 }
 

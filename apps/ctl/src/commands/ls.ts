@@ -1,8 +1,9 @@
 import { Args, Flags } from '@cluster/cli'
 import type { ContentEntry } from '@cluster/interface'
+import { RestError } from '@cluster/rest-api/client'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { requiredArgument } from '../arguments.ts'
-import { ClientError, EXIT } from '../client-error.ts'
+import { ClientError, DownloadError, EXIT } from '../client-error.ts'
 import { entriesAt, treeAt } from '../download/tree.ts'
 import { REPAIR_FIX } from '../download/unsaved.ts'
 import { escapeForTerminal } from '../format/escape.ts'
@@ -53,7 +54,10 @@ To list the pins of the cluster, use "pin ls".`
     await requireRoute(
       `cannot list directories${flags.recursive ? ' recursively' : ''}`,
       reading(() => out.stream(entries, ROUTES.folder.answer.codec, format)),
-    )
+    ).catch((err: unknown) => {
+      const isMissing = err instanceof RestError && err.code === 'PATH_NOT_FOUND'
+      throw isMissing && !out.isJson ? new DownloadError(`listing ${escapeForTerminal(text)}`, err) : err
+    })
     if (faults.count === 0) return
     const why = `${faults.count} ${faults.count === 1 ? 'entry' : 'entries'} could not be read. Fix: ${REPAIR_FIX}`
     throw new ClientError(`listing ${escapeForTerminal(path)}`, why, EXIT.incomplete)

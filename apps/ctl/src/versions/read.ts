@@ -23,8 +23,8 @@ export interface Content {
   readonly named?: Named
   /** Those of the version, for a name. */
   readonly marks?: PinMarks
-  /** Whether this is all of a version that is incomplete, so that a download of it must not exit with 0. */
-  readonly isIncomplete: boolean
+  /** Whether this is an incomplete version, or a folder in one, so that a download of it must not exit with 0. */
+  isIncomplete(): Promise<boolean>
   /** Runs a read. If the version lacks the path, its error names the last version that has it. */
   reading<T>(read: () => Promise<T>): Promise<T>
 }
@@ -55,7 +55,7 @@ export async function contentOf(session: Session, text: string, { at, account }:
   const { path, named } = await resolveName(session, text, filePathArgument, { select })
   const version = named?.pins.map(versionOf).find(({ cid }) => cid === path.split('/')[2])
   if (named === undefined || version === undefined) {
-    if (at === undefined) return { path, isIncomplete: false, reading: (read) => read() }
+    if (at === undefined) return { path, isIncomplete: async () => false, reading: (read) => read() }
     throw new ClientError('', `only a name has versions, and ${quoted(text)} is none. Fix: omit --at, or use a name`)
   }
   const below = text.slice(named.name.length).replace(/\/+$/, '')
@@ -64,12 +64,17 @@ export async function contentOf(session: Session, text: string, { at, account }:
     path,
     named,
     marks: pinMarks(version),
-    isIncomplete: below === '' && isIncompleteVersion(version),
+    isIncomplete: async () => isIncompleteVersion(version) && (below === '' || (await isFolder(session, path))),
     reading: (read) =>
       read().catch(async (err: unknown) => {
         throw below === '' ? err : await explained(err, session, { named, version, below, subject, account })
       }),
   }
+}
+
+async function isFolder({ client }: Session, path: string): Promise<boolean> {
+  for await (const self of client.folder(path, { includesSelf: true })) return self.isFolder
+  return true
 }
 
 interface Missing {
@@ -81,7 +86,7 @@ interface Missing {
   readonly account: string | undefined
 }
 
-/** Returns the error to throw in place of `thrown`, with the same status and code. */
+/** Returns the error to throw in place of `thrown`. */
 async function explained(thrown: unknown, session: Session, missing: Missing): Promise<unknown> {
   const err = thrown instanceof DownloadError ? thrown.cause : thrown
   // A listing reports a missing path as IPFS_FAILED.
@@ -91,7 +96,7 @@ async function explained(thrown: unknown, session: Session, missing: Missing): P
   if (err.code !== 'PATH_NOT_FOUND' && (await hasPath(session.client, version.cid, below).catch(() => true)))
     return thrown
   const message = `${quoted(below.slice(1))} does not exist in ${subject}\n${await whereElse(session, missing)}`
-  const better = new RestError(err.status, message, err.code, { cause: err })
+  const better = new RestError(404, message, 'PATH_NOT_FOUND', { cause: err })
   return thrown instanceof DownloadError ? new DownloadError(thrown.doing, better) : better
 }
 

@@ -1,8 +1,10 @@
 /** Searches the versions of a name. One is listed, and the peer compares each other one with the one before. */
 
+import { posix } from 'node:path'
 import type { CidText, ContentEntry } from '@cluster/interface'
 import { affectsAllPins, type RestClient, RestError } from '@cluster/rest-api/client'
 import { treeAt } from '../download/tree.ts'
+import { mayBeSideFile } from '../side-file.ts'
 import { hasPath } from './list.ts'
 
 /** One content of a file, or a folder with any content. */
@@ -102,6 +104,7 @@ export class Search {
 
   /** `same` is the match with this content under another CID, since times and permissions are part of a CID. */
   #matchOf(path: string, entry: ContentEntry, same?: Match): Match | undefined {
+    if (!entry.isFolder && mayBeSideFile(posix.basename(path), entry.mode, entry.mtime !== undefined)) return undefined
     if (!this.#query.matches(entry.isFolder ? `${path}/` : path)) return undefined
     const key = `${entry.isFolder ? '' : entry.cid}/${path}`
     const match = this.#known.get(key) ?? same ?? { path, entry, versions: [] }
