@@ -114,7 +114,7 @@ it('a backup keeps the permissions that the umask would take, and other content 
   const modes = await run(
     'umask 077',
     'ipfs-cluster-ctl get -o saved $(ipfs-cluster-ctl save team) > /dev/null',
-    'ipfs-cluster-ctl get -o added $(ipfs-cluster-ctl add -rQ --preserve-mode --preserve-mtime team) > /dev/null',
+    'ipfs-cluster-ctl get -o added $(ipfs-cluster-ctl add -r -Q --preserve-mode --preserve-mtime team) > /dev/null',
     'stat -c %a saved saved/plan added added/plan',
   )
   expect(modes).toBe('775\n664\n700\n600\n')
