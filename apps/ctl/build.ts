@@ -11,6 +11,7 @@ await bundleProgram({
   entry: 'src/main.ts',
   folder: 'dist',
   separate: [
+    'src/add/hamt-path.ts',
     'src/add/only-hash.ts',
     'src/libp2p/dialer.ts',
     '../../packages/cli/src/oclif-plugins.ts',

@@ -102,7 +102,7 @@ async function openHamt(
   { directory, at, wanted }: Step,
   mayShrink: boolean,
 ): Promise<OpenedDirectory | undefined> {
-  const { hamtPathTo } = await import('@cluster/importer')
+  const { hamtPathTo } = await import('./hamt-path.ts')
   const get = async (cid: CidText) =>
     Buffer.concat(await Array.fromAsync(client.download(`/ipfs/${cid}`, { format: 'raw' })))
   const hamt = await hamtPathTo(get, directory, wanted)
