@@ -127,7 +127,9 @@ function ownPinIn(cid: string, plain: Pin | undefined, versions: readonly Editab
   const options = all.find(({ name }) => name === askedName()) ?? all[0] ?? plain
   // A plain pin without a name is listed under that of a version.
   const hasPlainPin = !plain?.name || plain.name === options?.name
-  return options && { options, hasVersions: versions.length > 0, choice: { cid, name: options.name, hasPlainPin } }
+  const hasVersions = versions.length > 0
+  // The CID alone selects a plain pin, even if someone has just renamed it.
+  return options && { options, hasVersions, choice: { cid, name: options.name, hasPlainPin, isOnlyName: !hasVersions } }
 }
 
 export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverview }) => {
