@@ -8,7 +8,7 @@ import {
   stoppedBackupOf,
 } from '@cluster/interface/health'
 import { within } from '@cluster/runtime'
-import { Cached, costlyTtl } from '../../common/cached.ts'
+import { Cached } from '../../common/cached.ts'
 
 export interface StoppedBackupsDeps {
   readonly consensus: Pick<ConsensusSession, 'accountLog'>
@@ -17,6 +17,8 @@ export interface StoppedBackupsDeps {
 
 /** With many names, the last result stands in for a scan that takes longer than this, unless it is outdated. */
 const WAIT_MS = 500
+/** Scans then take about 1% of the time. Their measured time would also count each pause of a busy peer. */
+const TTL_PER_NAME_MS = 4
 const OUTDATED_MS = 15 * 60_000
 
 /** Finds the backups that have stopped. It needs only the replicated rows, so all peers agree, also after a restart. */
@@ -29,8 +31,12 @@ export class StoppedBackups {
   constructor({ consensus: { accountLog }, clock }: StoppedBackupsDeps) {
     this.#clock = clock
     this.#hasVersions = accountLog !== undefined
-    this.#lines = new Cached(clock, costlyTtl(0), async () => {
-      const lines = accountLog ? backupLinesOf(await scan(accountLog.rows, clock.now())) : []
+    let scanned = 0
+    const ttlMs = () => scanned * TTL_PER_NAME_MS
+    this.#lines = new Cached(clock, ttlMs, async () => {
+      const { stopped, names } = accountLog ? await scan(accountLog.rows, clock.now()) : { stopped: [], names: 0 }
+      const lines = backupLinesOf(stopped)
+      scanned = names
       this.#last = { lines, at: clock.monotonic() }
       return lines
     })
@@ -46,15 +52,17 @@ export class StoppedBackups {
   }
 }
 
-async function scan(rows: Rows, now: number): Promise<readonly StoppedBackup[]> {
+async function scan(rows: Rows, now: number): Promise<{ stopped: readonly StoppedBackup[]; names: number }> {
   const tables = new Tables(rows)
   const stopped: StoppedBackup[] = []
+  let names = 0
   for (const account of await ownerNames(rows, {})) {
     const { isClosed, suspendedAt } = tables.account(account) ?? {}
     // The operator has stopped these backups.
     if (isClosed || suspendedAt !== undefined) continue
     for await (const chunk of scanNamedPins(rows, account, {}))
       for (const { versions } of chunk) {
+        names++
         const newest = tables.requestAt(account, versions[0] ?? 0)
         if (newest === undefined || pinMarks(newest).everyMs === undefined) continue
         const older = isGoodVersion(newest) ? [] : versions.slice(1)
@@ -62,5 +70,5 @@ async function scan(rows: Rows, now: number): Promise<readonly StoppedBackup[]> 
         if (found !== undefined) stopped.push(found)
       }
   }
-  return stopped
+  return { stopped, names }
 }
