@@ -53,8 +53,9 @@ export class SteadyUploads {
   async assertReplicas(cid: string, factor: Factor, allocations: readonly string[]): Promise<void> {
     const allocated = this.#peers.members.filter(({ id }) => allocations.includes(id))
     if (allocated.length < factor) throw new Error(`${cid} is allocated to ${allocated.length} of ${factor} peers`)
+    const names = allocated.map(({ name }) => name).join(' and ')
     for (const member of allocated)
-      if (!(await member.holds(cid))) throw new Error(`${cid} is allocated to ${member.name}, which does not have it`)
+      if (!(await member.holds(cid))) throw new Error(`${cid} is allocated to ${names}, but ${member.name} lacks it`)
   }
 
   async #loop(factor: Factor): Promise<void> {
