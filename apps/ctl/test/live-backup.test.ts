@@ -125,6 +125,16 @@ describe('the next night', () => {
     expect((await night()).read).toEqual([])
   })
 
+  it('reads a recent file again if its writers cannot be seen, and there was no time to flush it', async () => {
+    vi.spyOn(Date, 'now').mockReturnValue(Number(statOf(at('sub/c')).ctimeMs) + 3_000)
+    vi.spyOn(process, 'geteuid').mockReturnValue(Number(statOf(at('a')).uid) + 1)
+    // Each flush takes a second.
+    let ms = 0
+    vi.spyOn(performance, 'now').mockImplementation(() => (ms += 1_000))
+    await night()
+    expect((await night()).read).toContain('sub/c')
+  })
+
   // SQLite writes the index of its log, `db-shm`, through a shared mapping.
   it('reads a file again that a program could write through mmap without changing its times', NEEDS_LINUX, async () => {
     const db = new DatabaseSync(at('db'))

@@ -5,7 +5,7 @@ import { type Entry, nativePath } from '../walk.ts'
 
 /** Linux writes a page back after 35 s by default, and after 10 minutes in its laptop mode. */
 const WRITEBACK_MS = 15 * 60_000
-/** A folder that has just been copied must not cost a flush for each file. */
+/** A folder that has just been copied must not cost a flush for each file. The next run reads the others again. */
 const FLUSHES_MS = 500
 /** The kernel gives the first PID namespace this fixed number. */
 const HOST_PIDS = 'pid:[4026531836]'
@@ -30,8 +30,8 @@ export class MappedFiles {
     const user = process.geteuid?.()
     const seesWriters = isOfHost && (user === 0 || user === Number(stats.uid))
     // A file that has changed since the list was read may have been mapped since.
-    if (seesWriters || this.#flushedMs > FLUSHES_MS) return readAt
-    return this.#flush(path) ? nowMs : readAt
+    if (seesWriters) return readAt
+    return this.#flushedMs <= FLUSHES_MS && this.#flush(path) ? nowMs : undefined
   }
 
   #flush(path: string): boolean {
